@@ -47,7 +47,10 @@ void connection_close(struct connection *c)
 		SSL_free(c->ssl);
 		ERR_clear_error();
 	}
-	close(c->fd);
+	if (c->closing && !c->output.len)
+		linger_close(c->loop->linger, c->fd, c->loop->now);
+	else
+		close(c->fd);
 	keel_gauge_add(c->kind->sessions, -1);
 	if (c->counted)
 		limits_leave(c->loop->node->limits, c->key);

@@ -88,7 +88,7 @@ void connection_hold(struct connection *c);
 bool connection_drop(struct connection *c);
 /* Ends it as time or the node wants: says so if it can, waits for what is being stored. */
 void connection_expire(struct connection *c, enum connection_end why);
-/* Closes at once. */
+/* Ends the session at once. A socket that has taken its last answers stays until they have arrived (linger.h). */
 void connection_close(struct connection *c);
 
 #endif

@@ -116,6 +116,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 			connection_expire(c, CONNECTION_TIMEOUT);
 		}
 	}
+	linger_tick(loop->linger, loop->now);
 	if (loop->draining)
 		say_goodbye(loop);
 	else if (loop->resting)
@@ -264,6 +265,8 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 	if (!loop->base || !loop->input)
 		goto fail;
 	ret = keel_post_box_new(loop->base, &loop->box);
+	if (!ret)
+		ret = linger_new(loop->base, &loop->linger);
 	if (ret)
 		goto fail;
 	ret = -ENOMEM;
@@ -314,6 +317,7 @@ void loop_free(struct loop **at)
 			free(l);
 		}
 	free(loop->listening);
+	linger_free(&loop->linger);
 	if (loop->tick)
 		event_free(loop->tick);
 	if (loop->base)

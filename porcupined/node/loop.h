@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "porcupined/node/connection.h"
+#include "porcupined/node/linger.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/post.h"
 
@@ -22,6 +23,7 @@ struct loop {
 	struct event_base *base;
 	struct keel_post_box *box;
 	struct rules *rules; /* for new connections */
+	struct linger_set *linger;
 	struct event *tick;
 	struct event **listening; /* one for each listener */
 	uint8_t *input;           /* LOOP_INPUT octets */

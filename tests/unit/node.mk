@@ -3,6 +3,7 @@ N := porcupined/node
 T := tests/unit/node
 KEEL_BASE := tools/lib/keel/buffer.c tools/lib/keel/cleanup.c
 $(eval $(call unit,node_limits,$(T)/limits.c $(N)/limits.c $(KEEL_BASE),,))
+$(eval $(call unit,node_linger,$(T)/linger.c $(N)/linger.c,libevent,))
 $(eval $(call unit,node_maildrop,$(T)/maildrop.c $(N)/maildrop.c $(KEEL_BASE),,))
 $(eval $(call unit,node_settings,$(T)/settings.c $(N)/settings.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c $(KEEL_BASE),libconfig libidn2 libcrypto,-lunistring))
