@@ -56,6 +56,7 @@ enum verify_obligation_kind {
 	/* Where paths meet, 'to' came to 'from': a class, or several with semicolons between. 'to' loads, unless one of them is an interface or they share no
 	 * superclass but Object: then HotSpot does not look at it. */
 	VERIFY_MEETS,
+	VERIFY_KINDS_N
 };
 
 struct verify_obligation {

@@ -159,6 +159,7 @@ static void put_obligation(struct keel_buffer *out, const struct verify_obligati
 		[VERIFY_MEETS] = { "loads, if more than Object can come of it and ", ": " },
 	};
 
+	_Static_assert(KEEL_COUNT(texts) == VERIFY_KINDS_N, "a kind of obligation has no text");
 	keel_buffer_puts(out, "  ");
 	keel_buffer_puts(out, texts[o->kind][0]);
 	if (o->from.len)

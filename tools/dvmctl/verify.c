@@ -89,8 +89,9 @@ static void failure_json(struct keel_buffer *out, const struct classfile *c, con
 static void obligation_json(struct keel_buffer *out, const struct verify_obligation *o)
 {
 	static const char *const kinds[] = { "extends",         "implements",       "overrides", "loads", "assignable",
-					     "protected_field", "protected_method", "interface", "above" };
+					     "protected_field", "protected_method", "interface", "above", "meets" };
 
+	_Static_assert(KEEL_COUNT(kinds) == VERIFY_KINDS_N, "a kind of obligation has no name");
 	keel_buffer_printf(out, "{\"kind\":\"%s\",\"to\":", kinds[o->kind]);
 	put_text(out, o->to);
 	if (o->from.len) {
