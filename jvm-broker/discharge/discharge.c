@@ -5,6 +5,7 @@
 #include "jvm-broker/discharge/discharge.h"
 
 #define NOWHERE UINT32_MAX /* a package or name that no class of the universe has */
+#define NO_CLASS "java/lang/NoClassDefFoundError"
 #define INCOMPATIBLE "java/lang/IncompatibleClassChangeError"
 
 #define KNOWN 128 /* a power of two */
@@ -55,8 +56,7 @@ static const struct universe_class *load(struct discharge *d, struct classfile_t
 	outcome = universe_load(d->u, number(d, name), &c);
 	if (!outcome)
 		return c;
-	*error = outcome == UNIVERSE_OUTCOME_CIRCULAR ? "java/lang/ClassCircularityError"
-						      : "java/lang/NoClassDefFoundError";
+	*error = outcome == UNIVERSE_OUTCOME_CIRCULAR ? "java/lang/ClassCircularityError" : NO_CLASS;
 	return NULL;
 }
 
@@ -339,6 +339,19 @@ static bool is_verify_error(const char *error)
 	return !strcmp(error, "java/lang/VerifyError");
 }
 
+bool discharge_is_missing(const struct discharge_failure *failure)
+{
+	return failure->culprit.len && !strcmp(failure->error, NO_CLASS);
+}
+
+/* Whom an obligation failed for: 'to', unless that loads and 'from' is what does not. */
+static struct classfile_text culprit_of(struct discharge *d, const struct verify_obligation *o, const char *error)
+{
+	const char *ignored;
+
+	return o->from.len && !is_verify_error(error) && load(d, o->to, &ignored) ? o->from : o->to;
+}
+
 /* Of a method the first is told: places stand in the order of methods, so it is among the last. */
 static void check_places(struct discharge *d, const char **errors, bool *done)
 {
@@ -362,7 +375,7 @@ static void check_places(struct discharge *d, const char **errors, bool *done)
 							    define ? VERIFY_DEFINE : VERIFY_LINK,
 							    place->method,
 							    place->bci,
-							    o->to,
+							    culprit_of(d, o, errors[place->obligation]),
 							    !define && is_verify_error(errors[place->obligation]) };
 	}
 }

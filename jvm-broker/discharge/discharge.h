@@ -29,6 +29,9 @@ static inline struct discharge_failure discharge_failure_of(const struct verify_
 	};
 }
 
+/* Could the axiom not be looked into, as the culprit or one above it is not in the universe? Another class path may mend that. */
+bool discharge_is_missing(const struct discharge_failure *failure);
+
 /*
  * Fills *out, from the arena, with what fails and what was wrong before: if the class cannot be defined, the reasons for that; else of each
  * method the first. Returns how many, 0 if the class is sound here, or -ENOMEM.

@@ -152,6 +152,12 @@ static void failure_text(struct keel_buffer *out, const struct classfile *c, con
 					   name ? ")" : "");
 		keel_buffer_puts(out, ": ");
 	}
+	if (discharge_is_missing(e)) {
+		keel_buffer_puts(out, "NoClassDefFoundError: the class path lacks ");
+		put_text(out, e->culprit);
+		keel_buffer_printf(out, " or a class above it (needed for %s)\n", verify_axiom_name(e->axiom));
+		return;
+	}
 	keel_buffer_printf(out, "%s: it does not hold that %s (%s, JVMS %s)", e->error + 10,
 			   verify_axiom_text(e->axiom), verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
 	if (e->culprit.len) {

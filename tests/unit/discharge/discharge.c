@@ -161,7 +161,7 @@ START_TEST(each)
 	ck_assert_uint_eq(failures[0].axiom, VERIFY_AXIOM_STACK_TYPE);
 	ck_assert_uint_eq(failures[0].method, 3);
 	ck_assert_int_eq(failures[0].bci, 7);
-	ck_assert(classfile_text_equal(failures[0].culprit, o.to));
+	ck_assert(classfile_text_equal(failures[0].culprit, strcmp(rows[_i].from, "c/Lost") ? o.to : o.from));
 }
 END_TEST
 
