@@ -12,7 +12,8 @@
 	{ "jobs", 'J', KEEL_OPTION_NUMBER, AT(jobs), "N", "Work on N classes at once (default: one a processor)." }
 #define ROWS_PROFILE \
 	{ "profile", 'p', KEEL_OPTION_STRING, AT(profile), "hotspot17|jvms", "Judge as HotSpot 17 does (default), or as the specification says where that differs." }, \
-	{ "release", 'r', KEEL_OPTION_NUMBER, AT(release), "N", "Take class files up to those of release N of Java, 1 to 25 (default: 17)." }
+	{ "release", 'r', KEEL_OPTION_NUMBER, AT(release), "N", "Take class files up to those of release N of Java, 1 to 25 (default: 17)." }, \
+	{ "class-path", 'c', KEEL_OPTION_STRING, AT(class_path), "PATH", "Look into obligations, too: with the classes of PATH, elements with colons between, and of the operands." }
 #define ROW_RUNTIME \
 	{ "runtime", 0, KEEL_OPTION_STRING, AT(runtime), "PACKAGE", "The package of the classes that changed ones call (default: dvm)." }
 /* clang-format on */
@@ -32,8 +33,6 @@ static const struct keel_option dump_rows[] = {
 static const struct keel_option verify_rows[] = {
 	ROWS_SWEEP,
 	ROWS_PROFILE,
-	{ "class-path", 'c', KEEL_OPTION_STRING, AT(class_path), "PATH",
-	  "Look into obligations, too: with the classes of PATH, elements with colons between, and of the operands." },
 };
 
 static const struct keel_option explain_rows[] = {

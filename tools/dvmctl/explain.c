@@ -20,10 +20,11 @@
 
 struct job {
 	const struct given *given;
-	struct verify_options options;
+	struct profile *profile;
 };
 
 struct counts {
+	struct universe_scratch *scratch; /* a worker's own */
 	uint64_t explained, refused;
 };
 
@@ -132,6 +133,13 @@ static void put_failure(struct keel_buffer *out, const struct classfile *c, cons
 		keel_buffer_printf(out, " at %" PRId32, e->bci);
 	keel_buffer_printf(out, ".\n  It must hold that %s.\n  That is axiom %s, from JVMS %s.\n",
 			   verify_axiom_text(e->axiom), verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
+	if (e->culprit.len) {
+		keel_buffer_puts(out, discharge_is_missing(e)
+					      ? "  That takes a class which the class path lacks, or one above it: "
+					      : "  It does not with class ");
+		text_escaped(out, e->culprit);
+		keel_buffer_puts(out, ".\n");
+	}
 	if (e->method == VERIFY_NOWHERE)
 		return;
 	/* where it was found: the error itself may have no place, or that of a branch's target */
@@ -175,18 +183,20 @@ static void put_obligation(struct keel_buffer *out, const struct verify_obligati
 	keel_buffer_putc(out, '\n');
 }
 
-static void put_result(struct keel_buffer *out, const struct classfile *c, const struct discharge_result *r, bool quiet,
-		       const struct verify_watch *states)
+static void put_result(struct keel_buffer *out, const struct classfile *c, const struct discharge_result *r,
+		       const struct job *job, const struct verify_watch *states)
 {
 	keel_buffer_printf(out, ": version %u.%u, ", c->major, c->minor);
 	text_escaped(out, classfile_name_of(c, c->this_class));
-	keel_buffer_puts(out, r->n ? " is unsound\n" : " is sound by itself\n");
-	if (!profile_is_confirmed(c) && !(r->n && r->failures[0].axiom == VERIFY_AXIOM_VERSION_MAJOR))
+	keel_buffer_puts(out, r->n                       ? " is unsound\n"
+			      : job->profile->discharges ? " is sound\n"
+							 : " is sound by itself\n");
+	if (!profile_is_confirmed(c, r))
 		keel_buffer_printf(out, "  HotSpot 17 does not take versions above %d: this is by the rules of %d.\n",
 				   VERIFY_CONFIRMED, VERIFY_CONFIRMED);
 	for (uint32_t i = 0; i < r->n; i++)
 		put_failure(out, c, &r->failures[i], states ? &states[i] : NULL);
-	if (quiet || !r->verdict.obligations_n)
+	if (job->given->quiet || job->profile->discharges || !r->verdict.obligations_n)
 		return;
 	keel_buffer_puts(out, "  Besides it must be that a class\n");
 	for (uint32_t i = 0; i < r->verdict.obligations_n; i++) {
@@ -218,7 +228,7 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 	}
 	if (c.access & CLASSFILE_MODULE_FLAG && c.major >= 53)
 		return; /* a module-info is nothing to verify */
-	refused = discharge_class(&c, &job->options, NULL, NULL, &w->arena, &r);
+	refused = profile_judge(job->profile, &counts->scratch, &c, &w->arena, &r);
 	if (refused) {
 		counts->refused++;
 		sweep_put_name(&w->out, class);
@@ -231,14 +241,16 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 		return;
 	sweep_put_name(&w->out, class);
 	if (r.n)
-		states = state_look(&c, &job->options, &r, &w->arena);
-	put_result(&w->out, &c, &r, given->quiet, states);
+		states = state_look(&c, &job->profile->options, &r, &w->arena);
+	put_result(&w->out, &c, &r, job, states);
 	state_free(states, r.n);
 }
 
 int run_class_explain(const struct given *given, char **operands, int n)
 {
-	struct job job = { .given = given };
+	KEEL_CLEANUP(profile_free) struct profile profile = { 0 };
+	const int status = profile_open(given, operands, n, &profile);
+	struct job job = { given, &profile };
 	const struct sweep sweep = { sizeof(struct counts), explain, sum, &job,
 				     (unsigned)(given->jobs < 256 ? given->jobs : 256) };
 	KEEL_CLEANUP(sources_free) struct sources sources;
@@ -246,8 +258,8 @@ int run_class_explain(const struct given *given, char **operands, int n)
 	struct sweep_result result;
 
 	sources_init(&sources, given->only, progress_complain);
-	if (profile_read(given, &job.options))
-		return EXIT_USAGE;
+	if (status != EXIT_DONE)
+		return status;
 	for (int i = 0; i < n; i++)
 		if (sources_add(&sources, operands[i])) {
 			fprintf(stderr, "dvmctl: %s\n", strerror(ENOMEM));

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/dvmctl/progress.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NEWEST 25 /* release of Java whose class files can be read */
@@ -15,7 +16,7 @@ static const char *const names[] = {
 	[VERIFY_PROFILE_JVMS] = "jvms",
 };
 
-int profile_read(const struct given *given, struct verify_options *out)
+static int read_options(const struct given *given, struct verify_options *out)
 {
 	struct verify_options options = { .release = given->release ? (unsigned)given->release : PROFILE_RELEASE };
 	size_t at = VERIFY_PROFILE_HOTSPOT17;
@@ -35,4 +36,33 @@ int profile_read(const struct given *given, struct verify_options *out)
 	options.profile = (enum verify_profile)at;
 	*out = options;
 	return 0;
+}
+
+int profile_open(const struct given *given, char **operands, int n, struct profile *out)
+{
+	if (read_options(given, &out->options))
+		return EXIT_USAGE;
+	if (given->class_path &&
+	    classpath_open(given->class_path, out->options.release, operands, n, progress_complain, &out->classpath))
+		return EXIT_UNREAD;
+	out->discharges = given->class_path;
+	return EXIT_DONE;
+}
+
+void profile_free(struct profile *profile)
+{
+	if (profile->discharges)
+		classpath_free(&profile->classpath);
+}
+
+enum verify_reason profile_judge(struct profile *profile, struct universe_scratch **scratch, const struct classfile *c,
+				 struct keel_arena *arena, struct discharge_result *out)
+{
+	if (!profile->discharges)
+		return discharge_class(c, &profile->options, NULL, NULL, arena, out);
+	if (!*scratch)
+		*scratch = classpath_scratch(&profile->classpath);
+	if (!*scratch)
+		return VERIFY_REASON_MEMORY;
+	return discharge_class(c, &profile->options, &profile->classpath.universe, *scratch, arena, out);
 }

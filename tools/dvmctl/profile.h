@@ -1,20 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* By whose rules a class is judged, and up to which version: --profile and --release. */
+/* By whose rules a class is judged, up to which version, and among which others: --profile, --release and --class-path. */
 #ifndef DVMCTL_PROFILE_H
 #define DVMCTL_PROFILE_H
 
-#include "jvm-broker/verify/verify.h"
+#include "jvm-broker/change/classpath.h"
+#include "jvm-broker/discharge/discharge.h"
 #include "tools/dvmctl/command.h"
 
 #define PROFILE_RELEASE 17
 
-/* Fills the verifier's options. 0, or -EINVAL: told on stderr. */
-int profile_read(const struct given *given, struct verify_options *out);
+struct profile {
+	struct verify_options options;
+	bool discharges; /* there is a class path; else obligations are left open */
+	struct classpath classpath;
+};
 
-/* Is there a virtual machine whose verdicts on classes of this version ours were held against? */
-static inline bool profile_is_confirmed(const struct classfile *c)
+/* Fills a zeroed *out; the operands stand behind the class path. EXIT_DONE, or the status to end with: the reason was told on stderr. */
+int profile_open(const struct given *given, char **operands, int n, struct profile *out);
+void profile_free(struct profile *profile);
+
+/* discharge_class() by this profile, on any thread. *scratch: the thread's own, NULL at first; it lives as long as the profile. */
+enum verify_reason profile_judge(struct profile *profile, struct universe_scratch **scratch, const struct classfile *c,
+				 struct keel_arena *arena, struct discharge_result *out);
+
+/* Is there a virtual machine whose verdicts on classes of this version ours were held against? What is refused for its version was not judged. */
+static inline bool profile_is_confirmed(const struct classfile *c, const struct discharge_result *r)
 {
-	return c->major <= VERIFY_CONFIRMED;
+	return c->major <= VERIFY_CONFIRMED || (r->n && r->failures[0].axiom == VERIFY_AXIOM_VERSION_MAJOR);
 }
 
 #endif

@@ -8,7 +8,6 @@
 #include "jvm-broker/classfile/attribute.h"
 #include "jvm-broker/classfile/opcode.h"
 #include "jvm-broker/discharge/discharge.h"
-#include "jvm-broker/change/classpath.h"
 #include "tools/dvmctl/progress.h"
 #include "tools/dvmctl/profile.h"
 #include "tools/dvmctl/state.h"
@@ -19,8 +18,7 @@
 /* What the workers share */
 struct job {
 	const struct given *given;
-	struct verify_options options;
-	struct classpath *classpath; /* NULL: obligations are left open */
+	struct profile *profile;
 };
 
 /* What a worker counts, and their sum */
@@ -48,12 +46,6 @@ static void sum(void *into, const void *state)
 	to->open += from->open;
 	to->sound += from->sound;
 	to->unconfirmed += from->unconfirmed;
-}
-
-/* What is refused for its version was not judged. */
-static bool is_confirmed(const struct classfile *c, const struct discharge_result *r)
-{
-	return profile_is_confirmed(c) || (r->n && r->failures[0].axiom == VERIFY_AXIOM_VERSION_MAJOR);
 }
 
 static void put_text(struct keel_buffer *out, struct classfile_text text)
@@ -113,7 +105,7 @@ static void result_json(struct keel_buffer *out, const struct classfile *c, cons
 	const struct verify_verdict *v = &r->verdict;
 
 	keel_buffer_printf(out, ",\"version\":%u,\"confirmed\":%s,\"errors\":[", c->major,
-			   is_confirmed(c, r) ? "true" : "false");
+			   profile_is_confirmed(c, r) ? "true" : "false");
 	for (uint32_t i = 0; i < r->n; i++) {
 		keel_buffer_puts(out, i ? "," : "");
 		failure_json(out, c, &r->failures[i], states ? &states[i] : NULL);
@@ -178,7 +170,7 @@ static void result_text(struct keel_buffer *out, const struct classfile *c, cons
 			bool discharged)
 {
 	keel_buffer_printf(out, ": %s (%" PRIu32 " obligations%s)\n", word(r, discharged), r->verdict.obligations_n,
-			   is_confirmed(c, r) ? "" : "; above version 61");
+			   profile_is_confirmed(c, r) ? "" : "; above version 61");
 	for (uint32_t i = 0; i < r->n; i++)
 		failure_text(out, c, &r->failures[i]);
 }
@@ -203,22 +195,9 @@ static void count(struct counts *counts, const struct classfile *c, const struct
 	counts->bad += r->n != 0;
 	counts->open += !r->n && open;
 	counts->sound += !r->n && !open;
-	counts->unconfirmed += !is_confirmed(c, r);
+	counts->unconfirmed += !profile_is_confirmed(c, r);
 	for (uint32_t i = 0; i < r->n; i++)
 		counts->axioms[r->failures[i].axiom]++;
-}
-
-/* NONE, MEMORY, or why there is no verdict */
-static enum verify_reason judge(const struct job *job, struct counts *counts, const struct classfile *c,
-				struct keel_arena *arena, struct discharge_result *out)
-{
-	if (!job->classpath)
-		return discharge_class(c, &job->options, NULL, NULL, arena, out);
-	if (!counts->scratch)
-		counts->scratch = classpath_scratch(job->classpath);
-	if (!counts->scratch)
-		return VERIFY_REASON_MEMORY;
-	return discharge_class(c, &job->options, &job->classpath->universe, counts->scratch, arena, out);
 }
 
 static void verify(struct sweep_worker *w, const struct sweep_class *class)
@@ -241,24 +220,24 @@ static void verify(struct sweep_worker *w, const struct sweep_class *class)
 		counts->unread[CLASSFILE_REASON_NONE]--;
 		return;
 	}
-	refused = judge(job, counts, &c, &w->arena, &r);
+	refused = profile_judge(job->profile, &counts->scratch, &c, &w->arena, &r);
 	counts->refused[refused]++;
 	if (refused) {
 		refuse(w, class, verify_reason_counter(refused), verify_reason_text(refused));
 		return;
 	}
-	count(counts, &c, &r, job->classpath);
+	count(counts, &c, &r, job->profile->discharges);
 	if (job->given->quiet && !r.n)
 		return;
 	if (job->given->json) {
-		struct verify_watch *states = r.n ? state_look(&c, &job->options, &r, &w->arena) : NULL;
+		struct verify_watch *states = r.n ? state_look(&c, &job->profile->options, &r, &w->arena) : NULL;
 
 		sweep_begin_json(&w->out, class);
 		result_json(&w->out, &c, &r, states);
 		state_free(states, r.n);
 	} else {
 		sweep_put_name(&w->out, class);
-		result_text(&w->out, &c, &r, job->classpath);
+		result_text(&w->out, &c, &r, job->profile->discharges);
 	}
 }
 
@@ -336,29 +315,23 @@ static int finish(const struct given *given, const struct sources *sources, cons
 
 int run_class_verify(const struct given *given, char **operands, int n)
 {
-	struct job job = { .given = given };
+	KEEL_CLEANUP(profile_free) struct profile profile = { 0 };
+	const int status = profile_open(given, operands, n, &profile);
+	struct job job = { given, &profile };
 	const struct sweep sweep = { sizeof(struct counts), verify, sum, &job,
 				     (unsigned)(given->jobs < 256 ? given->jobs : 256) };
 	KEEL_CLEANUP(sources_free) struct sources sources;
-	struct classpath classpath;
 	struct counts counts = { 0 };
 	struct sweep_result result;
 
 	sources_init(&sources, given->only, progress_complain);
-	if (profile_read(given, &job.options))
-		return EXIT_USAGE;
+	if (status != EXIT_DONE)
+		return status;
 	for (int i = 0; i < n; i++)
 		if (sources_add(&sources, operands[i])) {
 			fprintf(stderr, "dvmctl: %s\n", strerror(ENOMEM));
 			return EXIT_UNREAD;
 		}
-	if (given->class_path) {
-		if (classpath_open(given->class_path, job.options.release, operands, n, progress_complain, &classpath))
-			return EXIT_UNREAD;
-		job.classpath = &classpath;
-	}
 	sweep_run(&sweep, &sources, &counts, &result);
-	if (job.classpath)
-		classpath_free(&classpath);
 	return finish(given, &sources, &result, &counts);
 }
