@@ -33,6 +33,7 @@ static const struct keel_option dump_rows[] = {
 static const struct keel_option verify_rows[] = {
 	ROWS_SWEEP,
 	ROWS_PROFILE,
+	{ "all", 'a', KEEL_OPTION_FLAG, AT(all), NULL, "List the sound classes of archives, too; JSON always does." },
 };
 
 static const struct keel_option explain_rows[] = {

@@ -21,6 +21,7 @@ enum {
 struct given {
 	bool json;
 	bool quiet;
+	bool all;
 	bool identity;
 	bool failing; /* put a class that throws in the place of one that is unsound */
 	bool verify_each;

@@ -169,7 +169,8 @@ static const char *word(const struct discharge_result *r, bool discharged)
 static void result_text(struct keel_buffer *out, const struct classfile *c, const struct discharge_result *r,
 			bool discharged)
 {
-	keel_buffer_printf(out, ": %s (%" PRIu32 " obligations%s)\n", word(r, discharged), r->verdict.obligations_n,
+	keel_buffer_printf(out, ": %s (%" PRIu32 " obligation%s%s)\n", word(r, discharged), r->verdict.obligations_n,
+			   r->verdict.obligations_n == 1 ? "" : "s",
 			   profile_is_confirmed(c, r) ? "" : "; above version 61");
 	for (uint32_t i = 0; i < r->n; i++)
 		failure_text(out, c, &r->failures[i]);
@@ -200,6 +201,12 @@ static void count(struct counts *counts, const struct classfile *c, const struct
 		counts->axioms[r->failures[i].axiom]++;
 }
 
+/* Thousands of lines about sound classes would hide the one that is not. */
+static bool lists_sound(const struct given *given, const struct sweep_class *class)
+{
+	return !given->quiet && (given->all || given->json || !class->entry);
+}
+
 static void verify(struct sweep_worker *w, const struct sweep_class *class)
 {
 	const struct job *job = w->arg;
@@ -227,7 +234,7 @@ static void verify(struct sweep_worker *w, const struct sweep_class *class)
 		return;
 	}
 	count(counts, &c, &r, job->profile->discharges);
-	if (job->given->quiet && !r.n)
+	if (!r.n && !lists_sound(job->given, class))
 		return;
 	if (job->given->json) {
 		struct verify_watch *states = r.n ? state_look(&c, &job->profile->options, &r, &w->arena) : NULL;
@@ -304,6 +311,10 @@ static int finish(const struct given *given, const struct sources *sources, cons
 				   "%" PRIu64
 				   " are above version %d, which HotSpot 17 does not take: judged by the rules of %d\n",
 				   counts->unconfirmed, VERIFY_CONFIRMED, VERIFY_CONFIRMED);
+	if (counts->open && !given->json && !given->quiet)
+		keel_buffer_puts(
+			&out,
+			"Obligations are about other classes: --class-path JDK/lib/modules[:JAR]... looks into them.\n");
 	if (result->error || fputs(keel_buffer_text(&out), stdout) == EOF || fflush(stdout)) {
 		fprintf(stderr, "dvmctl: %s\n", strerror(result->error ? -result->error : EIO));
 		return EXIT_UNREAD;
