@@ -119,7 +119,7 @@ void spine_remote_renew(struct spine_remote *remote)
 	u32 next;
 
 	do {
-		next = (s32)(now - (u32)old) > 0 ? now : (u32)old + 1;
+		next = !old || (s32)(now - (u32)old) > 0 ? now : (u32)old + 1;
 		next += !next;
 	} while (!atomic_try_cmpxchg(&last, &old, (int)next));
 	remote->incarnation = next;
