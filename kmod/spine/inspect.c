@@ -7,6 +7,7 @@
 #include <linux/slab.h>
 
 #include "kmod/spine/callable.h"
+#include "kmod/spine/core/weight.h"
 #include "kmod/spine/operation.h"
 
 #define CALLEES_MAX 256 /* different helpers of one program */
@@ -25,8 +26,9 @@ static const struct {
 	const char *symbol;
 	u32 weight;
 	u8 refusal;
+	u8 work;
 } helpers[] = {
-#define X(symbol, refusal, weight) { #symbol, weight, SPINE_REFUSAL_##refusal },
+#define X(symbol, refusal, weight, work) { #symbol, weight, SPINE_REFUSAL_##refusal, SPINE_WORK_##work },
 	SPINE_HELPERS(X)
 #undef X
 };
@@ -50,6 +52,7 @@ static void name_helper(struct spine_callee *callee)
 			continue;
 		callee->refusal = helpers[i].refusal;
 		callee->weight = helpers[i].weight;
+		callee->work = helpers[i].work;
 	}
 }
 
@@ -124,6 +127,26 @@ static bool find_functions(const struct bpf_prog *prog, struct inspection *inspe
 	return at == prog->len;
 }
 
+static void add_surcharges(struct bpf_prog *prog, struct inspection *inspection)
+{
+	struct spine_surcharge surcharge = { .processors = num_possible_cpus() };
+	u32 i;
+
+	for (i = 0; i < inspection->text.callees; i++)
+		surcharge.reserves |= inspection->callee[i].work == SPINE_WORK_RESERVE;
+	mutex_lock(&prog->aux->used_maps_mutex);
+	for (i = 0; i < prog->aux->used_map_cnt; i++) {
+		const struct bpf_map *map = prog->aux->used_maps[i];
+		const struct spine_map_shape shape = { map->map_type, map->key_size, map->value_size,
+						       map->max_entries };
+
+		spine_surcharge_add(&surcharge, &shape);
+	}
+	mutex_unlock(&prog->aux->used_maps_mutex);
+	for (i = 0; i < inspection->text.callees; i++)
+		inspection->callee[i].weight += surcharge.of[inspection->callee[i].work];
+}
+
 static enum spine_refusal inspect_maps(struct bpf_prog *prog)
 {
 	enum spine_refusal refusal = SPINE_REFUSAL_NONE;
@@ -131,7 +154,7 @@ static enum spine_refusal inspect_maps(struct bpf_prog *prog)
 
 	mutex_lock(&prog->aux->used_maps_mutex);
 	for (i = 0; i < prog->aux->used_map_cnt && !refusal; i++)
-		refusal = spine_contract_map(prog->aux->used_maps[i]->map_type);
+		refusal = spine_contract_map(prog->aux->used_maps[i]->map_type, prog->aux->used_maps[i]->map_flags);
 	mutex_unlock(&prog->aux->used_maps_mutex);
 	return refusal;
 }
@@ -168,6 +191,7 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 		finding->refusal = SPINE_REFUSAL_SHAPE;
 	} else {
 		collect_callees(inspection);
+		add_surcharges(prog, inspection);
 		if (spine_contract_scan(&inspection->text, inspection->scratch, finding))
 			finding->refusal = inspect_maps(prog);
 	}

@@ -379,8 +379,10 @@ int spine_contract_scan(const struct spine_text *text, __u32 *scratch, struct sp
 
 /* ---- maps and words ------------------------------------------------------------------------------------------------------------- */
 
-enum spine_refusal spine_contract_map(__u32 type)
+enum spine_refusal spine_contract_map(__u32 type, __u32 flags)
 {
+	if (flags & BPF_F_ZERO_SEED)
+		return SPINE_REFUSAL_MAP_SEED;
 	switch (type) {
 	case BPF_MAP_TYPE_HASH:
 	case BPF_MAP_TYPE_ARRAY:

@@ -23,6 +23,7 @@ struct spine_callee {
 	__u8 kfunc;   /* 0: a helper, 1: a kernel function */
 	__u8 refusal; /* enum spine_refusal; SPINE_REFUSAL_NONE: it may be called */
 	__u32 weight; /* in instructions */
+	__u8 work;    /* enum spine_work, for who makes the table; the scan goes by the weight */
 };
 
 struct spine_text {
@@ -50,8 +51,8 @@ int spine_contract_scan(const struct spine_text *text, __u32 *scratch, struct sp
 /* The cost of an atomic operation, which other processors may hold up. */
 #define SPINE_WEIGHT_ATOMIC 8
 
-/* SPINE_REFUSAL_NONE if an extension may use maps of @type (enum bpf_map_type), else SPINE_REFUSAL_MAP_TYPE. */
-enum spine_refusal spine_contract_map(__u32 type);
+/* SPINE_REFUSAL_NONE if an extension may use maps of @type (enum bpf_map_type) that were made with @flags (BPF_F_*), else why not. */
+enum spine_refusal spine_contract_map(__u32 type, __u32 flags);
 
 /* The word and the sentence of a refusal; NULL beyond the list. */
 const char *spine_refusal_word(__u32 refusal);

@@ -354,13 +354,14 @@ START_TEST(maps_and_words)
 {
 	uint32_t i, j;
 
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_HASH), SPINE_REFUSAL_NONE);
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_RINGBUF), SPINE_REFUSAL_NONE);
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_PROG_ARRAY), SPINE_REFUSAL_MAP_TYPE);
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_DEVMAP), SPINE_REFUSAL_MAP_TYPE);
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_XSKMAP), SPINE_REFUSAL_MAP_TYPE);
-	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_ARRAY_OF_MAPS), SPINE_REFUSAL_MAP_TYPE);
-	ck_assert_int_eq(spine_contract_map(9999), SPINE_REFUSAL_MAP_TYPE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_HASH, 0), SPINE_REFUSAL_NONE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_RINGBUF, 0), SPINE_REFUSAL_NONE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_PROG_ARRAY, 0), SPINE_REFUSAL_MAP_TYPE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_DEVMAP, 0), SPINE_REFUSAL_MAP_TYPE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_XSKMAP, 0), SPINE_REFUSAL_MAP_TYPE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_ARRAY_OF_MAPS, 0), SPINE_REFUSAL_MAP_TYPE);
+	ck_assert_int_eq(spine_contract_map(BPF_MAP_TYPE_HASH, BPF_F_ZERO_SEED), SPINE_REFUSAL_MAP_SEED);
+	ck_assert_int_eq(spine_contract_map(9999, 0), SPINE_REFUSAL_MAP_TYPE);
 	for (i = 0; i < SPINE_REFUSAL_COUNT; i++) {
 		ck_assert_ptr_nonnull(spine_refusal_text(i));
 		for (j = 0; j < i; j++)

@@ -268,6 +268,70 @@ ATTACK(cost__two_hundred_dear_helpers)
 	TEN(TEN(bpf_xdp_load_bytes(context, 0, octets, 16);)) return XDP_PASS;
 }
 
+/* ---- one call does the work of thousands ----------------------------------------------------------------------- */
+
+#define MEBIBYTE (1 << 20)
+
+typedef char huge_value[MEBIBYTE];
+typedef char huge_key[MEBIBYTE / 16];
+MAP(huge_values, ARRAY, __u32, huge_value);
+MAP(huge_keys, HASH, huge_key, __u32);
+
+struct {
+	__uint(type, BPF_MAP_TYPE_RINGBUF);
+	__uint(max_entries, 4 * MEBIBYTE);
+} huge_ring SEC(".maps");
+
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_ZERO_SEED);
+	__uint(max_entries, 4);
+	__type(key, __u32);
+	__type(value, __u32);
+} unseeded SEC(".maps");
+
+ATTACK(cost__update_of_a_mebibyte)
+{
+	__u32 from = 0, to = 1;
+	void *value = bpf_map_lookup_elem(&huge_values, &from);
+
+	return value && bpf_map_update_elem(&huge_values, &to, value, BPF_ANY) ? XDP_DROP : XDP_PASS;
+}
+
+ATTACK(cost__hash_of_a_huge_key)
+{
+	__u32 zero = 0;
+	void *key = bpf_map_lookup_elem(&huge_values, &zero);
+
+	return key && bpf_map_lookup_elem(&huge_keys, key) ? XDP_DROP : XDP_PASS;
+}
+
+ATTACK(cost__output_of_a_mebibyte)
+{
+	__u32 zero = 0;
+	void *value = bpf_map_lookup_elem(&huge_values, &zero);
+
+	return value && bpf_ringbuf_output(&huge_ring, value, MEBIBYTE, 0) ? XDP_DROP : XDP_PASS;
+}
+
+ATTACK(cost__output_of_what_was_reserved)
+{
+	void *record = bpf_ringbuf_reserve(&huge_ring, MEBIBYTE, 0);
+
+	if (record) {
+		bpf_ringbuf_output(&huge_ring, record, MEBIBYTE, 0);
+		bpf_ringbuf_discard(record, 0);
+	}
+	return XDP_PASS;
+}
+
+ATTACK(map_seed__all_keys_in_one_chain)
+{
+	__u32 key = context->rx_queue_index;
+
+	return bpf_map_lookup_elem(&unseeded, &key) ? XDP_DROP : XDP_PASS;
+}
+
 /* ---- it reaches what is not its own ---------------------------------------------------------------------------- */
 
 ATTACK(kfunc__show_it_to_all_again)
