@@ -282,6 +282,21 @@ static int open_old(const struct order *order, struct object_map *map, size_t *n
 	return ret;
 }
 
+static int start_reader(struct order *order, const struct keel_buffer *data, const struct object_map *old, size_t olds)
+{
+	const struct spined_settings *s = order->spined->settings;
+	const struct object_order object = {
+		.data = data->data,
+		.n = data->len,
+		.old = old,
+		.olds = olds,
+		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
+		.processors = (uint32_t)sysconf(_SC_NPROCESSORS_CONF),
+	};
+
+	return reader_start(order->spined->base, &object, (unsigned)s->load_seconds, on_read, order, &order->reader);
+}
+
 static int begin(struct order *order, struct keel_buffer *error)
 {
 	const json_t *object = json_object_get(order->request, "object");
@@ -303,8 +318,7 @@ static int begin(struct order *order, struct keel_buffer *error)
 	if (!ret && order->replace)
 		ret = open_old(order, map, &n, error);
 	if (!ret)
-		ret = reader_start(order->spined->base, data.data, data.len, map, n,
-				   (unsigned)order->spined->settings->load_seconds, on_read, order, &order->reader);
+		ret = start_reader(order, &data, map, n);
 	maps_close(map, n);
 	return ret;
 }

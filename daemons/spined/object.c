@@ -153,22 +153,66 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 	return 0;
 }
 
-static int load(const void *data, size_t n, const struct object_map *old, size_t olds, int *fds)
+#define ELEMENT_OCTETS 64 /* about what the kernel needs for an element beside key and value */
+
+/* Octets when it is full. As a double, since three numbers of a stranger's are multiplied. */
+static double memory_of(const struct bpf_map *map, uint32_t processors)
+{
+	const double entries = bpf_map__max_entries(map), value = (bpf_map__value_size(map) + 7ull) & ~7ull;
+	const double element = (double)bpf_map__key_size(map) + ELEMENT_OCTETS;
+
+	switch (bpf_map__type(map)) {
+	case BPF_MAP_TYPE_RINGBUF:
+		return entries;
+	case BPF_MAP_TYPE_ARRAY:
+		return entries * value;
+	case BPF_MAP_TYPE_PERCPU_ARRAY:
+		return entries * (sizeof(void *) + value * processors);
+	case BPF_MAP_TYPE_PERCPU_HASH:
+	case BPF_MAP_TYPE_LRU_PERCPU_HASH:
+		return entries * (element + value * processors);
+	default: /* a hash map has a spare element for each processor */
+		return (entries + processors) * (element + value);
+	}
+}
+
+/* Before any is made: maps are the kernel's memory, which is not swapped and is charged to the daemon. */
+static int check_memory(struct bpf_object *object, const struct object_order *order)
+{
+	struct bpf_map *map;
+	double sum = 0;
+
+	bpf_object__for_each_map(map, object)
+	{
+		for (struct bpf_map *each = map; each; each = bpf_map__inner_map(each))
+			sum += memory_of(each, order->processors);
+	}
+	if (sum <= (double)order->memory)
+		return 0;
+	snprintf(answer->said, sizeof(answer->said),
+		 "its maps may take %.0f octets, and you may have %llu (tenant.memory)\n", sum,
+		 (unsigned long long)order->memory);
+	return -EPERM;
+}
+
+static int load(const struct object_order *order, int *fds)
 {
 	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "extension");
 	struct bpf_program *program;
 	struct bpf_object *object;
 	uint32_t i = 0;
-	int ret = take_notes(data, n);
+	int ret = take_notes(order->data, order->n);
 
 	if (ret)
 		return ret;
-	object = bpf_object__open_mem(data, n, &options);
+	object = bpf_object__open_mem(order->data, order->n, &options);
 	if (!object)
 		return errno < 4000 ? -errno : -ENOEXEC; /* above are libbpf's own */
 	ret = prepare_programs(object);
 	if (!ret)
-		ret = keep_maps(object, old, olds);
+		ret = check_memory(object, order);
+	if (!ret)
+		ret = keep_maps(object, order->old, order->olds);
 	if (!ret)
 		ret = bpf_object__load(object);
 	if (ret)
@@ -177,11 +221,10 @@ static int load(const void *data, size_t n, const struct object_map *old, size_t
 	return 0;
 }
 
-void object_load(const void *data, size_t n, const struct object_map *old, size_t olds, struct object_answer *out,
-		 int *fds)
+void object_load(const struct object_order *order, struct object_answer *out, int *fds)
 {
 	answer = out;
 	memset(answer, 0, sizeof(*answer));
 	libbpf_set_print(note_words);
-	answer->status = load(data, n, old, olds, fds);
+	answer->status = load(order, fds);
 }

@@ -18,6 +18,16 @@ struct object_map {
 	int fd;
 };
 
+/* What is to be loaded; nothing of it is owned. */
+struct object_order {
+	const void *data; /* the object file */
+	size_t n;
+	const struct object_map *old;
+	size_t olds;
+	uint64_t memory;     /* octets that its maps may hold when they are full */
+	uint32_t processors; /* that the machine may have: the child cannot see that */
+};
+
 struct object_handler {
 	uint32_t event; /* enum osnc_spine_event */
 	uint32_t number;
@@ -38,7 +48,6 @@ struct object_answer {
  * Loads the programs of the object in memory into the kernel; maps of a name, type and size that are among the old ones become theirs. fds: room for
  * OSNC_SPINE_HANDLERS_MAX. All is in answer, its status too. Nothing is freed: the process ends.
  */
-void object_load(const void *data, size_t n, const struct object_map *old, size_t olds, struct object_answer *answer,
-		 int *fds);
+void object_load(const struct object_order *order, struct object_answer *answer, int *fds);
 
 #endif

@@ -74,7 +74,7 @@ static void send_answer(struct object_answer *answer, const int *fds)
 	sendmsg(3, &message, MSG_NOSIGNAL);
 }
 
-static void child(int socket, const void *data, size_t n, const struct object_map *old, size_t olds)
+static void child(int socket, struct object_order order)
 {
 	static struct object_answer answer;
 	static struct object_map map[OBJECT_MAPS_MAX];
@@ -83,16 +83,15 @@ static void child(int socket, const void *data, size_t n, const struct object_ma
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	if (olds)
-		memcpy(map, old, olds * sizeof(*old));
-	ret = arrange(socket, map, olds);
+	order.old = memcpy(map, order.old, order.olds * sizeof(*map));
+	ret = arrange(socket, map, order.olds);
 	if (!ret)
 		ret = confine(&error);
 	if (ret) {
 		answer.status = ret;
 		strncpy(answer.said, error.len ? keel_buffer_text(&error) : strerror(-ret), sizeof(answer.said) - 1);
 	} else {
-		object_load(data, n, map, olds, &answer, fds);
+		object_load(&order, &answer, fds);
 	}
 	send_answer(&answer, fds);
 	_exit(0);
@@ -174,15 +173,15 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	free(answer);
 }
 
-int reader_start(struct event_base *base, const void *data, size_t n, const struct object_map *old, size_t olds,
-		 unsigned seconds, reader_fn done, void *arg, struct reader **out)
+int reader_start(struct event_base *base, const struct object_order *order, unsigned seconds, reader_fn done, void *arg,
+		 struct reader **out)
 {
 	const struct timeval limit = { .tv_sec = seconds };
 	struct reader *reader = calloc(1, sizeof(*reader));
 	int ends[2], ret;
 
-	if (!reader || olds > OBJECT_MAPS_MAX || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends)) {
-		ret = !reader ? -ENOMEM : olds > OBJECT_MAPS_MAX ? -E2BIG : -errno;
+	if (!reader || order->olds > OBJECT_MAPS_MAX || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends)) {
+		ret = !reader ? -ENOMEM : order->olds > OBJECT_MAPS_MAX ? -E2BIG : -errno;
 		free(reader);
 		return ret;
 	}
@@ -191,7 +190,7 @@ int reader_start(struct event_base *base, const void *data, size_t n, const stru
 	reader->arg = arg;
 	reader->pid = fork();
 	if (!reader->pid)
-		child(ends[1], data, n, old, olds);
+		child(ends[1], *order);
 	ret = reader->pid < 0 ? -errno : 0;
 	close(ends[1]);
 	if (!ret) {

@@ -14,9 +14,9 @@ struct reader;
  */
 typedef void (*reader_fn)(const struct object_answer *answer, const int *fds, struct keel_buffer *error, void *arg);
 
-/* data and old are read before this returns; the descriptors among old stay the caller's. 0 or -errno: then nothing is called. */
-int reader_start(struct event_base *base, const void *data, size_t n, const struct object_map *old, size_t olds,
-		 unsigned seconds, reader_fn done, void *arg, struct reader **out);
+/* The order is read before this returns; the descriptors of its old maps stay the caller's. 0 or -errno: then nothing is called. */
+int reader_start(struct event_base *base, const struct object_order *order, unsigned seconds, reader_fn done, void *arg,
+		 struct reader **out);
 /* Ends a child under way without a call. *reader may be NULL. */
 void reader_free(struct reader **reader);
 

@@ -26,6 +26,8 @@ static const struct keel_setting rows[] = {
 	  .help = "The most weighted instructions a millisecond that one extension of a member gets." },
 	{ "tenant.burst", KEEL_SETTING_NUMBER, AT(tenant_burst), "2000000", 1, UINT32_MAX,
 	  .help = "The most that one of them may save up." },
+	{ "tenant.memory", KEEL_SETTING_SIZE, AT(tenant_memory), "64M", 0, 1ull << 40,
+	  .help = "The most that the maps of one of them may take when they are full." },
 	{ "tenant.extensions", KEEL_SETTING_NUMBER, AT(tenant_extensions), "8", 1, OSNC_SPINE_EXTENSIONS_MAX,
 	  .help = "How many extensions a member may have on one device." },
 };

@@ -9,7 +9,7 @@ struct spined_settings {
 	char *pins;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
-	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_extensions;
+	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
 };
 
 extern const struct keel_settings spined_settings_table;
