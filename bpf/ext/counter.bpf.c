@@ -49,13 +49,13 @@ static __always_inline enum kind kind_of(const struct ethhdr *frame)
 SEC("spine/packet")
 int count_packet(struct xdp_md *packet)
 {
-	const struct ethhdr *frame = spine_octets(packet, 0, sizeof(*frame));
-	const __u32 kind = frame ? kind_of(frame) : OTHER;
+	const struct ethhdr *frame = spine_data(packet);
+	const __u32 kind = spine_has(packet, frame) ? kind_of(frame) : OTHER;
 	struct count *count = bpf_map_lookup_elem(&counts, &kind);
 
 	if (count) {
 		__sync_fetch_and_add(&count->packets, 1);
-		__sync_fetch_and_add(&count->octets, packet->data_end - packet->data);
+		__sync_fetch_and_add(&count->octets, bpf_xdp_get_buff_len(packet));
 	}
 	return SPINE_PASS;
 }
@@ -63,11 +63,15 @@ int count_packet(struct xdp_md *packet)
 SEC("spine/am/0")
 int tell(struct xdp_md *packet)
 {
-	struct spine_message *message = spine_message(packet);
-	const __u32 kind = message ? bpf_ntohl(message->argument[0]) : KINDS;
-	const struct count *count = bpf_map_lookup_elem(&counts, &kind);
+	struct spine_message *message = spine_data(packet);
+	const struct count *count;
+	__u32 kind;
 
-	if (!message || !count)
+	if (!spine_has(packet, message))
+		return SPINE_PASS;
+	kind = bpf_ntohl(message->argument[0]);
+	count = bpf_map_lookup_elem(&counts, &kind);
+	if (!count)
 		return SPINE_PASS;
 	message->argument[0] = bpf_htonl(count->packets >> 32);
 	message->argument[1] = bpf_htonl(count->packets);

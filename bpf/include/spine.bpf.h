@@ -10,7 +10,7 @@
  *	SEC("spine/fault")    after a fault of another handler
  *
  * which take a struct xdp_md * and return one of SPINE_PASS, SPINE_CONSUME, SPINE_REPLY, or what spine_forward() returned. All but the first see a
- * message: its header begins at data, see spine_message(). Documentation/guide/spine.md
+ * message: its header begins at spine_data(), see struct spine_message. Documentation/guide/spine.md
  * begins with a first one.
  */
 #ifndef SPINE_BPF_H
@@ -77,16 +77,26 @@ extern int spine_call(struct xdp_md *packet, __u32 callee) __ksym;
 /* ---- what is in a packet --------------------------------------------------------------------------------------- */
 
 /*
- * Its octets from at on, if there are n of them, or NULL; both are constants. The two loads are written out: compilers merge them into one from a computed
- * address, which the kernel refuses.
+ * Where its octets begin, and where they end. The loads are written out: compilers merge them into one from a computed address, which the kernel refuses.
  */
-static __always_inline void *spine_octets(const struct xdp_md *packet, __u32 at, __u32 n)
+static __always_inline void *spine_data(const struct xdp_md *packet)
 {
-	void *data, *end;
+	void *data;
 
-	asm volatile("%0 = *(u32 *)(%2 + 0)\n\t%1 = *(u32 *)(%2 + 4)" : "=&r"(data), "=r"(end) : "r"(packet));
-	return data + at + n > end ? NULL : data + at;
+	asm volatile("%0 = *(u32 *)(%1 + 0)" : "=r"(data) : "r"(packet));
+	return data;
 }
+
+static __always_inline void *spine_end(const struct xdp_md *packet)
+{
+	void *end;
+
+	asm volatile("%0 = *(u32 *)(%1 + 4)" : "=r"(end) : "r"(packet));
+	return end;
+}
+
+/* Whether the packet goes on to the end of *object; to be asked before that is touched. A pointer or NULL would not do: only root's programs may compare those. */
+#define spine_has(packet, object) ((const void *)((object) + 1) <= spine_end(packet))
 
 /* A message's header, in network order; Documentation/abi/osnc_spine.md says what is in it. */
 struct spine_message {
@@ -97,10 +107,5 @@ struct spine_message {
 	__be64 key;
 	__be32 argument[4];
 };
-
-static __always_inline struct spine_message *spine_message(const struct xdp_md *packet)
-{
-	return spine_octets(packet, 0, sizeof(struct spine_message));
-}
 
 #endif

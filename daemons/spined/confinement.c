@@ -70,21 +70,33 @@ static int leave_the_tree(void)
 
 /* ---- what it may ----------------------------------------------------------------------------------------------- */
 
-/*
- * Nobody, with what the kernel asks for to load a program of type XDP that calls a module's function: SYS_ADMIN for the module's type information. What
- * else that would allow is not among the system calls below.
- */
-static int drop_privileges(void)
+#define LOADING (1ull << CAP_BPF | 1ull << CAP_NET_ADMIN)
+#define TRUSTED (1ull << CAP_PERFMON | 1ull << CAP_SYS_ADMIN) /* either makes the verifier lenient */
+
+static long keep_capabilities(uint64_t kept)
 {
-	const uint64_t kept = 1ull << CAP_BPF | 1ull << CAP_PERFMON | 1ull << CAP_NET_ADMIN | 1ull << CAP_SYS_ADMIN;
 	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	const struct __user_cap_data_struct data[2] = {
 		{ .effective = (uint32_t)kept, .permitted = (uint32_t)kept },
 		{ .effective = (uint32_t)(kept >> 32), .permitted = (uint32_t)(kept >> 32) },
 	};
 
+	return syscall(SYS_capset, &header, data);
+}
+
+int confine_distrust(void)
+{
+	return keep_capabilities(LOADING) ? -errno : 0;
+}
+
+/*
+ * Nobody, with what the kernel asks for to load a program of type XDP that calls a module's function: SYS_ADMIN for the module's type information. What
+ * else that would allow is not among the system calls below.
+ */
+static int drop_privileges(void)
+{
 	if (prctl(PR_SET_KEEPCAPS, 1) || setgroups(0, NULL) || setresgid(NOBODY, NOBODY, NOBODY) ||
-	    setresuid(NOBODY, NOBODY, NOBODY) || syscall(SYS_capset, &header, data) ||
+	    setresuid(NOBODY, NOBODY, NOBODY) || keep_capabilities(LOADING | TRUSTED) ||
 	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL)) /* which another user id has cleared */
 		return -errno;
@@ -95,7 +107,7 @@ static const int calls[] = {
 	SYS_read,    SYS_write,  SYS_openat,     SYS_close,        SYS_fstat,      SYS_newfstatat, SYS_lseek,
 	SYS_pread64, SYS_mmap,   SYS_munmap,     SYS_mremap,       SYS_brk,        SYS_mprotect,   SYS_madvise,
 	SYS_fcntl,   SYS_dup3,   SYS_uname,      SYS_getrandom,    SYS_futex,      SYS_faccessat,  SYS_sendmsg,
-	SYS_exit,    SYS_getpid, SYS_exit_group, SYS_rt_sigreturn, SYS_faccessat2,
+	SYS_exit,    SYS_getpid, SYS_exit_group, SYS_rt_sigreturn, SYS_faccessat2, SYS_capset,
 #ifdef SYS_access
 	SYS_access,
 #endif

@@ -11,4 +11,10 @@
 /* For good, of this process, which has one thread and is root's. 0, or -errno with error: the process is in between and must end. */
 int confine(struct keel_buffer *error);
 
+/*
+ * After confine(), for good: programs are verified as a stranger's from now on. They cannot read what others left on the stack, learn the kernel's addresses, or
+ * reach its memory by speculation. No module's functions can be looked up any more. 0 or -errno.
+ */
+int confine_distrust(void);
+
 #endif

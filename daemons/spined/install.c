@@ -291,6 +291,7 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 		.old = old,
 		.olds = olds,
 		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
+		.trusted = !order->owner,
 		.processors = (uint32_t)sysconf(_SC_NPROCESSORS_CONF),
 	};
 

@@ -10,6 +10,8 @@
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 
+#include "daemons/spined/confinement.h"
+
 static struct object_answer *answer;
 
 /* The last words count: a verifier's verdict stands at the end of its log. */
@@ -121,10 +123,24 @@ static int prepare_programs(struct bpf_object *object)
 			return -EINVAL;
 		}
 		snprintf(handler->function, sizeof(handler->function), "%s", bpf_program__name(program));
-		bpf_program__set_type(program, BPF_PROG_TYPE_XDP);
 		answer->handlers++;
 	}
 	return answer->handlers ? 0 : fail(-ENOEXEC, "there is no handler in it: a function in a section spine/...");
+}
+
+/* libbpf has looked up the module's functions by now, and has loaded none of the programs. */
+static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *options, long trusted)
+{
+	return trusted ? 0 : confine_distrust();
+}
+
+/* All that read_section() takes. */
+static int claim_sections(bool trusted)
+{
+	LIBBPF_OPTS(libbpf_prog_handler_opts, options, .cookie = trusted, .prog_prepare_load_fn = before_load);
+	const int id = libbpf_register_prog_handler("spine+", BPF_PROG_TYPE_XDP, 0, &options);
+
+	return id < 0 ? id : 0;
 }
 
 /* ---- maps ------------------------------------------------------------------------------------------------------ */
@@ -203,6 +219,8 @@ static int load(const struct object_order *order, int *fds)
 	uint32_t i = 0;
 	int ret = take_notes(order->data, order->n);
 
+	if (!ret)
+		ret = claim_sections(order->trusted);
 	if (ret)
 		return ret;
 	object = bpf_object__open_mem(order->data, order->n, &options);

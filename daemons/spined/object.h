@@ -3,6 +3,7 @@
 #ifndef SPINED_OBJECT_H
 #define SPINED_OBJECT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemons/spined/manifest.h"
@@ -26,6 +27,7 @@ struct object_order {
 	size_t olds;
 	uint64_t memory;     /* octets that its maps may hold when they are full */
 	uint32_t processors; /* that the machine may have: the child cannot see that */
+	bool trusted;        /* it is root's; else see confine_distrust() */
 };
 
 struct object_handler {

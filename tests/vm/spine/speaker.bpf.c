@@ -8,9 +8,9 @@
 SEC("xdp")
 int answers(struct xdp_md *context)
 {
-	struct spine_message *message = spine_message(context);
+	struct spine_message *message = spine_data(context);
 
-	if (!message)
+	if (!spine_has(context, message))
 		return SPINE_PASS;
 	message->argument[0] = bpf_htonl(bpf_ntohl(message->argument[0]) + 1);
 	return SPINE_REPLY;
@@ -20,10 +20,10 @@ int answers(struct xdp_md *context)
 SEC("xdp")
 int relays(struct xdp_md *context)
 {
-	struct spine_message *message = spine_message(context);
+	struct spine_message *message = spine_data(context);
 	const int status = spine_send(context, 1, 1);
 
-	if (!message)
+	if (!spine_has(context, message))
 		return SPINE_PASS;
 	message->argument[0] = bpf_htonl(-status);
 	message->length = 0;

@@ -26,7 +26,7 @@ int on_packet(struct xdp_md *packet)
 	if (bpf_map_lookup_elem(&pinned, &key))
 		return SPINE_PASS;
 #endif
-	return SPINE_PASS;
+	return spine_forward(packet, 0);
 }
 
 char LICENSE[] SEC("license") = "GPL";
