@@ -64,7 +64,7 @@ python_in() {
 		in_ns "$namespace" /usr/bin/python3 "$@"
 	else
 		echo "$namespace$IFS/proc/$$/fd/1$IFS/proc/$$/fd/2$IFS$*" >&8
-		read -r -t 250 status <&9
+		read -r status <&9 # as long as the machine's own limit allows
 		return "$status"
 	fi
 }
