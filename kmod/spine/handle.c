@@ -130,12 +130,26 @@ static struct spine_endpoint *inherit(const struct binding *binding, u32 wanted)
 	return endpoint && endpoint->extension == old ? endpoint : NULL;
 }
 
+static bool owns(const struct spine_extension *extension, const struct spine_endpoint *endpoint)
+{
+	u32 i;
+
+	for (i = 0; i < extension->handles; i++)
+		if (is_own(&extension->handle[i]) && extension->handle[i].own == endpoint)
+			return true;
+	return false;
+}
+
 /* One that the extension makes, or takes over from that which it replaces, with all that others have asked there. */
 static int bind_own(const struct binding *binding, struct spine_handle *handle)
 {
 	const u32 wanted = number(binding, OSNC_SPINE_BINDING_ENDPOINT);
 	struct spine_endpoint *endpoint = inherit(binding, wanted);
 
+	if (owns(binding->extension, endpoint)) { /* each handle would remove it */
+		NL_SET_ERR_MSG(binding->extack, "bindings: one endpoint of its own twice");
+		return -EADDRINUSE;
+	}
 	if (!endpoint)
 		endpoint = spine_endpoint_own(binding->extension->device, wanted, key(binding));
 	else if (endpoint->key != key(binding))
