@@ -203,11 +203,13 @@ static void leave(struct spine_device *device)
 
 	mutex_lock(&spine_lock);
 	spine_generation++;
-	hash_del_rcu(&device->node);
-	/* out of sight first: only packets that are under way now may still have them */
-	set = rcu_replace_pointer(device->set, NULL, lockdep_is_held(&spine_lock));
+	/* while the device is still found: its own extensions' ticks and ends may call each other, too */
+	set = rcu_dereference_protected(device->set, lockdep_is_held(&spine_lock));
 	for (i = 0; set && i < set->count; i++)
 		spine_handle_follow(set->extension[i], NULL);
+	/* out of sight: only packets that are under way now may still have them */
+	hash_del_rcu(&device->node);
+	RCU_INIT_POINTER(device->set, NULL);
 	for (i = 0; set && i < set->count; i++)
 		spine_extension_end(set->extension[i]);
 	if (set)

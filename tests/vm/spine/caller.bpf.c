@@ -35,6 +35,22 @@ int calls(struct xdp_md *context)
 	return answer < 0 ? XDP_PASS : answer;
 }
 
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, int);
+} last_answer SEC(".maps");
+
+SEC("xdp")
+int calls_and_notes(struct xdp_md *context)
+{
+	const int zero = 0, answer = spine_call(context, 0);
+
+	bpf_map_update_elem(&last_answer, &zero, &answer, BPF_ANY);
+	return XDP_PASS;
+}
+
 SEC("xdp")
 int dispatches(struct xdp_md *context)
 {
