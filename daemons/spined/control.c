@@ -135,7 +135,7 @@ static int find(struct spined *spined, const json_t *request, json_t **out, stru
 	json_decref(all);
 	if (!*name || json_array_size(*out))
 		return 0;
-	json_decref(*out);
+	json_decref(keel_take(*out));
 	keel_buffer_printf(error, "there is no extension %s", name);
 	return -ENOENT;
 }
