@@ -115,8 +115,8 @@ static void device_list(struct keel_control_call *call, json_t *request, void *a
 
 /* ---- extensions ------------------------------------------------------------------------------------------------ */
 
-/* Those that the request means: of its device and name, where given. */
-static int find(struct spined *spined, const json_t *request, json_t **out, struct keel_buffer *error)
+/* Those that the request means: of its device and name, where given. A member sees his own only. */
+static int find(struct spined *spined, uid_t uid, const json_t *request, json_t **out, struct keel_buffer *error)
 {
 	const char *device = word(request, "device"), *name = word(request, "name");
 	json_t *all, *extension;
@@ -130,7 +130,8 @@ static int find(struct spined *spined, const json_t *request, json_t **out, stru
 		return ret;
 	*out = json_array();
 	json_array_foreach(all, i, extension)
-		if (!*name || !strcmp(word(extension, "name"), name))
+		if ((!*name || !strcmp(word(extension, "name"), name)) &&
+		    (!uid || json_integer_value(json_object_get(extension, "owner")) == uid))
 			json_array_append(*out, extension);
 	json_decref(all);
 	if (!*name || json_array_size(*out))
@@ -147,8 +148,39 @@ static void list(struct keel_control_call *call, json_t *request, void *arg)
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	ret = find(arg, request, &found, &error);
+	ret = find(arg, keel_control_uid(call), request, &found, &error);
 	answer(call, ret, ret ? NULL : json_pack("{s:o}", "extensions", found), &error);
+}
+
+static bool is_same(const json_t *one, const json_t *other, const char *member)
+{
+	return json_equal(json_object_get(one, member), json_object_get(other, member));
+}
+
+static bool is_owned(const json_t *endpoint, const json_t *extensions)
+{
+	json_t *extension, *handle;
+	size_t i, j;
+
+	json_array_foreach(extensions, i, extension)
+		json_array_foreach(json_object_get(extension, "handles"), j, handle)
+			if (json_object_get(handle, "own") && is_same(extension, endpoint, "device") &&
+			    is_same(handle, endpoint, "endpoint"))
+				return true;
+	return false;
+}
+
+/* Leaves those of a member's extensions. */
+static int keep_own(struct spined *spined, uid_t uid, json_t *endpoints, struct keel_buffer *error)
+{
+	json_t *extensions = NULL;
+	const int ret = find(spined, uid, NULL, &extensions, error);
+
+	for (size_t i = json_array_size(endpoints); i--;)
+		if (!is_owned(json_array_get(endpoints, i), extensions))
+			json_array_remove(endpoints, i);
+	json_decref(extensions);
+	return ret;
 }
 
 static void list_endpoints(struct keel_control_call *call, json_t *request, void *arg)
@@ -163,7 +195,9 @@ static void list_endpoints(struct keel_control_call *call, json_t *request, void
 	ret = *word(request, "device") ? link_find(word(request, "device"), &link, &error) : 0;
 	if (!ret)
 		ret = kernel_endpoints(&spined->kernel, link.index, &found, &error);
-	answer(call, ret, ret ? NULL : json_pack("{s:o}", "endpoints", found), &error);
+	if (!ret && keel_control_uid(call))
+		ret = keep_own(spined, keel_control_uid(call), found, &error);
+	answer(call, ret, json_pack("{s:o?}", "endpoints", found), &error);
 }
 
 static void remove_one(struct keel_control_call *call, json_t *request, void *arg)
@@ -182,13 +216,12 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 		ret = -EINVAL;
 	}
 	if (!ret)
-		ret = find(spined, request, &found, &error);
+		ret = find(spined, uid, request, &found, &error);
 	if (!ret)
 		owner = json_object_get(json_array_get(found, 0), "owner");
-	/* root removes for everyone; for others the kernel decides by their own number */
 	if (!ret)
 		ret = kernel_remove(&spined->kernel, link.index, word(request, "name"),
-				    uid ? uid : (uint32_t)json_integer_value(owner), &error);
+				    (uint32_t)json_integer_value(owner), &error);
 	if (!ret)
 		keel_log(KEEL_LOG_INFO, "extension removed", "device", link.name, "name", word(request, "name"), NULL);
 	if (!ret)
@@ -207,7 +240,7 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 
 	keel_buffer_init(&said, 0);
 	keel_buffer_init(&error, 0);
-	ret = find(spined, request, &found, &error);
+	ret = find(spined, uid, request, &found, &error);
 	if (!ret) {
 		explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
@@ -235,7 +268,7 @@ static void metrics(struct keel_control_call *call, json_t *request, void *arg)
 
 	keel_buffer_init(&error, 0);
 	keel_buffer_init(&text, 0);
-	ret = kernel_extensions(&spined->kernel, 0, &all, &error);
+	ret = find(spined, keel_control_uid(call), NULL, &all, &error);
 	if (!ret) {
 		ret = metrics_write(all, &text);
 		json_decref(all);
