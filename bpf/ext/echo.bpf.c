@@ -6,6 +6,7 @@
 
 SPINE_EXTENSION("echo");
 SPINE_OWN(0, "service", 7);
+SPINE_EXPORT(0);
 
 SEC("spine/am/0")
 int answer(struct xdp_md *message)

@@ -47,6 +47,8 @@
 	SPINE_NOTE(RATE, 0, rate, "");        \
 	SPINE_NOTE(BURST, 0, burst, "")
 #define SPINE_TICK(milliseconds) SPINE_NOTE(TICK, 0, milliseconds, "")
+/* Extensions of other owners may call the handler "spine/am/NUMBER", too. */
+#define SPINE_EXPORT(number) SPINE_NOTE(EXPORT, number, 0, "")
 
 /* What the extension reaches outside of itself: handles 0 to 255, bound by their names when it is installed. */
 #define SPINE_PEER(handle, name) SPINE_NOTE(PEER, handle, 0, name) /* another device, for spine_forward() */

@@ -114,6 +114,7 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 	wish->rate = manifest->rate;
 	wish->burst = manifest->burst;
 	wish->tick = manifest->tick;
+	wish->exports = manifest->exports;
 	if (order->owner) {
 		if (wish->priority < s->tenant_priority)
 			wish->priority = (uint32_t)s->tenant_priority;

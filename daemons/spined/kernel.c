@@ -25,12 +25,15 @@ const char *kernel_event_word(uint32_t event)
 static bool put_handler(struct nl_msg *message, const struct kernel_wish *wish, size_t i)
 {
 	const struct object_handler *handler = &wish->handler[i];
+	const bool exported = handler->event == OSNC_SPINE_ON_AM && handler->number < OSNC_SPINE_MESSAGES_MAX &&
+			      wish->exports & 1u << handler->number;
 	struct nlattr *nest = nla_nest_start(message, (int)i + 1);
 
 	return nest && !nla_put_u32(message, OSNC_SPINE_HANDLER_EVENT, handler->event) &&
 	       !nla_put_u32(message, OSNC_SPINE_HANDLER_PROGRAM_FD, (uint32_t)wish->fds[i]) &&
 	       (handler->event != OSNC_SPINE_ON_AM ||
 		!nla_put_u32(message, OSNC_SPINE_HANDLER_NUMBER, handler->number)) &&
+	       (!exported || !nla_put_flag(message, OSNC_SPINE_HANDLER_EXPORT)) &&
 	       (handler->event != OSNC_SPINE_ON_TICK || !wish->tick ||
 		!nla_put_u32(message, OSNC_SPINE_HANDLER_INTERVAL, wish->tick)) &&
 	       nla_nest_end(message, nest) >= 0;

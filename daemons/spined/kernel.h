@@ -15,6 +15,7 @@ struct kernel_wish {
 	const char *name;
 	uint32_t owner, priority;
 	uint32_t rate, burst, tick; /* 0: the default */
+	uint32_t exports;           /* as in struct manifest */
 	bool replace;
 	const struct object_handler *handler;
 	const int *fds; /* programs, one for each handler */

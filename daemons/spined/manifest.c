@@ -83,6 +83,11 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 		return take_number(note, 1, &out->burst, error);
 	case SPINE_NOTE_TICK:
 		return take_number(note, 1, &out->tick, error);
+	case SPINE_NOTE_EXPORT:
+		if (note->number >= OSNC_SPINE_MESSAGES_MAX)
+			return say(error, "a handler that is exported is 0 to 15", note);
+		out->exports |= 1u << note->number;
+		return 0;
 	case SPINE_NOTE_PEER:
 	case SPINE_NOTE_ENDPOINT:
 	case SPINE_NOTE_REMOTE:

@@ -27,6 +27,7 @@ struct manifest {
 	uint32_t priority;
 	uint32_t rate, burst; /* 0: the kernel's default */
 	uint32_t tick;        /* milliseconds; 0: none given */
+	uint32_t exports;     /* a bit for each handler of messages */
 	size_t imports;
 	struct manifest_import import[SPINE_MANIFEST_MAX];
 };

@@ -24,6 +24,8 @@ START_TEST(a_whole_one)
 		{ SPINE_NOTE_RATE, .value = 5000 },
 		{ SPINE_NOTE_BURST, .value = 70000 },
 		{ SPINE_NOTE_TICK, .value = 100 },
+		{ SPINE_NOTE_EXPORT, .number = 1 },
+		{ SPINE_NOTE_EXPORT, .number = 15 },
 		{ SPINE_NOTE_PEER, .number = 3, .name = "uplink" },
 		{ SPINE_NOTE_ENDPOINT, .number = 255, .name = "viewer" },
 		{ SPINE_NOTE_PEER, .number = 4, .value = 1, .name = "spare" },
@@ -36,6 +38,7 @@ START_TEST(a_whole_one)
 	ck_assert_uint_eq(manifest.rate, 5000);
 	ck_assert_uint_eq(manifest.burst, 70000);
 	ck_assert_uint_eq(manifest.tick, 100);
+	ck_assert_uint_eq(manifest.exports, 0x8002);
 	ck_assert_uint_eq(manifest.imports, 4);
 	ck_assert_str_eq(manifest.import[0].name, "uplink");
 	ck_assert_uint_eq(manifest.import[0].handle, 3);
