@@ -329,6 +329,15 @@ static int name_function(const struct enforcement *e, const struct access_labels
 													      : 0;
 }
 
+unsigned enforcement_function(const struct enforcement *e, const char *symbol)
+{
+	char padded[OSNC_ACCESS_FUNCTION] = "";
+	unsigned sid;
+
+	snprintf(padded, sizeof(padded), "%s", symbol);
+	return bpf_map_lookup_elem(bpf_map__fd(e->programs->maps.functions), padded, &sid) ? OSNC_SID_FUNCTION : sid;
+}
+
 int enforcement_remember(struct enforcement *e, const struct access_labels *labels)
 {
 	const int fd = bpf_map__fd(e->programs->maps.facts);

@@ -32,6 +32,8 @@ bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[
 
 /* Remembers what SIDs up to labels->count stand for. 0 or -errno: nothing may be labelled with them then. */
 int enforcement_remember(struct enforcement *e, const struct access_labels *labels);
+/* The SID of a function by its symbol; OSNC_SID_FUNCTION if no policy has named it. */
+unsigned enforcement_function(const struct enforcement *e, const char *symbol);
 /* Every decision that begins from the return on is made by the engine's matrix. */
 void enforcement_swap(struct enforcement *e, const struct access_engine *engine);
 /* Waits for those that had begun before; so does everything else that waits for RCU. */

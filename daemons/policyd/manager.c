@@ -140,6 +140,13 @@ static void on_decision(const struct osnc_access_record *record, const char *fun
 		record_decision(arg, record, function);
 }
 
+static unsigned on_function(const char *symbol, void *arg)
+{
+	const struct manager *m = arg;
+
+	return enforcement_function(m->enforcement, symbol);
+}
+
 /* Every tuple keeps the number that it had before the daemon ended. */
 static int restore(struct manager *m, struct keel_buffer *error)
 {
@@ -192,7 +199,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 {
 	const struct policyd_settings *s = m->settings;
 	const struct enforcement_face face = { on_decision, meeting_process, m };
-	const struct spine_face modules = { meeting_extension, on_decision, m };
+	const struct spine_face modules = { meeting_extension, on_function, on_decision, m };
 	const struct timeval second = { .tv_sec = 1 };
 	struct event_base *base = keel_service_base(m->service);
 	unsigned sids = (unsigned)s->identifiers;

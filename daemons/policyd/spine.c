@@ -39,6 +39,13 @@ static int send_message(struct spine *s, uint8_t command, int flags, const uint3
 	return ret < 0 ? ret : 0;
 }
 
+static unsigned label(const struct spine *s, uint32_t class, const char *name, uint32_t owner)
+{
+	if (class == OSNC_SID_FUNCTION)
+		return s->face.function(name, s->face.arg);
+	return s->face.label(class == OSNC_SID_EXTENSION, name, owner, s->face.arg);
+}
+
 static void answer(struct spine *s, struct nlattr **attrs)
 {
 	static const int attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_QUESTION, OSNC_ACCESS_ATTR_SID };
@@ -48,9 +55,8 @@ static void answer(struct spine *s, struct nlattr **attrs)
 	    !attrs[OSNC_ACCESS_ATTR_OWNER])
 		return;
 	values[1] = nla_get_u32(attrs[OSNC_ACCESS_ATTR_QUESTION]);
-	values[2] = s->face.label(nla_get_u32(attrs[OSNC_ACCESS_ATTR_CLASS]) == OSNC_SID_EXTENSION,
-				  nla_get_string(attrs[OSNC_ACCESS_ATTR_NAME]),
-				  nla_get_u32(attrs[OSNC_ACCESS_ATTR_OWNER]), s->face.arg);
+	values[2] = label(s, nla_get_u32(attrs[OSNC_ACCESS_ATTR_CLASS]), nla_get_string(attrs[OSNC_ACCESS_ATTR_NAME]),
+			  nla_get_u32(attrs[OSNC_ACCESS_ATTR_OWNER]));
 	/* what does not arrive is refused when its time is up */
 	send_message(s, OSNC_ACCESS_CMD_LABEL, 0, values, attributes, KEEL_COUNT(attributes));
 }

@@ -140,6 +140,11 @@ int spine_label(struct spine_extension *extension, struct net *net, u32 device, 
 	return 0;
 }
 
+int spine_label_function(const char *symbol, u32 *sid, struct netlink_ext_ack *extack)
+{
+	return ask(OSNC_SID_FUNCTION, symbol, 0, sid, extack);
+}
+
 /* ---- remembering ----------------------------------------------------------------------------------------------- */
 
 static struct question *find_kept(u32 class, const char *name, u32 owner)

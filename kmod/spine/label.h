@@ -24,6 +24,9 @@ int spine_label(struct spine_extension *extension, struct net *net, u32 device, 
  */
 int spine_label_recall(struct spine_extension *extension, struct spine_device *device, struct netlink_ext_ack *extack);
 
+/* The label of the function @symbol, "NAME" or "NAME [MODULE]"; waits as spine_label() does. */
+int spine_label_function(const char *symbol, u32 *sid, struct netlink_ext_ack *extack);
+
 /* The daemon's answer to @question. -ENOENT: nobody waits for it any more. */
 int spine_label_answer(u32 question, u32 sid);
 

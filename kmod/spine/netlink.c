@@ -8,6 +8,7 @@
 #include "kmod/compat/genl.h"
 #include "kmod/spine/device.h"
 #include "kmod/spine/endpoint.h"
+#include "kmod/spine/function.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
@@ -197,6 +198,8 @@ static int do_install(struct sk_buff *request, struct genl_info *info)
 	if (!ret)
 		ret = spine_label(attempt.extension, genl_info_net(info), number(info, OSNC_SPINE_ATTR_DEVICE, 0),
 				  info->attrs[OSNC_SPINE_ATTR_BINDINGS], info->extack);
+	if (!ret)
+		ret = spine_function_check(attempt.extension, info->extack);
 	if (!ret)
 		ret = enter(&attempt);
 	if (ret)

@@ -220,7 +220,7 @@ enum osnc_access_attribute {
 	OSNC_ACCESS_ATTR_STATE,    /* u32: a descriptor of the map "state" */
 	OSNC_ACCESS_ATTR_VECTORS,  /* u32: a descriptor of the map "vectors" */
 	OSNC_ACCESS_ATTR_QUESTION, /* u32 */
-	OSNC_ACCESS_ATTR_CLASS,    /* u32: OSNC_SID_EXTENSION or OSNC_SID_DEVICE */
+	OSNC_ACCESS_ATTR_CLASS,    /* u32: OSNC_SID_EXTENSION, OSNC_SID_DEVICE or OSNC_SID_FUNCTION */
 	OSNC_ACCESS_ATTR_NAME,     /* string */
 	OSNC_ACCESS_ATTR_OWNER,    /* u32: an extension's */
 	OSNC_ACCESS_ATTR_SID,      /* u32; one beyond the matrix: no identifier is left */

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/spine/function.h"
+
+#include <linux/filter.h>
+#include <linux/kallsyms.h>
+
+#include "kmod/spine/access.h"
+#include "kmod/spine/label.h"
+#include "kmod/spine/policy.h"
+
+/* Immediates of calls that were asked about; the contract lets in fewer different ones. */
+struct asked {
+	s32 target[64];
+	u32 count;
+};
+
+static bool is_new(struct asked *asked, s32 target)
+{
+	u32 i;
+
+	for (i = 0; i < asked->count; i++)
+		if (asked->target[i] == target)
+			return false;
+	if (asked->count < ARRAY_SIZE(asked->target))
+		asked->target[asked->count++] = target;
+	return true;
+}
+
+static int check_call(const struct spine_extension *extension, s32 target, struct netlink_ext_ack *extack)
+{
+	char symbol[KSYM_SYMBOL_LEN];
+	u32 sid;
+	int ret;
+
+	sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)target);
+	ret = spine_label_function(symbol, &sid, extack);
+	if (ret || spine_access(extension->sid, sid, OSNC_OP_USE_FUNCTION))
+		return ret;
+	spine_policy_refused++;
+	NL_SET_ERR_MSG(extack, "the access policy forbids the extension a function that it calls");
+	return -EACCES;
+}
+
+int spine_function_check(const struct spine_extension *extension, struct netlink_ext_ack *extack)
+{
+	struct asked asked = { .count = 0 };
+	int ret = 0;
+	u32 i, at;
+
+	if (!READ_ONCE(spine_matrix.copy))
+		return 0;
+	for (i = 0; i < extension->handlers && !ret; i++) {
+		const struct bpf_prog *prog = extension->handler[i].prog;
+
+		for (at = 0; at < prog->len && !ret; at++) {
+			const struct bpf_insn *insn = &prog->insnsi[at];
+
+			if (insn->code == (BPF_JMP | BPF_CALL) && insn->src_reg != BPF_PSEUDO_CALL &&
+			    is_new(&asked, insn->imm))
+				ret = check_call(extension, insn->imm, extack);
+		}
+	}
+	return ret;
+}
