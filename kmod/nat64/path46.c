@@ -89,7 +89,8 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 	}
 	if (unlikely(pass->flow.outer.ttl <= 1))
 		return NAT64_HOP_LIMIT;
-	exit->mtu = ip6_dst_mtu_maybe_forward(exit->dst, true);
+	/* as ip6_forward() has it */
+	exit->mtu = max_t(unsigned int, ip6_dst_mtu_maybe_forward(exit->dst, true), IPV6_MIN_MTU);
 	return fit(pass, skb, exit);
 }
 

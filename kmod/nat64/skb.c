@@ -173,7 +173,7 @@ static struct sk_buff *fragment(const struct sk_buff *skb, unsigned int at, unsi
 
 int nat64_skb_fragment6(struct sk_buff *skb, unsigned int limit, unsigned int reserve, struct sk_buff_head *list)
 {
-	const unsigned int payload = skb->len - FRONT, most = (limit - FRONT) & ~7U;
+	const unsigned int payload = skb->len - FRONT, most = (max_t(unsigned int, limit, FRONT + 8) - FRONT) & ~7U;
 	unsigned int at, len;
 
 	if (skb->ip_summed == CHECKSUM_PARTIAL && skb_checksum_help(skb))

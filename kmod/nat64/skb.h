@@ -65,7 +65,7 @@ bool nat64_skb_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsi
 void nat64_skb_apply(struct sk_buff *skb, const struct nat64_packet *packet, __be16 protocol);
 
 /*
- * Cuts an IPv6 packet that begins with IPv6 header and fragment header into fragments of at most limit octets (1280 or more), onto list; skb is gone.
+ * Cuts an IPv6 packet that begins with IPv6 header and fragment header into fragments of at most limit octets (but 8 of payload at least), onto list; skb is gone.
  * 0 or -ENOMEM (list empty then). Source: RFC 8200 4.5.
  */
 int nat64_skb_fragment6(struct sk_buff *skb, unsigned int limit, unsigned int reserve, struct sk_buff_head *list);
