@@ -102,6 +102,10 @@ bool nat64_skb_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsi
 {
 	const unsigned int room = skb_headroom(skb), need = growth + reserve;
 
+	/* what a tunnel leaves to the device is the sum of the packet inside: its own is whole, and the core must see it so */
+	if (skb->ip_summed == CHECKSUM_PARTIAL && unlikely(skb_checksum_start_offset(skb) != flow->outer.l4) &&
+	    !skb_is_gso(skb) && skb_checksum_help(skb))
+		return false;
 	/* the shared info of a GSO packet changes with the family: what a clone shares must be ours then */
 	if (likely(room >= need &&
 		   (!skb_cloned(skb) || (!skb_is_gso(skb) && skb_clone_writable(skb, written(skb, flow))))))
