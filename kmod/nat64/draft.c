@@ -454,6 +454,7 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 	struct nat64_plan plan;
 	u8 *front;
 	int ret;
+	u32 i;
 
 	if (draft->generation != nn->generation) {
 		NL_SET_ERR_MSG(extack, "the configuration was changed by another since this transaction began");
@@ -472,11 +473,12 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 		ret = PTR_ERR_OR_ZERO(snapshot);
 	}
 	kfree(front);
-	if (ret)
-		return ret;
-	ret = register_fronts(nn, &plan, extack);
+	if (!ret)
+		ret = register_fronts(nn, &plan, extack);
+	for (i = 0; i < draft->count; i++)
+		nat64_stateful_settle(draft->entry[i]->instance, !ret);
 	if (ret) {
-		if (snapshot)
+		if (!IS_ERR_OR_NULL(snapshot))
 			free_snapshot(snapshot);
 		unregister_fronts(nn);
 		return ret;

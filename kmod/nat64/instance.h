@@ -31,6 +31,7 @@ struct nat64_instance {
 	struct nat64_counters __percpu *counters;
 	struct nat64_mapcache __percpu *mapcache; /* of a stateless one */
 	struct nat64_stateful *stateful;          /* NULL: stateless, or without a pool4 yet */
+	struct nat64_stateful *prepared;          /* to be that if the commit under way succeeds */
 };
 
 /* 0 or -errno with extack. */

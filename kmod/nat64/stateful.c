@@ -98,7 +98,7 @@ static int begin(struct nat64_net *nn, struct nat64_instance *instance, const st
 	INIT_DELAYED_WORK(&stateful->work, collect);
 	mutex_init(&stateful->lock);
 	nat64_table_listen(stateful->table, 1 << NAT64_EVENT_BLOCK | 1 << NAT64_EVENT_BIB | 1 << NAT64_EVENT_SESSION);
-	instance->stateful = stateful;
+	instance->prepared = stateful;
 	return 0;
 }
 
@@ -149,9 +149,21 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 		NL_SET_ERR_MSG(extack, "pool4: a BIB entry that was added by hand would be left outside");
 		return -EBUSY;
 	}
-	nat64_pool_free(stateful->next); /* of a commit that failed */
 	stateful->next = pool;
 	return 0;
+}
+
+void nat64_stateful_settle(struct nat64_instance *instance, bool commits)
+{
+	if (!commits)
+		nat64_stateful_free(instance->prepared);
+	else if (instance->prepared)
+		smp_store_release(&instance->stateful, instance->prepared);
+	instance->prepared = NULL;
+	if (!commits && instance->stateful) {
+		nat64_pool_free(instance->stateful->next);
+		instance->stateful->next = NULL;
+	}
 }
 
 static void follow(struct nat64_stateful *stateful, struct nat64_rules *rules)

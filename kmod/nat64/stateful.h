@@ -25,6 +25,8 @@ struct nat64_stateful {
 /* With the namespace's lock held: makes the table, or the pool, that these rules need: all that can fail. 0 or -errno with extack. */
 int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance, struct nat64_rules *rules,
 			   struct netlink_ext_ack *extack);
+/* Before that lock is given back: what was prepared, if anything, is the instance's from now on, or is thrown away. */
+void nat64_stateful_settle(struct nat64_instance *instance, bool commits);
 /* The namespace's new snapshot is in force (either may be NULL): tables follow, those of instances that are gone stop. */
 void nat64_stateful_commit(struct nat64_net *nn, const struct nat64_snapshot *old, const struct nat64_snapshot *new);
 /* A device goes: no SYN that came by it is kept any longer. Under rcu_read_lock(); snapshot may be NULL. */
