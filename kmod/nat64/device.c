@@ -367,6 +367,11 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 
 	if (!data)
 		return 0;
+	/* rtnetlink has asked about the namespace that the device was moved to */
+	if (!ns_capable(device->home->net->user_ns, CAP_NET_ADMIN)) {
+		NL_SET_ERR_MSG(extack, "the device's instance is in a namespace that is not yours");
+		return -EPERM;
+	}
 	mutex_lock(&device->home->lock);
 	if (device->owns && name) {
 		NL_SET_ERR_MSG_ATTR(extack, name, "this device has an instance of its own");

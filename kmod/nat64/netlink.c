@@ -342,8 +342,8 @@ static const struct genl_ops operations[] = {
 };
 
 static const struct genl_multicast_group groups[] = {
-	[NAT64_GROUP_EVENTS] = { .name = OSNC_NAT64_GROUP_EVENTS },
-	[NAT64_GROUP_BLOCKS] = { .name = OSNC_NAT64_GROUP_BLOCKS },
+	[NAT64_GROUP_EVENTS] = { .name = OSNC_NAT64_GROUP_EVENTS, .flags = GENL_MCAST_CAP_NET_ADMIN },
+	[NAT64_GROUP_BLOCKS] = { .name = OSNC_NAT64_GROUP_BLOCKS, .flags = GENL_MCAST_CAP_NET_ADMIN },
 };
 
 struct genl_family nat64_family __ro_after_init = {
