@@ -6,6 +6,7 @@
 #include <linux/netfilter_ipv6.h>
 #include <linux/slab.h>
 
+#include "kmod/compat/queue.h"
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/path.h"
 
@@ -90,6 +91,9 @@ void nat64_hook_unregister(struct nat64_front *front)
 {
 	WRITE_ONCE(front->nn->fronts, front->nn->fronts - 1);
 	nf_unregister_net_hooks(front->nn->net, front->ops, ARRAY_SIZE(templates));
+	/* Who lists hooks may still read them; a packet that was in one may have been queued since, to go on in this module. */
+	synchronize_net();
+	nf_queue_nf_hook_drop(front->nn->net);
 	kfree(front->ops);
 	front->ops = NULL;
 }

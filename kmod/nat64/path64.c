@@ -396,7 +396,8 @@ unsigned int nat64_path64_local(const struct nat64_snapshot *snapshot, const str
 	if (skb->len > mtu && skb->ignore_df && !skb_is_gso(skb))
 		IP6CB(skb)->frag_max_size = mtu;
 	verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
-	if (verdict == NAT64_NOT_OURS || !within_pool6(&pass, skb)) {
+	/* what is held may be gone by now */
+	if (verdict == NAT64_NOT_OURS || (verdict != NAT64_FRAGMENT_HELD && !within_pool6(&pass, skb))) {
 		IP6CB(skb)->frag_max_size = 0;
 		return NF_ACCEPT;
 	}

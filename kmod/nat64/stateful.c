@@ -185,6 +185,11 @@ static void follow(struct nat64_stateful *stateful, struct nat64_rules *rules)
 	nat64_rules_put(before);
 }
 
+static int is_any(void *packet, const void *unused)
+{
+	return 1;
+}
+
 static void stop(struct nat64_stateful *stateful)
 {
 	struct nat64_rules *before;
@@ -198,6 +203,8 @@ static void stop(struct nat64_stateful *stateful)
 	/* Packets that still see the old snapshot; the namespace may be gone when the table is freed. */
 	synchronize_rcu();
 	nat64_telling_flush(&stateful->telling);
+	/* an open transaction may keep the table for long, and held SYNs would keep their devices */
+	nat64_table_release(stateful->table, is_any, NULL);
 	nat64_table_leave(stateful->table);
 	nat64_rules_put(before);
 }
