@@ -217,8 +217,10 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	ret = access_labels_init(&m->labels, &m->arena, sids);
 	if (!ret && m->enforcement)
 		ret = restore(m, error);
-	if (!ret)
-		ret = manager_load(m, s->policy, false, error);
+	/* with numbers missing, new ones would be given those of others */
+	if (ret)
+		return ret;
+	ret = manager_load(m, s->policy, false, error);
 	/* an older life's matrix decides as before: the daemon lives, so that the policy can be mended */
 	if (ret && m->enforcement && enforcement_generation(m->enforcement)) {
 		keel_log(KEEL_LOG_ERROR, "the policy is refused; the kernel keeps the last one", "why",

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "daemons/policyd/manager.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define NAMES_MOST 32 /* of extensions of one owner that are told apart: identifiers are for all */
+#define NAMES_MOST \
+	32 /* of extensions, or of programs that ask, of one owner that are told apart: identifiers are for all */
 
 static bool is_file(const char *path, const struct osnc_access_identity *identity)
 {
@@ -54,45 +56,60 @@ static unsigned label(struct manager *m, const struct policy_object *object)
 	return UINT32_MAX;
 }
 
-void meeting_process(const struct osnc_access_meeting *meeting, void *arg)
+/* Whether the object, with this name that a user has chosen, fits the kernel's map, can be read from there again, and can stand in an audit record. */
+static bool can_be_kept(const struct policy_object *object, const char *name)
 {
-	struct manager *m = arg;
-	struct policy_object process = { ACCESS_PROCESS, { NULL } };
-	char path[OSNC_ACCESS_TEXT], uid[12];
-	int ret;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_auto_t *utf8 = json_string(name);
 
-	/* labelled ahead of need, but the last quarter is for those who ask */
-	if (meeting->record.verdict != OSNC_ACCESS_PENDING &&
-	    m->labels.limit - m->labels.count < (m->labels.limit - OSNC_SID_FIRST_FREE) / 4)
-		return;
-	memcpy(path, meeting->path, sizeof(path));
-	path[sizeof(path) - 1] = '\0';
-	if (!*path)
-		find_path(&meeting->record, path);
-	snprintf(uid, sizeof(uid), "%u", meeting->record.identity.uid);
-	process.facts[ACCESS_PROCESS_EXE] = *path ? path : NULL;
-	process.facts[ACCESS_PROCESS_UID] = uid;
-	ret = enforcement_label(m->enforcement, &meeting->record.identity, label(m, &process));
-	if (ret)
-		keel_log(KEEL_LOG_ERROR, "a process stays without a label", "why", strerror(-ret), NULL);
+	for (; *name; name++)
+		if ((unsigned char)*name < ' ' || *name == 0x7f)
+			return false;
+	return utf8 && !policy_object_write(&access_vocabulary, object, &text) && text.len < OSNC_ACCESS_TEXT;
 }
 
-/* Whether the owner has as many names as he may; one of them may be this one. */
-static bool has_many(const struct manager *m, const char *name, const char *owner)
+/* Whether it is a new one of an owner who has as many as he may from the SID first on. name, owner: which facts those are. */
+static bool is_too_many(const struct manager *m, const struct policy_object *object, unsigned name, unsigned owner,
+			unsigned first)
 {
 	unsigned n = 0;
 
 	for (unsigned i = OSNC_SID_FIRST_FREE; i < m->labels.count; i++) {
 		const struct policy_object *o = &m->labels.objects[i];
 
-		if (o->class != ACCESS_EXTENSION || strcmp(o->facts[ACCESS_EXTENSION_OWNER], owner) != 0 ||
-		    !o->facts[ACCESS_EXTENSION_NAME])
+		if (o->class != object->class || !o->facts[name] || strcmp(o->facts[owner], object->facts[owner]) != 0)
 			continue;
-		if (!strcmp(o->facts[ACCESS_EXTENSION_NAME], name))
+		if (!strcmp(o->facts[name], object->facts[name]))
 			return false;
-		n++;
+		n += i >= first;
 	}
 	return n >= NAMES_MOST;
+}
+
+void meeting_process(const struct osnc_access_meeting *meeting, void *arg)
+{
+	struct manager *m = arg;
+	const unsigned reserve = m->labels.limit - (m->labels.limit - OSNC_SID_FIRST_FREE) / 4;
+	struct policy_object process = { ACCESS_PROCESS, { NULL } };
+	char path[OSNC_ACCESS_TEXT], uid[12];
+	int ret;
+
+	/* labelled ahead of need, but the last quarter is for those who ask */
+	if (meeting->record.verdict != OSNC_ACCESS_PENDING && m->labels.count > reserve)
+		return;
+	memcpy(path, meeting->path, sizeof(path));
+	path[sizeof(path) - 1] = '\0';
+	if (!*path)
+		find_path(&meeting->record, path);
+	snprintf(uid, sizeof(uid), "%u", meeting->record.identity.uid);
+	process.facts[ACCESS_PROCESS_EXE] = path;
+	process.facts[ACCESS_PROCESS_UID] = uid;
+	if (!*path || !can_be_kept(&process, path) ||
+	    (meeting->record.identity.uid && is_too_many(m, &process, ACCESS_PROCESS_EXE, ACCESS_PROCESS_UID, reserve)))
+		process.facts[ACCESS_PROCESS_EXE] = NULL;
+	ret = enforcement_label(m->enforcement, &meeting->record.identity, label(m, &process));
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "a process stays without a label", "why", strerror(-ret), NULL);
 }
 
 unsigned meeting_extension(bool extension, const char *name, unsigned owner, void *arg)
@@ -104,8 +121,10 @@ unsigned meeting_extension(bool extension, const char *name, unsigned owner, voi
 	snprintf(text, sizeof(text), "%u", owner);
 	if (extension) {
 		object.facts[ACCESS_EXTENSION_OWNER] = text;
-		if (has_many(m, name, text))
+		if (is_too_many(m, &object, ACCESS_EXTENSION_NAME, ACCESS_EXTENSION_OWNER, OSNC_SID_FIRST_FREE))
 			object.facts[ACCESS_EXTENSION_NAME] = NULL;
 	}
+	if (!can_be_kept(&object, name))
+		object.facts[0] = NULL;
 	return label(m, &object);
 }

@@ -70,6 +70,17 @@ static const char *operation_word(const struct manager *m, const struct osnc_acc
 	return access_vocabulary.classes[class].operations[r->operation];
 }
 
+/* A process chooses its name, and must not lose its records by one that is no UTF-8. */
+static json_t *command_text(const struct osnc_access_record *r)
+{
+	char text[sizeof(r->command)];
+	size_t n = 0;
+
+	for (; n < sizeof(text) && r->command[n]; n++)
+		text[n] = r->command[n] & 0x80 ? '?' : r->command[n];
+	return json_stringn(text, n);
+}
+
 void record_transfer(struct manager *m, const struct osnc_access_record *r)
 {
 	record_write(m, json_pack("{s:s, s:o, s:s, s:o, s:o, s:i}", "event", "transfer", "subject",
@@ -80,10 +91,10 @@ void record_transfer(struct manager *m, const struct osnc_access_record *r)
 
 void record_decision(struct manager *m, const struct osnc_access_record *r, const char *function)
 {
-	json_t *event = json_pack("{s:s, s:s, s:o, s:s, s:o, s:i, s:s, s:i}", "event", "decision", "verdict",
+	json_t *event = json_pack("{s:s, s:s, s:o, s:s, s:o, s:i, s:o, s:i}", "event", "decision", "verdict",
 				  r->verdict < KEEL_COUNT(verdicts) ? verdicts[r->verdict] : "unknown", "subject",
 				  object_text(m, r->source), "operation", operation_word(m, r), "object",
-				  object_text(m, r->target), "process", (int)r->process, "command", r->command,
+				  object_text(m, r->target), "process", (int)r->process, "command", command_text(r),
 				  "generation", (int)r->generation);
 	struct access_answer answer;
 

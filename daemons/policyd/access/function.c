@@ -47,6 +47,8 @@ static int take(struct access_labels *labels, const struct policy_matcher *match
 
 			if (!read_name(v, name) || (m && !read_name(m, module)))
 				return -EINVAL;
+			if (m && strlen(name) + strlen(" []") + strlen(module) >= OSNC_ACCESS_FUNCTION)
+				return -EINVAL;
 			ret = access_label(labels, &object, &sid);
 			m = m ? m->next : NULL;
 		} while (!ret && m);
