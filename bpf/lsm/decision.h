@@ -45,12 +45,33 @@ struct {
 	__type(value, __u32);
 } linkers SEC(".maps");
 
+#define REFUSALS_TOLD 1000 /* of one subject in a period of 2^30 ns */
+
+static struct refusals {
+	__u32 period, count;
+} refusals[OSNC_ACCESS_SIDS];
+
+/* Being refused takes no right, and must not fill the disk. Processors may miscount a little. */
+static bool is_flood(__u32 source)
+{
+	struct refusals *r = &refusals[source % OSNC_ACCESS_SIDS];
+	const __u32 period = bpf_ktime_get_ns() >> 30;
+
+	if (r->period != period)
+		*r = (struct refusals){ period, 0 };
+	return ++r->count > REFUSALS_TOLD;
+}
+
 /* function: of OSNC_ACCESS_FUNCTION octets; NULL: it is not about one. */
 static void tell(const struct osnc_access_state *s, const struct osnc_access_subject *subject, __u32 target,
 		 __u32 operation, __u32 verdict, const char *function)
 {
-	struct osnc_access_naming *naming = bpf_ringbuf_reserve(&records, sizeof(*naming), 0);
+	struct osnc_access_naming *naming = NULL;
 
+	/* the last eighth is for those who wait for a label */
+	if ((verdict != OSNC_ACCESS_REFUSED || !is_flood(subject ? subject->sid : 0)) &&
+	    bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7)
+		naming = bpf_ringbuf_reserve(&records, sizeof(*naming), 0);
 	if (!naming) {
 		count(OSNC_ACCESS_COUNT_LOST);
 		return;

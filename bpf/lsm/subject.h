@@ -9,8 +9,11 @@
 
 #include "kmod/include/uapi/linux/osnc_access.h"
 
+#define RECORDS_OCTETS (1 << 20)
+
+/* Every change of a file makes another one; what is forgotten is asked for again. */
 struct {
-	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 8192);
 	__type(key, struct osnc_access_identity);
 	__type(value, __u32);
@@ -18,7 +21,7 @@ struct {
 
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
-	__uint(max_entries, 1 << 20);
+	__uint(max_entries, RECORDS_OCTETS);
 } records SEC(".maps");
 
 struct {

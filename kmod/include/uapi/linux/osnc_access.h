@@ -103,7 +103,7 @@ enum osnc_access_verdict {
 
 /* ---- what the programs and the daemon tell each other ---------------------------------------------------- */
 
-#define OSNC_ACCESS_ABI 2 /* of everything below: maps of another one are not taken over */
+#define OSNC_ACCESS_ABI 3 /* of everything below: maps of another one are not taken over */
 #define OSNC_ACCESS_TEXT 256
 #define OSNC_ACCESS_FUNCTION \
 	64 /* octets of a function's name, "NAME" or "NAME [MODULE]"; longer ones are not told apart */
