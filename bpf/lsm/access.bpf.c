@@ -51,7 +51,7 @@ void BPF_PROG(on_exec, struct linux_binprm *bprm)
 	if (!subject)
 		return;
 	__builtin_memset(subject, 0, sizeof(*subject));
-	if (!shares_view(task) || bpf_d_path(&bprm->file->f_path, path, sizeof(path)) < 2)
+	if (!shares_view(task, bprm->file) || bpf_d_path(&bprm->file->f_path, path, sizeof(path)) < 2)
 		path[0] = '\0';
 	if (!(__u32)bpf_get_current_uid_gid() && !bpf_strncmp(path, sizeof(path), (const char *)manager_path)) {
 		subject->sid = OSNC_SID_MANAGER;

@@ -132,10 +132,13 @@ static struct osnc_access_subject *current_subject(void)
 	return subject;
 }
 
-/* A user can have mounts or a root folder of his own, with any name in them. */
-static bool shares_view(struct task_struct *task)
+/* A user can have mounts or a root folder of his own, with any name in them, and reach those from outside by /proc/PID/root. */
+static bool shares_view(struct task_struct *task, struct file *file)
 {
-	return view_root && (__u64)BPF_CORE_READ(task, nsproxy, mnt_ns) == view_mounts &&
+	const struct mount *mount = (void *)BPF_CORE_READ(file, f_path.mnt) - bpf_core_field_offset(struct mount, mnt);
+
+	return view_root && (__u64)BPF_CORE_READ(mount, mnt_ns) == view_mounts &&
+	       (__u64)BPF_CORE_READ(task, nsproxy, mnt_ns) == view_mounts &&
 	       (__u64)BPF_CORE_READ(task, fs, root.dentry) == view_root;
 }
 
