@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -70,15 +71,22 @@ static int open_key(const char *path, EVP_PKEY **out)
 
 /* ---- lines ----------------------------------------------------------------------------------------------- */
 
+/* All or nothing: the next line must not go on where a full disk has cut this one. */
 static int write_all(int fd, const char *data, size_t n)
 {
+	off_t written = 0;
+
 	while (n) {
 		const ssize_t done = write(fd, data, n);
 
 		if (done < 0 && errno == EINTR)
 			continue;
-		if (done < 0)
-			return -errno;
+		if (done < 0) {
+			const int ret = -errno;
+
+			return ftruncate(fd, lseek(fd, 0, SEEK_END) - written) ? -errno : ret;
+		}
+		written += done;
 		data += done;
 		n -= (size_t)done;
 	}
@@ -179,6 +187,8 @@ static int resume(struct audit *a)
 	off_t from;
 	ssize_t n;
 
+	if (flock(a->fd, LOCK_EX | LOCK_NB))
+		return errno == EWOULDBLOCK ? -EBUSY : -errno;
 	if (fstat(a->fd, &st))
 		return -errno;
 	from = st.st_size > LINE_MOST ? st.st_size - LINE_MOST : 0;
@@ -187,10 +197,12 @@ static int resume(struct audit *a)
 		return -errno;
 	tail[n] = '\0';
 	end = memrchr(tail, '\n', (size_t)n);
+	if (!end && from)
+		return -EBADMSG;
 	if (ftruncate(a->fd, end ? from + (end - tail) + 1 : 0))
 		return -errno;
 	if (!end)
-		return from ? -EBADMSG : 0;
+		return 0;
 	*end = '\0';
 	start = memrchr(tail, '\n', (size_t)(end - tail));
 	start = start ? start + 1 : tail;

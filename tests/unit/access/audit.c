@@ -3,9 +3,11 @@
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -148,6 +150,50 @@ START_TEST(another_key_is_noticed)
 }
 END_TEST
 
+START_TEST(a_full_disk_leaves_no_half_line)
+{
+	struct audit_report report;
+	struct rlimit before, full;
+	struct audit *audit;
+	int ret;
+
+	write_some(1);
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	getrlimit(RLIMIT_FSIZE, &before);
+	full = (struct rlimit){ read_text() + 10, before.rlim_max };
+	signal(SIGXFSZ, SIG_IGN);
+	setrlimit(RLIMIT_FSIZE, &full);
+	ret = audit_write(audit, json_pack("{s:s}", "event", "test"));
+	setrlimit(RLIMIT_FSIZE, &before);
+	ck_assert_int_eq(ret, -EFBIG);
+	audit_close(&audit);
+	ck_assert_int_eq(verify(&report), 0);
+}
+END_TEST
+
+START_TEST(a_long_tail_of_zeros_costs_no_record)
+{
+	struct audit *audit;
+	struct stat st;
+
+	write_some(1);
+	ck_assert_int_eq(truncate(path, 100000), 0);
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), -EBADMSG);
+	ck_assert_int_eq(stat(path, &st), 0);
+	ck_assert_int_eq(st.st_size, 100000);
+}
+END_TEST
+
+START_TEST(one_writer_at_a_time)
+{
+	struct audit *first, *second;
+
+	ck_assert_int_eq(audit_open(path, key, 3, &first, &error), 0);
+	ck_assert_int_eq(audit_open(path, key, 3, &second, &error), -EBUSY);
+	audit_close(&first);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("audit");
@@ -162,6 +208,9 @@ int main(void)
 	tcase_add_test(all, no_line_can_go);
 	tcase_add_test(all, a_cut_line_is_dropped);
 	tcase_add_test(all, another_key_is_noticed);
+	tcase_add_test(all, a_full_disk_leaves_no_half_line);
+	tcase_add_test(all, a_long_tail_of_zeros_costs_no_record);
+	tcase_add_test(all, one_writer_at_a_time);
 	suite_add_tcase(suite, all);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
