@@ -5,10 +5,12 @@
 #include <bpf/btf.h>
 #include <bpf/libbpf.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/membarrier.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -24,6 +26,7 @@
 	32 /* whoever is refused faster than records are written must not keep the daemon from all else */
 
 struct enforcement {
+	int folder; /* of the pins, locked */
 	struct access *programs;
 	struct ring_buffer *ring;
 	struct osnc_access_state *state;    /* mapped */
@@ -239,6 +242,14 @@ static bool boots_permissive(void)
 	return found;
 }
 
+static int take_folder(struct enforcement *e, const char *pins, struct stat *st, struct keel_buffer *error)
+{
+	e->folder = mkdir(pins, 0700) && errno != EEXIST ? -1 : open(pins, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (e->folder < 0 || fstat(e->folder, st))
+		return fail(error, pins, -errno);
+	return flock(e->folder, LOCK_EX | LOCK_NB) ? fail(error, "another policyd is running", -EBUSY) : 0;
+}
+
 int enforcement_open(const char *pins, unsigned sids, const struct enforcement_face *face, struct enforcement **out,
 		     struct keel_buffer *error)
 {
@@ -253,8 +264,9 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	e->state = MAP_FAILED;
 	e->vectors = MAP_FAILED;
 	libbpf_set_print(quiet);
-	ret = (mkdir(pins, 0700) && errno != EEXIST) || stat(pins, &st) ? fail(error, pins, -errno)
-									: load(e, pins, sids, error);
+	ret = take_folder(e, pins, &st, error);
+	if (!ret)
+		ret = load(e, pins, sids, error);
 	if (!ret) {
 		e->state->pins_inode = st.st_ino;
 		e->state->pins_device = major(st.st_dev) << 20 | minor(st.st_dev);
@@ -298,6 +310,7 @@ void enforcement_close(struct enforcement **enforcement)
 		munmap(e->vectors, e->size);
 	if (e->programs)
 		access__destroy(e->programs);
+	keel_close_at(&e->folder);
 	free(e);
 }
 

@@ -67,6 +67,9 @@ static int on_message(struct nl_msg *message, void *arg)
 	struct nlmsghdr *header = nlmsg_hdr(message);
 	struct spine *s = arg;
 
+	/* whoever has CAP_NET_ADMIN can send to this port, too */
+	if (nlmsg_get_src(message)->nl_pid)
+		return NL_SKIP;
 	/* a family has come or gone: perhaps it is the module's */
 	if (header->nlmsg_type == GENL_ID_CTRL)
 		spine_beat(s);
