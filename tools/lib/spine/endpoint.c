@@ -222,6 +222,7 @@ static void put(struct spine_endpoint *endpoint, struct pending *pending, int64_
 		memcpy(slot, &pending->slot, offsetof(struct osnc_spine_slot, payload) + pending->slot.length);
 		spine_ring_queue(&endpoint->ring);
 		pending->tries++;
+		pending->forgotten = 0; /* this copy may be taken */
 	}
 	pending->due = at + wait;
 	if (pending->due < endpoint->look)
