@@ -129,7 +129,7 @@ struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_v
 	return bib;
 
 no_port:
-	nat64_subscriber_put(table, bib->subscriber);
+	nat64_subscriber_refuse(table, bib->subscriber);
 no_subscriber:
 	kmem_cache_free(bibs, bib);
 	return NULL;
@@ -154,9 +154,9 @@ void nat64_bib_end(struct nat64_table *table, struct nat64_bib *bib, const struc
 		atomic_dec(&table->fixed);
 	else
 		nat64_subscriber_release(table, bib->subscriber, policy, bib->l4, bib->pool, bib->pool_port, now);
-	nat64_subscriber_put(table, bib->subscriber);
 	atomic_dec(&table->bibs);
 	bib_event(table, bib, 1);
+	nat64_subscriber_put(table, bib->subscriber);
 	call_rcu(&bib->rcu, bib_free_rcu);
 }
 

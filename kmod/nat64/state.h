@@ -265,6 +265,8 @@ enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct na
 struct nat64_subscriber *nat64_subscriber_get(struct nat64_table *table, const struct nat64_in6 *host);
 /* Counts one mapping out. */
 void nat64_subscriber_put(struct nat64_table *table, struct nat64_subscriber *subscriber);
+/* The same of a mapping that came to nothing. Who has nothing else is freed at once: forged sources must not pile up until the next sweep. */
+void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber *subscriber);
 /* A port for a new mapping, in one of its blocks with this mark or a new one. */
 enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_subscriber *subscriber,
 					 const struct nat64_visit *visit, enum nat64_l4 l4, __be32 *address,

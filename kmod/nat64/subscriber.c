@@ -511,6 +511,33 @@ static void free_blocks(struct nat64_table *table, struct nat64_subscriber *subs
 	}
 }
 
+/* Frees the subscriber at *at, and says so, if it has nothing. With its lock held. */
+static int forget(struct nat64_table *table, struct nat64_subscriber **at)
+{
+	struct nat64_subscriber *subscriber = *at;
+
+	if (subscriber->block || subscriber->bibs)
+		return 0;
+	*at = subscriber->next;
+	atomic_dec(&table->subscriber_count);
+	kfree(subscriber);
+	return 1;
+}
+
+void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber *subscriber)
+{
+	const u32 bucket = bucket_of(table, &subscriber->prefix);
+	struct nat64_subscriber **at = &table->subscribers[bucket];
+	spinlock_t *lock = bucket_lock(table, bucket);
+
+	spin_lock_bh(lock);
+	subscriber->bibs--;
+	while (*at != subscriber)
+		at = &(*at)->next;
+	forget(table, at);
+	spin_unlock_bh(lock);
+}
+
 void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct nat64_policy *policy, u32 now)
 {
 	struct nat64_subscriber **at = &table->subscribers[bucket], *subscriber;
@@ -519,13 +546,8 @@ void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct 
 	spin_lock_bh(lock);
 	while ((subscriber = *at)) {
 		free_blocks(table, subscriber, policy, now);
-		if (subscriber->block || subscriber->bibs) {
+		if (!forget(table, at))
 			at = &subscriber->next;
-			continue;
-		}
-		*at = subscriber->next;
-		atomic_dec(&table->subscriber_count);
-		kfree(subscriber);
 	}
 	spin_unlock_bh(lock);
 }

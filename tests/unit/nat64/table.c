@@ -477,6 +477,7 @@ START_TEST(pool_exhaustion_pairing_and_marks)
 	ck_assert_int_eq(world_6(&w, &b, UDP, 0, &mapped), NAT64_OK);
 	ck_assert_uint_eq(mapped.pool, address);
 	ck_assert_int_eq(world_6(&w, &c, UDP, 0, &mapped), NAT64_POOL_EXHAUSTED);
+	ck_assert_uint_eq(world_counts(&w).subscribers, 2);
 	/* A mark has addresses of its own, and only those. */
 	w.mark = 7;
 	ck_assert_int_eq(world_6(&w, &c, UDP, 0, &mapped), NAT64_OK);
