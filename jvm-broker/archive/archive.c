@@ -168,6 +168,9 @@ static enum archive_reason judge(struct directory *d)
 
 		directory_refuse(e, judge_name(e, d->a.kind == ARCHIVE_JIMAGE));
 		directory_refuse(e, judge_content(d, e));
+		/* java takes A.class/ where there is no A.class */
+		if (e->size && archive_entry_is_folder(e))
+			directory_refuse(e, ARCHIVE_REASON_NAME);
 		if (e->reason)
 			d->a.refused++;
 		else if (e->size > d->limits->total_size - d->a.total)

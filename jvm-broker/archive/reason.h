@@ -17,7 +17,7 @@
 	X(TOO_LARGE,       "too_large",        "the entries together are larger than the limit") \
 	X(MEMORY,          "memory",           "out of memory, or over the arena's limit") \
 	/* an entry */ \
-	X(NAME,            "name",             "a name that is empty, has a NUL or is not UTF-8") \
+	X(NAME,            "name",             "a name that is empty, has a NUL or is not UTF-8; a folder's name on an entry with content") \
 	X(TRAVERSAL,       "traversal",        "a name that leads out of the archive: absolute, with a drive, a backslash, or a part . or ..") \
 	X(DUPLICATE,       "duplicate",        "a name that an entry behind it has, which is the one that java takes") \
 	X(ENCRYPTED,       "encrypted",        "an encrypted entry") \

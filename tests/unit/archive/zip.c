@@ -276,7 +276,7 @@ START_TEST(names)
 		enum archive_reason reason;
 	} rows[] = {
 		{ "plain/name.class", 16, ARCHIVE_REASON_DUPLICATE },
-		{ "fold\xc3\xa9/", 7, ARCHIVE_REASON_NONE },
+		{ "fold\xc3\xa9/", 7, ARCHIVE_REASON_NAME }, /* it has content */
 		{ "..a/b..", 7, ARCHIVE_REASON_NONE },
 		{ "/etc/passwd", 11, ARCHIVE_REASON_TRAVERSAL },
 		{ "../up", 5, ARCHIVE_REASON_TRAVERSAL },
@@ -310,7 +310,7 @@ START_TEST(names)
 			      archive_reason_counter((enum archive_reason)a.entries[i].reason));
 		ck_assert_int_eq(archive_read(&a, &a.entries[i], inflater, &arena, &content), rows[i].reason);
 	}
-	ck_assert_uint_eq(a.refused, n - 4);
+	ck_assert_uint_eq(a.refused, n - 3);
 	ck_assert_ptr_eq(archive_find(&a, "plain/name.class", 16), &a.entries[n - 1]);
 }
 END_TEST
