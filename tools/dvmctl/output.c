@@ -13,13 +13,18 @@
 
 int output_open(struct output *o, const char *path)
 {
+	struct stat st;
+
 	*o = (struct output){ .fd = -1 };
 	keel_buffer_init(&o->octets, 0);
-	if (asprintf(&o->name, "%s.part", path) < 0) {
+	/* the file would take the place of a device or a pipe */
+	if (!stat(path, &st) && !S_ISREG(st.st_mode))
+		return S_ISDIR(st.st_mode) ? -EISDIR : -ENOTSUP;
+	if (asprintf(&o->name, "%s.%08x", path, arc4random()) < 0) {
 		o->name = NULL;
 		return -ENOMEM;
 	}
-	o->fd = open(o->name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	o->fd = open(o->name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 	return o->fd < 0 ? -errno : 0;
 }
 

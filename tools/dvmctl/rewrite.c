@@ -320,15 +320,19 @@ static int copy_file(const char *from, const char *to)
 	return ret;
 }
 
-static int path_into(struct job *job, const char *from, const char *to, unsigned depth);
+static void path_into(struct job *job, const char *from, const char *to, unsigned depth);
 
 static int folder_into(struct job *job, const char *from, const char *to, unsigned depth)
 {
 	struct dirent **names;
-	int n, ret = mkdir(to, 0777) && errno != EEXIST ? -errno : 0;
+	int n, ret = 0;
 
-	if (ret || depth > DEPTH_MAX)
-		return ret ?: -ELOOP;
+	if (depth > DEPTH_MAX)
+		return -ELOOP;
+	if (mkdir(to, 0777) && errno != EEXIST) {
+		complain(job, to, -errno);
+		return 0;
+	}
 	n = scandir(from, &names, no_dots, alphasort);
 	if (n < 0)
 		return -errno;
@@ -339,7 +343,7 @@ static int folder_into(struct job *job, const char *from, const char *to, unsign
 			     asprintf(&b, "%s/%s", to, names[i]->d_name) < 0))
 			ret = -ENOMEM;
 		if (!ret)
-			ret = path_into(job, a, b, depth + 1);
+			path_into(job, a, b, depth + 1);
 		free(a);
 		free(b);
 		free(names[i]);
@@ -353,8 +357,16 @@ static bool is_archive_name(const char *path)
 	return has_suffix(path, ".jar") || has_suffix(path, ".zip") || has_suffix(path, ".jmod");
 }
 
+/* It may lie in the folder that is read. */
+static bool is_output(const struct job *job, const struct stat *folder)
+{
+	struct stat st;
+
+	return !stat(job->given->output, &st) && st.st_dev == folder->st_dev && st.st_ino == folder->st_ino;
+}
+
 /* depth 0: an operand, which is opened whatever its name is; below a folder links are not followed */
-static int path_into(struct job *job, const char *from, const char *to, unsigned depth)
+static void path_into(struct job *job, const char *from, const char *to, unsigned depth)
 {
 	struct stat st;
 	int ret;
@@ -362,16 +374,15 @@ static int path_into(struct job *job, const char *from, const char *to, unsigned
 	if ((depth ? lstat(from, &st) : stat(from, &st)))
 		ret = -errno;
 	else if (S_ISDIR(st.st_mode))
-		return folder_into(job, from, to, depth);
+		ret = depth && is_output(job, &st) ? 0 : folder_into(job, from, to, depth);
 	else if (!S_ISREG(st.st_mode))
-		return 0;
+		return;
 	else if (!depth || is_class_name(from, strlen(from)) || is_archive_name(from))
 		ret = file_into(job, from, to);
 	else
 		ret = copy_file(from, to);
 	if (ret)
 		complain(job, from, ret);
-	return 0;
 }
 
 /* ---- summary --------------------------------------------------------------------------------------------------------------------------------- */
