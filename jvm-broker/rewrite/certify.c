@@ -143,6 +143,30 @@ static int certify_initialization(struct certifying *k)
 
 /* ---- classes ----------------------------------------------------------------------------------------------------------------------------- */
 
+#define FLAG "guard$certified"
+
+/* A name that no constant of the class has: else its own code could set the flag. */
+static uint16_t name_flag(struct rewrite *r)
+{
+	struct keel_buffer name;
+	uint16_t index;
+
+	keel_buffer_init(&name, 0);
+	keel_buffer_puts(&name, FLAG);
+	for (unsigned i = 1; i < r->from->constants_n; i++) {
+		const struct classfile_text text = classfile_utf8(r->from, (uint16_t)i);
+
+		if (text.len < strlen(FLAG) || memcmp(text.data, FLAG, strlen(FLAG)))
+			continue;
+		while (name.len <= text.len && !name.failed)
+			keel_buffer_putc(&name, '$');
+	}
+	r->pool.failed = r->pool.failed ?: name.failed;
+	index = classfile_pool_utf8(&r->pool, name.data, name.len);
+	keel_buffer_free(&name);
+	return index;
+}
+
 /*
  * private static void guard$N() {
  *	if (!guard$certified) {
@@ -154,8 +178,7 @@ static int certify_initialization(struct certifying *k)
 static int make_guard(struct certifying *k, uint16_t *guard)
 {
 	struct classfile_pool *pool = &k->r->pool;
-	const uint16_t name = classfile_pool_utf8(pool, "guard$certified", 15),
-		       type = classfile_pool_utf8(pool, "Z", 1),
+	const uint16_t name = name_flag(k->r), type = classfile_pool_utf8(pool, "Z", 1),
 		       field = classfile_pool_entry(pool, CLASSFILE_FIELDREF, k->r->from->this_class,
 						    classfile_pool_entry(pool, CLASSFILE_NAME_AND_TYPE, name, type));
 	const uint32_t end = 6 + (uint32_t)k->calls.len + 4;
