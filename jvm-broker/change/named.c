@@ -59,7 +59,7 @@ bool named_call(void *arg, const struct classfile_reference_parts *callee)
 			  : 0;
 
 	if (!arg || n < 0 || n >= (int)sizeof(name))
-		return !arg;
+		return true; /* a long name is no way past a guard */
 	replace(name, '/', '.');
 	return named_matches(arg, name);
 }

@@ -10,6 +10,7 @@
 #include "jvm-broker/rewrite/call.h"
 
 #define REFERENCE 4          /* octets of a reference in an array, as HotSpot has them up to 32 GB */
+#define HEADER 16            /* octets of an array without its elements */
 #define STATIC_CODE_SINCE 52 /* class file version: interfaces may have static methods */
 #define NAME_MAX 256
 
@@ -128,9 +129,9 @@ static int tick_arrays(struct metering *m, unsigned method, const uint8_t *code,
 	const struct classfile *c = m->r->from;
 	const uint8_t dimensions = code[pc + 3];
 	const struct classfile_text type = classfile_name_of(c, classfile_u16(code + pc + 1));
-	uint8_t octets[6 * UINT8_MAX + 16], call[4] = { 0 }; /* the last is a nop */
+	uint8_t octets[14 * UINT8_MAX + 16], call[4] = { 0 }; /* the last is a nop */
 	struct rewrite_body body = { .octets = octets,
-				     .max_stack = (uint16_t)(dimensions + 4),
+				     .max_stack = (uint16_t)(dimensions + 6),
 				     .max_locals = dimensions };
 	struct keel_buffer descriptor;
 	uint16_t guard;
@@ -138,16 +139,21 @@ static int tick_arrays(struct metering *m, unsigned method, const uint8_t *code,
 
 	if (type.len <= dimensions || (c->access & CLASSFILE_INTERFACE && c->major < STATIC_CODE_SINCE))
 		return tick(m, method, pc, REWRITE_BEFORE, OBJECT, NULL, 0);
-	octets[body.len++] = CLASSFILE_OP_BIPUSH;
-	octets[body.len++] = width_of(type.data[dimensions]);
-	octets[body.len++] = CLASSFILE_OP_I2L;
+	/* level by level: the arrays above take memory where the last ones are empty, too */
+	octets[body.len++] = CLASSFILE_OP_LCONST_1;
 	for (unsigned i = 0; i < dimensions; i++) {
 		octets[body.len++] = CLASSFILE_OP_ILOAD;
 		octets[body.len++] = (uint8_t)i;
 		octets[body.len++] = CLASSFILE_OP_I2L;
 		octets[body.len++] = CLASSFILE_OP_LMUL;
+		octets[body.len++] = CLASSFILE_OP_DUP2;
+		octets[body.len++] = CLASSFILE_OP_BIPUSH;
+		octets[body.len++] = i + 1 < dimensions ? REFERENCE + HEADER : width_of(type.data[dimensions]);
+		octets[body.len++] = CLASSFILE_OP_I2L;
+		octets[body.len++] = CLASSFILE_OP_LMUL;
+		body.len += rewrite_put_indexed(octets + body.len, CLASSFILE_OP_INVOKESTATIC, method_of(m, OCTETS));
 	}
-	body.len += rewrite_put_indexed(octets + body.len, CLASSFILE_OP_INVOKESTATIC, method_of(m, OCTETS));
+	octets[body.len++] = CLASSFILE_OP_POP2;
 	for (unsigned i = 0; i < dimensions; i++) {
 		octets[body.len++] = CLASSFILE_OP_ILOAD;
 		octets[body.len++] = (uint8_t)i;
@@ -248,6 +254,19 @@ static int tick_handlers(struct metering *m, unsigned method, const struct class
 
 /* ---- instructions ------------------------------------------------------------------------------------------------------------------------ */
 
+static bool is_start(struct classfile_text name, struct classfile_text descriptor)
+{
+	return CLASSFILE_TEXT_IS(name, "start") && CLASSFILE_TEXT_IS(descriptor, "()V");
+}
+
+/* super.start() in start() was counted where that was called. */
+static bool may_start(const struct classfile *c, unsigned method, uint8_t opcode)
+{
+	if (opcode != CLASSFILE_OP_INVOKESPECIAL)
+		return opcode != CLASSFILE_OP_INVOKESTATIC;
+	return !is_start(classfile_utf8(c, c->methods[method].name), classfile_utf8(c, c->methods[method].descriptor));
+}
+
 static int tick_call(struct metering *m, unsigned method, const uint8_t *code, uint32_t pc)
 {
 	static const uint8_t dup = CLASSFILE_OP_DUP;
@@ -255,8 +274,7 @@ static int tick_call(struct metering *m, unsigned method, const uint8_t *code, u
 
 	if (classfile_reference(m->r->from, classfile_u16(code + pc + 1), &callee))
 		return -EINVAL;
-	if (code[pc] == CLASSFILE_OP_INVOKEVIRTUAL && CLASSFILE_TEXT_IS(callee.name, "start") &&
-	    CLASSFILE_TEXT_IS(callee.descriptor, "()V"))
+	if (is_start(callee.name, callee.descriptor) && may_start(m->r->from, method, code[pc]))
 		return tick(m, method, pc, REWRITE_BEFORE, START, &dup, 1);
 	for (size_t i = 0; i < sizeof(openers) / sizeof(*openers); i++)
 		if (classfile_text_is(callee.name, openers[i].name, strlen(openers[i].name)) &&
@@ -282,6 +300,7 @@ static int tick_instruction(struct metering *m, unsigned method, const uint8_t *
 	case CLASSFILE_OP_INVOKEVIRTUAL:
 	case CLASSFILE_OP_INVOKESPECIAL:
 	case CLASSFILE_OP_INVOKESTATIC:
+	case CLASSFILE_OP_INVOKEINTERFACE:
 		return tick_call(m, method, code, pc);
 	default:
 		return leads_back(code, pc) ? tick(m, method, pc, REWRITE_ONWARD, TICK, NULL, 0) : 0;

@@ -22,8 +22,9 @@
 /* clang-format off */
 /* Threads that count at the same time may count one for two; that there was too much is seen by all. */
 static const char meter[] =
-	"field 73 over " STRING "\n"
-	"field 9 work J $0 \n field 9 octets J $1 \n field 9 threads J $2 \n field 9 resources J $3 \n"
+	"field 74 over " STRING "\n"
+	"field 10 work J $0 \n field 10 octets J $1 \n field 10 threads J $2 \n field 10 resources J $3 \n"
+	"method 9 workLeft ()J 2 0 \n getstatic @Meter.work J | lreturn | end \n"
 	/* a method is called, or a loop goes round */
 	"method 9 tick ()V 4 0 \n"
 	TAKE("work", "lconst_1", "work")

@@ -14,7 +14,7 @@ public final class Hooked {
 
 			System.err.println(hook.getField("entered").getLong(null) + " " + hook.getField("left").getLong(null) + " "
 					+ hook.getField("guarded").getLong(null) + " "
-					+ (Long.MAX_VALUE - Class.forName("java.lang.Meter").getField("work").getLong(null)));
+					+ (Long.MAX_VALUE - (Long) Class.forName("java.lang.Meter").getMethod("workLeft").invoke(null)));
 		}
 	}
 }

@@ -14,6 +14,21 @@ final class Metered {
 		return a + b;
 	}
 
+	interface Starting {
+		void start();
+	}
+
+	static final class Own extends Thread implements Starting {
+		@Override
+		public void start() {
+			super.start();
+		}
+
+		void begin() {
+			super.start();
+		}
+	}
+
 	/** What is counted here stands in Meters. */
 	static int counted() throws Exception {
 		int sum = 0;
@@ -26,6 +41,9 @@ final class Metered {
 		final Thread thread = new Thread();
 		thread.start();
 		thread.join();
+		final Starting starting = new Own();
+		starting.start();
+		new Own().begin();
 		new FileInputStream("/dev/null").close();
 		synchronized (kept) {
 			return sum + kept.length;

@@ -9,7 +9,12 @@ public final class Meters {
 	}
 
 	private static Field field(String name) throws Exception {
-		return Class.forName("dvm.Meter").getField(name);
+		final Field field = Class.forName("dvm.Meter").getDeclaredField(name);
+
+		if (field.canAccess(null))
+			throw new AssertionError("whoever is metered can set " + name);
+		field.setAccessible(true);
+		return field;
 	}
 
 	private static void reset(long limit) throws Exception {
