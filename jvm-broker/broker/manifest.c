@@ -197,10 +197,10 @@ static void put_class_path(struct keel_buffer *out, struct text before, const ch
 	struct keel_buffer whole;
 
 	keel_buffer_init(&whole, 0);
-	keel_buffer_append(&whole, before.at, before.len);
+	keel_buffer_puts(&whole, more ?: "");
 	if (before.len && more)
 		keel_buffer_putc(&whole, ' ');
-	keel_buffer_puts(&whole, more ?: "");
+	keel_buffer_append(&whole, before.at, before.len);
 	if (whole.failed)
 		out->failed = whole.failed;
 	else if (whole.len)

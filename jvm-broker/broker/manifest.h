@@ -21,7 +21,7 @@ struct manifest_entry {
 
 /* Attributes of the main section that are the site's; NULL = none. */
 struct manifest_site {
-	const char *class_path; /* is added to what Class-Path there is */
+	const char *class_path; /* is put in front of what Class-Path there is */
 	const char *removed;
 	const char *policy;
 };

@@ -53,6 +53,7 @@ int policy_init(const struct broker_settings *s, struct policy *out, struct keel
 	struct policy p = { .limits = { limit(s->work), limit(s->octets), limit(s->threads), limit(s->resources) },
 			    .passes = { .meter = s->work || s->octets || s->threads || s->resources,
 					.certify = s->certify,
+					.reserves = true,
 					.failing = s->replace,
 					.there = s->replace },
 			    .calls = policy_join(s->guarded) };

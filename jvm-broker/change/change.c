@@ -290,6 +290,8 @@ struct change change_class(const struct passes *passes, const uint8_t *octets, s
 		change.outcome = CHANGE_UNREAD;
 	else if (c.access & CLASSFILE_MODULE_FLAG && c.major >= 53)
 		change_module(&c, arena, out, &change);
+	else if (passes->reserves && rewrite_runtime_has(passes->runtime, classfile_name_of(&c, c.this_class)))
+		change = (struct change){ CHANGE_REFUSED, REWRITE_REASON_RESERVED, .pass = "runtime", .method = -1 };
 	else if (judge(&c, arena, &result))
 		change.outcome = CHANGE_UNJUDGED;
 	else if (passes->failing && (result.n || fails_there(passes, &c, arena, &result)))

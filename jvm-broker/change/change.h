@@ -21,6 +21,7 @@ struct passes {
 	struct universe_scratch *scratch;
 	bool failing;     /* what is unsound by itself is put in the place of by a class that throws */
 	bool there;       /* and what is unsound in the universe, if nothing is missing there that would tell */
+	bool reserves;    /* classes of the runtime's names are refused */
 	bool verify_each; /* judge after each pass, not only after the last */
 };
 

@@ -328,18 +328,11 @@ static int meter_method(struct metering *m, unsigned method)
 static bool is_untouched(const struct metering *m)
 {
 	const struct classfile_text name = classfile_name_of(m->r->from, m->r->from->this_class);
-	char ours[NAME_MAX];
 
 	for (size_t i = 0; i < sizeof(untouched) / sizeof(*untouched); i++)
 		if (classfile_text_is(name, untouched[i], strlen(untouched[i])))
 			return true;
-	for (unsigned i = 0; i < REWRITE_RUNTIME_N; i++) {
-		const int n = snprintf(ours, sizeof(ours), "%s%s", m->package, rewrite_runtime_name(i));
-
-		if (classfile_text_is(name, ours, (size_t)n))
-			return true;
-	}
-	return false;
+	return rewrite_runtime_has(m->package, name);
 }
 
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks_n)

@@ -19,6 +19,7 @@
 	X(POOL_FULL,      "4.1",    "pool_full",       "the class would have more than 65534 constants") \
 	X(MEMBERS_FULL,   "4.1",    "members_full",    "the class would have more than 65535 fields or methods") \
 	X(TEXT,           "4.4.7",  "text",            "a constant's text would be longer than 65535 octets") \
+	X(RESERVED,       "",       "reserved",        "the class has the name of one of the runtime's, and would be called in its place") \
 	X(MEMORY,         "",       "memory",          "out of memory, or over the arena's limit")
 /* clang-format on */
 

@@ -199,3 +199,16 @@ enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char 
 	keel_buffer_free(&begun);
 	return reason;
 }
+
+bool rewrite_runtime_has(const char *package, struct classfile_text name)
+{
+	char ours[REWRITE_PACKAGE_MAX + 32];
+
+	for (unsigned i = 0; i < REWRITE_RUNTIME_N; i++) {
+		const int n = snprintf(ours, sizeof(ours), "%s%s", package, rewrite_runtime_name(i));
+
+		if (classfile_text_is(name, ours, (size_t)n))
+			return true;
+	}
+	return false;
+}

@@ -34,6 +34,8 @@ struct rewrite_limits {
 
 /* "Meter" */
 const char *rewrite_runtime_name(enum rewrite_runtime which);
+/* Is it the name of one of them in package ("a/b/", at most REWRITE_PACKAGE_MAX octets)? */
+bool rewrite_runtime_has(const char *package, struct classfile_text name);
 /* Appends the class file, in a package "" or "a/b/"; limits: the meter's. NONE or why not. */
 enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char *package,
 					 const struct rewrite_limits *limits, struct keel_arena *arena,
