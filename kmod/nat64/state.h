@@ -278,6 +278,30 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber *subscriber,
 			      const struct nat64_policy *policy, enum nat64_l4 l4, __be32 address, __be16 port,
 			      u32 now);
+
+/* Over the subscribers of a bucket, and their blocks. */
+static inline spinlock_t *nat64_subscriber_lock(struct nat64_table *table, u32 bucket)
+{
+	return &table->subscriber_locks[bucket & (NAT64_SUBSCRIBER_LOCKS - 1)];
+}
+
+/* address, port: in host order. */
+static inline int nat64_block_has(const struct nat64_block *block, u32 address, u16 port)
+{
+	return block->place.address == address && port >= block->first && port - block->first < block->ports.count;
+}
+
+/* The one that has this port, or NULL. With its lock held. */
+static inline struct nat64_block *nat64_subscriber_block(struct nat64_subscriber *subscriber, u32 address, u16 port)
+{
+	struct nat64_block *block;
+
+	for (block = subscriber->block; block; block = block->next)
+		if (nat64_block_has(block, address, port))
+			return block;
+	return NULL;
+}
+
 /* Keeps a port for a mapping by hand, out of all blocks: 0, -EEXIST (somebody has it), -ENOMEM. */
 int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port);
 void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_policy *policy, enum nat64_l4 l4,

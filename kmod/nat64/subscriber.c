@@ -21,14 +21,9 @@ static u32 bucket_of(const struct nat64_table *table, const struct nat64_in6 *pr
 	return hsiphash(prefix, sizeof(*prefix), &table->key) & (NAT64_SUBSCRIBER_BUCKETS - 1);
 }
 
-static spinlock_t *bucket_lock(struct nat64_table *table, u32 bucket)
-{
-	return &table->subscriber_locks[bucket & (NAT64_SUBSCRIBER_LOCKS - 1)];
-}
-
 static spinlock_t *lock_of(struct nat64_table *table, const struct nat64_subscriber *subscriber)
 {
-	return bucket_lock(table, bucket_of(table, &subscriber->prefix));
+	return nat64_subscriber_lock(table, bucket_of(table, &subscriber->prefix));
 }
 
 /* The bucket of a host's subscriber; prefix is filled. */
@@ -54,7 +49,7 @@ struct nat64_subscriber *nat64_subscriber_get(struct nat64_table *table, const s
 {
 	struct nat64_in6 prefix;
 	const u32 bucket = place_of(table, host, &prefix);
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	struct nat64_subscriber *subscriber;
 
 	spin_lock_bh(lock);
@@ -85,11 +80,6 @@ void nat64_subscriber_put(struct nat64_table *table, struct nat64_subscriber *su
 
 /* ---- blocks ----------------------------------------------------------------------------------- */
 
-static int block_has(const struct nat64_block *block, u32 address, u16 port)
-{
-	return block->place.address == address && port >= block->first && port - block->first < block->ports.count;
-}
-
 static void describe(const struct nat64_table *table, const struct nat64_subscriber *subscriber,
 		     const struct nat64_block *block, struct nat64_event *event)
 {
@@ -118,7 +108,7 @@ static void block_event(struct nat64_table *table, const struct nat64_subscriber
 
 int nat64_subscriber_block_below(struct nat64_table *table, u32 bucket, u64 id, struct nat64_event *event)
 {
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	struct nat64_subscriber *subscriber;
 	const struct nat64_block *block;
 	u64 highest = 0;
@@ -168,7 +158,7 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 	block->id = atomic64_inc_return(&table->next_id);
 	nat64_ports_init(&block->ports, nat64_range_count(range, block->place.block), visit->now);
 	for (reserved = table->reserved; reserved; reserved = reserved->next)
-		if (block_has(block, reserved->address, reserved->port))
+		if (nat64_block_has(block, reserved->address, reserved->port))
 			nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first);
 	return 0;
 }
@@ -325,7 +315,7 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 {
 	struct nat64_in6 prefix;
 	const u32 bucket = place_of(table, host, &prefix);
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	enum nat64_verdict verdict = NAT64_OK;
 	struct nat64_subscriber *subscriber;
 	u32 sessions = 0, blocks = 0;
@@ -348,16 +338,6 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 	return verdict;
 }
 
-static struct nat64_block *block_of(struct nat64_subscriber *subscriber, u32 address, u16 port)
-{
-	struct nat64_block *block;
-
-	for (block = subscriber->block; block; block = block->next)
-		if (block_has(block, address, port))
-			return block;
-	return NULL;
-}
-
 void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber *subscriber,
 			      const struct nat64_policy *policy, enum nat64_l4 l4, __be32 address, __be16 port, u32 now)
 {
@@ -365,7 +345,7 @@ void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber
 	struct nat64_block *block;
 
 	spin_lock_bh(lock);
-	block = block_of(subscriber, be32_to_cpu(address), be16_to_cpu(port));
+	block = nat64_subscriber_block(subscriber, be32_to_cpu(address), be16_to_cpu(port));
 	if (block)
 		nat64_ports_release(&block->ports, l4, be16_to_cpu(port) - block->first, now,
 				    policy->lifetimes.hold_down);
@@ -379,111 +359,10 @@ int nat64_subscriber_lost(struct nat64_table *table, struct nat64_subscriber *su
 	int lost;
 
 	spin_lock_bh(lock);
-	block = block_of(subscriber, be32_to_cpu(address), be16_to_cpu(port));
+	block = nat64_subscriber_block(subscriber, be32_to_cpu(address), be16_to_cpu(port));
 	lost = !block || block->dying;
 	spin_unlock_bh(lock);
 	return lost;
-}
-
-/* ---- ports of mappings by hand ---------------------------------------------------------------- */
-
-/* Blocks made after the reservation was listed (born > limit) know of it. */
-static int reserve_in_bucket(struct nat64_table *table, u32 bucket, const struct nat64_reserved *reserved, u64 limit)
-{
-	spinlock_t *lock = bucket_lock(table, bucket);
-	struct nat64_subscriber *subscriber;
-	struct nat64_block *block;
-	int error = 0;
-
-	spin_lock_bh(lock);
-	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
-		block = block_of(subscriber, reserved->address, reserved->port);
-		if (block && block->id < limit &&
-		    nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first))
-			error = -EEXIST;
-	}
-	spin_unlock_bh(lock);
-	return error;
-}
-
-static void unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16 port)
-{
-	struct nat64_reserved **at, *reserved;
-
-	spin_lock_bh(&table->pool_lock);
-	for (at = &table->reserved; *at; at = &(*at)->next)
-		if ((*at)->l4 == l4 && (*at)->address == address && (*at)->port == port)
-			break;
-	reserved = *at;
-	if (reserved)
-		*at = reserved->next;
-	spin_unlock_bh(&table->pool_lock);
-	kfree(reserved);
-}
-
-/* -EEXIST: it is listed already. Else *limit is what blocks made from now on have a higher id than. */
-static int enlist(struct nat64_table *table, struct nat64_reserved *reserved, u64 *limit)
-{
-	struct nat64_reserved *other;
-	int error = 0;
-
-	spin_lock_bh(&table->pool_lock);
-	for (other = table->reserved; other; other = other->next)
-		if (other->l4 == reserved->l4 && other->address == reserved->address && other->port == reserved->port)
-			error = -EEXIST;
-	if (!error) {
-		reserved->next = table->reserved;
-		table->reserved = reserved;
-		*limit = atomic64_inc_return(&table->next_id);
-	}
-	spin_unlock_bh(&table->pool_lock);
-	return error;
-}
-
-int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port)
-{
-	struct nat64_reserved *reserved = kmalloc(sizeof(*reserved), GFP_ATOMIC | __GFP_ACCOUNT);
-	u32 bucket;
-	u64 limit;
-	int error;
-
-	if (!reserved)
-		return -ENOMEM;
-	reserved->l4 = l4;
-	reserved->address = be32_to_cpu(address);
-	reserved->port = be16_to_cpu(port);
-	error = enlist(table, reserved, &limit);
-	if (error) {
-		kfree(reserved);
-		return error;
-	}
-	for (bucket = 0; !error && bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++)
-		error = reserve_in_bucket(table, bucket, reserved, limit);
-	if (error)
-		unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
-	return error;
-}
-
-void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_policy *policy, enum nat64_l4 l4,
-				__be32 address, __be16 port, u32 now)
-{
-	struct nat64_subscriber *subscriber;
-	u32 bucket;
-
-	unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
-	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
-		spinlock_t *lock = bucket_lock(table, bucket);
-
-		spin_lock_bh(lock);
-		for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
-			struct nat64_block *block = block_of(subscriber, be32_to_cpu(address), be16_to_cpu(port));
-
-			if (block)
-				nat64_ports_release(&block->ports, l4, be16_to_cpu(port) - block->first, now,
-						    policy->lifetimes.hold_down);
-		}
-		spin_unlock_bh(lock);
-	}
 }
 
 /* ---- upkeep ----------------------------------------------------------------------------------- */
@@ -528,7 +407,7 @@ void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber 
 {
 	const u32 bucket = bucket_of(table, &subscriber->prefix);
 	struct nat64_subscriber **at = &table->subscribers[bucket];
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 
 	spin_lock_bh(lock);
 	subscriber->bibs--;
@@ -541,7 +420,7 @@ void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber 
 void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct nat64_policy *policy, u32 now)
 {
 	struct nat64_subscriber **at = &table->subscribers[bucket], *subscriber;
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 
 	spin_lock_bh(lock);
 	while ((subscriber = *at)) {
@@ -554,7 +433,7 @@ void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct 
 
 void nat64_subscriber_move(struct nat64_table *table, u32 bucket)
 {
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	struct nat64_subscriber *subscriber;
 	struct nat64_block *block;
 
@@ -570,7 +449,7 @@ void nat64_subscriber_move(struct nat64_table *table, u32 bucket)
 
 void nat64_subscriber_drop_dying(struct nat64_table *table, u32 bucket)
 {
-	spinlock_t *lock = bucket_lock(table, bucket);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	struct nat64_subscriber *subscriber;
 
 	spin_lock_bh(lock);

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Ports of mappings by hand, which no block gives out. */
+#include "kmod/nat64/state.h"
+
+/* Blocks made after the reservation was listed (born > limit) know of it. */
+static int reserve_in_bucket(struct nat64_table *table, u32 bucket, const struct nat64_reserved *reserved, u64 limit)
+{
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
+	struct nat64_subscriber *subscriber;
+	struct nat64_block *block;
+	int error = 0;
+
+	spin_lock_bh(lock);
+	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
+		block = nat64_subscriber_block(subscriber, reserved->address, reserved->port);
+		if (block && block->id < limit &&
+		    nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first))
+			error = -EEXIST;
+	}
+	spin_unlock_bh(lock);
+	return error;
+}
+
+static void unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16 port)
+{
+	struct nat64_reserved **at, *reserved;
+
+	spin_lock_bh(&table->pool_lock);
+	for (at = &table->reserved; *at; at = &(*at)->next)
+		if ((*at)->l4 == l4 && (*at)->address == address && (*at)->port == port)
+			break;
+	reserved = *at;
+	if (reserved)
+		*at = reserved->next;
+	spin_unlock_bh(&table->pool_lock);
+	kfree(reserved);
+}
+
+/* -EEXIST: it is listed already. Else *limit is what blocks made from now on have a higher id than. */
+static int enlist(struct nat64_table *table, struct nat64_reserved *reserved, u64 *limit)
+{
+	struct nat64_reserved *other;
+	int error = 0;
+
+	spin_lock_bh(&table->pool_lock);
+	for (other = table->reserved; other; other = other->next)
+		if (other->l4 == reserved->l4 && other->address == reserved->address && other->port == reserved->port)
+			error = -EEXIST;
+	if (!error) {
+		reserved->next = table->reserved;
+		table->reserved = reserved;
+		*limit = atomic64_inc_return(&table->next_id);
+	}
+	spin_unlock_bh(&table->pool_lock);
+	return error;
+}
+
+int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port)
+{
+	struct nat64_reserved *reserved = kmalloc(sizeof(*reserved), GFP_ATOMIC | __GFP_ACCOUNT);
+	u32 bucket;
+	u64 limit;
+	int error;
+
+	if (!reserved)
+		return -ENOMEM;
+	reserved->l4 = l4;
+	reserved->address = be32_to_cpu(address);
+	reserved->port = be16_to_cpu(port);
+	error = enlist(table, reserved, &limit);
+	if (error) {
+		kfree(reserved);
+		return error;
+	}
+	for (bucket = 0; !error && bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++)
+		error = reserve_in_bucket(table, bucket, reserved, limit);
+	if (error)
+		unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
+	return error;
+}
+
+void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_policy *policy, enum nat64_l4 l4,
+				__be32 address, __be16 port, u32 now)
+{
+	struct nat64_subscriber *subscriber;
+	u32 bucket;
+
+	unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
+	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
+		spinlock_t *lock = nat64_subscriber_lock(table, bucket);
+
+		spin_lock_bh(lock);
+		for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
+			struct nat64_block *block =
+				nat64_subscriber_block(subscriber, be32_to_cpu(address), be16_to_cpu(port));
+
+			if (block)
+				nat64_ports_release(&block->ports, l4, be16_to_cpu(port) - block->first, now,
+						    policy->lifetimes.hold_down);
+		}
+		spin_unlock_bh(lock);
+	}
+}
