@@ -61,3 +61,14 @@ configuration() {
 	echo "eamt lab 192.0.2.9 2001:db8:1::9"
 	echo "pool4 nat 192.0.2.64/26 1024-65535"
 }
+
+# The translator as a device, nat0, and the routes that lead into it.
+add_device() {
+	insmod "$module"
+	r "$nat64ctl" device add nat0 prefix=2001:db8:64::/96
+	r "$nat64ctl" eamt add nat0 192.0.2.8 2001:db8:2::2
+	r "$nat64ctl" eamt add nat0 192.0.2.9 2001:db8:1::9
+	r ip link set nat0 up
+	r ip route add 2001:db8:64::/96 dev nat0
+	r ip route add 192.0.2.8/32 dev nat0
+}
