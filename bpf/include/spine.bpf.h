@@ -49,6 +49,8 @@
 #define SPINE_TICK(milliseconds) SPINE_NOTE(TICK, 0, milliseconds, "")
 /* Extensions of other owners may call the handler "spine/am/NUMBER", too. */
 #define SPINE_EXPORT(number) SPINE_NOTE(EXPORT, number, 0, "")
+/* Extensions of this owner, a user id, may be installed with the map, to read and write it. Up to 16 of these. */
+#define SPINE_SHARE(map, owner) SPINE_NOTE(SHARE, 0, owner, #map)
 
 /* What the extension reaches outside of itself: handles 0 to 255, bound by their names when it is installed. */
 #define SPINE_PEER(handle, name) SPINE_NOTE(PEER, handle, 0, name) /* another device, for spine_forward() */

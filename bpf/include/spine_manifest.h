@@ -23,6 +23,7 @@ enum spine_note_kind {
 	SPINE_NOTE_CALLEE,    /* the same */
 	SPINE_NOTE_OWN,       /* the same; value: the endpoint's number */
 	SPINE_NOTE_EXPORT,    /* number: of a handler for messages that other owners' extensions may call */
+	SPINE_NOTE_SHARE,     /* name: a map; value: another owner whose extensions may use it */
 	__SPINE_NOTE_END,
 };
 

@@ -8,6 +8,7 @@
 
 #include "daemons/spined/explain.h"
 #include "daemons/spined/link.h"
+#include "daemons/spined/loan.h"
 #include "daemons/spined/maps.h"
 #include "daemons/spined/reader.h"
 #include "daemons/spined/spined.h"
@@ -115,6 +116,8 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 	wish->burst = manifest->burst;
 	wish->tick = manifest->tick;
 	wish->exports = manifest->exports;
+	wish->share = manifest->share;
+	wish->shares = manifest->shares;
 	if (order->owner) {
 		if (wish->priority < s->tenant_priority)
 			wish->priority = (uint32_t)s->tenant_priority;
@@ -149,6 +152,8 @@ static int bind_all(const struct manifest *manifest, const json_t *words, struct
 	size_t i;
 
 	json_object_foreach((json_t *)(uintptr_t)words, name, value) {
+		if (loan_name(name))
+			continue;
 		for (i = 0; i < manifest->imports && strcmp(manifest->import[i].name, name); i++)
 			;
 		if (i == manifest->imports || !json_is_string(value)) {
@@ -320,9 +325,23 @@ static int begin(struct order *order, struct keel_buffer *error)
 	if (!ret && order->replace)
 		ret = open_old(order, map, &n, error);
 	if (!ret)
+		ret = loans_open(&order->spined->kernel, &(struct borrower){ order->device.name, order->owner },
+				 json_object_get(order->request, "bindings"), map, &n, error);
+	if (!ret)
 		ret = start_reader(order, &data, map, n);
 	maps_close(map, n);
 	return ret;
+}
+
+/* Each has a process and its maps, long before check_tenant() counts it. */
+static size_t loads_of(const struct spined *spined, uint32_t owner)
+{
+	const struct order *order;
+	size_t n = 0;
+
+	LIST_FOREACH(order, &spined->orders, link)
+	n += order->reader && order->owner == owner;
+	return n;
 }
 
 void install_run(struct keel_control_call *call, json_t *request, void *arg)
@@ -346,6 +365,10 @@ void install_run(struct keel_control_call *call, json_t *request, void *arg)
 	if (uid && json_object_get(request, "owner")) {
 		keel_buffer_puts(&error, "only root installs for others");
 		ret = -EPERM;
+	} else if (uid && loads_of(order->spined, uid) >= order->spined->settings->tenant_extensions) {
+		keel_buffer_puts(&error,
+				 "as many objects of yours are being loaded as you may have (tenant.extensions)");
+		ret = -EBUSY;
 	} else {
 		ret = begin(order, &error);
 	}

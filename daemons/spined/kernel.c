@@ -85,6 +85,21 @@ static int put_binding(struct nl_msg *message, const struct binding *binding, si
 	return 0;
 }
 
+static bool put_shares(struct nl_msg *message, const struct kernel_wish *wish)
+{
+	struct nlattr *all = nla_nest_start(message, OSNC_SPINE_ATTR_SHARES);
+
+	for (size_t i = 0; i < wish->shares && all; i++) {
+		struct nlattr *one = nla_nest_start(message, (int)i + 1);
+
+		if (!one || nla_put_string(message, OSNC_SPINE_SHARE_MAP, wish->share[i].map) ||
+		    nla_put_u32(message, OSNC_SPINE_SHARE_OWNER, wish->share[i].owner) ||
+		    nla_nest_end(message, one) < 0)
+			return false;
+	}
+	return all && nla_nest_end(message, all) >= 0;
+}
+
 static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, struct keel_buffer *error)
 {
 	struct nlattr *nest;
@@ -96,7 +111,8 @@ static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, stru
 	    nla_put_u32(message, OSNC_SPINE_ATTR_OWNER, wish->owner) ||
 	    nla_put_u32(message, OSNC_SPINE_ATTR_PRIORITY, wish->priority) ||
 	    (wish->rate && nla_put_u32(message, OSNC_SPINE_ATTR_RATE, wish->rate)) ||
-	    (wish->burst && nla_put_u32(message, OSNC_SPINE_ATTR_BURST, wish->burst)))
+	    (wish->burst && nla_put_u32(message, OSNC_SPINE_ATTR_BURST, wish->burst)) ||
+	    (wish->shares && !put_shares(message, wish)))
 		return -EMSGSIZE;
 	nest = nla_nest_start(message, OSNC_SPINE_ATTR_HANDLERS);
 	for (i = 0; i < wish->handlers && nest; i++)
@@ -239,6 +255,16 @@ static json_t *handle_json(struct nlattr *nest)
 	return object;
 }
 
+static json_t *share_json(struct nlattr *nest)
+{
+	struct nlattr *attrs[OSNC_SPINE_SHARE_MAX + 1] = { NULL };
+
+	if (nla_parse_nested(attrs, OSNC_SPINE_SHARE_MAX, nest, NULL) || !attrs[OSNC_SPINE_SHARE_MAP])
+		return json_object();
+	return json_pack("{s:s, s:I}", "map", nla_get_string(attrs[OSNC_SPINE_SHARE_MAP]), "owner",
+			 (json_int_t)number(attrs, OSNC_SPINE_SHARE_OWNER));
+}
+
 static json_t *list_json(struct nlattr *nest, json_t *(*convert)(struct nlattr *nest))
 {
 	json_t *array = json_array();
@@ -287,6 +313,7 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 	json_object_set_new(object, "handlers", list_json(attrs[OSNC_SPINE_ATTR_HANDLERS], handler_json));
 	json_object_set_new(object, "cost", json_integer(dearest(json_object_get(object, "handlers"))));
 	json_object_set_new(object, "handles", list_json(attrs[OSNC_SPINE_ATTR_BINDINGS], handle_json));
+	json_object_set_new(object, "shares", list_json(attrs[OSNC_SPINE_ATTR_SHARES], share_json));
 	json_object_set_new(object, "counters", counters_json(attrs[OSNC_SPINE_ATTR_COUNTERS]));
 	return json_array_append_new(arg, object) ? -ENOMEM : 0;
 }

@@ -67,6 +67,19 @@ static int take_number(const struct spine_note *note, uint32_t least, uint32_t *
 	return 0;
 }
 
+static int take_share(const struct spine_note *note, struct manifest *out, struct keel_buffer *error)
+{
+	struct manifest_share *share;
+
+	if (out->shares == OSNC_SPINE_SHARES_MAX)
+		return say(error, "an extension has at most 16 shares", note);
+	share = &out->share[out->shares++];
+	if (!is_name(note->name, sizeof(share->map) - 1))
+		return say(error, "the name of a map that is shared has 1 to 15 letters", note);
+	memcpy(share->map, note->name, sizeof(share->map));
+	return take_number(note, 0, &share->owner, error);
+}
+
 static int take(const struct spine_note *note, struct manifest *out, struct keel_buffer *error)
 {
 	switch (note->kind) {
@@ -88,6 +101,8 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 			return say(error, "a handler that is exported is 0 to 15", note);
 		out->exports |= 1u << note->number;
 		return 0;
+	case SPINE_NOTE_SHARE:
+		return take_share(note, out, error);
 	case SPINE_NOTE_PEER:
 	case SPINE_NOTE_ENDPOINT:
 	case SPINE_NOTE_REMOTE:

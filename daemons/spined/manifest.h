@@ -22,12 +22,19 @@ struct manifest_import {
 	char name[SPINE_MANIFEST_NAME];
 };
 
+struct manifest_share {
+	char map[OSNC_SPINE_NAME_MAX];
+	uint32_t owner;
+};
+
 struct manifest {
 	char name[OSNC_SPINE_NAME_MAX]; /* "": it gives itself none */
 	uint32_t priority;
 	uint32_t rate, burst; /* 0: the kernel's default */
 	uint32_t tick;        /* milliseconds; 0: none given */
 	uint32_t exports;     /* a bit for each handler of messages */
+	size_t shares;
+	struct manifest_share share[OSNC_SPINE_SHARES_MAX];
 	size_t imports;
 	struct manifest_import import[SPINE_MANIFEST_MAX];
 };

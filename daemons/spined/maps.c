@@ -27,7 +27,7 @@ static void open_one(uint32_t id, struct maps *maps)
 			return;
 	if (maps->n == OBJECT_MAPS_MAX)
 		return;
-	map->fd = bpf_map_get_fd_by_id(id);
+	*map = (struct object_map){ .fd = bpf_map_get_fd_by_id(id) };
 	if (map->fd < 0)
 		return;
 	if (bpf_obj_get_info_by_fd(map->fd, &info, &size)) {
@@ -73,15 +73,27 @@ void maps_close(struct object_map *map, size_t n)
 		close(map[--n].fd);
 }
 
-int maps_find(const json_t *extension, const char *name)
+int maps_take(const json_t *extension, const char *name, struct object_map *out)
 {
 	struct object_map map[OBJECT_MAPS_MAX];
-	const size_t n = maps_open(extension, map);
-	int fd = -ENOENT;
+	size_t n = maps_open(extension, map);
+	int ret = -ENOENT;
 
-	for (size_t i = 0; i < n && fd < 0; i++)
-		if (!strncmp(map[i].name, name, OBJECT_MAP_NAME - 1))
-			fd = dup(map[i].fd);
+	for (size_t i = 0; i < n && ret; i++) {
+		if (strncmp(map[i].name, name, OBJECT_MAP_NAME - 1))
+			continue;
+		*out = map[i];
+		map[i] = map[--n];
+		ret = 0;
+	}
 	maps_close(map, n);
-	return fd;
+	return ret;
+}
+
+int maps_find(const json_t *extension, const char *name)
+{
+	struct object_map map;
+	const int ret = maps_take(extension, name, &map);
+
+	return ret ? ret : map.fd;
 }

@@ -11,7 +11,9 @@
 /* extension: one of kernel_extensions(). Opens its maps, each once; the descriptors are the caller's. At most OBJECT_MAPS_MAX. */
 size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX]);
 void maps_close(struct object_map *map, size_t n);
-/* The map of that name, a descriptor of the caller's, or -ENOENT. */
+/* Opens the map of that name; its descriptor is the caller's. 0 or -ENOENT. */
+int maps_take(const json_t *extension, const char *name, struct object_map *out);
+/* The same for who needs no more than the descriptor: that, or -ENOENT. */
 int maps_find(const json_t *extension, const char *name);
 
 #endif

@@ -145,6 +145,33 @@ static int claim_sections(bool trusted)
 
 /* ---- maps ------------------------------------------------------------------------------------------------------ */
 
+static bool is_alike(const struct object_map *old, const struct bpf_map *map)
+{
+	/* the kernel has cut the name of an old one short; a lender gets at no map but that which was named */
+	return !bpf_map__is_internal(map) &&
+	       !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_NAME - !old->borrowed) &&
+	       old->type == bpf_map__type(map) && old->key_size == bpf_map__key_size(map) &&
+	       old->value_size == bpf_map__value_size(map) && old->max_entries == bpf_map__max_entries(map) &&
+	       old->flags == bpf_map__map_flags(map);
+}
+
+static int check_borrowed(const struct bpf_object *object, const struct object_map *old, size_t olds)
+{
+	for (size_t i = 0; i < olds; i++) {
+		const struct bpf_map *map = bpf_object__find_map_by_name(object, old[i].name);
+
+		if (!old[i].borrowed || (map && is_alike(&old[i], map)))
+			continue;
+		snprintf(
+			answer->said, sizeof(answer->said),
+			"it has no map %s like the one that is bound: %s, %u entries, keys of %u octets, values of %u, flags %#x\n",
+			old[i].name, libbpf_bpf_map_type_str(old[i].type), old[i].max_entries, old[i].key_size,
+			old[i].value_size, old[i].flags);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 /* Global variables (.bss and the like) are laid out anew by every compilation: they do not carry over. */
 static int keep_maps(struct bpf_object *object, const struct object_map *old, size_t olds)
 {
@@ -154,15 +181,12 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 	{
 		if (bpf_map__pin_path(map))
 			return fail(-EPERM, "a map is to be pinned: spined keeps maps by their names, without pins");
-		for (size_t i = 0; i < olds && !bpf_map__is_internal(map); i++) {
-			if (strncmp(old[i].name, bpf_map__name(map), OBJECT_MAP_NAME - 1) ||
-			    old[i].type != bpf_map__type(map) || old[i].key_size != bpf_map__key_size(map) ||
-			    old[i].value_size != bpf_map__value_size(map) ||
-			    old[i].max_entries != bpf_map__max_entries(map) || old[i].flags != bpf_map__map_flags(map))
+		for (size_t i = 0; i < olds; i++) {
+			if (!is_alike(&old[i], map))
 				continue;
 			if (bpf_map__reuse_fd(map, old[i].fd))
 				return -errno;
-			answer->kept++;
+			answer->kept += !old[i].borrowed;
 			break;
 		}
 	}
@@ -229,6 +253,8 @@ static int load(const struct object_order *order, int *fds)
 	ret = prepare_programs(object);
 	if (!ret)
 		ret = check_memory(object, order);
+	if (!ret)
+		ret = check_borrowed(object, order->old, order->olds);
 	if (!ret)
 		ret = keep_maps(object, order->old, order->olds);
 	if (!ret)

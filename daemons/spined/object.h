@@ -12,11 +12,12 @@
 #define OBJECT_MAP_NAME 16 /* as the kernel keeps it, with its NUL */
 #define OBJECT_SAID 6144   /* octets of what libbpf and the verifier said last */
 
-/* A map of the extension that is to be replaced. */
+/* A map of the extension that is to be replaced, or of one that lends it. */
 struct object_map {
 	char name[OBJECT_MAP_NAME];
 	uint32_t type, key_size, value_size, max_entries, flags;
 	int fd;
+	bool borrowed; /* it was asked for: the object must have one like it */
 };
 
 /* What is to be loaded; nothing of it is owned. */

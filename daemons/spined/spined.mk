@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-SPINED := $(patsubst %,daemons/spined/%.c,binding confinement control entry explain install kernel link main manifest maps metrics object \
+SPINED := $(patsubst %,daemons/spined/%.c,binding confinement control entry explain install kernel link loan main manifest maps metrics object \
 	reader router routers settings watch) $(SPINED_ROUTE)
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))

@@ -132,18 +132,6 @@ const struct spine_handler *spine_extension_handler(const struct spine_extension
 	return NULL;
 }
 
-bool spine_extension_share(const struct spine_extension *a, const struct spine_extension *b)
-{
-	u32 i = 0, j = 0;
-
-	while (i < a->maps && j < b->maps && a->map[i].map != b->map[j].map)
-		if (a->map[i].map < b->map[j].map)
-			i++;
-		else
-			j++;
-	return i < a->maps && j < b->maps;
-}
-
 /* ---- coming and going ------------------------------------------------------------------------------------------ */
 
 /* As in a timer, where the others run. */

@@ -40,6 +40,13 @@ struct spine_handler {
 struct spine_map {
 	struct bpf_map *map;
 	u32 sid;
+	u32 owner; /* see share.h */
+};
+
+/* Another owner who may use a map. */
+struct spine_share {
+	const struct spine_map *map; /* among the extension's */
+	u32 owner;
 };
 
 struct spine_extension {
@@ -56,6 +63,8 @@ struct spine_extension {
 	u32 handlers;
 	struct spine_map *map; /* without doubles, by address */
 	u32 maps;
+	struct spine_share share[OSNC_SPINE_SHARES_MAX];
+	u32 shares;
 	struct timer_list tick;
 	u32 sid;     /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
 	bool barred; /* the policy does not let it run on its device any more */
@@ -107,9 +116,6 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 /* That for this event; NULL: none. */
 const struct spine_handler *spine_extension_handler(const struct spine_extension *extension,
 						    enum osnc_spine_event event, u32 number);
-
-/* Whether both use one map. */
-bool spine_extension_share(const struct spine_extension *a, const struct spine_extension *b);
 
 /* Its ON_INIT handler runs. false: it failed, and the extension is to be freed. */
 bool spine_extension_begin(struct spine_extension *extension);

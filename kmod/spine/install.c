@@ -9,6 +9,7 @@
 #include "kmod/spine/handle.h"
 #include "kmod/spine/label.h"
 #include "kmod/spine/policy.h"
+#include "kmod/spine/share.h"
 
 struct spine_extension *spine_install_find(const struct spine_device *device, const char *name)
 {
@@ -19,18 +20,6 @@ struct spine_extension *spine_install_find(const struct spine_device *device, co
 		if (!strcmp(set->extension[i]->name, name))
 			return set->extension[i];
 	return NULL;
-}
-
-static int share(struct spine_device *device, void *data)
-{
-	const struct spine_set *set = spine_device_current(device);
-	const struct spine_extension *extension = data;
-	u32 i;
-
-	for (i = 0; set && i < set->count; i++)
-		if (set->extension[i]->owner != extension->owner && spine_extension_share(set->extension[i], extension))
-			return 1;
-	return 0;
 }
 
 /* The one that is to go, NULL, or an error. */
@@ -120,7 +109,7 @@ int spine_install(struct spine_device *device, struct spine_extension *extension
 
 	if (IS_ERR(old))
 		return PTR_ERR(old);
-	if (spine_device_each(share, extension)) {
+	if (!spine_share_admit(extension)) {
 		finding->refusal = SPINE_REFUSAL_FOREIGN_MAP;
 		NL_SET_ERR_MSG(extack, "the contract is broken");
 		return -EACCES;

@@ -12,6 +12,7 @@
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
+#include "kmod/spine/share.h"
 
 static struct genl_family family;
 
@@ -37,6 +38,7 @@ static const struct nla_policy policy[OSNC_SPINE_ATTR_MAX + 1] = {
 	[OSNC_SPINE_ATTR_BURST] = NLA_POLICY_FULL_RANGE(NLA_U32, &burst_range),
 	[OSNC_SPINE_ATTR_HANDLERS] = NLA_POLICY_NESTED_ARRAY(handler_policy),
 	[OSNC_SPINE_ATTR_BINDINGS] = NLA_POLICY_NESTED_ARRAY(spine_binding_policy),
+	[OSNC_SPINE_ATTR_SHARES] = NLA_POLICY_NESTED_ARRAY(spine_share_policy),
 };
 
 /* ---- what is asked for ----------------------------------------------------------------------------------------- */
@@ -196,6 +198,8 @@ static int do_install(struct sk_buff *request, struct genl_info *info)
 		return -ENOMEM;
 	ret = add_handlers(&attempt);
 	if (!ret)
+		ret = spine_share_read(attempt.extension, info->attrs[OSNC_SPINE_ATTR_SHARES], info->extack);
+	if (!ret)
 		ret = spine_label(attempt.extension, genl_info_net(info), number(info, OSNC_SPINE_ATTR_DEVICE, 0),
 				  info->attrs[OSNC_SPINE_ATTR_BINDINGS], info->extack);
 	if (!ret)
@@ -288,7 +292,8 @@ static int put_extension(struct sk_buff *message, const struct spine_device *dev
 	    nla_put_u32(message, OSNC_SPINE_ATTR_BURST, extension->budget.burst) ||
 	    nla_put_u32(message, OSNC_SPINE_ATTR_FAULTS, conduct.faults) ||
 	    nla_put_string(message, OSNC_SPINE_ATTR_FAULT_WORD, spine_fault_word(conduct.reason)) ||
-	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)))
+	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)) ||
+	    spine_share_put(message, extension))
 		return -EMSGSIZE;
 	return put_handlers(message, extension) ?: spine_handle_put(message, extension) ?: put_counters(message, extension);
 }

@@ -95,22 +95,26 @@ static void show_counters(const json_t *extension, const char *before, FILE *out
 			fprintf(out, "%s%s %" JSON_INTEGER_FORMAT "\n", before, name, json_integer_value(value));
 }
 
-void show_whole(const struct given *given, const json_t *answer, FILE *out)
+static void show_parts(const json_t *parts, const char *each, FILE *out)
 {
-	const json_t *extension = json_array_get(json_object_get(answer, "extensions"), 0);
 	json_t *part;
 	size_t i;
 
+	json_array_foreach(parts, i, part) {
+		fprintf(out, "  %s", each);
+		show_fields(part, out);
+	}
+}
+
+void show_whole(const struct given *given, const json_t *answer, FILE *out)
+{
+	const json_t *extension = json_array_get(json_object_get(answer, "extensions"), 0);
+
 	fputs(word(extension, "name"), out);
 	show_fields(extension, out);
-	json_array_foreach(json_object_get(extension, "handlers"), i, part) {
-		fputs("  handler", out);
-		show_fields(part, out);
-	}
-	json_array_foreach(json_object_get(extension, "handles"), i, part) {
-		fputs("  handle", out);
-		show_fields(part, out);
-	}
+	show_parts(json_object_get(extension, "handlers"), "handler", out);
+	show_parts(json_object_get(extension, "handles"), "handle", out);
+	show_parts(json_object_get(extension, "shares"), "share", out);
 	show_counters(extension, "  ", out);
 }
 

@@ -32,7 +32,7 @@
 	X(COST,          "cost",          "the longest path costs more than an extension may use for one packet") \
 	/* maps */ \
 	X(MAP_TYPE,      "map_type",      "a map of a type that leads out of the extension, or whose memory nobody accounts for") \
-	X(FOREIGN_MAP,   "foreign_map",   "a map that another owner's extension uses") \
+	X(FOREIGN_MAP,   "foreign_map",   "another owner's map, which he does not share with this one or which would be shared further") \
 	X(MAP_SEED,      "map_seed",      "a hash map without a secret seed: its owner could put all keys into one chain")
 /* clang-format on */
 

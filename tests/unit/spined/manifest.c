@@ -26,6 +26,7 @@ START_TEST(a_whole_one)
 		{ SPINE_NOTE_TICK, .value = 100 },
 		{ SPINE_NOTE_EXPORT, .number = 1 },
 		{ SPINE_NOTE_EXPORT, .number = 15 },
+		{ SPINE_NOTE_SHARE, .value = 1002, .name = "routes" },
 		{ SPINE_NOTE_PEER, .number = 3, .name = "uplink" },
 		{ SPINE_NOTE_ENDPOINT, .number = 255, .name = "viewer" },
 		{ SPINE_NOTE_PEER, .number = 4, .value = 1, .name = "spare" },
@@ -39,6 +40,9 @@ START_TEST(a_whole_one)
 	ck_assert_uint_eq(manifest.burst, 70000);
 	ck_assert_uint_eq(manifest.tick, 100);
 	ck_assert_uint_eq(manifest.exports, 0x8002);
+	ck_assert_uint_eq(manifest.shares, 1);
+	ck_assert_str_eq(manifest.share[0].map, "routes");
+	ck_assert_uint_eq(manifest.share[0].owner, 1002);
 	ck_assert_uint_eq(manifest.imports, 4);
 	ck_assert_str_eq(manifest.import[0].name, "uplink");
 	ck_assert_uint_eq(manifest.import[0].handle, 3);
@@ -66,6 +70,8 @@ static const struct {
 	{ { { SPINE_NOTE_EXTENSION, .name = "sixteen-octets-1" } }, "an extension's name" },
 	{ { { SPINE_NOTE_EXTENSION, .name = "a b" } }, "an extension's name" },
 	{ { { SPINE_NOTE_EXTENSION } }, "an extension's name" },
+	{ { { SPINE_NOTE_SHARE, .name = "sixteen_octets_1" } }, "a map that is shared" },
+	{ { { SPINE_NOTE_SHARE, .value = 1ull << 32, .name = "a" } }, "out of its bounds: a" },
 	{ { { SPINE_NOTE_RATE, .value = 0 } }, "out of its bounds" },
 	{ { { SPINE_NOTE_BURST, .value = 1ull << 32 } }, "out of its bounds" },
 	{ { { SPINE_NOTE_PEER, .number = 256, .name = "a" } }, "a handle is 0 to 255: a" },
@@ -97,6 +103,10 @@ START_TEST(as_many_as_there_is_room_for)
 	ck_assert_int_eq(take(notes, SPINE_MANIFEST_MAX), 0);
 	ck_assert_uint_eq(manifest.imports, SPINE_MANIFEST_MAX);
 	ck_assert_int_eq(take(notes, SPINE_MANIFEST_MAX + 1), -EINVAL);
+	for (unsigned i = 0; i <= OSNC_SPINE_SHARES_MAX; i++)
+		notes[i] = (struct spine_note){ SPINE_NOTE_SHARE, 0, i, "routes" };
+	ck_assert_int_eq(take(notes, OSNC_SPINE_SHARES_MAX), 0);
+	ck_assert_int_eq(take(notes, OSNC_SPINE_SHARES_MAX + 1), -EINVAL);
 }
 END_TEST
 

@@ -37,7 +37,7 @@ def numbers(prefix):
 
 
 COMMANDS, ATTRIBUTES = numbers("OSNC_SPINE_CMD"), numbers("OSNC_SPINE_ATTR")
-HANDLER, BINDING = numbers("OSNC_SPINE_HANDLER"), numbers("OSNC_SPINE_BINDING")
+HANDLER, BINDING, SHARE = numbers("OSNC_SPINE_HANDLER"), numbers("OSNC_SPINE_BINDING"), numbers("OSNC_SPINE_SHARE")
 NAMES = [b"fuzz%d\0" % n for n in range(6)]
 
 
@@ -108,6 +108,9 @@ class Author:
 		out += nest(ATTRIBUTES, "HANDLERS", [self.handler(event) for event in events])
 		if self.dice.random() < 0.4:
 			out += nest(ATTRIBUTES, "BINDINGS", [self.binding(handle) for handle in self.dice.sample(range(257), self.dice.randrange(1, 4))])
+		if self.dice.random() < 0.1:
+			share = attribute(SHARE["MAP"], self.dice.choice((b"shared\0", b"sources\0", b"\0"))) + u32(SHARE, "OWNER", self.dice.randrange(2))
+			out += nest(ATTRIBUTES, "SHARES", [share] * self.dice.choice((1, 16, 17)))
 		return out
 
 

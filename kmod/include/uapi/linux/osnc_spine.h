@@ -19,6 +19,7 @@
 #define OSNC_SPINE_HANDLERS_MAX 24   /* of an extension */
 #define OSNC_SPINE_MESSAGES_MAX 16   /* handlers for Active Messages among them */
 #define OSNC_SPINE_HANDLES_MAX 256   /* of an extension: 0 to 255 */
+#define OSNC_SPINE_SHARES_MAX 16     /* of an extension */
 #define OSNC_SPINE_COST_MAX 65536    /* weighted instructions of one run */
 #define OSNC_SPINE_RATE_MAX 16777216 /* weighted instructions a millisecond and processor */
 #define OSNC_SPINE_RATE_DEFAULT 100000
@@ -27,7 +28,7 @@
 
 enum osnc_spine_command {
 	OSNC_SPINE_CMD_UNSPEC,
-	OSNC_SPINE_CMD_INSTALL,       /* DEVICE, NAME, OWNER, PRIORITY, RATE, BURST, HANDLERS, BINDINGS */
+	OSNC_SPINE_CMD_INSTALL,       /* DEVICE, NAME, OWNER, PRIORITY, RATE, BURST, HANDLERS, BINDINGS, SHARES */
 	OSNC_SPINE_CMD_REMOVE,        /* DEVICE, NAME, OWNER */
 	OSNC_SPINE_CMD_EXTENSION_GET, /* dump: DEVICE, or all of the namespace */
 	OSNC_SPINE_CMD_ENDPOINT_GET,  /* dump: DEVICE, or all of the namespace */
@@ -59,6 +60,7 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_ENDPOINT, /* u32: number of an endpoint on its device; 0: what came for none */
 	OSNC_SPINE_ATTR_DROPS, /* nest: enum osnc_spine_drop and 1 -> u64: messages so far, first those that were taken */
 	OSNC_SPINE_ATTR_SENT, /* the same of what the endpoint wanted to send, first those that left; not of endpoint 0 */
+	OSNC_SPINE_ATTR_SHARES, /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
@@ -130,6 +132,15 @@ enum osnc_spine_binding_attribute {
 	__OSNC_SPINE_BINDING_END,
 };
 #define OSNC_SPINE_BINDING_MAX (__OSNC_SPINE_BINDING_END - 1)
+
+/* One share: extensions of another owner may be installed with a map of this one. */
+enum osnc_spine_share_attribute {
+	OSNC_SPINE_SHARE_UNSPEC,
+	OSNC_SPINE_SHARE_MAP,   /* string: the name of a map that a handler uses */
+	OSNC_SPINE_SHARE_OWNER, /* u32: who may read and write it, too */
+	__OSNC_SPINE_SHARE_END,
+};
+#define OSNC_SPINE_SHARE_MAX (__OSNC_SPINE_SHARE_END - 1)
 
 /* What is counted of an extension: name, word, what it means. Append only. */
 /* clang-format off */
