@@ -18,6 +18,7 @@
 
 #define REDIRECTS_MOST 5
 #define URL_MOST 4096
+#define HEADERS_MOST 65536 /* octets */
 
 struct fetching {
 	const struct fetch_options *options;
@@ -71,6 +72,15 @@ static void on_part(struct evhttp_request *request, void *arg)
 			give_up(f, -errno);
 			return;
 		}
+}
+
+/* on_part() sees a chunk only when all of it is there. */
+static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *arg)
+{
+	struct fetching *f = arg;
+
+	if (change->n_added && evbuffer_get_length(input) > f->options->most + HEADERS_MOST)
+		give_up(f, -EFBIG);
 }
 
 static void on_error(enum evhttp_request_error why, void *arg)
@@ -160,6 +170,8 @@ static int ask(struct fetching *f, const char *url, const char *known)
 	if (!request)
 		return -ENOMEM;
 	evhttp_connection_set_timeout(connection, (int)f->options->timeout);
+	evhttp_connection_set_max_headers_size(connection, HEADERS_MOST);
+	evbuffer_add_cb(bufferevent_get_input(stream), on_input, f);
 	evhttp_request_set_chunked_cb(request, on_part);
 	evhttp_request_set_error_cb(request, on_error);
 	add_headers(request, host, port, known);

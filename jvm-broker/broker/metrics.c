@@ -6,6 +6,7 @@
 #include <event2/http.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
 
 struct broker_metrics broker_metric;
 
@@ -99,14 +100,10 @@ static void on_health(struct evhttp_request *request, void *arg)
 
 int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct evhttp **out)
 {
-	struct evhttp *http = evhttp_new(base);
+	struct evhttp *http = keel_http_new(base, 30);
 
 	if (!http)
 		return -ENOMEM;
-	evhttp_set_allowed_methods(http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD);
-	evhttp_set_max_headers_size(http, 16384);
-	evhttp_set_max_body_size(http, 0);
-	evhttp_set_timeout(http, 30);
 	if (evhttp_set_cb(http, "/metrics", on_metrics, cache) || evhttp_set_cb(http, "/health", on_health, NULL) ||
 	    evhttp_accept_socket(http, fd)) {
 		evhttp_free(http);

@@ -15,6 +15,7 @@
 
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 
 #define SOCKETS_MOST 64
@@ -309,19 +310,15 @@ static struct bufferevent *on_secure(struct event_base *base, void *arg)
 		bufferevent_openssl_set_allow_dirty_shutdown(stream, 1);
 	else
 		SSL_free(ssl);
-	return stream;
+	return keel_http_bound(stream);
 }
 
 static struct evhttp *new_http(struct server *server, uint64_t timeout)
 {
-	struct evhttp *http = evhttp_new(server->base);
+	struct evhttp *http = keel_http_new(server->base, (int)timeout);
 
 	if (!http)
 		return NULL;
-	evhttp_set_allowed_methods(http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD);
-	evhttp_set_max_headers_size(http, 16384);
-	evhttp_set_max_body_size(http, 65536);
-	evhttp_set_timeout(http, (int)timeout);
 	evhttp_set_default_content_type(http, NULL);
 	evhttp_set_gencb(http, on_request, server);
 	return http;

@@ -9,6 +9,7 @@
 
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
 
 struct node_metrics node_metric;
 
@@ -114,15 +115,11 @@ static void on_health(struct evhttp_request *request, void *arg)
 int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), void *arg, struct evhttp **out)
 {
 	static struct health health;
-	struct evhttp *http = evhttp_new(base);
+	struct evhttp *http = keel_http_new(base, 30);
 
 	if (!http)
 		return -ENOMEM;
 	health = (struct health){ healthy, arg };
-	evhttp_set_allowed_methods(http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD);
-	evhttp_set_max_headers_size(http, 16384);
-	evhttp_set_max_body_size(http, 0);
-	evhttp_set_timeout(http, 30);
 	if (evhttp_set_cb(http, "/metrics", on_metrics, NULL) || evhttp_set_cb(http, "/health", on_health, &health) ||
 	    evhttp_accept_socket(http, fd)) {
 		evhttp_free(http);
