@@ -74,7 +74,7 @@ static enum archive_reason judge_name(const struct archive_entry *e, bool rooted
 	const size_t len = e->name_len - rooted;
 	size_t part = 0;
 
-	if (!len)
+	if (e->name_len <= rooted)
 		return ARCHIVE_REASON_NAME;
 	for (size_t i = 0, n; i < len; i += n) {
 		n = utf8_character((const uint8_t *)name + i, len - i);

@@ -62,7 +62,7 @@ static bool read_location(const struct image *image, uint32_t offset, uint64_t a
 	memset(attributes, 0, ATTRIBUTES * sizeof(*attributes));
 	if (!keel_cursor_skip(&c, offset))
 		return false;
-	for (;;) {
+	for (unsigned i = 0; i < ATTRIBUTES; i++) { /* each kind once, and the end */
 		const unsigned octet = keel_cursor_u8(&c), kind = octet >> 3;
 		uint64_t value = 0;
 
@@ -72,6 +72,7 @@ static bool read_location(const struct image *image, uint32_t offset, uint64_t a
 			value = value << 8 | keel_cursor_u8(&c);
 		attributes[kind] = value;
 	}
+	return false;
 }
 
 static char *put(char *at, const char *text, size_t len)
@@ -94,7 +95,7 @@ static enum archive_reason make_name(const struct image *image, const uint64_t a
 	if (!module || !parent || !base || !extension)
 		return ARCHIVE_REASON_IMAGE;
 	if (module_len > NAME_MAX || parent_len > NAME_MAX || base_len > NAME_MAX || extension_len > NAME_MAX)
-		return ARCHIVE_REASON_NAME;
+		return ARCHIVE_REASON_IMAGE;
 	at = name = keel_arena_take(arena, module_len + parent_len + base_len + extension_len + 4);
 	if (!name)
 		return ARCHIVE_REASON_MEMORY;
@@ -179,6 +180,7 @@ enum archive_reason directory_jimage(struct directory *d)
 {
 	struct image image = { 0 };
 	uint32_t length, locations, strings;
+	uint64_t names = 0;
 	enum archive_reason reason;
 	struct keel_cursor c, redirect;
 
@@ -202,6 +204,10 @@ enum archive_reason directory_jimage(struct directory *d)
 		if (location < keel_cursor_left(&image.locations) && !image.locations.at[location])
 			continue;
 		reason = read_entry(d, &image, location);
+		/* entries share their strings, and each has a copy */
+		names += reason ? 0 : d->entries[d->a.n - 1].name_len;
+		if (names > d->a.size + 16 * NAME_MAX)
+			reason = ARCHIVE_REASON_TOO_LARGE;
 	}
 	return reason;
 }

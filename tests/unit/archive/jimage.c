@@ -157,6 +157,35 @@ START_TEST(compressed_resources)
 }
 END_TEST
 
+/* An image whose entries all have one location, which says so many times that the name is one of so many letters */
+static enum archive_reason open_alike(uint32_t n, uint32_t times, uint32_t letters)
+{
+	const uint32_t header[] = { 0xcafedada, 0x10000, 0, n, n, 2 * times + 1, letters + 2 };
+
+	keel_buffer_clear(&b);
+	keel_buffer_append(&b, header, sizeof(header));
+	while (n--)
+		keel_buffer_append(&b, (uint32_t[2]){ 0 }, 8);
+	while (times--)
+		keel_buffer_puts(&b, "\x18\x01");
+	keel_buffer_append(&b, "\0", 2);
+	while (letters--)
+		keel_buffer_putc(&b, 'a');
+	keel_buffer_putc(&b, 0);
+	return open_octets(b.len);
+}
+
+START_TEST(names_are_bounded)
+{
+	ck_assert_int_eq(open_alike(1, 1, 65535), ARCHIVE_REASON_NONE);
+	ck_assert_int_eq(open_alike(1, 1, 65536), ARCHIVE_REASON_IMAGE);
+	ck_assert_int_eq(open_alike(1000, 1, 65535), ARCHIVE_REASON_TOO_LARGE);
+	ck_assert_int_eq(open_alike(1, 1000, 1), ARCHIVE_REASON_IMAGE);
+	ck_assert_int_eq(open_alike(1, 1, 0), ARCHIVE_REASON_NONE);
+	ck_assert_uint_eq(a.entries[0].reason, ARCHIVE_REASON_NAME);
+}
+END_TEST
+
 START_TEST(neither_of_the_kinds)
 {
 	keel_buffer_puts(&b, "this is no archive of any kind, but long enough");
@@ -178,6 +207,7 @@ int main(void)
 	tcase_add_test(tc, every_prefix_is_refused);
 	tcase_add_test(tc, any_octet_may_change);
 	tcase_add_test(tc, compressed_resources);
+	tcase_add_test(tc, names_are_bounded);
 	tcase_add_test(tc, neither_of_the_kinds);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
