@@ -199,8 +199,6 @@ static int start_hand(struct making *m, struct hand *h)
 	if (m->has_classpath) {
 		passes.universe = &m->classpath.universe;
 		passes.scratch = classpath_scratch(&m->classpath);
-		/* another release has other classes than those that are looked at */
-		passes.there = passes.there && !m->manifest.multi_release;
 	}
 	return entry_hand_init(&h->entry, &passes) ?: m->has_classpath && !passes.scratch ? -ENOMEM : 0;
 }
@@ -315,12 +313,12 @@ static bool has_classes(const struct archive *a)
 	return false;
 }
 
-/* What clients see with this jar; a jar that makes that too large does without. */
+/* What clients see with this jar; a jar that makes that too large does without, as does one that has other classes for other releases. */
 static int see(struct making *m)
 {
 	int ret;
 
-	if (!m->maker->base || !m->maker->policy || !has_classes(&m->archive))
+	if (!m->maker->base || !m->maker->policy || m->manifest.multi_release || !has_classes(&m->archive))
 		return 0;
 	ret = classpath_extend(m->maker->base, &m->archive, &m->classpath);
 	m->has_classpath = !ret;

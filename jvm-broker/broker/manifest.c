@@ -114,8 +114,8 @@ static struct section *read_sections(struct text rest, struct keel_arena *arena,
 	size_t room = 0;
 	struct section *list;
 
-	for (size_t i = 0; i + 1 < rest.len; i++)
-		room += rest.at[i] == '\n' && rest.at[i + 1] == '\n';
+	for (size_t i = 0; i + 6 < rest.len; i++)
+		room += rest.at[i] == '\n' && !strncasecmp(rest.at + i + 1, "\nName:", 6);
 	list = keel_arena_zeroed(arena, room + 2, sizeof(*list));
 	*n = 0;
 	while (list && rest.len) {
@@ -192,15 +192,27 @@ static void put_kept(struct keel_buffer *out, struct text attributes)
 			put(out, name.at, name.len, value.at, value.len);
 }
 
+/* A folder, or an archive by another name, is served as it is: its classes would be neither verified nor changed. */
+static bool is_jar(const char *url, size_t len)
+{
+	return len > 4 && !memcmp(url + len - 4, ".jar", 4) && !memchr(url, '?', len) && !memchr(url, '#', len);
+}
+
 static void put_class_path(struct keel_buffer *out, struct text before, const char *more)
 {
 	struct keel_buffer whole;
 
 	keel_buffer_init(&whole, 0);
 	keel_buffer_puts(&whole, more ?: "");
-	if (before.len && more)
-		keel_buffer_putc(&whole, ' ');
-	keel_buffer_append(&whole, before.at, before.len);
+	for (size_t at = 0, len; at < before.len; at += len + 1) {
+		for (len = 0; at + len < before.len && (uint8_t)before.at[at + len] > ' ';)
+			len++;
+		if (!is_jar(before.at + at, len))
+			continue;
+		if (whole.len)
+			keel_buffer_putc(&whole, ' ');
+		keel_buffer_append(&whole, before.at + at, len);
+	}
 	if (whole.failed)
 		out->failed = whole.failed;
 	else if (whole.len)

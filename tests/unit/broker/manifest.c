@@ -51,7 +51,7 @@ START_TEST(keeps_what_was_said)
 	const char *const names[] = { "b.txt", "a/B.class" };
 
 	ck_assert_str_eq(
-		written("Created-By: me\nManifest-Version: 2.0\nClass-Path: one.jar tw\n o.jar\nno attribute\n"
+		written("Created-By: me\nManifest-Version: 2.0\nClass-Path: c/ p.zip\tone.jar p?.jar p#.jar tw\n o.jar\nno attribute\n"
 			"DVM-Policy: old\nMulti-Release: true\n\n\n"
 			"Name: a/B.class\nSHA1-Digest: xyz=\nJava-Bean: true\nSHA-256-Digest-de: u\n\n"
 			"Sealed: nobody\n\n"
