@@ -19,17 +19,25 @@ static uint64_t monotonic_ns(void)
 	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
 }
 
-/* Why a login that needs hashing cannot be looked at now. */
-static int not_now(const struct connection *c)
+static void charge_failure(const struct connection *c)
+{
+	if (!c->exempt)
+		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
+			    c->rules->failed_logins_per_minute);
+}
+
+/* Why a login cannot be looked at now. An answer that tells a remembered password from another is a guess, and must be paid for as one. */
+static int not_now(const struct connection *c, bool cached)
 {
 	struct node *node = c->loop->node;
 
-	if (keel_worker_waiting(node->workers) >= LOGINS_WAITING)
-		return -EAGAIN;
 	if (!c->exempt && !limits_left(node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
 				       c->rules->failed_logins_per_minute))
 		return -EPERM;
-	return 0;
+	if (cached || keel_worker_waiting(node->workers) < LOGINS_WAITING)
+		return 0;
+	charge_failure(c);
+	return -EAGAIN;
 }
 
 int login_begin(struct login *l, const struct connection *c, const char *user, const char *password)
@@ -53,7 +61,7 @@ int login_begin(struct login *l, const struct connection *c, const char *user, c
 			    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
 					     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
 	}
-	ret = l->cached ? 0 : not_now(c);
+	ret = not_now(c, l->cached);
 	if (ret)
 		password_wipe(l->password, sizeof(l->password));
 	return ret;
@@ -77,9 +85,8 @@ int login_verify(struct login *l, struct node *node)
 
 void login_note(const struct login *l, const struct connection *c, int result, const char *why)
 {
-	if (result == -EACCES && !c->exempt && !c->dead)
-		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-			    c->rules->failed_logins_per_minute);
+	if (result == -EACCES && !c->dead)
+		charge_failure(c);
 	keel_histogram_observe(&node_metric.login, monotonic_ns() - l->began);
 	if (!result)
 		keel_count(&node_metric.logins);
