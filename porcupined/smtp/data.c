@@ -77,8 +77,10 @@ enum smtp_event smtp_bdat(struct smtp_session *s, struct keel_cursor *c, struct 
 		s->failed = (uint8_t)reason;
 		return SMTP_EVENT_INPUT;
 	}
-	if (s->chunked)
+	if (s->chunked) {
+		s->commands -= s->chunk_left > 0; /* the size of a message limits these */
 		return SMTP_EVENT_INPUT;
+	}
 	start_message(s);
 	s->chunked = true;
 	s->mode = SMTP_MODE_BEGIN;
@@ -191,6 +193,7 @@ static bool special(struct smtp_session *s, const uint8_t **at)
 	case SMTP_TEXT_DOT_CR:
 		if (octet == '\n') {
 			++*at;
+			s->text = SMTP_TEXT_START; /* a chunk that is refused begins no message */
 			return true;
 		}
 		bare(s);

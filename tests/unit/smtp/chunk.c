@@ -35,6 +35,11 @@ static const struct dialogue dialogues[] = {
 	"C: RCPT TO:<v@d.example>\nE: RCPT v d.example\nA: NO_SUCH_USER\nS: 550 5.1.1 No such user here\n"
 	"R: BDAT 6\\r\\nQUIT\\r\\nBDAT 2 LAST\\r\\n\\r\\n\nS: 554 5.5.1 No valid recipients\nS: 554 5.5.1 No valid recipients\n"
 	RCPT "C: BDAT 0 LAST\n" BEGIN COMMIT },
+{ "3030-2 a refused chunk is swallowed behind DATA, too",
+	EHLO MAIL RCPT DATA "C: .\n" COMMIT "R: BDAT 7 LAST\\r\\n\\nQUIT\\r\\n\nS: 503 5.5.1 MAIL is needed first\n" MAIL },
+{ "limit of commands: further chunks with octets do not count",
+	EHLO MAIL RCPT "C: BDAT 0\n" BEGIN "S: 250 2.0.0 0 octets received\nR: BDAT 1\\r\\na\nB: a\nS: 250 2.0.0 1 octets received\n"
+	"R: BDAT 2\\r\\n\\r\\n\nB: \\r\\n\nS: 250 2.0.0 3 octets received\nC: BDAT 0 LAST\n" COMMIT, { .commands = 4 } },
 { "3030-2 without a size the octets cannot be told from commands: the session ends",
 	EHLO MAIL RCPT "R: BDAT x\\r\\nRSET\\r\\n\nS: 421 5.5.4 mx.example BDAT without a size: what follows cannot be told from commands\nE: ABORT\nE: CLOSE\n" },
 { "3030-2 BDAT alone", "C: BDAT\nS: 421 5.5.4 mx.example BDAT without a size: what follows cannot be told from commands\nE: CLOSE\n" },
