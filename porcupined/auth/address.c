@@ -166,8 +166,21 @@ int address_canonical(const char *local, const char *domain, bool keep_detail, c
 int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX])
 {
 	const char *at = strrchr(text, '@');
+	char local[ADDRESS_MAX];
+	size_t len = 0;
 
-	return at ? canonical(text, (size_t)(at - text), at + 1, keep_detail, out) : -EINVAL;
+	if (!at)
+		return -EINVAL;
+	if (at - text < 2 || *text != '"' || at[-1] != '"')
+		return canonical(text, (size_t)(at - text), at + 1, keep_detail, out);
+	for (text++; text < at - 1; text++) {
+		if (len == sizeof(local) - 1)
+			return -ENAMETOOLONG;
+		text += *text == '\\';
+		local[len++] = *text;
+	}
+	local[len] = '\0';
+	return canonical(local, len, at + 1, keep_detail, out);
 }
 
 uint16_t address_bucket(const char *canonical)

@@ -15,7 +15,7 @@
  * control octets); -ENAMETOOLONG.
  */
 int address_canonical(const char *local, const char *domain, bool keep_detail, char out[ADDRESS_MAX]);
-/* The same from "local@domain" as an operator types it. */
+/* The same from "local@domain" as an operator types it or a return path has it: local may be a Quoted-string (RFC 5321 4.1.2). */
 int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX]);
 /* A domain alone. */
 int address_domain(const char *domain, char out[256]);
