@@ -15,7 +15,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define SLICE (64u << 10) /* octets of a message that become output at a time */
+#define SLICE (64u << 10)    /* octets of a message that become output at a time */
+#define DELETES_AT_ONCE 4096 /* of one transaction, which has no room for any number */
 
 struct pop3_server {
 	struct connection c;
@@ -38,6 +39,7 @@ struct pop3_server {
 	struct keel_worker_job job;
 	struct keel_post post;
 	struct store_txn *txn;
+	size_t updated; /* messages that QUIT has gone through */
 	ssize_t result;
 };
 
@@ -260,11 +262,41 @@ static void begin_message(struct pop3_server *p, struct keel_buffer *out)
 
 /* ---- deleting --------------------------------------------------------------------------------------------- */
 
+static void on_durable(void *arg, int error);
+
+/* Commits the next of the deletes that are left; there is one. 0: on_durable() follows. */
+static int delete_some(struct pop3_server *p)
+{
+	struct store *store = p->c.loop->node->store;
+	int ret = store_txn_new(store, &p->txn);
+
+	for (size_t room = DELETES_AT_ONCE; !ret && p->updated < p->n; p->updated++) {
+		if (!pop3_session_deleted(p->session, p->updated))
+			continue;
+		if (!room--)
+			break;
+		ret = store_txn_expunge(p->txn, &p->login.account, &p->messages[p->updated]);
+	}
+	if (ret)
+		store_txn_free(&p->txn);
+	else
+		store_commit(store, &p->txn, on_durable, p);
+	return ret;
+}
+
 static void run_updated(struct keel_post *post)
 {
 	struct pop3_server *p = SERVER_OF(post, post);
-	struct keel_buffer *out = connection_answer(&p->c);
+	struct keel_buffer *out;
 
+	if (!p->result && p->updated < p->n) {
+		const int ret = delete_some(p);
+
+		if (!ret)
+			return;
+		p->result = ret;
+	}
+	out = connection_answer(&p->c);
 	if (!p->result)
 		keel_count_by(&node_metric.deleted, pop3_session_deleted_count(p->session));
 	else
@@ -292,20 +324,14 @@ static void on_durable(void *arg, int error)
 /* True: the answer will come. */
 static bool update(struct pop3_server *p, struct keel_buffer *out)
 {
-	struct store *store = p->c.loop->node->store;
 	int ret = 0;
 
 	if (pop3_session_deleted_count(p->session)) {
-		ret = store_txn_new(store, &p->txn);
-		for (size_t i = 0; !ret && i < p->n; i++)
-			if (pop3_session_deleted(p->session, i))
-				ret = store_txn_expunge(p->txn, &p->login.account, &p->messages[i]);
+		ret = delete_some(p);
 		if (!ret) {
 			connection_hold(&p->c);
-			store_commit(store, &p->txn, on_durable, p);
 			return true;
 		}
-		store_txn_free(&p->txn);
 	}
 	let_go(p);
 	pop3_session_updated(p->session, ret ? POP3_REASON_NOT_DELETED : POP3_REASON_NONE, out);
@@ -335,6 +361,8 @@ static enum connection_verdict run_session(struct pop3_server *p, const uint8_t 
 
 			if (verdict != CONNECTION_READ)
 				return verdict;
+			if (out->len >= SLICE)
+				return CONNECTION_FLUSH;
 		}
 		switch (pop3_session_step(p->session, at, end, out)) {
 		case POP3_EVENT_INPUT:
