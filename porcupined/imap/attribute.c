@@ -52,7 +52,7 @@ static bool take_names(struct imap_cursor *c, struct imap_attribute *a, struct k
 	if (!imap_take(c, ' ') || !imap_take(c, '('))
 		return false;
 	do {
-		if (!imap_take_astring(c, &text))
+		if (names->len == IMAP_FIELDS_MAX * sizeof(struct imap_name) || !imap_take_astring(c, &text))
 			return false;
 		const struct imap_name name = { text.at, text.len };
 

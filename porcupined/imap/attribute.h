@@ -7,6 +7,7 @@
 #include "porcupined/imap/section.h"
 
 #define IMAP_ATTRIBUTES_MAX 100 /* of one command */
+#define IMAP_FIELDS_MAX 256     /* names in all HEADER.FIELDS of one command */
 #define IMAP_LEVELS_MAX 50      /* of a part's number */
 
 enum imap_attribute_kind {

@@ -8,6 +8,7 @@
 #include "porcupined/imap/status.h"
 #include "tools/lib/keel/sort.h"
 
+#define ROWS_MAX 65536u /* levels of all names, of mailboxes and of subscriptions */
 #define PATTERNS_MAX 16
 
 enum name_fact {
@@ -235,7 +236,7 @@ static void run(struct imap_session *s, struct imap_cursor *c, struct request *r
 		imap_done(s, NULL, "Listed", out);
 		return;
 	}
-	keel_buffer_init(&rows, 0);
+	keel_buffer_init(&rows, ROWS_MAX * sizeof(*row));
 	ret = gather(s, &rows);
 	row = (const struct row *)(const void *)rows.data;
 	for (size_t i = 0; !ret && i < rows.len / sizeof(*row); i++)

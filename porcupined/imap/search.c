@@ -125,7 +125,12 @@ static enum verdict judge(struct imap_session *s, struct imap_searching *q, uint
 	if (key->kind > IMAP_KEY_NOT) {
 		if (level_of(key) > level)
 			return LATER;
-		return load(s, q, level_of(key)) && ask(s, q, key, e) ? YES : NO;
+		if (!load(s, q, level_of(key)))
+			return NO;
+		/* a header that is at hand is gone through again for each key */
+		if (key->kind == IMAP_KEY_HEADER)
+			q->content.read += q->content.head.len;
+		return ask(s, q, key, e) ? YES : NO;
 	}
 	for (i = key->inside; i; i = key_at(q, i)->next) {
 		enum verdict one = judge(s, q, i, e, level);

@@ -77,6 +77,7 @@ bool imap_session_idling(const struct imap_session *s)
 static void clear_line(struct imap_session *s)
 {
 	s->line_from = 0;
+	s->literals = 0;
 	if (s->state == IMAP_STATE_EARLY)
 		keel_buffer_wipe(&s->line);
 	else if (s->line.cap > LINE_KEPT || s->line.failed)
@@ -131,7 +132,8 @@ static void begin_literal(struct imap_session *s, uint64_t octets, bool sync, st
 {
 	enum imap_reason reason;
 
-	if (!s->append && imap_append_begin(s, octets, sync, out)) {
+	/* Asking reads the whole command again; of APPEND's literals only the mailbox comes before the message. */
+	if (!s->append && s->literals++ < 2 && imap_append_begin(s, octets, sync, out)) {
 		if (!s->append)
 			clear_line(s);
 		return;
