@@ -22,6 +22,7 @@ static const struct {
 	{ "+x@example.org", 0, "+x@example.org", NULL },
 	{ "+x+y@example.org", 0, "+x@example.org", "+x+y@example.org" },
 	{ "a b\"c@d@example.org", 0, "a b\"c@d@example.org", NULL },
+	{ "\"Alice+a \\\"b\"@example.org", 0, "alice@example.org", "alice+a \"b@example.org" },
 	{ "user@localhost", 0, "user@localhost", NULL },
 	{ "u@1and1.example", 0, "u@1and1.example", NULL },
 	/* IDNA2008: sharp s stays, upper case goes, A-labels and U-labels are one */
