@@ -268,7 +268,7 @@ static void on_durable(void *arg, int error);
 static int delete_some(struct pop3_server *p)
 {
 	struct store *store = p->c.loop->node->store;
-	int ret = store_txn_new(store, &p->txn);
+	int ret = store ? store_txn_new(store, &p->txn) : -ECANCELED; /* its last answers outlive it */
 
 	for (size_t room = DELETES_AT_ONCE; !ret && p->updated < p->n; p->updated++) {
 		if (!pop3_session_deleted(p->session, p->updated))
