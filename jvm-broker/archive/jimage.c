@@ -153,10 +153,8 @@ static enum archive_reason read_entry(struct directory *d, const struct image *i
 	if (!read_location(image, location, attributes))
 		return ARCHIVE_REASON_IMAGE;
 	reason = make_name(image, attributes, d->arena, e);
-	if (reason == ARCHIVE_REASON_MEMORY || reason == ARCHIVE_REASON_IMAGE)
-		return reason;
 	if (reason)
-		directory_refuse(e, reason);
+		return reason;
 	e->size = attributes[ATTRIBUTE_UNCOMPRESSED];
 	e->packed = attributes[ATTRIBUTE_COMPRESSED] ? attributes[ATTRIBUTE_COMPRESSED] : e->size;
 	e->at = attributes[ATTRIBUTE_OFFSET] > d->a.size ? d->a.size + 1
