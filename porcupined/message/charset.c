@@ -137,6 +137,24 @@ void message_charset_free(struct message_charset *c)
 	*c = (struct message_charset){ 0 };
 }
 
+void message_charsets_hold(struct keel_buffer *held)
+{
+	struct message_charset c;
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		if (!message_charset_init(&c, rows[i].name) && keel_buffer_append(held, &c, sizeof(c)))
+			message_charset_free(&c);
+}
+
+void message_charsets_release(struct keel_buffer *held)
+{
+	struct message_charset *each = (void *)held->data;
+
+	for (size_t i = 0; i < held->len / sizeof(*each); i++)
+		message_charset_free(&each[i]);
+	keel_buffer_free(held);
+}
+
 static void put(struct keel_buffer *out, uint32_t code)
 {
 	uint8_t text[4];

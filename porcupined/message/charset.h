@@ -26,6 +26,12 @@ struct message_charset {
 /* name in any case; NULL or "" = US-ASCII. 0, or -errno if the system lacks memory or files (c needs no free then). */
 int message_charset_init(struct message_charset *c, const char *name);
 void message_charset_free(struct message_charset *c);
+/*
+ * Opens a converter of each charset and keeps it in held, an empty buffer, until message_charsets_release(). glibc unloads the module of a charset that nobody
+ * has open: a header that changes it with each word would take 58 microseconds a word, not 1.4. What cannot be opened is left out.
+ */
+void message_charsets_hold(struct keel_buffer *held);
+void message_charsets_release(struct keel_buffer *held);
 /* Whether there is such a charset (RFC 3501 6.4.4: BADCHARSET). */
 bool message_charset_known(const char *name);
 /* Both append to out and return 0, or its -ENOMEM or -EMSGSIZE. end: the text is over, another may follow. */

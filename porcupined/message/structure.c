@@ -280,8 +280,6 @@ static int failure(const struct message_structure *s)
 void message_structure_init(struct message_structure *s)
 {
 	*s = (struct message_structure){ 0 };
-	keel_buffer_init(&s->parts, 0);
-	keel_buffer_init(&s->kept, 0);
 	message_boundaries_init(&s->boundaries);
 	open_part(s, 0, 0);
 }

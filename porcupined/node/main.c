@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/message/charset.h"
 #include "porcupined/node/control.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/node/loop.h"
@@ -308,6 +309,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 		ret = make_rules(node, node->settings, &node->rules, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
+	message_charsets_hold(&node->charsets);
 	ret = start_rest(node);
 	if (!ret)
 		ret = control_start(node, &error);
@@ -405,6 +407,7 @@ static void on_end(struct keel_service *service, void *state)
 		loop_free(&node->loops[i]);
 	free(node->loops);
 	node->loops = NULL;
+	message_charsets_release(&node->charsets);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);

@@ -34,7 +34,8 @@ struct node {
 	struct limits *limits;
 	struct maildrops *maildrops;
 	struct login_cache *logins;
-	struct rules *rules; /* newest; main thread only */
+	struct keel_buffer charsets; /* of message_charsets_hold() */
+	struct rules *rules;         /* newest; main thread only */
 	struct listener *listeners;
 	size_t n_listeners;
 	struct loop **loops;
