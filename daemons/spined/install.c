@@ -171,6 +171,25 @@ static int bind_all(const struct manifest *manifest, const json_t *words, struct
 	return ret;
 }
 
+static int borrow(const struct order *order, struct object_map *map, size_t *n, struct keel_buffer *error)
+{
+	const struct borrower borrower = { order->device.name, order->owner };
+
+	return loans_open(&order->spined->kernel, &borrower, json_object_get(order->request, "bindings"), map, n,
+			  error);
+}
+
+/* A lender may have gone while the object was loaded; the kernel would take his map for the borrower's own. */
+static int check_lenders(const struct order *order, struct keel_buffer *error)
+{
+	struct object_map map[OBJECT_MAPS_MAX];
+	size_t n = 0;
+	const int ret = borrow(order, map, &n, error);
+
+	maps_close(map, n);
+	return ret;
+}
+
 /* ---- the kernel ------------------------------------------------------------------------------------------------ */
 
 static void remember(struct order *order, const char *name, const char *why)
@@ -237,6 +256,8 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		ret = read_wish(order, manifest, &wish, error);
 	if (!ret)
 		ret = bind_all(manifest, json_object_get(order->request, "bindings"), binding, &wish.bindings, error);
+	if (!ret)
+		ret = check_lenders(order, error);
 	if (!ret) {
 		wish.handler = answer->handler;
 		wish.fds = fds;
@@ -325,8 +346,7 @@ static int begin(struct order *order, struct keel_buffer *error)
 	if (!ret && order->replace)
 		ret = open_old(order, map, &n, error);
 	if (!ret)
-		ret = loans_open(&order->spined->kernel, &(struct borrower){ order->device.name, order->owner },
-				 json_object_get(order->request, "bindings"), map, &n, error);
+		ret = borrow(order, map, &n, error);
 	if (!ret)
 		ret = start_reader(order, &data, map, n);
 	maps_close(map, n);

@@ -85,11 +85,11 @@ int loans_open(struct keel_netlink *kernel, const struct borrower *borrower, jso
 			continue;
 		while (at < *n && strcmp(map[at].name, name))
 			at++;
-		if (at == OBJECT_MAPS_MAX || strlen(name) >= OBJECT_MAP_NAME || !json_is_string(from)) {
+		if (at == OBJECT_MAPS_MAX || strlen(name) > MANIFEST_MAP_NAME || !json_is_string(from)) {
 			keel_buffer_printf(
 				error,
 				"%s: up to %d maps, with names of up to %d letters, are bound as map:NAME=[DEVICE:]EXTENSION",
-				bound, OBJECT_MAPS_MAX, OBJECT_MAP_NAME - 1);
+				bound, OBJECT_MAPS_MAX, MANIFEST_MAP_NAME);
 			return -EINVAL;
 		}
 		ret = open_loan(kernel, borrower, name, json_string_value(from), &loan, error);

@@ -74,8 +74,8 @@ static int take_share(const struct spine_note *note, struct manifest *out, struc
 	if (out->shares == OSNC_SPINE_SHARES_MAX)
 		return say(error, "an extension has at most 16 shares", note);
 	share = &out->share[out->shares++];
-	if (!is_name(note->name, sizeof(share->map) - 1))
-		return say(error, "the name of a map that is shared has 1 to 15 letters", note);
+	if (!is_name(note->name, MANIFEST_MAP_NAME))
+		return say(error, "the name of a map that is shared has 1 to 14 letters", note);
 	memcpy(share->map, note->name, sizeof(share->map));
 	return take_number(note, 0, &share->owner, error);
 }

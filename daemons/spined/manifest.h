@@ -22,6 +22,9 @@ struct manifest_import {
 	char name[SPINE_MANIFEST_NAME];
 };
 
+#define MANIFEST_MAP_NAME \
+	14 /* letters in the name of a map that is lent: one of 15 may be another's, cut short by the kernel */
+
 struct manifest_share {
 	char map[OSNC_SPINE_NAME_MAX];
 	uint32_t owner;

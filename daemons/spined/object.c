@@ -147,9 +147,7 @@ static int claim_sections(bool trusted)
 
 static bool is_alike(const struct object_map *old, const struct bpf_map *map)
 {
-	/* the kernel has cut the name of an old one short; a lender gets at no map but that which was named */
-	return !bpf_map__is_internal(map) &&
-	       !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_NAME - !old->borrowed) &&
+	return !bpf_map__is_internal(map) && !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_NAME - 1) &&
 	       old->type == bpf_map__type(map) && old->key_size == bpf_map__key_size(map) &&
 	       old->value_size == bpf_map__value_size(map) && old->max_entries == bpf_map__max_entries(map) &&
 	       old->flags == bpf_map__map_flags(map);

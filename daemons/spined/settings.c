@@ -29,7 +29,7 @@ static const struct keel_setting rows[] = {
 	{ "tenant.memory", KEEL_SETTING_SIZE, AT(tenant_memory), "64M", 0, 1ull << 40,
 	  .help = "The most that the maps of one of them may take when they are full." },
 	{ "tenant.extensions", KEEL_SETTING_NUMBER, AT(tenant_extensions), "8", 1, OSNC_SPINE_EXTENSIONS_MAX,
-	  .help = "How many extensions a member may have on one device." },
+	  .help = "How many extensions a member may have on one device, and how many of his objects are loaded at once." },
 };
 /* clang-format on */
 

@@ -70,7 +70,7 @@ static const struct {
 	{ { { SPINE_NOTE_EXTENSION, .name = "sixteen-octets-1" } }, "an extension's name" },
 	{ { { SPINE_NOTE_EXTENSION, .name = "a b" } }, "an extension's name" },
 	{ { { SPINE_NOTE_EXTENSION } }, "an extension's name" },
-	{ { { SPINE_NOTE_SHARE, .name = "sixteen_octets_1" } }, "a map that is shared" },
+	{ { { SPINE_NOTE_SHARE, .name = "fifteen_octets1" } }, "a map that is shared" },
 	{ { { SPINE_NOTE_SHARE, .value = 1ull << 32, .name = "a" } }, "out of its bounds: a" },
 	{ { { SPINE_NOTE_RATE, .value = 0 } }, "out of its bounds" },
 	{ { { SPINE_NOTE_BURST, .value = 1ull << 32 } }, "out of its bounds" },
