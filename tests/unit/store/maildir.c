@@ -448,6 +448,49 @@ START_TEST(progress)
 }
 END_TEST
 
+static int count_calls(uint64_t done, uint64_t total, void *arg)
+{
+	++*(unsigned *)arg;
+	return 0;
+}
+
+START_TEST(progress_in_an_mbox)
+{
+	unsigned told = 0;
+	KEEL_AUTO_FREE char *in = strdup(place("mbox"));
+	const struct store_transfer how = { .format = STORE_MBOX, .path = in, .progress = count_calls, .arg = &told };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	uint64_t n;
+
+	put_text("mbox", "From a Tue Nov 24 03:00:00 2026\nx\n\nFrom a Tue Nov 24 03:00:00 2026\ny\n");
+	ck_assert_int_eq(store_import(f.store, &a, &how, &error, &n), 0);
+	ck_assert_uint_eq(told, 2);
+}
+END_TEST
+
+static int remove_account(uint64_t done, uint64_t total, void *arg)
+{
+	struct store_txn *txn;
+
+	ck_assert_int_eq(store_txn_new(f.store, &txn), 0);
+	ck_assert_int_eq(store_txn_account_remove(txn, &a), 0);
+	return store_commit_wait(f.store, &txn);
+}
+
+START_TEST(a_keyword_for_an_account_that_has_gone)
+{
+	KEEL_AUTO_FREE char *in = strdup(place("m"));
+	const struct store_transfer how = { .path = in, .progress = remove_account };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	uint64_t n;
+
+	put_text("m/dovecot-keywords", "0 work\n");
+	put_text("m/cur/1:2,", "x\n");
+	put_text("m/cur/2:2,a", "x\n");
+	ck_assert_int_eq(store_import(f.store, &a, &how, &error, &n), -EIDRM);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store maildir");
@@ -465,6 +508,8 @@ int main(void)
 	tcase_add_test(t, what_is_left_out);
 	tcase_add_test(t, no_room);
 	tcase_add_test(t, progress);
+	tcase_add_test(t, progress_in_an_mbox);
+	tcase_add_test(t, a_keyword_for_an_account_that_has_gone);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
