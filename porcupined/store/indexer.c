@@ -284,7 +284,10 @@ static void *index_main(void *arg)
 		if (!r) {
 			free_all(keel_take(first));
 		} else if (ending) {
-			free_all(keel_take(first)); /* they are in the log: the next start applies them */
+			/* They are in the log: the next start applies them, if no later ones are in the rows. */
+			free_all(first);
+			free_all(keel_take(store->pending)); /* the commit thread has ended */
+			return NULL;
 		} else {
 			/* A full disk may become free; the rows must not be skipped. */
 			nanosleep(&(struct timespec){ .tv_sec = 1 }, NULL);

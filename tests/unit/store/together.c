@@ -347,9 +347,15 @@ static atomic_uint index_commits;
 int __real_index_commit(struct index *ix, MDB_txn **txn, uint64_t covered);
 int __wrap_index_commit(struct index *ix, MDB_txn **txn, uint64_t covered);
 
+static _Atomic uint64_t refused; /* rows that end at this LSN find no room; 0 = all do */
+
 int __wrap_index_commit(struct index *ix, MDB_txn **txn, uint64_t covered)
 {
 	index_commits++;
+	if (covered && covered == refused) {
+		index_abort(txn);
+		return -ENOSPC;
+	}
 	return __real_index_commit(ix, txn, covered);
 }
 
@@ -378,6 +384,28 @@ START_TEST(gathers)
 }
 END_TEST
 
+START_TEST(closed_while_the_index_fails)
+{
+	fixture_make(&f);
+	fixture_open(&f);
+	accounts[0] = fixture_account(&f, "a@example.org");
+	answered = 0;
+	refused = f.store->synced_lsn + 2; /* a body and its entry */
+	for (unsigned i = 0; i < 2; i++) {
+		deliver_without_waiting(i);
+		while (answered <= i)
+			usleep(100);
+		ck_assert_int_eq(store_barrier(f.store), -ENOSPC);
+	}
+	fixture_close(&f);
+	refused = 0;
+	fixture_open(&f);
+	ck_assert_msg(!wrong, "%s", wrong);
+	ck_assert_uint_eq(fixture_count(&f, &accounts[0]), 2);
+	fixture_remove(&f);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store together");
@@ -391,6 +419,7 @@ int main(void)
 	tcase_add_test(t, sealed_meanwhile);
 	tcase_add_test(t, gathers);
 	tcase_add_test(t, expunged_meanwhile);
+	tcase_add_test(t, closed_while_the_index_fails);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
