@@ -80,7 +80,7 @@ int apply_mailbox(struct index *ix, MDB_txn *txn, const struct record *r, const 
 	error = mailbox_get(ix, txn, &r->account, &r->object, &row);
 	if (error == -ENOENT)
 		row = (struct index_mailbox){ .uidnext = 1, .modseq = 1 };
-	else if (!error && row.lsn != r->lsn)
+	else if (!error && row.lsn && row.lsn != r->lsn)
 		error = mailbox_gone(ix, txn, &r->account, row.lsn < r->lsn ? row.uidvalidity : m.uidvalidity);
 	if (error && error != -ENOENT)
 		return error;

@@ -206,6 +206,10 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	gaps = scan_gaps(&u->scan, &n_gaps);
 	if (n_gaps && !gaps[0].first)
 		gaps[0].first = s.before + 1;
+	/* Only compaction puts records side by side whose LSNs do not follow: its trailer is damaged, and all of them had been acknowledged. */
+	for (size_t i = 0; i < n_gaps; i++)
+		if (!gaps[i].length && u->scan.max_lsn > s.synced)
+			s.synced = u->scan.max_lsn;
 	scan_judge(&u->scan, s.synced, s.next, &keep, &cut);
 	rows = scan_records(&u->scan, &n_rows);
 	if (cut < SEGMENT_HEADER)
@@ -223,7 +227,7 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 		bool empty = gaps[i].last == UINT64_MAX ? s.next && gaps[i].first >= s.next
 							: gaps[i].first > gaps[i].last;
 
-		if (empty || (gaps[i].offset >= cut && s.synced < gaps[i].first))
+		if (empty || !gaps[i].length || (gaps[i].offset >= cut && s.synced < gaps[i].first))
 			continue;
 		quarantine(store, u, &gaps[i]);
 		r = footer_draft_bad(&draft, gaps[i].offset, gaps[i].length);
@@ -330,7 +334,7 @@ static int catch_up(struct store *store)
 	struct late_row *rows;
 	uint64_t *ids;
 	size_t n, n_rows;
-	MDB_txn *txn;
+	MDB_txn *txn = NULL;
 	int r = segment_ids(&store->segments, &ids, &n);
 
 	if (r)

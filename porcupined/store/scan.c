@@ -50,7 +50,7 @@ int scan_segment(struct scan *s, const uint8_t *data, uint64_t n, uint64_t from,
 		if (record_at(data, n, at, salt, &r, &header_ok)) {
 			struct scan_record row = { .record = r, .offset = at };
 
-			/* A jump in LSNs without bad octets between is a lost write, too: a gap of no length tells. */
+			/* A jump in LSNs without bad octets between is told by a gap of no length. */
 			if (in_gap || (expect && r.lsn != expect)) {
 				struct scan_gap g = { .offset = in_gap ? gap : at, .first = expect, .last = r.lsn - 1 };
 

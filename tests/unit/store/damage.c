@@ -334,6 +334,59 @@ START_TEST(blank_segment)
 }
 END_TEST
 
+START_TEST(inbox_record)
+{
+	struct store_account a;
+	struct image *im;
+	size_t at;
+
+	fill(true);
+	im = victim(&at);
+	im->data[image_find(im, "INBOX")] ^= 1;
+	image_store(im);
+	image_lose_index(&f);
+	fixture_open(&f);
+	ck_assert_int_eq(read_all(MESSAGES), 0);
+	ck_assert_int_eq(store_account_find(f.store, "a@example.org", &a), 0);
+	ck_assert_int_eq(fixture_deliver(&f, &a, 1, "x\r\n", 3), 0);
+	ck_assert_uint_eq(fixture_count(&f, &a), MESSAGES + 1);
+}
+END_TEST
+
+/* _i: the index is lost, too. */
+START_TEST(compacted_trailer)
+{
+	struct store_account to[2];
+	struct store_status status;
+	uint64_t freed;
+
+	fixture_open(&f);
+	to[1] = fixture_account(&f, "a@example.org");
+	to[0] = fixture_account(&f, "bb@example.org");
+	to[0].bucket = STORE_BUCKETS - 1; /* the body and its first entry come last */
+	ck_assert_int_eq(fixture_deliver(&f, to, 2, "x\r\n", 3), 0);
+	fixture_close(&f);
+	fixture_open(&f);
+	ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), 0);
+	fixture_close(&f);
+	n_images = image_load(&f, images, KEEL_COUNT(images));
+	ck_assert_uint_eq(n_images, 1);
+	images[0].data[images[0].n - 100] ^= 4;
+	image_store(&images[0]);
+	if (_i)
+		image_lose_index(&f);
+	fixture_open(&f);
+	for (size_t i = 0; i < 2; i++) {
+		size_t len;
+		KEEL_AUTO_FREE char *got = fixture_read(&f, &to[i], 0, &len, NULL);
+
+		ck_assert_str_eq(got, "x\r\n");
+	}
+	ck_assert_int_eq(store_get_status(f.store, &status), 0);
+	ck_assert_uint_eq(status.quarantined, 0);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store damage");
@@ -351,6 +404,8 @@ int main(void)
 	tcase_add_loop_test(t, footer_part, FOOTER_SECTIONS, FOOTER_SECTIONS + 1);
 	tcase_add_test(t, header_page);
 	tcase_add_loop_test(t, blank_segment, 0, 2);
+	tcase_add_test(t, inbox_record);
+	tcase_add_loop_test(t, compacted_trailer, 0, 2);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
