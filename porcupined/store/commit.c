@@ -229,7 +229,8 @@ static int segment_ready(struct store *store, uint64_t need, bool body)
 		struct segment *s = keel_take(store->active);
 
 		footer_draft_free(&store->draft);
-		segment_retire(&store->segments, s->id);
+		if (!s->void_last) /* one that states voided LSNs stays until the next start */
+			segment_retire(&store->segments, s->id);
 		segment_unpin(&store->segments, s);
 	}
 	if (store->active)

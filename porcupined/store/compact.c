@@ -107,7 +107,7 @@ static int move_rows(struct run *run, struct segment *to)
 	const struct carry *rows = (const struct carry *)(const void *)run->carries.data;
 	size_t n = run->carries.len / sizeof(*rows);
 	uint64_t dead = 0;
-	MDB_txn *txn;
+	MDB_txn *txn = NULL;
 	int r;
 
 	pthread_mutex_lock(&run->store->lock_rows);
@@ -184,19 +184,16 @@ static int compact_run(struct run *run, uint64_t *freed)
 	footer_draft_free(&draft);
 	if (!r)
 		r = segment_publish(&store->segments, to);
-	if (r) {
-		segment_retire(&store->segments, to->id);
-		segment_unpin(&store->segments, to);
-		return r;
-	}
 	after = to->size;
-	r = move_rows(run, to);
+	if (!r)
+		r = move_rows(run, to);
 	if (r) {
-		/* No room for the index' pages, likely: no row names the new segment, so it can go, and be made another time. */
+		/* No row names the new segment, so it can go, and be made another time. Once it is sealed it may have its name. */
+		const bool sealed = to->sealed;
 		const int undone = segment_retire(&store->segments, to->id);
 
 		segment_unpin(&store->segments, to);
-		if (!undone && !fsync(store->segments.dir))
+		if (!sealed || (!undone && !fsync(store->segments.dir)))
 			return r;
 		goto twice;
 	}

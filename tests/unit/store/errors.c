@@ -278,6 +278,42 @@ START_TEST(compaction_fails)
 }
 END_TEST
 
+START_TEST(large_mail_behind_a_failed_sync)
+{
+	static char text[2u << 20]; /* more than a segment */
+	struct store_account other;
+
+	begin();
+	other = fixture_account(&f, "large@example.org");
+	disk_fail(DISK_ftruncate, EIO, 0, 1);
+	disk_fail(DISK_fdatasync, EIO, 0, 1);
+	ck_assert_int_eq(deliver(7), -EIO);
+	memset(text, 'x', sizeof(text));
+	ck_assert_int_eq(fixture_deliver(&f, &other, 1, text, sizeof(text)), 0);
+	reopen(true);
+	ck_assert_uint_eq(fixture_count(&f, &other), 1);
+}
+END_TEST
+
+START_TEST(publication_is_not_undone)
+{
+	uint64_t freed;
+	int again;
+
+	begin();
+	reopen(false);
+	settle();
+	disk_fail(DISK_fsync, EIO, 0, 1);
+	disk_fail(DISK_unlinkat, EIO, 0, 1);
+	ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), -EIO);
+	ck_assert(disk_failed(DISK_unlinkat));
+	disk_heal();
+	again = store_compact(f.store, 0, NULL, NULL, &freed);
+	reopen(true);
+	ck_assert_int_eq(again, -ESTALE);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store errors");
@@ -295,6 +331,8 @@ int main(void)
 	tcase_add_loop_test(t, a_write_fails, 0, 8);
 	tcase_add_loop_test(t, no_room_for_segments, 0, 2);
 	tcase_add_loop_test(t, compaction_fails, 0, 6);
+	tcase_add_test(t, large_mail_behind_a_failed_sync);
+	tcase_add_test(t, publication_is_not_undone);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
