@@ -64,7 +64,9 @@ static int make_room(const struct admin *admin, const char *address, struct stor
 	if (ret)
 		return admin_say(error, ret, "%s: %s", domain, strerror(-ret));
 	if (!store_account_find(admin->store, address, &account)) {
-		ret = store_usage(admin->store, &account.id, &usage);
+		ret = store_barrier(admin->store);
+		if (!ret)
+			ret = store_usage(admin->store, &account.id, &usage);
 		if (ret || !admin_is_postmaster(address) || account.hash[0] || usage.messages)
 			return admin_say(error, -EEXIST, "user %s exists%s", address,
 					 admin_is_postmaster(address) ? " and has mail or a password" : "");
