@@ -18,20 +18,6 @@ int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64
 	return index_put(ix, txn, INDEX_SEGMENT, &segment, sizeof(segment), &row, sizeof(row), NULL, 0);
 }
 
-/* An account has an INBOX even if the record of that was damaged: mail for one without would be acknowledged and dropped. */
-static int give_inbox(struct index *ix, MDB_txn *txn, const struct store_id *account, uint64_t created)
-{
-	const struct index_mailbox_key key = { *account, *account };
-	struct index_mailbox row;
-	int r = mailbox_get(ix, txn, account, account, &row);
-
-	if (r != -ENOENT)
-		return r;
-	row = (struct index_mailbox){ .uidvalidity = (uint32_t)created, .uidnext = 1, .modseq = 1 };
-	r = index_put(ix, txn, INDEX_NAME, &key, sizeof(key), "INBOX", 5, NULL, 0);
-	return r ? r : mailbox_put(ix, txn, account, account, &row);
-}
-
 static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
 {
 	struct record_account a;
@@ -55,7 +41,7 @@ static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r,
 	error = index_put(ix, txn, INDEX_ACCOUNT, a.address.at, a.address.len, &row, sizeof(row), a.hash.at,
 			  a.hash.len);
 	if (!error)
-		error = give_inbox(ix, txn, &r->object, a.created);
+		error = mailbox_rescue_inbox(ix, txn, &r->object, a.created);
 	if (error)
 		return error;
 	return index_put(ix, txn, INDEX_ACCOUNT_ID, &r->object, sizeof(r->object), a.address.at, a.address.len, NULL,

@@ -10,6 +10,7 @@ int mailbox_get(struct index *ix, MDB_txn *txn, const struct store_id *account, 
 		struct index_mailbox *row);
 int mailbox_put(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
 		const struct index_mailbox *row);
+int mailbox_rescue_inbox(struct index *ix, MDB_txn *txn, const struct store_id *account, uint64_t created);
 int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
 		   struct index_mailbox *row);
 void mailbox_count(struct index_mailbox *box, uint32_t flags, bool comes);

@@ -22,8 +22,28 @@ int mailbox_put(struct index *ix, MDB_txn *txn, const struct store_id *account, 
 	return index_put(ix, txn, INDEX_MAILBOX, &key, sizeof(key), row, sizeof(*row), NULL, 0);
 }
 
+/* The rows of a mailbox whose record has not been seen. */
+static int make_up(struct index *ix, MDB_txn *txn, const struct index_mailbox_key *key, const char *name,
+		   uint32_t uidvalidity, struct index_mailbox *row)
+{
+	const int r = index_put(ix, txn, INDEX_NAME, key, sizeof(*key), name, strlen(name), NULL, 0);
+
+	*row = (struct index_mailbox){ .uidvalidity = uidvalidity, .uidnext = 1, .modseq = 1 };
+	return r ? r : mailbox_put(ix, txn, &key->account, &key->mailbox, row);
+}
+
+/* An account has an INBOX even if the record of that was damaged: mail for one without would be acknowledged and dropped. */
+int mailbox_rescue_inbox(struct index *ix, MDB_txn *txn, const struct store_id *account, uint64_t created)
+{
+	const struct index_mailbox_key key = { *account, *account };
+	struct index_mailbox row;
+	const int r = mailbox_get(ix, txn, account, account, &row);
+
+	return r == -ENOENT ? make_up(ix, txn, &key, "INBOX", (uint32_t)created, &row) : r;
+}
+
 /*
- * The same where something is in it, or was. Nobody puts anything in a mailbox that is not there, so if this one is not, its record was
+ * mailbox_get() where something is in it, or was. Nobody puts anything in a mailbox that is not there, so if this one is not, its record was
  * damaged: it comes back under a name made of its id. Whoever renames it gives it a record again. Not so INBOX, which goes with its account.
  */
 int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
@@ -42,9 +62,7 @@ int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *accoun
 		return r;
 	for (size_t i = 0; i < sizeof(mailbox->octet); i++)
 		n += (size_t)snprintf(name + n, sizeof(name) - n, "%02x", mailbox->octet[i]);
-	*row = (struct index_mailbox){ .uidvalidity = 1, .uidnext = 1, .modseq = 1 };
-	r = index_put(ix, txn, INDEX_NAME, &key, sizeof(key), name, n, NULL, 0);
-	return r ? r : mailbox_put(ix, txn, account, mailbox, row);
+	return make_up(ix, txn, &key, name, 1, row);
 }
 
 /* A message of these flags comes, or goes. */
