@@ -35,6 +35,7 @@
 	X(NO_ROOT,         "NO",  "NONEXISTENT",         "No such quota root",                       "no_root",           "GETQUOTA of a root other than the one that has no name") \
 	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change in a mailbox that is open for reading only") \
+	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "a mailbox or a subscription more than the 4096 that an account has room for") \
 	X(KEYWORDS,        "NO",  "LIMIT",               "An account has room for 26 keywords",      "keywords",          "a keyword more than an account has room for") \
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "a message number that the mailbox does not have") \

@@ -73,12 +73,26 @@ static int finish(struct mailstore *m, struct store_txn **txn, int ret)
 	return ret;
 }
 
+struct others {
+	const char *name;
+	size_t n;
+};
+
+static int count_other(const char *name, void *arg)
+{
+	struct others *o = arg;
+
+	return strcmp(name, o->name) != 0 && ++o->n == STORE_MAILBOXES ? -EMLINK : 0;
+}
+
 static int subscribe(void *arg, const char *name, bool on)
 {
 	struct mailstore *m = arg;
 	struct store_txn *txn;
-	const int ret = store_txn_new(m->store, &txn);
+	int ret = on ? subscriptions(m, count_other, &(struct others){ .name = name }) : 0;
 
+	if (!ret)
+		ret = store_txn_new(m->store, &txn);
 	return ret ? ret : finish(m, &txn, store_txn_subscribe(txn, &m->account, name, on));
 }
 

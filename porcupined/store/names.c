@@ -141,8 +141,8 @@ static int compare_name(const void *a, const void *b)
 	return order ? order : (x->len > y->len) - (x->len < y->len);
 }
 
-/* After all changes. Reorders the rows. */
-static int unique(const struct names *names)
+/* After all changes: not too many, no two the same. Reorders the rows. */
+static int judge(const struct names *names)
 {
 	size_t n, left = 0;
 	struct named *rows = rows_of(names, &n);
@@ -150,6 +150,8 @@ static int unique(const struct names *names)
 	for (size_t i = 0; i < n; i++)
 		if (!rows[i].gone)
 			rows[left++] = rows[i];
+	if (left > STORE_MAILBOXES && left > names->known)
+		return -EMLINK;
 	qsort(rows, left, sizeof(*rows), compare_name);
 	for (size_t i = 1; i < left; i++)
 		if ((rows[i].changed || rows[i - 1].changed) && !compare_name(&rows[i - 1], &rows[i]))
@@ -175,7 +177,7 @@ int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 			r = change(&names, &rows[i], t->small.data + rows[i].at + RECORD_HEADER);
 	}
 	if (!r)
-		r = unique(&names);
+		r = judge(&names);
 	memory = names.rows;
 	if (now <= names.top)
 		now = names.top + 1;

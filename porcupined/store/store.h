@@ -30,6 +30,7 @@ struct store_id {
 #define STORE_HASH_MAX 256    /* a crypt(3) string and its NUL */
 #define STORE_TARGETS_MAX 256 /* accounts behind one address */
 #define STORE_NAME_MAX 1024   /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
+#define STORE_MAILBOXES 4096  /* of an account: the commit thread sorts them all for each new one */
 #define STORE_KEYWORDS 26     /* of an account: bits 5..30 of a message's flags */
 #define STORE_KEYWORD_MAX 64  /* a keyword and its NUL */
 
@@ -155,7 +156,7 @@ void store_txn_report(struct store_txn *txn, struct store_message *out, size_t n
 /* A zero id makes a mailbox, which gets its id here; otherwise it gets the name that the struct has. Either way the commit gives it a
  * UIDVALIDITY that no mailbox of that name had before: see store_mailbox_status(). The commit fails with -EEXIST if the account has another
  * of that name, -ENOENT if it or the account is gone. Names are compared as they are after all of the transaction, so that a tree
- * of them can be renamed at once; all of one account. INBOX: -EINVAL. */
+ * of them can be renamed at once; all of one account. -EMLINK if it would make more than STORE_MAILBOXES. INBOX: -EINVAL. */
 int store_txn_mailbox(struct store_txn *txn, const struct store_account *account, struct store_mailbox *mailbox);
 /* With its mail. INBOX: -EINVAL. The commit fails with -ENOENT if it was removed before. */
 int store_txn_mailbox_remove(struct store_txn *txn, const struct store_account *account,

@@ -314,6 +314,26 @@ START_TEST(features)
 }
 END_TEST
 
+START_TEST(too_many)
+{
+	struct store_txn *txn = begin();
+	struct store_mailbox last, more = { 0 };
+
+	for (unsigned i = 2; i < STORE_MAILBOXES; i++) {
+		struct store_mailbox box = { 0 };
+
+		snprintf(box.name, sizeof(box.name), "%u", i);
+		ck_assert_int_eq(store_txn_mailbox(txn, &a, &box), 0);
+	}
+	ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
+	last = make_mailbox("last");
+	ck_assert_int_eq(put_mailbox(&more, "more"), -EMLINK);
+	ck_assert_int_eq(put_mailbox(&last, "renamed"), 0);
+	ck_assert_int_eq(remove_mailbox(&last.id), 0);
+	make_mailbox("more");
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store mailbox");
@@ -325,6 +345,7 @@ int main(void)
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, names);
+	tcase_add_test(t, too_many);
 	tcase_add_test(t, uidvalidity_rises);
 	tcase_add_test(t, record_is_damaged);
 	tcase_add_test(t, words);
