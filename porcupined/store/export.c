@@ -11,6 +11,8 @@
 #include "porcupined/store/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define FROM "From "
+
 static int write_out(FILE *to, const void *data, size_t n)
 {
 	return fwrite(data, 1, n, to) == n ? 0 : errno ? -errno : -EIO;
@@ -22,42 +24,35 @@ struct writer {
 	bool mbox;
 	bool cr; /* the last octet was a CR not yet written */
 	bool line_start;
-	struct keel_buffer line; /* start of a line until it is known not to be (>*)From: mbox only */
+	bool plain;     /* the line is known not to need a quote */
+	size_t matched; /* octets of FROM behind the line's quotes, not yet written */
 };
 
-static int flush_line(struct writer *w, bool quote)
+static int flush_matched(struct writer *w)
 {
-	int r = quote ? write_out(w->to, ">", 1) : 0;
+	const size_t n = w->matched;
 
-	if (!r)
-		r = write_out(w->to, w->line.data, w->line.len);
-	keel_buffer_clear(&w->line);
-	return r;
+	w->matched = 0;
+	w->plain = true;
+	return write_out(w->to, FROM, n);
 }
 
 static int put(struct writer *w, uint8_t c)
 {
-	static const char from[] = "From ";
+	int r = 0;
 
-	if (w->mbox && w->line_start) {
-		size_t quotes = 0;
-
-		keel_buffer_putc(&w->line, c);
-		while (quotes < w->line.len && w->line.data[quotes] == '>')
-			quotes++;
-		size_t rest = w->line.len - quotes;
-
-		if (rest <= 5 && !memcmp(w->line.data + quotes, from, rest) && c != '\n') {
-			if (rest < 5)
-				return w->line.failed;
-			w->line_start = false;
-			return flush_line(w, true);
-		}
-		w->line_start = c == '\n';
-		return flush_line(w, false);
-	}
+	if (w->line_start)
+		w->plain = !w->mbox;
 	w->line_start = c == '\n';
-	return putc_unlocked(c, w->to) == EOF ? -EIO : 0;
+	if (!w->plain && c == FROM[w->matched]) {
+		if (FROM[++w->matched])
+			return 0;
+		r = write_out(w->to, ">", 1);
+		return r ? r : flush_matched(w);
+	}
+	if (!w->plain && (w->matched || c != '>'))
+		r = flush_matched(w);
+	return r ? r : putc_unlocked(c, w->to) == EOF ? -EIO : 0;
 }
 
 static int put_octets(struct writer *w, const uint8_t *data, size_t n)
@@ -95,11 +90,7 @@ static int write_message(struct store_reader *reader, struct writer *w)
 		r = n < 0 ? (int)n : put_octets(w, data, (size_t)n);
 	if (!r && w->cr)
 		r = put(w, '\r');
-	if (!r && w->line.len) {
-		r = flush_line(w, false);
-		w->line_start = false;
-	}
-	return r;
+	return r ? r : flush_matched(w);
 }
 
 int export_message(const struct transfer *t, const struct store_message *m, FILE *to)
@@ -136,7 +127,6 @@ static int export_separated(const struct transfer *t, const struct store_message
 
 	if (r)
 		return r;
-	keel_buffer_init(&w.line, 0);
 	gmtime_r(&date, &tm);
 	strftime(text, sizeof(text), "From MAILER-DAEMON %a %b %e %H:%M:%S %Y\n", &tm);
 	r = write_out(to, text, strlen(text));
@@ -144,7 +134,6 @@ static int export_separated(const struct transfer *t, const struct store_message
 		r = write_message(reader, &w);
 	if (!r && !w.line_start)
 		r = write_out(to, "\n", 1);
-	keel_buffer_free(&w.line);
 	store_reader_free(&reader);
 	/* Of a large message damage shows at its end: what was written of it goes again. */
 	if (r == -EBADMSG && (fflush(to) || ftruncate(fileno(to), before) || fseeko(to, before, SEEK_SET)))

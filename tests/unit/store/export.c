@@ -195,6 +195,10 @@ START_TEST(large)
 		text[i + 1] = '\n';
 	}
 	memcpy(text + len - 2, "\r\n", 2);
+	/* a line of two million quotes, which needs one more */
+	memset(text + len / 2, '>', len / 3);
+	memcpy(text + len / 2, "\r\n", 2);
+	memcpy(text + len / 2 + len / 3, "From ", 5);
 	deliver(&a, text, len, "big@example.org", 5);
 	export(&a, format, place("out"), &count, NULL);
 	import(&b, format, place("out"), &count, NULL);
