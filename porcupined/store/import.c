@@ -176,16 +176,24 @@ int import_mailbox(const struct transfer *t, const char *name, struct store_id *
 int import_open(int at, const char *path, int flags)
 {
 	const struct open_how how = { .flags = (uint64_t)(O_RDONLY | O_CLOEXEC | flags),
-				      .resolve = RESOLVE_NO_SYMLINKS | RESOLVE_BENEATH };
+				      .resolve = RESOLVE_NO_SYMLINKS | (at == AT_FDCWD ? 0 : RESOLVE_BENEATH) };
 
 	return (int)syscall(SYS_openat2, at, path, &how, sizeof(how));
 }
 
-FILE *import_open_text(int at, const char *path)
+FILE *import_open_text(int at, const char *path, int64_t most)
 {
 	KEEL_AUTO_CLOSE int fd = import_open(at, path, O_NONBLOCK);
-	FILE *text = fd < 0 ? NULL : fdopen(fd, "r");
+	struct stat st;
+	FILE *text;
 
+	if (fd < 0 || fstat(fd, &st))
+		return NULL;
+	if (!S_ISREG(st.st_mode) || st.st_size > most) {
+		errno = S_ISREG(st.st_mode) ? EFBIG : S_ISDIR(st.st_mode) ? EISDIR : ESPIPE;
+		return NULL;
+	}
+	text = fdopen(fd, "r");
 	if (text)
 		keel_take_fd(fd);
 	return text;
@@ -195,8 +203,13 @@ FILE *import_open_text(int at, const char *path)
 
 struct mbox {
 	struct importing im;
-	uint64_t number; /* of the message */
+	FILE *from;
+	uint64_t size;    /* of the file */
+	char piece[4096]; /* of a line, with a NUL behind it */
+	size_t n;         /* octets in piece */
+	uint64_t number;  /* of the message */
 	int64_t date;
+	bool dated;   /* the first separator has a date */
 	bool empty;   /* the last line was, or there is none: a "From " may follow */
 	bool pending; /* it may belong to the format, and was not taken yet */
 };
@@ -212,70 +225,136 @@ static int tell(struct mbox *m, int r)
 	return 0;
 }
 
-static int64_t date_of(const char *separator)
+/* RFC 4155 asks for the third form; the others are met. A zone that is only named counts as UTC. */
+static bool read_date(const char *separator, int64_t *out)
 {
-	const char *date = strchr(separator + strlen("From "), ' ');
-	struct tm tm = { 0 };
+	static const char *const forms[] = { " %a %b %d %T %z %Y", " %a %b %d %T %Y %z", " %a %b %d %T %Y",
+					     " %a %b %d %T %Z %Y", " %a %b %d %R %Y",    " %a, %d %b %Y %T %z" };
 
-	return date && strptime(date + 1, "%a %b %d %H:%M:%S %Y", &tm) ? timegm(&tm) : time(NULL);
+	for (const char *at = strchr(separator, ' '); at; at = strchr(at + strspn(at, " "), ' '))
+		for (size_t i = 0; i < KEEL_COUNT(forms); i++) {
+			struct tm tm = { 0 };
+
+			if (!strptime(at, forms[i], &tm))
+				continue;
+			tm.tm_sec -= (int)tm.tm_gmtoff;
+			*out = timegm(&tm);
+			return true;
+		}
+	return false;
+}
+
+static void read_piece(struct mbox *m)
+{
+	int c = 0;
+
+	m->n = 0;
+	while (c != '\n' && m->n < sizeof(m->piece) - 1 && (c = getc_unlocked(m->from)) != EOF)
+		m->piece[m->n++] = (char)c;
+	m->piece[m->n] = '\0';
+}
+
+static int report(const struct mbox *m)
+{
+	return transfer_progress(m->im.t, (uint64_t)ftello(m->from), m->size);
+}
+
+static int take(struct mbox *m, const char *data, size_t n)
+{
+	return tell(m, import_octets(&m->im, data, n));
+}
+
+/* The piece at hand and what is left of its line, which may be all of a huge file. Between messages it is dropped. */
+static int take_rest(struct mbox *m)
+{
+	int r = take(m, m->piece, m->n);
+
+	while (!r && m->n && m->piece[m->n - 1] != '\n') {
+		read_piece(m);
+		r = take(m, m->piece, m->n);
+		if (!r)
+			r = report(m);
+	}
+	return r;
+}
+
+/* Of a "From " behind an empty line. Not every writer quotes those of a text: where separators have dates, the date tells. */
+static bool is_separator(struct mbox *m, int64_t *date)
+{
+	const bool dated = read_date(m->piece, date);
+
+	if (!m->number)
+		m->dated = dated;
+	if (!dated)
+		*date = time(NULL);
+	if (dated || !m->dated)
+		return true;
+	transfer_complain(m->im.t, -EBADMSG, "%s: a From line without a date was taken for text of message %llu",
+			  m->im.t->how->path, (unsigned long long)m->number);
+	return false;
+}
+
+static int next_message(struct mbox *m, int64_t date)
+{
+	int r = tell(m, import_end(&m->im, m->date, 0));
+
+	m->date = date;
+	m->pending = m->empty = false;
+	m->number++;
+	if (!r)
+		r = take_rest(m);
+	if (!r)
+		r = import_begin(&m->im);
+	return r ? r : report(m);
 }
 
 /* "From " at the start of the file or after an empty line begins a message; (>+)From is unquoted by one. */
-static int import_line(struct mbox *m, const char *line, size_t n)
+static int import_line(struct mbox *m)
 {
-	const size_t quotes = strspn(line, ">");
-	int r = 0;
+	uint64_t quotes = 0;
+	int64_t date;
+	bool from;
+	int c, r = 0;
 
-	if (m->empty && !strncmp(line, "From ", 5)) {
-		r = tell(m, import_end(&m->im, m->date, 0));
-		m->date = date_of(line);
-		m->pending = m->empty = false;
-		m->number++;
-		return r ? r : import_begin(&m->im);
-	}
+	while ((c = getc_unlocked(m->from)) == '>')
+		quotes++;
+	if (ungetc(c, m->from) == EOF && !quotes)
+		return 0;
+	read_piece(m);
+	from = !strncmp(m->piece, "From ", 5);
+	if (from && !quotes && m->empty && is_separator(m, &date))
+		return next_message(m, date);
 	if (!m->number)
 		return transfer_refuse(m->im.t, -EBADMSG, "%s: does not begin with a From line: no mbox",
 				       m->im.t->how->path);
 	/* The empty line in front of the next "From " belongs to the format, not to the message. */
 	if (m->pending)
-		r = import_octets(&m->im, "\n", 1);
-	m->pending = m->empty = !strcmp(line, "\n") || !strcmp(line, "\r\n");
-	if (quotes && !strncmp(line + quotes, "From ", 5)) {
-		line++;
-		n--;
-	}
-	if (!r && !m->pending)
-		r = import_octets(&m->im, line, n);
-	return tell(m, r);
+		r = take(m, "\n", 1);
+	m->pending = m->empty = !quotes && (!strcmp(m->piece, "\n") || !strcmp(m->piece, "\r\n"));
+	for (uint64_t i = from; !r && i < quotes; i++)
+		r = take(m, ">", 1);
+	return r || m->pending ? r : take_rest(m);
 }
 
 static int import_mbox(struct transfer *t)
 {
-	struct mbox m = { .im.t = t, .empty = true };
-	FILE *from = fopen(t->how->path, "re");
-	KEEL_AUTO_FREE char *line = NULL;
-	uint64_t done = 0, number = 0;
+	struct mbox m = { .im.t = t, .empty = true, .from = import_open_text(AT_FDCWD, t->how->path, INT64_MAX) };
 	struct stat st;
-	size_t cap = 0;
-	ssize_t n;
-	int r = from && !fstat(fileno(from), &st) ? 0 : -errno;
+	int r;
 
-	if (!r)
-		r = import_mailbox(t, t->how->mailbox ? t->how->mailbox : "INBOX", &m.im.mailbox);
-	while (!r && (n = getline(&line, &cap, from)) > 0) {
-		done += (uint64_t)n;
-		r = import_line(&m, line, (size_t)n);
-		if (!r && m.number != number)
-			r = transfer_progress(t, done, (uint64_t)st.st_size);
-		number = m.number;
+	if (!m.from)
+		return -errno;
+	m.size = fstat(fileno(m.from), &st) ? 0 : (uint64_t)st.st_size;
+	r = import_mailbox(t, t->how->mailbox ? t->how->mailbox : "INBOX", &m.im.mailbox);
+	while (!r && !feof(m.from)) {
+		r = import_line(&m);
+		if (!r && ferror(m.from))
+			r = -EIO;
 	}
-	if (!r && ferror(from))
-		r = errno ? -errno : -EIO;
 	if (!r)
 		r = tell(&m, import_end(&m.im, m.date, 0));
 	store_body_free(&m.im.body);
-	if (from)
-		fclose(from);
+	fclose(m.from);
 	return r;
 }
 

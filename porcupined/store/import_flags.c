@@ -15,6 +15,8 @@
 #include "porcupined/store/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define KEYWORDS_MOST (1u << 20)   /* octets of the names of a folder's keywords, or of a message's */
+#define LABELLED_MOST (256u << 20) /* octets of all that Courier says of a folder */
 #define COURIER "courierimapkeywords"
 
 /* A keyword that a message had, and what became of it. */
@@ -98,18 +100,19 @@ static int add_keyword(struct transfer *t, struct import_flags *f, const char *n
 	return keel_buffer_append(&f->known, &made, sizeof(made));
 }
 
-static void read_dovecot(struct import_flags *f, int folder)
+static int read_dovecot(struct import_flags *f, int folder)
 {
-	FILE *from = import_open_text(folder, TRANSFER_KEYWORDS);
+	FILE *from = import_open_text(folder, TRANSFER_KEYWORDS, KEYWORDS_MOST);
 	char name[IMPORT_KEYWORD];
 	unsigned index;
 
 	if (!from)
-		return;
+		return -errno;
 	while (fscanf(from, "%u %255[^\r\n]", &index, name) == 2)
 		if (index < STORE_KEYWORDS)
 			strcpy(f->letters[index], name);
 	fclose(from);
+	return 0;
 }
 
 /* ---- Courier ------------------------------------------------------------------------------------------- */
@@ -117,9 +120,15 @@ static void read_dovecot(struct import_flags *f, int folder)
 static int add_labelled(struct import_flags *f, const char *file, uint64_t order, struct keel_buffer *keywords)
 {
 	const char *text = keel_buffer_text(keywords);
-	const struct labelled row = { .file = strdup(file), .keywords = text ? strdup(text) : NULL, .order = order };
-	const int r = row.file && row.keywords ? keel_buffer_append(&f->labelled, &row, sizeof(row)) : -ENOMEM;
+	struct labelled row = { .order = order };
+	int r;
 
+	f->labelled_octets += sizeof(row) + strlen(file) + keywords->len;
+	if (keywords->failed || f->labelled_octets > LABELLED_MOST)
+		return -EFBIG;
+	row.file = strdup(file);
+	row.keywords = strdup(text);
+	r = row.file && row.keywords ? keel_buffer_append(&f->labelled, &row, sizeof(row)) : -ENOMEM;
 	if (r) {
 		free(row.file);
 		free(row.keywords);
@@ -129,7 +138,7 @@ static int add_labelled(struct import_flags *f, const char *file, uint64_t order
 
 static int read_list(struct import_flags *f, FILE *from)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { .limit = KEYWORDS_MOST };
 	KEEL_AUTO_FREE char *line = NULL;
 	size_t cap = 0;
 	int r = 0;
@@ -142,7 +151,7 @@ static int read_list(struct import_flags *f, FILE *from)
 		keel_buffer_append(&names, name, sizeof(name));
 	}
 	while (!r && getline(&line, &cap, from) > 0) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer keywords = { 0 };
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer keywords = { .limit = KEYWORDS_MOST };
 		char *at = strrchr(line, ':'), *end;
 
 		if (!at)
@@ -153,12 +162,12 @@ static int read_list(struct import_flags *f, FILE *from)
 				keel_buffer_printf(&keywords, "%s\n", (const char *)names.data + i * IMPORT_KEYWORD);
 		r = add_labelled(f, line, 0, &keywords);
 	}
-	return r ? r : names.failed;
+	return r ? r : names.failed ? -EFBIG : 0;
 }
 
 static int read_change(struct import_flags *f, const char *name, FILE *from)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer keywords = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer keywords = { .limit = KEYWORDS_MOST };
 	uint64_t order = UINT64_MAX;
 	char text[4096], *end;
 	size_t n;
@@ -190,14 +199,18 @@ static int read_courier(struct import_flags *f, int folder)
 	int r = 0;
 
 	if (!dir)
-		return 0;
+		return errno == ENOENT ? 0 : -errno;
 	while (!r && (e = readdir(dir))) {
-		const bool is_dot = !strcmp(e->d_name, ".") || !strcmp(e->d_name, "..");
-		FILE *from = is_dot ? NULL : import_open_text(fd, e->d_name);
+		FILE *from = import_open_text(fd, e->d_name, LABELLED_MOST);
 
-		if (!from)
+		if (!from) {
+			if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
+				r = -errno;
 			continue;
+		}
 		r = strcmp(e->d_name, ":list") ? read_change(f, e->d_name, from) : read_list(f, from);
+		if (!r && !feof(from))
+			r = -EIO;
 		fclose(from);
 	}
 	closedir(dir);
@@ -251,17 +264,21 @@ static void forget_folder(struct import_flags *f)
 		free(rows[i].keywords);
 	}
 	keel_buffer_free(&f->labelled);
+	f->labelled_octets = 0;
 	memset(f->letters, 0, sizeof(f->letters));
 }
 
-int import_flags_open(struct import_flags *f, int folder)
+int import_flags_open(struct import_flags *f, int folder, const char **file)
 {
+	int r;
+
 	forget_folder(f);
+	*file = TRANSFER_KEYWORDS;
+	r = read_dovecot(f, folder);
 	/* What is left of Courier's after a move to Dovecot is old. */
-	if (!faccessat(folder, TRANSFER_KEYWORDS, F_OK, 0)) {
-		read_dovecot(f, folder);
-		return 0;
-	}
+	if (r != -ENOENT)
+		return r;
+	*file = COURIER;
 	return read_courier(f, folder);
 }
 

@@ -13,6 +13,9 @@
 #include "porcupined/store/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define SUBSCRIPTIONS_MOST (1u << 20) /* octets of their file */
+#define LEVELS_MOST 8                 /* of directories that are searched for folders of another layout */
+
 struct folder {
 	int fd;
 	const char *name; /* of its directory; "" = the top */
@@ -172,6 +175,7 @@ static int import_folder(struct incoming *in, int fd, const char *name, const ch
 	struct transfer *t = in->im.t;
 	struct folder f = { .fd = fd, .name = name };
 	char path[4 + NAME_MAX + 1];
+	const char *file;
 	int r = import_mailbox(t, mailbox, &in->im.mailbox);
 
 	if (r)
@@ -183,7 +187,10 @@ static int import_folder(struct incoming *in, int fd, const char *name, const ch
 	r = list(fd, "cur", is_shown, by_arrival, &cur);
 	if (r)
 		leave_out(t, r, &f, "cur");
-	r = import_flags_open(&in->flags, fd);
+	r = import_flags_open(&in->flags, fd, &file);
+	if (r)
+		leave_out(t, r, &f, file);
+	r = 0;
 	while (!r && next_mail(&fresh, &cur, path)) {
 		r = import_mail(in, &f, path);
 		in->done++;
@@ -195,16 +202,44 @@ static int import_folder(struct incoming *in, int fd, const char *name, const ch
 	return r;
 }
 
-static bool is_directory(int at, const char *name)
+static bool may_be_directory(int at, const char *name)
 {
 	struct stat st;
 
-	return !fstatat(at, name, &st, 0) && S_ISDIR(st.st_mode);
+	return fstatat(at, name, &st, 0) || S_ISDIR(st.st_mode);
 }
 
+/* In doubt it has: who then tries to read it tells why he cannot. */
 static bool has(int fd, const char *name)
 {
-	return !faccessat(fd, name, F_OK, 0);
+	struct stat st;
+
+	return !fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) || errno != ENOENT;
+}
+
+static bool is_folder(int fd)
+{
+	return has(fd, "cur") || has(fd, "new") || has(fd, TRANSFER_FOLDER);
+}
+
+static int is_below(const struct dirent *e)
+{
+	return (e->d_type == DT_DIR || e->d_type == DT_UNKNOWN) && is_any(e);
+}
+
+static bool holds_folders(int at, unsigned levels)
+{
+	KEEL_CLEANUP(free_listing) struct listing l = { 0 };
+
+	if (!levels || list(at, ".", is_below, NULL, &l))
+		return false;
+	for (int i = 0; i < l.n; i++) {
+		KEEL_AUTO_CLOSE int fd = import_open(at, l.entries[i]->d_name, O_DIRECTORY);
+
+		if (fd >= 0 && (is_folder(fd) || holds_folders(fd, levels - 1)))
+			return true;
+	}
+	return false;
 }
 
 static void count(struct incoming *in, int fd)
@@ -230,11 +265,14 @@ static int import_entry(struct incoming *in, int top, const char *name, bool cou
 
 	if (fd < 0) {
 		r = -errno;
-		if (!counting && r != -ENOTDIR && is_directory(top, name))
+		if (!counting && r != -ENOTDIR && may_be_directory(top, name))
 			leave_out(t, r, &f, "");
 		return 0;
 	}
-	if (!has(fd, "cur") && !has(fd, "new") && !has(fd, TRANSFER_FOLDER))
+	if (!counting && holds_folders(fd, LEVELS_MOST))
+		transfer_complain(t, -ENOTSUP, "%s/%s: holds folders, unlike Maildir++: import each by itself",
+				  t->how->path, name);
+	if (!is_folder(fd))
 		return 0;
 	if (counting) {
 		count(in, fd);
@@ -276,7 +314,7 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 
 static int import_subscriptions(struct transfer *t, int top, const char *file, bool courier)
 {
-	FILE *from = import_open_text(top, file);
+	FILE *from = import_open_text(top, file, SUBSCRIPTIONS_MOST);
 	KEEL_AUTO_FREE char *line = NULL;
 	struct store_txn *txn = NULL;
 	size_t cap = 0, n = 0;
@@ -303,7 +341,7 @@ static int import_subscriptions(struct transfer *t, int top, const char *file, b
 int import_maildir(struct transfer *t)
 {
 	struct incoming in = { .im.t = t };
-	KEEL_AUTO_CLOSE int top = open(t->how->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	KEEL_AUTO_CLOSE int top = import_open(AT_FDCWD, t->how->path, O_DIRECTORY);
 	KEEL_CLEANUP(free_listing) struct listing entries = { 0 };
 	int r = top < 0 ? -errno : !has(top, "cur") && !has(top, "new") ? -ENOENT : 0;
 

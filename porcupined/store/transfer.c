@@ -62,6 +62,7 @@ const char *transfer_reason(int r)
 	       : r == -EIDRM       ? "the mailbox or the account was removed meanwhile"
 	       : r == -ELOOP       ? "a symbolic link is on the way to it"
 	       : r == -EMLINK      ? "the account has too many mailboxes"
+	       : r == -ESPIPE      ? "not a regular file"
 	       : r == -ENOSPC      ? "no space left"
 	       : r == -EMEDIUMTYPE ? "compressed: unpack it first"
 				   : strerror(-r);

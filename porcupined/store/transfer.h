@@ -68,21 +68,22 @@ int import_end(struct importing *im, int64_t date, uint32_t flags);
 /* The mailbox of that name; it is made if it is not there. [blocks] */
 int import_mailbox(const struct transfer *t, const char *name, struct store_id *out);
 /*
- * open(2) below a directory that is somebody else's: no symbolic link is followed, so nobody has a file read to him that only we can read. -1
+ * open(2) of what is somebody else's: no symbolic link is followed, so nobody has a file read to him that only we can read. -1
  * with errno, ELOOP for a link.
  */
 int import_open(int at, const char *path, int flags);
-/* The same for a text; NULL with errno. */
-FILE *import_open_text(int at, const char *path);
+/* The same for a regular file of at most so many octets; NULL with errno. */
+FILE *import_open_text(int at, const char *path, int64_t most);
 /* import_flags.c: zero is a good beginning. */
 #define IMPORT_KEYWORD 256 /* octets of one in a list, and its NUL: longer than those that the store takes */
 struct import_flags {
 	struct keel_buffer known;                     /* keywords that were met */
 	struct keel_buffer labelled;                  /* what Courier says of the folder's messages */
+	size_t labelled_octets;                       /* with their texts */
 	char letters[STORE_KEYWORDS][IMPORT_KEYWORD]; /* of the folder */
 };
-/* From now on it is about this folder. 0 or -ENOMEM. */
-int import_flags_open(struct import_flags *f, int folder);
+/* From now on it is about this folder. 0, or -errno of the file in it that *file names: what could be read counts. */
+int import_flags_open(struct import_flags *f, int folder, const char **file);
 void import_flags_free(struct import_flags *f);
 /* The flags of a file in it. 0 or -errno of the store. [blocks] */
 int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, uint32_t *out);

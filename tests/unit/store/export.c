@@ -243,6 +243,31 @@ START_TEST(foreign_mbox)
 }
 END_TEST
 
+START_TEST(separators)
+{
+	static const char dated[] = "From 1@xxx Sun Sep 09 03:46:00 +0200 2001\n1\n\nFrom what I hear\n\n"
+				    "From a Sun Sep  9 00:46:00 2001 -0100\n\n"
+				    "From \"a b\"@c  Sun Sep  9 01:46:00 GMT 2001\n\n"
+				    "From a Sun Sep  9 01:46 2001\n\n"
+				    "From - Sun, 9 Sep 2001 01:46:00 +0000\n";
+	static const char undated[] = "From \n1\n\nFrom \n2\n", first[] = "1\r\n\r\nFrom what I hear\r\n";
+	struct store_account a = fixture_account(&f, "a@example.org");
+	KEEL_AUTO_FREE struct store_message *list = NULL;
+	uint64_t count;
+	size_t n;
+
+	put_file(place("dated"), dated, strlen(dated));
+	import(&a, STORE_MBOX, place("dated"), &count, "taken for text of message 1; 5 messages");
+	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
+	check_message(list, first, strlen(first), "", "", false);
+	for (size_t i = 0; i < n; i++)
+		ck_assert_uint_eq(list[i].date, 999999960);
+	put_file(place("undated"), undated, strlen(undated));
+	import(&a, STORE_MBOX, place("undated"), &count, NULL);
+	ck_assert_uint_eq(count, 2);
+}
+END_TEST
+
 /* One message too large is left out, and told; the others are taken. */
 START_TEST(one_too_large)
 {
@@ -307,6 +332,12 @@ START_TEST(complaints)
 	ck_assert_int_eq(import(&a, STORE_MBOX, f.path, &count, "directory"), -EISDIR);
 	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("text"), &count, "no Maildir"), -ENOTDIR);
 	ck_assert_int_eq(import(&a, STORE_MAILDIR, f.path, &count, "no Maildir"), -ENOENT);
+	ck_assert(!symlink(".", place("link")) && !mkfifo(place("fifo"), 0600) && !truncate(place("text"), 0) &&
+		  !truncate(place("text"), 1ll << 37));
+	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("link/"), &count, "symbolic link"), -ELOOP);
+	ck_assert_int_eq(import(&a, STORE_MBOX, place("link/text"), &count, "symbolic link"), -ELOOP);
+	ck_assert_int_eq(import(&a, STORE_MBOX, place("fifo"), &count, "not a regular file"), -ESPIPE);
+	ck_assert_int_eq(import(&a, STORE_MBOX, place("text"), &count, "no mbox"), -EBADMSG);
 	ck_assert_uint_eq(fixture_count(&f, &a), 0);
 	put_file(place("blank"), "", 0);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("blank"), &count, NULL), 0);
@@ -333,6 +364,7 @@ int main(void)
 	tcase_add_loop_test(t, round_trip, 0, 2);
 	tcase_add_loop_test(t, large, 0, 2);
 	tcase_add_test(t, foreign_mbox);
+	tcase_add_test(t, separators);
 	tcase_add_test(t, one_too_large);
 	tcase_add_test(t, what_an_mbox_looks_like);
 	tcase_add_test(t, complaints);

@@ -405,6 +405,32 @@ START_TEST(what_is_left_out)
 }
 END_TEST
 
+START_TEST(what_is_out_of_reach)
+{
+	static const char *const told[] = { "m/Lists: holds folders",
+					    "m/.gone: a symbolic link",
+					    "m/.a/cur: a symbolic link",
+					    "m/courierimapkeywords: a symbolic link",
+					    "m/.a/dovecot-keywords: Is a directory",
+					    "m/.b/courierimapkeywords: larger than",
+					    "m/subscriptions: larger than" };
+
+	put_text("m/cur/1", "x\n");
+	put_text("m/Lists/Linux/netdev/cur/1", "x\n");
+	put_text("m/courierimapkeywords", NULL);
+	put_text("m/.a/dovecot-keywords", NULL);
+	put_text("m/.b/cur", NULL);
+	put_text("m/.b/courierimapkeywords/1", "");
+	put_text("m/subscriptions", "");
+	ck_assert(!symlink("nowhere", place("m/.gone")) && !symlink("nowhere", place("m/.a/cur")) &&
+		  !symlink("nowhere", place("m/courierimapkeywords/:list")));
+	ck_assert(!truncate(place("m/subscriptions"), 2 << 20) &&
+		  !truncate(place("m/.b/courierimapkeywords/1"), 2 << 20));
+	for (size_t i = 0; i < KEEL_COUNT(told); i++)
+		run(false, &a, place("m"), NULL, 1, told[i]);
+}
+END_TEST
+
 /* The store itself takes no more: that ends it, and says where. */
 START_TEST(no_room)
 {
@@ -506,6 +532,7 @@ int main(void)
 	tcase_add_test(t, dovecot);
 	tcase_add_test(t, courier);
 	tcase_add_test(t, what_is_left_out);
+	tcase_add_test(t, what_is_out_of_reach);
 	tcase_add_test(t, no_room);
 	tcase_add_test(t, progress);
 	tcase_add_test(t, progress_in_an_mbox);
