@@ -164,9 +164,17 @@ static int folder_of(const struct outgoing *o, const struct store_mailbox *box, 
 			       box->name);
 }
 
+static int is_another(const struct store_mailbox *box, void *arg)
+{
+	const struct store_mailbox *one = arg;
+
+	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0;
+}
+
 static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, int dir)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
+	uint64_t missing = box->usage.messages;
 	size_t n = 0;
 	int r = store_mailbox_list(o->t->store, &box->id, &list, &n);
 
@@ -174,13 +182,21 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, i
 	if (!r)
 		r = put_keywords(o->t, dir);
 	for (size_t i = 0; !r && i < n; i++) {
-		r = export_counted(o->t, export_file(o->t, &list[i], dir, o->now, i), box->name, &list[i]);
+		r = export_file(o->t, &list[i], dir, o->now, i);
+		missing -= r != -ENODATA && list[i].uid < box->uidnext;
+		r = export_counted(o->t, r, box->name, &list[i]);
 		o->done++;
 		if (o->total < o->done)
 			o->total = o->done;
 		if (!r)
 			r = transfer_progress(o->t, o->done, o->total);
 	}
+	/* They may have gone to a mailbox that was written before, or is new. */
+	if (!r && missing && !o->t->how->mailbox &&
+	    store_each_mailbox(o->t->store, &o->t->account->id, is_another, (void *)box))
+		transfer_complain(o->t, -ESTALE,
+				  "%llu messages of %s were moved or removed meanwhile, and may be missing",
+				  (unsigned long long)missing, box->name);
 	return r;
 }
 

@@ -474,6 +474,34 @@ START_TEST(progress)
 }
 END_TEST
 
+/* The last message of the mailbox arg, into a new one. */
+static int move_away(uint64_t done, uint64_t total, void *arg)
+{
+	if (done != 1)
+		return 0;
+	const struct store_mailbox to = make_mailbox("Archive");
+	const struct store_message m = message_at(arg, 1, 2);
+	struct store_txn *txn = begin();
+
+	ck_assert(!store_txn_copy(txn, &a, &m, &to.id, 0) && !store_txn_expunge(txn, &a, &m));
+	return store_commit_wait(f.store, &txn) || store_barrier(f.store);
+}
+
+/* From the mailbox that is being written, and from one that comes later. */
+START_TEST(moved_during_an_export)
+{
+	struct store_id from[] = { a.id, make_mailbox("Sent").id };
+	const struct store_transfer how = { .path = place("out"), .progress = move_away, .arg = &from[_i] };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	uint64_t n;
+
+	for (int i = 0; i < 4; i++)
+		put(&from[i % 2], "x\r\n", 5, 0, false);
+	ck_assert_int_eq(store_export(f.store, &a, &how, &error, &n), -ESTALE);
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), _i ? "1 messages of Sent" : "1 messages of INBOX"));
+}
+END_TEST
+
 static int count_calls(uint64_t done, uint64_t total, void *arg)
 {
 	++*(unsigned *)arg;
@@ -535,6 +563,7 @@ int main(void)
 	tcase_add_test(t, what_is_out_of_reach);
 	tcase_add_test(t, no_room);
 	tcase_add_test(t, progress);
+	tcase_add_loop_test(t, moved_during_an_export, 0, 2);
 	tcase_add_test(t, progress_in_an_mbox);
 	tcase_add_test(t, a_keyword_for_an_account_that_has_gone);
 	suite_add_tcase(s, t);
