@@ -152,7 +152,7 @@ static int ask_store(const struct global *global, const struct command *command,
 	ret = verb->run(&admin, request, &result, &error);
 	end_progress();
 	store_close(&admin.store);
-	*answer = ret ? json_pack("{s:b, s:s}", "ok", 0, "error", error.len ? keel_buffer_text(&error) : strerror(-ret))
+	*answer = ret ? keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret))
 		      : (result ? result : json_object());
 	if (!ret)
 		json_object_set_new(*answer, "ok", json_true());

@@ -120,6 +120,17 @@ static json_t *error_answer(const char *format, va_list ap)
 	return json_pack("{s:b, s:o}", "ok", 0, "error", string);
 }
 
+json_t *keel_control_refusal(const char *format, ...)
+{
+	json_t *answer;
+	va_list ap;
+
+	va_start(ap, format);
+	answer = error_answer(format, ap);
+	va_end(ap);
+	return answer;
+}
+
 static void refuse_line(struct connection *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void refuse_line(struct connection *c, const char *format, ...)
 {

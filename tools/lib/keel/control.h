@@ -45,6 +45,8 @@ void keel_control_free(struct keel_control **control);
 /* result: members of the answer beside "ok"; reference stolen; NULL = none. */
 void keel_control_ok(struct keel_control_call *call, json_t *result);
 void keel_control_fail(struct keel_control_call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The answer that keel_control_fail() sends, for a verb that ran without a socket. A new reference, or NULL. */
+json_t *keel_control_refusal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* A {"progress": value} line; reference stolen. */
 void keel_control_progress(struct keel_control_call *call, json_t *value);
 /* True once the client has closed its connection: what still works for it may stop. The call must be ended all the same. */
