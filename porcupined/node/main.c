@@ -335,6 +335,11 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	int ret;
 
 	keel_buffer_init(&error, 0);
+	/* the host would stay until the next start, and be told the password for the new one */
+	if (strcmp(node->settings->smarthost, ((const struct node_settings *)settings)->smarthost) != 0) {
+		keel_buffer_puts(&error, "queue.smarthost has changed: that takes a restart");
+		return failed("reload", -EINVAL, &error);
+	}
 	ret = make_rules(node, settings, &rules, &error);
 	if (ret)
 		return failed("reload", ret, &error);

@@ -274,7 +274,7 @@ static int set_up(struct outbound *o)
 		return -ENOMEM;
 	ret = keel_post_box_new(o->base, &o->box);
 	if (!ret)
-		ret = resolver_new(o->base, s->queue_dns, &o->resolver);
+		ret = resolver_new(o->base, s->queue_dns, o->smarthost != NULL, &o->resolver);
 	if (ret == -EINVAL)
 		keel_log(KEEL_LOG_ERROR, "queue.dns: not ADDRESS or ADDRESS:PORT", NULL);
 	return ret;

@@ -111,13 +111,13 @@ static int set_servers(struct resolver *r, char *const *servers)
 	return *text && ares_set_servers_ports_csv(r->channel, text) != ARES_SUCCESS ? -EINVAL : 0;
 }
 
-int resolver_new(struct event_base *base, char *const *servers, struct resolver **out)
+int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out)
 {
-	/* names are whole: no search list, no /etc/hosts */
+	/* names are whole: no search list */
 	struct ares_options options = { .flags = ARES_FLAG_NOSEARCH,
 					.timeout = 3000,
 					.tries = 3,
-					.lookups = (char *)"b",
+					.lookups = (char *)(local ? "fb" : "b"),
 					.sock_state_cb = on_state };
 	const int mask = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_LOOKUPS |
 			 ARES_OPT_SOCK_STATE_CB | ARES_OPT_DOMAINS;

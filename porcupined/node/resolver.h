@@ -20,8 +20,8 @@ struct resolver_address {
 	socklen_t len;
 };
 
-/* servers: ADDRESS or ADDRESS:PORT, NULL-terminated; NULL or none: those of /etc/resolv.conf. 0 or -errno. */
-int resolver_new(struct event_base *base, char *const *servers, struct resolver **out);
+/* servers: ADDRESS or ADDRESS:PORT, NULL-terminated; NULL or none: those of /etc/resolv.conf. local: /etc/hosts is asked first. 0 or -errno. */
+int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out);
 /* Answers all that is asked with -ECANCELED. */
 void resolver_cancel(struct resolver *resolver);
 /* The same first. */

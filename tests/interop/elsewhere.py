@@ -192,8 +192,8 @@ class Remote:
 				send(verb, line, "250 OK" if verb in ("RSET", "NOOP", "HELO") else "500 what")
 
 
-def certificate(folder, name):
-	run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}",
+def certificate(folder, name, kind="DNS"):
+	run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName={kind}:{name}",
 	    "-keyout", f"{folder}/remote.key", "-out", f"{folder}/remote.pem")
 	return f"{folder}/remote.pem", f"{folder}/remote.key"
 
