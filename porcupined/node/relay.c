@@ -147,6 +147,8 @@ static void closed(struct relay *r)
 	keel_log(KEEL_LOG_INFO, "session ended early", "server", r->shown, "code", KEEL_N(trouble->code), "why",
 		 trouble->text, NULL);
 	/* Ourselves: servers behind us in the list are none for us (RFC 5321 5.1). One before us may be there again later. */
+	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
+		r->trouble.outcome = r->hosts.trouble;
 	if (trouble->fate != SMTP_FATE_REFUSED || r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		remember(r, trouble);
 	if (trouble->fate == SMTP_FATE_REFUSED) {

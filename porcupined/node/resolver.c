@@ -232,14 +232,26 @@ static bool ask_again(struct question *q, int result)
 	return true;
 }
 
+static const struct ares_addrinfo_node *first_of(const struct ares_addrinfo_node *node, int family)
+{
+	while (node && node->ai_family != family)
+		node = node->ai_next;
+	return node;
+}
+
+/* The families in turn, the preferred one first (RFC 8305 4): only the first few are tried. */
 static size_t take_addresses(const struct question *q, const struct ares_addrinfo *found, struct resolver_address *list)
 {
+	const struct ares_addrinfo_node *best = found ? found->nodes : NULL;
+	const struct ares_addrinfo_node *next[] = { first_of(best, AF_INET), first_of(best, AF_INET6) };
 	size_t n = 0;
 
-	for (const struct ares_addrinfo_node *node = found ? found->nodes : NULL; node && n < ADDRESSES_MOST;
-	     node = node->ai_next) {
-		if (node->ai_family != AF_INET && node->ai_family != AF_INET6)
+	for (bool six = best == next[1]; (next[0] || next[1]) && n < ADDRESSES_MOST; six = !six) {
+		const struct ares_addrinfo_node *node = next[six];
+
+		if (!node)
 			continue;
+		next[six] = first_of(node->ai_next, node->ai_family);
 		list[n] = (struct resolver_address){ .len = node->ai_addrlen };
 		memcpy(&list[n].to, node->ai_addr, node->ai_addrlen);
 		if (node->ai_family == AF_INET)
