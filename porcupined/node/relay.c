@@ -176,11 +176,25 @@ static void put_back(struct relay *r, int error)
 	r->n = 0;
 }
 
+/* An operator may have held or removed what waited for the next server. */
+static void drop_withdrawn(struct relay *r)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD)
+			dispatch_release(r->items[i], dispatch_now());
+		else
+			r->items[left++] = r->items[i];
+	r->n = left;
+}
+
 /* Takes what is due, and opens it. */
 static void take_message(struct relay *r)
 {
 	int ret;
 
+	drop_withdrawn(r);
 	do {
 		if (!r->n && !r->o->draining)
 			r->n = dispatch_take(r->o, r->to, r->items);

@@ -296,6 +296,8 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(item, outcome, server, "message sent");
 		return FORGET;
 	}
+	if (item->gone)
+		return FORGET;
 	keep_attempt(item, outcome, server);
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
