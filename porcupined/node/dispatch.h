@@ -9,6 +9,7 @@
 #include <event2/event.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <sys/queue.h>
 
 #include "porcupined/node/node.h"
@@ -74,6 +75,8 @@ struct outbound {
 	size_t settling; /* transactions that are being stored */
 	uint64_t serial;
 	struct store_watch watch;
+	atomic_bool incomplete; /* the store may have entries that are no items; any thread sets it */
+	uint64_t loaded;        /* when all were last looked for, monotonic seconds */
 	bool draining, drained, halted;
 	bool started;
 	pthread_t thread;

@@ -76,10 +76,11 @@ static void load_one(struct outbound *o, const struct store_message *message)
 {
 	const int ret = load(o, message);
 
-	/* it stays in the store: the next start finds it */
-	if (ret && ret != -ENOENT)
-		keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry", KEEL_N(message->lsn), "why",
-			 strerror(-ret), NULL);
+	if (!ret || ret == -ENOENT)
+		return;
+	o->incomplete = true;
+	keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry", KEEL_N(message->lsn), "why",
+		 strerror(-ret), NULL);
 }
 
 static void take_change(struct outbound *o, const struct change *c)
@@ -117,27 +118,33 @@ static void tell(struct store_watch *watch, enum store_event event, const struct
 	struct outbound *o = OUTBOUND_OF(watch, watch);
 	struct change *c = message ? malloc(sizeof(*c)) : NULL;
 
-	if (!c)
+	if (!c) {
+		o->incomplete = true;
 		return;
+	}
 	*c = (struct change){ .post.run = run_change, .o = o, .event = event, .message = *message };
 	keel_post_send(o->box, &c->post);
 }
 
-static int load_all(struct outbound *o)
+static void load_all(struct outbound *o)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	size_t n;
 	int ret;
 
-	o->watch = (struct store_watch){ .mailbox = o->node->queue.id, .tell = tell };
-	/* first: what comes while the list is read is told */
-	store_watch(o->node->store, &o->watch);
+	o->loaded = dispatch_now();
+	o->incomplete = false;
 	ret = store_mailbox_list(o->node->store, &o->watch.mailbox, &list, &n);
-	for (size_t i = 0; i < n && !ret; i++)
+	if (ret) {
+		o->incomplete = true;
+		keel_log(KEEL_LOG_ERROR, "cannot read the queue", "why", strerror(-ret), NULL);
+		return;
+	}
+	for (size_t i = 0; i < n; i++)
 		load_one(o, &list[i]);
-	if (!ret && n)
+	o->ready = o->newest;
+	if (n)
 		keel_log(KEEL_LOG_NOTICE, "mail waits for other servers", "recipients", KEEL_N(n), NULL);
-	return ret;
 }
 
 /* ---- the thread -------------------------------------------------------------------------------------------------- */
@@ -146,6 +153,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
+	if (o->incomplete && dispatch_now() > o->loaded + o->rules->queue.retry_first)
+		load_all(o);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
@@ -164,12 +173,12 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 static void *run(void *arg)
 {
 	struct outbound *o = arg;
-	const int ret = load_all(o);
 
 	pthread_setname_np(pthread_self(), "outbound");
-	if (ret)
-		keel_log(KEEL_LOG_ERROR, "cannot read the queue: nothing is sent", "why", strerror(-ret), NULL);
-	o->ready = o->newest;
+	o->watch = (struct store_watch){ .mailbox = o->node->queue.id, .tell = tell };
+	/* first: what comes while the list is read is told */
+	store_watch(o->node->store, &o->watch);
+	load_all(o);
 	event_base_dispatch(o->base);
 	return NULL;
 }

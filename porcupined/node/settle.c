@@ -165,6 +165,7 @@ static int deliver_report(struct settlement *s, struct store_txn *txn)
 
 static void finish(struct settlement *s)
 {
+	const uint64_t again = dispatch_now() + STORE_AGAIN;
 	struct outbound *o = s->o;
 
 	if (s->error && !o->halted)
@@ -179,7 +180,8 @@ static void finish(struct settlement *s)
 		}
 		if (s->delay && !s->error)
 			item->message.flags |= QUEUE_WARNED;
-		dispatch_release(item, s->error ? dispatch_now() + STORE_AGAIN : item->due);
+		/* what is not over will be sent again: not before its time */
+		dispatch_release(item, s->error && (item->over || item->due < again) ? again : item->due);
 	}
 	o->settling--;
 	free(s);
@@ -299,6 +301,7 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 	if (item->gone)
 		return FORGET;
 	keep_attempt(item, outcome, server);
+	item->due = dispatch_now() + queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance);
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
 		/* RFC 5321 4.5.5: a report about a report would never end */
@@ -309,7 +312,6 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		return null ? FORGET : REPORT;
 	}
 	log_outcome(item, outcome, server, "message delayed");
-	item->due = dispatch_now() + queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance);
 	return !null && rules->warn_after && age >= rules->warn_after && !(item->message.flags & QUEUE_WARNED) ? WARN
 													       : GO_ON;
 }

@@ -193,6 +193,7 @@ END_TEST
 /* Nothing leaves the queue without a word because the store cannot say who the sender is. */
 START_TEST(a_store_in_trouble)
 {
+	rules.queue.retry_first = 1;
 	domain = committed = 0;
 	resolved = -EIO;
 	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "anna@here.example"), "again in 60, again in 60");
@@ -203,6 +204,10 @@ START_TEST(a_store_in_trouble)
 	committed = -ENOSPC;
 	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "anna@here.example"),
 			 "report to 1, expunge 1, expunge 2, again in 60, again in 60");
+	/* a longer pause holds for whom the server would be asked about again */
+	rules.queue.retry_first = 300;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_TAKEN, "anna@here.example"),
+			 "report to 1, expunge 1, expunge 2, again in 249, again in 60");
 }
 END_TEST
 
