@@ -240,7 +240,11 @@ class Operators:
 		self.cares += 1
 		folder = os.path.join(self.node.folder, f"export{self.cares}")
 		self.node.ask("compact")
-		self.node.ask("export", "anna@" + server.DOMAIN, folder)
+		try:
+			self.node.ask("export", "anna@" + server.DOMAIN, folder)
+		except server.Failure as why:  # other clients move her mail: that, and nothing else, may be told
+			if not all(part.endswith(("may be missing", "were written")) for part in str(why).split("; ")):
+				raise
 		self.node.ask("import", "spare@" + server.DOMAIN, folder)
 		self.node.ask("scrub")
 		shutil.rmtree(folder)
