@@ -3,7 +3,6 @@
 #include "porcupined/node/outbound.h"
 
 #include <errno.h>
-#include <openssl/err.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/node/dispatch.h"
+#include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -247,22 +247,6 @@ int outbound_set_rules(struct outbound *o, struct rules *rules)
 
 /* ---- life ------------------------------------------------------------------------------------------------------------ */
 
-static SSL_CTX *make_tls(bool verify)
-{
-	SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
-
-	if (!tls)
-		return NULL;
-	SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
-	SSL_CTX_set_options(tls, SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-	if (verify) {
-		SSL_CTX_set_default_verify_paths(tls);
-		SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
-	}
-	ERR_clear_error();
-	return tls;
-}
-
 static int set_up(struct outbound *o)
 {
 	static const struct timeval second = { .tv_sec = 1 };
@@ -270,8 +254,8 @@ static int set_up(struct outbound *o)
 	int ret;
 
 	o->base = event_base_new();
-	o->tls = make_tls(false);
-	o->tls_verified = make_tls(true);
+	o->tls = tls_client_new(false);
+	o->tls_verified = tls_client_new(true);
 	if (*s->smarthost)
 		o->smarthost = strdup(s->smarthost);
 	if (!o->base || !o->tls || !o->tls_verified || (*s->smarthost && !o->smarthost))

@@ -17,6 +17,7 @@
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/node/hosts.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -429,27 +430,15 @@ static void watch(struct relay *r)
 	arm(r);
 }
 
-/* Whom its certificate must name, if that is verified. A literal is never sent as a name (RFC 6066 3). */
-static bool name_server(const struct relay *r, SSL *ssl)
-{
-	char peer[KEEL_ENDPOINT_TEXT];
-	uint64_t key;
-
-	if (*r->hosts.name != '[')
-		return SSL_set_tlsext_host_name(ssl, r->hosts.name) && SSL_set1_host(ssl, r->hosts.name);
-	keel_endpoint_peer(&r->address.to.any, peer, &key);
-	return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), peer);
-}
-
 /* The server has said that it is ready for the handshake: so it has all that was sent. */
 static void begin_tls(struct relay *r)
 {
 	const bool verify = r->rules->queue.tls == QUEUE_TLS_VERIFIED;
-	SSL *ssl = SSL_new(verify ? r->o->tls_verified : r->o->tls);
+	SSL *ssl = tls_client_session(verify ? r->o->tls_verified : r->o->tls, r->hosts.name, &r->address.to.any);
 	const evutil_socket_t fd = dup(bufferevent_getfd(r->bev));
 	struct bufferevent *bev = NULL;
 
-	if (ssl && fd >= 0 && name_server(r, ssl))
+	if (ssl && fd >= 0)
 		bev = bufferevent_openssl_socket_new(r->o->base, fd, ssl, BUFFEREVENT_SSL_CONNECTING,
 						     BEV_OPT_CLOSE_ON_FREE);
 	if (!bev) {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server's side of TLS (1.2 and up): certificate, key and what sessions share. */
+/* TLS (1.2 and up): a server's certificate and key, and the sessions of both sides. */
 #ifndef PORCUPINED_NODE_TLS_H
 #define PORCUPINED_NODE_TLS_H
 
 #include <openssl/ssl.h>
+#include <stdbool.h>
+#include <sys/socket.h>
 
 #include "tools/lib/keel/buffer.h"
 
@@ -19,5 +21,10 @@ void tls_free(struct tls **tls);
 SSL *tls_session(struct tls *tls, int fd);
 /* Version and cipher for the trace: "TLS1.3 TLS_AES_256_GCM_SHA384". */
 void tls_describe(SSL *ssl, char *out, size_t n);
+
+/* What sessions with other servers share, to SSL_CTX_free(). verify: by the system's authorities. NULL if out of memory. */
+SSL_CTX *tls_client_new(bool verify);
+/* A session, to SSL_free(). A certificate that is verified must be for name; if that is a "[literal]", for address. NULL if out of memory. */
+SSL *tls_client_session(SSL_CTX *client, const char *name, const struct sockaddr *address);
 
 #endif
