@@ -228,8 +228,9 @@ static int tell(struct mbox *m, int r)
 /* RFC 4155 asks for the third form; the others are met. A zone that is only named counts as UTC. */
 static bool read_date(const char *separator, int64_t *out)
 {
-	static const char *const forms[] = { " %a %b %d %T %z %Y", " %a %b %d %T %Y %z", " %a %b %d %T %Y",
-					     " %a %b %d %T %Z %Y", " %a %b %d %R %Y",    " %a, %d %b %Y %T %z" };
+	static const char *const forms[] = { " %a %b %d %T %z %Y", " %a %b %d %T %Y %z",    " %a %b %d %T %Y",
+					     " %a %b %d %T %Z %Y", " %a %b %d %T %Z %Z %Y", " %a %b %d %R %z %Y",
+					     " %a %b %d %R %Y",    " %a %b %d %R %Z %Y",    " %a, %d %b %Y %T %z" };
 
 	for (const char *at = strchr(separator, ' '); at; at = strchr(at + strspn(at, " "), ' '))
 		for (size_t i = 0; i < KEEL_COUNT(forms); i++) {
@@ -289,7 +290,8 @@ static bool is_separator(struct mbox *m, int64_t *date)
 		*date = time(NULL);
 	if (dated || !m->dated)
 		return true;
-	transfer_complain(m->im.t, -EBADMSG, "%s: a From line without a date was taken for text of message %llu",
+	transfer_complain(m->im.t, -EBADMSG,
+			  "%s: a From line without a known form of date was taken for text of message %llu",
 			  m->im.t->how->path, (unsigned long long)m->number);
 	return false;
 }

@@ -183,6 +183,20 @@ static int read_change(struct import_flags *f, const char *name, FILE *from)
 	return add_labelled(f, name, order, &keywords);
 }
 
+static int read_entry(struct import_flags *f, int dir, const char *name)
+{
+	FILE *from = import_open_text(dir, name, LABELLED_MOST);
+	int r;
+
+	if (!from)
+		return errno == EISDIR || !strcmp(name, "..") ? 0 : -errno;
+	r = strcmp(name, ":list") ? read_change(f, name, from) : read_list(f, from);
+	if (!r && ferror(from))
+		r = -EIO;
+	fclose(from);
+	return r;
+}
+
 static int by_file(const void *a, const void *b)
 {
 	const struct labelled *x = a, *y = b;
@@ -200,18 +214,10 @@ static int read_courier(struct import_flags *f, int folder)
 
 	if (!dir)
 		return errno == ENOENT ? 0 : -errno;
-	while (!r && (e = readdir(dir))) {
-		FILE *from = import_open_text(fd, e->d_name, LABELLED_MOST);
+	while ((e = readdir(dir))) {
+		const int one = read_entry(f, fd, e->d_name);
 
-		if (!from) {
-			if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-				r = -errno;
-			continue;
-		}
-		r = strcmp(e->d_name, ":list") ? read_change(f, e->d_name, from) : read_list(f, from);
-		if (!r && !feof(from))
-			r = -EIO;
-		fclose(from);
+		r = r ? r : one;
 	}
 	closedir(dir);
 	if (f->labelled.len)

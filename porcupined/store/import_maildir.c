@@ -303,9 +303,11 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 		if (*at == '\t')
 			*at = '.';
 	r = folder_name_read(courier && !strncmp(line, "INBOX.", 6) ? line + 6 : line, mailbox);
+	if (!r && *n == STORE_MAILBOXES)
+		r = -EMLINK;
 	if (r) {
-		transfer_complain(t, r, "%s: a subscription to %s: no mailbox can have such a name", t->how->path,
-				  line);
+		transfer_complain(t, r, "%s: a subscription to %s: %s", t->how->path, line,
+				  r == -EMLINK ? "too many" : "no mailbox can have such a name");
 		return 0;
 	}
 	++*n;

@@ -249,6 +249,9 @@ START_TEST(separators)
 				    "From a Sun Sep  9 00:46:00 2001 -0100\n\n"
 				    "From \"a b\"@c  Sun Sep  9 01:46:00 GMT 2001\n\n"
 				    "From a Sun Sep  9 01:46 2001\n\n"
+				    "From a Sun Sep  9 01:46:00 MET DST 2001\n\n"
+				    "From a Sun Sep  9 03:46 +0200 2001\n\n"
+				    "From a Sun Sep  9 01:46 GMT 2001\n\n"
 				    "From - Sun, 9 Sep 2001 01:46:00 +0000\n";
 	static const char undated[] = "From \n1\n\nFrom \n2\n", first[] = "1\r\n\r\nFrom what I hear\r\n";
 	struct store_account a = fixture_account(&f, "a@example.org");
@@ -257,7 +260,7 @@ START_TEST(separators)
 	size_t n;
 
 	put_file(place("dated"), dated, strlen(dated));
-	import(&a, STORE_MBOX, place("dated"), &count, "taken for text of message 1; 5 messages");
+	import(&a, STORE_MBOX, place("dated"), &count, "taken for text of message 1; 8 messages");
 	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
 	check_message(list, first, strlen(first), "", "", false);
 	for (size_t i = 0; i < n; i++)

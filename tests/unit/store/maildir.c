@@ -338,6 +338,8 @@ START_TEST(courier)
 	put_text("m/courierimapkeywords/.10.1300000001.x", "New\nWork\n");
 	put_text("m/courierimapkeywords/.11.1300000001.y", "no\n");
 	put_text("m/courierimapkeywords/1300000001.y", "");
+	put_text("m/courierimapkeywords/.keep", "");
+	put_text("m/courierimapkeywords/folder", NULL);
 	put_text("m/new/1300000001.x", "x\n");
 	put_text("m/cur/1300000001.y:2,", "y\n");
 	put_text("m/cur/1300000001.z:2,", "z\n");
@@ -379,6 +381,10 @@ START_TEST(what_is_left_out)
 	put_text("sub/cur", NULL);
 	put_text("sub/subscriptions", "..\n");
 	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to ..: no mailbox can have such a name; 0 messages");
+	for (size_t i = 0; i <= STORE_MAILBOXES; i++)
+		sprintf(text + 5 * i, "%04zu\n", i);
+	put_text("sub/subscriptions", text);
+	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to 4096: too many; 0 messages");
 	/* 27 keywords of two folders */
 	for (int i = 0; i < 26; i++)
 		snprintf(names + strlen(names), sizeof(names) - strlen(names), "%d k%d\n", i, i);
