@@ -111,7 +111,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Failed logins of one session." },
 
 	{ "queue.smarthost", KEEL_SETTING_STRING, AT(smarthost), "", .restart = true,
-	  .help = "HOST:PORT of a server that takes all mail for other domains; empty = each domain's own servers take it." },
+	  .help = "HOST:PORT of a server that takes all mail for other domains; empty = each domain's own servers take it; a reload that would change it is refused." },
 	{ "queue.smarthost_user", KEEL_SETTING_STRING, AT(smarthost_user), "",
 	  .help = "Who logs in there; empty = nobody." },
 	{ "queue.smarthost_password_file", KEEL_SETTING_STRING, AT(smarthost_password_file), "",
