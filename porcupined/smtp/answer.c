@@ -91,14 +91,16 @@ void smtp_outcome_of(struct smtp_outcome *o, const struct smtp_answer *a)
 	const unsigned class = a->code / 100;
 
 	o->fate = class == 2 ? SMTP_FATE_TAKEN : class == 5 ? SMTP_FATE_REFUSED : SMTP_FATE_LATER;
-	/* RFC 3207 4, RFC 4954 6: it is the session that lacks TLS or a login, and the next one may not */
-	if (a->code == 530)
-		o->fate = SMTP_FATE_LATER;
 	o->code = a->code;
 	memcpy(o->status, a->status, sizeof(o->status));
 	memcpy(o->text, a->text, sizeof(o->text));
 	if (!*o->status)
 		snprintf(o->status, sizeof(o->status), "%u.0.0", class == 3 ? 4 : class);
+	/* RFC 3207 4, RFC 4954 6: it is the session that lacks TLS or a login, and the next one may not */
+	if (a->code == 530) {
+		o->fate = SMTP_FATE_LATER;
+		*o->status = '4';
+	}
 }
 
 void smtp_outcome_own(struct smtp_outcome *o, const char *status, const char *text)

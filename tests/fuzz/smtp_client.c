@@ -115,10 +115,10 @@ static void outcomes(struct world *w)
 		require(o->fate != SMTP_FATE_OPEN, "a recipient without an outcome");
 		require(o->fate != SMTP_FATE_TAKEN || (w->ended && o->code / 100 == 2),
 			"served without a 250 behind the dot");
-		require(*o->status == (o->fate == SMTP_FATE_TAKEN                               ? '2'
-				       : o->code == 530 || o->code == 552 || o->code / 100 == 2 ? *o->status
-				       : o->fate == SMTP_FATE_LATER                             ? '4'
-												: '5'),
+		require(*o->status == (o->fate == SMTP_FATE_TAKEN             ? '2'
+				       : o->code == 552 || o->code / 100 == 2 ? *o->status
+				       : o->fate == SMTP_FATE_LATER           ? '4'
+									      : '5'),
 			"a status of another class");
 		for (const char *t = o->text; *t; t++)
 			require(*t >= ' ' && *t <= '~', "a control octet in a text");
