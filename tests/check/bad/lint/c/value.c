@@ -1,0 +1,6 @@
+int value_read(void)
+{
+	int *pointer = 0;
+
+	return *pointer;
+}

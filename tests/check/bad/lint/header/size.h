@@ -1,0 +1,4 @@
+static inline unsigned long size_get(void)
+{
+	return sizeof(sizeof(int));
+}
