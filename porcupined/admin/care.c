@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define FINDINGS_MOST (256u << 10) /* octets of findings in an answer: a line of the control socket holds a MiB */

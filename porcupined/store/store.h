@@ -291,25 +291,6 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 		struct store_scrub *out);
 /* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). [blocks] */
 int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed);
-enum store_format { STORE_MAILDIR, STORE_MBOX };
-struct store_transfer {
-	enum store_format format;
-	const char *path;
-	/* NULL: a Maildir stands for the whole account, with folders and subscriptions (Maildir++), an mbox for INBOX. Otherwise the mail in
-	 * the file, or at the top of the Maildir, is that of this mailbox, and of no other. */
-	const char *mailbox;
-	store_progress_fn progress; /* may be NULL */
-	void *arg;
-};
-/*
- * Writes mail to a new directory or file; reads some in, to what the account has. What is wrong with one message or folder (export: damaged;
- * import: unreadable, too large) leaves that out and shows at the end: error tells all of it, and the first is returned. *messages: how many
- * were written or taken; export leaves it alone if it came to no end. [blocks]
- */
-int store_export(struct store *store, const struct store_account *account, const struct store_transfer *how,
-		 struct keel_buffer *error, uint64_t *messages);
-int store_import(struct store *store, const struct store_account *account, const struct store_transfer *how,
-		 struct keel_buffer *error, uint64_t *messages);
 
 struct store_status {
 	char uuid[37];

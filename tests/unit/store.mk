@@ -4,7 +4,7 @@ store_KEEL := $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c log.c metr
 store_MESSAGE := $(addprefix porcupined/message/,date.c header.c trace.c utf7.c utf8.c)
 
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
-store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libsystemd,$(3)))
+store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libsystemd,$(3)))
 
 $(call store_unit,store,store.c image.c)
 $(call store_unit,account,account.c)
@@ -25,7 +25,7 @@ $(call store_unit,bytes,bytes.c image.c)
 $(call store_unit,together,together.c image.c,-Wl$(COMMA)--wrap=index_read -Wl$(COMMA)--wrap=index_commit)
 $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move_body))
 
-$(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/store/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
+$(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/transfer/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
 $(eval $(call unit,store_scan,tests/unit/store/scan.c $(addprefix porcupined/store/,crc32c.c footer.c record.c scan.c) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_record,tests/unit/store/record.c porcupined/store/record.c porcupined/store/crc32c.c $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_footer,tests/unit/store/footer.c $(addprefix porcupined/store/,crc32c.c footer.c record.c) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))

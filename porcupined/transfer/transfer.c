@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/transfer.h"
 
 #include <errno.h>
 #include <inttypes.h>

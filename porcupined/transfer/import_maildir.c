@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/store/folder.h"
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/folder.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SUBSCRIPTIONS_MOST (1u << 20) /* octets of their file */

@@ -3,8 +3,8 @@
  * Names of mailboxes as Maildir++ writes them: levels divided by '.', the rest in modified UTF-7 (RFC 3501 5.1.3). A '.' inside a level is
  * shifted like a letter that ASCII does not have (&AC4-), as Courier does: it comes back as what it was.
  */
-#ifndef PORCUPINED_STORE_FOLDER_H
-#define PORCUPINED_STORE_FOLDER_H
+#ifndef PORCUPINED_TRANSFER_FOLDER_H
+#define PORCUPINED_TRANSFER_FOLDER_H
 
 #include "porcupined/store/store.h"
 

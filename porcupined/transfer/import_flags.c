@@ -12,7 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define KEYWORDS_MOST (1u << 20)   /* octets of the names of a folder's keywords, or of a message's */

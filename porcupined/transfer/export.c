@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/message/message.h"
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define FROM "From "

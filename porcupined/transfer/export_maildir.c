@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/store/folder.h"
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/folder.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int put_file(int dir, const char *name, const struct keel_buffer *text)

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "porcupined/message/message.h"
-#include "porcupined/store/folder.h"
-#include "porcupined/store/transfer.h"
+#include "porcupined/transfer/folder.h"
+#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Line ends become CRLF, whatever the file has. */

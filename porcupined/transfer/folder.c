@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "porcupined/store/folder.h"
+#include "porcupined/transfer/folder.h"
 
 #include <errno.h>
 #include <string.h>
