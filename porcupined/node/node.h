@@ -7,9 +7,6 @@
 #include <stddef.h>
 
 #include "porcupined/auth/login_cache.h"
-#include "porcupined/node/limits.h"
-#include "porcupined/node/listener.h"
-#include "porcupined/node/maildrop.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/node/settings.h"
@@ -19,7 +16,10 @@
 #include "tools/lib/keel/service.h"
 
 struct evhttp;
+struct limits;
+struct listener;
 struct loop;
+struct maildrops;
 struct outbound;
 
 struct node {
@@ -51,8 +51,5 @@ struct node {
 	uint64_t message_size; /* what the store was opened with: it stays until a restart */
 	bool stopping;
 };
-
-/* main.c: local domains have changed: rules anew, for all loops. Main thread. 0 or -errno, logged. */
-int node_refresh(struct node *node);
 
 #endif

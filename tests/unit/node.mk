@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-N := porcupined/node
+N := porcupined
 T := tests/unit/node
 KEEL_BASE := tools/lib/keel/buffer.c tools/lib/keel/cleanup.c
-$(eval $(call unit,node_limits,$(T)/limits.c $(N)/limits.c $(KEEL_BASE),,))
-$(eval $(call unit,node_linger,$(T)/linger.c $(N)/linger.c,libevent,))
-$(eval $(call unit,node_maildrop,$(T)/maildrop.c $(N)/maildrop.c $(KEEL_BASE),,))
-$(eval $(call unit,node_settings,$(T)/settings.c $(N)/settings.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
+$(eval $(call unit,node_limits,$(T)/limits.c $(N)/net/limits.c $(KEEL_BASE),,))
+$(eval $(call unit,node_linger,$(T)/linger.c $(N)/net/linger.c,libevent,))
+$(eval $(call unit,node_maildrop,$(T)/maildrop.c $(N)/mail/maildrop.c $(KEEL_BASE),,))
+$(eval $(call unit,node_settings,$(T)/settings.c $(N)/node/settings.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c $(KEEL_BASE),libconfig libidn2 libcrypto,-lunistring))
-$(eval $(call unit,node_hosts,$(T)/hosts.c $(N)/hosts.c porcupined/queue/route.c,,))
-$(eval $(call unit,node_submission,$(T)/submission.c $(N)/submission.c $(patsubst %,porcupined/message/%.c,date field) \
+$(eval $(call unit,node_hosts,$(T)/hosts.c $(N)/outbound/hosts.c porcupined/queue/route.c,,))
+$(eval $(call unit,node_submission,$(T)/submission.c $(N)/serve/submission.c $(patsubst %,porcupined/message/%.c,date field) \
 	tools/lib/keel/cursor.c $(KEEL_BASE),,))
-$(eval $(call unit,node_tls,$(T)/tls.c $(N)/tls.c tools/lib/keel/certificate.c tools/lib/keel/endpoint.c $(KEEL_BASE),libssl libcrypto,))
-$(eval $(call unit,node_dispatch,$(T)/dispatch.c $(N)/dispatch.c,libevent libssl libcrypto jansson libconfig,))
-$(eval $(call unit,node_settle,$(T)/settle.c $(N)/settle.c $(patsubst %,porcupined/message/%.c,date header trace) porcupined/queue/report.c \
+$(eval $(call unit,node_tls,$(T)/tls.c $(N)/node/tls.c tools/lib/keel/certificate.c tools/lib/keel/endpoint.c $(KEEL_BASE),libssl libcrypto,))
+$(eval $(call unit,node_dispatch,$(T)/dispatch.c $(N)/outbound/dispatch.c,libevent libssl libcrypto jansson libconfig,))
+$(eval $(call unit,node_settle,$(T)/settle.c $(N)/outbound/settle.c $(patsubst %,porcupined/message/%.c,date header trace) porcupined/queue/report.c \
 	porcupined/queue/route.c tools/lib/keel/log.c $(KEEL_BASE),libssl libcrypto jansson libconfig libsystemd,))

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Which mail is sent next, and how many connections it gets. Connections, the store and the clock are this file's own. */
-#include "porcupined/node/dispatch.h"
+#include "porcupined/outbound/dispatch.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "porcupined/node/loop.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/queue.h"
 #include "tests/unit/keel/suite.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Which servers a domain's mail is tried at, with a DNS of this file's own: RFC 5321 5.1, RFC 7505. */
-#include "porcupined/node/hosts.h"
+#include "porcupined/outbound/hosts.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

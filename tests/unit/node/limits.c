@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/node/limits.h"
+#include "porcupined/net/limits.h"
 
 #include "tests/unit/keel/suite.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/node/linger.h"
+#include "porcupined/net/linger.h"
 
 #include <fcntl.h>
 #include <stdbool.h>

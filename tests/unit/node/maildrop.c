@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/node/maildrop.h"
+#include "porcupined/mail/maildrop.h"
 
 #include <errno.h>
 #include <pthread.h>

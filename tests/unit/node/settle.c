@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "porcupined/auth/address.h"
-#include "porcupined/node/dispatch.h"
+#include "porcupined/outbound/dispatch.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/queue.h"
 #include "tests/unit/keel/suite.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What submission puts in front of a message (RFC 6409 8), and whose addresses are whose; the store is this file's own. */
-#include "porcupined/node/submission.h"
+#include "porcupined/serve/submission.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+NODE := $(patsubst %,porcupined/daemon/%.c,control main) \
+	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
+	$(patsubst %,porcupined/outbound/%.c,dispatch hosts outbound relay resolver settle) \
+	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
+	$(patsubst %,porcupined/node/%.c,metrics rules settings tls) \
+	$(patsubst %,porcupined/mail/%.c,maildrop quota)
+NODE_PARTS := admin transfer queue auth smtp pop3 imap message store keel
+NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
+NODE_LIBS := -lunistring -lcrypt
+$(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
+$(eval $(call install,$(B)/bin/porcupined,$(SBINDIR),755))
+$(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
+$(eval $(call install,porcupined/daemon/porcupine.conf,$(PREFIX)/lib/sysusers.d,644))

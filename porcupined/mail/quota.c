@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/mail/quota.h"
+
+bool quota_full(struct store *store, const struct store_id *account, uint64_t quota, uint64_t size)
+{
+	struct store_usage usage;
+	uint64_t arriving;
+
+	if (!quota)
+		return false;
+	/* first: what the index takes in meanwhile counts twice rather than not at all */
+	arriving = store_arriving(store, account);
+	if (store_usage(store, account, &usage))
+		return false;
+	usage.octets += arriving;
+	return usage.octets >= quota || size > quota - usage.octets;
+}

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/outbound/dispatch.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/net/loop.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define BEHIND_ONE 8       /* messages that wait behind a connection before another one is made */
+#define SETTLING_MOST 1000 /* transactions at one time: each holds a report in memory */
+
+uint64_t dispatch_now(void)
+{
+	return loop_monotonic_ms() / 1000;
+}
+
+/* ---- domains ------------------------------------------------------------------------------------------------ */
+
+static int by_domain(const void *a, const void *b)
+{
+	return strcmp(((const struct destination *)a)->domain, ((const struct destination *)b)->domain);
+}
+
+static int by_lsn(const void *a, const void *b)
+{
+	const uint64_t x = ((const struct item *)a)->message.lsn, y = ((const struct item *)b)->message.lsn;
+
+	return x < y ? -1 : x > y;
+}
+
+/* Of a recipient; a smarthost takes the mail of all domains alike. */
+static struct destination *destination_of(struct outbound *o, const char *recipient)
+{
+	const char *at = strrchr(recipient, '@'), *domain = o->smarthost || !at ? "" : at + 1;
+	const size_t n = strlen(domain);
+	struct destination *d = calloc(1, sizeof(*d) + n + 1), **found;
+
+	if (!d)
+		return NULL;
+	for (size_t i = 0; i < n; i++)
+		d->domain[i] = (char)tolower((unsigned char)domain[i]);
+	found = tsearch(d, &o->domains, by_domain);
+	if (!found || *found != d) {
+		free(d);
+		return found ? *found : NULL;
+	}
+	TAILQ_INIT(&d->due);
+	TAILQ_INIT(&d->waiting);
+	d->soonest = UINT64_MAX;
+	d->most = 1;
+	TAILQ_INSERT_TAIL(&o->destinations, d, link);
+	return d;
+}
+
+static void drop_destination(struct outbound *o, struct destination *d)
+{
+	TAILQ_REMOVE(&o->destinations, d, link);
+	tdelete(d, &o->domains, by_domain);
+	free(d);
+}
+
+/* ---- entries --------------------------------------------------------------------------------------------------- */
+
+static void free_item(void *at)
+{
+	struct item *item = at;
+
+	free(item->sender);
+	free(item->said);
+	free(item);
+}
+
+static bool is_held(const struct item *item)
+{
+	return item->message.flags & QUEUE_HELD && !item->gone && !item->over;
+}
+
+/* Into the list where it belongs. */
+static void enlist(struct item *item, uint64_t now)
+{
+	struct destination *d = item->to;
+
+	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item);
+	if (item->listed) {
+		TAILQ_INSERT_TAIL(&d->due, item, link);
+		d->due_n++;
+		return;
+	}
+	TAILQ_INSERT_TAIL(&d->waiting, item, link);
+	if (!is_held(item) && item->due < d->soonest)
+		d->soonest = item->due;
+}
+
+static void unlist(struct item *item)
+{
+	struct destination *d = item->to;
+
+	TAILQ_REMOVE(item->listed ? &d->due : &d->waiting, item, link);
+	d->due_n -= item->listed;
+	item->listed = false;
+}
+
+int dispatch_add(struct outbound *o, const struct store_message *message, char *sender, char *recipient)
+{
+	struct item *item = calloc(1, sizeof(*item)), **found;
+	struct destination *d = item ? destination_of(o, recipient) : NULL;
+	int ret = -ENOMEM;
+
+	if (d) {
+		*item = (struct item){
+			.message = *message, .sender = sender, .recipient = recipient, .to = d, .busy = true
+		};
+		found = tsearch(item, &o->items, by_lsn);
+		ret = !found ? -ENOMEM : *found != item ? -EEXIST : 0;
+	}
+	if (ret) {
+		free(sender);
+		free(item);
+		return ret;
+	}
+	d->items_n++;
+	o->items_n++;
+	if (message->lsn > o->newest)
+		o->newest = message->lsn;
+	keel_gauge_add(&node_metric.queued, 1);
+	dispatch_release(item, dispatch_now());
+	return 0;
+}
+
+struct item *dispatch_find(struct outbound *o, uint64_t lsn)
+{
+	const struct item key = { .message.lsn = lsn };
+	struct item **found = tfind(&key, &o->items, by_lsn);
+
+	return found ? *found : NULL;
+}
+
+void dispatch_remove(struct outbound *o, struct item *item)
+{
+	if (!item->busy)
+		unlist(item);
+	tdelete(item, &o->items, by_lsn);
+	item->to->items_n--;
+	o->items_n--;
+	keel_gauge_add(&node_metric.queued, -1);
+	free_item(item);
+}
+
+void dispatch_release(struct item *item, uint64_t due)
+{
+	if (!item->busy)
+		unlist(item);
+	item->busy = false;
+	item->due = item->gone ? 0 : due;
+	enlist(item, dispatch_now());
+}
+
+/* ---- what is next ------------------------------------------------------------------------------------------------- */
+
+size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
+{
+	struct item *item;
+	size_t n = 0;
+
+	/* the recipients of a message came in one transaction, and lie side by side */
+	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= o->ready &&
+	       (!n || !memcmp(&item->message.body, &items[0]->message.body, sizeof(item->message.body)))) {
+		unlist(item);
+		item->busy = true;
+		items[n++] = item;
+	}
+	return n;
+}
+
+/* The time of one that waits has come. */
+static void wake_one(struct outbound *o, struct item *item, uint64_t now)
+{
+	if (item->gone) {
+		dispatch_remove(o, item);
+	} else if (!item->over) {
+		unlist(item);
+		enlist(item, now);
+	} else if (o->settling < SETTLING_MOST) {
+		unlist(item);
+		settle_over(o, item);
+	} else {
+		item->to->soonest = now + 1;
+	}
+}
+
+static void wake(struct outbound *o, struct destination *d, uint64_t now)
+{
+	if (d->soonest > now)
+		return;
+	d->soonest = UINT64_MAX;
+	for (struct item *item = TAILQ_FIRST(&d->waiting), *next; item; item = next) {
+		next = TAILQ_NEXT(item, link);
+		if (is_held(item))
+			continue;
+		if (item->due <= now)
+			wake_one(o, item, now);
+		else if (item->due < d->soonest)
+			d->soonest = item->due;
+	}
+}
+
+/* Is there enough for one more connection? */
+static bool wants_relay(const struct outbound *o, const struct destination *d)
+{
+	const struct item *item = TAILQ_FIRST(&d->due);
+
+	return item && item->message.lsn <= o->ready && d->due_n > d->relays * BEHIND_ONE && d->relays < d->most &&
+	       d->relays < o->rules->queue.connections_per_domain;
+}
+
+void dispatch_run(struct outbound *o)
+{
+	const struct destination *last = TAILQ_LAST(&o->destinations, destination_list);
+	const uint64_t now = dispatch_now();
+	bool more = last && !o->draining;
+
+	for (struct destination *d = TAILQ_FIRST(&o->destinations), *next; more; d = next) {
+		next = TAILQ_NEXT(d, link);
+		more = d != last;
+		if (!d->items_n && !d->relays) {
+			drop_destination(o, d);
+			continue;
+		}
+		wake(o, d, now);
+		if (o->relays_n >= o->rules->queue.connections || o->settling >= SETTLING_MOST || !wants_relay(o, d))
+			continue;
+		/* the others come first the next time */
+		TAILQ_REMOVE(&o->destinations, d, link);
+		TAILQ_INSERT_TAIL(&o->destinations, d, link);
+		relay_start(o, d);
+	}
+}
+
+/* In a moment, once for all that happens until then. */
+static void soon(struct event *event)
+{
+	static const struct timeval moment = { .tv_usec = 10000 };
+
+	if (!event_pending(event, EV_TIMEOUT, NULL))
+		event_add(event, &moment);
+}
+
+void dispatch_soon(struct outbound *o)
+{
+	soon(o->soon);
+}
+
+void dispatch_gather(struct outbound *o)
+{
+	soon(o->gathered);
+}
+
+void dispatch_served(struct outbound *o, struct destination *d)
+{
+	d->broken = 0;
+	if (d->most <= d->relays)
+		d->most = d->relays + 1;
+	dispatch_soon(o);
+}
+
+void dispatch_fail(struct outbound *o, struct destination *d, const struct attempt *attempt)
+{
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	size_t n;
+
+	d->most = d->relays > 1 ? d->relays - 1 : 1;
+	if (d->relays > 1)
+		return;
+	d->broken = 0;
+	for (size_t i = 0; i < SMTP_CLIENT_RECIPIENTS; i++)
+		outcomes[i] = attempt->outcome;
+	/* the rest stays due: another connection decides on it */
+	while (o->settling < SETTLING_MOST && (n = dispatch_take(o, d, items)))
+		settle(o, items, outcomes, n, attempt->server);
+}
+
+void dispatch_init(struct outbound *o)
+{
+	TAILQ_INIT(&o->destinations);
+}
+
+void dispatch_free(struct outbound *o)
+{
+	tdestroy(o->items, free_item);
+	tdestroy(o->domains, free);
+	o->items = o->domains = NULL;
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the files of the outbound thread share: entries of the queue, by domain, and what is done with them. All of it belongs to that
+ * thread.
+ */
+#ifndef PORCUPINED_OUTBOUND_DISPATCH_H
+#define PORCUPINED_OUTBOUND_DISPATCH_H
+
+#include <event2/event.h>
+#include <openssl/ssl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/queue.h>
+
+#include "porcupined/node/node.h"
+#include "tools/lib/keel/post.h"
+#include "porcupined/outbound/resolver.h"
+#include "porcupined/smtp/client.h"
+
+/* What came of a try. */
+struct attempt {
+	struct smtp_outcome outcome;
+	char server[256]; /* "" = none was asked */
+};
+
+/* An entry: one recipient of one message. */
+struct item {
+	struct store_message message;
+	char *sender, *recipient; /* one allocation, the sender's */
+	struct destination *to;
+	TAILQ_ENTRY(item) link; /* of one of its lists, unless it is busy */
+	uint64_t due;           /* monotonic seconds */
+	unsigned attempts;
+	char *said;  /* what came of the last try; NULL = none has failed since the start */
+	bool busy;   /* a relay has it, or the store */
+	bool listed; /* as due */
+	bool gone;   /* an operator has removed it while it was busy */
+	bool over;   /* taken, or given up without a word to the sender: it only must be expunged */
+};
+
+TAILQ_HEAD(item_list, item);
+
+/* Everything for one domain. */
+struct destination {
+	TAILQ_ENTRY(destination) link;
+	struct item_list due;     /* can be sent, oldest first; the recipients of a message side by side */
+	struct item_list waiting; /* for their time, or an operator */
+	size_t items_n, due_n;
+	uint64_t soonest; /* nothing that waits is due before */
+	unsigned relays;
+	unsigned most;   /* connections that make sense: see dispatch_served() */
+	unsigned broken; /* messages in a row at which all servers went away */
+	char domain[];   /* lower case */
+};
+
+TAILQ_HEAD(destination_list, destination);
+
+struct outbound {
+	struct node *node;
+	struct rules *rules;
+	struct event_base *base;
+	struct keel_post_box *box;
+	struct event *tick, *soon; /* each second; when something has changed */
+	struct resolver *resolver;
+	SSL_CTX *tls, *tls_verified;
+	char *smarthost;        /* or NULL */
+	struct event *gathered; /* a moment after a new entry */
+	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
+	void *items;            /* tsearch(3) tree of struct item, by LSN */
+	size_t items_n;
+	void *domains; /* the same of struct destination, by domain */
+	struct destination_list destinations;
+	struct relay *relays;
+	size_t relays_n;
+	size_t settling; /* transactions that are being stored */
+	uint64_t serial;
+	struct store_watch watch;
+	atomic_bool incomplete; /* the store may have entries that are no items; any thread sets it */
+	uint64_t loaded;        /* when all were last looked for, monotonic seconds */
+	bool draining, drained, halted;
+	bool started;
+	pthread_t thread;
+	struct keel_post drain_post, halt_post, ended_post;
+};
+
+/* dispatch.c. An outbound without items, before all else. */
+void dispatch_init(struct outbound *o);
+/* Takes over sender (one allocation with recipient behind it). 0 or -errno; -EEXIST: it is there already. */
+int dispatch_add(struct outbound *o, const struct store_message *message, char *sender, char *recipient);
+struct item *dispatch_find(struct outbound *o, uint64_t lsn);
+/* Forgets it; busy: its user does so. */
+void dispatch_remove(struct outbound *o, struct item *item);
+/* Not busy any more, and due then. */
+void dispatch_release(struct item *item, uint64_t due);
+/* The next message that is due, for up to SMTP_CLIENT_RECIPIENTS recipients: they are busy now. 0 = none is. */
+size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items);
+/* Starts relays where mail is due and limits let it. */
+void dispatch_run(struct outbound *o);
+/* The same, soon: from anywhere. */
+void dispatch_soon(struct outbound *o);
+/* Entries have come. They are looked at in a moment: the recipients of a message are told of one by one, and it should go to all at once. */
+void dispatch_gather(struct outbound *o);
+/* A new connection has got a server to decide on a message: one more may be worth it. */
+void dispatch_served(struct outbound *o, struct destination *d);
+/* A connection, which still counts, has reached nobody. All that is due gets this outcome; but if other connections are there, it was one too
+ * many: some servers take only so many from one client. */
+void dispatch_fail(struct outbound *o, struct destination *d, const struct attempt *attempt);
+void dispatch_free(struct outbound *o);
+uint64_t dispatch_now(void);
+
+/* relay.c: a connection to a server of the domain. */
+void relay_start(struct outbound *o, struct destination *d);
+/* What has no message under way ends; all: everything does. */
+void relay_end_idle(struct outbound *o, bool all);
+
+/* settle.c: what came of a message for these recipients, which are busy, goes to the store: who was served or refused is expunged, in one
+ * transaction with the report to the sender. */
+void settle(struct outbound *o, struct item **items, const struct smtp_outcome *outcomes, size_t n, const char *server);
+/* Expunges what only that is missing for. */
+void settle_over(struct outbound *o, struct item *item);
+
+#endif

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/outbound/hosts.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+static void nobody(struct hosts *h, const char *status, const char *text)
+{
+	h->trouble = (struct smtp_outcome){ .fate = *status == '5' ? SMTP_FATE_REFUSED : SMTP_FATE_LATER };
+	snprintf(h->trouble.status, sizeof(h->trouble.status), "%s", status);
+	snprintf(h->trouble.text, sizeof(h->trouble.text), "%s", text);
+	h->found(h, NULL);
+}
+
+static void on_addresses(void *arg, int result, const struct resolver_address *list, size_t n)
+{
+	struct hosts *h = arg;
+
+	if (result == -ECANCELED) {
+		h->found(h, NULL);
+		return;
+	}
+	if (result == -EAGAIN) {
+		/* one that cannot be found now is one more reason to come again */
+		h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.4.3" };
+		snprintf(h->trouble.text, sizeof(h->trouble.text), "no DNS server answers for %.200s", h->name);
+	}
+	h->addresses_n = n < HOSTS_ADDRESSES ? n : HOSTS_ADDRESSES;
+	h->address_at = 0;
+	if (h->addresses_n)
+		memcpy(h->addresses, list, h->addresses_n * sizeof(*list));
+	hosts_next(h);
+}
+
+void hosts_next(struct hosts *h)
+{
+	if (h->address_at < h->addresses_n) {
+		h->any = true;
+		h->found(h, &h->addresses[h->address_at++]);
+	} else if (h->at < h->n) {
+		snprintf(h->name, sizeof(h->name), "%s", h->exchanges[h->at++].name);
+		resolver_addresses(h->resolver, h->name, h->port, on_addresses, h);
+	} else if (!h->any && h->trouble.fate == SMTP_FATE_OPEN) {
+		nobody(h, "5.4.4", "no server of the domain has an address");
+	} else {
+		h->found(h, NULL);
+	}
+}
+
+static void use(struct hosts *h, const char *name)
+{
+	snprintf(h->exchanges[0].name, sizeof(h->exchanges[0].name), "%s", name);
+	h->n = 1;
+	hosts_next(h);
+}
+
+static void on_exchanges(void *arg, int result, const struct queue_exchange *list, size_t n)
+{
+	struct hosts *h = arg;
+	struct queue_exchange *sorted;
+
+	if (result == -ENODATA) {
+		/* the domain's name is still there: its own host it is */
+		use(h, h->name);
+		return;
+	}
+	if (result == -ENOENT) {
+		nobody(h, "5.1.2", "the domain does not exist");
+		return;
+	}
+	sorted = result ? NULL : malloc(n * sizeof(*sorted));
+	if (!sorted) {
+		nobody(h, "4.4.3", "no DNS server answers for the domain");
+		return;
+	}
+	if (queue_route_null(list, n)) {
+		free(sorted);
+		nobody(h, "5.1.10", "the domain takes no mail");
+		return;
+	}
+	memcpy(sorted, list, n * sizeof(*sorted));
+	n = queue_route(sorted, n, h->hostname, (uint32_t)random());
+	h->n = n < HOSTS_EXCHANGES ? n : HOSTS_EXCHANGES;
+	memcpy(h->exchanges, sorted, h->n * sizeof(*sorted));
+	free(sorted);
+	if (h->n)
+		hosts_next(h);
+	else
+		nobody(h, "5.4.6", "this server is to take the domain's mail and does not know the domain");
+}
+
+/* "[1.2.3.4]", "[IPv6:::1]" (RFC 5321 4.1.3); of a smarthost also "[::1]". */
+static bool literal(struct hosts *h, const char *domain)
+{
+	struct resolver_address *a = &h->addresses[0];
+	const char *start = domain + (strncasecmp(domain, "[IPv6:", 6) ? 1 : 6);
+	const size_t len = strcspn(start, "]");
+	char text[INET6_ADDRSTRLEN];
+
+	*a = (struct resolver_address){ .len = 0 };
+	if (len >= sizeof(text))
+		return false;
+	memcpy(text, start, len);
+	text[len] = '\0';
+	if (strchr(text, ':')) {
+		a->to.in6.sin6_family = AF_INET6;
+		a->to.in6.sin6_port = htons((in_port_t)h->port);
+		a->len = sizeof(a->to.in6);
+		return inet_pton(AF_INET6, text, &a->to.in6.sin6_addr) == 1;
+	}
+	a->to.in.sin_family = AF_INET;
+	a->to.in.sin_port = htons((in_port_t)h->port);
+	a->len = sizeof(a->to.in);
+	return inet_pton(AF_INET, text, &a->to.in.sin_addr) == 1;
+}
+
+void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
+{
+	h->n = h->at = h->addresses_n = h->address_at = 0;
+	h->any = false;
+	h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_OPEN };
+	if (smarthost) {
+		const char *colon = strrchr(smarthost, ':');
+
+		snprintf(h->name, sizeof(h->name), "%.*s", (int)(colon - smarthost), smarthost);
+		h->port = (unsigned)atoi(colon + 1);
+	} else {
+		snprintf(h->name, sizeof(h->name), "%s", domain);
+	}
+	if (*h->name == '[') {
+		if (!literal(h, h->name)) {
+			nobody(h, "5.1.2", "the domain is no address that mail can be sent to");
+			return;
+		}
+		h->addresses_n = 1;
+		hosts_next(h);
+	} else if (smarthost) {
+		use(h, h->name);
+	} else {
+		resolver_exchanges(h->resolver, h->name, on_exchanges, h);
+	}
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The servers that take a domain's mail, one address after the other (RFC 5321 5.1): its mail exchangers in their order, or the domain's
+ * own host if it names none, or the address in a literal, or the smarthost.
+ */
+#ifndef PORCUPINED_OUTBOUND_HOSTS_H
+#define PORCUPINED_OUTBOUND_HOSTS_H
+
+#include "porcupined/outbound/resolver.h"
+#include "porcupined/smtp/client.h"
+
+#define HOSTS_EXCHANGES 10 /* that are tried */
+#define HOSTS_ADDRESSES 4  /* of each */
+
+struct hosts {
+	struct resolver *resolver;
+	const char *hostname; /* ours; borrowed */
+	unsigned port;
+	struct queue_exchange exchanges[HOSTS_EXCHANGES];
+	size_t n, at;
+	struct resolver_address addresses[HOSTS_ADDRESSES];
+	size_t addresses_n, address_at;
+	bool any;                    /* an address was found */
+	char name[256];              /* of the server that was found last */
+	struct smtp_outcome trouble; /* why one could not be found; fate OPEN: all were */
+	/* The next one, or NULL: there is none. Comes after each hosts_begin() and hosts_next(), perhaps before it returns. */
+	void (*found)(struct hosts *hosts, const struct resolver_address *address);
+};
+
+/* The fields resolver, hostname, port and found are set. domain: A-labels or a literal; smarthost: HOST:PORT, NULL = none. */
+void hosts_begin(struct hosts *h, const char *domain, const char *smarthost);
+void hosts_next(struct hosts *h);
+
+#endif

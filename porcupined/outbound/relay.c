@@ -1,0 +1,597 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A connection to a server that takes a domain's mail: from looking for one to its end. It goes from address to address until one takes
+ * something, and sends all that is due.
+ */
+#include <errno.h>
+#include <event2/buffer.h>
+#include <event2/bufferevent_ssl.h>
+#include <openssl/err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "porcupined/message/message.h"
+#include "porcupined/outbound/dispatch.h"
+#include "tools/lib/keel/endpoint.h"
+#include "porcupined/outbound/hosts.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/tls.h"
+#include "porcupined/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define OUTPUT_HIGH (256u << 10) /* octets that wait for the server before more is read from the store */
+#define OUTPUT_LOW (64u << 10)
+#define REST_MOST (64u << 10) /* octets that a server may have said before it closed */
+#define CONNECT_SECONDS 30
+#define BROKEN_MOST \
+	3 /* messages in a row at which all servers of a domain went away, before that is taken for the domain's trouble */
+#define TURN 100 /* messages of a connection, if other domains may wait for one */
+
+struct relay {
+	struct relay *next, *previous;
+	struct outbound *o;
+	struct destination *to;
+	struct rules *rules;
+	struct hosts hosts;
+	struct resolver_address address; /* of this connection */
+	char shown[320];                 /* the server, for logs */
+	struct bufferevent *bev;
+	struct event *timer;
+	struct smtp_client_config config;
+	struct smtp_client *client;
+	struct attempt trouble; /* why the last server was of no use */
+	/* the message under way, or the one at which the last server went away */
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	const char *recipients[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	size_t n;
+	unsigned messages; /* so far */
+	struct store_reader *reader;
+	bool sending; /* of its body, there is more */
+	bool connected;
+	bool securing;   /* the handshake is under way */
+	bool ended;      /* nothing more comes from the server */
+	bool plain;      /* TLS has failed with this server: without it */
+	bool unreadable; /* the message under way is: that is not the server's fault */
+	bool progress;   /* a server has decided on a message */
+};
+
+static void run(struct relay *r);
+static void connect_to(struct relay *r);
+static void tls_failed(struct relay *r, const char *why);
+
+/* ---- the end --------------------------------------------------------------------------------------------- */
+
+static void disconnect(struct relay *r)
+{
+	struct bufferevent *bev = keel_take(r->bev);
+
+	event_del(r->timer);
+	store_reader_free(&r->reader);
+	smtp_client_free(&r->client);
+	if (bev)
+		bufferevent_free(bev);
+	r->connected = r->securing = r->sending = r->ended = false;
+}
+
+static void end(struct relay *r)
+{
+	struct outbound *o = r->o;
+
+	disconnect(r);
+	for (size_t i = 0; i < r->n; i++)
+		dispatch_release(r->items[i], dispatch_now());
+	*(r->previous ? &r->previous->next : &o->relays) = r->next;
+	if (r->next)
+		r->next->previous = r->previous;
+	r->to->relays--;
+	o->relays_n--;
+	keel_gauge_add(&node_metric.relays, -1);
+	event_free(r->timer);
+	rules_put(&r->rules);
+	free(r);
+	dispatch_soon(o);
+}
+
+/* The server was of no use: the next one, if this one has not done anything. */
+static void next_server(struct relay *r)
+{
+	disconnect(r);
+	if (r->o->draining || r->progress)
+		end(r);
+	else
+		hosts_next(&r->hosts);
+}
+
+static void remember(struct relay *r, const struct smtp_outcome *outcome)
+{
+	r->trouble.outcome = *outcome;
+	strcpy(r->trouble.server, r->hosts.name);
+}
+
+static void give_up_server(struct relay *r, const char *status, const char *text)
+{
+	struct smtp_outcome outcome = { .fate = SMTP_FATE_LATER };
+
+	snprintf(outcome.status, sizeof(outcome.status), "%s", status);
+	snprintf(outcome.text, sizeof(outcome.text), "%s", text);
+	remember(r, &outcome);
+	keel_log(KEEL_LOG_INFO, "server not reached", "server", r->shown, "why", text, NULL);
+	next_server(r);
+}
+
+/* No server is of use for any mail of the domain. */
+static void give_up_domain(struct relay *r)
+{
+	struct smtp_outcome *outcome = &r->trouble.outcome;
+
+	/* a smarthost that is not there, or is ourselves, is a mistake in the settings and not in an address */
+	if (r->o->smarthost && outcome->fate == SMTP_FATE_REFUSED) {
+		outcome->fate = SMTP_FATE_LATER;
+		strcpy(outcome->status, "4.3.5");
+	}
+	dispatch_fail(r->o, r->to, &r->trouble);
+}
+
+/* The session is over. */
+static void closed(struct relay *r)
+{
+	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
+
+	if (trouble->fate == SMTP_FATE_OPEN) {
+		end(r);
+		return;
+	}
+	keel_log(KEEL_LOG_INFO, "session ended early", "server", r->shown, "code", KEEL_N(trouble->code), "why",
+		 trouble->text, NULL);
+	/* Ourselves: servers behind us in the list are none for us (RFC 5321 5.1). One before us may be there again later. */
+	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
+		r->trouble.outcome = r->hosts.trouble;
+	if (trouble->fate != SMTP_FATE_REFUSED || r->trouble.outcome.fate == SMTP_FATE_OPEN)
+		remember(r, trouble);
+	if (trouble->fate == SMTP_FATE_REFUSED) {
+		give_up_domain(r);
+		end(r);
+		return;
+	}
+	next_server(r);
+}
+
+/* ---- a message --------------------------------------------------------------------------------------------- */
+
+/* The message cannot be read: it is damaged, or an operator has just removed it. */
+static void put_back(struct relay *r, int error)
+{
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS] = {
+		{ .fate = SMTP_FATE_LATER, .status = "4.3.0", .text = "the message cannot be read here" }
+	};
+
+	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->message.lsn), "why",
+		 strerror(-error), NULL);
+	for (size_t i = 1; i < r->n; i++)
+		outcomes[i] = outcomes[0];
+	settle(r->o, r->items, outcomes, r->n, "");
+	r->n = 0;
+}
+
+/* An operator may have held or removed what waited for the next server. */
+static void drop_withdrawn(struct relay *r)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD)
+			dispatch_release(r->items[i], dispatch_now());
+		else
+			r->items[left++] = r->items[i];
+	r->n = left;
+}
+
+/* Takes what is due, and opens it. */
+static void take_message(struct relay *r)
+{
+	int ret;
+
+	drop_withdrawn(r);
+	do {
+		if (!r->n && !r->o->draining)
+			r->n = dispatch_take(r->o, r->to, r->items);
+		ret = r->n ? store_reader_open(r->o->node->store, &r->items[0]->message, &r->reader) : 0;
+		if (ret)
+			put_back(r, ret);
+	} while (ret);
+}
+
+/* Octets that go out: an entry's size counts the fields that its reader would see in front. */
+static uint64_t size_of(const struct item *item)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front;
+
+	keel_buffer_init(&front, 0);
+	message_front_append(&front, item->sender, item->recipient);
+	return item->message.size > front.len ? item->message.size - front.len : 0;
+}
+
+/* False: nothing is due, or it is others' turn. */
+static bool next_message(struct relay *r, struct keel_buffer *out)
+{
+	const struct item *first;
+	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes };
+
+	if (r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections)
+		return false;
+	take_message(r);
+	if (!r->n)
+		return false;
+	first = r->items[0];
+	for (size_t i = 0; i < r->n; i++)
+		r->recipients[i] = r->items[i]->recipient;
+	mail.sender = first->sender;
+	mail.n = r->n;
+	mail.size = size_of(first);
+	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
+	mail.utf8 = first->message.flags & QUEUE_UTF8;
+	smtp_client_mail(r->client, &mail, out);
+	return true;
+}
+
+/* As much of the body as the connection should hold. */
+static void send_body(struct relay *r, struct keel_buffer *out)
+{
+	const size_t waiting = evbuffer_get_length(bufferevent_get_output(r->bev));
+
+	while (r->sending && waiting + out->len < OUTPUT_HIGH && !out->failed) {
+		const uint8_t *data;
+		const ssize_t n = store_reader_next(r->reader, true, &data);
+
+		if (n > 0) {
+			smtp_client_body(r->client, data, (size_t)n, out);
+			continue;
+		}
+		r->sending = false;
+		store_reader_free(&r->reader);
+		if (!n) {
+			smtp_client_body_end(r->client, out);
+			return;
+		}
+		/* without its dot the server forgets what it has */
+		r->unreadable = true;
+		smtp_client_lost(r->client, "the message cannot be read here");
+	}
+}
+
+/* Nobody has decided on him, for the connection is gone. */
+static bool is_open(const struct relay *r, const struct smtp_outcome *outcome)
+{
+	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
+
+	/* what the server has said of the message itself counts, also before that was whole */
+	return trouble->fate != SMTP_FATE_OPEN && (!trouble->code || trouble->code == 421) &&
+	       !smtp_client_in_doubt(r->client) && !r->unreadable && outcome->fate == SMTP_FATE_LATER &&
+	       !strcmp(outcome->text, trouble->text);
+}
+
+/* The outcomes are there. Who has none stays for the next server, which may digest what this one could not; but where the server only says that
+ * it goes, it is not the message's fault. */
+static void message_done(struct relay *r)
+{
+	const bool stay = !smtp_client_trouble(r->client)->code;
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	size_t n = 0, left = 0;
+
+	store_reader_free(&r->reader);
+	for (size_t i = 0; i < r->n; i++) {
+		if (!is_open(r, &r->outcomes[i])) {
+			items[n] = r->items[i];
+			outcomes[n++] = r->outcomes[i];
+		} else if (stay) {
+			r->items[left++] = r->items[i];
+		} else {
+			dispatch_release(r->items[i], dispatch_now());
+		}
+	}
+	r->n = left;
+	r->sending = r->unreadable = false;
+	if (!n)
+		return;
+	if (!r->progress)
+		dispatch_served(r->o, r->to);
+	r->progress = true;
+	settle(r->o, items, outcomes, n, r->hosts.name);
+}
+
+/* ---- the connection ------------------------------------------------------------------------------------------- */
+
+static void arm(struct relay *r)
+{
+	const unsigned most = r->rules->queue.timeout;
+	const unsigned patience = r->client && r->connected ? smtp_client_patience(r->client) : CONNECT_SECONDS;
+
+	event_add(r->timer, &(struct timeval){ .tv_sec = patience < most ? patience : most });
+}
+
+static void on_timer(evutil_socket_t fd, short what, void *arg)
+{
+	struct relay *r = arg;
+
+	if (!r->connected) {
+		give_up_server(r, "4.4.1", "no connection in time");
+	} else if (r->securing) {
+		tls_failed(r, "no answer in time");
+	} else {
+		smtp_client_lost(r->client, "no answer in time");
+		run(r);
+	}
+}
+
+static void on_read(struct bufferevent *bev, void *arg)
+{
+	run(arg);
+}
+
+static void put(struct relay *r, struct keel_buffer *out)
+{
+	if (out->len && bufferevent_write(r->bev, out->data, out->len))
+		out->failed = -ENOMEM;
+	out->len = 0;
+}
+
+static void send_more(struct relay *r)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
+
+	keel_buffer_init(&out, 0);
+	send_body(r, &out);
+	put(r, &out);
+	if (out.failed)
+		smtp_client_lost(r->client, "out of memory");
+	run(r);
+}
+
+static void on_write(struct bufferevent *bev, void *arg)
+{
+	struct relay *r = arg;
+
+	if (r->sending)
+		send_more(r);
+}
+
+/* The handshake failed, or the server did not like us: RFC 7435 4 wants the mail to go all the same, if nothing says otherwise. */
+static void tls_failed(struct relay *r, const char *why)
+{
+	const unsigned long code = bufferevent_get_openssl_error(r->bev);
+	const char *reason = code ? ERR_reason_error_string(code) : NULL;
+	char text[128];
+
+	snprintf(text, sizeof(text), "TLS failed: %s", reason ? reason : why);
+	ERR_clear_error();
+	if (r->config.tls_needed) {
+		give_up_server(r, "4.7.5", text);
+		return;
+	}
+	keel_log(KEEL_LOG_INFO, "no TLS with a server: trying without it", "server", r->shown, "why", text, NULL);
+	disconnect(r);
+	r->plain = true;
+	connect_to(r);
+}
+
+/* A server that has had enough of a message says so and closes: writing fails, and what it said has not been read yet. */
+static void read_rest(struct relay *r)
+{
+	struct evbuffer *in = bufferevent_get_input(r->bev);
+	SSL *ssl = bufferevent_openssl_get_ssl(r->bev);
+	uint8_t data[4096];
+	ssize_t n;
+
+	/* else only the bufferevent may add to it */
+	evbuffer_unfreeze(in, 0);
+	do {
+		n = ssl ? SSL_read(ssl, data, sizeof(data))
+			: recv(bufferevent_getfd(r->bev), data, sizeof(data), MSG_DONTWAIT);
+	} while (n > 0 && !evbuffer_add(in, data, (size_t)n) && evbuffer_get_length(in) < REST_MOST);
+	ERR_clear_error();
+}
+
+static void on_event(struct bufferevent *bev, short what, void *arg)
+{
+	struct relay *r = arg;
+
+	if (what & BEV_EVENT_CONNECTED) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
+
+		keel_buffer_init(&out, 0);
+		if (r->securing)
+			smtp_client_secured(r->client, &out);
+		r->connected = true;
+		r->securing = false;
+		put(r, &out);
+		run(r);
+	} else if (r->securing) {
+		tls_failed(r, "connection lost");
+	} else if (!r->connected) {
+		give_up_server(r, "4.4.1", strerror(EVUTIL_SOCKET_ERROR()));
+	} else {
+		if (what & BEV_EVENT_ERROR)
+			read_rest(r);
+		r->ended = true;
+		run(r);
+	}
+}
+
+static void watch(struct relay *r)
+{
+	bufferevent_setcb(r->bev, on_read, on_write, on_event, r);
+	bufferevent_setwatermark(r->bev, EV_WRITE, OUTPUT_LOW, 0);
+	bufferevent_enable(r->bev, EV_READ | EV_WRITE);
+	arm(r);
+}
+
+/* The server has said that it is ready for the handshake: so it has all that was sent. */
+static void begin_tls(struct relay *r)
+{
+	const bool verify = r->rules->queue.tls == QUEUE_TLS_VERIFIED;
+	SSL *ssl = tls_client_session(verify ? r->o->tls_verified : r->o->tls, r->hosts.name, &r->address.to.any);
+	const evutil_socket_t fd = dup(bufferevent_getfd(r->bev));
+	struct bufferevent *bev = NULL;
+
+	if (ssl && fd >= 0)
+		bev = bufferevent_openssl_socket_new(r->o->base, fd, ssl, BUFFEREVENT_SSL_CONNECTING,
+						     BEV_OPT_CLOSE_ON_FREE);
+	if (!bev) {
+		SSL_free(ssl);
+		if (fd >= 0)
+			close(fd);
+		give_up_server(r, "4.3.0", "out of memory");
+		return;
+	}
+	bufferevent_free(r->bev);
+	r->bev = bev;
+	r->securing = true;
+	watch(r);
+}
+
+static void run(struct relay *r)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
+	struct evbuffer *in = bufferevent_get_input(r->bev);
+	const bool halfway = smtp_client_halfway(r->client);
+	const size_t n = evbuffer_get_length(in);
+	const uint8_t *at = n ? evbuffer_pullup(in, -1) : NULL, *end_of_input = at ? at + n : NULL;
+
+	keel_buffer_init(&out, 0);
+	for (;;) {
+		switch (smtp_client_step(r->client, &at, end_of_input, &out)) {
+		case SMTP_CLIENT_INPUT:
+			if (r->ended) {
+				smtp_client_lost(r->client, "the server has closed the connection");
+				break;
+			}
+			evbuffer_drain(in, n);
+			put(r, &out);
+			/* a piece of an answer earns no more time */
+			if (!halfway || !smtp_client_halfway(r->client))
+				arm(r);
+			return;
+		case SMTP_CLIENT_READY:
+			if (r->ended)
+				smtp_client_lost(r->client, "the server has closed the connection");
+			else if (!next_message(r, &out))
+				smtp_client_quit(r->client, &out);
+			break;
+		case SMTP_CLIENT_BODY:
+			r->sending = true;
+			send_body(r, &out);
+			break;
+		case SMTP_CLIENT_DONE:
+			message_done(r);
+			break;
+		case SMTP_CLIENT_TLS:
+			begin_tls(r);
+			return;
+		case SMTP_CLIENT_CLOSE:
+			closed(r);
+			return;
+		}
+	}
+}
+
+/* ---- the beginning ------------------------------------------------------------------------------------------------ */
+
+static void connect_to(struct relay *r)
+{
+	const struct rules_queue *q = &r->rules->queue;
+	char peer[KEEL_ENDPOINT_TEXT];
+	uint64_t key;
+	const bool loopback = keel_endpoint_peer(&r->address.to.any, peer, &key),
+		   login = r->o->smarthost && *q->smarthost_user;
+
+	snprintf(r->shown, sizeof(r->shown), "%s[%s]", r->hosts.name, peer);
+	r->config = (struct smtp_client_config){ .hostname = r->rules->hostname,
+						 .starttls = !r->plain,
+						 .tls_needed = q->tls != QUEUE_TLS_MAY || (login && !loopback),
+						 .user = login ? q->smarthost_user : NULL,
+						 .password = q->smarthost_password };
+	r->client = smtp_client_new(&r->config);
+	r->bev = bufferevent_socket_new(r->o->base, -1, BEV_OPT_CLOSE_ON_FREE);
+	if (!r->client || !r->bev) {
+		give_up_server(r, "4.3.0", "out of memory");
+		return;
+	}
+	watch(r);
+	if (bufferevent_socket_connect(r->bev, &r->address.to.any, (int)r->address.len))
+		give_up_server(r, "4.4.1", strerror(errno));
+}
+
+static void on_host(struct hosts *hosts, const struct resolver_address *address)
+{
+	struct relay *r = (struct relay *)(void *)((char *)hosts - offsetof(struct relay, hosts));
+
+	if (r->o->draining) {
+		end(r);
+		return;
+	}
+	if (address) {
+		r->address = *address;
+		r->plain = false;
+		connect_to(r);
+		return;
+	}
+	/* what a server said tells more than that another one was not found */
+	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
+		r->trouble.outcome = hosts->trouble;
+	/* all servers went away at this message: others get a try of their own, unless it goes on so */
+	if (!r->n || ++r->to->broken > BROKEN_MOST)
+		give_up_domain(r);
+	for (size_t i = 0; i < r->n; i++)
+		r->outcomes[i] = r->trouble.outcome;
+	if (r->n)
+		settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
+	r->n = 0;
+	end(r);
+}
+
+void relay_start(struct outbound *o, struct destination *d)
+{
+	struct relay *r = calloc(1, sizeof(*r));
+
+	if (r)
+		r->timer = evtimer_new(o->base, on_timer, r);
+	if (!r || !r->timer) {
+		free(r);
+		return; /* the next tick tries again */
+	}
+	r->o = o;
+	r->to = d;
+	r->rules = rules_get(o->rules);
+	r->next = o->relays;
+	if (o->relays)
+		o->relays->previous = r;
+	o->relays = r;
+	o->relays_n++;
+	d->relays++;
+	keel_gauge_add(&node_metric.relays, 1);
+	r->hosts = (struct hosts){
+		.resolver = o->resolver, .hostname = r->rules->hostname, .port = r->rules->queue.port, .found = on_host
+	};
+	hosts_begin(&r->hosts, d->domain, o->smarthost);
+}
+
+/* Has the server got some of a message, or all of it and not answered? */
+static bool is_sending(const struct relay *r)
+{
+	return r->reader || (r->client && smtp_client_in_doubt(r->client));
+}
+
+void relay_end_idle(struct outbound *o, bool all)
+{
+	for (struct relay *r = o->relays, *next; r; r = next) {
+		next = r->next;
+		/* one that looks for a server hears from the resolver */
+		if ((all || !is_sending(r)) && r->bev)
+			end(r);
+	}
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/serve/imap_server.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/imap/imap.h"
+#include "porcupined/serve/login.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/serve/mailstore.h"
+#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define OUT_KEPT (64u << 10) /* octets of memory a session keeps between two answers of a worker */
+
+/* Wakes an idling session from a thread of the store. It outlives the session if it is under way when that ends. */
+struct waker {
+	struct keel_post post;
+	_Atomic bool sent;
+	_Atomic bool idling; /* or may be: only then it has to be woken */
+	struct keel_post_box *box;
+	struct imap_server *server; /* loop only; NULL: the session has ended */
+};
+
+struct imap_server {
+	struct connection c;
+	struct imap_session *session;
+	struct login *login; /* while somebody logs in */
+	struct mailstore mail;
+	bool good;  /* logged in: mail is there */
+	bool flush; /* a worker's output waits to be sent */
+	struct waker *waker;
+	struct keel_worker_job job;
+	struct keel_buffer out; /* of a worker */
+	int result;
+};
+
+#define SERVER_OF(at, member) ((struct imap_server *)(void *)((char *)(at)-offsetof(struct imap_server, member)))
+
+static struct imap_server *server_of(struct connection *c)
+{
+	return (struct imap_server *)(void *)c;
+}
+
+static void count_refusals(struct imap_server *p)
+{
+	enum imap_reason reason;
+
+	while ((reason = imap_session_refused(p->session)) != IMAP_REASON_NONE)
+		keel_count(&node_metric.imap_refused[reason]);
+}
+
+/* ---- what changes while the client idles --------------------------------------------------------------------- */
+
+static void run_wake(struct keel_post *post)
+{
+	struct waker *w = (struct waker *)(void *)post;
+	struct imap_server *p = w->server;
+
+	atomic_store(&w->sent, false);
+	if (!p) {
+		free(w);
+		return;
+	}
+	/* who does not read is told later; who has asked for something is told at its end */
+	if (p->c.dead || p->c.waiting || p->c.closing || p->c.output.len || !imap_session_idling(p->session))
+		return;
+	imap_session_changed(p->session, connection_answer(&p->c));
+	count_refusals(p);
+	connection_resume(&p->c);
+}
+
+static void wake(void *arg)
+{
+	struct waker *w = arg;
+
+	if (atomic_load(&w->idling) && !atomic_exchange(&w->sent, true))
+		keel_post_send(w->box, &w->post);
+}
+
+static void end_waker(struct imap_server *p)
+{
+	struct waker *w = keel_take(p->waker);
+
+	if (!w)
+		return;
+	w->server = NULL;
+	if (!atomic_load(&w->sent))
+		free(w);
+}
+
+/* ---- login ------------------------------------------------------------------------------------------------------- */
+
+static void end_login(struct imap_server *p)
+{
+	struct login *l = keel_take(p->login);
+
+	if (l)
+		password_wipe(l->password, sizeof(l->password));
+	free(l);
+}
+
+static void run_login(struct keel_worker_job *job)
+{
+	struct imap_server *p = SERVER_OF(job, job);
+
+	p->result = login_verify(p->login, p->c.loop->node);
+}
+
+static enum imap_reason login_reason(int result)
+{
+	switch (result) {
+	case 0:
+		return IMAP_REASON_NONE;
+	case -EACCES:
+		return IMAP_REASON_LOGIN_FAILED;
+	case -EPERM:
+		return IMAP_REASON_TOO_MANY_FAILURES;
+	default:
+		return IMAP_REASON_TRY_AGAIN;
+	}
+}
+
+static int begin_mail(struct imap_server *p)
+{
+	const struct store_account *account = &p->login->account;
+	struct waker *w = calloc(1, sizeof(*w));
+
+	if (!w)
+		return -ENOMEM;
+	*w = (struct waker){ .post.run = run_wake, .box = p->c.loop->box, .server = p };
+	p->waker = w;
+	mailstore_begin(&p->mail, p->c.loop->node->store, account, account->quota ? account->quota : p->c.rules->quota,
+			wake, w);
+	p->good = true;
+	return 0;
+}
+
+static void login_done(struct keel_worker_job *job)
+{
+	struct imap_server *p = SERVER_OF(job, job);
+	struct keel_buffer *out = connection_answer(&p->c);
+	const int ret = p->result || p->c.dead ? p->result : begin_mail(p);
+	const enum imap_reason reason = login_reason(ret);
+
+	login_note(p->login, &p->c, ret, imap_reason_name(reason));
+	end_login(p);
+	imap_session_login(p->session, reason, &mailstore_backend, &p->mail, out);
+	if (connection_drop(&p->c)) {
+		count_refusals(p);
+		connection_resume(&p->c);
+	}
+}
+
+/* True: the answer will come. */
+static bool login(struct imap_server *p, struct keel_buffer *out)
+{
+	int ret;
+
+	p->login = malloc(sizeof(*p->login));
+	ret = p->login ? login_begin(p->login, &p->c, imap_session_user(p->session), imap_session_password(p->session))
+		       : -ENOMEM;
+	if (ret) {
+		end_login(p);
+		imap_session_login(p->session, login_reason(ret), NULL, NULL, out);
+		return false;
+	}
+	connection_hold(&p->c);
+	p->job = (struct keel_worker_job){ .run = run_login, .done = login_done, .back = p->c.loop->box };
+	keel_worker_submit(p->c.loop->node->workers, p->login->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &p->job);
+	return true;
+}
+
+/* ---- commands that need the store ----------------------------------------------------------------------------------- */
+
+static void run_work(struct keel_worker_job *job)
+{
+	struct imap_server *p = SERVER_OF(job, job);
+
+	imap_session_work(p->session, &p->out);
+}
+
+static void work_done(struct keel_worker_job *job)
+{
+	struct imap_server *p = SERVER_OF(job, job);
+	struct keel_buffer *out = connection_answer(&p->c);
+
+	if (p->out.failed)
+		out->failed = p->out.failed;
+	else if (p->out.len)
+		keel_buffer_append(out, p->out.data, p->out.len);
+	p->flush = p->out.len;
+	if (p->out.cap > OUT_KEPT || p->out.failed)
+		keel_buffer_free(&p->out);
+	else
+		keel_buffer_clear(&p->out);
+	if (connection_drop(&p->c)) {
+		count_refusals(p);
+		connection_resume(&p->c);
+	}
+}
+
+static void work(struct imap_server *p)
+{
+	connection_hold(&p->c);
+	p->job = (struct keel_worker_job){ .run = run_work, .done = work_done, .back = p->c.loop->box };
+	keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
+}
+
+/* ---- a connection's protocol ------------------------------------------------------------------------------------------ */
+
+static bool open_session(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	struct imap_server *p = server_of(c);
+
+	p->session = imap_session_new(&c->rules->imap);
+	if (!p->session)
+		return false;
+	keel_buffer_init(&p->out, 0);
+	imap_session_greet(p->session, c->ssl != NULL, c->local && c->rules->imap_plaintext,
+			   refuse ? IMAP_REASON_CONNECTIONS : IMAP_REASON_NONE, out);
+	return true;
+}
+
+static enum connection_verdict run_session(struct imap_server *p, const uint8_t **at, const uint8_t *end,
+					   struct keel_buffer *out)
+{
+	/* one slice after the other, as fast as the client reads */
+	if (p->flush) {
+		p->flush = false;
+		return CONNECTION_FLUSH;
+	}
+	for (;;) {
+		switch (imap_session_step(p->session, at, end, out)) {
+		case IMAP_EVENT_INPUT:
+			return CONNECTION_READ;
+		case IMAP_EVENT_WAIT:
+			return CONNECTION_WAIT;
+		case IMAP_EVENT_LOGIN:
+			if (login(p, out))
+				return CONNECTION_WAIT;
+			break;
+		case IMAP_EVENT_WORK:
+			work(p);
+			return CONNECTION_WAIT;
+		case IMAP_EVENT_TLS:
+			return CONNECTION_TLS;
+		case IMAP_EVENT_CLOSE:
+			return CONNECTION_CLOSE;
+		}
+	}
+}
+
+static enum connection_verdict step(struct connection *c, const uint8_t **at, const uint8_t *end,
+				    struct keel_buffer *out)
+{
+	struct imap_server *p = server_of(c);
+	enum connection_verdict verdict;
+	bool idling;
+
+	/* what changes from now on may be news to an IDLE that begins here */
+	if (p->waker)
+		atomic_store(&p->waker->idling, true);
+	verdict = run_session(p, at, end, out);
+	/* while a worker has the session it is not looked at */
+	if (verdict != CONNECTION_WAIT)
+		count_refusals(p);
+	idling = verdict != CONNECTION_WAIT && imap_session_idling(p->session);
+	if (idling)
+		keel_buffer_free(&p->out);
+	if (p->waker)
+		atomic_store(&p->waker->idling, idling);
+	return verdict;
+}
+
+static void secured(struct connection *c, struct keel_buffer *out)
+{
+	imap_session_secured(server_of(c)->session);
+}
+
+static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
+{
+	imap_session_expire(server_of(c)->session,
+			    why == CONNECTION_TIMEOUT ? IMAP_REASON_TIMEOUT : IMAP_REASON_SHUTDOWN, out);
+}
+
+static void close_session(struct connection *c)
+{
+	struct imap_server *p = server_of(c);
+
+	imap_session_free(&p->session);
+	if (p->good)
+		mailstore_end(&p->mail);
+	end_waker(p);
+	keel_buffer_free(&p->out);
+	end_login(p);
+}
+
+const struct connection_kind imap_server_kind = {
+	.name = "imap",
+	.size = sizeof(struct imap_server),
+	.list = LOOP_IMAP,
+	.secret = true,
+	.taken = &node_metric.imap_connections,
+	.sessions = &node_metric.imap_sessions,
+	.open = open_session,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/serve/submission.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "porcupined/message/field.h"
+#include "porcupined/message/message.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define HEADER_MOST (256u << 10) /* octets of a header that is submitted */
+
+struct submission *submission_new(void)
+{
+	struct submission *s = calloc(1, sizeof(*s));
+
+	if (s)
+		keel_buffer_init(&s->header, HEADER_MOST);
+	return s;
+}
+
+void submission_free(struct submission **at)
+{
+	struct submission *s = keel_take(*at);
+
+	if (!s)
+		return;
+	password_wipe(s->login.password, sizeof(s->login.password));
+	keel_buffer_free(&s->header);
+	free(s);
+}
+
+/* ---- the envelope ----------------------------------------------------------------------------------------- */
+
+enum smtp_reason submission_sender(const struct submission *s, struct store *store, const struct smtp_path *from)
+{
+	struct store_id accounts[STORE_TARGETS_MAX];
+	char canonical[ADDRESS_MAX];
+	size_t n = STORE_TARGETS_MAX;
+	int ret;
+
+	if (!*from->local && !*from->domain)
+		return SMTP_REASON_NONE;
+	if (address_canonical(from->local, from->domain, false, canonical))
+		return SMTP_REASON_NOT_YOUR_ADDRESS;
+	ret = store_resolve(store, canonical, accounts, NULL, NULL, &n);
+	if (ret)
+		return ret == -ENOENT ? SMTP_REASON_NOT_YOUR_ADDRESS : SMTP_REASON_STORAGE;
+	for (size_t i = 0; i < n; i++)
+		if (!memcmp(&accounts[i], &s->login.account.id, sizeof(accounts[i])))
+			return SMTP_REASON_NONE;
+	return SMTP_REASON_NOT_YOUR_ADDRESS;
+}
+
+/* ---- the message ------------------------------------------------------------------------------------------- */
+
+void submission_begin(struct submission *s)
+{
+	s->headed = s->eight_bit = false;
+	keel_buffer_clear(&s->header);
+}
+
+static bool has_eight_bit(const uint8_t *data, size_t n)
+{
+	uint8_t all = 0;
+
+	for (size_t i = 0; i < n; i++)
+		all |= data[i];
+	return all > 127;
+}
+
+/* Puts the fields that are missing to out. */
+static void complete(const struct keel_buffer *header, const char *id, const char *hostname, struct keel_buffer *out)
+{
+	bool date = false, message_id = false, first = true, fields = true;
+	struct keel_cursor c;
+	struct message_field field;
+
+	keel_cursor_init(&c, header->data, header->len);
+	for (; message_field_next(&c, &field); first = false) {
+		if (first)
+			fields = field.name.len;
+		date |= message_text_is(field.name, "Date");
+		message_id |= message_text_is(field.name, "Message-ID");
+	}
+	if (!date) {
+		keel_buffer_puts(out, "Date: ");
+		message_date_append(out, (uint64_t)time(NULL));
+		keel_buffer_puts(out, "\r\n");
+	}
+	if (!message_id)
+		keel_buffer_printf(out, "Message-ID: <%s@%s>\r\n", id, hostname);
+	/* a text without any header: what was put in front of it is one */
+	if (!fields)
+		keel_buffer_puts(out, "\r\n");
+}
+
+int submission_write(struct submission *s, struct store_body *body, const void *data, size_t n, bool ended,
+		     const char *id, const char *hostname)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fields;
+	int ret;
+
+	keel_buffer_init(&fields, 0);
+	s->eight_bit = s->eight_bit || has_eight_bit(data, n);
+	if (s->headed)
+		return store_body_append(body, data, n);
+	ret = keel_buffer_append(&s->header, data, n);
+	if (ret || !ended)
+		return ret == -EMSGSIZE ? -EFBIG : ret;
+	s->headed = true;
+	complete(&s->header, id, hostname, &fields);
+	ret = fields.failed;
+	if (!ret && fields.len)
+		ret = store_body_append(body, fields.data, fields.len);
+	if (!ret && s->header.len)
+		ret = store_body_append(body, s->header.data, s->header.len);
+	keel_buffer_free(&s->header);
+	return ret;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Message submission (RFC 6409): who has logged in, as whom he may send, and the fields that his message lacks. A part of an SMTP
+ * session on a submission port; on other ports there is none.
+ */
+#ifndef PORCUPINED_SERVE_SUBMISSION_H
+#define PORCUPINED_SERVE_SUBMISSION_H
+
+#include "porcupined/serve/login.h"
+#include "porcupined/smtp/smtp.h"
+
+struct rules;
+
+struct submission {
+	struct login login;        /* of who has logged in, or tries to */
+	struct keel_buffer header; /* of the message, until it is whole */
+	bool headed;               /* it has been written */
+	bool eight_bit;            /* the message has octets above 127 */
+};
+
+struct submission *submission_new(void);
+void submission_free(struct submission **s);
+
+/* May he send as that? An address of his, or the null path, which notifications about his mail need (RFC 8098 3). */
+enum smtp_reason submission_sender(const struct submission *s, struct store *store, const struct smtp_path *from);
+
+/* A message begins. */
+void submission_begin(struct submission *s);
+/* Writes what of the message may be written: its header is held back until it is whole, then Date and Message-ID are put in front of it if it
+ * has none (RFC 6409 8). ended: the header ends within data, or the message does. id: of the message here. As store_body_append(). */
+int submission_write(struct submission *s, struct store_body *body, const void *data, size_t n, bool ended,
+		     const char *id, const char *hostname);
+
+#endif
