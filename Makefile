@@ -51,14 +51,6 @@ override CFLAGS += -std=gnu11 $(OPT) $(WARN) -fno-common -fno-omit-frame-pointer
 override LDFLAGS += $(SANFLAGS) -pthread
 CFLAGS += -pthread
 
-PREFIX ?= /usr
-BINDIR ?= $(PREFIX)/bin
-SBINDIR ?= $(PREFIX)/sbin
-MANDIR ?= $(PREFIX)/share/man
-SYSCONFDIR ?= /etc
-UNITDIR ?= /lib/systemd/system
-DESTDIR ?=
-
 ifeq ($(V),1)
 Q :=
 say = @:
@@ -71,7 +63,6 @@ PROGRAMS :=
 UNITS :=
 FUZZERS :=
 BENCHES :=
-INSTALL :=
 OBJS :=
 
 # The .mk that calls a macro below: what it lists changes with it.
@@ -114,13 +105,9 @@ $(B)/fuzzer/$(1): PKGS := $(3)
 $(B)/fuzzer/$(1): LIBS := $(4)
 endef
 
-# $(call install,FILES,FOLDER,MODE): what `make install` puts into DESTDIR. Manual pages are found by themselves.
-define install
-INSTALL += $(foreach file,$(1),$(file):$(2):$(3))
-endef
-
 all: programs
 
+include $(wildcard install.mk)
 include $(sort $(wildcard tools/lib/*/*.mk) $(wildcard porcupined/*.mk) $(wildcard tools/*/*.mk) \
 	$(wildcard kmod/*.mk) $(wildcard bpf/*.mk) $(wildcard daemons/*/*.mk) $(wildcard jvm-broker/*.mk) \
 	$(wildcard tests/*/*.mk) $(wildcard Documentation/*.mk))
@@ -185,23 +172,14 @@ help:
 	@echo 'make fuzz           the fuzzers, into build/fuzz/fuzzer'
 	@echo 'make modules        kernel modules (KERNEL=version; default: each test kernel installed)'
 	@echo 'make bench          every benchmark: $(BENCHES)'
-	@echo 'make install        into DESTDIR with PREFIX ($(PREFIX)), SYSCONFDIR, UNITDIR'
+	@echo 'make install        install below PREFIX ($(PREFIX)) and SYSCONFDIR ($(SYSCONFDIR)); DESTDIR stages'
+	@echo 'make uninstall      remove the installed files; configuration and data stay'
 	@echo 'make clean          remove build/'
-
-$(foreach page,$(wildcard Documentation/man/*.[1-9]),$(eval $(call \
-	install,$(page),$(MANDIR)/man$(subst .,,$(suffix $(page))),644)))
-
-installed = $(foreach entry,$(INSTALL),$(firstword $(subst :, ,$(entry))))
-install: $$(installed)
-	@set -e; for entry in $(INSTALL); do \
-		file=$${entry%%:*} mode=$${entry##*:} folder=$${entry#*:}; \
-		install -D -m "$$mode" -t "$(DESTDIR)$${folder%:*}" "$$file"; \
-	done
 
 # a list variable, for scripts: make -s SAN=1 print-UNITS
 print-%:
 	@printf '%s\n' $($*)
 
-.PHONY: all programs units fuzz check bench clean help install
+.PHONY: all programs units fuzz check bench clean help
 
 -include $(patsubst %.o,%.d,$(sort $(OBJS) $(FUZZ_OBJS)))

@@ -14,7 +14,13 @@ BPF_KERNEL = $(or $(shell kmod/scripts/kernels 6.12 2>/dev/null),none)
 override CPPFLAGS += -iquote build/bpf
 
 # Programs that load BPF are built where there is all that it takes (tools/setup kernel); elsewhere `make` leaves them out.
-HAVE_BPF := $(shell command -v bpftool >/dev/null && command -v $(BPF_CLANG) >/dev/null && pkg-config --exists libbpf libelf && kmod/scripts/kernels 6.12 2>/dev/null)
+BPF_MISSING := $(shell PATH=$$PATH:/usr/sbin; for tool in bpftool $(BPF_CLANG); do command -v $$tool >/dev/null || echo $$tool; done; \
+	for library in libbpf libelf; do pkg-config --exists $$library || echo $$library-dev; done; \
+	kmod/scripts/kernels 6.12 >/dev/null 2>&1 || echo linux-image-6.12)
+# `make uninstall` builds nothing, and removes these programs even if the tools are gone.
+HAVE_BPF := $(if $(filter-out uninstall,$(or $(MAKECMDGOALS),all)),$(if $(BPF_MISSING),,yes),yes)
+# Debian installs bpftool outside an ordinary user's PATH.
+BPFTOOL := PATH="$$PATH:/usr/sbin" bpftool
 
 define skeletons
 $(1): | $(patsubst %,build/bpf/%.skel.h,$(2))
@@ -26,7 +32,7 @@ build/vm/vmlinux-none:
 build/bpf/vmlinux.h: $$(addprefix build/vm/vmlinux-,$$(BPF_KERNEL))
 	$(say) BTF $@
 	@mkdir -p $(@D)
-	$(Q)bpftool btf dump file $< format c >$@
+	$(Q)$(BPFTOOL) btf dump file $< format c >$@
 
 build/bpf/%.bpf.o: %.bpf.c build/bpf/vmlinux.h bpf/bpf.mk
 	$(say) BPF $<
@@ -35,14 +41,16 @@ build/bpf/%.bpf.o: %.bpf.c build/bpf/vmlinux.h bpf/bpf.mk
 
 build/bpf/%.skel.h: build/bpf/%.bpf.o
 	$(say) SKEL $@
-	$(Q)bpftool gen skeleton $< name $(subst -,_,$(notdir $*)) >$@
+	$(Q)$(BPFTOOL) gen skeleton $< name $(subst -,_,$(notdir $*)) >$@
 
 # What an extension is written with, and those that ship.
-$(eval $(call install,bpf/include/spine.bpf.h bpf/include/spine_manifest.h,$(PREFIX)/include/spine,644))
+$(eval $(call install,bpf/include/spine.bpf.h bpf/include/spine_manifest.h,$(INCLUDEDIR)/spine,644))
 ifneq ($(HAVE_BPF),)
 EXTENSIONS := $(patsubst %,build/bpf/bpf/ext/%.bpf.o,counter echo router)
 PROGRAMS += $(EXTENSIONS)
-$(eval $(call install,$(EXTENSIONS),$(PREFIX)/lib/spine,644))
+$(eval $(call install,$(EXTENSIONS),$(SPINEDIR),644))
+else
+INSTALL_OMITTED += 'left out spined, policyd and the SPINE extensions; missing: $(BPF_MISSING). Run tools/setup kernel'
 endif
 
 .PRECIOUS: build/bpf/%.bpf.o build/bpf/%.skel.h

@@ -5,4 +5,5 @@ $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge univ
 	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate,))
 $(eval $(call install,$(B)/bin/jvm-broker,$(SBINDIR),755))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
-$(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(PREFIX)/lib/sysusers.d,644))
+$(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
+$(eval $(call install_settings,jvm-broker,jvm-broker))

@@ -45,4 +45,4 @@ FORCE:
 .PHONY: modules modules-none modules-install FORCE
 .PRECIOUS: build/vm/vmlinux-%
 
-$(eval $(call install,kmod/include/uapi/linux/osnc_nat64.h kmod/include/uapi/linux/osnc_spine.h,$(PREFIX)/include/linux,644))
+$(eval $(call install,$(wildcard kmod/include/uapi/linux/*.h),$(INCLUDEDIR)/linux,644))

@@ -11,4 +11,5 @@ NODE_LIBS := -lunistring -lcrypt
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install,$(B)/bin/porcupined,$(SBINDIR),755))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
-$(eval $(call install,porcupined/daemon/porcupine.conf,$(PREFIX)/lib/sysusers.d,644))
+$(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
+$(eval $(call install_settings,porcupined,porcupine))

@@ -8,6 +8,7 @@
 #include "daemons/policyd/manager.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/paths.h"
 
 /* The folder of a file that policyd makes; its parent is there. */
 static void make_folder(const char *path)
@@ -75,7 +76,7 @@ int main(int argc, char **argv)
 	struct keel_service_face face = {
 		.name = "policyd",
 		.summary = "Decides what may be loaded into the kernel, and by whom.",
-		.default_config = "/etc/osnc/policyd.conf",
+		.default_config = OSNC_SYSCONFDIR "/osnc/policyd.conf",
 		.offset_level = offsetof(struct policyd_settings, log_level),
 		.start = on_start,
 		.reload = on_reload,

@@ -12,5 +12,6 @@ $(eval $(call program,policyd,$(POLICYD),audit access policy keel,\
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd,))
 $(eval $(call install,$(B)/bin/policyd,$(SBINDIR),755))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
+$(eval $(call install_settings,policyd,osnc))
 endif
-$(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(PREFIX)/share/osnc/policies,644))
+$(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(DATADIR)/osnc/policies,644))

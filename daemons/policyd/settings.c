@@ -2,6 +2,7 @@
 #include "daemons/policyd/settings.h"
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/paths.h"
 
 #define AT(field) offsetof(struct policyd_settings, field)
 
@@ -11,7 +12,7 @@ static const char *const levels[] = { "error", "warning", "notice", "info", "deb
 static const struct keel_setting rows[] = {
 	{ "log_level", KEEL_SETTING_CHOICE, AT(log_level), "info", .choices = levels,
 	  .help = "What is logged: error, warning, notice, info or debug." },
-	{ "policy", KEEL_SETTING_STRING, AT(policy), "/etc/osnc/access.policy",
+	{ "policy", KEEL_SETTING_STRING, AT(policy), OSNC_SYSCONFDIR "/osnc/access.policy",
 	  .help = "The policy; SIGHUP reads it again." },
 	{ "enforcement.load", KEEL_SETTING_BOOL, AT(enforce), "true", .restart = true,
 	  .help = "Load the enforcement manager into the kernel; without it policyd only says whether the policy is good." },

@@ -12,6 +12,7 @@
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/paths.h"
 
 static int open_kernel(struct spined *spined, struct keel_buffer *error)
 {
@@ -112,7 +113,7 @@ int main(int argc, char **argv)
 	const struct keel_service_face face = {
 		.name = "spined",
 		.summary = "Install extensions into the network interfaces of this network namespace.",
-		.default_config = "/etc/osnc/spined.conf",
+		.default_config = OSNC_SYSCONFDIR "/osnc/spined.conf",
 		.settings = spined_settings_table,
 		.offset_user =
 			offsetof(struct spined_settings, log_level), /* it stays root: no row of that type is there */

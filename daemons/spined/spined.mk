@@ -6,4 +6,5 @@ $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthr
 $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))
 $(eval $(call install,$(B)/bin/spined,$(SBINDIR),755))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
+$(eval $(call install_settings,spined,osnc))
 endif

@@ -16,6 +16,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/paths.h"
 
 static int failed(const char *what, int ret, struct keel_buffer *error)
 {
@@ -249,7 +250,7 @@ int main(int argc, char **argv)
 	struct keel_service_face face = {
 		.name = "jvm-broker",
 		.summary = "Serves a repository of jars: verified, rewritten by the site's policy, and signed.",
-		.default_config = "/etc/jvm-broker/jvm-broker.conf",
+		.default_config = OSNC_SYSCONFDIR "/jvm-broker/jvm-broker.conf",
 		.settings = broker_settings_table,
 		.offset_user = offsetof(struct broker_settings, user),
 		.offset_level = offsetof(struct broker_settings, log_level),

@@ -26,6 +26,7 @@
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/paths.h"
 
 #define BEAT_LATE 10 /* seconds without a tick after which a loop is called stuck */
 
@@ -445,7 +446,7 @@ int main(int argc, char **argv)
 	static const struct keel_service_face face = {
 		.name = "porcupined",
 		.summary = "A mail node: SMTP and LMTP, submission, POP3 and IMAP, with a durable log between them.",
-		.default_config = "/etc/porcupine/porcupined.conf",
+		.default_config = OSNC_SYSCONFDIR "/porcupine/porcupined.conf",
 		.offset_user = offsetof(struct node_settings, user),
 		.offset_level = offsetof(struct node_settings, log_level),
 		.validate = node_settings_validate,

@@ -7,11 +7,12 @@
 #include <stdbool.h>
 
 #include "tools/lib/keel/subcommand.h"
+#include "tools/lib/keel/paths.h"
 
 #define DEFAULT_SOCKET "/run/osnc/policyd"
 #define DEFAULT_AUDIT "/var/log/osnc/audit"
 #define DEFAULT_KEY "/var/lib/osnc/audit.key.pub"
-#define DEFAULT_POLICY "/etc/osnc/access.policy"
+#define DEFAULT_POLICY OSNC_SYSCONFDIR "/osnc/access.policy"
 
 /* Exit statuses. */
 enum { DONE, REFUSED, USAGE, UNREACHED };

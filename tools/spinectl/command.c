@@ -2,6 +2,7 @@
 #include "tools/spinectl/command.h"
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/paths.h"
 
 #define AT(field) offsetof(struct given, field)
 
@@ -26,7 +27,7 @@ static const struct keel_option install_rows[] = {
 static const struct keel_option replace_rows[] = { ROWS_OF_EXTENSION };
 
 static const struct keel_option router_rows[] = {
-	{ "object", 'O', KEEL_OPTION_STRING, AT(object), "FILE", "The router extension; default: /usr/lib/spine/router.bpf.o." },
+	{ "object", 'O', KEEL_OPTION_STRING, AT(object), "FILE", "The router extension; default: " OSNC_SPINEDIR "/router.bpf.o." },
 };
 
 static const struct keel_option stats_rows[] = {

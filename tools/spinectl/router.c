@@ -5,8 +5,9 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/spinectl/command.h"
+#include "tools/lib/keel/paths.h"
 
-#define OBJECT "/usr/lib/spine/router.bpf.o"
+#define OBJECT OSNC_SPINEDIR "/router.bpf.o"
 #define NAME "router"
 #define EXIT_REFUSED 1
 

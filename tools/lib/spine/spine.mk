@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # libspine: linked whole (libspine.a) or at run time (libspine.so.0), as libspine.pc says.
-LIBDIR ?= $(PREFIX)/lib
 LIBSPINE := $(patsubst %,tools/lib/spine/%.c,endpoint ring)
 $(eval $(call library,spine,$(LIBSPINE)))
 
@@ -11,9 +10,10 @@ $(B)/lib/libspine.so.0: $(LIBSPINE) $(wildcard tools/lib/spine/*.h) kmod/include
 
 $(B)/lib/libspine.pc: tools/lib/spine/libspine.pc.in FORCE # the folders may be others each time
 	@mkdir -p $(@D)
-	$(Q)sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@VERSION@|$(VERSION)|' $< >$@
+	$(Q)sed 's|@PREFIX@|$(PREFIX)|; s|@LIBDIR@|$(LIBDIR)|; s|@INCLUDEDIR@|$(INCLUDEDIR)|; s|@VERSION@|$(VERSION)|' $< >$@
 
 PROGRAMS += $(B)/lib/libspine.so.0
 $(eval $(call install,$(B)/lib/libspine.a $(B)/lib/libspine.so.0,$(LIBDIR),644))
+$(eval $(call install_link,libspine.so.0,$(LIBDIR)/libspine.so))
 $(eval $(call install,$(B)/lib/libspine.pc,$(LIBDIR)/pkgconfig,644))
-$(eval $(call install,tools/lib/spine/spine.h,$(PREFIX)/include/osnc,644))
+$(eval $(call install,tools/lib/spine/spine.h,$(INCLUDEDIR)/osnc,644))

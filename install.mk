@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `make install` and `make uninstall`: the installation directories, and the macros that other .mk files register their
+# files with. tools/installer copies the files. See Documentation/guide/install.md.
+
+PREFIX ?= /usr
+SYSCONFDIR ?= /etc
+DESTDIR ?=
+BINDIR ?= $(PREFIX)/bin
+SBINDIR ?= $(PREFIX)/sbin
+LIBDIR ?= $(PREFIX)/lib
+INCLUDEDIR ?= $(PREFIX)/include
+DATADIR ?= $(PREFIX)/share
+MANDIR ?= $(DATADIR)/man
+DOCDIR ?= $(DATADIR)/doc/osnc
+SPINEDIR ?= $(PREFIX)/lib/spine
+SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
+UNITDIR ?= $(if $(filter /usr,$(abspath $(PREFIX))),,$(PREFIX))/lib/systemd/system
+
+INSTALL_DIRS := PREFIX SYSCONFDIR BINDIR SBINDIR LIBDIR INCLUDEDIR DATADIR MANDIR DOCDIR SPINEDIR SYSUSERSDIR UNITDIR
+
+# The directories end up in make's word lists, C strings, unit files and sed expressions.
+install_dir_is_bad = $(or $(filter-out /%,$(1)),$(word 2,$(1)),$(strip $(foreach c,: | & \ " ' %,$(findstring $(c),$(1)))))
+$(foreach name,$(INSTALL_DIRS),$(if $(call install_dir_is_bad,$($(name))),\
+	$(error $(name)=$($(name)): must be an absolute path without white space or any of : | & \ " ' %)))
+
+INSTALL :=
+INSTALL_LINKS :=
+INSTALL_OMITTED :=
+
+# $(call install,FILES,DIRECTORY,MODE): installs FILES. An existing file below SYSCONFDIR is never replaced or removed.
+define install
+INSTALL += $(foreach file,$(1),$(file):$(2):$(3))
+endef
+
+# $(call install_link,TARGET,PATH): installs a symbolic link.
+define install_link
+INSTALL_LINKS += $(1):$(2):link
+endef
+
+# $(call install_settings,DAEMON,DIRECTORY): installs SYSCONFDIR/DIRECTORY/DAEMON.conf, which lists every setting with
+# its description and its default, commented out.
+define install_settings
+$(call install,$(B)/etc/$(1).conf,$(SYSCONFDIR)/$(2),644)
+endef
+
+$(B)/etc/%.conf: $(B)/bin/%
+	$(say) GEN $@
+	@mkdir -p $(@D)
+	$(Q)$< --config /dev/null --dump >$@
+	$(Q)sed -i -E 's/^(\s*)(\w+ = )/\1#\2/' $@
+
+$(foreach page,$(wildcard Documentation/man/*.[1-9]),\
+	$(eval $(call install,$(page),$(MANDIR)/man$(subst .,,$(suffix $(page))),644)))
+$(eval $(call install,$(wildcard Documentation/*.md),$(DOCDIR),644))
+$(foreach part,abi design guide,$(eval $(call install,$(wildcard Documentation/$(part)/*.md),$(DOCDIR)/$(part),644)))
+
+# Directories that are compiled in (tools/lib/keel/paths.h). A change rebuilds only the objects that include the header.
+define INSTALL_PATHS
+#define OSNC_SYSCONFDIR "$(patsubst %/,%,$(SYSCONFDIR))"
+#define OSNC_SPINEDIR "$(abspath $(SPINEDIR))"
+endef
+ifeq ($(wildcard $(B)/install_paths.h),)
+$(shell mkdir -p $(B))
+$(file >$(B)/install_paths.h,$(INSTALL_PATHS))
+else ifneq ($(strip $(file <$(B)/install_paths.h)),$(strip $(INSTALL_PATHS)))
+$(B)/install_paths.h: FORCE
+endif
+$(B)/install_paths.h: export TEXT = $(INSTALL_PATHS)
+$(B)/install_paths.h:
+	@mkdir -p $(@D)
+	@printf '%s\n' "$$TEXT" >$@
+$(B)/command: | $(B)/install_paths.h
+
+installer = $(foreach name,$(INSTALL_DIRS),$(name)='$(patsubst %/,%,$($(name)))') DESTDIR="$(DESTDIR)" tools/installer
+install_sources = $(foreach entry,$(INSTALL),$(firstword $(subst :, ,$(entry))))
+
+# INSTALL_OMITTED holds one quoted sentence for each part that this system cannot build.
+install: $$(install_sources)
+	$(Q)$(installer) install $(INSTALL) $(INSTALL_LINKS)
+	$(if $(INSTALL_OMITTED),@printf 'make install: %s\n' $(INSTALL_OMITTED) >&2)
+
+uninstall:
+	$(Q)$(installer) uninstall $(INSTALL) $(INSTALL_LINKS)
+
+.PHONY: install uninstall FORCE
