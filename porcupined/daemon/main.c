@@ -445,7 +445,7 @@ int main(int argc, char **argv)
 {
 	static const struct keel_service_face face = {
 		.name = "porcupined",
-		.summary = "A mail node: SMTP and LMTP, submission, POP3 and IMAP, with a durable log between them.",
+		.summary = "Mail server for SMTP, LMTP, submission, POP3 and IMAP.",
 		.default_config = OSNC_SYSCONFDIR "/porcupine/porcupined.conf",
 		.offset_user = offsetof(struct node_settings, user),
 		.offset_level = offsetof(struct node_settings, log_level),

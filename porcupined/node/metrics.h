@@ -10,35 +10,35 @@
 
 /* clang-format off */
 #define NODE_METRICS(X) \
-	X(COUNTER,   smtp_connections, "porcupined_connections_total", "protocol=\"smtp\"", "Connections taken.") \
-	X(COUNTER,   lmtp_connections, "porcupined_connections_total", "protocol=\"lmtp\"", "Connections taken.") \
-	X(COUNTER,   submission_connections, "porcupined_connections_total", "protocol=\"submission\"", "Connections taken.") \
-	X(COUNTER,   pop3_connections, "porcupined_connections_total", "protocol=\"pop3\"", "Connections taken.") \
-	X(COUNTER,   imap_connections, "porcupined_connections_total", "protocol=\"imap\"", "Connections taken.") \
-	X(GAUGE,     smtp_sessions,    "porcupined_sessions", "protocol=\"smtp\"", "Sessions now.") \
-	X(GAUGE,     lmtp_sessions,    "porcupined_sessions", "protocol=\"lmtp\"", "Sessions now.") \
-	X(GAUGE,     submission_sessions, "porcupined_sessions", "protocol=\"submission\"", "Sessions now.") \
-	X(GAUGE,     pop3_sessions,    "porcupined_sessions", "protocol=\"pop3\"", "Sessions now.") \
-	X(GAUGE,     imap_sessions,    "porcupined_sessions", "protocol=\"imap\"", "Sessions now.") \
-	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes.") \
-	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes.") \
+	X(COUNTER,   smtp_connections, "porcupined_connections_total", "protocol=\"smtp\"", "Connections accepted, by protocol.") \
+	X(COUNTER,   lmtp_connections, "porcupined_connections_total", "protocol=\"lmtp\"", "Connections accepted, by protocol.") \
+	X(COUNTER,   submission_connections, "porcupined_connections_total", "protocol=\"submission\"", "Connections accepted, by protocol.") \
+	X(COUNTER,   pop3_connections, "porcupined_connections_total", "protocol=\"pop3\"", "Connections accepted, by protocol.") \
+	X(COUNTER,   imap_connections, "porcupined_connections_total", "protocol=\"imap\"", "Connections accepted, by protocol.") \
+	X(GAUGE,     smtp_sessions,    "porcupined_sessions", "protocol=\"smtp\"", "Open sessions, by protocol.") \
+	X(GAUGE,     lmtp_sessions,    "porcupined_sessions", "protocol=\"lmtp\"", "Open sessions, by protocol.") \
+	X(GAUGE,     submission_sessions, "porcupined_sessions", "protocol=\"submission\"", "Open sessions, by protocol.") \
+	X(GAUGE,     pop3_sessions,    "porcupined_sessions", "protocol=\"pop3\"", "Open sessions, by protocol.") \
+	X(GAUGE,     imap_sessions,    "porcupined_sessions", "protocol=\"imap\"", "Open sessions, by protocol.") \
+	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
+	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
-	X(COUNTER,   received_octets,  "porcupined_received_octets_total", NULL, "Octets of messages acknowledged.") \
-	X(COUNTER,   deliveries,       "porcupined_deliveries_total", NULL, "Mailbox entries made by messages acknowledged.") \
-	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages sent whole by POP3.") \
-	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Octets of messages sent whole by POP3.") \
+	X(COUNTER,   received_octets,  "porcupined_received_octets_total", NULL, "Bytes of messages acknowledged.") \
+	X(COUNTER,   deliveries,       "porcupined_deliveries_total", NULL, "Mailbox entries created for acknowledged messages.") \
+	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages retrieved completely by POP3.") \
+	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Bytes of messages retrieved completely by POP3.") \
 	X(COUNTER,   deleted,          "porcupined_messages_deleted_total", NULL, "Messages deleted by POP3.") \
-	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Recipients elsewhere whose mail waits.") \
-	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Connections to other servers now.") \
-	X(COUNTER,   sent,             "porcupined_sent_total", "result=\"taken\"", "What other servers said to a message for one recipient.") \
-	X(COUNTER,   sent_later,       "porcupined_sent_total", "result=\"later\"", "What other servers said to a message for one recipient.") \
-	X(COUNTER,   sent_refused,     "porcupined_sent_total", "result=\"refused\"", "What other servers said to a message for one recipient.") \
-	X(COUNTER,   reports,          "porcupined_reports_total", NULL, "Notifications about mail that is delayed or could not be delivered.") \
-	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins.") \
-	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins.") \
-	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Good logins that needed no hashing.") \
-	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "From the end of a message to its acknowledgement.") \
-	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "From a login to its answer.")
+	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \
+	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Open outbound connections.") \
+	X(COUNTER,   sent,             "porcupined_sent_total", "result=\"taken\"", "Outbound delivery results per recipient: taken (accepted), later (deferred) or refused.") \
+	X(COUNTER,   sent_later,       "porcupined_sent_total", "result=\"later\"", "Outbound delivery results per recipient: taken (accepted), later (deferred) or refused.") \
+	X(COUNTER,   sent_refused,     "porcupined_sent_total", "result=\"refused\"", "Outbound delivery results per recipient: taken (accepted), later (deferred) or refused.") \
+	X(COUNTER,   reports,          "porcupined_reports_total", NULL, "Delivery status notifications created for delayed or failed mail.") \
+	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
+	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
+	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \
+	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "Time from the end of a message to its acknowledgement.") \
+	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "Time from a login request to its reply.")
 /* clang-format on */
 
 #define NODE_FIELD_COUNTER(name) _Atomic uint64_t name;

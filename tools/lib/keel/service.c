@@ -48,10 +48,10 @@ static const struct keel_option option_rows[] = {
 	{ "config", 'c', KEEL_OPTION_STRING, offsetof(struct given, config), "FILE",
 	  "Read settings from FILE, which must exist." },
 	{ "set", 'o', KEEL_OPTION_STRINGS, offsetof(struct given, set), "NAME=VALUE",
-	  "Set one setting over the file's; repeatable." },
+	  "Override one setting of the file; repeatable." },
 	{ "check", 0, KEEL_OPTION_FLAG, offsetof(struct given, check), NULL, "Check the settings and exit." },
 	{ "dump", 0, KEEL_OPTION_FLAG, offsetof(struct given, dump), NULL,
-	  "Write all settings as a settings file and exit." },
+	  "Print all settings as a settings file and exit." },
 };
 
 /* How often TERM or INT came outside the loop: while the daemon starts, and after the first one. The second is obeyed at once,
