@@ -8,28 +8,28 @@
 #define ARCHIVE_REASONS(X) \
 	X(NONE,            "none",             "accepted") \
 	/* the whole archive */ \
-	X(NO_END,          "no_end",           "no end of central directory at the end of the file") \
-	X(SPANNED,         "spanned",          "one of several volumes") \
-	X(DIRECTORY,       "directory",        "the central directory does not lie where, or does not hold what, its end says") \
-	X(ZIP64,           "zip64",            "a zip64 record is missing, malformed, or out of the file") \
-	X(IMAGE,           "image",            "a table of a jimage does not lie in it, or points out of it") \
-	X(TOO_MANY,        "too_many",         "more entries than the limit") \
-	X(TOO_LARGE,       "too_large",        "the entries together are larger than the limit") \
-	X(MEMORY,          "memory",           "out of memory, or over the arena's limit") \
+	X(NO_END,          "no_end",           "no end of central directory record at the end of the file") \
+	X(SPANNED,         "spanned",          "multi-volume archive") \
+	X(DIRECTORY,       "directory",        "the central directory does not match its end record") \
+	X(ZIP64,           "zip64",            "a ZIP64 record is missing, malformed or outside the file") \
+	X(IMAGE,           "image",            "a jimage table lies or points outside the image") \
+	X(TOO_MANY,        "too_many",         "too many entries") \
+	X(TOO_LARGE,       "too_large",        "the total unpacked size exceeds the limit") \
+	X(MEMORY,          "memory",           "out of memory, or the arena limit was exceeded") \
 	/* an entry */ \
-	X(NAME,            "name",             "a name that is empty, has a NUL or is not UTF-8; a folder's name on an entry with content") \
-	X(TRAVERSAL,       "traversal",        "a name that leads out of the archive: absolute, with a drive, a backslash, or a part . or ..") \
-	X(DUPLICATE,       "duplicate",        "a name that an entry behind it has, which is the one that java takes") \
-	X(ENCRYPTED,       "encrypted",        "an encrypted entry") \
-	X(METHOD,          "method",           "a compression method other than stored and deflated") \
-	X(LOCAL,           "local",            "a local header is missing, or says something else than the central directory") \
-	X(OVERLAP,         "overlap",          "an entry shares octets with another or with the central directory") \
-	X(OUTSIDE,         "outside",          "the content of an entry does not lie in the archive") \
-	X(ENTRY_SIZE,      "entry_size",       "an entry is larger than the limit") \
-	X(RATIO,           "ratio",            "an entry claims to be larger than its octets can inflate to") \
-	X(DEFLATE,         "deflate",          "the content does not inflate") \
-	X(LYING,           "lying",            "the content is larger or smaller than the entry says") \
-	X(CRC,             "crc",              "the content does not have the checksum that the entry says")
+	X(NAME,            "name",             "the entry name is empty, contains NUL or is not UTF-8, or a directory entry has content") \
+	X(TRAVERSAL,       "traversal",        "the entry name is absolute or contains a drive letter, a backslash, or a . or .. component") \
+	X(DUPLICATE,       "duplicate",        "a later entry has the same name, and java uses that one") \
+	X(ENCRYPTED,       "encrypted",        "encrypted entry") \
+	X(METHOD,          "method",           "unsupported compression method") \
+	X(LOCAL,           "local",            "the local header is missing or disagrees with the central directory") \
+	X(OVERLAP,         "overlap",          "the entry overlaps another entry or the central directory") \
+	X(OUTSIDE,         "outside",          "the entry data lies outside the archive") \
+	X(ENTRY_SIZE,      "entry_size",       "the entry size exceeds the limit") \
+	X(RATIO,           "ratio",            "the declared size exceeds the maximum deflate ratio") \
+	X(DEFLATE,         "deflate",          "invalid deflate data") \
+	X(LYING,           "lying",            "the content does not have the declared size") \
+	X(CRC,             "crc",              "CRC-32 mismatch")
 /* clang-format on */
 
 enum archive_reason {

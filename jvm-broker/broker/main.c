@@ -38,10 +38,10 @@ static int give_folder(const char *path, const struct passwd *owner, struct keel
 	if (mkdir(path, 0755) || (owner && chown(path, owner->pw_uid, owner->pw_gid))) {
 		const int ret = -errno;
 
-		keel_buffer_printf(error, "cannot make the folder %s: %s", path, strerror(-ret));
+		keel_buffer_printf(error, "cannot create directory %s: %s", path, strerror(-ret));
 		return ret;
 	}
-	keel_log(KEEL_LOG_NOTICE, "made a folder", "path", path, NULL);
+	keel_log(KEEL_LOG_NOTICE, "created a directory", "path", path, NULL);
 	return 0;
 }
 
@@ -249,7 +249,7 @@ int main(int argc, char **argv)
 {
 	struct keel_service_face face = {
 		.name = "jvm-broker",
-		.summary = "Serves a repository of jars: verified, rewritten by the site's policy, and signed.",
+		.summary = "Serve a repository of verified, rewritten and signed JARs.",
 		.default_config = OSNC_SYSCONFDIR "/jvm-broker/jvm-broker.conf",
 		.settings = broker_settings_table,
 		.offset_user = offsetof(struct broker_settings, user),

@@ -23,7 +23,7 @@ static const struct keel_metric rows[] = {
 /* clang-format off */
 static const struct keel_metric outcome_rows[] = {
 #define X(name_, status_, counter_, text_) \
-	{ .name = "jvm_broker_answers_total", .label = "outcome=\"" counter_ "\"", .help = "Answers, by what came of the request.", \
+	{ .name = "jvm_broker_answers_total", .label = "outcome=\"" counter_ "\"", .help = "Responses, by outcome.", \
 	  .kind = KEEL_COUNTER, .counter = &broker_metric.outcomes[ORDER_##name_] },
 	ORDER_OUTCOMES(X)
 #undef X
@@ -31,7 +31,7 @@ static const struct keel_metric outcome_rows[] = {
 
 static const struct keel_metric refused_rows[] = {
 #define X(name_, status_, counter_, text_) \
-	{ .name = "jvm_broker_refused_total", .label = "reason=\"" counter_ "\"", .help = "Requests for paths that nobody may ask for.", \
+	{ .name = "jvm_broker_refused_total", .label = "reason=\"" counter_ "\"", .help = "Requests rejected for their path, by reason.", \
 	  .kind = KEEL_COUNTER, .counter = &broker_metric.refused[PATH_##name_] },
 	PATH_REASONS(X)
 #undef X
@@ -39,7 +39,7 @@ static const struct keel_metric refused_rows[] = {
 
 static const struct keel_metric class_rows[] = {
 #define X(name_, counter_, text_) \
-	{ .name = "jvm_broker_classes_total", .label = "outcome=\"" counter_ "\"", .help = "Classes of jars that were made, by what became of them.", \
+	{ .name = "jvm_broker_classes_total", .label = "outcome=\"" counter_ "\"", .help = "Classes in processed JARs, by outcome.", \
 	  .kind = KEEL_COUNTER, .counter = &broker_metric.classes[CHANGE_##name_] },
 	CHANGE_OUTCOMES(X)
 #undef X

@@ -11,12 +11,12 @@
 
 /* clang-format off */
 #define BROKER_METRICS(X) \
-	X(COUNTER,   sent,           "jvm_broker_sent_octets_total", NULL, "Octets of files sent.") \
-	X(COUNTER,   broken_off,     "jvm_broker_broken_off_total", NULL, "Answers that their client did not wait for.") \
-	X(GAUGE,     open,           "jvm_broker_requests_open", NULL, "Requests that are worked on now.") \
+	X(COUNTER,   sent,           "jvm_broker_sent_octets_total", NULL, "Response body bytes sent.") \
+	X(COUNTER,   broken_off,     "jvm_broker_broken_off_total", NULL, "Responses aborted by the client.") \
+	X(GAUGE,     open,           "jvm_broker_requests_open", NULL, "Requests in flight.") \
 	X(GAUGE,     objects,        "jvm_broker_cache_objects", NULL, "Objects in the cache.") \
-	X(GAUGE,     octets,         "jvm_broker_cache_octets", NULL, "Octets in the cache.") \
-	X(HISTOGRAM, answer,         "jvm_broker_answer_seconds", NULL, "From a request to its answer.")
+	X(GAUGE,     octets,         "jvm_broker_cache_octets", NULL, "Bytes in the cache.") \
+	X(HISTOGRAM, answer,         "jvm_broker_answer_seconds", NULL, "Time from request to end of response.")
 /* clang-format on */
 
 #define BROKER_FIELD_COUNTER(name) _Atomic uint64_t name;

@@ -10,16 +10,16 @@
 /* clang-format off */
 /* What comes of an order.  NAME, status of HTTP, counter, description (manual) */
 #define ORDER_OUTCOMES(X) \
-	X(CACHED,      200, "cached",      "it was in the cache") \
-	X(MADE,        200, "made",        "a jar was verified, rewritten and signed") \
-	X(PASSED,      200, "passed",      "a file came from upstream and passes as it is") \
+	X(CACHED,      200, "cached",      "served from the cache") \
+	X(MADE,        200, "made",        "a JAR was verified, rewritten and signed") \
+	X(PASSED,      200, "passed",      "fetched from upstream and served unchanged") \
 	X(MISSING,     404, "missing",     "upstream has no such file") \
-	X(UNREADABLE,  502, "unreadable",  "what upstream has is no jar that can be read") \
-	X(LARGE,       502, "large",       "it is larger than a limit") \
-	X(UNREACHABLE, 502, "unreachable", "upstream cannot be reached, or gives no good answer") \
-	X(SILENT,      504, "silent",      "upstream says nothing") \
-	X(BUSY,        503, "busy",        "as many requests as limits.waiting are worked on") \
-	X(FAILED,      500, "failed",      "the broker could not do it: its log says why")
+	X(UNREADABLE,  502, "unreadable",  "the upstream file is not a readable JAR") \
+	X(LARGE,       502, "large",       "the file exceeds a size limit") \
+	X(UNREACHABLE, 502, "unreachable", "upstream is unreachable or sent an invalid response") \
+	X(SILENT,      504, "silent",      "upstream timed out") \
+	X(BUSY,        503, "busy",        "too many requests in flight (limits.waiting)") \
+	X(FAILED,      500, "failed",      "internal error; see the broker's log")
 /* clang-format on */
 
 enum order_outcome {

@@ -13,13 +13,13 @@
 /* clang-format off */
 /* Why a path is refused.  NAME, status, counter, description (manual) */
 #define PATH_REASONS(X) \
-	X(NONE,      200, "none",      "it may be asked for") \
-	X(MALFORMED, 400, "malformed", "the path is no path, or holds octets that no name has") \
-	X(TRAVERSAL, 400, "traversal", "the path has a part that is empty, . or ..") \
-	X(LONG,      414, "long",      "the path is longer than 1024 octets") \
-	X(HIDDEN,    404, "hidden",    "a part of the path begins with a dot") \
-	X(FOLDER,    404, "folder",    "the path names a folder: there are no lists") \
-	X(DETACHED,  404, "detached",  "a detached signature of a jar, which does not hold for what is served")
+	X(NONE,      200, "none",      "the path is valid") \
+	X(MALFORMED, 400, "malformed", "the path is malformed or contains a control character or backslash") \
+	X(TRAVERSAL, 400, "traversal", "the path has an empty, . or .. component") \
+	X(LONG,      414, "long",      "the path is longer than 1024 bytes") \
+	X(HIDDEN,    404, "hidden",    "a path component begins with a dot") \
+	X(FOLDER,    404, "folder",    "directory listings are not served") \
+	X(DETACHED,  404, "detached",  "the detached signature does not apply to the rewritten JAR")
 /* clang-format on */
 
 enum path_reason {

@@ -111,8 +111,8 @@ static int make_world(const struct broker_settings *s, const struct site *old, s
 
 	*out = NULL;
 	if (!*s->image || stat(s->image, &st)) {
-		keel_log(KEEL_LOG_WARNING, "there is no JDK to hold classes against: they ask when they run",
-			 "verify.image", s->image, NULL);
+		keel_log(KEEL_LOG_WARNING, "JDK image not found; deferring link checks to run time", "verify.image",
+			 s->image, NULL);
 		return 0;
 	}
 	add_element(s->image, &path, &identity);

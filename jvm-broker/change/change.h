@@ -28,22 +28,22 @@ struct passes {
 /* clang-format off */
 /* What becomes of a class.  NAME, counter, description (manual) */
 #define CHANGE_OUTCOMES(X) \
-	X(DONE,     "rewritten", "it was changed") \
-	X(FAILING,  "failing",   "it is unsound when it is linked: a class is in its place that throws the error") \
-	X(NOTHING,  "nothing",   "there is nothing in it to change: left as it is") \
-	X(UNREAD,   "unread",    "it cannot be read: left as it is") \
-	X(UNJUDGED, "unjudged",  "the verifier has no verdict on it: left as it is") \
-	X(UNSOUND,  "unsound",   "it is unsound by itself: left as it is") \
-	X(REFUSED,  "refused",   "a pass refused it: left as it is") \
-	X(BROKEN,   "broken",    "what a pass made of it is unsound, which is the pass's fault: left as it is")
+	X(DONE,     "rewritten", "rewritten") \
+	X(FAILING,  "failing",   "fails at link time: replaced by a class that throws the error") \
+	X(NOTHING,  "nothing",   "nothing to rewrite: unchanged") \
+	X(UNREAD,   "unread",    "cannot be parsed: unchanged") \
+	X(UNJUDGED, "unjudged",  "too complex to verify: unchanged") \
+	X(UNSOUND,  "unsound",   "fails verification: unchanged") \
+	X(REFUSED,  "refused",   "rejected by a pass: unchanged") \
+	X(BROKEN,   "broken",    "the output of a pass fails verification, which is a bug: unchanged")
 
 /* What passes count.  NAME, counter, description (manual) */
 #define CHANGE_COUNTS(X) \
 	X(HOOKED,   "hooked",    "methods with hooks") \
-	X(GUARDED,  "guarded",   "calls, and handles, that lead to a guard's hook") \
-	X(CERTIFIED, "certified", "facts about other classes that are asked for when the class runs") \
-	X(TICKS,    "ticks",     "places where something is counted") \
-	X(HASHES,   "hashes",    "lists of other modules' hashes, which hold no longer, dropped from a module-info")
+	X(GUARDED,  "guarded",   "guarded calls and method handles") \
+	X(CERTIFIED, "certified", "deferred link checks") \
+	X(TICKS,    "ticks",     "inserted meter calls") \
+	X(HASHES,   "hashes",    "stale ModuleHashes attributes dropped from a module-info")
 /* clang-format on */
 
 enum change_count {

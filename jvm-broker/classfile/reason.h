@@ -7,16 +7,16 @@
 /* clang-format off */
 /*        NAME             JVMS      counter             description (manual) */
 #define CLASSFILE_REASONS(X) \
-	X(NONE,            "",       "none",             "read") \
-	X(MAGIC,           "4.1",    "magic",            "the first four octets are not CAFEBABE") \
-	X(TRUNCATED,       "4.8",    "truncated",        "the octets end inside a structure") \
-	X(TRAILING,        "4.8",    "trailing",         "octets follow the last attribute of the class") \
+	X(NONE,            "",       "none",             "parsed") \
+	X(MAGIC,           "4.1",    "magic",            "the magic number is not CAFEBABE") \
+	X(TRUNCATED,       "4.8",    "truncated",        "the file ends inside a structure") \
+	X(TRAILING,        "4.8",    "trailing",         "extra bytes follow the last attribute of the class") \
 	X(POOL_EMPTY,      "4.1",    "pool_empty",       "constant_pool_count is 0") \
-	X(POOL_TAG,        "4.4",    "pool_tag",         "a constant pool entry has a tag that no version of the format defines") \
-	X(POOL_WIDE,       "4.4.5",  "pool_wide",        "a Long or Double is the last entry of the constant pool and has no second slot") \
-	X(ATTRIBUTE,       "4.7",    "attribute",        "the content of an attribute does not fit its length, or has a tag that is not defined (found when it is read)") \
-	X(TOO_LARGE,       "4.1",    "too_large",        "more than 256 MiB") \
-	X(MEMORY,          "",       "memory",           "out of memory, or over the arena's limit")
+	X(POOL_TAG,        "4.4",    "pool_tag",         "unknown constant pool tag") \
+	X(POOL_WIDE,       "4.4.5",  "pool_wide",        "a Long or Double is the last constant pool entry and has no second slot") \
+	X(ATTRIBUTE,       "4.7",    "attribute",        "an attribute does not match its length or contains an unknown tag") \
+	X(TOO_LARGE,       "4.1",    "too_large",        "larger than 256 MiB") \
+	X(MEMORY,          "",       "memory",           "out of memory, or the arena limit was exceeded")
 /* clang-format on */
 
 enum classfile_reason {

@@ -10,15 +10,15 @@
 /*        NAME             clause       what HotSpot 17 does (manual) */
 #define VERIFY_QUIRKS(X) \
 	X(OLD_INTERFACE,   "4.1",       "an interface below version 50 need not be abstract") \
-	X(IDENTIFIER,      "4.2",       "names below version 49 are those of the Java language") \
-	X(CALL_WORDS,      "4.3.3",     "a class with frames may call with more than 255 words of arguments") \
-	X(FRAME_PLACE,     "4.7.4",     "a frame where no instruction begins is told of at index 0") \
-	X(FIRST_HANDLER,   "4.7.3",     "in a class without frames no handler begins where its method does") \
-	X(OWN_OPCODE,      "4.9.1",     "an opcode of its own, 202 to 238, is refused only after tables and frames") \
-	X(ARRAY_INTERFACE, "4.10.2.2",  "in a class without frames an array of primitives is taken for any interface") \
-	X(THIS_STORED,     "4.10.2.4",  "in a class without frames this may be stored in its own field before it is constructed") \
-	X(EMPTY_SWITCH,    "6.5",       "a lookupswitch without keys does not stand at the very end of the code") \
-	X(SWITCH_PADDING,  "6.5",       "the padding of a switch is zero below version 51")
+	X(IDENTIFIER,      "4.2",       "names below version 49 must be Java identifiers") \
+	X(CALL_WORDS,      "4.3.3",     "the type checker accepts calls with more than 255 argument slots") \
+	X(FRAME_PLACE,     "4.7.4",     "a frame that is not at an instruction boundary is reported at index 0") \
+	X(FIRST_HANDLER,   "4.7.3",     "type inference rejects a handler at index 0") \
+	X(OWN_OPCODE,      "4.9.1",     "internal opcodes 202 to 238 are rejected only after tables and frames") \
+	X(ARRAY_INTERFACE, "4.10.2.2",  "type inference accepts a primitive array as any interface") \
+	X(THIS_STORED,     "4.10.2.4",  "type inference accepts storing an uninitialized this in its own field") \
+	X(EMPTY_SWITCH,    "6.5",       "an empty lookupswitch must not end the code") \
+	X(SWITCH_PADDING,  "6.5",       "switch padding must be zero below version 51")
 /* clang-format on */
 
 enum verify_quirk {

@@ -7,10 +7,10 @@
 /*        NAME         counter          description (manual) */
 #define VERIFY_REASONS(X) \
 	X(NONE,        "none",          "judged") \
-	X(WORK,        "work",          "too complex: judging it takes more steps than a class of its size is given") \
-	X(NAMES,       "names",         "too complex: more than a million different class names") \
+	X(WORK,        "work",          "too complex: verification exceeds the step limit for a class of this size") \
+	X(NAMES,       "names",         "too complex: more than a million distinct class names") \
 	X(FRAMES,      "frames",        "too complex: a method with more than 65533 frames") \
-	X(MEMORY,      "memory",        "out of memory, or over the arena's limit")
+	X(MEMORY,      "memory",        "out of memory, or the arena limit was exceeded")
 /* clang-format on */
 
 enum verify_reason {
