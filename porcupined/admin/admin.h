@@ -9,24 +9,9 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "porcupined/admin/attempt.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/buffer.h"
-
-/* What a node knows of an entry of its queue, besides what the store has. */
-struct admin_attempt {
-	uint64_t entry; /* in */
-	bool known;     /* and the rest is filled in */
-	bool busy;      /* it is being sent */
-	unsigned attempts;
-	uint64_t pause; /* seconds until the next one */
-	char said[540]; /* what came of the last one, "" = there was none */
-};
-
-struct admin_queue {
-	/* Fills rows in; retry: and has them tried at once. Waits for the thread that sends. */
-	void (*ask)(void *arg, struct admin_attempt *rows, size_t n, bool retry);
-	void *arg;
-};
 
 struct admin {
 	struct store *store;

@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
 
@@ -19,31 +20,6 @@ struct store;
 struct store_body;
 struct store_txn;
 struct store_reader;
-
-/* 128-bit id of an object, account or mailbox. An account's INBOX has the account's id. */
-struct store_id {
-	uint8_t octet[16];
-};
-
-#define STORE_BUCKETS 4096
-#define STORE_ADDRESS_MAX 320 /* 64 @ 255, and the NUL */
-#define STORE_HASH_MAX 256    /* a crypt(3) string and its NUL */
-#define STORE_TARGETS_MAX 256 /* accounts behind one address */
-#define STORE_NAME_MAX 1024   /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
-#define STORE_MAILBOXES 4096  /* of an account: the commit thread sorts them all for each new one */
-#define STORE_KEYWORDS 26     /* of an account: bits 5..30 of a message's flags */
-#define STORE_KEYWORD_MAX 64  /* a keyword and its NUL */
-
-/* Of a message, with the account's keywords above them: keyword i is bit STORE_KEYWORD_SHIFT + i. */
-enum store_flag {
-	STORE_SEEN = 1 << 0,
-	STORE_ANSWERED = 1 << 1,
-	STORE_FLAGGED = 1 << 2,
-	STORE_DELETED = 1 << 3,
-	STORE_DRAFT = 1 << 4,
-};
-#define STORE_KEYWORD_SHIFT 5
-#define STORE_NOTE (1u << 31) /* the node's own: store_change_flags() leaves it as it is */
 
 struct store_config {
 	uint64_t segment_size; /* octets; a segment is sealed when the next transaction would pass it */
@@ -72,26 +48,6 @@ int store_writable(const struct store *store);
 
 /* ---- addresses ---------------------------------------------------------------------------------- */
 
-enum store_account_flag {
-	STORE_ACCOUNT_DISABLED = 1 << 0, /* no login; mail is still taken */
-};
-
-struct store_account {
-	struct store_id id;
-	uint16_t bucket; /* first 12 bits of SHA-256 of the canonical address */
-	uint32_t flags;
-	uint64_t quota;                  /* octets; 0 = the node's default */
-	uint64_t created;                /* Unix seconds */
-	uint64_t lsn;                    /* of the record: changes with every change of the account */
-	char address[STORE_ADDRESS_MAX]; /* canonical */
-	char hash[STORE_HASH_MAX];       /* crypt(3) */
-};
-
-struct store_usage {
-	uint64_t messages;
-	uint64_t octets;
-};
-
 /* All take canonical addresses (auth/address.h), lower-case domains. -ENOENT if there is none. */
 int store_account_find(struct store *store, const char *address, struct store_account *out);
 /* The accounts that mail for address goes to: the account itself, or an alias' targets, aliases followed up to 8 deep, each
@@ -118,19 +74,6 @@ int store_body_append(struct store_body *body, const void *data, size_t n);
 uint64_t store_body_size(const struct store_body *body);
 void store_body_free(struct store_body **body);
 
-/* One recipient of a body. Strings are copied. */
-struct store_delivery {
-	struct store_id account;
-	uint16_t bucket;
-	uint64_t date;            /* internal date, Unix seconds; 0 = now */
-	uint64_t size;            /* octets a reader sees: the body and the fields put in front of it */
-	uint32_t flags;           /* enum store_flag and keywords, 0 for new mail */
-	const char *return_path;  /* without <>; "" = null */
-	const char *delivered_to; /* the recipient as accepted */
-	/* NULL = INBOX. The commit fails with -ENOENT if another one is gone: nothing is stored then, for nobody. */
-	const struct store_id *mailbox;
-};
-
 /* A transaction: all of it becomes durable or none. One thread at a time. It takes 65536 records, then -E2BIG: a body, an entry, a copy, a
  * change of flags and an expunge are one each, so a move is two. */
 int store_txn_new(struct store *store, struct store_txn **out);
@@ -138,8 +81,6 @@ int store_txn_new(struct store *store, struct store_txn **out);
  * thread that may spend the time. At most one body a transaction. */
 int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
 		      size_t n);
-struct store_message;
-struct store_mailbox;
 /* Removes a message from its mailbox. */
 int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message);
 /* A new entry in mailbox that refers to the same body, with date and strings of the message. -ENOENT, here or from the commit: the message
@@ -187,33 +128,12 @@ int store_barrier(struct store *store);
 
 /* ---- reading ------------------------------------------------------------------------------------ */
 
-struct store_message {
-	struct store_id mailbox;
-	struct store_id id; /* of the entry: UIDL */
-	struct store_id body;
-	uint64_t lsn; /* of the entry */
-	uint64_t modseq;
-	uint64_t date; /* Unix seconds */
-	uint64_t size; /* see store_delivery */
-	uint32_t uid;  /* 0 = pending */
-	uint32_t flags;
-};
-
 /* The messages of a mailbox in order of arrival, after a barrier: an array to free(). [blocks] */
 int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n);
 
 /* One message as the rows have it now, without a barrier. -ENOENT: it is gone, or not there yet. */
 int store_message_find(struct store *store, const struct store_id *mailbox, uint64_t lsn, struct store_message *out);
 
-struct store_mailbox {
-	struct store_id id, account;
-	uint32_t uidvalidity;
-	uint32_t uidnext;
-	uint64_t highestmodseq;
-	struct store_usage usage;
-	uint64_t unseen, deleted; /* messages */
-	char name[STORE_NAME_MAX];
-};
 /* After a barrier. -ENOENT. [blocks] */
 int store_mailbox_status(struct store *store, const struct store_id *account, const struct store_id *mailbox,
 			 struct store_mailbox *out);
@@ -238,14 +158,6 @@ void store_reader_free(struct store_reader **reader);
 
 /* ---- flags -------------------------------------------------------------------------------------- */
 
-enum store_change { STORE_REPLACE, STORE_ADD, STORE_TAKE };
-enum store_outcome {
-	STORE_CHANGED,
-	STORE_UNCHANGED, /* it has these flags */
-	STORE_MODIFIED,  /* its MODSEQ is above unchanged_since: left as it is */
-	STORE_GONE,
-};
-
 /* Changes flags of n messages of one account, durably. No change of another caller is lost: such calls for one account come one after the
  * other. messages[] (mailbox and lsn filled in) is brought up to date, but for those that are gone; outcomes: enum store_outcome of each.
  * unchanged_since: UINT64_MAX = any. After a failure some may have changed: those that messages[] says. [blocks] */
@@ -258,8 +170,6 @@ int store_expunge_flagged(struct store *store, const struct store_account *accou
 			  const struct store_message *messages, size_t n, uint32_t flags);
 
 /* ---- watching ----------------------------------------------------------------------------------- */
-
-enum store_event { STORE_ARRIVED, STORE_FLAGS, STORE_EXPUNGED, STORE_MAILBOX_GONE };
 
 /*
  * Who watches a mailbox hears of each durable change once the rows show it, and before a barrier behind it returns: on the index thread,

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Accounts, mailboxes and messages as plain values, for code that handles them without calling a store. */
+#ifndef PORCUPINED_STORE_TYPES_H
+#define PORCUPINED_STORE_TYPES_H
+
+#include <stdint.h>
+
+/* 128-bit id of an object, account or mailbox. An account's INBOX has the account's id. */
+struct store_id {
+	uint8_t octet[16];
+};
+
+#define STORE_BUCKETS 4096
+#define STORE_ADDRESS_MAX 320 /* 64 @ 255, and the NUL */
+#define STORE_HASH_MAX 256    /* a crypt(3) string and its NUL */
+#define STORE_TARGETS_MAX 256 /* accounts behind one address */
+#define STORE_NAME_MAX 1024   /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
+#define STORE_MAILBOXES 4096  /* of an account: the commit thread sorts them all for each new one */
+#define STORE_KEYWORDS 26     /* of an account: bits 5..30 of a message's flags */
+#define STORE_KEYWORD_MAX 64  /* a keyword and its NUL */
+
+/* Of a message, with the account's keywords above them: keyword i is bit STORE_KEYWORD_SHIFT + i. */
+enum store_flag {
+	STORE_SEEN = 1 << 0,
+	STORE_ANSWERED = 1 << 1,
+	STORE_FLAGGED = 1 << 2,
+	STORE_DELETED = 1 << 3,
+	STORE_DRAFT = 1 << 4,
+};
+#define STORE_KEYWORD_SHIFT 5
+#define STORE_NOTE (1u << 31) /* the node's own: store_change_flags() leaves it as it is */
+
+enum store_account_flag {
+	STORE_ACCOUNT_DISABLED = 1 << 0, /* no login; mail is still taken */
+};
+
+struct store_account {
+	struct store_id id;
+	uint16_t bucket; /* first 12 bits of SHA-256 of the canonical address */
+	uint32_t flags;
+	uint64_t quota;                  /* octets; 0 = the node's default */
+	uint64_t created;                /* Unix seconds */
+	uint64_t lsn;                    /* of the record: changes with every change of the account */
+	char address[STORE_ADDRESS_MAX]; /* canonical */
+	char hash[STORE_HASH_MAX];       /* crypt(3) */
+};
+
+struct store_usage {
+	uint64_t messages;
+	uint64_t octets;
+};
+
+/* One recipient of a body. Strings are copied. */
+struct store_delivery {
+	struct store_id account;
+	uint16_t bucket;
+	uint64_t date;            /* internal date, Unix seconds; 0 = now */
+	uint64_t size;            /* octets a reader sees: the body and the fields put in front of it */
+	uint32_t flags;           /* enum store_flag and keywords, 0 for new mail */
+	const char *return_path;  /* without <>; "" = null */
+	const char *delivered_to; /* the recipient as accepted */
+	/* NULL = INBOX. The commit fails with -ENOENT if another one is gone: nothing is stored then, for nobody. */
+	const struct store_id *mailbox;
+};
+
+struct store_message {
+	struct store_id mailbox;
+	struct store_id id; /* of the entry: UIDL */
+	struct store_id body;
+	uint64_t lsn; /* of the entry */
+	uint64_t modseq;
+	uint64_t date; /* Unix seconds */
+	uint64_t size; /* see store_delivery */
+	uint32_t uid;  /* 0 = pending */
+	uint32_t flags;
+};
+
+struct store_mailbox {
+	struct store_id id, account;
+	uint32_t uidvalidity;
+	uint32_t uidnext;
+	uint64_t highestmodseq;
+	struct store_usage usage;
+	uint64_t unseen, deleted; /* messages */
+	char name[STORE_NAME_MAX];
+};
+
+enum store_change { STORE_REPLACE, STORE_ADD, STORE_TAKE };
+enum store_outcome {
+	STORE_CHANGED,
+	STORE_UNCHANGED, /* it has these flags */
+	STORE_MODIFIED,  /* its MODSEQ is above unchanged_since: left as it is */
+	STORE_GONE,
+};
+
+enum store_event { STORE_ARRIVED, STORE_FLAGS, STORE_EXPUNGED, STORE_MAILBOX_GONE };
+
+#endif
