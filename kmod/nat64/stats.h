@@ -13,19 +13,19 @@
 /* clang-format off */
 #define NAT64_TOTALS(X) \
 	X(packets_64, "packets_64", "packets translated from IPv6 to IPv4") \
-	X(octets_64,  "octets_64",  "their octets, as they came") \
+	X(octets_64,  "octets_64",  "bytes translated from IPv6 to IPv4, counted before translation") \
 	X(packets_46, "packets_46", "packets translated from IPv4 to IPv6") \
-	X(octets_46,  "octets_46",  "their octets, as they came") \
-	X(segmented,  "segmented",  "GSO packets that had to be segmented first") \
-	X(fragmented, "fragmented", "IPv4 packets that were fragmented on their way to IPv6") \
+	X(octets_46,  "octets_46",  "bytes translated from IPv4 to IPv6, counted before translation") \
+	X(segmented,  "segmented",  "GSO packets segmented before translation") \
+	X(fragmented, "fragmented", "IPv4 packets fragmented during translation to IPv6") \
 	X(clamped,    "clamped",    "TCP SYNs whose MSS was lowered") \
-	X(errors_sent, "errors_sent", "ICMP errors sent to the sender of a packet that was refused") \
-	X(probes_sent, "probes_sent", "idle TCP connections whose IPv6 host was asked whether it still has them") \
-	X(ftp_followed,   "ftp_followed",   "FTP control connections that ftp-alg began to follow") \
-	X(ftp_unfollowed, "ftp_unfollowed", "those that it did not: as many as ftp-connections were followed, or there was no memory") \
-	X(ftp_rewritten,  "ftp_rewritten",  "FTP commands and replies that became others") \
-	X(ftp_refused,    "ftp_refused",    "replies to PASV that named another host than the server, or no port: the client was told 425") \
-	X(ftp_unexpected, "ftp_unexpected", "EPRT commands without a mapping: the subscriber may have no more, or not at this address")
+	X(errors_sent, "errors_sent", "ICMP errors sent about dropped packets") \
+	X(probes_sent, "probes_sent", "probes sent to the IPv6 hosts of idle TCP sessions") \
+	X(ftp_followed,   "ftp_followed",   "FTP control connections tracked by ftp-alg") \
+	X(ftp_unfollowed, "ftp_unfollowed", "FTP control connections not tracked: ftp-connections reached, or out of memory") \
+	X(ftp_rewritten,  "ftp_rewritten",  "FTP commands and replies rewritten") \
+	X(ftp_refused,    "ftp_refused",    "PASV replies turned into 425: they named another host than the server, or no port") \
+	X(ftp_unexpected, "ftp_unexpected", "EPRT commands that got no mapping: subscriber limit reached, or no port on this address")
 /* clang-format on */
 
 struct nat64_counters {

@@ -10,10 +10,10 @@
 /* X(name, default, most, "what it limits"): a namespace's root may lower and raise them up to most, which bounds the memory it can take. */
 /* clang-format off */
 #define NAT64_LIMITS(X) \
-	X(max_instances, 16, 256, "Instances in the namespace.") \
-	X(max_eamt, 65536, 1048576, "EAMT entries of one instance.") \
-	X(max_transactions, 8, 64, "Open transactions of the namespace's netlink sockets.") \
-	X(max_sessions, 1048576, 67108864, "Sessions of all stateful instances of the namespace together.")
+	X(max_instances, 16, 256, "Maximum instances in the namespace.") \
+	X(max_eamt, 65536, 1048576, "Maximum EAMT entries per instance.") \
+	X(max_transactions, 8, 64, "Maximum open netlink transactions in the namespace.") \
+	X(max_sessions, 1048576, 67108864, "Maximum sessions of all stateful instances in the namespace.")
 /* clang-format on */
 
 #define X(name, standard, most, ...) static unsigned int name##_most = most;

@@ -189,14 +189,14 @@ static const struct structure {
 	const char *standard, *text;
 } structures[] = {
 	{ "pool6", OSNC_NAT64_ATTR_POOL6, put_pool6, show_pool6, "none",
-	  "The prefix in which IPv4 addresses are represented (RFC 6052); none: only the EAMT's are." },
+	  "Translation prefix that embeds IPv4 addresses (RFC 6052); with none, only the EAMT maps addresses." },
 	{ "plateaus", OSNC_NAT64_ATTR_PLATEAUS, put_plateaus, show_plateaus,
 	  "65535,32000,17914,8166,4352,2002,1492,1006,508,296,68",
-	  "MTUs to choose from when a Fragmentation Needed names none, falling (RFC 1191 section 7.1)." },
+	  "MTU plateaus, in descending order, for a Fragmentation Needed without an MTU (RFC 1191 section 7.1)." },
 	{ "error-pool4", OSNC_NAT64_ATTR_ERROR_POOL4, put_error_pool4, show_error_pool4, "",
-	  "Up to 4 IPv4 sources for ICMP errors of routers whose address has no IPv4 form (RFC 6791)." },
+	  "Up to 4 IPv4 source addresses for ICMPv6 errors whose source cannot be translated (RFC 6791)." },
 	{ "error-source6", OSNC_NAT64_ATTR_ERROR_SOURCE6, put_error_source6, show_error_source6, "none",
-	  "The IPv6 source of ICMP errors of routers whose address has no IPv6 form." },
+	  "IPv6 source address for ICMPv4 errors whose source cannot be translated." },
 };
 
 /* ---- all of them -------------------------------------------------------------------------------------- */

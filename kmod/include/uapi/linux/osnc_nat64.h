@@ -178,42 +178,42 @@ enum osnc_nat64_event {
  */
 /* clang-format off */
 #define OSNC_NAT64_SETTINGS(X) \
-	X(HAIRPIN, "hairpin", HAIRPIN, 0, 2, 2, "EAMT hairpinning: off, simple or intrinsic (RFC 7757 section 4).") \
-	X(WKP_NON_GLOBAL, "wkp-non-global", FLAG, 0, 1, 0, "Translate non-global IPv4 addresses within 64:ff9b::/96 too, which RFC 6052 section 3.1 forbids.") \
-	X(AMEND_UDP_ZERO, "amend-udp-checksum-zero", FLAG, 0, 1, 1, "Compute the checksum of an IPv4 UDP datagram that has none; 0 drops it (RFC 7915 section 4.5).") \
+	X(HAIRPIN, "hairpin", HAIRPIN, 0, 2, 2, "EAMT hairpinning mode: off, simple or intrinsic (RFC 7757 section 4).") \
+	X(WKP_NON_GLOBAL, "wkp-non-global", FLAG, 0, 1, 0, "Translate non-global IPv4 addresses within 64:ff9b::/96, although RFC 6052 section 3.1 forbids it.") \
+	X(AMEND_UDP_ZERO, "amend-udp-checksum-zero", FLAG, 0, 1, 1, "Compute the checksum of an IPv4 UDP datagram that has none; 0 drops the datagram (RFC 7915 section 4.5).") \
 	X(TOS_OVERRIDE, "tos-override", FLAG, 0, 1, 0, "Write tos into every translated packet instead of copying the traffic class.") \
-	X(TOS, "tos", NUMBER, 0, 255, 0, "The TOS or traffic class that tos-override writes.") \
-	X(CARRY_OTHER, "carry-other", FLAG, 0, 1, 1, "Carry upper-layer protocols other than TCP, UDP and ICMP as they are (stateless only).") \
-	X(LOWEST_IPV6_MTU, "lowest-ipv6-mtu", NUMBER, 1280, 65535, 1280, "IPv4 packets that may be fragmented leave in IPv6 packets of at most so many octets (RFC 7915 section 4).") \
-	X(MSS_CLAMP, "mss-clamp", FLAG, 0, 1, 1, "Lower the MSS option of TCP SYNs to what the way takes after translation.") \
-	X(EMBED_DESTINATIONS, "embed-destinations", FLAG, 0, 1, 1, "Translate IPv4 destinations that no EAMT entry covers through pool6, all but the router's own; 0 leaves them to the stack.") \
-	X(EAMT_OVERLAP, "eamt-overlap", FLAG, 0, 1, 0, "Let EAMT entries lie within others; the longest prefix wins (RFC 7757 section 3.2).") \
-	X(MARK, "mark", NUMBER, 0, 4294967295, 0, "Only packets with this mark in the bits of mark-mask are the instance's.") \
-	X(MARK_MASK, "mark-mask", NUMBER, 0, 4294967295, 0, "The bits of the mark that are looked at; 0: any packet.") \
-	X(PRIORITY6, "priority6", SIGNED, -4000, 4000, -90, "Where the IPv6 hook stands in PREROUTING; packets are marked in chains of lower priority.") \
-	X(PRIORITY4, "priority4", SIGNED, -4000, 4000, -210, "Where the IPv4 hook stands in PREROUTING; packets are marked in chains of lower priority.") \
-	X(MAX_SESSIONS, "max-sessions", NUMBER, 64, 16777216, 262144, "Sessions of a stateful instance at most; memory for finding them is taken when it gets its first pool4. Cannot be changed after that.") \
-	X(SUBSCRIBER_LENGTH, "subscriber-length", NUMBER, 32, 128, 64, "Length of the IPv6 prefix that counts as one subscriber. Cannot be changed after the first pool4.") \
-	X(BLOCK_SIZE, "block-size", NUMBER, 1, 4096, 128, "Ports in a block, of which a subscriber gets one at a time. Cannot be changed after the first pool4.") \
-	X(MAX_BLOCKS, "max-blocks", NUMBER, 1, 512, 16, "Port blocks of one subscriber at most, for each mark of the pool4 (RFC 6888 REQ-4).") \
-	X(MAX_PER_SUBSCRIBER, "max-per-subscriber", NUMBER, 0, 16777216, 4096, "Sessions of one subscriber at most (RFC 6888 REQ-4).") \
-	X(FILTERING, "filtering", FILTERING, 0, 1, 0, "Who may send to a mapping: anybody (endpoint-independent), or only an address that its owner sent something to (address-dependent; RFC 4787 section 5).") \
-	X(HOLD_SYN, "hold-syn", FLAG, 0, 1, 1, "Keep a TCP SYN from IPv4 that nobody asked for some seconds, for a simultaneous open (RFC 5382 REQ-4).") \
-	X(INBOUND_REFRESH, "inbound-refresh", FLAG, 0, 1, 1, "UDP and ICMP packets from IPv4 prolong their session too (RFC 4787 REQ-6).") \
-	X(PAIRED, "paired", FLAG, 0, 1, 0, "Refuse a subscriber a port rather than give it a second IPv4 address (RFC 6888 REQ-2).") \
-	X(SHARE_HOST_PORTS, "share-host-ports", FLAG, 0, 1, 0, "Let the pool4 of an address that is the router's own overlap net.ipv4.ip_local_port_range.") \
-	X(LIFETIME_UDP, "lifetime-udp", NUMBER, 120, 8640000, 300, "Seconds that a UDP session lives without a packet (RFC 4787 REQ-5).") \
-	X(LIFETIME_ICMP, "lifetime-icmp", NUMBER, 60, 8640000, 60, "Seconds that an ICMP query session lives (RFC 5508 REQ-2).") \
-	X(LIFETIME_TCP_ESTABLISHED, "lifetime-tcp-established", NUMBER, 7440, 8640000, 7440, "Seconds that an open TCP connection lives without a segment (RFC 5382 REQ-5).") \
-	X(LIFETIME_TCP_OPENING, "lifetime-tcp-opening", NUMBER, 6, 8640000, 240, "Seconds that a TCP connection has for its handshake (RFC 7857 section 2.1).") \
-	X(LIFETIME_TCP_CLOSING, "lifetime-tcp-closing", NUMBER, 240, 8640000, 240, "Seconds that a TCP session lives on after both FINs or a RST (RFC 5382 REQ-5, RFC 7857 section 2.2).") \
-	X(LIFETIME_INCOMING_SYN, "lifetime-incoming-syn", NUMBER, 6, 8640000, 6, "Seconds that hold-syn keeps a SYN (RFC 5382 REQ-4).") \
-	X(HOLD_DOWN, "hold-down", NUMBER, 120, 8640000, 120, "Seconds before a port that was given back may be given out again (RFC 6888 REQ-8).") \
-	X(FTP_ALG, "ftp-alg", FLAG, 0, 1, 0, "Translate EPSV and EPRT of FTP clients that connect to port 21, and answer their ALGS (stateful only; RFC 6384).") \
-	X(FTP_CONNECTIONS, "ftp-connections", NUMBER, 1, 65536, 1024, "FTP control connections that ftp-alg follows at once; others pass as they are.") \
-	X(HOOKS, "hooks", FLAG, 0, 1, 1, "Take packets by hooks; 0 leaves the instance to devices of kind nat64, and costs other traffic nothing.") \
-	X(ERROR_SOURCE, "error-source", ERROR_SOURCE, 0, 1, 0, "Whom an ICMP error that is translated comes from: the router that sent it, or the destination of the packet in error (RFC 6146 section 3.6.1).") \
-	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Whose a TCP SYN is that nobody asked for, to a pool4 address that is the router's own too, and to a port that no socket of it has: the router's (router), or kept as hold-syn says (hold).")
+	X(TOS, "tos", NUMBER, 0, 255, 0, "TOS or traffic class that tos-override writes.") \
+	X(CARRY_OTHER, "carry-other", FLAG, 0, 1, 1, "Pass upper-layer protocols other than TCP, UDP and ICMP unchanged (stateless only).") \
+	X(LOWEST_IPV6_MTU, "lowest-ipv6-mtu", NUMBER, 1280, 65535, 1280, "Largest IPv6 packet, in bytes, produced from an IPv4 packet without DF (RFC 7915 section 4).") \
+	X(MSS_CLAMP, "mss-clamp", FLAG, 0, 1, 1, "Clamp the MSS option of TCP SYNs to the MTU of the translated path.") \
+	X(EMBED_DESTINATIONS, "embed-destinations", FLAG, 0, 1, 1, "Translate IPv4 destinations outside the EAMT through pool6, except the router's own; 0 leaves them to the IPv4 stack.") \
+	X(EAMT_OVERLAP, "eamt-overlap", FLAG, 0, 1, 0, "Allow nested EAMT entries; the longest prefix wins (RFC 7757 section 3.2).") \
+	X(MARK, "mark", NUMBER, 0, 4294967295, 0, "Handle only packets whose firewall mark, masked with mark-mask, has this value.") \
+	X(MARK_MASK, "mark-mask", NUMBER, 0, 4294967295, 0, "Bits of the firewall mark that are compared with mark; 0 matches every packet.") \
+	X(PRIORITY6, "priority6", SIGNED, -4000, 4000, -90, "Priority of the IPv6 PREROUTING hook; chains that set marks need a lower one.") \
+	X(PRIORITY4, "priority4", SIGNED, -4000, 4000, -210, "Priority of the IPv4 PREROUTING hook; chains that set marks need a lower one.") \
+	X(MAX_SESSIONS, "max-sessions", NUMBER, 64, 16777216, 262144, "Maximum sessions of a stateful instance; sizes the hash tables. Fixed once the instance has a pool4.") \
+	X(SUBSCRIBER_LENGTH, "subscriber-length", NUMBER, 32, 128, 64, "Length of the IPv6 prefix that identifies a subscriber. Fixed once the instance has a pool4.") \
+	X(BLOCK_SIZE, "block-size", NUMBER, 1, 4096, 128, "Ports per block; a subscriber is assigned one block at a time. Fixed once the instance has a pool4.") \
+	X(MAX_BLOCKS, "max-blocks", NUMBER, 1, 512, 16, "Maximum port blocks per subscriber and pool4 mark (RFC 6888 REQ-4).") \
+	X(MAX_PER_SUBSCRIBER, "max-per-subscriber", NUMBER, 0, 16777216, 4096, "Maximum sessions per subscriber (RFC 6888 REQ-4).") \
+	X(FILTERING, "filtering", FILTERING, 0, 1, 0, "Inbound filtering: endpoint-independent admits any IPv4 host to a mapping, address-dependent only hosts that the IPv6 host has sent to (RFC 4787 section 5).") \
+	X(HOLD_SYN, "hold-syn", FLAG, 0, 1, 1, "Hold an unsolicited TCP SYN from IPv4 for a simultaneous open (RFC 5382 REQ-4).") \
+	X(INBOUND_REFRESH, "inbound-refresh", FLAG, 0, 1, 1, "Let UDP and ICMP packets from IPv4 refresh their session (RFC 4787 REQ-6).") \
+	X(PAIRED, "paired", FLAG, 0, 1, 0, "Refuse a new port rather than assign a subscriber a second IPv4 address (RFC 6888 REQ-2).") \
+	X(SHARE_HOST_PORTS, "share-host-ports", FLAG, 0, 1, 0, "Allow pool4 ports on one of the router's own addresses to overlap net.ipv4.ip_local_port_range.") \
+	X(LIFETIME_UDP, "lifetime-udp", NUMBER, 120, 8640000, 300, "Idle timeout of a UDP session, in seconds (RFC 4787 REQ-5).") \
+	X(LIFETIME_ICMP, "lifetime-icmp", NUMBER, 60, 8640000, 60, "Idle timeout of an ICMP query session, in seconds (RFC 5508 REQ-2).") \
+	X(LIFETIME_TCP_ESTABLISHED, "lifetime-tcp-established", NUMBER, 7440, 8640000, 7440, "Idle timeout of an established TCP session, in seconds (RFC 5382 REQ-5).") \
+	X(LIFETIME_TCP_OPENING, "lifetime-tcp-opening", NUMBER, 6, 8640000, 240, "Timeout of the TCP handshake, in seconds (RFC 7857 section 2.1).") \
+	X(LIFETIME_TCP_CLOSING, "lifetime-tcp-closing", NUMBER, 240, 8640000, 240, "Timeout of a TCP session after both FINs or a RST, in seconds (RFC 5382 REQ-5, RFC 7857 section 2.2).") \
+	X(LIFETIME_INCOMING_SYN, "lifetime-incoming-syn", NUMBER, 6, 8640000, 6, "Seconds for which hold-syn holds a SYN (RFC 5382 REQ-4).") \
+	X(HOLD_DOWN, "hold-down", NUMBER, 120, 8640000, 120, "Seconds before a released port may be assigned again (RFC 6888 REQ-8).") \
+	X(FTP_ALG, "ftp-alg", FLAG, 0, 1, 0, "Enable the FTP ALG: translate EPSV and EPRT on connections to port 21 and answer ALGS (stateful only; RFC 6384).") \
+	X(FTP_CONNECTIONS, "ftp-connections", NUMBER, 1, 65536, 1024, "Maximum FTP control connections that ftp-alg tracks; further ones pass unchanged.") \
+	X(HOOKS, "hooks", FLAG, 0, 1, 1, "Receive packets through netfilter hooks; with 0, only nat64 devices feed the instance and other traffic has no overhead.") \
+	X(ERROR_SOURCE, "error-source", ERROR_SOURCE, 0, 1, 0, "Source of a translated ICMP error: the router that sent it, or the destination of the packet in error (RFC 6146 section 3.6.1).") \
+	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Handling of an unsolicited TCP SYN to an unbound port of a pool4 address that the router owns: deliver it locally (router) or apply hold-syn (hold).")
 
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")
 #define OSNC_NAT64_CHOICES_OWN_SYN(X) X("router") X("hold")
