@@ -31,10 +31,11 @@ ADMIN_RUN(admin_scrub)
 	while (report.len && (line = strsep(&rest, "\n")))
 		if (*line)
 			json_array_append_new(findings, json_string(line));
-	*result = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "segments", (json_int_t)s.segments, "records",
+	*result = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "segments", (json_int_t)s.segments, "records",
 			    (json_int_t)s.records, "octets", (json_int_t)s.octets, "bad_records",
 			    (json_int_t)s.bad_records, "missing", (json_int_t)s.missing, "index_errors",
-			    (json_int_t)s.index_errors, "findings", findings);
+			    (json_int_t)s.index_errors, "missing_segments", (json_int_t)s.missing_segments, "findings",
+			    findings);
 	return 0;
 }
 
@@ -48,9 +49,23 @@ ADMIN_RUN(admin_compact)
 	if ((dead && !json_is_integer(dead)) || min_dead < 0 || min_dead > 100)
 		return admin_say(error, -EINVAL, "\"min_dead\" is not a percentage");
 	ret = store_compact(admin->store, (unsigned)min_dead, admin->progress, admin->arg, &freed);
+	if (ret == -ENODATA)
+		return admin_say(error, ret, "cannot compact: " ADMIN_INCOMPLETE);
 	if (ret)
 		return admin_say(error, ret, ret == -ECANCELED ? "cancelled" : "compact: %s", strerror(-ret));
 	*result = json_pack("{s:I}", "freed", (json_int_t)freed);
+	return 0;
+}
+
+ADMIN_RUN(admin_accept_loss)
+{
+	const int ret = store_accept_loss(admin->store);
+	size_t n;
+
+	if (ret)
+		return admin_say(error, ret, "cannot record the loss: %s", strerror(-ret));
+	store_missing_segments(admin->store, &n);
+	*result = json_pack("{s:I, s:b}", "segments", (json_int_t)n, "restart", n && admin->queue);
 	return 0;
 }
 

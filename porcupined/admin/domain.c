@@ -210,7 +210,7 @@ int admin_first_domain(struct store *store, const char *hostname, bool *added, s
 	*added = false;
 	if (ret < 0)
 		return admin_say(error, ret, "cannot list the domains: %s", strerror(-ret));
-	if (ret || address_domain(hostname, domain))
+	if (ret || store_writable(store) == -EROFS || address_domain(hostname, domain))
 		return 0;
 	ret = add(store, domain, error);
 	*added = !ret;

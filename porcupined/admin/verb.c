@@ -14,33 +14,32 @@ pthread_mutex_t admin_lock = PTHREAD_MUTEX_INITIALIZER;
 
 const struct admin_verb admin_verbs[] = {
 	{ "user.add", admin_user_add, false, false,
-	  "make an account: address, and password, hash or neither (no login); quota" },
-	{ "user.list", admin_user_list, false, false, "the accounts; domain narrows" },
+	  "create an account: address; password, hash or neither (no login); quota" },
+	{ "user.list", admin_user_list, false, false, "list accounts: optional domain" },
 	{ "user.remove", admin_user_remove, false, false, "remove an account and its mail: address" },
 	{ "user.passwd", admin_user_passwd, false, false,
-	  "set a password: address, and password, hash or neither (no login)" },
-	{ "quota.set", admin_quota_set, false, false,
-	  "set an account's quota: address, quota in octets (0 = the default)" },
-	{ "domain.add", admin_domain_add, false, true,
-	  "make a domain local, with an account for its postmaster: domain" },
-	{ "domain.list", admin_domain_list, false, false, "the local domains" },
+	  "set a password: address; password, hash or neither (no login)" },
+	{ "quota.set", admin_quota_set, false, false, "set an account's quota: address, quota in bytes (0 = default)" },
+	{ "domain.add", admin_domain_add, false, true, "add a local domain and its postmaster account: domain" },
+	{ "domain.list", admin_domain_list, false, false, "list local domains" },
 	{ "domain.remove", admin_domain_remove, false, true,
-	  "remove a local domain: domain; force: with its users, aliases and mail" },
-	{ "alias.add", admin_alias_add, false, false, "make an alias: address, targets" },
-	{ "alias.list", admin_alias_list, false, false, "the aliases; domain narrows" },
+	  "remove a local domain: domain; force also removes its accounts, aliases and mail" },
+	{ "alias.add", admin_alias_add, false, false, "create an alias: address, targets" },
+	{ "alias.list", admin_alias_list, false, false, "list aliases: optional domain" },
 	{ "alias.remove", admin_alias_remove, false, false, "remove an alias: address" },
-	{ "queue.list", admin_queue_list, false, false, "the mail that waits for other servers; domain narrows" },
-	{ "queue.show", admin_queue_show, false, false, "one entry of the queue, with the message's header: entry" },
-	{ "queue.hold", admin_queue_hold, false, false, "keep mail in the queue: entry, domain or all" },
-	{ "queue.retry", admin_queue_retry, false, false, "send mail now, held or not: entry, domain or all" },
+	{ "queue.list", admin_queue_list, false, false, "list the outbound queue: optional domain" },
+	{ "queue.show", admin_queue_show, false, false, "show a queue entry and its message header: entry" },
+	{ "queue.hold", admin_queue_hold, false, false, "hold queued mail: entry, domain or all" },
+	{ "queue.retry", admin_queue_retry, false, false, "release and send queued mail now: entry, domain or all" },
 	{ "queue.remove", admin_queue_remove, false, false,
-	  "remove mail from the queue without a word to its sender: entry, domain or all" },
-	{ "scrub", admin_scrub, true, false, "hold all that is stored against its checksums" },
-	{ "compact", admin_compact, true, false, "give back the space of deleted mail: min_dead percent" },
+	  "delete queued mail without a bounce: entry, domain or all" },
+	{ "scrub", admin_scrub, true, false, "verify the checksums of all stored data" },
+	{ "compact", admin_compact, true, false, "reclaim the space of deleted mail: min_dead percent" },
+	{ "accept_loss", admin_accept_loss, false, false, "continue without the missing segments from the next start" },
 	{ "export", admin_export, true, false,
-	  "write an account's mail: address, format (maildir or mbox), path, mailbox (default: all; of an mbox INBOX)" },
+	  "export an account's mail: address, format (maildir or mbox), path, mailbox (default: all; mbox: INBOX)" },
 	{ "import", admin_import, true, false,
-	  "read mail into an account: address, format (maildir or mbox), path, mailbox (the same)" },
+	  "import mail into an account: address, format (maildir or mbox), path, mailbox (as for export)" },
 };
 const size_t admin_verbs_n = KEEL_COUNT(admin_verbs);
 
@@ -104,7 +103,11 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error)
 {
 	const int ret = store_commit_wait(admin->store, txn);
+	size_t missing;
 
+	store_missing_segments(admin->store, &missing);
+	if (ret && missing)
+		return admin_say(error, ret, "not stored: " ADMIN_INCOMPLETE);
 	return ret ? admin_say(error, ret, "not stored: %s", strerror(-ret)) : 0;
 }
 

@@ -10,6 +10,10 @@
 #define ADMIN_RUN(name)                                                                                                           \
 	int name(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 
+#define ADMIN_INCOMPLETE                                                                                               \
+	"segments of the store are missing (porcupinectl scrub lists them); put them back, restore a backup or run "   \
+	"porcupinectl accept-loss"
+
 /* Verbs look first and change then: one at a time. */
 extern pthread_mutex_t admin_lock;
 
@@ -44,6 +48,7 @@ ADMIN_RUN(admin_queue_retry);
 ADMIN_RUN(admin_queue_remove);
 ADMIN_RUN(admin_scrub);
 ADMIN_RUN(admin_compact);
+ADMIN_RUN(admin_accept_loss);
 ADMIN_RUN(admin_export);
 ADMIN_RUN(admin_import);
 

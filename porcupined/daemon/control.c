@@ -200,13 +200,13 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 
 static json_t *store_part(const struct store_status *s)
 {
-	return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}", "uuid", s->uuid, "node",
-			 (json_int_t)s->node, "next_lsn", (json_int_t)s->next_lsn, "synced_lsn",
+	return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}", "uuid", s->uuid,
+			 "node", (json_int_t)s->node, "next_lsn", (json_int_t)s->next_lsn, "synced_lsn",
 			 (json_int_t)s->synced_lsn, "indexed_lsn", (json_int_t)s->indexed_lsn, "segments",
 			 (json_int_t)s->segments, "octets", (json_int_t)s->octets, "live_octets",
 			 (json_int_t)s->live_octets, "quarantined", (json_int_t)s->quarantined, "accounts",
 			 (json_int_t)s->accounts, "messages", (json_int_t)s->messages, "open_octets_read",
-			 (json_int_t)s->open_octets_read, "state",
+			 (json_int_t)s->open_octets_read, "missing_segments", (json_int_t)s->missing_segments, "state",
 			 !s->writable             ? "good"
 			 : s->writable == -ENOSPC ? "full"
 						  : "read-only");

@@ -25,6 +25,9 @@ int outbound_account(struct node *node)
 
 	if (ret != -ENOENT)
 		return ret;
+	/* An incomplete store may have lost the account. It accepts no mail, so an empty queue will do. */
+	if (store_writable(node->store) == -EROFS)
+		return 0;
 	account.bucket = address_bucket(account.address);
 	ret = store_txn_new(node->store, &txn);
 	if (ret)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What each type of record does to the index rows: accounts and names here, the rest next door. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "porcupined/store/apply.h"
@@ -46,6 +47,32 @@ static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r,
 		return error;
 	return index_put(ix, txn, INDEX_ACCOUNT_ID, &r->object, sizeof(r->object), a.address.at, a.address.len, NULL,
 			 0);
+}
+
+int index_rescue_account(struct index *ix, MDB_txn *txn, const struct record *r)
+{
+	char address[STORE_ADDRESS_MAX] = "recovered-";
+	struct index_account row;
+	const uint8_t *known;
+	size_t n;
+	int error = index_get(ix, txn, INDEX_ACCOUNT_ID, &r->account, sizeof(r->account), NULL, 0, &known, &n);
+
+	if (!error)
+		error = index_get(ix, txn, INDEX_ACCOUNT, known, n, &row, sizeof(row), NULL, NULL);
+	if (error ? error != -ENOENT : !memcmp(&row.id, &r->account, sizeof(row.id)))
+		return error;
+	n = strlen(address);
+	for (size_t i = 0; i < sizeof(r->account.octet); i++)
+		n += (size_t)snprintf(address + n, sizeof(address) - n, "%02x", r->account.octet[i]);
+	n += (size_t)snprintf(address + n, sizeof(address) - n, "@recovered.invalid");
+	/* LSN 0: any real record of the account supersedes this row. */
+	row = (struct index_account){ .id = r->account, .created = 1, .bucket = r->bucket };
+	error = index_put(ix, txn, INDEX_ACCOUNT, address, n, &row, sizeof(row), NULL, 0);
+	if (!error)
+		error = index_put(ix, txn, INDEX_ACCOUNT_ID, &r->account, sizeof(r->account), address, n, NULL, 0);
+	if (!error)
+		error = mailbox_rescue_inbox(ix, txn, &r->account, row.created);
+	return error ? error : 1;
 }
 
 /* Rows whose keys begin with the account's id. */

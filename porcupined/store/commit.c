@@ -214,6 +214,7 @@ static int segment_begin(struct store *store, uint64_t need, bool small)
 static void segment_end(struct store *store)
 {
 	store->draft.trailer.data_end = store->active_at;
+	store->manifest.dirty = true;
 	keeper_seal(store, keel_take(store->active), &store->draft);
 }
 
@@ -348,12 +349,13 @@ static void note_removals(struct store *store, const struct store_txn *t)
 	const struct txn_record *rows = txn_records(t, &n);
 
 	for (size_t i = 0; i < n; i++)
-		if (rows[i].record.type == RECORD_MAILBOX_REMOVED)
+		if (rows[i].record.type == RECORD_MAILBOX_REMOVED || rows[i].record.type == RECORD_ACCOUNT_REMOVED)
 			uid_gone(store, &rows[i].record.account, &rows[i].record.object, rows[i].record.lsn);
 }
 
 static void commit_batch(struct store *store, struct batch *batch)
 {
+	const bool first = store->active_at == SEGMENT_HEADER;
 	uint64_t began = store_monotonic(), now;
 	int r = write_batch(store, batch);
 
@@ -362,6 +364,9 @@ static void commit_batch(struct store *store, struct batch *batch)
 		fail_all(batch->first, r == -ENOSPC ? -ENOSPC : -EIO);
 		return;
 	}
+	manifest_extend(store, store->active, store->active_at);
+	if (first)
+		manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
 	atomic_store(&store->synced_lsn, store->next_lsn - 1);
 	now = store_monotonic();
 	keel_count(&store_metric.commits);

@@ -148,8 +148,11 @@ static int compact_run(struct run *run, uint64_t *freed)
 	struct footer_draft draft;
 	struct segment *to = NULL;
 	uint64_t before = 0, after = 0;
-	int r = compact_gather(run);
+	/* A stale manifest may list segments whose absence only the inputs of this run explain. */
+	int r = manifest_flush(store);
 
+	if (!r)
+		r = compact_gather(run);
 	if (r)
 		return r;
 	for (size_t i = 0; i < run->n; i++) {
@@ -197,6 +200,7 @@ static int compact_run(struct run *run, uint64_t *freed)
 			return r;
 		goto twice;
 	}
+	manifest_extend(store, to, to->trailer.data_end);
 	segment_unpin(&store->segments, to);
 	/*
 	 * From here on the new segment counts, whatever happens. Should the old ones not go, each record is there twice, which only a start
@@ -214,7 +218,8 @@ static int compact_run(struct run *run, uint64_t *freed)
 		keel_count_by(&store_metric.freed, before - after);
 		*freed += before - after;
 	}
-	return 0;
+	store->manifest.dirty = true;
+	return manifest_flush(store);
 twice:
 	store->compaction_stopped = true;
 	keel_log(KEEL_LOG_ERROR, "store: segments could not be removed; no more compaction until a restart", "error",
@@ -340,6 +345,9 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 	size_t at = 0;
 	int r = 0, damaged = 0;
 
+	/* Without all segments the index cannot tell dead records from live ones. */
+	if (store->manifest.missing.len)
+		return -ENODATA;
 	if (store->compaction_stopped)
 		return -ESTALE;
 	for (size_t i = 0; i < list->len / sizeof(*c); i++)
@@ -393,7 +401,7 @@ void compact_in_background(struct store *store)
 	int r;
 
 	keel_buffer_init(&list, 0);
-	if (pthread_mutex_trylock(&store->lock_compact))
+	if (store->manifest.missing.len || pthread_mutex_trylock(&store->lock_compact))
 		return;
 	r = store_barrier(store);
 	if (!r)

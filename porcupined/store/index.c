@@ -7,13 +7,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/store/life.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 #define INDEX_MAP (256ull << 30) /* address space; the file grows as needed */
+#define INDEX_MAP_MIN (16ull << 20)
 
 int index_error(int code)
 {
@@ -31,7 +34,28 @@ int index_error(int code)
 	}
 }
 
-static int open_env(struct index *ix, const char *path)
+void index_distrust(struct index *ix)
+{
+	ix->distrusted = true;
+	unlinkat(ix->dir, LIFE_FILE, 0);
+}
+
+/* LMDB aborts after this returns; the restart must not meet the same pages. */
+static void index_on_assert(MDB_env *env, const char *message)
+{
+	index_distrust(mdb_env_get_userctx(env));
+	keel_log(KEEL_LOG_ERROR, "store: index is corrupt; the next start rebuilds it", "lmdb", message, NULL);
+}
+
+/* index_error() for calls that read pages. */
+static int index_page_error(struct index *ix, int code)
+{
+	if (code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND)
+		index_distrust(ix);
+	return index_error(code);
+}
+
+static int index_map(struct index *ix, const char *path, uint64_t size)
 {
 	static const char *const names[] = {
 #define X(name, text, flags) text,
@@ -47,7 +71,11 @@ static int open_env(struct index *ix, const char *path)
 	int code = mdb_env_create(&ix->env);
 
 	if (!code)
-		code = mdb_env_set_mapsize(ix->env, INDEX_MAP);
+		code = mdb_env_set_mapsize(ix->env, size);
+	if (!code)
+		code = mdb_env_set_userctx(ix->env, ix);
+	if (!code)
+		code = mdb_env_set_assert(ix->env, index_on_assert);
 	if (!code)
 		code = mdb_env_set_maxdbs(ix->env, INDEX_TABLE_COUNT);
 	if (!code)
@@ -70,6 +98,23 @@ static int open_env(struct index *ix, const char *path)
 	return index_error(code);
 }
 
+/* The map is the index's size limit. Under RLIMIT_AS it takes a quarter of the address space, or less if it must. */
+static int open_env(struct index *ix, const char *path)
+{
+	uint64_t size = INDEX_MAP;
+	struct rlimit limit;
+	int r;
+
+	while (!getrlimit(RLIMIT_AS, &limit) && size > limit.rlim_cur / 4 && size > INDEX_MAP_MIN)
+		size /= 2;
+	while ((r = index_map(ix, path, size)) == -ENOMEM && size > INDEX_MAP_MIN)
+		size /= 2;
+	if (!r && size < INDEX_MAP)
+		keel_log(KEEL_LOG_NOTICE, "store: the address space limit (RLIMIT_AS) restricts the size of the index",
+			 "bytes", KEEL_N(size), NULL);
+	return r;
+}
+
 static void remove_files(int dir)
 {
 	static const char *const files[] = { LIFE_FILE, LIFE_ROWS, "lock.mdb" };
@@ -80,15 +125,15 @@ static void remove_files(int dir)
 
 int index_open(struct index *ix, const char *path, const struct store_id *uuid, struct keel_buffer *error, bool *fresh)
 {
-	KEEL_AUTO_CLOSE int dir = -1;
 	MDB_txn *txn;
-	int r = 0;
+	int dir, r = 0;
 
 	memset(ix, 0, sizeof(*ix));
 	pthread_mutex_init(&ix->lock, NULL);
 	ix->uuid = *uuid;
+	ix->dir = -1;
 	if ((mkdir(path, 0700) && errno != EEXIST) || !(ix->path = strdup(path)) ||
-	    (dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
+	    (dir = ix->dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
 		r = -errno;
 		goto fail;
 	}
@@ -128,17 +173,17 @@ fail:
 void index_close(struct index *ix, bool clean)
 {
 	if (ix->env) {
-		KEEL_AUTO_CLOSE int dir = open(ix->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
 		while (ix->n_idle)
 			mdb_txn_abort(ix->idle[--ix->n_idle]);
 		/* The rows first, then the mark that they are whole. */
-		clean = clean && !mdb_env_sync(ix->env, 1);
+		clean = clean && !ix->distrusted && life_unchanged(ix->dir) && !mdb_env_sync(ix->env, 1);
 		mdb_env_close(ix->env);
 		ix->env = NULL;
-		if (clean && dir >= 0)
-			life_write(dir, &ix->uuid, true);
+		if (clean)
+			life_write(ix->dir, &ix->uuid, true);
 	}
+	if (ix->path)
+		keel_close_at(&ix->dir);
 	free(keel_take(ix->path));
 }
 
@@ -161,6 +206,11 @@ int index_clear(struct index *ix)
 
 int index_begin(struct index *ix, MDB_txn **txn)
 {
+	if (!ix->distrusted && !life_unchanged(ix->dir)) {
+		keel_log(KEEL_LOG_WARNING, "store: the index file was changed from outside; the next start rebuilds it",
+			 NULL);
+		index_distrust(ix);
+	}
 	return index_error(mdb_txn_begin(ix->env, NULL, 0, txn));
 }
 
@@ -172,7 +222,8 @@ int index_commit(struct index *ix, MDB_txn **txn, uint64_t covered)
 		index_abort(txn);
 		return r;
 	}
-	r = index_error(mdb_txn_commit(keel_take(*txn)));
+	r = index_page_error(ix, mdb_txn_commit(keel_take(*txn)));
+	life_stamp(ix->dir);
 	if (!r)
 		__atomic_store_n(&ix->covered, covered, __ATOMIC_RELEASE);
 	return r;
@@ -222,7 +273,7 @@ int index_get(struct index *ix, MDB_txn *txn, enum index_table table, const void
 	int code = mdb_get(txn, ix->dbi[table], &k, &v);
 
 	if (code)
-		return index_error(code);
+		return index_page_error(ix, code);
 	if (v.mv_size < n)
 		return -EIO;
 	if (n)
@@ -241,7 +292,7 @@ int index_put(struct index *ix, MDB_txn *txn, enum index_table table, const void
 	int code = mdb_put(txn, ix->dbi[table], &k, &v, MDB_RESERVE);
 
 	if (code)
-		return index_error(code);
+		return index_page_error(ix, code);
 	memcpy(v.mv_data, row, n);
 	if (rest_len)
 		memcpy((uint8_t *)v.mv_data + n, rest, rest_len);

@@ -40,6 +40,8 @@ struct index {
 	char *path; /* owned */
 	struct store_id uuid;
 	MDB_env *env;
+	int dir;                 /* fd of path; valid while path is set */
+	_Atomic bool distrusted; /* the next start must rebuild the rows */
 	MDB_dbi dbi[INDEX_TABLE_COUNT];
 	uint64_t covered; /* LSN; all up to it is in the rows */
 	bool any_order;   /* records are applied as footers have them, not by LSN */
@@ -96,6 +98,8 @@ int index_error(int code);
 int index_open(struct index *ix, const char *path, const struct store_id *uuid, struct keel_buffer *error, bool *fresh);
 /* clean: everything durable is in the rows; they are synced and marked. */
 void index_close(struct index *ix, bool clean);
+/* Makes the next start rebuild the index, however this process ends. Thread-safe. */
+void index_distrust(struct index *ix);
 /* Empties every table. */
 int index_clear(struct index *ix);
 
@@ -108,6 +112,8 @@ void index_abort(MDB_txn **txn);
  * in any order: the greatest LSN wins. */
 int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t segment, uint64_t offset,
 		const uint8_t *payload);
+/* Gives the account of record r a placeholder row, without login, unless an address leads to it. Returns 1 if it did. */
+int index_rescue_account(struct index *ix, MDB_txn *txn, const struct record *r);
 /* What an entry leaves behind that was expunged: its UID and MODSEQ are used up. */
 int index_apply_ghost(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
 /* Adds to what the segment's row counts; total and dead in octets. */

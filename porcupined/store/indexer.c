@@ -59,7 +59,10 @@ static int uid_find(struct store *store, const struct store_id *account, const s
 
 	if (r)
 		return r;
-	row = uid_place(store->uids.rows, store->uids.cap, mailbox);
+	/* A removed account takes all its mailboxes along; the row of its INBOX records the removal. */
+	row = uid_place(store->uids.rows, store->uids.cap, account);
+	if (!row->gone)
+		row = uid_place(store->uids.rows, store->uids.cap, mailbox);
 	if (!row->used) {
 		struct index_mailbox_key key = { *account, *mailbox };
 		struct index_mailbox box;

@@ -156,6 +156,7 @@ static void *keeper_main(void *arg)
 			continue;
 		pthread_mutex_unlock(&store->lock_keeper);
 		watch_space(store);
+		manifest_flush(store);
 		if (++ticks % COMPACT_EVERY == 0 && store->config.background_compaction)
 			compact_in_background(store);
 		pthread_mutex_lock(&store->lock_keeper);

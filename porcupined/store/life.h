@@ -20,5 +20,8 @@ bool life_usable(int dir, const struct store_id *uuid);
 int life_write(int dir, const struct store_id *uuid, bool clean);
 /* After LMDB has opened its file: what life_usable() looks for after an end that was not clean. */
 void life_mark(int dir);
+/* Records the change time of LMDB's file after a commit. Any other write to the file makes life_unchanged() false. */
+void life_stamp(int dir);
+bool life_unchanged(int dir);
 
 #endif

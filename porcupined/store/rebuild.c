@@ -20,6 +20,7 @@ struct rebuild {
 	MDB_txn *txn;
 	unsigned rows;
 	bool changes;                /* there is something for PASS_CHANGES */
+	struct store_id owner;       /* the account that rebuild_rescue_owner() checked last */
 	struct keel_buffer expunged; /* 64-bit LSNs of entries, sorted after the first pass */
 	struct keel_buffer removed;  /* struct store_id of accounts and mailboxes, sorted */
 };
@@ -110,6 +111,32 @@ static bool in_removed_mailbox(const struct rebuild *b, const struct footer_row 
 	}
 }
 
+/*
+ * An account with records but without a removal still exists, even if its own record is lost; otherwise compaction
+ * would erase its mail. Only an entry without a UID proves nothing: it was committed after its account's removal.
+ */
+static int rebuild_rescue_owner(struct rebuild *b, const struct footer_row *row)
+{
+	const struct record *record = &row->record;
+	struct record_entry entry;
+	int r;
+
+	if (!memcmp(&b->owner, &record->account, sizeof(b->owner)))
+		return 0;
+	if (record->type == RECORD_ENTRY) {
+		if (record_get_entry(row->payload, record->length, &entry) || !entry.uid || is_expunged(b, record->lsn))
+			return 0;
+	} else if (record->type != RECORD_COUNTER && record->type != RECORD_KEYWORD) {
+		return 0;
+	}
+	b->owner = record->account;
+	r = index_rescue_account(&b->store->index, b->txn, record);
+	if (r > 0)
+		keel_log(KEEL_LOG_ERROR, "store: account record is lost; its mail is kept under recovered.invalid",
+			 NULL);
+	return r > 0 ? 0 : r;
+}
+
 static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const struct footer_row *row)
 {
 	struct index *ix = &b->store->index;
@@ -131,6 +158,9 @@ static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const stru
 		if (r)
 			return r;
 	}
+	r = rebuild_rescue_owner(b, row);
+	if (r)
+		return r;
 	if (pass == PASS_ENTRIES && is_expunged(b, row->record.lsn))
 		return index_apply_ghost(ix, b->txn, &row->record, row->payload);
 	return index_apply(ix, b->txn, &row->record, segment, row->offset, row->payload);

@@ -415,6 +415,14 @@ int recover(struct store *store, bool fresh_index, struct keel_buffer *error)
 		keel_buffer_printf(error, "recovery: %s", strerror(-r));
 		return r;
 	}
+	r = manifest_check(store, error);
+	if (r)
+		return r;
+	/* Rows built from an incomplete log must not outlive this process: the missing segments may come back. */
+	if (store->manifest.missing.len)
+		index_distrust(&store->index);
+	if (store->manifest.missing.len || store->manifest.renew)
+		fresh_index = true;
 	for (size_t i = 0; i < store->segments.n; i++) {
 		const struct footer_trailer *t = &store->segments.rows[i]->trailer;
 

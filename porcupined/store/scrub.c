@@ -7,6 +7,7 @@
 #include <zstd.h>
 
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/scan.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -93,10 +94,6 @@ static int scrub_sealed(struct scrubbing *w, struct segment *s)
 
 	keel_buffer_init(&part, 0);
 	keel_buffer_init(&octets, 0);
-	if (segment_check(&w->store->segments, s)) {
-		finding(w, s, 0, "header page is damaged");
-		w->sum.bad_records++;
-	}
 	if (s->trailer.part[FOOTER_BAD].length)
 		finding(w, s, 0, "has ranges that were damaged when the store was opened");
 	for (int section = 0; !r && section < FOOTER_SECTIONS; section++) {
@@ -120,6 +117,95 @@ static int scrub_sealed(struct scrubbing *w, struct segment *s)
 		}
 	}
 	return r;
+}
+
+static void scrub_count_damage(struct scrubbing *w, const struct segment *s, uint64_t offset, const char *what)
+{
+	finding(w, s, offset, what);
+	w->sum.bad_records++;
+	keel_count(&store_metric.damaged);
+}
+
+/* A segment without a footer: its records must fill it up to end, the durable part, which no longer changes. */
+static int scrub_unsealed(struct scrubbing *w, struct segment *s, uint64_t end)
+{
+	KEEL_AUTO_FREE uint8_t *data = malloc(end);
+	const struct scan_record *records;
+	const struct scan_gap *gaps;
+	uint64_t explained;
+	struct scan scan;
+	size_t n;
+	int r;
+
+	if (!data)
+		return -ENOMEM;
+	r = segment_read(&w->store->segments, s, 0, data, end);
+	if (r) {
+		scrub_count_damage(w, s, 0, r == -EBADMSG ? "file is truncated" : strerror(-r));
+		return 0;
+	}
+	scan_init(&scan);
+	r = scan_segment(&scan, data, end, SEGMENT_HEADER, s->salt, 0);
+	explained = scan.end;
+	gaps = scan_gaps(&scan, &n);
+	for (size_t i = 0; !r && i < n; i++) {
+		scrub_count_damage(w, s, gaps[i].offset, "record is damaged");
+		if (gaps[i].offset >= scan.end)
+			explained = end;
+	}
+	if (!r && explained < end)
+		scrub_count_damage(w, s, explained, "record is damaged");
+	records = scan_records(&scan, &n);
+	for (size_t i = 0; !r && i < n; i++)
+		if (records[i].record.type == RECORD_BODY &&
+		    !digest_right(&records[i].record, data + records[i].offset + RECORD_HEADER))
+			scrub_count_damage(w, s, records[i].offset, "body does not match its SHA-256");
+	w->sum.records += n;
+	w->sum.octets += end - SEGMENT_HEADER;
+	scan_free(&scan);
+	return !r && w->progress && w->progress(w->sum.octets, w->total, w->arg) ? -ECANCELED : r;
+}
+
+static uint64_t scrub_durable_end(struct store *store, const struct segment *s)
+{
+	uint64_t end;
+
+	pthread_mutex_lock(&store->segments.lock);
+	end = s->durable_end;
+	pthread_mutex_unlock(&store->segments.lock);
+	return end;
+}
+
+static int scrub_segment(struct scrubbing *w, struct segment *s)
+{
+	const uint64_t end = scrub_durable_end(w->store, s);
+
+	if (!end)
+		return 0;
+	w->sum.segments++;
+	if (segment_check(&w->store->segments, s)) {
+		finding(w, s, 0, "header page is damaged");
+		w->sum.bad_records++;
+	}
+	return s->sealed ? scrub_sealed(w, s) : scrub_unsealed(w, s, end);
+}
+
+/* Reports segments that were missing at the start, and files that were removed from under the running store. */
+static void scrub_presence(struct scrubbing *w, const uint64_t *ids, size_t n)
+{
+	size_t n_missing;
+	const uint64_t *missing = store_missing_segments(w->store, &n_missing);
+
+	for (size_t i = 0; i < n_missing; i++)
+		keel_buffer_printf(w->report, "segment %016" PRIx64 ": file is missing or truncated\n", missing[i]);
+	w->sum.missing_segments = n_missing;
+	for (size_t i = 0; i < n; i++) {
+		if (!segment_is_unlinked(&w->store->segments, ids[i]))
+			continue;
+		keel_buffer_printf(w->report, "segment %016" PRIx64 ": file was removed while the store was open\n",
+				   ids[i]);
+		w->sum.missing_segments++;
+	}
 }
 
 /* Mailboxes count what their entries are: sum is over all of them. */
@@ -221,36 +307,36 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 		struct store_scrub *out)
 {
 	struct scrubbing w = { .store = store, .report = report, .progress = progress, .arg = arg };
-	uint64_t *ids;
-	size_t n;
+	uint64_t *ids = NULL;
+	size_t n = 0;
 	int r = store_barrier(store);
 
-	if (!r)
-		r = segment_ids(&store->segments, &ids, &n);
 	if (r)
 		return r;
 	pthread_mutex_lock(&store->lock_compact); /* segments stay where they are */
-	for (size_t i = 0; i < n; i++) {
+	r = segment_ids(&store->segments, &ids, &n);
+	if (!r)
+		scrub_presence(&w, ids, n);
+	for (size_t i = 0; !r && i < n; i++) {
 		struct segment *s = segment_pin(&store->segments, ids[i]);
 
-		if (s && s->sealed)
-			w.total += s->trailer.data_end;
-		if (s)
-			segment_unpin(&store->segments, s);
+		if (!s)
+			continue;
+		w.total += scrub_durable_end(store, s);
+		segment_unpin(&store->segments, s);
 	}
 	for (size_t i = 0; !r && i < n; i++) {
 		struct segment *s = segment_pin(&store->segments, ids[i]);
 
 		if (!s)
 			continue;
-		if (s->sealed) {
-			w.sum.segments++;
-			r = scrub_sealed(&w, s);
-		}
+		r = scrub_segment(&w, s);
 		segment_unpin(&store->segments, s);
 	}
 	if (!r)
 		r = scrub_index(&w);
+	if (w.sum.index_errors)
+		index_distrust(&store->index);
 	pthread_mutex_unlock(&store->lock_compact);
 	free(ids);
 	if (r)

@@ -188,10 +188,9 @@ static int table_load(struct segment_table *t, uint64_t id, struct keel_buffer *
 	if (r) {
 		keel_buffer_printf(
 			error, "%s/%016" PRIx64 ".seg: %s", t->path, id,
-			r == -EBADMSG
-				? "its header is damaged or of another store; to start without its mail, move the "
-				  "file to quarantine/"
-				: strerror(-r));
+			r == -EBADMSG ? "its header is damaged or of another store; restore a backup, or move the file "
+					"to quarantine/ to start without the records in this one file"
+				      : strerror(-r));
 		segment_close(t, s);
 		free(s);
 		return r;
@@ -548,6 +547,20 @@ int segment_check(struct segment_table *t, const struct segment *s)
 		return r;
 	return again.salt == s->salt && again.void_first == s->void_first && again.void_last == s->void_last ? 0
 													     : -EBADMSG;
+}
+
+bool segment_is_unlinked(struct segment_table *t, uint64_t id)
+{
+	const struct segment *s;
+	char name[32];
+	bool unlinked;
+
+	segment_name(name, id, false);
+	pthread_mutex_lock(&t->lock);
+	s = table_find(t, id);
+	unlinked = s && s->durable_end && faccessat(t->dir, name, F_OK, 0) && errno == ENOENT;
+	pthread_mutex_unlock(&t->lock);
+	return unlinked;
 }
 
 int segment_ids(struct segment_table *t, uint64_t **ids, size_t *n)

@@ -21,6 +21,7 @@ struct segment {
 	uint64_t void_first,
 		void_last; /* LSNs that a failed fdatasync left in an earlier segment: they never were; 0, 0 = none */
 	uint64_t size;     /* of the file */
+	uint64_t durable_end; /* offset up to which records are durable, 0 = none are; under the table's lock */
 	_Atomic bool sealed;
 	_Atomic bool abandoned;        /* full or failed, and without a footer until the next start */
 	_Atomic bool damaged;          /* found so since it was opened: it is not compacted */
@@ -71,6 +72,8 @@ int segment_seal(struct segment_table *t, struct segment *s, struct footer_draft
 int segment_load(struct segment_table *t, const struct segment *s, enum footer_section part, struct keel_buffer *out);
 /* Reads the header page again. 0 or -EBADMSG: it is not what it was; -errno. */
 int segment_check(struct segment_table *t, const struct segment *s);
+/* True if the segment holds durable records but its file is no longer in the directory. */
+bool segment_is_unlinked(struct segment_table *t, uint64_t id);
 /* Ids of all rows, ascending; an array to free(). */
 int segment_ids(struct segment_table *t, uint64_t **ids, size_t *n);
 

@@ -11,6 +11,7 @@
 #include <openssl/evp.h>
 
 #include "porcupined/store/index.h"
+#include "porcupined/store/manifest.h"
 #include "porcupined/store/segment.h"
 
 /* ---- a body under construction ------------------------------------------------------------------ */
@@ -63,7 +64,7 @@ struct store_txn {
 	uint64_t space;             /* octets in the log */
 	bool guarded;               /* a record has a guard that needs all before it in the index */
 	bool placed;                /* one has TXN_GUARD_PLACE */
-	bool removes;               /* a mailbox: what follows in the log must know */
+	bool removes;               /* a mailbox or an account: what follows in the log must know */
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
 	uint64_t expunged;          /* greatest LSN of an entry that it expunges */
 	struct store_message *report;
@@ -115,6 +116,7 @@ struct store {
 	uint64_t node;
 	unsigned compat, incompat; /* feature bits; the commit thread's once there is one */
 	struct segment_table segments;
+	struct manifest manifest;
 	struct index index;
 	_Atomic uint64_t hlc;
 	_Atomic uint64_t body_octets;
@@ -199,6 +201,10 @@ int guard_places(struct store *store, const struct store_txn *t);
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t);
 /* txn.c: fills in what store_txn_report() was asked for. */
 void txn_report(const struct store_txn *t);
+/* txn.c: puts a mailbox's record with the name and UIDVALIDITY given, INBOX included, without any guard. */
+int txn_mailbox_put(struct store_txn *t, const struct store_account *account, const struct store_mailbox *mailbox);
+/* renew.c: gives every mailbox a new UIDVALIDITY and clears the manifest's request. No other writer may be active. */
+int uidvalidity_renew(struct store *store);
 /* commit.c */
 int commit_start(struct store *store);
 void commit_stop(struct store *store);

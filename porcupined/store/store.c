@@ -263,6 +263,7 @@ static void init_locks(struct store *store)
 	pthread_cond_init(&store->sealed, NULL);
 	pthread_mutex_init(&store->lock_compact, NULL);
 	pthread_mutex_init(&store->lock_watch, NULL);
+	pthread_mutex_init(&store->manifest.lock, NULL);
 	for (size_t i = 0; i < FLAG_LOCKS; i++)
 		pthread_mutex_init(&store->lock_flags[i], NULL);
 	pthread_condattr_destroy(&monotonic);
@@ -312,6 +313,8 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 	if (!r)
 		r = segment_table_open(&store->segments, log, &store->uuid, true, error);
 	if (!r)
+		r = manifest_load(store, error);
+	if (!r)
 		r = index_open(&store->index, index, &store->uuid, error, &fresh);
 	if (!r)
 		r = recover(store, fresh, error);
@@ -322,6 +325,11 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 			keel_buffer_printf(error, "threads: %s", strerror(-r));
 	}
 	store->started = !r;
+	if (!r && store->manifest.renew && !store->manifest.missing.len) {
+		r = uidvalidity_renew(store);
+		if (r)
+			keel_buffer_printf(error, "cannot assign new UIDVALIDITY values in %s: %s", path, strerror(-r));
+	}
 	if (r) {
 		store_close(&store);
 		return r;
@@ -342,8 +350,10 @@ void store_close(struct store **at)
 		keeper_drain(store);
 		keeper_stop(store);
 		indexer_stop(store);
+		manifest_flush(store);
 		clean = !store->index_error && store->indexed_lsn == store->queued_lsn;
 	}
+	manifest_free(&store->manifest);
 	uid_free(&store->uids);
 	keel_buffer_free(&store->events);
 	index_close(&store->index, clean);
@@ -360,6 +370,7 @@ int store_get_status(struct store *store, struct store_status *out)
 	struct store_status got = { .node = store->node,
 				    .synced_lsn = atomic_load(&store->synced_lsn),
 				    .quarantined = store->quarantined,
+				    .missing_segments = store->manifest.missing.len / sizeof(uint64_t),
 				    .open_octets_read = store->open_octets,
 				    .writable = store_writable(store) };
 	struct index_segment row;

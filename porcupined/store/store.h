@@ -195,11 +195,17 @@ struct store_scrub {
 	uint64_t bad_records;  /* wrong checksum, header or SHA-256 */
 	uint64_t missing;      /* entries whose body is not there */
 	uint64_t index_errors; /* rows that differ from the log */
+	uint64_t missing_segments;
 };
 /* Reads every octet and holds all against its checksums, and the index against the log. report gets a line per finding. [blocks] */
 int store_scrub(struct store *store, store_progress_fn progress, void *arg, struct keel_buffer *report,
 		struct store_scrub *out);
-/* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). [blocks] */
+/* The ids of the segments that were absent or truncated when the store was opened. If there are any, the store is
+ * incomplete: it refuses every change with -EROFS. Borrowed until the store is closed. */
+const uint64_t *store_missing_segments(const struct store *store, size_t *n);
+/* Gives up the missing segments. From its next opening the store is writable, with new UIDVALIDITYs. [blocks] */
+int store_accept_loss(struct store *store);
+/* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). -ENODATA: the store is incomplete. [blocks] */
 int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed);
 
 struct store_status {
@@ -207,6 +213,7 @@ struct store_status {
 	uint64_t node;
 	uint64_t next_lsn, synced_lsn, indexed_lsn;
 	uint64_t segments, octets, live_octets, quarantined;
+	uint64_t missing_segments; /* see store_missing_segments */
 	uint64_t accounts, messages;
 	uint64_t open_octets_read; /* octets read from segments while opening */
 	int writable;              /* see store_writable */

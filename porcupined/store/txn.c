@@ -369,9 +369,11 @@ int store_txn_account_remove(struct store_txn *t, const struct store_account *ac
 
 	record_put_text(&t->small, account->address);
 	error = end(t, at, RECORD_ACCOUNT_REMOVED, account->bucket, &account->id, &account->id);
-	if (!error)
-		take_for_granted(t, TXN_GUARD_THERE, 0);
-	return error;
+	if (error)
+		return error;
+	take_for_granted(t, TXN_GUARD_THERE, 0);
+	t->removes = true;
+	return 0;
 }
 
 /* Domains belong to no account: their bucket comes from their name, by the rule for addresses. */
@@ -429,6 +431,15 @@ int store_txn_mailbox(struct store_txn *t, const struct store_account *account, 
 	mailbox->id = id;
 	mailbox->account = account->id;
 	return 0;
+}
+
+int txn_mailbox_put(struct store_txn *t, const struct store_account *account, const struct store_mailbox *mailbox)
+{
+	const struct record_mailbox m = { .uidvalidity = mailbox->uidvalidity, .name = text_of(mailbox->name) };
+	const size_t at = begin(t);
+
+	record_put_mailbox(&t->small, &m);
+	return end(t, at, RECORD_MAILBOX, account->bucket, &account->id, &mailbox->id);
 }
 
 int store_txn_mailbox_remove(struct store_txn *t, const struct store_account *account, const struct store_id *mailbox)

@@ -13,50 +13,46 @@
 #define AT(field) offsetof(struct given, field)
 #define ROW_PASSWORD                                                                                                              \
 	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",                                                       \
-	  "Read the password from FILE's first line; - = stdin." },                                                                \
-	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Make a password and print it." },                                \
-	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Take a crypt(3) string instead of a password." },                    \
-	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "No password: nobody can log in." }
+	  "Read the password from FILE; - is stdin." },                                                                \
+	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
+	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) hash as the password." },                    \
+	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
 
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
-	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE",
-	  "What the mailbox may hold: octets, or 500M, 2G; default = the node's." },
+	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: bytes, 500M, 2G or default." },
 };
 static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
 static const struct keel_option force_rows[] = {
-	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also if users, aliases or mail go with it." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also remove its accounts, aliases and mail." },
 };
 static const struct keel_option compact_rows[] = {
-	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT",
-	  "Only segments with at least so much deleted in them." },
+	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
 static const struct keel_option transfer_rows[] = {
-	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox",
-	  "What PATH is: a Maildir (the default) or an mbox file." },
-	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME",
-	  "Only this mailbox, as Lists/Linux; default: all of them for a Maildir, INBOX for an mbox." },
+	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." },
 };
 
 static const struct keel_option global_rows[] = {
 	{ "socket", 's', KEEL_OPTION_STRING, offsetof(struct global, socket), "PATH",
-	  "The node's control socket (default: $PORCUPINE_CONTROL, or " DEFAULT_SOCKET ")." },
+	  "Control socket (default: " DEFAULT_SOCKET ")." },
 	{ "store", 0, KEEL_OPTION_STRING, offsetof(struct global, store), "PATH",
-	  "Work on the store in PATH itself; no daemon may have it." },
-	{ "json", 'j', KEEL_OPTION_FLAG, offsetof(struct global, json), NULL, "Print the answer as JSON." },
+	  "Open the store in PATH while no node is running." },
+	{ "json", 'j', KEEL_OPTION_FLAG, offsetof(struct global, json), NULL, "Print the result as JSON." },
 };
 
 static const struct keel_options global_table = {
 	.program = "porcupinectl",
 	.synopsis = "COMMAND [ARGUMENT]...",
-	.summary = "Look after a porcupined node.",
+	.summary = "Manage a porcupined mail node.",
 	.rows = global_rows,
 	.n = KEEL_COUNT(global_rows),
 	.stop_at_first = true,
 };
 
 static const struct keel_option json_row = {
-	"json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the answer as JSON."
+	"json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the result as JSON."
 };
 
 static int set_address(json_t *request, const char *text)
@@ -200,31 +196,32 @@ static int fill_level(const struct given *given, char **operands, int n, json_t 
 
 /* clang-format off */
 static const struct command rows[] = {
-	{ { "status", "", "Show what the node is doing.", NULL, 0, 0, 0 }, "status", NULL, show_status, false },
-	{ { "user add", "ADDRESS", "Make an account; its domain must be local.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1 }, "user.add", fill_user_add, show_added, true },
-	{ { "user list", "[DOMAIN]", "List the accounts.", NULL, 0, 0, 1 }, "user.list", fill_domain, show_users, true },
+	{ { "status", "", "Show the state of the node.", NULL, 0, 0, 0 }, "status", NULL, show_status, false },
+	{ { "user add", "ADDRESS", "Create an account in a local domain.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1 }, "user.add", fill_user_add, show_added, true },
+	{ { "user list", "[DOMAIN]", "List accounts.", NULL, 0, 0, 1 }, "user.list", fill_domain, show_users, true },
 	{ { "user remove", "ADDRESS", "Remove an account and its mail.", NULL, 0, 1, 1 }, "user.remove", fill_address, show_removed, true },
 	{ { "user passwd", "ADDRESS", "Set an account's password.", user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1 }, "user.passwd", fill_passwd, NULL, true },
-	{ { "quota set", "ADDRESS SIZE", "Set what an account's mailbox may hold.", NULL, 0, 2, 2 }, "quota.set", fill_quota_set, NULL, true },
-	{ { "domain add", "DOMAIN", "Make a domain local, with an account for its postmaster.", NULL, 0, 1, 1 }, "domain.add", fill_domain, show_added, true },
-	{ { "domain list", "", "List the local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
-	{ { "domain remove", "DOMAIN", "Make a domain foreign again.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
-	{ { "alias add", "ADDRESS TARGET...", "Make an address whose mail goes to others.", NULL, 0, 2, -1 }, "alias.add", fill_alias_add, show_added, true },
-	{ { "alias list", "[DOMAIN]", "List the aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
+	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2 }, "quota.set", fill_quota_set, NULL, true },
+	{ { "domain add", "DOMAIN", "Add a local domain and its postmaster.", NULL, 0, 1, 1 }, "domain.add", fill_domain, show_added, true },
+	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
+	{ { "domain remove", "DOMAIN", "Remove a local domain.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
+	{ { "alias add", "ADDRESS TARGET...", "Create an alias for other addresses.", NULL, 0, 2, -1 }, "alias.add", fill_alias_add, show_added, true },
+	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Remove an alias.", NULL, 0, 1, 1 }, "alias.remove", fill_address, show_removed, true },
-	{ { "queue list", "[DOMAIN]", "List the mail that waits for other servers.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },
-	{ { "queue show", "ENTRY", "Show an entry of the queue, and the header of its message.", NULL, 0, 1, 1 }, "queue.show", fill_entries, show_entry, true },
-	{ { "queue retry", "ENTRY|DOMAIN|all", "Send mail now, whether it is held or not.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },
-	{ { "queue hold", "ENTRY|DOMAIN|all", "Keep mail in the queue until it is retried.", NULL, 0, 1, 1 }, "queue.hold", fill_entries, show_changed, true },
-	{ { "queue remove", "ENTRY|DOMAIN|all", "Remove mail from the queue; its sender is not told.", NULL, 0, 1, 1 }, "queue.remove", fill_entries, show_changed, true },
-	{ { "scrub", "", "Read all that is stored and hold it against its checksums.", NULL, 0, 0, 0 }, "scrub", NULL, show_scrub, true },
-	{ { "compact", "", "Give back the space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 }, "compact", fill_compact, show_compact, true },
-	{ { "export", "ADDRESS PATH", "Write an account's mail to PATH, which must not exist.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
-	{ { "import", "ADDRESS PATH", "Read mail from PATH into an account.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
-	{ { "metrics", "", "Print everything that is counted, as Prometheus text.", NULL, 0, 0, 0 }, "metrics", NULL, show_metrics, false },
-	{ { "log-level", "[LEVEL]", "Show the log level, or set it until the next reload.", NULL, 0, 0, 1 }, "log_level", fill_level, show_level, false },
-	{ { "reload", "", "Have the settings and the certificate read again.", NULL, 0, 0, 0 }, "reload", NULL, NULL, false },
-	{ { "stop", "", "End the node, and wait until it has ended.", NULL, 0, 0, 0 }, "stop", NULL, NULL, false },
+	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },
+	{ { "queue show", "ENTRY", "Show a queue entry and its message header.", NULL, 0, 1, 1 }, "queue.show", fill_entries, show_entry, true },
+	{ { "queue retry", "ENTRY|DOMAIN|all", "Release queued mail and send it now.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },
+	{ { "queue hold", "ENTRY|DOMAIN|all", "Hold queued mail until it is retried.", NULL, 0, 1, 1 }, "queue.hold", fill_entries, show_changed, true },
+	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail without a bounce.", NULL, 0, 1, 1 }, "queue.remove", fill_entries, show_changed, true },
+	{ { "scrub", "", "Verify the checksums of all stored data.", NULL, 0, 0, 0 }, "scrub", NULL, show_scrub, true },
+	{ { "compact", "", "Reclaim the space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 }, "compact", fill_compact, show_compact, true },
+	{ { "accept-loss", "", "Continue without the missing segments.", NULL, 0, 0, 0 }, "accept_loss", NULL, show_loss, true },
+	{ { "export", "ADDRESS PATH", "Export an account's mail to a new PATH.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
+	{ { "import", "ADDRESS PATH", "Import mail from PATH into an account.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
+	{ { "metrics", "", "Print all metrics in Prometheus format.", NULL, 0, 0, 0 }, "metrics", NULL, show_metrics, false },
+	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1 }, "log_level", fill_level, show_level, false },
+	{ { "reload", "", "Reload the settings and the certificate.", NULL, 0, 0, 0 }, "reload", NULL, NULL, false },
+	{ { "stop", "", "Stop the node and wait for it to exit.", NULL, 0, 0, 0 }, "stop", NULL, NULL, false },
 };
 /* clang-format on */
 
@@ -235,5 +232,5 @@ const struct keel_subcommands commands = {
 	.n = KEEL_COUNT(rows),
 	.all = &json_row,
 	.all_n = 1,
-	.statuses = "0 done; 1 refused or failed; 2 wrong usage; 3 no node answers; 4 scrub found damage.",
+	.statuses = "0 success; 1 failure; 2 usage; 3 node unreachable; 4 damage found.",
 };

@@ -56,6 +56,7 @@ int show_queue(json_t *answer, FILE *out);
 int show_entry(json_t *answer, FILE *out);
 int show_changed(json_t *answer, FILE *out);
 int show_scrub(json_t *answer, FILE *out);
+int show_loss(json_t *answer, FILE *out);
 int show_compact(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);

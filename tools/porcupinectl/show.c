@@ -46,6 +46,9 @@ int show_status(json_t *answer, FILE *out)
 	if (number_of(store, "quarantined"))
 		fprintf(out, "DAMAGE     %llu records in quarantine: run porcupinectl scrub\n",
 			(unsigned long long)number_of(store, "quarantined"));
+	if (number_of(store, "missing_segments"))
+		fprintf(out, "DAMAGE     %llu segments are missing, no mail is accepted: run porcupinectl scrub\n",
+			(unsigned long long)number_of(store, "missing_segments"));
 	return 0;
 }
 
@@ -187,8 +190,8 @@ int show_changed(json_t *answer, FILE *out)
 
 int show_scrub(json_t *answer, FILE *out)
 {
-	const uint64_t bad =
-		number_of(answer, "bad_records") + number_of(answer, "missing") + number_of(answer, "index_errors");
+	const uint64_t bad = number_of(answer, "bad_records") + number_of(answer, "missing") +
+			     number_of(answer, "index_errors") + number_of(answer, "missing_segments");
 	json_t *finding;
 	size_t i;
 	char a[24];
@@ -199,7 +202,26 @@ int show_scrub(json_t *answer, FILE *out)
 		"%llu segments, %llu records, %s octets: %llu bad records, %llu missing bodies, %llu index errors\n",
 		N("segments"), N("records"), size_show(number_of(answer, "octets"), a), N("bad_records"), N("missing"),
 		N("index_errors"));
+	if (N("missing_segments"))
+		fprintf(out, "%llu missing segments: put them back, restore a backup or run porcupinectl accept-loss\n",
+			N("missing_segments"));
 	return bad ? EXIT_DAMAGE : 0;
+}
+
+static void show_restart(json_t *answer, FILE *out)
+{
+	if (json_is_true(json_object_get(answer, "restart")))
+		fputs("restart porcupined to complete this; until then it accepts no mail\n", out);
+}
+
+int show_loss(json_t *answer, FILE *out)
+{
+	if (N("segments"))
+		fprintf(out, "accepted the loss of %llu segments\n", N("segments"));
+	else
+		fputs("no segment was missing when the store was opened\n", out);
+	show_restart(answer, out);
+	return 0;
 }
 
 int show_compact(json_t *answer, FILE *out)

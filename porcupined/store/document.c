@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/store/document.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "porcupined/store/crc32c.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define CRC_LINE "crc %08x\n"
+#define CRC_LINE_LENGTH 13
+
+int document_seal(struct keel_buffer *text)
+{
+	return keel_buffer_printf(text, CRC_LINE, crc32c(0, text->data, text->len));
+}
+
+int document_verify(struct keel_buffer *text)
+{
+	char line[CRC_LINE_LENGTH + 1];
+
+	if (text->len <= CRC_LINE_LENGTH)
+		return -EBADMSG;
+	text->len -= CRC_LINE_LENGTH;
+	snprintf(line, sizeof(line), CRC_LINE, crc32c(0, text->data, text->len));
+	if (memcmp(line, text->data + text->len, CRC_LINE_LENGTH) != 0)
+		return -EBADMSG;
+	text->data[text->len] = '\0';
+	return 0;
+}
+
+bool document_line_parse(const char **at, const char *key, uint64_t *numbers, size_t n)
+{
+	const char *next = *at;
+
+	if (strncmp(next, key, strlen(key)) != 0)
+		return false;
+	next += strlen(key);
+	for (size_t i = 0; i < n; i++) {
+		char *end;
+
+		if (next[0] != ' ' || !isxdigit((unsigned char)next[1]))
+			return false;
+		numbers[i] = strtoull(next + 1, &end, 16);
+		next = end;
+	}
+	if (*next != '\n')
+		return false;
+	*at = next + 1;
+	return true;
+}
+
+int document_read(int dir, const char *name, struct keel_buffer *text)
+{
+	KEEL_AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
+	char chunk[16384];
+	ssize_t n;
+
+	if (fd < 0)
+		return -errno;
+	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
+		if (keel_buffer_append(text, chunk, (size_t)n))
+			return text->failed;
+	return n < 0 ? -errno : 0;
+}
+
+int document_write(int dir, const char *name, const struct keel_buffer *text)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+	char temporary[NAME_MAX + 1];
+
+	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
+	fd = openat(dir, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -errno;
+	for (size_t at = 0; at < text->len;) {
+		const ssize_t n = write(fd, text->data + at, text->len - at);
+
+		if (n <= 0)
+			return n ? -errno : -EIO;
+		at += (size_t)n;
+	}
+	return fsync(fd) || renameat(dir, temporary, dir, name) || fsync(dir) ? -errno : 0;
+}

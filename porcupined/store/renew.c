@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * After a restore or the loss of a segment, the store may assign UIDs that clients know as other messages. A new
+ * UIDVALIDITY for every mailbox makes them discard their caches (RFC 3501 2.3.1.1).
+ */
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/store/state.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define RECORDS_PER_COMMIT 16384u
+
+struct renewal {
+	struct store *store;
+	struct store_txn *txn;
+	const struct store_account *account;
+	uint32_t now;
+	uint64_t mailboxes;
+};
+
+static int renewal_add_mailbox(const struct store_mailbox *mailbox, void *arg)
+{
+	struct renewal *renewal = arg;
+	struct store_mailbox renewed = *mailbox;
+	int r = renewal->txn ? 0 : store_txn_new(renewal->store, &renewal->txn);
+
+	renewed.uidvalidity = renewal->now > mailbox->uidvalidity ? renewal->now : mailbox->uidvalidity + 1;
+	if (!r)
+		r = txn_mailbox_put(renewal->txn, renewal->account, &renewed);
+	if (!r && ++renewal->mailboxes % RECORDS_PER_COMMIT == 0)
+		r = store_commit_wait(renewal->store, &renewal->txn);
+	return r;
+}
+
+static int renewal_add_account(const struct store_account *account, void *arg)
+{
+	struct renewal *renewal = arg;
+
+	renewal->account = account;
+	return store_each_mailbox(renewal->store, &account->id, renewal_add_mailbox, renewal);
+}
+
+int uidvalidity_renew(struct store *store)
+{
+	struct renewal renewal = { .store = store, .now = (uint32_t)((store_hlc(store) >> 16) / 1000) };
+	int r = store_each_account(store, renewal_add_account, &renewal);
+
+	if (!r && renewal.txn)
+		r = store_commit_wait(store, &renewal.txn);
+	store_txn_free(&renewal.txn);
+	if (r)
+		return r;
+	keel_log(KEEL_LOG_NOTICE, "store: assigned new UIDVALIDITY values", "mailboxes", KEEL_N(renewal.mailboxes),
+		 NULL);
+	pthread_mutex_lock(&store->manifest.lock);
+	store->manifest.renew = false;
+	store->manifest.dirty = true;
+	pthread_mutex_unlock(&store->manifest.lock);
+	return manifest_flush(store);
+}
