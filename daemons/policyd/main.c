@@ -75,7 +75,7 @@ int main(int argc, char **argv)
 {
 	struct keel_service_face face = {
 		.name = "policyd",
-		.summary = "Decides what may be loaded into the kernel, and by whom.",
+		.summary = "Enforce an access policy on BPF programs and SPINE extensions.",
 		.default_config = OSNC_SYSCONFDIR "/osnc/policyd.conf",
 		.offset_level = offsetof(struct policyd_settings, log_level),
 		.start = on_start,

@@ -40,14 +40,14 @@ struct manager {
 
 /* clang-format off */
 #define MANAGER_METRICS(X) \
-	X(COUNTER, loaded,      "policyd_policies_total", "result=\"loaded\"", "Policies read.") \
-	X(COUNTER, bad,         "policyd_policies_total", "result=\"refused\"", "Policies read.") \
+	X(COUNTER, loaded,      "policyd_policies_total", "result=\"loaded\"", "Attempts to load a policy, by result.") \
+	X(COUNTER, bad,         "policyd_policies_total", "result=\"refused\"", "Attempts to load a policy, by result.") \
 	X(COUNTER, unrecorded,  "policyd_audit_failures_total", NULL, "Audit records that could not be written.") \
-	X(COUNTER, exhausted,   "policyd_exhausted_total", NULL, "Processes that got no label as all identifiers are taken.") \
-	X(GAUGE,   unsent,      "policyd_extension_records_lost", NULL, "Records that spine.ko could not send, or did not for their number.") \
-	X(GAUGE,   unlet,       "policyd_extensions_refused", NULL, "Extensions that spine.ko did not let in because of the policy.") \
-	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Subjects and objects that have an identifier.") \
-	X(GAUGE,   generation,  "policyd_generation", NULL, "Matrices that the kernel got since boot.")
+	X(COUNTER, exhausted,   "policyd_exhausted_total", NULL, "Label requests that failed because all identifiers were in use.") \
+	X(GAUGE,   unsent,      "policyd_extension_records_lost", NULL, "Records that spine.ko could not send or rate-limited.") \
+	X(GAUGE,   unlet,       "policyd_extensions_refused", NULL, "Extensions that spine.ko refused because of the policy.") \
+	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Security identifiers in use.") \
+	X(GAUGE,   generation,  "policyd_generation", NULL, "Access matrices activated since boot.")
 /* clang-format on */
 
 #define MANAGER_FIELD_COUNTER(name) _Atomic uint64_t name;

@@ -112,7 +112,7 @@ int main(int argc, char **argv)
 {
 	const struct keel_service_face face = {
 		.name = "spined",
-		.summary = "Install extensions into the network interfaces of this network namespace.",
+		.summary = "Manage the SPINE extensions of this network namespace.",
 		.default_config = OSNC_SYSCONFDIR "/osnc/spined.conf",
 		.settings = spined_settings_table,
 		.offset_user =

@@ -17,9 +17,9 @@ static const struct {
 static const struct {
 	const char *name, *text, *field;
 } gauges[] = {
-	{ "spine_extension_cost", "weighted instructions of its longest path", "cost" },
+	{ "spine_extension_cost", "weighted instructions on the longest path", "cost" },
 	{ "spine_extension_faults", "faults so far", "faults" },
-	{ "spine_extension_quarantine", "1: it does not run any more", "quarantine" },
+	{ "spine_extension_quarantine", "1 if the extension is quarantined", "quarantine" },
 };
 
 /* Names of devices and extensions need no quoting but for a device's. */

@@ -127,10 +127,10 @@ bool access_are_revoked_alike(const struct access_engine *engine, unsigned one, 
 #define ACCESS_REASONS(X) \
 	X(BUILT_IN,   "built_in",   "process 1 and the policy daemon are never refused") \
 	X(ALLOWED,    "allowed",    "a rule allows it") \
-	X(PERMISSIVE, "permissive", "no rule allows it, but a permissive one lets it pass") \
+	X(PERMISSIVE, "permissive", "it is not allowed, but a permissive rule lets it through") \
 	X(DENIED,     "denied",     "a rule denies it") \
 	X(NO_RULE,    "no_rule",    "no rule allows it") \
-	X(REVOKED,    "revoked",    "it was taken back from the policy in force") \
+	X(REVOKED,    "revoked",    "it was revoked") \
 	X(SUBJECT,    "subject",    "the policy has no domain or manifest for the subject") \
 	X(OBJECT,     "object",     "the policy has no type for the object")
 /* clang-format on */

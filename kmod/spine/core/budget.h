@@ -43,11 +43,11 @@ static inline int spine_bucket_take(struct spine_bucket *bucket, const struct sp
 /* clang-format off */
 #define SPINE_FAULTS(X) \
 	X(NONE,    "none",    "no fault") \
-	X(ABORTED, "aborted", "the extension ended with XDP_ABORTED") \
-	X(VERDICT, "verdict", "the extension answered with a number that is no verdict, or with one that it may not give") \
-	X(HANDLE,  "handle",  "the extension used a handle that is not bound, or not to such an object, or without the right") \
-	X(FORWARD, "forward", "the extension answered FORWARD and had not forwarded the packet") \
-	X(ACCESS,  "access",  "the access policy forbids what the extension wanted")
+	X(ABORTED, "aborted", "the handler returned XDP_ABORTED") \
+	X(VERDICT, "verdict", "the handler returned a value that is not a valid verdict for its event") \
+	X(HANDLE,  "handle",  "the handler used a handle that is unbound, has the wrong object type or lacks the right") \
+	X(FORWARD, "forward", "the handler returned FORWARD without a successful spine_forward()") \
+	X(ACCESS,  "access",  "the access policy refused an operation of the handler")
 /* clang-format on */
 
 enum spine_fault {

@@ -11,29 +11,29 @@
 
 /* clang-format off */
 #define SPINE_REFUSALS(X) \
-	X(NONE,          "none",          "the contract holds") \
+	X(NONE,          "none",          "the program satisfies the contract") \
 	/* the shape of the text */ \
-	X(EMPTY,         "empty",         "a text or a function without instructions") \
-	X(TOO_LONG,      "too_long",      "more instructions or functions than an extension may have") \
-	X(SHAPE,         "shape",         "the functions do not cover the text, or a wide instruction is cut off") \
+	X(EMPTY,         "empty",         "the program or one of its functions has no instructions") \
+	X(TOO_LONG,      "too_long",      "the program has too many instructions or functions") \
+	X(SHAPE,         "shape",         "the program is not JIT-compiled, its functions do not cover it, or a wide instruction is truncated") \
 	X(FALLS_OFF,     "falls_off",     "a function does not end in an exit or a jump") \
 	/* instructions */ \
-	X(OPCODE,        "opcode",        "an instruction that is not on the list") \
-	X(CALLBACK,      "callback",      "a function's address is taken, or a helper that calls back is called: how often it runs is not in the text") \
-	X(TAIL_CALL,     "tail_call",     "a tail call leaves the text") \
-	X(JUMP,          "jump",          "a jump leaves its function or ends within a wide instruction") \
-	X(LOOP,          "loop",          "a loop, also one that a bpf_loop or a may_goto became: how often it runs is not in the text") \
+	X(OPCODE,        "opcode",        "an instruction is not on the allowlist") \
+	X(CALLBACK,      "callback",      "the program takes a function's address or calls a helper with a callback") \
+	X(TAIL_CALL,     "tail_call",     "the program makes a tail call") \
+	X(JUMP,          "jump",          "a jump leaves its function or lands inside a wide instruction") \
+	X(LOOP,          "loop",          "the program has a loop, including an expanded bpf_loop or may_goto") \
 	/* calls */ \
-	X(HELPER,        "helper",        "a helper that is not on the list") \
-	X(KFUNC,         "kfunc",         "a kernel function that is not on the list") \
-	X(REDIRECT,      "redirect",      "a raw redirect: frames leave by handles only") \
-	X(CALLEE,        "callee",        "a call of a function that is not there") \
-	X(RECURSION,     "recursion",     "functions call each other in a circle") \
-	X(COST,          "cost",          "the longest path costs more than an extension may use for one packet") \
+	X(HELPER,        "helper",        "a helper is not on the allowlist") \
+	X(KFUNC,         "kfunc",         "a kfunc is not on the allowlist") \
+	X(REDIRECT,      "redirect",      "the program redirects directly; use spine_forward() with a handle") \
+	X(CALLEE,        "callee",        "a call targets a function that does not exist") \
+	X(RECURSION,     "recursion",     "the call graph has a cycle") \
+	X(COST,          "cost",          "the longest path exceeds the cost limit of one run") \
 	/* maps */ \
-	X(MAP_TYPE,      "map_type",      "a map of a type that leads out of the extension, or whose memory nobody accounts for") \
-	X(FOREIGN_MAP,   "foreign_map",   "another owner's map, which he does not share with this one or which would be shared further") \
-	X(MAP_SEED,      "map_seed",      "a hash map without a secret seed: its owner could put all keys into one chain")
+	X(MAP_TYPE,      "map_type",      "a map type can reach outside the extension, or its memory is not accounted") \
+	X(FOREIGN_MAP,   "foreign_map",   "a map of another owner is not shared with this owner, or would be shared further") \
+	X(MAP_SEED,      "map_seed",      "a hash map has no random seed, so its owner could force collisions")
 /* clang-format on */
 
 enum spine_refusal {

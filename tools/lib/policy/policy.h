@@ -86,11 +86,11 @@ struct policy_list {
 
 /* clang-format off */
 #define POLICY_EFFECTS(X) \
-	X(ALLOW,      "allow",      "the operations may be done") \
-	X(DENY,       "deny",       "they may not, whatever allows them") \
-	X(AUDIT,      "audit",      "they are recorded also when they are allowed") \
-	X(PERMISSIVE, "permissive", "they are done also when they are not allowed, and recorded") \
-	X(TRANSFER,   "transfer",   "the subject acts as another domain while the object does its work")
+	X(ALLOW,      "allow",      "allow the operations") \
+	X(DENY,       "deny",       "refuse the operations even if a rule allows them") \
+	X(AUDIT,      "audit",      "record the operations even when they are allowed") \
+	X(PERMISSIVE, "permissive", "let the operations through even if they are not allowed, and record them") \
+	X(TRANSFER,   "transfer",   "run the called object in another domain")
 /* clang-format on */
 
 enum policy_effect {

@@ -34,31 +34,31 @@ enum osnc_access_sid {
 /* The operations on the objects of each class, in the order of the bits: name, word, what it means. */
 /* clang-format off */
 #define OSNC_PROCESS_OPERATIONS(X) \
-	X(USE_PROGRAM, "use-program", "get a program that the process loaded, or replace or trace it by another one") \
-	X(READ_MAP,    "read-map",    "get a map that the process made, to read") \
-	X(WRITE_MAP,   "write-map",   "get a map that the process made, to write, or have it in a program") \
-	X(CONTROL,     "control",     "trace, stop or end the process; asked for policyd only") \
-	X(USE_LINK,    "use-link",    "get a link that the process made, to update or end it")
+	X(USE_PROGRAM, "use-program", "open, replace or trace a program that the process loaded") \
+	X(READ_MAP,    "read-map",    "open a map that the process created, for reading") \
+	X(WRITE_MAP,   "write-map",   "open a map that the process created, for writing, or use it in a program") \
+	X(CONTROL,     "control",     "trace, stop or kill the process; checked only for policyd") \
+	X(USE_LINK,    "use-link",    "open a link that the process created, to update or detach it")
 #define OSNC_COMMAND_OPERATIONS(X) \
 	X(ISSUE,       "issue",       "call bpf(2) with this command")
 #define OSNC_PROGRAM_OPERATIONS(X) \
 	X(LOAD,        "load",        "load a program of this type") \
-	X(CALLBACK,    "callback",    "have functions in it that the kernel calls back")
+	X(CALLBACK,    "callback",    "load a program of this type that contains callbacks")
 #define OSNC_MAP_OPERATIONS(X) \
-	X(CREATE,      "create",      "make a map of this type") \
-	X(USE_MAP,     "use-map",     "have a program or an extension that uses a map of this type")
+	X(CREATE,      "create",      "create a map of this type") \
+	X(USE_MAP,     "use-map",     "use a map of this type in a program or an extension")
 #define OSNC_FUNCTION_OPERATIONS(X) \
-	X(USE_FUNCTION, "use-function", "have a program that calls the function") \
-	X(HOOK,        "hook",        "have a program that runs at the function")
+	X(USE_FUNCTION, "use-function", "load a program that calls the function") \
+	X(HOOK,        "hook",        "load a program that attaches to the function")
 #define OSNC_DEVICE_OPERATIONS(X) \
-	X(ATTACH,      "attach",      "set an XDP program where there is none, or replace or remove one that one has; by netlink or as a link") \
-	X(INSTALL,     "install",     "be installed on the device, and run there") \
-	X(FORWARD,     "forward",     "have packets leave by the device") \
-	X(DETACH,      "detach",      "replace or remove whatever XDP program was set by netlink")
+	X(ATTACH,      "attach",      "attach an XDP program, or replace or remove one's own, by netlink or as a link") \
+	X(INSTALL,     "install",     "be installed and run on the device") \
+	X(FORWARD,     "forward",     "forward packets through the device") \
+	X(DETACH,      "detach",      "replace or remove any XDP program that was attached by netlink")
 #define OSNC_EXTENSION_OPERATIONS(X) \
 	X(CALL,        "call",        "call a handler of the extension")
 #define OSNC_ENDPOINT_OPERATIONS(X) \
-	X(DELIVER,     "deliver",     "put packets and messages into the endpoint's ring") \
+	X(DELIVER,     "deliver",     "write packets and messages to the endpoint's ring") \
 	X(SEND,        "send",        "send requests to the endpoint")
 #define OSNC_REMOTE_OPERATIONS(X) \
 	X(SEND_AWAY,   "send",        "send requests to the endpoint")
@@ -184,9 +184,9 @@ struct osnc_access_naming {
 #define OSNC_ACCESS_COUNTERS(X) \
 	X(REFUSED,   "refused",   "Operations refused.") \
 	X(ALLOWED,   "allowed",   "Operations allowed.") \
-	X(PERMITTED, "permitted", "Operations that only a permissive rule let pass.") \
-	X(PENDING,   "pending",   "Operations refused for now, as the daemon had not labelled the process yet.") \
-	X(LOST,      "lost",      "Records that found no room in the ring buffer.")
+	X(PERMITTED, "permitted", "Operations let through only by a permissive rule.") \
+	X(PENDING,   "pending",   "Operations refused temporarily because the process had no label yet.") \
+	X(LOST,      "lost",      "Records dropped because the ring buffer was full or a rate limit was exceeded.")
 /* clang-format on */
 
 enum osnc_access_counter {

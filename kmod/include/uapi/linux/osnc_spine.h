@@ -145,20 +145,20 @@ enum osnc_spine_share_attribute {
 /* What is counted of an extension: name, word, what it means. Append only. */
 /* clang-format off */
 #define OSNC_SPINE_COUNTERS(X) \
-	X(RUNS,        "runs",        "packets that it was shown") \
-	X(CHARGED,     "charged",     "weighted instructions that were taken from its budget") \
-	X(PASSED,      "passed",      "packets that it let go on") \
-	X(CONSUMED,    "consumed",    "packets that ended with it") \
-	X(REPLIED,     "replied",     "packets that it sent back where they came from") \
-	X(FORWARDED,   "forwarded",   "packets that it sent to a peer") \
-	X(LOST,        "lost",        "what it wanted by a handle whose object is gone") \
-	X(CALLED,      "called",      "runs that other extensions called for, and paid") \
-	X(OVER_BUDGET, "over_budget", "runs and calls that its budget did not reach for: packets went on without it") \
-	X(QUARANTINED, "quarantined", "packets that went on without it as it is in quarantine") \
-	X(FAULTED,     "faulted",     "packets that went on after a fault of it") \
-	X(REFUSED,     "refused",     "packets that went on without it as the access policy does not let it run any more") \
-	X(TIMED,       "timed",       "runs whose time was taken: the first of each tick on a processor") \
-	X(NANOSECONDS, "nanoseconds", "that those runs took")
+	X(RUNS,        "runs",        "handler runs, excluding calls by other extensions") \
+	X(CHARGED,     "charged",     "weighted instructions charged to the budget") \
+	X(PASSED,      "passed",      "packets passed on") \
+	X(CONSUMED,    "consumed",    "packets consumed") \
+	X(REPLIED,     "replied",     "packets sent back through the ingress device") \
+	X(FORWARDED,   "forwarded",   "packets forwarded to a peer") \
+	X(LOST,        "lost",        "uses of a handle whose object no longer exists") \
+	X(CALLED,      "called",      "runs called and paid for by other extensions") \
+	X(OVER_BUDGET, "over_budget", "runs and calls skipped because the budget was exhausted") \
+	X(QUARANTINED, "quarantined", "runs skipped because the extension is quarantined") \
+	X(FAULTED,     "faulted",     "runs that ended in a fault") \
+	X(REFUSED,     "refused",     "runs skipped because the access policy no longer allows the extension") \
+	X(TIMED,       "timed",       "runs that were timed: the first of each tick on each CPU") \
+	X(NANOSECONDS, "nanoseconds", "total duration of the timed runs")
 /* clang-format on */
 
 enum osnc_spine_counter {
@@ -238,29 +238,29 @@ enum osnc_spine_am_flag {
 /* Why a message is not taken: name, word, what it means. Append only: the numbers are on the wire. */
 /* clang-format off */
 #define OSNC_SPINE_DROPS(X) \
-	X(NONE,          "none",          "taken") \
+	X(NONE,          "none",          "accepted") \
 	/* the header */ \
-	X(TRUNCATED,     "truncated",     "the header, its tag or the payload ends behind the end of the frame") \
+	X(TRUNCATED,     "truncated",     "the header, tag or payload extends beyond the frame") \
 	X(VERSION,       "version",       "the version is not 1") \
-	X(TYPE,          "type",          "neither request, reply, return nor credit") \
-	X(FLAGS,         "flags",         "a flag that nobody knows, or one that its type does not have") \
-	X(LENGTH,        "length",        "more payload than 256 octets, or any in a credit") \
+	X(TYPE,          "type",          "the type is not request, reply, return or credit") \
+	X(FLAGS,         "flags",         "a flag is unknown or invalid for the type") \
+	X(LENGTH,        "length",        "the payload exceeds 256 octets, or a credit has a payload") \
 	/* who sends it, and to whom */ \
-	X(ENDPOINT,      "endpoint",      "there is no such endpoint") \
-	X(KEY,           "key",           "not the destination's key") \
+	X(ENDPOINT,      "endpoint",      "the destination endpoint does not exist") \
+	X(KEY,           "key",           "the key does not match the destination endpoint") \
 	X(TAG,           "tag",           "the tag is missing or wrong") \
-	X(REMOTE,        "remote",        "an answer from an endpoint that was not asked, or a number that is no remote's") \
-	X(INCARNATION,   "incarnation",   "not the asker that is known, but an earlier one") \
+	X(REMOTE,        "remote",        "a response from an endpoint that got no request, or an invalid remote number") \
+	X(INCARNATION,   "incarnation",   "the incarnation is older than the sender's current one") \
 	/* its place in the conversation */ \
-	X(DUPLICATE,     "duplicate",     "a sequence number that was here before") \
-	X(STALE,         "stale",         "a sequence number that is too old to tell") \
-	X(AHEAD,         "ahead",         "a sequence number beyond the credits given: the asker does not wait for them, or the asked has forgotten it") \
+	X(DUPLICATE,     "duplicate",     "the sequence number was already received") \
+	X(STALE,         "stale",         "the sequence number is older than the window") \
+	X(AHEAD,         "ahead",         "the sequence number exceeds the credits granted, or the receiver has expired the sender") \
 	/* the end of its way */ \
 	X(HANDLER,       "handler",       "the endpoint has no such handler") \
-	X(FULL,          "full",          "the endpoint's ring has no room") \
-	X(CROWDED,       "crowded",       "the endpoint talks to as many others as it can") \
-	X(REFUSED,       "refused",       "the extension did not take it: it is over its budget, in quarantine, or failed") \
-	X(LINK,          "link",          "the device below did not take the frame")
+	X(FULL,          "full",          "the endpoint's ring is full") \
+	X(CROWDED,       "crowded",       "the endpoint has reached its limit of remotes") \
+	X(REFUSED,       "refused",       "the extension declined the message, is over budget or quarantined, or faulted") \
+	X(LINK,          "link",          "the lower device did not accept the frame")
 /* clang-format on */
 
 enum osnc_spine_drop {
