@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* jvm-broker: from settings to a running broker, and back in the opposite order. */
 #include <errno.h>
-#include <event2/http.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
 
@@ -232,8 +232,7 @@ static void on_end(struct keel_service *service, void *state)
 		keel_post_box_run(b->box);
 	keel_control_free(&b->control);
 	server_free(&b->server);
-	if (b->metrics)
-		evhttp_free(b->metrics);
+	keel_http_free(b->metrics);
 	keel_post_box_free(&b->box);
 	orders_free(&b->orders);
 	site_put(&b->site);

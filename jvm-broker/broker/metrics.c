@@ -2,7 +2,6 @@
 #include "jvm-broker/broker/metrics.h"
 
 #include <errno.h>
-#include <event2/buffer.h>
 #include <event2/http.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -67,35 +66,21 @@ int metrics_write(struct cache *cache, struct keel_buffer *out)
 	       keel_metric_write(class_rows, KEEL_COUNT(class_rows), out);
 }
 
-static void send_text(struct evhttp_request *request, const char *type, const void *text, size_t n)
-{
-	struct evbuffer *body = evbuffer_new();
-
-	if (!body || evbuffer_add(body, text, n)) {
-		evhttp_send_error(request, HTTP_INTERNAL, NULL);
-	} else {
-		evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Type", type);
-		evhttp_send_reply(request, HTTP_OK, "OK", body);
-	}
-	if (body)
-		evbuffer_free(body);
-}
-
 static void on_metrics(struct evhttp_request *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
 
 	keel_buffer_init(&text, 0);
 	if (metrics_write(arg, &text))
-		evhttp_send_error(request, HTTP_INTERNAL, NULL);
+		keel_http_reply(request, HTTP_INTERNAL, "text/plain", "", 0);
 	else
-		send_text(request, "text/plain; version=0.0.4", text.data, text.len);
+		keel_http_reply(request, HTTP_OK, "text/plain; version=0.0.4", text.data, text.len);
 }
 
 static void on_health(struct evhttp_request *request, void *arg)
 {
 	(void)arg;
-	send_text(request, "text/plain", "ok\n", 3);
+	keel_http_reply(request, HTTP_OK, "text/plain", "ok\n", 3);
 }
 
 int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct evhttp **out)
@@ -105,8 +90,8 @@ int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct e
 	if (!http)
 		return -ENOMEM;
 	if (evhttp_set_cb(http, "/metrics", on_metrics, cache) || evhttp_set_cb(http, "/health", on_health, NULL) ||
-	    evhttp_accept_socket(http, fd)) {
-		evhttp_free(http);
+	    !keel_http_add_socket(http, fd)) {
+		keel_http_free(http);
 		return -ENOMEM;
 	}
 	*out = http;

@@ -273,7 +273,7 @@ static void on_request(struct evhttp_request *request, void *arg)
 	enum path_reason reason;
 
 	if (!v) {
-		evhttp_send_error(request, HTTP_INTERNAL, NULL);
+		keel_http_reply(request, HTTP_INTERNAL, "text/plain", "", 0);
 		return;
 	}
 	*v = (struct visit){ .server = server, .request = request, .site = site_get(server->site), .began = now() };
@@ -373,8 +373,7 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 int server_accept(struct server *server, int fd, bool tls)
 {
 	struct evhttp *http = tls ? server->secure : server->plain;
-	struct evhttp_bound_socket *bound =
-		server->sockets_n < SOCKETS_MOST ? evhttp_accept_socket_with_handle(http, fd) : NULL;
+	struct evhttp_bound_socket *bound = server->sockets_n < SOCKETS_MOST ? keel_http_add_socket(http, fd) : NULL;
 
 	if (!bound)
 		return -ENOMEM;
@@ -394,7 +393,7 @@ void server_stop(struct server *server)
 	server->stopping = true;
 	while (server->sockets_n) {
 		server->sockets_n--;
-		evhttp_del_accept_socket(server->of[server->sockets_n], server->sockets[server->sockets_n]);
+		keel_http_remove_socket(server->of[server->sockets_n], server->sockets[server->sockets_n]);
 	}
 	if (!server->open)
 		server->drained(server->arg);
@@ -407,10 +406,8 @@ void server_free(struct server **at)
 	if (!server)
 		return;
 	server->stopping = false;
-	if (server->plain)
-		evhttp_free(server->plain);
-	if (server->secure)
-		evhttp_free(server->secure);
+	keel_http_free(server->plain);
+	keel_http_free(server->secure);
 	SSL_CTX_free(server->tls);
 	free(server);
 }

@@ -2,7 +2,6 @@
 #include "porcupined/node/metrics.h"
 
 #include <errno.h>
-#include <event2/buffer.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <stdlib.h>
@@ -24,33 +23,33 @@ static const struct keel_metric rows[] = {
 };
 
 static const struct keel_metric smtp_rows[] = {
-#define X(name_, code_, status_, text_, counter_, glue_, description_)                                       \
-	{ .name = "porcupined_smtp_refused_total",                                                          \
-	  .label = "reason=\"" counter_ "\"",                                                               \
-	  .help = "Negative SMTP and LMTP replies.",                                                        \
-	  .kind = KEEL_COUNTER,                                                                             \
+#define X(name_, code_, status_, text_, counter_, glue_, description_) \
+	{ .name = "porcupined_smtp_refused_total", \
+	  .label = "reason=\"" counter_ "\"", \
+	  .help = "Negative SMTP and LMTP replies.", \
+	  .kind = KEEL_COUNTER, \
 	  .counter = &node_metric.smtp_refused[SMTP_REASON_##name_] },
 	SMTP_REASONS(X)
 #undef X
 };
 
 static const struct keel_metric pop3_rows[] = {
-#define X(name_, response_, text_, counter_, description_)                                                   \
-	{ .name = "porcupined_pop3_refused_total",                                                          \
-	  .label = "reason=\"" counter_ "\"",                                                               \
-	  .help = "Negative POP3 replies.",                                                                 \
-	  .kind = KEEL_COUNTER,                                                                             \
+#define X(name_, response_, text_, counter_, description_) \
+	{ .name = "porcupined_pop3_refused_total", \
+	  .label = "reason=\"" counter_ "\"", \
+	  .help = "Negative POP3 replies.", \
+	  .kind = KEEL_COUNTER, \
 	  .counter = &node_metric.pop3_refused[POP3_REASON_##name_] },
 	POP3_REASONS(X)
 #undef X
 };
 
 static const struct keel_metric imap_rows[] = {
-#define X(name_, answer_, response_, text_, counter_, description_)                                          \
-	{ .name = "porcupined_imap_refused_total",                                                          \
-	  .label = "reason=\"" counter_ "\"",                                                               \
-	  .help = "Negative IMAP replies.",                                                                 \
-	  .kind = KEEL_COUNTER,                                                                             \
+#define X(name_, answer_, response_, text_, counter_, description_) \
+	{ .name = "porcupined_imap_refused_total", \
+	  .label = "reason=\"" counter_ "\"", \
+	  .help = "Negative IMAP replies.", \
+	  .kind = KEEL_COUNTER, \
 	  .counter = &node_metric.imap_refused[IMAP_REASON_##name_] },
 	IMAP_REASONS(X)
 #undef X
@@ -76,30 +75,15 @@ struct health {
 	void *arg;
 };
 
-static void send_text(struct evhttp_request *request, int code, const char *reason, const char *type, const void *text,
-		      size_t n)
-{
-	struct evbuffer *body = evbuffer_new();
-
-	if (!body || evbuffer_add(body, text, n)) {
-		evhttp_send_error(request, HTTP_INTERNAL, NULL);
-	} else {
-		evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Type", type);
-		evhttp_send_reply(request, code, reason, body);
-	}
-	if (body)
-		evbuffer_free(body);
-}
-
 static void on_metrics(struct evhttp_request *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
 
 	keel_buffer_init(&text, 0);
 	if (node_metrics_write(&text))
-		evhttp_send_error(request, HTTP_INTERNAL, NULL);
+		keel_http_reply(request, HTTP_INTERNAL, "text/plain", "", 0);
 	else
-		send_text(request, HTTP_OK, "OK", "text/plain; version=0.0.4", text.data, text.len);
+		keel_http_reply(request, HTTP_OK, "text/plain; version=0.0.4", text.data, text.len);
 }
 
 static void on_health(struct evhttp_request *request, void *arg)
@@ -107,9 +91,9 @@ static void on_health(struct evhttp_request *request, void *arg)
 	const struct health *h = arg;
 
 	if (h->healthy(h->arg))
-		send_text(request, HTTP_OK, "OK", "text/plain", "ok\n", 3);
+		keel_http_reply(request, HTTP_OK, "text/plain", "ok\n", 3);
 	else
-		send_text(request, HTTP_SERVUNAVAIL, "Unavailable", "text/plain", "no new mail is taken\n", 21);
+		keel_http_reply(request, HTTP_SERVUNAVAIL, "text/plain", "no new mail is taken\n", 21);
 }
 
 int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), void *arg, struct evhttp **out)
@@ -121,8 +105,8 @@ int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), v
 		return -ENOMEM;
 	health = (struct health){ healthy, arg };
 	if (evhttp_set_cb(http, "/metrics", on_metrics, NULL) || evhttp_set_cb(http, "/health", on_health, &health) ||
-	    evhttp_accept_socket(http, fd)) {
-		evhttp_free(http);
+	    !keel_http_add_socket(http, fd)) {
+		keel_http_free(http);
 		return -ENOMEM;
 	}
 	*out = http;
@@ -132,5 +116,5 @@ int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), v
 void metrics_end(struct evhttp **http)
 {
 	if (*http)
-		evhttp_free(keel_take(*http));
+		keel_http_free(keel_take(*http));
 }

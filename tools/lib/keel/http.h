@@ -3,12 +3,25 @@
 #ifndef KEEL_HTTP_H
 #define KEEL_HTTP_H
 
+#include <stddef.h>
+
 struct bufferevent;
 struct event_base;
 struct evhttp;
+struct evhttp_bound_socket;
+struct evhttp_request;
 
-/* seconds: how long a client may be silent. The caller's, for evhttp_free(); NULL: no memory. */
+/* seconds: how long a client may be silent. The caller's, for keel_http_free(); NULL: no memory. */
 struct evhttp *keel_http_new(struct event_base *base, int seconds);
+/* Closes the sockets and frees the server, which may be NULL. All servers of a process run on one thread. */
+void keel_http_free(struct evhttp *http);
+
+/* Takes over a listening socket; accepting pauses while descriptors are exhausted. Returns NULL if out of memory. */
+struct evhttp_bound_socket *keel_http_add_socket(struct evhttp *http, int fd);
+void keel_http_remove_socket(struct evhttp *http, struct evhttp_bound_socket *socket);
+
+/* Sends a complete reply; for HEAD, only its header fields. */
+void keel_http_reply(struct evhttp_request *request, int status, const char *type, const void *body, size_t len);
 
 /* For who makes the connections' streams himself (evhttp_set_bevcb): gives one the bound that the others have. Returns stream, which may be NULL. */
 struct bufferevent *keel_http_bound(struct bufferevent *stream);
