@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-BROKER := $(patsubst %,jvm-broker/broker/%.c,cache control digest fetch jar main manifest metrics order path policy report server settings \
+BROKER := $(patsubst %,jvm-broker/broker/%.c,cache check control digest fetch jar main manifest metrics order path policy report server settings \
 	signer site upstream)
 $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge universe verify classfile keel,\
 	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate,))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,control main) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check control main) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
 	$(patsubst %,porcupined/outbound/%.c,dispatch hosts outbound relay resolver settle) \
 	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \

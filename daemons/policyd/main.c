@@ -9,6 +9,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
+#include "tools/lib/keel/preflight.h"
 
 /* The folder of a file that policyd makes; its parent is there. */
 static void make_folder(const char *path)
@@ -20,6 +21,18 @@ static void make_folder(const char *path)
 		*slash = '\0';
 		mkdir(folder, 0755);
 	}
+}
+
+static int on_check(const struct keel_preflight *check, const void *settings)
+{
+	const struct policyd_settings *s = settings;
+	int ret = manager_check_policy(s, check->error);
+
+	if (!ret)
+		ret = keel_preflight_creatable(check, "audit.path", s->audit_path);
+	if (!ret && *s->audit_path)
+		ret = keel_preflight_creatable(check, "audit.key", s->audit_key);
+	return ret;
 }
 
 static int on_start(struct keel_service *service, const void *settings, void **state)
@@ -78,6 +91,7 @@ int main(int argc, char **argv)
 		.summary = "Enforce an access policy on BPF programs and SPINE extensions.",
 		.default_config = OSNC_SYSCONFDIR "/osnc/policyd.conf",
 		.offset_level = offsetof(struct policyd_settings, log_level),
+		.check = on_check,
 		.start = on_start,
 		.reload = on_reload,
 		.end = on_end,

@@ -195,6 +195,19 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	}
 }
 
+int manager_check_policy(const struct policyd_settings *settings, struct keel_buffer *error)
+{
+	struct manager m = { .settings = settings };
+	int ret;
+
+	keel_arena_init(&m.arena, 0);
+	ret = access_labels_init(&m.labels, &m.arena, (unsigned)settings->identifiers);
+	if (!ret)
+		ret = open_book(&m, settings->policy, true, &m.book, error);
+	manager_end(&m);
+	return ret;
+}
+
 int manager_start(struct manager *m, struct keel_buffer *error)
 {
 	const struct policyd_settings *s = m->settings;
@@ -274,10 +287,10 @@ static const struct keel_metric rows[] = {
 };
 
 static const struct keel_metric kernel_rows[] = {
-#define X(field_, word_, help_)                                                                              \
-	{ .name = "policyd_kernel_" word_ "_total",                                                         \
-	  .help = help_,                                                                                    \
-	  .kind = KEEL_COUNTER,                                                                             \
+#define X(field_, word_, help_) \
+	{ .name = "policyd_kernel_" word_ "_total", \
+	  .help = help_, \
+	  .kind = KEEL_COUNTER, \
 	  .counter = &manager_metric.kernel[OSNC_ACCESS_COUNT_##field_] },
 	OSNC_ACCESS_COUNTERS(X)
 #undef X

@@ -72,6 +72,8 @@ int manager_swap(struct manager *m, const struct access_engine *engine);
  * with error.
  */
 int manager_load(struct manager *m, const char *path, bool forgive, struct keel_buffer *error);
+/* Parses and compiles the policy file without loading it. Returns 0, or -errno with error. */
+int manager_check_policy(const struct policyd_settings *settings, struct keel_buffer *error);
 /* Everything that is counted, as Prometheus text. */
 int manager_metrics_write(struct manager *m, struct keel_buffer *out);
 

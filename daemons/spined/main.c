@@ -13,6 +13,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
+#include "tools/lib/keel/preflight.h"
 
 static int open_kernel(struct spined *spined, struct keel_buffer *error)
 {
@@ -35,6 +36,15 @@ static int make_folder(const char *path)
 		return folder ? 0 : -ENOMEM;
 	*slash = '\0';
 	return mkdir(folder, 0755) && errno != EEXIST ? -errno : 0;
+}
+
+static int on_check(const struct keel_preflight *check, const void *settings)
+{
+	struct spined spined = { 0 };
+	const int ret = open_kernel(&spined, check->error);
+
+	keel_netlink_close(&spined.kernel);
+	return ret;
 }
 
 static int on_start(struct keel_service *service, const void *settings, void **state)
@@ -118,6 +128,7 @@ int main(int argc, char **argv)
 		.offset_user =
 			offsetof(struct spined_settings, log_level), /* it stays root: no row of that type is there */
 		.offset_level = offsetof(struct spined_settings, log_level),
+		.check = on_check,
 		.start = on_start,
 		.reload = on_reload,
 		.stop = on_stop,

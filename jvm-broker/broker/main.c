@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/check.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
@@ -197,7 +198,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 
 	(void)old;
 	keel_buffer_init(&error, 0);
-	ret = site_new(settings, b->site, &site, &error);
+	ret = server_reload_tls(b->server, &error) ?: site_new(settings, b->site, &site, &error);
 	if (ret)
 		return failed("reload", ret, &error);
 	server_set_site(b->server, settings, site);
@@ -246,6 +247,8 @@ static void on_end(struct keel_service *service, void *state)
 
 int main(int argc, char **argv)
 {
+	static const char *const secrets[] = { "https.certificate", "https.key", "signing.certificate", "signing.key",
+					       NULL };
 	struct keel_service_face face = {
 		.name = "jvm-broker",
 		.summary = "Serve a repository of verified, rewritten and signed JARs.",
@@ -254,6 +257,8 @@ int main(int argc, char **argv)
 		.offset_user = offsetof(struct broker_settings, user),
 		.offset_level = offsetof(struct broker_settings, log_level),
 		.validate = broker_settings_validate,
+		.secrets = secrets,
+		.check = broker_check,
 		.bind = on_bind,
 		.start = on_start,
 		.reload = on_reload,

@@ -16,6 +16,7 @@
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
+#include "tools/lib/keel/key_pair.h"
 #include "tools/lib/keel/log.h"
 
 #define SOCKETS_MOST 64
@@ -28,6 +29,7 @@ struct server {
 	struct evhttp *of[SOCKETS_MOST]; /* whose socket it is */
 	size_t sockets_n;
 	SSL_CTX *tls;
+	char *tls_certificate, *tls_key; /* paths, as at the start */
 	struct orders *orders;
 	struct site *site;
 	uint64_t waiting; /* most requests at one time */
@@ -324,25 +326,35 @@ static struct evhttp *new_http(struct server *server, uint64_t timeout)
 	return http;
 }
 
-static int load_tls(const struct broker_settings *s, SSL_CTX **out, struct keel_buffer *error)
+static int load_tls(const char *certificate, const char *key, SSL_CTX **out, struct keel_buffer *error)
 {
 	SSL_CTX *tls = SSL_CTX_new(TLS_server_method());
+	int ret;
 
 	if (!tls)
 		return -ENOMEM;
 	SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
 	SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_options(tls, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-	if (SSL_CTX_use_certificate_chain_file(tls, s->tls_certificate) == 1 &&
-	    SSL_CTX_use_PrivateKey_file(tls, s->tls_key, SSL_FILETYPE_PEM) == 1) {
+	ret = keel_key_pair_use(tls, "https", certificate, key, error);
+	SSL_CTX_free(ret ? tls : *out);
+	if (!ret)
 		*out = tls;
-		return 0;
-	}
-	ERR_clear_error();
+	return ret;
+}
+
+int server_check_tls(const struct broker_settings *s, struct keel_buffer *error)
+{
+	SSL_CTX *tls = NULL;
+	const int ret = load_tls(s->tls_certificate, s->tls_key, &tls, error);
+
 	SSL_CTX_free(tls);
-	keel_buffer_printf(error, "https.certificate, https.key: %s and %s are no certificate and its key",
-			   s->tls_certificate, s->tls_key);
-	return -EINVAL;
+	return ret;
+}
+
+int server_reload_tls(struct server *server, struct keel_buffer *error)
+{
+	return server->tls ? load_tls(server->tls_certificate, server->tls_key, &server->tls, error) : 0;
 }
 
 int server_new(struct event_base *base, const struct broker_settings *s, struct orders *orders, struct site *site,
@@ -357,10 +369,12 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 	server_set_site(server, s, site);
 	server->plain = new_http(server, s->timeout);
 	server->secure = new_http(server, s->timeout);
-	if (!server->plain || !server->secure)
+	server->tls_certificate = strdup(s->tls_certificate);
+	server->tls_key = strdup(s->tls_key);
+	if (!server->plain || !server->secure || !server->tls_certificate || !server->tls_key)
 		ret = -ENOMEM;
 	else if (s->https_listen && s->https_listen[0])
-		ret = load_tls(s, &server->tls, error);
+		ret = load_tls(s->tls_certificate, s->tls_key, &server->tls, error);
 	if (ret) {
 		server_free(&server);
 		return ret;
@@ -409,5 +423,7 @@ void server_free(struct server **at)
 	keel_http_free(server->plain);
 	keel_http_free(server->secure);
 	SSL_CTX_free(server->tls);
+	free(server->tls_certificate);
+	free(server->tls_key);
 	free(server);
 }

@@ -12,6 +12,10 @@ struct server;
  * with error. */
 int server_new(struct event_base *base, const struct broker_settings *s, struct orders *orders, struct site *site,
 	       void (*drained)(void *arg), void *arg, struct server **out, struct keel_buffer *error);
+/* Loads the HTTPS certificate and key without serving them. Returns 0, or -errno with error. */
+int server_check_tls(const struct broker_settings *s, struct keel_buffer *error);
+/* Reads the HTTPS certificate and key again, for new connections. On failure the old ones stay. */
+int server_reload_tls(struct server *server, struct keel_buffer *error);
 /* Takes over a socket that listens. 0 or -ENOMEM. */
 int server_accept(struct server *server, int fd, bool tls);
 /* Requests from now on are the new site's. */

@@ -9,11 +9,10 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/key_pair.h"
 
 struct signer {
-	EVP_PKEY *key;
-	X509 *certificate;
-	STACK_OF(X509) * chain; /* above it */
+	struct keel_key_pair pair;
 	struct keel_buffer pem;
 	uint8_t digest[DIGEST_SHA256_LEN];
 };
@@ -34,37 +33,9 @@ void signer_free(struct signer **at)
 
 	if (!s)
 		return;
-	EVP_PKEY_free(s->key);
-	X509_free(s->certificate);
-	sk_X509_pop_free(s->chain, X509_free);
+	keel_key_pair_free(&s->pair);
 	keel_buffer_free(&s->pem);
 	free(s);
-}
-
-/* The certificate, then those above it */
-static int read_chain(struct signer *s, const char *path)
-{
-	KEEL_CLEANUP(free_bio) BIO *bio = BIO_new_file(path, "r");
-	X509 *x;
-
-	s->chain = sk_X509_new_null();
-	if (!bio || !s->chain)
-		return -EINVAL;
-	s->certificate = PEM_read_bio_X509(bio, NULL, NULL, NULL);
-	while (s->certificate && (x = PEM_read_bio_X509(bio, NULL, NULL, NULL)))
-		if (!sk_X509_push(s->chain, x)) {
-			X509_free(x);
-			return -ENOMEM;
-		}
-	return s->certificate ? 0 : -EINVAL;
-}
-
-static int read_key(struct signer *s, const char *path)
-{
-	KEEL_CLEANUP(free_bio) BIO *bio = BIO_new_file(path, "r");
-
-	s->key = bio ? PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL) : NULL;
-	return s->key ? 0 : -EINVAL;
 }
 
 static int keep_pem(struct signer *s)
@@ -73,8 +44,8 @@ static int keep_pem(struct signer *s)
 	char *text;
 	long len;
 
-	if (!bio || !PEM_write_bio_X509(bio, s->certificate) ||
-	    !X509_digest(s->certificate, EVP_sha256(), s->digest, NULL))
+	if (!bio || !PEM_write_bio_X509(bio, s->pair.certificate) ||
+	    !X509_digest(s->pair.certificate, EVP_sha256(), s->digest, NULL))
 		return -ENOMEM;
 	len = BIO_get_mem_data(bio, &text);
 	return keel_buffer_append(&s->pem, text, (size_t)len);
@@ -82,20 +53,16 @@ static int keep_pem(struct signer *s)
 
 static int load(struct signer *s, const char *certificate, const char *key, struct keel_buffer *error)
 {
-	if (read_chain(s, certificate)) {
-		keel_buffer_printf(error, "signing.certificate: %s: no certificate can be read there", certificate);
-	} else if (read_key(s, key)) {
-		keel_buffer_printf(error, "signing.key: %s: no private key can be read there", key);
-	} else if (EVP_PKEY_base_id(s->key) != EVP_PKEY_RSA) {
+	const int ret = keel_key_pair_load("signing", certificate, key, &s->pair, error);
+
+	if (ret)
+		return ret;
+	if (EVP_PKEY_base_id(s->pair.key) != EVP_PKEY_RSA) {
 		/* of other keys the same jar would have another signature each time, and so another digest */
 		keel_buffer_printf(error, "signing.key: %s: it is no RSA key", key);
-	} else if (!X509_check_private_key(s->certificate, s->key)) {
-		keel_buffer_printf(error, "signing.key: %s: it does not belong to the certificate %s", key,
-				   certificate);
-	} else {
-		return keep_pem(s);
+		return -EINVAL;
 	}
-	return -EINVAL;
+	return keep_pem(s);
 }
 
 int signer_new(const char *certificate, const char *key, struct signer **out, struct keel_buffer *error)
@@ -120,11 +87,11 @@ int signer_sign(const struct signer *s, const uint8_t *octets, size_t len, struc
 	/* no attributes: there would be a time among them */
 	const unsigned flags = CMS_BINARY | CMS_DETACHED | CMS_NOATTR | CMS_NOSMIMECAP;
 	KEEL_CLEANUP(free_bio) BIO *bio = BIO_new_mem_buf(octets, (int)len);
-	KEEL_CLEANUP(free_cms) CMS_ContentInfo *cms = CMS_sign(NULL, NULL, s->chain, NULL, flags | CMS_PARTIAL);
+	KEEL_CLEANUP(free_cms) CMS_ContentInfo *cms = CMS_sign(NULL, NULL, s->pair.chain, NULL, flags | CMS_PARTIAL);
 	unsigned char *der = NULL;
 	int n;
 
-	if (!bio || !cms || !CMS_add1_signer(cms, s->certificate, s->key, EVP_sha256(), flags) ||
+	if (!bio || !cms || !CMS_add1_signer(cms, s->pair.certificate, s->pair.key, EVP_sha256(), flags) ||
 	    !CMS_final(cms, bio, NULL, flags) || (n = i2d_CMS_ContentInfo(cms, &der)) <= 0) {
 		ERR_clear_error();
 		return -EIO;

@@ -13,6 +13,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/message/charset.h"
+#include "porcupined/daemon/check.h"
 #include "porcupined/daemon/control.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/net/loop.h"
@@ -443,6 +444,7 @@ static void on_end(struct keel_service *service, void *state)
 
 int main(int argc, char **argv)
 {
+	static const char *const secrets[] = { "tls.certificate", "tls.key", "queue.smarthost_password_file", NULL };
 	static const struct keel_service_face face = {
 		.name = "porcupined",
 		.summary = "Mail server for SMTP, LMTP, submission, POP3 and IMAP.",
@@ -450,6 +452,8 @@ int main(int argc, char **argv)
 		.offset_user = offsetof(struct node_settings, user),
 		.offset_level = offsetof(struct node_settings, log_level),
 		.validate = node_settings_validate,
+		.secrets = secrets,
+		.check = daemon_check,
 		.bind = on_bind,
 		.start = on_start,
 		.reload = on_reload,

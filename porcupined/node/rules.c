@@ -11,21 +11,19 @@
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/secret.h"
 
 /* The first line of the file. */
 static int read_password(const char *path, char *out, size_t room)
 {
-	FILE *file = fopen(path, "re");
-	int ret = 0;
+	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
+	const int ret = keel_secret_read(path, &file);
 
-	if (!file)
-		return -errno;
-	if (fgets(out, (int)room, file))
-		out[strcspn(out, "\r\n")] = '\0';
-	else
-		ret = -ENODATA;
-	fclose(file);
-	return ret;
+	if (ret || !file.len)
+		return ret ? ret : -ENODATA;
+	snprintf(out, room, "%.*s", (int)file.len, (const char *)file.data);
+	out[strcspn(out, "\r\n")] = '\0';
+	return 0;
 }
 
 static int take_queue(const struct node_settings *s, struct rules_queue *q)

@@ -9,28 +9,18 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/key_pair.h"
 
 struct tls {
 	_Atomic unsigned references;
 	SSL_CTX *context;
 };
 
-/* The oldest OpenSSL error of this thread as text; the others are dropped. */
-static void say_why(struct keel_buffer *error, const char *what, const char *path)
-{
-	char text[160] = "unknown error";
-	const unsigned long code = ERR_get_error();
-
-	if (code)
-		ERR_error_string_n(code, text, sizeof(text));
-	ERR_clear_error();
-	keel_buffer_printf(error, "%s %s: %s", what, path, text);
-}
-
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)
 {
 	static const unsigned char session_id[] = "porcupined";
 	struct tls *tls = calloc(1, sizeof(*tls));
+	int ret;
 
 	if (!tls)
 		return -ENOMEM;
@@ -49,18 +39,12 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 					       SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	SSL_CTX_set_options(tls->context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
 						  SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-	if (SSL_CTX_use_certificate_chain_file(tls->context, certificate) != 1)
-		say_why(error, "certificate", certificate);
-	else if (SSL_CTX_use_PrivateKey_file(tls->context, key, SSL_FILETYPE_PEM) != 1)
-		say_why(error, "key", key);
-	else if (SSL_CTX_check_private_key(tls->context) != 1)
-		say_why(error, "key does not belong to the certificate:", key);
-	else {
+	ret = keel_key_pair_use(tls->context, "tls", certificate, key, error);
+	if (ret)
+		tls_free(&tls);
+	else
 		*out = tls;
-		return 0;
-	}
-	tls_free(&tls);
-	return -EINVAL;
+	return ret;
 }
 
 struct tls *tls_get(struct tls *tls)

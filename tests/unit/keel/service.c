@@ -339,7 +339,7 @@ START_TEST(unknown_user)
 	}
 	launch("--set", "user=no-such-user");
 	ck_assert_int_eq(ended(), 78);
-	ck_has(read_file(errors), "error: cannot start step=user why=\"no such user\" setting=user\n");
+	ck_has(read_file(errors), "error: cannot start step=user why=\"user: no such user: ");
 	ck_assert_str_eq(traced(), "");
 }
 END_TEST

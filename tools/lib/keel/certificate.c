@@ -138,7 +138,9 @@ static int make_directory(const char *path)
 int keel_certificate_make(const char *certificate, const char *key, enum keel_certificate_use use, const char *name,
 			  bool *made, struct keel_buffer *error)
 {
-	const bool has_certificate = !access(certificate, F_OK), has_key = !access(key, F_OK);
+	/* A file in a directory that only root can search counts as present: keel_secret_read() may reach it. */
+	const bool has_certificate = !access(certificate, F_OK) || errno == EACCES;
+	const bool has_key = !access(key, F_OK) || errno == EACCES;
 	KEEL_CLEANUP(free_key) EVP_PKEY *k = NULL;
 	KEEL_CLEANUP(free_certificate) X509 *x = NULL;
 	int ret;

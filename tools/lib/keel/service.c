@@ -18,7 +18,9 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/option.h"
-#include "tools/lib/keel/service_user.h"
+#include "tools/lib/keel/secret.h"
+#include "tools/lib/keel/service_check.h"
+#include "tools/lib/keel/service_timeout.h"
 
 #define STOP_SECONDS 10
 
@@ -29,6 +31,7 @@ struct given {
 	const char **set;
 	bool check;
 	bool dump;
+	bool copy_keys;
 };
 
 struct keel_service {
@@ -52,6 +55,9 @@ static const struct keel_option option_rows[] = {
 	{ "check", 0, KEEL_OPTION_FLAG, offsetof(struct given, check), NULL, "Check the settings and exit." },
 	{ "dump", 0, KEEL_OPTION_FLAG, offsetof(struct given, dump), NULL,
 	  "Print all settings as a settings file and exit." },
+	/* last: only daemons with secret files have it */
+	{ "copy-keys", 0, KEEL_OPTION_FLAG, offsetof(struct given, copy_keys), NULL,
+	  "For the systemd unit: copy root-only keys and exit." },
 };
 
 /* How often TERM or INT came outside the loop: while the daemon starts, and after the first one. The second is obeyed at once,
@@ -311,6 +317,9 @@ static int step(const char *name, int ret)
 {
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot start", "step", name, "why", strerror(ret < 0 ? -ret : EIO), NULL);
+	if (ret == -EROFS && getenv("INVOCATION_ID"))
+		keel_log(KEEL_LOG_ERROR,
+			 "if the unit's sandbox is the cause, add the directory to its ReadWritePaths=", NULL);
 	return ret;
 }
 
@@ -327,16 +336,15 @@ static int take_sockets(struct keel_service *service)
 static int run(struct keel_service *service)
 {
 	const struct keel_service_face *face = service->face;
-	const struct keel_setting *user = row_at(face, face->offset_user, KEEL_SETTING_STRING);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct keel_service_timeout timeout;
 	struct keel_service_user who;
 	int ret, status = 1;
 
 	apply_level(service);
-	ret = keel_service_user_find(user ? *(char *const *)((const char *)service->settings + face->offset_user) : "",
-				     &who);
+	ret = keel_service_prepare_user(face, service->settings, &who, &error);
 	if (ret) {
-		keel_log(KEEL_LOG_ERROR, "cannot start", "step", "user", "why",
-			 ret == -ENOENT ? "no such user" : strerror(-ret), "setting", user->name, NULL);
+		keel_log(KEEL_LOG_ERROR, "cannot start", "step", "user", "why", keel_buffer_text(&error), NULL);
 		return EX_CONFIG;
 	}
 	raise_descriptors();
@@ -346,8 +354,12 @@ static int run(struct keel_service *service)
 		ret = step("bind", face->bind(service, service->settings, &service->state));
 	if (!ret)
 		ret = step("privileges", keel_service_user_become(&who));
-	if (!ret && face->start)
+	keel_secret_reader_trim();
+	if (!ret && face->start) {
+		keel_service_timeout_start(&timeout);
 		ret = step("start", face->start(service, service->settings, &service->state));
+		keel_service_timeout_stop(&timeout);
+	}
 	if (!ret && step("loop", loop(service)) == 0)
 		status = 0;
 	if (face->end)
@@ -367,6 +379,7 @@ static void free_service(struct keel_service *service, const struct keel_options
 		free(service->names[i]);
 	}
 	free(service->names);
+	keel_secret_reader_stop();
 	free_settings(service->face, service->settings);
 	keel_options_free(options, &service->given);
 }
@@ -378,13 +391,29 @@ static int write_out(struct keel_buffer *text)
 	return !text->failed && words && fputs(words, stdout) >= 0 && fflush(stdout) == 0 ? 0 : 1;
 }
 
+static int service_run_check(const struct keel_service *service, struct keel_buffer *text)
+{
+	const struct keel_service_face *face = service->face;
+
+	if (keel_service_check(face, service->settings, text)) {
+		fprintf(stderr, "%s: %s\n", face->name, keel_buffer_text(text));
+		return EX_CONFIG;
+	}
+	if (text->len)
+		fprintf(stderr, "%s: file permissions were not checked; run --check as root\n", face->name);
+	keel_buffer_clear(text);
+	keel_buffer_printf(text, "%s: settings are valid (%s)\n", face->name,
+			   service->config ? service->config : "defaults, no file");
+	return write_out(text);
+}
+
 int keel_service_main(const struct keel_service_face *face, int argc, char **argv)
 {
 	const struct keel_options options = { .program = face->name,
 					      .synopsis = "",
 					      .summary = face->summary,
 					      .rows = option_rows,
-					      .n = KEEL_COUNT(option_rows) };
+					      .n = KEEL_COUNT(option_rows) - !face->secrets };
 	struct keel_service service = { .face = face };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
 	int ret, status = 0;
@@ -410,9 +439,11 @@ int keel_service_main(const struct keel_service_face *face, int argc, char **arg
 		keel_settings_dump(&face->settings, service.settings, &text);
 		status = write_out(&text);
 	} else if (service.given.check) {
-		keel_buffer_printf(&text, "%s: settings are valid (%s)\n", face->name,
-				   service.config ? service.config : "defaults, no file");
-		status = write_out(&text);
+		status = service_run_check(&service, &text);
+	} else if (service.given.copy_keys) {
+		status = keel_service_copy_keys(face, service.settings, &text) ? 1 : 0;
+		if (status)
+			fprintf(stderr, "%s: %s\n", face->name, keel_buffer_text(&text));
 	} else {
 		status = run(&service);
 	}

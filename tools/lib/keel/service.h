@@ -16,6 +16,7 @@
 #include "tools/lib/keel/setting.h"
 
 struct event_base;
+struct keel_preflight;
 struct keel_service;
 
 struct keel_service_face {
@@ -28,6 +29,10 @@ struct keel_service_face {
 	size_t offset_level; /* of a CHOICE setting: log level, in the order of enum keel_log_level */
 	/* Checks that rows cannot express. 0, or -EINVAL with error. May be NULL. */
 	int (*validate)(const void *settings, struct keel_buffer *error);
+	/* NULL-terminated names of the STRING settings whose files keel_secret_read() may read as root. May be NULL. */
+	const char *const *secrets;
+	/* --check, as the daemon's user: the failures that bind and start would meet (preflight.h). May be NULL. */
+	int (*check)(const struct keel_preflight *check, const void *settings);
 	/* Still root: bind low ports, open what needs root. settings stay owned by the service and valid until a reload's
 	 * callback has returned. May be NULL. */
 	int (*bind)(struct keel_service *service, const void *settings, void **state);

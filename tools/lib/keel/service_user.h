@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The user that a daemon becomes. Part of service.c; nobody else includes it. */
+/* The user that a daemon becomes. Internal to service.c. */
 #ifndef KEEL_SERVICE_USER_H
 #define KEEL_SERVICE_USER_H
 

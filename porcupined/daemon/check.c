@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/check.h"
+
+#include <errno.h>
+
+#include "porcupined/node/settings.h"
+#include "porcupined/node/tls.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/secret.h"
+
+static int tls_check(const struct keel_preflight *check, const struct node_settings *s)
+{
+	KEEL_CLEANUP(tls_free) struct tls *tls = NULL;
+
+	if (!*s->tls_certificate)
+		return 0;
+	if (!s->tls_self_signed || !keel_preflight_key_pair_is_absent(s->tls_certificate, s->tls_key))
+		return tls_new(s->tls_certificate, s->tls_key, &tls, check->error);
+	return keel_preflight_key_pair_creatable(check, "tls.certificate", s->tls_certificate)
+		       ?: keel_preflight_key_pair_creatable(check, "tls.key", s->tls_key);
+}
+
+static int password_check(const struct keel_preflight *check, const char *path)
+{
+	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
+	int ret;
+
+	if (!*path)
+		return 0;
+	ret = keel_secret_read(path, &file);
+	if (!ret && !file.len)
+		ret = -ENODATA;
+	if (ret) {
+		keel_buffer_puts(check->error, "queue.smarthost_password_file: ");
+		keel_secret_explain(path, ret, check->error);
+	}
+	return ret;
+}
+
+int daemon_check(const struct keel_preflight *check, const void *settings)
+{
+	const struct node_settings *s = settings;
+	int ret = password_check(check, s->smarthost_password_file);
+
+	if (!ret)
+		ret = tls_check(check, s);
+	return ret ? ret : keel_preflight_directory(check, "store.path", s->store_path);
+}
