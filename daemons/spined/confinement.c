@@ -58,6 +58,7 @@ static int limit_resources(void)
 /* A tree of its own with nothing in it but the type information. Sockets need no namespace: none can be made. */
 static int leave_the_tree(void)
 {
+	umask(022); /* the unit's umask would hide the directories from NOBODY */
 	if (unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("none", ROOT, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=64k") || mkdir(ROOT "/sys", 0755) ||
 	    mkdir(ROOT "/sys/kernel", 0755) || mkdir(ROOT TYPES, 0755) ||
@@ -90,6 +91,18 @@ int confine_distrust(void)
 }
 
 /*
+ * policyd labels a process that is older than the policy when it first calls bpf(2), with the user it has then. Calling
+ * before the user changes gives the reader the label of spined, whichever daemon started first. The result is not needed.
+ */
+static int label_acquire(void)
+{
+	union bpf_attr attr = { 0 };
+
+	syscall(SYS_bpf, BPF_BTF_GET_NEXT_ID, &attr, sizeof(attr));
+	return 0;
+}
+
+/*
  * Nobody, with what the kernel asks for to load a program of type XDP that calls a module's function: SYS_ADMIN for the module's type information. What
  * else that would allow is not among the system calls below.
  */
@@ -104,10 +117,11 @@ static int drop_privileges(void)
 }
 
 static const int calls[] = {
-	SYS_read,    SYS_write,  SYS_openat,     SYS_close,        SYS_fstat,      SYS_newfstatat, SYS_lseek,
-	SYS_pread64, SYS_mmap,   SYS_munmap,     SYS_mremap,       SYS_brk,        SYS_mprotect,   SYS_madvise,
-	SYS_fcntl,   SYS_dup3,   SYS_uname,      SYS_getrandom,    SYS_futex,      SYS_faccessat,  SYS_sendmsg,
-	SYS_exit,    SYS_getpid, SYS_exit_group, SYS_rt_sigreturn, SYS_faccessat2, SYS_capset,
+	SYS_read,         SYS_write,      SYS_openat,  SYS_close,        SYS_fstat,  SYS_newfstatat,
+	SYS_lseek,        SYS_pread64,    SYS_mmap,    SYS_munmap,       SYS_mremap, SYS_brk,
+	SYS_mprotect,     SYS_madvise,    SYS_fcntl,   SYS_dup3,         SYS_uname,  SYS_getrandom,
+	SYS_futex,        SYS_faccessat,  SYS_sendmsg, SYS_exit,         SYS_getpid, SYS_exit_group,
+	SYS_rt_sigreturn, SYS_faccessat2, SYS_capset,  SYS_memfd_create, /* libbpf 1.4 and later reserve descriptors for maps with it */
 #ifdef SYS_access
 	SYS_access,
 #endif
@@ -122,6 +136,15 @@ static const int commands[] = {
 #define LOAD(field) ((struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field)))
 #define ANSWER(action) ((struct sock_filter)BPF_STMT(BPF_RET | BPF_K, (action)))
 #define IF(value, yes, no) ((struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)(value), (yes), (no)))
+
+const char *confine_name_call(int number)
+{
+	static const char *const names[] = {
+#include "syscall_names.h"
+	};
+
+	return number >= 0 && (size_t)number < KEEL_COUNT(names) && names[number] ? names[number] : "unknown";
+}
 
 static int filter_calls(void)
 {
@@ -138,7 +161,7 @@ static int filter_calls(void)
 		filter[n++] = ANSWER(SECCOMP_RET_ALLOW);
 	}
 	filter[n++] = IF(SYS_bpf, 1, 0);
-	filter[n++] = ANSWER(SECCOMP_RET_KILL_PROCESS);
+	filter[n++] = ANSWER(SECCOMP_RET_TRAP);
 	filter[n++] = LOAD(args[0]);
 	for (size_t i = 0; i < KEEL_COUNT(commands); i++) {
 		filter[n++] = IF(commands[i], 0, 1);
@@ -156,10 +179,8 @@ int confine(struct keel_buffer *error)
 		const char *what;
 		int (*run)(void);
 	} steps[] = {
-		{ "the tree", leave_the_tree },
-		{ "resources", limit_resources },
-		{ "privileges", drop_privileges },
-		{ "system calls", filter_calls },
+		{ "label", label_acquire },        { "the tree", leave_the_tree },   { "resources", limit_resources },
+		{ "privileges", drop_privileges }, { "system calls", filter_calls },
 	};
 	int ret = 0;
 

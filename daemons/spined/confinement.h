@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What a process that reads a stranger's object may still do: load BPF programs and maps of its own, and answer by one socket. It attaches, pins, finds and
- * opens nothing, but for the kernel's type information; any other system call ends it.
+ * opens nothing, but for the kernel's type information; any other system call is not run, and raises SIGSYS.
  */
 #ifndef SPINED_CONFINEMENT_H
 #define SPINED_CONFINEMENT_H
@@ -16,5 +16,8 @@ int confine(struct keel_buffer *error);
  * reach its memory by speculation. No module's functions can be looked up any more. 0 or -errno.
  */
 int confine_distrust(void);
+
+/* The name of a system call, or "unknown". Async-signal-safe. */
+const char *confine_name_call(int number);
 
 #endif

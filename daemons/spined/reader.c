@@ -74,6 +74,18 @@ static void send_answer(struct object_answer *answer, const int *fds)
 	sendmsg(3, &message, MSG_NOSIGNAL);
 }
 
+/* SIGSYS: reports the forbidden system call, which the kernel has not run, and exits. */
+static void child_report_call(int number, siginfo_t *info, void *context)
+{
+	static struct object_answer answer;
+
+	answer.status = -EPERM;
+	stpcpy(stpcpy(answer.said, "the object's reader was ended: it made a system call that it may not make: "),
+	       confine_name_call(info->si_syscall));
+	send_answer(&answer, NULL);
+	_exit(1);
+}
+
 static void child(int socket, struct object_order order)
 {
 	static struct object_answer answer;
@@ -84,6 +96,7 @@ static void child(int socket, struct object_order order)
 
 	keel_buffer_init(&error, 0);
 	order.old = memcpy(map, order.old, order.olds * sizeof(*map));
+	sigaction(SIGSYS, &(struct sigaction){ .sa_sigaction = child_report_call, .sa_flags = SA_SIGINFO }, NULL);
 	ret = arrange(socket, map, order.olds);
 	if (!ret)
 		ret = confine(&error);

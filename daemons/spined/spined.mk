@@ -8,3 +8,9 @@ $(eval $(call install,$(B)/bin/spined,$(SBINDIR),755))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
 $(eval $(call install_settings,spined,osnc))
 endif
+
+# Array initialisers that map the C library's system call numbers to their names.
+$(B)/daemons/spined/confinement.o: | $(B)/syscall_names.h
+$(B)/syscall_names.h:
+	@mkdir -p $(@D)
+	$(Q)$(CC) -E -dM -include sys/syscall.h -x c /dev/null | sed -n 's/^#define SYS_\(\w*\) .*/[SYS_\1] = "\1",/p' >$@
