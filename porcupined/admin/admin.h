@@ -19,6 +19,8 @@ struct admin {
 	unsigned cost;                   /* of new password hashes: see password_hash() */
 	store_progress_fn progress;      /* of long verbs; may be NULL */
 	void *arg;
+	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
+	const char *store_path; /* for restore, the only verb that works with store == NULL */
 };
 
 struct admin_verb {

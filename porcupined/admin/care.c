@@ -49,6 +49,8 @@ ADMIN_RUN(admin_compact)
 	if ((dead && !json_is_integer(dead)) || min_dead < 0 || min_dead > 100)
 		return admin_say(error, -EINVAL, "\"min_dead\" is not a percentage");
 	ret = store_compact(admin->store, (unsigned)min_dead, admin->progress, admin->arg, &freed);
+	if (ret == -EBUSY)
+		return admin_say(error, ret, "cannot compact while a backup is running");
 	if (ret == -ENODATA)
 		return admin_say(error, ret, "cannot compact: " ADMIN_INCOMPLETE);
 	if (ret)
@@ -72,20 +74,18 @@ ADMIN_RUN(admin_accept_loss)
 static int transfer(const struct admin *admin, json_t *request, bool out, json_t **result, struct keel_buffer *error)
 {
 	struct store_account account;
-	struct store_transfer how = { .progress = admin->progress, .arg = admin->arg };
+	struct store_transfer how = { .channel = admin->channel, .progress = admin->progress, .arg = admin->arg };
 	const char *format;
 	char address[STORE_ADDRESS_MAX];
 	uint64_t messages = 0;
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
-		ret = admin_text(request, "path", &how.path, error);
+		ret = admin_path(request, &how.path, error);
 	if (!ret)
 		ret = admin_text(request, "format", &format, error);
 	if (!ret && strcmp(format, "maildir") && strcmp(format, "mbox"))
 		ret = admin_say(error, -EINVAL, "format: maildir or mbox, not %s", format);
-	if (!ret && how.path[0] != '/')
-		ret = admin_say(error, -EINVAL, "the path must begin with /: %s", how.path);
 	if (!ret && json_object_get(request, "mailbox"))
 		ret = admin_text(request, "mailbox", &how.mailbox, error);
 	if (!ret)

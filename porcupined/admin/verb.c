@@ -36,6 +36,8 @@ const struct admin_verb admin_verbs[] = {
 	{ "scrub", admin_scrub, true, false, "verify the checksums of all stored data" },
 	{ "compact", admin_compact, true, false, "reclaim the space of deleted mail: min_dead percent" },
 	{ "accept_loss", admin_accept_loss, false, false, "continue without the missing segments from the next start" },
+	{ "backup", admin_backup, true, false, "create or update a backup of the store: path, verify" },
+	{ "restore", admin_restore, true, false, "replace the store with a backup at the next start: path, force" },
 	{ "export", admin_export, true, false,
 	  "export an account's mail: address, format (maildir or mbox), path, mailbox (default: all; mbox: INBOX)" },
 	{ "import", admin_import, true, false,
@@ -73,6 +75,13 @@ int admin_text(json_t *request, const char *name, const char **out, struct keel_
 	return 0;
 }
 
+int admin_path(json_t *request, const char **out, struct keel_buffer *error)
+{
+	const int ret = admin_text(request, "path", out, error);
+
+	return !ret && **out != '/' ? admin_say(error, -EINVAL, "the path must begin with /: %s", *out) : ret;
+}
+
 int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
 {
 	const char *text;
@@ -100,15 +109,19 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 
+int admin_not_stored(const struct store *store, int ret, struct keel_buffer *error)
+{
+	size_t missing;
+
+	store_missing_segments(store, &missing);
+	return admin_say(error, ret, "not stored: %s", missing ? ADMIN_INCOMPLETE : strerror(-ret));
+}
+
 int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error)
 {
 	const int ret = store_commit_wait(admin->store, txn);
-	size_t missing;
 
-	store_missing_segments(admin->store, &missing);
-	if (ret && missing)
-		return admin_say(error, ret, "not stored: " ADMIN_INCOMPLETE);
-	return ret ? admin_say(error, ret, "not stored: %s", strerror(-ret)) : 0;
+	return ret ? admin_not_stored(admin->store, ret, error) : 0;
 }
 
 bool admin_is_postmaster(const char *canonical)

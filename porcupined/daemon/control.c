@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -37,6 +38,7 @@ struct order {
 	uint64_t told; /* monotonic ms of the last progress line */
 	unsigned cost; /* of password hashes; the rules are the main thread's */
 	bool threaded;
+	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
 
 struct progress {
@@ -90,6 +92,7 @@ static void run_order(struct order *o)
 		.cost = o->cost,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
+		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 
 	o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
@@ -100,6 +103,7 @@ static void end_order(struct order *o)
 {
 	const char *why = o->error.len ? keel_buffer_text(&o->error) : NULL;
 
+	keel_close_at(&o->channel);
 	if (!o->ret && o->verb->domains)
 		node_refresh(o->node);
 	if (o->ret)
@@ -167,6 +171,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	}
 	o->node = node;
 	o->call = call;
+	o->channel = -1;
 	o->cost = node->rules->auth_cost;
 	o->verb = admin_find(json_string_value(json_object_get(request, "verb")));
 	o->request = json_incref(request);
@@ -182,6 +187,15 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 		o->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = node->box };
 		keel_worker_submit(node->workers, KEEL_WORKER_SLOW, &o->job);
 		return;
+	}
+	if (json_is_true(json_object_get(request, "delegate"))) {
+		o->channel = keel_control_channel_open(call);
+		if (o->channel < 0) {
+			o->ret = o->channel;
+			keel_buffer_printf(&o->error, "cannot open a channel to the client: %s", strerror(-o->ret));
+			end_order(o);
+			return;
+		}
 	}
 	o->threaded = true;
 	o->next = node->care->first;
@@ -358,8 +372,11 @@ int control_start(struct node *node, struct keel_buffer *error)
 
 void control_cancel(struct node *node)
 {
-	for (struct order *o = node->care ? node->care->first : NULL; o; o = o->next)
+	for (struct order *o = node->care ? node->care->first : NULL; o; o = o->next) {
 		atomic_store(&o->cancel, true);
+		if (o->channel >= 0)
+			shutdown(o->channel, SHUT_RDWR); /* a suspended client must not delay the stop */
+	}
 }
 
 void control_join(struct node *node)

@@ -348,6 +348,8 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 	/* Without all segments the index cannot tell dead records from live ones. */
 	if (store->manifest.missing.len)
 		return -ENODATA;
+	if (store->snapshots)
+		return -EBUSY;
 	if (store->compaction_stopped)
 		return -ESTALE;
 	for (size_t i = 0; i < list->len / sizeof(*c); i++)
@@ -411,7 +413,7 @@ void compact_in_background(struct store *store)
 	for (size_t i = 0; i < n; i++)
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
-	if (!r && n && (n > small || small >= SMALL_MERGE))
+	if (!r && n && !store->snapshots && (n > small || small >= SMALL_MERGE))
 		r = compact_list(store, &list, NULL, NULL, &freed);
 	pthread_mutex_unlock(&store->lock_compact);
 	if (r)

@@ -11,12 +11,15 @@
 #include "tools/lib/keel/log.h"
 
 #define RECORDS_PER_COMMIT 16384u
+#define WAIT_STEP_NS 50000000
+#define WAIT_STEPS 60
 
 struct renewal {
 	struct store *store;
 	struct store_txn *txn;
 	const struct store_account *account;
 	uint32_t now;
+	uint32_t greatest; /* UIDVALIDITY assigned */
 	uint64_t mailboxes;
 };
 
@@ -27,6 +30,8 @@ static int renewal_add_mailbox(const struct store_mailbox *mailbox, void *arg)
 	int r = renewal->txn ? 0 : store_txn_new(renewal->store, &renewal->txn);
 
 	renewed.uidvalidity = renewal->now > mailbox->uidvalidity ? renewal->now : mailbox->uidvalidity + 1;
+	if (renewed.uidvalidity > renewal->greatest)
+		renewal->greatest = renewed.uidvalidity;
 	if (!r)
 		r = txn_mailbox_put(renewal->txn, renewal->account, &renewed);
 	if (!r && ++renewal->mailboxes % RECORDS_PER_COMMIT == 0)
@@ -52,6 +57,9 @@ int uidvalidity_renew(struct store *store)
 	store_txn_free(&renewal.txn);
 	if (r)
 		return r;
+	/* A second restore of the same backup must not arrive at the same values, so the clock has to pass them. */
+	for (unsigned i = 0; i < WAIT_STEPS && time(NULL) <= renewal.greatest; i++)
+		nanosleep(&(struct timespec){ .tv_nsec = WAIT_STEP_NS }, NULL);
 	keel_log(KEEL_LOG_NOTICE, "store: assigned new UIDVALIDITY values", "mailboxes", KEEL_N(renewal.mailboxes),
 		 NULL);
 	pthread_mutex_lock(&store->manifest.lock);

@@ -114,7 +114,8 @@ struct store {
 	int dir, lock;
 	struct store_id uuid;
 	uint64_t node;
-	unsigned compat, incompat; /* feature bits; the commit thread's once there is one */
+	unsigned compat;           /* feature bits */
+	_Atomic unsigned incompat; /* the commit thread sets them once there is one */
 	struct segment_table segments;
 	struct manifest manifest;
 	struct index index;
@@ -173,6 +174,7 @@ struct store {
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
 	pthread_mutex_t lock_compact;
 	bool compaction_stopped; /* replaced segments are still there: only a start sorts that out; under lock_compact */
+	_Atomic unsigned snapshots; /* held ones, which pause compaction; rises under lock_compact */
 	bool started;
 };
 
@@ -180,6 +182,17 @@ struct store {
 #define FEATURE_MAILBOXES \
 	1u /* record types from MAILBOX_REMOVED on; mailboxes besides INBOX; entries that share a body within an account */
 
+#define FEATURES_KNOWN FEATURE_MAILBOXES
+
+/* Writes the file STORE into the directory dir, durably. 0 or -errno. */
+int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
+/* Locks the store directory dir for as long as *lock is open. 0, or -errno with error; -EBUSY: another process has it. */
+int store_lock_take(int dir, const char *path, int *lock, struct keel_buffer *error);
+/* install.c: switches to a committed snapshot, if there is one. The caller holds the lock. 0, or -errno with error. */
+int install_complete(int dir, const char *path, struct keel_buffer *error);
+/* snapshot.c: reads size bytes and computes their CRC32C; unless to is -1, writes them there, durably. -EBADMSG: short file. */
+struct store_snapshot_progress;
+int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress);
 uint64_t store_monotonic(void);
 /* Makes durable that the store has these features, before the first record that needs them. 0 or -errno. Commit thread only. */
 int store_need(struct store *store, unsigned incompat);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -22,7 +23,7 @@
 #define STORE_VERSION 1
 /* Feature bits this version knows. Unknown compat bits are ignored; unknown ro-compat or incompat bits refuse the store. */
 #define KNOWN_RO_COMPAT 0u
-#define KNOWN_INCOMPAT FEATURE_MAILBOXES
+#define KNOWN_INCOMPAT FEATURES_KNOWN
 
 uint64_t store_monotonic(void)
 {
@@ -100,24 +101,20 @@ static int uuid_parse(const char *text, struct store_id *id)
 	return n == 16 ? 0 : -EBADMSG;
 }
 
+int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char uuid[37];
+
+	uuid_text(id, uuid);
+	keel_buffer_printf(&text, "osnc-store %d\nuuid %s\nnode %016" PRIx64 "\ncompat %x\nro-compat 0\nincompat %x\n",
+			   STORE_VERSION, uuid, node, compat, incompat);
+	return document_seal(&text) ? text.failed : document_write(dir, "STORE", &text);
+}
+
 static int identity_write(const struct store *store, unsigned incompat)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	char uuid[37], text[512];
-	int n;
-
-	uuid_text(&store->uuid, uuid);
-	n = snprintf(text, sizeof(text),
-		     "osnc-store %d\nuuid %s\nnode %016" PRIx64 "\ncompat %x\nro-compat 0\nincompat %x\n",
-		     STORE_VERSION, uuid, store->node, store->compat, incompat);
-	n += snprintf(text + n, sizeof(text) - (size_t)n, "crc %08x\n", crc32c(0, text, (size_t)n));
-	fd = openat(store->dir, "STORE.tmp", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -errno;
-	if (write(fd, text, (size_t)n) != n || fsync(fd) || renameat(store->dir, "STORE.tmp", store->dir, "STORE") ||
-	    fsync(store->dir))
-		return errno ? -errno : -EIO;
-	return 0;
+	return store_identity_write(store->dir, &store->uuid, store->node, store->compat, incompat);
 }
 
 static int identity_make(struct store *store)
@@ -176,26 +173,26 @@ static int identity_read(struct store *store, struct keel_buffer *error)
 	return 0;
 }
 
-static int take_lock(struct store *store, struct keel_buffer *error)
+int store_lock_take(int dir, const char *path, int *lock, struct keel_buffer *error)
 {
 	char pid[32] = "";
 	int n;
 
-	store->lock = openat(store->dir, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (store->lock < 0) {
-		keel_buffer_printf(error, "%s/lock: %s", store->path, strerror(errno));
+	*lock = openat(dir, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (*lock < 0) {
+		keel_buffer_printf(error, "%s/lock: %s", path, strerror(errno));
 		return -errno;
 	}
-	if (flock(store->lock, LOCK_EX | LOCK_NB)) {
-		if (pread(store->lock, pid, sizeof(pid) - 1, 0) < 0)
+	if (flock(*lock, LOCK_EX | LOCK_NB)) {
+		if (pread(*lock, pid, sizeof(pid) - 1, 0) < 0)
 			pid[0] = '\0';
 		pid[strcspn(pid, "\n")] = '\0';
-		keel_buffer_printf(error, "%s: in use by process %s", store->path, pid[0] ? pid : "(unknown)");
+		keel_buffer_printf(error, "%s: in use by process %s", path, pid[0] ? pid : "(unknown)");
 		return -EBUSY;
 	}
 	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
-	if (ftruncate(store->lock, 0) || pwrite(store->lock, pid, (size_t)n, 0) != n) {
-		keel_buffer_printf(error, "%s/lock: %s", store->path, strerror(errno));
+	if (ftruncate(*lock, 0) || pwrite(*lock, pid, (size_t)n, 0) != n) {
+		keel_buffer_printf(error, "%s/lock: %s", path, strerror(errno));
 		return -errno;
 	}
 	return 0;
@@ -216,7 +213,9 @@ static int open_dir(struct store *store, struct keel_buffer *error)
 		keel_buffer_printf(error, "%s: %s", store->path, strerror(-r));
 		return r;
 	}
-	r = take_lock(store, error);
+	r = store_lock_take(store->dir, store->path, &store->lock, error);
+	if (!r)
+		r = install_complete(store->dir, store->path, error);
 	if (r)
 		return r;
 	r = identity_read(store, error);

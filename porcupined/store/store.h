@@ -205,7 +205,8 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 const uint64_t *store_missing_segments(const struct store *store, size_t *n);
 /* Gives up the missing segments. From its next opening the store is writable, with new UIDVALIDITYs. [blocks] */
 int store_accept_loss(struct store *store);
-/* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). -ENODATA: the store is incomplete. [blocks] */
+/* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). -ENODATA: the store is incomplete;
+ * -EBUSY: a snapshot is held. [blocks] */
 int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed);
 
 struct store_status {

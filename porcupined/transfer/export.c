@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mail out, for people who move: one message, and the mbox. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -156,9 +155,9 @@ static int export_mbox(struct transfer *t)
 		r = store_mailbox_list(t->store, &mailbox, &list, &n);
 	if (r)
 		return r;
-	fd = open(t->how->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	fd = keel_files_create(t->files, "");
 	if (fd < 0)
-		return -errno;
+		return fd;
 	to = fdopen(fd, "w");
 	if (!to) {
 		r = -errno;
@@ -181,9 +180,13 @@ static int export_mbox(struct transfer *t)
 int store_export(struct store *store, const struct store_account *account, const struct store_transfer *how,
 		 struct keel_buffer *error, uint64_t *messages)
 {
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
 	struct transfer t = { .store = store, .account = account, .how = how, .error = error };
-	const int r = how->format == STORE_MAILDIR ? export_maildir(&t) : export_mbox(&t);
+	int r;
 
+	keel_files_init(&files, how->path, KEEL_FILES_CREATE, how->channel ? *how->channel : -1);
+	t.files = &files;
+	r = how->format == STORE_MAILDIR ? export_maildir(&t) : export_mbox(&t);
 	if (!r)
 		*messages = t.messages;
 	return transfer_end(&t, r, "written");

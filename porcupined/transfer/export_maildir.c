@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* An account as Maildir++: INBOX at the top, each other mailbox a folder below it. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,13 +12,13 @@
 #include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
-static int put_file(int dir, const char *name, const struct keel_buffer *text)
+static int put_file(const struct transfer *t, const char *dir, const char *name, const struct keel_buffer *text)
 {
-	KEEL_AUTO_CLOSE int fd = text->failed ? -1 : openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	KEEL_AUTO_CLOSE int fd = text->failed ? text->failed : keel_files_create(t->files, TRANSFER_JOIN(dir, name));
 	size_t at = 0;
 
 	if (fd < 0)
-		return text->failed ? text->failed : -errno;
+		return fd;
 	while (at < text->len) {
 		const ssize_t n = write(fd, text->data + at, text->len - at);
 
@@ -32,30 +30,29 @@ static int put_file(int dir, const char *name, const struct keel_buffer *text)
 }
 
 /* The file's time is the message's. */
-static int put_message(const struct transfer *t, const struct store_message *m, int dir, const char *name)
+static int put_message(const struct transfer *t, const struct store_message *m, const char *name)
 {
-	const struct timespec times[2] = { { .tv_sec = (time_t)m->date }, { .tv_sec = (time_t)m->date } };
-	int r, fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int r, fd = keel_files_create(t->files, name);
 	FILE *to = fd < 0 ? NULL : fdopen(fd, "w");
 
+	if (fd < 0)
+		return fd;
 	if (!to) {
 		r = -errno;
-		if (fd >= 0)
-			close(fd);
+		close(fd);
 		return r;
 	}
 	r = export_message(t, m, to);
-	if (!r && (fflush(to) || futimens(fileno(to), times)))
-		r = -errno;
 	if (fclose(to) && !r)
 		r = -errno;
-	return r;
+	return r ? r : keel_files_set_time(t->files, name, (int64_t)m->date);
 }
 
 /* number: who reads a Maildir sorts by the two numbers that its names begin with, so the order stays. */
-static int export_file(const struct transfer *t, const struct store_message *m, int dir, uint64_t now, size_t number)
+static int export_file(const struct transfer *t, const struct store_message *m, const char *dir, uint64_t now,
+		       size_t number)
 {
-	char tmp[160], cur[192];
+	char tmp[160], cur[192], path[PATH_MAX + 1];
 	int r, n = snprintf(tmp, sizeof(tmp), "tmp/%" PRIu64 ".M%08zuQ", now, number);
 
 	for (size_t i = 0; i < sizeof(m->id.octet); i++)
@@ -69,33 +66,27 @@ static int export_file(const struct transfer *t, const struct store_message *m, 
 		if (m->flags >> (STORE_KEYWORD_SHIFT + i) & 1)
 			cur[n++] = (char)('a' + i);
 	cur[n] = '\0';
-	r = put_message(t, m, dir, tmp);
-	if (!r && renameat(dir, tmp, dir, cur))
-		r = -errno;
+	transfer_join(dir, tmp, path);
+	r = put_message(t, m, path);
+	if (!r)
+		r = keel_files_rename(t->files, path, TRANSFER_JOIN(dir, cur));
 	if (r)
-		unlinkat(dir, tmp, 0);
+		keel_files_unlink(t->files, path);
 	return r;
 }
 
-static int make_maildir(int at, const char *path, int *out)
+static int make_maildir(const struct transfer *t, const char *dir)
 {
 	static const char *const parts[] = { "tmp", "new", "cur" };
-	KEEL_AUTO_CLOSE int fd = -1;
+	int r = keel_files_mkdir(t->files, dir);
 
-	if (mkdirat(at, path, 0700))
-		return -errno;
-	fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	for (size_t i = 0; i < KEEL_COUNT(parts); i++)
-		if (mkdirat(fd, parts[i], 0700))
-			return -errno;
-	*out = keel_take_fd(fd);
-	return 0;
+	for (size_t i = 0; !r && i < KEEL_COUNT(parts); i++)
+		r = keel_files_mkdir(t->files, TRANSFER_JOIN(dir, parts[i]));
+	return r;
 }
 
 /* Letter a is the account's keyword 0, and so on, in every folder. */
-static int put_keywords(const struct transfer *t, int dir)
+static int put_keywords(const struct transfer *t, const char *dir)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
@@ -104,7 +95,7 @@ static int put_keywords(const struct transfer *t, int dir)
 	for (unsigned i = 0; !r && i < STORE_KEYWORDS; i++)
 		if (*names[i])
 			keel_buffer_printf(&text, "%u %s\n", i, names[i]);
-	return r || !text.len ? r : put_file(dir, TRANSFER_KEYWORDS, &text);
+	return r || !text.len ? r : put_file(t, dir, TRANSFER_KEYWORDS, &text);
 }
 
 static int add_subscription(const char *name, void *arg)
@@ -113,12 +104,12 @@ static int add_subscription(const char *name, void *arg)
 	return keel_buffer_putc(arg, '\n');
 }
 
-static int put_subscriptions(const struct transfer *t, int dir)
+static int put_subscriptions(const struct transfer *t)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const int r = store_each_subscription(t->store, &t->account->id, add_subscription, &text);
 
-	return r || !text.len ? r : put_file(dir, TRANSFER_SUBSCRIPTIONS, &text);
+	return r || !text.len ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
 }
 
 /* ---- mailboxes ----------------------------------------------------------------------------------------- */
@@ -127,7 +118,6 @@ struct outgoing {
 	struct transfer *t;
 	struct keel_buffer boxes; /* struct store_mailbox */
 	uint64_t now, done, total;
-	int top;
 };
 
 static int add_mailbox(const struct store_mailbox *box, void *arg)
@@ -171,7 +161,7 @@ static int is_another(const struct store_mailbox *box, void *arg)
 	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0;
 }
 
-static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, int dir)
+static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, const char *dir)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	uint64_t missing = box->usage.messages;
@@ -204,17 +194,16 @@ static int export_folder(struct outgoing *o, const struct store_mailbox *box)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
 	const struct keel_buffer empty = { 0 };
-	KEEL_AUTO_CLOSE int dir = -1;
 	int r;
 
 	if (is_top(o, box))
-		return export_mailbox(o, box, o->top);
+		return export_mailbox(o, box, "");
 	r = folder_of(o, box, &name);
 	if (!r)
-		r = make_maildir(o->top, keel_buffer_text(&name), &dir);
+		r = make_maildir(o->t, keel_buffer_text(&name));
 	if (!r)
-		r = put_file(dir, TRANSFER_FOLDER, &empty);
-	return r ? r : export_mailbox(o, box, dir);
+		r = put_file(o->t, keel_buffer_text(&name), TRANSFER_FOLDER, &empty);
+	return r ? r : export_mailbox(o, box, keel_buffer_text(&name));
 }
 
 /* The mailboxes that are wanted, by name, each with one that a folder can have. */
@@ -248,21 +237,19 @@ static int choose(struct outgoing *o, size_t *n)
 
 int export_maildir(struct transfer *t)
 {
-	KEEL_AUTO_CLOSE int top = -1;
 	struct outgoing o = { .t = t, .now = (uint64_t)time(NULL) };
 	size_t n;
 	int r = choose(&o, &n);
 
 	if (!r)
-		r = make_maildir(AT_FDCWD, t->how->path, &top);
-	o.top = top;
+		r = make_maildir(t, "");
 	for (size_t i = 0; !r && i < n; i++)
 		r = export_folder(&o, (struct store_mailbox *)(void *)o.boxes.data + i);
 	if (!r && !t->how->mailbox)
-		r = put_subscriptions(t, top);
+		r = put_subscriptions(t);
 	/* Who moves out removes the account next: what is told to be there must last. */
-	if (!r && syncfs(top))
-		r = -errno;
+	if (!r)
+		r = keel_files_sync(t->files);
 	keel_buffer_free(&o.boxes);
 	return r;
 }

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mail in: one message, and the mbox. */
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/openat2.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -173,24 +170,18 @@ int import_mailbox(const struct transfer *t, const char *name, struct store_id *
 	return r == -ENOENT ? -EIDRM : r;
 }
 
-int import_open(int at, const char *path, int flags)
+FILE *import_open_text(const struct transfer *t, const char *name, int64_t most)
 {
-	const struct open_how how = { .flags = (uint64_t)(O_RDONLY | O_CLOEXEC | flags),
-				      .resolve = RESOLVE_NO_SYMLINKS | (at == AT_FDCWD ? 0 : RESOLVE_BENEATH) };
-
-	return (int)syscall(SYS_openat2, at, path, &how, sizeof(how));
-}
-
-FILE *import_open_text(int at, const char *path, int64_t most)
-{
-	KEEL_AUTO_CLOSE int fd = import_open(at, path, O_NONBLOCK);
+	KEEL_AUTO_CLOSE int fd = keel_files_open(t->files, name);
 	struct stat st;
 	FILE *text;
 
+	if (fd < 0)
+		errno = -fd;
 	if (fd < 0 || fstat(fd, &st))
 		return NULL;
-	if (!S_ISREG(st.st_mode) || st.st_size > most) {
-		errno = S_ISREG(st.st_mode) ? EFBIG : S_ISDIR(st.st_mode) ? EISDIR : ESPIPE;
+	if (st.st_size > most) {
+		errno = EFBIG;
 		return NULL;
 	}
 	text = fdopen(fd, "r");
@@ -340,7 +331,7 @@ static int import_line(struct mbox *m)
 
 static int import_mbox(struct transfer *t)
 {
-	struct mbox m = { .im.t = t, .empty = true, .from = import_open_text(AT_FDCWD, t->how->path, INT64_MAX) };
+	struct mbox m = { .im.t = t, .empty = true, .from = import_open_text(t, "", INT64_MAX) };
 	struct stat st;
 	int r;
 
@@ -376,11 +367,15 @@ static int read_name(struct transfer *t, const char *name, char out[STORE_NAME_M
 int store_import(struct store *store, const struct store_account *account, const struct store_transfer *how,
 		 struct keel_buffer *error, uint64_t *messages)
 {
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
 	struct store_transfer to = *how;
 	struct transfer t = { .store = store, .account = account, .how = &to, .error = error };
 	char mailbox[STORE_NAME_MAX];
 	int r = how->mailbox ? read_name(&t, how->mailbox, mailbox) : 0;
 
+	/* No symbolic link is followed: the mail's owner could have any file read to him that the caller can read. */
+	keel_files_init(&files, how->path, KEEL_FILES_READ_UNTRUSTED, how->channel ? *how->channel : -1);
+	t.files = &files;
 	if (how->mailbox)
 		to.mailbox = mailbox;
 	if (!r)

@@ -4,9 +4,7 @@
  * Courier keeps keywords beside the messages: a list of names, behind it lines "FILE:INDEX INDEX...", and for what changed since a file FILE or
  * .NUMBER.FILE with the names; FILE or else the greatest number counts.
  */
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -100,9 +98,9 @@ static int add_keyword(struct transfer *t, struct import_flags *f, const char *n
 	return keel_buffer_append(&f->known, &made, sizeof(made));
 }
 
-static int read_dovecot(struct import_flags *f, int folder)
+static int read_dovecot(const struct transfer *t, struct import_flags *f, const char *folder)
 {
-	FILE *from = import_open_text(folder, TRANSFER_KEYWORDS, KEYWORDS_MOST);
+	FILE *from = import_open_text(t, TRANSFER_JOIN(folder, TRANSFER_KEYWORDS), KEYWORDS_MOST);
 	char name[IMPORT_KEYWORD];
 	unsigned index;
 
@@ -183,13 +181,13 @@ static int read_change(struct import_flags *f, const char *name, FILE *from)
 	return add_labelled(f, name, order, &keywords);
 }
 
-static int read_entry(struct import_flags *f, int dir, const char *name)
+static int read_entry(const struct transfer *t, struct import_flags *f, const char *dir, const char *name)
 {
-	FILE *from = import_open_text(dir, name, LABELLED_MOST);
+	FILE *from = import_open_text(t, TRANSFER_JOIN(dir, name), LABELLED_MOST);
 	int r;
 
 	if (!from)
-		return errno == EISDIR || !strcmp(name, "..") ? 0 : -errno;
+		return errno == EISDIR ? 0 : -errno;
 	r = strcmp(name, ":list") ? read_change(f, name, from) : read_list(f, from);
 	if (!r && ferror(from))
 		r = -EIO;
@@ -205,21 +203,19 @@ static int by_file(const void *a, const void *b)
 	return order ? order : (x->order > y->order) - (x->order < y->order);
 }
 
-static int read_courier(struct import_flags *f, int folder)
+static int read_courier(const struct transfer *t, struct import_flags *f, const char *folder)
 {
-	const int fd = import_open(folder, COURIER, O_DIRECTORY);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *e;
-	int r = 0;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	const char *dir = TRANSFER_JOIN(folder, COURIER);
+	int r = keel_files_list(t->files, dir, &names);
 
-	if (!dir)
-		return errno == ENOENT ? 0 : -errno;
-	while ((e = readdir(dir))) {
-		const int one = read_entry(f, fd, e->d_name);
+	if (r)
+		return r == -ENOENT ? 0 : r;
+	for (size_t at = 0; at < names.len; at += strlen((const char *)names.data + at) + 1) {
+		const int one = read_entry(t, f, dir, (const char *)names.data + at);
 
 		r = r ? r : one;
 	}
-	closedir(dir);
 	if (f->labelled.len)
 		qsort(f->labelled.data, f->labelled.len / sizeof(struct labelled), sizeof(struct labelled), by_file);
 	return r;
@@ -274,18 +270,18 @@ static void forget_folder(struct import_flags *f)
 	memset(f->letters, 0, sizeof(f->letters));
 }
 
-int import_flags_open(struct import_flags *f, int folder, const char **file)
+int import_flags_open(const struct transfer *t, struct import_flags *f, const char *folder, const char **file)
 {
 	int r;
 
 	forget_folder(f);
 	*file = TRANSFER_KEYWORDS;
-	r = read_dovecot(f, folder);
+	r = read_dovecot(t, f, folder);
 	/* What is left of Courier's after a move to Dovecot is old. */
 	if (r != -ENOENT)
 		return r;
 	*file = COURIER;
-	return read_courier(f, folder);
+	return read_courier(t, f, folder);
 }
 
 void import_flags_free(struct import_flags *f)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A Maildir with its folders, as Dovecot, Courier and export leave them. Nothing in it is changed. */
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -17,7 +15,6 @@
 #define LEVELS_MOST 8                 /* of directories that are searched for folders of another layout */
 
 struct folder {
-	int fd;
 	const char *name; /* of its directory; "" = the top */
 };
 
@@ -81,17 +78,17 @@ static int import_file(struct importing *im, int fd, uint32_t flags, int *left_o
 static int import_mail(struct incoming *in, const struct folder *f, const char *path)
 {
 	struct transfer *t = in->im.t;
-	KEEL_AUTO_CLOSE int fd = import_open(f->fd, path, O_NONBLOCK);
-	struct stat st;
+	KEEL_AUTO_CLOSE int fd = keel_files_open(t->files, TRANSFER_JOIN(f->name, path));
 	uint32_t flags;
 	int r, left_out = 0;
 
-	if (fd < 0 || fstat(fd, &st)) {
-		leave_out(t, -errno, f, path);
+	if (fd == -EPIPE) /* the client is gone */
+		return -ECANCELED;
+	if (fd < 0) {
+		if (fd != -EISDIR && fd != -ESPIPE)
+			leave_out(t, fd, f, path);
 		return 0;
 	}
-	if (!S_ISREG(st.st_mode))
-		return 0;
 	r = import_flags_of(t, &in->flags, path + strlen("cur/"), &flags);
 	if (!r)
 		r = import_file(&in->im, fd, flags, &left_out);
@@ -105,51 +102,57 @@ static int import_mail(struct incoming *in, const struct folder *f, const char *
 
 /* ---- folders ------------------------------------------------------------------------------------------------ */
 
-static int is_shown(const struct dirent *e)
-{
-	return e->d_name[0] != '.';
-}
-
-static int is_any(const struct dirent *e)
-{
-	return strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0;
-}
-
 /* A file's name begins with when it came: SECONDS.MFRACTION..., or SECONDS.anything. */
-static int by_arrival(const struct dirent **a, const struct dirent **b)
+static int by_arrival(const void *one, const void *other)
 {
+	const char *a = *(const char *const *)one, *b = *(const char *const *)other;
 	char *x, *y;
-	uint64_t first = strtoull((*a)->d_name, &x, 10), second = strtoull((*b)->d_name, &y, 10);
+	uint64_t first = strtoull(a, &x, 10), second = strtoull(b, &y, 10);
 
 	if (first == second) {
 		first = strncmp(x, ".M", 2) ? 0 : strtoull(x + 2, NULL, 10);
 		second = strncmp(y, ".M", 2) ? 0 : strtoull(y + 2, NULL, 10);
 	}
-	return first < second ? -1 : first > second ? 1 : strcmp((*a)->d_name, (*b)->d_name);
+	return first < second ? -1 : first > second ? 1 : strcmp(a, b);
+}
+
+static int by_name(const void *one, const void *other)
+{
+	return strcmp(*(const char *const *)one, *(const char *const *)other);
 }
 
 struct listing {
-	struct dirent **entries;
-	int n, at;
+	struct keel_buffer names;
+	const char **entries; /* into names */
+	size_t n, at;
 };
 
 static void free_listing(struct listing *l)
 {
-	for (int i = 0; i < l->n; i++)
-		free(l->entries[i]);
+	keel_buffer_free(&l->names);
 	free(l->entries);
 }
 
-/* A directory that is not there is empty. */
-static int list(int at, const char *name, int (*wanted)(const struct dirent *),
-		int (*order)(const struct dirent **, const struct dirent **), struct listing *out)
+/* A directory that is not there is empty. hidden: with the names that begin with a dot. */
+static int list(const struct transfer *t, const char *dir, bool hidden, int (*order)(const void *, const void *),
+		struct listing *out)
 {
-	KEEL_AUTO_CLOSE int fd = import_open(at, name, O_DIRECTORY);
-	const int n = fd < 0 ? -1 : scandirat(fd, ".", &out->entries, wanted, order);
+	const int r = keel_files_list(t->files, dir, &out->names);
+	const char *names = (const char *)out->names.data;
+	size_t n = 0;
 
-	if (n < 0)
-		return errno == ENOENT ? 0 : -errno;
-	out->n = n;
+	if (r)
+		return r == -ENOENT ? 0 : r;
+	for (size_t at = 0; at < out->names.len; at++)
+		n += !names[at];
+	out->entries = calloc(n + 1, sizeof(*out->entries));
+	if (!out->entries)
+		return -ENOMEM;
+	for (size_t at = 0; at < out->names.len; at += strlen(names + at) + 1)
+		if (hidden || names[at] != '.')
+			out->entries[out->n++] = names + at;
+	if (order)
+		qsort(out->entries, out->n, sizeof(*out->entries), order);
 	return 0;
 }
 
@@ -158,22 +161,21 @@ static const char *next_mail(struct listing *fresh, struct listing *cur, char ou
 {
 	const bool more = cur->at < cur->n;
 	struct listing *from =
-		more && (fresh->at == fresh->n || by_arrival((const struct dirent **)&cur->entries[cur->at],
-							     (const struct dirent **)&fresh->entries[fresh->at]) <= 0)
+		more && (fresh->at == fresh->n || by_arrival(&cur->entries[cur->at], &fresh->entries[fresh->at]) <= 0)
 			? cur
 			: fresh;
 
 	if (from->at == from->n)
 		return NULL;
-	snprintf(out, 4 + NAME_MAX + 1, "%s/%s", from == cur ? "cur" : "new", from->entries[from->at++]->d_name);
+	snprintf(out, 4 + NAME_MAX + 1, "%s/%s", from == cur ? "cur" : "new", from->entries[from->at++]);
 	return out;
 }
 
-static int import_folder(struct incoming *in, int fd, const char *name, const char *mailbox)
+static int import_folder(struct incoming *in, const char *name, const char *mailbox)
 {
 	KEEL_CLEANUP(free_listing) struct listing fresh = { 0 }, cur = { 0 };
 	struct transfer *t = in->im.t;
-	struct folder f = { .fd = fd, .name = name };
+	struct folder f = { .name = name };
 	char path[4 + NAME_MAX + 1];
 	const char *file;
 	int r = import_mailbox(t, mailbox, &in->im.mailbox);
@@ -181,13 +183,13 @@ static int import_folder(struct incoming *in, int fd, const char *name, const ch
 	if (r)
 		return transfer_refuse(t, r, "%s/%s: %s", t->how->path, name, transfer_reason(r));
 	/* In this order: mail that somebody reads meanwhile goes from new to cur. */
-	r = list(fd, "new", is_shown, by_arrival, &fresh);
+	r = list(t, TRANSFER_JOIN(name, "new"), false, by_arrival, &fresh);
 	if (r)
 		leave_out(t, r, &f, "new");
-	r = list(fd, "cur", is_shown, by_arrival, &cur);
+	r = list(t, TRANSFER_JOIN(name, "cur"), false, by_arrival, &cur);
 	if (r)
 		leave_out(t, r, &f, "cur");
-	r = import_flags_open(&in->flags, fd, &file);
+	r = import_flags_open(t, &in->flags, name, &file);
 	if (r)
 		leave_out(t, r, &f, file);
 	r = 0;
@@ -202,80 +204,78 @@ static int import_folder(struct incoming *in, int fd, const char *name, const ch
 	return r;
 }
 
-static bool may_be_directory(int at, const char *name)
-{
-	struct stat st;
-
-	return fstatat(at, name, &st, 0) || S_ISDIR(st.st_mode);
-}
-
 /* In doubt it has: who then tries to read it tells why he cannot. */
-static bool has(int fd, const char *name)
+static bool has(const struct transfer *t, const char *dir, const char *name)
 {
-	struct stat st;
+	struct keel_file_status status;
 
-	return !fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) || errno != ENOENT;
+	return keel_files_stat(t->files, TRANSFER_JOIN(dir, name), &status) != -ENOENT;
 }
 
-static bool is_folder(int fd)
+static bool is_folder(const struct transfer *t, const char *dir)
 {
-	return has(fd, "cur") || has(fd, "new") || has(fd, TRANSFER_FOLDER);
+	return has(t, dir, "cur") || has(t, dir, "new") || has(t, dir, TRANSFER_FOLDER);
 }
 
-static int is_below(const struct dirent *e)
+/* Returns 0 for a directory, -ELOOP for what may be a link to one, -ENOTDIR for other files, or -errno. */
+static int directory_check(const struct transfer *t, const char *name)
 {
-	return (e->d_type == DT_DIR || e->d_type == DT_UNKNOWN) && is_any(e);
+	struct keel_file_status status;
+	const int r = keel_files_stat(t->files, name, &status);
+
+	return r ? r : status.type == KEEL_FILE_DIRECTORY ? 0 : status.type == KEEL_FILE_LINK ? -ELOOP : -ENOTDIR;
 }
 
-static bool holds_folders(int at, unsigned levels)
+static bool holds_folders(const struct transfer *t, const char *dir, unsigned levels)
 {
 	KEEL_CLEANUP(free_listing) struct listing l = { 0 };
 
-	if (!levels || list(at, ".", is_below, NULL, &l))
+	if (!levels || list(t, dir, true, NULL, &l))
 		return false;
-	for (int i = 0; i < l.n; i++) {
-		KEEL_AUTO_CLOSE int fd = import_open(at, l.entries[i]->d_name, O_DIRECTORY);
+	for (size_t i = 0; i < l.n; i++) {
+		const char *below = TRANSFER_JOIN(dir, l.entries[i]);
 
-		if (fd >= 0 && (is_folder(fd) || holds_folders(fd, levels - 1)))
+		if (!directory_check(t, below) && (is_folder(t, below) || holds_folders(t, below, levels - 1)))
 			return true;
 	}
 	return false;
 }
 
-static void count(struct incoming *in, int fd)
+static void count(struct incoming *in, const char *dir)
 {
 	static const char *const parts[] = { "new", "cur" };
 
 	for (size_t i = 0; i < KEEL_COUNT(parts); i++) {
 		KEEL_CLEANUP(free_listing) struct listing l = { 0 };
 
-		if (!list(fd, parts[i], is_shown, NULL, &l))
-			in->total += (uint64_t)l.n;
+		if (!list(in->im.t, TRANSFER_JOIN(dir, parts[i]), false, NULL, &l))
+			in->total += l.n;
 	}
 }
 
 /* What is in the top besides cur, new and tmp: a folder, or none of our business. counting: only that. */
-static int import_entry(struct incoming *in, int top, const char *name, bool counting)
+static int import_entry(struct incoming *in, const char *name, bool counting)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
 	const struct folder f = { .name = name };
 	struct transfer *t = in->im.t;
-	KEEL_AUTO_CLOSE int fd = import_open(top, name, O_DIRECTORY);
 	char mailbox[STORE_NAME_MAX];
-	int r;
+	int r = directory_check(t, name);
 
-	if (fd < 0) {
-		r = -errno;
-		if (!counting && r != -ENOTDIR && may_be_directory(top, name))
+	if (!r && !counting)
+		r = keel_files_list(t->files, name, &names); /* is it readable? */
+	if (r) {
+		if (!counting && r != -ENOTDIR)
 			leave_out(t, r, &f, "");
 		return 0;
 	}
-	if (!counting && holds_folders(fd, LEVELS_MOST))
+	if (!counting && holds_folders(t, name, LEVELS_MOST))
 		transfer_complain(t, -ENOTSUP, "%s/%s: holds folders, unlike Maildir++: import each by itself",
 				  t->how->path, name);
-	if (!is_folder(fd))
+	if (!is_folder(t, name))
 		return 0;
 	if (counting) {
-		count(in, fd);
+		count(in, name);
 		return 0;
 	}
 	if (name[0] != '.') {
@@ -288,7 +288,7 @@ static int import_entry(struct incoming *in, int top, const char *name, bool cou
 		transfer_complain(t, r, "%s/%s: no mailbox can have such a name", t->how->path, name);
 		return 0;
 	}
-	return import_folder(in, fd, name, mailbox);
+	return import_folder(in, name, mailbox);
 }
 
 /* ---- subscriptions ------------------------------------------------------------------------------------------ */
@@ -314,9 +314,9 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 	return store_txn_subscribe(txn, t->account, mailbox, true);
 }
 
-static int import_subscriptions(struct transfer *t, int top, const char *file, bool courier)
+static int import_subscriptions(struct transfer *t, const char *file, bool courier)
 {
-	FILE *from = import_open_text(top, file, SUBSCRIPTIONS_MOST);
+	FILE *from = import_open_text(t, file, SUBSCRIPTIONS_MOST);
 	KEEL_AUTO_FREE char *line = NULL;
 	struct store_txn *txn = NULL;
 	size_t cap = 0, n = 0;
@@ -343,26 +343,26 @@ static int import_subscriptions(struct transfer *t, int top, const char *file, b
 int import_maildir(struct transfer *t)
 {
 	struct incoming in = { .im.t = t };
-	KEEL_AUTO_CLOSE int top = import_open(AT_FDCWD, t->how->path, O_DIRECTORY);
 	KEEL_CLEANUP(free_listing) struct listing entries = { 0 };
-	int r = top < 0 ? -errno : !has(top, "cur") && !has(top, "new") ? -ENOENT : 0;
+	int r = list(t, "", true, by_name, &entries);
 
-	if (r == -ENOENT || r == -ENOTDIR)
-		return transfer_refuse(t, r, "%s: no Maildir: it, or cur and new in it, are missing", t->how->path);
-	if (!r && !t->how->mailbox)
-		r = list(top, ".", is_any, alphasort, &entries);
+	if (r == -ENOTDIR || (!r && !has(t, "", "cur") && !has(t, "", "new")))
+		return transfer_refuse(t, r ? r : -ENOENT, "%s: no Maildir: it, or cur and new in it, are missing",
+				       t->how->path);
 	if (r)
 		return r;
-	count(&in, top);
-	for (int i = 0; i < entries.n; i++)
-		import_entry(&in, top, entries.entries[i]->d_name, true);
-	r = import_folder(&in, top, "", t->how->mailbox ? t->how->mailbox : "INBOX");
-	for (int i = 0; !r && i < entries.n; i++)
-		r = import_entry(&in, top, entries.entries[i]->d_name, false);
+	if (t->how->mailbox)
+		entries.n = 0;
+	count(&in, "");
+	for (size_t i = 0; i < entries.n; i++)
+		import_entry(&in, entries.entries[i], true);
+	r = import_folder(&in, "", t->how->mailbox ? t->how->mailbox : "INBOX");
+	for (size_t i = 0; !r && i < entries.n; i++)
+		r = import_entry(&in, entries.entries[i], false);
 	import_flags_free(&in.flags);
 	if (r || t->how->mailbox)
 		return r;
 	/* What is left of Courier's after a move to Dovecot is old. */
-	return has(top, TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, top, TRANSFER_SUBSCRIPTIONS, false)
-						: import_subscriptions(t, top, "courierimapsubscribed", true);
+	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, TRANSFER_SUBSCRIPTIONS, false)
+						  : import_subscriptions(t, "courierimapsubscribed", true);
 }

@@ -68,6 +68,12 @@ const char *transfer_reason(int r)
 				   : strerror(-r);
 }
 
+const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1])
+{
+	snprintf(out, PATH_MAX + 1, "%s%s%s", dir, *dir ? "/" : "", name);
+	return out;
+}
+
 int transfer_end(struct transfer *t, int r, const char *became)
 {
 	if (t->complaints > COMPLAINTS)

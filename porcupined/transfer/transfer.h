@@ -3,14 +3,17 @@
 #ifndef PORCUPINED_TRANSFER_TRANSFER_H
 #define PORCUPINED_TRANSFER_TRANSFER_H
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "porcupined/store/store.h"
+#include "tools/lib/keel/files.h"
 
 enum store_format { STORE_MAILDIR, STORE_MBOX };
 struct store_transfer {
 	enum store_format format;
 	const char *path;
+	const int *channel; /* delegates the file operations, see keel/files.h; NULL = perform them here */
 	/* NULL: a Maildir stands for the whole account, with folders and subscriptions (Maildir++), an mbox for INBOX. Otherwise the mail in
 	 * the file, or at the top of the Maildir, is that of this mailbox, and of no other. */
 	const char *mailbox;
@@ -42,6 +45,7 @@ struct transfer {
 	struct store *store;
 	const struct store_account *account;
 	const struct store_transfer *how;
+	struct keel_files *files; /* at how->path */
 	struct keel_buffer *error;
 	uint64_t messages;
 	unsigned complaints;
@@ -60,6 +64,9 @@ int transfer_end(struct transfer *t, int r, const char *became);
 /* The mailbox of that name. 0, -ENOENT. [blocks] */
 int transfer_find(const struct transfer *t, const char *name, struct store_id *out);
 const char *transfer_reason(int r);
+/* "dir/name", or name if dir is "", in out. A result that is cut short is still longer than a name may be. */
+const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1]);
+#define TRANSFER_JOIN(dir, name) transfer_join(dir, name, (char[PATH_MAX + 1]){ 0 })
 
 /* export.c: a message as a file has it, with LF line ends. 0; -ENODATA: it is gone; -EBADMSG: damaged; -errno. */
 int export_message(const struct transfer *t, const struct store_message *message, FILE *to);
@@ -87,13 +94,8 @@ int import_octets(struct importing *im, const char *data, size_t n);
 int import_end(struct importing *im, int64_t date, uint32_t flags);
 /* The mailbox of that name; it is made if it is not there. [blocks] */
 int import_mailbox(const struct transfer *t, const char *name, struct store_id *out);
-/*
- * open(2) of what is somebody else's: no symbolic link is followed, so nobody has a file read to him that only we can read. -1
- * with errno, ELOOP for a link.
- */
-int import_open(int at, const char *path, int flags);
-/* The same for a regular file of at most so many octets; NULL with errno. */
-FILE *import_open_text(int at, const char *path, int64_t most);
+/* Opens a regular file of the tree that has at most so many octets; NULL with errno, ELOOP for a symbolic link. */
+FILE *import_open_text(const struct transfer *t, const char *name, int64_t most);
 /* import_flags.c: zero is a good beginning. */
 #define IMPORT_KEYWORD 256 /* octets of one in a list, and its NUL: longer than those that the store takes */
 struct import_flags {
@@ -103,7 +105,7 @@ struct import_flags {
 	char letters[STORE_KEYWORDS][IMPORT_KEYWORD]; /* of the folder */
 };
 /* From now on it is about this folder. 0, or -errno of the file in it that *file names: what could be read counts. */
-int import_flags_open(struct import_flags *f, int folder, const char **file);
+int import_flags_open(const struct transfer *t, struct import_flags *f, const char *folder, const char **file);
 void import_flags_free(struct import_flags *f);
 /* The flags of a file in it. 0 or -errno of the store. [blocks] */
 int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, uint32_t *out);

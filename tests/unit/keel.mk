@@ -23,7 +23,8 @@ $(eval $(call unit,keel_subcommand,$(T)/subcommand.c $(K)/subcommand.c $(K)/opti
 KEEL_SETTING := $(K)/setting.c $(K)/setting_file.c $(K)/buffer.c $(K)/cleanup.c
 WRAP_ALLOCATION := -Wl,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=strndup
 $(eval $(call unit,keel_setting,$(T)/setting.c $(KEEL_SETTING),libconfig,$(WRAP_ALLOCATION)))
-KEEL_CONTROL := $(K)/control.c $(K)/control_client.c $(K)/buffer.c $(K)/cleanup.c
+$(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup descriptor files files_request),,))
+KEEL_CONTROL := $(K)/control.c $(K)/control_client.c $(K)/descriptor.c $(K)/buffer.c $(K)/cleanup.c
 $(eval $(call unit,keel_control_client,$(T)/control_client.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
 $(eval $(call unit,keel_control,$(T)/control.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
 KEEL_SERVICE := $(K)/service.c $(patsubst %,$(K)/%.c,service_check service_timeout service_user preflight secret endpoint cleanup) $(K)/log.c $(K)/option.c $(KEEL_SETTING)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 COMMA := ,
-store_KEEL := $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c log.c metric.c)
+store_KEEL := $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c descriptor.c files.c files_request.c log.c metric.c)
 store_MESSAGE := $(addprefix porcupined/message/,date.c header.c trace.c utf7.c utf8.c)
 
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
@@ -17,6 +17,7 @@ store_DISK := $(addprefix -Wl$(COMMA)--wrap=,pwritev pwrite write fdatasync fsyn
 $(call store_unit,property,property.c model.c verdict.c disk.c,$(store_DISK))
 $(call store_unit,crash,crash.c model.c verdict.c disk.c,$(store_DISK))
 $(call store_unit,errors,errors.c model.c verdict.c disk.c image.c,$(store_DISK))
+$(call store_unit,snapshot,snapshot.c disk.c,$(store_DISK))
 $(call store_unit,export,export.c)
 $(call store_unit,maildir,maildir.c box.c image.c)
 $(call store_unit,damage,damage.c image.c model.c verdict.c)

@@ -29,6 +29,12 @@ static const struct keel_option force_rows[] = {
 static const struct keel_option compact_rows[] = {
 	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
+static const struct keel_option backup_rows[] = {
+	{ "verify", 0, KEEL_OPTION_FLAG, AT(verify), NULL, "Also check and repair the files already in DIR." },
+};
+static const struct keel_option restore_rows[] = {
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Restore the intact part of a damaged backup." },
+};
 static const struct keel_option transfer_rows[] = {
 	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." },
@@ -169,21 +175,41 @@ static int fill_compact(const struct given *given, char **operands, int n, json_
 	return json_object_set_new(request, "min_dead", json_integer((json_int_t)given->min_dead)) ? -ENOMEM : 0;
 }
 
-static int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+static int set_path(json_t *request, const char *given, struct keel_buffer *error)
 {
 	char here[PATH_MAX], path[2 * PATH_MAX];
-	const int ret = fill_address(given, operands, n, request, error);
 
+	if (!*given) {
+		keel_buffer_puts(error, "the path is empty");
+		return -EINVAL;
+	}
+	/* the daemon's directory is another one */
+	if (given[0] == '/' || !getcwd(here, sizeof(here)))
+		here[0] = '\0';
+	if (snprintf(path, sizeof(path), "%s%s%s", here, *here ? "/" : "", given) >= (int)sizeof(path))
+		return -ENAMETOOLONG;
+	return json_object_set_new(request, "path", json_string(path)) ? bad_utf8(error, path) : 0;
+}
+
+static int fill_backup(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	if (given->verify)
+		json_object_set_new(request, "verify", json_true());
+	if (given->force)
+		json_object_set_new(request, "force", json_true());
+	return set_path(request, operands[0], error);
+}
+
+static int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	int ret = fill_address(given, operands, n, request, error);
+
+	if (!ret)
+		ret = set_path(request, operands[1], error);
 	if (ret)
 		return ret;
-	/* the daemon's directory is another one */
-	if (operands[1][0] == '/' || !getcwd(here, sizeof(here)))
-		here[0] = '\0';
-	if (snprintf(path, sizeof(path), "%s%s%s", here, *here ? "/" : "", operands[1]) >= (int)sizeof(path))
-		return -ENAMETOOLONG;
-	if (json_object_set_new(request, "path", json_string(path)) ||
-	    json_object_set_new(request, "format", json_string(given->format ? given->format : "maildir")))
-		return bad_utf8(error, path);
+	if (json_object_set_new(request, "format", json_string(given->format ? given->format : "maildir")))
+		return bad_utf8(error, given->format);
 	if (given->mailbox && json_object_set_new(request, "mailbox", json_string(given->mailbox)))
 		return bad_utf8(error, given->mailbox);
 	return 0;
@@ -215,6 +241,8 @@ static const struct command rows[] = {
 	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail without a bounce.", NULL, 0, 1, 1 }, "queue.remove", fill_entries, show_changed, true },
 	{ { "scrub", "", "Verify the checksums of all stored data.", NULL, 0, 0, 0 }, "scrub", NULL, show_scrub, true },
 	{ { "compact", "", "Reclaim the space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 }, "compact", fill_compact, show_compact, true },
+	{ { "backup", "DIR", "Create or update a backup of the store.", backup_rows, KEEL_COUNT(backup_rows), 1, 1 }, "backup", fill_backup, show_backup, true },
+	{ { "restore", "DIR", "Replace the store with a backup.", restore_rows, KEEL_COUNT(restore_rows), 1, 1 }, "restore", fill_backup, show_restore, true },
 	{ { "accept-loss", "", "Continue without the missing segments.", NULL, 0, 0, 0 }, "accept_loss", NULL, show_loss, true },
 	{ { "export", "ADDRESS PATH", "Export an account's mail to a new PATH.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
 	{ { "import", "ADDRESS PATH", "Import mail from PATH into an account.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },

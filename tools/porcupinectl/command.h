@@ -7,7 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/types.h>
 
+#include "tools/lib/keel/files.h"
 #include "tools/lib/keel/subcommand.h"
 
 #define DEFAULT_SOCKET "/run/porcupine/control"
@@ -28,6 +30,7 @@ struct given {
 	const char *hash;
 	const char *quota;
 	bool force;
+	bool verify;
 	const char *format;
 	const char *mailbox;
 	uint64_t min_dead;
@@ -57,10 +60,25 @@ int show_entry(json_t *answer, FILE *out);
 int show_changed(json_t *answer, FILE *out);
 int show_scrub(json_t *answer, FILE *out);
 int show_loss(json_t *answer, FILE *out);
+int show_backup(json_t *answer, FILE *out);
+int show_restore(json_t *answer, FILE *out);
 int show_compact(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
+
+/* delegate.c: the process that performs a verb's file operations with the caller's credentials. */
+struct delegate {
+	const char *path; /* borrowed from the request */
+	enum keel_files_mode mode;
+	pid_t pid;
+};
+/* Returns true if the request's verb has a path. */
+bool delegate_init(struct delegate *delegate, json_t *request);
+/* Starts the process on a channel, which stays the caller's. arg is the delegate. Returns 0 or -errno. */
+int delegate_start(int channel, void *arg);
+/* Waits for the process, if there is one. */
+void delegate_exit(struct delegate *delegate);
 
 /* secret.c: the password that the options ask for: from a file, generated (then *made is true), typed twice on a terminal, or a line
  * of stdin. out holds PASSWORD_MAX octets. 0 or -errno with error. */

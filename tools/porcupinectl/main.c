@@ -2,9 +2,11 @@
 /* porcupinectl: a client of porcupined's control socket, and with --store the same verbs on a store that no daemon has. */
 #include <errno.h>
 #include <grp.h>
+#include <libgen.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -97,8 +99,13 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 {
 	const char *from = getenv("PORCUPINE_CONTROL");
 	const char *path = global->socket ? global->socket : from && *from ? from : DEFAULT_SOCKET;
-	const int ret = keel_control_request(path, request, on_progress, NULL, 0, answer);
+	struct delegate delegate;
+	int ret;
 
+	if (delegate_init(&delegate, request))
+		json_object_set_new(request, "delegate", json_true());
+	ret = keel_control_request_channel(path, request, on_progress, delegate_start, &delegate, 0, answer);
+	delegate_exit(&delegate);
 	end_progress();
 	if (!ret)
 		return 0;
@@ -113,17 +120,39 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 /* What root made in a store its owner could not write: become the owner. */
 static int become_owner(const char *path)
 {
+	KEEL_AUTO_FREE char *parent = strdup(path);
 	struct stat st;
 
-	if (geteuid() || stat(path, &st) || !st.st_uid)
+	if (!parent)
+		return -ENOMEM;
+	/* restore creates the directory, for the owner of its parent */
+	if (geteuid() || (stat(path, &st) && stat(dirname(parent), &st)) || !st.st_uid)
 		return 0;
 	return setgroups(0, NULL) || setgid(st.st_gid) || setuid(st.st_uid) ? -errno : 0;
+}
+
+/* Starts the delegate, if the verb has a path, while this process still has the caller's credentials. */
+static int delegate_locally(struct delegate *delegate, json_t *request, int *channel)
+{
+	int pair[2], ret;
+
+	if (!delegate_init(delegate, request))
+		return 0;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+		return -errno;
+	*channel = pair[0];
+	ret = delegate_start(pair[1], delegate);
+	close(pair[1]);
+	return ret;
 }
 
 static int ask_store(const struct global *global, const struct command *command, json_t *request, json_t **answer)
 {
 	const struct admin_verb *verb = admin_find(command->verb);
-	struct admin admin = { .progress = on_local_progress };
+	struct admin admin = { .progress = on_local_progress, .store_path = global->store };
+	/* In this order: closing the channel ends the delegate, which its parent may no longer signal. */
+	KEEL_CLEANUP(delegate_exit) struct delegate delegate = { 0 };
+	KEEL_AUTO_CLOSE int channel = -1;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct store_config config;
 	json_t *result = NULL;
@@ -135,6 +164,12 @@ static int ask_store(const struct global *global, const struct command *command,
 	/* a store is closed in order also when its owner has had enough */
 	signal(SIGINT, on_interrupt);
 	signal(SIGTERM, on_interrupt);
+	ret = delegate_locally(&delegate, request, &channel);
+	if (ret) {
+		fprintf(stderr, "porcupinectl: cannot start a child process: %s\n", strerror(-ret));
+		return 1;
+	}
+	admin.channel = channel >= 0 ? &channel : NULL;
 	ret = become_owner(global->store);
 	if (ret) {
 		fprintf(stderr, "porcupinectl: cannot become the owner of %s: %s\n", global->store, strerror(-ret));
@@ -143,7 +178,8 @@ static int ask_store(const struct global *global, const struct command *command,
 	store_config_defaults(&config);
 	config.create = false;
 	config.background_compaction = false;
-	ret = store_open(global->store, &config, &error, &admin.store);
+	/* restore replaces the store, which may be absent or too damaged to open */
+	ret = strcmp(verb->name, "restore") ? store_open(global->store, &config, &error, &admin.store) : 0;
 	if (ret) {
 		fprintf(stderr, "porcupinectl: %s: %s\n", global->store,
 			error.len ? keel_buffer_text(&error) : strerror(-ret));

@@ -224,6 +224,34 @@ int show_loss(json_t *answer, FILE *out)
 	return 0;
 }
 
+int show_backup(json_t *answer, FILE *out)
+{
+	char a[24], b[24];
+
+	fprintf(out, "%s: %llu segments, %s bytes; copied %llu segments, %s bytes\n", text_of(answer, "path"),
+		N("segments"), size_show(N("bytes"), a), N("copied_segments"), size_show(N("copied_bytes"), b));
+	if (N("damaged_segments"))
+		fprintf(out, "replaced %llu damaged or missing segments of the previous backup\n",
+			N("damaged_segments"));
+	return 0;
+}
+
+int show_restore(json_t *answer, FILE *out)
+{
+	const time_t taken = (time_t)N("time");
+	char a[24], date[32] = "";
+	struct tm tm;
+
+	if (gmtime_r(&taken, &tm))
+		strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S UTC", &tm);
+	fprintf(out, "restored the backup of %s: %llu segments, %s bytes\n", date, N("segments"),
+		size_show(N("bytes"), a));
+	if (N("damaged_segments"))
+		fprintf(out, "%llu segments were damaged or missing: run porcupinectl scrub\n", N("damaged_segments"));
+	show_restart(answer, out);
+	return N("damaged_segments") ? EXIT_DAMAGE : 0;
+}
+
 int show_compact(json_t *answer, FILE *out)
 {
 	char a[24];

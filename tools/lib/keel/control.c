@@ -20,6 +20,7 @@
 
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/descriptor.h"
 
 #define UNREAD_MOST (16u << 20) /* octets of answers that a peer may leave unread */
 #define UNREAD_SECONDS 60       /* and for how long */
@@ -529,6 +530,27 @@ void keel_control_progress(struct keel_control_call *call, json_t *value)
 		send_line(call->connection, line);
 	else
 		json_decref(line);
+}
+
+int keel_control_channel_open(struct keel_control_call *call)
+{
+	static const char line[] = "{\"channel\":true}\n";
+	struct connection *c = call->connection;
+	int pair[2], ret = 0;
+
+	if (!c)
+		return -EPIPE;
+	/* The line bypasses the output buffer, which cannot carry a descriptor. */
+	if (evbuffer_get_length(bufferevent_get_output(c->bev)))
+		return -EBUSY;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
+		return -errno;
+	if (keel_descriptor_send(bufferevent_getfd(c->bev), line, sizeof(line) - 1, pair[1]) < 0) {
+		ret = -errno;
+		close(pair[0]);
+	}
+	close(pair[1]);
+	return ret ? ret : pair[0];
 }
 
 bool keel_control_gone(const struct keel_control_call *call)

@@ -54,10 +54,19 @@ bool keel_control_gone(const struct keel_control_call *call);
 /* Who asks: the user that the kernel names as the connection's other end. */
 uid_t keel_control_uid(const struct keel_control_call *call);
 
+/*
+ * Opens a private channel to the client: a SOCK_SEQPACKET pair, one end of which goes with a {"channel": true} line.
+ * Call it before the call sends anything else. Returns the other end, to close(), or -errno.
+ */
+int keel_control_channel_open(struct keel_control_call *call);
+
 /* Client, blocking: sends the request (borrowed), calls progress (may be NULL) per progress line, returns the last answer in
  * *answer (new reference). 0 if an answer came (see "ok"), or -errno (-ECONNREFUSED, -ENOENT, -ETIMEDOUT, -EPROTO ...).
  * timeout in seconds without any line; 0 = none. */
 int keel_control_request(const char *path, json_t *request, void (*progress)(json_t *value, void *arg), void *arg,
 			 unsigned timeout, json_t **answer);
+/* The same for a verb that opens a channel. on_channel borrows the descriptor; its -errno ends the request. */
+int keel_control_request_channel(const char *path, json_t *request, void (*progress)(json_t *value, void *arg),
+				 int (*on_channel)(int fd, void *arg), void *arg, unsigned timeout, json_t **answer);
 
 #endif

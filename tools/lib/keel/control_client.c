@@ -10,6 +10,7 @@
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
+#include "tools/lib/keel/descriptor.h"
 
 #define ANSWER_MOST (256u << 20) /* octets of one line that a daemon may answer */
 
@@ -56,7 +57,7 @@ static int send_all(int fd, const char *text, size_t n)
 }
 
 /* One line without its end, in *line until the next call, which starts behind the *used octets. */
-static int receive_line(int fd, struct keel_buffer *in, size_t *used, const char **line, size_t *len)
+static int receive_line(int fd, struct keel_buffer *in, size_t *used, const char **line, size_t *len, int *channel)
 {
 	size_t searched;
 
@@ -74,9 +75,7 @@ static int receive_line(int fd, struct keel_buffer *in, size_t *used, const char
 			return 0;
 		}
 		searched = in->len;
-		n = recv(fd, chunk, sizeof(chunk), 0);
-		if (n < 0 && errno == EINTR)
-			continue;
+		n = keel_descriptor_receive(fd, chunk, sizeof(chunk), channel);
 		if (n <= 0)
 			return n < 0 ? failure() : -ECONNRESET;
 		if (keel_buffer_append(in, chunk, (size_t)n))
@@ -87,6 +86,13 @@ static int receive_line(int fd, struct keel_buffer *in, size_t *used, const char
 int keel_control_request(const char *path, json_t *request, void (*progress)(json_t *value, void *arg), void *arg,
 			 unsigned timeout, json_t **answer)
 {
+	return keel_control_request_channel(path, request, progress, NULL, arg, timeout, answer);
+}
+
+int keel_control_request_channel(const char *path, json_t *request, void (*progress)(json_t *value, void *arg),
+				 int (*on_channel)(int fd, void *arg), void *arg, unsigned timeout, json_t **answer)
+{
+	KEEL_AUTO_CLOSE int channel = -1;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer in;
 	KEEL_AUTO_FREE char *text = json_dumps(request, JSON_COMPACT);
 	KEEL_AUTO_CLOSE int fd = -1;
@@ -111,13 +117,22 @@ int keel_control_request(const char *path, json_t *request, void (*progress)(jso
 	for (;;) {
 		json_t *value, *step;
 
-		ret = receive_line(fd, &in, &used, &line, &len);
+		ret = receive_line(fd, &in, &used, &line, &len, &channel);
 		if (ret)
 			return sent ? sent : ret;
 		value = json_loadb(line, len, JSON_REJECT_DUPLICATES, NULL);
 		if (json_is_boolean(json_object_get(value, "ok"))) {
 			*answer = value;
 			return 0;
+		}
+		if (on_channel && json_object_get(value, "channel")) {
+			KEEL_AUTO_CLOSE int received = keel_take_fd(channel);
+
+			json_decref(value);
+			ret = received < 0 ? -EMFILE : on_channel(received, arg);
+			if (ret)
+				return ret;
+			continue;
 		}
 		step = json_object_get(value, "progress");
 		if (!step) {

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verbs backup and restore. */
+#include "porcupined/transfer/backup.h"
+
+#include <errno.h>
+
+#include "porcupined/admin/verb.h"
+#include "tools/lib/keel/cleanup.h"
+
+static json_t *job_result(const struct backup_job *job)
+{
+	return json_pack("{s:s, s:I, s:I, s:I, s:I}", "path", job->files->path, "time", (json_int_t)job->time,
+			 "segments", (json_int_t)job->segments, "bytes", (json_int_t)job->size, "damaged_segments",
+			 (json_int_t)job->damaged_segments);
+}
+
+ADMIN_RUN(admin_backup)
+{
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
+	struct backup_job job = { .files = &files,
+				  .verify = json_is_true(json_object_get(request, "verify")),
+				  .progress = admin->progress,
+				  .arg = admin->arg };
+	const char *path;
+	int ret = admin_path(request, &path, error);
+
+	if (ret)
+		return ret;
+	keel_files_init(&files, path, KEEL_FILES_UPDATE, admin->channel ? *admin->channel : -1);
+	ret = backup_write(admin->store, &job, error);
+	if (ret == -ENODATA && !error->len)
+		return admin_say(error, ret, "cannot back up: " ADMIN_INCOMPLETE);
+	if (ret)
+		return ret;
+	*result = job_result(&job);
+	json_object_set_new(*result, "copied_segments", json_integer((json_int_t)job.copied_segments));
+	json_object_set_new(*result, "copied_bytes", json_integer((json_int_t)job.copied_size));
+	return 0;
+}
+
+/* Opening the store switches to the restored files, builds their index and assigns the new UIDVALIDITYs. */
+static int restore_complete(const char *path, struct keel_buffer *error)
+{
+	struct store_config config;
+	struct store *store = NULL;
+	int ret;
+
+	store_config_defaults(&config);
+	config.create = false;
+	config.background_compaction = false;
+	ret = store_open(path, &config, error, &store);
+	store_close(&store);
+	return ret;
+}
+
+ADMIN_RUN(admin_restore)
+{
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
+	struct backup_job job = { .files = &files,
+				  .force = json_is_true(json_object_get(request, "force")),
+				  .progress = admin->progress,
+				  .arg = admin->arg };
+	const char *path;
+	int ret = admin_path(request, &path, error);
+
+	if (ret)
+		return ret;
+	keel_files_init(&files, path, KEEL_FILES_READ, admin->channel ? *admin->channel : -1);
+	ret = backup_restore(admin->store, admin->store_path, &job, error);
+	if (!ret && !admin->store)
+		ret = restore_complete(admin->store_path, error);
+	if (ret)
+		return ret;
+	*result = job_result(&job);
+	json_object_set_new(*result, "restart", json_boolean(admin->store));
+	return 0;
+}

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Installing a snapshot. It is staged in restore.tmp/ and committed by renaming that to restore/. From then on every
+ * start repeats the switch until it is complete, so a crash leaves either the old store or the new one.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "porcupined/store/life.h"
+#include "porcupined/store/snapshot.h"
+#include "porcupined/store/state.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define STAGING "restore.tmp"
+#define COMMITTED "restore"
+#define PREVIOUS "previous"
+
+struct store_install {
+	struct store *store; /* NULL: no process has the store open */
+	const char *path;
+	const struct store_snapshot *snapshot;
+	int dir, lock, staging;
+	struct keel_buffer listed; /* struct manifest_entry */
+	bool committed;
+};
+
+static int staging_remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
+{
+	return remove(path) ? errno : 0;
+}
+
+static int staging_remove(const char *store_path)
+{
+	char path[PATH_MAX];
+	int r;
+
+	if (snprintf(path, sizeof(path), "%s/" STAGING, store_path) >= (int)sizeof(path))
+		return -ENAMETOOLONG;
+	r = nftw(path, staging_remove_entry, 4, FTW_DEPTH | FTW_PHYS);
+	return r >= 0 ? -r : errno == ENOENT ? 0 : -errno;
+}
+
+static int directory_make(int at, const char *name)
+{
+	int fd;
+
+	if (mkdirat(at, name, 0700) && errno != EEXIST)
+		return -errno;
+	fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
+/* Moves a name durably from one directory to another. An absent name needs no move. */
+static int name_move(int from, int to, const char *name)
+{
+	if (renameat(from, name, to, name))
+		return errno == ENOENT ? 0 : -errno;
+	return fsync(to) || fsync(from) ? -errno : 0;
+}
+
+static int index_invalidate(int dir)
+{
+	KEEL_AUTO_CLOSE int index = openat(dir, "index", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (index < 0 || unlinkat(index, LIFE_FILE, 0))
+		return errno == ENOENT ? 0 : -errno;
+	return fsync(index) ? -errno : 0;
+}
+
+/* Gives the previous store its final name, or drops its directory if there was none. */
+static int previous_publish(int dir, int committed)
+{
+	const time_t now = time(NULL);
+	char stamp[32], name[64];
+	struct tm tm;
+
+	if (!unlinkat(committed, PREVIOUS, AT_REMOVEDIR))
+		return 0;
+	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
+	snprintf(name, sizeof(name), "replaced-%s", stamp);
+	for (unsigned i = 2; !faccessat(dir, name, F_OK, 0); i++)
+		snprintf(name, sizeof(name), "replaced-%s-%u", stamp, i);
+	if (renameat(committed, PREVIOUS, dir, name) || fsync(dir))
+		return -errno;
+	keel_log(KEEL_LOG_WARNING, "store: restored; the previous store is kept until you remove it", "directory", name,
+		 NULL);
+	return 0;
+}
+
+static int install_switch(int dir, int committed)
+{
+	static const char *const names[] = { "log", MANIFEST_FILE, "STORE" };
+	KEEL_AUTO_CLOSE int previous = directory_make(committed, PREVIOUS);
+	int r = previous < 0 ? previous : fsync(committed) ? -errno : index_invalidate(dir);
+
+	if (!r)
+		r = name_move(dir, previous, "quarantine");
+	for (size_t i = 0; !r && i < KEEL_COUNT(names); i++) {
+		if (faccessat(committed, names[i], F_OK, 0)) {
+			r = errno == ENOENT ? 0 : -errno; /* an earlier start has moved it */
+			continue;
+		}
+		r = name_move(dir, previous, names[i]);
+		if (!r)
+			r = name_move(committed, dir, names[i]);
+	}
+	if (!r)
+		r = previous_publish(dir, committed);
+	return r ? r : unlinkat(dir, COMMITTED, AT_REMOVEDIR) || fsync(dir) ? -errno : 0;
+}
+
+int install_complete(int dir, const char *path, struct keel_buffer *error)
+{
+	KEEL_AUTO_CLOSE int committed = openat(dir, COMMITTED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int r = committed >= 0 ? install_switch(dir, committed) : errno == ENOENT ? 0 : -errno;
+
+	staging_remove(path); /* left by an interrupted restore; it only wastes space */
+	if (r)
+		keel_buffer_printf(error, "cannot complete the restore in %s/" COMMITTED ": %s", path, strerror(-r));
+	return r;
+}
+
+static int install_lock(struct store_install *install, struct keel_buffer *error)
+{
+	int r;
+
+	install->dir = directory_make(AT_FDCWD, install->path);
+	if (install->dir < 0)
+		return install->dir;
+	if (install->store && !faccessat(install->dir, COMMITTED, F_OK, 0)) {
+		keel_buffer_puts(error, "an earlier restore is waiting for the node's restart");
+		return -EBUSY;
+	}
+	if (install->store)
+		return 0;
+	r = store_lock_take(install->dir, install->path, &install->lock, error);
+	return r ? r : install_complete(install->dir, install->path, error);
+}
+
+static int install_prepare(struct store_install *install, struct keel_buffer *error)
+{
+	const uint64_t need = install->snapshot->size + (install->store ? install->store->config.reserve : 0);
+	struct statvfs fs;
+
+	if (!fstatvfs(install->dir, &fs) && (uint64_t)fs.f_bavail * fs.f_frsize < need) {
+		keel_buffer_printf(error, "cannot restore into %s: %" PRIu64 " bytes are needed, %" PRIu64 " are free",
+				   install->path, need, (uint64_t)fs.f_bavail * fs.f_frsize);
+		return -ENOSPC;
+	}
+	if (mkdirat(install->dir, STAGING, 0700)) {
+		if (errno != EEXIST)
+			return -errno;
+		keel_buffer_puts(error, "another restore is running");
+		return -EBUSY;
+	}
+	install->staging = directory_make(install->dir, STAGING);
+	if (install->staging < 0)
+		return install->staging;
+	return mkdirat(install->staging, "log", 0700) ? -errno : 0;
+}
+
+int store_install_begin(struct store *store, const char *path, const struct store_snapshot *snapshot,
+			struct keel_buffer *error, struct store_install **out)
+{
+	struct store_install *install = malloc(sizeof(*install));
+	int r;
+
+	if (!install)
+		return -ENOMEM;
+	*install = (struct store_install){
+		.store = store, .path = store ? store->path : path, .snapshot = snapshot, .lock = -1, .staging = -1
+	};
+	r = install_lock(install, error);
+	if (!r)
+		r = install_prepare(install, error);
+	if (r && !error->len)
+		keel_buffer_printf(error, "cannot restore into %s: %s", install->path, strerror(-r));
+	if (r)
+		store_install_free(&install);
+	*out = install;
+	return r;
+}
+
+int store_install_add(struct store_install *install, const struct store_snapshot_segment *segment, int fd,
+		      struct store_snapshot_progress *progress)
+{
+	const struct manifest_entry entry = { segment->id, segment->end };
+	KEEL_AUTO_CLOSE int to = -1;
+	char name[32];
+	uint32_t crc;
+	int r;
+
+	snprintf(name, sizeof(name), "log/%016" PRIx64 ".seg", segment->id);
+	to = openat(install->staging, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (to < 0)
+		return -errno;
+	r = snapshot_transfer(fd, to, segment->size, &crc, progress);
+	if (r || crc != segment->crc)
+		return r ? r : -EBADMSG;
+	return keel_buffer_append(&install->listed, &entry, sizeof(entry));
+}
+
+int store_install_commit(struct store_install *install, bool renew)
+{
+	const struct store_snapshot *snapshot = install->snapshot;
+	KEEL_AUTO_CLOSE int log = directory_make(install->staging, "log");
+	int r = log < 0 ? log : fsync(log) ? -errno : 0;
+
+	if (!r)
+		r = manifest_write(install->staging, (const void *)install->listed.data,
+				   install->listed.len / sizeof(struct manifest_entry), NULL, renew);
+	if (!r)
+		r = store_identity_write(install->staging, &snapshot->uuid, snapshot->node, snapshot->compat,
+					 snapshot->incompat);
+	if (!r && renameat(install->dir, STAGING, install->dir, COMMITTED))
+		r = -errno;
+	if (r)
+		return r;
+	install->committed = true;
+	/* Mail accepted from now on would end up in the replaced store. */
+	if (install->store)
+		atomic_store(&install->store->writable, -EROFS);
+	return fsync(install->dir) ? -errno : 0;
+}
+
+void store_install_free(struct store_install **at)
+{
+	struct store_install *install = keel_take(*at);
+
+	if (!install)
+		return;
+	if (install->staging >= 0 && !install->committed)
+		staging_remove(install->path);
+	keel_close_at(&install->staging);
+	keel_close_at(&install->lock);
+	keel_close_at(&install->dir);
+	keel_buffer_free(&install->listed);
+	free(install);
+}

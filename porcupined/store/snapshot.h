@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Snapshots: the store's identity and the durable bytes of its segments at one instant. Those bytes never change, and
+ * compaction pauses while a snapshot is held, so they can be copied at any pace. Installing a snapshot stages it in a
+ * store's directory; the next store_open() switches to it. All functions block. Unless stated otherwise they return 0
+ * or -errno.
+ */
+#ifndef PORCUPINED_STORE_SNAPSHOT_H
+#define PORCUPINED_STORE_SNAPSHOT_H
+
+#include "porcupined/store/store.h"
+
+/* Two segments with the same id, salt and size have the same content. */
+struct store_snapshot_segment {
+	uint64_t id, salt;
+	uint64_t size; /* bytes to copy */
+	uint64_t end;  /* of the records; equal to size if there is no footer yet */
+	uint32_t crc;  /* CRC32C of the bytes; set by store_snapshot_copy() */
+};
+
+struct store_snapshot {
+	struct store *store; /* NULL in a decoded snapshot */
+	struct store_id uuid;
+	uint64_t node;
+	unsigned compat, incompat;
+	uint64_t time;                           /* Unix seconds */
+	uint64_t size;                           /* of all segments */
+	struct store_snapshot_segment *segments; /* sorted by id */
+	size_t n;
+};
+
+struct store_snapshot_progress {
+	store_progress_fn report; /* may be NULL */
+	void *arg;
+	uint64_t done, total; /* bytes; copying advances done */
+};
+
+/* Takes a snapshot that has every transaction acknowledged so far. -ENODATA: the store is incomplete. */
+int store_snapshot_take(struct store *store, struct store_snapshot *snapshot);
+/* Frees a taken, decoded or zeroed snapshot. A taken one must be freed before its store is closed. */
+void store_snapshot_free(struct store_snapshot *snapshot);
+/* Writes one segment of a taken snapshot to fd, durably, and sets its crc. */
+int store_snapshot_copy(const struct store_snapshot *snapshot, struct store_snapshot_segment *segment, int fd,
+			struct store_snapshot_progress *progress);
+/* Compares the file fd with the segment's size and crc. -EBADMSG: they differ. */
+int store_snapshot_verify(const struct store_snapshot_segment *segment, int fd,
+			  struct store_snapshot_progress *progress);
+/* Appends the snapshot's description, a checksummed text, to an empty buffer. */
+int store_snapshot_encode(const struct store_snapshot *snapshot, struct keel_buffer *text);
+/* Parses, and modifies, such a text. -EBADMSG: damaged; -EPROTONOSUPPORT: written by a newer release. */
+int store_snapshot_decode(struct keel_buffer *text, struct store_snapshot *snapshot);
+
+struct store_install;
+
+/*
+ * Begins to stage a snapshot, which stays borrowed. The target is an open store or, if store is NULL, the directory
+ * path, which is created if necessary and may hold a damaged store. On failure, error has the reason.
+ */
+int store_install_begin(struct store *store, const char *path, const struct store_snapshot *snapshot,
+			struct keel_buffer *error, struct store_install **install);
+/* Stages one segment from the file fd. -EBADMSG: its size or checksum is wrong; it is staged nevertheless. */
+int store_install_add(struct store_install *install, const struct store_snapshot_segment *segment, int fd,
+		      struct store_snapshot_progress *progress);
+/*
+ * Commits the staged snapshot atomically; an open store becomes read-only. The next store_open() moves the previous
+ * files to a directory replaced-TIME and, if renew is set, gives every mailbox a new UIDVALIDITY.
+ */
+int store_install_commit(struct store_install *install, bool renew);
+/* Discards the staged files unless they were committed. */
+void store_install_free(struct store_install **install);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A snapshot of the store in a directory: the file BACKUP describes it, and segments/ holds its bytes. */
+#ifndef PORCUPINED_TRANSFER_BACKUP_H
+#define PORCUPINED_TRANSFER_BACKUP_H
+
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/files.h"
+
+struct backup_job {
+	struct keel_files *files; /* the backup's directory */
+	bool verify;              /* backup: read the segments that it has already, and replace damaged ones */
+	bool force;               /* restore: continue if segments are damaged or missing */
+	store_progress_fn progress;
+	void *arg;
+	/* results */
+	uint64_t time; /* of the snapshot, Unix seconds */
+	uint64_t segments, size;
+	uint64_t copied_segments, copied_size;
+	uint64_t damaged_segments;
+};
+
+/* Both block, and return 0, or -errno with the reason in error. */
+
+/* Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid. */
+int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
+/* Installs the backup, with new UIDVALIDITYs; see store_install_begin(). If this fails, the store is unchanged. */
+int backup_restore(struct store *store, const char *store_path, struct backup_job *job, struct keel_buffer *error);
+
+#endif

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Paths are walked one component at a time: systemd's RestrictSUIDSGID= makes openat2(2) fail with ENOSYS. */
+#include "tools/lib/keel/files_request.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+/* The last component of a name, and the directory that holds it. */
+struct place {
+	int dir;
+	const char *leaf;
+	int nofollow; /* O_NOFOLLOW or 0 */
+	char path[PATH_MAX];
+};
+
+static void place_exit(struct place *place)
+{
+	keel_close_at(&place->dir);
+}
+
+static int directory_open(int at, const char *name, int flags)
+{
+	const int fd = openat(at, name, flags | O_DIRECTORY | O_CLOEXEC);
+	const int error = errno;
+	struct stat st;
+
+	if (fd >= 0)
+		return fd;
+	/* With O_DIRECTORY, Linux reports a link that it may not follow as ENOTDIR. */
+	if (error == ENOTDIR && (flags & O_NOFOLLOW) && !fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) &&
+	    S_ISLNK(st.st_mode))
+		return -ELOOP;
+	return -error;
+}
+
+/* Walks from the directory at to the last component of path. beneath: ".." is refused. */
+static int place_walk(struct place *place, int at, const char *path, int nofollow, bool beneath)
+{
+	char *rest = place->path;
+	size_t n = strlen(path);
+
+	if (n >= sizeof(place->path))
+		return -ENAMETOOLONG;
+	memcpy(place->path, path, n + 1);
+	while (n && place->path[n - 1] == '/')
+		place->path[--n] = '\0';
+	if (beneath && *path == '/')
+		return -EXDEV;
+	place->nofollow = nofollow;
+	place->dir = directory_open(at, *path == '/' ? "/" : ".", O_PATH);
+	while (place->dir >= 0) {
+		const char *component = strsep(&rest, "/");
+		int next;
+
+		if (beneath && !strcmp(component, ".."))
+			return -EXDEV;
+		if (!*component)
+			component = ".";
+		if (!rest) {
+			place->leaf = component;
+			return 0;
+		}
+		next = directory_open(place->dir, component, O_PATH | nofollow);
+		close(place->dir);
+		place->dir = next;
+	}
+	return place->dir;
+}
+
+static int place_find_root(const struct keel_files *files, struct place *place)
+{
+	const int r = place_walk(place, AT_FDCWD, files->path,
+				 files->mode == KEEL_FILES_READ_UNTRUSTED ? O_NOFOLLOW : 0, false);
+
+	if (files->mode == KEEL_FILES_CREATE)
+		place->nofollow = O_NOFOLLOW;
+	return r;
+}
+
+/* The root is resolved once, so that renaming it later redirects nothing. */
+static int root_resolve(struct keel_files *files)
+{
+	KEEL_CLEANUP(place_exit) struct place place = { .dir = -1 };
+	int r;
+
+	if (files->root >= 0)
+		return 0;
+	r = place_find_root(files, &place);
+	if (r)
+		return r;
+	r = directory_open(place.dir, place.leaf, O_PATH | place.nofollow);
+	if (r < 0)
+		return r;
+	files->root = r;
+	return 0;
+}
+
+static int place_find(struct keel_files *files, const char *name, struct place *place)
+{
+	int r;
+
+	if (!*name && files->root < 0)
+		return place_find_root(files, place);
+	r = root_resolve(files);
+	return r ? r : place_walk(place, files->root, name, O_NOFOLLOW, true);
+}
+
+static int place_stat(const struct place *place, struct files_reply *reply)
+{
+	struct stat st;
+
+	if (fstatat(place->dir, place->leaf, &st, place->nofollow ? AT_SYMLINK_NOFOLLOW : 0))
+		return -errno;
+	reply->size = (uint64_t)st.st_size;
+	if (S_ISLNK(st.st_mode))
+		reply->type = fstatat(place->dir, place->leaf, &st, 0) || S_ISDIR(st.st_mode) ? KEEL_FILE_LINK
+											      : KEEL_FILE_OTHER;
+	else
+		reply->type = S_ISREG(st.st_mode)   ? KEEL_FILE_REGULAR
+			      : S_ISDIR(st.st_mode) ? KEEL_FILE_DIRECTORY
+						    : KEEL_FILE_OTHER;
+	return 0;
+}
+
+static int regular_check(const struct stat *st)
+{
+	return S_ISREG(st->st_mode) ? 0 : S_ISDIR(st->st_mode) ? -EISDIR : S_ISLNK(st->st_mode) ? -ELOOP : -ESPIPE;
+}
+
+static int place_open(const struct place *place, int *out)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+	struct stat st;
+	/* Checked before, because opening a device can have effects, and after, because the name can change. */
+	int r = fstatat(place->dir, place->leaf, &st, place->nofollow ? AT_SYMLINK_NOFOLLOW : 0) ? -errno
+												 : regular_check(&st);
+
+	if (r)
+		return r;
+	fd = openat(place->dir, place->leaf, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | place->nofollow);
+	r = fd < 0 || fstat(fd, &st) ? -errno : regular_check(&st);
+	if (!r)
+		*out = keel_take_fd(fd);
+	return r;
+}
+
+static int names_write(DIR *dir, int fd)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	const struct dirent *entry;
+
+	for (errno = 0; (entry = readdir(dir)); errno = 0)
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			keel_buffer_append(&names, entry->d_name, strlen(entry->d_name) + 1);
+	if (errno || names.failed)
+		return names.failed ? names.failed : -errno;
+	return !names.len || pwrite(fd, names.data, names.len, 0) == (ssize_t)names.len ? 0 : -ENOMEM;
+}
+
+static int place_list(const struct place *place, int *out)
+{
+	KEEL_AUTO_CLOSE int names = memfd_create("names", MFD_CLOEXEC);
+	int r = names < 0 ? -errno : directory_open(place->dir, place->leaf, O_RDONLY | place->nofollow);
+	const int fd = r;
+	DIR *dir;
+
+	if (fd < 0)
+		return fd;
+	dir = fdopendir(fd);
+	if (!dir) {
+		close(fd);
+		return -ENOMEM;
+	}
+	r = names_write(dir, names);
+	closedir(dir);
+	if (!r)
+		*out = keel_take_fd(names);
+	return r;
+}
+
+static int place_rename(struct keel_files *files, const struct place *from, const char *name)
+{
+	KEEL_CLEANUP(place_exit) struct place to = { .dir = -1 };
+	const int r = *name ? place_find(files, name, &to) : -EINVAL;
+
+	return r ? r : renameat(from->dir, from->leaf, to.dir, to.leaf) ? -errno : 0;
+}
+
+static int place_sync(const struct place *place)
+{
+	KEEL_AUTO_CLOSE int fd = directory_open(place->dir, place->leaf, O_RDONLY | place->nofollow);
+
+	return fd < 0 ? fd : syncfs(fd) ? -errno : 0;
+}
+
+static bool request_is_allowed(const struct keel_files *files, const struct files_request *request)
+{
+	const bool creates = request->operation == FILES_CREATE || request->operation == FILES_MKDIR;
+
+	if (files->mode == KEEL_FILES_READ || files->mode == KEEL_FILES_READ_UNTRUSTED)
+		return request->operation < FILES_CREATE;
+	if (files->mode == KEEL_FILES_CREATE && !files->created)
+		return creates && !*request->name;
+	return *request->name || (request->operation != FILES_UNLINK && request->operation != FILES_RENAME);
+}
+
+static int place_perform(struct keel_files *files, const struct place *place, const struct files_request *request,
+			 struct files_reply *reply, int *fd)
+{
+	const struct timespec times[2] = { { .tv_sec = request->seconds }, { .tv_sec = request->seconds } };
+
+	switch (request->operation) {
+	case FILES_OPEN:
+		return place_open(place, fd);
+	case FILES_STAT:
+		return place_stat(place, reply);
+	case FILES_LIST:
+		return place_list(place, fd);
+	case FILES_CREATE:
+		*fd = openat(place->dir, place->leaf, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		return *fd < 0 ? -errno : 0;
+	case FILES_MKDIR:
+		return mkdirat(place->dir, place->leaf, 0700) ? -errno : 0;
+	case FILES_UNLINK:
+		return unlinkat(place->dir, place->leaf, 0) ? -errno : 0;
+	case FILES_RENAME:
+		return place_rename(files, place, request->to);
+	case FILES_SET_TIME:
+		return utimensat(place->dir, place->leaf, times, AT_SYMLINK_NOFOLLOW) ? -errno : 0;
+	case FILES_SYNC:
+		return place_sync(place);
+	default:
+		return -EOPNOTSUPP;
+	}
+}
+
+int files_request_perform(struct keel_files *files, const struct files_request *request, struct files_reply *reply,
+			  int *fd)
+{
+	KEEL_CLEANUP(place_exit) struct place place = { .dir = -1, .leaf = "" };
+	int r = request_is_allowed(files, request) ? place_find(files, request->name, &place) : -EPERM;
+
+	if (!r)
+		r = place_perform(files, &place, request, reply, fd);
+	if (!r)
+		files->created = true;
+	return r;
+}
