@@ -29,7 +29,7 @@ ADMIN_RUN(admin_backup)
 	keel_files_init(&files, path, KEEL_FILES_UPDATE, admin->channel ? *admin->channel : -1);
 	ret = backup_write(admin->store, &job, error);
 	if (ret == -ENODATA && !error->len)
-		return admin_say(error, ret, "cannot back up: " ADMIN_INCOMPLETE);
+		return admin_say(error, ret, "cannot back up");
 	if (ret)
 		return ret;
 	*result = job_result(&job);

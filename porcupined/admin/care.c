@@ -52,7 +52,7 @@ ADMIN_RUN(admin_compact)
 	if (ret == -EBUSY)
 		return admin_say(error, ret, "cannot compact while a backup is running");
 	if (ret == -ENODATA)
-		return admin_say(error, ret, "cannot compact: " ADMIN_INCOMPLETE);
+		return admin_say(error, ret, "cannot compact");
 	if (ret)
 		return admin_say(error, ret, ret == -ECANCELED ? "cancelled" : "compact: %s", strerror(-ret));
 	*result = json_pack("{s:I}", "freed", (json_int_t)freed);

@@ -49,8 +49,6 @@ static int add(struct store *store, const char *domain, struct keel_buffer *erro
 		ret = add_postmaster(store, txn, domain);
 	if (!ret)
 		ret = store_commit_wait(store, &txn);
-	if (ret == -EROFS)
-		return admin_not_stored(store, ret, error);
 	return ret ? admin_say(error, ret, "domain %s: %s", domain, strerror(-ret)) : 0;
 }
 

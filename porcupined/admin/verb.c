@@ -60,6 +60,8 @@ int admin_say(struct keel_buffer *error, int ret, const char *format, ...)
 	va_start(ap, format);
 	keel_buffer_vprintf(error, format, ap);
 	va_end(ap);
+	if (ret == -ENODATA)
+		keel_buffer_puts(error, ": " ADMIN_INCOMPLETE);
 	return ret;
 }
 
@@ -109,19 +111,13 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 
-int admin_not_stored(const struct store *store, int ret, struct keel_buffer *error)
-{
-	size_t missing;
-
-	store_missing_segments(store, &missing);
-	return admin_say(error, ret, "not stored: %s", missing ? ADMIN_INCOMPLETE : strerror(-ret));
-}
-
 int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error)
 {
 	const int ret = store_commit_wait(admin->store, txn);
+	size_t missing;
 
-	return ret ? admin_not_stored(admin->store, ret, error) : 0;
+	store_missing_segments(admin->store, &missing);
+	return ret ? admin_say(error, ret, "not stored: %s", missing ? ADMIN_INCOMPLETE : strerror(-ret)) : 0;
 }
 
 bool admin_is_postmaster(const char *canonical)

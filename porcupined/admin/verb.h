@@ -17,7 +17,7 @@
 /* Verbs look first and change then: one at a time. */
 extern pthread_mutex_t admin_lock;
 
-/* Appends why and returns -ret. */
+/* Appends why and returns -ret. For -ENODATA it adds that the store is incomplete. */
 int admin_say(struct keel_buffer *error, int ret, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* A text member, or -EINVAL with error. */
 int admin_text(json_t *request, const char *name, const char **out, struct keel_buffer *error);
@@ -27,8 +27,6 @@ int admin_path(json_t *request, const char **out, struct keel_buffer *error);
 int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
 /* The account of that address, or error. */
 int admin_account(const struct admin *admin, const char *address, struct store_account *out, struct keel_buffer *error);
-/* Appends why a commit failed with ret, which is returned. */
-int admin_not_stored(const struct store *store, int ret, struct keel_buffer *error);
 int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error);
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);

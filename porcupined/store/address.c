@@ -48,6 +48,12 @@ int store_account_find(struct store *store, const char *address, struct store_ac
 	return r;
 }
 
+/* An incomplete store cannot tell that a name does not exist, and mail for it must not bounce. */
+static int absence_qualify(const struct store *store, int r)
+{
+	return r == -ENOENT && store->manifest.missing.len ? -ENODATA : r;
+}
+
 int store_domain_find(struct store *store, const char *domain)
 {
 	MDB_txn *txn = index_read(&store->index);
@@ -59,7 +65,7 @@ int store_domain_find(struct store *store, const char *domain)
 	r = *domain ? index_get(&store->index, txn, INDEX_DOMAIN, domain, strlen(domain), &lsn, sizeof(lsn), NULL, NULL)
 		    : -ENOENT;
 	index_read_end(&store->index, &txn);
-	return r;
+	return absence_qualify(store, r);
 }
 
 struct resolving {
@@ -128,7 +134,7 @@ int store_resolve(struct store *store, const char *address, struct store_id *out
 	index_read_end(&store->index, &txn);
 	if (!r)
 		*n = found.n;
-	return r;
+	return absence_qualify(store, r);
 }
 
 /* Walks a whole table; each() gets key and row, borrowed. */

@@ -21,6 +21,7 @@
 static struct fixture f;
 static struct image images[64];
 static size_t n_images;
+static struct image *oldest, *newest; /* by LSN: ids follow another order if the keeper made a spare early */
 static struct store_account anna;
 
 static const char *path_of(const char *name, char path[PATH_SIZE])
@@ -49,6 +50,13 @@ static void setup(void)
 	fixture_close(&f);
 	n_images = image_load(&f, images, KEEL_COUNT(images));
 	ck_assert_uint_ge(n_images, 4);
+	oldest = newest = images;
+	for (size_t i = 1; i < n_images; i++) {
+		if (images[i].trailer.min_lsn < oldest->trailer.min_lsn)
+			oldest = &images[i];
+		if (images[i].trailer.min_lsn > newest->trailer.min_lsn)
+			newest = &images[i];
+	}
 }
 
 static void teardown(void)
@@ -93,7 +101,7 @@ static void compact(int expected)
 /* Bits of _i: the last segment, not the first; truncated, not absent; the index is lost too. */
 START_TEST(a_missing_segment_can_come_back)
 {
-	const struct image *victim = &images[_i & 1 ? n_images - 1 : 0];
+	const struct image *victim = _i & 1 ? newest : oldest;
 	const uint64_t *missing;
 	size_t n;
 
@@ -107,6 +115,7 @@ START_TEST(a_missing_segment_can_come_back)
 		ck_assert_uint_eq(scrub().missing_segments, 1);
 		ck_assert_uint_eq(fixture_count(&f, &anna), MESSAGES - image_count(victim, 1, RECORD_ENTRY));
 		ck_assert_int_eq(deliver(), -EROFS);
+		ck_assert_int_eq(store_domain_find(f.store, "other.example"), -ENODATA);
 		compact(-ENODATA);
 		fixture_close(&f);
 	}
@@ -127,13 +136,13 @@ static int find_recovered(const struct store_account *account, void *arg)
 START_TEST(an_accepted_loss_takes_no_other_mail)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	const size_t left = MESSAGES - image_count(images, 1, RECORD_ENTRY);
+	const size_t left = MESSAGES - image_count(oldest, 1, RECORD_ENTRY);
 	struct store_account recovered;
 	char name[64];
 
-	snprintf(name, sizeof(name), "%s%s", _i == 1 ? "quarantine" : "aside", strrchr(images[0].path, '/'));
+	snprintf(name, sizeof(name), "%s%s", _i == 1 ? "quarantine" : "aside", strrchr(oldest->path, '/'));
 	ck_assert_int_eq(mkdir(PATH(_i == 1 ? "quarantine" : "aside"), 0700), 0);
-	ck_assert_int_eq(rename(images[0].path, PATH(name)), 0);
+	ck_assert_int_eq(rename(oldest->path, PATH(name)), 0);
 	if (_i == 0) {
 		fixture_open(&f);
 		ck_assert_int_eq(store_accept_loss(f.store), 0);
@@ -155,7 +164,7 @@ START_TEST(an_accepted_loss_takes_no_other_mail)
 	}
 	if (_i == 2)
 		return;
-	image_store(&images[0]);
+	image_store(oldest);
 	ck_assert_int_eq(store_open(f.path, &f.config, &error, &f.store), -EBADMSG);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "loss was accepted"));
 }
@@ -165,7 +174,7 @@ START_TEST(a_loss_renews_uidvalidity_once)
 {
 	uint32_t renewed;
 
-	ck_assert_int_eq(unlink(images[n_images - 1].path), 0);
+	ck_assert_int_eq(unlink(newest->path), 0);
 	fixture_open(&f);
 	ck_assert_int_eq(store_accept_loss(f.store), 0);
 	fixture_close(&f);
