@@ -4,7 +4,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check control main) \
 	$(patsubst %,porcupined/outbound/%.c,dispatch hosts outbound relay resolver settle) \
 	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
 	$(patsubst %,porcupined/node/%.c,metrics rules settings tls) \
-	$(patsubst %,porcupined/mail/%.c,maildrop quota)
+	$(patsubst %,porcupined/mail/%.c,local local_command mail maildrop quota)
 NODE_PARTS := admin transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/mail/local.h"
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
@@ -268,6 +269,8 @@ static int start_rest(struct node *node)
 	int ret = start_workers(node);
 
 	if (!ret)
+		ret = mail_local_new(node->store, node->workers, &node->mail);
+	if (!ret)
 		ret = limits_new(&node->limits);
 	if (!ret)
 		ret = maildrops_new(&node->maildrops);
@@ -416,6 +419,7 @@ static void on_end(struct keel_service *service, void *state)
 	}
 	/* Workers finish; their answers let go of readers; the store finishes; its answers let go of the rest. */
 	control_join(node);
+	mail_stop(node->mail);
 	keel_worker_pool_free(&node->workers);
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
@@ -437,6 +441,7 @@ static void on_end(struct keel_service *service, void *state)
 	rules_put(&node->rules);
 	login_cache_free(&node->logins);
 	maildrops_free(&node->maildrops);
+	mail_free(&node->mail);
 	limits_free(&node->limits);
 	listeners_free(node);
 	free(node);

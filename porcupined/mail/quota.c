@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/quota.h"
 
+#define ENTRY_OCTETS 256u /* about what a message takes in log and index beside its text */
+
 bool quota_full(struct store *store, const struct store_id *account, uint64_t quota, uint64_t size)
 {
 	struct store_usage usage;
@@ -14,4 +16,12 @@ bool quota_full(struct store *store, const struct store_id *account, uint64_t qu
 		return false;
 	usage.octets += arriving;
 	return usage.octets >= quota || size > quota - usage.octets;
+}
+
+bool quota_exceeded(struct store *store, const struct store_id *account, uint64_t quota, size_t n, uint64_t octets)
+{
+	struct store_usage usage;
+
+	return quota_full(store, account, quota, octets) ||
+	       (quota && !store_usage(store, account, &usage) && usage.messages + n > quota / ENTRY_OCTETS);
 }

@@ -8,5 +8,7 @@
 
 /* Would size octets more go over the quota (octets, 0 = none)? A mailbox that cannot be counted is not called full. */
 bool quota_full(struct store *store, const struct store_id *account, uint64_t quota, uint64_t size);
+/* Whether so many more messages, of so many octets together, are too much. Their number counts too, or copies of one octet would fill log and memory. */
+bool quota_exceeded(struct store *store, const struct store_id *account, uint64_t quota, size_t n, uint64_t octets);
 
 #endif

@@ -19,6 +19,7 @@ struct evhttp;
 struct limits;
 struct listener;
 struct loop;
+struct mail;
 struct maildrops;
 struct outbound;
 
@@ -28,6 +29,7 @@ struct node {
 	struct event_base *base;              /* of the main thread */
 	struct keel_post_box *box;            /* to the main thread */
 	struct store *store;
+	struct mail *mail;
 	struct store_account queue; /* whose INBOX holds mail for other domains */
 	struct outbound *outbound;  /* which sends it */
 	struct keel_worker_pool *workers;

@@ -10,8 +10,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
-#define ENTRY_OCTETS 256u /* about what a message takes in log and index beside its text */
-#define AT_ONCE 20000u    /* messages that one transaction copies or moves */
+#define AT_ONCE 20000u                                     /* messages that one transaction copies or moves */
 
 _Static_assert((int)IMAP_STORE_TAKE == (int)STORE_TAKE && (int)IMAP_STORE_ADD == (int)STORE_ADD, "the same order");
 _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MODIFIED == (int)STORE_MODIFIED,
@@ -137,16 +136,6 @@ static int quota(void *arg, uint64_t *used, uint64_t *limit)
 	return 0;
 }
 
-/* Whether so many more messages, of so many octets together, are too much. Their number counts too, or copies of one octet would fill log and memory. */
-static bool is_over_quota(struct mailstore *m, size_t n, uint64_t octets)
-{
-	struct store_usage usage;
-
-	return quota_full(m->store, &m->account.id, m->quota, octets) ||
-	       (m->quota && !store_usage(m->store, &m->account.id, &usage) &&
-		usage.messages + n > m->quota / ENTRY_OCTETS);
-}
-
 /* ---- copying and moving -------------------------------------------------------------------------------------- */
 
 /* One transaction: all or none. reports: room for n. */
@@ -198,7 +187,7 @@ static int copy(void *arg, const struct imap_message *messages, size_t n, const 
 		ret = store_message_find(m->store, &m->watch.mailbox, messages[i].key, &list[i]);
 		octets += ret ? 0 : list[i].size;
 	}
-	if (!ret && !move && is_over_quota(m, n, octets))
+	if (!ret && !move && quota_exceeded(m->store, &m->account.id, m->quota, n, octets))
 		ret = -EDQUOT;
 	return ret ? ret : copy_all(m, list, n, &id, move, uids);
 }
@@ -468,7 +457,8 @@ static int body_begin(void *arg, uint64_t octets)
 	body_drop(m);
 	if (ret)
 		return ret;
-	return is_over_quota(m, 1, octets) ? -EDQUOT : store_body_new(m->store, &m->body);
+	return quota_exceeded(m->store, &m->account.id, m->quota, 1, octets) ? -EDQUOT
+									     : store_body_new(m->store, &m->body);
 }
 
 static int body_data(void *arg, const uint8_t *data, size_t n)

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a backend of the mail interface implements. Callers of the interface include only mail.h. */
+#ifndef PORCUPINED_MAIL_BACKEND_H
+#define PORCUPINED_MAIL_BACKEND_H
+
+#include <limits.h>
+
+#include "porcupined/mail/mail.h"
+
+/* Returned by start() for a call that ends later. No visitor returns this value. */
+#define MAIL_STARTED INT_MIN
+
+struct mail_backend {
+	/*
+	 * Starts a call; call->op gives the type of the request that begins with it. Returns 0 (done), -ETIMEDOUT
+	 * (unknown), another error (refused), or MAIL_STARTED, after which the backend calls mail_call_end() exactly once.
+	 * It may block only if mail_call_blocks(), and never returns MAIL_STARTED for a nowait call.
+	 */
+	int (*start)(struct mail *mail, struct mail_call *call);
+
+	/* These follow the functions of mail.h. The interface passes only open objects to close and release. */
+	int (*writable)(struct mail *mail);
+	int (*body_open)(struct mail *mail, void **spool);
+	int (*body_append)(void *spool, const void *data, size_t n);
+	void (*body_close)(void *spool);
+	void (*read_close)(struct mail *mail, struct mail_read *request);
+	void (*unwatch)(struct mail *mail, struct mail_watch *request);
+	void (*unlock)(struct mail *mail, struct mail_lock *request);
+	void (*stop)(struct mail *mail);
+	void (*free)(struct mail *mail);
+};
+
+/* The first member of a backend's state. */
+struct mail {
+	const struct mail_backend *backend;
+};
+
+static inline bool mail_call_blocks(const struct mail_call *call)
+{
+	return !call->box && !call->nowait;
+}
+
+/* Ends a started call, from any thread. error is as for start(). The backend must not touch the request afterwards. */
+void mail_call_end(struct mail_call *call, int error);
+/* The same on the thread of call->box, outside start(): runs done() before it returns. */
+void mail_call_end_here(struct mail_call *call, int error);
+
+#endif

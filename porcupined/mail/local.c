@@ -1,0 +1,360 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The local backend. Index look-ups and reads from the page cache end at once. Direct commands go to the store's commit
+ * thread. Everything else that waits for the disk runs on a worker, or on the caller's thread if the call blocks.
+ */
+#include "porcupined/mail/local.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/mail/backend.h"
+#include "porcupined/mail/local_command.h"
+#include "porcupined/mail/maildrop.h"
+#include "porcupined/mail/quota.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define INLINE_BODY_MAX (512u << 10) /* bytes that an event loop hashes itself, in about a millisecond */
+#define LOCAL_WOULD_BLOCK (MAIL_STARTED + 1)
+
+struct local {
+	struct mail mail;
+	struct store *store;
+	struct maildrops *maildrops;
+	struct keel_worker_pool *workers;
+	pthread_mutex_t workers_lock; /* keeps jobs away from a pool that is being freed */
+	atomic_bool stopped;
+};
+
+struct local_watch {
+	struct store_watch watch;
+	struct mail_watch *request;
+};
+
+static struct local *local_of(struct mail *mail)
+{
+	return (struct local *)(void *)mail;
+}
+
+static struct mail_call *call_of_job(struct keel_worker_job *job)
+{
+	return (struct mail_call *)(void *)((char *)job - offsetof(struct mail_call, job));
+}
+
+/* ---- operations ---- */
+
+static int local_resolve(struct store *store, struct mail_resolve *request)
+{
+	const char *at = strrchr(request->address, '@');
+	uint64_t quotas[STORE_TARGETS_MAX];
+	size_t n = STORE_TARGETS_MAX;
+	int ret = *request->address ? store_domain_find(store, at ? at + 1 : request->address) : -ENOENT;
+
+	if (ret && ret != -ENOENT)
+		return ret;
+	request->local = !ret;
+	ret = at ? store_resolve(store, request->address, request->accounts, request->buckets, quotas, &n) : -ENOENT;
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	request->n = n;
+	for (size_t i = 0; i < n && request->check_quota && !request->full; i++)
+		request->full = quota_full(store, &request->accounts[i], quotas[i] ? quotas[i] : request->default_quota,
+					   request->size);
+	return 0;
+}
+
+static int local_usage(struct store *store, struct mail_usage *request)
+{
+	const struct store_id *account = &request->account->id;
+
+	request->full = quota_exceeded(store, account, request->quota, request->more.messages, request->more.octets);
+	return store_usage(store, account, &request->used);
+}
+
+static int local_list(struct store *store, struct mail_list *request, bool may_block)
+{
+	const struct store_id *account = &request->account->id;
+
+	if (request->kind == MAIL_LIST_KEYWORDS)
+		return store_keywords(store, account, request->keywords);
+	if (request->kind == MAIL_LIST_MESSAGE) {
+		const struct store_id mailbox = request->messages->mailbox;
+
+		return store_message_find(store, &mailbox, request->messages->lsn, request->messages);
+	}
+	if (!may_block)
+		return LOCAL_WOULD_BLOCK;
+	if (request->kind == MAIL_LIST_MAILBOXES)
+		return store_each_mailbox(store, account, request->each_mailbox, request->arg);
+	if (request->kind == MAIL_LIST_SUBSCRIPTIONS)
+		return store_each_subscription(store, account, request->each_name, request->arg);
+	return store_mailbox_list(store, &request->mailbox, &request->messages, &request->n);
+}
+
+static int local_read_open(struct store *store, struct mail_read *request)
+{
+	const struct store_message message = { .mailbox = request->mailbox, .lsn = request->lsn };
+	struct store_reader *reader;
+	const int ret = store_reader_open(store, &message, &reader);
+
+	if (ret)
+		return ret;
+	request->reader = reader;
+	request->return_path = store_reader_return_path(reader);
+	request->delivered_to = store_reader_delivered_to(reader);
+	return 0;
+}
+
+static int local_read_next(struct mail_read *request, bool may_block)
+{
+	const ssize_t n = store_reader_next(request->reader, may_block, &request->data);
+
+	if (n < 0)
+		return n == -EAGAIN && !may_block ? LOCAL_WOULD_BLOCK : (int)n;
+	request->len = (size_t)n;
+	return 0;
+}
+
+static void local_read_close(struct mail *mail, struct mail_read *request)
+{
+	struct store_reader *reader = request->reader;
+
+	store_reader_free(&reader);
+}
+
+static void local_watch_notify(struct store_watch *watch, enum store_event event, const struct store_message *message)
+{
+	struct mail_watch *request = ((struct local_watch *)(void *)watch)->request;
+
+	request->notify(request, event, message);
+}
+
+static int local_watch(struct store *store, struct mail_watch *request)
+{
+	struct local_watch *watch = malloc(sizeof(*watch));
+
+	if (!watch)
+		return -ENOMEM;
+	*watch = (struct local_watch){ { .mailbox = request->mailbox, .tell = local_watch_notify }, request };
+	request->subscription = watch;
+	store_watch(store, &watch->watch);
+	return 0;
+}
+
+static void local_unwatch(struct mail *mail, struct mail_watch *request)
+{
+	struct local_watch *watch = request->subscription;
+
+	store_unwatch(local_of(mail)->store, &watch->watch);
+	free(watch);
+}
+
+static int local_lock(struct local *local, struct mail_lock *request)
+{
+	const int ret = maildrop_lock(local->maildrops, request->account->id.octet);
+
+	request->held = !ret;
+	return ret;
+}
+
+static void local_unlock(struct mail *mail, struct mail_lock *request)
+{
+	maildrop_unlock(local_of(mail)->maildrops, request->account->id.octet);
+}
+
+/* Performs a call on this thread. Returns its error, or LOCAL_WOULD_BLOCK. */
+static int local_perform(struct local *local, struct mail_call *call, bool may_block)
+{
+	struct store *store = local->store;
+	void *request = call;
+
+	switch (call->op) {
+	case MAIL_OP_RESOLVE:
+		return local_resolve(store, request);
+	case MAIL_OP_ACCOUNT: {
+		const struct mail_account *find = request;
+
+		return store_account_find(store, find->address, find->account);
+	}
+	case MAIL_OP_USAGE:
+		return local_usage(store, request);
+	case MAIL_OP_SUBMIT:
+		return may_block ? local_command_run(store, request) : LOCAL_WOULD_BLOCK;
+	case MAIL_OP_LIST:
+		return local_list(store, request, may_block);
+	case MAIL_OP_READ_OPEN:
+		return local_read_open(store, request);
+	case MAIL_OP_READ_NEXT:
+		return local_read_next(request, may_block);
+	case MAIL_OP_WATCH:
+		return local_watch(store, request);
+	case MAIL_OP_LOCK:
+		return local_lock(local, request);
+	}
+	return -EINVAL;
+}
+
+/* ---- calls that end later ---- */
+
+static bool call_is_direct(const struct mail_call *call)
+{
+	return call->op == MAIL_OP_SUBMIT && local_command_is_direct((const void *)call);
+}
+
+static void local_committed(void *call, int error)
+{
+	mail_call_end(call, error);
+}
+
+static void local_job_run(struct keel_worker_job *job)
+{
+	struct mail_call *call = call_of_job(job);
+	struct local *local = local_of(call->mail);
+	struct store_txn *txn = NULL;
+
+	if (mail_now() > call->deadline)
+		call->error = -EAGAIN;
+	else if (call_is_direct(call))
+		call->error = local_command_build(local->store, (void *)call, &txn);
+	else
+		call->error = local_perform(local, call, true);
+	call->state = txn;
+}
+
+/* The commit starts here and not on the worker, because the pool uses the job until this function runs. */
+static void local_job_done(struct keel_worker_job *job)
+{
+	struct mail_call *call = call_of_job(job);
+	struct store_txn *txn = call->state;
+
+	if (txn)
+		store_commit(local_of(call->mail)->store, &txn, local_committed, call);
+	else
+		mail_call_end_here(call, call->error);
+}
+
+static int local_job_submit(struct local *local, struct mail_call *call)
+{
+	bool stopped;
+
+	call->job = (struct keel_worker_job){ .run = local_job_run, .done = local_job_done, .back = call->box };
+	pthread_mutex_lock(&local->workers_lock);
+	stopped = local->stopped;
+	if (!stopped)
+		keel_worker_submit(local->workers, KEEL_WORKER_QUICK, &call->job);
+	pthread_mutex_unlock(&local->workers_lock);
+	return stopped ? -ECANCELED : MAIL_STARTED;
+}
+
+static int local_commit_start(struct local *local, struct mail_submit *request)
+{
+	struct store_txn *txn;
+	int ret;
+
+	if (request->body && request->body->size > INLINE_BODY_MAX)
+		return local_job_submit(local, &request->call);
+	ret = local_command_build(local->store, request, &txn);
+	if (ret)
+		return ret;
+	store_commit(local->store, &txn, local_committed, &request->call);
+	return MAIL_STARTED;
+}
+
+static int local_start(struct mail *mail, struct mail_call *call)
+{
+	struct local *local = local_of(mail);
+	int ret;
+
+	if (local->stopped)
+		return -ECANCELED;
+	ret = local_perform(local, call, mail_call_blocks(call));
+	if (ret != LOCAL_WOULD_BLOCK)
+		return ret;
+	if (call->nowait)
+		return -EAGAIN;
+	return call_is_direct(call) ? local_commit_start(local, (void *)call) : local_job_submit(local, call);
+}
+
+/* ---- bodies and lifetime ---- */
+
+static int local_writable(struct mail *mail)
+{
+	return store_writable(local_of(mail)->store);
+}
+
+static int local_body_open(struct mail *mail, void **spool)
+{
+	struct store_body *body;
+	const int ret = store_body_new(local_of(mail)->store, &body);
+
+	if (!ret)
+		*spool = body;
+	return ret;
+}
+
+static int local_body_append(void *spool, const void *data, size_t n)
+{
+	return store_body_append(spool, data, n);
+}
+
+static void local_body_close(void *spool)
+{
+	struct store_body *body = spool;
+
+	store_body_free(&body);
+}
+
+const struct keel_metric *mail_metrics(size_t *n)
+{
+	return store_metrics(n);
+}
+
+static void local_stop(struct mail *mail)
+{
+	struct local *local = local_of(mail);
+
+	pthread_mutex_lock(&local->workers_lock);
+	local->stopped = true;
+	pthread_mutex_unlock(&local->workers_lock);
+}
+
+static void local_free(struct mail *mail)
+{
+	struct local *local = local_of(mail);
+
+	maildrops_free(&local->maildrops);
+	pthread_mutex_destroy(&local->workers_lock);
+	free(local);
+}
+
+int mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out)
+{
+	static const struct mail_backend backend = {
+		.start = local_start,
+		.writable = local_writable,
+		.body_open = local_body_open,
+		.body_append = local_body_append,
+		.body_close = local_body_close,
+		.read_close = local_read_close,
+		.unwatch = local_unwatch,
+		.unlock = local_unlock,
+		.stop = local_stop,
+		.free = local_free,
+	};
+	struct local *local = calloc(1, sizeof(*local));
+
+	if (!local || maildrops_new(&local->maildrops)) {
+		free(local);
+		return -ENOMEM;
+	}
+	local->mail.backend = &backend;
+	local->store = store;
+	local->workers = workers;
+	pthread_mutex_init(&local->workers_lock, NULL);
+	*out = &local->mail;
+	return 0;
+}

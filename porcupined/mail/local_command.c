@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/mail/local_command.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "porcupined/mail/quota.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define COPY_BATCH 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
+
+struct commit_waiter {
+	sem_t ended;
+	int error;
+};
+
+static void commit_ended(void *arg, int error)
+{
+	struct commit_waiter *waiter = arg;
+
+	waiter->error = error;
+	sem_post(&waiter->ended);
+}
+
+/* Commits *txn unless building it failed with error; frees it either way. */
+static int txn_finish(struct store *store, struct store_txn **txn, int error)
+{
+	struct commit_waiter waiter;
+
+	if (error) {
+		store_txn_free(txn);
+		return error;
+	}
+	sem_init(&waiter.ended, 0, 0);
+	store_commit(store, txn, commit_ended, &waiter);
+	while (sem_wait(&waiter.ended) && errno == EINTR)
+		;
+	sem_destroy(&waiter.ended);
+	if (waiter.error)
+		return waiter.error;
+	/* A change that is durable but not visible is neither done nor refused. */
+	return store_barrier(store) ? -ETIMEDOUT : 0;
+}
+
+/* ---- direct commands ---- */
+
+bool local_command_is_direct(const struct mail_submit *request)
+{
+	return request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE || request->command == MAIL_MARK;
+}
+
+/* Starts from the stored flags, which may be newer than the caller's. */
+static int message_mark(struct store *store, struct store_txn *txn, const struct mail_submit *request,
+			const struct store_message *message)
+{
+	struct store_message stored;
+	const int ret = store_message_find(store, &message->mailbox, message->lsn, &stored);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return store_txn_flags(txn, request->account, &stored, stored.flags | request->flags);
+}
+
+int local_command_build(struct store *store, struct mail_submit *request, struct store_txn **txn)
+{
+	int ret = request->n_messages > MAIL_MESSAGES_MAX ? -E2BIG : 0;
+
+	*txn = NULL;
+	if (!ret)
+		ret = store_txn_new(store, txn);
+	if (!ret && request->body) {
+		struct store_body *body = keel_take(request->body->spool);
+
+		ret = store_txn_deliver(*txn, &body, request->deliveries, request->n_deliveries);
+		if (request->reports)
+			store_txn_report(*txn, request->reports, request->n_deliveries);
+	}
+	for (size_t i = 0; !ret && i < request->n_messages; i++)
+		ret = request->command == MAIL_MARK ? message_mark(store, *txn, request, &request->messages[i])
+						    : store_txn_expunge(*txn, request->account, &request->messages[i]);
+	if (ret)
+		store_txn_free(txn);
+	return ret;
+}
+
+/* ---- copy and move ---- */
+
+static int messages_copy_batch(struct store *store, const struct mail_submit *request, size_t first, size_t n)
+{
+	const struct store_message *messages = request->messages + first;
+	struct store_txn *txn;
+	int ret = store_txn_new(store, &txn);
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; !ret && i < n; i++)
+		ret = store_txn_copy(txn, request->account, &messages[i], &request->mailbox, messages[i].flags);
+	for (size_t i = 0; !ret && i < n && request->command == MAIL_MOVE; i++)
+		ret = store_txn_expunge(txn, request->account, &messages[i]);
+	if (request->reports)
+		store_txn_report(txn, request->reports + first, n);
+	return txn_finish(store, &txn, ret);
+}
+
+static int messages_copy(struct store *store, struct mail_submit *request)
+{
+	const size_t n = request->n_messages;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		struct store_message *message = &request->messages[i];
+		const struct store_id mailbox = message->mailbox;
+		const int ret = store_message_find(store, &mailbox, message->lsn, message);
+
+		if (ret)
+			return ret;
+		bytes += message->size;
+	}
+	if (request->command == MAIL_COPY && quota_exceeded(store, &request->account->id, request->quota, n, bytes))
+		return -EDQUOT;
+	/* Batches go in order, so that the UIDs of the copies rise. */
+	for (size_t first = 0; first < n; first += COPY_BATCH) {
+		const int ret =
+			messages_copy_batch(store, request, first, n - first < COPY_BATCH ? n - first : COPY_BATCH);
+
+		/* Earlier batches stay, so a later failure is not a refusal. */
+		if (ret)
+			return first ? -ETIMEDOUT : ret;
+	}
+	return 0;
+}
+
+/* ---- mailboxes ---- */
+
+static int mailbox_create(struct store *store, struct mail_submit *request)
+{
+	struct store_mailbox mailbox = { 0 };
+	struct store_txn *txn;
+	int ret;
+
+	if (snprintf(mailbox.name, sizeof(mailbox.name), "%s", request->name) >= (int)sizeof(mailbox.name))
+		return -ENAMETOOLONG;
+	ret = store_txn_new(store, &txn);
+	if (ret)
+		return ret;
+	ret = store_txn_mailbox(txn, request->account, &mailbox);
+	request->mailbox = mailbox.id;
+	return txn_finish(store, &txn, ret);
+}
+
+struct rename {
+	const struct mail_submit *request;
+	struct store_txn *txn;
+	bool found;
+};
+
+static int mailbox_rename_one(const struct store_mailbox *mailbox, void *arg)
+{
+	struct rename *rename = arg;
+	const struct mail_submit *request = rename->request;
+	const size_t len = strlen(request->name);
+	struct store_mailbox renamed = *mailbox;
+
+	if (strncmp(mailbox->name, request->name, len) != 0 ||
+	    (mailbox->name[len] && mailbox->name[len] != MAIL_DELIMITER))
+		return 0;
+	if (snprintf(renamed.name, sizeof(renamed.name), "%s%s", request->new_name, mailbox->name + len) >=
+	    (int)sizeof(renamed.name))
+		return -ENAMETOOLONG;
+	rename->found = true;
+	return store_txn_mailbox(rename->txn, request->account, &renamed);
+}
+
+static int mailbox_rename(struct store *store, const struct mail_submit *request)
+{
+	struct rename rename = { .request = request };
+	int ret = store_txn_new(store, &rename.txn);
+
+	if (ret)
+		return ret;
+	ret = store_each_mailbox(store, &request->account->id, mailbox_rename_one, &rename);
+	return txn_finish(store, &rename.txn, ret || rename.found ? ret : -ENOENT);
+}
+
+static int mailbox_remove(struct store *store, const struct mail_submit *request)
+{
+	struct store_txn *txn;
+	const int ret = store_txn_new(store, &txn);
+
+	return ret ? ret : txn_finish(store, &txn, store_txn_mailbox_remove(txn, request->account, &request->mailbox));
+}
+
+/* ---- subscriptions, keywords and accounts ---- */
+
+struct subscription_count {
+	const char *except;
+	size_t n;
+};
+
+static int subscription_count_one(const char *name, void *arg)
+{
+	struct subscription_count *count = arg;
+
+	return strcmp(name, count->except) != 0 && ++count->n == STORE_MAILBOXES ? -EMLINK : 0;
+}
+
+static int subscription_set(struct store *store, const struct mail_submit *request, bool on)
+{
+	struct subscription_count count = { .except = request->name };
+	struct store_txn *txn;
+	int ret = on ? store_each_subscription(store, &request->account->id, subscription_count_one, &count) : 0;
+
+	if (!ret)
+		ret = store_txn_new(store, &txn);
+	return ret ? ret : txn_finish(store, &txn, store_txn_subscribe(txn, request->account, request->name, on));
+}
+
+/* Returns -EEXIST if another session took the name or the free index first. */
+static int keyword_try(struct store *store, struct mail_submit *request)
+{
+	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
+	struct store_txn *txn;
+	int ret = store_keywords(store, &request->account->id, names);
+
+	if (ret)
+		return ret;
+	request->keyword = STORE_KEYWORDS;
+	for (unsigned i = 0; i < STORE_KEYWORDS; i++) {
+		if (!strcasecmp(names[i], request->name)) {
+			request->keyword = i;
+			return 0;
+		}
+		if (!*names[i] && request->keyword == STORE_KEYWORDS)
+			request->keyword = i;
+	}
+	if (request->keyword == STORE_KEYWORDS)
+		return -ENOSPC;
+	ret = store_txn_new(store, &txn);
+	if (ret)
+		return ret;
+	return txn_finish(store, &txn, store_txn_keyword(txn, request->account, request->keyword, request->name));
+}
+
+static int keyword_add(struct store *store, struct mail_submit *request)
+{
+	int ret;
+
+	do {
+		ret = keyword_try(store, request);
+	} while (ret == -EEXIST);
+	return ret;
+}
+
+static int account_create(struct store *store, const struct mail_submit *request)
+{
+	struct store_account account = *request->account;
+	struct store_txn *txn;
+	const int ret = store_txn_new(store, &txn);
+
+	return ret ? ret : txn_finish(store, &txn, store_txn_account(txn, &account));
+}
+
+int local_command_run(struct store *store, struct mail_submit *request)
+{
+	struct store_txn *txn;
+
+	switch (request->command) {
+	case MAIL_DELIVER:
+	case MAIL_EXPUNGE:
+	case MAIL_MARK:
+		return txn_finish(store, &txn, local_command_build(store, request, &txn));
+	case MAIL_FLAGS:
+		return store_change_flags(store, request->account, request->messages, request->n_messages, request->how,
+					  request->flags, request->unchanged_since, request->outcomes);
+	case MAIL_PURGE:
+		return store_expunge_flagged(store, request->account, request->messages, request->n_messages,
+					     request->flags);
+	case MAIL_COPY:
+	case MAIL_MOVE:
+		return messages_copy(store, request);
+	case MAIL_MAILBOX_CREATE:
+		return mailbox_create(store, request);
+	case MAIL_MAILBOX_RENAME:
+		return mailbox_rename(store, request);
+	case MAIL_MAILBOX_REMOVE:
+		return mailbox_remove(store, request);
+	case MAIL_SUBSCRIBE:
+	case MAIL_UNSUBSCRIBE:
+		return subscription_set(store, request, request->command == MAIL_SUBSCRIBE);
+	case MAIL_KEYWORD:
+		return keyword_add(store, request);
+	case MAIL_ACCOUNT_CREATE:
+		return account_create(store, request);
+	}
+	return -EINVAL;
+}

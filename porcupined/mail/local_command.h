@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The commands of the mail interface as transactions of a store. Private to the local backend. */
+#ifndef PORCUPINED_MAIL_LOCAL_COMMAND_H
+#define PORCUPINED_MAIL_LOCAL_COMMAND_H
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/store/store.h"
+
+/* Whether the command is one transaction that can be built without waiting for the disk. */
+bool local_command_is_direct(const struct mail_submit *request);
+/* Builds the transaction of a direct command, and hashes its body. Returns 0, or -errno with *txn NULL. */
+int local_command_build(struct store *store, struct mail_submit *request, struct store_txn **txn);
+/* Runs any command and waits until its effect is visible. Returns 0, -ETIMEDOUT (unknown) or another error. */
+int local_command_run(struct store *store, struct mail_submit *request);
+
+#endif

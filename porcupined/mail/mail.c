@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The part of the mail interface that all backends share: buckets, deadlines, outcomes and the three calling modes. */
+#include "porcupined/mail/mail.h"
+
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/mail/backend.h"
+#include "tools/lib/keel/cleanup.h"
+
+uint64_t mail_now(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static enum mail_outcome mail_call_set_result(struct mail_call *call, int error)
+{
+	call->error = error;
+	call->outcome = !error ? MAIL_DONE : error == -ETIMEDOUT ? MAIL_UNKNOWN : MAIL_REFUSED;
+	return call->outcome;
+}
+
+static void mail_call_posted(struct keel_post *post)
+{
+	struct mail_call *call = (struct mail_call *)(void *)((char *)post - offsetof(struct mail_call, post));
+
+	call->done(call);
+}
+
+void mail_call_end(struct mail_call *call, int error)
+{
+	mail_call_set_result(call, error);
+	if (!call->box) {
+		sem_post(call->waiter);
+		return;
+	}
+	call->post.run = mail_call_posted;
+	keel_post_send(call->box, &call->post);
+}
+
+void mail_call_end_here(struct mail_call *call, int error)
+{
+	mail_call_set_result(call, error);
+	call->done(call);
+}
+
+static enum mail_outcome mail_call_wait(struct mail_call *call)
+{
+	sem_t waiter;
+	int ret;
+
+	sem_init(&waiter, 0, 0);
+	call->waiter = &waiter;
+	ret = call->mail->backend->start(call->mail, call);
+	if (ret != MAIL_STARTED)
+		mail_call_set_result(call, ret);
+	while (ret == MAIL_STARTED && sem_wait(&waiter) && errno == EINTR)
+		;
+	call->waiter = NULL;
+	sem_destroy(&waiter);
+	return call->outcome;
+}
+
+static enum mail_outcome mail_call_start(struct mail *mail, struct mail_call *call, enum mail_op op, uint16_t bucket)
+{
+	int ret;
+
+	call->mail = mail;
+	call->op = op;
+	call->bucket = bucket;
+	call->deadline = mail_now() + (call->timeout_ms ? call->timeout_ms : MAIL_TIMEOUT_MS);
+	call->outcome = MAIL_PENDING;
+	if (mail_call_blocks(call))
+		return mail_call_wait(call);
+	ret = mail->backend->start(mail, call);
+	return ret == MAIL_STARTED ? MAIL_PENDING : mail_call_set_result(call, ret);
+}
+
+enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
+{
+	request->local = request->full = false;
+	request->n = 0;
+	return mail_call_start(mail, &request->call, MAIL_OP_RESOLVE, address_bucket(request->address));
+}
+
+enum mail_outcome mail_account(struct mail *mail, struct mail_account *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_ACCOUNT, address_bucket(request->address));
+}
+
+enum mail_outcome mail_usage(struct mail *mail, struct mail_usage *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_USAGE, request->account->bucket);
+}
+
+int mail_writable(struct mail *mail)
+{
+	return mail->backend->writable(mail);
+}
+
+int mail_body_open(struct mail *mail, struct mail_body *body)
+{
+	*body = (struct mail_body){ .mail = mail };
+	return mail->backend->body_open(mail, &body->spool);
+}
+
+int mail_body_append(struct mail_body *body, const void *data, size_t n)
+{
+	const int ret = body->mail->backend->body_append(body->spool, data, n);
+
+	if (!ret)
+		body->size += n;
+	return ret;
+}
+
+void mail_body_close(struct mail_body *body)
+{
+	if (body->spool)
+		body->mail->backend->body_close(keel_take(body->spool));
+}
+
+enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_SUBMIT,
+			       request->account ? request->account->bucket : request->deliveries[0].bucket);
+}
+
+enum mail_outcome mail_list(struct mail *mail, struct mail_list *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_LIST, request->account->bucket);
+}
+
+enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)
+{
+	request->len = 0;
+	return mail_call_start(mail, &request->call, MAIL_OP_READ_OPEN, request->account->bucket);
+}
+
+enum mail_outcome mail_read_next(struct mail_read *request)
+{
+	request->len = 0;
+	return mail_call_start(request->call.mail, &request->call, MAIL_OP_READ_NEXT, request->call.bucket);
+}
+
+void mail_read_close(struct mail_read *request)
+{
+	if (request->reader)
+		request->call.mail->backend->read_close(request->call.mail, request);
+	request->reader = NULL;
+}
+
+enum mail_outcome mail_watch(struct mail *mail, struct mail_watch *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_WATCH, request->account->bucket);
+}
+
+void mail_unwatch(struct mail_watch *request)
+{
+	if (request->subscription)
+		request->call.mail->backend->unwatch(request->call.mail, request);
+	request->subscription = NULL;
+}
+
+enum mail_outcome mail_lock(struct mail *mail, struct mail_lock *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_LOCK, request->account->bucket);
+}
+
+void mail_unlock(struct mail_lock *request)
+{
+	if (request->held)
+		request->call.mail->backend->unlock(request->call.mail, request);
+	request->held = false;
+}
+
+void mail_stop(struct mail *mail)
+{
+	if (mail)
+		mail->backend->stop(mail);
+}
+
+void mail_free(struct mail **mail)
+{
+	struct mail *taken = keel_take(*mail);
+
+	if (taken)
+		taken->backend->free(taken);
+}

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The mail interface: the only way from the protocol servers and the outbound queue to accounts and messages. It is
+ * asynchronous, so that a backend can serve a call from another node. See Documentation/design/mail-interface.md.
+ *
+ * Every request begins with a struct mail_call. The request, and all memory that it points to, must stay valid and
+ * unchanged until the call has ended. All functions are thread-safe; a request belongs to one thread at a time.
+ */
+#ifndef PORCUPINED_MAIL_MAIL_H
+#define PORCUPINED_MAIL_MAIL_H
+
+#include <semaphore.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "porcupined/store/types.h"
+#include "tools/lib/keel/post.h"
+#include "tools/lib/keel/worker.h"
+
+struct keel_metric;
+struct mail;
+
+/* ---- calls ---- */
+
+#define MAIL_TIMEOUT_MS 60000
+
+enum mail_outcome {
+	MAIL_DONE,    /* error is 0; a change is durable */
+	MAIL_REFUSED, /* error gives the cause; the call had no effect */
+	MAIL_UNKNOWN, /* error is -ETIMEDOUT; a change may have happened, or may still happen */
+	MAIL_PENDING, /* not ended yet: done() follows */
+};
+
+enum mail_op {
+	MAIL_OP_RESOLVE,
+	MAIL_OP_ACCOUNT,
+	MAIL_OP_USAGE,
+	MAIL_OP_SUBMIT,
+	MAIL_OP_LIST,
+	MAIL_OP_READ_OPEN,
+	MAIL_OP_READ_NEXT,
+	MAIL_OP_WATCH,
+	MAIL_OP_LOCK,
+};
+
+struct mail_call {
+	/*
+	 * Set by the caller, to select one of three modes:
+	 * - box and done: a call that cannot end at once returns MAIL_PENDING, and done() runs later on the thread of
+	 *   box. done() does not run for a call that ends at once.
+	 * - nowait: a call that cannot end at once is refused with -EAGAIN.
+	 * - neither: the calling thread blocks until the call has ended.
+	 */
+	struct keel_post_box *box;
+	void (*done)(struct mail_call *call);
+	bool nowait;
+	uint32_t timeout_ms; /* 0 selects MAIL_TIMEOUT_MS */
+
+	/* Set when the call starts. */
+	struct mail *mail;
+	enum mail_op op;
+	uint16_t bucket;   /* of the address or account: selects the shard */
+	uint64_t deadline; /* on the clock of mail_now() */
+
+	/* Set when the call ends. */
+	enum mail_outcome outcome;
+	int error;
+
+	/* Private to the interface and its backend. */
+	sem_t *waiter;
+	struct keel_post post;
+	struct keel_worker_job job;
+	void *state;
+};
+
+/* Monotonic milliseconds. */
+uint64_t mail_now(void);
+
+/* ---- resolve ---- */
+
+struct mail_resolve {
+	struct mail_call call;
+	char address[STORE_ADDRESS_MAX]; /* canonical; a bare domain asks only whether it is local */
+	bool check_quota;
+	uint64_t size;          /* with check_quota: bytes about to be delivered */
+	uint64_t default_quota; /* with check_quota: for accounts without their own; 0 is unlimited */
+
+	bool local; /* the domain is local */
+	bool full;  /* with check_quota: at least one account has no room */
+	size_t n;   /* 0: no such address */
+	struct store_id accounts[STORE_TARGETS_MAX];
+	uint16_t buckets[STORE_TARGETS_MAX];
+};
+
+/* Finds the accounts that receive mail for an address, each once. Errors: -ELOOP, -E2BIG (aliases). */
+enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request);
+
+/* ---- account ---- */
+
+struct mail_account {
+	struct mail_call call;
+	const char *address; /* canonical */
+	struct store_account *account;
+};
+
+/* Fills *account. Errors: -ENOENT. */
+enum mail_outcome mail_account(struct mail *mail, struct mail_account *request);
+
+struct mail_usage {
+	struct mail_call call;
+	const struct store_account *account;
+	uint64_t quota;          /* bytes; 0 is unlimited */
+	struct store_usage more; /* about to be added */
+
+	struct store_usage used;
+	bool full; /* more does not fit the quota */
+};
+
+enum mail_outcome mail_usage(struct mail *mail, struct mail_usage *request);
+
+/* ---- submit ---- */
+
+/* A message body, spooled on this node until it is submitted. A zeroed one is closed. No function waits for a peer. */
+struct mail_body {
+	struct mail *mail;
+	void *spool; /* NULL: closed */
+	uint64_t size;
+};
+
+/* Returns 0 if new mail is accepted, else -ENOSPC or -EROFS. */
+int mail_writable(struct mail *mail);
+/* Returns 0 or -errno. */
+int mail_body_open(struct mail *mail, struct mail_body *body);
+/* Returns 0, -EFBIG, -ENOSPC, -ENOMEM or -EIO. After an error the body can only be closed. */
+int mail_body_append(struct mail_body *body, const void *data, size_t n);
+/* Idempotent. Also required after the body was submitted. */
+void mail_body_close(struct mail_body *body);
+
+#define MAIL_DELIMITER '/'      /* between the levels of a mailbox name */
+#define MAIL_MESSAGES_MAX 4096u /* of one MAIL_EXPUNGE or MAIL_MARK */
+
+/*
+ * The account's home evaluates a command and its conditions. A command is atomic, except that MAIL_FLAGS and MAIL_PURGE
+ * treat each message on its own: after a refusal, some messages may have changed.
+ */
+enum mail_command {
+	MAIL_DELIVER,        /* body to deliveries, of any accounts; fills reports. -ENOENT: a mailbox is gone */
+	MAIL_EXPUNGE,        /* removes messages, as they were listed; also delivers body, if there is one */
+	MAIL_MARK,           /* adds flags to messages; also delivers body, if there is one */
+	MAIL_FLAGS,          /* applies how and flags to messages; updates them and fills outcomes */
+	MAIL_PURGE,          /* removes those of messages that have all of flags */
+	MAIL_COPY,           /* messages to mailbox, within quota; fills reports. -ENOENT, -EDQUOT */
+	MAIL_MOVE,           /* messages to mailbox; fills reports. -ENOENT */
+	MAIL_MAILBOX_CREATE, /* name; sets mailbox. -EEXIST, -EMLINK */
+	MAIL_MAILBOX_RENAME, /* name and its children to new_name. -ENOENT, -EEXIST, -ENAMETOOLONG */
+	MAIL_MAILBOX_REMOVE, /* mailbox, with its messages. -ENOENT */
+	MAIL_SUBSCRIBE,      /* name. -EMLINK */
+	MAIL_UNSUBSCRIBE,    /* name */
+	MAIL_KEYWORD,        /* finds or allocates name; sets keyword. -ENOSPC */
+	MAIL_ACCOUNT_CREATE, /* account, whose id is zero. -EEXIST */
+};
+
+struct mail_submit {
+	struct mail_call call;
+	enum mail_command command;
+	const struct store_account *account; /* NULL for MAIL_DELIVER: the first delivery selects the bucket */
+
+	struct mail_body *body;
+	const struct store_delivery *deliveries;
+	size_t n_deliveries;
+
+	struct store_message *messages; /* identified by mailbox and lsn */
+	size_t n_messages;
+	struct store_message *reports; /* optional: one new entry for each delivery or message */
+
+	enum store_change how;
+	uint32_t flags;
+	uint64_t unchanged_since; /* MODSEQ; UINT64_MAX matches all */
+	uint8_t *outcomes;        /* enum store_outcome, one for each message */
+
+	struct store_id mailbox;
+	const char *name, *new_name;
+	uint64_t quota; /* bytes; 0 is unlimited */
+	unsigned keyword;
+};
+
+/*
+ * Runs a command. Every later mail_list() of messages, mailboxes or subscriptions sees its effect. When a blocking call
+ * returns, all other calls see it too, and the watches on this node have been notified.
+ */
+enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request);
+
+/* ---- list ---- */
+
+enum mail_list_kind {
+	MAIL_LIST_MESSAGES,      /* of mailbox, in order of arrival: sets messages, to free(), and n */
+	MAIL_LIST_MESSAGE,       /* completes *messages from its mailbox and lsn. -ENOENT */
+	MAIL_LIST_MAILBOXES,     /* calls each_mailbox() */
+	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
+	MAIL_LIST_KEYWORDS,      /* fills keywords. Ends at once while a mailbox of the account is watched */
+};
+
+struct mail_list {
+	struct mail_call call;
+	enum mail_list_kind kind;
+	const struct store_account *account;
+	struct store_id mailbox;
+	struct store_message *messages;
+	size_t n;
+	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
+
+	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
+	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);
+	int (*each_name)(const char *name, void *arg);
+	void *arg;
+};
+
+enum mail_outcome mail_list(struct mail *mail, struct mail_list *request);
+
+/* ---- read ---- */
+
+struct mail_read {
+	struct mail_call call;
+	const struct store_account *account;
+	struct store_id mailbox;
+	uint64_t lsn;
+
+	void *reader;                           /* NULL: closed */
+	const char *return_path, *delivered_to; /* valid while open */
+	const uint8_t *data;                    /* valid until the next call */
+	size_t len;                             /* 0: end of the body, whose checksum was correct */
+};
+
+/* Opens a message and sets its envelope. Errors: -ENOENT, -EBADMSG (damaged). The read stays closed unless done. */
+enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request);
+/* Sets data and len to the next part of the body. After an error the read can only be closed. */
+enum mail_outcome mail_read_next(struct mail_read *request);
+/* Idempotent; never waits. No call may be pending on the request. */
+void mail_read_close(struct mail_read *request);
+
+/* ---- watch ---- */
+
+struct mail_watch {
+	struct mail_call call;
+	const struct store_account *account;
+	struct store_id mailbox;
+	/*
+	 * Runs on any thread, once for each durable change, in order. It must be short and must not use this interface.
+	 * message is NULL if the mailbox was removed.
+	 */
+	void (*notify)(struct mail_watch *watch, enum store_event event, const struct store_message *message);
+
+	void *subscription; /* NULL: not watching */
+};
+
+/* Starts watching a mailbox. Watch first, then list: a change in between may be both notified and listed. */
+enum mail_outcome mail_watch(struct mail *mail, struct mail_watch *request);
+/* Idempotent; waits only for a running notify(). No call may be pending on the request. */
+void mail_unwatch(struct mail_watch *request);
+
+/* ---- lock ---- */
+
+struct mail_lock {
+	struct mail_call call;
+	const struct store_account *account; /* valid until mail_unlock() */
+
+	bool held;
+};
+
+/* Takes the account's POP3 lock (RFC 1939 4). Errors: -EBUSY. After an unknown outcome the backend releases it. */
+enum mail_outcome mail_lock(struct mail *mail, struct mail_lock *request);
+/* Idempotent; never waits. */
+void mail_unlock(struct mail_lock *request);
+
+/* ---- the node's side ---- */
+
+/* The backend's rows for the metrics page. */
+const struct keel_metric *mail_metrics(size_t *n);
+/* Refuses all later calls with -ECANCELED. Pending calls still end. NULL is allowed. */
+void mail_stop(struct mail *mail);
+/* Requires that every call has ended, and every body, read, watch and lock is closed. Sets *mail to NULL. */
+void mail_free(struct mail **mail);
+
+#endif
