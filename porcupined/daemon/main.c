@@ -12,7 +12,6 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/mail/local.h"
-#include "porcupined/mail/maildrop.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/control.h"
@@ -273,8 +272,6 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = limits_new(&node->limits);
 	if (!ret)
-		ret = maildrops_new(&node->maildrops);
-	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
 		ret = outbound_account(node);
@@ -440,7 +437,6 @@ static void on_end(struct keel_service *service, void *state)
 	keel_post_box_free(&node->box);
 	rules_put(&node->rules);
 	login_cache_free(&node->logins);
-	maildrops_free(&node->maildrops);
 	mail_free(&node->mail);
 	limits_free(&node->limits);
 	listeners_free(node);

@@ -20,7 +20,6 @@ struct limits;
 struct listener;
 struct loop;
 struct mail;
-struct maildrops;
 struct outbound;
 
 struct node {
@@ -34,7 +33,6 @@ struct node {
 	struct outbound *outbound;  /* which sends it */
 	struct keel_worker_pool *workers;
 	struct limits *limits;
-	struct maildrops *maildrops;
 	struct login_cache *logins;
 	struct keel_buffer charsets; /* of message_charsets_hold() */
 	struct rules *rules;         /* newest; main thread only */

@@ -32,7 +32,6 @@ struct imap_server {
 	struct waker *waker;
 	struct keel_worker_job job;
 	struct keel_buffer out; /* of a worker */
-	int result;
 };
 
 #define SERVER_OF(at, member) ((struct imap_server *)(void *)((char *)(at)-offsetof(struct imap_server, member)))
@@ -100,13 +99,6 @@ static void end_login(struct imap_server *p)
 	free(l);
 }
 
-static void run_login(struct keel_worker_job *job)
-{
-	struct imap_server *p = SERVER_OF(job, job);
-
-	p->result = login_verify(p->login, p->c.loop->node);
-}
-
 static enum imap_reason login_reason(int result)
 {
 	switch (result) {
@@ -136,11 +128,11 @@ static int begin_mail(struct imap_server *p)
 	return 0;
 }
 
-static void login_done(struct keel_worker_job *job)
+static void login_done(struct connection *c, int result)
 {
-	struct imap_server *p = SERVER_OF(job, job);
+	struct imap_server *p = server_of(c);
 	struct keel_buffer *out = connection_answer(&p->c);
-	const int ret = p->result || p->c.dead ? p->result : begin_mail(p);
+	const int ret = result || p->c.dead ? result : begin_mail(p);
 	const enum imap_reason reason = login_reason(ret);
 
 	login_note(p->login, &p->c, ret, imap_reason_name(reason));
@@ -158,16 +150,14 @@ static bool login(struct imap_server *p, struct keel_buffer *out)
 	int ret;
 
 	p->login = malloc(sizeof(*p->login));
-	ret = p->login ? login_begin(p->login, &p->c, imap_session_user(p->session), imap_session_password(p->session))
+	ret = p->login ? login_begin(p->login, &p->c, imap_session_user(p->session), imap_session_password(p->session),
+				     login_done)
 		       : -ENOMEM;
 	if (ret) {
 		end_login(p);
 		imap_session_login(p->session, login_reason(ret), NULL, NULL, out);
 		return false;
 	}
-	connection_hold(&p->c);
-	p->job = (struct keel_worker_job){ .run = run_login, .done = login_done, .back = p->c.loop->box };
-	keel_worker_submit(p->c.loop->node->workers, p->login->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &p->job);
 	return true;
 }
 

@@ -40,35 +40,12 @@ static int not_now(const struct connection *c, bool cached)
 	return -EAGAIN;
 }
 
-int login_begin(struct login *l, const struct connection *c, const char *user, const char *password)
-{
-	struct node *node = c->loop->node;
-	const size_t len = strlen(password);
-	/* a name without a domain belongs to this host */
-	int ret = strchr(user, '@') ? address_parse(user, false, l->user)
-				    : address_canonical(user, c->rules->hostname, false, l->user);
+#define LOGIN_OF(at, member) ((struct login *)(void *)((char *)(at)-offsetof(struct login, member)))
 
-	l->began = monotonic_ns();
-	l->found = l->cached = false;
-	l->password[0] = '\0';
-	if (ret)
-		l->user[0] = '\0';
-	if (len < sizeof(l->password))
-		memcpy(l->password, password, len + 1);
-	if (!ret && !store_account_find(node->store, l->user, &l->account)) {
-		l->found = true;
-		l->cached = !(l->account.flags & STORE_ACCOUNT_DISABLED) && *l->password &&
-			    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
-					     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
-	}
-	ret = not_now(c, l->cached);
-	if (ret)
-		password_wipe(l->password, sizeof(l->password));
-	return ret;
-}
-
-int login_verify(struct login *l, struct node *node)
+/* On a worker. */
+static void login_verify(struct keel_worker_job *job)
 {
+	struct login *l = LOGIN_OF(job, job);
 	int ret = 0;
 
 	if (!l->cached) {
@@ -76,15 +53,87 @@ int login_verify(struct login *l, struct node *node)
 		ret = password_verify(l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) ? l->account.hash : "",
 				      l->password);
 		if (!ret)
-			login_cache_add(node->logins, l->account.id.octet, l->account.lsn, l->password,
-					loop_monotonic_ms() / 1000);
+			login_cache_add(l->connection->loop->node->logins, l->account.id.octet, l->account.lsn,
+					l->password, loop_monotonic_ms() / 1000);
 	}
 	password_wipe(l->password, sizeof(l->password));
+	l->result = ret;
+}
+
+static void login_verified(struct keel_worker_job *job)
+{
+	struct login *l = LOGIN_OF(job, job);
+
+	l->checked = true;
+	l->done(l->connection, l->result);
+}
+
+/* Continues after the look-up, which ended with error. Returns 0 if a worker now checks the password. */
+static int login_check(struct login *l, int error)
+{
+	struct connection *c = l->connection;
+	struct node *node = c->loop->node;
+	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
+	int ret = c->dead || (error && error != -ENOENT) ? -EAGAIN : 0;
+
+	l->found = !error;
+	if (!ret) {
+		l->cached = l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) && *l->password &&
+			    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
+					     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+		ret = not_now(c, l->cached);
+	}
+	if (ret) {
+		password_wipe(l->password, sizeof(l->password));
+		return ret;
+	}
+	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
+	keel_worker_submit(node->workers, l->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &l->job);
+	return 0;
+}
+
+static void login_looked_up(struct mail_call *call)
+{
+	struct login *l = LOGIN_OF(call, find);
+	const int ret = login_check(l, call->error);
+
+	if (ret)
+		l->done(l->connection, ret);
+}
+
+int login_begin(struct login *l, struct connection *c, const char *user, const char *password,
+		void (*done)(struct connection *c, int result))
+{
+	const size_t len = strlen(password);
+	/* a name without a domain belongs to this host */
+	int ret = strchr(user, '@') ? address_parse(user, false, l->user)
+				    : address_canonical(user, c->rules->hostname, false, l->user);
+
+	l->began = monotonic_ns();
+	l->found = l->cached = l->checked = false;
+	l->password[0] = '\0';
+	l->connection = c;
+	l->done = done;
+	if (len < sizeof(l->password))
+		memcpy(l->password, password, len + 1);
+	l->find = (struct mail_account){ .call = { .box = c->loop->box, .done = login_looked_up },
+					 .address = l->user,
+					 .account = &l->account };
+	if (ret) {
+		l->user[0] = '\0';
+		ret = login_check(l, -ENOENT);
+	} else if (mail_account(c->loop->node->mail, &l->find) != MAIL_PENDING) {
+		ret = login_check(l, l->find.call.error);
+	}
+	if (!ret)
+		connection_hold(c);
 	return ret;
 }
 
 void login_note(const struct login *l, const struct connection *c, int result, const char *why)
 {
+	if (!l->checked)
+		return;
 	if (result == -EACCES && !c->dead)
 		charge_failure(c);
 	keel_histogram_observe(&node_metric.login, monotonic_ns() - l->began);

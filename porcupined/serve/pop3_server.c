@@ -5,19 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/mail/maildrop.h"
+#include "porcupined/mail/mail.h"
 #include "porcupined/message/message.h"
 #include "porcupined/serve/flag.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/pop3/pop3.h"
-#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define SLICE (64u << 10)    /* octets of a message that become output at a time */
-#define DELETES_AT_ONCE 4096 /* of one transaction, which has no room for any number */
+#define SLICE (64u << 10) /* octets of a message that become output at a time */
 
 struct pop3_server {
 	struct connection c;
@@ -27,21 +25,22 @@ struct pop3_server {
 	struct store_message *messages;
 	struct pop3_message *shown;
 	size_t n;
-	bool locked;
+	struct mail_lock lock;
 	bool good; /* logged in */
 	/* RETR or TOP */
-	struct store_reader *reader;
+	struct mail_read read;
 	const uint8_t *chunk; /* of the reader, what is not yet output */
 	size_t chunk_left;
 	uint64_t sent;
 	bool begun; /* the fields in front have been output */
 	bool whole; /* RETR: counts as retrieved */
-	/* what runs elsewhere */
-	struct keel_worker_job job;
-	struct keel_post post;
-	struct store_txn *txn;
-	size_t updated; /* messages that QUIT has gone through */
-	ssize_t result;
+	/* the login lists, QUIT deletes */
+	union {
+		struct mail_list list;
+		struct mail_submit expunge;
+	};
+	size_t deletes; /* QUIT has moved so many to the front of messages */
+	size_t updated; /* of these, submitted */
 };
 
 #define SERVER_OF(at, member) ((struct pop3_server *)(void *)((char *)(at)-offsetof(struct pop3_server, member)))
@@ -59,26 +58,26 @@ static void count_refusals(struct pop3_server *p)
 		keel_count(&node_metric.pop3_refused[reason]);
 }
 
+/* Ends a wait that has been answered. */
+static void server_resume(struct pop3_server *p)
+{
+	if (connection_drop(&p->c)) {
+		count_refusals(p);
+		connection_resume(&p->c);
+	}
+}
+
 static void let_go(struct pop3_server *p)
 {
-	if (p->locked)
-		maildrop_unlock(p->c.loop->node->maildrops, p->login.account.id.octet);
-	p->locked = false;
+	mail_unlock(&p->lock);
 }
 
 /* ---- login ------------------------------------------------------------------------------------------- */
 
-static int list(struct pop3_server *p)
+static int maildrop_show(struct pop3_server *p)
 {
-	struct store *store = p->c.loop->node->store;
-	int ret = maildrop_lock(p->c.loop->node->maildrops, p->login.account.id.octet);
-
-	if (ret)
-		return ret;
-	p->locked = true;
-	ret = store_mailbox_list(store, &p->login.account.id, &p->messages, &p->n);
-	if (ret)
-		return ret;
+	p->messages = p->list.messages;
+	p->n = p->list.n;
 	p->shown = calloc(p->n + 1, sizeof(*p->shown));
 	if (!p->shown)
 		return -ENOMEM;
@@ -90,15 +89,6 @@ static int list(struct pop3_server *p)
 	return 0;
 }
 
-/* On a worker. */
-static void run_login(struct keel_worker_job *job)
-{
-	struct pop3_server *p = SERVER_OF(job, job);
-	const int ret = login_verify(&p->login, p->c.loop->node);
-
-	p->result = ret ? ret : list(p);
-}
-
 static enum pop3_reason login_reason(ssize_t result)
 {
 	switch (result) {
@@ -108,18 +98,19 @@ static enum pop3_reason login_reason(ssize_t result)
 		return POP3_REASON_LOGIN_FAILED;
 	case -EBUSY:
 		return POP3_REASON_IN_USE;
+	case -EPERM:
+		return POP3_REASON_TOO_MANY_FAILURES;
 	default:
 		return POP3_REASON_TRY_AGAIN;
 	}
 }
 
-static void login_done(struct keel_worker_job *job)
+static void login_done(struct pop3_server *p, int result)
 {
-	struct pop3_server *p = SERVER_OF(job, job);
 	struct keel_buffer *out = connection_answer(&p->c);
-	const enum pop3_reason reason = login_reason(p->result);
+	const enum pop3_reason reason = login_reason(result);
 
-	login_note(&p->login, &p->c, (int)p->result, pop3_reason_name(reason));
+	login_note(&p->login, &p->c, result, pop3_reason_name(reason));
 	if (reason == POP3_REASON_NONE) {
 		p->good = true;
 	} else {
@@ -129,26 +120,55 @@ static void login_done(struct keel_worker_job *job)
 		p->n = 0;
 	}
 	pop3_session_login(p->session, reason, p->shown, p->n, out);
-	if (connection_drop(&p->c)) {
-		count_refusals(p);
-		connection_resume(&p->c);
+	server_resume(p);
+}
+
+static void maildrop_listed(struct mail_call *call)
+{
+	struct pop3_server *p = SERVER_OF(call, list);
+
+	login_done(p, call->error ? call->error : maildrop_show(p));
+}
+
+static void maildrop_locked(struct mail_call *call)
+{
+	struct pop3_server *p = SERVER_OF(call, lock);
+
+	if (call->error) {
+		login_done(p, call->error);
+		return;
 	}
+	p->list = (struct mail_list){ .call = { .box = call->box, .done = maildrop_listed },
+				      .kind = MAIL_LIST_MESSAGES,
+				      .account = &p->login.account,
+				      .mailbox = p->login.account.id };
+	if (mail_list(call->mail, &p->list) != MAIL_PENDING)
+		maildrop_listed(&p->list.call);
+}
+
+static void login_checked(struct connection *c, int result)
+{
+	struct pop3_server *p = server_of(c);
+
+	if (result) {
+		login_done(p, result);
+		return;
+	}
+	p->lock = (struct mail_lock){ .call = { .box = c->loop->box, .done = maildrop_locked },
+				      .account = &p->login.account };
+	if (mail_lock(c->loop->node->mail, &p->lock) != MAIL_PENDING)
+		maildrop_locked(&p->lock.call);
 }
 
 /* True: the answer will come. */
 static bool login(struct pop3_server *p, struct keel_buffer *out)
 {
-	const int ret = login_begin(&p->login, &p->c, pop3_session_user(p->session), pop3_session_password(p->session));
+	const int ret = login_begin(&p->login, &p->c, pop3_session_user(p->session), pop3_session_password(p->session),
+				    login_checked);
 
-	if (ret) {
-		pop3_session_login(p->session, ret == -EPERM ? POP3_REASON_TOO_MANY_FAILURES : POP3_REASON_TRY_AGAIN,
-				   NULL, 0, out);
-		return false;
-	}
-	connection_hold(&p->c);
-	p->job = (struct keel_worker_job){ .run = run_login, .done = login_done, .back = p->c.loop->box };
-	keel_worker_submit(p->c.loop->node->workers, p->login.cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &p->job);
-	return true;
+	if (ret)
+		pop3_session_login(p->session, login_reason(ret), NULL, 0, out);
+	return !ret;
 }
 
 /* ---- sending a message ---------------------------------------------------------------------------------- */
@@ -159,7 +179,7 @@ static void end_message(struct pop3_server *p, enum pop3_reason reason, struct k
 		keel_count(&node_metric.retrieved);
 		keel_count_by(&node_metric.retrieved_octets, p->sent);
 	}
-	store_reader_free(&p->reader);
+	mail_read_close(&p->read);
 	p->chunk_left = 0;
 	pop3_session_content_end(p->session, reason, out);
 }
@@ -170,20 +190,23 @@ static enum pop3_reason read_reason(ssize_t error)
 }
 
 /* What the reader gave: the next chunk, the end, or an error. False: the message is over. */
-static bool take_chunk(struct pop3_server *p, ssize_t n, struct keel_buffer *out)
+static bool take_chunk(struct pop3_server *p, struct keel_buffer *out)
 {
-	if (n < 0) {
-		end_message(p, read_reason(n), out);
+	const size_t n = p->read.len;
+
+	if (p->read.call.error) {
+		end_message(p, read_reason(p->read.call.error), out);
 		return false;
 	}
-	p->chunk_left = (size_t)n;
+	p->chunk = p->read.data;
+	p->chunk_left = n;
 	if (!p->begun) {
 		struct keel_buffer *lines = &p->c.loop->scratch;
 
 		/* only now: until the first octets are known to be good, the answer can still be -ERR */
 		p->begun = true;
 		keel_buffer_clear(lines);
-		message_front_append(lines, store_reader_return_path(p->reader), store_reader_delivered_to(p->reader));
+		message_front_append(lines, p->read.return_path, p->read.delivered_to);
 		if (lines->failed) {
 			end_message(p, POP3_REASON_TRY_AGAIN, out);
 			return false;
@@ -199,40 +222,29 @@ static bool take_chunk(struct pop3_server *p, ssize_t n, struct keel_buffer *out
 	return n;
 }
 
-static void run_read(struct keel_worker_job *job)
+static void read_done(struct mail_call *call)
 {
-	struct pop3_server *p = SERVER_OF(job, job);
-
-	p->result = store_reader_next(p->reader, true, &p->chunk);
-}
-
-static void read_done(struct keel_worker_job *job)
-{
-	struct pop3_server *p = SERVER_OF(job, job);
+	struct pop3_server *p = SERVER_OF(call, read);
 	struct keel_buffer *out = connection_answer(&p->c);
 
-	take_chunk(p, p->result, out);
-	if (connection_drop(&p->c)) {
-		count_refusals(p);
-		connection_resume(&p->c);
-	}
+	if (call->op == MAIL_OP_READ_NEXT)
+		take_chunk(p, out);
+	else if (call->error)
+		pop3_session_content_end(p->session, read_reason(call->error), out);
+	server_resume(p);
 }
 
-/* Outputs some of the message. READ: it is over, go on; FLUSH: there is more; WAIT: a worker reads. */
+/* Outputs some of the message. READ: it is over, go on; FLUSH: there is more; WAIT: a read is pending. */
 static enum connection_verdict pump(struct pop3_server *p, struct keel_buffer *out)
 {
 	size_t n;
 
 	if (!p->chunk_left) {
-		const ssize_t got = store_reader_next(p->reader, false, &p->chunk);
-
-		if (got == -EAGAIN) {
+		if (mail_read_next(&p->read) == MAIL_PENDING) {
 			connection_hold(&p->c);
-			p->job = (struct keel_worker_job){ .run = run_read, .done = read_done, .back = p->c.loop->box };
-			keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
 			return CONNECTION_WAIT;
 		}
-		if (!take_chunk(p, got, out))
+		if (!take_chunk(p, out))
 			return CONNECTION_READ;
 	}
 	n = p->chunk_left < SLICE ? p->chunk_left : SLICE;
@@ -246,96 +258,84 @@ static enum connection_verdict pump(struct pop3_server *p, struct keel_buffer *o
 	return out->len < SLICE ? pump(p, out) : CONNECTION_FLUSH;
 }
 
-static void begin_message(struct pop3_server *p, struct keel_buffer *out)
+/* True: the message is still being opened. */
+static bool begin_message(struct pop3_server *p, struct keel_buffer *out)
 {
 	int64_t top;
 	const size_t index = pop3_session_index(p->session, &top);
-	int ret;
 
 	p->whole = top < 0;
 	p->begun = false;
 	p->sent = 0;
 	p->chunk_left = 0;
-	ret = store_reader_open(p->c.loop->node->store, &p->messages[index], &p->reader);
-	if (ret)
-		pop3_session_content_end(p->session, read_reason(ret), out);
+	p->read = (struct mail_read){ .call = { .box = p->c.loop->box, .done = read_done },
+				      .account = &p->login.account,
+				      .mailbox = p->messages[index].mailbox,
+				      .lsn = p->messages[index].lsn };
+	if (mail_read_open(p->c.loop->node->mail, &p->read) == MAIL_PENDING) {
+		connection_hold(&p->c);
+		return true;
+	}
+	if (p->read.call.error)
+		pop3_session_content_end(p->session, read_reason(p->read.call.error), out);
+	return false;
 }
 
 /* ---- deleting --------------------------------------------------------------------------------------------- */
 
-static void on_durable(void *arg, int error);
-
-/* Commits the next of the deletes that are left; there is one. 0: on_durable() follows. */
-static int delete_some(struct pop3_server *p)
+static void update_answer(struct pop3_server *p, struct keel_buffer *out)
 {
-	struct store *store = p->c.loop->node->store;
-	int ret = store ? store_txn_new(store, &p->txn) : -ECANCELED; /* its last answers outlive it */
+	const int error = p->expunge.call.error;
 
-	for (size_t room = DELETES_AT_ONCE; !ret && p->updated < p->n; p->updated++) {
-		if (!pop3_session_deleted(p->session, p->updated))
-			continue;
-		if (!room--)
-			break;
-		ret = store_txn_expunge(p->txn, &p->login.account, &p->messages[p->updated]);
-	}
-	if (ret)
-		store_txn_free(&p->txn);
+	if (!error)
+		keel_count_by(&node_metric.deleted, p->deletes);
 	else
-		store_commit(store, &p->txn, on_durable, p);
-	return ret;
-}
-
-static void run_updated(struct keel_post *post)
-{
-	struct pop3_server *p = SERVER_OF(post, post);
-	struct keel_buffer *out;
-
-	if (!p->result && p->updated < p->n) {
-		const int ret = delete_some(p);
-
-		if (!ret)
-			return;
-		p->result = ret;
-	}
-	out = connection_answer(&p->c);
-	if (!p->result)
-		keel_count_by(&node_metric.deleted, pop3_session_deleted_count(p->session));
-	else
-		keel_log(KEEL_LOG_WARNING, "messages not deleted", "user", p->login.user, "why",
-			 strerror((int)-p->result), NULL);
+		keel_log(KEEL_LOG_WARNING, "messages not deleted", "user", p->login.user, "why", strerror(-error),
+			 NULL);
 	/* first the lock: who reads +OK may log in at once */
 	let_go(p);
-	pop3_session_updated(p->session, p->result ? POP3_REASON_NOT_DELETED : POP3_REASON_NONE, out);
-	if (connection_drop(&p->c)) {
-		count_refusals(p);
-		connection_resume(&p->c);
-	}
+	pop3_session_updated(p->session, error ? POP3_REASON_NOT_DELETED : POP3_REASON_NONE, out);
 }
 
-/* On the store's commit thread. */
-static void on_durable(void *arg, int error)
+/* Submits the deletes that are left, one command at a time, until one fails. True: a command is pending. */
+static bool delete_some(struct pop3_server *p)
 {
-	struct pop3_server *p = arg;
+	while (!p->expunge.call.error && p->updated < p->deletes) {
+		const size_t left = p->deletes - p->updated;
 
-	p->result = error;
-	p->post.run = run_updated;
-	keel_post_send(p->c.loop->box, &p->post);
+		p->expunge.messages = p->messages + p->updated;
+		p->expunge.n_messages = left < MAIL_MESSAGES_MAX ? left : MAIL_MESSAGES_MAX;
+		p->updated += p->expunge.n_messages;
+		if (mail_submit(p->c.loop->node->mail, &p->expunge) == MAIL_PENDING)
+			return true;
+	}
+	return false;
+}
+
+static void delete_done(struct mail_call *call)
+{
+	struct pop3_server *p = SERVER_OF(call, expunge);
+
+	if (delete_some(p))
+		return;
+	update_answer(p, connection_answer(&p->c));
+	server_resume(p);
 }
 
 /* True: the answer will come. */
 static bool update(struct pop3_server *p, struct keel_buffer *out)
 {
-	int ret = 0;
-
-	if (pop3_session_deleted_count(p->session)) {
-		ret = delete_some(p);
-		if (!ret) {
-			connection_hold(&p->c);
-			return true;
-		}
+	for (size_t i = 0; i < p->n; i++)
+		if (pop3_session_deleted(p->session, i))
+			p->messages[p->deletes++] = p->messages[i];
+	p->expunge = (struct mail_submit){ .call = { .box = p->c.loop->box, .done = delete_done },
+					   .command = MAIL_EXPUNGE,
+					   .account = &p->login.account };
+	if (delete_some(p)) {
+		connection_hold(&p->c);
+		return true;
 	}
-	let_go(p);
-	pop3_session_updated(p->session, ret ? POP3_REASON_NOT_DELETED : POP3_REASON_NONE, out);
+	update_answer(p, out);
 	return false;
 }
 
@@ -357,7 +357,7 @@ static enum connection_verdict run_session(struct pop3_server *p, const uint8_t 
 					   struct keel_buffer *out)
 {
 	for (;;) {
-		if (p->reader) {
+		if (p->read.reader) {
 			const enum connection_verdict verdict = pump(p, out);
 
 			if (verdict != CONNECTION_READ)
@@ -375,7 +375,8 @@ static enum connection_verdict run_session(struct pop3_server *p, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case POP3_EVENT_RETR:
-			begin_message(p, out);
+			if (begin_message(p, out))
+				return CONNECTION_WAIT;
 			break;
 		case POP3_EVENT_UPDATE:
 			if (update(p, out))
@@ -408,7 +409,7 @@ static void secured(struct connection *c, struct keel_buffer *out)
 
 static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
 {
-	store_reader_free(&server_of(c)->reader);
+	mail_read_close(&server_of(c)->read);
 	pop3_session_expire(server_of(c)->session,
 			    why == CONNECTION_TIMEOUT ? POP3_REASON_TIMEOUT : POP3_REASON_SHUTDOWN, out);
 }
@@ -418,7 +419,7 @@ static void close_session(struct connection *c)
 	struct pop3_server *p = server_of(c);
 
 	let_go(p);
-	store_reader_free(&p->reader);
+	mail_read_close(&p->read);
 	password_wipe(p->login.password, sizeof(p->login.password));
 	free(p->messages);
 	pop3_session_free(&p->session);

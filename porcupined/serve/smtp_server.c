@@ -233,6 +233,15 @@ static void count_refusals(struct smtp_server *s)
 		keel_count(&node_metric.smtp_refused[reason]);
 }
 
+/* Ends a wait that has been answered. */
+static void server_resume(struct smtp_server *s)
+{
+	if (connection_drop(&s->c)) {
+		count_refusals(s);
+		connection_resume(&s->c);
+	}
+}
+
 static void run_committed(struct keel_post *post)
 {
 	struct smtp_server *s = SERVER_OF(post, committed);
@@ -364,40 +373,25 @@ static enum smtp_reason login_reason(int result)
 	return !result ? SMTP_REASON_NONE : result == -EACCES ? SMTP_REASON_LOGIN_FAILED : SMTP_REASON_LOGIN_LATER;
 }
 
-static void run_login(struct keel_worker_job *job)
+static void login_done(struct connection *c, int result)
 {
-	struct smtp_server *s = SERVER_OF(job, job);
+	struct smtp_server *s = SERVER_OF(c, c);
+	const enum smtp_reason reason = login_reason(result);
 
-	s->error = login_verify(&s->submission->login, s->c.loop->node);
-}
-
-static void login_done(struct keel_worker_job *job)
-{
-	struct smtp_server *s = SERVER_OF(job, job);
-	const enum smtp_reason reason = login_reason(s->error);
-
-	login_note(&s->submission->login, &s->c, s->error, smtp_reason_name(reason));
-	smtp_session_login(s->session, reason, connection_answer(&s->c));
-	if (connection_drop(&s->c)) {
-		count_refusals(s);
-		connection_resume(&s->c);
-	}
+	login_note(&s->submission->login, c, result, smtp_reason_name(reason));
+	smtp_session_login(s->session, reason, connection_answer(c));
+	server_resume(s);
 }
 
 /* True: the answer will come. */
 static bool login(struct smtp_server *s, struct keel_buffer *out)
 {
-	struct login *l = &s->submission->login;
-	const int ret = login_begin(l, &s->c, smtp_session_user(s->session), smtp_session_password(s->session));
+	const int ret = login_begin(&s->submission->login, &s->c, smtp_session_user(s->session),
+				    smtp_session_password(s->session), login_done);
 
-	if (ret) {
+	if (ret)
 		smtp_session_login(s->session, login_reason(ret), out);
-		return false;
-	}
-	connection_hold(&s->c);
-	s->job = (struct keel_worker_job){ .run = run_login, .done = login_done, .back = s->c.loop->box };
-	keel_worker_submit(s->c.loop->node->workers, l->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &s->job);
-	return true;
+	return !ret;
 }
 
 /* ---- a connection's protocol ------------------------------------------------------------------------- */

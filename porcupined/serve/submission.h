@@ -8,6 +8,7 @@
 
 #include "porcupined/serve/login.h"
 #include "porcupined/smtp/smtp.h"
+#include "porcupined/store/store.h"
 
 struct rules;
 
