@@ -5,6 +5,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/message/message.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define KEPT 1024 /* octets of memory an idle session keeps for recipients */
 
@@ -91,8 +92,8 @@ enum smtp_reason envelope_add(struct envelope *e, const struct smtp_path *path, 
 	else
 		keel_buffer_puts(&e->texts, postmaster);
 	keel_buffer_putc(&e->texts, '\0');
-	for (size_t i = 0; i < found->n; i++)
-		add(e, &(struct envelope_target){ found->accounts[i], found->buckets[i], false, text });
+	for (size_t i = 0; i < found->resolve.n; i++)
+		add(e, &(struct envelope_target){ found->resolve.accounts[i], found->resolve.buckets[i], false, text });
 	return finish(e, SMTP_REASON_NONE, text, before);
 }
 
@@ -120,4 +121,28 @@ enum smtp_reason envelope_add_elsewhere(struct envelope *e, const struct smtp_pa
 	if (reason == SMTP_REASON_NONE)
 		add(e, &(struct envelope_target){ queue->id, queue->bucket, true, text });
 	return finish(e, reason, text, before);
+}
+
+int envelope_deliveries(const struct envelope *e, const struct store_delivery *common, uint32_t queue_flags,
+			struct store_delivery *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines;
+	size_t n;
+	const struct envelope_target *t = envelope_targets(e, &n);
+
+	keel_buffer_init(&lines, 0);
+	for (size_t i = 0; i < n; i++) {
+		out[i] = *common;
+		out[i].account = t[i].account;
+		out[i].bucket = t[i].bucket;
+		out[i].delivered_to = envelope_text(e, &t[i]);
+		if (t[i].elsewhere)
+			out[i].flags = queue_flags;
+		keel_buffer_clear(&lines);
+		message_front_append(&lines, common->return_path, out[i].delivered_to);
+		if (lines.failed)
+			return lines.failed;
+		out[i].size += lines.len;
+	}
+	return 0;
 }

@@ -32,4 +32,11 @@ enum smtp_reason envelope_add(struct envelope *e, const struct smtp_path *path, 
 enum smtp_reason envelope_add_elsewhere(struct envelope *e, const struct smtp_path *path,
 					const struct store_account *queue);
 
+/*
+ * Fills out with one delivery for each target, based on common, whose size is that of the body. Targets elsewhere get
+ * queue_flags instead of its flags. Returns 0 or -ENOMEM.
+ */
+int envelope_deliveries(const struct envelope *e, const struct store_delivery *common, uint32_t queue_flags,
+			struct store_delivery *out);
+
 #endif

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "porcupined/auth/address.h"
-#include "porcupined/mail/quota.h"
 #include "tools/lib/keel/log.h"
 
 static enum smtp_reason trouble(const char *what, int error)
@@ -17,65 +16,63 @@ static enum smtp_reason trouble(const char *what, int error)
 	return SMTP_REASON_STORAGE;
 }
 
-static int resolve(struct store *store, const char *address, struct recipient *out, uint64_t *quotas)
+static bool recipient_end(struct recipient *r, enum smtp_reason reason)
 {
-	size_t n = STORE_TARGETS_MAX;
-	const int ret = store_resolve(store, address, out->accounts, out->buckets, quotas, &n);
-
-	if (!ret)
-		out->n = n;
-	return ret;
+	r->reason = reason;
+	return false;
 }
 
-static enum smtp_reason postmaster(struct store *store, const struct rules *rules, struct recipient *out)
+static bool recipient_ask(struct recipient *r)
 {
-	uint64_t quotas[STORE_TARGETS_MAX];
-	int ret = resolve(store, rules->postmaster, out, quotas);
+	return mail_resolve(r->mail, &r->resolve) == MAIL_PENDING || recipient_resume(r);
+}
 
+static bool postmaster(struct recipient *r, bool own)
+{
+	r->asked = own ? RECIPIENT_OWN_POSTMASTER : RECIPIENT_POSTMASTER;
+	r->resolve.check_quota = false;
+	strcpy(r->resolve.address, own ? r->rules->own_postmaster : r->rules->postmaster);
+	return recipient_ask(r);
+}
+
+static bool is_postmaster(const char *canonical)
+{
+	return !strncmp(canonical, "postmaster@", 11);
+}
+
+bool recipient_resume(struct recipient *r)
+{
+	const struct mail_resolve *found = &r->resolve;
+
+	if (found->call.error)
+		return recipient_end(r, trouble(found->address, found->call.error));
+	if (!found->local && (r->asked == RECIPIENT_DOMAIN || r->asked == RECIPIENT_ADDRESS))
+		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
+	if (found->n)
+		return recipient_end(r, found->full ? SMTP_REASON_OVER_QUOTA : SMTP_REASON_NONE);
+	if (r->asked == RECIPIENT_ADDRESS && is_postmaster(found->address))
+		return postmaster(r, false);
 	/* RFC 5321 4.5.1: also while the setting names nobody */
-	if (ret == -ENOENT)
-		ret = resolve(store, rules->own_postmaster, out, quotas);
-	if (ret && ret != -ENOENT)
-		return trouble(rules->postmaster, ret);
-	return ret ? SMTP_REASON_NO_SUCH_USER : SMTP_REASON_NONE;
+	if (r->asked == RECIPIENT_POSTMASTER)
+		return postmaster(r, true);
+	return recipient_end(r, SMTP_REASON_NO_SUCH_USER);
 }
 
-/* A canonical address whose domain is known to be local. */
-static enum smtp_reason local_user(struct store *store, const struct rules *rules, const char *canonical, uint64_t size,
-				   struct recipient *out)
+bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size)
 {
-	const bool is_postmaster = !strncmp(canonical, "postmaster@", 11);
-	uint64_t quotas[STORE_TARGETS_MAX];
-	const int ret = resolve(store, canonical, out, quotas);
-
-	if (ret == -ENOENT)
-		return is_postmaster ? postmaster(store, rules, out) : SMTP_REASON_NO_SUCH_USER;
-	if (ret)
-		return trouble(canonical, ret);
-	for (size_t i = 0; i < out->n && !is_postmaster; i++)
-		if (quota_full(store, &out->accounts[i], quotas[i] ? quotas[i] : rules->quota, size))
-			return SMTP_REASON_OVER_QUOTA;
-	return SMTP_REASON_NONE;
-}
-
-enum smtp_reason recipient_find(struct store *store, const struct rules *rules, const struct smtp_path *path,
-				uint64_t size, struct recipient *out)
-{
-	char canonical[ADDRESS_MAX], domain[256];
-	int ret, found;
+	int ret;
 
 	if (!*path->domain)
-		return postmaster(store, rules, out);
-	ret = address_canonical(path->local, path->domain, false, canonical);
+		return postmaster(r, false);
+	ret = address_canonical(path->local, path->domain, false, r->resolve.address);
 	if (ret == -ENOMEM)
-		return SMTP_REASON_STORAGE;
+		return recipient_end(r, SMTP_REASON_STORAGE);
 	/* an impossible local-part is nobody; an impossible domain is not ours */
-	if (ret && address_domain(path->domain, domain))
-		return SMTP_REASON_NOT_LOCAL;
-	found = store_domain_find(store, ret ? domain : strrchr(canonical, '@') + 1);
-	if (found == -ENOENT)
-		return SMTP_REASON_NOT_LOCAL;
-	if (found)
-		return trouble(path->domain, found);
-	return ret ? SMTP_REASON_NO_SUCH_USER : local_user(store, rules, canonical, size, out);
+	if (ret && address_domain(path->domain, r->resolve.address))
+		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
+	r->asked = ret ? RECIPIENT_DOMAIN : RECIPIENT_ADDRESS;
+	r->resolve.check_quota = !is_postmaster(r->resolve.address);
+	r->resolve.size = size;
+	r->resolve.default_quota = r->rules->quota;
+	return recipient_ask(r);
 }

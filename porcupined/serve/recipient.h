@@ -3,22 +3,28 @@
 #ifndef PORCUPINED_SERVE_RECIPIENT_H
 #define PORCUPINED_SERVE_RECIPIENT_H
 
+#include "porcupined/mail/mail.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/smtp/smtp.h"
-#include "porcupined/store/store.h"
 
 struct recipient {
-	struct store_id accounts[STORE_TARGETS_MAX];
-	uint16_t buckets[STORE_TARGETS_MAX];
-	size_t n; /* accounts behind the address, each once */
+	struct mail_resolve resolve; /* the accounts behind the address */
+	enum smtp_reason reason;
+	struct mail *mail;
+	const struct rules *rules;
+	enum { RECIPIENT_DOMAIN, RECIPIENT_ADDRESS, RECIPIENT_POSTMASTER, RECIPIENT_OWN_POSTMASTER } asked;
 };
 
 /*
- * SMTP_REASON_NONE with *out filled, or why not. size: octets announced, 0 = unknown. An account is full when what it has plus the message is
+ * The caller sets resolve.call, mail and rules. True: a call is pending, and its done() goes on with recipient_resume().
+ * False: reason is SMTP_REASON_NONE with resolve filled, or why not.
+ *
+ * size: octets announced, 0 = unknown. An account is full when what it has plus the message is
  * over its quota; of an alias no target may be full, so that nobody misses what the others got. The postmaster of a local domain, and
  * <postmaster>, is always accepted (RFC 5321 4.5.1).
  */
-enum smtp_reason recipient_find(struct store *store, const struct rules *rules, const struct smtp_path *path,
-				uint64_t size, struct recipient *out);
+bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size);
+/* Returns as recipient_find(). */
+bool recipient_resume(struct recipient *r);
 
 #endif

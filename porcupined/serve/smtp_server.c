@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/mail/mail.h"
 #include "porcupined/message/message.h"
 #include "porcupined/serve/envelope.h"
 #include "porcupined/serve/flag.h"
@@ -16,12 +17,8 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "porcupined/smtp/smtp.h"
-#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
-
-#define INLINE_BODY \
-	(512u << 10)   /* octets whose hash a loop computes itself, about a millisecond; more goes to a worker */
 
 struct smtp_server {
 	struct connection c;
@@ -29,18 +26,26 @@ struct smtp_server {
 	struct submission *submission; /* NULL on ports where nobody logs in */
 	/* the transaction */
 	struct envelope envelope;
-	struct store_body *body;
+	struct mail_body body;
 	struct message_header header;
 	bool utf8;        /* the transaction is SMTPUTF8 */
 	bool header_utf8; /* octets above 127 in the header */
 	uint64_t size;    /* as it came, without our trace */
 	uint64_t began;   /* monotonic ns: the message was whole */
 	char id[24];
-	/* what is being stored */
-	struct keel_worker_job job;
-	struct keel_post committed;
-	struct store_txn *txn;
-	int error;
+};
+
+/* The look-up for one MAIL or RCPT. It and struct storing are allocated on demand, to keep idle sessions small. */
+struct lookup {
+	struct recipient found; /* MAIL uses only its resolve */
+	struct smtp_server *server;
+};
+
+struct storing {
+	struct mail_submit submit;
+	struct smtp_server *server;
+	struct keel_buffer sender;
+	struct store_delivery deliveries[];
 };
 
 static uint64_t monotonic_ns(void)
@@ -55,25 +60,8 @@ static uint64_t monotonic_ns(void)
 
 static void forget(struct smtp_server *s)
 {
-	store_body_free(&s->body);
-	store_txn_free(&s->txn);
+	mail_body_close(&s->body);
 	envelope_clear(&s->envelope);
-}
-
-static enum smtp_reason take_recipient(struct smtp_server *s)
-{
-	const struct smtp_path *path = smtp_session_recipient(s->session);
-	struct node *node = s->c.loop->node;
-	struct recipient found;
-	const enum smtp_reason reason =
-		recipient_find(node->store, s->c.rules, path, smtp_session_declared_size(s->session), &found);
-
-	/* nobody else reaches other domains through us */
-	if (reason == SMTP_REASON_NOT_LOCAL && s->submission && smtp_session_logged_in(s->session))
-		return envelope_add_elsewhere(&s->envelope, path, &node->queue);
-	if (reason != SMTP_REASON_NONE)
-		return reason;
-	return envelope_add(&s->envelope, path, &found, s->c.rules->postmaster);
 }
 
 static enum smtp_reason reason_of(int error)
@@ -112,9 +100,9 @@ static enum smtp_reason begin(struct smtp_server *s)
 	if (!s->c.exempt && !limits_take(loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
 					 s->c.rules->messages_per_minute))
 		return SMTP_REASON_RATE;
-	ret = store_writable(loop->node->store);
+	ret = mail_writable(loop->node->mail);
 	if (!ret)
-		ret = store_body_new(loop->node->store, &s->body);
+		ret = mail_body_open(loop->node->mail, &s->body);
 	if (ret)
 		return reason_of(ret);
 	const uint64_t now = (uint64_t)time(NULL);
@@ -130,9 +118,9 @@ static enum smtp_reason begin(struct smtp_server *s)
 							     .tls = s->c.ssl ? tls : NULL,
 							     .id = s->id,
 							     .time = now });
-	ret = trace->failed ? trace->failed : store_body_append(s->body, trace->data, trace->len);
+	ret = trace->failed ? trace->failed : mail_body_append(&s->body, trace->data, trace->len);
 	if (ret) {
-		store_body_free(&s->body);
+		mail_body_close(&s->body);
 		return reason_of(ret);
 	}
 	message_header_init(&s->header);
@@ -157,8 +145,8 @@ static void take_header(struct smtp_server *s, const uint8_t *data, size_t n)
 
 static int put_body(struct smtp_server *s, const uint8_t *data, size_t n, bool ended)
 {
-	return s->submission ? submission_write(s->submission, s->body, data, n, ended, s->id, s->c.rules->hostname)
-			     : store_body_append(s->body, data, n);
+	return s->submission ? submission_write(s->submission, &s->body, data, n, ended, s->id, s->c.rules->hostname)
+			     : mail_body_append(&s->body, data, n);
 }
 
 static void take_body(struct smtp_server *s)
@@ -167,7 +155,7 @@ static void take_body(struct smtp_server *s)
 	const uint8_t *data = smtp_session_body(s->session, &n);
 	int ret;
 
-	if (!s->body)
+	if (!s->body.spool)
 		return; /* it has failed before: the rest is swallowed */
 	if (!s->header.ended)
 		take_header(s, data, n);
@@ -175,7 +163,7 @@ static void take_body(struct smtp_server *s)
 	ret = put_body(s, data, n, s->header.ended);
 	if (ret) {
 		smtp_session_fail_body(s->session, reason_of(ret));
-		store_body_free(&s->body);
+		mail_body_close(&s->body);
 	}
 }
 
@@ -242,26 +230,21 @@ static void server_resume(struct smtp_server *s)
 	}
 }
 
-static void run_committed(struct keel_post *post)
+/* Answers with the result of the submit; an unknown outcome is a temporary failure, like other errors. */
+static void storing_end(struct storing *storing, int error, struct keel_buffer *out)
 {
-	struct smtp_server *s = SERVER_OF(post, committed);
-	struct keel_buffer *out = connection_answer(&s->c);
-
-	answer(s, reason_of(s->error), out);
-	if (connection_drop(&s->c)) {
-		count_refusals(s);
-		connection_resume(&s->c);
-	}
+	answer(storing->server, reason_of(error), out);
+	keel_buffer_free(&storing->sender);
+	free(storing);
 }
 
-/* On the store's commit thread. */
-static void on_durable(void *arg, int error)
+static void storing_done(struct mail_call *call)
 {
-	struct smtp_server *s = arg;
+	struct storing *storing = (struct storing *)(void *)call;
+	struct smtp_server *s = storing->server;
 
-	s->error = error;
-	s->committed.run = run_committed;
-	keel_post_send(s->c.loop->box, &s->committed);
+	storing_end(storing, call->error, connection_answer(&s->c));
+	server_resume(s);
 }
 
 static uint32_t queue_flags(const struct smtp_server *s)
@@ -269,65 +252,48 @@ static uint32_t queue_flags(const struct smtp_server *s)
 	return (s->submission->eight_bit ? QUEUE_EIGHT_BIT : 0) | (s->header_utf8 ? QUEUE_UTF8 : 0);
 }
 
-/* Builds the transaction: any thread, while the connection waits. */
-static int prepare(struct smtp_server *s)
+/* Fills in the deliveries, one for each target. */
+static int prepare(struct smtp_server *s, struct storing *storing)
 {
 	const struct smtp_path *from = smtp_session_sender(s->session);
+	struct store_delivery common = { .date = (uint64_t)time(NULL),
+					 .size = s->body.size,
+					 .flags = s->header_utf8 ? NODE_FLAG_UTF8 : 0 };
+
+	message_address_append(&storing->sender, from->local, from->domain);
+	common.return_path = keel_buffer_text(&storing->sender);
+	if (!common.return_path)
+		return -ENOMEM;
+	return envelope_deliveries(&s->envelope, &common, s->submission ? queue_flags(s) : 0, storing->deliveries);
+}
+
+/* True: the answer will come. False: answered. */
+static bool storing_start(struct smtp_server *s, struct keel_buffer *out)
+{
+	struct storing *storing;
 	size_t n;
-	const struct envelope_target *t = envelope_targets(&s->envelope, &n);
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender, lines;
-	KEEL_AUTO_FREE struct store_delivery *many = NULL;
-	struct store_delivery few[8], *d = few;
-	const uint64_t size = store_body_size(s->body), now = (uint64_t)time(NULL);
-	const char *return_path;
 	int ret;
 
-	keel_buffer_init(&sender, 0);
-	keel_buffer_init(&lines, 0);
-	message_address_append(&sender, from->local, from->domain);
-	return_path = keel_buffer_text(&sender);
-	if (n > KEEL_COUNT(few))
-		d = many = calloc(n, sizeof(*many));
-	if (!return_path || !d)
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		const char *to = envelope_text(&s->envelope, &t[i]);
-
-		keel_buffer_clear(&lines);
-		message_front_append(&lines, return_path, to);
-		if (lines.failed)
-			return lines.failed;
-		d[i] = (struct store_delivery){ .account = t[i].account,
-						.bucket = t[i].bucket,
-						.date = now,
-						.size = size + lines.len,
-						.flags = t[i].elsewhere   ? queue_flags(s)
-							 : s->header_utf8 ? NODE_FLAG_UTF8
-									  : 0,
-						.return_path = return_path,
-						.delivered_to = to };
+	envelope_targets(&s->envelope, &n);
+	storing = malloc(sizeof(*storing) + n * sizeof(*storing->deliveries));
+	if (!storing) {
+		answer(s, SMTP_REASON_STORAGE, out);
+		return false;
 	}
-	ret = store_txn_new(s->c.loop->node->store, &s->txn);
-	if (!ret)
-		ret = store_txn_deliver(s->txn, &s->body, d, n);
-	return ret;
-}
-
-static void run_prepare(struct keel_worker_job *job)
-{
-	struct smtp_server *s = SERVER_OF(job, job);
-
-	s->error = prepare(s);
-}
-
-static void prepared(struct keel_worker_job *job)
-{
-	struct smtp_server *s = SERVER_OF(job, job);
-
-	if (s->error)
-		run_committed(&s->committed);
-	else
-		store_commit(s->c.loop->node->store, &s->txn, on_durable, s);
+	*storing = (struct storing){ .submit = { .call = { .box = s->c.loop->box, .done = storing_done },
+						 .command = MAIL_DELIVER,
+						 .body = &s->body,
+						 .deliveries = storing->deliveries,
+						 .n_deliveries = n },
+				     .server = s };
+	keel_buffer_init(&storing->sender, 0);
+	ret = prepare(s, storing);
+	if (!ret && mail_submit(s->c.loop->node->mail, &storing->submit) == MAIL_PENDING) {
+		connection_hold(&s->c);
+		return true;
+	}
+	storing_end(storing, ret ? ret : storing->submit.call.error, out);
+	return false;
 }
 
 /* True: the answer will come. False: answered. */
@@ -340,7 +306,7 @@ static bool commit(struct smtp_server *s, struct keel_buffer *out)
 		answer(s, SMTP_REASON_LOOP, out);
 		return false;
 	}
-	if (!s->body || !s->envelope.targets.len) {
+	if (!s->body.spool || !s->envelope.targets.len) {
 		answer(s, SMTP_REASON_STORAGE, out);
 		return false;
 	}
@@ -350,19 +316,98 @@ static bool commit(struct smtp_server *s, struct keel_buffer *out)
 		answer(s, reason_of(ret), out);
 		return false;
 	}
-	connection_hold(&s->c);
-	if (store_body_size(s->body) > INLINE_BODY) {
-		s->job = (struct keel_worker_job){ .run = run_prepare, .done = prepared, .back = s->c.loop->box };
-		keel_worker_submit(s->c.loop->node->workers, KEEL_WORKER_QUICK, &s->job);
+	return storing_start(s, out);
+}
+
+/* ---- senders and recipients ---------------------------------------------------------------------------- */
+
+static struct lookup *lookup_new(struct smtp_server *s, void (*done)(struct mail_call *call))
+{
+	struct lookup *lookup = malloc(sizeof(*lookup));
+
+	if (!lookup)
+		return NULL;
+	lookup->server = s;
+	lookup->found.mail = s->c.loop->node->mail;
+	lookup->found.rules = s->c.rules;
+	lookup->found.resolve.call = (struct mail_call){ .box = s->c.loop->box, .done = done };
+	lookup->found.resolve.check_quota = false;
+	return lookup;
+}
+
+static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
+{
+	const struct smtp_path *from = smtp_session_sender(s->session);
+
+	smtp_session_mail(s->session,
+			  lookup ? submission_sender(s->submission, from, &lookup->found.resolve) : SMTP_REASON_STORAGE,
+			  out);
+	free(lookup);
+}
+
+static void sender_done(struct mail_call *call)
+{
+	struct lookup *lookup = (struct lookup *)(void *)call;
+	struct smtp_server *s = lookup->server;
+
+	sender_answer(s, lookup, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
+{
+	struct lookup *lookup = lookup_new(s, sender_done);
+
+	if (lookup &&
+	    submission_sender_find(lookup->found.mail, smtp_session_sender(s->session), &lookup->found.resolve)) {
+		connection_hold(&s->c);
 		return true;
 	}
-	ret = prepare(s);
-	if (!ret) {
-		store_commit(s->c.loop->node->store, &s->txn, on_durable, s);
+	sender_answer(s, lookup, out);
+	return false;
+}
+
+static enum smtp_reason take_recipient(struct smtp_server *s, const struct recipient *found)
+{
+	const struct smtp_path *path = smtp_session_recipient(s->session);
+
+	/* nobody else reaches other domains through us */
+	if (found->reason == SMTP_REASON_NOT_LOCAL && s->submission && smtp_session_logged_in(s->session))
+		return envelope_add_elsewhere(&s->envelope, path, &s->c.loop->node->queue);
+	if (found->reason != SMTP_REASON_NONE)
+		return found->reason;
+	return envelope_add(&s->envelope, path, found, s->c.rules->postmaster);
+}
+
+static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
+{
+	smtp_session_rcpt(s->session, lookup ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE, out);
+	free(lookup);
+}
+
+static void recipient_done(struct mail_call *call)
+{
+	struct lookup *lookup = (struct lookup *)(void *)call;
+	struct smtp_server *s = lookup->server;
+
+	if (recipient_resume(&lookup->found))
+		return;
+	recipient_answer(s, lookup, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool recipient_start(struct smtp_server *s, struct keel_buffer *out)
+{
+	struct lookup *lookup = lookup_new(s, recipient_done);
+
+	if (lookup && recipient_find(&lookup->found, smtp_session_recipient(s->session),
+				     smtp_session_declared_size(s->session))) {
+		connection_hold(&s->c);
 		return true;
 	}
-	connection_drop(&s->c);
-	answer(s, reason_of(ret), out);
+	recipient_answer(s, lookup, out);
 	return false;
 }
 
@@ -449,13 +494,12 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_MAIL:
-			smtp_session_mail(s->session,
-					  submission_sender(s->submission, s->c.loop->node->store,
-							    smtp_session_sender(s->session)),
-					  out);
+			if (sender_start(s, out))
+				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_RCPT:
-			smtp_session_rcpt(s->session, take_recipient(s), out);
+			if (recipient_start(s, out))
+				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_BEGIN:
 			smtp_session_begin(s->session, begin(s), out);
@@ -503,8 +547,7 @@ static void close_session(struct connection *c)
 {
 	struct smtp_server *s = server_of(c);
 
-	store_body_free(&s->body);
-	store_txn_free(&s->txn);
+	mail_body_close(&s->body);
 	envelope_free(&s->envelope);
 	smtp_session_free(&s->session);
 	submission_free(&s->submission);

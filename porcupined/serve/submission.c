@@ -34,22 +34,23 @@ void submission_free(struct submission **at)
 
 /* ---- the envelope ----------------------------------------------------------------------------------------- */
 
-enum smtp_reason submission_sender(const struct submission *s, struct store *store, const struct smtp_path *from)
+bool submission_sender_find(struct mail *mail, const struct smtp_path *from, struct mail_resolve *found)
 {
-	struct store_id accounts[STORE_TARGETS_MAX];
-	char canonical[ADDRESS_MAX];
-	size_t n = STORE_TARGETS_MAX;
-	int ret;
+	found->n = 0;
+	found->call.error = 0;
+	return !address_canonical(from->local, from->domain, false, found->address) &&
+	       mail_resolve(mail, found) == MAIL_PENDING;
+}
 
+enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
+				   const struct mail_resolve *found)
+{
 	if (!*from->local && !*from->domain)
 		return SMTP_REASON_NONE;
-	if (address_canonical(from->local, from->domain, false, canonical))
-		return SMTP_REASON_NOT_YOUR_ADDRESS;
-	ret = store_resolve(store, canonical, accounts, NULL, NULL, &n);
-	if (ret)
-		return ret == -ENOENT ? SMTP_REASON_NOT_YOUR_ADDRESS : SMTP_REASON_STORAGE;
-	for (size_t i = 0; i < n; i++)
-		if (!memcmp(&accounts[i], &s->login.account.id, sizeof(accounts[i])))
+	if (found->call.error)
+		return SMTP_REASON_STORAGE;
+	for (size_t i = 0; i < found->n; i++)
+		if (!memcmp(&found->accounts[i], &s->login.account.id, sizeof(found->accounts[i])))
 			return SMTP_REASON_NONE;
 	return SMTP_REASON_NOT_YOUR_ADDRESS;
 }
@@ -97,7 +98,7 @@ static void complete(const struct keel_buffer *header, const char *id, const cha
 		keel_buffer_puts(out, "\r\n");
 }
 
-int submission_write(struct submission *s, struct store_body *body, const void *data, size_t n, bool ended,
+int submission_write(struct submission *s, struct mail_body *body, const void *data, size_t n, bool ended,
 		     const char *id, const char *hostname)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fields;
@@ -106,7 +107,7 @@ int submission_write(struct submission *s, struct store_body *body, const void *
 	keel_buffer_init(&fields, 0);
 	s->eight_bit = s->eight_bit || has_eight_bit(data, n);
 	if (s->headed)
-		return store_body_append(body, data, n);
+		return mail_body_append(body, data, n);
 	ret = keel_buffer_append(&s->header, data, n);
 	if (ret || !ended)
 		return ret == -EMSGSIZE ? -EFBIG : ret;
@@ -114,9 +115,9 @@ int submission_write(struct submission *s, struct store_body *body, const void *
 	complete(&s->header, id, hostname, &fields);
 	ret = fields.failed;
 	if (!ret && fields.len)
-		ret = store_body_append(body, fields.data, fields.len);
+		ret = mail_body_append(body, fields.data, fields.len);
 	if (!ret && s->header.len)
-		ret = store_body_append(body, s->header.data, s->header.len);
+		ret = mail_body_append(body, s->header.data, s->header.len);
 	keel_buffer_free(&s->header);
 	return ret;
 }

@@ -8,7 +8,6 @@
 
 #include "porcupined/serve/login.h"
 #include "porcupined/smtp/smtp.h"
-#include "porcupined/store/store.h"
 
 struct rules;
 
@@ -22,14 +21,17 @@ struct submission {
 struct submission *submission_new(void);
 void submission_free(struct submission **s);
 
+/* Looks the sender up; the caller sets found->call. True: the call is pending. submission_sender() follows its end. */
+bool submission_sender_find(struct mail *mail, const struct smtp_path *from, struct mail_resolve *found);
 /* May he send as that? An address of his, or the null path, which notifications about his mail need (RFC 8098 3). */
-enum smtp_reason submission_sender(const struct submission *s, struct store *store, const struct smtp_path *from);
+enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
+				   const struct mail_resolve *found);
 
 /* A message begins. */
 void submission_begin(struct submission *s);
 /* Writes what of the message may be written: its header is held back until it is whole, then Date and Message-ID are put in front of it if it
- * has none (RFC 6409 8). ended: the header ends within data, or the message does. id: of the message here. As store_body_append(). */
-int submission_write(struct submission *s, struct store_body *body, const void *data, size_t n, bool ended,
+ * has none (RFC 6409 8). ended: the header ends within data, or the message does. id: of the message here. As mail_body_append(). */
+int submission_write(struct submission *s, struct mail_body *body, const void *data, size_t n, bool ended,
 		     const char *id, const char *hostname);
 
 #endif

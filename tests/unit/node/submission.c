@@ -10,7 +10,7 @@
 static struct keel_buffer stored;
 static int failure;
 
-int store_body_append(struct store_body *body, const void *data, size_t n)
+int mail_body_append(struct mail_body *body, const void *data, size_t n)
 {
 	return failure ? failure : keel_buffer_append(&stored, data, n);
 }
@@ -22,20 +22,24 @@ int address_canonical(const char *local, const char *domain, bool keep_detail, c
 }
 
 /* "list@d" is accounts 1 and 2, "two@d" is 2. */
-int store_resolve(struct store *store, const char *address, struct store_id *out, uint16_t *buckets, uint64_t *quotas,
-		  size_t *n)
+enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 {
-	const bool list = !strcmp(address, "list@d");
+	const bool list = !strcmp(request->address, "list@d");
 
-	if (!strcmp(address, "broken@d"))
-		return -EIO;
-	if (!list && strcmp(address, "two@d") != 0)
-		return -ENOENT;
-	memset(out, 0, 2 * sizeof(*out));
-	out[0].octet[0] = list ? 1 : 2;
-	out[1].octet[0] = 2;
-	*n = list ? 2 : 1;
-	return 0;
+	request->call.error = strcmp(request->address, "broken@d") ? 0 : -EIO;
+	memset(request->accounts, 0, sizeof(request->accounts));
+	request->accounts[0].octet[0] = list ? 1 : 2;
+	request->accounts[1].octet[0] = 2;
+	request->n = list ? 2 : !strcmp(request->address, "two@d");
+	return request->call.error ? MAIL_REFUSED : MAIL_DONE;
+}
+
+static enum smtp_reason sender_check(const struct submission *s, const struct smtp_path *from)
+{
+	struct mail_resolve found;
+
+	ck_assert(!submission_sender_find(NULL, from, &found));
+	return submission_sender(s, from, &found);
 }
 
 void password_wipe(void *memory, size_t n)
@@ -130,17 +134,14 @@ START_TEST(who_is_who)
 	struct submission *s = submission_new();
 
 	s->login.account.id.octet[0] = 2;
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "two", "d", false }), SMTP_REASON_NONE);
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "list", "d", false }), SMTP_REASON_NONE);
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "", "", false }), SMTP_REASON_NONE);
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "three", "d", false }),
-			 SMTP_REASON_NOT_YOUR_ADDRESS);
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "two", "", false }),
-			 SMTP_REASON_NOT_YOUR_ADDRESS);
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "broken", "d", false }), SMTP_REASON_STORAGE);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "two", "d", false }), SMTP_REASON_NONE);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "list", "d", false }), SMTP_REASON_NONE);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "", "", false }), SMTP_REASON_NONE);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "three", "d", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "two", "", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "broken", "d", false }), SMTP_REASON_STORAGE);
 	s->login.account.id.octet[0] = 1;
-	ck_assert_int_eq(submission_sender(s, NULL, &(struct smtp_path){ "two", "d", false }),
-			 SMTP_REASON_NOT_YOUR_ADDRESS);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "two", "d", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
 	submission_free(&s);
 }
 END_TEST
