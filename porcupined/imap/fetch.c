@@ -309,7 +309,7 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 	f->left = 0;
 	f->inside = false;
 	out->len = f->start;
-	if (error == -ENOMEM) {
+	if (error == -ENOMEM || error == -EAGAIN || error == -ETIMEDOUT) {
 		imap_fail(s, error, out);
 		return false;
 	}

@@ -83,7 +83,8 @@ enum imap_store_how { IMAP_STORE_REPLACE, IMAP_STORE_ADD, IMAP_STORE_TAKE };
 enum imap_outcome { IMAP_OUTCOME_CHANGED, IMAP_OUTCOME_UNCHANGED, IMAP_OUTCOME_MODIFIED, IMAP_OUTCOME_GONE };
 
 /* Each returns 0 or -errno, a visitor's nonzero answer ends the visit and is returned. -ENOSPC: no room for mail; -EDQUOT: over quota;
- * -EMLINK: too many mailboxes or subscriptions. What was changed shows in the next changes(). They are called from
+ * -EMLINK: too many mailboxes or subscriptions; -EAGAIN: a temporary failure; -ETIMEDOUT: the outcome is unknown, which ends
+ * the session. What was changed shows in the next changes(). They are called from
  * imap_session_work(), those with (*) also from step(): they never wait. */
 struct imap_backend {
 	int (*mailboxes)(void *arg, int (*each)(const struct imap_mailbox *mailbox, void *each_arg), void *each_arg);

@@ -247,7 +247,7 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out)
 		{ -ENOENT, IMAP_REASON_NO_MAILBOX }, { -EEXIST, IMAP_REASON_EXISTS },
 		{ -ENOSPC, IMAP_REASON_NO_SPACE },   { -EROFS, IMAP_REASON_NO_SPACE },
 		{ -EDQUOT, IMAP_REASON_QUOTA },      { -EBADMSG, IMAP_REASON_STORAGE },
-		{ -EMLINK, IMAP_REASON_MAILBOXES },
+		{ -EMLINK, IMAP_REASON_MAILBOXES },  { -ETIMEDOUT, IMAP_REASON_UNKNOWN_OUTCOME },
 	};
 
 	for (size_t i = 0; i < sizeof(meanings) / sizeof(*meanings); i++)

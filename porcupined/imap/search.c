@@ -64,7 +64,8 @@ static bool load(struct imap_session *s, struct imap_searching *q, enum level le
 		ret = imap_content_head(&q->content);
 	if (!ret && level == LEVEL_MESSAGE)
 		ret = imap_content_structure(&q->content);
-	if (ret == -ENOMEM)
+	/* after a temporary failure the result would silently lack this message */
+	if (ret == -ENOMEM || ret == -EAGAIN || ret == -ETIMEDOUT)
 		q->content.error = ret;
 	return !ret;
 }

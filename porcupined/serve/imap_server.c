@@ -122,7 +122,7 @@ static int begin_mail(struct imap_server *p)
 		return -ENOMEM;
 	*w = (struct waker){ .post.run = run_wake, .box = p->c.loop->box, .server = p };
 	p->waker = w;
-	mailstore_begin(&p->mail, p->c.loop->node->store, account, account->quota ? account->quota : p->c.rules->quota,
+	mailstore_begin(&p->mail, p->c.loop->node->mail, account, account->quota ? account->quota : p->c.rules->quota,
 			wake, w);
 	p->good = true;
 	return 0;

@@ -6,11 +6,9 @@
 #include <string.h>
 
 #include "porcupined/message/message.h"
-#include "porcupined/mail/quota.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
-#define AT_ONCE 20000u                                     /* messages that one transaction copies or moves */
 
 _Static_assert((int)IMAP_STORE_TAKE == (int)STORE_TAKE && (int)IMAP_STORE_ADD == (int)STORE_ADD, "the same order");
 _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MODIFIED == (int)STORE_MODIFIED,
@@ -18,12 +16,41 @@ _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MO
 _Static_assert((int)IMAP_SEEN == (int)STORE_SEEN && (int)IMAP_DRAFT == (int)STORE_DRAFT, "the same bits");
 _Static_assert(IMAP_KEYWORDS == STORE_KEYWORDS && IMAP_KEYWORD_MAX == STORE_KEYWORD_MAX, "the same room");
 _Static_assert(IMAP_NAME_MAX == STORE_NAME_MAX, "the same room");
+_Static_assert(IMAP_DELIMITER == MAIL_DELIMITER, "the same hierarchy");
 
 static struct imap_message shown(const struct store_message *m)
 {
 	return (struct imap_message){
 		.key = m->lsn, .modseq = m->modseq, .date = m->date, .size = m->size, .uid = m->uid, .flags = m->flags
 	};
+}
+
+/* Both run a request for the session's account and return its error. */
+static int mailstore_list(struct mailstore *m, struct mail_list *request)
+{
+	request->account = &m->account;
+	mail_list(m->mail, request);
+	return request->call.error;
+}
+
+static int mailstore_submit(struct mailstore *m, struct mail_submit *request)
+{
+	request->account = &m->account;
+	mail_submit(m->mail, request);
+	return request->call.error;
+}
+
+/* Messages of the open mailbox as the mail interface identifies them, to free(). NULL if out of memory. */
+static struct store_message *mailstore_identify(const struct mailstore *m, const struct imap_message *messages,
+						size_t n)
+{
+	struct store_message *list = calloc(n + 1, sizeof(*list));
+
+	for (size_t i = 0; list && i < n; i++) {
+		list[i].mailbox = m->watch.mailbox;
+		list[i].lsn = messages[i].key;
+	}
+	return list;
 }
 
 /* ---- mailboxes -------------------------------------------------------------------------------------------- */
@@ -51,203 +78,102 @@ static int visit_one(const struct store_mailbox *m, void *arg)
 
 static int mailboxes(void *arg, int (*each)(const struct imap_mailbox *mailbox, void *each_arg), void *each_arg)
 {
-	struct mailstore *m = arg;
-
-	return store_each_mailbox(m->store, &m->account.id, visit_one, &(struct visit){ each, each_arg });
+	return mailstore_list(arg, &(struct mail_list){ .kind = MAIL_LIST_MAILBOXES,
+							.each_mailbox = visit_one,
+							.arg = &(struct visit){ each, each_arg } });
 }
 
 static int subscriptions(void *arg, int (*each)(const char *name, void *each_arg), void *each_arg)
 {
-	struct mailstore *m = arg;
-
-	return store_each_subscription(m->store, &m->account.id, each, each_arg);
-}
-
-/* Commits what was put into txn; ret: whether that went well. */
-static int finish(struct mailstore *m, struct store_txn **txn, int ret)
-{
-	if (!ret)
-		return store_commit_wait(m->store, txn);
-	store_txn_free(txn);
-	return ret;
-}
-
-struct others {
-	const char *name;
-	size_t n;
-};
-
-static int count_other(const char *name, void *arg)
-{
-	struct others *o = arg;
-
-	return strcmp(name, o->name) != 0 && ++o->n == STORE_MAILBOXES ? -EMLINK : 0;
+	return mailstore_list(
+		arg, &(struct mail_list){ .kind = MAIL_LIST_SUBSCRIPTIONS, .each_name = each, .arg = each_arg });
 }
 
 static int subscribe(void *arg, const char *name, bool on)
 {
-	struct mailstore *m = arg;
-	struct store_txn *txn;
-	int ret = on ? subscriptions(m, count_other, &(struct others){ .name = name }) : 0;
-
-	if (!ret)
-		ret = store_txn_new(m->store, &txn);
-	return ret ? ret : finish(m, &txn, store_txn_subscribe(txn, &m->account, name, on));
-}
-
-static int make(struct mailstore *m, const char *name, struct store_mailbox *box)
-{
-	struct store_txn *txn;
-	const int ret = store_txn_new(m->store, &txn);
-
-	memset(box, 0, sizeof(*box));
-	strcpy(box->name, name);
-	return ret ? ret : finish(m, &txn, store_txn_mailbox(txn, &m->account, box));
+	return mailstore_submit(arg, &(struct mail_submit){ .command = on ? MAIL_SUBSCRIBE : MAIL_UNSUBSCRIBE,
+							    .name = name });
 }
 
 static int create(void *arg, const char *name)
 {
-	struct store_mailbox box;
-
-	return make(arg, name, &box);
+	return mailstore_submit(arg, &(struct mail_submit){ .command = MAIL_MAILBOX_CREATE, .name = name });
 }
 
 static int remove_mailbox(void *arg, const struct imap_mailbox *mailbox)
 {
-	struct mailstore *m = arg;
-	struct store_txn *txn;
-	struct store_id id;
-	const int ret = store_txn_new(m->store, &txn);
+	struct mail_submit request = { .command = MAIL_MAILBOX_REMOVE };
 
-	memcpy(id.octet, mailbox->id, sizeof(id));
-	return ret ? ret : finish(m, &txn, store_txn_mailbox_remove(txn, &m->account, &id));
+	memcpy(request.mailbox.octet, mailbox->id, sizeof(request.mailbox));
+	return mailstore_submit(arg, &request);
 }
 
 static int quota(void *arg, uint64_t *used, uint64_t *limit)
 {
 	struct mailstore *m = arg;
-	struct store_usage usage;
-	const int ret = store_usage(m->store, &m->account.id, &usage);
+	struct mail_usage request = { .account = &m->account };
 
-	if (ret)
-		return ret;
-	*used = usage.octets;
+	if (mail_usage(m->mail, &request) != MAIL_DONE)
+		return request.call.error;
+	*used = request.used.octets;
 	*limit = m->quota;
 	return 0;
 }
 
 /* ---- copying and moving -------------------------------------------------------------------------------------- */
 
-/* One transaction: all or none. reports: room for n. */
-static int copy_some(struct mailstore *m, const struct store_message *messages, size_t n, const struct store_id *to,
-		     bool move, struct store_message *reports)
-{
-	struct store_txn *txn;
-	int ret = store_txn_new(m->store, &txn);
-
-	if (ret)
-		return ret;
-	for (size_t i = 0; i < n && !ret; i++)
-		ret = store_txn_copy(txn, &m->account, &messages[i], to, messages[i].flags);
-	for (size_t i = 0; i < n && !ret && move; i++)
-		ret = store_txn_expunge(txn, &m->account, &messages[i]);
-	if (!ret)
-		store_txn_report(txn, reports, n);
-	return finish(m, &txn, ret);
-}
-
-/* In this order: a copy never has a UID below that of an earlier one. */
-static int copy_all(struct mailstore *m, const struct store_message *messages, size_t n, const struct store_id *to,
-		    bool move, uint32_t *uids)
-{
-	KEEL_AUTO_FREE struct store_message *reports = calloc(n < AT_ONCE ? n + 1 : AT_ONCE, sizeof(*reports));
-	int ret = reports ? 0 : -ENOMEM;
-
-	for (size_t at = 0; at < n && !ret; at += AT_ONCE) {
-		const size_t some = n - at < AT_ONCE ? n - at : AT_ONCE;
-
-		ret = copy_some(m, messages + at, some, to, move, reports);
-		for (size_t i = 0; i < some && !ret && uids; i++)
-			uids[at + i] = reports[i].uid;
-	}
-	return ret;
-}
-
 static int copy(void *arg, const struct imap_message *messages, size_t n, const struct imap_mailbox *to, bool move,
 		uint32_t *uids)
 {
 	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_message *list = calloc(n + 1, sizeof(*list));
-	struct store_id id;
-	uint64_t octets = 0;
-	int ret = list ? 0 : -ENOMEM;
+	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
+	KEEL_AUTO_FREE struct store_message *reports = calloc(n + 1, sizeof(*reports));
+	struct mail_submit request = { .command = move ? MAIL_MOVE : MAIL_COPY,
+				       .messages = list,
+				       .n_messages = n,
+				       .reports = reports,
+				       .quota = m->quota };
+	int ret;
 
-	memcpy(id.octet, to->id, sizeof(id));
-	for (size_t i = 0; i < n && !ret; i++) {
-		ret = store_message_find(m->store, &m->watch.mailbox, messages[i].key, &list[i]);
-		octets += ret ? 0 : list[i].size;
-	}
-	if (!ret && !move && quota_exceeded(m->store, &m->account.id, m->quota, n, octets))
-		ret = -EDQUOT;
-	return ret ? ret : copy_all(m, list, n, &id, move, uids);
+	memcpy(request.mailbox.octet, to->id, sizeof(request.mailbox));
+	ret = list && reports ? mailstore_submit(m, &request) : -ENOMEM;
+	for (size_t i = 0; i < n && !ret; i++)
+		uids[i] = reports[i].uid;
+	return ret;
 }
 
 /* ---- renaming --------------------------------------------------------------------------------------------------- */
 
-struct renaming {
-	struct mailstore *m;
-	struct store_txn *txn;
-	const char *from, *to;
-	bool found;
-};
-
-static int rename_one(const struct store_mailbox *box, void *arg)
-{
-	struct renaming *r = arg;
-	const size_t n = strlen(r->from);
-	struct store_mailbox changed = *box;
-
-	if (strncmp(box->name, r->from, n) != 0 || (box->name[n] && box->name[n] != IMAP_DELIMITER))
-		return 0;
-	if (strlen(r->to) + strlen(box->name + n) >= sizeof(changed.name))
-		return -ENAMETOOLONG;
-	strcpy(changed.name, r->to);
-	strcat(changed.name, box->name + n);
-	r->found = true;
-	return store_txn_mailbox(r->txn, &r->m->account, &changed);
-}
-
 /* RFC 3501 6.3.5: INBOX stays, its mail goes to the new mailbox; what lies below it stays, too. */
 static int rename_inbox(struct mailstore *m, const char *to)
 {
-	KEEL_AUTO_FREE struct store_message *list = NULL;
-	struct store_mailbox box;
-	size_t n;
-	int ret = make(m, to, &box);
+	struct mail_submit make = { .command = MAIL_MAILBOX_CREATE, .name = to };
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .mailbox = m->account.id };
+	int ret = mailstore_submit(m, &make);
 
 	if (!ret)
-		ret = store_mailbox_list(m->store, &m->account.id, &list, &n);
-	return ret ? ret : copy_all(m, list, n, &box.id, true, NULL);
+		ret = mailstore_list(m, &list);
+	if (ret)
+		return ret;
+	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_MOVE,
+							 .messages = list.messages,
+							 .n_messages = list.n,
+							 .mailbox = make.mailbox });
+	free(list.messages);
+	return ret;
 }
 
 static int rename_mailbox(void *arg, const char *from, const char *to)
 {
-	struct mailstore *m = arg;
-	struct renaming r = { .m = m, .from = from, .to = to };
-	int ret;
-
 	if (!strcmp(from, "INBOX"))
-		return rename_inbox(m, to);
-	ret = store_txn_new(m->store, &r.txn);
-	if (ret)
-		return ret;
-	ret = store_each_mailbox(m->store, &m->account.id, rename_one, &r);
-	return finish(m, &r.txn, ret ? ret : r.found ? 0 : -ENOENT);
+		return rename_inbox(arg, to);
+	return mailstore_submit(arg,
+				&(struct mail_submit){ .command = MAIL_MAILBOX_RENAME, .name = from, .new_name = to });
 }
 
 /* ---- the open mailbox --------------------------------------------------------------------------------------------- */
 
-static void tell(struct store_watch *watch, enum store_event event, const struct store_message *message)
+static void tell(struct mail_watch *watch, enum store_event event, const struct store_message *message)
 {
 	static const enum imap_change_kind kinds[] = { [STORE_ARRIVED] = IMAP_ARRIVED,
 						       [STORE_FLAGS] = IMAP_FLAGS,
@@ -269,33 +195,30 @@ static void close_mailbox(void *arg)
 {
 	struct mailstore *m = arg;
 
-	if (m->watching)
-		store_unwatch(m->store, &m->watch);
-	m->watching = m->overflow = false;
+	mail_unwatch(&m->watch);
+	m->overflow = false;
 	keel_buffer_free(&m->changes);
 }
 
 static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct keel_buffer *messages)
 {
 	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_message *list = NULL;
-	size_t n;
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES };
 	int ret;
 
 	close_mailbox(m);
-	m->watch = (struct store_watch){ .tell = tell };
-	memcpy(m->watch.mailbox.octet, mailbox->id, sizeof(m->watch.mailbox));
+	memcpy(list.mailbox.octet, mailbox->id, sizeof(list.mailbox));
+	m->watch = (struct mail_watch){ .account = &m->account, .mailbox = list.mailbox, .notify = tell };
 	/* first: what comes after the list is told, what comes before it may be told, too */
-	store_watch(m->store, &m->watch);
-	m->watching = true;
-	ret = store_mailbox_list(m->store, &m->watch.mailbox, &list, &n);
+	ret = mail_watch(m->mail, &m->watch) == MAIL_DONE ? mailstore_list(m, &list) : m->watch.call.error;
 	if (!ret)
-		ret = keel_buffer_reserve(messages, n * sizeof(struct imap_message));
-	for (size_t i = 0; i < n && !ret; i++) {
-		const struct imap_message one = shown(&list[i]);
+		ret = keel_buffer_reserve(messages, list.n * sizeof(struct imap_message));
+	for (size_t i = 0; i < list.n && !ret; i++) {
+		const struct imap_message one = shown(&list.messages[i]);
 
 		ret = keel_buffer_append(messages, &one, sizeof(one));
 	}
+	free(list.messages);
 	if (ret)
 		close_mailbox(m);
 	return ret;
@@ -319,8 +242,8 @@ static int changes(void *arg, struct keel_buffer *out)
 static int message(void *arg, struct imap_message *message)
 {
 	struct mailstore *m = arg;
-	struct store_message found;
-	const int ret = store_message_find(m->store, &m->watch.mailbox, message->key, &found);
+	struct store_message found = { .mailbox = m->watch.mailbox, .lsn = message->key };
+	const int ret = mailstore_list(m, &(struct mail_list){ .kind = MAIL_LIST_MESSAGE, .messages = &found });
 
 	if (ret)
 		return ret;
@@ -333,32 +256,18 @@ static int keywords(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX])
 {
 	struct mailstore *m = arg;
 
-	return store_keywords(m->store, &m->account.id, names);
+	/* The engine calls this on the loop only while a mailbox is open. */
+	return mailstore_list(m, &(struct mail_list){ .call.nowait = m->watch.subscription,
+						      .kind = MAIL_LIST_KEYWORDS,
+						      .keywords = names });
 }
 
 static int add_keyword(void *arg, const char *name, unsigned *index)
 {
-	struct mailstore *m = arg;
-	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
-	int ret;
+	struct mail_submit request = { .command = MAIL_KEYWORD, .name = name };
+	const int ret = mailstore_submit(arg, &request);
 
-	do {
-		struct store_txn *txn;
-
-		ret = store_keywords(m->store, &m->account.id, names);
-		if (ret)
-			return ret;
-		for (*index = 0; *index < STORE_KEYWORDS; ++*index)
-			if (!strcasecmp(names[*index], name))
-				return 0;
-		for (*index = 0; *index < STORE_KEYWORDS && *names[*index];)
-			++*index;
-		if (*index == STORE_KEYWORDS)
-			return -ENOSPC;
-		ret = store_txn_new(m->store, &txn);
-		if (!ret)
-			ret = finish(m, &txn, store_txn_keyword(txn, &m->account, *index, name));
-	} while (ret == -EEXIST); /* another session was faster */
+	*index = request.keyword;
 	return ret;
 }
 
@@ -368,17 +277,18 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 		     uint64_t unchanged_since, uint8_t *outcomes)
 {
 	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_message *list = calloc(n + 1, sizeof(*list));
+	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
 	int ret;
 
 	if (!list)
 		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		list[i].mailbox = m->watch.mailbox;
-		list[i].lsn = messages[i].key;
-	}
-	ret = store_change_flags(m->store, &m->account, list, n, (enum store_change)how, flags, unchanged_since,
-				 outcomes);
+	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_FLAGS,
+							 .messages = list,
+							 .n_messages = n,
+							 .how = (enum store_change)how,
+							 .flags = flags,
+							 .unchanged_since = unchanged_since,
+							 .outcomes = outcomes });
 	for (size_t i = 0; i < n && !ret; i++) {
 		messages[i].flags = list[i].flags;
 		messages[i].modseq = list[i].modseq;
@@ -389,39 +299,34 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 static int expunge(void *arg, const struct imap_message *messages, size_t n)
 {
 	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_message *list = calloc(n + 1, sizeof(*list));
+	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
 
 	if (!list)
 		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		list[i].mailbox = m->watch.mailbox;
-		list[i].lsn = messages[i].key;
-	}
 	/* another session may have taken \Deleted back */
-	return store_expunge_flagged(m->store, &m->account, list, n, STORE_DELETED);
+	return mailstore_submit(
+		m, &(struct mail_submit){
+			   .command = MAIL_PURGE, .messages = list, .n_messages = n, .flags = STORE_DELETED });
 }
 
 static void read_end(void *arg)
 {
 	struct mailstore *m = arg;
 
-	store_reader_free(&m->reader);
+	mail_read_close(&m->read);
 	m->front_due = false;
 }
 
 static int read_message(void *arg, const struct imap_message *message)
 {
 	struct mailstore *m = arg;
-	/* where its entry is; the store finds the rest */
-	const struct store_message entry = { .mailbox = m->watch.mailbox, .lsn = message->key };
-	int ret;
 
 	read_end(m);
-	ret = store_reader_open(m->store, &entry, &m->reader);
-	if (ret)
-		return ret;
+	m->read = (struct mail_read){ .account = &m->account, .mailbox = m->watch.mailbox, .lsn = message->key };
+	if (mail_read_open(m->mail, &m->read) != MAIL_DONE)
+		return m->read.call.error;
 	keel_buffer_clear(&m->front);
-	message_front_append(&m->front, store_reader_return_path(m->reader), store_reader_delivered_to(m->reader));
+	message_front_append(&m->front, m->read.return_path, m->read.delivered_to);
 	m->front_due = m->front.len;
 	if (m->front.failed)
 		read_end(m);
@@ -437,7 +342,10 @@ static ssize_t next(void *arg, const uint8_t **data)
 		*data = m->front.data;
 		return (ssize_t)m->front.len;
 	}
-	return store_reader_next(m->reader, true, data);
+	if (mail_read_next(&m->read) != MAIL_DONE)
+		return m->read.call.error;
+	*data = m->read.data;
+	return (ssize_t)m->read.len;
 }
 
 /* ---- a message that comes ------------------------------------------------------------------------------------------- */
@@ -446,52 +354,67 @@ static void body_drop(void *arg)
 {
 	struct mailstore *m = arg;
 
-	store_body_free(&m->body);
+	mail_body_close(&m->body);
+}
+
+/* Returns 0 if one more message of that size fits, -EDQUOT, or the error of the call. */
+static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
+{
+	struct mail_usage request = { .call.nowait = nowait,
+				      .account = &m->account,
+				      .quota = m->quota,
+				      .more = { .messages = 1, .octets = octets } };
+
+	if (m->quota && mail_usage(m->mail, &request) != MAIL_DONE)
+		return request.call.error;
+	return request.full ? -EDQUOT : 0;
 }
 
 static int body_begin(void *arg, uint64_t octets)
 {
 	struct mailstore *m = arg;
-	const int ret = store_writable(m->store);
+	int ret = mail_writable(m->mail);
 
 	body_drop(m);
 	if (ret)
 		return ret;
-	return quota_exceeded(m->store, &m->account.id, m->quota, 1, octets) ? -EDQUOT
-									     : store_body_new(m->store, &m->body);
+	/* This runs on the loop. If the usage is not known here, body_store() checks the quota. */
+	ret = quota_check(m, octets, true);
+	m->quota_checked = !ret;
+	return ret == -EDQUOT ? ret : mail_body_open(m->mail, &m->body);
 }
 
 static int body_data(void *arg, const uint8_t *data, size_t n)
 {
 	struct mailstore *m = arg;
 
-	return store_body_append(m->body, data, n);
+	return mail_body_append(&m->body, data, n);
 }
 
 static int body_store(void *arg, const struct imap_mailbox *to, uint32_t flags, uint64_t date, uint32_t *uid)
 {
 	struct mailstore *m = arg;
 	struct store_message report = { .uid = 0 };
-	struct store_txn *txn;
 	struct store_id id;
 	/* no delivery brought it: nothing stands in front of it */
 	const struct store_delivery d = { .account = m->account.id,
 					  .bucket = m->account.bucket,
 					  .date = date,
-					  .size = store_body_size(m->body),
+					  .size = m->body.size,
 					  .flags = flags,
 					  .return_path = "",
 					  .delivered_to = "",
 					  .mailbox = &id };
-	int ret = store_txn_new(m->store, &txn);
+	int ret = m->quota_checked ? 0 : quota_check(m, d.size, false);
 
 	if (ret)
 		return ret;
 	memcpy(id.octet, to->id, sizeof(id));
-	ret = store_txn_deliver(txn, &m->body, &d, 1);
-	if (!ret)
-		store_txn_report(txn, &report, 1);
-	ret = finish(m, &txn, ret);
+	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_DELIVER,
+							 .body = &m->body,
+							 .deliveries = &d,
+							 .n_deliveries = 1,
+							 .reports = &report });
 	if (!ret)
 		*uid = report.uid;
 	return ret;
@@ -523,11 +446,11 @@ const struct imap_backend mailstore_backend = {
 	.body_store = body_store,
 };
 
-void mailstore_begin(struct mailstore *m, struct store *store, const struct store_account *account, uint64_t quota,
+void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
 		     void (*changed)(void *arg), void *arg)
 {
 	memset(m, 0, sizeof(*m));
-	m->store = store;
+	m->mail = mail;
 	m->account = *account;
 	m->quota = quota;
 	m->changed = changed;
