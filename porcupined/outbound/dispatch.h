@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
+#include "porcupined/mail/mail.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/outbound/resolver.h"
@@ -74,9 +75,8 @@ struct outbound {
 	size_t relays_n;
 	size_t settling; /* transactions that are being stored */
 	uint64_t serial;
-	struct store_watch watch;
-	atomic_bool incomplete; /* the store may have entries that are no items; any thread sets it */
-	uint64_t loaded;        /* when all were last looked for, monotonic seconds */
+	struct intake *intake;
+	bool listing; /* intake is working through a list of the queue, which may be out of date */
 	bool draining, drained, halted;
 	bool started;
 	pthread_t thread;

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/outbound/dispatch.h"
+#include "porcupined/outbound/intake.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -20,134 +20,20 @@
 int outbound_account(struct node *node)
 {
 	struct store_account account = { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS };
-	struct store_txn *txn;
-	int ret = store_account_find(node->store, QUEUE_ADDRESS, &node->queue);
+	struct mail_account find = { .address = QUEUE_ADDRESS, .account = &node->queue };
+	struct mail_submit create = { .command = MAIL_ACCOUNT_CREATE, .account = &account };
 
-	if (ret != -ENOENT)
-		return ret;
+	mail_account(node->mail, &find);
+	if (find.call.error != -ENOENT)
+		return find.call.error;
 	/* An incomplete store may have lost the account. It accepts no mail, so an empty queue will do. */
-	if (store_writable(node->store) == -EROFS)
+	if (mail_writable(node->mail) == -EROFS)
 		return 0;
-	account.bucket = address_bucket(account.address);
-	ret = store_txn_new(node->store, &txn);
-	if (ret)
-		return ret;
-	ret = store_txn_account(txn, &account);
-	if (ret)
-		store_txn_free(&txn);
-	else
-		ret = store_commit_wait(node->store, &txn);
-	return ret ? ret : store_account_find(node->store, QUEUE_ADDRESS, &node->queue);
-}
-
-/* ---- entries that come and go --------------------------------------------------------------------------------- */
-
-struct change {
-	struct keel_post post;
-	struct outbound *o;
-	enum store_event event;
-	struct store_message message;
-};
-
-/* An entry's strings are in the store only. */
-static int load(struct outbound *o, const struct store_message *message)
-{
-	struct store_reader *reader;
-	const char *from, *to;
-	char *sender;
-	size_t n;
-	int ret;
-
-	if (dispatch_find(o, message->lsn))
-		return 0;
-	ret = store_reader_open(o->node->store, message, &reader);
-	if (ret)
-		return ret;
-	from = store_reader_return_path(reader);
-	to = store_reader_delivered_to(reader);
-	n = strlen(from) + 1;
-	sender = malloc(n + strlen(to) + 1);
-	if (sender) {
-		memcpy(sender, from, n);
-		strcpy(sender + n, to);
-	}
-	store_reader_free(&reader);
-	return sender ? dispatch_add(o, message, sender, sender + n) : -ENOMEM;
-}
-
-static void load_one(struct outbound *o, const struct store_message *message)
-{
-	const int ret = load(o, message);
-
-	if (!ret || ret == -ENOENT)
-		return;
-	o->incomplete = true;
-	keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry", KEEL_N(message->lsn), "why",
-		 strerror(-ret), NULL);
-}
-
-static void take_change(struct outbound *o, const struct change *c)
-{
-	struct item *item = dispatch_find(o, c->message.lsn);
-
-	if (c->event == STORE_ARRIVED) {
-		load_one(o, &c->message);
-		dispatch_gather(o);
-		return;
-	}
-	if (!item)
-		return;
-	if (c->event == STORE_FLAGS)
-		item->message.flags = c->message.flags;
-	else
-		item->gone = true;
-	if (!item->busy)
-		dispatch_release(item, item->due);
-	dispatch_soon(o);
-}
-
-static void run_change(struct keel_post *post)
-{
-	struct change *c = (struct change *)(void *)post;
-
-	if (!c->o->halted)
-		take_change(c->o, c);
-	free(c);
-}
-
-/* On the store's index thread. */
-static void tell(struct store_watch *watch, enum store_event event, const struct store_message *message)
-{
-	struct outbound *o = OUTBOUND_OF(watch, watch);
-	struct change *c = message ? malloc(sizeof(*c)) : NULL;
-
-	if (!c) {
-		o->incomplete = true;
-		return;
-	}
-	*c = (struct change){ .post.run = run_change, .o = o, .event = event, .message = *message };
-	keel_post_send(o->box, &c->post);
-}
-
-static void load_all(struct outbound *o)
-{
-	KEEL_AUTO_FREE struct store_message *list = NULL;
-	size_t n;
-	int ret;
-
-	o->loaded = dispatch_now();
-	o->incomplete = false;
-	ret = store_mailbox_list(o->node->store, &o->watch.mailbox, &list, &n);
-	if (ret) {
-		o->incomplete = true;
-		keel_log(KEEL_LOG_ERROR, "cannot read the queue", "why", strerror(-ret), NULL);
-		return;
-	}
-	for (size_t i = 0; i < n; i++)
-		load_one(o, &list[i]);
-	o->ready = o->newest;
-	if (n)
-		keel_log(KEEL_LOG_NOTICE, "mail waits for other servers", "recipients", KEEL_N(n), NULL);
+	account.bucket = find.call.bucket;
+	if (mail_submit(node->mail, &create) != MAIL_DONE)
+		return create.call.error;
+	mail_account(node->mail, &find);
+	return find.call.error;
 }
 
 /* ---- the thread -------------------------------------------------------------------------------------------------- */
@@ -156,8 +42,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
-	if (o->incomplete && dispatch_now() > o->loaded + o->rules->queue.retry_first)
-		load_all(o);
+	intake_retry(o->intake);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
@@ -169,7 +54,7 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
-	o->ready = o->newest;
+	o->ready = intake_complete(o->intake);
 	dispatch_run(o);
 }
 
@@ -178,10 +63,7 @@ static void *run(void *arg)
 	struct outbound *o = arg;
 
 	pthread_setname_np(pthread_self(), "outbound");
-	o->watch = (struct store_watch){ .mailbox = o->node->queue.id, .tell = tell };
-	/* first: what comes while the list is read is told */
-	store_watch(o->node->store, &o->watch);
-	load_all(o);
+	intake_start(o->intake);
 	event_base_dispatch(o->base);
 	return NULL;
 }
@@ -270,6 +152,8 @@ static int set_up(struct outbound *o)
 		return -ENOMEM;
 	ret = keel_post_box_new(o->base, &o->box);
 	if (!ret)
+		ret = intake_new(o, &o->intake);
+	if (!ret)
 		ret = resolver_new(o->base, s->queue_dns, o->smarthost != NULL, &o->resolver);
 	if (ret == -EINVAL)
 		keel_log(KEEL_LOG_ERROR, "queue.dns: not ADDRESS or ADDRESS:PORT", NULL);
@@ -309,7 +193,9 @@ void outbound_halt(struct outbound *o)
 	pthread_join(o->thread, NULL);
 	o->started = false;
 	o->halted = true;
-	store_unwatch(o->node->store, &o->watch);
+	/* Calls that have ended release their readers while the store is still open. */
+	keel_post_box_run(o->box);
+	intake_stop(o->intake);
 }
 
 void outbound_free(struct outbound **at)
@@ -319,6 +205,7 @@ void outbound_free(struct outbound **at)
 	if (!o)
 		return;
 	keel_post_box_free(&o->box);
+	intake_free(&o->intake);
 	resolver_free(&o->resolver);
 	dispatch_free(o);
 	if (o->tick)

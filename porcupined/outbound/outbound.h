@@ -16,7 +16,7 @@ int outbound_start(struct node *node, struct outbound **out);
 int outbound_set_rules(struct outbound *o, struct rules *rules);
 /* Any thread: begins nothing new, and posts to the node's main thread, as a loop does, when what is under way has ended. */
 void outbound_drain(struct outbound *o);
-/* Ends everything at once. The store may be closed afterwards; outbound_free() comes after that. */
+/* After mail_stop(): ends everything at once. The store may be closed afterwards; outbound_free() comes after that. */
 void outbound_halt(struct outbound *o);
 void outbound_free(struct outbound **o);
 

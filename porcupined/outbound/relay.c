@@ -12,52 +12,20 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/message/message.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/endpoint.h"
-#include "porcupined/outbound/hosts.h"
+#include "porcupined/outbound/relay.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define OUTPUT_HIGH (256u << 10) /* octets that wait for the server before more is read from the store */
 #define OUTPUT_LOW (64u << 10)
 #define REST_MOST (64u << 10) /* octets that a server may have said before it closed */
 #define CONNECT_SECONDS 30
 #define BROKEN_MOST \
 	3 /* messages in a row at which all servers of a domain went away, before that is taken for the domain's trouble */
-#define TURN 100 /* messages of a connection, if other domains may wait for one */
-
-struct relay {
-	struct relay *next, *previous;
-	struct outbound *o;
-	struct destination *to;
-	struct rules *rules;
-	struct hosts hosts;
-	struct resolver_address address; /* of this connection */
-	char shown[320];                 /* the server, for logs */
-	struct bufferevent *bev;
-	struct event *timer;
-	struct smtp_client_config config;
-	struct smtp_client *client;
-	struct attempt trouble; /* why the last server was of no use */
-	/* the message under way, or the one at which the last server went away */
-	struct item *items[SMTP_CLIENT_RECIPIENTS];
-	const char *recipients[SMTP_CLIENT_RECIPIENTS];
-	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
-	size_t n;
-	unsigned messages; /* so far */
-	struct store_reader *reader;
-	bool sending; /* of its body, there is more */
-	bool connected;
-	bool securing;   /* the handshake is under way */
-	bool ended;      /* nothing more comes from the server */
-	bool plain;      /* TLS has failed with this server: without it */
-	bool unreadable; /* the message under way is: that is not the server's fault */
-	bool progress;   /* a server has decided on a message */
-};
 
 static void run(struct relay *r);
 static void connect_to(struct relay *r);
@@ -70,7 +38,7 @@ static void disconnect(struct relay *r)
 	struct bufferevent *bev = keel_take(r->bev);
 
 	event_del(r->timer);
-	store_reader_free(&r->reader);
+	relay_reader_close(&r->reader);
 	smtp_client_free(&r->client);
 	if (bev)
 		bufferevent_free(bev);
@@ -160,150 +128,6 @@ static void closed(struct relay *r)
 	next_server(r);
 }
 
-/* ---- a message --------------------------------------------------------------------------------------------- */
-
-/* The message cannot be read: it is damaged, or an operator has just removed it. */
-static void put_back(struct relay *r, int error)
-{
-	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS] = {
-		{ .fate = SMTP_FATE_LATER, .status = "4.3.0", .text = "the message cannot be read here" }
-	};
-
-	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->message.lsn), "why",
-		 strerror(-error), NULL);
-	for (size_t i = 1; i < r->n; i++)
-		outcomes[i] = outcomes[0];
-	settle(r->o, r->items, outcomes, r->n, "");
-	r->n = 0;
-}
-
-/* An operator may have held or removed what waited for the next server. */
-static void drop_withdrawn(struct relay *r)
-{
-	size_t left = 0;
-
-	for (size_t i = 0; i < r->n; i++)
-		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD)
-			dispatch_release(r->items[i], dispatch_now());
-		else
-			r->items[left++] = r->items[i];
-	r->n = left;
-}
-
-/* Takes what is due, and opens it. */
-static void take_message(struct relay *r)
-{
-	int ret;
-
-	drop_withdrawn(r);
-	do {
-		if (!r->n && !r->o->draining)
-			r->n = dispatch_take(r->o, r->to, r->items);
-		ret = r->n ? store_reader_open(r->o->node->store, &r->items[0]->message, &r->reader) : 0;
-		if (ret)
-			put_back(r, ret);
-	} while (ret);
-}
-
-/* Octets that go out: an entry's size counts the fields that its reader would see in front. */
-static uint64_t size_of(const struct item *item)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front;
-
-	keel_buffer_init(&front, 0);
-	message_front_append(&front, item->sender, item->recipient);
-	return item->message.size > front.len ? item->message.size - front.len : 0;
-}
-
-/* False: nothing is due, or it is others' turn. */
-static bool next_message(struct relay *r, struct keel_buffer *out)
-{
-	const struct item *first;
-	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes };
-
-	if (r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections)
-		return false;
-	take_message(r);
-	if (!r->n)
-		return false;
-	first = r->items[0];
-	for (size_t i = 0; i < r->n; i++)
-		r->recipients[i] = r->items[i]->recipient;
-	mail.sender = first->sender;
-	mail.n = r->n;
-	mail.size = size_of(first);
-	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
-	mail.utf8 = first->message.flags & QUEUE_UTF8;
-	smtp_client_mail(r->client, &mail, out);
-	return true;
-}
-
-/* As much of the body as the connection should hold. */
-static void send_body(struct relay *r, struct keel_buffer *out)
-{
-	const size_t waiting = evbuffer_get_length(bufferevent_get_output(r->bev));
-
-	while (r->sending && waiting + out->len < OUTPUT_HIGH && !out->failed) {
-		const uint8_t *data;
-		const ssize_t n = store_reader_next(r->reader, true, &data);
-
-		if (n > 0) {
-			smtp_client_body(r->client, data, (size_t)n, out);
-			continue;
-		}
-		r->sending = false;
-		store_reader_free(&r->reader);
-		if (!n) {
-			smtp_client_body_end(r->client, out);
-			return;
-		}
-		/* without its dot the server forgets what it has */
-		r->unreadable = true;
-		smtp_client_lost(r->client, "the message cannot be read here");
-	}
-}
-
-/* Nobody has decided on him, for the connection is gone. */
-static bool is_open(const struct relay *r, const struct smtp_outcome *outcome)
-{
-	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
-
-	/* what the server has said of the message itself counts, also before that was whole */
-	return trouble->fate != SMTP_FATE_OPEN && (!trouble->code || trouble->code == 421) &&
-	       !smtp_client_in_doubt(r->client) && !r->unreadable && outcome->fate == SMTP_FATE_LATER &&
-	       !strcmp(outcome->text, trouble->text);
-}
-
-/* The outcomes are there. Who has none stays for the next server, which may digest what this one could not; but where the server only says that
- * it goes, it is not the message's fault. */
-static void message_done(struct relay *r)
-{
-	const bool stay = !smtp_client_trouble(r->client)->code;
-	struct item *items[SMTP_CLIENT_RECIPIENTS];
-	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
-	size_t n = 0, left = 0;
-
-	store_reader_free(&r->reader);
-	for (size_t i = 0; i < r->n; i++) {
-		if (!is_open(r, &r->outcomes[i])) {
-			items[n] = r->items[i];
-			outcomes[n++] = r->outcomes[i];
-		} else if (stay) {
-			r->items[left++] = r->items[i];
-		} else {
-			dispatch_release(r->items[i], dispatch_now());
-		}
-	}
-	r->n = left;
-	r->sending = r->unreadable = false;
-	if (!n)
-		return;
-	if (!r->progress)
-		dispatch_served(r->o, r->to);
-	r->progress = true;
-	settle(r->o, items, outcomes, n, r->hosts.name);
-}
-
 /* ---- the connection ------------------------------------------------------------------------------------------- */
 
 static void arm(struct relay *r)
@@ -345,10 +169,20 @@ static void send_more(struct relay *r)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
 
 	keel_buffer_init(&out, 0);
-	send_body(r, &out);
+	relay_body_send(r, &out);
 	put(r, &out);
 	if (out.failed)
 		smtp_client_lost(r->client, "out of memory");
+	run(r);
+}
+
+static void on_mail_read(struct relay *r)
+{
+	if (r->sending) {
+		send_more(r);
+		return;
+	}
+	bufferevent_enable(r->bev, EV_READ);
 	run(r);
 }
 
@@ -479,15 +313,22 @@ static void run(struct relay *r)
 		case SMTP_CLIENT_READY:
 			if (r->ended)
 				smtp_client_lost(r->client, "the server has closed the connection");
-			else if (!next_message(r, &out))
+			else if (!relay_message_next(r, &out))
 				smtp_client_quit(r->client, &out);
-			break;
+			if (r->ended || !r->reader || !r->reader->pending)
+				break;
+			/* The server is not to blame for this wait, and the client uses no input during it. */
+			evbuffer_drain(in, n - (size_t)(end_of_input - at));
+			put(r, &out);
+			event_del(r->timer);
+			bufferevent_disable(r->bev, EV_READ);
+			return;
 		case SMTP_CLIENT_BODY:
 			r->sending = true;
-			send_body(r, &out);
+			relay_body_send(r, &out);
 			break;
 		case SMTP_CLIENT_DONE:
-			message_done(r);
+			relay_message_done(r);
 			break;
 		case SMTP_CLIENT_TLS:
 			begin_tls(r);
@@ -566,6 +407,7 @@ void relay_start(struct outbound *o, struct destination *d)
 	}
 	r->o = o;
 	r->to = d;
+	r->read_done = on_mail_read;
 	r->rules = rules_get(o->rules);
 	r->next = o->relays;
 	if (o->relays)

@@ -35,92 +35,58 @@ int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX])
 	return 0;
 }
 
-int store_resolve(struct store *store, const char *address, struct store_id *out, uint16_t *buckets, uint64_t *quotas,
-		  size_t *n)
+static enum mail_outcome call_end(struct mail_call *call, int error)
 {
-	out[0] = (struct store_id){ { 1 } };
-	buckets[0] = 0;
-	*n = 1;
-	return resolved;
+	call->error = error;
+	return error ? MAIL_REFUSED : MAIL_DONE;
 }
 
-int store_domain_find(struct store *store, const char *name)
+enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 {
-	return domain;
+	request->accounts[0] = (struct store_id){ { 1 } };
+	request->n = !resolved;
+	request->local = !domain;
+	return call_end(&request->call, resolved != -ENOENT ? resolved : domain != -ENOENT ? domain : 0);
 }
 
-int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out)
+enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)
 {
-	return -ENOENT;
+	return call_end(&request->call, -ENOENT);
 }
 
-ssize_t store_reader_next(struct store_reader *reader, bool may_block, const uint8_t **data)
+enum mail_outcome mail_read_next(struct mail_read *request)
+{
+	ck_abort_msg("the message is not open");
+}
+
+void mail_read_close(struct mail_read *request)
+{
+}
+
+int mail_body_open(struct mail *mail, struct mail_body *body)
 {
 	return 0;
 }
 
-void store_reader_free(struct store_reader **reader)
-{
-}
-
-int store_body_new(struct store *store, struct store_body **out)
+int mail_body_append(struct mail_body *body, const void *data, size_t n)
 {
 	return 0;
 }
 
-int store_body_append(struct store_body *body, const void *data, size_t n)
-{
-	return 0;
-}
-
-void store_body_free(struct store_body **body)
+void mail_body_close(struct mail_body *body)
 {
 }
 
-int store_txn_new(struct store *store, struct store_txn **out)
+enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
 {
-	return 0;
-}
-
-int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
-		      size_t n)
-{
-	note("report to", deliveries[0].account.octet[0]);
-	return 0;
-}
-
-int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message)
-{
-	note("expunge", message->lsn);
-	return 0;
-}
-
-int store_txn_flags(struct store_txn *txn, const struct store_account *account, const struct store_message *message,
-		    uint32_t flags)
-{
-	note("flags", flags);
-	return 0;
-}
-
-/* An operator has just held it. */
-int store_message_find(struct store *store, const struct store_id *mailbox, uint64_t lsn, struct store_message *out)
-{
-	*out = (struct store_message){ .flags = QUEUE_HELD };
-	return 0;
-}
-
-void store_txn_free(struct store_txn **txn)
-{
-}
-
-void store_commit(struct store *store, struct store_txn **txn, void (*after)(void *arg, int error), void *arg)
-{
-	after(arg, committed);
-}
-
-void keel_post_send(struct keel_post_box *box, struct keel_post *post)
-{
-	post->run(post);
+	if (request->body)
+		note("report to", request->deliveries[0].account.octet[0]);
+	for (size_t i = 0; i < request->n_messages; i++)
+		if (request->command == MAIL_MARK)
+			note("add flags", request->flags);
+		else
+			note("expunge", request->messages[i].lsn);
+	return call_end(&request->call, committed);
 }
 
 uint64_t dispatch_now(void)
@@ -178,6 +144,16 @@ START_TEST(each_gets_his_own)
 }
 END_TEST
 
+START_TEST(an_entry_outlasts_a_list_in_progress)
+{
+	resolved = domain = committed = 0;
+	o.listing = true;
+	ck_assert_str_eq(after(SMTP_FATE_TAKEN, SMTP_FATE_TAKEN, "anna@here.example"),
+			 "expunge 1, expunge 2, again in 60, again in 60");
+	o.listing = false;
+}
+END_TEST
+
 START_TEST(who_is_told)
 {
 	domain = committed = 0;
@@ -217,7 +193,7 @@ START_TEST(a_warning_leaves_the_other_flags)
 
 	resolved = domain = committed = 0;
 	rules.queue.retry_first = rules.queue.warn_after = 1;
-	snprintf(wanted, sizeof(wanted), "report to 1, flags %d, again in 1", QUEUE_HELD | QUEUE_WARNED);
+	snprintf(wanted, sizeof(wanted), "report to 1, add flags %d, again in 1", QUEUE_WARNED);
 	age = 2;
 	ck_assert_ptr_nonnull(strstr(after(SMTP_FATE_LATER, SMTP_FATE_TAKEN, "anna@here.example"), wanted));
 }
@@ -228,6 +204,7 @@ int main(void)
 	TCase *tc = tcase_create("all");
 
 	tcase_add_test(tc, each_gets_his_own);
+	tcase_add_test(tc, an_entry_outlasts_a_list_in_progress);
 	tcase_add_test(tc, who_is_told);
 	tcase_add_test(tc, a_store_in_trouble);
 	tcase_add_test(tc, a_warning_leaves_the_other_flags);

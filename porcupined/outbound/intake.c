@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Loading an entry takes a call, for its envelope. Only one call is pending at a time and changes wait for it in order,
+ * so a change never overtakes the entry that it refers to.
+ */
+#include "porcupined/outbound/intake.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/outbound/dispatch.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define INTAKE_OF(at, member) ((struct intake *)(void *)((char *)(at)-offsetof(struct intake, member)))
+
+struct change {
+	struct keel_post post;
+	STAILQ_ENTRY(change) link;
+	struct intake *intake;
+	enum store_event event;
+	struct store_message message;
+};
+
+struct intake {
+	struct outbound *outbound;
+	struct mail_watch watch;
+	struct mail_list list;
+	size_t list_next;
+	STAILQ_HEAD(, change) changes;
+	struct mail_read read;
+	struct store_message loading;
+	uint64_t complete;      /* the newest item before the first entry of the message that is being loaded */
+	bool pending;           /* one of the three calls */
+	atomic_bool incomplete; /* the queue may have entries that are not items; set by any thread */
+	uint64_t listed;        /* monotonic seconds */
+};
+
+/* ---- entries ---- */
+
+static int entry_add(struct intake *intake)
+{
+	const struct mail_read *read = &intake->read;
+	const size_t sender_size = strlen(read->return_path) + 1, recipient_size = strlen(read->delivered_to) + 1;
+	char *sender = malloc(sender_size + recipient_size);
+
+	if (!sender)
+		return -ENOMEM;
+	memcpy(sender, read->return_path, sender_size);
+	memcpy(sender + sender_size, read->delivered_to, recipient_size);
+	return dispatch_add(intake->outbound, &intake->loading, sender, sender + sender_size);
+}
+
+static void entry_opened(struct intake *intake)
+{
+	const int ret = intake->read.call.error ? intake->read.call.error : entry_add(intake);
+
+	mail_read_close(&intake->read);
+	dispatch_gather(intake->outbound);
+	if (!ret || ret == -ENOENT || ret == -ECANCELED)
+		return;
+	intake->incomplete = true;
+	keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry", KEEL_N(intake->loading.lsn), "why",
+		 strerror(-ret), NULL);
+}
+
+static void entry_load(struct intake *intake, const struct store_message *message)
+{
+	struct outbound *outbound = intake->outbound;
+
+	if (dispatch_find(outbound, message->lsn))
+		return;
+	if (memcmp(&message->body, &intake->loading.body, sizeof(message->body)) != 0)
+		intake->complete = outbound->newest;
+	intake->loading = *message;
+	intake->read.lsn = message->lsn;
+	intake->pending = mail_read_open(outbound->node->mail, &intake->read) == MAIL_PENDING;
+	if (!intake->pending)
+		entry_opened(intake);
+}
+
+static void change_apply(struct intake *intake, const struct change *change)
+{
+	struct item *item;
+
+	if (change->event == STORE_ARRIVED) {
+		entry_load(intake, &change->message);
+		return;
+	}
+	item = dispatch_find(intake->outbound, change->message.lsn);
+	if (!item)
+		return;
+	if (change->event == STORE_FLAGS)
+		item->message.flags = change->message.flags;
+	else
+		item->gone = true;
+	if (!item->busy)
+		dispatch_release(item, item->due);
+	dispatch_soon(intake->outbound);
+}
+
+static void list_finish(struct intake *intake)
+{
+	struct outbound *outbound = intake->outbound;
+
+	outbound->listing = false;
+	outbound->ready = outbound->newest;
+	if (intake->list.n)
+		keel_log(KEEL_LOG_NOTICE, "mail waits for other servers", "recipients", KEEL_N(intake->list.n), NULL);
+	free(keel_take(intake->list.messages));
+	intake->list.n = intake->list_next = 0;
+}
+
+/* Works through the list, then the changes, until a call is pending or nothing is left. */
+static void intake_run(struct intake *intake)
+{
+	while (!intake->pending && !intake->outbound->halted) {
+		struct change *change = STAILQ_FIRST(&intake->changes);
+
+		if (intake->list_next < intake->list.n) {
+			entry_load(intake, &intake->list.messages[intake->list_next++]);
+		} else if (intake->outbound->listing) {
+			list_finish(intake);
+		} else if (change) {
+			STAILQ_REMOVE_HEAD(&intake->changes, link);
+			change_apply(intake, change);
+			free(change);
+		} else {
+			break;
+		}
+	}
+}
+
+static void read_done(struct mail_call *call)
+{
+	struct intake *intake = INTAKE_OF(call, read);
+
+	intake->pending = false;
+	entry_opened(intake);
+	intake_run(intake);
+}
+
+/* ---- the watch and the list ---- */
+
+static void change_posted(struct keel_post *post)
+{
+	struct change *change = (struct change *)(void *)post;
+
+	STAILQ_INSERT_TAIL(&change->intake->changes, change, link);
+	intake_run(change->intake);
+}
+
+static void watch_notify(struct mail_watch *watch, enum store_event event, const struct store_message *message)
+{
+	struct intake *intake = INTAKE_OF(watch, watch);
+	struct change *change = message ? malloc(sizeof(*change)) : NULL;
+
+	if (!change) {
+		intake->incomplete = true;
+		return;
+	}
+	*change = (struct change){ .post.run = change_posted, .intake = intake, .event = event, .message = *message };
+	keel_post_send(intake->outbound->box, &change->post);
+}
+
+static void list_end(struct intake *intake, int error)
+{
+	intake->pending = false;
+	if (error && error != -ECANCELED) {
+		intake->incomplete = true;
+		keel_log(KEEL_LOG_ERROR, "cannot read the queue", "why", strerror(-error), NULL);
+	}
+	intake_run(intake);
+}
+
+static void list_done(struct mail_call *call)
+{
+	list_end(INTAKE_OF(call, list), call->error);
+}
+
+static void watch_done(struct mail_call *call)
+{
+	struct intake *intake = INTAKE_OF(call, watch);
+
+	if (call->error)
+		list_end(intake, call->error);
+	else if (mail_list(call->mail, &intake->list) != MAIL_PENDING)
+		list_done(&intake->list.call);
+}
+
+void intake_start(struct intake *intake)
+{
+	intake->listed = dispatch_now();
+	intake->incomplete = false;
+	intake->pending = intake->outbound->listing = true;
+	if (intake->watch.subscription || mail_watch(intake->outbound->node->mail, &intake->watch) != MAIL_PENDING)
+		watch_done(&intake->watch.call);
+}
+
+void intake_stop(struct intake *intake)
+{
+	mail_unwatch(&intake->watch);
+}
+
+void intake_retry(struct intake *intake)
+{
+	if (intake->incomplete && !intake->pending &&
+	    dispatch_now() > intake->listed + intake->outbound->rules->queue.retry_first)
+		intake_start(intake);
+}
+
+uint64_t intake_complete(const struct intake *intake)
+{
+	const struct outbound *outbound = intake->outbound;
+
+	if (!intake->pending)
+		return outbound->newest;
+	return intake->complete > outbound->ready ? intake->complete : outbound->ready;
+}
+
+int intake_new(struct outbound *outbound, struct intake **out)
+{
+	const struct store_account *queue = &outbound->node->queue;
+	struct intake *intake = malloc(sizeof(*intake));
+
+	if (!intake)
+		return -ENOMEM;
+	*intake = (struct intake){
+		.outbound = outbound,
+		.watch = { { .box = outbound->box, .done = watch_done }, queue, queue->id, watch_notify },
+		.list = { { .box = outbound->box, .done = list_done }, MAIL_LIST_MESSAGES, queue, queue->id },
+		.read = { { .box = outbound->box, .done = read_done }, queue, queue->id },
+	};
+	STAILQ_INIT(&intake->changes);
+	*out = intake;
+	return 0;
+}
+
+void intake_free(struct intake **intake)
+{
+	struct intake *taken = keel_take(*intake);
+
+	if (!taken)
+		return;
+	for (struct change *change = STAILQ_FIRST(&taken->changes), *next; change; change = next) {
+		next = STAILQ_NEXT(change, link);
+		free(change);
+	}
+	free(taken->list.messages);
+	free(taken);
+}

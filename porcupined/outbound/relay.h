@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What relay.c, the connection, shares with relay_message.c, the message that it sends. */
+#ifndef PORCUPINED_OUTBOUND_RELAY_H
+#define PORCUPINED_OUTBOUND_RELAY_H
+
+#include "porcupined/outbound/dispatch.h"
+#include "porcupined/outbound/hosts.h"
+
+/* The message that is being sent. It outlives its relay if a call is pending then. */
+struct relay_reader {
+	struct mail_read read;
+	struct relay *relay; /* NULL: abandoned */
+	bool pending;
+	bool fetched; /* read has a part of the body that has not been sent */
+};
+
+struct relay {
+	struct relay *next, *previous;
+	struct outbound *o;
+	struct destination *to;
+	struct rules *rules;
+	struct hosts hosts;
+	struct resolver_address address; /* of this connection */
+	char shown[320];                 /* the server, for logs */
+	struct bufferevent *bev;
+	struct event *timer;
+	struct smtp_client_config config;
+	struct smtp_client *client;
+	struct attempt trouble; /* why the last server was of no use */
+	/* the message under way, or the one at which the last server went away */
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	const char *recipients[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	size_t n;
+	unsigned messages; /* so far */
+	struct relay_reader *reader;
+	void (*read_done)(struct relay *r); /* a pending call of the reader has ended */
+	bool sending;                       /* of its body, there is more */
+	bool connected;
+	bool securing;   /* the handshake is under way */
+	bool ended;      /* nothing more comes from the server */
+	bool plain;      /* TLS has failed with this server: without it */
+	bool unreadable; /* the message under way is: that is not the server's fault */
+	bool progress;   /* a server has decided on a message */
+};
+
+/* Starts the next message. False: none is due. True with r->reader->pending: call again from read_done(). */
+bool relay_message_next(struct relay *r, struct keel_buffer *out);
+/* Appends as much of the body as has been read and the connection should hold. */
+void relay_body_send(struct relay *r, struct keel_buffer *out);
+/* Records the outcomes of the message. */
+void relay_message_done(struct relay *r);
+void relay_reader_close(struct relay_reader **at);
+
+#endif

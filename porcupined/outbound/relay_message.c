@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The message that a relay sends: taking it from the queue, reading it, and recording its outcomes. */
+#include <errno.h>
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/message/message.h"
+#include "porcupined/outbound/relay.h"
+#include "porcupined/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define OUTPUT_HIGH (256u << 10) /* octets that wait for the server before more is read from the store */
+#define TURN 100                 /* messages of a connection, if other domains may wait for one */
+
+/* ---- reading the message ---------------------------------------------------------------------------------- */
+
+void relay_reader_close(struct relay_reader **at)
+{
+	struct relay_reader *reader = keel_take(*at);
+
+	if (reader && reader->pending) {
+		reader->relay = NULL;
+	} else if (reader) {
+		mail_read_close(&reader->read);
+		free(reader);
+	}
+}
+
+static void reader_done(struct mail_call *call)
+{
+	struct relay_reader *reader = (struct relay_reader *)(void *)call;
+
+	reader->pending = false;
+	reader->fetched = call->op == MAIL_OP_READ_NEXT;
+	if (reader->relay)
+		reader->relay->read_done(reader->relay);
+	else
+		relay_reader_close(&reader);
+}
+
+/* Returns NULL if out of memory. */
+static struct relay_reader *reader_open(struct relay *r)
+{
+	const struct node *node = r->o->node;
+	struct relay_reader *reader = malloc(sizeof(*reader));
+
+	if (!reader)
+		return NULL;
+	*reader = (struct relay_reader){ .read = { .call = { .box = r->o->box, .done = reader_done },
+						   .account = &node->queue,
+						   .mailbox = node->queue.id,
+						   .lsn = r->items[0]->message.lsn },
+					 .relay = r };
+	reader->pending = mail_read_open(node->mail, &reader->read) == MAIL_PENDING;
+	return reader;
+}
+
+/* Returns true if the next part of the body, or an error, is in reader->read. Otherwise reader_done() follows. */
+static bool reader_fetch(struct relay_reader *reader)
+{
+	if (!reader->pending && !reader->fetched)
+		reader->pending = mail_read_next(&reader->read) == MAIL_PENDING;
+	reader->fetched = false;
+	return !reader->pending;
+}
+
+/* ---- a message --------------------------------------------------------------------------------------------- */
+
+/* The message cannot be read: it is damaged, or an operator has just removed it. */
+static void put_back(struct relay *r, int error)
+{
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS] = {
+		{ .fate = SMTP_FATE_LATER, .status = "4.3.0", .text = "the message cannot be read here" }
+	};
+
+	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->message.lsn), "why",
+		 strerror(-error), NULL);
+	for (size_t i = 1; i < r->n; i++)
+		outcomes[i] = outcomes[0];
+	settle(r->o, r->items, outcomes, r->n, "");
+	r->n = 0;
+}
+
+/* An operator may have held or removed what waited for the next server. */
+static void drop_withdrawn(struct relay *r)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < r->n; i++)
+		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD)
+			dispatch_release(r->items[i], dispatch_now());
+		else
+			r->items[left++] = r->items[i];
+	r->n = left;
+}
+
+/* Takes what is due, and opens it. Called again when an open that was pending has ended. */
+static void take_message(struct relay *r)
+{
+	drop_withdrawn(r);
+	while (!r->reader || !r->reader->pending) {
+		const int error = r->reader ? r->reader->read.call.error : 0;
+
+		if (r->reader && r->n && !error)
+			return;
+		relay_reader_close(&r->reader);
+		if (r->n && error)
+			put_back(r, error);
+		if (!r->n && !r->o->draining)
+			r->n = dispatch_take(r->o, r->to, r->items);
+		if (!r->n)
+			return;
+		r->reader = reader_open(r);
+		if (!r->reader)
+			put_back(r, -ENOMEM);
+	}
+}
+
+/* Octets that go out: an entry's size counts the fields that its reader would see in front. */
+static uint64_t size_of(const struct item *item)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front;
+
+	keel_buffer_init(&front, 0);
+	message_front_append(&front, item->sender, item->recipient);
+	return item->message.size > front.len ? item->message.size - front.len : 0;
+}
+
+/* False: nothing is due, or it is others' turn. */
+bool relay_message_next(struct relay *r, struct keel_buffer *out)
+{
+	const struct item *first;
+	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes };
+
+	if (!r->reader && r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections)
+		return false;
+	take_message(r);
+	if (r->reader && r->reader->pending)
+		return true;
+	if (!r->n)
+		return false;
+	first = r->items[0];
+	for (size_t i = 0; i < r->n; i++)
+		r->recipients[i] = r->items[i]->recipient;
+	mail.sender = first->sender;
+	mail.n = r->n;
+	mail.size = size_of(first);
+	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
+	mail.utf8 = first->message.flags & QUEUE_UTF8;
+	smtp_client_mail(r->client, &mail, out);
+	return true;
+}
+
+/* As much of the body as the connection should hold. */
+void relay_body_send(struct relay *r, struct keel_buffer *out)
+{
+	const size_t waiting = evbuffer_get_length(bufferevent_get_output(r->bev));
+
+	while (r->sending && waiting + out->len < OUTPUT_HIGH && !out->failed && reader_fetch(r->reader)) {
+		const struct mail_read *read = &r->reader->read;
+		const int error = read->call.error;
+
+		if (!error && read->len) {
+			smtp_client_body(r->client, read->data, read->len, out);
+			continue;
+		}
+		r->sending = false;
+		relay_reader_close(&r->reader);
+		if (!error) {
+			smtp_client_body_end(r->client, out);
+			return;
+		}
+		/* without its dot the server forgets what it has */
+		r->unreadable = true;
+		smtp_client_lost(r->client, "the message cannot be read here");
+	}
+}
+
+/* Nobody has decided on him, for the connection is gone. */
+static bool is_open(const struct relay *r, const struct smtp_outcome *outcome)
+{
+	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
+
+	/* what the server has said of the message itself counts, also before that was whole */
+	return trouble->fate != SMTP_FATE_OPEN && (!trouble->code || trouble->code == 421) &&
+	       !smtp_client_in_doubt(r->client) && !r->unreadable && outcome->fate == SMTP_FATE_LATER &&
+	       !strcmp(outcome->text, trouble->text);
+}
+
+/* The outcomes are there. Who has none stays for the next server, which may digest what this one could not; but where the server only says that
+ * it goes, it is not the message's fault. */
+void relay_message_done(struct relay *r)
+{
+	const bool stay = !smtp_client_trouble(r->client)->code;
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	size_t n = 0, left = 0;
+
+	relay_reader_close(&r->reader);
+	for (size_t i = 0; i < r->n; i++) {
+		if (!is_open(r, &r->outcomes[i])) {
+			items[n] = r->items[i];
+			outcomes[n++] = r->outcomes[i];
+		} else if (stay) {
+			r->items[left++] = r->items[i];
+		} else {
+			dispatch_release(r->items[i], dispatch_now());
+		}
+	}
+	r->n = left;
+	r->sending = r->unreadable = false;
+	if (!n)
+		return;
+	if (!r->progress)
+		dispatch_served(r->o, r->to);
+	r->progress = true;
+	settle(r->o, items, outcomes, n, r->hosts.name);
+}
