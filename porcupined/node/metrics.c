@@ -6,7 +6,7 @@
 #include <event2/http.h>
 #include <stdlib.h>
 
-#include "porcupined/store/store.h"
+#include "porcupined/mail/mail.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
 
@@ -60,7 +60,7 @@ int node_metrics_write(struct keel_buffer *out)
 	const struct keel_metric *store;
 	size_t n;
 
-	store = store_metrics(&n);
+	store = mail_metrics(&n);
 	/* the first row of each list is NONE: no refusal */
 	keel_metric_write(rows, KEEL_COUNT(rows), out);
 	keel_metric_write(smtp_rows + 1, KEEL_COUNT(smtp_rows) - 1, out);

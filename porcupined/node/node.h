@@ -11,7 +11,7 @@
 #include "porcupined/node/rules.h"
 #include "porcupined/node/settings.h"
 #include "tools/lib/keel/worker.h"
-#include "porcupined/store/store.h"
+#include "porcupined/store/types.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
@@ -21,13 +21,14 @@ struct listener;
 struct loop;
 struct mail;
 struct outbound;
+struct store;
 
 struct node {
 	struct keel_service *service;
 	const struct node_settings *settings; /* main thread only */
 	struct event_base *base;              /* of the main thread */
 	struct keel_post_box *box;            /* to the main thread */
-	struct store *store;
+	struct store *store;                  /* for daemon/ only: all others use mail */
 	struct mail *mail;
 	struct store_account queue; /* whose INBOX holds mail for other domains */
 	struct outbound *outbound;  /* which sends it */
