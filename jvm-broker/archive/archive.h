@@ -43,13 +43,16 @@ struct archive_entry {
 	uint64_t size;       /* octets of the content */
 	uint16_t method;     /* enum archive_method, or one that is refused */
 	uint16_t time, date; /* as MS-DOS writes them */
+	uint32_t attributes; /* external file attributes: on Unix, the mode in the upper half */
+	uint8_t system;      /* upper byte of "version made by", which says how to read the attributes */
 	uint8_t reason;      /* enum archive_reason: not NONE if it is refused */
 };
 
 struct archive {
 	const uint8_t *data; /* borrowed */
 	uint64_t size;
-	uint8_t kind; /* enum archive_kind */
+	uint64_t prefix; /* bytes before the first entry of a ZIP, such as a launch script */
+	uint8_t kind;    /* enum archive_kind */
 	uint32_t n;
 	uint32_t refused;                    /* entries with a reason */
 	uint64_t total;                      /* octets of all entries that are not refused */

@@ -36,6 +36,16 @@ void archive_writer_init(struct archive_writer *w, struct keel_buffer *out, bool
 		w->failed = keel_buffer_append(out, "JM\1\0", 4);
 }
 
+int archive_writer_copy_prefix(struct archive_writer *w, const struct archive *from)
+{
+	/* Streaming readers would take a prefix that begins like a ZIP for entries, and those were not checked. */
+	if (w->failed || from->kind != ARCHIVE_ZIP || !from->prefix || (from->data[0] == 'P' && from->data[1] == 'K'))
+		return w->failed;
+	w->failed = keel_buffer_append(w->out, from->data, from->prefix);
+	w->offset += from->prefix;
+	return w->failed;
+}
+
 void archive_writer_free(struct archive_writer *w)
 {
 	keel_buffer_free(&w->directory);
@@ -88,14 +98,14 @@ static void put_central(struct keel_buffer *b, const struct archive_entry *e, bo
 	const unsigned extra = (big ? 16u : 0) + (far ? 8u : 0);
 
 	keel_buffer_le32(b, CENTRAL_SIGNATURE);
-	keel_buffer_le16(b, extra ? VERSION_ZIP64 : VERSION_DEFLATE);
+	keel_buffer_le16(b, (uint16_t)(e->system << 8 | (extra ? VERSION_ZIP64 : VERSION_DEFLATE)));
 	keel_buffer_le16(b, extra ? VERSION_ZIP64 : VERSION_DEFLATE);
 	put_common(b, e, big);
 	keel_buffer_le16(b, (uint16_t)(extra ? extra + 4 : 0));
 	keel_buffer_le16(b, 0); /* comment */
 	keel_buffer_le16(b, 0); /* disk */
-	keel_buffer_le16(b, 0); /* attributes */
-	keel_buffer_le32(b, 0);
+	keel_buffer_le16(b, 0); /* internal attributes */
+	keel_buffer_le32(b, e->attributes);
 	keel_buffer_le32(b, capped(offset));
 	keel_buffer_append(b, e->name, e->name_len);
 	if (!extra)

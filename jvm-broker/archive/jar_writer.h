@@ -26,6 +26,8 @@ struct archive_writer {
 
 /* out: appended to. jmod: begins as a jmod does. */
 void archive_writer_init(struct archive_writer *w, struct keel_buffer *out, bool jmod);
+/* Copies the launch script, if any, of another archive. Call it before the first entry. 0 or -errno. */
+int archive_writer_copy_prefix(struct archive_writer *w, const struct archive *from);
 /* Frees what the writer owns. Also for KEEL_CLEANUP. */
 void archive_writer_free(struct archive_writer *w);
 

@@ -158,7 +158,8 @@ static bool read_central(struct keel_cursor *c, struct central *f, struct archiv
 {
 	if (keel_cursor_le32(c) != CENTRAL_SIGNATURE)
 		return false;
-	keel_cursor_skip(c, 4); /* versions */
+	e->system = (uint8_t)(keel_cursor_le16(c) >> 8);
+	keel_cursor_skip(c, 2); /* version needed */
 	f->flags = keel_cursor_le16(c);
 	e->method = keel_cursor_le16(c);
 	e->time = keel_cursor_le16(c);
@@ -170,7 +171,8 @@ static bool read_central(struct keel_cursor *c, struct central *f, struct archiv
 	f->extra_len = keel_cursor_le16(c);
 	f->comment_len = keel_cursor_le16(c);
 	f->disk = keel_cursor_le16(c);
-	keel_cursor_skip(c, 6); /* attributes */
+	keel_cursor_skip(c, 2); /* internal attributes */
+	e->attributes = keel_cursor_le32(c);
 	f->local = keel_cursor_le32(c);
 	f->name = keel_cursor_take(c, f->name_len);
 	f->extra = keel_cursor_take(c, f->extra_len);
@@ -261,6 +263,7 @@ enum archive_reason directory_zip(struct directory *d, uint64_t start)
 		return ARCHIVE_REASON_DIRECTORY;
 	directory = end.at - end.size;
 	base = directory - end.offset;
+	d->a.prefix = directory;
 	reason = directory_room(d, end.entries);
 	if (reason)
 		return reason;
@@ -282,6 +285,8 @@ enum archive_reason directory_zip(struct directory *d, uint64_t start)
 			continue;
 		}
 		e->at = base + f.local;
+		if (e->at < d->a.prefix)
+			d->a.prefix = e->at;
 		reason = read_local(d, &f, e);
 		if (reason)
 			e->reason = (uint8_t)reason;

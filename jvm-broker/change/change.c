@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/change/change.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -78,7 +79,32 @@ static enum rewrite_reason run_meter(struct rewrite *r, const struct verify_verd
 				     const struct passes *passes, struct change *change)
 {
 	(void)verdict;
-	return rewrite_meter(r, passes->runtime, &change->counts[CHANGE_TICKS]);
+	return rewrite_meter_selected(r, passes->runtime, !passes->skip_allocations, &change->counts[CHANGE_TICKS]);
+}
+
+/* "a/b/DVM$" for the class a/b/C. False: the package name is too long. */
+static bool certifier_prefix(struct classfile_text name, char prefix[REWRITE_PACKAGE_MAX + 1])
+{
+	uint32_t len = name.len;
+
+	while (len && name.data[len - 1] != '/')
+		len--;
+	if (len + strlen(CHANGE_CERTIFIER_PREFIX) > REWRITE_PACKAGE_MAX)
+		return false;
+	if (len)
+		memcpy(prefix, name.data, len);
+	memcpy(prefix + len, CHANGE_CERTIFIER_PREFIX, sizeof(CHANGE_CERTIFIER_PREFIX));
+	return true;
+}
+
+int change_certifier_emit(struct classfile_text name, struct keel_arena *arena, struct keel_buffer *out)
+{
+	static const struct rewrite_limits unused;
+	char prefix[REWRITE_PACKAGE_MAX + 1];
+
+	if (!certifier_prefix(name, prefix))
+		return -ENAMETOOLONG;
+	return rewrite_runtime_emit(REWRITE_RUNTIME_CERTIFIER, prefix, &unused, arena, out) ? -ENOMEM : 0;
 }
 
 static bool wants_certificates(const struct passes *passes)
@@ -89,11 +115,16 @@ static bool wants_certificates(const struct passes *passes)
 static enum rewrite_reason run_certify(struct rewrite *r, const struct verify_verdict *verdict,
 				       const struct passes *passes, struct change *change)
 {
+	char prefix[REWRITE_PACKAGE_MAX + 1];
 	const bool *held = NULL;
 
+	/* without a certifier the checks are left to the JVM's own verifier */
+	if (passes->embed_certifier && !certifier_prefix(verdict->name, prefix))
+		return REWRITE_REASON_NONE;
 	if (passes->universe && discharge_held(verdict, passes->universe, passes->scratch, r->pool.arena, &held))
 		return REWRITE_REASON_MEMORY;
-	return rewrite_certify(r, verdict, held, passes->runtime, &change->counts[CHANGE_CERTIFIED]);
+	return rewrite_certify(r, verdict, held, passes->embed_certifier ? prefix : passes->runtime,
+			       &change->counts[CHANGE_CERTIFIED]);
 }
 
 static const struct pass all_passes[] = {
@@ -104,10 +135,24 @@ static const struct pass all_passes[] = {
 	{ "certify", wants_certificates, run_certify, .alone = true },
 };
 
-/* What is wrong with the class by itself? */
-static enum verify_reason judge(const struct classfile *c, struct keel_arena *arena, struct discharge_result *result)
+/* Whether preview classes may run is decided when the JVM is launched. */
+static struct verify_options passes_options(const struct passes *passes, const struct classfile *c)
 {
-	return discharge_class(c, NULL, NULL, NULL, arena, result);
+	struct verify_options options = { .release = passes->release, .preview = true };
+
+	if (c->minor == UINT16_MAX && c->major > VERIFY_MAJOR_OFFSET &&
+	    c->major < VERIFY_MAJOR_OFFSET + passes->release)
+		options.release = c->major - VERIFY_MAJOR_OFFSET;
+	return options;
+}
+
+/* What is wrong with the class by itself? */
+static enum verify_reason judge(const struct passes *passes, const struct classfile *c, struct keel_arena *arena,
+				struct discharge_result *result)
+{
+	const struct verify_options options = passes_options(passes, c);
+
+	return discharge_class(c, &options, NULL, NULL, arena, result);
 }
 
 /* Passes from 'first' until the list must be written; returns where to go on. Fails with 'change' filled. */
@@ -132,8 +177,8 @@ static size_t run_passes(const struct passes *passes, size_t first, struct rewri
 }
 
 /* The class that comes of one list, in 'out', parsed and judged */
-static bool settle(struct rewrite *r, struct keel_arena *arena, struct keel_buffer *out, struct classfile *c,
-		   struct discharge_result *result, struct change *change)
+static bool settle(const struct passes *passes, struct rewrite *r, struct keel_arena *arena, struct keel_buffer *out,
+		   struct classfile *c, struct discharge_result *result, struct change *change)
 {
 	uint8_t *copy;
 
@@ -152,7 +197,7 @@ static bool settle(struct rewrite *r, struct keel_arena *arena, struct keel_buff
 	}
 	memcpy(copy, out->data, out->len);
 	change->outcome = CHANGE_BROKEN;
-	if (classfile_parse(copy, out->len, arena, c, NULL) || judge(c, arena, result))
+	if (classfile_parse(copy, out->len, arena, c, NULL) || judge(passes, c, arena, result))
 		return false;
 	if (result->n)
 		change->axiom = verify_axiom_name(result->failures[0].axiom);
@@ -180,7 +225,7 @@ static void change_parsed(const struct passes *passes, struct classfile *c, stru
 			change->outcome = CHANGE_REFUSED;
 			return;
 		}
-		if (!settle(&r, arena, out, c, result, change))
+		if (!settle(passes, &r, arena, out, c, result, change))
 			return;
 	}
 	change->pass = NULL;
@@ -217,8 +262,8 @@ static struct change unsound(const struct discharge_failure *e)
 }
 
 /* A class that throws what the first failure is, if that shows only when the class is linked */
-static void change_failing(struct classfile *c, struct discharge_result *result, struct keel_arena *arena,
-			   struct keel_buffer *out, struct change *change)
+static void change_failing(const struct passes *passes, struct classfile *c, struct discharge_result *result,
+			   struct keel_arena *arena, struct keel_buffer *out, struct change *change)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer message;
 	struct rewrite r;
@@ -237,23 +282,35 @@ static void change_failing(struct classfile *c, struct discharge_result *result,
 	change->reason = rewrite_to_failing(&r, result->failures[0].error, keel_buffer_text(&message));
 	if (change->reason)
 		change->outcome = CHANGE_REFUSED;
-	else if (settle(&r, arena, out, c, result, change))
+	else if (settle(passes, &r, arena, out, c, result, change))
 		change->outcome = CHANGE_FAILING;
 	rewrite_free(&r);
+}
+
+/* Could another class path, or --add-exports at launch (JEP 261), make the failure go away? */
+static bool failure_depends_on_launch(const struct universe *u, const struct discharge_failure *failure)
+{
+	const struct universe_class *super;
+
+	if (strcmp(failure->error, "java/lang/IllegalAccessError"))
+		return !strcmp(failure->error, "java/lang/NoClassDefFoundError");
+	super = universe_find(u, failure->culprit.data, failure->culprit.len);
+	return super && super->access & CLASSFILE_PUBLIC;
 }
 
 /* Is it unsound where it will run? What depends on a class that is not in the universe is not known, and left to certificates. */
 static bool fails_there(const struct passes *passes, const struct classfile *c, struct keel_arena *arena,
 			struct discharge_result *result)
 {
+	const struct verify_options options = passes_options(passes, c);
 	const struct discharge_failure *failures;
 	struct discharge_result there;
 
 	if (!passes->there || !passes->universe ||
 	    discharge(&result->verdict, passes->universe, passes->scratch, arena, &failures) <= 0 ||
-	    discharge_class(c, NULL, passes->universe, passes->scratch, arena, &there))
+	    discharge_class(c, &options, passes->universe, passes->scratch, arena, &there))
 		return false;
-	while (there.n && !strcmp(there.failures->error, "java/lang/NoClassDefFoundError")) {
+	while (there.n && failure_depends_on_launch(passes->universe, there.failures)) {
 		there.failures++;
 		there.n--;
 	}
@@ -288,19 +345,41 @@ struct change change_class(const struct passes *passes, const uint8_t *octets, s
 	keel_buffer_clear(out);
 	if (classfile_parse(octets, len, arena, &c, NULL))
 		change.outcome = CHANGE_UNREAD;
-	else if (c.access & CLASSFILE_MODULE_FLAG && c.major >= 53)
+	else if (classfile_is_module_info(&c))
 		change_module(&c, arena, out, &change);
 	else if (passes->reserves && rewrite_runtime_has(passes->runtime, classfile_name_of(&c, c.this_class)))
 		change = (struct change){ CHANGE_REFUSED, REWRITE_REASON_RESERVED, .pass = "runtime", .method = -1 };
-	else if (judge(&c, arena, &result))
+	else if (judge(passes, &c, arena, &result))
 		change.outcome = CHANGE_UNJUDGED;
 	else if (passes->failing && (result.n || fails_there(passes, &c, arena, &result)))
-		change_failing(&c, &result, arena, out, &change);
+		change_failing(passes, &c, &result, arena, out, &change);
 	else if (result.n)
 		change = unsound(&result.failures[0]);
 	else
 		change_parsed(passes, &c, &result, arena, out, &change);
 	if (change.outcome != CHANGE_DONE && change.outcome != CHANGE_FAILING)
 		keel_buffer_clear(out);
+	return change;
+}
+
+struct change change_verify(const struct passes *passes, const uint8_t *octets, size_t len, struct keel_arena *arena)
+{
+	struct change change = { .outcome = CHANGE_NOTHING, .method = -1 };
+	struct discharge_result result;
+	const bool *held = NULL;
+	struct classfile c;
+
+	if (classfile_parse(octets, len, arena, &c, NULL))
+		return (struct change){ .outcome = CHANGE_UNREAD, .method = -1 };
+	if (classfile_is_module_info(&c))
+		return change;
+	if (judge(passes, &c, arena, &result))
+		return (struct change){ .outcome = CHANGE_UNJUDGED, .method = -1 };
+	if (result.n || fails_there(passes, &c, arena, &result))
+		return unsound(&result.failures[0]);
+	if (passes->universe && discharge_held(&result.verdict, passes->universe, passes->scratch, arena, &held))
+		return (struct change){ .outcome = CHANGE_UNJUDGED, .method = -1 };
+	for (uint32_t i = 0; i < result.verdict.obligations_n; i++)
+		change.counts[CHANGE_CERTIFIED] += !held || !held[i];
 	return change;
 }

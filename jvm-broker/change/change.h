@@ -12,11 +12,17 @@
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/buffer.h"
 
+#define CHANGE_CERTIFIER_PREFIX "DVM$"
+#define CHANGE_CERTIFIER CHANGE_CERTIFIER_PREFIX "Certifier"
+
 struct passes {
 	struct rewrite_hooks hooks;
 	struct rewrite_guards guards; /* of no hook: none */
 	const char *runtime;          /* package of the classes that changed ones call: "a/b/" */
+	unsigned release;             /* the newest Java release whose classes are accepted; 0 = 17 */
 	bool meter, certify;
+	bool skip_allocations; /* the meter does not count memory */
+	bool embed_certifier;  /* link checks call CHANGE_CERTIFIER_PREFIX "Certifier" in the class's own package */
 	const struct universe *universe; /* what holds there need not be certified; NULL: none */
 	struct universe_scratch *scratch;
 	bool failing;     /* what is unsound by itself is put in the place of by a class that throws */
@@ -79,5 +85,14 @@ struct change {
 /* Replaces the content of 'out' by the changed class; if the outcome is neither DONE nor FAILING, by nothing. All memory is from the arena. */
 struct change change_class(const struct passes *passes, const uint8_t *octets, size_t len, struct keel_arena *arena,
 			   struct keel_buffer *out);
+
+/*
+ * Verifies a class without rewriting it: NOTHING, UNREAD, UNJUDGED or UNSOUND. counts[CHANGE_CERTIFIED] is the number of
+ * link checks that passes->universe cannot confirm, and that are left to the JVM.
+ */
+struct change change_verify(const struct passes *passes, const uint8_t *octets, size_t len, struct keel_arena *arena);
+
+/* Appends the embedded certifier for the package of the class 'name'. 0, -ENAMETOOLONG or -ENOMEM. */
+int change_certifier_emit(struct classfile_text name, struct keel_arena *arena, struct keel_buffer *out);
 
 #endif

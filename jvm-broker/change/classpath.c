@@ -8,6 +8,7 @@
 #include "jvm-broker/archive/jar.h"
 #include "jvm-broker/classfile/attribute.h"
 #include "jvm-broker/change/source.h"
+#include "jvm-broker/verify/verify.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define MANIFEST "META-INF/MANIFEST.MF"
@@ -250,6 +251,35 @@ int classpath_open(const char *path, unsigned release, char **operands, int n, s
 	universe_builder_free(&b.builder);
 	end(&b);
 	return told(complain, err);
+}
+
+/* A JDK compiles java.lang.Object for its own release. */
+static unsigned archive_release(struct building *b, const struct archive *a)
+{
+	const char *name = a->kind == ARCHIVE_JIMAGE ? "/java.base/java/lang/Object.class"
+						     : "classes/java/lang/Object.class";
+	const struct archive_entry *e = a->kind == ARCHIVE_ZIP ? NULL : archive_find(a, name, strlen(name));
+	struct item item;
+
+	if (!e || !read_item(b, a, e, &item) || !item.readable || item.c.major <= VERIFY_MAJOR_OFFSET)
+		return 0;
+	return item.c.major - VERIFY_MAJOR_OFFSET;
+}
+
+unsigned classpath_release(const char *path)
+{
+	KEEL_CLEANUP(sources_free) struct sources sources;
+	unsigned release = 0;
+	struct building b;
+
+	sources_init(&sources, NULL, NULL);
+	if (add_sources(&sources, path, NULL, 0) || begin(&b, 0))
+		return 0;
+	for (size_t i = 0; i < sources.n && !release; i++)
+		if (sources.list[i].is_archive)
+			release = archive_release(&b, &sources.list[i].archive);
+	end(&b);
+	return release;
 }
 
 void classpath_free(struct classpath *c)

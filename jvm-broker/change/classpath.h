@@ -27,6 +27,8 @@ struct classpath_base {
  * told; then there is nothing to free. */
 int classpath_open(const char *path, unsigned release, char **operands, int n, source_complaint *complain,
 		   struct classpath *out);
+/* The Java release of the first JDK image or java.base jmod in a colon-separated path; 0 if there is none. */
+unsigned classpath_release(const char *path);
 void classpath_free(struct classpath *c);
 /* One for a worker, from any thread, as long as the class path; NULL: out of memory. */
 struct universe_scratch *classpath_scratch(struct classpath *c);

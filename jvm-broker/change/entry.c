@@ -54,7 +54,13 @@ int entry_pack(struct entry_hand *h, const struct archive_entry *e, const struct
 	const int ret = archive_pack(e->name, e->name_len, content->octets, content->size,
 				     e->method == ARCHIVE_DEFLATED ? h->deflater : NULL, packed, &h->packed);
 
-	if (!ret)
-		*octets = packed->method ? h->packed.data : content->octets;
-	return ret;
+	if (ret)
+		return ret;
+	/* Clojure, for one, recompiles a source file that is newer than its class. */
+	packed->time = e->time;
+	packed->date = e->date;
+	packed->attributes = e->attributes;
+	packed->system = e->system;
+	*octets = packed->method ? h->packed.data : content->octets;
+	return 0;
 }

@@ -301,4 +301,11 @@ static inline bool classfile_text_equal(struct classfile_text a, struct classfil
 	return a.data && b.data && a.len == b.len && classfile_same(a.data, b.data, a.len);
 }
 
+/* A module descriptor (JVMS 4.1), which has no code to verify. ACC_MODULE on anything else makes an invalid class. */
+static inline bool classfile_is_module_info(const struct classfile *c)
+{
+	return c->access & CLASSFILE_MODULE_FLAG && c->major >= 53 && !c->super_class && !c->interfaces_n &&
+	       !c->fields_n && !c->methods_n && CLASSFILE_TEXT_IS(classfile_name_of(c, c->this_class), "module-info");
+}
+
 #endif

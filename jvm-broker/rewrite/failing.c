@@ -64,6 +64,18 @@ enum rewrite_reason rewrite_to_failing(struct rewrite *r, const char *error, con
 	return rewrite_reason_of(ret);
 }
 
+/* The launcher looks for main before it initializes a class; without one it would hide the error. */
+static int stub_add_main(struct rewrite *r)
+{
+	static const char descriptor[] = "([Ljava/lang/String;)V";
+	static const uint8_t code[] = { CLASSFILE_OP_RETURN };
+	const struct rewrite_body body = { .max_locals = 1, .octets = code, .len = sizeof(code) };
+	const uint16_t name = classfile_pool_utf8(&r->pool, "main", 4);
+
+	return rewrite_add_method(r, CLASSFILE_PUBLIC | CLASSFILE_STATIC, name,
+				  classfile_pool_utf8(&r->pool, descriptor, sizeof(descriptor) - 1), &body);
+}
+
 enum rewrite_reason rewrite_failing_stub(const char *name, const char *error, const char *message,
 					 struct keel_arena *arena, struct keel_buffer *out)
 {
@@ -75,7 +87,7 @@ enum rewrite_reason rewrite_failing_stub(const char *name, const char *error, co
 	keel_buffer_init(&begun, 0);
 	if (!rewrite_seed(name, "java/lang/Object", 0, arena, &begun) &&
 	    !classfile_parse(begun.data, begun.len, arena, &c, NULL) && !rewrite_init(&r, arena, &c)) {
-		reason = rewrite_to_failing(&r, error, message);
+		reason = rewrite_to_failing(&r, error, message) ?: rewrite_reason_of(stub_add_main(&r));
 		if (!reason)
 			reason = rewrite_emit(&r, out, NULL);
 		rewrite_free(&r);

@@ -7,6 +7,7 @@
 #include "jvm-broker/classfile/attribute.h"
 #include "jvm-broker/classfile/name.h"
 #include "jvm-broker/classfile/opcode.h"
+#include "jvm-broker/rewrite/allocation.h"
 #include "jvm-broker/rewrite/call.h"
 
 #define REFERENCE 4          /* octets of a reference in an array, as HotSpot has them up to 32 GB */
@@ -67,6 +68,8 @@ struct metering {
 	const char *package;
 	uint16_t methods[TICKS_N]; /* 0: not asked for yet */
 	uint32_t n;
+	const int64_t *charges; /* of the current method (allocation.h); NULL: memory is not counted */
+	bool allocations;
 };
 
 /* The index of a Meter's method; 0: the pool failed */
@@ -283,20 +286,32 @@ static int tick_call(struct metering *m, unsigned method, const uint8_t *code, u
 	return 0;
 }
 
+static int tick_allocation(struct metering *m, unsigned method, const uint8_t *code, uint32_t pc)
+{
+	const int64_t charge = m->allocations ? m->charges[pc] : ALLOCATION_MERGED;
+	uint8_t push[3];
+
+	if (charge == ALLOCATION_MERGED)
+		return 0;
+	if (code[pc] == CLASSFILE_OP_MULTIANEWARRAY)
+		return tick_arrays(m, method, code, pc);
+	if (charge == ALLOCATION_VARIABLE)
+		return tick_array(m, method, pc, rewrite_allocation_width(code + pc));
+	if (charge == ALLOCATION_OBJECT_BYTES)
+		return tick(m, method, pc, REWRITE_BEFORE, OBJECT, NULL, 0);
+	rewrite_put_indexed(push, CLASSFILE_OP_LDC2_W,
+			    classfile_pool_value64(&m->r->pool, CLASSFILE_LONG, (uint64_t)charge));
+	return tick(m, method, pc, REWRITE_BEFORE, OCTETS, push, sizeof(push));
+}
+
 static int tick_instruction(struct metering *m, unsigned method, const uint8_t *code, uint32_t pc)
 {
-	/* atype 4 to 11 (JVMS table 6.5.newarray-A) */
-	static const uint8_t widths[] = { 1, 2, 4, 8, 1, 2, 4, 8 };
-
 	switch (code[pc]) {
 	case CLASSFILE_OP_NEW:
-		return tick(m, method, pc, REWRITE_BEFORE, OBJECT, NULL, 0);
 	case CLASSFILE_OP_NEWARRAY:
-		return tick_array(m, method, pc, widths[(code[pc + 1] - 4) & 7]);
 	case CLASSFILE_OP_ANEWARRAY:
-		return tick_array(m, method, pc, REFERENCE);
 	case CLASSFILE_OP_MULTIANEWARRAY:
-		return tick_arrays(m, method, code, pc);
+		return tick_allocation(m, method, code, pc);
 	case CLASSFILE_OP_INVOKEVIRTUAL:
 	case CLASSFILE_OP_INVOKESPECIAL:
 	case CLASSFILE_OP_INVOKESTATIC:
@@ -315,6 +330,8 @@ static int meter_method(struct metering *m, unsigned method)
 
 	if (!ret && code.len > UINT16_MAX)
 		ret = -EINVAL;
+	if (!ret && m->allocations)
+		ret = rewrite_allocation_plan(&code, m->r->pool.arena, &m->charges);
 	if (!ret)
 		ret = tick(m, method, 0, REWRITE_ENTRY, TICK, NULL, 0);
 	for (uint32_t pc = 0; !ret && pc < code.len; pc += n) {
@@ -337,7 +354,12 @@ static bool is_untouched(const struct metering *m)
 
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks_n)
 {
-	struct metering m = { .r = r, .package = package };
+	return rewrite_meter_selected(r, package, true, ticks_n);
+}
+
+enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, bool allocations, uint32_t *ticks_n)
+{
+	struct metering m = { .r = r, .package = package, .allocations = allocations };
 	int ret = 0;
 
 	if (strlen(package) > REWRITE_PACKAGE_MAX)

@@ -15,7 +15,8 @@
 /* Takes an amount from what is left of FIELD; throws if that was too much, or anything was before. */
 #define TAKE(field, amount, what) \
 	"getstatic @Meter.over " STRING " | ifnonnull stop \n" \
-	"getstatic @Meter." field " J | " amount " | lsub | dup2 | putstatic @Meter." field " J | lconst_0 | lcmp | ifge done \n" \
+	"getstatic @Meter." field " J | " amount " | lsub | dup2 | putstatic @Meter." field \
+	" J | lconst_0 | lcmp | ifge done \n" \
 	"stop: | ldc_w more " what " than is allowed | invokestatic @Meter.stop (" STRING ")V \n" \
 	"done: | return | end \n"
 
@@ -25,9 +26,6 @@ static const char meter[] =
 	"field 74 over " STRING "\n"
 	"field 10 work J $0 \n field 10 octets J $1 \n field 10 threads J $2 \n field 10 resources J $3 \n"
 	"method 9 workLeft ()J 2 0 \n getstatic @Meter.work J | lreturn | end \n"
-	/* a method is called, or a loop goes round */
-	"method 9 tick ()V 4 0 \n"
-	TAKE("work", "lconst_1", "work")
 	/* an object; an array of so many, each so large; so many octets */
 	"method 9 allocate ()V 2 0 \n"
 	"bipush 16 | i2l | invokestatic @Meter.allocate (J)V | return | end \n"
@@ -46,6 +44,21 @@ static const char meter[] =
 	"getstatic @Meter.over " STRING " | ifnonnull again | aload_0 | putstatic @Meter.over " STRING "\n"
 	"again: | new @Exhausted | dup | getstatic @Meter.over " STRING "\n"
 	"invokespecial @Exhausted.<init> (" STRING ")V | athrow | end \n";
+
+/* Called on method entry and on each loop iteration. */
+static const char tick_shared[] =
+	"method 9 tick ()V 4 0 \n"
+	TAKE("work", "lconst_1", "work");
+
+/*
+ * If only work is limited, a negative counter is itself the stop flag. The volatile read, which keeps the JIT from
+ * optimizing the loop around it, is then unnecessary.
+ */
+static const char tick_alone[] =
+	"method 9 tick ()V 4 0 \n"
+	"getstatic @Meter.work J | lconst_1 | lsub | dup2 | putstatic @Meter.work J | lconst_0 | lcmp | ifge done \n"
+	"ldc_w more work than is allowed | invokestatic @Meter.stop (" STRING ")V \n"
+	"done: | return | end \n";
 
 static const char exhausted[] =
 	"method 1 <init> (" STRING ")V 2 2 \n"
@@ -179,6 +192,8 @@ enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char 
 					 struct keel_buffer *out)
 {
 	const int64_t values[] = { limits->work, limits->octets, limits->threads, limits->resources };
+	const bool only_work = limits->octets == REWRITE_UNLIMITED && limits->threads == REWRITE_UNLIMITED &&
+			       limits->resources == REWRITE_UNLIMITED;
 	enum rewrite_reason reason = REWRITE_REASON_MEMORY;
 	char name[REWRITE_PACKAGE_MAX + 16];
 	struct keel_buffer begun;
@@ -192,6 +207,9 @@ enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char 
 	if (!rewrite_seed(name, classes[which].above, CLASSFILE_FINAL, arena, &begun) &&
 	    !classfile_parse(begun.data, begun.len, arena, &c, NULL) && !rewrite_init(&r, arena, &c)) {
 		reason = rewrite_reason_of(rewrite_assemble(&r, package, values, classes[which].members));
+		if (!reason && which == REWRITE_RUNTIME_METER)
+			reason = rewrite_reason_of(
+				rewrite_assemble(&r, package, values, only_work ? tick_alone : tick_shared));
 		if (!reason)
 			reason = rewrite_emit(&r, out, NULL);
 		rewrite_free(&r);

@@ -75,6 +75,8 @@ static bool is_known_version(const struct judge *judge)
 	const unsigned release = judge->options && judge->options->release ? judge->options->release : RELEASE;
 	const struct classfile *c = judge->c;
 
+	if (judge->options && judge->options->preview && c->minor == UINT16_MAX && c->major == VERSIONS + release)
+		return true;
 	return c->major >= 45 && c->major <= VERSIONS + release && (c->major < 56 || !c->minor);
 }
 

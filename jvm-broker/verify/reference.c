@@ -59,7 +59,8 @@ int checker_constant(struct checker *k, uint16_t index, bool wide)
 	if (classfile_reference(k->c, index, &parts))
 		return checker_fail(k, VERIFY_AXIOM_POOL_TAG);
 	s = judge_signature(k->judge, parts.descriptor_at, false);
-	return s ? push_result(k, s) : checker_fail(k, VERIFY_AXIOM_POOL_TAG);
+	/* JVMS 4.9.1: ldc2_w loads long and double, ldc and ldc_w everything else */
+	return s && s->results == (wide ? 2 : 1) ? push_result(k, s) : checker_fail(k, VERIFY_AXIOM_POOL_TAG);
 }
 
 static bool may_be_guarded(const struct judge *judge, uint32_t owner, struct classfile_text name, bool method)

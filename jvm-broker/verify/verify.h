@@ -105,6 +105,9 @@ struct verify_watch {
 #define VERIFY_CONFIRMED \
 	61 /* class files above this version are judged by its rules: HotSpot 17 does not take them, 25 does */
 
+#define VERIFY_RELEASE_MAX 25  /* the newest Java release that the verifier was compared with */
+#define VERIFY_MAJOR_OFFSET 44 /* class file major version minus Java release */
+
 enum verify_profile {
 	VERIFY_PROFILE_HOTSPOT17,
 	VERIFY_PROFILE_JVMS,
@@ -114,6 +117,7 @@ struct verify_options {
 	enum verify_profile profile;
 	unsigned release;                               /* of Java: the last whose class files are taken; 0 = 17 */
 	struct verify_watch **watches;                  /* by method, each NULL or one; NULL: none */
+	bool preview;                                   /* accept preview classes of that release (--enable-preview) */
 	bool infer;                                     /* version 50: ask the inference verifier alone */
 	bool define;                                    /* only what is looked at when the class is defined */
 	uint64_t disabled[(VERIFY_AXIOMS_N + 63) / 64]; /* axioms not to report: for tests that must turn red */

@@ -66,6 +66,7 @@ static const struct keel_option rewrite_rows[] = {
 	{ "meter", 0, KEEL_OPTION_FLAG, AT(meter), NULL, "Enforce the runtime's resource limits." },
 	{ "certify", 0, KEEL_OPTION_FLAG, AT(certify), NULL, "Insert deferred link checks." },
 	{ "class-path", 'c', KEEL_OPTION_STRING, AT(class_path), "PATH", "Omit link checks that pass against PATH." },
+	{ "release", 'r', KEEL_OPTION_NUMBER, AT(release), "N", "Accept class files up to Java N." },
 	ROW_RUNTIME,
 	{ "failing", 0, KEEL_OPTION_FLAG, AT(failing), NULL, "Make unverifiable classes throw the error." },
 	{ "verify-each", 0, KEEL_OPTION_FLAG, AT(verify_each), NULL, "Verify after each pass, not only the last." },

@@ -226,7 +226,7 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 				   classfile_reason_clause(unread));
 		return;
 	}
-	if (c.access & CLASSFILE_MODULE_FLAG && c.major >= 53)
+	if (classfile_is_module_info(&c))
 		return; /* a module-info is nothing to verify */
 	refused = profile_judge(job->profile, &counts->scratch, &c, &w->arena, &r);
 	if (refused) {

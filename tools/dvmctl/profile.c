@@ -9,23 +9,33 @@
 #include "tools/dvmctl/progress.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define NEWEST 25 /* release of Java whose class files can be read */
-
 static const char *const names[] = {
 	[VERIFY_PROFILE_HOTSPOT17] = "hotspot17",
 	[VERIFY_PROFILE_JVMS] = "jvms",
 };
 
-static int read_options(const struct given *given, struct verify_options *out)
+int profile_release(const struct given *given, unsigned *release)
 {
-	struct verify_options options = { .release = given->release ? (unsigned)given->release : PROFILE_RELEASE };
-	size_t at = VERIFY_PROFILE_HOTSPOT17;
-
-	if (given->release > NEWEST) {
+	if (given->release > VERIFY_RELEASE_MAX) {
 		fprintf(stderr, "dvmctl: --release %" PRIu64 ": releases of Java from 1 to %d are known\n",
-			given->release, NEWEST);
+			given->release, VERIFY_RELEASE_MAX);
 		return -EINVAL;
 	}
+	*release = (unsigned)given->release;
+	if (!*release && given->class_path)
+		*release = classpath_release(given->class_path);
+	if (!*release)
+		*release = PROFILE_RELEASE;
+	return 0;
+}
+
+static int read_options(const struct given *given, struct verify_options *out)
+{
+	struct verify_options options = { 0 };
+	size_t at = VERIFY_PROFILE_HOTSPOT17;
+
+	if (profile_release(given, &options.release))
+		return -EINVAL;
 	if (given->profile)
 		for (at = 0; at < KEEL_COUNT(names) && strcmp(names[at], given->profile);)
 			at++;

@@ -15,6 +15,8 @@ struct profile {
 	struct classpath classpath;
 };
 
+/* The target Java release: --release, else that of the JDK in --class-path, else 17. 0, or -EINVAL after a message. */
+int profile_release(const struct given *given, unsigned *release);
 /* Fills a zeroed *out; the operands stand behind the class path. EXIT_DONE, or the status to end with: the reason was told on stderr. */
 int profile_open(const struct given *given, char **operands, int n, struct profile *out);
 void profile_free(struct profile *profile);

@@ -167,7 +167,10 @@ static void work_on(struct job *job, const struct archive_entry *e)
 	const bool is_class = is_class_name(e->name, e->name_len);
 	struct entry_content content;
 	enum archive_reason reason;
+	struct archive_part part;
 
+	archive_part(&task->source->archive, e, &part);
+	job->hand.passes.release = part.release > job->passes.release ? part.release : job->passes.release;
 	job->fate = FATE_COPIED;
 	if (task->writer && !is_class)
 		return;
@@ -266,6 +269,8 @@ static int archive_into(struct job *job, const struct source *source, const char
 	ret = output_open(&output, to);
 	archive_writer_init(&writer, &output.octets, jmod);
 	if (!ret)
+		ret = archive_writer_copy_prefix(&writer, &source->archive);
+	if (!ret)
 		ret = entries_into(job, source, &writer, &output, NULL);
 	if (!ret)
 		ret = archive_writer_end(&writer);
@@ -296,6 +301,7 @@ static int file_into(struct job *job, const char *from, const char *to)
 	if (source->is_archive)
 		return archive_into(job, source, to);
 	keel_arena_reset(&job->hand.arena);
+	job->hand.passes.release = job->passes.release;
 	content = (struct entry_content){ source->data, source->size, false };
 	change(job, from, NULL, 0, &content);
 	ret = output_file(to, content.octets, content.size);
@@ -491,11 +497,14 @@ int run_class_rewrite(const struct given *given, char **operands, int n)
 		return usage("a hook is CLASS.METHOD");
 	if (named_package(given->runtime, package))
 		return usage("the package of the runtime has too long a name");
+	ret = profile_release(given, &job.passes.release);
+	if (ret)
+		return EXIT_USAGE;
 	job.passes.runtime = package;
 	job.passes.guards.wanted = named_call;
 	job.passes.guards.arg = (void *)given->calls;
 	if (given->class_path) {
-		if (classpath_open(given->class_path, PROFILE_RELEASE, operands, n, progress_complain, &classpath))
+		if (classpath_open(given->class_path, job.passes.release, operands, n, progress_complain, &classpath))
 			return EXIT_UNREAD;
 		job.passes.universe = &classpath.universe;
 	}

@@ -223,7 +223,7 @@ static void verify(struct sweep_worker *w, const struct sweep_class *class)
 		return;
 	}
 	/* a module-info is no class, and nothing to verify */
-	if (c.access & CLASSFILE_MODULE_FLAG && c.major >= 53) {
+	if (classfile_is_module_info(&c)) {
 		counts->unread[CLASSFILE_REASON_NONE]--;
 		return;
 	}
