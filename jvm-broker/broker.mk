@@ -1,9 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-BROKER := $(patsubst %,jvm-broker/broker/%.c,cache check control digest fetch jar main manifest metrics order path policy report server settings \
-	signer site upstream)
+BROKER := $(patsubst %,jvm-broker/broker/%.c,absent attestation cache check checksum control digest directory fetch gradle jar lookup main \
+	manifest member metrics order path policy product repack report server settings signature signer site upstream)
 $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge universe verify classfile keel,\
-	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate,))
+	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate libcurl,))
 $(eval $(call install,$(B)/bin/jvm-broker,$(SBINDIR),755))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
 $(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
 $(eval $(call install_settings,jvm-broker,jvm-broker))
+
+# The shipped configuration is the commented-out dump of the defaults, with attest mode switched on.
+$(B)/etc/jvm-broker.conf: $(B)/bin/jvm-broker
+	$(say) GEN $@
+	@mkdir -p $(@D)
+	$(Q)$< --config /dev/null --set serve.mode=attest --dump >$@
+	$(Q)sed -i -E '/^\s*mode = "attest";/!s/^(\s*)(\w+ = )/\1#\2/' $@

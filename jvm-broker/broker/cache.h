@@ -26,6 +26,9 @@ struct cache_name {
 	char validator[CACHE_VALIDATOR_MOST]; /* by which upstream tells whether it has changed */
 	uint8_t input[DIGEST_SHA256_LEN];     /* of its octets */
 	uint64_t asked;                       /* when, in seconds since 1970 */
+	uint32_t source;                      /* index of the upstream repository that had it */
+	uint16_t product;                     /* enum product_kind */
+	uint16_t checksums;                   /* upstream checksums that matched: a bit for each enum digest_kind */
 };
 
 /* Makes the folders that are missing; what an earlier process left unfinished goes. most: octets to hold. 0, or -errno with error. */

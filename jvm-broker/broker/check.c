@@ -17,7 +17,7 @@ static int https_check(const struct keel_preflight *check, const struct broker_s
 
 static int site_check(const struct keel_preflight *check, const struct broker_settings *s)
 {
-	KEEL_CLEANUP(upstream_free) struct upstream upstream = { 0 };
+	KEEL_CLEANUP(upstream_exit) struct upstream upstream = { 0 };
 	KEEL_CLEANUP(policy_free) struct policy policy = { 0 };
 	KEEL_CLEANUP(site_put) struct site *site = NULL;
 	int ret;

@@ -23,8 +23,9 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(answers, order_counter(i), json_integer((json_int_t)broker_metric.outcomes[i]));
 	for (size_t i = 0; i < CHANGE_OUTCOMES_N; i++)
 		json_object_set_new(classes, change_counter(i), json_integer((json_int_t)broker_metric.classes[i]));
-	keel_control_ok(call, json_pack("{s:s, s:I, s:s, s:b, s:I, s:I, s:I, s:o, s:o}", "version", OSNC_VERSION,
-					"uptime", (json_int_t)((uint64_t)time(NULL) - b->started), "upstream",
+	keel_control_ok(call, json_pack("{s:s, s:s, s:I, s:s, s:b, s:I, s:I, s:I, s:o, s:o}", "version", OSNC_VERSION,
+					"mode", b->site->attest ? "attest" : "rewrite", "uptime",
+					(json_int_t)((uint64_t)time(NULL) - b->started), "upstream",
 					b->site->upstream.from, "verifies", b->site->world != NULL, "open",
 					(json_int_t)broker_metric.open, "objects", (json_int_t)objects, "octets",
 					(json_int_t)octets, "answers", answers, "classes", classes));
@@ -42,6 +43,10 @@ static void on_ordered(void *arg, struct order_result *result)
 	keel_buffer_init(&text, 0);
 	if (order_status(result->outcome) != 200) {
 		keel_control_fail(call, "%s%s%s", order_text(result->outcome), *result->why ? ": " : "", result->why);
+		return;
+	}
+	if (!product_is_verified(result->record->product)) {
+		keel_control_fail(call, "the file contains no classes and is served unchanged");
 		return;
 	}
 	report = cached_report(result->object, &text) ? NULL : json_loadb((const char *)text.data, text.len, 0, NULL);
@@ -69,10 +74,10 @@ static void run_explain(struct keel_control_call *call, json_t *request, void *a
 	reason = path_parse(text, &path);
 	if (reason)
 		keel_control_fail(call, "%s", path_reason_text(reason));
-	else if (path.kind != PATH_JAR)
-		keel_control_fail(call, "it is no jar that is rewritten: it passes as it is, or is the broker's own");
+	else if (site_file(b->site, path.kind))
+		keel_control_fail(call, "the broker generates this file itself");
 	else
-		orders_get(b->orders, b->site, &path, on_ordered, call);
+		orders_get(b->orders, b->site, &path, false, on_ordered, call);
 }
 
 /* ---- the rest ------------------------------------------------------------------------------------------------------------------------------ */
@@ -110,6 +115,7 @@ static void run_flush(struct keel_control_call *call, json_t *request, void *arg
 		keel_control_fail(call, "out of memory");
 		return;
 	}
+	orders_forget_missing(b->orders);
 	*f = (struct flush){ .job = { .run = flush, .done = flushed, .back = b->box },
 			     .call = call,
 			     .cache = b->cache };

@@ -1,253 +1,367 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/fetch.h"
 
+#include <curl/curl.h>
 #include <errno.h>
-#include <event2/buffer.h>
-#include <event2/bufferevent_ssl.h>
-#include <event2/event.h>
-#include <event2/http.h>
-#include <event2/http_struct.h>
-#include <event2/keyvalq_struct.h>
 #include <openssl/err.h>
+#include <openssl/x509.h>
+#include <pthread.h>
 #include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 #include <strings.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
 
-#define REDIRECTS_MOST 5
-#define URL_MOST 4096
-#define HEADERS_MOST 65536 /* octets */
+#define REDIRECTS_MAX 10
+#define IDLE_MAX 16 /* connection pools that are kept between downloads */
+#define POLL_MS 200
+#define RETRY_AFTER_MAX 86400
 
-struct fetching {
-	const struct fetch_options *options;
-	struct event_base *base;
-	int fd;
-	uint64_t got;
-	int error;               /* of writing, or -EFBIG */
-	int status;              /* of the answer; 0 = none */
-	char location[URL_MOST]; /* of a redirection */
-	char validator[256];
-	enum evhttp_request_error why;
+struct fetcher {
+	char *authority, *netrc, *proxy, *no_proxy;
+	uint64_t timeout_ms;
+	pthread_mutex_t lock;
+	CURLM *idle[IDLE_MAX]; /* each multi handle owns its keep-alive connections */
+	size_t idle_n;
 };
 
-static void free_base(struct event_base **base)
+struct transfer {
+	struct fetch_request *request;
+	CURL *easy; /* NULL once it has ended */
+	struct curl_slist *headers;
+	uint64_t received, active_ms;
+	int error;
+	char message[CURL_ERROR_SIZE];
+};
+
+static uint64_t clock_ms(void)
 {
-	if (*base)
-		event_base_free(*base);
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-static void free_uri(struct evhttp_uri **uri)
+bool fetch_url_is_valid(const char *url)
 {
-	if (*uri)
-		evhttp_uri_free(*uri);
+	CURLU *parsed = curl_url();
+	const bool valid = parsed && !curl_url_set(parsed, CURLUPART_URL, url, CURLU_NON_SUPPORT_SCHEME);
+
+	curl_url_cleanup(parsed);
+	return valid;
 }
 
-static void free_connection(struct evhttp_connection **connection)
+void fetch_url_redact(const char *url, struct keel_buffer *out)
 {
-	if (*connection)
-		evhttp_connection_free(*connection);
+	/* The last @, wherever it is: a password may contain an unescaped @ or slash. */
+	const char *at = strrchr(url, '@'), *scheme_end = strstr(url, "://");
+
+	if (at && scheme_end && scheme_end < at)
+		keel_buffer_append(out, url, (size_t)(scheme_end + 3 - url));
+	keel_buffer_puts(out, at ? at + 1 : url);
 }
 
-static void give_up(struct fetching *f, int error)
+static long transfer_status(const struct transfer *t)
 {
-	f->error = f->error ?: error;
-	event_base_loopbreak(f->base);
+	long status = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+	return status;
 }
 
-/* A part of the body; of answers other than 200 it is nothing that anybody wants. */
-static void on_part(struct evhttp_request *request, void *arg)
+static size_t transfer_on_header(char *data, size_t size, size_t n, void *arg)
 {
-	struct evbuffer *part = evhttp_request_get_input_buffer(request);
-	struct fetching *f = arg;
+	struct transfer *t = arg;
 
-	f->got += evbuffer_get_length(part);
-	if (f->got > f->options->most) {
-		give_up(f, -EFBIG);
-		return;
-	}
-	while (evhttp_request_get_response_code(request) == HTTP_OK && evbuffer_get_length(part))
-		if (evbuffer_write(part, f->fd) < 0 && errno != EINTR) {
-			give_up(f, -errno);
-			return;
+	t->active_ms = clock_ms();
+	return size * n;
+}
+
+static int body_store(struct fetch_request *request, const char *data, size_t len)
+{
+	if (request->buffer)
+		return keel_buffer_append(request->buffer, data, len);
+	while (len) {
+		const ssize_t n = write(request->fd, data, len);
+
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		if (n > 0) {
+			data += n;
+			len -= (size_t)n;
 		}
-}
-
-/* on_part() sees a chunk only when all of it is there. */
-static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *arg)
-{
-	struct fetching *f = arg;
-
-	if (change->n_added && evbuffer_get_length(input) > f->options->most + HEADERS_MOST)
-		give_up(f, -EFBIG);
-}
-
-static void on_error(enum evhttp_request_error why, void *arg)
-{
-	((struct fetching *)arg)->why = why;
-}
-
-static void on_done(struct evhttp_request *request, void *arg)
-{
-	struct fetching *f = arg;
-	const char *etag, *modified, *location;
-
-	event_base_loopbreak(f->base);
-	if (!request)
-		return;
-	f->status = evhttp_request_get_response_code(request);
-	etag = evhttp_find_header(evhttp_request_get_input_headers(request), "ETag");
-	modified = evhttp_find_header(evhttp_request_get_input_headers(request), "Last-Modified");
-	location = evhttp_find_header(evhttp_request_get_input_headers(request), "Location");
-	if (etag || modified)
-		snprintf(f->validator, sizeof(f->validator), "%c%s", etag ? 'E' : 'M', etag ?: modified);
-	snprintf(f->location, sizeof(f->location), "%s", location ?: "");
-}
-
-/* NULL: out of memory */
-static struct bufferevent *connect_to(struct fetching *f, const char *host, bool tls)
-{
-	struct bufferevent *stream;
-	SSL *ssl;
-
-	if (!tls)
-		return bufferevent_socket_new(f->base, -1, BEV_OPT_CLOSE_ON_FREE);
-	ssl = SSL_new(f->options->tls);
-	if (!ssl || !SSL_set_tlsext_host_name(ssl, host) || !SSL_set1_host(ssl, host)) {
-		SSL_free(ssl);
-		return NULL;
 	}
-	stream = bufferevent_openssl_socket_new(f->base, -1, ssl, BUFFEREVENT_SSL_CONNECTING, BEV_OPT_CLOSE_ON_FREE);
-	if (!stream)
-		SSL_free(ssl);
-	return stream;
-}
-
-static void add_headers(struct evhttp_request *request, const char *host, int port, const char *known)
-{
-	struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
-	char name[300];
-
-	snprintf(name, sizeof(name), port < 0 ? "%s" : "%s:%d", host, port);
-	evhttp_add_header(headers, "Host", name);
-	evhttp_add_header(headers, "User-Agent", "jvm-broker/" OSNC_VERSION);
-	evhttp_add_header(headers, "Connection", "close");
-	if (*known)
-		evhttp_add_header(headers, *known == 'E' ? "If-None-Match" : "If-Modified-Since", known + 1);
-}
-
-/* One request. 0 with f->status, or -errno. */
-static int ask(struct fetching *f, const char *url, const char *known)
-{
-	KEEL_CLEANUP(free_base) struct event_base *base = event_base_new();
-	KEEL_CLEANUP(free_uri) struct evhttp_uri *uri = evhttp_uri_parse(url);
-	KEEL_CLEANUP(free_connection) struct evhttp_connection *connection = NULL;
-	const char *host = uri ? evhttp_uri_get_host(uri) : NULL, *path, *scheme;
-	struct evhttp_request *request;
-	struct bufferevent *stream;
-	char target[URL_MOST];
-	bool tls;
-	int port;
-
-	if (!base || !host || !*host)
-		return base ? -EINVAL : -ENOMEM;
-	f->base = base;
-	f->status = 0;
-	scheme = evhttp_uri_get_scheme(uri) ?: "";
-	tls = !strcasecmp(scheme, "https");
-	port = evhttp_uri_get_port(uri);
-	path = evhttp_uri_get_path(uri);
-	snprintf(target, sizeof(target), "%s%s%s", path && *path ? path : "/", evhttp_uri_get_query(uri) ? "?" : "",
-		 evhttp_uri_get_query(uri) ?: "");
-	stream = connect_to(f, host, tls);
-	if (stream)
-		connection = evhttp_connection_base_bufferevent_new(base, NULL, stream, host,
-								    (unsigned short)(port >= 0 ? port
-										     : tls     ? 443
-											       : 80));
-	request = connection ? evhttp_request_new(on_done, f) : NULL;
-	if (!request)
-		return -ENOMEM;
-	evhttp_connection_set_timeout(connection, (int)f->options->timeout);
-	evhttp_connection_set_max_headers_size(connection, HEADERS_MOST);
-	evbuffer_add_cb(bufferevent_get_input(stream), on_input, f);
-	evhttp_request_set_chunked_cb(request, on_part);
-	evhttp_request_set_error_cb(request, on_error);
-	add_headers(request, host, port, known);
-	if (evhttp_make_request(connection, request, EVHTTP_REQ_GET, target))
-		return -EHOSTUNREACH;
-	event_base_dispatch(base);
-	return f->error;
-}
-
-static bool is_redirection(int status)
-{
-	return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
-
-/* From a page to where it leads; never from HTTPS to HTTP. */
-static int follow(const struct fetching *f, char url[URL_MOST])
-{
-	char origin[URL_MOST];
-	const char *host = strstr(url, "://") + 3;
-
-	if (f->location[0] == '/' && f->location[1] != '/') {
-		snprintf(origin, sizeof(origin), "%.*s", (int)(host - url + (ptrdiff_t)strcspn(host, "/")), url);
-		return snprintf(url, URL_MOST, "%s%s", origin, f->location) < URL_MOST ? 0 : -EPROTO;
-	}
-	if (strncasecmp(f->location, "https://", 8) &&
-	    (strncasecmp(f->location, "http://", 7) || !strncasecmp(url, "https://", 8)))
-		return -EPROTO;
-	snprintf(url, URL_MOST, "%s", f->location);
 	return 0;
 }
 
-static int judge(const struct fetching *f, const char *url, struct keel_buffer *error)
+static size_t transfer_on_body(char *data, size_t size, size_t n, void *arg)
 {
-	const unsigned long tls = ERR_peek_last_error();
-	int ret = -EPROTO;
+	struct transfer *t = arg;
 
-	if (f->status == HTTP_OK)
-		return 0;
-	if (f->status == HTTP_NOTMODIFIED)
-		return 1;
-	if (f->status == HTTP_NOTFOUND || f->status == 410)
-		return -ENOENT;
-	if (!f->status) {
-		ret = f->why == EVREQ_HTTP_TIMEOUT ? -ETIMEDOUT : -EHOSTUNREACH;
-		keel_buffer_printf(error, "%s: %s%s%s", url,
-				   ret == -ETIMEDOUT ? "it says nothing" : "there is no whole answer", tls ? ": " : "",
-				   tls ? ERR_reason_error_string(tls) ?: "" : "");
-	} else {
-		keel_buffer_printf(error, "%s: it answers %d", url, f->status);
-	}
-	return ret;
+	t->active_ms = clock_ms();
+	/* counted after content decoding, which bounds a compression bomb too */
+	t->received += size * n;
+	if (t->received > t->request->size_max)
+		t->error = -EFBIG;
+	else if (transfer_status(t) == 200)
+		t->error = body_store(t->request, data, size * n);
+	return t->error ? 0 : size * n;
 }
 
-int fetch(const struct fetch_options *options, const char *from, char *validator, size_t room, int fd,
-	  struct keel_buffer *error)
+static int transfer_set_validator(struct transfer *t)
 {
-	struct fetching f = { .options = options, .fd = fd, .why = EVREQ_HTTP_EOF };
-	char url[URL_MOST];
-	int ret = snprintf(url, sizeof(url), "%s", from) < URL_MOST ? 0 : -ENAMETOOLONG;
+	const char *validator = t->request->validator;
+	char header[CACHE_VALIDATOR_MOST + 32];
 
-	ERR_clear_error();
-	for (unsigned i = 0; i <= REDIRECTS_MOST && !ret; i++) {
-		f.got = 0;
-		ret = ask(&f, url, validator);
-		if (ret || !is_redirection(f.status))
-			break;
-		ret = follow(&f, url);
+	if (!*validator)
+		return 0;
+	snprintf(header, sizeof(header), "%s: %s", *validator == 'E' ? "If-None-Match" : "If-Modified-Since",
+		 validator + 1);
+	t->headers = curl_slist_append(NULL, header);
+	return t->headers && !curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, t->headers) ? 0 : -ENOMEM;
+}
+
+static int transfer_configure(struct transfer *t, const struct fetcher *f)
+{
+	const bool tls = !strncasecmp(t->request->url, "https:", 6);
+	CURL *easy = t->easy;
+	int failed = 0;
+
+#define SET(option, value) (failed |= curl_easy_setopt(easy, CURLOPT_##option, value) != CURLE_OK)
+	SET(URL, t->request->url);
+	SET(PRIVATE, t);
+	SET(NOSIGNAL, 1L);
+	SET(ERRORBUFFER, t->message);
+	SET(USERAGENT, "jvm-broker/" OSNC_VERSION);
+	SET(PROTOCOLS_STR, "http,https");
+	SET(REDIR_PROTOCOLS_STR, tls ? "https" : "http,https");
+	SET(FOLLOWLOCATION, 1L);
+	SET(MAXREDIRS, (long)REDIRECTS_MAX);
+	/* libcurl still decodes a response that is compressed regardless */
+	SET(ACCEPT_ENCODING, "identity");
+	SET(MAXFILESIZE_LARGE, (curl_off_t)t->request->size_max);
+	SET(SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	/* set even if empty, so that the environment has no say */
+	SET(PROXY, f->proxy);
+	SET(NOPROXY, f->no_proxy);
+	SET(HEADERFUNCTION, transfer_on_header);
+	SET(HEADERDATA, t);
+	SET(WRITEFUNCTION, transfer_on_body);
+	SET(WRITEDATA, t);
+	if (*f->authority) {
+		SET(CAINFO, f->authority);
+		SET(CAPATH, NULL);
 	}
-	if (ret == -EFBIG)
-		keel_buffer_printf(error, "%s: it is larger than limits.file_size", url);
-	else if (ret)
-		keel_buffer_printf(error, "%s: %s", url, strerror(-ret));
-	else
-		ret = judge(&f, url, error);
-	if (!ret)
-		snprintf(validator, room, "%s", f.validator);
+	if (*f->netrc) {
+		SET(NETRC, (long)CURL_NETRC_OPTIONAL);
+		SET(NETRC_FILE, f->netrc);
+	}
+#undef SET
+	return failed ? -ENOMEM : transfer_set_validator(t);
+}
+
+static void transfer_save_validator(struct transfer *t)
+{
+	char *validator = t->request->validator;
+	struct curl_header *header;
+	int len = 0;
+
+	if (!curl_easy_header(t->easy, "ETag", 0, CURLH_HEADER, -1, &header))
+		len = snprintf(validator, CACHE_VALIDATOR_MOST, "E%s", header->value);
+	else if (!curl_easy_header(t->easy, "Last-Modified", 0, CURLH_HEADER, -1, &header))
+		len = snprintf(validator, CACHE_VALIDATOR_MOST, "M%s", header->value);
+	if (len <= 0 || len >= CACHE_VALIDATOR_MOST)
+		validator[0] = '\0';
+}
+
+static int transfer_status_result(struct transfer *t)
+{
+	struct fetch_request *r = t->request;
+	curl_off_t wait = 0;
+
+	if (r->status == 304 && *r->validator)
+		return FETCH_NOT_MODIFIED;
+	snprintf(r->cause, sizeof(r->cause), "HTTP status %u%s", r->status,
+		 r->status == 401 || r->status == 403 ? "; check the credentials in the URL or in upstream.netrc"
+		 : r->status == 407                   ? "; check the credentials in upstream.proxy"
+						      : "");
+	if (r->status == 404 || r->status == 410)
+		return -ENOENT;
+	curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &wait);
+	r->retry_after = wait <= 0 ? 0 : wait > RETRY_AFTER_MAX ? RETRY_AFTER_MAX : (unsigned)wait;
+	return r->status == 429 || (r->status == 503 && r->retry_after) ? -EBUSY : -EPROTO;
+}
+
+static int transfer_result(struct transfer *t, CURLcode code)
+{
+	struct fetch_request *r = t->request;
+
+	r->status = t->easy ? (unsigned)transfer_status(t) : 0;
+	if (code == CURLE_FILESIZE_EXCEEDED)
+		t->error = -EFBIG;
+	/* the size of an error page is of no interest */
+	if (r->status && r->status != 200 && (t->error == -EFBIG || (!t->error && !code)))
+		return transfer_status_result(t);
+	if (t->error) {
+		snprintf(r->cause, sizeof(r->cause), "%s",
+			 t->error == -EFBIG       ? "larger than limits.file_size"
+			 : t->error == -ETIMEDOUT ? "no data within upstream.timeout"
+						  : strerror(-t->error));
+		return t->error;
+	}
+	if (code) {
+		/* the detailed text of a proxy error may quote the proxy's URL, password included */
+		snprintf(r->cause, sizeof(r->cause), "%s",
+			 *t->message && !strchr(t->message, '@') ? t->message : curl_easy_strerror(code));
+		return code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EHOSTUNREACH;
+	}
+	transfer_save_validator(t);
+	return 0;
+}
+
+static void transfer_stop(struct transfer *t, CURLM *multi, CURLcode code)
+{
+	t->request->result = transfer_result(t, code);
+	if (t->easy && multi)
+		curl_multi_remove_handle(multi, t->easy);
+	curl_easy_cleanup(t->easy);
+	curl_slist_free_all(t->headers);
+	t->easy = NULL;
+}
+
+static void transfer_start(struct transfer *t, const struct fetcher *f, CURLM *multi, struct fetch_request *request)
+{
+	*t = (struct transfer){ .request = request, .easy = curl_easy_init(), .active_ms = clock_ms() };
+	t->error = t->easy && multi ? transfer_configure(t, f) : -ENOMEM;
+	if (!t->error && curl_multi_add_handle(multi, t->easy))
+		t->error = -ENOMEM;
+	if (t->error)
+		transfer_stop(t, multi, CURLE_OK);
+}
+
+/* Advances all transfers and ends those that are complete, idle or cancelled. Returns how many remain. */
+static size_t transfers_step(const struct fetcher *f, CURLM *multi, struct transfer *transfers, size_t n, bool cancel)
+{
+	const CURLMsg *message;
+	size_t remaining = 0;
+	int count;
+
+	cancel |= curl_multi_perform(multi, &count) != CURLM_OK;
+	while ((message = curl_multi_info_read(multi, &count)))
+		for (size_t i = 0; i < n; i++)
+			if (message->msg == CURLMSG_DONE && transfers[i].easy == message->easy_handle) {
+				transfer_stop(&transfers[i], multi, message->data.result);
+				break;
+			}
+	for (struct transfer *t = transfers; t < transfers + n; t++) {
+		if (t->easy && (cancel || clock_ms() - t->active_ms >= f->timeout_ms)) {
+			t->error = cancel ? -ECANCELED : -ETIMEDOUT;
+			transfer_stop(t, multi, CURLE_OK);
+		}
+		remaining += t->easy != NULL;
+	}
+	return remaining;
+}
+
+static CURLM *fetcher_multi_get(struct fetcher *f)
+{
+	CURLM *multi;
+
+	pthread_mutex_lock(&f->lock);
+	multi = f->idle_n ? f->idle[--f->idle_n] : NULL;
+	pthread_mutex_unlock(&f->lock);
+	if (multi)
+		return multi;
+	multi = curl_multi_init();
+	if (multi)
+		curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, 2L * FETCH_BATCH_MAX);
+	return multi;
+}
+
+static void fetcher_multi_put(struct fetcher *f, CURLM *multi)
+{
+	pthread_mutex_lock(&f->lock);
+	if (multi && f->idle_n < IDLE_MAX)
+		f->idle[f->idle_n++] = keel_take(multi);
+	pthread_mutex_unlock(&f->lock);
+	if (multi)
+		curl_multi_cleanup(multi);
+}
+
+void fetcher_run(struct fetcher *f, struct fetch_request *requests, size_t n, const atomic_bool *cancel)
+{
+	struct transfer transfers[FETCH_BATCH_MAX];
+	CURLM *multi = fetcher_multi_get(f);
+
+	for (size_t i = 0; i < n; i++)
+		transfer_start(&transfers[i], f, multi, &requests[i]);
+	while (multi && transfers_step(f, multi, transfers, n, atomic_load(cancel)))
+		curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
+	fetcher_multi_put(f, multi);
+}
+
+/* libcurl reads these files only at the first download; report a mistake at start instead. */
+static int fetcher_check_files(const struct broker_settings *s, struct keel_buffer *error)
+{
+	X509_STORE *store;
+	bool loaded;
+
+	if (*s->netrc && access(s->netrc, R_OK)) {
+		keel_buffer_printf(error, "upstream.netrc: cannot read %s: %s", s->netrc, strerror(errno));
+		return -EINVAL;
+	}
+	if (!*s->authority)
+		return 0;
+	store = X509_STORE_new();
+	loaded = store && X509_STORE_load_file(store, s->authority);
+	X509_STORE_free(store);
 	ERR_clear_error();
-	return ret;
+	if (!loaded)
+		keel_buffer_printf(error, "upstream.authority: cannot read PEM certificates from %s", s->authority);
+	return loaded ? 0 : -EINVAL;
+}
+
+int fetcher_alloc(const struct broker_settings *s, struct fetcher **out, struct keel_buffer *error)
+{
+	const int ret = fetcher_check_files(s, error);
+	struct fetcher *f;
+
+	if (ret)
+		return ret;
+	if (curl_global_init(CURL_GLOBAL_DEFAULT))
+		return -ENOMEM;
+	f = malloc(sizeof(*f));
+	if (!f)
+		return -ENOMEM;
+	*f = (struct fetcher){ .authority = strdup(s->authority),
+			       .netrc = strdup(s->netrc),
+			       .proxy = strdup(s->proxy),
+			       .no_proxy = strdup(s->no_proxy),
+			       .timeout_ms = s->upstream_timeout * 1000 };
+	pthread_mutex_init(&f->lock, NULL);
+	if (!f->authority || !f->netrc || !f->proxy || !f->no_proxy) {
+		fetcher_free(&f);
+		return -ENOMEM;
+	}
+	*out = f;
+	return 0;
+}
+
+void fetcher_free(struct fetcher **fetcher)
+{
+	struct fetcher *f = keel_take(*fetcher);
+
+	if (!f)
+		return;
+	while (f->idle_n)
+		curl_multi_cleanup(f->idle[--f->idle_n]);
+	pthread_mutex_destroy(&f->lock);
+	free(f->authority);
+	free(f->netrc);
+	free(f->proxy);
+	free(f->no_proxy);
+	free(f);
+	curl_global_cleanup();
 }

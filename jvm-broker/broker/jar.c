@@ -6,44 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "jvm-broker/archive/jar.h"
-#include "jvm-broker/broker/manifest.h"
-#include "jvm-broker/broker/report.h"
+#include "jvm-broker/broker/making.h"
+#include "jvm-broker/broker/member.h"
+#include "jvm-broker/broker/path.h"
+#include "jvm-broker/broker/signature.h"
 #include "jvm-broker/change/crew.h"
 #include "jvm-broker/change/entry.h"
-#include "jvm-broker/rewrite/failing.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define MANIFEST "META-INF/MANIFEST.MF"
 #define ENTRIES_MOST 200000
 #define BLOCK 32 /* entries that a worker takes at a time */
 #define ENTRY_MOST ((uint64_t)256 << 20)
-#define LEVEL 6 /* of deflating what is made here */
-
-/* What becomes of an entry */
-struct piece {
-	enum { GONE, COPIED, PACKED } fate;
-	struct archive_entry entry; /* of PACKED */
-	void *octets;               /* owned: what it holds then */
-	uint8_t digest[DIGEST_SHA256_LEN];
-	/* what there is to tell of it */
-	enum { QUIET, SIGNATURE, CLASS, REFUSED } event;
-	struct change change;       /* of CLASS */
-	enum archive_reason reason; /* of REFUSED */
-};
-
-struct making {
-	const struct jar_maker *maker;
-	struct archive archive;
-	struct archive_manifest manifest;
-	const uint8_t *old; /* the manifest's octets */
-	size_t old_len;
-	struct classpath classpath;
-	bool has_classpath;
-	struct piece *pieces; /* by entry */
-	struct keel_arena arena;
-	struct report report;
-};
+#define DEPTH_MAX 4 /* levels of nested archives */
 
 /* A worker */
 struct hand {
@@ -51,42 +25,6 @@ struct hand {
 	struct entry_hand entry;
 	int error;
 };
-
-/* ---- classes ----------------------------------------------------------------------------------------------------------------------------- */
-
-static bool is_bad(enum change_outcome outcome)
-{
-	return outcome != CHANGE_DONE && outcome != CHANGE_FAILING && outcome != CHANGE_NOTHING;
-}
-
-/* No class is served that was not verified and made as the policy wants it: one that throws is in its place. False: there can be none. */
-static bool put_stub(struct hand *h, const struct archive_part *part, const struct change *change,
-		     struct entry_content *content)
-{
-	static const char info[] = "module-info";
-	const size_t len = part->name_len - 6;
-	char message[256], *name;
-
-	if (memchr(part->name, ';', len) || memchr(part->name, '[', len) || memchr(part->name, '.', len) ||
-	    (len == sizeof(info) - 1 && !memcmp(part->name, info, len)))
-		return false;
-	name = keel_arena_take(&h->entry.arena, len + 1);
-	if (!name)
-		return false;
-	memcpy(name, part->name, len);
-	name[len] = '\0';
-	snprintf(message, sizeof(message), "jvm-broker refused this class: %s%s%s", change_counter(change->outcome),
-		 change->fault ? ", " : "", change->fault ?: "");
-	keel_buffer_clear(&h->entry.changed);
-	if (rewrite_failing_stub(name,
-				 change->error
-					 ?: change->outcome == CHANGE_UNREAD ? "java/lang/ClassFormatError"
-									     : "java/lang/VerifyError",
-				 message, &h->entry.arena, &h->entry.changed))
-		return false;
-	*content = (struct entry_content){ h->entry.changed.data, h->entry.changed.len, true };
-	return true;
-}
 
 /* ---- entries ----------------------------------------------------------------------------------------------------------------------------- */
 
@@ -115,25 +53,50 @@ static int keep_packed(struct hand *h, const struct archive_entry *e, const stru
 	return 0;
 }
 
+static int piece_keep(struct hand *h, const struct archive_entry *e, const struct entry_content *content,
+		      struct piece *piece)
+{
+	if (h->m->sign)
+		digest_sha256(content->octets, content->size, piece->digest);
+	piece->fate = COPIED;
+	return content->changed ? keep_packed(h, e, content, piece) : 0;
+}
+
+/* macOS archivers store the metadata of A.class as ._A.class, which no class name leads to. */
+static bool entry_is_class(const struct archive_entry *e)
+{
+	const char *slash = memrchr(e->name, '/', e->name_len);
+
+	return archive_entry_ends(e, ".class") && memcmp(slash ? slash + 1 : e->name, "._", 2);
+}
+
 static int work_on(struct hand *h, const struct archive_entry *e, const struct archive_part *part, struct piece *piece)
 {
+	const struct jar_maker *maker = h->m->maker;
 	struct entry_content content;
+	struct member_result result;
 
+	if (maker->policy && path_names_archive(e->name, e->name_len)) {
+		piece->event = NESTED;
+		return 0;
+	}
 	piece->reason = entry_read(&h->entry, &h->m->archive, e, &content);
 	if (piece->reason) {
 		piece->event = REFUSED;
 		return 0;
 	}
-	if (h->m->maker->policy && archive_entry_ends(e, ".class")) {
-		piece->event = CLASS;
-		piece->change = entry_change(&h->entry, &content);
-		if (is_bad(piece->change.outcome) && h->entry.passes.failing &&
-		    !put_stub(h, part, &piece->change, &content))
-			return 0;
+	if (!maker->policy || !entry_is_class(e))
+		return piece_keep(h, e, &content, piece);
+	result = member_process(maker, &h->entry, part, true, &content);
+	piece->event = CLASS;
+	piece->change = result.change;
+	piece->newer = result.newer;
+	if (result.certifier.len) {
+		piece->certifier = strndup((const char *)result.certifier.data, result.certifier.len);
+		if (!piece->certifier)
+			return -ENOMEM;
 	}
-	digest_sha256(content.octets, content.size, piece->digest);
-	piece->fate = COPIED;
-	return content.changed ? keep_packed(h, e, &content, piece) : 0;
+	return result.drop ? 0 : piece_keep(h, e, &content, piece);
 }
 
 static int work_on_entry(struct hand *h, const struct archive_entry *e, struct piece *piece)
@@ -141,16 +104,16 @@ static int work_on_entry(struct hand *h, const struct archive_entry *e, struct p
 	struct archive_part part;
 
 	archive_part(&h->m->archive, e, &part);
-	piece->reason = e->reason         ? (enum archive_reason)e->reason
-			: breaks_lines(e) ? ARCHIVE_REASON_NAME
-					  : ARCHIVE_REASON_NONE;
+	piece->reason = e->reason                       ? (enum archive_reason)e->reason
+			: h->m->sign && breaks_lines(e) ? ARCHIVE_REASON_NAME
+							: ARCHIVE_REASON_NONE;
 	if (piece->reason)
 		piece->event = REFUSED;
 	else if (part.role == ARCHIVE_ROLE_FOLDER)
 		piece->fate = COPIED;
 	else if (!part.release && part.role == ARCHIVE_ROLE_SIGNATURE)
 		piece->event = SIGNATURE;
-	else if (part.release || (part.role != ARCHIVE_ROLE_MANIFEST && part.role != ARCHIVE_ROLE_INDEX))
+	else if (!h->m->sign || part.release || (part.role != ARCHIVE_ROLE_MANIFEST && part.role != ARCHIVE_ROLE_INDEX))
 		return work_on(h, e, &part, piece);
 	return 0;
 }
@@ -178,13 +141,16 @@ static int put(void *hand, size_t block)
 	for (uint32_t i = (uint32_t)block * BLOCK; i < block_end(&m->archive, block); i++) {
 		const struct archive_entry *e = &m->archive.entries[i];
 		const struct piece *piece = &m->pieces[i];
+		const bool shadowed = piece->reason == ARCHIVE_REASON_DUPLICATE; /* class loaders never read it */
 
+		m->report->newer += piece->newer;
+		m->report->shadowed += shadowed;
 		if (piece->event == CLASS)
-			report_class(&m->report, e, &piece->change);
-		else if (piece->event == SIGNATURE)
-			report_signature(&m->report, e);
-		else if (piece->event == REFUSED)
-			report_refused(&m->report, e, piece->reason);
+			report_class(m->report, e, &piece->change);
+		else if (piece->event == SIGNATURE && m->sign)
+			report_signature(m->report, e);
+		else if (piece->event == REFUSED && !(shadowed && m->maker->attest))
+			report_refused(m->report, e, piece->reason);
 	}
 	return h->error;
 }
@@ -221,74 +187,24 @@ static int work_all(struct making *m)
 	return ret;
 }
 
-/* ---- the new jar ------------------------------------------------------------------------------------------------------------------------- */
-
-static int write_manifest(struct making *m, struct keel_buffer *out)
-{
-	struct manifest_entry *entries = keel_arena_zeroed(&m->arena, m->archive.n + 1u, sizeof(*entries));
-	char policy[2 * DIGEST_SHA256_LEN + 1];
-	struct manifest_site site = { .class_path = m->maker->class_path };
-	size_t n = 0;
-
-	if (!entries)
-		return -ENOMEM;
-	for (uint32_t i = 0; i < m->archive.n; i++) {
-		const struct archive_entry *e = &m->archive.entries[i];
-
-		if (m->pieces[i].fate == GONE || archive_entry_is_folder(e))
-			continue;
-		entries[n] = (struct manifest_entry){ e->name, e->name_len, { 0 } };
-		memcpy(entries[n++].digest, m->pieces[i].digest, DIGEST_SHA256_LEN);
-	}
-	if (m->maker->policy) {
-		digest_text(m->maker->policy->digest, DIGEST_SHA256_LEN, policy);
-		site.policy = policy;
-	}
-	site.removed = report_signatures(&m->report);
-	return manifest_write(m->old, m->old_len, &site, entries, n, &m->arena, out);
-}
-
-/* Manifest and signature come first, for those who read a jar from its front. */
-static int write_head(struct making *m, struct archive_writer *w, struct archive_deflater *deflater)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer manifest, file, block;
-	int ret;
-
-	keel_buffer_init(&manifest, 0);
-	keel_buffer_init(&file, 0);
-	keel_buffer_init(&block, 0);
-	ret = write_manifest(m, &manifest) ?: manifest_sign(manifest.data, manifest.len, &file);
-	ret = ret ?: signer_sign(m->maker->signer, file.data, file.len, &block);
-	ret = ret ?: archive_writer_add(w, MANIFEST, sizeof(MANIFEST) - 1, manifest.data, manifest.len, deflater);
-	ret = ret ?: archive_writer_add(w, SIGNER_FILE, sizeof(SIGNER_FILE) - 1, file.data, file.len, deflater);
-	return ret ?: archive_writer_add(w, SIGNER_BLOCK, sizeof(SIGNER_BLOCK) - 1, block.data, block.len, deflater);
-}
-
-static int write_jar(struct making *m, struct keel_buffer *out)
-{
-	struct archive_deflater *deflater = archive_deflater_new(LEVEL);
-	KEEL_CLEANUP(archive_writer_free) struct archive_writer w;
-	int ret;
-
-	archive_writer_init(&w, out, false);
-	ret = deflater ? write_head(m, &w, deflater) : -ENOMEM;
-	archive_deflater_free(&deflater);
-	for (uint32_t i = 0; i < m->archive.n && !ret; i++) {
-		const struct piece *piece = &m->pieces[i];
-
-		if (piece->fate == COPIED)
-			ret = archive_writer_copy(&w, &m->archive, &m->archive.entries[i]);
-		else if (piece->fate == PACKED)
-			ret = archive_writer_put(&w, &piece->entry, piece->octets);
-	}
-	return ret ?: archive_writer_end(&w);
-}
-
 /* ---- all of it --------------------------------------------------------------------------------------------------------------------------- */
+
+/* java takes the last entry of that name, in any case. */
+static const struct archive_entry *manifest_find(const struct archive *a)
+{
+	struct archive_part part;
+
+	for (uint32_t i = a->n; i--;) {
+		archive_part(a, &a->entries[i], &part);
+		if (part.role == ARCHIVE_ROLE_MANIFEST && !part.release)
+			return &a->entries[i];
+	}
+	return NULL;
+}
 
 static int read_manifest(struct making *m)
 {
-	const struct archive_entry *e = archive_find(&m->archive, MANIFEST, sizeof(MANIFEST) - 1);
+	const struct archive_entry *e = manifest_find(&m->archive);
 	struct archive_inflater *inflater;
 	enum archive_reason reason;
 
@@ -325,45 +241,133 @@ static int see(struct making *m)
 	return ret == -ENOMEM ? ret : 0;
 }
 
-static int make(struct making *m, struct keel_buffer *out)
+bool jar_may_hold_code(const uint8_t *data, size_t len)
 {
-	int ret = read_manifest(m) ?: see(m);
+	return memmem(data, len, "PK\1\2", 4) && (memmem(data, len, ".class", 6) || memmem(data, len, ".jar", 4));
+}
 
-	if (ret)
+static enum archive_reason making_open(struct making *m, const uint8_t *data, size_t len)
+{
+	const struct archive_limits limits = { ENTRIES_MOST, ENTRY_MOST, *m->unpacked };
+	const enum archive_reason reason = archive_open(data, len, &limits, &m->arena, &m->archive);
+
+	if (reason)
+		return reason;
+	*m->unpacked -= m->archive.total;
+	return m->archive.kind == ARCHIVE_ZIP ? ARCHIVE_REASON_NONE : ARCHIVE_REASON_NO_END;
+}
+
+static int making_refuse(enum archive_reason reason, struct keel_buffer *error)
+{
+	keel_buffer_printf(error, "%s (%s)", archive_reason_text(reason), archive_reason_counter(reason));
+	return reason == ARCHIVE_REASON_MEMORY ? -ENOMEM : -EBADMSG;
+}
+
+static int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *error);
+
+static int nested_process(struct hand *h, const struct archive_entry *e, struct piece *piece, struct keel_buffer *error)
+{
+	const struct making *m = h->m;
+	struct making inner = { .maker = m->maker, .report = m->report, .unpacked = m->unpacked, .depth = m->depth + 1 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
+	struct entry_content content;
+	enum archive_reason reason = entry_read(&h->entry, &m->archive, e, &content);
+	size_t mark;
+	int ret = 0;
+
+	if (reason) {
+		report_refused(m->report, e, reason);
+		return 0;
+	}
+	keel_arena_init(&inner.arena, 0);
+	reason = making_open(&inner, content.octets, content.size);
+	if (reason == ARCHIVE_REASON_MEMORY || reason == ARCHIVE_REASON_TOO_LARGE) {
+		ret = making_refuse(reason, error);
+	} else if (!reason && inner.depth > DEPTH_MAX) {
+		keel_buffer_printf(error, "archives are nested more than %d levels deep", DEPTH_MAX);
+		ret = -EBADMSG;
+	} else if (!reason) {
+		mark = report_nested_enter(m->report, e);
+		ret = making_run(&inner, &rewritten, error);
+		report_nested_leave(m->report, mark);
+	}
+	keel_arena_free(&inner.arena);
+	if (ret) {
+		keel_buffer_printf(error, ", in %.*s", (int)e->name_len, e->name);
 		return ret;
-	m->pieces = calloc(m->archive.n + 1u, sizeof(*m->pieces));
-	ret = m->pieces ? work_all(m) : -ENOMEM;
-	ret = ret ?: write_jar(m, out);
-	for (uint32_t i = 0; m->pieces && i < m->archive.n; i++)
-		free(m->pieces[i].octets);
-	free(m->pieces);
-	if (m->has_classpath)
-		classpath_free(&m->classpath);
+	}
+	if (reason && jar_may_hold_code(content.octets, content.size)) {
+		report_refused(m->report, e, reason);
+		return 0;
+	}
+	if (rewritten.len)
+		content = (struct entry_content){ rewritten.data, rewritten.len, true };
+	return piece_keep(h, e, &content, piece);
+}
+
+/* One after the other: each has all workers to itself. */
+static int nested_process_all(struct making *m, struct keel_buffer *error)
+{
+	struct hand h = { .m = m };
+	int ret = entry_hand_init(&h.entry, &(struct passes){ 0 });
+
+	for (uint32_t i = 0; i < m->archive.n && !ret; i++)
+		if (m->pieces[i].event == NESTED)
+			ret = nested_process(&h, &m->archive.entries[i], &m->pieces[i], error);
+	entry_hand_free(&h.entry);
 	return ret;
 }
 
-int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, struct keel_buffer *out, json_t **report,
-	     struct keel_buffer *error)
+static int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *error)
 {
-	const struct archive_limits limits = { ENTRIES_MOST, ENTRY_MOST, maker->unpacked };
-	struct making m = { .maker = maker };
+	enum signature_state signature = SIGNATURE_NONE;
+	int ret = read_manifest(m) ?: signature_verify(&m->archive, m->old, m->old_len, &signature, error) ?: see(m);
+
+	if (ret)
+		return ret;
+	if (!m->depth)
+		m->report->upstream_signature = signature_state_name(signature);
+	/* The outer signature covers nested archives. A ZIP that only bundles JARs gains no META-INF. */
+	m->sign = !m->maker->attest && !m->depth && (m->maker->always_sign || m->old || has_classes(&m->archive));
+	m->pieces = calloc(m->archive.n + 1u, sizeof(*m->pieces));
+	ret = m->pieces ? work_all(m) : -ENOMEM;
+	if (m->has_classpath)
+		classpath_free(&m->classpath);
+	ret = ret ?: nested_process_all(m, error);
+	if (!ret && !m->maker->attest)
+		ret = repack_write(m, out);
+	for (uint32_t i = 0; m->pieces && i < m->archive.n; i++) {
+		free(m->pieces[i].octets);
+		free(m->pieces[i].certifier);
+	}
+	free(m->pieces);
+	return ret;
+}
+
+/* Rewriting replaces a bad class and leaves a bad entry out of a JAR. Other archives must not lose files silently. */
+static bool report_is_fatal(const struct jar_maker *maker, const struct report *report)
+{
+	return maker->attest ? report->failures : !maker->always_sign && report->entries_refused > report->shadowed;
+}
+
+int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, struct keel_buffer *out,
+	     json_t **report_json, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(report_free) struct report report;
+	uint64_t unpacked = maker->unpacked;
+	struct making m = { .maker = maker, .report = &report, .unpacked = &unpacked };
 	enum archive_reason reason;
 	int ret;
 
 	keel_arena_init(&m.arena, 0);
-	report_init(&m.report);
-	reason = archive_open(octets, len, &limits, &m.arena, &m.archive);
-	if (!reason && m.archive.kind != ARCHIVE_ZIP)
-		reason = ARCHIVE_REASON_NO_END;
-	if (reason) {
-		keel_buffer_printf(error, "%s (%s)", archive_reason_text(reason), archive_reason_counter(reason));
-		ret = reason == ARCHIVE_REASON_MEMORY ? -ENOMEM : -EBADMSG;
-	} else {
-		ret = make(&m, out);
-	}
-	if (!ret)
-		ret = report_finish(&m.report, report);
-	report_free(&m.report);
+	report_init(&report);
+	reason = making_open(&m, octets, len);
+	ret = reason ? making_refuse(reason, error) : making_run(&m, out, error);
 	keel_arena_free(&m.arena);
-	return ret;
+	if (!ret && !maker->tolerated && report_is_fatal(maker, &report)) {
+		report_describe_failures(&report, error);
+		keel_buffer_puts(error, "; add the path to verify.tolerated to serve it anyway");
+		return -ENOEXEC;
+	}
+	return ret ?: report_finish(&report, report_json);
 }

@@ -15,14 +15,25 @@ struct jar_maker {
 	const struct classpath_base *base; /* what clients have besides; NULL: that is not known */
 	const struct signer *signer;
 	const char *class_path; /* is added to the manifest's; NULL = nothing */
-	uint64_t unpacked;      /* most octets of its content */
+	uint64_t unpacked;      /* most octets of its content, nested archives included */
+	unsigned release;       /* of the clients' Java */
+	bool attest;            /* only verify */
+	bool tolerated;         /* failures are reported but are no error */
+	bool always_sign;       /* even an archive with neither a manifest nor classes of its own */
 };
 
 /*
- * Appends the jar that comes of these octets, which must not change meanwhile; *report says what became of its classes (a new reference). 0;
- * -EBADMSG with error: it is no jar that can be read; or -errno. Runs on this thread and some of its own.
+ * Verifies an archive, whose bytes must not change meanwhile, and appends its rewritten form to out; nothing if it is
+ * to be served unchanged. *report says what became of its classes (a new reference). Runs on this thread and some of
+ * its own. Returns 0 or -errno. With error: -EBADMSG (unreadable), -EKEYREJECTED (modified after signing), -ENOEXEC
+ * (fails verification).
  */
 int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, struct keel_buffer *out, json_t **report,
 	     struct keel_buffer *error);
+/* The same for a class file outside an archive. */
+int jar_make_class(const struct jar_maker *maker, const char *name, const uint8_t *data, size_t len,
+		   struct keel_buffer *out, json_t **report, struct keel_buffer *error);
+/* Could a more lenient reader find classes or JARs in an archive that cannot be opened here? */
+bool jar_may_hold_code(const uint8_t *data, size_t len);
 
 #endif

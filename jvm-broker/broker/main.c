@@ -64,7 +64,7 @@ static int give_folders(const struct broker_settings *s, struct keel_buffer *err
 
 	if (!ret && *s->control_path)
 		ret = give_parent(s->control_path, owner, error);
-	return ret ?: broker_settings_remote(s) ? 0 : give_folder(s->upstream, owner, error);
+	return ret ?: broker_location_is_remote(s->upstream) ? 0 : give_folder(s->upstream, owner, error);
 }
 
 static int listen_to(struct broker *b, char *const *list, bool tls, struct keel_buffer *error)
@@ -180,7 +180,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = ret
 		      ?: keel_worker_pool_new(keel_worker_pool_size(s->workers, sysconf(_SC_NPROCESSORS_ONLN)),
 					      &b->workers);
-	ret = ret ?: orders_new(b->cache, b->workers, b->box, &b->orders) ?: serve(b, &error) ?: control_start(b, &error);
+	ret = ret ?: orders_new(b->cache, b->workers, b->box, s->downloads, &b->orders) ?: serve(b, &error) ?: control_start(b, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
@@ -251,7 +251,7 @@ int main(int argc, char **argv)
 					       NULL };
 	struct keel_service_face face = {
 		.name = "jvm-broker",
-		.summary = "Serve a repository of verified, rewritten and signed JARs.",
+		.summary = "Mirror a repository of JARs, verifying and attesting or rewriting them.",
 		.default_config = OSNC_SYSCONFDIR "/jvm-broker/jvm-broker.conf",
 		.settings = broker_settings_table,
 		.offset_user = offsetof(struct broker_settings, user),

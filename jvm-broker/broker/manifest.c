@@ -192,12 +192,6 @@ static void put_kept(struct keel_buffer *out, struct text attributes)
 			put(out, name.at, name.len, value.at, value.len);
 }
 
-/* A folder, or an archive by another name, is served as it is: its classes would be neither verified nor changed. */
-static bool is_jar(const char *url, size_t len)
-{
-	return len > 4 && !memcmp(url + len - 4, ".jar", 4) && !memchr(url, '?', len) && !memchr(url, '#', len);
-}
-
 static void put_class_path(struct keel_buffer *out, struct text before, const char *more)
 {
 	struct keel_buffer whole;
@@ -207,7 +201,7 @@ static void put_class_path(struct keel_buffer *out, struct text before, const ch
 	for (size_t at = 0, len; at < before.len; at += len + 1) {
 		for (len = 0; at + len < before.len && (uint8_t)before.at[at + len] > ' ';)
 			len++;
-		if (!is_jar(before.at + at, len))
+		if (!len)
 			continue;
 		if (whole.len)
 			keel_buffer_putc(&whole, ' ');

@@ -9,12 +9,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "jvm-broker/broker/metrics.h"
+#include "jvm-broker/broker/absent.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define WHY_MOST 512
-#define TOLD_MOST 20 /* classes of a jar that the log names */
 
 static const struct {
 	int status;
@@ -40,239 +39,233 @@ const char *order_text(enum order_outcome outcome)
 	return outcomes[outcome].text;
 }
 
+/* An order runs in up to three steps: cache lookup (worker), download (download thread), build (worker). */
 struct order {
 	struct keel_worker_job job;
 	struct orders *all;
 	struct site *site; /* owned: a reference */
 	struct path path;
+	char name[2 * DIGEST_SHA256_LEN + PATH_MOST + 2]; /* in the cache: other repositories have other files */
 	order_done *done;
 	void *arg;
 	struct order *next;    /* among those that are being made */
 	struct order *waiting; /* for what this one makes */
+	bool revalidate;
+	bool pending; /* there is no outcome yet */
 	enum order_outcome outcome;
-	bool unknown; /* it must be made */
 	char why[WHY_MOST];
+	struct cache_name record;
+	struct upstream_download download;
 	struct cached object;
 };
 
 struct orders {
 	struct cache *cache;
-	struct keel_worker_pool *workers;
+	struct keel_worker_pool *workers, *downloaders;
 	struct keel_post_box *box;
 	struct order *making;
-	bool stopping;
+	atomic_bool stopping;
+	struct absent absent;
 };
 
-/* ---- on a worker --------------------------------------------------------------------------------------------------------------------------- */
-
-/* The name under which the cache knows the file: another upstream has other files. */
-static const char *known_name(const struct order *o, struct keel_buffer *room)
+static struct order *order_of(struct keel_worker_job *job)
 {
-	keel_buffer_printf(room, "%s %s", o->site->upstream.from, o->path.name);
-	return keel_buffer_text(room) ?: "";
+	return (struct order *)(void *)job;
 }
 
-static int find_made(struct order *o, const uint8_t *input)
+static void order_settle(struct order *o, enum order_outcome outcome)
 {
-	uint8_t key[DIGEST_SHA256_LEN];
-
-	site_key(o->site, &o->path, input, key);
-	return cache_find(o->all->cache, key, &o->object);
+	o->outcome = outcome;
+	o->pending = false;
 }
 
-/* Is it known what the file is, and has the cache what comes of it? */
-static void find(struct order *o, const char *name)
+static enum order_outcome outcome_of_error(int error)
 {
-	char now[CACHE_VALIDATOR_MOST];
-	struct cache_name known;
-	bool same;
-	int ret;
-
-	o->unknown = true;
-	if (o->site->upstream.remote) {
-		same = !cache_recall(o->all->cache, name, &known) &&
-		       (uint64_t)time(NULL) - known.asked < o->site->fresh;
-	} else {
-		ret = upstream_look(&o->site->upstream, o->path.name, now, sizeof(now));
-		if (ret == -ENOENT) {
-			o->unknown = false;
-			o->outcome = ORDER_MISSING;
-			return;
-		}
-		same = !ret && !cache_recall(o->all->cache, name, &known) && !strcmp(now, known.validator);
+	switch (-error) {
+	case ENOENT:
+		return ORDER_MISSING;
+	case EBADMSG:
+		return ORDER_UNREADABLE;
+	case EKEYREJECTED:
+		return ORDER_CORRUPT;
+	case ENOEXEC:
+		return ORDER_REJECTED;
+	case EFBIG:
+		return ORDER_LARGE;
+	case ETIMEDOUT:
+		return ORDER_SILENT;
+	case EHOSTUNREACH:
+	case EPROTO:
+		return ORDER_UNREACHABLE;
+	case EBUSY:
+		return ORDER_THROTTLED;
+	case ECANCELED:
+		return ORDER_BUSY;
+	default:
+		return ORDER_FAILED;
 	}
-	if (!same || find_made(o, known.input))
-		return;
-	o->unknown = false;
-	o->outcome = ORDER_CACHED;
 }
 
-static void run_find(struct keel_worker_job *job)
+static void order_fail(struct order *o, int error, struct keel_buffer *why)
 {
-	struct order *o = (struct order *)(void *)job;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer room;
-
-	keel_buffer_init(&room, 0);
-	find(o, known_name(o, &room));
-}
-
-static void fail(struct order *o, int error, struct keel_buffer *why)
-{
-	o->outcome = error == -ENOENT                             ? ORDER_MISSING
-		     : error == -EBADMSG                          ? ORDER_UNREADABLE
-		     : error == -EFBIG                            ? ORDER_LARGE
-		     : error == -ETIMEDOUT                        ? ORDER_SILENT
-		     : error == -EHOSTUNREACH || error == -EPROTO ? ORDER_UNREACHABLE
-								  : ORDER_FAILED;
+	order_settle(o, outcome_of_error(error));
 	snprintf(o->why, sizeof(o->why), "%s",
 		 why->len && keel_buffer_text(why) ? keel_buffer_text(why) : strerror(-error));
-	/* a file that is not there is nobody's fault */
 	if (o->outcome != ORDER_MISSING)
 		keel_log(o->outcome == ORDER_FAILED ? KEEL_LOG_ERROR : KEEL_LOG_WARNING, "refused a file", "path",
 			 o->path.name, "reason", order_counter(o->outcome), "why", o->why, NULL);
 }
 
-/* Who made what of it, and what was refused in it */
-static void tell(const struct order *o, json_t *report)
-{
-	json_t *notes = json_object_get(report, "notes"), *note;
-	size_t i;
+/* ---- on other threads ---------------------------------------------------------------------------------------------------------------------- */
 
-	metrics_jar(report);
-	keel_log(KEEL_LOG_NOTICE, "made a jar", "path", o->path.name, "classes",
-		 KEEL_N(json_integer_value(json_object_get(report, "classes"))), "rewritten",
-		 KEEL_N(json_integer_value(json_object_get(report, "rewritten"))), "refused",
-		 KEEL_N(json_array_size(notes)), "signatures",
-		 json_string_value(json_object_get(report, "removed_signatures")) ?: "none", NULL);
-	json_array_foreach(notes, i, note) {
-		if (i == TOLD_MOST)
-			break;
-		keel_log(KEEL_LOG_WARNING, "refused a class", "path", o->path.name, "entry",
-			 json_string_value(json_object_get(note, "entry")), "outcome",
-			 json_string_value(json_object_get(note, "outcome")), "why",
-			 json_string_value(json_object_get(note, "fault"))
-				 ?: json_string_value(json_object_get(note, "reason"))
-					    ?: "",
-			 NULL);
-	}
-}
-
-/* What comes of a file's octets, into the cache */
-static int make(struct order *o, const uint8_t *octets, size_t len, const uint8_t *input, struct keel_buffer *why)
+static int order_open_cached(struct order *o)
 {
-	const struct jar_maker maker = site_maker(o->site, &o->path);
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer jar = { 0 };
 	uint8_t key[DIGEST_SHA256_LEN];
-	char digest[2 * DIGEST_SHA256_LEN + 1];
-	KEEL_AUTO_FREE char *text = NULL;
-	json_t *report = NULL;
+
+	site_key(o->site, &o->path, o->record.product, o->record.input, key);
+	return cache_find(o->all->cache, key, &o->object);
+}
+
+static void order_run_lookup(struct keel_worker_job *job)
+{
+	struct order *o = order_of(job);
+	bool fresh = absent_contains(&o->all->absent, o->name, o->site->fresh_missing);
 	int ret;
 
-	site_key(o->site, &o->path, input, key);
-	if (o->path.kind != PATH_JAR)
-		return cache_keep(o->all->cache, key, octets, len, "{}", &o->object);
-	ret = jar_make(&maker, octets, len, &jar, &report, why);
-	if (ret)
-		return ret;
-	digest_text(input, DIGEST_SHA256_LEN, digest);
-	json_object_set_new(report, "input", json_string(digest));
-	text = json_dumps(report, JSON_COMPACT | JSON_PRESERVE_ORDER);
-	ret = text ? cache_keep(o->all->cache, key, jar.data, jar.len, text, &o->object) : -ENOMEM;
-	if (!ret)
-		tell(o, report);
-	json_decref(report);
-	return ret;
+	if (fresh || cache_recall(o->all->cache, o->name, &o->record))
+		o->record = (struct cache_name){ .source = UPSTREAM_NO_SOURCE };
+	else
+		fresh = (uint64_t)time(NULL) - o->record.asked < o->site->fresh;
+	ret = upstream_check(&o->site->upstream, o->path.name, &o->record, fresh && !o->revalidate);
+	if (ret == -ENOENT)
+		order_settle(o, ORDER_MISSING);
+	else if (!ret && !order_open_cached(o))
+		order_settle(o, ORDER_CACHED);
 }
 
-static int take_in(struct order *o, int fd, const char *name, struct cache_name *known, struct keel_buffer *why)
+/* Opens the cached copy of a remote file, to revalidate it or to serve it while upstream is down. */
+static bool order_open_stale(struct order *o)
 {
-	const uint8_t *octets = (const uint8_t *)"";
-	struct stat st;
-	int ret = 0;
+	const struct upstream *upstream = &o->site->upstream;
 
-	if (fstat(fd, &st))
-		return -errno;
-	if (st.st_size)
-		octets = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-	if (octets == MAP_FAILED)
-		return -errno;
-	digest_sha256(octets, (size_t)st.st_size, known->input);
-	o->outcome = ORDER_CACHED;
-	if (find_made(o, known->input)) {
-		o->outcome = o->path.kind == PATH_JAR ? ORDER_MADE : ORDER_PASSED;
-		ret = make(o, octets, (size_t)st.st_size, known->input, why);
-	}
-	if (st.st_size)
-		munmap((void *)octets, (size_t)st.st_size);
-	known->asked = (uint64_t)time(NULL);
-	/* what is not remembered is asked for again */
-	if (!ret)
-		cache_remember(o->all->cache, name, known);
-	return ret;
+	if (!cache_recall(o->all->cache, o->name, &o->record) && o->record.source < upstream->n &&
+	    upstream->sources[o->record.source].remote && !order_open_cached(o))
+		return true;
+	o->record = (struct cache_name){ .source = UPSTREAM_NO_SOURCE };
+	return false;
 }
 
-/* Asks upstream, which may say that nothing has changed; then the cache has what is wanted. */
-static int fetch_and_make(struct order *o, const char *name, struct keel_buffer *why)
+static void order_run_download(struct keel_worker_job *job)
 {
-	struct cache_name known = { 0 };
-	KEEL_AUTO_CLOSE int fd = -1;
-	const bool has = o->site->upstream.remote && !cache_recall(o->all->cache, name, &known) &&
-			 !find_made(o, known.input);
-	int ret = cache_spool(o->all->cache, &fd);
-
-	if (!has)
-		known.validator[0] = '\0';
-	if (!ret)
-		ret = upstream_get(&o->site->upstream, o->path.name, known.validator, sizeof(known.validator), fd, why);
-	if (has && ret && ret != -ENOENT) {
-		o->outcome = ORDER_CACHED;
-		if (ret < 0)
-			keel_log(KEEL_LOG_WARNING, "upstream does not answer: served from the cache", "path",
-				 o->path.name, "why", keel_buffer_text(why), NULL);
-		known.asked = (uint64_t)time(NULL);
-		if (ret == 1)
-			cache_remember(o->all->cache, name, &known);
-		return 0;
-	}
-	if (has)
-		cached_close(&o->object);
-	return ret > 0 ? -EPROTO : ret ?: take_in(o, fd, name, &known, why);
-}
-
-static void run_make(struct keel_worker_job *job)
-{
-	struct order *o = (struct order *)(void *)job;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer room, why;
-	const char *name;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	struct order *o = order_of(job);
+	struct cache_name record;
+	bool stale;
 	int ret;
 
-	keel_buffer_init(&room, 0);
-	keel_buffer_init(&why, 0);
-	name = known_name(o, &room);
-	/* somebody may have made it since */
-	find(o, name);
-	if (!o->unknown)
+	/* another order may have finished since the lookup */
+	if (o->site->upstream.fetcher)
+		order_run_lookup(job);
+	if (!o->pending)
 		return;
-	ret = fetch_and_make(o, name, &why);
+	stale = order_open_stale(o);
+	record = o->record;
+	o->download = (struct upstream_download){ o->path.name, -1, &o->all->stopping, &record };
+	ret = cache_spool(o->all->cache, &o->download.fd) ?: upstream_get(&o->site->upstream, &o->download, &why);
+	o->download.record = NULL;
+	if (ret >= 0 || ret == -ENOENT)
+		absent_set(&o->all->absent, o->name, ret == -ENOENT && o->site->upstream.fetcher);
+	if (ret == FETCH_NOT_MODIFIED) {
+		o->record.asked = (uint64_t)time(NULL);
+		cache_remember(o->all->cache, o->name, &o->record);
+		order_settle(o, ORDER_CACHED);
+	} else if (stale && ret && ret != -ENOENT) {
+		keel_log(KEEL_LOG_WARNING, "upstream does not answer: served from the cache", "path", o->path.name,
+			 "why", keel_buffer_text(&why), NULL);
+		order_settle(o, ORDER_CACHED);
+	} else {
+		cached_close(&o->object);
+		o->record = record;
+		if (ret)
+			order_fail(o, ret, &why);
+	}
+}
+
+static int order_build(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
+{
+	int ret;
+
+	digest_sha256(data, len, o->record.input);
+	o->record.product = product_classify(&o->path, data, len);
+	o->record.asked = (uint64_t)time(NULL);
+	/* Other files keep upstream's checksum files, so the client can still compare them itself. */
+	if (o->download.mismatch != DIGEST_KINDS && (product_is_verified(o->record.product) ||
+						     (!o->site->attest && path_has_suffix(o->path.name, ".module")))) {
+		keel_buffer_printf(why, "%s%s has a different checksum", o->path.name,
+				   digest_suffix(o->download.mismatch));
+		return -EKEYREJECTED;
+	}
+	if (!order_open_cached(o)) {
+		order_settle(o, ORDER_CACHED);
+	} else {
+		ret = product_build(o->site, o->all->cache, &o->path, &o->record, data, len, &o->object, why);
+		if (ret)
+			return ret;
+		order_settle(o, product_is_verified(o->record.product) ? ORDER_MADE : ORDER_PASSED);
+	}
+	/* what is not remembered is asked for again */
+	cache_remember(o->all->cache, o->name, &o->record);
+	return 0;
+}
+
+static void order_run_build(struct keel_worker_job *job)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	struct order *o = order_of(job);
+	const void *data = "";
+	struct stat st = { 0 };
+	int ret;
+
+	if (fstat(o->download.fd, &st))
+		data = MAP_FAILED;
+	else if (st.st_size)
+		data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, o->download.fd, 0);
+	ret = data == MAP_FAILED ? -errno : order_build(o, data, (size_t)st.st_size, &why);
+	if (data != MAP_FAILED && st.st_size)
+		munmap((void *)data, (size_t)st.st_size);
 	if (ret)
-		fail(o, ret, &why);
+		order_fail(o, ret, &why);
 }
 
 /* ---- on the loop --------------------------------------------------------------------------------------------------------------------------- */
 
-static void end(struct order *o)
+static void order_end(struct order *o)
 {
-	struct order_result result = { o->outcome, o->why, &o->object };
+	struct order_result result = { o->outcome, o->why, &o->object, &o->record, o->download.retry_after };
 
 	o->done(o->arg, &result);
+	keel_close_at(&o->download.fd);
 	cached_close(&o->object);
 	site_put(&o->site);
 	free(o);
 }
 
-static void made(struct keel_worker_job *job)
+/* Starts the next step, if the order needs one. False: it has its outcome. */
+static bool order_continue(struct order *o, struct keel_worker_pool *pool, enum keel_worker_kind kind,
+			   void (*run)(struct keel_worker_job *), void (*done)(struct keel_worker_job *))
 {
-	struct order *o = (struct order *)(void *)job, **at = &o->all->making, *waiting = o->waiting;
+	if (o->pending && o->all->stopping)
+		order_settle(o, ORDER_BUSY);
+	if (!o->pending)
+		return false;
+	o->job = (struct keel_worker_job){ .run = run, .done = done, .back = o->all->box };
+	keel_worker_submit(pool, kind, &o->job);
+	return true;
+}
+
+static void order_on_built(struct keel_worker_job *job)
+{
+	struct order *o = order_of(job), **at = &o->all->making, *waiting = o->waiting;
 
 	while (*at != o)
 		at = &(*at)->next;
@@ -281,6 +274,8 @@ static void made(struct keel_worker_job *job)
 		struct order *next = waiting->waiting;
 
 		waiting->outcome = o->outcome;
+		waiting->record = o->record;
+		waiting->download.retry_after = o->download.retry_after;
 		memcpy(waiting->why, o->why, sizeof(o->why));
 		if (order_status(o->outcome) == 200) {
 			waiting->object = o->object;
@@ -288,60 +283,88 @@ static void made(struct keel_worker_job *job)
 			if (waiting->object.fd < 0)
 				waiting->outcome = ORDER_FAILED;
 		}
-		end(waiting);
+		order_end(waiting);
 		waiting = next;
 	}
-	end(o);
+	order_end(o);
 }
 
-static void found(struct keel_worker_job *job)
+static void order_on_downloaded(struct keel_worker_job *job)
 {
-	struct order *o = (struct order *)(void *)job, *same = o->all->making;
+	struct order *o = order_of(job);
 
-	if (o->unknown && o->all->stopping)
-		o->outcome = ORDER_BUSY;
-	if (!o->unknown || o->all->stopping) {
-		end(o);
-		return;
-	}
+	if (!order_continue(o, o->all->workers, KEEL_WORKER_SLOW, order_run_build, order_on_built))
+		order_on_built(job);
+}
+
+static void order_on_looked_up(struct keel_worker_job *job)
+{
+	struct order *o = order_of(job), *same = o->pending ? o->all->making : NULL;
+
 	while (same && (same->site != o->site || strcmp(same->path.name, o->path.name)))
 		same = same->next;
 	if (same) {
 		o->waiting = same->waiting;
 		same->waiting = o;
-		return;
+	} else if (order_continue(o, o->all->downloaders, KEEL_WORKER_QUICK, order_run_download, order_on_downloaded)) {
+		o->next = o->all->making;
+		o->all->making = o;
+	} else {
+		order_end(o);
 	}
-	o->next = o->all->making;
-	o->all->making = o;
-	o->job = (struct keel_worker_job){ .run = run_make, .done = made, .back = o->all->box };
-	keel_worker_submit(o->all->workers, KEEL_WORKER_SLOW, &o->job);
 }
 
-void orders_get(struct orders *all, struct site *site, const struct path *path, order_done *done, void *arg)
+void orders_get(struct orders *all, struct site *site, const struct path *path, bool revalidate, order_done *done,
+		void *arg)
 {
-	struct order *o = calloc(1, sizeof(*o));
+	struct order *o = malloc(sizeof(*o));
 
 	if (!o) {
-		done(arg, &(struct order_result){ ORDER_FAILED, "out of memory", NULL });
+		done(arg, &(struct order_result){ ORDER_FAILED, "out of memory" });
 		return;
 	}
-	*o = (struct order){ .job = { .run = run_find, .done = found, .back = all->box },
-			     .all = all,
+	*o = (struct order){ .all = all,
 			     .site = site_get(site),
 			     .path = *path,
 			     .done = done,
 			     .arg = arg,
+			     .revalidate = revalidate,
+			     .pending = true,
+			     .download.fd = -1,
 			     .object.fd = -1 };
-	keel_worker_submit(all->workers, KEEL_WORKER_QUICK, &o->job);
+	snprintf(o->name, sizeof(o->name), "%s %s", site->upstream.id, path->name);
+	if (!order_continue(o, all->workers, KEEL_WORKER_QUICK, order_run_lookup, order_on_looked_up))
+		order_end(o);
 }
 
-int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, struct orders **out)
+bool orders_submit(struct orders *all, struct keel_worker_job *job)
+{
+	if (all->stopping)
+		return false;
+	job->back = all->box;
+	keel_worker_submit(all->workers, KEEL_WORKER_QUICK, job);
+	return true;
+}
+
+void orders_forget_missing(struct orders *all)
+{
+	absent_clear(&all->absent);
+}
+
+int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, size_t downloads,
+	       struct orders **out)
 {
 	struct orders *o = calloc(1, sizeof(*o));
+	int ret = o ? keel_worker_pool_new(downloads, &o->downloaders) : -ENOMEM;
 
-	if (!o)
-		return -ENOMEM;
-	*o = (struct orders){ .cache = cache, .workers = workers, .box = box };
+	if (ret) {
+		free(o);
+		return ret;
+	}
+	o->cache = cache;
+	o->workers = workers;
+	o->box = box;
+	absent_init(&o->absent);
 	*out = o;
 	return 0;
 }
@@ -349,9 +372,12 @@ int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct kee
 void orders_stop(struct orders *o)
 {
 	o->stopping = true;
+	keel_worker_pool_free(&o->downloaders);
 }
 
 void orders_free(struct orders **orders)
 {
+	if (*orders)
+		absent_exit(&(*orders)->absent);
 	free(keel_take(*orders));
 }

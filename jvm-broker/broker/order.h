@@ -11,13 +11,16 @@
 /* What comes of an order.  NAME, status of HTTP, counter, description (manual) */
 #define ORDER_OUTCOMES(X) \
 	X(CACHED,      200, "cached",      "served from the cache") \
-	X(MADE,        200, "made",        "a JAR was verified, rewritten and signed") \
+	X(MADE,        200, "made",        "a JAR was verified and, in rewrite mode, rewritten and signed") \
 	X(PASSED,      200, "passed",      "fetched from upstream and served unchanged") \
 	X(MISSING,     404, "missing",     "upstream has no such file") \
 	X(UNREADABLE,  502, "unreadable",  "the upstream file is not a readable JAR") \
+	X(CORRUPT,     502, "corrupt",     "the file does not match its upstream checksum or signature") \
+	X(REJECTED,    502, "rejected",    "the file fails verification") \
 	X(LARGE,       502, "large",       "the file exceeds a size limit") \
 	X(UNREACHABLE, 502, "unreachable", "upstream is unreachable or sent an invalid response") \
 	X(SILENT,      504, "silent",      "upstream timed out") \
+	X(THROTTLED,   429, "throttled",   "upstream asks to retry later") \
 	X(BUSY,        503, "busy",        "too many requests in flight (limits.waiting)") \
 	X(FAILED,      500, "failed",      "internal error; see the broker's log")
 /* clang-format on */
@@ -35,21 +38,29 @@ const char *order_text(enum order_outcome outcome);
 
 struct order_result {
 	enum order_outcome outcome;
-	const char *why;       /* for people; "" = nothing to add */
-	struct cached *object; /* if the status is 200; whoever takes its descriptor sets it to -1 */
+	const char *why;                 /* for people; "" = nothing to add */
+	struct cached *object;           /* if the status is 200; whoever takes its descriptor sets it to -1 */
+	const struct cache_name *record; /* if the status is 200: the upstream file */
+	unsigned retry_after;            /* seconds; 0 = none */
 };
 
 typedef void order_done(void *arg, struct order_result *result);
 
 struct orders;
 
-/* All are borrowed. 0 or -ENOMEM. */
-int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, struct orders **out);
-/* Nothing more is begun: what would be is BUSY. Before the workers end. */
+/* The pointers are borrowed. downloads: how many may run at once. 0 or -errno. */
+int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, size_t downloads,
+	       struct orders **out);
+/* Nothing more is begun: what would be is BUSY. Aborts downloads and ends their threads. Before the workers end. */
 void orders_stop(struct orders *o);
 /* After the workers have ended and what they posted has run. */
 void orders_free(struct orders **orders);
-/* done is called later, once. kind: PATH_PLAIN or PATH_JAR. */
-void orders_get(struct orders *o, struct site *site, const struct path *path, order_done *done, void *arg);
+/* done is called once; before this returns only on failure. revalidate: ask upstream even if the cache is fresh. */
+void orders_get(struct orders *o, struct site *site, const struct path *path, bool revalidate, order_done *done,
+		void *arg);
+/* Runs a short job on a worker. False after orders_stop. */
+bool orders_submit(struct orders *o, struct keel_worker_job *job);
+/* Empties the negative cache. */
+void orders_forget_missing(struct orders *o);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
 
 static const struct {
 	int status;
@@ -74,11 +75,22 @@ static enum path_reason judge_parts(const char *name)
 	}
 }
 
-static bool ends(const char *name, const char *suffix)
+bool path_has_suffix(const char *name, const char *suffix)
 {
 	const size_t len = strlen(name), n = strlen(suffix);
 
 	return len > n && !strcmp(name + len - n, suffix);
+}
+
+bool path_names_archive(const char *name, size_t len)
+{
+	static const char *const suffixes[] = { ".jar", ".war", ".ear", ".zip", ".rar",
+						".sar", ".nar", ".aar", ".hpi", ".jpi" };
+
+	for (size_t i = 0; len > 4 && i < sizeof(suffixes) / sizeof(*suffixes); i++)
+		if (!strncasecmp(name + len - 4, suffixes[i], 4))
+			return true;
+	return false;
 }
 
 static enum path_kind kind_of(const char *name)
@@ -91,7 +103,7 @@ static enum path_kind kind_of(const char *name)
 		return PATH_RUNTIME_POM;
 	if (!strcmp(last, PATH_CERTIFICATE_NAME))
 		return PATH_CERTIFICATE;
-	return ends(name, ".jar") ? PATH_JAR : PATH_PLAIN;
+	return path_has_suffix(name, ".jar") ? PATH_JAR : PATH_PLAIN;
 }
 
 enum path_reason path_parse(const char *url, struct path *out)
@@ -106,7 +118,7 @@ enum path_reason path_parse(const char *url, struct path *out)
 	for (enum digest_kind kind = 0; kind < DIGEST_KINDS; kind++) {
 		const size_t len = strlen(out->name), n = strlen(digest_suffix(kind));
 
-		if (!ends(out->name, digest_suffix(kind)))
+		if (!path_has_suffix(out->name, digest_suffix(kind)))
 			continue;
 		out->name[len - n] = '\0';
 		if (kind_of(out->name) != PATH_PLAIN) {
@@ -116,7 +128,7 @@ enum path_reason path_parse(const char *url, struct path *out)
 		out->name[len - n] = '.'; /* of a file that passes as it is, so does its digest */
 	}
 	out->kind = kind_of(out->name);
-	return ends(out->name, ".jar.asc") ? PATH_DETACHED : PATH_NONE;
+	return path_has_suffix(out->name, ".jar.asc") ? PATH_DETACHED : PATH_NONE;
 }
 
 int path_escape(const char *name, struct keel_buffer *out)

@@ -47,11 +47,14 @@ struct path {
 	enum digest_kind digest; /* what is asked for is a digest of it; DIGEST_KINDS: it is itself */
 };
 
-/* From the path of a URL, as it stands in the request. Returns why not, then *out is undefined. */
+/* From the path of a URL, as it stands in the request. Returns why not; then *out is undefined, except for PATH_DETACHED. */
 enum path_reason path_parse(const char *url, struct path *out);
 int path_reason_status(enum path_reason reason);
 const char *path_reason_counter(enum path_reason reason);
 const char *path_reason_text(enum path_reason reason);
+bool path_has_suffix(const char *name, const char *suffix);
+/* Does the name end like an archive that a JVM or an application server opens (.jar, .WAR, .zip, ...)? */
+bool path_names_archive(const char *name, size_t len);
 /* Appends the name as it stands in a URL. */
 int path_escape(const char *name, struct keel_buffer *out);
 

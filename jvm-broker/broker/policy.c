@@ -42,8 +42,9 @@ static void sum(struct policy *p, const struct broker_settings *s)
 	struct keel_buffer text;
 
 	keel_buffer_init(&text, 0);
-	keel_buffer_printf(&text, "%s\n%s\n%s\n%s\n%s\n%d %d %d\n", p->package, s->entry_hook, s->exit_hook, s->guard,
-			   p->calls, p->passes.meter, p->passes.certify, p->passes.failing);
+	keel_buffer_printf(&text, "%s\n%s\n%s\n%s\n%s\n%d %d %d %d %d\n", p->package, s->entry_hook, s->exit_hook,
+			   s->guard, p->calls, p->passes.meter, p->passes.certify, p->passes.failing,
+			   p->passes.skip_allocations, s->mode);
 	digest_sha256(text.data, text.len, p->digest);
 	keel_buffer_free(&text);
 }
@@ -52,10 +53,12 @@ int policy_init(const struct broker_settings *s, struct policy *out, struct keel
 {
 	struct policy p = { .limits = { limit(s->work), limit(s->octets), limit(s->threads), limit(s->resources) },
 			    .passes = { .meter = s->work || s->octets || s->threads || s->resources,
+					.skip_allocations = !s->octets,
 					.certify = s->certify,
+					.embed_certifier = true,
 					.reserves = true,
 					.failing = s->replace,
-					.there = s->replace },
+					.there = s->replace || s->mode == BROKER_MODE_ATTEST },
 			    .calls = policy_join(s->guarded) };
 	int ret = p.calls ? named_package(s->package, p.package) : -ENOMEM;
 
@@ -104,7 +107,7 @@ bool policy_needs_runtime(const struct policy *p)
 	for (size_t i = 0; i < 3; i++)
 		if (hooks[i]->owner)
 			return true;
-	return p->passes.meter || p->passes.certify;
+	return p->passes.meter;
 }
 
 static void describe_limit(struct keel_buffer *out, uint64_t limit, const char *what)
@@ -115,12 +118,18 @@ static void describe_limit(struct keel_buffer *out, uint64_t limit, const char *
 
 void policy_describe(const struct broker_settings *s, struct keel_buffer *out)
 {
+	if (s->mode == BROKER_MODE_ATTEST) {
+		keel_buffer_puts(out, "JARs are verified and served unchanged, with a signed attestation\n");
+		for (size_t i = 0; s->tolerated && s->tolerated[i]; i++)
+			keel_buffer_printf(out, "JARs matching %s are served even if they fail\n", s->tolerated[i]);
+		return;
+	}
 	if (s->replace)
-		keel_buffer_puts(out, "a class that does not verify is replaced by one that throws its error\n");
+		keel_buffer_puts(out, "a class that fails verification is replaced by one that throws the error\n");
 	if (s->certify)
-		keel_buffer_puts(out, "what depends on classes that are not known is asked when a class runs\n");
-	describe_limit(out, s->work, "calls and rounds of loops");
-	describe_limit(out, s->octets, "octets allocated");
+		keel_buffer_puts(out, "link checks on unknown classes are deferred to run time\n");
+	describe_limit(out, s->work, "calls and loop iterations");
+	describe_limit(out, s->octets, "bytes allocated");
 	describe_limit(out, s->threads, "threads started");
 	describe_limit(out, s->resources, "files and connections opened");
 	for (size_t i = 0; s->guarded && s->guarded[i]; i++)

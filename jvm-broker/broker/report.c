@@ -2,6 +2,7 @@
 #include "jvm-broker/broker/report.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -10,28 +11,65 @@
 
 void report_init(struct report *r)
 {
-	*r = (struct report){ .notes = json_array() };
+	*r = (struct report){ .notes = json_array(), .nested = json_array(), .upstream_signature = "none" };
 	keel_buffer_init(&r->signatures, SIGNATURES_MOST);
 }
 
 void report_free(struct report *r)
 {
 	json_decref(r->notes);
+	json_decref(r->nested);
+	keel_buffer_free(&r->prefix);
 	keel_buffer_free(&r->signatures);
+}
+
+/* The name of an entry within the outermost archive. That of a refused entry need not be text. */
+static json_t *report_entry_name(struct report *r, const struct archive_entry *e)
+{
+	const size_t mark = r->prefix.len;
+	json_t *name = NULL;
+
+	if (!memchr(e->name, '\0', e->name_len) && !keel_buffer_append(&r->prefix, e->name, e->name_len))
+		name = json_stringn((const char *)r->prefix.data, r->prefix.len);
+	r->prefix.len = mark;
+	return name ?: json_string("?");
 }
 
 static void note(struct report *r, const struct archive_entry *e, json_t *what)
 {
-	/* names of archives that are refused need not be UTF-8 */
-	json_t *name = json_stringn(e->name, e->name_len);
-
+	r->failures++;
 	if (json_array_size(r->notes) < REPORT_NOTES_MOST && what) {
-		json_object_set_new(what, "entry", name ?: json_string("?"));
+		json_object_set_new(what, "entry", report_entry_name(r, e));
 		json_array_append(r->notes, what);
-	} else {
-		json_decref(name);
 	}
 	json_decref(what);
+}
+
+size_t report_nested_enter(struct report *r, const struct archive_entry *e)
+{
+	const size_t mark = r->prefix.len;
+
+	if (json_array_size(r->nested) < REPORT_NESTED_MAX)
+		json_array_append_new(r->nested, report_entry_name(r, e));
+	keel_buffer_append(&r->prefix, e->name, e->name_len);
+	keel_buffer_puts(&r->prefix, "!/");
+	return mark;
+}
+
+void report_nested_leave(struct report *r, size_t mark)
+{
+	r->prefix.len = mark;
+}
+
+void report_describe_failures(const struct report *r, struct keel_buffer *out)
+{
+	const json_t *first = json_array_get(r->notes, 0);
+	const json_t *cause = json_object_get(first, "fault") ?: json_object_get(first, "reason") ?: json_object_get(first, "outcome");
+
+	keel_buffer_printf(out, "%.300s (%s)", json_string_value(json_object_get(first, "entry")) ?: "?",
+			   json_string_value(cause) ?: "?");
+	if (r->failures > 1)
+		keel_buffer_printf(out, " and %" PRIu64 " more", r->failures - 1);
 }
 
 void report_class(struct report *r, const struct archive_entry *e, const struct change *change)
@@ -42,6 +80,8 @@ void report_class(struct report *r, const struct archive_entry *e, const struct 
 	r->outcomes[change->outcome]++;
 	for (size_t i = 0; i < CHANGE_COUNTS_N && change->outcome == CHANGE_DONE; i++)
 		r->counts[i] += change->counts[i];
+	if (change->outcome == CHANGE_NOTHING)
+		r->deferred += change->counts[CHANGE_CERTIFIED];
 	if (!plain)
 		note(r, e,
 		     json_pack("{s:s, s:s*, s:s*, s:s*}", "outcome", change_counter(change->outcome), "fault",
@@ -73,8 +113,14 @@ int report_finish(struct report *r, json_t **out)
 				   (json_int_t)r->entries_refused, "removed_signatures", report_signatures(r), "notes",
 				   r->notes);
 
-	if (!report)
+	if (json_object_update_new(report,
+				   json_pack("{s:I, s:I, s:I, s:I, s:s, s:O}", "failures", (json_int_t)r->failures,
+					     "deferred_link_checks", (json_int_t)r->deferred, "newer_classes",
+					     (json_int_t)r->newer, "shadowed_entries", (json_int_t)r->shadowed,
+					     "upstream_signature", r->upstream_signature, "nested", r->nested))) {
+		json_decref(report);
 		return -ENOMEM;
+	}
 	for (size_t i = 0; i < CHANGE_OUTCOMES_N; i++)
 		json_object_set_new(report, change_counter(i), json_integer((json_int_t)r->outcomes[i]));
 	for (size_t i = 0; i < CHANGE_COUNTS_N; i++)

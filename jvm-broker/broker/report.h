@@ -9,10 +9,17 @@
 #include "jvm-broker/change/change.h"
 #include "tools/lib/keel/buffer.h"
 
-#define REPORT_NOTES_MOST 200 /* classes and entries that are named; the others are counted */
+#define REPORT_NOTES_MOST 200  /* classes and entries that are named; the others are counted */
+#define REPORT_NESTED_MAX 1000 /* nested archives that are named */
 
 struct report {
 	uint64_t classes, entries_refused;
+	uint64_t failures; /* classes and entries that failed, whether or not a note names them */
+	uint64_t deferred, newer,
+		shadowed; /* attest mode: link checks left to the JVM, classes above the JDK's version, duplicates */
+	const char *upstream_signature;
+	struct keel_buffer prefix; /* owned: "lib/a.jar!/" while a nested archive is processed */
+	json_t *nested;            /* owned: names of nested archives */
 	uint64_t outcomes[CHANGE_OUTCOMES_N], counts[CHANGE_COUNTS_N];
 	json_t *notes;                 /* owned: of classes that do not verify, and entries that were left out */
 	struct keel_buffer signatures; /* owned: names of signature files, with blanks between */
@@ -23,6 +30,11 @@ void report_free(struct report *r);
 void report_class(struct report *r, const struct archive_entry *e, const struct change *change);
 void report_signature(struct report *r, const struct archive_entry *e);
 void report_refused(struct report *r, const struct archive_entry *e, enum archive_reason reason);
+/* Entries reported between these two calls belong to the nested archive e. The first returns the second's argument. */
+size_t report_nested_enter(struct report *r, const struct archive_entry *e);
+void report_nested_leave(struct report *r, size_t mark);
+/* Appends how many failures there are, and the first. */
+void report_describe_failures(const struct report *r, struct keel_buffer *out);
 /* NULL: there were none. */
 const char *report_signatures(struct report *r);
 /* The whole as an object, a new reference. 0 or -ENOMEM. */

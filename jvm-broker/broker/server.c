@@ -7,12 +7,14 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
@@ -147,6 +149,8 @@ static const char *type_of(const char *name)
 	} types[] = { { ".jar", "application/java-archive" },
 		      { ".pom", "text/xml" },
 		      { ".xml", "text/xml" },
+		      { ".attestation", "application/json" },
+		      { ".p7s", "application/pkcs7-signature" },
 		      { ".pem", "application/x-pem-file" } };
 	const char *dot = strrchr(name, '.');
 
@@ -212,6 +216,9 @@ static void on_ordered(void *arg, struct order_result *result)
 	keel_count(&broker_metric.outcomes[result->outcome]);
 	v->outcome = order_counter(result->outcome);
 	if (order_status(result->outcome) != HTTP_OK) {
+		if (result->retry_after)
+			evhttp_add_header(evhttp_request_get_output_headers(v->request), "Retry-After",
+					  KEEL_N(result->retry_after));
 		reply_text(v, order_status(result->outcome), order_text(result->outcome),
 			   result->outcome == ORDER_MISSING || result->outcome == ORDER_FAILED ? "" : result->why);
 		return;
@@ -266,6 +273,15 @@ static void name_client(struct evhttp_request *request, char out[64])
 										       : address);
 }
 
+/* RFC 9111 5.2.1.1, 5.2.1.4, 5.4 */
+static bool request_wants_revalidation(struct evhttp_request *request)
+{
+	const struct evkeyvalq *headers = evhttp_request_get_input_headers(request);
+	const char *directives = evhttp_find_header(headers, "Cache-Control") ?: evhttp_find_header(headers, "Pragma");
+
+	return directives && (strcasestr(directives, "no-cache") || strcasestr(directives, "max-age=0"));
+}
+
 static void on_request(struct evhttp_request *request, void *arg)
 {
 	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
@@ -283,6 +299,9 @@ static void on_request(struct evhttp_request *request, void *arg)
 	server->open++;
 	keel_gauge_add(&broker_metric.open, 1);
 	reason = path_parse(url ?: "", &v->path);
+	/* an unchanged JAR still matches its OpenPGP signature */
+	if (reason == PATH_DETACHED && v->site->attest)
+		reason = PATH_NONE;
 	if (reason) {
 		keel_count(&broker_metric.refused[reason]);
 		v->outcome = path_reason_counter(reason);
@@ -291,10 +310,9 @@ static void on_request(struct evhttp_request *request, void *arg)
 	} else if (site_file(v->site, v->path.kind)) {
 		answer_file(v, site_file(v->site, v->path.kind));
 	} else if (server->open > server->waiting) {
-		evhttp_add_header(evhttp_request_get_output_headers(request), "Retry-After", "5");
-		on_ordered(v, &(struct order_result){ ORDER_BUSY, "", NULL });
+		on_ordered(v, &(struct order_result){ ORDER_BUSY, "", .retry_after = 5 });
 	} else {
-		orders_get(server->orders, v->site, &v->path, on_ordered, v);
+		lookup_start(server->orders, v->site, &v->path, request_wants_revalidation(request), on_ordered, v);
 	}
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "jvm-broker/broker/fetch.h"
 #include "jvm-broker/broker/policy.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
@@ -11,6 +12,7 @@
 #define AT(field) offsetof(struct broker_settings, field)
 
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
+static const char *const modes[] = { [BROKER_MODE_REWRITE] = "rewrite", [BROKER_MODE_ATTEST] = "attest", NULL };
 
 /* clang-format off */
 static const struct keel_setting rows[] = {
@@ -34,19 +36,40 @@ static const struct keel_setting rows[] = {
 	{ "https.key", KEEL_SETTING_STRING, AT(tls_key), "/var/lib/jvm-broker/tls/key.pem", .restart = true,
 	  .help = "HTTPS private key (PEM)." },
 
+	{ "serve.mode", KEEL_SETTING_CHOICE, AT(mode), "rewrite", .choices = modes,
+	  .help = "attest = verify JARs and serve them unchanged, with a signed attestation; rewrite = verify, instrument and sign them." },
+
 	{ "upstream.from", KEEL_SETTING_STRING, AT(upstream), "/var/lib/jvm-broker/jars",
 	  .help = "Upstream repository: a directory, or an http:// or https:// URL." },
+	{ "upstream.fallback", KEEL_SETTING_STRINGS, AT(fallback), "",
+	  .help = "Further directories or URLs, searched in order for a file that the earlier repositories do not have." },
+	{ "upstream.roots", KEEL_SETTING_STRINGS, AT(roots), "",
+	  .help = "Further directories that symbolic links in an upstream directory may lead to." },
+	{ "upstream.netrc", KEEL_SETTING_STRING, AT(netrc), "",
+	  .help = "File in netrc format with the credentials of upstream repositories; empty = only those in URLs." },
+	{ "upstream.proxy", KEEL_SETTING_STRING, AT(proxy), "",
+	  .help = "URL of the HTTP or SOCKS proxy for upstream requests; empty = none." },
+	{ "upstream.no_proxy", KEEL_SETTING_STRING, AT(no_proxy), "",
+	  .help = "Comma-separated hosts, domains and networks that are reached without the proxy." },
+	{ "upstream.checksums", KEEL_SETTING_BOOL, AT(checksums), "true",
+	  .help = "Refuse a JAR that does not match its upstream .md5, .sha1, .sha256 or .sha512 file." },
+	{ "upstream.downloads", KEEL_SETTING_NUMBER, AT(downloads), "64", 2, 1024, .restart = true,
+	  .help = "Maximum number of concurrent downloads." },
 	{ "upstream.authority", KEEL_SETTING_STRING, AT(authority), "",
 	  .help = "CA certificates (PEM) for HTTPS upstreams; empty = the system trust store." },
 	{ "upstream.fresh", KEEL_SETTING_SECONDS, AT(fresh), "10m", 0, 31536000,
 	  .help = "Time for which a remote file is served from the cache without revalidation." },
+	{ "upstream.fresh_missing", KEEL_SETTING_SECONDS, AT(fresh_missing), "1m", 0, 31536000,
+	  .help = "Time for which a missing remote file is not requested again; upstream.fresh applies if it is shorter." },
 	{ "upstream.timeout", KEEL_SETTING_SECONDS, AT(upstream_timeout), "30s", 1, 3600,
 	  .help = "Inactivity timeout of upstream requests." },
 
 	{ "verify.image", KEEL_SETTING_STRING, AT(image), "/usr/lib/jvm/java-17-openjdk-amd64/lib/modules",
-	  .help = "The lib/modules file of the clients' JDK; empty or missing = defer all link checks to run time." },
+	  .help = "The lib/modules file of the clients' JDK, which also sets the newest class version; empty or missing = defer all link checks to run time." },
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
+	{ "verify.tolerated", KEEL_SETTING_STRINGS, AT(tolerated), "",
+	  .help = "Archives that are served although they fail verification, in attest mode with the verdict failed: shell patterns of paths." },
 
 	{ "policy.replace", KEEL_SETTING_BOOL, AT(replace), "true",
 	  .help = "Replace a class that fails verification with one that throws the error." },
@@ -104,9 +127,66 @@ static const struct keel_setting rows[] = {
 
 const struct keel_settings broker_settings_table = { rows, KEEL_COUNT(rows), sizeof(struct broker_settings) };
 
-bool broker_settings_remote(const struct broker_settings *s)
+bool broker_location_is_remote(const char *location)
 {
-	return !strncmp(s->upstream, "http://", 7) || !strncmp(s->upstream, "https://", 8);
+	return !strncmp(location, "http://", 7) || !strncmp(location, "https://", 8);
+}
+
+static int location_reject(const char *setting, const char *location, const char *expected, struct keel_buffer *error)
+{
+	keel_buffer_printf(error, "%s: \"", setting);
+	fetch_url_redact(location, error);
+	keel_buffer_printf(error, "\" is not %s%s", expected,
+			   strchr(location, '@') ? "; percent-encode special characters in the credentials" : "");
+	return -EINVAL;
+}
+
+static int location_check(const char *setting, const char *location, struct keel_buffer *error)
+{
+	if (broker_location_is_remote(location) ? fetch_url_is_valid(location) : *location == '/')
+		return 0;
+	return location_reject(setting, location, "an absolute path or a valid http:// or https:// URL", error);
+}
+
+static int upstream_settings_check(const struct broker_settings *s, struct keel_buffer *error)
+{
+	int ret = location_check("upstream.from", s->upstream, error);
+
+	for (size_t i = 0; !ret && s->fallback && s->fallback[i]; i++)
+		ret = location_check("upstream.fallback", s->fallback[i], error);
+	for (size_t i = 0; !ret && s->roots && s->roots[i]; i++)
+		if (*s->roots[i] != '/')
+			ret = location_reject("upstream.roots", s->roots[i], "an absolute path", error);
+	if (!ret && *s->proxy && (!strstr(s->proxy, "://") || !fetch_url_is_valid(s->proxy)))
+		ret = location_reject("upstream.proxy", s->proxy, "a valid URL such as http://HOST:PORT", error);
+	return ret;
+}
+
+/* Attest mode serves JARs unchanged, so it would silently ignore these settings. */
+static int mode_check(const struct broker_settings *s, struct keel_buffer *error)
+{
+	const struct {
+		const char *name;
+		bool set;
+	} rewriting[] = {
+		{ "policy.work", s->work },
+		{ "policy.memory", s->octets },
+		{ "policy.threads", s->threads },
+		{ "policy.resources", s->resources },
+		{ "policy.guarded", s->guarded && s->guarded[0] },
+		{ "policy.entry_hook", *s->entry_hook },
+		{ "policy.exit_hook", *s->exit_hook },
+	};
+
+	for (size_t i = 0; s->mode == BROKER_MODE_ATTEST && i < KEEL_COUNT(rewriting); i++)
+		if (rewriting[i].set) {
+			keel_buffer_printf(
+				error,
+				"%s needs rewritten JARs, but serve.mode is \"attest\"; remove it or set serve.mode = \"rewrite\"",
+				rewriting[i].name);
+			return -EINVAL;
+		}
+	return 0;
 }
 
 static int check_endpoints(const char *name, char *const *list, struct keel_buffer *error)
@@ -133,11 +213,8 @@ int broker_settings_validate(const void *settings, struct keel_buffer *error)
 	    check_endpoints("https.listen", s->https_listen, error) ||
 	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
 		return -EINVAL;
-	if (!broker_settings_remote(s) && *s->upstream != '/') {
-		keel_buffer_printf(error, "upstream.from: \"%s\" is neither a whole path nor a URL of http or https",
-				   s->upstream);
+	if (upstream_settings_check(s, error) || mode_check(s, error))
 		return -EINVAL;
-	}
 	if (*s->cache_path != '/') {
 		keel_buffer_puts(error, "cache.path: it must be a whole path");
 		return -EINVAL;

@@ -5,6 +5,11 @@
 
 #include "tools/lib/keel/setting.h"
 
+enum broker_mode {
+	BROKER_MODE_REWRITE,
+	BROKER_MODE_ATTEST,
+};
+
 struct broker_settings {
 	char *user;
 	int log_level;
@@ -17,11 +22,15 @@ struct broker_settings {
 	char *metrics_listen;
 	char *control_path, *control_group;
 
-	char *upstream, *authority;
-	uint64_t fresh, upstream_timeout;
+	int mode; /* enum broker_mode */
+
+	char *upstream, *authority, *netrc, *proxy, *no_proxy;
+	char **fallback, **roots;
+	uint64_t fresh, fresh_missing, upstream_timeout, downloads;
+	bool checksums;
 
 	char *image;
-	char **class_path;
+	char **class_path, **tolerated;
 
 	bool replace, certify;
 	uint64_t work, octets, threads, resources;
@@ -42,7 +51,7 @@ extern const struct keel_settings broker_settings_table;
 /* What rows cannot express. 0, or -EINVAL with error. */
 int broker_settings_validate(const void *settings, struct keel_buffer *error);
 
-/* Is the upstream another server, or a folder? */
-bool broker_settings_remote(const struct broker_settings *s);
+/* Is the location of an upstream repository a URL, as opposed to a directory? */
+bool broker_location_is_remote(const char *location);
 
 #endif

@@ -17,7 +17,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define RELEASE 17 /* of Java, whose classes of a multi-release jar are looked at */
+#define RELEASE_DEFAULT 17 /* if verify.image is not a JDK image */
 
 /* ---- what clients have ------------------------------------------------------------------------------------------------------------------- */
 
@@ -95,7 +95,7 @@ static int read_world(struct site_world *w, struct keel_buffer *error)
 		return ret;
 	if (RAND_bytes(salt, sizeof(salt)) != 1)
 		return -EIO;
-	ret = classpath_base_open(w->path, RELEASE, salt, complain, &w->base);
+	ret = classpath_base_open(w->path, classpath_release(w->path) ?: RELEASE_DEFAULT, salt, complain, &w->base);
 	if (ret)
 		keel_buffer_puts(error, "verify.image, verify.class_path: they cannot be read");
 	return ret;
@@ -185,7 +185,7 @@ static int add_own(const char *path, struct archive_writer *w, struct keel_buffe
 
 static int make_runtime(struct site *site, const struct broker_settings *s, struct keel_buffer *error)
 {
-	const struct jar_maker maker = { .signer = site->signer, .unpacked = UINT64_MAX };
+	const struct jar_maker maker = { .signer = site->signer, .unpacked = UINT64_MAX, .always_sign = true };
 	struct archive_deflater *deflater = archive_deflater_new(6);
 	KEEL_CLEANUP(archive_writer_free) struct archive_writer w;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer plain;
@@ -242,8 +242,20 @@ struct jar_maker site_maker(const struct site *site, const struct path *path)
 {
 	const struct policy *policy = policy_of(site, path);
 
-	return (struct jar_maker){ policy, site->world ? &site->world->base : NULL, site->signer,
-				   policy_needs_runtime(policy) ? PATH_RUNTIME_NAME : NULL, site->unpacked };
+	return (struct jar_maker){ .policy = policy,
+				   .base = site->world ? &site->world->base : NULL,
+				   .signer = site->signer,
+				   .class_path = policy_needs_runtime(policy) ? PATH_RUNTIME_NAME : NULL,
+				   .unpacked = site->unpacked,
+				   .release = site->world ? site->world->base.release : VERIFY_RELEASE_MAX,
+				   .attest = site->attest,
+				   .tolerated = named_matches(site->tolerated, path->name),
+				   .always_sign = path->kind == PATH_JAR };
+}
+
+const uint8_t *site_environment(const struct site *site)
+{
+	return site->world ? site->world->digest : NULL;
 }
 
 /* Of the program itself: another build may make something else of the same jar. */
@@ -271,13 +283,18 @@ static void sum(struct site *site)
 	digest_sha256(parts, sizeof(parts), site->digest);
 }
 
-void site_key(const struct site *site, const struct path *path, const uint8_t input[DIGEST_SHA256_LEN],
-	      uint8_t key[DIGEST_SHA256_LEN])
+void site_key(const struct site *site, const struct path *path, enum product_kind kind,
+	      const uint8_t input[DIGEST_SHA256_LEN], uint8_t key[DIGEST_SHA256_LEN])
 {
-	uint8_t parts[3][DIGEST_SHA256_LEN] = { 0 };
+	uint8_t parts[4][DIGEST_SHA256_LEN] = { 0 };
 
 	/* what passes as it is depends on nothing else */
-	if (path->kind == PATH_JAR) {
+	if (product_is_verified(kind)) {
+		const struct jar_maker maker = site_maker(site, path);
+
+		parts[3][0] = (uint8_t)kind;
+		parts[3][1] = maker.tolerated;
+		parts[3][2] = maker.always_sign;
 		memcpy(parts[0], site->digest, DIGEST_SHA256_LEN);
 		memcpy(parts[1], policy_of(site, path)->digest, DIGEST_SHA256_LEN);
 	}
@@ -293,12 +310,15 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	if (!site)
 		return -ENOMEM;
 	site->references = 1;
+	site->attest = s->mode == BROKER_MODE_ATTEST;
 	site->fresh = s->fresh;
+	site->fresh_missing = s->fresh_missing < s->fresh ? s->fresh_missing : s->fresh;
 	site->unpacked = s->unpacked;
 	ret = upstream_init(s, &site->upstream, error) ?: policy_init(s, &site->policy, error);
 	ret = ret ?: policy_init_exempt(s, &site->exempt, error);
 	site->exempted = policy_join(s->exempt);
-	if (!site->exempted)
+	site->tolerated = policy_join(s->tolerated);
+	if (!site->exempted || !site->tolerated)
 		ret = -ENOMEM;
 	ret = ret ?: signer_new(s->certificate, s->key, &site->signer, error);
 	ret = ret ?: make_world(s, old, &site->world, error) ?: make_files(site, s, error);
@@ -323,10 +343,11 @@ void site_put(struct site **at)
 
 	if (!site || atomic_fetch_sub(&site->references, 1) != 1)
 		return;
-	upstream_free(&site->upstream);
+	upstream_exit(&site->upstream);
 	policy_free(&site->policy);
 	policy_free(&site->exempt);
 	free(site->exempted);
+	free(site->tolerated);
 	signer_free(&site->signer);
 	put_world(&site->world);
 	keel_buffer_free(&site->runtime.octets);

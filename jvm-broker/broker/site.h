@@ -5,6 +5,7 @@
 
 #include "jvm-broker/broker/jar.h"
 #include "jvm-broker/broker/path.h"
+#include "jvm-broker/broker/product.h"
 #include "jvm-broker/broker/upstream.h"
 
 /* A file that is served out of memory */
@@ -20,9 +21,11 @@ struct site {
 	struct upstream upstream;
 	struct policy policy, exempt; /* the second is for jars that match: */
 	char *exempted;               /* owned: patterns of paths, with commas between */
+	char *tolerated;              /* owned: verify.tolerated, likewise */
+	bool attest;                  /* serve.mode */
 	struct signer *signer;
 	struct site_world *world; /* what clients have; NULL: that is not known */
-	uint64_t fresh, unpacked;
+	uint64_t fresh, fresh_missing, unpacked;
 	uint8_t digest[DIGEST_SHA256_LEN]; /* of all but the policy that decides what becomes of a jar */
 	struct site_file runtime, runtime_pom, certificate; /* by path_kind */
 };
@@ -33,8 +36,10 @@ struct site *site_get(struct site *site);
 void site_put(struct site **site);
 
 /* The key under which the cache has what comes of these octets. */
-void site_key(const struct site *site, const struct path *path, const uint8_t input[DIGEST_SHA256_LEN],
-	      uint8_t key[DIGEST_SHA256_LEN]);
+void site_key(const struct site *site, const struct path *path, enum product_kind kind,
+	      const uint8_t input[DIGEST_SHA256_LEN], uint8_t key[DIGEST_SHA256_LEN]);
+/* The hash of the JDK image and the class path that link checks use; NULL if there is no image. */
+const uint8_t *site_environment(const struct site *site);
 /* How a jar is made here. */
 struct jar_maker site_maker(const struct site *site, const struct path *path);
 /* NULL: a file of this kind is not served out of memory. */

@@ -2,155 +2,309 @@
 #include "jvm-broker/broker/upstream.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/mman.h>
 #include <sys/sendfile.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/broker/checksum.h"
+#include "jvm-broker/broker/directory.h"
 #include "jvm-broker/broker/path.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SETTLED 2 /* seconds after which a file that changes gets another time */
 
-static int trust(const struct broker_settings *s, SSL_CTX **out, struct keel_buffer *error)
+static size_t list_length(char *const *list)
 {
-	SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+	size_t n = 0;
 
-	if (!tls)
-		return -ENOMEM;
-	SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
-	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
-	if (*s->authority ? SSL_CTX_load_verify_locations(tls, s->authority, NULL)
-			  : SSL_CTX_set_default_verify_paths(tls)) {
-		*out = tls;
-		return 0;
-	}
-	keel_buffer_printf(error, "upstream.authority: %s: no certificates can be read there", s->authority);
-	SSL_CTX_free(tls);
-	return -EINVAL;
+	while (list && list[n])
+		n++;
+	return n;
 }
 
-int upstream_init(const struct broker_settings *s, struct upstream *out, struct keel_buffer *error)
+static int source_init(struct upstream_source *source, const char *location)
 {
-	struct upstream u = { .remote = broker_settings_remote(s),
-			      .options = { .timeout = (unsigned)s->upstream_timeout, .most = s->file_size } };
-	size_t len = strlen(s->upstream);
-	int ret = 0;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer label = { 0 };
+	size_t len = strlen(location);
 
-	while (len > 1 && s->upstream[len - 1] == '/')
+	while (len > 1 && location[len - 1] == '/')
 		len--;
-	u.from = strndup(s->upstream, len);
-	if (!u.from)
+	source->remote = broker_location_is_remote(location);
+	source->location = strndup(location, len);
+	if (!source->location)
 		return -ENOMEM;
-	if (u.remote)
-		ret = trust(s, &u.options.tls, error);
-	if (ret)
-		free(u.from);
+	if (source->remote)
+		fetch_url_redact(source->location, &label);
 	else
-		*out = u;
+		keel_buffer_puts(&label, source->location);
+	source->label = keel_buffer_text(&label) ? strdup(keel_buffer_text(&label)) : NULL;
+	return source->label ? 0 : -ENOMEM;
+}
+
+int upstream_init(const struct broker_settings *s, struct upstream *u, struct keel_buffer *error)
+{
+	const size_t n = 1 + list_length(s->fallback), roots_n = list_length(s->roots);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
+	uint8_t digest[DIGEST_SHA256_LEN];
+	bool remote = false;
+
+	*u = (struct upstream){ .sources = calloc(n, sizeof(*u->sources)),
+				.roots = calloc(roots_n + 1, sizeof(*u->roots)),
+				.size_max = s->file_size,
+				.checksums = s->checksums };
+	if (!u->sources || !u->roots)
+		return -ENOMEM;
+	u->n = n;
+	keel_buffer_printf(&all, "%d\n", u->checksums);
+	for (size_t i = 0; i < n; i++) {
+		if (source_init(&u->sources[i], i ? s->fallback[i - 1] : s->upstream))
+			return -ENOMEM;
+		remote |= u->sources[i].remote;
+		keel_buffer_printf(&all, "%s\n", u->sources[i].location);
+	}
+	for (size_t i = 0; i < roots_n; i++) {
+		u->roots[i] = strdup(s->roots[i]);
+		if (!u->roots[i])
+			return -ENOMEM;
+	}
+	u->from = u->sources[0].label;
+	digest_sha256(all.data, all.len, digest);
+	digest_text(digest, sizeof(digest), u->id);
+	return all.failed ?: remote ? fetcher_alloc(s, &u->fetcher, error) : 0;
+}
+
+void upstream_exit(struct upstream *u)
+{
+	for (size_t i = 0; i < u->n; i++) {
+		free(u->sources[i].location);
+		free(u->sources[i].label);
+	}
+	for (size_t i = 0; u->roots && u->roots[i]; i++)
+		free(u->roots[i]);
+	free(u->sources);
+	free(u->roots);
+	fetcher_free(&u->fetcher);
+}
+
+static void stat_validator(const struct stat *st, char validator[CACHE_VALIDATOR_MOST])
+{
+	snprintf(validator, CACHE_VALIDATOR_MOST,
+		 "F%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%ld.%" PRIu64 ".%ld", (uint64_t)st->st_dev,
+		 (uint64_t)st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec, st->st_mtim.tv_nsec,
+		 (uint64_t)st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
+}
+
+int upstream_check(const struct upstream *u, const char *name, const struct cache_name *record, bool fresh)
+{
+	for (size_t i = 0; i < u->n; i++) {
+		char validator[CACHE_VALIDATOR_MOST];
+		struct stat st;
+		int fd;
+
+		if (u->sources[i].remote) {
+			if (!fresh || record->source == i)
+				return fresh ? 0 : -ESTALE;
+			continue;
+		}
+		fd = directory_open(u->sources[i].location, u->roots, name, &st);
+		if (fd == -ENOENT && record->source != i)
+			continue;
+		if (fd < 0)
+			return -ESTALE;
+		close(fd);
+		stat_validator(&st, validator);
+		return record->source == i && !strcmp(validator, record->validator) ? 0 : -ESTALE;
+	}
+	return -ENOENT;
+}
+
+static int local_copy(int from, struct fetch_request *request)
+{
+	uint64_t copied = 0;
+	ssize_t n;
+
+	if (request->buffer) {
+		char text[CHECKSUM_FILE_MAX];
+
+		n = read(from, text, sizeof(text));
+		return n < 0 ? -errno : keel_buffer_append(request->buffer, text, (size_t)n);
+	}
+	do {
+		n = sendfile(request->fd, from, NULL, request->size_max + 1 - copied);
+		if (n < 0)
+			return -errno;
+		copied += (uint64_t)n;
+	} while (n && copied <= request->size_max);
+	return n ? -EFBIG : 0;
+}
+
+/* Serves a request from a directory; its url is the file's name there. */
+static void local_fetch(const struct upstream *u, const struct upstream_source *source, struct fetch_request *request)
+{
+	struct stat st;
+	const int fd = directory_open(source->location, u->roots, request->url, &st);
+
+	request->validator[0] = '\0';
+	request->result = fd < 0 ? fd : local_copy(fd, request);
+	snprintf(request->cause, sizeof(request->cause), "%s",
+		 request->result == -EFBIG ? "larger than limits.file_size" : strerror(-request->result));
+	if (fd < 0)
+		return;
+	close(fd);
+	/* A file that was just written may change again without getting a new timestamp. */
+	if (st.st_mtim.tv_sec + SETTLED < time(NULL))
+		stat_validator(&st, request->validator);
+}
+
+static const char *source_url(const struct upstream_source *source, const char *name, const char *suffix,
+			      struct keel_buffer *url)
+{
+	if (source->remote) {
+		keel_buffer_printf(url, "%s/", source->location);
+		path_escape(name, url);
+	} else {
+		keel_buffer_puts(url, name);
+	}
+	keel_buffer_puts(url, suffix);
+	return url->failed ? NULL : keel_buffer_text(url);
+}
+
+static void source_fetch(const struct upstream *u, const struct upstream_source *source, struct fetch_request *requests,
+			 size_t n, const atomic_bool *cancel)
+{
+	if (source->remote)
+		fetcher_run(u->fetcher, requests, n, cancel);
+	else
+		for (size_t i = 0; i < n; i++)
+			local_fetch(u, source, &requests[i]);
+}
+
+static int download_digests(const struct upstream_download *d, struct digests *digests)
+{
+	struct stat st;
+	void *data;
+	int ret;
+
+	if (fstat(d->fd, &st))
+		return -errno;
+	if (!st.st_size)
+		return digest_all("", 0, digests);
+	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, d->fd, 0);
+	if (data == MAP_FAILED)
+		return -errno;
+	ret = digest_all(data, (size_t)st.st_size, digests);
+	munmap(data, (size_t)st.st_size);
 	return ret;
 }
 
-void upstream_free(struct upstream *u)
+/* Object stores answer 403 or 400 for a missing key, and some servers send a page instead of 404. */
+static bool checksum_is_absent(const struct fetch_request *r)
 {
-	free(u->from);
-	SSL_CTX_free(u->options.tls);
+	return r->result == -ENOENT || r->result == -EFBIG || (r->result == -EPROTO && r->status / 100 == 4);
 }
 
-/* ---- folders ------------------------------------------------------------------------------------------------------------------------------- */
-
-/* A file below the folder: links may lead to other places in it, and not out of it. The descriptor, or -errno. */
-static int open_below(const struct upstream *u, const char *name, struct stat *st)
+static int checksums_compare(struct upstream_download *d, const struct fetch_request *requests,
+			     const enum digest_kind *kinds, size_t n)
 {
-	const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
-				      .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS };
-	KEEL_AUTO_CLOSE int folder = open(u->from, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	KEEL_AUTO_CLOSE int fd = -1;
+	struct digests digests;
+	bool computed = false;
 
-	if (folder < 0)
-		return -errno;
-	fd = (int)syscall(SYS_openat2, folder, name, &how, sizeof(how));
-	if (fd < 0 || fstat(fd, st))
-		return -errno;
-	return S_ISREG(st->st_mode) ? keel_take_fd(fd) : -ENOENT;
-}
+	for (size_t i = 0; i < n; i++) {
+		char hex[2 * DIGEST_MOST + 1];
+		enum checksum_result result;
+		int ret;
 
-static void describe(const struct stat *st, char *validator, size_t room)
-{
-	snprintf(validator, room, "F%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%ld.%" PRIu64 ".%ld",
-		 (uint64_t)st->st_dev, (uint64_t)st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec,
-		 st->st_mtim.tv_nsec, (uint64_t)st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
-}
-
-/* What a path that leads nowhere, or out, is to who asked for it */
-static int as_missing(int error)
-{
-	return error == -ENOTDIR || error == -ELOOP || error == -EXDEV || error == -ENAMETOOLONG || error == -ENXIO
-		       ? -ENOENT
-		       : error;
-}
-
-int upstream_look(const struct upstream *u, const char *name, char *validator, size_t room)
-{
-	struct stat st;
-	const int fd = open_below(u, name, &st);
-
-	if (fd < 0)
-		return as_missing(fd);
-	close(fd);
-	describe(&st, validator, room);
+		if (requests[i].result)
+			continue;
+		ret = computed ? 0 : download_digests(d, &digests);
+		if (ret)
+			return ret;
+		computed = true;
+		digest_text_of(&digests, kinds[i], hex);
+		result = checksum_compare((const char *)requests[i].buffer->data, requests[i].buffer->len, hex);
+		if (result == CHECKSUM_MATCH)
+			d->record->checksums |= 1u << kinds[i];
+		else if (result == CHECKSUM_MISMATCH)
+			d->mismatch = kinds[i];
+	}
 	return 0;
 }
 
-static int copy(const struct upstream *u, const char *name, char *validator, size_t room, int to,
-		struct keel_buffer *error)
+/* An archive is compared with all of its checksums. For other remote files SHA-1, which every repository has, will do. */
+static int checksums_fetch(const struct upstream *u, const struct upstream_source *source, struct upstream_download *d,
+			   struct keel_buffer *error)
 {
-	struct stat st;
-	KEEL_AUTO_CLOSE int fd = open_below(u, name, &st);
-	uint64_t got = 0;
-	ssize_t n = 1;
+	const bool archive = path_names_archive(d->name, strlen(d->name));
+	struct keel_buffer urls[DIGEST_KINDS] = { 0 }, bodies[DIGEST_KINDS] = { 0 };
+	struct fetch_request requests[DIGEST_KINDS];
+	enum digest_kind kinds[DIGEST_KINDS];
+	size_t n = 0;
+	int ret = 0;
 
-	if (fd < 0) {
-		keel_buffer_printf(error, "%s/%s: %s", u->from, name, strerror(-fd));
-		return as_missing(fd);
+	for (enum digest_kind kind = 0; kind < DIGEST_KINDS; kind++) {
+		if (!archive && source->remote && kind != DIGEST_SHA1)
+			continue;
+		kinds[n] = kind;
+		requests[n] = (struct fetch_request){ .url = source_url(source, d->name, digest_suffix(kind), &urls[n]),
+						      .size_max = CHECKSUM_FILE_MAX,
+						      .buffer = &bodies[n] };
+		if (!requests[n++].url)
+			ret = -ENOMEM;
 	}
-	while (n > 0 && got <= u->options.most) {
-		n = sendfile(to, fd, NULL, 1 << 30);
-		if (n < 0) {
-			keel_buffer_printf(error, "%s/%s: %s", u->from, name, strerror(errno));
-			return -errno;
-		}
-		got += (uint64_t)n;
+	if (!ret)
+		source_fetch(u, source, requests, n, d->cancel);
+	for (size_t i = 0; i < n && archive && !ret; i++) {
+		if (!requests[i].result || checksum_is_absent(&requests[i]))
+			continue;
+		keel_buffer_printf(error, "%s/%s%s: %s", source->label, d->name, digest_suffix(kinds[i]),
+				   requests[i].cause);
+		d->retry_after = requests[i].retry_after;
+		ret = requests[i].result;
 	}
-	if (got <= u->options.most) {
-		/* as it was before: what is written meanwhile makes it another. Of a file that has just been written the next change may have the same time. */
-		if (st.st_mtim.tv_sec + SETTLED < time(NULL))
-			describe(&st, validator, room);
-		return 0;
+	ret = ret ?: checksums_compare(d, requests, kinds, n);
+	for (size_t i = 0; i < n; i++) {
+		keel_buffer_free(&urls[i]);
+		keel_buffer_free(&bodies[i]);
 	}
-	keel_buffer_printf(error, "%s/%s: it is larger than limits.file_size", u->from, name);
-	return -EFBIG;
+	return ret;
 }
 
-/* ---- both ---------------------------------------------------------------------------------------------------------------------------------- */
-
-int upstream_get(const struct upstream *u, const char *name, char *validator, size_t room, int fd,
-		 struct keel_buffer *error)
+static int source_get(const struct upstream *u, uint32_t index, struct upstream_download *d, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
+	const struct upstream_source *source = &u->sources[index];
+	struct fetch_request request = { .url = source_url(source, d->name, "", &url),
+					 .size_max = u->size_max,
+					 .fd = d->fd };
 
-	if (!u->remote)
-		return copy(u, name, validator, room, fd, error);
-	keel_buffer_puts(&url, u->from);
-	keel_buffer_putc(&url, '/');
-	path_escape(name, &url);
-	return keel_buffer_text(&url) ? fetch(&u->options, keel_buffer_text(&url), validator, room, fd, error)
-				      : -ENOMEM;
+	if (!request.url)
+		return -ENOMEM;
+	if (d->record->source == index)
+		memcpy(request.validator, d->record->validator, sizeof(request.validator));
+	source_fetch(u, source, &request, 1, d->cancel);
+	d->retry_after = request.retry_after;
+	if (request.result < 0 && request.result != -ENOENT)
+		keel_buffer_printf(error, "%s/%s: %s", source->label, d->name, request.cause);
+	if (request.result)
+		return request.result;
+	*d->record = (struct cache_name){ .source = index };
+	memcpy(d->record->validator, request.validator, strlen(request.validator));
+	if (!u->checksums || checksum_kind(d->name) != DIGEST_KINDS)
+		return 0;
+	return checksums_fetch(u, source, d, error);
+}
+
+int upstream_get(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
+{
+	int ret = -ENOENT;
+
+	d->mismatch = DIGEST_KINDS;
+	/* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
+	for (uint32_t i = 0; i < u->n && ret == -ENOENT; i++)
+		ret = source_get(u, i, d, error);
+	return ret;
 }

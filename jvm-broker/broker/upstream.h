@@ -1,27 +1,49 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Where files come from: a folder, or another repository. */
+/* The upstream repositories, directories or URLs, in the order in which they are searched. */
 #ifndef JVM_BROKER_BROKER_UPSTREAM_H
 #define JVM_BROKER_BROKER_UPSTREAM_H
 
-#include <stdbool.h>
-
 #include "jvm-broker/broker/fetch.h"
-#include "jvm-broker/broker/settings.h"
 
-struct upstream {
-	char *from; /* owned: a folder, or a URL without a slash at its end */
+#define UPSTREAM_NO_SOURCE UINT32_MAX
+
+struct upstream_source {
+	char *location; /* without a trailing slash; may contain a password */
+	char *label;    /* the location without credentials, for messages */
 	bool remote;
-	struct fetch_options options;
 };
 
-/* 0, or -errno with error; then there is nothing to free. */
-int upstream_init(const struct broker_settings *s, struct upstream *out, struct keel_buffer *error);
-void upstream_free(struct upstream *u);
+struct upstream {
+	struct upstream_source *sources;
+	size_t n;
+	const char *from;                   /* label of the first source */
+	char id[2 * DIGEST_SHA256_LEN + 1]; /* hash of all locations, which scopes names in the cache */
+	char **roots;
+	struct fetcher *fetcher;
+	uint64_t size_max;
+	bool checksums;
+};
 
-/* Of a folder: what a file is now, quickly. 0 or -errno. */
-int upstream_look(const struct upstream *u, const char *name, char *validator, size_t room);
-/* Copies a file to fd, from its place on; the rest is as for fetch() (fetch.h). An empty validator: it is not known how to tell whether it changes. */
-int upstream_get(const struct upstream *u, const char *name, char *validator, size_t room, int fd,
-		 struct keel_buffer *error);
+struct upstream_download {
+	const char *name;
+	int fd; /* an empty file that receives the content */
+	const atomic_bool *cancel;
+	struct cache_name
+		*record; /* in: source and validator of the cached copy; out: those of the content, and its checksums */
+	enum digest_kind mismatch; /* out: an upstream checksum that does not match, or DIGEST_KINDS */
+	unsigned retry_after;      /* out: seconds, with -EBUSY */
+};
+
+/* Returns 0, or -errno with error. Call upstream_exit in either case. */
+int upstream_init(const struct broker_settings *settings, struct upstream *out, struct keel_buffer *error);
+void upstream_exit(struct upstream *u);
+
+/*
+ * Decides without network I/O whether a record still describes a file. 'fresh' says whether the last responses of
+ * remote repositories may be reused. Returns 0 if it does, -ENOENT if no repository has the file, else -ESTALE.
+ */
+int upstream_check(const struct upstream *u, const char *name, const struct cache_name *record, bool fresh);
+/* Copies a file from the first repository that has it. Returns a result of struct fetch_request, with error. */
+int upstream_get(const struct upstream *u, struct upstream_download *download, struct keel_buffer *error);
 
 #endif

@@ -67,10 +67,10 @@ int run_broker_status(const struct given *given, char **operands, int n)
 	(void)n;
 	if (!answer)
 		return status;
-	printf("serving %s for %" JSON_INTEGER_FORMAT " seconds%s\n", text(answer, "upstream"),
-	       number(answer, "uptime"),
-	       json_is_true(json_object_get(answer, "verifies")) ? "" : "; no JDK to hold classes against");
-	printf("cache: %" JSON_INTEGER_FORMAT " objects, %" JSON_INTEGER_FORMAT " octets\n", number(answer, "objects"),
+	printf("serving %s for %" JSON_INTEGER_FORMAT " seconds in %s mode%s\n", text(answer, "upstream"),
+	       number(answer, "uptime"), text(answer, "mode"),
+	       json_is_true(json_object_get(answer, "verifies")) ? "" : "; JDK image not found");
+	printf("cache: %" JSON_INTEGER_FORMAT " objects, %" JSON_INTEGER_FORMAT " bytes\n", number(answer, "objects"),
 	       number(answer, "octets"));
 	print_counts("answers:", json_object_get(answer, "answers"));
 	print_counts("classes:", json_object_get(answer, "classes"));
@@ -90,7 +90,7 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 	answer = ask(given, json_pack("{s:s, s:s}", "verb", "explain", "path", path ?: "/"), &status);
 	if (!answer)
 		return status;
-	printf("from %s\nmade %s, %" JSON_INTEGER_FORMAT " octets\n", text(answer, "input"), text(answer, "served"),
+	printf("from %s\nmade %s, %" JSON_INTEGER_FORMAT " bytes\n", text(answer, "input"), text(answer, "served"),
 	       number(answer, "size"));
 	printf("%" JSON_INTEGER_FORMAT " classes: %" JSON_INTEGER_FORMAT " rewritten, %" JSON_INTEGER_FORMAT
 	       " left as they were; hooked %" JSON_INTEGER_FORMAT ", guarded %" JSON_INTEGER_FORMAT
@@ -98,6 +98,9 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 	       number(answer, "classes"), number(answer, "rewritten"), number(answer, "nothing"),
 	       number(answer, "hooked"), number(answer, "guarded"), number(answer, "certified"),
 	       number(answer, "ticks"));
+	printf("upstream signature: %s\n", text(answer, "upstream_signature"));
+	json_array_foreach(json_object_get(answer, "nested"), i, note)
+		printf("nested archive: %s\n", json_string_value(note) ?: "");
 	if (*text(answer, "removed_signatures"))
 		printf("signatures of before that were taken out: %s\n", text(answer, "removed_signatures"));
 	notes = json_object_get(answer, "notes");

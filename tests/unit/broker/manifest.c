@@ -58,7 +58,7 @@ START_TEST(keeps_what_was_said)
 			"Name: a/\nSealed: true\n",
 			&site, names, 2),
 		"Manifest-Version: 2.0\r\nCreated-By: me\r\nMulti-Release: true\r\n"
-		"Class-Path: r.jar one.jar two.jar\r\nDVM-Removed-Signatures: META-INF/X.SF\r\nDVM-Policy: 0f\r\n\r\n"
+		"Class-Path: r.jar c/ p.zip one.jar p?.jar p#.jar two.jar\r\nDVM-Removed-Signatures: META-INF/X.SF\r\nDVM-Policy: 0f\r\n\r\n"
 		"Name: b.txt\r\nSHA-256-Digest: " ZEROS "\r\n\r\n"
 		"Name: a/B.class\r\nJava-Bean: true\r\nSHA-256-Digest: " ZEROS "\r\n\r\n"
 		"Name: a/\r\nSealed: true\r\n\r\n");

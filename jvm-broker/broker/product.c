@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/product.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "jvm-broker/broker/metrics.h"
+#include "jvm-broker/broker/site.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define LOGGED_NOTES_MAX 20
+
+/* A JVM loads classes from a ZIP whatever its name is, so the content decides. */
+static bool content_has_code(const uint8_t *data, size_t len)
+{
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
+	struct archive archive;
+
+	keel_arena_init(&arena, 0);
+	/* java accepts some damage that the reader does not, such as trailing bytes; such a file must be refused */
+	if (archive_open(data, len, NULL, &arena, &archive))
+		return len > 2 && (!memcmp(data, "PK", 2) || !memcmp(data, "#!", 2)) && jar_may_hold_code(data, len);
+	for (uint32_t i = 0; archive.kind == ARCHIVE_ZIP && i < archive.n; i++) {
+		const struct archive_entry *e = &archive.entries[i];
+
+		if (archive_entry_ends(e, ".class") || archive_entry_ends(e, ".class/") ||
+		    path_names_archive(e->name, e->name_len))
+			return true;
+	}
+	return false;
+}
+
+enum product_kind product_classify(const struct path *path, const uint8_t *data, size_t len)
+{
+	if (path->kind == PATH_JAR || content_has_code(data, len))
+		return PRODUCT_ARCHIVE;
+	return path_has_suffix(path->name, ".class") ? PRODUCT_CLASS : PRODUCT_PLAIN;
+}
+
+static const char *json_text(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key));
+}
+
+static void report_log(const struct path *path, const json_t *report)
+{
+	const json_t *notes = json_object_get(report, "notes");
+
+	keel_log(KEEL_LOG_NOTICE, "made a jar", "path", path->name, "classes",
+		 KEEL_N(json_integer_value(json_object_get(report, "classes"))), "rewritten",
+		 KEEL_N(json_integer_value(json_object_get(report, "rewritten"))), "refused",
+		 KEEL_N(json_array_size(notes)), "signatures", json_text(report, "removed_signatures") ?: "none", NULL);
+	for (size_t i = 0; i < json_array_size(notes) && i < LOGGED_NOTES_MAX; i++) {
+		const json_t *note = json_array_get(notes, i);
+
+		keel_log(KEEL_LOG_WARNING, "refused a class", "path", path->name, "entry", json_text(note, "entry"),
+			 "outcome", json_text(note, "outcome"), "why",
+			 json_text(note, "fault") ?: json_text(note, "reason") ?: "", NULL);
+	}
+}
+
+int product_build(const struct site *site, struct cache *cache, const struct path *path,
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
+		  struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
+	const struct jar_maker maker = site_maker(site, path);
+	char input[2 * DIGEST_SHA256_LEN + 1];
+	uint8_t key[DIGEST_SHA256_LEN];
+	json_t *report = NULL;
+	char *text;
+	int ret;
+
+	site_key(site, path, record->product, record->input, key);
+	if (record->product == PRODUCT_PLAIN)
+		return cache_keep(cache, key, data, len, "{}", out);
+	ret = record->product == PRODUCT_CLASS
+		      ? jar_make_class(&maker, path->name, data, len, &rewritten, &report, error)
+		      : jar_make(&maker, data, len, &rewritten, &report, error);
+	if (ret)
+		return ret;
+	digest_text(record->input, DIGEST_SHA256_LEN, input);
+	json_object_set_new(report, "input", json_string(input));
+	json_object_set_new(report, "mode", json_string(site->attest ? "attest" : "rewrite"));
+	text = json_dumps(report, JSON_COMPACT | JSON_PRESERVE_ORDER);
+	if (rewritten.len) {
+		data = rewritten.data;
+		len = rewritten.len;
+	}
+	ret = text ? cache_keep(cache, key, data, len, text, out) : -ENOMEM;
+	if (!ret) {
+		metrics_jar(report);
+		report_log(path, report);
+	}
+	free(text);
+	json_decref(report);
+	return ret;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Classifies an upstream file by its name and content, and builds what is served for it. */
+#ifndef JVM_BROKER_BROKER_PRODUCT_H
+#define JVM_BROKER_BROKER_PRODUCT_H
+
+#include "jvm-broker/broker/cache.h"
+#include "jvm-broker/broker/path.h"
+
+enum product_kind {
+	PRODUCT_PLAIN,   /* no code: served unchanged */
+	PRODUCT_ARCHIVE, /* a JAR, or a ZIP of any name that contains classes or archives */
+	PRODUCT_CLASS,   /* a single class file */
+};
+
+struct site;
+
+static inline bool product_is_verified(enum product_kind kind)
+{
+	return kind != PRODUCT_PLAIN;
+}
+
+enum product_kind product_classify(const struct path *path, const uint8_t *data, size_t len);
+/*
+ * Builds the response body and its report for the file that 'record' describes, stores them in the cache and opens
+ * them. Returns 0, or an error of jar_make.
+ */
+int product_build(const struct site *site, struct cache *cache, const struct path *path,
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
+		  struct keel_buffer *error);
+
+#endif

@@ -1,0 +1,5 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package lib;
+
+public class Base {
+}
