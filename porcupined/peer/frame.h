@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The wire format between nodes: length-prefixed, versioned frames on a reliable, authenticated byte stream. No I/O.
+ * Documentation/design/cluster.md describes the layout.
+ */
+#ifndef PORCUPINED_PEER_FRAME_H
+#define PORCUPINED_PEER_FRAME_H
+
+#include "porcupined/replica/message.h"
+
+#define PEER_VERSION 1
+#define PEER_HEADER_SIZE 8
+/* The largest valid body is an append with the most entries and the most data. */
+#define PEER_BODY_MAX (REPLICA_COMMAND_MAX + REPLICA_BATCH_MAX * 13 + 58)
+
+/* X(name, text) */
+#define PEER_RESULTS(X) \
+	X(OK, "valid frame") \
+	X(INCOMPLETE, "incomplete frame") \
+	X(BAD_MAGIC, "not a frame of the peer protocol") \
+	X(BAD_VERSION, "unsupported version of the peer protocol") \
+	X(BAD_TYPE, "unknown frame type") \
+	X(TOO_LARGE, "frame exceeds the size limit") \
+	X(MALFORMED, "frame body does not match its type or length") \
+	X(INVALID, "Raft message has impossible values")
+
+enum peer_result {
+#define X(name, text) PEER_##name,
+	PEER_RESULTS(X)
+#undef X
+};
+
+struct peer_frame {
+	size_t size;     /* header included; after PEER_INCOMPLETE, the bytes needed for the next attempt */
+	uint8_t version; /* as received, for the report of PEER_BAD_VERSION */
+	struct replica_message message;
+	struct replica_entry entries[REPLICA_BATCH_MAX]; /* of 'message'; their data points into the input */
+};
+
+/* Appends one frame. Returns 0, -EINVAL (the message is not valid; nothing is appended) or out->failed. */
+int peer_frame_encode(struct keel_buffer *out, const struct replica_message *message);
+/*
+ * Decodes the frame at the start of 'data'. A bad header is refused without waiting for the body. After any result but
+ * PEER_OK and PEER_INCOMPLETE the stream is unusable.
+ */
+enum peer_result peer_frame_decode(struct peer_frame *frame, const void *data, size_t len);
+const char *peer_result_text(enum peer_result result);
+
+#endif

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The wire format between nodes: a stream of frames. Every frame that decodes must encode to the same bytes. */
+#include <stdlib.h>
+
+#include "porcupined/peer/frame.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	static struct peer_frame frame;
+	struct keel_buffer again = { 0 };
+	enum peer_result result;
+
+	while ((result = peer_frame_decode(&frame, data, size)) == PEER_OK) {
+		keel_buffer_clear(&again);
+		if (frame.size > size || peer_frame_encode(&again, &frame.message) || again.len != frame.size ||
+		    memcmp(again.data, data, frame.size) != 0)
+			abort();
+		data += frame.size;
+		size -= frame.size;
+	}
+	if (result == PEER_INCOMPLETE && (frame.size <= size || frame.size > PEER_HEADER_SIZE + PEER_BODY_MAX))
+		abort();
+	keel_buffer_free(&again);
+	return 0;
+}
