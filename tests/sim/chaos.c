@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The random scenario: load, administration and faults for some simulated seconds, then recovery. */
+#include "tests/sim/sim.h"
+
+#define CHAOS_MS 12000
+#define SEGMENTS_WANTED 4
+
+struct chaos_action {
+	void (*run)(struct sim *sim);
+	unsigned permille; /* per step, in a run that enables the action fully */
+};
+
+static unsigned chaos_pick(struct sim *sim, unsigned a, unsigned b, unsigned c)
+{
+	const unsigned choices[] = { a, b, c };
+
+	return choices[random_range(&sim->random, 0, 2)];
+}
+
+static struct sim_node *node_pick(struct sim *sim)
+{
+	return &sim->nodes[random_range(&sim->random, 0, sim->settings.nodes - 1)];
+}
+
+static bool node_responds(const struct sim_node *node)
+{
+	return node->journal && node->paused_until <= node->sim->now;
+}
+
+/* A replica of a random group that believes it leads, so deposed leaders get requests too. */
+static struct sim_replica *leader_pick(struct sim *sim, struct replica_status *status)
+{
+	unsigned group = random_range(&sim->random, 0, sim->settings.groups - 1);
+	unsigned start = node_pick(sim)->number;
+
+	for (unsigned i = 0; i < sim->settings.nodes; i++) {
+		struct sim_replica *replica = &sim->nodes[(start + i) % sim->settings.nodes].replicas[group];
+
+		if (!replica->replica || !node_responds(replica->node))
+			continue;
+		replica_status(replica->replica, status);
+		if (status->role == REPLICA_LEADER)
+			return replica;
+	}
+	return NULL;
+}
+
+/* Half of the faults hit a leader. */
+static struct sim_node *victim_pick(struct sim *sim)
+{
+	struct replica_status status;
+	struct sim_replica *leader = random_permille(&sim->random, 500) ? leader_pick(sim, &status) : NULL;
+
+	return leader ? leader->node : node_pick(sim);
+}
+
+static void chaos_request(struct sim *sim)
+{
+	struct replica_status status;
+	struct sim_replica *leader = leader_pick(sim, &status);
+	unsigned count = random_range(&sim->random, 1, random_permille(&sim->random, 3) ? REPLICA_BATCH_MAX : 3);
+
+	if (leader && random_permille(&sim->random, 200))
+		client_barrier(leader);
+	else if (leader)
+		client_submit(leader, count, random_range(&sim->random, 0, 100));
+}
+
+static void chaos_compact(struct sim *sim)
+{
+	struct sim_node *node = node_pick(sim);
+	struct sim_replica *replica = &node->replicas[random_range(&sim->random, 0, sim->settings.groups - 1)];
+	unsigned behind = random_range(&sim->random, 0, 2);
+
+	if (node_responds(node) && replica->replica && replica->state.index > behind)
+		client_compact(replica, replica->state.index - behind, chaos_pick(sim, 0, 3, 40));
+}
+
+/* As a node will: compact the group that keeps the journal long. */
+static void chaos_trim(struct sim *sim)
+{
+	struct sim_node *node = node_pick(sim);
+	struct journal_group *oldest = node_responds(node) ? journal_group_oldest(node->journal) : NULL;
+	struct sim_replica *replica = oldest ? &node->replicas[journal_group_id(oldest)] : NULL;
+
+	if (replica && replica->replica && journal_segment_count(node->journal) > SEGMENTS_WANTED)
+		client_compact(replica, replica->state.index, 0);
+}
+
+/* Whether a majority of the voters would still exist after removing a member. */
+static bool removal_safe(struct sim_replica *leader, const struct replica_configuration *configuration, uint64_t id)
+{
+	unsigned voters = 0, existing = 0;
+
+	for (unsigned i = 0; i < configuration->count; i++) {
+		const struct replica_member *member = &configuration->members[i];
+
+		if (member->voter && member->id != id) {
+			voters++;
+			existing += node_find_replica(leader->node->sim, leader->group->number, member->id) != NULL;
+		}
+	}
+	return existing > voters / 2;
+}
+
+static void chaos_change(struct sim *sim)
+{
+	struct replica_status status;
+	struct sim_replica *leader = leader_pick(sim, &status);
+	struct sim_node *node = node_pick(sim);
+	const struct replica_member *member;
+	struct sim_replica *resident;
+
+	if (!leader)
+		return;
+	resident = &node->replicas[leader->group->number];
+	member = &status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)];
+	if (!replica_configuration_find(&status.configuration, resident->id) && node_responds(node) &&
+	    client_can_lose(resident))
+		client_add(leader, node);
+	else if (!member->voter && node_find_replica(sim, leader->group->number, member->id) &&
+		 random_permille(&sim->random, 900))
+		client_change(leader, REPLICA_PROMOTE, member->id);
+	else if (removal_safe(leader, &status.configuration, member->id))
+		client_change(leader, REPLICA_REMOVE, member->id);
+}
+
+static void chaos_transfer(struct sim *sim)
+{
+	struct replica_status status;
+	struct sim_replica *leader = leader_pick(sim, &status);
+
+	if (leader)
+		client_transfer(
+			leader,
+			status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)].id);
+}
+
+static void node_restart(struct sim_node *node, bool power)
+{
+	struct sim *sim = node->sim;
+	unsigned longest = chaos_pick(sim, 10, 300, 2000);
+
+	node_crash(node, power);
+	sim_schedule(sim, random_range(&sim->random, 1, longest), (struct sim_event){ .type = SIM_BOOT, .node = node });
+}
+
+static void chaos_crash(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+
+	node_restart(node, random_permille(&sim->random, 500));
+}
+
+static void chaos_blackout(struct sim *sim)
+{
+	for (unsigned n = 0; n < sim->settings.nodes; n++)
+		node_restart(&sim->nodes[n], true);
+}
+
+/* On a node that is down, the error hits the journal's recovery. */
+static void chaos_disk_error(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+
+	node->disk.fail_countdown = random_range(&sim->random, 1, 8);
+}
+
+static void chaos_pause(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+
+	node->paused_until = sim->now + random_range(&sim->random, 1, 1500);
+	sim->counters.pauses++;
+	sim_trace(sim, "node %u pauses until %" PRIu64, node->number, node->paused_until);
+}
+
+static void chaos_partition(struct sim *sim)
+{
+	unsigned kind = random_range(&sim->random, 0, 3);
+	unsigned victim = victim_pick(sim)->number;
+	unsigned side = random_range(&sim->random, 0, (1u << SIM_NODES) - 1);
+
+	for (unsigned from = 0; from < SIM_NODES; from++) {
+		for (unsigned to = 0; to < SIM_NODES; to++) {
+			const bool cut[] = { (side >> from ^ side >> to) & 1, from == victim, to == victim,
+					     random_permille(&sim->random, 300) };
+
+			sim->cut[from][to] = cut[kind];
+		}
+	}
+	sim->counters.partitions++;
+	sim_trace(sim, "partition of kind %u, node %u, side %#x", kind, victim, side);
+}
+
+static void chaos_wipe(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+
+	for (unsigned g = 0; g < sim->settings.groups; g++) {
+		if (!client_can_lose(&node->replicas[g]))
+			return;
+	}
+	node_restart(node, true);
+	sim_trace(sim, "node %u is wiped", node->number);
+	sim_disk_erase(&node->disk);
+	node->formatted = false;
+	for (unsigned g = 0; g < SIM_GROUPS; g++)
+		node->replicas[g] = (struct sim_replica){ .node = node, .group = &sim->groups[g] };
+	sim->counters.wipes++;
+}
+
+static const struct chaos_action chaos_actions[] = {
+	{ chaos_compact, 60 }, { chaos_change, 80 },    { chaos_transfer, 8 },
+	{ chaos_crash, 15 },   { chaos_blackout, 1 },   { chaos_disk_error, 10 },
+	{ chaos_pause, 5 },    { chaos_partition, 10 }, { chaos_wipe, 2 },
+};
+
+#define ACTION_COUNT (sizeof(chaos_actions) / sizeof(chaos_actions[0]))
+
+static void settings_pick(struct sim *sim)
+{
+	struct sim_settings *settings = &sim->settings;
+
+	settings->nodes = random_range(&sim->random, 2, SIM_NODES);
+	settings->groups = random_range(&sim->random, 1, SIM_GROUPS);
+	settings->segment_bytes = chaos_pick(sim, 700, 4096, 65536);
+	settings->network_ms = chaos_pick(sim, 1, 5, 30);
+	settings->disk_ms = chaos_pick(sim, 1, 5, 30);
+	settings->fetch_ms = chaos_pick(sim, 10, 100, 1000);
+	settings->loss = chaos_pick(sim, 0, 10, 150);
+	settings->duplication = chaos_pick(sim, 0, 10, 100);
+	settings->long_delay = chaos_pick(sim, 0, 10, 80);
+	settings->slow_disk = chaos_pick(sim, 0, 2, 20);
+	settings->fetch_failure = chaos_pick(sim, 0, 100, 500);
+	settings->machine_busy = chaos_pick(sim, 0, 10, 200);
+}
+
+void chaos_run(struct sim *sim)
+{
+	unsigned rates[ACTION_COUNT];
+	unsigned load = chaos_pick(sim, 50, 400, 900);
+
+	/* Each run leaves some actions out, so that the others reach states that a mix of all would prevent. */
+	for (size_t i = 0; i < ACTION_COUNT; i++)
+		rates[i] = chaos_pick(sim, 0, (chaos_actions[i].permille + 2) / 3, chaos_actions[i].permille);
+	settings_pick(sim);
+	client_found(sim, random_range(&sim->random, 1, sim->settings.nodes));
+	while (sim_ok(sim) && sim->now < CHAOS_MS) {
+		sim_run(sim, random_range(&sim->random, 0, 20));
+		if (random_permille(&sim->random, load))
+			chaos_request(sim);
+		for (size_t i = 0; sim_ok(sim) && i < ACTION_COUNT; i++) {
+			if (random_permille(&sim->random, rates[i]))
+				chaos_actions[i].run(sim);
+		}
+		if (random_permille(&sim->random, 10))
+			network_heal(sim);
+		chaos_trim(sim);
+	}
+	if (sim_ok(sim))
+		client_expect_recovery(sim);
+}
