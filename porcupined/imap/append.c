@@ -119,22 +119,22 @@ static void store(struct imap_session *s, struct keel_buffer *out)
 	const struct imap_append *a = s->append;
 	struct imap_cursor flags_at = { s->line.data + a->flags, s->line.data + a->flags + a->flags_len };
 	struct imap_mailbox to;
-	uint32_t flags = 0, uid;
+	struct imap_flags flags = { 0 };
+	uint32_t uid;
 	char code[64];
 	int ret = imap_find(s, a->name, &to);
 
 	if (!ret && s->state != IMAP_STATE_SELECTED)
 		ret = imap_keywords_load(s);
+	/* RFC 3501 6.3.11: flags SHOULD be set; the message matters more than a keyword. */
 	if (!ret && a->flags_len)
-		ret = imap_flags_take(s, &flags_at, true, &flags, out);
+		ret = imap_flags_take(s, &flags_at, IMAP_NEW_KEYWORD_TRY_ADD, &flags, out);
 	if (!ret)
-		ret = s->backend->body_store(s->arg, &to, flags, a->date, &uid);
+		ret = s->backend->body_store(s->arg, &to, &flags, a->date, &uid);
 	if (ret == -ENOENT) {
 		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
 	} else if (ret == -EINVAL) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
-	} else if (ret == -ENOBUFS) {
-		imap_refuse(s, IMAP_REASON_KEYWORDS, out);
 	} else if (ret) {
 		imap_fail(s, ret, out);
 	} else {

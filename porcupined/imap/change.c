@@ -60,7 +60,7 @@ static bool may_write(struct imap_session *s, struct keel_buffer *out)
 /* What STORE keeps between its slices, in s->plan. */
 struct storing {
 	enum imap_store_how how;
-	uint32_t flags;
+	struct imap_flags flags;
 	uint64_t unchanged_since;
 	bool silent;
 	struct imap_run modified; /* written to s->found */
@@ -82,7 +82,8 @@ static int take_storing(struct imap_session *s, struct imap_cursor *c, struct st
 	st->silent = imap_take_word(c, "FLAGS.SILENT");
 	if ((!st->silent && !imap_take_word(c, "FLAGS")) || !imap_take(c, ' '))
 		return -EINVAL;
-	const int ret = imap_flags_take(s, c, st->how != IMAP_STORE_TAKE, &st->flags, out);
+	const int ret = imap_flags_take(s, c, st->how == IMAP_STORE_TAKE ? IMAP_NEW_KEYWORD_SKIP : IMAP_NEW_KEYWORD_ADD,
+					&st->flags, out);
 
 	return ret ? ret : c->at == c->end ? 0 : -EINVAL;
 }
@@ -90,9 +91,9 @@ static int take_storing(struct imap_session *s, struct imap_cursor *c, struct st
 /* What the client makes of its own change. */
 static uint32_t changed_flags(const struct storing *st, uint32_t flags)
 {
-	return st->how == IMAP_STORE_REPLACE ? st->flags
-	       : st->how == IMAP_STORE_ADD   ? flags | st->flags
-					     : flags & ~st->flags;
+	return st->how == IMAP_STORE_REPLACE ? st->flags.bits
+	       : st->how == IMAP_STORE_ADD   ? flags | st->flags.bits
+					     : flags & ~st->flags.bits;
 }
 
 static void take_outcome(struct imap_session *s, struct storing *st, const struct imap_message *m, uint8_t outcome,
@@ -112,8 +113,10 @@ static void take_outcome(struct imap_session *s, struct storing *st, const struc
 		return;
 	}
 	/* RFC 3501 6.4.6: what others have changed is told all the same */
-	silent = st->silent && !e->changed && m->flags == changed_flags(st, e->flags);
+	silent = st->silent && !e->changed && m->flags == changed_flags(st, e->flags) &&
+		 (st->how == IMAP_STORE_REPLACE || m->previous_digest == e->keyword_digest);
 	e->flags = m->flags;
+	e->keyword_digest = m->keyword_digest;
 	e->modseq = m->modseq;
 	e->changed = false;
 	if (!silent || s->condstore)
@@ -134,7 +137,7 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	m = (struct imap_message *)(void *)messages.data;
 	n = messages.len / sizeof(*m);
 	if (!ret && n)
-		ret = s->backend->set_flags(s->arg, m, n, st->how, st->flags, st->unchanged_since, outcomes);
+		ret = s->backend->set_flags(s->arg, m, n, st->how, &st->flags, st->unchanged_since, outcomes);
 	for (size_t i = 0; !ret && i < n; i++)
 		take_outcome(s, st, &m[i], outcomes[i], out);
 	keel_buffer_free(&messages);

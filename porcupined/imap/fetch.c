@@ -165,7 +165,7 @@ static int put_attribute(struct imap_session *s, struct imap_fetching *f, const 
 		return keel_buffer_decimal(out, e->uid);
 	case IMAP_ATTRIBUTE_FLAGS:
 		keel_buffer_puts(out, "FLAGS ");
-		imap_flags_append(s, e->flags, out);
+		imap_flags_append(s, e, out);
 		return 0;
 	case IMAP_ATTRIBUTE_MODSEQ:
 		keel_buffer_puts(out, "MODSEQ (");
@@ -212,7 +212,8 @@ static void mark_seen(struct imap_session *s)
 			messages[got++] = (struct imap_message){
 				.key = e[i].key, .modseq = e[i].modseq, .uid = e[i].uid, .flags = e[i].flags
 			};
-	if (s->backend->set_flags(s->arg, messages, got, IMAP_STORE_ADD, IMAP_SEEN, UINT64_MAX, outcomes))
+	if (s->backend->set_flags(s->arg, messages, got, IMAP_STORE_ADD, &(struct imap_flags){ .bits = IMAP_SEEN },
+				  UINT64_MAX, outcomes))
 		return;
 	for (size_t i = 0; i < got; i++) {
 		struct imap_entry *one = imap_view_find(&s->view, messages[i].key);
@@ -220,6 +221,7 @@ static void mark_seen(struct imap_session *s)
 		if (outcomes[i] == IMAP_OUTCOME_GONE)
 			continue;
 		one->flags = messages[i].flags;
+		one->keyword_digest = messages[i].keyword_digest;
 		one->modseq = messages[i].modseq;
 		one->changed = true;
 		s->view.changed = true;
@@ -286,7 +288,7 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 	/* marked as seen by this command, or changed by another session */
 	if (e->changed && !f->tells_flags) {
 		keel_buffer_puts(out, " FLAGS ");
-		imap_flags_append(s, e->flags, out);
+		imap_flags_append(s, e, out);
 	}
 	if (e->changed && s->condstore && !f->tells_modseq) {
 		keel_buffer_puts(out, " MODSEQ (");

@@ -42,8 +42,9 @@ struct imap_config {
 /* ---- what the engine asks of the mail store ----------------------------------------------------- */
 
 #define IMAP_DELIMITER '/'
-#define IMAP_NAME_MAX 1024 /* octets of a mailbox' name as UTF-8, and its NUL */
-#define IMAP_KEYWORDS 26   /* of an account: bits 5..30 of a message's flags */
+#define IMAP_NAME_MAX 1024    /* octets of a mailbox' name as UTF-8, and its NUL */
+#define IMAP_KEYWORDS 1024    /* of an account */
+#define IMAP_FLAG_KEYWORDS 26 /* the first of them: bits 5..30 of a message's flags */
 #define IMAP_KEYWORD_MAX 64
 
 enum imap_flag {
@@ -53,6 +54,12 @@ enum imap_flag {
 	IMAP_DELETED = 1 << 3,
 	IMAP_DRAFT = 1 << 4,
 	IMAP_KEYWORD_FIRST = 1 << 5,
+};
+
+/* All flags of a message or a command. Keyword i, from IMAP_FLAG_KEYWORDS on, is bit i % 8 of keywords[i / 8]. */
+struct imap_flags {
+	uint32_t bits;
+	uint8_t keywords[IMAP_KEYWORDS / 8];
 };
 
 struct imap_mailbox {
@@ -69,11 +76,13 @@ struct imap_message {
 	uint64_t date; /* internal date, Unix seconds */
 	uint64_t size; /* octets */
 	uint32_t uid, flags;
+	uint32_t keyword_digest;  /* checksum of its keywords outside flags, 0 = it has none: see message_keywords() */
+	uint32_t previous_digest; /* set by set_flags(): keyword_digest before the change */
 };
 
 enum imap_change_kind { IMAP_ARRIVED, IMAP_FLAGS, IMAP_EXPUNGED, IMAP_REMOVED };
 
-/* What became of the open mailbox, also by this session. FLAGS: key, modseq and flags count; EXPUNGED: key; REMOVED: it is gone whole. */
+/* What became of the open mailbox, also by this session. FLAGS: key, modseq, flags and keyword_digest count; EXPUNGED: key; REMOVED: it is gone whole. */
 struct imap_change {
 	enum imap_change_kind kind;
 	struct imap_message message;
@@ -103,9 +112,11 @@ struct imap_backend {
 		struct keel_buffer *changes); /* (*) appends struct imap_change; -EOVERFLOW: there were too many */
 	int (*message)(void *arg, struct imap_message *message); /* fills in date and size by key. -ENOENT */
 	int (*keywords)(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX]); /* (*) "" = free */
-	int (*add_keyword)(void *arg, const char *name, unsigned *index);        /* -ENOSPC: no place is left */
-	int (*set_flags)(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how, uint32_t flags,
-			 uint64_t unchanged_since, uint8_t *outcomes);
+	/* (*) The keywords outside flags that the message has now, as in struct imap_flags. -ENOENT */
+	int (*message_keywords)(void *arg, uint64_t key, uint8_t keywords[IMAP_KEYWORDS / 8]);
+	int (*add_keyword)(void *arg, const char *name, unsigned *index); /* -ENOSPC: no place is left */
+	int (*set_flags)(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how,
+			 const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes);
 	int (*expunge)(void *arg, const struct imap_message *messages,
 		       size_t n); /* but those that are not \Deleted any more */
 	/* uids: one for each message, of the copy. -ENOENT: a message or the mailbox is gone, nothing was copied. */
@@ -119,7 +130,8 @@ struct imap_backend {
 	int (*body_begin)(void *arg, uint64_t octets);              /* (*) */
 	int (*body_data)(void *arg, const uint8_t *data, size_t n); /* (*) */
 	void (*body_drop)(void *arg);                               /* (*) also behind body_store() */
-	int (*body_store)(void *arg, const struct imap_mailbox *to, uint32_t flags, uint64_t date, uint32_t *uid);
+	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
+			  uint32_t *uid);
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */

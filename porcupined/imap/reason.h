@@ -36,7 +36,7 @@
 	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
 	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
-	X(KEYWORDS,        "NO",  "LIMIT",               "An account has room for 26 keywords",      "keywords",          "the account's keyword limit was reached") \
+	X(KEYWORDS,        "NO",  "LIMIT",               "Too many or too long keywords",            "keywords",          "the account's keyword limit was reached") \
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
 	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages are gone",            "expunged",          "another session has expunged some of the requested messages") \

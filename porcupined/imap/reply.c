@@ -90,36 +90,39 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 	}
 	if (flags) {
 		keel_buffer_puts(out, s->by_uid || s->condstore ? " FLAGS " : "FLAGS ");
-		imap_flags_append(s, e->flags, out);
+		imap_flags_append(s, e, out);
 	}
 	keel_buffer_puts(out, ")\r\n");
 }
 
-static int tell_flags(struct imap_session *s, struct keel_buffer *out)
+/* Another session may have given a changed or new message a keyword that is new to this one. */
+static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
+
+	for (size_t i = s->view.changed ? 0 : s->view.told; i < n; i++)
+		if (e[i].changed || i >= s->view.told) {
+			flags |= e[i].flags;
+			digests |= e[i].keyword_digest;
+		}
+	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
+		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
+	return digests || flags & ~known & ~(1u << 31) ? imap_keywords_refresh(s, out) : 0;
+}
+
+static void tell_flags(struct imap_session *s, struct keel_buffer *out)
 {
 	size_t n;
 	struct imap_entry *e = imap_view_entries(&s->view, &n);
-	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0;
 
-	for (size_t i = 0; i < n; i++)
-		flags |= e[i].changed ? e[i].flags : 0;
-	for (unsigned i = 0; i < IMAP_KEYWORDS; i++)
-		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
-	/* another session has used a keyword that is new to this one */
-	if (flags & ~known & ~(1u << 31)) {
-		const int ret = imap_keywords_load(s);
-
-		if (ret)
-			return ret;
-		imap_flags_announce(s, out);
-	}
 	for (size_t i = 0; i < n; i++)
 		if (e[i].changed) {
 			e[i].changed = false;
 			imap_tell_entry(s, i, true, out);
 		}
 	s->view.changed = false;
-	return 0;
 }
 
 int imap_catch_up(struct imap_session *s)
@@ -145,14 +148,16 @@ static enum imap_reason tell_changes(struct imap_session *s, bool keep_numbers, 
 		return ret == -EOVERFLOW ? IMAP_REASON_BEHIND : IMAP_REASON_NO_MEMORY;
 	if (v->gone && !keep_numbers)
 		tell_expunged(v, out);
+	if (keywords_catch_up(s, out))
+		return IMAP_REASON_NO_MEMORY;
 	if (imap_view_count(v) > v->told) {
 		v->told = imap_view_count(v);
 		keel_buffer_puts(out, "* ");
 		keel_buffer_decimal(out, v->told);
 		keel_buffer_puts(out, " EXISTS\r\n");
 	}
-	if (v->changed && tell_flags(s, out))
-		return IMAP_REASON_NO_MEMORY;
+	if (v->changed)
+		tell_flags(s, out);
 	return v->removed ? IMAP_REASON_DELETED : IMAP_REASON_NONE;
 }
 

@@ -84,7 +84,7 @@ static bool ask(struct imap_session *s, struct imap_searching *q, const struct i
 	case IMAP_KEY_NO_FLAGS:
 		return !(e->flags & key->flags);
 	case IMAP_KEY_KEYWORD:
-		return e->flags & imap_keyword_bit(s, &key->text);
+		return imap_entry_has_keyword(s, e, &key->text);
 	case IMAP_KEY_MODSEQ:
 		return e->modseq >= key->number;
 	case IMAP_KEY_LARGER:

@@ -146,18 +146,25 @@ void imap_leave(struct imap_session *s);
 
 /* ---- flag.c ------------------------------------------------------------------------------------------------------- */
 /* "(\Seen $Forwarded)" */
-void imap_flags_append(const struct imap_session *s, uint32_t flags, struct keel_buffer *out);
+void imap_flags_append(const struct imap_session *s, const struct imap_entry *e, struct keel_buffer *out);
 /* "* FLAGS (...)" and PERMANENTFLAGS */
 void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out);
-/* Flags of a client, in parentheses or not. Keywords that the account does not have yet are added, and announced, if add is set, else passed over. 0,
- * -EINVAL: syntax, -ENOBUFS: no room for a keyword, or -errno of the backend. */
-int imap_flags_take(struct imap_session *s, struct imap_cursor *c, bool add, uint32_t *flags, struct keel_buffer *out);
+/* What imap_flags_take() does with a keyword that the account does not have yet. */
+enum imap_new_keyword {
+	IMAP_NEW_KEYWORD_SKIP,
+	IMAP_NEW_KEYWORD_ADD,    /* add and announce it */
+	IMAP_NEW_KEYWORD_TRY_ADD /* the same, but skip it if there is no room */
+};
+/* Flags of a client, in parentheses or not. 0, -EINVAL: syntax, -ENOBUFS: no room for a keyword, or -errno of the backend. */
+int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
+		    struct imap_flags *flags, struct keel_buffer *out);
+/* Announces the account's keywords if another session has added some. 0 or -errno. */
+int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out);
 /* Learns the names of the account's keywords. 0 or -errno. */
 int imap_keywords_load(struct imap_session *s);
 /* The name of one, "" if there is none. */
 const char *imap_keyword(const struct imap_session *s, unsigned index);
-/* The bit of a keyword, 0 if the account has none of that name. */
-uint32_t imap_keyword_bit(const struct imap_session *s, const struct imap_text *name);
+bool imap_entry_has_keyword(const struct imap_session *s, const struct imap_entry *e, const struct imap_text *name);
 
 /* ---- fetch.c, search.c: what they hold besides s->plan -------------------------------------------------------------- */
 void imap_fetching_end(struct imap_session *s);

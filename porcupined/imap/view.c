@@ -11,9 +11,11 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 	if (keel_buffer_reserve(&v->entries, n * sizeof(struct imap_entry)))
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		const struct imap_entry e = {
-			.key = m[i].key, .modseq = m[i].modseq, .uid = m[i].uid, .flags = m[i].flags
-		};
+		const struct imap_entry e = { .key = m[i].key,
+					      .modseq = m[i].modseq,
+					      .uid = m[i].uid,
+					      .flags = m[i].flags,
+					      .keyword_digest = m[i].keyword_digest };
 
 		keel_buffer_append(&v->entries, &e, sizeof(e));
 		if (e.modseq > v->highestmodseq)
@@ -45,7 +47,11 @@ static int arrive(struct imap_view *v, const struct imap_message *m)
 {
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(v, &n);
-	const struct imap_entry one = { .key = m->key, .modseq = m->modseq, .uid = m->uid, .flags = m->flags };
+	const struct imap_entry one = { .key = m->key,
+					.modseq = m->modseq,
+					.uid = m->uid,
+					.flags = m->flags,
+					.keyword_digest = m->keyword_digest };
 
 	/* it came between the watch and the list */
 	if (n && e[n - 1].key >= m->key)
@@ -74,10 +80,11 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 			e->gone = true;
 			v->gone++;
 		} else if (m->modseq > e->modseq) {
-			e->changed |= e->flags != m->flags;
+			e->changed |= e->flags != m->flags || e->keyword_digest != m->keyword_digest;
 			v->changed |= e->changed;
 			e->modseq = m->modseq;
 			e->flags = m->flags;
+			e->keyword_digest = m->keyword_digest;
 		}
 	}
 	return ret;

@@ -12,6 +12,7 @@
 struct imap_entry {
 	uint64_t key, modseq;
 	uint32_t uid, flags;
+	uint32_t keyword_digest;
 	bool gone;    /* expunged, and the client has not been told */
 	bool changed; /* its flags, and the client has not been told */
 };

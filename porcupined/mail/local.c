@@ -81,6 +81,9 @@ static int local_list(struct store *store, struct mail_list *request, bool may_b
 
 	if (request->kind == MAIL_LIST_KEYWORDS)
 		return store_keywords(store, account, request->keywords);
+	if (request->kind == MAIL_LIST_EXTRAS)
+		return store_message_extras(store, &request->messages->mailbox, request->messages->lsn,
+					    request->extras);
 	if (request->kind == MAIL_LIST_MESSAGE) {
 		const struct store_id mailbox = request->messages->mailbox;
 

@@ -271,8 +271,9 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_MARK:
 		return txn_finish(store, &txn, local_command_build(store, request, &txn));
 	case MAIL_FLAGS:
-		return store_change_flags(store, request->account, request->messages, request->n_messages, request->how,
-					  request->flags, request->unchanged_since, request->outcomes);
+		return store_change_keywords(store, request->account, request->messages, request->n_messages,
+					     request->how, request->flags, request->keywords, request->unchanged_since,
+					     request->outcomes);
 	case MAIL_PURGE:
 		return store_expunge_flagged(store, request->account, request->messages, request->n_messages,
 					     request->flags);

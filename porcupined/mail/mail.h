@@ -148,7 +148,7 @@ enum mail_command {
 	MAIL_DELIVER,        /* body to deliveries, of any accounts; fills reports. -ENOENT: a mailbox is gone */
 	MAIL_EXPUNGE,        /* removes messages, as they were listed; also delivers body, if there is one */
 	MAIL_MARK,           /* adds flags to messages; also delivers body, if there is one */
-	MAIL_FLAGS,          /* applies how and flags to messages; updates them and fills outcomes */
+	MAIL_FLAGS,          /* applies how, flags and keywords to messages; updates them and fills outcomes */
 	MAIL_PURGE,          /* removes those of messages that have all of flags */
 	MAIL_COPY,           /* messages to mailbox, within quota; fills reports. -ENOENT, -EDQUOT */
 	MAIL_MOVE,           /* messages to mailbox; fills reports. -ENOENT */
@@ -176,8 +176,9 @@ struct mail_submit {
 
 	enum store_change how;
 	uint32_t flags;
-	uint64_t unchanged_since; /* MODSEQ; UINT64_MAX matches all */
-	uint8_t *outcomes;        /* enum store_outcome, one for each message */
+	const struct store_keyword_set *keywords; /* NULL is the empty set */
+	uint64_t unchanged_since;                 /* MODSEQ; UINT64_MAX matches all */
+	uint8_t *outcomes;                        /* enum store_outcome, one for each message */
 
 	struct store_id mailbox;
 	const char *name, *new_name;
@@ -198,7 +199,8 @@ enum mail_list_kind {
 	MAIL_LIST_MESSAGE,       /* completes *messages from its mailbox and lsn. -ENOENT */
 	MAIL_LIST_MAILBOXES,     /* calls each_mailbox() */
 	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
-	MAIL_LIST_KEYWORDS,      /* fills keywords. Ends at once while a mailbox of the account is watched */
+	MAIL_LIST_EXTRAS,   /* fills extras for *messages, by its mailbox and lsn. Ends at once while that is watched */
+	MAIL_LIST_KEYWORDS, /* fills keywords. Ends at once while a mailbox of the account is watched */
 };
 
 struct mail_list {
@@ -209,6 +211,7 @@ struct mail_list {
 	struct store_message *messages;
 	size_t n;
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
+	struct store_message_extras *extras;
 
 	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
 	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);

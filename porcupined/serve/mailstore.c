@@ -15,14 +15,19 @@ _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MO
 	       "the same order");
 _Static_assert((int)IMAP_SEEN == (int)STORE_SEEN && (int)IMAP_DRAFT == (int)STORE_DRAFT, "the same bits");
 _Static_assert(IMAP_KEYWORDS == STORE_KEYWORDS && IMAP_KEYWORD_MAX == STORE_KEYWORD_MAX, "the same room");
+_Static_assert(IMAP_FLAG_KEYWORDS == STORE_FLAG_KEYWORDS, "the same bits");
 _Static_assert(IMAP_NAME_MAX == STORE_NAME_MAX, "the same room");
 _Static_assert(IMAP_DELIMITER == MAIL_DELIMITER, "the same hierarchy");
 
 static struct imap_message shown(const struct store_message *m)
 {
-	return (struct imap_message){
-		.key = m->lsn, .modseq = m->modseq, .date = m->date, .size = m->size, .uid = m->uid, .flags = m->flags
-	};
+	return (struct imap_message){ .key = m->lsn,
+				      .modseq = m->modseq,
+				      .date = m->date,
+				      .size = m->size,
+				      .uid = m->uid,
+				      .flags = m->flags,
+				      .keyword_digest = m->keyword_digest };
 }
 
 /* Both run a request for the session's account and return its error. */
@@ -262,6 +267,28 @@ static int keywords(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX])
 						      .keywords = names });
 }
 
+static int message_keywords(void *arg, uint64_t key, uint8_t bits[IMAP_KEYWORDS / 8])
+{
+	struct mailstore *m = arg;
+	struct store_message which = { .mailbox = m->watch.mailbox, .lsn = key };
+	struct store_message_extras extras;
+	const int ret = mailstore_list(
+		m, &(struct mail_list){
+			   .call.nowait = true, .kind = MAIL_LIST_EXTRAS, .messages = &which, .extras = &extras });
+
+	if (!ret)
+		memcpy(bits, extras.keywords.bits, sizeof(extras.keywords.bits));
+	return ret;
+}
+
+static struct store_keyword_set keyword_set_of(const struct imap_flags *flags)
+{
+	struct store_keyword_set set;
+
+	memcpy(set.bits, flags->keywords, sizeof(set.bits));
+	return set;
+}
+
 static int add_keyword(void *arg, const char *name, unsigned *index)
 {
 	struct mail_submit request = { .command = MAIL_KEYWORD, .name = name };
@@ -273,9 +300,10 @@ static int add_keyword(void *arg, const char *name, unsigned *index)
 
 /* ---- messages ------------------------------------------------------------------------------------------------------- */
 
-static int set_flags(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how, uint32_t flags,
-		     uint64_t unchanged_since, uint8_t *outcomes)
+static int set_flags(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how,
+		     const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes)
 {
+	const struct store_keyword_set set = keyword_set_of(flags);
 	struct mailstore *m = arg;
 	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
 	int ret;
@@ -286,11 +314,14 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 							 .messages = list,
 							 .n_messages = n,
 							 .how = (enum store_change)how,
-							 .flags = flags,
+							 .flags = flags->bits,
+							 .keywords = &set,
 							 .unchanged_since = unchanged_since,
 							 .outcomes = outcomes });
 	for (size_t i = 0; i < n && !ret; i++) {
 		messages[i].flags = list[i].flags;
+		messages[i].keyword_digest = list[i].keyword_digest;
+		messages[i].previous_digest = list[i].previous_digest;
 		messages[i].modseq = list[i].modseq;
 	}
 	return ret;
@@ -391,8 +422,10 @@ static int body_data(void *arg, const uint8_t *data, size_t n)
 	return mail_body_append(&m->body, data, n);
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, uint32_t flags, uint64_t date, uint32_t *uid)
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
+		      uint32_t *uid)
 {
+	const struct store_keyword_set set = keyword_set_of(flags);
 	struct mailstore *m = arg;
 	struct store_message report = { .uid = 0 };
 	struct store_id id;
@@ -401,7 +434,8 @@ static int body_store(void *arg, const struct imap_mailbox *to, uint32_t flags, 
 					  .bucket = m->account.bucket,
 					  .date = date,
 					  .size = m->body.size,
-					  .flags = flags,
+					  .flags = flags->bits,
+					  .keywords = &set,
 					  .return_path = "",
 					  .delivered_to = "",
 					  .mailbox = &id };
@@ -433,6 +467,7 @@ const struct imap_backend mailstore_backend = {
 	.changes = changes,
 	.message = message,
 	.keywords = keywords,
+	.message_keywords = message_keywords,
 	.add_keyword = add_keyword,
 	.set_flags = set_flags,
 	.expunge = expunge,

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/keywords.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define ENTRY_OVERHEAD 256u /* what a dead message's entry takes beside the body: an estimate for compaction */
 
@@ -16,6 +18,50 @@ static void tell(const struct index *ix, enum store_event event, const struct st
 		return;
 	m = index_message(mailbox, lsn, row);
 	ix->tell(ix->tell_arg, event, &m);
+}
+
+int index_entry_get(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, struct index_entry *row,
+		    struct index_entry_texts *texts)
+{
+	const uint8_t *rest;
+	size_t n, at;
+	const int r = index_get(ix, txn, INDEX_ENTRY, key, sizeof(*key), row, sizeof(*row), &rest, &n);
+
+	if (r)
+		return r;
+	at = (size_t)row->return_path_len + 2 + row->delivered_to_len;
+	if (n < at || (n > at && (rest[at] >= STORE_UIDL_MAX || n - at - 1 < rest[at] ||
+				  n - at - 1 - rest[at] > sizeof(struct store_keyword_set))))
+		return -EIO;
+	*texts = (struct index_entry_texts){
+		.return_path = { (const char *)rest, row->return_path_len },
+		.delivered_to = { (const char *)rest + row->return_path_len + 2, row->delivered_to_len },
+	};
+	if (n > at) {
+		texts->uidl = (struct record_text){ (const char *)rest + at + 1, rest[at] };
+		texts->keywords = (struct record_text){ texts->uidl.at + rest[at], (uint16_t)(n - at - 1 - rest[at]) };
+	}
+	return 0;
+}
+
+int index_entry_put(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, struct index_entry *row,
+		    const struct index_entry_texts *texts)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rest = { 0 };
+
+	row->return_path_len = texts->return_path.len;
+	row->delivered_to_len = texts->delivered_to.len;
+	row->keyword_digest = keywords_digest(&texts->keywords);
+	keel_buffer_append(&rest, texts->return_path.at, texts->return_path.len);
+	keel_buffer_le16(&rest, texts->delivered_to.len);
+	keel_buffer_append(&rest, texts->delivered_to.at, texts->delivered_to.len);
+	if (texts->uidl.len || texts->keywords.len) {
+		keel_buffer_putc(&rest, (uint8_t)texts->uidl.len);
+		keel_buffer_append(&rest, texts->uidl.at, texts->uidl.len);
+		keel_buffer_append(&rest, texts->keywords.at, texts->keywords.len);
+	}
+	return rest.failed ? rest.failed
+			   : index_put(ix, txn, INDEX_ENTRY, key, sizeof(*key), row, sizeof(*row), rest.data, rest.len);
 }
 
 /* A FLAGS record that no entry looks at any more. 0: the flags were in the entry itself. */
@@ -100,12 +146,9 @@ int apply_entry(struct index *ix, MDB_txn *txn, const struct record *r, const ui
 				    .size = e.size,
 				    .flags_lsn = r->lsn,
 				    .uid = e.uid,
-				    .flags = e.flags,
-				    .return_path_len = e.return_path.len,
-				    .delivered_to_len = e.delivered_to.len };
-	/* The payload ends in the two strings with the second's length between: the row takes them as they stand. */
-	error = index_put(ix, txn, INDEX_ENTRY, &key, sizeof(key), &row, sizeof(row), e.return_path.at,
-			  (size_t)e.return_path.len + 2 + e.delivered_to.len);
+				    .flags = e.flags };
+	error = index_entry_put(ix, txn, &key, &row,
+				&(struct index_entry_texts){ e.return_path, e.delivered_to, e.uidl, e.keywords });
 	if (error)
 		return error;
 	tell(ix, STORE_ARRIVED, &e.mailbox, r->lsn, &row);
@@ -183,6 +226,7 @@ int apply_expunge(struct index *ix, MDB_txn *txn, const struct record *r, const 
 int apply_flags(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t segment, const uint8_t *payload)
 {
 	struct record_flags f;
+	struct index_entry_texts texts;
 	struct index_mailbox box;
 	struct index_entry row;
 	struct index_entry_key key;
@@ -194,21 +238,25 @@ int apply_flags(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 	if (error)
 		return error == -ENOENT ? flags_dead(ix, txn, segment) : error;
 	key = index_entry_key(&f.mailbox, f.target);
-	error = index_get(ix, txn, INDEX_ENTRY, &key, sizeof(key), &row, sizeof(row), NULL, NULL);
+	error = index_entry_get(ix, txn, &key, &row, &texts);
 	if (error && error != -ENOENT)
 		return error;
 	if (error || row.flags_lsn >= r->lsn) {
 		error = flags_dead(ix, txn, segment);
 	} else {
+		const uint64_t superseded = row.flags_segment;
+
 		mailbox_count(&box, row.flags, false);
 		mailbox_count(&box, f.flags, true);
-		error = flags_dead(ix, txn, row.flags_segment);
 		row.flags = f.flags;
 		row.modseq = f.modseq;
 		row.flags_lsn = r->lsn;
 		row.flags_segment = segment;
+		texts.keywords = f.keywords;
+		/* First: any write may move the borrowed texts. */
+		error = index_entry_put(ix, txn, &key, &row, &texts);
 		if (!error)
-			error = index_update(ix, txn, INDEX_ENTRY, &key, sizeof(key), &row, sizeof(row));
+			error = flags_dead(ix, txn, superseded);
 		tell(ix, STORE_FLAGS, &f.mailbox, f.target, &row);
 	}
 	if (f.modseq > box.modseq)

@@ -101,7 +101,11 @@ static int number_entry(struct store *store, struct txn_record *row, uint8_t *pa
 	int r;
 
 	memcpy(&mailbox, payload + RECORD_ENTRY_MAILBOX, sizeof(mailbox));
-	r = uid_next(store, &row->record.account, &mailbox, row->record.lsn, true, &uid, &modseq);
+	memcpy(&uid, payload + RECORD_ENTRY_UID, sizeof(uid)); /* an imported one, or 0 */
+	memset(payload + RECORD_ENTRY_UID, 0, sizeof(uid));
+	r = uid ? uid_raise(store, &row->record.account, &mailbox, row->record.lsn, uid) : 0;
+	if (!r)
+		r = uid_next(store, &row->record.account, &mailbox, row->record.lsn, true, &uid, &modseq);
 	if (r)
 		return r == -ENOENT ? 0 : r; /* the account went meanwhile: UID pending, for ever */
 	memcpy(payload + RECORD_ENTRY_UID, &uid, sizeof(uid));
@@ -125,6 +129,16 @@ static int number_change(struct store *store, struct txn_record *row, uint8_t *p
 	return 0;
 }
 
+static int number_counter(struct store *store, const struct record *record, const uint8_t *payload)
+{
+	struct record_counter counter;
+	int r = record_get_counter(payload, record->length, &counter);
+
+	if (!r)
+		r = uid_raise(store, &record->account, &record->object, record->lsn, counter.uidnext);
+	return r == -ENOENT ? 0 : r;
+}
+
 static int number(struct store *store, struct txn_record *row, uint8_t *payload)
 {
 	switch (row->record.type) {
@@ -133,6 +147,8 @@ static int number(struct store *store, struct txn_record *row, uint8_t *payload)
 	case RECORD_EXPUNGE:
 	case RECORD_FLAGS:
 		return number_change(store, row, payload);
+	case RECORD_COUNTER:
+		return number_counter(store, &row->record, payload);
 	default:
 		return 0;
 	}
@@ -395,6 +411,8 @@ static int check(struct store *store, struct store_txn *t)
 
 	if (!r && t->placed)
 		r = guard_places(store, t);
+	if (!r && t->extended)
+		r = store_need(store, FEATURE_EXTENSIONS);
 	return !r && t->modern ? store_need(store, FEATURE_MAILBOXES) : r;
 }
 

@@ -12,6 +12,7 @@
 struct change {
 	enum store_change how;
 	uint32_t flags;
+	const struct store_keyword_set *keywords; /* NULL = empty */
 	uint64_t unchanged_since;
 };
 
@@ -20,6 +21,29 @@ static uint32_t changed(const struct change *c, uint32_t was)
 	const uint32_t mine = c->flags & ~STORE_NOTE;
 
 	return c->how == STORE_REPLACE ? mine | (was & STORE_NOTE) : c->how == STORE_ADD ? was | mine : was & ~mine;
+}
+
+/* Computes the message's new keyword set. Returns 1 if that differs from the stored one, 0 if not, or -errno. */
+static int keywords_change(struct store *store, const struct change *c, const struct store_message *message,
+			   struct store_message_extras *extras)
+{
+	bool differs = false;
+	int r = 0;
+
+	memset(&extras->keywords, 0, sizeof(extras->keywords));
+	if (message->keyword_digest)
+		r = store_message_extras(store, &message->mailbox, message->lsn, extras);
+	else if (!c->keywords)
+		return 0;
+	for (size_t i = 0; !r && i < sizeof(extras->keywords.bits); i++) {
+		const uint8_t was = extras->keywords.bits[i], given = c->keywords ? c->keywords->bits[i] : 0;
+
+		extras->keywords.bits[i] = c->how == STORE_REPLACE ? given
+					   : c->how == STORE_ADD   ? was | given
+								   : was & ~given;
+		differs |= extras->keywords.bits[i] != was;
+	}
+	return r ? r : differs;
 }
 
 /* Some messages in one transaction. */
@@ -36,15 +60,20 @@ static int change_some(struct store *store, const struct store_account *account,
 	if (r)
 		return r;
 	for (size_t i = 0; !r && i < n; i++) {
+		struct store_message_extras extras;
+
 		r = store_message_find(store, &messages[i].mailbox, messages[i].lsn, &now[i]);
-		got[i] = r == -ENOENT                               ? STORE_GONE
-			 : now[i].modseq > c->unchanged_since       ? STORE_MODIFIED
-			 : changed(c, now[i].flags) == now[i].flags ? STORE_UNCHANGED
-								    : STORE_CHANGED;
-		if (r == -ENOENT)
+		if (!r)
+			r = keywords_change(store, c, &now[i], &extras);
+		now[i].previous_digest = now[i].keyword_digest;
+		got[i] = r == -ENOENT                                     ? STORE_GONE
+			 : now[i].modseq > c->unchanged_since             ? STORE_MODIFIED
+			 : !r && changed(c, now[i].flags) == now[i].flags ? STORE_UNCHANGED
+									  : STORE_CHANGED;
+		if (r == -ENOENT || r > 0)
 			r = 0;
-		else if (!r && got[i] == STORE_CHANGED)
-			r = store_txn_flags(txn, account, &now[i], changed(c, now[i].flags));
+		if (!r && got[i] == STORE_CHANGED)
+			r = txn_flags_put(txn, account, &now[i], changed(c, now[i].flags), &extras.keywords);
 	}
 	if (r) {
 		store_txn_free(&txn);
@@ -57,6 +86,7 @@ static int change_some(struct store *store, const struct store_account *account,
 	for (size_t i = 0; i < n; i++) {
 		if (got[i] == STORE_CHANGED) {
 			now[i].flags = became[n_became].flags;
+			now[i].keyword_digest = became[n_became].keyword_digest;
 			now[i].modseq = became[n_became++].modseq;
 		}
 		if (got[i] != STORE_GONE)
@@ -77,7 +107,14 @@ static pthread_mutex_t *lock_of(struct store *store, const struct store_account 
 int store_change_flags(struct store *store, const struct store_account *account, struct store_message *messages,
 		       size_t n, enum store_change how, uint32_t flags, uint64_t unchanged_since, uint8_t *outcomes)
 {
-	const struct change c = { how, flags, unchanged_since };
+	return store_change_keywords(store, account, messages, n, how, flags, NULL, unchanged_since, outcomes);
+}
+
+int store_change_keywords(struct store *store, const struct store_account *account, struct store_message *messages,
+			  size_t n, enum store_change how, uint32_t flags, const struct store_keyword_set *keywords,
+			  uint64_t unchanged_since, uint8_t *outcomes)
+{
+	const struct change c = { how, flags, keywords, unchanged_since };
 	pthread_mutex_t *lock = lock_of(store, account);
 	int r;
 

@@ -68,6 +68,15 @@ static int guard_copy(struct index *ix, MDB_txn *txn, const struct txn_record *r
 	return r == -ENOENT ? -EBADMSG : r; /* its record was damaged */
 }
 
+static int guard_unused(struct index *ix, MDB_txn *txn, const struct txn_record *row)
+{
+	const struct index_mailbox_key key = { row->record.account, row->record.object };
+	struct index_mailbox mailbox;
+	const int r = index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), &mailbox, sizeof(mailbox), NULL, NULL);
+
+	return r ? r : mailbox.uidnext != 1 ? -ENOTEMPTY : mailbox.lsn != row->expected ? -ESTALE : 0;
+}
+
 static bool same_word(const struct record_text *a, const char *b, size_t len)
 {
 	return a->len == len && !strncasecmp(a->at, b, len);
@@ -150,6 +159,9 @@ int guard(struct store *store, struct store_txn *t)
 			break;
 		case TXN_GUARD_KEYWORD:
 			r = guard_keyword(ix, txn, t, i);
+			break;
+		case TXN_GUARD_UNUSED:
+			r = guard_unused(ix, txn, &rows[i]);
 			break;
 		case TXN_GUARD_NAME:
 		case TXN_GUARD_GONE:

@@ -370,7 +370,8 @@ struct store_message index_message(const struct store_id *mailbox, uint64_t lsn,
 				       .date = row->date,
 				       .size = row->size,
 				       .uid = row->uid,
-				       .flags = row->flags };
+				       .flags = row->flags,
+				       .keyword_digest = row->keyword_digest };
 }
 
 int index_drop_orphans(struct index *ix, uint64_t *dropped)

@@ -75,7 +75,13 @@ struct index_entry {
 	uint64_t flags_segment; /* where that one is; 0 = it is the entry's own */
 	uint32_t uid, flags;
 	uint16_t return_path_len, delivered_to_len;
-	/* return path, 16-bit length, delivered to: as the record's payload ends */
+	uint32_t keyword_digest;
+	/* return path, 16-bit length, delivered to: as in the record; then, if either is there, an 8-bit length, UIDL, keywords */
+};
+
+/* What follows an entry's row, borrowed from the txn. */
+struct index_entry_texts {
+	struct record_text return_path, delivered_to, uidl, keywords;
 };
 
 struct index_body {
@@ -163,6 +169,12 @@ struct index_keyword_key {
 	uint32_t index;
 };
 
+/* Reads an entry's row with its texts. 0, -ENOENT or -EIO. */
+int index_entry_get(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, struct index_entry *row,
+		    struct index_entry_texts *texts);
+/* Writes them, and sets the row's lengths and digest. The texts may be borrowed from the txn. */
+int index_entry_put(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, struct index_entry *row,
+		    const struct index_entry_texts *texts);
 /* An entry's row as readers see it. */
 struct store_message index_message(const struct store_id *mailbox, uint64_t lsn, const struct index_entry *row);
 

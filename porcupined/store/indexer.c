@@ -98,6 +98,20 @@ int uid_next(struct store *store, const struct store_id *account, const struct s
 	return 0;
 }
 
+int uid_raise(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
+	      uint32_t uidnext)
+{
+	struct uid_row *row;
+	const int r = uid_find(store, account, mailbox, &row);
+
+	if (r)
+		return r;
+	if (uidnext > row->uidnext)
+		row->uidnext = uidnext;
+	row->last_lsn = lsn;
+	return 0;
+}
+
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox)
 {
 	struct uid_row *row = NULL;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/store/keywords.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -97,6 +98,28 @@ int store_message_find(struct store *store, const struct store_id *mailbox, uint
 	index_read_end(&store->index, &txn);
 	if (!r)
 		*out = index_message(mailbox, lsn, &row);
+	return r;
+}
+
+int store_message_extras(struct store *store, const struct store_id *mailbox, uint64_t lsn,
+			 struct store_message_extras *out)
+{
+	const struct index_entry_key key = index_entry_key(mailbox, lsn);
+	MDB_txn *txn = index_read(&store->index);
+	struct index_entry_texts texts;
+	struct index_entry row;
+	int r;
+
+	if (!txn)
+		return -EAGAIN;
+	r = index_entry_get(&store->index, txn, &key, &row, &texts);
+	if (!r) {
+		keywords_decode(&texts.keywords, &out->keywords);
+		memset(out->uidl, 0, sizeof(out->uidl));
+		if (texts.uidl.len)
+			memcpy(out->uidl, texts.uidl.at, texts.uidl.len);
+	}
+	index_read_end(&store->index, &txn);
 	return r;
 }
 
@@ -205,16 +228,14 @@ static int one_keyword(struct index *ix, MDB_txn *txn, const MDB_val *k, const M
 	memcpy(&key, k->mv_data, sizeof(key));
 	if (key.index >= STORE_KEYWORDS)
 		return -EIO;
+	memset(names[key.index], 0, STORE_KEYWORD_MAX);
 	memcpy(names[key.index], (const char *)v->mv_data + lsn, v->mv_size - lsn);
 	return 0;
 }
 
 int store_keywords(struct store *store, const struct store_id *account, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX])
 {
-	char got[STORE_KEYWORDS][STORE_KEYWORD_MAX] = { 0 };
-	int r = walk(store, INDEX_KEYWORD, account, one_keyword, got);
-
-	if (!r)
-		memcpy(names, got, sizeof(got));
-	return r;
+	for (size_t i = 0; i < STORE_KEYWORDS; i++)
+		names[i][0] = '\0';
+	return walk(store, INDEX_KEYWORD, account, one_keyword, names);
 }

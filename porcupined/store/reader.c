@@ -32,25 +32,21 @@ static int read_entry(struct store *store, const struct store_message *m, struct
 	struct index_entry_key key = index_entry_key(&m->mailbox, m->lsn);
 	struct index_entry row;
 	struct store_reader *reader;
-	const uint8_t *strings;
-	size_t len;
+	struct index_entry_texts texts;
 	MDB_txn *txn = index_read(&store->index);
 	int r;
 
 	if (!txn)
 		return -EAGAIN;
-	r = index_get(&store->index, txn, INDEX_ENTRY, &key, sizeof(key), &row, sizeof(row), &strings, &len);
-	if (!r && len != (size_t)row.return_path_len + 2 + row.delivered_to_len)
-		r = -EIO;
-	reader = r ? NULL : calloc(1, sizeof(*reader) + len);
+	r = index_entry_get(&store->index, txn, &key, &row, &texts);
+	reader = r ? NULL : calloc(1, sizeof(*reader) + row.return_path_len + row.delivered_to_len + 2);
 	if (!r && !reader)
 		r = -ENOMEM;
 	if (!r) {
 		reader->store = store;
 		reader->id = row.body;
-		memcpy(reader->strings, strings, row.return_path_len);
-		memcpy(reader->strings + row.return_path_len + 1, strings + row.return_path_len + 2,
-		       row.delivered_to_len);
+		memcpy(reader->strings, texts.return_path.at, row.return_path_len);
+		memcpy(reader->strings + row.return_path_len + 1, texts.delivered_to.at, row.delivered_to_len);
 		r = index_get(&store->index, txn, INDEX_BODY, &row.body, sizeof(row.body), &reader->body,
 			      sizeof(reader->body), NULL, NULL);
 		if (r == -ENOENT)

@@ -119,6 +119,28 @@ static int whole(const struct keel_cursor *c)
 	return keel_cursor_ok(c) && !keel_cursor_left(c) ? 0 : -EBADMSG;
 }
 
+static void extension_put(struct keel_buffer *b, enum record_extension tag, const struct record_text *value)
+{
+	if (!value->len)
+		return;
+	keel_buffer_le16(b, tag);
+	put_text(b, value->at, value->len);
+}
+
+/* Takes the field if it comes next and its length is 1 to max. Anything else stays, and whole() refuses it. */
+static struct record_text extension_get(struct keel_cursor *c, enum record_extension tag, size_t max)
+{
+	struct keel_cursor ahead = *c;
+	struct record_text value = { 0 };
+
+	if (keel_cursor_left(c) && keel_cursor_le16(&ahead) == tag)
+		value = get_text(&ahead);
+	if (!keel_cursor_ok(&ahead) || !value.len || value.len > max)
+		return (struct record_text){ 0 };
+	*c = ahead;
+	return value;
+}
+
 int record_put_entry(struct keel_buffer *b, const struct record_entry *e)
 {
 	keel_buffer_le32(b, e->uid);
@@ -130,6 +152,8 @@ int record_put_entry(struct keel_buffer *b, const struct record_entry *e)
 	keel_buffer_append(b, e->body.octet, 16);
 	put_text(b, e->return_path.at, e->return_path.len);
 	put_text(b, e->delivered_to.at, e->delivered_to.len);
+	extension_put(b, RECORD_EXTENSION_KEYWORDS, &e->keywords);
+	extension_put(b, RECORD_EXTENSION_UIDL, &e->uidl);
 	return b->failed;
 }
 
@@ -148,6 +172,8 @@ int record_get_entry(const void *payload, size_t n, struct record_entry *e)
 	keel_cursor_copy(&c, got.body.octet, 16);
 	got.return_path = get_text(&c);
 	got.delivered_to = get_text(&c);
+	got.keywords = extension_get(&c, RECORD_EXTENSION_KEYWORDS, sizeof(struct store_keyword_set));
+	got.uidl = extension_get(&c, RECORD_EXTENSION_UIDL, STORE_UIDL_MAX - 1);
 	if (whole(&c))
 		return -EBADMSG;
 	*e = got;
@@ -184,6 +210,7 @@ int record_put_flags(struct keel_buffer *b, const struct record_flags *f)
 	keel_buffer_append(b, f->mailbox.octet, 16);
 	keel_buffer_le32(b, f->flags);
 	keel_buffer_le32(b, f->uid);
+	extension_put(b, RECORD_EXTENSION_KEYWORDS, &f->keywords);
 	return b->failed;
 }
 
@@ -198,6 +225,7 @@ int record_get_flags(const void *payload, size_t n, struct record_flags *f)
 	keel_cursor_copy(&c, got.mailbox.octet, 16);
 	got.flags = keel_cursor_le32(&c);
 	got.uid = keel_cursor_le32(&c);
+	got.keywords = extension_get(&c, RECORD_EXTENSION_KEYWORDS, sizeof(struct store_keyword_set));
 	if (whole(&c))
 		return -EBADMSG;
 	*f = got;

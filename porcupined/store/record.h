@@ -90,6 +90,12 @@ struct record_text {
 	uint16_t len;
 };
 
+/* Optional fields at the end of an entry or of flags, by rising tag: a 16-bit tag, then a text that is not empty. */
+enum record_extension {
+	RECORD_EXTENSION_KEYWORDS = 1, /* see keywords.h */
+	RECORD_EXTENSION_UIDL = 2,     /* entries only */
+};
+
 /* uid, flags and modseq stand first: the commit thread sets them in place. */
 #define RECORD_ENTRY_UID 0
 #define RECORD_ENTRY_MODSEQ 8
@@ -99,6 +105,7 @@ struct record_entry {
 	uint64_t modseq, date, size;
 	struct store_id mailbox, body;
 	struct record_text return_path, delivered_to;
+	struct record_text keywords, uidl;
 };
 
 /* FLAGS begin with the same three: the commit thread sets modseq in place. */
@@ -110,11 +117,12 @@ struct record_expunge {
 	struct store_id mailbox;
 };
 
-#define RECORD_FLAGS_LENGTH 40u
+#define RECORD_FLAGS_LENGTH 40u /* without keywords */
 struct record_flags {
 	uint64_t modseq, target;
 	struct store_id mailbox;
 	uint32_t flags, uid;
+	struct record_text keywords;
 };
 
 struct record_account {

@@ -41,6 +41,7 @@ enum txn_guard {
 	TXN_GUARD_GONE,  /* a mailbox that is there and will not be */
 	TXN_GUARD_COPY,  /* the entry `expected` of mailbox `source` is there, and the mailbox that its copy goes to */
 	TXN_GUARD_KEYWORD, /* the place and the name are free */
+	TXN_GUARD_UNUSED,  /* a mailbox has assigned no UID, and is as the record `expected` left it */
 	/* Without a barrier, so that it shares a batch: */
 	TXN_GUARD_PLACE, /* an entry: its mailbox is there */
 };
@@ -66,6 +67,7 @@ struct store_txn {
 	bool placed;                /* one has TXN_GUARD_PLACE */
 	bool removes;               /* a mailbox or an account: what follows in the log must know */
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
+	bool extended;              /* needs FEATURE_EXTENSIONS */
 	uint64_t expunged;          /* greatest LSN of an entry that it expunges */
 	struct store_message *report;
 	size_t report_room;
@@ -182,7 +184,8 @@ struct store {
 #define FEATURE_MAILBOXES \
 	1u /* record types from MAILBOX_REMOVED on; mailboxes besides INBOX; entries that share a body within an account */
 
-#define FEATURES_KNOWN FEATURE_MAILBOXES
+#define FEATURE_EXTENSIONS 2u /* enum record_extension; keywords from STORE_FLAG_KEYWORDS on */
+#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -214,6 +217,9 @@ int guard_places(struct store *store, const struct store_txn *t);
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t);
 /* txn.c: fills in what store_txn_report() was asked for. */
 void txn_report(const struct store_txn *t);
+/* txn.c: store_txn_flags() with a keyword set, which may be NULL. */
+int txn_flags_put(struct store_txn *t, const struct store_account *account, const struct store_message *message,
+		  uint32_t flags, const struct store_keyword_set *keywords);
 /* txn.c: puts a mailbox's record with the name and UIDVALIDITY given, INBOX included, without any guard. */
 int txn_mailbox_put(struct store_txn *t, const struct store_account *account, const struct store_mailbox *mailbox);
 /* renew.c: gives every mailbox a new UIDVALIDITY and clears the manifest's request. No other writer may be active. */
@@ -229,6 +235,9 @@ void indexer_promise(struct store *store, const struct store_txn *first, uint64_
 void indexer_push(struct store *store, struct store_txn *first, struct store_txn **end, size_t n, uint64_t lsn);
 int uid_next(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
 	     bool take, uint32_t *uid, uint64_t *modseq);
+/* Makes the mailbox' next UID at least uidnext, as of the record lsn. 0, or -ENOENT: no such mailbox. */
+int uid_raise(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
+	      uint32_t uidnext);
 /* 0, or -ENOENT: no such mailbox, or one that uid_gone() was told of. */
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox);
 /* The mailbox is removed by a durable record that the index may not have yet. */

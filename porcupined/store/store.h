@@ -83,12 +83,12 @@ int store_txn_deliver(struct store_txn *txn, struct store_body **body, const str
 		      size_t n);
 /* Removes a message from its mailbox. */
 int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message);
-/* A new entry in mailbox that refers to the same body, with date and strings of the message. -ENOENT, here or from the commit: the message
+/* A new entry in mailbox that refers to the same body, with date, strings and keyword set of the message. -ENOENT, here or from the commit: the message
  * or the mailbox is gone; so a copy never refers to a body that is not there. A move is this and then store_txn_expunge(): -EINVAL if they
  * come the other way round. [blocks] if the index does not have the message yet. */
 int store_txn_copy(struct store_txn *txn, const struct store_account *account, const struct store_message *message,
 		   const struct store_id *mailbox, uint32_t flags);
-/* Absolute, whatever they are by then: use store_change_flags(). */
+/* Absolute, whatever they are by then, and with an empty keyword set: use store_change_flags(). */
 int store_txn_flags(struct store_txn *txn, const struct store_account *account, const struct store_message *message,
 		    uint32_t flags);
 /* Where to write, once durable and before done() runs, what each entry, copy and change of flags of the transaction became, in order;
@@ -99,6 +99,10 @@ void store_txn_report(struct store_txn *txn, struct store_message *out, size_t n
  * of that name, -ENOENT if it or the account is gone. Names are compared as they are after all of the transaction, so that a tree
  * of them can be renamed at once; all of one account. -EMLINK if it would make more than STORE_MAILBOXES. INBOX: -EINVAL. */
 int store_txn_mailbox(struct store_txn *txn, const struct store_account *account, struct store_mailbox *mailbox);
+/* Gives a mailbox, also INBOX, the UIDVALIDITY and UIDNEXT that it had on another server. The commit fails with -ENOTEMPTY if
+ * the mailbox has assigned a UID, -ESTALE if it was renamed meanwhile, -ENOENT if it is gone. [blocks] */
+int store_txn_mailbox_import(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			     uint32_t uidvalidity, uint32_t uidnext);
 /* With its mail. INBOX: -EINVAL. The commit fails with -ENOENT if it was removed before. */
 int store_txn_mailbox_remove(struct store_txn *txn, const struct store_account *account,
 			     const struct store_id *mailbox);
@@ -133,6 +137,9 @@ int store_mailbox_list(struct store *store, const struct store_id *mailbox, stru
 
 /* One message as the rows have it now, without a barrier. -ENOENT: it is gone, or not there yet. */
 int store_message_find(struct store *store, const struct store_id *mailbox, uint64_t lsn, struct store_message *out);
+/* The same for the parts of it that struct store_message leaves out. */
+int store_message_extras(struct store *store, const struct store_id *mailbox, uint64_t lsn,
+			 struct store_message_extras *out);
 
 /* After a barrier. -ENOENT. [blocks] */
 int store_mailbox_status(struct store *store, const struct store_id *account, const struct store_id *mailbox,
@@ -163,6 +170,11 @@ void store_reader_free(struct store_reader **reader);
  * unchanged_since: UINT64_MAX = any. After a failure some may have changed: those that messages[] says. [blocks] */
 int store_change_flags(struct store *store, const struct store_account *account, struct store_message *messages,
 		       size_t n, enum store_change how, uint32_t flags, uint64_t unchanged_since, uint8_t *outcomes);
+
+/* The same, and how also applies keywords to each message's keyword set. NULL, as in store_change_flags(), is the empty set. */
+int store_change_keywords(struct store *store, const struct store_account *account, struct store_message *messages,
+			  size_t n, enum store_change how, uint32_t flags, const struct store_keyword_set *keywords,
+			  uint64_t unchanged_since, uint8_t *outcomes);
 
 /* Removes those of n messages of one account that have all of flags, whatever messages[] says, durably; no change of flags comes between the
  * look and the removal. [blocks] */

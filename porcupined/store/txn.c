@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Building transactions: records in memory, without LSNs; the commit thread fills those in. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
 
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/keywords.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -131,6 +133,16 @@ static struct record_text text_of(const char *text)
 	return (struct record_text){ text, n > UINT16_MAX ? UINT16_MAX : (uint16_t)n };
 }
 
+/* RFC 1939 7: 1 to 70 characters from 0x21 to 0x7E. */
+static bool uidl_is_valid(const char *uidl)
+{
+	size_t n = 0;
+
+	while ((uint8_t)uidl[n] > 0x20 && (uint8_t)uidl[n] < 0x7f)
+		n++;
+	return n && n < STORE_UIDL_MAX && !uidl[n];
+}
+
 int store_txn_deliver(struct store_txn *t, struct store_body **body, const struct store_delivery *deliveries, size_t n)
 {
 	struct store_body *b = keel_take(*body);
@@ -155,15 +167,22 @@ int store_txn_deliver(struct store_txn *t, struct store_body **body, const struc
 	t->space += record_space(row.record.length);
 	for (size_t i = 0; i < n; i++) {
 		const struct store_delivery *d = &deliveries[i];
-		struct record_entry e = { .flags = d->flags,
+		struct record_entry e = { .uid = d->uid,
+					  .flags = d->flags,
 					  .date = d->date ? d->date : (uint64_t)time(NULL),
 					  .size = d->size,
 					  .mailbox = d->mailbox ? *d->mailbox : d->account,
 					  .body = row.record.object,
 					  .return_path = text_of(d->return_path),
-					  .delivered_to = text_of(d->delivered_to) };
-		size_t at = begin(t);
+					  .delivered_to = text_of(d->delivered_to),
+					  .keywords = keywords_encode(d->keywords),
+					  .uidl = text_of(d->uidl ? d->uidl : "") };
+		size_t at;
 
+		if (d->uid > STORE_IMPORTED_MAX || (d->uidl && !uidl_is_valid(d->uidl)))
+			return -EINVAL;
+		t->extended |= e.keywords.len || e.uidl.len;
+		at = begin(t);
 		record_put_entry(&t->small, &e);
 		error = end(t, at, RECORD_ENTRY, d->bucket, &d->account, NULL);
 		if (error)
@@ -215,24 +234,21 @@ static int put_copy(struct store_txn *t, const struct store_message *message, co
 	struct index *ix = &t->store->index;
 	MDB_txn *txn = index_read(ix);
 	struct index_entry row;
-	const uint8_t *strings;
-	size_t n;
+	struct index_entry_texts texts;
 	int r;
 
 	if (!txn)
 		return -EAGAIN;
-	r = index_get(ix, txn, INDEX_ENTRY, &key, sizeof(key), &row, sizeof(row), &strings, &n);
-	if (!r && n != (size_t)row.return_path_len + 2 + row.delivered_to_len)
-		r = -EIO;
+	r = index_entry_get(ix, txn, &key, &row, &texts);
 	if (!r) {
 		const struct record_entry e = { .flags = flags,
 						.date = row.date,
 						.size = row.size,
 						.mailbox = *mailbox,
 						.body = row.body,
-						.return_path = { (const char *)strings, row.return_path_len },
-						.delivered_to = { (const char *)strings + row.return_path_len + 2,
-								  row.delivered_to_len } };
+						.return_path = texts.return_path,
+						.delivered_to = texts.delivered_to,
+						.keywords = texts.keywords };
 
 		*size = row.size;
 		r = record_put_entry(&t->small, &e);
@@ -277,11 +293,20 @@ int store_txn_copy(struct store_txn *t, const struct store_account *account, con
 int store_txn_flags(struct store_txn *t, const struct store_account *account, const struct store_message *message,
 		    uint32_t flags)
 {
-	const struct record_flags f = {
-		.target = message->lsn, .mailbox = message->mailbox, .flags = flags, .uid = message->uid
-	};
+	return txn_flags_put(t, account, message, flags, NULL);
+}
+
+int txn_flags_put(struct store_txn *t, const struct store_account *account, const struct store_message *message,
+		  uint32_t flags, const struct store_keyword_set *keywords)
+{
+	const struct record_flags f = { .target = message->lsn,
+					.mailbox = message->mailbox,
+					.flags = flags,
+					.uid = message->uid,
+					.keywords = keywords_encode(keywords) };
 	size_t at = begin(t);
 
+	t->extended |= f.keywords.len != 0;
 	record_put_flags(&t->small, &f);
 	return end(t, at, RECORD_FLAGS, account->bucket, &account->id, &message->id);
 }
@@ -313,14 +338,16 @@ void txn_report(const struct store_txn *t)
 						       .date = e.date,
 						       .size = e.size,
 						       .uid = e.uid,
-						       .flags = e.flags };
+						       .flags = e.flags,
+						       .keyword_digest = keywords_digest(&e.keywords) };
 		else if (r->type == RECORD_FLAGS && !record_get_flags(payload, r->length, &f))
 			*out = (struct store_message){ .mailbox = f.mailbox,
 						       .id = r->object,
 						       .lsn = f.target,
 						       .modseq = f.modseq,
 						       .uid = f.uid,
-						       .flags = f.flags };
+						       .flags = f.flags,
+						       .keyword_digest = keywords_digest(&f.keywords) };
 		else
 			continue;
 		out++;
@@ -442,6 +469,51 @@ int txn_mailbox_put(struct store_txn *t, const struct store_account *account, co
 	return end(t, at, RECORD_MAILBOX, account->bucket, &account->id, &mailbox->id);
 }
 
+/* The mailbox' name, and the LSN of the record that gave it. */
+static int mailbox_name_read(struct store *store, const struct index_mailbox_key *key, char name[STORE_NAME_MAX],
+			     uint64_t *lsn)
+{
+	struct index *ix = &store->index;
+	struct index_mailbox row;
+	const uint8_t *text;
+	size_t len;
+	int r = store_barrier(store);
+	MDB_txn *txn = r ? NULL : index_read(ix);
+
+	if (!txn)
+		return r ? r : -EAGAIN;
+	r = index_get(ix, txn, INDEX_MAILBOX, key, sizeof(*key), &row, sizeof(row), NULL, NULL);
+	if (!r)
+		r = index_get(ix, txn, INDEX_NAME, key, sizeof(*key), NULL, 0, &text, &len);
+	if (!r) {
+		snprintf(name, STORE_NAME_MAX, "%.*s", (int)len, text);
+		*lsn = row.lsn;
+	}
+	index_read_end(ix, &txn);
+	return r;
+}
+
+int store_txn_mailbox_import(struct store_txn *t, const struct store_account *account, const struct store_id *mailbox,
+			     uint32_t uidvalidity, uint32_t uidnext)
+{
+	struct store_mailbox imported = { .id = *mailbox, .uidvalidity = uidvalidity };
+	uint64_t lsn = 0;
+	size_t at;
+	int r;
+
+	if (!uidvalidity || uidvalidity > STORE_IMPORTED_MAX || !uidnext || uidnext > STORE_IMPORTED_MAX)
+		return -EINVAL;
+	r = mailbox_name_read(t->store, &(struct index_mailbox_key){ account->id, *mailbox }, imported.name, &lsn);
+	if (!r)
+		r = txn_mailbox_put(t, account, &imported);
+	if (r)
+		return r;
+	take_for_granted(t, TXN_GUARD_UNUSED, lsn);
+	at = begin(t);
+	record_put_counter(&t->small, &(struct record_counter){ .uidvalidity = uidvalidity, .uidnext = uidnext });
+	return end(t, at, RECORD_COUNTER, account->bucket, &account->id, mailbox);
+}
+
 int store_txn_mailbox_remove(struct store_txn *t, const struct store_account *account, const struct store_id *mailbox)
 {
 	size_t at;
@@ -475,6 +547,7 @@ int store_txn_keyword(struct store_txn *t, const struct store_account *account, 
 
 	if (index >= STORE_KEYWORDS)
 		return -EINVAL;
+	t->extended |= index >= STORE_FLAG_KEYWORDS;
 	at = begin(t);
 	record_put_keyword(&t->small, &k);
 	r = end(t, at, RECORD_KEYWORD, account->bucket, &account->id, NULL);

@@ -11,15 +11,18 @@ struct store_id {
 };
 
 #define STORE_BUCKETS 4096
-#define STORE_ADDRESS_MAX 320 /* 64 @ 255, and the NUL */
-#define STORE_HASH_MAX 256    /* a crypt(3) string and its NUL */
-#define STORE_TARGETS_MAX 256 /* accounts behind one address */
-#define STORE_NAME_MAX 1024   /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
-#define STORE_MAILBOXES 4096  /* of an account: the commit thread sorts them all for each new one */
-#define STORE_KEYWORDS 26     /* of an account: bits 5..30 of a message's flags */
-#define STORE_KEYWORD_MAX 64  /* a keyword and its NUL */
+#define STORE_ADDRESS_MAX 320          /* 64 @ 255, and the NUL */
+#define STORE_HASH_MAX 256             /* a crypt(3) string and its NUL */
+#define STORE_TARGETS_MAX 256          /* accounts behind one address */
+#define STORE_NAME_MAX 1024            /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
+#define STORE_MAILBOXES 4096           /* of an account: the commit thread sorts them all for each new one */
+#define STORE_KEYWORDS 1024            /* of an account */
+#define STORE_FLAG_KEYWORDS 26         /* the first of them: bits 5..30 of a message's flags */
+#define STORE_UIDL_MAX 71              /* a POP3 unique-id (RFC 1939 7) and its NUL */
+#define STORE_IMPORTED_MAX 0xefffffffu /* of a UID or UIDVALIDITY: there must be room above it */
+#define STORE_KEYWORD_MAX 64           /* a keyword and its NUL */
 
-/* Of a message, with the account's keywords above them: keyword i is bit STORE_KEYWORD_SHIFT + i. */
+/* Of a message, with the account's first keywords above them: keyword i is bit STORE_KEYWORD_SHIFT + i. */
 enum store_flag {
 	STORE_SEEN = 1 << 0,
 	STORE_ANSWERED = 1 << 1,
@@ -29,6 +32,11 @@ enum store_flag {
 };
 #define STORE_KEYWORD_SHIFT 5
 #define STORE_NOTE (1u << 31) /* the node's own: store_change_flags() leaves it as it is */
+
+/* A message's keywords from STORE_FLAG_KEYWORDS on: keyword i is bit i % 8 of bits[i / 8]. The lower bits are zero. */
+struct store_keyword_set {
+	uint8_t bits[STORE_KEYWORDS / 8];
+};
 
 enum store_account_flag {
 	STORE_ACCOUNT_DISABLED = 1 << 0, /* no login; mail is still taken */
@@ -61,6 +69,10 @@ struct store_delivery {
 	const char *delivered_to; /* the recipient as accepted */
 	/* NULL = INBOX. The commit fails with -ENOENT if another one is gone: nothing is stored then, for nobody. */
 	const struct store_id *mailbox;
+	const struct store_keyword_set *keywords; /* NULL = none */
+	/* Identifiers that imported mail had on another server. */
+	uint32_t uid;     /* kept unless the mailbox has passed it; 0 = none */
+	const char *uidl; /* NULL = none */
 };
 
 struct store_message {
@@ -73,6 +85,15 @@ struct store_message {
 	uint64_t size; /* see store_delivery */
 	uint32_t uid;  /* 0 = pending */
 	uint32_t flags;
+	/* Checksum of the message's store_keyword_set, 0 if that is empty. Lists stay small; see store_message_extras(). */
+	uint32_t keyword_digest;
+	uint32_t previous_digest; /* set only by a change of flags: keyword_digest before it */
+};
+
+/* The parts of an entry that most messages do not have. */
+struct store_message_extras {
+	struct store_keyword_set keywords;
+	char uidl[STORE_UIDL_MAX]; /* imported; "" = none */
 };
 
 struct store_mailbox {

@@ -48,9 +48,58 @@ static int put_message(const struct transfer *t, const struct store_message *m, 
 	return r ? r : keel_files_set_time(t->files, name, (int64_t)m->date);
 }
 
+/* The keyword that each letter stands for in one folder. */
+struct letters {
+	unsigned keyword[TRANSFER_LETTERS];
+	uint32_t used; /* by a message of the folder */
+	struct store_keyword_set left_out;
+};
+
+static void letters_init(struct letters *letters, const struct store_message *list, size_t n)
+{
+	*letters = (struct letters){ 0 };
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		letters->keyword[i] = i;
+	for (size_t i = 0; i < n; i++)
+		letters->used |= (list[i].flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
+}
+
+/* Returns the bit of the keyword's letter. A keyword outside the flags takes one that the folder does not use, if any. */
+static uint32_t letters_assign(struct letters *letters, unsigned keyword)
+{
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		if (letters->keyword[i] == keyword)
+			return 1u << i;
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++) {
+		if (letters->used >> i & 1)
+			continue;
+		letters->keyword[i] = keyword;
+		letters->used |= 1u << i;
+		return 1u << i;
+	}
+	letters->left_out.bits[keyword / 8] |= 1u << keyword % 8;
+	return 0;
+}
+
+/* Sets *out to a bit for each letter of the message. -ENODATA: it is gone. */
+static int letters_of(const struct transfer *t, struct letters *letters, const struct store_message *m, uint32_t *out)
+{
+	struct store_message_extras extras;
+	int r;
+
+	*out = (m->flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
+	if (!m->keyword_digest)
+		return 0;
+	r = store_message_extras(t->store, &m->mailbox, m->lsn, &extras);
+	for (unsigned i = STORE_FLAG_KEYWORDS; !r && i < STORE_KEYWORDS; i++)
+		if (extras.keywords.bits[i / 8] >> i % 8 & 1)
+			*out |= letters_assign(letters, i);
+	return r == -ENOENT ? -ENODATA : r;
+}
+
 /* number: who reads a Maildir sorts by the two numbers that its names begin with, so the order stays. */
-static int export_file(const struct transfer *t, const struct store_message *m, const char *dir, uint64_t now,
-		       size_t number)
+static int export_file(const struct transfer *t, const struct store_message *m, const char *dir, uint32_t letters,
+		       uint64_t now, size_t number)
 {
 	char tmp[160], cur[192], path[PATH_MAX + 1];
 	int r, n = snprintf(tmp, sizeof(tmp), "tmp/%" PRIu64 ".M%08zuQ", now, number);
@@ -62,8 +111,8 @@ static int export_file(const struct transfer *t, const struct store_message *m, 
 	for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)
 		if (m->flags & transfer_flags[i].flag)
 			cur[n++] = transfer_flags[i].letter;
-	for (unsigned i = 0; i < STORE_KEYWORDS; i++)
-		if (m->flags >> (STORE_KEYWORD_SHIFT + i) & 1)
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		if (letters >> i & 1)
 			cur[n++] = (char)('a' + i);
 	cur[n] = '\0';
 	transfer_join(dir, tmp, path);
@@ -85,16 +134,19 @@ static int make_maildir(const struct transfer *t, const char *dir)
 	return r;
 }
 
-/* Letter a is the account's keyword 0, and so on, in every folder. */
-static int put_keywords(const struct transfer *t, const char *dir)
+static int put_keywords(struct transfer *t, const char *dir, const char *mailbox, const struct letters *letters)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
 	const int r = store_keywords(t->store, &t->account->id, names);
 
+	for (unsigned i = 0; !r && i < TRANSFER_LETTERS; i++)
+		if (*names[letters->keyword[i]])
+			keel_buffer_printf(&text, "%u %s\n", i, names[letters->keyword[i]]);
 	for (unsigned i = 0; !r && i < STORE_KEYWORDS; i++)
-		if (*names[i])
-			keel_buffer_printf(&text, "%u %s\n", i, names[i]);
+		if (letters->left_out.bits[i / 8] >> i % 8 & 1)
+			transfer_complain(t, -ENOSPC, "keyword %s of %s was left out: a Maildir folder has 26",
+					  names[i], mailbox);
 	return r || !text.len ? r : put_file(t, dir, TRANSFER_KEYWORDS, &text);
 }
 
@@ -164,15 +216,18 @@ static int is_another(const struct store_mailbox *box, void *arg)
 static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, const char *dir)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
+	struct letters letters;
 	uint64_t missing = box->usage.messages;
 	size_t n = 0;
 	int r = store_mailbox_list(o->t->store, &box->id, &list, &n);
 
-	/* After the list: a keyword has its name before a message has the keyword. */
-	if (!r)
-		r = put_keywords(o->t, dir);
+	letters_init(&letters, list, n);
 	for (size_t i = 0; !r && i < n; i++) {
-		r = export_file(o->t, &list[i], dir, o->now, i);
+		uint32_t mine;
+
+		r = letters_of(o->t, &letters, &list[i], &mine);
+		if (!r)
+			r = export_file(o->t, &list[i], dir, mine, o->now, i);
 		missing -= r != -ENODATA && list[i].uid < box->uidnext;
 		r = export_counted(o->t, r, box->name, &list[i]);
 		o->done++;
@@ -181,6 +236,9 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, c
 		if (!r)
 			r = transfer_progress(o->t, o->done, o->total);
 	}
+	/* After the messages: a keyword has its name before a message has the keyword. */
+	if (!r)
+		r = put_keywords(o->t, dir, box->name, &letters);
 	/* They may have gone to a mailbox that was written before, or is new. */
 	if (!r && missing && !o->t->how->mailbox &&
 	    store_each_mailbox(o->t->store, &o->t->account->id, is_another, (void *)box))

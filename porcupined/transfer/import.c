@@ -108,13 +108,14 @@ int import_begin(struct importing *im)
 	return store_body_new(im->t->store, &im->body);
 }
 
-int import_end(struct importing *im, int64_t date, uint32_t flags)
+int import_end(struct importing *im, int64_t date, const struct import_marks *marks)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
 	struct store_delivery d = { .account = im->t->account->id,
 				    .bucket = im->t->account->bucket,
 				    .date = date > 0 ? (uint64_t)date : 1, /* 0 would be now */
-				    .flags = flags,
+				    .flags = marks ? marks->flags : 0,
+				    .keywords = marks ? &marks->keywords : NULL,
 				    .return_path = im->return_path,
 				    .delivered_to = im->delivered_to,
 				    .mailbox = &im->mailbox };
@@ -289,7 +290,7 @@ static bool is_separator(struct mbox *m, int64_t *date)
 
 static int next_message(struct mbox *m, int64_t date)
 {
-	int r = tell(m, import_end(&m->im, m->date, 0));
+	int r = tell(m, import_end(&m->im, m->date, NULL));
 
 	m->date = date;
 	m->pending = m->empty = false;
@@ -345,7 +346,7 @@ static int import_mbox(struct transfer *t)
 			r = -EIO;
 	}
 	if (!r)
-		r = tell(&m, import_end(&m.im, m.date, 0));
+		r = tell(&m, import_end(&m.im, m.date, NULL));
 	store_body_free(&m.im.body);
 	fclose(m.from);
 	return r;

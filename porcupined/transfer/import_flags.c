@@ -20,7 +20,7 @@
 /* A keyword that a message had, and what became of it. */
 struct known {
 	char name[IMPORT_KEYWORD];
-	uint32_t flag; /* 0: it cannot be kept */
+	unsigned index; /* STORE_KEYWORDS: it cannot be kept */
 };
 
 /* What Courier says of a message. */
@@ -39,8 +39,8 @@ static bool is_keyword(const char *name)
 	return *name && strlen(name) < STORE_KEYWORD_MAX;
 }
 
-/* The account's flag for a keyword, which it gets if it has none of that name. -ENOSPC: there is no place left. */
-static int account_flag(const struct transfer *t, const char *name, uint32_t *out)
+/* The account's index of a keyword, which it gets if it has none of that name. -ENOSPC: there is no place left. */
+static int account_flag(const struct transfer *t, const char *name, unsigned *out)
 {
 	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
 	unsigned i;
@@ -60,7 +60,7 @@ static int account_flag(const struct transfer *t, const char *name, uint32_t *ou
 			i = *names[empty] ? i : empty;
 		if (i == STORE_KEYWORDS)
 			return -ENOSPC;
-		*out = 1u << (STORE_KEYWORD_SHIFT + i);
+		*out = i;
 		if (*names[i])
 			return 0;
 		r = store_txn_new(t->store, &txn);
@@ -75,25 +75,35 @@ static int account_flag(const struct transfer *t, const char *name, uint32_t *ou
 	return r == -ENOENT ? -EIDRM : r;
 }
 
+static void marks_add(struct import_marks *marks, unsigned keyword)
+{
+	if (keyword < STORE_FLAG_KEYWORDS)
+		marks->flags |= 1u << (STORE_KEYWORD_SHIFT + keyword);
+	else if (keyword < STORE_KEYWORDS)
+		marks->keywords.bits[keyword / 8] |= 1u << keyword % 8;
+}
+
 /* A keyword that cannot be kept is told once; its messages come without it. */
-static int add_keyword(struct transfer *t, struct import_flags *f, const char *name, uint32_t *flags)
+static int add_keyword(struct transfer *t, struct import_flags *f, const char *name, struct import_marks *flags)
 {
 	const struct known *known = (const struct known *)(const void *)f->known.data;
-	struct known made = { .flag = 0 };
+	struct known made = { .index = 0 };
 	int r;
 
 	for (size_t i = 0; i < f->known.len / sizeof(*known); i++)
 		if (!strcmp(known[i].name, name)) {
-			*flags |= known[i].flag;
+			marks_add(flags, known[i].index);
 			return 0;
 		}
-	r = is_keyword(name) ? account_flag(t, name, &made.flag) : -EINVAL;
+	r = is_keyword(name) ? account_flag(t, name, &made.index) : -EINVAL;
 	if (r && r != -ENOSPC && r != -EINVAL)
 		return r;
 	if (r)
 		transfer_complain(t, r, "%s: the keyword %s %s", t->how->path, *name ? name : "without a name",
-				  r == -ENOSPC ? "has no place: an account has 26" : "is none that IMAP knows");
-	*flags |= made.flag;
+				  r == -ENOSPC ? "has no place: an account has 1024" : "is none that IMAP knows");
+	if (r)
+		made.index = STORE_KEYWORDS;
+	marks_add(flags, made.index);
 	strcpy(made.name, name);
 	return keel_buffer_append(&f->known, &made, sizeof(made));
 }
@@ -107,7 +117,7 @@ static int read_dovecot(const struct transfer *t, struct import_flags *f, const 
 	if (!from)
 		return -errno;
 	while (fscanf(from, "%u %255[^\r\n]", &index, name) == 2)
-		if (index < STORE_KEYWORDS)
+		if (index < TRANSFER_LETTERS)
 			strcpy(f->letters[index], name);
 	fclose(from);
 	return 0;
@@ -239,7 +249,7 @@ static const struct labelled *find(const struct import_flags *f, const char *fil
 	return from && !strncmp(rows[from - 1].file, file, n) && !rows[from - 1].file[n] ? &rows[from - 1] : NULL;
 }
 
-static int add_labels(struct transfer *t, struct import_flags *f, const char *keywords, uint32_t *flags)
+static int add_labels(struct transfer *t, struct import_flags *f, const char *keywords, struct import_marks *flags)
 {
 	int r = 0;
 
@@ -290,12 +300,12 @@ void import_flags_free(struct import_flags *f)
 	keel_buffer_free(&f->known);
 }
 
-int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, uint32_t *out)
+int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, struct import_marks *out)
 {
 	const size_t base = strcspn(file, ":");
 	const struct labelled *labelled = find(f, file, base);
 	const char *info = file + base;
-	uint32_t flags = 0;
+	struct import_marks flags = { 0 };
 	int r = labelled ? add_labels(t, f, labelled->keywords, &flags) : 0;
 
 	info += strncmp(info, TRANSFER_INFO, strlen(TRANSFER_INFO)) ? strlen(info) : strlen(TRANSFER_INFO);
@@ -304,7 +314,7 @@ int import_flags_of(struct transfer *t, struct import_flags *f, const char *file
 			r = add_keyword(t, f, f->letters[*info - 'a'], &flags);
 		for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)
 			if (*info == transfer_flags[i].letter)
-				flags |= transfer_flags[i].flag;
+				flags.flags |= transfer_flags[i].flag;
 	}
 	if (!r)
 		*out = flags;

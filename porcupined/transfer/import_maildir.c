@@ -46,7 +46,7 @@ static bool is_compressed(const char *data, size_t n)
 }
 
 /* 0 or -errno of the store. *left_out: -errno of what is wrong with the file. */
-static int import_file(struct importing *im, int fd, uint32_t flags, int *left_out)
+static int import_file(struct importing *im, int fd, const struct import_marks *flags, int *left_out)
 {
 	char buffer[65536];
 	bool first = true;
@@ -79,7 +79,7 @@ static int import_mail(struct incoming *in, const struct folder *f, const char *
 {
 	struct transfer *t = in->im.t;
 	KEEL_AUTO_CLOSE int fd = keel_files_open(t->files, TRANSFER_JOIN(f->name, path));
-	uint32_t flags;
+	struct import_marks flags;
 	int r, left_out = 0;
 
 	if (fd == -EPIPE) /* the client is gone */
@@ -91,7 +91,7 @@ static int import_mail(struct incoming *in, const struct folder *f, const char *
 	}
 	r = import_flags_of(t, &in->flags, path + strlen("cur/"), &flags);
 	if (!r)
-		r = import_file(&in->im, fd, flags, &left_out);
+		r = import_file(&in->im, fd, &flags, &left_out);
 	store_body_free(&in->im.body);
 	if (left_out)
 		leave_out(t, left_out, f, path);

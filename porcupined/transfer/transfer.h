@@ -31,6 +31,7 @@ int store_import(struct store *store, const struct store_account *account, const
 		 struct keel_buffer *error, uint64_t *messages);
 
 #define TRANSFER_INFO ":2," /* between the name of a message's file and its flags */
+#define TRANSFER_LETTERS 26 /* a to z: the keywords of one folder */
 #define TRANSFER_KEYWORDS "dovecot-keywords"
 #define TRANSFER_SUBSCRIPTIONS "subscriptions"
 #define TRANSFER_FOLDER "maildirfolder" /* an empty file that tells a folder from a Maildir */
@@ -90,8 +91,13 @@ struct importing {
 int import_begin(struct importing *im);
 /* -EFBIG: the message is too large, the others may not be. */
 int import_octets(struct importing *im, const char *data, size_t n);
-/* date: Unix seconds. */
-int import_end(struct importing *im, int64_t date, uint32_t flags);
+/* All flags and keywords of a message. */
+struct import_marks {
+	uint32_t flags;
+	struct store_keyword_set keywords;
+};
+/* date: Unix seconds. marks: NULL = none. */
+int import_end(struct importing *im, int64_t date, const struct import_marks *marks);
 /* The mailbox of that name; it is made if it is not there. [blocks] */
 int import_mailbox(const struct transfer *t, const char *name, struct store_id *out);
 /* Opens a regular file of the tree that has at most so many octets; NULL with errno, ELOOP for a symbolic link. */
@@ -99,16 +105,16 @@ FILE *import_open_text(const struct transfer *t, const char *name, int64_t most)
 /* import_flags.c: zero is a good beginning. */
 #define IMPORT_KEYWORD 256 /* octets of one in a list, and its NUL: longer than those that the store takes */
 struct import_flags {
-	struct keel_buffer known;                     /* keywords that were met */
-	struct keel_buffer labelled;                  /* what Courier says of the folder's messages */
-	size_t labelled_octets;                       /* with their texts */
-	char letters[STORE_KEYWORDS][IMPORT_KEYWORD]; /* of the folder */
+	struct keel_buffer known;                       /* keywords that were met */
+	struct keel_buffer labelled;                    /* what Courier says of the folder's messages */
+	size_t labelled_octets;                         /* with their texts */
+	char letters[TRANSFER_LETTERS][IMPORT_KEYWORD]; /* of the folder */
 };
 /* From now on it is about this folder. 0, or -errno of the file in it that *file names: what could be read counts. */
 int import_flags_open(const struct transfer *t, struct import_flags *f, const char *folder, const char **file);
 void import_flags_free(struct import_flags *f);
 /* The flags of a file in it. 0 or -errno of the store. [blocks] */
-int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, uint32_t *out);
+int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, struct import_marks *out);
 /* import_maildir.c */
 int import_maildir(struct transfer *t);
 

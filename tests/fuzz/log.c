@@ -112,7 +112,10 @@ static void read_payloads(const uint8_t *data, size_t n)
 
 	memcpy(copy, data, n);
 	if (!record_get_entry(copy, n, &entry))
-		assert((const uint8_t *)entry.delivered_to.at + entry.delivered_to.len == copy + n);
+		assert((const uint8_t *)entry.delivered_to.at + entry.delivered_to.len +
+			       (entry.keywords.len ? 4 + entry.keywords.len : 0) +
+			       (entry.uidl.len ? 4 + entry.uidl.len : 0) ==
+		       copy + n);
 	record_get_expunge(copy, n, &expunge);
 	if (!record_get_account(copy, n, &account))
 		assert(account.address.len && account.address.len < STORE_ADDRESS_MAX &&

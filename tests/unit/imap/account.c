@@ -99,7 +99,7 @@ uint32_t account_flags(struct account *a, const char *names)
 			index++;
 		if (index < 5)
 			flags |= 1u << index;
-		else if (!account_add_keyword(a, name, &index))
+		else if (!account_add_keyword(a, name, &index) && index < IMAP_FLAG_KEYWORDS)
 			flags |= (uint32_t)IMAP_KEYWORD_FIRST << index;
 	}
 	return flags;

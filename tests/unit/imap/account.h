@@ -22,7 +22,8 @@ struct account_mailbox {
 
 struct account_message {
 	struct imap_message m;
-	size_t mailbox, at; /* at: in octets */
+	uint8_t keywords[IMAP_KEYWORDS / 8]; /* those outside m.flags */
+	size_t mailbox, at;                  /* at: in octets */
 	bool gone;
 };
 

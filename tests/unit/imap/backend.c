@@ -189,8 +189,36 @@ static int keywords(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX])
 	return 0;
 }
 
-static int set_flags(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how, uint32_t flags,
-		     uint64_t unchanged_since, uint8_t *outcomes)
+static int message_keywords(void *arg, uint64_t key, uint8_t bits[IMAP_KEYWORDS / 8])
+{
+	const struct account_message *one = account_find(arg, key);
+
+	if (!one)
+		return -ENOENT;
+	memcpy(bits, one->keywords, sizeof(one->keywords));
+	return 0;
+}
+
+/* Returns true if the message's keywords outside its flags have changed. */
+static bool keywords_change(struct account_message *one, enum imap_store_how how, const struct imap_flags *flags)
+{
+	bool changed = false;
+
+	one->m.keyword_digest = 0;
+	for (size_t i = 0; i < sizeof(one->keywords); i++) {
+		const uint8_t was = one->keywords[i], given = flags->keywords[i];
+
+		one->keywords[i] = how == IMAP_STORE_REPLACE ? given
+				   : how == IMAP_STORE_ADD   ? was | given
+							     : was & ~given;
+		one->m.keyword_digest = one->m.keyword_digest * 257 + one->keywords[i];
+		changed |= one->keywords[i] != was;
+	}
+	return changed;
+}
+
+static int set_flags(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how,
+		     const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes)
 {
 	struct account *a = arg;
 
@@ -204,16 +232,19 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 								: IMAP_OUTCOME_UNCHANGED;
 		if (outcomes[i] == IMAP_OUTCOME_GONE)
 			continue;
-		next = how == IMAP_STORE_REPLACE ? flags
-		       : how == IMAP_STORE_ADD   ? one->m.flags | flags
-						 : one->m.flags & ~flags;
-		if (outcomes[i] == IMAP_OUTCOME_UNCHANGED && next != one->m.flags) {
+		next = how == IMAP_STORE_REPLACE ? flags->bits
+		       : how == IMAP_STORE_ADD   ? one->m.flags | flags->bits
+						 : one->m.flags & ~flags->bits;
+		messages[i].previous_digest = one->m.keyword_digest;
+		if (outcomes[i] == IMAP_OUTCOME_UNCHANGED &&
+		    (keywords_change(one, how, flags) || next != one->m.flags)) {
 			one->m.flags = next;
 			account_touch(a, one);
 			account_tell(a, IMAP_FLAGS, one);
 			outcomes[i] = IMAP_OUTCOME_CHANGED;
 		}
 		messages[i].flags = one->m.flags;
+		messages[i].keyword_digest = one->m.keyword_digest;
 		messages[i].modseq = one->m.modseq;
 	}
 	return 0;
@@ -339,7 +370,8 @@ static void body_drop(void *arg)
 	((struct account *)arg)->has_body = false;
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, uint32_t flags, uint64_t date, uint32_t *uid)
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
+		      uint32_t *uid)
 {
 	struct account *a = arg;
 	struct imap_message *made;
@@ -348,7 +380,8 @@ static int body_store(void *arg, const struct imap_mailbox *to, uint32_t flags, 
 	if (!a->has_body)
 		a->broken = "no body to store";
 	made = account_add_message(a, to->id[0] - 1u, a->body);
-	made->flags = flags;
+	made->flags = flags->bits;
+	keywords_change(&a->messages[a->count - 1], IMAP_STORE_REPLACE, flags);
 	made->date = date ? date : ACCOUNT_DATE;
 	*uid = made->uid;
 	account_tell(a, IMAP_ARRIVED, &a->messages[a->count - 1]);
@@ -368,6 +401,7 @@ const struct imap_backend backend_functions = {
 	.changes = changes,
 	.message = message,
 	.keywords = keywords,
+	.message_keywords = message_keywords,
 	.add_keyword = add_keyword,
 	.set_flags = set_flags,
 	.expunge = expunge,

@@ -18,14 +18,12 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.6 keywords: new ones are announced, unknown ones are not taken away",
 	BEGIN "C: a STORE 1 -FLAGS ($Junk)\n" FETCHED("1", "FLAGS ()") STORED "C: a STORE 1 +FLAGS ($Junk)\n" WITH(" $Junk") FETCHED("1", "FLAGS ($Junk)") STORED
 	"C: a STORE 2 +FLAGS ($JUNK \\Seen)\n" FETCHED("2", "FLAGS (\\Seen $Junk)") STORED
-	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] An account has room for 26 keywords\n" LOGOUT },
-{ "3501-6.4.6 an account has room for 26 keywords; then PERMANENTFLAGS says so",
-	ONE "F: a b c d e f g h i j k l m n o p q r s t u v w x y\n" LOGIN "C: s SELECT INBOX\nS: * FLAGS (" FLAGS " a b c d e f g h i j k l m n o p q r s t u v w x y)\n"
-	"S: * OK [PERMANENTFLAGS (" FLAGS " a b c d e f g h i j k l m n o p q r s t u v w x y \\*)] Flags that stay\nS: * 1 EXISTS\nS: * 0 RECENT\n" UNSEEN("1")
-	"S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 2] Next UID\nS: * OK [HIGHESTMODSEQ 1] Greatest\nS: s OK [READ-WRITE] Selected\n"
-	"C: a STORE 1 FLAGS (z)\nS: * FLAGS (" FLAGS " a b c d e f g h i j k l m n o p q r s t u v w x y z)\n"
-	"S: * OK [PERMANENTFLAGS (" FLAGS " a b c d e f g h i j k l m n o p q r s t u v w x y z)] Flags that stay\n" FETCHED("1", "FLAGS (z)") STORED
-	"C: a STORE 1 FLAGS (zz)\nS: a NO [LIMIT] An account has room for 26 keywords\n" LOGOUT },
+	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] Too many or too long keywords\n" LOGOUT },
+#define A_TO_Z " a b c d e f g h i j k l m n o p q r s t u v w x y z"
+{ "3501-6.4.6 keywords beyond the 26th are like the others",
+	BEGIN "C: a STORE 1 FLAGS.SILENT (zz" A_TO_Z " yy)\n" WITH(" zz" A_TO_Z " yy") STORED
+	"C: a STORE 1 FLAGS (z a)\n" FETCHED("1", "FLAGS (a z)") STORED "C: a STORE 1:2 +FLAGS.SILENT (YY)\n" STORED
+	"C: a STORE 1:2 -FLAGS (z)\n" FETCHED("1", "FLAGS (a yy)") FETCHED("2", "FLAGS (yy)") STORED LOGOUT },
 { "3501-6.4.6 arguments that do not follow the grammar",
 	BEGIN "C: a STORE\nS: a" SYNTAX "C: a STORE 1\nS: a" SYNTAX "C: a STORE 1 FLAGS\nS: a" SYNTAX "C: a STORE 1 FLAG (\\Seen)\nS: a" SYNTAX "C: a STORE 1 FLAGS (\\Seen\nS: a" SYNTAX
 	"C: a STORE 1 FLAGS (\\Foo)\nS: a" SYNTAX "C: a STORE 1 FLAGS (\\Recent)\nS: a" SYNTAX "C: a STORE 1 FLAGS (\\Seen) x\nS: a" SYNTAX "C: a STORE 1 ++FLAGS (\\Seen)\nS: a" SYNTAX

@@ -101,7 +101,7 @@ static void show_mailbox(const struct store_account *who, const struct store_mai
 		ck_assert_uint_eq(list[i].uid, i + 1);
 		keel_buffer_printf(&text, "%llu %llu %x", (unsigned long long)list[i].date,
 				   (unsigned long long)list[i].size, list[i].flags & 31);
-		for (unsigned k = 0; k < STORE_KEYWORDS; k++)
+		for (unsigned k = 0; k < STORE_FLAG_KEYWORDS; k++)
 			if (list[i].flags >> (STORE_KEYWORD_SHIFT + k) & 1)
 				names.line[names.n++] = keywords[k];
 		qsort(names.line, names.n, sizeof(*names.line), by_text);
@@ -386,7 +386,7 @@ START_TEST(what_is_left_out)
 		sprintf(text + 5 * i, "%04zu\n", i);
 	put_text("sub/subscriptions", text);
 	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to 4096: too many; 0 messages");
-	/* 27 keywords of two folders */
+	/* 27 keywords of two folders, and room for 26 */
 	for (int i = 0; i < 26; i++)
 		snprintf(names + strlen(names), sizeof(names) - strlen(names), "%d k%d\n", i, i);
 	put_text("k/cur/1:2,abcdefghijklmnopqrstuvwxyz", "x\n");
@@ -395,7 +395,14 @@ START_TEST(what_is_left_out)
 	put_text("k/.f/cur/2:2,a", "x\n");
 	put_text("k/.f/dovecot-keywords", "0 more\n");
 	put_text("k/.g/cur/1:2,b", "x\n"); /* no folder has the letters of another */
-	ck_assert_int_eq(run(false, &a, place("k"), NULL, 4, "k: the keyword more has no place: an account has 26; "),
+	for (unsigned i = 0; i < STORE_KEYWORDS - 26; i++) {
+		struct store_txn *txn;
+
+		snprintf(name, sizeof(name), "taken%u", i);
+		ck_assert(!store_txn_new(f.store, &txn) && !store_txn_keyword(txn, &a, i, name));
+		ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
+	}
+	ck_assert_int_eq(run(false, &a, place("k"), NULL, 4, "k: the keyword more has no place: an account has 1024; "),
 			 -ENOSPC);
 	run(false, &a, place("k"), NULL, 4, "k: the keyword without a name is none that IMAP knows; 4 messages");
 	for (int i = 0; i < 10; i++) {

@@ -333,7 +333,7 @@ static void pick_imap(const struct model_account *a, struct model_op *op, unsign
 		op->number = op->number % 3; /* flags: how */
 		break;
 	case MODEL_KEYWORD:
-		if (a->keywords == STORE_KEYWORDS)
+		if (a->keywords == STORE_FLAG_KEYWORDS)
 			op->kind = MODEL_NOTHING;
 		break;
 	case MODEL_SUBSCRIBE:

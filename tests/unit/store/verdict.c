@@ -72,7 +72,7 @@ static unsigned keywords(struct fixture *f, const struct model_account *a)
 		snprintf(want, sizeof(want), "$%u", i);
 		ck_assert_str_eq(names[i], want);
 	}
-	for (unsigned i = n; i < STORE_KEYWORDS; i++)
+	for (unsigned i = n; i <= STORE_FLAG_KEYWORDS; i++)
 		ck_assert_str_eq(names[i], "");
 	return n;
 }
