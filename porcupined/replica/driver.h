@@ -39,7 +39,8 @@ struct replica {
 	struct keel_buffer held;            /* messages that wait for their state_ticket */
 	const struct raft_message *request; /* during a step: the message being received */
 
-	uint64_t leader_time; /* of the last message from a leader */
+	uint64_t elected_time; /* when this replica last became the leader */
+	uint64_t leader_time;  /* of the last message from a leader */
 	struct replica_contact contacts[REPLICA_MEMBERS_MAX];
 
 	bool fetching;

@@ -251,6 +251,8 @@ static int timeout_run(struct replica *replica)
 	struct raft_event event = { .type = RAFT_TIMEOUT };
 	struct replica_status status;
 
+	if (replica->raft.state == RAFT_LEADER)
+		replica_rule_contact_window(&replica->raft, replica->elected_time, replica->now);
 	/* A sole voter that has seen a higher term elects itself again when its timer expires. */
 	if (replica->raft.state == RAFT_FOLLOWER && replica->raft.last_stored == replica->state->last) {
 		replica_status(replica, &status);

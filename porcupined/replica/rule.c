@@ -113,3 +113,13 @@ bool replica_rule_outdated_rejection(const struct raft *raft, const struct repli
 		return false;
 	return result->append_result.rejected <= match || result->append_result.last_index < match;
 }
+
+/*
+ * At each timeout the leader stops pipelining to the followers that it has not heard since the previous timeout. Once
+ * the heartbeats of two followers are out of step that applies to both, and new entries wait for the next heartbeat.
+ * With the timer set back, the library asks instead who was heard within one election timeout.
+ */
+void replica_rule_contact_window(struct raft *raft, uint64_t elected, uint64_t now)
+{
+	raft->election_timer_start = now - elected > raft->election_timeout ? now - raft->election_timeout : elected;
+}

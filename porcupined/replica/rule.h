@@ -37,9 +37,12 @@ struct raft_server *replica_rule_standby_vote(struct raft *raft, struct raft_req
 /* higher-term: puts the local term into the refusal of a pre-vote for a lower one. */
 void replica_rule_higher_term(const struct raft *raft, struct raft_message *reply);
 
-/* outdated-rejection, follower: removes the part of an append that the snapshot covers. */
+/* clip-append: removes the part of an append that the snapshot covers. */
 void replica_rule_clip_append(struct replica_append *append, uint64_t snapshot_index, uint64_t snapshot_term);
-/* outdated-rejection, leader: whether to drop an append result. */
+/* outdated-rejection: whether to drop an append result. */
 bool replica_rule_outdated_rejection(const struct raft *raft, const struct replica_message *result);
+
+/* contact-window: prepares a timeout step of a replica that has been the leader since 'elected'. */
+void replica_rule_contact_window(struct raft *raft, uint64_t elected, uint64_t now);
 
 #endif

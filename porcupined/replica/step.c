@@ -53,6 +53,7 @@ static int step_save_vote(struct replica *replica)
 
 int replica_step(struct replica *replica, struct raft_event *event, struct raft_update *update)
 {
+	bool was_leader = replica->raft.state == RAFT_LEADER;
 	struct raft_update own;
 	int err;
 
@@ -62,6 +63,8 @@ int replica_step(struct replica *replica, struct raft_event *event, struct raft_
 	err = raft_step(&replica->raft, event, update);
 	if (err)
 		return replica_fail(replica, "Raft event %d failed: %s", event->type, raft_strerror(err));
+	if (!was_leader && replica->raft.state == RAFT_LEADER)
+		replica->elected_time = replica->now;
 
 	err = step_save_vote(replica);
 	if (update->flags & RAFT_UPDATE_ENTRIES) {

@@ -19,6 +19,7 @@ WRAP(standby_vote);
 WRAP(higher_term);
 WRAP(clip_append);
 WRAP(outdated_rejection);
+WRAP(contact_window);
 
 const char *bypassed_rule;
 
@@ -77,4 +78,10 @@ void bypass_clip_append(struct replica_append *append, uint64_t snapshot_index, 
 bool bypass_outdated_rejection(const struct raft *raft, const struct replica_message *result)
 {
 	return rule_active("outdated-rejection") && real_outdated_rejection(raft, result);
+}
+
+void bypass_contact_window(struct raft *raft, uint64_t elected, uint64_t now)
+{
+	if (rule_active("contact-window"))
+		real_contact_window(raft, elected, now);
 }

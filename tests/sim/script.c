@@ -179,7 +179,7 @@ static void script_outdated_rejection(struct sim *sim)
 	sim_run(sim, 200);
 	REQUIRE(sim, status_on(sim, A).match[C] == status_on(sim, A).last_index);
 	sim->cut[C][A] = true;
-	sim_run(sim, 200);
+	sim_run(sim, 500);
 	network_release(sim);
 	client_expect_recovery(sim);
 }
@@ -191,7 +191,56 @@ static void script_clip_append(struct sim *sim)
 	sim->cut[C][A] = true;
 	REQUIRE(sim, script_submit(sim) && on(sim, C)->state.index > status_on(sim, A).match[C]);
 	client_compact(on(sim, C), on(sim, C)->state.index, 0);
+	sim_run(sim, 500);
+	client_expect_recovery(sim);
+}
+
+/* A short outage puts the followers' heartbeats out of step. Occasional commands must still commit at once. */
+static void script_contact_window(struct sim *sim)
+{
+	REQUIRE(sim, script_begin(sim, 3));
+	network_isolate(sim, C);
+	sim_run(sim, 420);
+	REQUIRE(sim, script_submit(sim));
+	network_heal(sim);
+	for (unsigned i = 0; i < 20; i++) {
+		uint64_t committed;
+
+		sim_run(sim, 500 + 7 * i);
+		committed = group_committed(&sim->groups[0]);
+		REQUIRE(sim, client_submit(on(sim, A), 1, 16) == 0);
+		sim_run(sim, 10);
+		if (group_committed(&sim->groups[0]) == committed)
+			sim_violate(sim, "command %u waits for a heartbeat", i);
+	}
+}
+
+/* A leader that hears no majority steps down within two election timeouts. */
+static void script_isolated_leader(struct sim *sim)
+{
+	REQUIRE(sim, script_begin(sim, 3));
+	network_isolate(sim, A);
 	sim_run(sim, 200);
+	REQUIRE(sim, status_on(sim, A).role == REPLICA_LEADER);
+	sim_run(sim, 400);
+	REQUIRE(sim, client_barrier(on(sim, A)) == -EPERM);
+}
+
+static enum sim_verdict filter_capture_entries(struct sim *sim, const struct replica_message *message)
+{
+	bool entries = message->type == REPLICA_APPEND && message->append.count;
+
+	return entries && node_of(message->to) == C ? SIM_CAPTURE : SIM_DELIVER;
+}
+
+/* A dead follower is sent heartbeats only. */
+static void script_silent_follower(struct sim *sim)
+{
+	REQUIRE(sim, script_begin(sim, 3));
+	node_crash(&sim->nodes[C], false);
+	sim_run(sim, 400);
+	sim->filter = filter_capture_entries;
+	REQUIRE(sim, script_submit(sim) && !sim->captured.len);
 	client_expect_recovery(sim);
 }
 
@@ -282,6 +331,9 @@ const struct sim_script sim_scripts[] = {
 	{ "higher-term", script_higher_term, "has no leader" },
 	{ "outdated-rejection", script_outdated_rejection, "below the match index" },
 	{ "clip-append", script_clip_append, "does not catch up" },
+	{ "contact-window", script_contact_window, "waits for a heartbeat" },
+	{ "isolated-leader", script_isolated_leader },
+	{ "silent-follower", script_silent_follower },
 	{ "transfer", script_transfer },
 	{ "deposed-leader", script_deposed_leader },
 	{ "large-commands", script_large_commands },

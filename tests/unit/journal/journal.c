@@ -353,6 +353,19 @@ START_TEST(every_missing_segment_is_reported)
 }
 END_TEST
 
+START_TEST(seal_that_a_crash_prevented_is_written_by_recovery)
+{
+	uint32_t count;
+
+	journal_fill(8);
+	count = journal_segment_count(journal);
+	sim_disk_file(&memory, count - 1)->cache.len -= 5;
+	ck_assert_int_eq(journal_reopen(), 0);
+	sim_disk_file(&memory, count)->linked = false;
+	open_expect(-EBADMSG, "is missing");
+}
+END_TEST
+
 static void header_replace(uint32_t segment, struct journal_header header)
 {
 	struct keel_buffer encoded = { 0 };
@@ -485,6 +498,7 @@ int main(void)
 	tcase_add_test(tc, copy_of_a_batch_inside_a_torn_entry_is_ignored);
 	tcase_add_test(tc, every_damaged_byte_is_reported);
 	tcase_add_test(tc, every_missing_segment_is_reported);
+	tcase_add_test(tc, seal_that_a_crash_prevented_is_written_by_recovery);
 	tcase_add_test(tc, foreign_segments_are_named);
 	tcase_add_test(tc, damage_after_opening_is_not_returned_as_data);
 	tcase_add_loop_test(tc, each_failing_operation_loses_nothing, 1, 36);

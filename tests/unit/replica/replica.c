@@ -216,6 +216,63 @@ START_TEST(snapshot_is_fetched_once_and_installed_after_the_journal)
 }
 END_TEST
 
+START_TEST(snapshot_cancels_the_pending_syncs_of_the_old_log)
+{
+	struct replica_message message = { REPLICA_SNAPSHOT, GROUP, PEER, SELF, 3, .snapshot = { BASE + 2, 3, three } };
+
+	host_found(&three);
+	ck_assert_int_eq(append_receive(2, BASE, 1, 6, BASE), 0);
+	ck_assert_int_eq(replica_receive(replica, &message, 0) || replica_fetch_end(replica, &message, 0), 0);
+	ck_assert(journal_commit_begin(journal));
+	ck_assert_int_eq(append_receive(3, BASE + 2, 3, 0, BASE + 2), 0);
+	journal_commit_end(journal, journal_commit_write(journal));
+	ck_assert_int_eq(append_receive(3, BASE + 2, 3, 0, BASE + 2), 0);
+	ck_assert_uint_eq(host.applied, BASE + 2);
+
+	/* Entries at the old log's indexes are acknowledged after their own commit, not before and not never. */
+	ck_assert_int_eq(append_receive(3, BASE + 2, 3, 2, BASE + 4), 0);
+	ck_assert_uint_eq(host.last_sent.append_result.last_index, BASE + 2);
+	ck_assert_int_eq(host_commit(), 0);
+	ck_assert_uint_eq(host.last_sent.append_result.last_index, BASE + 4);
+}
+END_TEST
+
+START_TEST(sole_voter_raises_its_term_for_each_election)
+{
+	struct replica_message request = { REPLICA_VOTE, GROUP, PEER, SELF, 5, .vote = { BASE, 1, false, true } };
+	struct replica_status status;
+
+	host_found(&alone);
+	ck_assert_int_eq(replica_receive(replica, &request, 0) || host_commit(), 0);
+	ck_assert_int_eq(replica_poll(replica, replica_deadline(replica)), 0);
+	replica_status(replica, &status);
+	ck_assert(status.role == REPLICA_LEADER && status.term == 6);
+}
+END_TEST
+
+START_TEST(rejection_with_an_outdated_hint_is_dropped)
+{
+	const struct replica_command commands[4] = { 0 };
+	struct replica_message result = {
+		REPLICA_APPEND_RESULT, GROUP, PEER, SELF, 2, .append_result = { 0, BASE + 2 }
+	};
+	struct replica_position position;
+	unsigned sent;
+
+	host_found(&alone);
+	ck_assert_int_eq(host_commit() || replica_change(replica, REPLICA_ADD_STANDBY, PEER, 0, &position), 0);
+	ck_assert_int_eq(replica_submit(replica, commands, 4, 0, &position) || replica_receive(replica, &result, 0), 0);
+	sent = host.sent;
+	result.append_result.rejected = BASE + 4;
+	result.append_result.last_index = BASE + 1;
+	ck_assert_int_eq(replica_receive(replica, &result, 0), 0);
+	ck_assert_uint_eq(host.sent, sent);
+	result.append_result.last_index = BASE + 2;
+	ck_assert_int_eq(replica_receive(replica, &result, 0), 0);
+	ck_assert_uint_eq(host.sent, sent + 1);
+}
+END_TEST
+
 START_TEST(state_that_does_not_fit_the_journal_is_refused)
 {
 	host_found(&three);
@@ -288,6 +345,9 @@ int main(void)
 	tcase_add_test(tc, late_pre_vote_result_does_not_raise_the_term);
 	tcase_add_test(tc, bad_messages_change_nothing);
 	tcase_add_test(tc, snapshot_is_fetched_once_and_installed_after_the_journal);
+	tcase_add_test(tc, snapshot_cancels_the_pending_syncs_of_the_old_log);
+	tcase_add_test(tc, sole_voter_raises_its_term_for_each_election);
+	tcase_add_test(tc, rejection_with_an_outdated_hint_is_dropped);
 	tcase_add_test(tc, state_that_does_not_fit_the_journal_is_refused);
 	tcase_add_test(tc, error_of_the_machine_stops_the_replica);
 	tcase_add_test(tc, error_of_the_journal_stops_the_replica);
