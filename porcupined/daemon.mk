@@ -3,9 +3,8 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check control main) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
 	$(patsubst %,porcupined/outbound/%.c,dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
-	$(patsubst %,porcupined/node/%.c,metrics rules settings tls) \
-	$(patsubst %,porcupined/mail/%.c,local local_command mail maildrop quota)
-NODE_PARTS := admin transfer queue auth smtp pop3 imap message store keel
+	$(patsubst %,porcupined/node/%.c,metrics rules settings tls)
+NODE_PARTS := admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))

@@ -10,14 +10,17 @@
 #include <stdbool.h>
 
 #include "porcupined/admin/attempt.h"
-#include "porcupined/store/store.h"
+#include "porcupined/mail/mail.h"
 #include "tools/lib/keel/buffer.h"
 
+struct store;
+
 struct admin {
-	struct store *store;
-	const struct admin_queue *queue; /* NULL = no node is running */
-	unsigned cost;                   /* of new password hashes: see password_hash() */
-	store_progress_fn progress;      /* of long verbs; may be NULL */
+	struct mail *mail;                                         /* for users, aliases, domains and the queue */
+	struct store *store;                                       /* for the verbs that work on this node's files */
+	const struct admin_queue *queue;                           /* NULL = no node is running */
+	unsigned cost;                                             /* of new password hashes: see password_hash() */
+	int (*progress)(uint64_t done, uint64_t total, void *arg); /* of long verbs; may be NULL */
 	void *arg;
 	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
 	const char *store_path; /* for restore, the only verb that works with store == NULL */
@@ -39,8 +42,8 @@ extern const size_t admin_verbs_n;
 
 /* The address that stands in for the postmaster: postmaster@hostname, or else of the first local domain; "" if there is none. 0 or
  * -errno. */
-int admin_postmaster(struct store *store, const char *hostname, char out[STORE_ADDRESS_MAX]);
+int admin_postmaster(struct mail *mail, const char *hostname, char out[STORE_ADDRESS_MAX]);
 /* A store without any domain gets hostname as its first one, with its postmaster. *added says so. 0, or -errno with error. */
-int admin_first_domain(struct store *store, const char *hostname, bool *added, struct keel_buffer *error);
+int admin_first_domain(const struct admin *admin, const char *hostname, bool *added, struct keel_buffer *error);
 
 #endif

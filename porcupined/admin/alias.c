@@ -19,7 +19,7 @@ struct targets {
 static int take_targets(const struct admin *admin, json_t *request, struct targets *t, struct keel_buffer *error)
 {
 	const json_t *list = json_object_get(request, "targets");
-	struct store_id ids[STORE_TARGETS_MAX];
+	struct mail_resolve found;
 	size_t i;
 	json_t *one;
 
@@ -30,15 +30,14 @@ static int take_targets(const struct admin *admin, json_t *request, struct targe
 				 TARGETS_MOST);
 	json_array_foreach(list, i, one) {
 		const char *text = json_string_value(one);
-		size_t n = STORE_TARGETS_MAX;
 		int ret;
 
 		if (!text || address_parse(text, false, t->text[i]))
 			return admin_say(error, -EINVAL, "%s is not an address (name@domain)",
 					 text ? text : "a target");
-		ret = store_resolve(admin->store, t->text[i], ids, NULL, NULL, &n);
-		if (ret == -ENOENT)
-			return admin_say(error, ret, "no such user or alias: %s", t->text[i]);
+		ret = admin_resolve(admin->mail, t->text[i], &found);
+		if (!ret && !found.n)
+			return admin_say(error, -ENOENT, "no such user or alias: %s", t->text[i]);
 		if (ret)
 			return admin_say(error, ret, "%s: %s", t->text[i], strerror(-ret));
 		t->list[i] = t->text[i];
@@ -49,41 +48,41 @@ static int take_targets(const struct admin *admin, json_t *request, struct targe
 }
 
 /* An alias may take the place of the account that domain.add made for the postmaster, while that holds no mail and nobody logs in. */
-static int make_room(const struct admin *admin, const char *address, struct store_txn *txn, struct keel_buffer *error)
+static int make_room(const struct admin *admin, const char *address, struct mail_edit *edits, size_t *n,
+		     struct keel_buffer *error)
 {
 	const char *domain = strrchr(address, '@') + 1;
-	struct store_id ids[STORE_TARGETS_MAX];
-	size_t n = STORE_TARGETS_MAX;
+	struct mail_resolve found;
 	struct store_account account;
 	struct store_usage usage;
-	int ret = store_domain_find(admin->store, domain);
+	int ret = admin_resolve(admin->mail, address, &found);
 
-	if (ret == -ENOENT)
-		return admin_say(error, ret, "domain %s is not local: add it first (porcupinectl domain add %s)",
+	if (!ret && !found.local)
+		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
 				 domain, domain);
-	if (ret)
-		return admin_say(error, ret, "%s: %s", domain, strerror(-ret));
-	if (!store_account_find(admin->store, address, &account)) {
-		ret = store_barrier(admin->store);
-		if (!ret)
-			ret = store_usage(admin->store, &account.id, &usage);
-		if (ret || !admin_is_postmaster(address) || account.hash[0] || usage.messages)
-			return admin_say(error, -EEXIST, "user %s exists%s", address,
-					 admin_is_postmaster(address) ? " and has mail or a password" : "");
-		return store_txn_account_remove(txn, &account);
-	}
-	ret = store_resolve(admin->store, address, ids, NULL, NULL, &n);
-	if (ret == -ENOENT)
+	if (!ret && !found.n)
 		return 0;
-	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret))
-		   : admin_say(error, -EEXIST, "alias %s exists", address);
+	if (!ret)
+		ret = admin_account_find(admin->mail, address, &account);
+	if (ret == -ENOENT)
+		return admin_say(error, -EEXIST, "alias %s exists", address);
+	if (!ret)
+		ret = admin_usage(admin->mail, &account, &usage);
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (!admin_is_postmaster(address) || account.hash[0] || usage.messages)
+		return admin_say(error, -EEXIST, "user %s exists%s", address,
+				 admin_is_postmaster(address) ? " and has mail or a password" : "");
+	edits[(*n)++] = (struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, account };
+	return 0;
 }
 
 ADMIN_RUN(admin_alias_add)
 {
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
 	KEEL_AUTO_FREE struct targets *t = calloc(1, sizeof(*t));
 	char address[STORE_ADDRESS_MAX];
+	struct mail_edit edits[2];
+	size_t n = 0;
 	int ret = t ? admin_address(request, address, error) : -ENOMEM;
 
 	if (ret)
@@ -94,13 +93,11 @@ ADMIN_RUN(admin_alias_add)
 		if (!strcmp(t->list[i], address))
 			ret = admin_say(error, -ELOOP, "%s cannot be a target of itself", address);
 	if (!ret)
-		ret = store_txn_new(admin->store, &txn);
+		ret = make_room(admin, address, edits, &n, error);
+	edits[n] = admin_edit(MAIL_EDIT_ALIAS, address);
+	edits[n++].targets = t->list;
 	if (!ret)
-		ret = make_room(admin, address, txn, error);
-	if (!ret)
-		ret = store_txn_alias(txn, address, address_bucket(address), t->list);
-	if (!ret)
-		ret = admin_commit(admin, &txn, error);
+		ret = admin_commit(admin, edits, n, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));
@@ -146,7 +143,8 @@ ADMIN_RUN(admin_alias_list)
 		return admin_say(error, -EINVAL, "%s is not a domain", text);
 	l.domain = text ? domain : NULL;
 	l.rows = json_array();
-	ret = store_each_alias(admin->store, list_one, &l);
+	ret = admin_list(admin->mail,
+			 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
 	if (ret) {
 		json_decref(l.rows);
 		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
@@ -157,8 +155,7 @@ ADMIN_RUN(admin_alias_list)
 
 ADMIN_RUN(admin_alias_remove)
 {
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
-	struct store_account postmaster = { 0 };
+	struct mail_edit edits[2];
 	struct listing l = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
@@ -167,21 +164,15 @@ ADMIN_RUN(admin_alias_remove)
 		return ret;
 	l.address = address;
 	pthread_mutex_lock(&admin_lock);
-	ret = store_each_alias(admin->store, list_one, &l);
+	ret = admin_list(admin->mail,
+			 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
 	if (!ret && !l.n)
 		ret = admin_say(error, -ENOENT, "no such alias: %s", address);
-	if (!ret)
-		ret = store_txn_new(admin->store, &txn);
-	if (!ret)
-		ret = store_txn_alias(txn, address, address_bucket(address), NULL);
+	edits[0] = admin_edit(MAIL_EDIT_ALIAS_REMOVE, address);
 	/* a domain is never without a postmaster: the account comes back */
-	if (!ret && admin_is_postmaster(address)) {
-		strcpy(postmaster.address, address);
-		postmaster.bucket = address_bucket(address);
-		ret = store_txn_account(txn, &postmaster);
-	}
+	edits[1] = admin_edit(MAIL_EDIT_ACCOUNT, address);
 	if (!ret)
-		ret = admin_commit(admin, &txn, error);
+		ret = admin_commit(admin, edits, admin_is_postmaster(address) ? 2 : 1, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
 static json_t *job_result(const struct backup_job *job)

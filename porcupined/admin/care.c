@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/store/store.h"
 #include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -19,37 +19,21 @@ static int take_domain(json_t *request, char out[256], struct keel_buffer *error
 	return ret ? admin_say(error, ret, "%s is not a domain", text) : 0;
 }
 
-/* Appends the postmaster's account, unless the address is taken. He has no password: nobody logs in until one is set. */
-static int add_postmaster(struct store *store, struct store_txn *txn, const char *domain)
+/* With the postmaster's account, unless the address is taken. It has no password: nobody logs in until one is set. */
+static int add(const struct admin *admin, const char *domain, struct keel_buffer *error)
 {
-	struct store_account account = { 0 };
-	struct store_id ids[STORE_TARGETS_MAX];
-	size_t n = STORE_TARGETS_MAX;
+	struct mail_edit edits[2] = { admin_edit(MAIL_EDIT_DOMAIN, domain), { MAIL_EDIT_ACCOUNT } };
+	char *postmaster = edits[1].account.address;
+	struct mail_resolve found;
 	int ret;
 
-	snprintf(account.address, sizeof(account.address), "postmaster@%s", domain);
-	ret = store_resolve(store, account.address, ids, NULL, NULL, &n);
-	if (ret != -ENOENT)
-		return ret;
-	account.bucket = address_bucket(account.address);
-	return store_txn_account(txn, &account);
-}
-
-static int add(struct store *store, const char *domain, struct keel_buffer *error)
-{
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
-	int ret = store_domain_find(store, domain);
-
-	if (!ret)
+	snprintf(postmaster, STORE_ADDRESS_MAX, "postmaster@%s", domain);
+	ret = admin_resolve(admin->mail, postmaster, &found);
+	if (found.local)
 		return admin_say(error, -EEXIST, "domain %s is local already", domain);
-	ret = store_txn_new(store, &txn);
-	if (!ret)
-		ret = store_txn_domain(txn, domain, false);
-	if (!ret)
-		ret = add_postmaster(store, txn, domain);
-	if (!ret)
-		ret = store_commit_wait(store, &txn);
-	return ret ? admin_say(error, ret, "domain %s: %s", domain, strerror(-ret)) : 0;
+	if (ret)
+		return admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
+	return admin_commit(admin, edits, found.n ? 1 : 2, error);
 }
 
 ADMIN_RUN(admin_domain_add)
@@ -60,7 +44,7 @@ ADMIN_RUN(admin_domain_add)
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&admin_lock);
-	ret = add(admin->store, domain, error);
+	ret = add(admin, domain, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (!ret)
 		*result = json_pack("{s:s}", "domain", domain);
@@ -75,7 +59,8 @@ static int list_one(const char *domain, void *arg)
 ADMIN_RUN(admin_domain_list)
 {
 	json_t *rows = json_array();
-	const int ret = store_each_domain(admin->store, list_one, rows);
+	const int ret = admin_list(
+		admin->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = list_one, .arg = rows });
 
 	if (ret) {
 		json_decref(rows);
@@ -85,11 +70,10 @@ ADMIN_RUN(admin_domain_list)
 	return 0;
 }
 
-/* What a domain holds, and the transaction that removes it. */
+/* What a domain holds, and the edits that remove it. */
 struct removal {
 	const char *domain;
-	struct store *store;
-	struct store_txn *txn;
+	struct keel_buffer *edits;         /* struct mail_edit */
 	uint64_t users, aliases, messages; /* the postmaster's account is not counted as a user */
 };
 
@@ -98,17 +82,20 @@ static bool is_in(const char *address, const char *domain)
 	return !strcmp(strrchr(address, '@') + 1, domain);
 }
 
-static int remove_user(const struct store_account *account, void *arg)
+static int removal_add(struct removal *r, struct mail_edit edit)
+{
+	return keel_buffer_append(r->edits, &edit, sizeof(edit));
+}
+
+static int remove_user(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
 	struct removal *r = arg;
-	struct store_usage usage = { 0 };
 
 	if (!is_in(account->address, r->domain))
 		return 0;
-	store_usage(r->store, &account->id, &usage);
-	r->messages += usage.messages;
+	r->messages += usage->messages;
 	r->users += !admin_is_postmaster(account->address);
-	return store_txn_account_remove(r->txn, account);
+	return removal_add(r, (struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, *account });
 }
 
 static int remove_alias(const char *alias, const char *targets, void *arg)
@@ -118,39 +105,42 @@ static int remove_alias(const char *alias, const char *targets, void *arg)
 	if (!is_in(alias, r->domain))
 		return 0;
 	r->aliases++;
-	return store_txn_alias(r->txn, alias, address_bucket(alias), NULL);
+	return removal_add(r, admin_edit(MAIL_EDIT_ALIAS_REMOVE, alias));
 }
 
 ADMIN_RUN(admin_domain_remove)
 {
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
-	struct removal r = { .store = admin->store };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits;
 	char domain[256];
+	struct removal r = { .domain = domain, .edits = &edits };
+	struct mail_resolve found;
 	int ret = take_domain(request, domain, error);
 
+	keel_buffer_init(&edits, 0);
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&admin_lock);
-	ret = store_domain_find(admin->store, domain);
-	if (ret == -ENOENT)
-		admin_say(error, ret, "domain %s is not local", domain);
+	ret = admin_resolve(admin->mail, domain, &found);
+	if (!ret && !found.local)
+		ret = admin_say(error, -ENOENT, "domain %s is not local", domain);
 	if (!ret)
-		ret = store_txn_new(admin->store, &txn);
-	r.domain = domain;
-	r.txn = txn;
+		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS,
+								   .each_account = remove_user,
+								   .arg = &r });
 	if (!ret)
-		ret = store_each_account(admin->store, remove_user, &r);
+		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ALIASES,
+								   .each_alias = remove_alias,
+								   .arg = &r });
 	if (!ret)
-		ret = store_each_alias(admin->store, remove_alias, &r);
-	if (!ret)
-		ret = store_txn_domain(txn, domain, true);
+		ret = removal_add(&r, admin_edit(MAIL_EDIT_DOMAIN_REMOVE, domain));
 	if (!ret && (r.users || r.aliases || r.messages) && !json_is_true(json_object_get(request, "force")))
 		ret = admin_say(error, -ENOTEMPTY,
 				"domain %s has %llu users, %llu aliases and %llu messages: remove them, or use --force",
 				domain, (unsigned long long)r.users, (unsigned long long)r.aliases,
 				(unsigned long long)r.messages);
 	if (!ret)
-		ret = admin_commit(admin, &txn, error);
+		ret = admin_commit(admin, (struct mail_edit *)(void *)edits.data, edits.len / sizeof(struct mail_edit),
+				   error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
@@ -161,40 +151,38 @@ ADMIN_RUN(admin_domain_remove)
 
 /* ---- the node's own questions ------------------------------------------------------------------------ */
 
-struct first {
-	struct store *store;
-	char address[STORE_ADDRESS_MAX];
-};
-
-static int first_postmaster(const char *domain, void *arg)
+/* Sets out if the domain has a postmaster. Returns 0, or the error of an unknown outcome. */
+static int first_postmaster(struct mail *mail, const char *domain, char out[STORE_ADDRESS_MAX])
 {
-	struct first *f = arg;
-	struct store_id ids[STORE_TARGETS_MAX];
-	size_t n = STORE_TARGETS_MAX;
+	struct mail_resolve found;
 	char address[STORE_ADDRESS_MAX];
 
 	snprintf(address, sizeof(address), "postmaster@%s", domain);
-	if (store_resolve(f->store, address, ids, NULL, NULL, &n))
-		return 0;
-	strcpy(f->address, address);
-	return 1;
+	if (!admin_resolve(mail, address, &found) && found.n)
+		strcpy(out, address);
+	return found.call.outcome == MAIL_UNKNOWN ? found.call.error : 0;
 }
 
-int admin_postmaster(struct store *store, const char *hostname, char out[STORE_ADDRESS_MAX])
+static int domain_collect(const char *domain, void *names)
 {
-	struct first f = { .store = store };
+	return keel_buffer_append(names, domain, strlen(domain) + 1);
+}
+
+int admin_postmaster(struct mail *mail, const char *hostname, char out[STORE_ADDRESS_MAX])
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names;
 	char domain[256];
 	int ret;
 
-	if (!address_domain(hostname, domain))
-		first_postmaster(domain, &f);
-	if (!*f.address) {
-		ret = store_each_domain(store, first_postmaster, &f);
-		if (ret < 0)
-			return ret;
-	}
-	strcpy(out, f.address);
-	return 0;
+	keel_buffer_init(&names, 0);
+	*out = '\0';
+	ret = address_domain(hostname, domain) ? 0 : first_postmaster(mail, domain, out);
+	if (!ret && !*out)
+		ret = admin_list(mail, &(struct mail_list){
+					       .kind = MAIL_LIST_DOMAINS, .each_name = domain_collect, .arg = &names });
+	for (size_t at = 0; !ret && !*out && at < names.len; at += strlen((const char *)names.data + at) + 1)
+		ret = first_postmaster(mail, (const char *)names.data + at, out);
+	return ret;
 }
 
 static int any(const char *domain, void *arg)
@@ -202,17 +190,17 @@ static int any(const char *domain, void *arg)
 	return 1;
 }
 
-int admin_first_domain(struct store *store, const char *hostname, bool *added, struct keel_buffer *error)
+int admin_first_domain(const struct admin *admin, const char *hostname, bool *added, struct keel_buffer *error)
 {
 	char domain[256];
-	int ret = store_each_domain(store, any, NULL);
+	int ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = any });
 
 	*added = false;
 	if (ret < 0)
 		return admin_say(error, ret, "cannot list the domains: %s", strerror(-ret));
-	if (ret || store_writable(store) == -EROFS || address_domain(hostname, domain))
+	if (ret || mail_writable(admin->mail) == -EROFS || address_domain(hostname, domain))
 		return 0;
-	ret = add(store, domain, error);
+	ret = add(admin, domain, error);
 	*added = !ret;
 	return ret;
 }

@@ -10,7 +10,6 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define LIST_MOST 1000          /* entries in an answer: a line of the control socket holds a MiB */
-#define AT_ONCE 20000           /* entries that one transaction removes */
 #define HEADER_MOST (64u << 10) /* octets that are shown */
 
 /* Which entries a request means. */
@@ -48,41 +47,50 @@ static int take_selection(json_t *request, bool harmless, struct selection *out,
 	return 0;
 }
 
-static int is_meant(struct store *store, const struct store_message *m, const struct selection *s, bool *meant)
+/* Returns the error of the call. */
+static int entry_open(const struct admin *admin, const struct entries *e, size_t index, struct mail_read *read)
 {
-	struct store_reader *reader;
+	*read = (struct mail_read){ .account = &e->account, .mailbox = e->account.id, .lsn = e->messages[index].lsn };
+	mail_read_open(admin->mail, read);
+	return read->call.error;
+}
+
+static int is_meant(const struct admin *admin, const struct entries *e, size_t index, const struct selection *s,
+		    bool *meant)
+{
+	struct mail_read read;
 	const char *at;
 	int ret;
 
-	*meant = !s->entry || s->entry == m->lsn;
+	*meant = !s->entry || s->entry == e->messages[index].lsn;
 	if (!*meant || !*s->domain)
 		return 0;
-	ret = store_reader_open(store, m, &reader);
-	if (ret)
-		return ret;
-	at = strrchr(store_reader_delivered_to(reader), '@');
+	ret = entry_open(admin, e, index, &read);
+	at = ret ? NULL : strrchr(read.delivered_to, '@');
 	*meant = at && !strcasecmp(at + 1, s->domain);
-	store_reader_free(&reader);
-	return 0;
+	mail_read_close(&read);
+	/* one that has just gone is none */
+	return read.call.outcome == MAIL_UNKNOWN ? ret : 0;
 }
 
 static int find_entries(const struct admin *admin, const struct selection *s, struct entries *out,
 			struct keel_buffer *error)
 {
-	int ret = store_account_find(admin->store, QUEUE_ADDRESS, &out->account);
-	size_t n = 0;
+	int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &out->account);
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .account = &out->account, .mailbox = out->account.id };
 
 	*out = (struct entries){ .account = out->account };
 	/* a store that no node has had since there is a queue */
 	if (ret == -ENOENT)
 		return s->entry ? admin_say(error, ret, "no such entry") : 0;
 	if (!ret)
-		ret = store_mailbox_list(admin->store, &out->account.id, &out->messages, &n);
-	for (size_t i = 0; i < n && !ret; i++) {
+		ret = admin_list(admin->mail, &list);
+	out->messages = list.messages;
+	for (size_t i = 0; i < list.n && !ret; i++) {
 		bool meant;
 
-		/* one that has just gone is none */
-		if (!is_meant(admin->store, &out->messages[i], s, &meant) && meant)
+		ret = is_meant(admin, out, i, s, &meant);
+		if (meant)
 			out->messages[out->n++] = out->messages[i];
 	}
 	if (ret)
@@ -106,25 +114,29 @@ static int ask(const struct admin *admin, const struct entries *e, size_t n, boo
 	return 0;
 }
 
-static json_t *show_entry(struct store *store, const struct store_message *m, const struct admin_attempt *row)
+/* Sets *out, to NULL if the entry has gone or is damaged. Returns 0, or the error of an unknown outcome. */
+static int show_entry(const struct admin *admin, const struct entries *e, size_t index, const struct admin_attempt *row,
+		      json_t **out)
 {
-	struct store_reader *reader;
+	const struct store_message *m = &e->messages[index];
+	struct mail_read read;
 	json_t *entry;
 
-	if (store_reader_open(store, m, &reader))
-		return NULL;
-	entry = json_pack("{s:I, s:s, s:s, s:I, s:I, s:b, s:b}", "entry", (json_int_t)m->lsn, "from",
-			  store_reader_return_path(reader), "to", store_reader_delivered_to(reader), "size",
-			  (json_int_t)m->size, "arrived", (json_int_t)m->date, "held", (m->flags & QUEUE_HELD) != 0,
-			  "warned", (m->flags & QUEUE_WARNED) != 0);
-	store_reader_free(&reader);
+	*out = NULL;
+	if (entry_open(admin, e, index, &read))
+		return read.call.outcome == MAIL_UNKNOWN ? read.call.error : 0;
+	entry = json_pack("{s:I, s:s, s:s, s:I, s:I, s:b, s:b}", "entry", (json_int_t)m->lsn, "from", read.return_path,
+			  "to", read.delivered_to, "size", (json_int_t)m->size, "arrived", (json_int_t)m->date, "held",
+			  (m->flags & QUEUE_HELD) != 0, "warned", (m->flags & QUEUE_WARNED) != 0);
+	mail_read_close(&read);
+	*out = entry;
 	if (!entry || !row->known)
-		return entry;
+		return 0;
 	json_object_set_new(entry, "under_way", json_boolean(row->busy));
 	json_object_set_new(entry, "tries", json_integer(row->attempts));
 	json_object_set_new(entry, "next_try", json_integer((json_int_t)row->pause));
 	json_object_set_new(entry, "last_answer", json_string(row->said));
-	return entry;
+	return 0;
 }
 
 ADMIN_RUN(admin_queue_list)
@@ -145,8 +157,13 @@ ADMIN_RUN(admin_queue_list)
 		return ret;
 	list = json_array();
 	for (size_t i = 0; i < n; i++) {
-		json_t *entry = show_entry(admin->store, &e.messages[i], &rows[i]);
+		json_t *entry;
 
+		ret = show_entry(admin, &e, i, &rows[i], &entry);
+		if (ret) {
+			json_decref(list);
+			return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
+		}
 		if (entry)
 			json_array_append_new(list, entry);
 	}
@@ -155,20 +172,18 @@ ADMIN_RUN(admin_queue_list)
 }
 
 /* The header of the message, unless it is no UTF-8. */
-static void add_header(struct store *store, const struct store_message *m, json_t *entry)
+static void add_header(const struct admin *admin, const struct entries *e, json_t *entry)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
-	struct store_reader *reader;
-	const uint8_t *data;
+	struct mail_read read;
 	const char *end;
-	ssize_t n;
 
 	keel_buffer_init(&text, 0);
-	if (store_reader_open(store, m, &reader))
+	if (entry_open(admin, e, 0, &read))
 		return;
-	while (text.len < HEADER_MOST && (n = store_reader_next(reader, true, &data)) > 0)
-		keel_buffer_append(&text, data, (size_t)n);
-	store_reader_free(&reader);
+	while (text.len < HEADER_MOST && mail_read_next(&read) == MAIL_DONE && read.len)
+		keel_buffer_append(&text, read.data, read.len);
+	mail_read_close(&read);
 	if (text.len > HEADER_MOST)
 		text.len = HEADER_MOST;
 	end = text.len ? memmem(text.data, text.len, "\r\n\r\n", 4) : NULL;
@@ -192,10 +207,12 @@ ADMIN_RUN(admin_queue_show)
 		ret = ask(admin, &e, 1, false, &rows);
 	if (ret)
 		return ret;
-	*result = show_entry(admin->store, &e.messages[0], &rows[0]);
+	ret = show_entry(admin, &e, 0, &rows[0], result);
+	if (ret)
+		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
 	if (!*result)
 		return admin_say(error, -ENOENT, "no such entry");
-	add_header(admin->store, &e.messages[0], *result);
+	add_header(admin, &e, *result);
 	return 0;
 }
 
@@ -207,29 +224,24 @@ static int set_held(const struct admin *admin, struct entries *e, bool held)
 
 	if (!outcomes)
 		return -ENOMEM;
-	return e->n ? store_change_flags(admin->store, &e->account, e->messages, e->n, held ? STORE_ADD : STORE_TAKE,
-					 QUEUE_HELD, UINT64_MAX, outcomes)
+	return e->n ? admin_submit(admin->mail, &(struct mail_submit){ .command = MAIL_FLAGS,
+								       .account = &e->account,
+								       .messages = e->messages,
+								       .n_messages = e->n,
+								       .how = held ? STORE_ADD : STORE_TAKE,
+								       .flags = QUEUE_HELD,
+								       .unchanged_since = UINT64_MAX,
+								       .outcomes = outcomes })
 		    : 0;
 }
 
-/* One transaction each AT_ONCE. */
 static int remove_all(const struct admin *admin, const struct entries *e)
 {
-	int ret = 0;
-
-	for (size_t at = 0; at < e->n && !ret; at += AT_ONCE) {
-		struct store_txn *txn;
-
-		ret = store_txn_new(admin->store, &txn);
-		if (ret)
-			break;
-		for (size_t i = at; i < e->n && i < at + AT_ONCE && !ret; i++)
-			ret = store_txn_expunge(txn, &e->account, &e->messages[i]);
-		if (!ret)
-			ret = store_commit_wait(admin->store, &txn);
-		store_txn_free(&txn);
-	}
-	return ret;
+	return e->n ? admin_submit(admin->mail, &(struct mail_submit){ .command = MAIL_PURGE,
+								       .account = &e->account,
+								       .messages = e->messages,
+								       .n_messages = e->n })
+		    : 0;
 }
 
 enum change { HOLD, RETRY, REMOVE };
@@ -249,11 +261,9 @@ static int change(const struct admin *admin, json_t *request, enum change what, 
 	ret = what == REMOVE ? remove_all(admin, &e) : set_held(admin, &e, what == HOLD);
 	/* the node hears of flags by itself, and in this order */
 	if (!ret && what == RETRY)
-		ret = store_barrier(admin->store);
-	if (!ret && what == RETRY)
 		ret = ask(admin, &e, e.n, true, &rows);
 	if (ret)
-		return admin_say(error, ret, "not changed: %s", strerror(-ret));
+		return admin_change_failed(admin, ret, "not changed", error);
 	*result = json_pack("{s:I}", "entries", (json_int_t)e.n);
 	return 0;
 }

@@ -50,34 +50,27 @@ static int take_quota(json_t *request, uint64_t *out, struct keel_buffer *error)
 static int must_be_free(const struct admin *admin, const char *address, struct keel_buffer *error)
 {
 	struct store_account account;
-	struct store_id ids[STORE_TARGETS_MAX];
-	size_t n = STORE_TARGETS_MAX;
+	struct mail_resolve found;
 	const char *domain = strrchr(address, '@') + 1;
-	int ret = store_domain_find(admin->store, domain);
+	int ret = admin_resolve(admin->mail, address, &found);
 
-	if (ret == -ENOENT)
-		return admin_say(error, ret, "domain %s is not local: add it first (porcupinectl domain add %s)",
+	if (!ret && !found.local)
+		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
 				 domain, domain);
-	if (!ret && !store_account_find(admin->store, address, &account))
-		return admin_say(error, -EEXIST, "user %s exists", address);
-	if (!ret)
-		ret = store_resolve(admin->store, address, ids, NULL, NULL, &n);
-	if (ret == -ENOENT)
-		return 0;
-	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret))
-		   : admin_say(error, -EEXIST, "alias %s exists", address);
+	if (!ret && found.n)
+		ret = admin_account_find(admin->mail, address, &account);
+	if (ret && ret != -ENOENT)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	return found.n ? admin_say(error, -EEXIST, "%s %s exists", ret ? "alias" : "user", address) : 0;
 }
 
 static int put(const struct admin *admin, struct store_account *account, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
-	int ret = store_txn_new(admin->store, &txn);
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+	const int ret = admin_commit(admin, &edit, 1, error);
 
-	if (!ret)
-		ret = store_txn_account(txn, account);
-	if (ret)
-		return admin_say(error, ret, "%s: %s", account->address, strerror(-ret));
-	return admin_commit(admin, &txn, error);
+	*account = edit.account;
+	return ret;
 }
 
 ADMIN_RUN(admin_user_add)
@@ -94,7 +87,6 @@ ADMIN_RUN(admin_user_add)
 		ret = take_hash(admin, request, account.hash, error);
 	if (ret)
 		return ret;
-	account.bucket = address_bucket(account.address);
 	pthread_mutex_lock(&admin_lock);
 	ret = must_be_free(admin, account.address, error);
 	if (!ret)
@@ -108,28 +100,25 @@ ADMIN_RUN(admin_user_add)
 }
 
 struct listing {
-	const struct admin *admin;
 	const char *domain; /* NULL = all */
 	json_t *rows;
 };
 
-static int list_one(const struct store_account *account, void *arg)
+static int list_one(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
 	const struct listing *l = arg;
-	struct store_usage usage = { 0 };
 	char id[33];
 
 	if (!strcmp(account->address, QUEUE_ADDRESS))
 		return 0;
 	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
 		return 0;
-	store_usage(l->admin->store, &account->id, &usage);
 	admin_id_text(&account->id, id);
 	return json_array_append_new(l->rows,
 				     json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b}", "address", account->address,
 					       "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota,
-					       "messages", (json_int_t)usage.messages, "octets",
-					       (json_int_t)usage.octets, "created", (json_int_t)account->created,
+					       "messages", (json_int_t)usage->messages, "octets",
+					       (json_int_t)usage->octets, "created", (json_int_t)account->created,
 					       "login", account->hash[0] && !(account->flags & STORE_ACCOUNT_DISABLED)))
 		       ? -ENOMEM
 		       : 0;
@@ -151,14 +140,15 @@ static int take_domain(json_t *request, char text[256], const char **out, struct
 
 ADMIN_RUN(admin_user_list)
 {
-	struct listing l = { .admin = admin };
+	struct listing l = { 0 };
 	char domain[256];
 	int ret = take_domain(request, domain, &l.domain, error);
 
 	if (ret)
 		return ret;
 	l.rows = json_array();
-	ret = store_each_account(admin->store, list_one, &l);
+	ret = admin_list(admin->mail,
+			 &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS, .each_account = list_one, .arg = &l });
 	if (ret) {
 		json_decref(l.rows);
 		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
@@ -169,7 +159,6 @@ ADMIN_RUN(admin_user_list)
 
 ADMIN_RUN(admin_user_remove)
 {
-	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
 	struct store_account account;
 	struct store_usage usage = { 0 };
 	char address[STORE_ADDRESS_MAX];
@@ -186,13 +175,9 @@ ADMIN_RUN(admin_user_remove)
 			"or remove the domain",
 			address);
 	if (!ret)
-		store_usage(admin->store, &account.id, &usage);
+		admin_usage(admin->mail, &account, &usage);
 	if (!ret)
-		ret = store_txn_new(admin->store, &txn);
-	if (!ret)
-		ret = store_txn_account_remove(txn, &account);
-	if (!ret)
-		ret = admin_commit(admin, &txn, error);
+		ret = admin_commit(admin, &(struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, account }, 1, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));

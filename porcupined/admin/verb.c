@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
 pthread_mutex_t admin_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -104,20 +105,74 @@ int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buff
 
 int admin_account(const struct admin *admin, const char *address, struct store_account *out, struct keel_buffer *error)
 {
-	const int ret = store_account_find(admin->store, address, out);
+	const int ret = admin_account_find(admin->mail, address, out);
 
 	if (ret == -ENOENT)
 		return admin_say(error, ret, "no such user: %s", address);
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 
-int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error)
+int admin_account_find(struct mail *mail, const char *address, struct store_account *out)
 {
-	const int ret = store_commit_wait(admin->store, txn);
+	struct mail_account request = { .address = address, .account = out };
+
+	mail_account(mail, &request);
+	return request.call.error;
+}
+
+int admin_resolve(struct mail *mail, const char *address, struct mail_resolve *out)
+{
+	*out = (struct mail_resolve){ .check_quota = false };
+	snprintf(out->address, sizeof(out->address), "%s", address);
+	mail_resolve(mail, out);
+	return out->call.error;
+}
+
+int admin_usage(struct mail *mail, const struct store_account *account, struct store_usage *out)
+{
+	struct mail_usage request = { .account = account };
+
+	mail_usage(mail, &request);
+	*out = request.used;
+	return request.call.error;
+}
+
+int admin_list(struct mail *mail, struct mail_list *request)
+{
+	mail_list(mail, request);
+	return request->call.error;
+}
+
+int admin_submit(struct mail *mail, struct mail_submit *request)
+{
+	mail_submit(mail, request);
+	return request->call.error;
+}
+
+struct mail_edit admin_edit(enum mail_edit_kind kind, const char *name)
+{
+	struct mail_edit edit = { .kind = kind };
+
+	snprintf(edit.account.address, sizeof(edit.account.address), "%s", name);
+	return edit;
+}
+
+int admin_change_failed(const struct admin *admin, int ret, const char *what, struct keel_buffer *error)
+{
 	size_t missing;
 
+	if (ret == -ETIMEDOUT)
+		return admin_say(error, ret, "the change could not be confirmed: check whether it took effect");
 	store_missing_segments(admin->store, &missing);
-	return ret ? admin_say(error, ret, "not stored: %s", missing ? ADMIN_INCOMPLETE : strerror(-ret)) : 0;
+	return admin_say(error, ret, "%s: %s", what, missing ? ADMIN_INCOMPLETE : strerror(-ret));
+}
+
+int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error)
+{
+	const int ret = admin_submit(admin->mail,
+				     &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n });
+
+	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
 }
 
 bool admin_is_postmaster(const char *canonical)

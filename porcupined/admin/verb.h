@@ -27,7 +27,18 @@ int admin_path(json_t *request, const char **out, struct keel_buffer *error);
 int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
 /* The account of that address, or error. */
 int admin_account(const struct admin *admin, const char *address, struct store_account *out, struct keel_buffer *error);
-int admin_commit(const struct admin *admin, struct store_txn **txn, struct keel_buffer *error);
+/* Blocking calls of the mail interface; each returns the call's error. */
+int admin_account_find(struct mail *mail, const char *address, struct store_account *out);
+int admin_resolve(struct mail *mail, const char *address, struct mail_resolve *out);
+int admin_usage(struct mail *mail, const struct store_account *account, struct store_usage *out);
+int admin_list(struct mail *mail, struct mail_list *request);
+int admin_submit(struct mail *mail, struct mail_submit *request);
+/* An edit that needs only an address or a domain. */
+struct mail_edit admin_edit(enum mail_edit_kind kind, const char *name);
+/* Applies edits atomically. Returns 0, or -errno with error. */
+int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error);
+/* Reports a change that ended with the error ret: as "what: cause", unless its outcome is unknown. Returns ret. */
+int admin_change_failed(const struct admin *admin, int ret, const char *what, struct keel_buffer *error);
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);
 void admin_id_text(const struct store_id *id, char out[33]);

@@ -15,6 +15,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
+#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -87,6 +88,7 @@ static void run_order(struct order *o)
 {
 	const struct admin_queue queue = outbound_admin(o->node->outbound);
 	const struct admin admin = {
+		.mail = o->node->mail,
 		.store = o->node->store,
 		.queue = &queue,
 		.cost = o->cost,

@@ -24,6 +24,7 @@
 #include "porcupined/serve/imap_server.h"
 #include "porcupined/serve/pop3_server.h"
 #include "porcupined/serve/smtp_server.h"
+#include "porcupined/store/store.h"
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -164,7 +165,7 @@ static int load_tls(const struct node_settings *s, struct tls **out, struct keel
 
 static int find_postmaster(struct node *node, struct rules *rules)
 {
-	const int ret = admin_postmaster(node->store, rules->hostname, rules->own_postmaster);
+	const int ret = admin_postmaster(node->mail, rules->hostname, rules->own_postmaster);
 
 	if (!ret && !*rules->postmaster)
 		strcpy(rules->postmaster, rules->own_postmaster);
@@ -265,12 +266,8 @@ static bool healthy(void *arg)
 
 static int start_rest(struct node *node)
 {
-	int ret = start_workers(node);
+	int ret = limits_new(&node->limits);
 
-	if (!ret)
-		ret = mail_local_new(node->store, node->workers, &node->mail);
-	if (!ret)
-		ret = limits_new(&node->limits);
 	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
@@ -300,7 +297,7 @@ static int first_domain(struct node *node, struct keel_buffer *error)
 		snprintf(hostname, sizeof(hostname), "%s", node->settings->hostname);
 	else
 		gethostname(hostname, sizeof(hostname) - 1);
-	ret = admin_first_domain(node->store, hostname, &added, error);
+	ret = admin_first_domain(&(struct admin){ .mail = node->mail, .store = node->store }, hostname, &added, error);
 	if (added)
 		keel_log(KEEL_LOG_NOTICE, "made the host's name a local domain, with its postmaster", "domain",
 			 hostname, NULL);
@@ -321,7 +318,11 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = open_store(node, &error);
 	if (ret)
 		return failed("cannot open the store", ret, &error);
-	ret = first_domain(node, &error);
+	ret = start_workers(node);
+	if (!ret)
+		ret = mail_local_new(node->store, node->workers, &node->mail);
+	if (!ret)
+		ret = first_domain(node, &error);
 	if (!ret)
 		ret = make_rules(node, node->settings, &node->rules, &error);
 	if (ret)

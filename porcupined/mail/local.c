@@ -67,20 +67,51 @@ static int local_resolve(struct store *store, struct mail_resolve *request)
 	return 0;
 }
 
-static int local_usage(struct store *store, struct mail_usage *request)
+static int local_usage(struct store *store, struct mail_usage *request, bool may_block)
 {
 	const struct store_id *account = &request->account->id;
+	const int ret = may_block ? store_barrier(store) : request->call.nowait ? 0 : LOCAL_WOULD_BLOCK;
 
+	if (ret)
+		return ret;
 	request->full = quota_exceeded(store, account, request->quota, request->more.messages, request->more.octets);
 	return store_usage(store, account, &request->used);
 }
 
+static int local_account_visit(const struct store_account *account, void *arg)
+{
+	const struct mail_list *request = arg;
+	struct store_usage usage = { 0 };
+
+	store_usage(local_of(request->call.mail)->store, &account->id, &usage);
+	return request->each_account(account, &usage, request->arg);
+}
+
+/* The kinds that wait for the index to catch up. */
+static int local_list_blocking(struct store *store, struct mail_list *request)
+{
+	switch (request->kind) {
+	case MAIL_LIST_MESSAGES:
+		return store_mailbox_list(store, &request->mailbox, &request->messages, &request->n);
+	case MAIL_LIST_MAILBOXES:
+		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
+	case MAIL_LIST_SUBSCRIPTIONS:
+		return store_each_subscription(store, &request->account->id, request->each_name, request->arg);
+	case MAIL_LIST_DOMAINS:
+		return store_each_domain(store, request->each_name, request->arg);
+	case MAIL_LIST_ACCOUNTS:
+		return store_each_account(store, local_account_visit, request);
+	case MAIL_LIST_ALIASES:
+		return store_each_alias(store, request->each_alias, request->arg);
+	default:
+		return -EINVAL;
+	}
+}
+
 static int local_list(struct store *store, struct mail_list *request, bool may_block)
 {
-	const struct store_id *account = &request->account->id;
-
 	if (request->kind == MAIL_LIST_KEYWORDS)
-		return store_keywords(store, account, request->keywords);
+		return store_keywords(store, &request->account->id, request->keywords);
 	if (request->kind == MAIL_LIST_EXTRAS)
 		return store_message_extras(store, &request->messages->mailbox, request->messages->lsn,
 					    request->extras);
@@ -89,13 +120,7 @@ static int local_list(struct store *store, struct mail_list *request, bool may_b
 
 		return store_message_find(store, &mailbox, request->messages->lsn, request->messages);
 	}
-	if (!may_block)
-		return LOCAL_WOULD_BLOCK;
-	if (request->kind == MAIL_LIST_MAILBOXES)
-		return store_each_mailbox(store, account, request->each_mailbox, request->arg);
-	if (request->kind == MAIL_LIST_SUBSCRIPTIONS)
-		return store_each_subscription(store, account, request->each_name, request->arg);
-	return store_mailbox_list(store, &request->mailbox, &request->messages, &request->n);
+	return may_block ? local_list_blocking(store, request) : LOCAL_WOULD_BLOCK;
 }
 
 static int local_read_open(struct store *store, struct mail_read *request)
@@ -184,7 +209,7 @@ static int local_perform(struct local *local, struct mail_call *call, bool may_b
 		return store_account_find(store, find->address, find->account);
 	}
 	case MAIL_OP_USAGE:
-		return local_usage(store, request);
+		return local_usage(store, request, may_block);
 	case MAIL_OP_SUBMIT:
 		return may_block ? local_command_run(store, request) : LOCAL_WOULD_BLOCK;
 	case MAIL_OP_LIST:

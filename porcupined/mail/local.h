@@ -8,8 +8,9 @@
 struct store;
 
 /*
- * Creates the backend; returns 0 or -ENOMEM. store and workers are borrowed. Shut down in this order: mail_stop(), free
- * the workers, run the callers' post boxes, close the store, run the post boxes again, mail_free().
+ * Creates the backend; returns 0 or -ENOMEM. store and workers are borrowed; workers may be NULL if no call has a
+ * callback. Shut down in this order: mail_stop(), free the workers, run the callers' post boxes, close the store, run
+ * the post boxes again, mail_free().
  */
 int mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out);
 

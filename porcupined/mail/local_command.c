@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/auth/address.h"
 #include "porcupined/mail/quota.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -191,7 +192,7 @@ static int mailbox_remove(struct store *store, const struct mail_submit *request
 	return ret ? ret : txn_finish(store, &txn, store_txn_mailbox_remove(txn, request->account, &request->mailbox));
 }
 
-/* ---- subscriptions, keywords and accounts ---- */
+/* ---- subscriptions and keywords ---- */
 
 struct subscription_count {
 	const char *except;
@@ -252,13 +253,37 @@ static int keyword_add(struct store *store, struct mail_submit *request)
 	return ret;
 }
 
-static int account_create(struct store *store, const struct mail_submit *request)
-{
-	struct store_account account = *request->account;
-	struct store_txn *txn;
-	const int ret = store_txn_new(store, &txn);
+/* ---- the directory ---- */
 
-	return ret ? ret : txn_finish(store, &txn, store_txn_account(txn, &account));
+static int edit_add(struct store_txn *txn, struct mail_edit *edit)
+{
+	struct store_account *account = &edit->account;
+
+	account->bucket = address_bucket(account->address);
+	switch (edit->kind) {
+	case MAIL_EDIT_ACCOUNT:
+		return store_txn_account(txn, account);
+	case MAIL_EDIT_ACCOUNT_REMOVE:
+		return store_txn_account_remove(txn, account);
+	case MAIL_EDIT_ALIAS:
+		return store_txn_alias(txn, account->address, account->bucket, edit->targets);
+	case MAIL_EDIT_ALIAS_REMOVE:
+		return store_txn_alias(txn, account->address, account->bucket, NULL);
+	case MAIL_EDIT_DOMAIN:
+	case MAIL_EDIT_DOMAIN_REMOVE:
+		return store_txn_domain(txn, account->address, edit->kind == MAIL_EDIT_DOMAIN_REMOVE);
+	}
+	return -EINVAL;
+}
+
+static int directory_edit(struct store *store, const struct mail_submit *request)
+{
+	struct store_txn *txn = NULL;
+	int ret = store_txn_new(store, &txn);
+
+	for (size_t i = 0; !ret && i < request->n_edits; i++)
+		ret = edit_add(txn, &request->edits[i]);
+	return txn_finish(store, &txn, ret);
 }
 
 int local_command_run(struct store *store, struct mail_submit *request)
@@ -291,8 +316,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 		return subscription_set(store, request, request->command == MAIL_SUBSCRIBE);
 	case MAIL_KEYWORD:
 		return keyword_add(store, request);
-	case MAIL_ACCOUNT_CREATE:
-		return account_create(store, request);
+	case MAIL_DIRECTORY:
+		return directory_edit(store, request);
 	}
 	return -EINVAL;
 }

@@ -125,13 +125,19 @@ void mail_body_close(struct mail_body *body)
 
 enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
 {
-	return mail_call_start(mail, &request->call, MAIL_OP_SUBMIT,
-			       request->account ? request->account->bucket : request->deliveries[0].bucket);
+	uint16_t bucket = MAIL_BUCKET_ALL;
+
+	if (request->account)
+		bucket = request->account->bucket;
+	else if (request->n_deliveries)
+		bucket = request->deliveries[0].bucket;
+	return mail_call_start(mail, &request->call, MAIL_OP_SUBMIT, bucket);
 }
 
 enum mail_outcome mail_list(struct mail *mail, struct mail_list *request)
 {
-	return mail_call_start(mail, &request->call, MAIL_OP_LIST, request->account->bucket);
+	return mail_call_start(mail, &request->call, MAIL_OP_LIST,
+			       request->account ? request->account->bucket : MAIL_BUCKET_ALL);
 }
 
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)

@@ -24,6 +24,7 @@ struct mail;
 /* ---- calls ---- */
 
 #define MAIL_TIMEOUT_MS 60000
+#define MAIL_BUCKET_ALL STORE_BUCKETS /* of a call that concerns the whole directory */
 
 enum mail_outcome {
 	MAIL_DONE,    /* error is 0; a change is durable */
@@ -117,6 +118,7 @@ struct mail_usage {
 	bool full; /* more does not fit the quota */
 };
 
+/* Counts every change that was done before the call. With nowait, used may lag behind. */
 enum mail_outcome mail_usage(struct mail *mail, struct mail_usage *request);
 
 /* ---- submit ---- */
@@ -158,13 +160,29 @@ enum mail_command {
 	MAIL_SUBSCRIBE,      /* name. -EMLINK */
 	MAIL_UNSUBSCRIBE,    /* name */
 	MAIL_KEYWORD,        /* finds or allocates name; sets keyword. -ENOSPC */
-	MAIL_ACCOUNT_CREATE, /* account, whose id is zero. -EEXIST */
+	MAIL_DIRECTORY,      /* applies edits, in order. -EEXIST, -ENOENT, -ESTALE */
+};
+
+/* The directory is the set of domains, accounts and aliases. */
+enum mail_edit_kind {
+	MAIL_EDIT_ACCOUNT, /* creates the account if its id is zero, and sets the id; else replaces it, if its lsn is current */
+	MAIL_EDIT_ACCOUNT_REMOVE, /* with its mail */
+	MAIL_EDIT_ALIAS,
+	MAIL_EDIT_ALIAS_REMOVE,
+	MAIL_EDIT_DOMAIN,
+	MAIL_EDIT_DOMAIN_REMOVE,
+};
+
+struct mail_edit {
+	enum mail_edit_kind kind;
+	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
+	const char *const *targets;   /* of an alias: canonical addresses, NULL-terminated */
 };
 
 struct mail_submit {
 	struct mail_call call;
 	enum mail_command command;
-	const struct store_account *account; /* NULL for MAIL_DELIVER: the first delivery selects the bucket */
+	const struct store_account *account; /* not needed by MAIL_DELIVER and MAIL_DIRECTORY */
 
 	struct mail_body *body;
 	const struct store_delivery *deliveries;
@@ -184,6 +202,9 @@ struct mail_submit {
 	const char *name, *new_name;
 	uint64_t quota; /* bytes; 0 is unlimited */
 	unsigned keyword;
+
+	struct mail_edit *edits;
+	size_t n_edits;
 };
 
 /*
@@ -201,6 +222,10 @@ enum mail_list_kind {
 	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
 	MAIL_LIST_EXTRAS,   /* fills extras for *messages, by its mailbox and lsn. Ends at once while that is watched */
 	MAIL_LIST_KEYWORDS, /* fills keywords. Ends at once while a mailbox of the account is watched */
+	/* The directory, in order of names. These need no account. */
+	MAIL_LIST_DOMAINS,  /* calls each_name() */
+	MAIL_LIST_ACCOUNTS, /* calls each_account() */
+	MAIL_LIST_ALIASES,  /* calls each_alias(), with the targets separated by commas */
 };
 
 struct mail_list {
@@ -216,6 +241,8 @@ struct mail_list {
 	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
 	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);
 	int (*each_name)(const char *name, void *arg);
+	int (*each_account)(const struct store_account *account, const struct store_usage *usage, void *arg);
+	int (*each_alias)(const char *alias, const char *targets, void *arg);
 	void *arg;
 };
 

@@ -19,9 +19,9 @@
 
 int outbound_account(struct node *node)
 {
-	struct store_account account = { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS };
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
 	struct mail_account find = { .address = QUEUE_ADDRESS, .account = &node->queue };
-	struct mail_submit create = { .command = MAIL_ACCOUNT_CREATE, .account = &account };
+	struct mail_submit create = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 
 	mail_account(node->mail, &find);
 	if (find.call.error != -ENOENT)
@@ -29,7 +29,6 @@ int outbound_account(struct node *node)
 	/* An incomplete store may have lost the account. It accepts no mail, so an empty queue will do. */
 	if (mail_writable(node->mail) == -EROFS)
 		return 0;
-	account.bucket = find.call.bucket;
 	if (mail_submit(node->mail, &create) != MAIL_DONE)
 		return create.call.error;
 	mail_account(node->mail, &find);

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/mail/local.h"
+#include "porcupined/store/store.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
@@ -185,8 +187,11 @@ static int ask_store(const struct global *global, const struct command *command,
 			error.len ? keel_buffer_text(&error) : strerror(-ret));
 		return 1;
 	}
-	ret = verb->run(&admin, request, &result, &error);
+	ret = admin.store ? mail_local_new(admin.store, NULL, &admin.mail) : 0;
+	if (!ret)
+		ret = verb->run(&admin, request, &result, &error);
 	end_progress();
+	mail_free(&admin.mail);
 	store_close(&admin.store);
 	*answer = ret ? keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret))
 		      : (result ? result : json_object());

@@ -46,7 +46,7 @@ static enum mail_outcome call_await(const struct mail_call *call)
 static void setup(void)
 {
 	const char *tmp = getenv("TMPDIR");
-	const struct store_account fresh = { .address = ADDRESS, .bucket = address_bucket(ADDRESS) };
+	struct mail_edit fresh = { MAIL_EDIT_ACCOUNT, { .address = ADDRESS } };
 	struct store_config config;
 	struct keel_buffer error;
 
@@ -64,7 +64,8 @@ static void setup(void)
 	ck_assert_int_eq(keel_post_box_new(base, &box), 0);
 	ck_assert_int_eq(keel_worker_pool_new(WORKERS, &workers), 0);
 	ck_assert_int_eq(mail_local_new(store, workers, &mail), 0);
-	ck_assert_int_eq(mail_submit(mail, &(struct mail_submit){ .command = MAIL_ACCOUNT_CREATE, .account = &fresh }),
+	ck_assert_int_eq(mail_submit(mail,
+				     &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &fresh, .n_edits = 1 }),
 			 MAIL_DONE);
 	ck_assert_int_eq(mail_account(mail, &(struct mail_account){ .address = ADDRESS, .account = &anna }), MAIL_DONE);
 }
@@ -127,7 +128,7 @@ START_TEST(a_call_that_ends_at_once_has_no_callback)
 	struct mail_resolve resolve = { call_async(), ADDRESS };
 
 	ck_assert_int_eq(mail_resolve(mail, &resolve), MAIL_DONE);
-	ck_assert_uint_eq(resolve.call.bucket, anna.bucket);
+	ck_assert_uint_eq(resolve.call.bucket, address_bucket(ADDRESS));
 	ck_assert_uint_eq(resolve.n, 1);
 	ck_assert_mem_eq(&resolve.accounts[0], &anna.id, sizeof(anna.id));
 	resolve.address[0] = '\0';
