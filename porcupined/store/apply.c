@@ -226,6 +226,11 @@ int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 	case RECORD_SUBSCRIPTION_REMOVED:
 	case RECORD_KEYWORD:
 		return apply_owned(ix, txn, r, payload);
+	case RECORD_APPLIED:
+		return r->length != sizeof(uint64_t)
+			       ? -EBADMSG
+			       : apply_named(ix, txn, r, INDEX_APPLIED, INDEX_APPLIED_KEY, sizeof(INDEX_APPLIED_KEY),
+					     false, payload, r->length);
 	default:
 		return 0; /* of a newer version, compatible by the store header's word: carried, not understood */
 	}

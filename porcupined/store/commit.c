@@ -7,6 +7,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -170,8 +171,9 @@ static int prepare(struct store *store, struct store_txn *t, uint64_t synced, st
 
 		rec->lsn = store->next_lsn++;
 		rec->synced = synced;
-		rec->hlc = store_hlc(store);
-		rec->origin = store->node;
+		store->log_clock = t->clock > store->log_clock ? t->clock : store->log_clock + 1;
+		rec->hlc = store->log_clock;
+		rec->origin = t->origin;
 		rec->txn_index = (uint16_t)i;
 		rec->flags = (uint8_t)((rec->flags & ~RECORD_TXN_END) | (i == n - 1 ? RECORD_TXN_END : 0));
 		if (!body) {
@@ -281,6 +283,11 @@ static void abandon(struct store *store, int error)
 	footer_draft_free(&store->draft);
 	s->abandoned = true;
 	segment_unpin(&store->segments, s);
+	/* Replicas have the same LSNs, so none may become void. The commands are applied again after a start. */
+	if (store->last_command) {
+		command_stop(store, error);
+		return;
+	}
 	error = segment_begin(store, SEGMENT_HEADER, false);
 	if (error == -ENOSPC)
 		error = segment_begin(store, SEGMENT_HEADER, true);
@@ -407,8 +414,10 @@ static void commit_batch(struct store *store, struct batch *batch)
 /* What must hold before t is written. */
 static int check(struct store *store, struct store_txn *t)
 {
-	int r = t->guarded ? guard(store, t) : 0;
+	int r = t->command ? command_prepare(store, t) : 0;
 
+	if (!r && t->guarded)
+		r = guard(store, t);
 	if (!r && t->placed)
 		r = guard_places(store, t);
 	if (!r && t->extended)
@@ -423,18 +432,25 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 	while (*queue && batch->n < BATCH_TXNS && batch->space < BATCH_OCTETS) {
 		struct store_txn *t = *queue;
 		int writable = atomic_load_explicit(&store->writable, memory_order_relaxed);
-		int r = writable == -EROFS || (writable && t->body) ? writable : 0;
+		bool refused;
+		const bool refusable = t->body && !t->command; /* a command is committed elsewhere already */
+		int r = writable == -EROFS || (writable && refusable) ? writable : 0;
 
 		if (!r && batch->n && (t->guarded || store->active->size - store->active_at < batch->space + t->space))
 			return; /* does not fit behind the others: next batch, next segment; a guard waits for what was before it */
 		if (!r)
 			r = check(store, t);
+		refused = r == -EALREADY || store_command_is_refusal(r);
 		if (!r && !batch->n) {
-			r = segment_ready(store, t->space, t->body != NULL);
+			r = segment_ready(store, t->space, refusable);
 			if (r && r != -ENOSPC && r != -EROFS)
 				keel_log(KEEL_LOG_ERROR, "store: no new segment", "error", strerror(-r), NULL);
 		}
 		*queue = t->next;
+		if (r && t->command && !refused) {
+			command_stop(store, r);
+			r = store_command_is_refusal(r) ? -EIO : r;
+		}
 		if (r) {
 			t->next = NULL;
 			fail_all(t, r);
@@ -443,6 +459,8 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		batch_add(batch, t);
 		if (t->removes)
 			return; /* see note_removals() */
+		if (t->command && t->guarded)
+			return; /* the next command may need a mailbox that this one creates */
 	}
 }
 
@@ -484,8 +502,11 @@ static void *commit_main(void *arg)
 
 int commit_start(struct store *store)
 {
+	const int r = command_applied_read(store, &store->last_command);
+
 	store->queue_end = &store->queue;
-	return -pthread_create(&store->committer, NULL, commit_main, store);
+	store->log_clock = atomic_load(&store->hlc);
+	return r ? r : -pthread_create(&store->committer, NULL, commit_main, store);
 }
 
 void commit_stop(struct store *store)
@@ -506,6 +527,10 @@ void store_commit(struct store *store, struct store_txn **txn, void (*done)(void
 
 	t->done = done;
 	t->arg = arg;
+	if (!t->command) {
+		t->origin = store->node;
+		t->clock = store_hlc(store);
+	}
 	t->began = store_monotonic();
 	t->next = NULL;
 	pthread_mutex_lock(&store->lock_commit);

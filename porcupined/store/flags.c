@@ -46,6 +46,60 @@ static int keywords_change(struct store *store, const struct change *c, const st
 	return r ? r : differs;
 }
 
+/* Reads one message into now, and adds its new flags to txn if they differ. */
+static int change_evaluate(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			   uint64_t lsn, const struct change *c, struct store_message *now, uint8_t *outcome)
+{
+	struct store_message_extras extras;
+	int r = store_message_find(txn->store, mailbox, lsn, now);
+
+	if (!r)
+		r = keywords_change(txn->store, c, now, &extras);
+	*outcome = STORE_GONE;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	now->previous_digest = now->keyword_digest;
+	*outcome = now->modseq > c->unchanged_since             ? STORE_MODIFIED
+		   : !r && changed(c, now->flags) == now->flags ? STORE_UNCHANGED
+								: STORE_CHANGED;
+	return *outcome == STORE_CHANGED ? txn_flags_put(txn, account, now, changed(c, now->flags), &extras.keywords)
+					 : 0;
+}
+
+/* Adds the message's expunge to txn if it has all of flags. */
+static int purge_evaluate(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			  uint64_t lsn, uint32_t flags, uint8_t *outcome)
+{
+	struct store_message now;
+	const int r = store_message_find(txn->store, mailbox, lsn, &now);
+
+	*outcome = r ? STORE_GONE : (now.flags & flags) == flags ? STORE_CHANGED : STORE_UNCHANGED;
+	if (r)
+		return r == -ENOENT ? 0 : r;
+	return *outcome == STORE_CHANGED ? store_txn_expunge(txn, account, &now) : 0;
+}
+
+int flags_evaluate(struct store *store, struct store_txn *t)
+{
+	const struct txn_change *change = t->change;
+	const struct change c = { change->how, change->flags, &change->keywords, change->unchanged_since };
+	const struct store_account account = { .id = change->account, .bucket = change->bucket };
+	int r = store_barrier(store);
+
+	for (size_t i = 0; !r && i < change->n; i++) {
+		const struct store_id *mailbox = &change->targets[i].mailbox;
+		const uint64_t lsn = change->targets[i].lsn;
+		struct store_message now;
+		uint8_t outcome;
+
+		r = change->purge ? purge_evaluate(t, &account, mailbox, lsn, c.flags, &outcome)
+				  : change_evaluate(t, &account, mailbox, lsn, &c, &now, &outcome);
+		if (change->outcomes)
+			change->outcomes[i] = outcome;
+	}
+	return r;
+}
+
 /* Some messages in one transaction. */
 static int change_some(struct store *store, const struct store_account *account, struct store_message *messages,
 		       size_t n, const struct change *c, uint8_t *outcomes)
@@ -59,22 +113,8 @@ static int change_some(struct store *store, const struct store_account *account,
 
 	if (r)
 		return r;
-	for (size_t i = 0; !r && i < n; i++) {
-		struct store_message_extras extras;
-
-		r = store_message_find(store, &messages[i].mailbox, messages[i].lsn, &now[i]);
-		if (!r)
-			r = keywords_change(store, c, &now[i], &extras);
-		now[i].previous_digest = now[i].keyword_digest;
-		got[i] = r == -ENOENT                                     ? STORE_GONE
-			 : now[i].modseq > c->unchanged_since             ? STORE_MODIFIED
-			 : !r && changed(c, now[i].flags) == now[i].flags ? STORE_UNCHANGED
-									  : STORE_CHANGED;
-		if (r == -ENOENT || r > 0)
-			r = 0;
-		if (!r && got[i] == STORE_CHANGED)
-			r = txn_flags_put(txn, account, &now[i], changed(c, now[i].flags), &extras.keywords);
-	}
+	for (size_t i = 0; !r && i < n; i++)
+		r = change_evaluate(txn, account, &messages[i].mailbox, messages[i].lsn, c, &now[i], &got[i]);
 	if (r) {
 		store_txn_free(&txn);
 		return r;
@@ -135,13 +175,9 @@ static int expunge_some(struct store *store, const struct store_account *account
 	if (r)
 		return r;
 	for (size_t i = 0; !r && i < n; i++) {
-		struct store_message now;
+		uint8_t outcome;
 
-		r = store_message_find(store, &messages[i].mailbox, messages[i].lsn, &now);
-		if (r == -ENOENT)
-			r = 0;
-		else if (!r && (now.flags & flags) == flags)
-			r = store_txn_expunge(txn, account, &now);
+		r = purge_evaluate(txn, account, &messages[i].mailbox, messages[i].lsn, flags, &outcome);
 	}
 	if (!r)
 		return store_commit_wait(store, &txn);

@@ -62,8 +62,8 @@ static int guard_copy(struct index *ix, MDB_txn *txn, const struct txn_record *r
 	r = index_get(ix, txn, INDEX_MAILBOX, &to, sizeof(to), &mailbox, sizeof(mailbox), NULL, NULL);
 	if (!r)
 		r = index_get(ix, txn, INDEX_ENTRY, &from, sizeof(from), &entry, sizeof(entry), NULL, NULL);
-	if (r)
-		return r;
+	if (r || memcmp(&entry.body, &e.body, sizeof(e.body)) != 0)
+		return r ? r : -EINVAL;
 	r = index_get(ix, txn, INDEX_BODY, &e.body, sizeof(e.body), &body, sizeof(body), NULL, NULL);
 	return r == -ENOENT ? -EBADMSG : r; /* its record was damaged */
 }

@@ -27,7 +27,10 @@
 	X(KEYWORD, "keyword", 0)          /* index_keyword_key -> LSN and name */                                      \
 	X(ENTRY, "entry", 0)              /* mailbox id, LSN (big-endian) -> index_entry and strings */                \
 	X(BODY, "body", 0)                /* body id -> index_body */                                                  \
+	X(APPLIED, "applied", 0)          /* INDEX_APPLIED_KEY -> LSN and the index of the last command */             \
 	X(SEGMENT, "segment", MDB_INTEGERKEY) /* segment id -> index_segment */
+
+#define INDEX_APPLIED_KEY "command"
 
 enum index_table {
 #define X(name, text, flags) INDEX_##name,

@@ -172,6 +172,8 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 		if (record_get_alias(row->payload, r->length, &alias))
 			return -EBADMSG;
 		return is_row(run, txn, INDEX_ALIAS, alias.alias.at, alias.alias.len, r->lsn);
+	case RECORD_APPLIED:
+		return is_row(run, txn, INDEX_APPLIED, INDEX_APPLIED_KEY, sizeof(INDEX_APPLIED_KEY), r->lsn);
 	default:
 		return 1; /* not understood: carried */
 	}

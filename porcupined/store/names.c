@@ -163,9 +163,11 @@ int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer memory = { 0 };
 	struct names names = { 0 };
+	const struct named *inbox;
 	size_t n;
 	const struct txn_record *rows = txn_records(t, &n);
-	uint32_t now = (uint32_t)((store_hlc(store) >> 16) / 1000); /* never set back, unlike the machine's clock */
+	const uint64_t clock = t->clock > store->log_clock ? t->clock : store->log_clock;
+	uint32_t now = (uint32_t)((clock >> 16) / 1000); /* never set back, unlike the machine's clock */
 	int r = 0;
 
 	for (size_t i = 0; !r && i < n; i++) {
@@ -176,6 +178,10 @@ int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 		if (!r)
 			r = change(&names, &rows[i], t->small.data + rows[i].at + RECORD_HEADER);
 	}
+	/* A compaction may raise top to INBOX' own value; for a command that must make no difference. */
+	inbox = !r && t->command ? find(&names, &names.account) : NULL;
+	if (inbox && inbox->uidvalidity > names.top)
+		names.top = inbox->uidvalidity;
 	if (!r)
 		r = judge(&names);
 	memory = names.rows;

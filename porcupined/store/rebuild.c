@@ -57,6 +57,7 @@ static bool in_pass(enum pass pass, uint8_t type)
 	case RECORD_MAILBOX:
 	case RECORD_DOMAIN:
 	case RECORD_ALIAS:
+	case RECORD_APPLIED:
 		return pass == PASS_OBJECTS;
 	case RECORD_COUNTER:
 	case RECORD_EXPUNGE: /* its entry is not there: only MODSEQ rises */

@@ -35,7 +35,8 @@
 	X(FLAGS, 13, "flags")                                                                                          \
 	X(SUBSCRIPTION, 14, "subscription")                                                                            \
 	X(SUBSCRIPTION_REMOVED, 15, "subscription-removed")                                                            \
-	X(KEYWORD, 16, "keyword")
+	X(KEYWORD, 16, "keyword")                                                                                      \
+	X(APPLIED, 17, "applied")
 
 enum record_type {
 #define X(name, number, text) RECORD_##name = number,

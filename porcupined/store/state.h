@@ -31,7 +31,7 @@ struct store_body {
 
 /* ---- a transaction ------------------------------------------------------------------------------- */
 
-/* What a record takes for granted, see guard.c. */
+/* What a record takes for granted, see guard.c. The numbers are part of the format of commands: add at the end. */
 enum txn_guard {
 	TXN_GUARD_NONE,
 	TXN_GUARD_NEW,   /* the address has no account */
@@ -56,6 +56,26 @@ struct txn_record {
 	uint64_t offset; /* in the segment, once written */
 };
 
+enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE };
+#define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
+
+/* A command whose records the commit thread derives from the index: see struct store_command_change. */
+struct txn_change {
+	struct store_id account;
+	uint16_t bucket;
+	bool purge;
+	enum store_change how;
+	uint32_t flags;
+	struct store_keyword_set keywords;
+	uint64_t unchanged_since;
+	uint8_t *outcomes; /* may be NULL */
+	size_t n;
+	struct {
+		struct store_id mailbox;
+		uint64_t lsn;
+	} targets[];
+};
+
 struct store_txn {
 	struct store_txn *next;
 	struct store *store;
@@ -69,6 +89,9 @@ struct store_txn {
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
 	bool extended;              /* needs FEATURE_EXTENSIONS */
 	uint64_t expunged;          /* greatest LSN of an entry that it expunges */
+	uint64_t origin, clock;     /* of the node that proposed or committed it */
+	uint64_t command;           /* index of the command that it is, or 0 */
+	struct txn_change *change;  /* owned; may be NULL */
 	struct store_message *report;
 	size_t report_room;
 	uint64_t segment; /* id, once written */
@@ -138,6 +161,8 @@ struct store {
 	struct footer_draft draft;
 	uint64_t active_at; /* offset of the next record */
 	uint64_t next_lsn;
+	uint64_t log_clock;             /* of the last record: unlike hlc, it depends on the log alone */
+	uint64_t last_command;          /* index of the last one taken, or 0 */
 	uint64_t void_first, void_last; /* to be stated by the next segment */
 	struct uid_table uids;
 	_Atomic uint64_t synced_lsn;
@@ -217,6 +242,16 @@ int guard_places(struct store *store, const struct store_txn *t);
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t);
 /* txn.c: fills in what store_txn_report() was asked for. */
 void txn_report(const struct store_txn *t);
+/* txn.c: adds a record other than a body, with its guard. -EINVAL: the payload is malformed. */
+int txn_record_append(struct store_txn *t, const struct txn_record *row, const void *payload);
+/* flags.c, on the commit thread: adds the records that t->change calls for. Waits for the index. */
+int flags_evaluate(struct store *store, struct store_txn *t);
+/* command.c, on the commit thread: what precedes a command's guards. 0, -EALREADY or a local error. */
+int command_prepare(struct store *store, struct store_txn *txn);
+/* command.c: a store that skipped a command would diverge from its replicas, so a local error makes it read-only. */
+void command_stop(struct store *store, int error);
+/* command.c: store_command_applied() without a barrier. */
+int command_applied_read(struct store *store, uint64_t *index);
 /* txn.c: store_txn_flags() with a keyword set, which may be NULL. */
 int txn_flags_put(struct store_txn *t, const struct store_account *account, const struct store_message *message,
 		  uint32_t flags, const struct store_keyword_set *keywords);

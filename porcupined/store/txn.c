@@ -34,6 +34,7 @@ void store_txn_free(struct store_txn **txn)
 	store_body_free(&t->body);
 	keel_buffer_free(&t->records);
 	keel_buffer_free(&t->small);
+	free(t->change);
 	free(t);
 }
 
@@ -59,9 +60,13 @@ static bool readable(uint8_t type, const uint8_t *payload, size_t n)
 {
 	struct record_account account;
 	struct record_alias alias;
+	struct record_counter counter;
+	struct record_expunge expunge;
+	struct record_flags flags;
 	struct record_keyword keyword;
 	struct record_mailbox mailbox;
 	struct record_text text;
+	uint32_t uidvalidity;
 
 	switch (type) {
 	case RECORD_ACCOUNT:
@@ -80,6 +85,14 @@ static bool readable(uint8_t type, const uint8_t *payload, size_t n)
 		return !record_get_name(payload, n, &text);
 	case RECORD_KEYWORD:
 		return !record_get_keyword(payload, n, &keyword);
+	case RECORD_COUNTER:
+		return !record_get_counter(payload, n, &counter);
+	case RECORD_EXPUNGE:
+		return !record_get_expunge(payload, n, &expunge);
+	case RECORD_FLAGS:
+		return !record_get_flags(payload, n, &flags);
+	case RECORD_MAILBOX_REMOVED:
+		return !record_get_mailbox_removed(payload, n, &uidvalidity);
 	default:
 		return true;
 	}
@@ -124,6 +137,27 @@ static int end(struct store_txn *t, size_t at, uint8_t type, uint16_t bucket, co
 	t->space += record_space(row.record.length);
 	t->modern |= type >= RECORD_MAILBOX_REMOVED;
 	return t->small.failed ? t->small.failed : t->records.failed;
+}
+
+int txn_record_append(struct store_txn *t, const struct txn_record *row, const void *payload)
+{
+	const struct record *record = &row->record;
+	const size_t at = begin(t);
+	struct txn_record *rows;
+	size_t n;
+	int r;
+
+	keel_buffer_append(&t->small, payload, record->length);
+	r = end(t, at, record->type, record->bucket, &record->account, &record->object);
+	if (r)
+		return r;
+	if (row->guard != TXN_GUARD_NONE)
+		take_for_granted(t, row->guard, row->expected);
+	rows = txn_records(t, &n);
+	rows[n - 1].source = row->source;
+	rows[n - 1].mail = row->mail;
+	t->removes |= record->type == RECORD_MAILBOX_REMOVED || record->type == RECORD_ACCOUNT_REMOVED;
+	return 0;
 }
 
 static struct record_text text_of(const char *text)

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Commands: changes of a store in serialized form, for replication. A proposer encodes one, with the ids, origin and
+ * time that it needs. Stores that apply the same commands in the same order reach the same state, LSNs included, and
+ * give the same results. Such a store must be changed by commands only. See Documentation/design/store.md.
+ */
+#ifndef PORCUPINED_STORE_COMMAND_H
+#define PORCUPINED_STORE_COMMAND_H
+
+#include "porcupined/store/store.h"
+
+/* The greatest version that this release applies. Propose a command only if every replica supports its version. */
+#define STORE_COMMAND_VERSION 1u
+#define STORE_COMMAND_MESSAGES_MAX 4096u
+#define STORE_DIGEST_SIZE 32
+
+/* An operation on messages of one account whose outcome depends on their flags at the time it is applied. */
+struct store_command_change {
+	bool purge; /* expunge the messages that have all of flags; how, keywords and unchanged_since are unused */
+	enum store_change how;
+	uint32_t flags;
+	const struct store_keyword_set *keywords; /* NULL is the empty set */
+	uint64_t unchanged_since;                 /* MODSEQ; UINT64_MAX matches all */
+};
+
+/* Both append a command to out and return 0, -E2BIG or -errno. They change no store, and txn stays the caller's. */
+int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *out);
+/* messages are identified by mailbox and lsn. */
+int store_command_encode_change(struct store *store, const struct store_account *account,
+				const struct store_message *messages, size_t n,
+				const struct store_command_change *change, struct keel_buffer *out);
+/* Returns the version of an encoded command, or 0 if it is too short to have one. */
+unsigned store_command_version(const void *data, size_t n);
+
+struct store_command_call {
+	uint64_t index; /* position in the replicated log; rises from call to call, and may skip values */
+	/* Optional. Receives what store_txn_report() would: each new entry, and each change of flags. */
+	struct store_message *reports;
+	size_t n_reports;
+	/* Optional, with room for STORE_COMMAND_MESSAGES_MAX. Receives an enum store_outcome per message of a change. */
+	uint8_t *outcomes;
+	/* Runs once, on the commit thread; a refusal may overtake the results of earlier commands. */
+	void (*done)(void *arg, int error);
+	void *arg;
+};
+
+/*
+ * Queues a command; data is copied. Returns 0 if done() will run, or else:
+ * -EPROTO           The command is malformed, on every replica; skip it.
+ * -EPROTONOSUPPORT  Its version is too new; apply nothing further.
+ * -ENOMEM           Try it again.
+ *
+ * done() gets 0 once the command is durable, -EALREADY if the store has passed that index, a refusal, or a local
+ * error. After a local error the store refuses everything with -EROFS until it is opened again.
+ */
+int store_command_apply(struct store *store, const struct store_command_call *call, const void *data, size_t n);
+/* True for the errors of done() that every replica gives for that command, and that leave the store unchanged. */
+bool store_command_is_refusal(int error);
+/* The index of the last command that changed the store, or 0. Replay continues after it. [blocks] */
+int store_command_applied(struct store *store, uint64_t *index);
+
+/* SHA-256 of the logical state, which is independent of segments, compaction and index rebuilds. [blocks] */
+int store_digest(struct store *store, uint8_t digest[STORE_DIGEST_SIZE]);
+
+#endif
