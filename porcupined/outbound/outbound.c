@@ -24,11 +24,9 @@ int outbound_account(struct node *node)
 	struct mail_submit create = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 
 	mail_account(node->mail, &find);
-	if (find.call.error != -ENOENT)
-		return find.call.error;
 	/* An incomplete store may have lost the account. It accepts no mail, so an empty queue will do. */
-	if (mail_writable(node->mail) == -EROFS)
-		return 0;
+	if (find.call.error != -ENOENT)
+		return find.call.error == -ENODATA ? 0 : find.call.error;
 	if (mail_submit(node->mail, &create) != MAIL_DONE)
 		return create.call.error;
 	mail_account(node->mail, &find);

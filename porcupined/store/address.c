@@ -36,6 +36,12 @@ static int account_get(struct index *ix, MDB_txn *txn, const char *address, size
 	return 0;
 }
 
+/* An incomplete store cannot tell that a name does not exist, so mail and logins must fail temporarily. */
+static int absence_qualify(const struct store *store, int r)
+{
+	return r == -ENOENT && store->manifest.missing.len ? -ENODATA : r;
+}
+
 int store_account_find(struct store *store, const char *address, struct store_account *out)
 {
 	MDB_txn *txn = index_read(&store->index);
@@ -45,13 +51,7 @@ int store_account_find(struct store *store, const char *address, struct store_ac
 		return -EAGAIN;
 	r = account_get(&store->index, txn, address, strlen(address), out);
 	index_read_end(&store->index, &txn);
-	return r;
-}
-
-/* An incomplete store cannot tell that a name does not exist, and mail for it must not bounce. */
-static int absence_qualify(const struct store *store, int r)
-{
-	return r == -ENOENT && store->manifest.missing.len ? -ENODATA : r;
+	return absence_qualify(store, r);
 }
 
 int store_domain_find(struct store *store, const char *domain)

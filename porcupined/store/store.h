@@ -213,7 +213,7 @@ struct store_scrub {
 int store_scrub(struct store *store, store_progress_fn progress, void *arg, struct keel_buffer *report,
 		struct store_scrub *out);
 /* The ids of the segments that were absent or truncated when the store was opened. If there are any, the store is
- * incomplete: it refuses every change with -EROFS, and store_resolve() and store_domain_find() return -ENODATA in
+ * incomplete: it refuses every change with -EROFS, and look-ups of an address or a domain return -ENODATA in
  * place of -ENOENT. Borrowed until the store is closed. */
 const uint64_t *store_missing_segments(const struct store *store, size_t *n);
 /* Gives up the missing segments. From its next opening the store is writable, with new UIDVALIDITYs. [blocks] */
