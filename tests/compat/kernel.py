@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs in the VM of kernel.test. usage: kernel.py BIN MODULES [RELEASE]"""
+import contextlib
+import glob
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+from answers import command_json, releases_check
+from pins import PINS, map_shape, revocation_write
+
+
+def run(*command):
+	return subprocess.check_output(command, text=True)
+
+
+def translator_read():
+	"""Loading the file and saving it again gives the same lines, and the same objects."""
+	run("nat64ctl", "load", "nat64.conf")
+	answers = {"saved": sorted(line for line in run("nat64ctl", "save").splitlines() if not line.startswith("#"))}
+	for words in ("instance list", "eamt list siit", "pool4 list office"):
+		answers[words] = command_json("nat64ctl", "--json", *words.split())
+	return answers
+
+
+@contextlib.contextmanager
+def policyd_running(state):
+	daemon = subprocess.Popen(["policyd", "--set", "policy=managed.policy", "--set", f"enforcement.pins={PINS}",
+				   "--set", f"audit.path={state}/audit", "--set", f"audit.key={state}/key"])
+	while subprocess.run(["policyctl", "status"], capture_output=True, check=False).returncode:
+		if daemon.poll() is not None:
+			sys.exit(f"policyd ended with status {daemon.returncode}")
+		time.sleep(0.5)
+	yield
+	while daemon.poll() is None:
+		with contextlib.suppress(BlockingIOError):  # until policyd has labelled this process
+			daemon.terminate()
+			daemon.wait()
+
+
+def tenant_creates_map():
+	return subprocess.run(["setpriv", "--reuid=1000", "--clear-groups", "--inh-caps=+bpf", "--ambient-caps=+bpf",
+			       "/run/attempt", "map", "1"], stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
+
+
+def revocations_read():
+	"""policyd adopts pinned maps only of the same shape; a revocation that the release left in one still holds."""
+	with tempfile.TemporaryDirectory() as state, open("revocation.hex", encoding="ascii") as file:
+		with policyd_running(state):
+			answers = {path: map_shape(path) for path in sorted(glob.glob(f"{PINS}/map_*"))}
+			answers["without the revocation"] = tenant_creates_map()
+			revocation_write(bytes.fromhex(file.read()))
+		with policyd_running(state):
+			answers["with the revocation"] = tenant_creates_map()
+			run("policyctl", "load")
+			answers["after a load"] = tenant_creates_map()
+	return answers
+
+
+os.environ["PATH"] = f"{sys.argv[1]}:{os.environ['PATH']}"
+shutil.copy(f"{sys.argv[1]}/../tests/vm/policy/attempt", "/run/attempt")
+os.makedirs("/run/osnc", exist_ok=True)
+run("modprobe", "-a", "nf_conntrack", "nf_defrag_ipv4", "nf_defrag_ipv6")
+for module in ("nat64", "osnc_wait"):
+	run("insmod", f"{sys.argv[2]}/{module}.ko")
+sys.exit(releases_check("kernel.json", lambda: {"translator": translator_read(), "revocations": revocations_read()},
+			"".join(sys.argv[3:])))
