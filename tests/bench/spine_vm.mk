@@ -24,5 +24,6 @@ $(B)/tests/bench/spine/trip: $(B)/tests/bench/spine/trip.o $(B)/lib/libspine.a
 BENCHES += bench-spine
 bench-spine:
 	$(Q)tests/bench/spine/run
+	$(Q)tests/bench/spine/targets
 
 .PHONY: bench-spine
