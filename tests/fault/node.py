@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A porcupined of a test's own: ports, configuration, accounts, load and the ends it may come to. All of it is in one folder."""
 import collections
+import contextlib
 import json
 import os
+import random
 import shutil
 import signal
 import socket
@@ -39,13 +41,12 @@ store = {{ path = "{store}"; segment_size = "4M"; body_memory = "128k"; reserve 
 
 
 def free_ports(count):
-	sockets = [socket.socket() for _ in range(count)]
-	for each in sockets:
-		each.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-		each.bind(("127.0.0.1", 0))
-	ports = [each.getsockname()[1] for each in sockets]
-	for each in sockets:
-		each.close()
+	"""Below the ephemeral range: while the server is down, a client that reconnects could take its port."""
+	ports = []
+	while len(ports) < count:
+		with socket.socket() as probe, contextlib.suppress(OSError):
+			probe.bind(("127.0.0.1", random.randrange(10000, 32768)))
+			ports = sorted({*ports, probe.getsockname()[1]})
 	return ports
 
 

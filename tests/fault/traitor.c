@@ -35,14 +35,17 @@ void __wrap_store_commit(struct store *store, struct store_txn **txn, void (*don
 int __wrap_fdatasync(int fd);
 
 /* Transactions under way that bring mail: they are made on one thread and committed on another. */
-static const struct store_txn *bringing[4096];
+#define UNDER_WAY 4096
+static const struct store_txn *bringing[UNDER_WAY];
+/* The same for deletes. Other commits stay honest: the node reads back the accounts that it creates as it starts. */
+static const struct store_txn *deleting[UNDER_WAY];
 
-static bool swap(const struct store_txn *from, const struct store_txn *to)
+static bool swap(const struct store_txn **table, const struct store_txn *from, const struct store_txn *to)
 {
-	for (size_t i = 0; i < sizeof(bringing) / sizeof(bringing[0]); i++) {
+	for (size_t i = 0; i < UNDER_WAY; i++) {
 		const struct store_txn *is = from;
 
-		if (__atomic_compare_exchange_n(&bringing[i], &is, to, false, __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
+		if (__atomic_compare_exchange_n(&table[i], &is, to, false, __ATOMIC_ACQ_REL, __ATOMIC_RELAXED))
 			return true;
 	}
 	return false;
@@ -71,7 +74,7 @@ int __wrap_store_txn_deliver(struct store_txn *txn, struct store_body **body, co
 	struct store_delivery *more;
 	int r;
 
-	swap(NULL, txn);
+	swap(bringing, NULL, txn);
 	if (n > 1 && now("half"))
 		return __real_store_txn_deliver(txn, body, deliveries, n - 1);
 	if (!now("duplicate"))
@@ -89,6 +92,8 @@ int __wrap_store_txn_deliver(struct store_txn *txn, struct store_body **body, co
 int __wrap_store_txn_expunge(struct store_txn *txn, const struct store_account *account,
 			     const struct store_message *message)
 {
+	if (!swap(deleting, txn, txn))
+		swap(deleting, NULL, txn);
 	return now("resurrect") ? 0 : __real_store_txn_expunge(txn, account, message);
 }
 
@@ -117,12 +122,12 @@ static void nobody(void *arg, int error)
 
 void __wrap_store_commit(struct store *store, struct store_txn **txn, void (*done)(void *arg, int error), void *arg)
 {
-	bool brings = swap(*txn, NULL);
+	bool brings = swap(bringing, *txn, NULL), deletes = swap(deleting, *txn, NULL);
 
 	if (brings && now("drop")) {
 		store_txn_free(txn);
 		done(arg, 0);
-	} else if (brings ? is("early") : is("hasty")) {
+	} else if (brings ? is("early") : deletes && is("hasty")) {
 		__real_store_commit(store, txn, nobody, NULL);
 		done(arg, 0);
 	} else {
