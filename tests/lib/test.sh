@@ -9,6 +9,8 @@
 #   wait_for SECONDS COMMAND...
 #                          repeat COMMAND each 50 ms until it succeeds; fails (returns 1) after SECONDS
 #   free_port              print a TCP port of 127.0.0.1 that nothing listens on
+#   build_targets ARGUMENT...
+#                          make them, unless tests/run has (OSNC_BUILT=1): an idle make of the modules takes seconds
 #   end_process PID        SIGTERM, then SIGKILL after 10 s; reaps PID if it is a child
 set -euo pipefail
 
@@ -63,6 +65,10 @@ wait_for() {
 		((${EPOCHREALTIME/[.,]/} < until)) || return 1
 		sleep 0.05
 	done
+}
+
+build_targets() {
+	[[ ${OSNC_BUILT:-} == 1 ]] || make -s "$@"
 }
 
 free_port() {

@@ -15,7 +15,9 @@ PROBE_SECONDS = 10
 # The older board's ACPI tells of interrupts by a program that loops: a debug kernel takes 20 seconds for each device to run it.
 BOARD = "q35,usb=off,sata=off,smbus=off"
 # -arch-capabilities: some nested hosts offer that register and then refuse its value, which QEMU dies of.
-ACCELERATORS = {"kvm": ["-accel", "kvm", "-cpu", "host,-arch-capabilities"], "tcg": ["-accel", "tcg,thread=multi", "-cpu", "max"],
+# TCG gets a plain processor: it emulates AVX, SMAP, five-level paging and 'rep movsb' more slowly than the code that they replace.
+ACCELERATORS = {"kvm": ["-accel", "kvm", "-cpu", "host,-arch-capabilities"],
+	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,+cx16,+ssse3,+sse4.1,+sse4.2,+smep,-svm"],
 	# One instruction is one nanosecond of the machine's time: for benchmarks, with one CPU. Without erms and fsrm, as 'rep movsb' counts once an octet.
 	"icount": ["-accel", "tcg,thread=single", "-icount", "shift=0,sleep=off", "-cpu", "max,erms=off,fsrm=off"]}
 
@@ -166,11 +168,11 @@ def probe(kernel, ramdisk):
 	return f"a guest died: {last[-1] if last else run.returncode}"
 
 
-def accelerator(version, kernel, ramdisk):
-	"""("kvm" or "tcg", why), probed once for each kernel and each boot of this machine."""
+def accelerator(kernel, ramdisk):
+	"""("kvm" or "tcg", why), probed once for each boot of this machine."""
 	with open("/proc/sys/kernel/random/boot_id", encoding="ascii") as file:
 		boot = file.read().strip()
-	path = os.path.join(CACHE, f"accelerator-{version}-{os.getuid()}")
+	path = os.path.join(CACHE, f"accelerator-{os.getuid()}")
 	with contextlib.suppress(OSError, ValueError), open(path, encoding="utf-8") as file:
 		seen, name, why = file.read().split("\n")[:3]
 		if seen == boot and name in ACCELERATORS:

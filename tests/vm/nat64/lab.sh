@@ -13,6 +13,7 @@
 #   counter NAME             print a counter of the instance "lab"
 #   counted NAME COMMAND...  run it, and fail unless the counter rose
 #   fail MESSAGE; expect WHAT WANT GOT
+#   until_waiting NAME COUNT until so many processes of this name wait for input: they have opened their sockets
 #   python FILE ARGUMENT...  run a Python file
 #   python_in NAME FILE ARGUMENT...
 set -euo pipefail
@@ -71,6 +72,13 @@ python_in() {
 
 python() {
 	python_in - "$@"
+}
+
+until_waiting() {
+	# shellcheck disable=SC2009 # pgrep cannot select by wait channel
+	until (($(ps -C "$1" -o wchan:40= | grep -cE 'poll|select|skb_wait') >= $2)); do
+		sleep 0.2
+	done
 }
 
 counter() {

@@ -21,7 +21,7 @@ import struct  # noqa: F401
 import subprocess  # noqa: F401
 import sys
 import threading  # noqa: F401
-import time  # noqa: F401
+import time
 
 CLONE_NEWNET = 0x40000000
 
@@ -33,7 +33,7 @@ def enter(namespace):
 	os.close(descriptor)
 
 
-def become(namespace, out, err, *arguments):
+def become(number, namespace, out, err, *arguments):
 	"""In the fork: what an interpreter of its own would be."""
 	for descriptor, path in ((1, out), (2, err)):
 		opened = os.open(path, os.O_WRONLY | os.O_APPEND)
@@ -41,7 +41,7 @@ def become(namespace, out, err, *arguments):
 		os.close(opened)
 	if namespace != "-":
 		enter(namespace)
-	random.seed()
+	random.seed(f"{os.environ.get('OSNC_SEED', time.time())} {number}")
 	sys.argv = list(arguments)
 	sys.path[0] = os.path.dirname(arguments[0])
 	runpy.run_path(arguments[0], run_name="__main__")
@@ -49,10 +49,10 @@ def become(namespace, out, err, *arguments):
 
 def main(requests, answers):
 	with open(requests, encoding="utf-8") as asked, open(answers, "w", encoding="ascii") as said:
-		for line in asked:
+		for number, line in enumerate(asked):
 			child = os.fork()
 			if child == 0:
-				become(*line.rstrip("\n").split("\x1f"))
+				become(number, *line.rstrip("\n").split("\x1f"))
 				return
 			status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
 			print(status if status >= 0 else 128 - status, file=said, flush=True)
