@@ -165,7 +165,7 @@ def case_behind_quit(node):
 	for port, end in (("smtp", b"221"), ("lmtp", b"221"), ("pop3", b"+OK")):
 		for size in (10, 100000, 3000000):
 			with Line(node, port) as line:
-				sent = threading.Thread(target=push, args=(line.sock, b"QUIT\r\n" + os.urandom(size)))
+				sent = threading.Thread(target=push, args=(line.sock, b"QUIT\r\n" + random.Random(size).randbytes(size)))
 				sent.start()
 				time.sleep(0.05)
 				try:
@@ -297,7 +297,7 @@ def case_poisoned_tls(node):
 		halves = [other.record(b"CAPA\r\n") for other in others]
 		bad = [Records(node) for _ in range(4)]
 		for each in bad:
-			each.sock.sendall(each.record(b"CA") + b"\x17\x03\x03\x00\x20" + os.urandom(32))
+			each.sock.sendall(each.record(b"CA") + b"\x17\x03\x03\x00\x20" + bytes(range(32)))
 		for other, half in zip(others, halves):
 			other.sock.sendall(half[:10])
 		time.sleep(0.02)
@@ -465,7 +465,7 @@ def strict_end(node):
 		time.sleep(0.2)
 		begin = time.monotonic()
 		node.end()
-		require(time.monotonic() - begin < 5, f"the end took {time.monotonic() - begin:.1f} s")
+		require(time.monotonic() - begin < 5 * server.SCALE, f"the end took {time.monotonic() - begin:.1f} s")
 	require(idle.answer().startswith(b"421 4.3.2") and inside.answer().startswith(b"421 4.3.2"), "no word to SMTP clients")
 	require(b"shutting down" in reading.answer(), "no word to a POP3 client")
 	for line in (idle, inside, reading):

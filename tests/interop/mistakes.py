@@ -2,6 +2,7 @@
 """Operators' mistakes at a start and at a reload, and what a node promises whatever they set."""
 import json
 import os
+import random
 import re
 import shutil
 import signal
@@ -322,7 +323,7 @@ def limited_metrics(node):
 		require(b"porcupined_sessions{" in answer.read(), "metrics")
 	with urllib.request.urlopen(f"http://127.0.0.1:{node.ports['metrics']}/health", timeout=30) as answer:
 		require(answer.read() == b"ok\n", "health")
-	for words in (b"GET /metrics HTTP/1.1\r\nX: " + b"y" * 100000, os.urandom(5000), b"POST /metrics HTTP/1.0\r\nContent-Length: 999999\r\n\r\n"):
+	for words in (b"GET /metrics HTTP/1.1\r\nX: " + b"y" * 100000, random.Random(1).randbytes(5000), b"POST /metrics HTTP/1.0\r\nContent-Length: 999999\r\n\r\n"):
 		with socket.create_connection(("127.0.0.1", node.ports["metrics"]), 10) as sock:
 			abuse.push(sock, words)
 	abuse.serves(node)

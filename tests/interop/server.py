@@ -12,6 +12,7 @@ import time
 
 BUILD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
 DOMAIN = "interop.example"
+SCALE = float(os.environ.get("OSNC_TIME_SCALE", "1"))  # of the limits that tell a timer from a hang
 
 CONFIG = """
 user = "";

@@ -128,7 +128,7 @@ class Vanishing:
 		sock.sendall(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03")
 
 	def handshake(self, sock):
-		sock.sendall(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + os.urandom(self.dice.choice((0, 40, 2000))))
+		sock.sendall(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + self.dice.randbytes(self.dice.choice((0, 40, 2000))))
 
 	def login(self, sock):
 		address = self.to()

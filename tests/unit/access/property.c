@@ -18,7 +18,7 @@
 
 #define GROUPS 8
 #define RULES 24
-#define QUERIES 1000000 /* for each kind of policy */
+#define QUERIES (getenv("OSNC_LONG") ? 1000000 : 200000) /* for each kind of policy */
 #define SIDS 256
 #define PAIRS 1000 /* questions between two swaps */
 
