@@ -15,9 +15,9 @@ PROBE_SECONDS = 10
 # The older board's ACPI tells of interrupts by a program that loops: a debug kernel takes 20 seconds for each device to run it.
 BOARD = "q35,usb=off,sata=off,smbus=off"
 # -arch-capabilities: some nested hosts offer that register and then refuse its value, which QEMU dies of.
-# TCG gets a plain processor: it emulates AVX, SMAP, five-level paging and 'rep movsb' more slowly than the code that they replace.
+# TCG gets a plain processor: it emulates SSE4, AVX, SMAP, five-level paging and 'rep movsb' more slowly than the code that they replace.
 ACCELERATORS = {"kvm": ["-accel", "kvm", "-cpu", "host,-arch-capabilities"],
-	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,+cx16,+ssse3,+sse4.1,+sse4.2,+smep,-svm"],
+	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,+cx16,vendor=GenuineIntel,family=6,model=15"],
 	# One instruction is one nanosecond of the machine's time: for benchmarks, with one CPU. Without erms and fsrm, as 'rep movsb' counts once an octet.
 	"icount": ["-accel", "tcg,thread=single", "-icount", "shift=0,sleep=off", "-cpu", "max,erms=off,fsrm=off"]}
 

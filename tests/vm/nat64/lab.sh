@@ -47,8 +47,12 @@ expect() {
 	[[ $2 == "$3" ]] || fail "$1: expected '$2', got '$3'"
 }
 
+# nsenter starts faster, and serves the programs that need no /sys or /etc of the namespace.
 in_ns() {
-	ip netns exec "$@"
+	case $2 in
+	"$nat64ctl" | nft | sysctl) nsenter --net="/run/netns/$1" "${@:2}" ;;
+	*) ip netns exec "$@" ;;
+	esac
 }
 
 ctl() {
