@@ -40,7 +40,7 @@ endif
 B := build/$(VARIANT)
 
 # With sanitizers -O1 compiles in 60 % of the time of -O2; it is also what their authors advise.
-ifneq ($(filter san tsan,$(VARIANT)),)
+ifneq ($(filter san tsan fuzz,$(VARIANT)),)
 OPT ?= -O1 -g1
 endif
 OPT ?= -O2 -g
