@@ -1,24 +1,23 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # BPF programs: NAME.bpf.c anywhere in the tree -> build/bpf/.../NAME.bpf.o and its skeleton build/bpf/.../NAME.skel.h,
-# which is included by that path without build/bpf/. One object serves both test kernels (CO-RE); vmlinux.h is always
-# 6.12's, never the running kernel's.
+# which is included by that path without build/bpf/. The product's objects need no kernel to build: they use the UAPI
+# headers and CO-RE. Only the tests' programs include vmlinux.h, which is that of the test kernel 6.12.
 #
 #   $(call skeletons,OBJECT,NAMES)   OBJECT (a .o of ours) includes these skeletons: NAMES are sources without .bpf.c
 
 BPF_CLANG ?= clang
 BPFFLAGS := -std=gnu11 -O2 -g -target bpf -mcpu=v3 -D__TARGET_ARCH_x86 -iquote . -iquote build/bpf -I kmod/include/uapi \
-	-Wall -Wextra -Werror -Wno-unused-parameter -Wno-missing-declarations
+	-idirafter /usr/include/$(shell uname -m)-linux-gnu -Wall -Wextra -Werror -Wno-unused-parameter -Wno-missing-declarations
 # make expands this even where nothing of BPF is built: without that kernel it is no error yet.
 BPF_KERNEL = $(or $(shell kmod/scripts/kernels 6.12 2>/dev/null),none)
 
 override CPPFLAGS += -iquote build/bpf
 
-# Programs that load BPF are built where there is all that it takes (tools/setup kernel); elsewhere `make` leaves them out.
+# Programs that load BPF are built where there is all that it takes (tools/setup bpf); elsewhere `make` leaves them out.
 BPF_MISSING := $(shell PATH=$$PATH:/usr/sbin; for tool in bpftool $(BPF_CLANG); do command -v $$tool >/dev/null || echo $$tool; done; \
-	for library in libbpf libelf; do pkg-config --exists $$library || echo $$library-dev; done; \
-	kmod/scripts/kernels 6.12 >/dev/null 2>&1 || echo linux-image-6.12)
+	for library in libbpf libelf; do pkg-config --exists $$library || echo $$library-dev; done)
 # `make uninstall` builds nothing, and removes these programs even if the tools are gone.
-HAVE_BPF := $(if $(filter-out uninstall,$(or $(MAKECMDGOALS),all)),$(if $(BPF_MISSING),,yes),yes)
+HAVE_BPF := $(if $(filter-out uninstall modules-uninstall,$(or $(MAKECMDGOALS),all)),$(if $(BPF_MISSING),,yes),yes)
 # Debian installs bpftool outside an ordinary user's PATH.
 BPFTOOL := PATH="$$PATH:/usr/sbin" bpftool
 
@@ -34,10 +33,17 @@ build/bpf/vmlinux.h: $$(addprefix build/vm/vmlinux-,$$(BPF_KERNEL))
 	@mkdir -p $(@D)
 	$(Q)$(BPFTOOL) btf dump file $< format c >$@
 
-build/bpf/%.bpf.o: %.bpf.c build/bpf/vmlinux.h bpf/bpf.mk
-	$(say) BPF $<
-	@mkdir -p $(@D)
-	$(Q)$(BPF_CLANG) $(BPFFLAGS) -MMD -MP -c -o $@ $<
+define bpf_compile
+$(say) BPF $<
+@mkdir -p $(@D)
+$(Q)$(BPF_CLANG) $(BPFFLAGS) -MMD -MP -c -o $@ $<
+endef
+
+build/bpf/bpf/%.bpf.o: bpf/%.bpf.c bpf/bpf.mk
+	$(bpf_compile)
+
+build/bpf/tests/%.bpf.o: tests/%.bpf.c build/bpf/vmlinux.h bpf/bpf.mk
+	$(bpf_compile)
 
 build/bpf/%.skel.h: build/bpf/%.bpf.o
 	$(say) SKEL $@
@@ -50,9 +56,9 @@ EXTENSIONS := $(patsubst %,build/bpf/bpf/ext/%.bpf.o,counter echo router)
 PROGRAMS += $(EXTENSIONS)
 $(eval $(call install,$(EXTENSIONS),$(SPINEDIR),644))
 else
-INSTALL_OMITTED += 'left out spined, policyd and the SPINE extensions; missing: $(BPF_MISSING). Run tools/setup kernel'
+INSTALL_OMITTED += 'left out spined, policyd and the SPINE extensions; missing: $(BPF_MISSING). Run tools/setup bpf'
 endif
 
-.PRECIOUS: build/bpf/%.bpf.o build/bpf/%.skel.h
+.PRECIOUS: build/bpf/bpf/%.bpf.o build/bpf/tests/%.bpf.o build/bpf/%.skel.h
 
 -include $(shell find build/bpf -name '*.bpf.d' 2>/dev/null)

@@ -1,39 +1,66 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Kernel modules, on the distribution's headers alone and with module BTF, for each test kernel:
+# Kernel modules, on the distribution's headers alone and with module BTF:
 #
-#   make modules                 both test kernels (kmod/scripts/kernels)
-#   make modules KERNEL=6.1      the newest installed of a series, or a full version, or debug
+#   make modules                 for the running kernel; if it has no headers, for the installed test kernels
+#   make modules KERNEL=6.1      the newest installed of a series, or a full version, or debug; several may be named
 #   make modules C=2             with sparse
-#   make modules-install         the product's into DESTDIR/lib/modules/VERSION/updates (then: depmod VERSION)
+#   make modules-install         the product's into DESTDIR/lib/modules/VERSION/updates
+#   make modules-uninstall       removes them
+#
+# For a test kernel (kmod/scripts/kernels), warnings are errors and the tests' modules are built too.
 #
 # Sources are mirrored (links) into build/VERSION, which is Kbuild's M=: no object lands in the tree, and kernels build
 # side by side. The finished modules are build/modules/VERSION/NAME.ko.
 
-# Kbuild leaves BTF to kmod/scripts/finish: 6.1's headers have nothing to make it with, and one way serves both. The
-# variable is emptied for Kbuild's makefiles only; the C code still sees the kernel's own configuration.
+is_test_kernel = $(or $(findstring -osnc-debug-,$(1)),$(filter $(1),$(shell kmod/scripts/kernels --test)))
+
+# For a test kernel Kbuild leaves BTF to kmod/scripts/finish: 6.1's headers have nothing to make it with, and one way
+# serves both. The variable is emptied for Kbuild's makefiles only; the C code still sees the kernel's own configuration.
 # No time, host or path gets into a module: it has the same bytes wherever it is built.
 KBUILD = +$(Q)KBUILD_BUILD_TIMESTAMP=@0 KBUILD_BUILD_USER=osnc KBUILD_BUILD_HOST=osnc \
-	$(MAKE) --no-print-directory $(if $(Q),-s) -C $$(kmod/scripts/kernels --build $(1)) M=$(CURDIR)/build/$(1) W=1 \
-	CONFIG_DEBUG_INFO_BTF_MODULES= KCFLAGS="$(KCFLAGS) -ffile-prefix-map=$(CURDIR)/build/$(1)/=" modules
+	$(MAKE) --no-print-directory $(if $(Q),-s) -C $$(kmod/scripts/kernels --build $(1)) M=$(CURDIR)/build/$(1) \
+	$(2) KCFLAGS="$(KCFLAGS) -ffile-prefix-map=$(CURDIR)/build/$(1)/=" modules
+KBUILD_TEST_FLAGS := W=1 OSNC_TEST_BUILD=y CONFIG_DEBUG_INFO_BTF_MODULES=
+PRODUCT_MODULES := nat64.ko spine.ko osnc_wait.ko
 
 # make expands this even where no module is built: without a kernel it is no error yet.
-kernels = $(or $(shell kmod/scripts/kernels $(KERNEL) 2>/dev/null),none)
+kernels = $(or $(shell kmod/scripts/kernels --target $(KERNEL) 2>/dev/null),none)
+modules_target = $(if $(filter none,$(1)),modules-none,$(if $(call is_test_kernel,$(1)),test,product)-modules-$(1))
 
 modules: $$(addprefix modules-,$$(kernels))
 
 modules-none:
-	$(Q)kmod/scripts/kernels $(KERNEL); echo 'no kernel to build modules for' >&2; false
+	$(Q)kmod/scripts/kernels --target $(KERNEL); echo 'no kernel to build modules for' >&2; false
 
-modules-%: build/vm/vmlinux-%
+modules-%: $$(call modules_target,$$*)
+	@:
+
+test-modules-%: build/vm/vmlinux-%
+	$(say) KBUILD $*
+	$(Q)kmod/scripts/mirror build/$*
+	$(call KBUILD,$*,$(KBUILD_TEST_FLAGS))
+	$(Q)kmod/scripts/finish $*
+
+product-modules-%:
 	$(say) KBUILD $*
 	$(Q)kmod/scripts/mirror build/$*
 	$(call KBUILD,$*)
-	$(Q)kmod/scripts/finish $*
+	@mkdir -p build/modules/$*
+	$(Q)for module in $(PRODUCT_MODULES); do \
+		strip --strip-debug -o build/modules/$*/$$module build/$*/kmod/$$module || exit; done
 
 modules-install: $$(addprefix modules-install-,$$(kernels))
 
 modules-install-%: modules-%
-	$(Q)install -D -m 644 -t "$(DESTDIR)/lib/modules/$*/updates" $(addprefix build/modules/$*/,nat64.ko spine.ko osnc_wait.ko)
+	$(Q)install -D -m 644 -t "$(DESTDIR)/lib/modules/$*/updates" $(addprefix build/modules/$*/,$(PRODUCT_MODULES))
+	$(if $(DESTDIR),,$(Q)PATH="$$PATH:/usr/sbin" depmod $*)
+
+modules-uninstall: $$(addprefix modules-uninstall-,$$(kernels))
+
+modules-uninstall-none: modules-none
+modules-uninstall-%:
+	$(Q)rm -f $(addprefix "$(DESTDIR)"/lib/modules/$*/updates/,$(PRODUCT_MODULES))
+	$(if $(DESTDIR),,$(Q)PATH="$$PATH:/usr/sbin" depmod $*)
 
 build/vm/vmlinux-%: FORCE
 	@mkdir -p $(@D)
@@ -42,7 +69,7 @@ build/vm/vmlinux-%: FORCE
 
 FORCE:
 
-.PHONY: modules modules-none modules-install FORCE
+.PHONY: modules modules-none modules-install modules-uninstall FORCE
 .PRECIOUS: build/vm/vmlinux-%
 
 $(eval $(call install,$(wildcard kmod/include/uapi/linux/*.h),$(INCLUDEDIR)/linux,644))

@@ -3,7 +3,7 @@
  * counter: counts packets and octets by what they carry, in the map "counts". Whoever asks handler 0 of its endpoint for a kind, by argument 0, is told the
  * packets, by arguments 0 (high) and 1 (low), and the octets, by 2 and 3.
  */
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 
 #include "bpf/include/spine.bpf.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* echo: answers every message to handler 0 of its endpoint 7 with what is in it. */
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 
 #include "bpf/include/spine.bpf.h"
 

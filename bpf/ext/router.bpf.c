@@ -4,7 +4,7 @@
  * (bpf/include/router.h). What is not a plain packet to a known neighbour goes on to the host as it came: its own packets, those that it must answer (no route,
  * no time left, too big), fragments to be made, options, and all that RFC 1812 has dropped.
  */
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 
 #include "bpf/include/router.h"
 #include "bpf/include/spine.bpf.h"

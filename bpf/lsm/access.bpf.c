@@ -6,7 +6,7 @@
  * Decisions are made on kernel objects and on the kernel's copy of the arguments, never on the number of a descriptor, which another
  * thread can give to another file in between.
  */
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 #include <bpf/bpf_tracing.h>

@@ -3,7 +3,7 @@
 #ifndef OSNC_LSM_NETLINK_H
 #define OSNC_LSM_NETLINK_H
 
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 
@@ -11,8 +11,6 @@
 #define HEADER 16  /* of a message; also of struct ifinfomsg */
 #define INNER 8    /* attributes within IFLA_XDP that are looked at; the kernel knows of three to be set */
 #define TYPE 0x3fff
-#define XDP_FLAGS_UPDATE_IF_NOEXIST 1
-#define XDP_FLAGS_REPLACE 16
 
 struct walk {
 	__u64 at;

@@ -3,7 +3,7 @@
 #ifndef OSNC_LSM_SUBJECT_H
 #define OSNC_LSM_SUBJECT_H
 
-#include "vmlinux.h"
+#include "bpf/kernel_types.h"
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 

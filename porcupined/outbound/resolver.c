@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/outbound/resolver.h"
 
+#define CARES_NO_DEPRECATED /* the replacements of ares_query() and its parsers are missing in Debian 12 */
 #include <ares.h>
 #include <arpa/nameser.h>
 #include <errno.h>

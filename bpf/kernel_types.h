@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The kernel types that the shipped programs use: UAPI headers, and internal structures reduced to the members that
+ * bpf/lsm reads. libbpf relocates every access to the layout of the running kernel (CO-RE), so the build needs no kernel.
+ */
+#ifndef OSNC_BPF_KERNEL_TYPES_H
+#define OSNC_BPF_KERNEL_TYPES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct kernel_siginfo;
+struct mnt_namespace;
+struct file_operations;
+
+#pragma clang attribute push(__attribute__((preserve_access_index)), apply_to = record)
+
+#include <linux/bpf.h>
+#include <linux/if_link.h>
+#include <linux/ip.h>
+#include <linux/ipv6.h>
+#include <linux/netlink.h>
+
+/* The UAPI definition is packed, which costs a load for each byte. */
+struct ethhdr {
+	unsigned char h_dest[6];
+	unsigned char h_source[6];
+	__be16 h_proto;
+};
+
+struct timespec64 {
+	__s64 tv_sec;
+	long tv_nsec;
+};
+
+struct super_block {
+	__u32 s_dev;
+};
+
+struct inode {
+	struct super_block *i_sb;
+	unsigned long i_ino;
+	__s64 i_ctime_sec;
+	__u32 i_ctime_nsec;
+};
+
+struct dentry {
+	struct inode *d_inode;
+};
+
+struct vfsmount {
+	struct super_block *mnt_sb;
+};
+
+struct mount {
+	struct vfsmount mnt;
+	struct mnt_namespace *mnt_ns;
+};
+
+struct path {
+	struct vfsmount *mnt;
+	struct dentry *dentry;
+};
+
+struct file {
+	unsigned int f_mode;
+	const struct file_operations *f_op;
+	void *private_data;
+	struct inode *f_inode;
+	struct path f_path;
+};
+
+struct linux_binprm {
+	struct file *file;
+};
+
+struct mm_struct {
+	struct file *exe_file;
+};
+
+struct fs_struct {
+	struct path root;
+};
+
+struct nsproxy {
+	struct mnt_namespace *mnt_ns;
+};
+
+struct task_struct {
+	struct mm_struct *mm;
+	int tgid;
+	struct fs_struct *fs;
+	struct nsproxy *nsproxy;
+};
+
+struct sock {
+	__u16 sk_protocol;
+};
+
+struct sk_buff {
+	unsigned int len;
+	unsigned char *data;
+};
+
+struct bpf_map {
+	enum bpf_map_type map_type;
+};
+
+struct bpf_prog {
+	enum bpf_prog_type type;
+	__u32 len;
+	struct bpf_prog_aux *aux;
+	struct bpf_insn insnsi[];
+};
+
+struct bpf_prog_aux {
+	__u32 used_map_cnt;
+	__u32 attach_btf_id;
+	struct bpf_prog *dst_prog;
+	const char *attach_func_name;
+	struct bpf_map **used_maps;
+	struct bpf_prog *prog;
+};
+
+struct bpf_link {
+	__u32 id;
+};
+
+struct bpf_link_primer {
+	__u32 id;
+};
+
+#pragma clang attribute pop
+
+#endif
