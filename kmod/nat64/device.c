@@ -9,6 +9,7 @@
 #include <net/ip_tunnels.h>
 #include <net/rtnetlink.h>
 
+#include "kmod/compat/link.h"
 #include "kmod/compat/netdevice.h"
 #include "kmod/nat64/attribute.h"
 #include "kmod/nat64/draft.h"
@@ -358,6 +359,8 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	return ret;
 }
 
+COMPAT_DEFINE_NEWLINK(nat64_newlink, new_link)
+
 static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlattr *data[],
 		       struct netlink_ext_ack *extack)
 {
@@ -435,7 +438,7 @@ static struct rtnl_link_ops links __read_mostly = {
 	.priv_size = sizeof(struct nat64_device),
 	.setup = setup,
 	.validate = validate,
-	.newlink = new_link,
+	.newlink = nat64_newlink,
 	.changelink = change_link,
 	.dellink = delete_link,
 	.get_size = link_size,

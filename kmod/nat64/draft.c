@@ -5,6 +5,7 @@
 #include <linux/string.h>
 #include <linux/workqueue.h>
 
+#include "kmod/compat/workqueue.h"
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/event.h"
 #include "kmod/nat64/hook.h"
@@ -16,7 +17,7 @@ static struct workqueue_struct *retired;
 
 int nat64_draft_start(void)
 {
-	retired = alloc_workqueue("osnc_nat64", 0, 0);
+	retired = alloc_workqueue("osnc_nat64", COMPAT_WQ_PERCPU, 0);
 	return retired ? 0 : -ENOMEM;
 }
 

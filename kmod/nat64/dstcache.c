@@ -8,6 +8,7 @@
 #include <linux/slab.h>
 #include <net/ip6_fib.h>
 
+#include "kmod/compat/route.h"
 #include "kmod/nat64/namespace.h"
 
 #define ORDER 8
@@ -159,7 +160,8 @@ struct rtable *nat64_dstcache_get4(struct nat64_net *nn, const struct flowi4 *wa
 		return NULL;
 	kept = slot4(cache, wanted);
 	if (!kept->route || kept->destination != wanted->daddr || kept->source != wanted->saddr ||
-	    kept->l3mdev != wanted->flowi4_l3mdev || kept->oif != wanted->flowi4_oif || kept->tos != wanted->flowi4_tos)
+	    kept->l3mdev != wanted->flowi4_l3mdev || kept->oif != wanted->flowi4_oif ||
+	    kept->tos != compat_flowi4_tos(wanted))
 		return NULL;
 	if (!dst_check(&kept->route->dst, 0))
 		return NULL;
@@ -183,7 +185,7 @@ void nat64_dstcache_put4(struct nat64_net *nn, const struct flowi4 *wanted, stru
 		.source = wanted->saddr,
 		.l3mdev = wanted->flowi4_l3mdev,
 		.oif = wanted->flowi4_oif,
-		.tos = wanted->flowi4_tos,
+		.tos = compat_flowi4_tos(wanted),
 		.route = route,
 	};
 }

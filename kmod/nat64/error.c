@@ -10,6 +10,7 @@
 #include <net/l3mdev.h>
 #include <net/route.h>
 
+#include "kmod/compat/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
 
@@ -82,7 +83,7 @@ static bool route_back(struct sk_buff *skb)
 	const struct iphdr *header = ip_hdr(skb);
 	struct flowi4 wanted = {
 		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(skb->dev),
-		.flowi4_tos = RT_TOS(header->tos),
+		COMPAT_FLOWI4_INIT_TOS(RT_TOS(header->tos)),
 		.daddr = header->saddr,
 	};
 	struct rtable *route;

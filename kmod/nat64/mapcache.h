@@ -7,6 +7,8 @@
 #ifndef OSNC_NAT64_MAPCACHE_H
 #define OSNC_NAT64_MAPCACHE_H
 
+#include <linux/percpu.h>
+
 #include "kmod/nat64/core/core.h"
 
 struct nat64_entry;

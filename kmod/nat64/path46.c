@@ -10,6 +10,7 @@
 #include <net/l3mdev.h>
 #include <net/xfrm.h>
 
+#include "kmod/compat/route.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/route.h"
@@ -103,7 +104,7 @@ static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *s
 	if (!skb)
 		return 0;
 	if (!skb_valid_dst(skb))
-		nf_get_ipv6_ops()->route_input(skb);
+		compat_ip6_route_input(skb);
 	return dst_input(skb);
 }
 

@@ -7,6 +7,7 @@
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
 
+#include "kmod/compat/route.h"
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/namespace.h"
 
@@ -40,7 +41,7 @@ static struct flowi4 wanted4(const struct sk_buff *skb, const struct net_device 
 	return (struct flowi4){
 		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(in),
 		.flowi4_mark = skb->mark,
-		.flowi4_tos = RT_TOS(flow->outer.tos),
+		COMPAT_FLOWI4_INIT_TOS(RT_TOS(flow->outer.tos)),
 		.flowi4_proto = flow->outer.protocol,
 		.flowi4_flags = FLOWI_FLAG_ANYSRC,
 		.daddr = map->outer.destination.v4,

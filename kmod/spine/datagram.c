@@ -87,7 +87,7 @@ static int open(struct spine_device *device, u16 port, struct socket **out)
 		return ret;
 	socket->sk->sk_ipv6only = 0;
 	socket->sk->sk_allocation = GFP_ATOMIC;
-	ret = kernel_bind(socket, (struct sockaddr *)&at, sizeof(at));
+	ret = kernel_bind(socket, (void *)&at, sizeof(at));
 	if (ret) {
 		sock_release(socket);
 		return ret;

@@ -7,6 +7,7 @@
 #include <linux/module.h>
 #include <net/rtnetlink.h>
 
+#include "kmod/compat/link.h"
 #include "kmod/compat/netdevice.h"
 #include "kmod/spine/datagram.h"
 #include "kmod/spine/endpoint.h"
@@ -273,6 +274,8 @@ unregister:
 	return ret;
 }
 
+COMPAT_DEFINE_NEWLINK(spine_newlink, new_link)
+
 static void delete_link(struct net_device *dev, struct list_head *head)
 {
 	struct spine_device *device = netdev_priv(dev);
@@ -339,7 +342,7 @@ static struct rtnl_link_ops links __read_mostly = {
 	.policy = policy,
 	.priv_size = sizeof(struct spine_device),
 	.setup = setup,
-	.newlink = new_link,
+	.newlink = spine_newlink,
 	.changelink = change_link,
 	.dellink = delete_link,
 	.get_size = link_size,

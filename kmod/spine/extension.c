@@ -5,13 +5,14 @@
 #include <linux/jiffies.h>
 #include <linux/slab.h>
 
+#include "kmod/compat/timer.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/run.h"
 
 static void tick(struct timer_list *timer)
 {
-	struct spine_extension *extension = from_timer(extension, timer, tick);
+	struct spine_extension *extension = timer_container_of(extension, timer, tick);
 	const struct spine_handler *handler = spine_extension_handler(extension, OSNC_SPINE_ON_TICK, 0);
 
 	rcu_read_lock();

@@ -6,6 +6,7 @@
 #include <linux/wait.h>
 #include <net/genetlink.h>
 
+#include "kmod/compat/module.h"
 #include "kmod/spine/access.h"
 #include "kmod/spine/device.h"
 #include "kmod/spine/install.h"
@@ -237,4 +238,4 @@ void spine_policy_unregister(void)
 	spine_label_end();
 }
 
-MODULE_IMPORT_NS(BPF_INTERNAL); /* bpf_map_get(), since 6.12 */
+COMPAT_MODULE_IMPORT_NS(BPF_INTERNAL); /* bpf_map_get(), since 6.12 */
