@@ -37,17 +37,20 @@ define install_link
 INSTALL_LINKS += $(1):$(2):link
 endef
 
-# $(call install_settings,DAEMON,DIRECTORY): installs SYSCONFDIR/DIRECTORY/DAEMON.conf, which lists every setting with
-# its description and its default, commented out.
+# $(call install_settings,DAEMON,DIRECTORY,NAME=VALUE...): installs SYSCONFDIR/DIRECTORY/DAEMON.conf, which lists every
+# setting with its description. The named settings are active; the others show their defaults, commented out.
 define install_settings
 $(call install,$(B)/etc/$(1).conf,$(SYSCONFDIR)/$(2),644)
+$(B)/etc/$(1).conf: SETTINGS := $(3)
+$(B)/etc/$(1).conf: $(here)
 endef
 
-$(B)/etc/%.conf: $(B)/bin/%
+$(B)/etc/%.conf: $(B)/bin/% tools/settings-template.awk
 	$(say) GEN $@
 	@mkdir -p $(@D)
-	$(Q)$< --config /dev/null --dump >$@
-	$(Q)sed -i -E 's/^(\s*)(\w+ = )/\1#\2/' $@
+	$(Q)$< --config /dev/null --dump >$@.defaults
+	$(Q)$< --config /dev/null $(addprefix --set ,$(SETTINGS)) --dump >$@.shipped
+	$(Q)awk -f tools/settings-template.awk $@.defaults $@.shipped >$@
 
 $(foreach page,$(wildcard Documentation/man/*.[1-9]),\
 	$(eval $(call install,$(page),$(MANDIR)/man$(subst .,,$(suffix $(page))),644)))

@@ -6,11 +6,4 @@ $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge univ
 $(eval $(call install,$(B)/bin/jvm-broker,$(SBINDIR),755))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
 $(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
-$(eval $(call install_settings,jvm-broker,jvm-broker))
-
-# The shipped configuration is the commented-out dump of the defaults, with attest mode switched on.
-$(B)/etc/jvm-broker.conf: $(B)/bin/jvm-broker
-	$(say) GEN $@
-	@mkdir -p $(@D)
-	$(Q)$< --config /dev/null --set serve.mode=attest --dump >$@
-	$(Q)sed -i -E '/^\s*mode = "attest";/!s/^(\s*)(\w+ = )/\1#\2/' $@
+$(eval $(call install_settings,jvm-broker,jvm-broker,serve.mode=attest))
