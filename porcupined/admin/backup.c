@@ -18,7 +18,9 @@ static json_t *job_result(const struct backup_job *job)
 ADMIN_RUN(admin_backup)
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { .limit = ADMIN_FINDINGS_MAX };
 	struct backup_job job = { .files = &files,
+				  .findings = &findings,
 				  .verify = json_is_true(json_object_get(request, "verify")),
 				  .progress = admin->progress,
 				  .arg = admin->arg };
@@ -36,6 +38,9 @@ ADMIN_RUN(admin_backup)
 	*result = job_result(&job);
 	json_object_set_new(*result, "copied_segments", json_integer((json_int_t)job.copied_segments));
 	json_object_set_new(*result, "copied_bytes", json_integer((json_int_t)job.copied_size));
+	json_object_set_new(*result, "damaged_source_segments", json_integer((json_int_t)job.damaged_source_segments));
+	json_object_set_new(*result, "findings", admin_findings(&findings));
+	json_object_set_new(*result, "updated", json_boolean(!job.kept));
 	return 0;
 }
 

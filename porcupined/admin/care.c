@@ -8,35 +8,38 @@
 #include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define FINDINGS_MOST (256u << 10) /* octets of findings in an answer: a line of the control socket holds a MiB */
+json_t *admin_findings(struct keel_buffer *report)
+{
+	json_t *findings = json_array();
+	char *line, *rest;
+
+	report->failed = 0; /* full: what did not fit is counted all the same */
+	if (report->len == report->limit)
+		report->len--;
+	report->limit = 0;
+	keel_buffer_text(report);
+	rest = (char *)report->data;
+	while (report->len && (line = strsep(&rest, "\n")))
+		if (*line)
+			json_array_append_new(findings, json_string(line));
+	return findings;
+}
 
 ADMIN_RUN(admin_scrub)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer report;
 	struct store_scrub s = { 0 };
-	json_t *findings;
-	char *line, *rest;
 	int ret;
 
-	keel_buffer_init(&report, FINDINGS_MOST);
+	keel_buffer_init(&report, ADMIN_FINDINGS_MAX);
 	ret = store_scrub(admin->store, admin->progress, admin->arg, &report, &s);
 	if (ret)
 		return admin_say(error, ret, ret == -ECANCELED ? "cancelled" : "scrub: %s", strerror(-ret));
-	findings = json_array();
-	report.failed = 0; /* full: what did not fit is counted all the same */
-	if (report.len == report.limit)
-		report.len--;
-	report.limit = 0;
-	keel_buffer_text(&report);
-	rest = (char *)report.data;
-	while (report.len && (line = strsep(&rest, "\n")))
-		if (*line)
-			json_array_append_new(findings, json_string(line));
 	*result = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "segments", (json_int_t)s.segments, "records",
 			    (json_int_t)s.records, "octets", (json_int_t)s.octets, "bad_records",
 			    (json_int_t)s.bad_records, "missing", (json_int_t)s.missing, "index_errors",
 			    (json_int_t)s.index_errors, "missing_segments", (json_int_t)s.missing_segments, "findings",
-			    findings);
+			    admin_findings(&report));
 	return 0;
 }
 

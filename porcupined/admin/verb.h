@@ -17,6 +17,10 @@
 /* Verbs look first and change then: one at a time. */
 extern pthread_mutex_t admin_lock;
 
+#define ADMIN_FINDINGS_MAX (256u << 10) /* bytes of findings in an answer: a line of the control socket holds a MiB */
+
+/* Returns the lines of report, a buffer limited to ADMIN_FINDINGS_MAX, as an array. Overwrites their line ends. */
+json_t *admin_findings(struct keel_buffer *report);
 /* Appends why and returns -ret. For -ENODATA it adds that the store is incomplete. */
 int admin_say(struct keel_buffer *error, int ret, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* A text member, or -EINVAL with error. */

@@ -190,6 +190,15 @@ static int scrub_segment(struct scrubbing *w, struct segment *s)
 	return s->sealed ? scrub_sealed(w, s) : scrub_unsealed(w, s, end);
 }
 
+int scrub_segment_verify(struct store *store, struct segment *s, struct keel_buffer *report)
+{
+	struct scrubbing w = { .store = store, .report = report };
+	const int r = scrub_segment(&w, s);
+
+	/* Ranges that a start has skipped count too: an earlier copy may still have their records. */
+	return r ? r : w.sum.bad_records || (s->sealed && s->trailer.part[FOOTER_BAD].length) ? -EBADMSG : 0;
+}
+
 /* Reports segments that were missing at the start, and files that were removed from under the running store. */
 static void scrub_presence(struct scrubbing *w, const uint64_t *ids, size_t n)
 {

@@ -113,6 +113,19 @@ int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct sto
 	return (!r || r == -EBADMSG) && to >= 0 && fsync(to) ? -errno : r;
 }
 
+int store_snapshot_check(const struct store_snapshot *snapshot, const struct store_snapshot_segment *segment,
+			 struct keel_buffer *report)
+{
+	struct segment *pinned = segment_pin(&snapshot->store->segments, segment->id);
+	int r;
+
+	if (!pinned)
+		return -errno;
+	r = scrub_segment_verify(snapshot->store, pinned, report);
+	segment_unpin(&snapshot->store->segments, pinned);
+	return r;
+}
+
 int store_snapshot_copy(const struct store_snapshot *snapshot, struct store_snapshot_segment *segment, int fd,
 			struct store_snapshot_progress *progress)
 {

@@ -39,6 +39,9 @@ struct store_snapshot_progress {
 int store_snapshot_take(struct store *store, struct store_snapshot *snapshot);
 /* Frees a taken, decoded or zeroed snapshot. A taken one must be freed before its store is closed. */
 void store_snapshot_free(struct store_snapshot *snapshot);
+/* Checks the store's own file of a segment. -EBADMSG: it is damaged, and report has one more line per finding. */
+int store_snapshot_check(const struct store_snapshot *snapshot, const struct store_snapshot_segment *segment,
+			 struct keel_buffer *report);
 /* Writes one segment of a taken snapshot to fd, durably, and sets its crc. */
 int store_snapshot_copy(const struct store_snapshot *snapshot, struct store_snapshot_segment *segment, int fd,
 			struct store_snapshot_progress *progress);

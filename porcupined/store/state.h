@@ -332,4 +332,7 @@ struct store_metrics {
 };
 extern struct store_metrics store_metric;
 
+/* Checks a pinned segment as scrub does. Returns 0, -EBADMSG with one line per finding in report, or -errno. */
+int scrub_segment_verify(struct store *store, struct segment *s, struct keel_buffer *report);
+
 #endif

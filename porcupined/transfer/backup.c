@@ -133,6 +133,23 @@ static int segment_reuse(struct backup_job *job, const struct store_snapshot *pr
 	return !r;
 }
 
+/* The previous backup may hold the only intact copy of a damaged segment's records, so damage sets job->kept. */
+static int segment_inspect(struct backup_job *job, const struct store_snapshot *snapshot,
+			   const struct store_snapshot *previous, const struct store_snapshot_segment *segment,
+			   struct keel_buffer *error)
+{
+	const int r = store_snapshot_check(snapshot, segment, job->findings);
+
+	if (r == -EBADMSG) {
+		job->damaged_source_segments++;
+		job->kept = previous->n != 0;
+		return 0;
+	}
+	if (r)
+		keel_buffer_printf(error, "cannot check segment %016" PRIx64 ": %s", segment->id, strerror(-r));
+	return r;
+}
+
 static int segment_copy(struct backup_job *job, const struct store_snapshot *snapshot,
 			struct store_snapshot_segment *segment, struct store_snapshot_progress *progress,
 			struct keel_buffer *error)
@@ -231,9 +248,17 @@ int backup_write(struct store *store, struct backup_job *job, struct keel_buffer
 		if (r < 0)
 			return backup_fail(job, "verify", "", r, error);
 		progress.done = done;
-		if (r)
+		if (r) {
 			progress.done += snapshot.segments[i].size;
-		r = r ? 0 : segment_copy(job, &snapshot, &snapshot.segments[i], &progress, error);
+			continue;
+		}
+		r = segment_inspect(job, &snapshot, &previous, &snapshot.segments[i], error);
+		if (job->kept) {
+			job_describe(job, &previous);
+			return 0;
+		}
+		if (!r)
+			r = segment_copy(job, &snapshot, &snapshot.segments[i], &progress, error);
 		if (r)
 			return r;
 	}

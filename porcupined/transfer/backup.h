@@ -10,18 +10,24 @@ struct backup_job {
 	struct keel_files *files; /* the backup's directory */
 	bool verify;              /* backup: read the segments that it has already, and replace damaged ones */
 	bool force;               /* restore: continue if segments are damaged or missing */
+	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	store_progress_fn progress;
 	void *arg;
 	/* results */
 	uint64_t time; /* of the snapshot, Unix seconds */
 	uint64_t segments, size;
 	uint64_t copied_segments, copied_size;
-	uint64_t damaged_segments;
+	uint64_t damaged_segments;        /* of the backup */
+	uint64_t damaged_source_segments; /* of the store */
+	bool kept;                        /* because of that damage, the previous backup was not replaced */
 };
 
 /* Both block, and return 0, or -errno with the reason in error. */
 
-/* Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid. */
+/*
+ * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid. Damage
+ * in the store is a result, not a failure; it is copied only into a directory that has no backup yet.
+ */
 int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
 /* Installs the backup, with new UIDVALIDITYs; see store_install_begin(). If this fails, the store is unchanged. */
 int backup_restore(struct store *store, const char *store_path, struct backup_job *job, struct keel_buffer *error);

@@ -226,14 +226,28 @@ int show_loss(json_t *answer, FILE *out)
 
 int show_backup(json_t *answer, FILE *out)
 {
+	json_t *finding;
+	size_t i;
 	char a[24], b[24];
 
+	json_array_foreach(json_object_get(answer, "findings"), i, finding)
+		fprintf(out, "%s\n", json_string_value(finding));
+	if (json_is_false(json_object_get(answer, "updated"))) {
+		fprintf(out,
+			"%s: not updated, because the store is damaged; the previous backup is kept\n"
+			"run porcupinectl scrub; to save the store as it is, back up into a new directory\n",
+			text_of(answer, "path"));
+		return EXIT_DAMAGE;
+	}
 	fprintf(out, "%s: %llu segments, %s bytes; copied %llu segments, %s bytes\n", text_of(answer, "path"),
 		N("segments"), size_show(N("bytes"), a), N("copied_segments"), size_show(N("copied_bytes"), b));
 	if (N("damaged_segments"))
 		fprintf(out, "replaced %llu damaged or missing segments of the previous backup\n",
 			N("damaged_segments"));
-	return 0;
+	if (N("damaged_source_segments"))
+		fprintf(out, "%llu segments of the store are damaged and were copied as they are; keep older backups\n",
+			N("damaged_source_segments"));
+	return N("damaged_source_segments") ? EXIT_DAMAGE : 0;
 }
 
 int show_restore(json_t *answer, FILE *out)

@@ -38,7 +38,8 @@ static int job_run(const char *restore_to)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
-	struct backup_job job = { .files = &files };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
+	struct backup_job job = { .files = &files, .findings = &findings };
 
 	keel_files_init(&files, copy.path, restore_to ? KEEL_FILES_READ : KEEL_FILES_UPDATE, -1);
 	return restore_to ? backup_restore(NULL, restore_to, &job, &error) : backup_write(f.store, &job, &error);
