@@ -163,11 +163,19 @@ void dispatch_release(struct item *item, uint64_t due)
 
 /* ---- what is next ------------------------------------------------------------------------------------------------- */
 
+/* A read-only store records no result, so its mail would be sent again at every start. Its queue may be outdated too. */
+static bool dispatch_is_suspended(const struct outbound *o)
+{
+	return mail_writable(o->node->mail) == -EROFS;
+}
+
 size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
 {
 	struct item *item;
 	size_t n = 0;
 
+	if (dispatch_is_suspended(o))
+		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
 	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= o->ready &&
 	       (!n || !memcmp(&item->message.body, &items[0]->message.body, sizeof(item->message.body)))) {
@@ -223,7 +231,7 @@ void dispatch_run(struct outbound *o)
 {
 	const struct destination *last = TAILQ_LAST(&o->destinations, destination_list);
 	const uint64_t now = dispatch_now();
-	bool more = last && !o->draining;
+	bool more = last && !o->draining && !dispatch_is_suspended(o);
 
 	for (struct destination *d = TAILQ_FIRST(&o->destinations), *next; more; d = next) {
 		next = TAILQ_NEXT(d, link);
