@@ -82,6 +82,7 @@ static int transfer(const struct admin *admin, json_t *request, bool out, json_t
 	const char *format;
 	char address[STORE_ADDRESS_MAX];
 	uint64_t messages = 0;
+	size_t missing;
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
@@ -100,6 +101,10 @@ static int transfer(const struct admin *admin, json_t *request, bool out, json_t
 	ret = (out ? store_export : store_import)(admin->store, &account, &how, error, &messages);
 	if (ret)
 		return ret;
+	store_missing_segments(admin->store, &missing);
+	if (out && missing)
+		return admin_say(error, -ENODATA, "wrote %llu messages to %s, but the export may be incomplete",
+				 (unsigned long long)messages, how.path);
 	*result = json_pack("{s:s, s:s, s:I}", "address", address, "path", how.path, "messages", (json_int_t)messages);
 	return 0;
 }

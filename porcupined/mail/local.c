@@ -205,7 +205,11 @@ static int local_perform(struct local *local, struct mail_call *call, bool may_b
 		return local_resolve(store, request);
 	case MAIL_OP_ACCOUNT: {
 		const struct mail_account *find = request;
+		size_t missing;
 
+		store_missing_segments(store, &missing);
+		if (find->current && missing)
+			return -ENODATA;
 		return store_account_find(store, find->address, find->account);
 	}
 	case MAIL_OP_USAGE:

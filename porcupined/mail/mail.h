@@ -103,9 +103,10 @@ struct mail_account {
 	struct mail_call call;
 	const char *address; /* canonical */
 	struct store_account *account;
+	bool current; /* refuse an account whose latest changes may be missing */
 };
 
-/* Fills *account. Errors: -ENOENT. */
+/* Fills *account. Errors: -ENOENT; -ENODATA if the store is incomplete and the answer could be wrong. */
 enum mail_outcome mail_account(struct mail *mail, struct mail_account *request);
 
 struct mail_usage {

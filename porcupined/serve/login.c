@@ -118,7 +118,8 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 		memcpy(l->password, password, len + 1);
 	l->find = (struct mail_account){ .call = { .box = c->loop->box, .done = login_looked_up },
 					 .address = l->user,
-					 .account = &l->account };
+					 .account = &l->account,
+					 .current = true };
 	if (ret) {
 		l->user[0] = '\0';
 		ret = login_check(l, -ENOENT);
