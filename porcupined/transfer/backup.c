@@ -18,6 +18,8 @@
 #define PARTIAL "partial.tmp" /* the file being written */
 #define NAME_SIZE 80
 
+const char *const backup_names[] = { DESCRIPTION, LOCK, PARTIAL, SEGMENTS, (SEGMENTS "/*"), NULL };
+
 /* The name identifies the content, so a new backup never overwrites a file of the previous one with other bytes. */
 static void segment_name(const struct store_snapshot_segment *segment, char name[NAME_SIZE])
 {
@@ -48,6 +50,7 @@ static int backup_fail(const struct backup_job *job, const char *operation, cons
 		keel_buffer_printf(error, "cannot %s %s%s%s: %s", operation, job->files->path, *name ? "/" : "", name,
 				   r == -EBADMSG           ? "the file is damaged"
 				   : r == -EPROTONOSUPPORT ? "a newer release wrote it"
+				   : r == -ELOOP ? "the path has an untrusted symbolic link; name its target instead"
 				   : r == -EWOULDBLOCK     ? "another backup or restore is using the directory"
 							   : strerror(-r));
 	return r;

@@ -22,6 +22,9 @@ struct backup_job {
 	bool kept;                        /* because of that damage, the previous backup was not replaced */
 };
 
+/* The patterns of all names that a backup uses in its directory, for keel_files_serve(). */
+extern const char *const backup_names[];
+
 /* Both block, and return 0, or -errno with the reason in error. */
 
 /*

@@ -71,6 +71,7 @@ int show_level(json_t *answer, FILE *out);
 struct delegate {
 	const char *path; /* borrowed from the request */
 	enum keel_files_mode mode;
+	const char *const *names;
 	pid_t pid;
 };
 /* Returns true if the request's verb has a path. */

@@ -9,17 +9,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "porcupined/transfer/backup.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
 static const struct {
 	const char *verb;
 	enum keel_files_mode mode;
+	const char *const *names;
 } modes[] = {
-	{ "backup", KEEL_FILES_UPDATE },
-	{ "restore", KEEL_FILES_READ },
-	{ "export", KEEL_FILES_CREATE },
-	{ "import", KEEL_FILES_READ_UNTRUSTED },
+	{ "backup", KEEL_FILES_UPDATE, backup_names },
+	{ "restore", KEEL_FILES_READ, backup_names },
+	{ "export", KEEL_FILES_CREATE, NULL },
+	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL },
 };
 
 bool delegate_init(struct delegate *delegate, json_t *request)
@@ -32,6 +34,7 @@ bool delegate_init(struct delegate *delegate, json_t *request)
 			continue;
 		delegate->path = json_string_value(json_object_get(request, "path"));
 		delegate->mode = modes[i].mode;
+		delegate->names = modes[i].names;
 	}
 	return delegate->path;
 }
@@ -52,7 +55,7 @@ int delegate_start(int channel, void *arg)
 	if (dup2(channel, kept) < 0)
 		_exit(1);
 	closefrom(kept + 1); /* the node must see the control connection close when the parent dies */
-	keel_files_serve(kept, delegate->path, delegate->mode);
+	keel_files_serve(kept, delegate->path, delegate->mode, delegate->names);
 	_exit(0);
 }
 

@@ -19,6 +19,7 @@ static char top[] = "/tmp/osnc-files-XXXXXX";
 static struct keel_files files;
 static int channel = -1;
 static pid_t server;
+static const char *const *patterns;
 
 static void setup(void)
 {
@@ -51,7 +52,7 @@ static void serve(const char *path, enum keel_files_mode mode)
 	server = fork();
 	if (!server) {
 		close(pair[0]);
-		keel_files_serve(pair[1], path, mode);
+		keel_files_serve(pair[1], path, mode, patterns);
 		_exit(0);
 	}
 	close(pair[1]);
@@ -119,6 +120,53 @@ START_TEST(replacing_the_root_redirects_nothing)
 }
 END_TEST
 
+START_TEST(only_listed_names_are_served)
+{
+	static const char *const listed[] = { "own", "sub", "sub/*", NULL };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+
+	patterns = listed;
+	serve("tree", KEEL_FILES_UPDATE);
+	ck_assert_int_eq(close(keel_files_create(&files, "own")), 0);
+	ck_assert(!keel_files_mkdir(&files, "sub") && !keel_files_rename(&files, "own", "sub/moved"));
+	ck_assert_int_eq(keel_files_open(&files, "file"), -EPERM);
+	ck_assert_int_eq(keel_files_open(&files, "sub/../file"), -EPERM);
+	ck_assert_int_eq(keel_files_unlink(&files, "file"), -EPERM);
+	ck_assert_int_eq(keel_files_rename(&files, "file", "own"), -EPERM);
+	ck_assert_int_eq(keel_files_rename(&files, "sub/moved", "file"), -EPERM);
+	ck_assert_int_eq(keel_files_list(&files, "", &names), -EPERM);
+	ck_assert_int_eq(keel_files_list(&files, "sub/..", &names), -EXDEV);
+}
+END_TEST
+
+/* _i: the link is the last component; a parent; the target of a trusted link. Only root can give a link away. */
+START_TEST(another_users_link_is_refused)
+{
+	static const char *const paths[] = { "alias", "alias/../tree", "chain" };
+	char target[64];
+	bool foreign;
+
+	snprintf(target, sizeof(target), "%s/alias", top);
+	ck_assert_int_eq(symlink(target, "chain"), 0);
+	foreign = !geteuid() && !lchown("alias", 65534, 65534);
+	serve(paths[_i], KEEL_FILES_UPDATE);
+	if (foreign) {
+		ck_assert_int_eq(keel_files_mkdir(&files, "new"), -ELOOP);
+		ck_assert_int_eq(lchown("alias", 0, 0), 0);
+	}
+	ck_assert_int_eq(keel_files_mkdir(&files, "new"), 0);
+	ck_assert_int_eq(access("tree/new", F_OK), 0);
+}
+END_TEST
+
+START_TEST(a_cycle_of_links_ends)
+{
+	ck_assert_int_eq(symlink("cycle", "cycle"), 0);
+	serve("cycle", KEEL_FILES_READ);
+	ck_assert_int_eq(keel_files_open(&files, "file"), -ELOOP);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("keel files");
@@ -132,6 +180,9 @@ int main(void)
 	tcase_add_loop_test(t, reading_changes_nothing, 0, 2);
 	tcase_add_test(t, creating_needs_a_new_root);
 	tcase_add_test(t, replacing_the_root_redirects_nothing);
+	tcase_add_test(t, only_listed_names_are_served);
+	tcase_add_loop_test(t, another_users_link_is_refused, 0, 3);
+	tcase_add_test(t, a_cycle_of_links_ends);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);

@@ -20,11 +20,12 @@ void keel_files_exit(struct keel_files *files)
 	files->root = -1;
 }
 
-void keel_files_serve(int channel, const char *path, enum keel_files_mode mode)
+void keel_files_serve(int channel, const char *path, enum keel_files_mode mode, const char *const *names)
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
 
 	keel_files_init(&files, path, mode, -1);
+	files.names = names;
 	for (;;) {
 		KEEL_AUTO_CLOSE int unwanted = -1;
 		KEEL_AUTO_CLOSE int fd = -1;

@@ -4,7 +4,8 @@
  * to its client, so that a path is resolved with the client's credentials and mounts.
  *
  * Names are relative to the root; "" is the root itself. No name leads out of the tree: ".." is refused and symbolic
- * links below the root are never followed. Only descriptors of regular files cross the channel. Unless stated
+ * links below the root are never followed. A link in the root's own path is followed only if it belongs to the
+ * superuser or to the user that resolves it. Only descriptors of regular files cross the channel. Unless stated
  * otherwise, functions return 0 or -errno; -ELOOP means a symbolic link, -EPIPE that the other process is gone.
  */
 #ifndef KEEL_FILES_H
@@ -40,12 +41,17 @@ struct keel_files {
 	int channel; /* borrowed; -1 = direct access */
 	int root;    /* the root directory, once it was resolved */
 	bool created;
+	const char *const *names; /* see keel_files_serve() */
 };
 
 void keel_files_init(struct keel_files *files, const char *path, enum keel_files_mode mode, int channel);
 void keel_files_exit(struct keel_files *files);
-/* Performs the requests that arrive on channel, within the limits of mode, until the peer closes it. */
-void keel_files_serve(int channel, const char *path, enum keel_files_mode mode);
+/*
+ * Performs the requests that arrive on channel, within the limits of mode, until the peer closes it. Unless names is
+ * NULL, it is a NULL-terminated list of fnmatch(3) patterns: other names are refused with -EPERM, and the root itself
+ * can only be created and flushed.
+ */
+void keel_files_serve(int channel, const char *path, enum keel_files_mode mode, const char *const *names);
 
 /* Opens a regular file for reading. Returns the descriptor, or -errno: -EISDIR, or -ESPIPE for other types. */
 int keel_files_open(struct keel_files *files, const char *name);

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -12,11 +13,19 @@
 
 #include "tools/lib/keel/cleanup.h"
 
+#define LINKS_MAX 40 /* in one path, as in the kernel */
+
+enum walk {
+	WALK_BENEATH, /* no link, no ".." and no absolute path */
+	WALK_NO_LINKS,
+	WALK_PARENT_LINKS, /* trusted links, except as the last component */
+	WALK_LINKS,        /* trusted links */
+};
+
 /* The last component of a name, and the directory that holds it. */
 struct place {
 	int dir;
 	const char *leaf;
-	int nofollow; /* O_NOFOLLOW or 0 */
 	char path[PATH_MAX];
 };
 
@@ -27,61 +36,104 @@ static void place_exit(struct place *place)
 
 static int directory_open(int at, const char *name, int flags)
 {
-	const int fd = openat(at, name, flags | O_DIRECTORY | O_CLOEXEC);
+	const int fd = openat(at, name, flags | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	const int error = errno;
 	struct stat st;
 
 	if (fd >= 0)
 		return fd;
 	/* With O_DIRECTORY, Linux reports a link that it may not follow as ENOTDIR. */
-	if (error == ENOTDIR && (flags & O_NOFOLLOW) && !fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) &&
+	if (error == ENOTDIR && !fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) &&
 	    S_ISLNK(st.st_mode))
 		return -ELOOP;
 	return -error;
 }
 
-/* Walks from the directory at to the last component of path. beneath: ".." is refused. */
-static int place_walk(struct place *place, int at, const char *path, int nofollow, bool beneath)
+/*
+ * If name in dir is a symbolic link, writes its target to path, followed by rest unless that is NULL, and returns 1.
+ * Returns 0 for any other name. Another user's link is refused: it could redirect this process's privileges.
+ */
+static int link_expand(int dir, const char *name, const char *rest, char path[PATH_MAX])
 {
-	char *rest = place->path;
+	/* The owner and the target are read through one descriptor, because the name can change. */
+	KEEL_AUTO_CLOSE int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	char target[PATH_MAX];
+	struct stat st;
+	ssize_t n;
+
+	if (fd < 0 || fstat(fd, &st) || !S_ISLNK(st.st_mode))
+		return 0;
+	if (st.st_uid && st.st_uid != geteuid())
+		return -ELOOP;
+	n = readlinkat(fd, "", target, sizeof(target));
+	if (n < 0)
+		return -errno;
+	n = snprintf(path, PATH_MAX, "%.*s%s%s", (int)n, target, rest ? "/" : "", rest ? rest : "");
+	return n < PATH_MAX ? 1 : -ENAMETOOLONG;
+}
+
+/* Begins a walk of path at the directory at, which may be place->dir. */
+static int place_start(struct place *place, int at, const char *path)
+{
 	size_t n = strlen(path);
+	int dir;
 
 	if (n >= sizeof(place->path))
 		return -ENAMETOOLONG;
 	memcpy(place->path, path, n + 1);
 	while (n && place->path[n - 1] == '/')
 		place->path[--n] = '\0';
-	if (beneath && *path == '/')
-		return -EXDEV;
-	place->nofollow = nofollow;
-	place->dir = directory_open(at, *path == '/' ? "/" : ".", O_PATH);
-	while (place->dir >= 0) {
-		const char *component = strsep(&rest, "/");
-		int next;
+	dir = directory_open(at, *path == '/' ? "/" : ".", O_PATH);
+	if (dir < 0)
+		return dir;
+	keel_close_at(&place->dir);
+	place->dir = dir;
+	return 0;
+}
 
-		if (beneath && !strcmp(component, ".."))
+/* Walks from the directory at to the last component of path. The kernel follows no link; see link_expand(). */
+static int place_walk(struct place *place, int at, const char *path, enum walk walk)
+{
+	char *rest = place->path, expanded[PATH_MAX];
+	unsigned links = 0;
+	int r = walk == WALK_BENEATH && *path == '/' ? -EXDEV : place_start(place, at, path);
+
+	while (!r) {
+		const char *component = strsep(&rest, "/");
+
+		if (walk == WALK_BENEATH && !strcmp(component, ".."))
 			return -EXDEV;
 		if (!*component)
 			component = ".";
-		if (!rest) {
+		if (walk == WALK_LINKS || (walk == WALK_PARENT_LINKS && rest))
+			r = link_expand(place->dir, component, rest, expanded);
+		if (r < 0)
+			return r;
+		if (r) {
+			r = ++links > LINKS_MAX ? -ELOOP : place_start(place, place->dir, expanded);
+			rest = place->path;
+		} else if (rest) {
+			const int next = directory_open(place->dir, component, O_PATH);
+
+			if (next < 0)
+				return next;
+			close(place->dir);
+			place->dir = next;
+		} else {
 			place->leaf = component;
 			return 0;
 		}
-		next = directory_open(place->dir, component, O_PATH | nofollow);
-		close(place->dir);
-		place->dir = next;
 	}
-	return place->dir;
+	return r;
 }
 
 static int place_find_root(const struct keel_files *files, struct place *place)
 {
-	const int r = place_walk(place, AT_FDCWD, files->path,
-				 files->mode == KEEL_FILES_READ_UNTRUSTED ? O_NOFOLLOW : 0, false);
+	const enum walk walk = files->mode == KEEL_FILES_READ_UNTRUSTED ? WALK_NO_LINKS
+			       : files->mode == KEEL_FILES_CREATE       ? WALK_PARENT_LINKS
+									: WALK_LINKS;
 
-	if (files->mode == KEEL_FILES_CREATE)
-		place->nofollow = O_NOFOLLOW;
-	return r;
+	return place_walk(place, AT_FDCWD, files->path, walk);
 }
 
 /* The root is resolved once, so that renaming it later redirects nothing. */
@@ -95,7 +147,7 @@ static int root_resolve(struct keel_files *files)
 	r = place_find_root(files, &place);
 	if (r)
 		return r;
-	r = directory_open(place.dir, place.leaf, O_PATH | place.nofollow);
+	r = directory_open(place.dir, place.leaf, O_PATH);
 	if (r < 0)
 		return r;
 	files->root = r;
@@ -109,14 +161,14 @@ static int place_find(struct keel_files *files, const char *name, struct place *
 	if (!*name && files->root < 0)
 		return place_find_root(files, place);
 	r = root_resolve(files);
-	return r ? r : place_walk(place, files->root, name, O_NOFOLLOW, true);
+	return r ? r : place_walk(place, files->root, name, WALK_BENEATH);
 }
 
 static int place_stat(const struct place *place, struct files_reply *reply)
 {
 	struct stat st;
 
-	if (fstatat(place->dir, place->leaf, &st, place->nofollow ? AT_SYMLINK_NOFOLLOW : 0))
+	if (fstatat(place->dir, place->leaf, &st, AT_SYMLINK_NOFOLLOW))
 		return -errno;
 	reply->size = (uint64_t)st.st_size;
 	if (S_ISLNK(st.st_mode))
@@ -139,12 +191,12 @@ static int place_open(const struct place *place, int *out)
 	KEEL_AUTO_CLOSE int fd = -1;
 	struct stat st;
 	/* Checked before, because opening a device can have effects, and after, because the name can change. */
-	int r = fstatat(place->dir, place->leaf, &st, place->nofollow ? AT_SYMLINK_NOFOLLOW : 0) ? -errno
+	int r = fstatat(place->dir, place->leaf, &st, AT_SYMLINK_NOFOLLOW) ? -errno
 												 : regular_check(&st);
 
 	if (r)
 		return r;
-	fd = openat(place->dir, place->leaf, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | place->nofollow);
+	fd = openat(place->dir, place->leaf, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC | O_NOFOLLOW);
 	r = fd < 0 || fstat(fd, &st) ? -errno : regular_check(&st);
 	if (!r)
 		*out = keel_take_fd(fd);
@@ -167,7 +219,7 @@ static int names_write(DIR *dir, int fd)
 static int place_list(const struct place *place, int *out)
 {
 	KEEL_AUTO_CLOSE int names = memfd_create("names", MFD_CLOEXEC);
-	int r = names < 0 ? -errno : directory_open(place->dir, place->leaf, O_RDONLY | place->nofollow);
+	int r = names < 0 ? -errno : directory_open(place->dir, place->leaf, O_RDONLY);
 	const int fd = r;
 	DIR *dir;
 
@@ -195,15 +247,33 @@ static int place_rename(struct keel_files *files, const struct place *from, cons
 
 static int place_sync(const struct place *place)
 {
-	KEEL_AUTO_CLOSE int fd = directory_open(place->dir, place->leaf, O_RDONLY | place->nofollow);
+	KEEL_AUTO_CLOSE int fd = directory_open(place->dir, place->leaf, O_RDONLY);
 
 	return fd < 0 ? fd : syncfs(fd) ? -errno : 0;
+}
+
+static bool name_is_listed(const char *const *patterns, const char *name)
+{
+	for (; *patterns; patterns++)
+		if (!fnmatch(*patterns, name, FNM_PATHNAME))
+			return true;
+	return false;
+}
+
+static bool request_is_listed(const char *const *patterns, const struct files_request *request)
+{
+	if (!*request->name)
+		return request->operation == FILES_MKDIR || request->operation == FILES_SYNC;
+	return name_is_listed(patterns, request->name) &&
+	       (request->operation != FILES_RENAME || name_is_listed(patterns, request->to));
 }
 
 static bool request_is_allowed(const struct keel_files *files, const struct files_request *request)
 {
 	const bool creates = request->operation == FILES_CREATE || request->operation == FILES_MKDIR;
 
+	if (files->names && !request_is_listed(files->names, request))
+		return false;
 	if (files->mode == KEEL_FILES_READ || files->mode == KEEL_FILES_READ_UNTRUSTED)
 		return request->operation < FILES_CREATE;
 	if (files->mode == KEEL_FILES_CREATE && !files->created)
