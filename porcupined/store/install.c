@@ -198,16 +198,24 @@ int store_install_add(struct store_install *install, const struct store_snapshot
 	KEEL_AUTO_CLOSE int to = -1;
 	char name[32];
 	uint32_t crc;
-	int r;
+	int header, r;
 
 	snprintf(name, sizeof(name), "log/%016" PRIx64 ".seg", segment->id);
-	to = openat(install->staging, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	to = openat(install->staging, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (to < 0)
 		return -errno;
 	r = snapshot_transfer(fd, to, segment->size, &crc, progress);
-	if (r || crc != segment->crc)
-		return r ? r : -EBADMSG;
-	return keel_buffer_append(&install->listed, &entry, sizeof(entry));
+	if (!r && crc != segment->crc)
+		r = -EBADMSG;
+	if (r && r != -EBADMSG)
+		return r;
+	/* Even with the right checksum: the segment may have been damaged before it was copied. */
+	header = segment_file_check(to, segment->id, &install->snapshot->uuid);
+	if (header == -EBADMSG && unlinkat(install->staging, name, 0))
+		return -errno;
+	if (header)
+		return header;
+	return r ? r : keel_buffer_append(&install->listed, &entry, sizeof(entry));
 }
 
 int store_install_commit(struct store_install *install, bool renew)

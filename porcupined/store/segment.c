@@ -549,6 +549,11 @@ int segment_check(struct segment_table *t, const struct segment *s)
 													     : -EBADMSG;
 }
 
+int segment_file_check(int fd, uint64_t id, const struct store_id *uuid)
+{
+	return header_read(&(struct segment){ .id = id, .fd = fd }, uuid);
+}
+
 bool segment_is_unlinked(struct segment_table *t, uint64_t id)
 {
 	const struct segment *s;

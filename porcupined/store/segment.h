@@ -72,6 +72,8 @@ int segment_seal(struct segment_table *t, struct segment *s, struct footer_draft
 int segment_load(struct segment_table *t, const struct segment *s, enum footer_section part, struct keel_buffer *out);
 /* Reads the header page again. 0 or -EBADMSG: it is not what it was; -errno. */
 int segment_check(struct segment_table *t, const struct segment *s);
+/* Checks that the file fd begins with the header page of that segment and store. 0, -EBADMSG or -errno. */
+int segment_file_check(int fd, uint64_t id, const struct store_id *uuid);
 /* True if the segment holds durable records but its file is no longer in the directory. */
 bool segment_is_unlinked(struct segment_table *t, uint64_t id);
 /* Ids of all rows, ascending; an array to free(). */

@@ -61,7 +61,10 @@ struct store_install;
  */
 int store_install_begin(struct store *store, const char *path, const struct store_snapshot *snapshot,
 			struct keel_buffer *error, struct store_install **install);
-/* Stages one segment from the file fd. -EBADMSG: its size or checksum is wrong; it is staged nevertheless. */
+/*
+ * Stages one segment from the file fd. -EBADMSG: its size, checksum or header page is wrong. It is staged nevertheless
+ * if its header page is intact; any other file would prevent the start.
+ */
 int store_install_add(struct store_install *install, const struct store_snapshot_segment *segment, int fd,
 		      struct store_snapshot_progress *progress);
 /*
