@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/store/manifest.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "porcupined/store/document.h"
@@ -86,12 +89,62 @@ static int manifest_reject_lost(struct store *store, struct keel_buffer *error)
 	return 0;
 }
 
+/* Renames a quarantined file to NAME.1, or the next free number, so that it gives up no other segment of its name. */
+static int quarantine_rename(int dir, const char *name)
+{
+	char renamed[64];
+	unsigned n = 0;
+
+	do
+		snprintf(renamed, sizeof(renamed), "%.20s.%u", name, ++n);
+	while (!faccessat(dir, renamed, F_OK, 0));
+	if (renameat(dir, name, dir, renamed) || fsync(dir))
+		return -errno;
+	keel_log(KEEL_LOG_NOTICE, "store: renamed a quarantined file that has a namesake in log/", "file", renamed, NULL);
+	return 0;
+}
+
+/* A store without a manifest may have reused the ID of a quarantined segment, or be about to. */
+static int quarantine_reserve_ids(struct store *store)
+{
+	const int fd = openat(store->dir, "quarantine", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct segment_table *table = &store->segments;
+	const struct dirent *entry;
+	DIR *dir;
+	int r = 0;
+
+	if (fd < 0)
+		return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
+	dir = fdopendir(fd);
+	if (!dir) {
+		close(fd);
+		return -ENOMEM;
+	}
+	while (!r && (entry = readdir(dir))) {
+		char *end;
+		const uint64_t id = strtoull(entry->d_name, &end, 16);
+
+		if (end != entry->d_name + 16 || strcmp(end, ".seg") != 0 || id > INT64_MAX)
+			continue;
+		if (id >= table->next_id)
+			table->next_id = id + 1;
+		if (!faccessat(table->dir, entry->d_name, F_OK, 0))
+			r = quarantine_rename(fd, entry->d_name);
+	}
+	closedir(dir);
+	return r;
+}
+
 int manifest_load(struct store *store, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = DOCUMENT_SIZE_MAX };
 	struct manifest *manifest = &store->manifest;
-	int r = document_read(store->dir, MANIFEST_FILE, &text);
+	int r = quarantine_reserve_ids(store);
 
+	/* No reason to refuse the start: the operator may have created the directory as another user. */
+	if (r)
+		keel_log(KEEL_LOG_WARNING, "store: cannot check the names in quarantine/", "error", strerror(-r), NULL);
+	r = document_read(store->dir, MANIFEST_FILE, &text);
 	if (!r)
 		r = document_verify(&text);
 	if (!r)
