@@ -114,7 +114,8 @@ static bool in_removed_mailbox(const struct rebuild *b, const struct footer_row 
 
 /*
  * An account with records but without a removal still exists, even if its own record is lost; otherwise compaction
- * would erase its mail. Only an entry without a UID proves nothing: it was committed after its account's removal.
+ * would erase its mail. An entry without a UID proves nothing: it was committed after its account's removal. Release
+ * 0.1.0 gave such an entry a UID; once the removal is compacted away, it looks like mail of a lost account and is kept.
  */
 static int rebuild_rescue_owner(struct rebuild *b, const struct footer_row *row)
 {
