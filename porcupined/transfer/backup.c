@@ -51,8 +51,8 @@ static int backup_fail(const struct backup_job *job, const char *operation, cons
 				   r == -EBADMSG           ? "the file is damaged"
 				   : r == -EPROTONOSUPPORT ? "a newer release wrote it"
 				   : r == -ELOOP ? "the path has an untrusted symbolic link; name its target instead"
-				   : r == -EWOULDBLOCK     ? "another backup or restore is using the directory"
-							   : strerror(-r));
+				   : r == -EWOULDBLOCK ? "another backup or restore is using the directory"
+						       : strerror(-r));
 	return r;
 }
 

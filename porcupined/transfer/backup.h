@@ -7,9 +7,9 @@
 #include "tools/lib/keel/files.h"
 
 struct backup_job {
-	struct keel_files *files; /* the backup's directory */
-	bool verify;              /* backup: read the segments that it has already, and replace damaged ones */
-	bool force;               /* restore: continue if segments are damaged or missing */
+	struct keel_files *files;     /* the backup's directory */
+	bool verify;                  /* backup: read the segments that it has already, and replace damaged ones */
+	bool force;                   /* restore: continue if segments are damaged or missing */
 	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	store_progress_fn progress;
 	void *arg;

@@ -43,8 +43,7 @@ static int directory_open(int at, const char *name, int flags)
 	if (fd >= 0)
 		return fd;
 	/* With O_DIRECTORY, Linux reports a link that it may not follow as ENOTDIR. */
-	if (error == ENOTDIR && !fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) &&
-	    S_ISLNK(st.st_mode))
+	if (error == ENOTDIR && !fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) && S_ISLNK(st.st_mode))
 		return -ELOOP;
 	return -error;
 }
@@ -191,8 +190,7 @@ static int place_open(const struct place *place, int *out)
 	KEEL_AUTO_CLOSE int fd = -1;
 	struct stat st;
 	/* Checked before, because opening a device can have effects, and after, because the name can change. */
-	int r = fstatat(place->dir, place->leaf, &st, AT_SYMLINK_NOFOLLOW) ? -errno
-												 : regular_check(&st);
+	int r = fstatat(place->dir, place->leaf, &st, AT_SYMLINK_NOFOLLOW) ? -errno : regular_check(&st);
 
 	if (r)
 		return r;
