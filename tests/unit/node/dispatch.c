@@ -2,6 +2,7 @@
 /* Which mail is sent next, and how many connections it gets. Connections, the store and the clock are this file's own. */
 #include "porcupined/outbound/dispatch.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -14,10 +15,17 @@
 struct node_metrics node_metric;
 
 static struct rules rules;
+static struct node node;
 static struct outbound o;
 static uint64_t now;
 static char started[4096]; /* the domains that got a connection, in order */
 static size_t settled, over, looks;
+static int writable;
+
+int mail_writable(struct mail *mail)
+{
+	return writable;
+}
 
 uint64_t loop_monotonic_ms(void)
 {
@@ -54,13 +62,14 @@ static void look(evutil_socket_t fd, short what, void *arg)
 
 static void begin(void)
 {
-	o = (struct outbound){ .rules = &rules, .base = event_base_new() };
+	o = (struct outbound){ .node = &node, .rules = &rules, .base = event_base_new() };
 	dispatch_init(&o);
 	o.soon = event_new(o.base, -1, 0, look, NULL);
 	rules.queue.connections = 100;
 	rules.queue.connections_per_domain = 4;
 	started[0] = '\0';
 	now = 1000;
+	writable = 0;
 	settled = over = looks = 0;
 }
 
@@ -108,6 +117,22 @@ START_TEST(much_mail_for_a_dead_domain)
 	for (int i = 0; i < 1000; i++)
 		dispatch_run(&o);
 	ck_assert_msg((clock() - began) / CLOCKS_PER_SEC < 5, "it took %ld s", (clock() - began) / CLOCKS_PER_SEC);
+}
+END_TEST
+
+/* A full store still records results, and sending is what frees its space. */
+START_TEST(a_read_only_store_sends_nothing)
+{
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+
+	add("a.example", 1, 0);
+	writable = -EROFS;
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "");
+	ck_assert_uint_eq(dispatch_take(&o, dispatch_find(&o, 1)->to, items), 0);
+	writable = -ENOSPC;
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "a.example");
 }
 END_TEST
 
@@ -244,6 +269,7 @@ int main(void)
 
 	tcase_add_checked_fixture(tc, begin, end);
 	tcase_add_test(tc, much_mail_for_a_dead_domain);
+	tcase_add_test(tc, a_read_only_store_sends_nothing);
 	tcase_add_test(tc, connections_by_success);
 	tcase_add_test(tc, domains_take_turns);
 	tcase_add_test(tc, recipients_of_a_message_together);
