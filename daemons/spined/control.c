@@ -244,6 +244,7 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 	if (!ret) {
 		explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
+		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));
 	}
 	for (unsigned i = spined->refusals; i && i + REFUSALS_KEPT > spined->refusals; i--) {
 		const struct refused *refused = &spined->refused[(i - 1) % REFUSALS_KEPT];

@@ -54,9 +54,14 @@ static int fill_name(struct nl_msg *message, const void *name)
 	return nla_put_string(message, IFLA_IFNAME, name) ? -ENOMEM : 0;
 }
 
-static int fill_nothing(struct nl_msg *message, const void *arg)
+/* Makes the kernel leave other kinds of device out of a dump. */
+static int link_fill_kind(struct nl_msg *message, const void *arg)
 {
-	return 0;
+	struct nlattr *info = nla_nest_start(message, IFLA_LINKINFO);
+
+	if (!info || nla_put_string(message, IFLA_INFO_KIND, OSNC_SPINE_LINK_KIND))
+		return -ENOMEM;
+	return nla_nest_end(message, info) < 0 ? -ENOMEM : 0;
 }
 
 int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port, struct keel_buffer *error)
@@ -110,6 +115,7 @@ static int read_link(struct nl_msg *message, void *arg)
 	link.elsewhere = attrs[IFLA_LINK_NETNSID] != NULL;
 	link.limit = nla_get_u32(data[OSNC_SPINE_LINK_LIMIT]);
 	link.count = nla_get_u32(data[OSNC_SPINE_LINK_COUNT]);
+	link.stack = data[OSNC_SPINE_LINK_STACK] ? nla_get_u32(data[OSNC_SPINE_LINK_STACK]) : LINK_STACK_UNKNOWN;
 	visiting->ret = visiting->visit(&link, visiting->arg);
 	return NL_OK;
 }
@@ -117,7 +123,7 @@ static int read_link(struct nl_msg *message, void *arg)
 int link_each(int (*visit)(const struct link *link, void *arg), void *arg, struct keel_buffer *error)
 {
 	struct visiting visiting = { visit, arg, 0 };
-	const int ret = ask(RTM_GETLINK, NLM_F_DUMP, fill_nothing, NULL, read_link, &visiting, error);
+	const int ret = ask(RTM_GETLINK, NLM_F_DUMP, link_fill_kind, NULL, read_link, &visiting, error);
 
 	return ret ? ret : visiting.ret;
 }

@@ -16,7 +16,10 @@ struct link {
 	bool elsewhere; /* which is in another namespace */
 	bool up;
 	uint32_t limit, count; /* of extensions */
+	uint32_t stack; /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
 };
+
+#define LINK_STACK_UNKNOWN (1u << 31) /* spine.ko is too old to report it */
 
 /* All return 0 or -errno with error. limit 0: the kernel's default; port: for messages by UDP, 0: none. */
 int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port, struct keel_buffer *error);

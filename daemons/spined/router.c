@@ -193,13 +193,29 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 		ask_used(router);
 }
 
+void router_set_yield(struct router_service *router, struct route_yield yield)
+{
+	const bool ports_changed = yield.ports != router->host.yield.ports;
+
+	router->host.yield = yield;
+	if (ports_changed)
+		on_again(-1, 0, router); /* ports open and close as their links are read */
+	else
+		publish(router);
+}
+
+const char *router_obstacle(const struct router_service *router, uint32_t family)
+{
+	return route_host_obstacle(&router->host, &router->mirror, family);
+}
+
 /* ---- the beginning and the end -------------------------------------------------------------------------------------------------------- */
 
 static int open_news(struct router_service *router)
 {
 	static const int groups[] = { RTNLGRP_LINK,       RTNLGRP_NEIGH,        RTNLGRP_IPV4_IFADDR,
 				      RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE,   RTNLGRP_IPV4_RULE,
-				      RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF };
+				      RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF, RTNLGRP_NEXTHOP };
 	const int size = HEARD_OCTETS;
 	int ret = 0;
 
@@ -261,7 +277,7 @@ static int begin(struct router_service *router, struct event_base *base)
 }
 
 int router_start(struct event_base *base, int data, int blocks, uint32_t device, const struct route_port *port,
-		 size_t ports, struct router_service **out, struct keel_buffer *error)
+		 size_t ports, struct route_yield yield, struct router_service **out, struct keel_buffer *error)
 {
 	struct router_service *router = calloc(1, sizeof(*router));
 	int ret;
@@ -270,6 +286,7 @@ int router_start(struct event_base *base, int data, int blocks, uint32_t device,
 		return -ENOMEM;
 	keel_arena_init(&router->arena, 0);
 	router->host.device = device;
+	router->host.yield = yield;
 	router->host.ports = (uint32_t)(ports < ROUTE_LINKS ? ports : ROUTE_LINKS);
 	memcpy(router->host.port, port, router->host.ports * sizeof(*port));
 	ret = map_memory(router, data, blocks);

@@ -12,10 +12,12 @@
 #include "daemons/spined/maps.h"
 #include "daemons/spined/router.h"
 #include "daemons/spined/spined.h"
+#include "daemons/spined/yield.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define PORTS_MAX 32 /* as many as the extension has names for, and more */
+#define PORTS_MAX ROUTE_YIELD_PORTS /* as many as the extension has names for, and more */
+#define POLL_MS 100 /* netfilter hooks come and go without notification */
 
 /* What a mirror is made for. Another map or port, and it is another one. */
 struct task {
@@ -29,6 +31,8 @@ struct routing {
 	LIST_ENTRY(routing) link;
 	struct task task;
 	struct router_service *mirror;
+	struct yield_devices devices;
+	struct route_yield yield;
 	bool wanted;
 };
 
@@ -90,9 +94,88 @@ static void end(struct routing *routing)
 	free(routing);
 }
 
-typedef void (*visit_fn)(struct spined *spined, const struct task *task, int data, int blocks);
+static int routers_note_stack(const struct link *link, void *arg)
+{
+	struct spined *spined = arg;
+	struct routing *routing;
 
-static void visit(struct spined *spined, const json_t *extension, visit_fn visit)
+	if (link->elsewhere)
+		return 0;
+	LIST_FOREACH(routing, &spined->routings, link)
+	{
+		struct yield_devices *devices = &routing->devices;
+
+		if (devices->ingress.index == link->lower)
+			devices->ingress.stack = link->stack;
+		for (size_t i = 0; i < devices->ports; i++)
+			if (devices->port[i].index == link->lower)
+				devices->port[i].stack = link->stack;
+	}
+	return 0;
+}
+
+/* Reads the host's state for all routers. An ingress device that cannot be read counts as unknown. */
+static void routers_read_stacks(struct spined *spined)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct routing *routing;
+
+	LIST_FOREACH(routing, &spined->routings, link)
+	routing->devices.ingress.stack = LINK_STACK_UNKNOWN;
+	link_each(routers_note_stack, spined, &error);
+}
+
+static void routing_log_yield(const struct spined *spined, const struct routing *routing)
+{
+	json_auto_t *reasons = json_array();
+	char name[IF_NAMESIZE] = "?";
+	json_t *reason;
+	size_t i;
+
+	yield_decide(&routing->devices, spined->settings, reasons);
+	json_array_foreach(reasons, i, reason)
+		keel_log(KEEL_LOG_NOTICE, "router leaves traffic to the host", "why", json_string_value(reason), NULL);
+	if_indextoname(routing->task.device, name);
+	if (!json_array_size(reasons))
+		keel_log(KEEL_LOG_NOTICE, "router resumes forwarding", "device", name, NULL);
+}
+
+static void routers_poll(evutil_socket_t fd, short what, void *arg)
+{
+	struct spined *spined = arg;
+	struct routing *routing;
+
+	routers_read_stacks(spined);
+	LIST_FOREACH(routing, &spined->routings, link)
+	{
+		const struct route_yield yield = yield_decide(&routing->devices, spined->settings, NULL);
+
+		if (yield.families == routing->yield.families && yield.ports == routing->yield.ports)
+			continue;
+		routing->yield = yield;
+		router_set_yield(routing->mirror, yield);
+		routing_log_yield(spined, routing);
+	}
+}
+
+static int routers_poll_start(struct spined *spined)
+{
+	const struct timeval period = { .tv_usec = POLL_MS * 1000 };
+
+	if (!spined->routers_poll)
+		spined->routers_poll = event_new(spined->base, -1, EV_PERSIST, routers_poll, spined);
+	return spined->routers_poll && !event_add(spined->routers_poll, &period) ? 0 : -ENOMEM;
+}
+
+static void routers_poll_stop(struct spined *spined)
+{
+	if (spined->routers_poll)
+		event_free(keel_take(spined->routers_poll));
+}
+
+typedef void (*visit_fn)(struct spined *spined, const struct task *task, int data, int blocks, void *arg);
+
+static void visit(struct spined *spined, const json_t *extension, visit_fn visit, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	const char *device = json_string_value(json_object_get(extension, "device"));
@@ -110,12 +193,12 @@ static void visit(struct spined *spined, const json_t *extension, visit_fn visit
 		task.data = number_of(data->fd);
 		task.blocks = number_of(blocks->fd);
 		read_ports(extension, &task);
-		visit(spined, &task, data->fd, blocks->fd);
+		visit(spined, &task, data->fd, blocks->fd, arg);
 	}
 	maps_close(map, n);
 }
 
-static void keep(struct spined *spined, const struct task *task, int data, int blocks)
+static void keep(struct spined *spined, const struct task *task, int data, int blocks, void *arg)
 {
 	struct routing *routing = find(spined, task);
 
@@ -123,7 +206,7 @@ static void keep(struct spined *spined, const struct task *task, int data, int b
 		routing->wanted = true;
 }
 
-static void begin(struct spined *spined, const struct task *task, int data, int blocks)
+static void begin(struct spined *spined, const struct task *task, int data, int blocks, void *arg)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
@@ -133,8 +216,19 @@ static void begin(struct spined *spined, const struct task *task, int data, int 
 	if (!routing)
 		return;
 	routing->task = *task;
+	routing->devices.ingress.index = task->device;
+	routing->devices.ports = task->ports;
+	for (size_t i = 0; i < task->ports; i++)
+		routing->devices.port[i].index = task->port[i].device;
 	LIST_INSERT_HEAD(&spined->routings, routing, link);
-	ret = router_start(spined->base, data, blocks, task->device, task->port, task->ports, &routing->mirror, &error);
+	routers_read_stacks(spined);
+	routing->yield = yield_decide(&routing->devices, spined->settings, NULL);
+	if (routing->yield.families || routing->yield.ports)
+		routing_log_yield(spined, routing);
+	ret = routers_poll_start(spined);
+	if (!ret)
+		ret = router_start(spined->base, data, blocks, task->device, task->port, task->ports, routing->yield,
+				   &routing->mirror, &error);
 	if (!ret)
 		return;
 	end(routing);
@@ -157,7 +251,7 @@ void routers_settle(struct spined *spined)
 	routing->wanted = false;
 	json_array_foreach(all, i, extension)
 		if (!json_integer_value(json_object_get(extension, "owner")))
-			visit(spined, extension, keep);
+			visit(spined, extension, keep, NULL);
 	/* first these: a successor may have its predecessor's map, which one mirror writes to */
 	for (routing = LIST_FIRST(&spined->routings); routing; routing = next) {
 		next = LIST_NEXT(routing, link);
@@ -166,12 +260,44 @@ void routers_settle(struct spined *spined)
 	}
 	json_array_foreach(all, i, extension)
 		if (!json_integer_value(json_object_get(extension, "owner")))
-			visit(spined, extension, begin);
+			visit(spined, extension, begin, NULL);
 	json_decref(all);
+	if (LIST_EMPTY(&spined->routings))
+		routers_poll_stop(spined);
 }
 
 void routers_stop(struct spined *spined)
 {
 	while (!LIST_EMPTY(&spined->routings))
 		end(LIST_FIRST(&spined->routings));
+	routers_poll_stop(spined);
+}
+
+static void routing_explain(struct spined *spined, const struct task *task, int data, int blocks, void *arg)
+{
+	const struct routing *routing = find(spined, task);
+	char name[IF_NAMESIZE] = "?";
+	json_t **reasons = arg;
+
+	if (!routing)
+		return;
+	routers_poll(-1, 0, spined); /* so that the answer describes what the router does from now on */
+	*reasons = json_array();
+	yield_decide(&routing->devices, spined->settings, *reasons);
+	if_indextoname(task->device, name);
+	for (uint32_t family = 0; family < ROUTER_FAMILIES; family++) {
+		const char *obstacle = router_obstacle(routing->mirror, family);
+
+		if (obstacle)
+			json_array_append_new(*reasons, json_sprintf("IPv%d from %s: %s", family == ROUTER_IPV4 ? 4 : 6,
+								     name, obstacle));
+	}
+}
+
+json_t *routers_explain(struct spined *spined, const json_t *extension)
+{
+	json_t *reasons = NULL;
+
+	visit(spined, extension, routing_explain, &reasons);
+	return reasons;
 }

@@ -30,6 +30,14 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum memory of a tenant's extension, counting its maps as full." },
 	{ "tenant.extensions", KEEL_SETTING_NUMBER, AT(tenant_extensions), "8", 1, OSNC_SPINE_EXTENSIONS_MAX,
 	  .help = "Maximum extensions per tenant and device, and concurrent loads per tenant." },
+	{ "router.bypass_netfilter", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_NETFILTER]), "false",
+	  .help = "Let the router forward packets past firewall rules, NAT and connection tracking." },
+	{ "router.bypass_ipsec", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_IPSEC]), "false",
+	  .help = "Let the router forward packets in clear text although IPsec policies exist." },
+	{ "router.bypass_tc", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_TC]), "false",
+	  .help = "Let the router forward packets past configured qdiscs and tc filters." },
+	{ "router.bypass_vlan", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_VLAN]), "false",
+	  .help = "Let the router run on a device with VLANs; safe only if the driver does not strip tags." },
 };
 /* clang-format on */
 

@@ -4,12 +4,22 @@
 
 #include "tools/lib/keel/setting.h"
 
+/* The features of the host stack that the operator may let the router bypass. */
+enum router_bypass {
+	ROUTER_BYPASS_NETFILTER,
+	ROUTER_BYPASS_IPSEC,
+	ROUTER_BYPASS_TC,
+	ROUTER_BYPASS_VLAN,
+	ROUTER_BYPASS_NEVER, /* has no setting */
+};
+
 struct spined_settings {
 	int log_level;
 	char *pins;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
 	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
+	bool router_bypass[ROUTER_BYPASS_NEVER];
 };
 
 extern const struct keel_settings spined_settings_table;

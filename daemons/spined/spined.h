@@ -33,6 +33,7 @@ struct spined {
 	struct watch *watch;
 	LIST_HEAD(, order) orders;
 	LIST_HEAD(, routing) routings;
+	struct event *routers_poll; /* pending while there are routings */
 	struct refused refused[REFUSALS_KEPT];
 	unsigned refusals; /* so far */
 };
@@ -47,6 +48,8 @@ void install_end_all(struct spined *spined);
 /* routers.c: gives each router extension that is installed its mirror, after a change of extensions or devices; and ends all of them. */
 void routers_settle(struct spined *spined);
 void routers_stop(struct spined *spined);
+/* Returns a new array of the reasons why this extension leaves traffic to the host; NULL if it is not a router. */
+json_t *routers_explain(struct spined *spined, const json_t *extension);
 
 /* watch.c: keeps the entry program below every device of kind spine, from now on and when devices come and go. 0, or -errno with error. */
 int watch_start(struct spined *spined, struct keel_buffer *error);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 SPINED := $(patsubst %,daemons/spined/%.c,binding confinement control entry explain install kernel link loan main manifest maps metrics object \
-	reader router routers settings watch) $(SPINED_ROUTE)
+	reader router routers settings watch yield) $(SPINED_ROUTE)
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))
 $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))

@@ -13,6 +13,7 @@
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
+#include "kmod/spine/stack.h"
 
 #define BITS 6
 
@@ -157,6 +158,7 @@ static const struct nla_policy policy[OSNC_SPINE_LINK_MAX + 1] = {
 	[OSNC_SPINE_LINK_LIMIT] = NLA_POLICY_RANGE(NLA_U32, 1, OSNC_SPINE_EXTENSIONS_MAX),
 	[OSNC_SPINE_LINK_COUNT] = { .type = NLA_REJECT },
 	[OSNC_SPINE_LINK_PORT] = { .type = NLA_U16 },
+	[OSNC_SPINE_LINK_STACK] = { .type = NLA_REJECT },
 };
 
 static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
@@ -309,7 +311,7 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 
 static size_t link_size(const struct net_device *dev)
 {
-	return 2 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16));
+	return 3 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16));
 }
 
 static int put_link(struct sk_buff *message, const struct net_device *dev)
@@ -324,7 +326,8 @@ static int put_link(struct sk_buff *message, const struct net_device *dev)
 	rcu_read_unlock();
 	if (nla_put_u32(message, OSNC_SPINE_LINK_LIMIT, READ_ONCE(device->limit)) ||
 	    nla_put_u32(message, OSNC_SPINE_LINK_COUNT, count) ||
-	    nla_put_u16(message, OSNC_SPINE_LINK_PORT, READ_ONCE(device->port)))
+	    nla_put_u16(message, OSNC_SPINE_LINK_PORT, READ_ONCE(device->port)) ||
+	    nla_put_u32(message, OSNC_SPINE_LINK_STACK, spine_stack_query(device->lower)))
 		return -EMSGSIZE;
 	return 0;
 }

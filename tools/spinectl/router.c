@@ -103,6 +103,19 @@ static int install(const struct global *global, const json_t *chosen, json_t *de
 		   NULL);
 }
 
+/* Adds to the device the reasons why its router leaves traffic to the host. */
+static int router_explain(const struct global *global, json_t *device)
+{
+	json_t *answer = NULL;
+	const int status = ask(
+		global, json_pack("{s:s, s:s, s:s}", "verb", "explain", "device", word(device, "device"), "name", NAME),
+		&answer);
+
+	json_object_set(device, "left_to_host", json_object_get(answer, "left_to_host"));
+	json_decref(answer);
+	return status;
+}
+
 int run_router_start(const struct global *global, const struct given *given, char **operands, int n, json_t **answer)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
@@ -123,6 +136,9 @@ int run_router_start(const struct global *global, const struct given *given, cha
 		if (!status)
 			status = install(global, chosen, device, find_device(routers, word(device, "device")),
 					 json_object_get(file, "object"));
+	json_array_foreach(chosen, i, device)
+		if (!status)
+			status = router_explain(global, device);
 	if (!status)
 		*answer = json_pack("{s:b, s:O}", "ok", 1, "routers", chosen);
 	json_decref(chosen);

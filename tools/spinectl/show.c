@@ -32,6 +32,15 @@ void show_devices(const struct given *given, const json_t *answer, FILE *out)
 			is_true(device, "attached") ? "" : ", no packets reach them");
 }
 
+static void show_left_to_host(const json_t *object, FILE *out)
+{
+	json_t *reason;
+	size_t i;
+
+	json_array_foreach(json_object_get(object, "left_to_host"), i, reason)
+		fprintf(out, "left to the host: %s\n", json_string_value(reason));
+}
+
 void show_routers(const struct given *given, const json_t *answer, FILE *out)
 {
 	json_t *router, *way;
@@ -42,6 +51,8 @@ void show_routers(const struct given *given, const json_t *answer, FILE *out)
 		json_array_foreach(json_object_get(router, "ways"), k, way)
 			fprintf(out, "%s %s", k ? "," : "", json_string_value(way));
 		fputc('\n', out);
+		fflush(out);
+		show_left_to_host(router, stderr);
 	}
 }
 
@@ -164,6 +175,7 @@ void show_reasons(const struct given *given, const json_t *answer, FILE *out)
 {
 	if (json_object_get(answer, "now"))
 		fprintf(out, "%s\n", word(answer, "now"));
+	show_left_to_host(answer, out);
 	if (json_object_get(answer, "refused"))
 		fprintf(out, "last refused: %s\n", word(answer, "refused"));
 }

@@ -40,6 +40,8 @@ static bool read_link(struct route_host *host, struct route_mirror *mirror, cons
 		if (host->port[i].device != link.device)
 			continue;
 		link.port = header->ifi_flags & IFF_UP ? host->port[i].handle : 0;
+		if (i < ROUTE_YIELD_PORTS && host->yield.ports >> i & 1)
+			link.port = 0;
 		route_mirror_link(mirror, &link);
 	}
 	return true;
@@ -117,16 +119,26 @@ bool route_host_message(struct route_host *host, struct route_mirror *mirror, co
 	}
 }
 
+const char *route_host_obstacle(const struct route_host *host, const struct route_mirror *mirror, uint32_t family)
+{
+	if (!host->forwards[family])
+		return "forwarding is disabled";
+	if (host->odd_rules[family] || host->rules[family] != (family == ROUTER_IPV4 ? 3 : 2))
+		return "policy routing rules exist";
+	if (family == ROUTER_IPV4 && host->reverse == STRICT)
+		return "rp_filter is strict";
+	if (mirror->unplaced || mirror->unheld)
+		return "the routes exceed the router's capacity";
+	return NULL;
+}
+
 struct router_self route_host_self(const struct route_host *host, const struct route_mirror *mirror)
 {
-	const bool whole = !mirror->unplaced && !mirror->unheld;
 	struct router_self self = { 0 };
 
 	memcpy(self.hardware, host->hardware, sizeof(self.hardware));
-	self.on[ROUTER_IPV4] = whole && host->forwards[ROUTER_IPV4] && !host->odd_rules[ROUTER_IPV4] &&
-			       host->rules[ROUTER_IPV4] == 3 && host->reverse != STRICT;
-	self.on[ROUTER_IPV6] = whole && host->forwards[ROUTER_IPV6] && !host->odd_rules[ROUTER_IPV6] &&
-			       host->rules[ROUTER_IPV6] == 2;
+	for (uint32_t family = 0; family < ROUTER_FAMILIES; family++)
+		self.on[family] = !(host->yield.families >> family & 1) && !route_host_obstacle(host, mirror, family);
 	self.loose[ROUTER_IPV4] = host->reverse == LOOSE;
 	return self;
 }

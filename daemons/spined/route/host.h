@@ -16,10 +16,19 @@ struct route_port {
 	uint8_t handle;
 };
 
+/* Traffic that must go through the host stack for a reason that rtnetlink does not report. */
+struct route_yield {
+	uint32_t families; /* bit ROUTER_IPV4 or ROUTER_IPV6: all packets of this family */
+	uint32_t ports;    /* bit i: all packets that would leave by port[i] */
+};
+
+#define ROUTE_YIELD_PORTS 32
+
 struct route_host {
 	uint32_t device; /* that the extension sees the packets of */
 	struct route_port port[ROUTE_LINKS];
 	uint32_t ports;
+	struct route_yield yield;
 	/* as last read */
 	uint8_t hardware[6];
 	bool forwards[ROUTER_FAMILIES];
@@ -34,5 +43,7 @@ void route_host_begin(struct route_host *host);
 bool route_host_message(struct route_host *host, struct route_mirror *mirror, const struct nlmsghdr *message);
 /* What the extension is to know, from all that was read. */
 struct router_self route_host_self(const struct route_host *host, const struct route_mirror *mirror);
+/* Why route_host_self() turns this family off, apart from host->yield; NULL if it does not. */
+const char *route_host_obstacle(const struct route_host *host, const struct route_mirror *mirror, uint32_t family);
 
 #endif

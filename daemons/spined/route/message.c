@@ -20,13 +20,33 @@ static bool read_family(uint8_t family, uint8_t *out)
 	return family == AF_INET || family == AF_INET6;
 }
 
+/* The extension knows only the MTU of a device, not that of a route. */
+static bool metrics_have_mtu(const struct rtattr *metrics)
+{
+	const char *at = metrics ? RTA_DATA(metrics) : NULL;
+	size_t left = metrics ? RTA_PAYLOAD(metrics) : 0;
+
+	while (left >= sizeof(struct rtattr)) {
+		const struct rtattr *metric = (const struct rtattr *)(const void *)at;
+		const size_t size = RTA_ALIGN(metric->rta_len);
+
+		if (metric->rta_type == RTAX_MTU)
+			return true;
+		if (size < sizeof(*metric) || size > left)
+			break;
+		at += size;
+		left -= size;
+	}
+	return false;
+}
+
 /* What is sent to one neighbour, or directly; the rest is the host's, odd if it is not the prefix's for all packets. */
 static void understand(const struct rtmsg *route, const struct rtattr *found[ROUTE_ATTRIBUTES], struct route_news *news)
 {
 	news->kind = ROUTE_HOST;
 	news->odd = route->rtm_tos || route->rtm_src_len;
 	if (route->rtm_type != RTN_UNICAST || news->odd || !news->device || found[RTA_MULTIPATH] || found[RTA_VIA] ||
-	    found[RTA_ENCAP_TYPE] || (route->rtm_flags & RTNH_F_DEAD))
+	    found[RTA_ENCAP_TYPE] || (route->rtm_flags & RTNH_F_DEAD) || metrics_have_mtu(found[RTA_METRICS]))
 		return;
 	if (!found[RTA_GATEWAY]) {
 		news->kind = ROUTE_LINK;

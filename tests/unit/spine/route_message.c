@@ -145,6 +145,25 @@ START_TEST(nobody_asks_for_permanent_neighbours)
 }
 END_TEST
 
+START_TEST(a_route_with_an_mtu_is_left_to_the_host)
+{
+	for (uint16_t metric = RTAX_MTU; metric <= RTAX_WINDOW; metric++) {
+		const struct {
+			struct rtattr header;
+			uint32_t value;
+		} metrics[] = { { { 8, RTAX_LOCK }, 0 }, { { 8, metric }, 1400 } };
+
+		begin();
+		tell_link(3, "\2near", IFF_UP);
+		tell_neighbour(NUD_PERMANENT);
+		begin_route((struct rtmsg){ 0 });
+		add(RTA_METRICS, metrics, sizeof(metrics));
+		tell();
+		ck_assert_int_eq(port(), metric == RTAX_MTU ? 0 : 7);
+	}
+}
+END_TEST
+
 START_TEST(what_is_not_plain_is_the_hosts)
 {
 	static const struct rtmsg odd[] = { { .rtm_tos = 8 },
@@ -280,6 +299,7 @@ int main(void)
 
 	tcase_add_test(tests, a_route_leads_by_its_gateway);
 	tcase_add_test(tests, nobody_asks_for_permanent_neighbours);
+	tcase_add_test(tests, a_route_with_an_mtu_is_left_to_the_host);
 	tcase_add_test(tests, what_is_not_plain_is_the_hosts);
 	tcase_add_test(tests, ipv6_has_no_default_table);
 	tcase_add_test(tests, the_host_decides_whether_there_is_a_router);

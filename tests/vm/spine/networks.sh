@@ -74,7 +74,8 @@ networks() {
 # Sets spined to its process.
 start_spined() {
 	local tries
-	ip netns exec router spined --set pins=/run/bpf/spine 2>>/run/spined.log & # not by r: its process would be a shell
+	: >>/run/spined.conf
+	ip netns exec router spined --config /run/spined.conf --set pins=/run/bpf/spine 2>>/run/spined.log & # not by r: its process would be a shell
 	# shellcheck disable=SC2034 # for who sources this
 	spined=$!
 	for ((tries = 0; tries < 1200; tries++)); do

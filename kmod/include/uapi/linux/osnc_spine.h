@@ -186,9 +186,25 @@ enum osnc_spine_link_attribute {
 	OSNC_SPINE_LINK_LIMIT, /* u32: extensions that it may have, 1 to 64; default 64 */
 	OSNC_SPINE_LINK_COUNT, /* u32, only read: extensions that it has */
 	OSNC_SPINE_LINK_PORT,  /* u16: UDP port on which it takes Active Messages, of all addresses; default 0: none */
+	OSNC_SPINE_LINK_STACK, /* u32, read-only: mask of enum osnc_spine_stack */
 	__OSNC_SPINE_LINK_END,
 };
 #define OSNC_SPINE_LINK_MAX (__OSNC_SPINE_LINK_END - 1)
+
+/* Features of the host stack that apply to packets routed through the lower device, and that XDP would bypass. */
+enum osnc_spine_stack {
+	OSNC_SPINE_STACK_NETFILTER_IPV4 = 1 << 0,
+	OSNC_SPINE_STACK_NETFILTER_IPV6 = 1 << 1,
+	OSNC_SPINE_STACK_NETFILTER_INGRESS = 1 << 2,
+	OSNC_SPINE_STACK_NETFILTER_EGRESS = 1 << 3,
+	OSNC_SPINE_STACK_XFRM = 1 << 4,
+	OSNC_SPINE_STACK_TC_INGRESS = 1 << 5,
+	OSNC_SPINE_STACK_TC_EGRESS = 1 << 6,
+	OSNC_SPINE_STACK_VLAN = 1 << 7,
+	OSNC_SPINE_STACK_MASTER = 1 << 8,
+	OSNC_SPINE_STACK_IPV6_DISABLED = 1 << 9,
+	OSNC_SPINE_STACK_IPV6_MTU = 1 << 10,
+};
 
 /* ---- Active Messages: octet offsets of the header, every field in network order ------------------------------------------------ */
 

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The hooks are read here because user space cannot list them all: legacy iptables, connection tracking, IPVS and
+ * modules such as nat64 register them without any netlink notification.
+ */
+#include "kmod/spine/stack.h"
+
+#include <linux/if_vlan.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter_ipv4.h>
+#include <linux/xfrm.h>
+#include <net/addrconf.h>
+#include <net/sch_generic.h>
+
+#include "kmod/compat/tc.h"
+#include "kmod/include/uapi/linux/osnc_spine.h"
+
+#ifdef CONFIG_NETFILTER
+/* AppArmor and SELinux register hooks in every namespace, at priorities that are reserved for them. */
+static bool hook_is_lsm(const struct nf_hook_ops *ops)
+{
+	return ops->hook_ops_type == NF_HOOK_OP_UNDEFINED &&
+	       (ops->priority == NF_IP_PRI_SELINUX_FIRST || ops->priority == NF_IP_PRI_SELINUX_LAST);
+}
+
+static bool hooks_see_forwarding(struct nf_hook_entries __rcu *const *hooks)
+{
+	static const int path[] = { NF_INET_PRE_ROUTING, NF_INET_FORWARD, NF_INET_POST_ROUTING };
+	unsigned int i, j;
+
+	for (i = 0; i < ARRAY_SIZE(path); i++) {
+		const struct nf_hook_entries *entries = rcu_dereference(hooks[path[i]]);
+
+		for (j = 0; entries && j < entries->num_hook_entries; j++)
+			if (!hook_is_lsm(READ_ONCE(nf_hook_entries_get_hook_ops(entries)[j])))
+				return true;
+	}
+	return false;
+}
+#endif
+
+static u32 stack_query_netfilter(const struct net_device *lower)
+{
+	u32 stack = 0;
+
+#ifdef CONFIG_NETFILTER
+	if (hooks_see_forwarding(dev_net(lower)->nf.hooks_ipv4))
+		stack |= OSNC_SPINE_STACK_NETFILTER_IPV4;
+	if (hooks_see_forwarding(dev_net(lower)->nf.hooks_ipv6))
+		stack |= OSNC_SPINE_STACK_NETFILTER_IPV6;
+#endif
+#ifdef CONFIG_NETFILTER_INGRESS
+	if (rcu_access_pointer(lower->nf_hooks_ingress))
+		stack |= OSNC_SPINE_STACK_NETFILTER_INGRESS;
+#endif
+#ifdef CONFIG_NETFILTER_EGRESS
+	if (rcu_access_pointer(lower->nf_hooks_egress))
+		stack |= OSNC_SPINE_STACK_NETFILTER_EGRESS;
+#endif
+	return stack;
+}
+
+/* A forwarded packet is checked against the "fwd" policies and then against the "out" policies. */
+static u32 stack_query_xfrm(const struct net *net)
+{
+#ifdef CONFIG_XFRM
+	static const int directions[] = { XFRM_POLICY_FWD, XFRM_POLICY_OUT };
+	unsigned int i;
+
+	for (i = 0; i < ARRAY_SIZE(directions); i++)
+		if (READ_ONCE(net->xfrm.policy_count[directions[i]]) ||
+		    READ_ONCE(net->xfrm.policy_default[directions[i]]) == XFRM_USERPOLICY_BLOCK)
+			return OSNC_SPINE_STACK_XFRM;
+#endif
+	return 0;
+}
+
+/* The qdiscs that the kernel attaches by default have handle 0; every one that tc(8) creates has another. */
+static bool qdisc_is_configured(const struct net_device *lower)
+{
+	unsigned int i;
+
+	if (rcu_dereference(lower->qdisc)->handle)
+		return true;
+	for (i = 0; i < lower->real_num_tx_queues; i++)
+		if (rcu_dereference(netdev_get_tx_queue(lower, i)->qdisc)->handle)
+			return true;
+	return false;
+}
+
+static u32 stack_query_tc(const struct net_device *lower)
+{
+	u32 stack = 0;
+
+	if (compat_tc_is_attached(lower, true))
+		stack |= OSNC_SPINE_STACK_TC_INGRESS;
+	if (compat_tc_is_attached(lower, false) || qdisc_is_configured(lower))
+		stack |= OSNC_SPINE_STACK_TC_EGRESS;
+	return stack;
+}
+
+static u32 stack_query_uppers(struct net_device *lower)
+{
+	u32 stack = netdev_master_upper_dev_get_rcu(lower) ? OSNC_SPINE_STACK_MASTER : 0;
+	struct net_device *upper;
+	struct list_head *iter;
+
+	netdev_for_each_upper_dev_rcu(lower, upper, iter)
+	{
+		if (is_vlan_dev(upper))
+			stack |= OSNC_SPINE_STACK_VLAN;
+	}
+	return stack;
+}
+
+/* These two sysctls change without a netconf notification. */
+static u32 stack_query_ipv6(const struct net_device *lower)
+{
+#if IS_ENABLED(CONFIG_IPV6)
+	const struct inet6_dev *idev = __in6_dev_get(lower);
+
+	if (!idev || READ_ONCE(idev->cnf.disable_ipv6))
+		return OSNC_SPINE_STACK_IPV6_DISABLED;
+	if ((unsigned int)READ_ONCE(idev->cnf.mtu6) < READ_ONCE(lower->mtu))
+		return OSNC_SPINE_STACK_IPV6_MTU;
+#endif
+	return 0;
+}
+
+u32 spine_stack_query(struct net_device *lower)
+{
+	u32 stack;
+
+	rcu_read_lock();
+	stack = stack_query_netfilter(lower) | stack_query_xfrm(dev_net(lower)) | stack_query_tc(lower) |
+		stack_query_uppers(lower) | stack_query_ipv6(lower);
+	rcu_read_unlock();
+	return stack;
+}
