@@ -351,6 +351,14 @@ int BPF_PROG(on_receive, struct file *file)
 
 /* ---- itself ---------------------------------------------------------------------------------------------- */
 
+/* write-map alone is not enough: a policy must grant that for bpftool to list the maps. */
+static int guard_pins(const struct osnc_access_state *s)
+{
+	ANSWER(decide(s, current_subject(), OSNC_SID_MANAGER, OSNC_OP_WRITE_MAP));
+	ANSWER(decide(s, current_subject(), OSNC_SID_MANAGER, OSNC_OP_CONTROL));
+	return 0;
+}
+
 /* What is pinned goes with its name, or with its file system: both are the daemon's alone. */
 static int guard(const struct inode *folder)
 {
@@ -358,8 +366,7 @@ static int guard(const struct inode *folder)
 
 	if (!s || BPF_CORE_READ(folder, i_ino) != s->pins_inode || BPF_CORE_READ(folder, i_sb, s_dev) != s->pins_device)
 		return 0;
-	ANSWER(decide(s, current_subject(), OSNC_SID_MANAGER, OSNC_OP_WRITE_MAP));
-	return 0;
+	return guard_pins(s);
 }
 
 SEC("lsm/inode_unlink")
@@ -390,8 +397,7 @@ int BPF_PROG(on_unmount, struct vfsmount *mount, int flags)
 
 	if (!s || BPF_CORE_READ(mount, mnt_sb, s_dev) != s->pins_device)
 		return 0;
-	ANSWER(decide(s, current_subject(), OSNC_SID_MANAGER, OSNC_OP_WRITE_MAP));
-	return 0;
+	return guard_pins(s);
 }
 
 /* Its descriptors and its memory are the policy. */

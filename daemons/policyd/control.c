@@ -42,13 +42,14 @@ static void run_load(struct keel_control_call *call, json_t *request, void *arg)
 	struct manager *m = arg;
 	const char *path = json_string_value(json_object_get(request, "path"));
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	const int ret = manager_load(m, path ? path : m->settings->policy, true, &error);
+	const int ret = manager_load(m, path ? path : m->settings->policy, MANAGER_COMMAND, &error);
 
 	if (ret)
 		keel_control_fail(call, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
 	else
-		keel_control_ok(call, json_pack("{s:s, s:i}", "policy", m->book->path, "generation",
-						m->enforcement ? (int)enforcement_generation(m->enforcement) : 0));
+		keel_control_ok(call, json_pack("{s:s, s:i, s:O?}", "policy", m->book->path, "generation",
+						m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
+						"warnings", m->book->warnings));
 }
 
 static void run_revoke(struct keel_control_call *call, json_t *request, void *arg)

@@ -49,6 +49,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	make_folder(m->settings->audit_path);
 	make_folder(m->settings->audit_key);
 	make_folder(m->settings->control_path);
+	make_folder(m->settings->saved_policy);
 	ret = manager_start(m, &error);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot decide", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
@@ -63,7 +64,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const struct policyd_settings *s = settings;
 	struct manager *m = state;
-	const int ret = manager_load(m, s->policy, false, &error);
+	const int ret = manager_load(m, s->policy, MANAGER_RELOAD, &error);
 
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "the policy is refused, the old one stays", "why", keel_buffer_text(&error),

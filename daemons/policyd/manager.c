@@ -2,6 +2,7 @@
 #include "daemons/policyd/manager.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "daemons/policyd/lint/lint.h"
+#include "daemons/policyd/saved.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -25,6 +28,7 @@ static void free_book(struct book **book)
 	if (!b)
 		return;
 	keel_arena_free(&b->arena);
+	json_decref(b->warnings);
 	free(b->path);
 	free(b);
 }
@@ -46,24 +50,87 @@ static int read_text(const char *path, struct keel_buffer *out)
 	return ret;
 }
 
-static int open_book(struct manager *m, const char *path, bool forgive, struct book **out, struct keel_buffer *error)
+/* Fills in the path and the text from a policy file or, if saved is set, from a saved policy. */
+static int book_read(struct book *book, const char *file, bool saved)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents;
+	const char *text;
+	char *copy;
+	int ret;
+
+	keel_buffer_init(&contents, ACCESS_TEXT_MOST + (saved ? PATH_MAX : 0));
+	ret = read_text(file, &contents);
+	text = (const char *)contents.data;
+	book->length = contents.len;
+	if (!ret && saved)
+		ret = saved_policy_parse(&contents, &text, &book->length);
+	if (ret)
+		return ret;
+	book->path = strdup(saved ? (const char *)contents.data : file);
+	book->text = copy = keel_arena_take(&book->arena, book->length + 1);
+	if (!book->path || !copy)
+		return -ENOMEM;
+	if (book->length)
+		memcpy(copy, text, book->length);
+	return 0;
+}
+
+static bool path_is_same_file(const char *one, const char *other)
+{
+	struct stat a, b;
+
+	return !stat(one, &a) && !stat(other, &b) && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/* Makes the next start activate this policy, or adds a warning that it will not. */
+static int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
+			struct keel_buffer *error)
+{
+	const bool configured = occasion == MANAGER_RELOAD || path_is_same_file(book->path, settings->policy);
+	const char *file = settings->saved_policy;
+	int ret;
+
+	if (!*file) {
+		if (!configured)
+			json_array_append_new(
+				book->warnings,
+				json_sprintf("a restart of policyd will activate %s again; edit that file or set saved_policy",
+					     settings->policy));
+		return 0;
+	}
+	ret = configured ? saved_policy_remove(file) : saved_policy_write(file, book->path, book->text, book->length);
+	if (ret)
+		keel_buffer_printf(error, "cannot update the saved policy %s: %s", file, strerror(-ret));
+	return ret;
+}
+
+static void book_log_warnings(const struct book *book)
+{
+	json_t *warning;
+	size_t i;
+
+	json_array_foreach(book->warnings, i, warning)
+		keel_log(KEEL_LOG_WARNING, "policy warning", "text", json_string_value(warning), NULL);
+}
+
+static int open_book(struct manager *m, const char *path, enum manager_occasion occasion, struct book **out,
+		     struct keel_buffer *error)
+{
+	const bool saved = occasion == MANAGER_START && !access(m->settings->saved_policy, F_OK);
+	const char *file = saved ? m->settings->saved_policy : path;
 	KEEL_CLEANUP(free_book) struct book *book = calloc(1, sizeof(*book));
 	int ret;
 
-	keel_buffer_init(&text, ACCESS_TEXT_MOST);
 	if (!book)
 		return -ENOMEM;
 	keel_arena_init(&book->arena, POLICY_MEMORY);
-	book->path = strdup(path);
-	ret = book->path ? read_text(path, &text) : -ENOMEM;
+	ret = book_read(book, file, saved);
 	if (ret) {
-		keel_buffer_printf(error, "%s: %s", path, strerror(-ret));
+		keel_buffer_printf(error, "%s: %s", file, strerror(-ret));
 		return ret;
 	}
-	ret = policy_parse(&access_vocabulary, path, (const char *)text.data, text.len, &book->arena, &book->policy,
-			   error);
+	path = book->path;
+	ret = policy_parse(&access_vocabulary, path, book->text, book->length, &book->arena, &book->policy, error);
 	if (!ret)
 		ret = access_label_functions(&m->labels, book->policy, path, error);
 	if (ret == -EINVAL || ret == -ENOMEM)
@@ -74,11 +141,13 @@ static int open_book(struct manager *m, const char *path, bool forgive, struct b
 		keel_buffer_printf(error, "%s: %s", path,
 				   ret == -ENOSPC ? "no identifiers are left for its domains and functions"
 						  : strerror(-ret));
-	else if (!forgive)
+	else if (occasion != MANAGER_COMMAND)
 		ret = revocation_apply(m, book, error);
-	if (!ret)
-		*out = keel_take(book);
-	return ret;
+	if (ret)
+		return ret;
+	book->warnings = lint_policy(book->policy, &m->labels, path);
+	*out = keel_take(book);
+	return 0;
 }
 
 int manager_swap(struct manager *m, const struct access_engine *engine)
@@ -92,11 +161,11 @@ int manager_swap(struct manager *m, const struct access_engine *engine)
 	return ret < 0 ? ret : 0;
 }
 
-int manager_load(struct manager *m, const char *path, bool forgive, struct keel_buffer *error)
+int manager_load(struct manager *m, const char *path, enum manager_occasion occasion, struct keel_buffer *error)
 {
 	const unsigned first = m->labels.count;
 	struct book *book = NULL;
-	int ret = open_book(m, path, forgive, &book, error);
+	int ret = open_book(m, path, occasion, &book, error);
 
 	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
 	if (m->enforcement && m->book) {
@@ -105,13 +174,14 @@ int manager_load(struct manager *m, const char *path, bool forgive, struct keel_
 	}
 	if (!ret && m->enforcement) {
 		ret = enforcement_remember(m->enforcement, &m->labels);
-		if (ret) {
+		if (ret)
 			keel_buffer_printf(error, "identifiers cannot be kept: %s", strerror(-ret));
-			free_book(&book);
-		}
 	}
+	if (!ret && occasion != MANAGER_START)
+		ret = book_persist(book, m->settings, occasion, error);
 	keel_count(ret ? &manager_metric.bad : &manager_metric.loaded);
 	if (ret) {
+		free_book(&book);
 		record_write(m, json_pack("{s:s, s:s, s:s}", "event", "policy_refused", "policy", path, "why",
 					  keel_buffer_text(error)));
 		return ret;
@@ -119,14 +189,15 @@ int manager_load(struct manager *m, const char *path, bool forgive, struct keel_
 	if (m->enforcement) {
 		if (manager_swap(m, &book->engine))
 			keel_log(KEEL_LOG_ERROR, "spine.ko does not follow the policy", NULL);
-		if (forgive)
+		if (occasion == MANAGER_COMMAND)
 			enforcement_forgive(m->enforcement);
 	}
 	free_book(&m->book);
 	m->book = book;
-	record_write(m, json_pack("{s:s, s:s, s:I}", "event", "policy", "policy", path, "generation",
+	record_write(m, json_pack("{s:s, s:s, s:I}", "event", "policy", "policy", book->path, "generation",
 				  (json_int_t)(m->enforcement ? enforcement_generation(m->enforcement) : 0)));
-	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", path, "rules", KEEL_N(book->policy->n_rules), NULL);
+	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", book->path, "rules", KEEL_N(book->policy->n_rules), NULL);
+	book_log_warnings(book);
 	return 0;
 }
 
@@ -203,7 +274,7 @@ int manager_check_policy(const struct policyd_settings *settings, struct keel_bu
 	keel_arena_init(&m.arena, 0);
 	ret = access_labels_init(&m.labels, &m.arena, (unsigned)settings->identifiers);
 	if (!ret)
-		ret = open_book(&m, settings->policy, true, &m.book, error);
+		ret = open_book(&m, settings->policy, MANAGER_COMMAND, &m.book, error);
 	manager_end(&m);
 	return ret;
 }
@@ -233,7 +304,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	/* with numbers missing, new ones would be given those of others */
 	if (ret)
 		return ret;
-	ret = manager_load(m, s->policy, false, error);
+	ret = manager_load(m, s->policy, MANAGER_START, error);
 	/* an older life's matrix decides as before: the daemon lives, so that the policy can be mended */
 	if (ret && m->enforcement && enforcement_generation(m->enforcement)) {
 		keel_log(KEEL_LOG_ERROR, "the policy is refused; the kernel keeps the last one", "why",
@@ -253,6 +324,8 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 				 &m->spine);
 		if (ret)
 			return ret;
+		/* before the control socket opens, so that the first revocation finds every extension labelled */
+		spine_sync(m->spine);
 		m->questions = event_new(base, spine_fd(m->spine), EV_READ | EV_PERSIST, on_questions, m);
 		if (!m->questions || event_add(m->questions, NULL))
 			return -ENOMEM;

@@ -19,6 +19,15 @@ struct book {
 	const struct policy *policy;
 	struct access_engine engine;
 	char *path;
+	const char *text; /* in the arena */
+	size_t length;
+	json_t *warnings; /* array of strings */
+};
+
+enum manager_occasion {
+	MANAGER_START,   /* the saved policy, if there is one, takes precedence */
+	MANAGER_RELOAD,  /* SIGHUP */
+	MANAGER_COMMAND, /* policyctl load: clears the revocations */
 };
 
 struct follower;
@@ -68,10 +77,9 @@ void manager_end(struct manager *m);
 /* Puts the engine's decisions in force: none is made by older ones from the return on. -EIO: spine.ko did not say so. */
 int manager_swap(struct manager *m, const struct access_engine *engine);
 /*
- * Reads a policy and puts it into force. On failure the old one stays. forgive: what was revoked counts again as the policy has it. 0 or -errno
- * with error.
+ * Reads a policy and puts it into force. On failure the old one stays. 0 or -errno with error.
  */
-int manager_load(struct manager *m, const char *path, bool forgive, struct keel_buffer *error);
+int manager_load(struct manager *m, const char *path, enum manager_occasion occasion, struct keel_buffer *error);
 /* Parses and compiles the policy file without loading it. Returns 0, or -errno with error. */
 int manager_check_policy(const struct policyd_settings *settings, struct keel_buffer *error);
 /* Everything that is counted, as Prometheus text. */

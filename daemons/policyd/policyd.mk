@@ -3,12 +3,13 @@ ACCESS := $(patsubst %,daemons/policyd/access/%.c,engine function label matrix r
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain verify writer)
 $(eval $(call library,audit,$(AUDIT)))
+$(eval $(call library,policylint,daemons/policyd/lint/lint.c))
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
-POLICYD := $(patsubst %,daemons/policyd/%.c,control enforcement main manager meeting record revocation settings spine)
+POLICYD := $(patsubst %,daemons/policyd/%.c,control enforcement main manager meeting record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
-$(eval $(call program,policyd,$(POLICYD),audit access policy keel,\
+$(eval $(call program,policyd,$(POLICYD),audit policylint access policy keel,\
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd,))
 $(eval $(call install,$(B)/bin/policyd,$(SBINDIR),755))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))

@@ -14,6 +14,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Log level: error, warning, notice, info or debug." },
 	{ "policy", KEEL_SETTING_STRING, AT(policy), OSNC_SYSCONFDIR "/osnc/access.policy",
 	  .help = "The policy file; SIGHUP reloads it." },
+	{ "saved_policy", KEEL_SETTING_STRING, AT(saved_policy), "", .restart = true,
+	  .help = "The file that keeps a policy from policyctl load FILE active across restarts; empty disables it." },
 	{ "enforcement.load", KEEL_SETTING_BOOL, AT(enforce), "true", .restart = true,
 	  .help = "Load the LSM programs; if false, policyd only validates the policy." },
 	{ "enforcement.pins", KEEL_SETTING_STRING, AT(pins), "/sys/fs/bpf/osnc", .restart = true,

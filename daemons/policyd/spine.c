@@ -5,6 +5,7 @@
 #include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
 #include <netlink/msg.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +14,15 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
+#define SYNC_MESSAGES_MAX 8192 /* a flood of records must not delay the start for ever */
+
 struct spine {
 	struct nl_sock *socket;
 	int family;     /* its number while the module is there; 0: it is not */
 	bool connected; /* the module has the matrix */
 	int state, vectors;
 	unsigned lost;
+	unsigned answered; /* label requests so far */
 	struct spine_face face;
 };
 
@@ -57,6 +61,7 @@ static void answer(struct spine *s, struct nlattr **attrs)
 	values[1] = nla_get_u32(attrs[OSNC_ACCESS_ATTR_QUESTION]);
 	values[2] = label(s, nla_get_u32(attrs[OSNC_ACCESS_ATTR_CLASS]), nla_get_string(attrs[OSNC_ACCESS_ATTR_NAME]),
 			  nla_get_u32(attrs[OSNC_ACCESS_ATTR_OWNER]));
+	s->answered++;
 	/* what does not arrive is refused when its time is up */
 	send_message(s, OSNC_ACCESS_CMD_LABEL, 0, values, attributes, KEEL_COUNT(attributes));
 }
@@ -202,6 +207,20 @@ int spine_fd(const struct spine *s)
 void spine_read(struct spine *s)
 {
 	nl_recvmsgs_default(s->socket);
+}
+
+/* The module queues a batch of requests before each CONNECT returns. */
+void spine_sync(struct spine *s)
+{
+	struct pollfd readable = { .fd = spine_fd(s), .events = POLLIN };
+	unsigned before, messages = 0;
+
+	do {
+		before = s->answered;
+		spine_beat(s);
+		while (messages++ < SYNC_MESSAGES_MAX && poll(&readable, 1, 0) > 0)
+			spine_read(s);
+	} while (s->answered != before);
 }
 
 bool spine_connected(const struct spine *s)

@@ -30,6 +30,8 @@ int spine_renew(const struct spine *s);
 /* Readable when the module has something to say. */
 int spine_fd(const struct spine *s);
 void spine_read(struct spine *s);
+/* Answers the module's label requests for the extensions that were installed before the first policy. */
+void spine_sync(struct spine *s);
 /* Whether the module is there and decides by the matrix. */
 bool spine_connected(const struct spine *s);
 /* Extensions that the module did not let in since it was loaded. */

@@ -16,6 +16,7 @@ struct spine_device {
 	struct socket __rcu *socket; /* for messages from beyond a router; NULL: none. Changed with RTNL held */
 	u16 port;                    /* its own */
 	u32 sid;
+	struct spine_relabel relabel;
 	u32 heard;                              /* tick in which an Active Message came from the device below */
 	u32 limit;                              /* extensions that it may have */
 	atomic_long_t drop[__OSNC_SPINE_DROPS]; /* Active Messages for no endpoint of it, by reason */

@@ -11,6 +11,7 @@
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "kmod/spine/core/budget.h"
 #include "kmod/spine/core/contract.h"
+#include "kmod/spine/relabel.h"
 
 struct spine_device;
 struct spine_endpoint;
@@ -67,6 +68,7 @@ struct spine_extension {
 	u32 shares;
 	struct timer_list tick;
 	u32 sid;     /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
+	struct spine_relabel relabel;
 	bool barred; /* the policy does not let it run on its device any more */
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;

@@ -288,9 +288,17 @@ void spine_handle_renew(struct spine_extension *extension)
 {
 	u32 i;
 
-	for (i = 0; i < extension->handles; i++)
-		if (extension->handle[i].object)
-			renew(extension, &extension->handle[i]);
+	for (i = 0; i < extension->handles; i++) {
+		struct spine_handle *handle = &extension->handle[i];
+
+		/* the object may have been labelled since it was bound */
+		if (handle->object == OSNC_SPINE_OBJECT_PEER && handle->peer)
+			WRITE_ONCE(handle->sid, handle->peer->sid ?: OSNC_SID_DEVICE);
+		else if (handle->object == OSNC_SPINE_OBJECT_CALLEE && handle->callee)
+			WRITE_ONCE(handle->sid, handle->callee->extension->sid);
+		if (handle->object)
+			renew(extension, handle);
+	}
 }
 
 /* ---- all of an extension --------------------------------------------------------------------------------------- */

@@ -145,6 +145,18 @@ int spine_label_function(const char *symbol, u32 *sid, struct netlink_ext_ack *e
 	return ask(OSNC_SID_FUNCTION, symbol, 0, sid, extack);
 }
 
+void spine_label_request(u32 *number, u32 class, const char *name, u32 owner)
+{
+	struct question question = { .class = class, .name = name, .owner = owner };
+
+	spin_lock(&lock);
+	if (!*number)
+		*number = ++last_question;
+	spin_unlock(&lock);
+	question.number = *number;
+	send(&question);
+}
+
 /* ---- remembering ----------------------------------------------------------------------------------------------- */
 
 static struct question *find_kept(u32 class, const char *name, u32 owner)

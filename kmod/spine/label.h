@@ -27,6 +27,9 @@ int spine_label_recall(struct spine_extension *extension, struct spine_device *d
 /* The label of the function @symbol, "NAME" or "NAME [MODULE]"; waits as spine_label() does. */
 int spine_label_function(const char *symbol, u32 *sid, struct netlink_ext_ack *extack);
 
+/* Sends a label request without waiting. Assigns *@number if it is 0, so that a repeated request keeps its number. */
+void spine_label_request(u32 *number, u32 class, const char *name, u32 owner);
+
 /* The daemon's answer to @question. -ENOENT: nobody waits for it any more. */
 int spine_label_answer(u32 question, u32 sid);
 

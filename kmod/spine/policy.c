@@ -104,6 +104,7 @@ static int do_connect(struct sk_buff *request, struct genl_info *info)
 		wake_up_all(&arrival);
 		if (renew())
 			synchronize_rcu_expedited();
+		spine_relabel_request();
 		return 0;
 	}
 	if (ret == -EBUSY)
@@ -142,12 +143,15 @@ static int do_renew(struct sk_buff *request, struct genl_info *info)
 
 static int do_label(struct sk_buff *request, struct genl_info *info)
 {
+	u32 question, sid;
+
 	if (!info->attrs[OSNC_ACCESS_ATTR_QUESTION] || !info->attrs[OSNC_ACCESS_ATTR_SID])
 		return -EINVAL;
 	if (!is_daemon(info))
 		return -EPERM;
-	return spine_label_answer(nla_get_u32(info->attrs[OSNC_ACCESS_ATTR_QUESTION]),
-				  nla_get_u32(info->attrs[OSNC_ACCESS_ATTR_SID]));
+	question = nla_get_u32(info->attrs[OSNC_ACCESS_ATTR_QUESTION]);
+	sid = nla_get_u32(info->attrs[OSNC_ACCESS_ATTR_SID]);
+	return spine_label_answer(question, sid) ? spine_relabel_answer(question, sid) : 0;
 }
 
 static const struct genl_ops commands[] = {

@@ -33,6 +33,8 @@ struct command {
 extern const struct keel_subcommands commands; /* of struct command */
 
 /* question.c: what a policy file says */
+/* Prints an array of strings to the standard error; NULL is empty. */
+void warnings_print(const json_t *warnings);
 int run_check(const struct given *given, char **operands, int n, json_t *answer);
 int run_explain(const struct given *given, char **operands, int n, json_t *answer);
 int run_who_can(const struct given *given, char **operands, int n, json_t *answer);

@@ -66,6 +66,7 @@ int run_load(const struct given *given, char **operands, int n, json_t *answer)
 	}
 	request = json_pack("{s:s, s:s*}", "verb", "load", "path", path);
 	status = ask(given, request, NULL, answer);
+	warnings_print(json_object_get(answer, "warnings"));
 	if (!status && !given->json)
 		printf("%s is in force\n", json_string_value(json_object_get(answer, "policy")));
 	return status;

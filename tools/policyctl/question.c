@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/policyd/access/access.h"
+#include "daemons/policyd/lint/lint.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/policyctl/command.h"
 
@@ -70,12 +71,22 @@ static int open_book(struct book *book, const char *path, json_t *answer)
 	return ret ? complain(answer, strerror(-ret)) : DONE;
 }
 
+void warnings_print(const json_t *warnings)
+{
+	json_t *warning;
+	size_t i;
+
+	json_array_foreach(warnings, i, warning)
+		fprintf(stderr, "policyctl: warning: %s\n", json_string_value(warning));
+}
+
 int run_check(const struct given *given, char **operands, int n, json_t *answer)
 {
-	json_t *errors = json_array();
+	json_t *errors = json_array(), *warnings = json_array();
 	int status = DONE;
 
 	json_object_set_new(answer, "errors", errors);
+	json_object_set_new(answer, "warnings", warnings);
 	for (int i = 0; i < n; i++) {
 		struct book book;
 
@@ -83,9 +94,14 @@ int run_check(const struct given *given, char **operands, int n, json_t *answer)
 			status = REFUSED;
 			json_array_append(errors, json_object_get(answer, "error"));
 			json_object_del(answer, "error");
-		} else if (!given->json) {
-			printf("%s: good: %u groups, %u rules\n", operands[i], book.policy->n_groups,
-			       book.policy->n_rules);
+		} else {
+			json_auto_t *found = lint_policy(book.policy, &book.labels, operands[i]);
+
+			warnings_print(found);
+			json_array_extend(warnings, found);
+			if (!given->json)
+				printf("%s: good: %u groups, %u rules\n", operands[i], book.policy->n_groups,
+				       book.policy->n_rules);
 		}
 		close_book(&book);
 	}

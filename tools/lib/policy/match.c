@@ -48,10 +48,15 @@ static bool in_range(const struct policy_value *value, const char *text)
 	return v >= value->least && v <= value->most;
 }
 
+bool policy_value_matches(const struct policy_value *value, const char *fact)
+{
+	return value->range ? in_range(value, fact) : fits_pattern(value->text, value->len, fact);
+}
+
 static bool passes(const struct policy_test *test, const char *fact)
 {
 	for (const struct policy_value *v = test->values; fact && v; v = v->next)
-		if (v->range ? in_range(v, fact) : fits_pattern(v->text, v->len, fact))
+		if (policy_value_matches(v, fact))
 			return !test->differs;
 	return test->differs;
 }

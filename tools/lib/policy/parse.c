@@ -220,7 +220,8 @@ int policy_take_matcher(struct policy_parser *p, struct policy_group *group)
 	if (p->token.kind != POLICY_WORD)
 		return policy_expected(p, "a class of objects");
 	class = policy_class_find(v, p->token.text, p->token.len);
-	if (class < 0 || (unsigned)class == v->domain) {
+	/* a domain or manifest holds only the named subject of its own name */
+	if (class < 0 || ((unsigned)class == v->domain && group->subject)) {
 		policy_fail(p, p->token.place, "there is no class %.*s", (int)p->token.len, p->token.text);
 		for (unsigned i = 0, n = 0; i < v->n; i++)
 			if (i != v->domain)

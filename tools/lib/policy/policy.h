@@ -131,6 +131,9 @@ struct policy {
 int policy_parse(const struct policy_vocabulary *vocabulary, const char *name, const char *text, size_t len,
 		 struct keel_arena *arena, const struct policy **out, struct keel_buffer *error);
 
+/* Whether the pattern or range matches a known attribute. */
+bool policy_value_matches(const struct policy_value *value, const char *fact);
+
 /* Whether the group itself holds the object, other groups apart. */
 bool policy_group_fits(const struct policy *policy, const struct policy_group *group,
 		       const struct policy_object *object);

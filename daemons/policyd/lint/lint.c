@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemons/policyd/lint/lint.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+#define WARNINGS_MAX 100
+#define COMPARISONS_MAX 4000000 /* of values and matchers: the search for shadowed matchers is quadratic */
+
+struct lint {
+	const struct policy *policy;
+	const struct access_labels *labels;
+	const char *name;
+	const struct policy_group *group; /* being checked */
+	json_t *warnings;
+	unsigned long comparisons;
+};
+
+/* Takes the reference to text. */
+static void lint_warn(struct lint *lint, json_t *text)
+{
+	if (text && json_array_size(lint->warnings) < WARNINGS_MAX)
+		json_array_append_new(lint->warnings, json_sprintf("%s:%u: %s", lint->name, lint->group->place.line,
+								   json_string_value(text)));
+	json_decref(text);
+}
+
+/* ---- values ---------------------------------------------------------------------------------------------- */
+
+/* The length of the value's start that contains no wildcard or escape. */
+static size_t value_literal_length(const struct policy_value *value)
+{
+	return strcspn(value->text, "*?\\");
+}
+
+static bool value_is_literal(const struct policy_value *value)
+{
+	return !value->range && value_literal_length(value) == value->len;
+}
+
+/* Attributes hold user IDs in decimal without leading zeros. */
+static void lint_user(struct lint *lint, const char *fact, const struct policy_value *value)
+{
+	if (!value_is_literal(value))
+		return;
+	if (!value->len || strspn(value->text, "0123456789") != value->len || (value->len > 1 && *value->text == '0'))
+		lint_warn(lint, json_sprintf("%s=%s never matches: use the decimal user ID", fact, value->text));
+}
+
+static void lint_fixed_name(struct lint *lint, unsigned class, const struct policy_value *value)
+{
+	const struct policy_class *named = &access_vocabulary.classes[class];
+
+	for (unsigned sid = OSNC_SID_COMMAND; sid < OSNC_SID_FIRST_FREE; sid++)
+		if (lint->labels->objects[sid].class == class &&
+		    policy_value_matches(value, lint->labels->objects[sid].facts[0]))
+			return;
+	lint_warn(lint, json_sprintf("%s=%s never matches: no %s has this %s", named->facts[0], value->text,
+				     named->name, named->facts[0]));
+}
+
+static bool file_is_script(const char *path)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+	struct stat status;
+	char magic[2];
+
+	if (stat(path, &status) || !S_ISREG(status.st_mode))
+		return false;
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return fd >= 0 && read(fd, magic, sizeof(magic)) == sizeof(magic) && !memcmp(magic, "#!", sizeof(magic));
+}
+
+static void path_cut_last(char *path)
+{
+	char *slash = strrchr(path, '/');
+
+	*(slash ? slash : path) = '\0';
+}
+
+/* The kernel reports the resolved path, so the longest existing part of the literal path must be its own resolution. */
+static void lint_executable(struct lint *lint, const struct policy_value *value)
+{
+	const size_t literal = value_literal_length(value);
+	char path[PATH_MAX], resolved[PATH_MAX];
+
+	if (literal >= sizeof(path) || (!literal && value->len))
+		return;
+	if (*value->text != '/') {
+		lint_warn(lint, json_sprintf("exe=\"%s\" never matches: use an absolute path", value->text));
+		return;
+	}
+	snprintf(path, sizeof(path), "%.*s", (int)literal, value->text);
+	if (literal < value->len)
+		path_cut_last(path);
+	while (*path && !realpath(path, resolved))
+		path_cut_last(path);
+	if (*path && strcmp(path, resolved) != 0)
+		lint_warn(lint, json_sprintf("exe=\"%s\" never matches: %s resolves to %s; use the resolved path",
+					     value->text, path, resolved));
+	else if (literal == value->len && file_is_script(value->text))
+		lint_warn(lint, json_sprintf("exe=\"%s\" never matches: a script runs as its interpreter", value->text));
+}
+
+static void lint_value(struct lint *lint, unsigned class, unsigned fact, const struct policy_value *value)
+{
+	if (class == ACCESS_PROCESS && fact == ACCESS_PROCESS_EXE)
+		lint_executable(lint, value);
+	else if (class == ACCESS_PROCESS || (class == ACCESS_EXTENSION && fact == ACCESS_EXTENSION_OWNER))
+		lint_user(lint, access_vocabulary.classes[class].facts[fact], value);
+	else if (class == ACCESS_COMMAND || class == ACCESS_PROGRAM || class == ACCESS_MAP)
+		lint_fixed_name(lint, class, value);
+}
+
+/* ---- shadowing: these tests may miss a case, but never report a false one -------------------------------- */
+
+static bool value_covers(const struct policy_value *wide, const struct policy_value *narrow)
+{
+	if (narrow->range)
+		return wide->range && wide->least <= narrow->least && narrow->most <= wide->most;
+	return value_is_literal(narrow) ? policy_value_matches(wide, narrow->text) : !strcmp(wide->text, narrow->text);
+}
+
+static bool test_covers(struct lint *lint, const struct policy_test *wide, const struct policy_test *narrow)
+{
+	if (wide->fact != narrow->fact || wide->differs || narrow->differs)
+		return false;
+	for (const struct policy_value *value = narrow->values; value; value = value->next) {
+		const struct policy_value *cover = wide->values;
+
+		for (; cover && !value_covers(cover, value); cover = cover->next)
+			lint->comparisons++;
+		if (!cover || lint->comparisons > COMPARISONS_MAX)
+			return false;
+	}
+	return true;
+}
+
+static bool matcher_covers(struct lint *lint, const struct policy_matcher *wide, const struct policy_matcher *narrow)
+{
+	if (wide->class != narrow->class)
+		return false;
+	for (const struct policy_test *test = wide->tests; test; test = test->next) {
+		const struct policy_test *implied = narrow->tests;
+
+		while (implied && !test_covers(lint, test, implied))
+			implied = implied->next;
+		if (!implied)
+			return false;
+	}
+	return true;
+}
+
+/* A domain that a transfer leads to, or a built-in one, is useful by its name alone. */
+static bool group_is_used_by_name(const struct policy *policy, const struct policy_group *group)
+{
+	for (const struct policy_rule *rule = policy->rules; rule; rule = rule->next)
+		if (rule->domain == group)
+			return true;
+	return group->subject && (!strcmp(group->name, "init") || !strcmp(group->name, "manager"));
+}
+
+static void lint_shadowing(struct lint *lint, const struct policy_matcher *matcher)
+{
+	for (const struct policy_group *earlier = lint->policy->groups; earlier != lint->group; earlier = earlier->next)
+		for (const struct policy_matcher *wide = earlier->matchers; wide; wide = wide->next) {
+			if (++lint->comparisons > COMPARISONS_MAX)
+				return;
+			if (!matcher_covers(lint, wide, matcher))
+				continue;
+			if (!group_is_used_by_name(lint->policy, lint->group))
+				lint_warn(lint, json_sprintf("the %s of %s never matches: %s on line %u matches it first",
+							     access_vocabulary.classes[matcher->class].name,
+							     lint->group->name, earlier->name, earlier->place.line));
+			return;
+		}
+}
+
+static void lint_matcher(struct lint *lint, const struct policy_matcher *matcher)
+{
+	for (const struct policy_test *test = matcher->tests; test; test = test->next)
+		for (const struct policy_value *value = test->values; value; value = value->next)
+			lint_value(lint, matcher->class, test->fact, value);
+	if (lint->policy->kind == POLICY_DTE)
+		lint_shadowing(lint, matcher);
+}
+
+json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name)
+{
+	struct lint lint = { .policy = policy, .labels = labels, .name = name, .warnings = json_array() };
+
+	for (lint.group = policy->groups; lint.group; lint.group = lint.group->next)
+		for (const struct policy_matcher *matcher = lint.group->matchers; matcher; matcher = matcher->next)
+			lint_matcher(&lint, matcher);
+	return lint.warnings;
+}
