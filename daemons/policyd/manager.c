@@ -94,8 +94,9 @@ static int book_persist(struct book *book, const struct policyd_settings *settin
 		if (!configured)
 			json_array_append_new(
 				book->warnings,
-				json_sprintf("a restart of policyd will activate %s again; edit that file or set saved_policy",
-					     settings->policy));
+				json_sprintf(
+					"a restart of policyd will activate %s again; edit that file or set saved_policy",
+					settings->policy));
 		return 0;
 	}
 	ret = configured ? saved_policy_remove(file) : saved_policy_write(file, book->path, book->text, book->length);

@@ -309,7 +309,7 @@ static const struct keel_control_verb verbs[] = {
 	{ "device remove", device_remove, "device: ends it and its extensions." },
 	{ "device list", device_list, "All of this network namespace." },
 	{ "install", install_run,
-	  "device, object[, name, priority, rate, burst, tick, owner, bindings]: a new extension." },
+	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, bindings]: a new extension." },
 	{ "replace", install_run, "The same, in the place of one." },
 	{ "remove", remove_one, "device, name: ends an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },

@@ -112,22 +112,26 @@ static json_int_t field(const json_t *extension, const char *name)
 void explain_extension(const json_t *extension, struct keel_buffer *out)
 {
 	const char *fault = json_string_value(json_object_get(extension, "fault"));
+	const char *mode = json_string_value(json_object_get(extension, "on_failure"));
+	const bool drops = mode && !strcmp(mode, "drop");
 	const json_int_t over = count(extension, "over_budget");
 
 	if (json_is_true(json_object_get(extension, "quarantine")))
 		keel_buffer_printf(out,
 				   "in quarantine after %" JSON_INTEGER_FORMAT
 				   " faults, the last: %s: %s; %" JSON_INTEGER_FORMAT
-				   " packets went on without it; replace it to let it run again",
+				   " packets %s; replace it to let it run again",
 				   field(extension, "faults"), fault,
 				   meaning(faults, KEEL_COUNT(faults), fault ? fault : ""),
-				   count(extension, "quarantined"));
+				   count(extension, "quarantined"), drops ? "were dropped" : "went on without it");
 	else if (over)
 		keel_buffer_printf(out,
 				   "it runs, but was skipped %" JSON_INTEGER_FORMAT
 				   " times as its budget was used up: a run costs %" JSON_INTEGER_FORMAT
-				   ", and it gets %" JSON_INTEGER_FORMAT " a millisecond on each processor",
-				   over, field(extension, "cost"), field(extension, "rate"));
+				   ", and it gets %" JSON_INTEGER_FORMAT
+				   " a millisecond on each processor; those packets %s",
+				   over, field(extension, "cost"), field(extension, "rate"),
+				   drops ? "were dropped" : "went on without it");
 	else
 		keel_buffer_printf(out, "it runs: %" JSON_INTEGER_FORMAT " times so far", count(extension, "runs"));
 	if (field(extension, "faults") && !json_is_true(json_object_get(extension, "quarantine")))

@@ -99,6 +99,24 @@ static int check_tenant(const struct order *order, const struct kernel_wish *wis
 	return 0;
 }
 
+/* Unless it asks otherwise, an extension of root behaves like a plain XDP program: no budget, and aborting drops. */
+static int wish_set_failure_mode(const struct order *order, struct kernel_wish *wish, struct keel_buffer *error)
+{
+	const json_t *mode = json_object_get(order->request, "on_failure");
+
+	if (!order->owner && !wish->rate) {
+		wish->rate = OSNC_SPINE_RATE_MAX;
+		wish->burst = wish->burst ? wish->burst : UINT32_MAX;
+	}
+	/* a module that does not report the host stack does not know the flags either */
+	if (!order->owner && order->device.stack != LINK_STACK_UNKNOWN)
+		wish->flags = OSNC_SPINE_FLAG_ABORT_DROPS;
+	if (!mode || !kernel_failure_mode_parse(json_string_value(mode), &wish->flags))
+		return 0;
+	keel_buffer_puts(error, "the failure mode must be pass, xdp or drop");
+	return -EINVAL;
+}
+
 static int read_wish(const struct order *order, const struct manifest *manifest, struct kernel_wish *wish,
 		     struct keel_buffer *error)
 {
@@ -139,7 +157,7 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 		ret = read_number(request, "burst", 1, &wish->burst, error);
 	if (!ret)
 		ret = read_number(request, "tick", 1, &wish->tick, error);
-	return ret;
+	return ret ? ret : wish_set_failure_mode(order, wish, error);
 }
 
 /* Each import gets what the request binds it to, and nothing is bound that is no import. n: how many are bound. */

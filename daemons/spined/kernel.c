@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
 
@@ -18,6 +19,34 @@ static const char *const events[__OSNC_SPINE_ON_END] = {
 const char *kernel_event_word(uint32_t event)
 {
 	return event < __OSNC_SPINE_ON_END && events[event] ? events[event] : "?";
+}
+
+static const struct {
+	const char *name;
+	uint32_t flags;
+} failure_modes[] = {
+	{ "pass", 0 },
+	{ "xdp", OSNC_SPINE_FLAG_ABORT_DROPS },
+	{ "drop", OSNC_SPINE_FLAG_ABORT_DROPS | OSNC_SPINE_FLAG_FAIL_CLOSED },
+};
+
+int kernel_failure_mode_parse(const char *name, uint32_t *flags)
+{
+	for (size_t i = 0; name && i < KEEL_COUNT(failure_modes); i++)
+		if (!strcmp(name, failure_modes[i].name)) {
+			*flags = failure_modes[i].flags;
+			return 0;
+		}
+	return -EINVAL;
+}
+
+static const char *failure_mode_name(uint32_t flags)
+{
+	size_t i = 0;
+
+	while (i + 1 < KEEL_COUNT(failure_modes) && failure_modes[i].flags != flags)
+		i++;
+	return failure_modes[i].name;
 }
 
 /* ---- installing ------------------------------------------------------------------------------------------------ */
@@ -112,6 +141,7 @@ static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, stru
 	    nla_put_u32(message, OSNC_SPINE_ATTR_PRIORITY, wish->priority) ||
 	    (wish->rate && nla_put_u32(message, OSNC_SPINE_ATTR_RATE, wish->rate)) ||
 	    (wish->burst && nla_put_u32(message, OSNC_SPINE_ATTR_BURST, wish->burst)) ||
+	    (wish->flags && nla_put_u32(message, OSNC_SPINE_ATTR_FLAGS, wish->flags)) ||
 	    (wish->shares && !put_shares(message, wish)))
 		return -EMSGSIZE;
 	nest = nla_nest_start(message, OSNC_SPINE_ATTR_HANDLERS);
@@ -305,6 +335,7 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 	set_number(object, "priority", attrs, OSNC_SPINE_ATTR_PRIORITY);
 	set_number(object, "rate", attrs, OSNC_SPINE_ATTR_RATE);
 	set_number(object, "burst", attrs, OSNC_SPINE_ATTR_BURST);
+	json_object_set_new(object, "on_failure", json_string(failure_mode_name(number(attrs, OSNC_SPINE_ATTR_FLAGS))));
 	set_number(object, "sid", attrs, OSNC_SPINE_ATTR_SID);
 	set_number(object, "faults", attrs, OSNC_SPINE_ATTR_FAULTS);
 	if (attrs[OSNC_SPINE_ATTR_FAULT_WORD])

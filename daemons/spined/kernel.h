@@ -15,6 +15,7 @@ struct kernel_wish {
 	const char *name;
 	uint32_t owner, priority;
 	uint32_t rate, burst, tick; /* 0: the default */
+	uint32_t flags;             /* enum osnc_spine_flag */
 	uint32_t exports;           /* as in struct manifest */
 	bool replace;
 	const struct object_handler *handler;
@@ -41,13 +42,16 @@ int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name
 		  struct keel_buffer *error);
 
 /*
- * An array of all extensions of a device (0: of all devices): {"device", "name", "owner", "priority", "rate", "burst", "cost", "faults", "fault", "quarantine",
+ * An array of all extensions of a device (0: of all devices): {"device", "name", "owner", "priority", "rate", "burst", "cost", "faults", "fault", "quarantine", "on_failure",
  * "handlers": [{"event", "number", "program", "cost", "interval"}], "handles": [...], "shares": [{"map", "owner"}], "counters": {...}}. 0 or -errno with error.
  */
 int kernel_extensions(struct keel_netlink *kernel, uint32_t device, json_t **out, struct keel_buffer *error);
 
 /* An array of all endpoints, the same way: {"device", "endpoint", "messages": {"taken", and reasons}, "sent": {"left", and reasons}}; endpoint 0 is what came for none. */
 int kernel_endpoints(struct keel_netlink *kernel, uint32_t device, json_t **out, struct keel_buffer *error);
+
+/* Converts "pass", "xdp" or "drop" to a mask of enum osnc_spine_flag. Returns 0 or -EINVAL. */
+int kernel_failure_mode_parse(const char *name, uint32_t *flags);
 
 /* "packet", "am" ... for enum osnc_spine_event. */
 const char *kernel_event_word(uint32_t event);

@@ -16,7 +16,7 @@ struct link {
 	bool elsewhere; /* which is in another namespace */
 	bool up;
 	uint32_t limit, count; /* of extensions */
-	uint32_t stack; /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
+	uint32_t stack;        /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
 };
 
 #define LINK_STACK_UNKNOWN (1u << 31) /* spine.ko is too old to report it */

@@ -215,7 +215,8 @@ static int open_news(struct router_service *router)
 {
 	static const int groups[] = { RTNLGRP_LINK,       RTNLGRP_NEIGH,        RTNLGRP_IPV4_IFADDR,
 				      RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE,   RTNLGRP_IPV4_RULE,
-				      RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF, RTNLGRP_NEXTHOP };
+				      RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF,
+				      RTNLGRP_NEXTHOP };
 	const int size = HEARD_OCTETS;
 	int ret = 0;
 

@@ -17,7 +17,7 @@
 #include "tools/lib/keel/log.h"
 
 #define PORTS_MAX ROUTE_YIELD_PORTS /* as many as the extension has names for, and more */
-#define POLL_MS 100 /* netfilter hooks come and go without notification */
+#define POLL_MS 100                 /* netfilter hooks come and go without notification */
 
 /* What a mirror is made for. Another map or port, and it is another one. */
 struct task {

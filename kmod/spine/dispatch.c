@@ -17,14 +17,17 @@ static noinline u32 run_long(struct spine_frame *frame, const struct spine_handl
 }
 
 /* Its purse does not reach: it is empty in quarantine, and no purse reaches for one that is barred. */
-static noinline void skip(struct spine_extension *extension)
+static noinline u32 skip(const struct spine_handler *handler)
 {
+	struct spine_extension *extension = handler->extension;
+
 	if (READ_ONCE(extension->conduct.quarantine))
 		spine_extension_count(extension, QUARANTINED, 1);
 	else if (READ_ONCE(extension->barred))
 		spine_extension_count(extension, REFUSED, 1);
 	else
 		spine_extension_count(extension, OVER_BUDGET, 1);
+	return spine_run_fallback(handler);
 }
 
 /* A program whose purse reaches takes a short way here: what else could keep it from running has not changed since the tick, or has emptied the purse. */
@@ -46,7 +49,9 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 			continue;
 		}
 		if (unlikely(cpu->bucket.tokens < cost)) {
-			skip(at->handler->extension);
+			verdict = skip(at->handler);
+			if (verdict != OSNC_SPINE_PASS)
+				break;
 			continue;
 		}
 		cpu->bucket.tokens -= cost;
@@ -67,6 +72,14 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 	}
 	spine_frame_pop(&frame);
 	return verdict;
+}
+
+/* A bond attaches its XDP program to its ports, so its packets arrive with a port as their device. */
+static noinline struct spine_device *spine_device_find_master(struct net_device *port)
+{
+	const struct net_device *master = netdev_master_upper_dev_get_rcu(port);
+
+	return master ? spine_device_find(master) : NULL;
 }
 
 __bpf_kfunc_start_defs();
@@ -91,6 +104,8 @@ __bpf_kfunc int spine_dispatch(struct xdp_md *context)
 	if (unlikely(open))
 		local_bh_disable();
 	device = spine_device_find(packet->rxq->dev);
+	if (unlikely(!device))
+		device = spine_device_find_master(packet->rxq->dev);
 	if (device && unlikely(spine_link_concerns(packet)))
 		verdict = spine_link_receive(device, packet);
 	if (device && verdict == OSNC_SPINE_PASS)

@@ -38,7 +38,9 @@ struct spine_extension *spine_extension_make(const struct spine_wish *wish)
 	extension->owner = wish->owner;
 	extension->priority = wish->priority;
 	extension->rate = wish->rate;
-	extension->budget.rate = wish->rate * (MSEC_PER_SEC / HZ);
+	extension->flags = wish->flags;
+	/* no CPU executes the highest rate, but runs that are charged their longest path could exhaust it */
+	extension->budget.rate = wish->rate == OSNC_SPINE_RATE_MAX ? U32_MAX : wish->rate * (MSEC_PER_SEC / HZ);
 	extension->budget.burst = min(wish->burst, SPINE_COST_BARRED - 1);
 	spin_lock_init(&extension->conduct_lock);
 	timer_setup(&extension->tick, tick, 0);
@@ -192,13 +194,20 @@ void spine_extension_free(struct spine_extension *extension)
 
 void spine_extension_fault(struct spine_extension *extension, enum spine_fault fault)
 {
+	bool quarantined;
 	int cpu;
 
 	spine_extension_count(extension, FAULTED, 1);
 	spin_lock_bh(&extension->conduct_lock);
-	if (spine_conduct_fault(&extension->conduct, fault))
+	quarantined = spine_conduct_fault(&extension->conduct, fault);
+	if (quarantined)
 		for_each_possible_cpu(cpu) WRITE_ONCE(per_cpu_ptr(extension->cpu, cpu)->bucket.tokens, 0);
 	spin_unlock_bh(&extension->conduct_lock);
+	if (quarantined && net_ratelimit())
+		netdev_notice(extension->device->dev,
+			      "extension %s of user %u quarantined, last fault: %s; packets %s\n", extension->name,
+			      extension->owner, spine_fault_word(fault),
+			      extension->flags & OSNC_SPINE_FLAG_FAIL_CLOSED ? "are dropped" : "bypass it");
 }
 
 void spine_extension_sum(const struct spine_extension *extension, u64 counter[OSNC_SPINE_COUNTER_MAX + 1])

@@ -67,13 +67,14 @@ struct spine_extension {
 	struct spine_share share[OSNC_SPINE_SHARES_MAX];
 	u32 shares;
 	struct timer_list tick;
-	u32 sid;     /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
+	u32 sid; /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
 	struct spine_relabel relabel;
 	bool barred; /* the policy does not let it run on its device any more */
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;
 	u32 priority;
-	u32 rate; /* a millisecond, as it was asked for */
+	u32 flags; /* enum osnc_spine_flag */
+	u32 rate;  /* a millisecond, as it was asked for */
 	struct rcu_head rcu;
 };
 
@@ -103,6 +104,7 @@ struct spine_wish {
 	u32 priority;
 	u32 rate;
 	u32 burst;
+	u32 flags;
 };
 
 /* Without handlers. May sleep. NULL: no memory. */

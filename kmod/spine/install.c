@@ -157,11 +157,14 @@ int spine_remove(struct spine_device *device, const char *name, u32 owner, struc
 
 static int install_program(struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
 {
+	const u32 owner = from_kuid(&init_user_ns, current_uid());
+	/* root's program behaves as it would on the lower device */
 	const struct spine_wish wish = {
 		.name = PROGRAM_NAME,
-		.owner = from_kuid(&init_user_ns, current_uid()),
-		.rate = OSNC_SPINE_RATE_DEFAULT,
-		.burst = OSNC_SPINE_BURST_DEFAULT,
+		.owner = owner,
+		.rate = owner ? OSNC_SPINE_RATE_DEFAULT : OSNC_SPINE_RATE_MAX,
+		.burst = owner ? OSNC_SPINE_BURST_DEFAULT : U32_MAX,
+		.flags = owner ? 0 : OSNC_SPINE_FLAG_ABORT_DROPS,
 	};
 	const struct spine_handler handler = { .prog = prog, .event = OSNC_SPINE_ON_PACKET };
 	const struct spine_installation installation = {

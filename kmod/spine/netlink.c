@@ -36,6 +36,7 @@ static const struct nla_policy policy[OSNC_SPINE_ATTR_MAX + 1] = {
 	[OSNC_SPINE_ATTR_PRIORITY] = { .type = NLA_U32 },
 	[OSNC_SPINE_ATTR_RATE] = NLA_POLICY_FULL_RANGE(NLA_U32, &rate_range),
 	[OSNC_SPINE_ATTR_BURST] = NLA_POLICY_FULL_RANGE(NLA_U32, &burst_range),
+	[OSNC_SPINE_ATTR_FLAGS] = NLA_POLICY_MASK(NLA_U32, OSNC_SPINE_FLAG_ABORT_DROPS | OSNC_SPINE_FLAG_FAIL_CLOSED),
 	[OSNC_SPINE_ATTR_HANDLERS] = NLA_POLICY_NESTED_ARRAY(handler_policy),
 	[OSNC_SPINE_ATTR_BINDINGS] = NLA_POLICY_NESTED_ARRAY(spine_binding_policy),
 	[OSNC_SPINE_ATTR_SHARES] = NLA_POLICY_NESTED_ARRAY(spine_share_policy),
@@ -72,6 +73,7 @@ static int read_wish(struct genl_info *info, struct spine_wish *wish)
 	wish->priority = number(info, OSNC_SPINE_ATTR_PRIORITY, 0);
 	wish->rate = number(info, OSNC_SPINE_ATTR_RATE, OSNC_SPINE_RATE_DEFAULT);
 	wish->burst = number(info, OSNC_SPINE_ATTR_BURST, OSNC_SPINE_BURST_DEFAULT);
+	wish->flags = number(info, OSNC_SPINE_ATTR_FLAGS, 0);
 	return 0;
 }
 
@@ -290,6 +292,7 @@ static int put_extension(struct sk_buff *message, const struct spine_device *dev
 	    nla_put_u32(message, OSNC_SPINE_ATTR_SID, extension->sid) ||
 	    nla_put_u32(message, OSNC_SPINE_ATTR_RATE, extension->rate) ||
 	    nla_put_u32(message, OSNC_SPINE_ATTR_BURST, extension->budget.burst) ||
+	    nla_put_u32(message, OSNC_SPINE_ATTR_FLAGS, extension->flags) ||
 	    nla_put_u32(message, OSNC_SPINE_ATTR_FAULTS, conduct.faults) ||
 	    nla_put_string(message, OSNC_SPINE_ATTR_FAULT_WORD, spine_fault_word(conduct.reason)) ||
 	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)) ||

@@ -47,6 +47,13 @@ static enum spine_fault fault_of(const struct spine_frame *frame, u32 event, u32
 	return SPINE_FAULT_NONE;
 }
 
+/* Many XDP programs abort on malformed packets. If that counted towards quarantine, any sender could disable them. */
+static bool fault_drops_packet(const struct spine_handler *handler, enum spine_fault fault)
+{
+	return handler->extension->flags & OSNC_SPINE_FLAG_ABORT_DROPS && handler->event == OSNC_SPINE_ON_PACKET &&
+	       (fault == SPINE_FAULT_ABORTED || fault == SPINE_FAULT_VERDICT);
+}
+
 u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, u32 answer)
 {
 	struct spine_extension *extension = handler->extension;
@@ -61,8 +68,12 @@ u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handl
 	if (fault) {
 		if (event != OSNC_SPINE_ON_FAULT)
 			spine_run_event(extension, OSNC_SPINE_ON_FAULT, fault);
+		if (fault_drops_packet(handler, fault)) {
+			spine_extension_count(extension, FAULTED, 1);
+			return OSNC_SPINE_CONSUME;
+		}
 		spine_extension_fault(extension, fault);
-		return OSNC_SPINE_PASS;
+		return spine_run_fallback(handler);
 	}
 	if (answer == OSNC_SPINE_CONSUME)
 		spine_extension_count(extension, CONSUMED, 1);

@@ -69,11 +69,22 @@ static inline void spine_frame_begin(struct spine_frame *frame, const struct spi
 	frame->spent = 0;
 }
 
+/* The verdict in place of a run that was skipped or faulted. An extension that the access policy bars has no effect. */
+static inline u32 spine_run_fallback(const struct spine_handler *handler)
+{
+	const struct spine_extension *extension = handler->extension;
+
+	if (extension->flags & OSNC_SPINE_FLAG_FAIL_CLOSED && handler->event == OSNC_SPINE_ON_PACKET &&
+	    !READ_ONCE(extension->barred))
+		return OSNC_SPINE_CONSUME;
+	return OSNC_SPINE_PASS;
+}
+
 /* The rarer end of spine_run(): with any answer but PASS, or after a fault. */
 u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, u32 answer);
 
 /*
- * Runs @handler on @packet, if its extension's budget and conduct allow that, with @frame on top. The answer is one that this event may have; PASS after a
+ * Runs @handler on @packet, if its extension's budget and conduct allow that, with @frame on top. The answer is one that this event may have; spine_run_fallback() after a
  * fault, which is counted, and if it does not run. Here, as every packet comes by each extension: what those cost that only look is little more than this.
  */
 static __always_inline u32 spine_run(struct spine_frame *frame, const struct spine_handler *handler,
@@ -89,7 +100,7 @@ static __always_inline u32 spine_run(struct spine_frame *frame, const struct spi
 	if (unlikely(READ_ONCE(extension->conduct.quarantine))) {
 		cpu->bucket = (struct spine_bucket){ .tick = (u32)jiffies }; /* empty, for dispatch.c to see */
 		spine_extension_count(extension, QUARANTINED, 1);
-		return OSNC_SPINE_PASS;
+		return spine_run_fallback(handler);
 	}
 	if (unlikely(READ_ONCE(extension->barred))) {
 		spine_extension_count(extension, REFUSED, 1);
@@ -97,7 +108,7 @@ static __always_inline u32 spine_run(struct spine_frame *frame, const struct spi
 	}
 	if (unlikely(!spine_bucket_take(&cpu->bucket, &extension->budget, handler->cost, (u32)jiffies))) {
 		spine_extension_count(extension, OVER_BUDGET, 1);
-		return OSNC_SPINE_PASS;
+		return spine_run_fallback(handler);
 	}
 	cpu->ran[handler->place]++;
 	if (handler->reaches)

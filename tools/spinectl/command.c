@@ -17,6 +17,7 @@ static const struct keel_option device_rows[] = {
 	{ "rate", 'r', KEEL_OPTION_NUMBER, AT(rate), "N", "Weighted instructions per millisecond and CPU." }, \
 	{ "burst", 'b', KEEL_OPTION_NUMBER, AT(burst), "N", "Token bucket size in weighted instructions." }, \
 	{ "tick", 't', KEEL_OPTION_NUMBER, AT(tick), "MS", "Interval of the tick handler in milliseconds." }, \
+	{ "on-failure", 'f', KEEL_OPTION_STRING, AT(on_failure), "MODE", "Failure mode: pass, xdp or drop." }, \
 	{ "owner", 'o', KEEL_OPTION_NUMBER, AT(owner), "UID", "Install on behalf of this user (root only)." }
 
 static const struct keel_option install_rows[] = {

@@ -20,7 +20,7 @@ struct global {
 struct given {
 	bool json;
 	bool prometheus;
-	const char *name, *object;
+	const char *name, *object, *on_failure;
 	uint64_t priority, rate, burst, tick, owner, limit, port; /* UNSET: not given */
 };
 

@@ -96,6 +96,8 @@ static int fill_extension(const struct given *given, const char *device, const c
 	json_object_set_new(request, "device", json_string(device));
 	if (name)
 		json_object_set_new(request, "name", json_string(name));
+	if (given->on_failure && json_object_set_new(request, "on_failure", json_string(given->on_failure)))
+		json_object_set_new(request, "on_failure", json_null()); /* not UTF-8: spined names the modes */
 	set_number(request, "priority", given->priority);
 	set_number(request, "rate", given->rate);
 	set_number(request, "burst", given->burst);

@@ -106,7 +106,8 @@ static void lint_executable(struct lint *lint, const struct policy_value *value)
 		lint_warn(lint, json_sprintf("exe=\"%s\" never matches: %s resolves to %s; use the resolved path",
 					     value->text, path, resolved));
 	else if (literal == value->len && file_is_script(value->text))
-		lint_warn(lint, json_sprintf("exe=\"%s\" never matches: a script runs as its interpreter", value->text));
+		lint_warn(lint,
+			  json_sprintf("exe=\"%s\" never matches: a script runs as its interpreter", value->text));
 }
 
 static void lint_value(struct lint *lint, unsigned class, unsigned fact, const struct policy_value *value)
@@ -176,9 +177,10 @@ static void lint_shadowing(struct lint *lint, const struct policy_matcher *match
 			if (!matcher_covers(lint, wide, matcher))
 				continue;
 			if (!group_is_used_by_name(lint->policy, lint->group))
-				lint_warn(lint, json_sprintf("the %s of %s never matches: %s on line %u matches it first",
-							     access_vocabulary.classes[matcher->class].name,
-							     lint->group->name, earlier->name, earlier->place.line));
+				lint_warn(lint,
+					  json_sprintf("the %s of %s never matches: %s on line %u matches it first",
+						       access_vocabulary.classes[matcher->class].name,
+						       lint->group->name, earlier->name, earlier->place.line));
 			return;
 		}
 }

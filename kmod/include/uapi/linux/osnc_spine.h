@@ -61,9 +61,16 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_DROPS, /* nest: enum osnc_spine_drop and 1 -> u64: messages so far, first those that were taken */
 	OSNC_SPINE_ATTR_SENT, /* the same of what the endpoint wanted to send, first those that left; not of endpoint 0 */
 	OSNC_SPINE_ATTR_SHARES, /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
+	OSNC_SPINE_ATTR_FLAGS,  /* u32: mask of enum osnc_spine_flag */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
+
+/* What happens to a packet for which the packet handler gives no verdict. Without a flag, it passes. */
+enum osnc_spine_flag {
+	OSNC_SPINE_FLAG_ABORT_DROPS = 1 << 0, /* as in XDP, an invalid verdict drops the packet and never quarantines */
+	OSNC_SPINE_FLAG_FAIL_CLOSED = 1 << 1, /* drop when over budget, in quarantine or after a fault */
+};
 
 /* When a handler runs. */
 enum osnc_spine_event {
