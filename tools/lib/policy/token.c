@@ -5,6 +5,12 @@
 
 void policy_lexer_init(struct policy_lexer *lexer, const char *text, size_t len)
 {
+	static const char bom[] = { '\xef', '\xbb', '\xbf' };
+
+	if (len >= sizeof(bom) && !memcmp(text, bom, sizeof(bom))) {
+		text += sizeof(bom);
+		len -= sizeof(bom);
+	}
 	keel_cursor_init(&lexer->in, text, len);
 	lexer->place = (struct policy_place){ 1, 1 };
 }
