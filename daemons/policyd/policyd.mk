@@ -13,6 +13,6 @@ $(eval $(call program,policyd,$(POLICYD),audit policylint access policy keel,\
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd,))
 $(eval $(call install,$(B)/bin/policyd,$(SBINDIR),755))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
-$(eval $(call install_settings,policyd,osnc))
+$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy))
 endif
 $(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(DATADIR)/osnc/policies,644))
