@@ -74,7 +74,7 @@ static const struct setting_row setting_rows[OSNC_NAT64_SETTING_MAX + 1] = {
 #undef X
 };
 
-static int read_values(const struct nlattr *nest, u32 *value, struct netlink_ext_ack *extack)
+static int read_values(const struct nlattr *nest, struct nat64_settings *settings, struct netlink_ext_ack *extack)
 {
 	const struct nlattr *attr;
 	int left;
@@ -92,7 +92,8 @@ static int read_values(const struct nlattr *nest, u32 *value, struct netlink_ext
 				extack->_msg = row->refusal;
 			return -EINVAL;
 		}
-		value[which] = nla_get_u32(attr);
+		settings->value[which] = nla_get_u32(attr);
+		nat64_settings_mark_strict(settings, which);
 	}
 	return 0;
 }
@@ -133,7 +134,7 @@ int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings 
 		nla_memcpy(&settings->error_source6, attrs[OSNC_NAT64_ATTR_ERROR_SOURCE6],
 			   sizeof(settings->error_source6));
 	if (attrs[OSNC_NAT64_ATTR_SETTINGS]) {
-		const int ret = read_values(attrs[OSNC_NAT64_ATTR_SETTINGS], settings->value, extack);
+		const int ret = read_values(attrs[OSNC_NAT64_ATTR_SETTINGS], settings, extack);
 
 		if (ret)
 			return ret;
@@ -152,7 +153,8 @@ int nat64_attribute_put_settings(struct sk_buff *message, const struct nat64_set
 		if (nla_put_u32(message, i, settings->value[i]))
 			return -EMSGSIZE;
 	nla_nest_end(message, nest);
-	if (nla_put(message, OSNC_NAT64_ATTR_POOL6, sizeof(settings->pool6.address), &settings->pool6.address) ||
+	if (nla_put_u32(message, OSNC_NAT64_ATTR_STRICT_QUOTAS, settings->strict_quotas) ||
+	    nla_put(message, OSNC_NAT64_ATTR_POOL6, sizeof(settings->pool6.address), &settings->pool6.address) ||
 	    nla_put_u8(message, OSNC_NAT64_ATTR_POOL6_LENGTH, settings->pool6.length) ||
 	    nla_put(message, OSNC_NAT64_ATTR_PLATEAUS, settings->plateau_count * sizeof(u16), settings->plateaus) ||
 	    nla_put(message, OSNC_NAT64_ATTR_ERROR_POOL4, settings->error_pool4_count * sizeof(__be32),

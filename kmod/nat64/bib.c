@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Mappings (BIB entries): found, made with a port of their subscriber's, ended; and those that are made by hand. */
+#include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
 static struct kmem_cache *bibs;
@@ -120,7 +121,7 @@ struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_v
 		goto no_subscriber;
 	/* Before a port is taken, which would be held down afterwards. */
 	*verdict = NAT64_SUBSCRIBER_SESSIONS;
-	if ((u32)atomic_read(&bib->subscriber->sessions) >= visit->policy->max_per_subscriber)
+	if (!nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), 0))
 		goto no_port;
 	*verdict = nat64_subscriber_take(table, bib->subscriber, visit, bib->l4, &bib->pool, &bib->pool_port);
 	if (*verdict != NAT64_OK)

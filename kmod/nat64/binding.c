@@ -3,6 +3,7 @@
  * How sessions begin and end, and mappings with them. All of it happens under the binding lock of the IPv6 host and port, so that a mapping is made once, and ends
  * with its last session, whatever CPUs the packets are on.
  */
+#include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
 static struct kmem_cache *sessions;
@@ -149,7 +150,7 @@ static void session_insert(struct nat64_table *table, struct nat64_session *sess
 static enum nat64_verdict count_in(struct nat64_table *table, const struct nat64_policy *policy,
 				   struct nat64_subscriber *subscriber)
 {
-	if ((u32)atomic_inc_return(&subscriber->sessions) > policy->max_per_subscriber)
+	if (!nat64_quota_allows_session(table, policy, atomic_inc_return(&subscriber->sessions) - 1, 0))
 		goto subscriber_full;
 	if ((u32)atomic_inc_return(&table->sessions) > table->shape.max_sessions)
 		goto table_full;

@@ -172,6 +172,7 @@ struct nat64_draft_entry *nat64_draft_entry(struct nat64_draft *draft, const cha
 void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_settings *settings)
 {
 	*settings = nn->defaults;
+	nat64_settings_mark_changed(settings);
 	if (mode != OSNC_NAT64_STATEFUL)
 		settings->value[OSNC_NAT64_SETTING_FTP_ALG] = 0;
 }

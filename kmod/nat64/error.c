@@ -11,6 +11,7 @@
 #include <net/route.h>
 
 #include "kmod/compat/route.h"
+#include "kmod/nat64/native.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
 
@@ -32,6 +33,11 @@ static const struct error_row rows[NAT64_VERDICT_COUNT] = {
 	[NAT64_DESTINATION_UNMAPPED] = { ICMPV6_DEST_UNREACH, ICMPV6_ADDR_UNREACH, ICMP_DEST_UNREACH,
 					 ICMP_HOST_UNREACH },
 	[NAT64_WKP_NON_GLOBAL] = { ICMPV6_DEST_UNREACH, ICMPV6_ADM_PROHIBITED, ICMP_DEST_UNREACH, ICMP_PKT_FILTERED },
+	[NAT64_UDP_ZERO] = { ICMPV6_DEST_UNREACH, ICMPV6_ADM_PROHIBITED, ICMP_DEST_UNREACH, ICMP_PKT_FILTERED },
+	[NAT64_UDP_ZERO_FRAGMENT] = { ICMPV6_DEST_UNREACH, ICMPV6_ADM_PROHIBITED, ICMP_DEST_UNREACH,
+				      ICMP_PKT_FILTERED },
+	[NAT64_BAD_CHAIN] = { ICMPV6_DEST_UNREACH, ICMPV6_ADM_PROHIBITED, ICMP_DEST_UNREACH, ICMP_PKT_FILTERED },
+	[NAT64_NO_NEXT_HEADER] = { ICMPV6_DEST_UNREACH, ICMPV6_ADM_PROHIBITED, ICMP_DEST_UNREACH, ICMP_PKT_FILTERED },
 	/* RFC 7915 sections 4.1 and 5.1 */
 	[NAT64_SOURCE_ROUTE] = { ICMPV6_PARAMPROB, ICMPV6_HDR_FIELD, ICMP_DEST_UNREACH, ICMP_SR_FAILED },
 	/* RFC 6146 section 3.5.1.1, RFC 5382 REQ-4: what was held is told when its time is over */
@@ -71,10 +77,14 @@ static void send6(struct sk_buff *skb, enum nat64_verdict verdict, const struct 
 	default:
 		break;
 	}
+	local_bh_disable();
+	this_cpu_inc(nat64_native_error_depth);
 	if (fault->device)
 		icmpv6_ndo_send(skb, row->type6, code, info);
 	else
 		icmpv6_send(skb, row->type6, code, info);
+	this_cpu_dec(nat64_native_error_depth);
+	local_bh_enable();
 }
 
 /* icmp_send() answers only what has a route, and no packet has one this early: the route back to the sender serves. */

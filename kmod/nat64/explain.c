@@ -57,11 +57,14 @@ static enum nat64_verdict foresee(struct dry_run *dry, u8 family)
 static enum nat64_verdict map(struct dry_run *dry, u8 family)
 {
 	const struct nat64_config *core = &dry->entry->rules->core;
+	enum nat64_verdict verdict;
 
 	if (dry->entry->rules->mode == OSNC_NAT64_STATEFUL)
 		return foresee(dry, family);
-	return family == 6 ? nat64_map_64(core, &dry->flow, 0, &dry->map)
-			   : nat64_map_46(core, &dry->flow, 0, &dry->map);
+	verdict = (family == 6 ? nat64_map_64 : nat64_map_46)(core, &dry->flow, 0, &dry->map);
+	if (dry->flow.outer.upper != NAT64_ERROR)
+		return verdict;
+	return nat64_error_source_map(dry->net, NULL, core, &dry->flow, &dry->map, verdict);
 }
 
 /* Nobody knows the port of a mapping that is not there, nor what the packet would look like. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A dry run of binding.c: the same questions under the same locks, with nothing made, ended or told. */
+#include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
 /* The limits in the order in which create() of binding.c runs into them. bib: the mapping, or NULL: one has to be made. ending: sessions of it that go first. */
@@ -9,7 +10,7 @@ static enum nat64_verdict room_for(struct nat64_table *table, const struct nat64
 	const int full = (u32)atomic_read(&table->sessions) - ending >= table->shape.max_sessions;
 	enum nat64_verdict verdict = NAT64_OK;
 
-	if (bib && (u32)atomic_read(&bib->subscriber->sessions) - ending >= visit->policy->max_per_subscriber)
+	if (bib && !nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), ending))
 		return NAT64_SUBSCRIBER_SESSIONS;
 	if (!bib && !full)
 		verdict = nat64_subscriber_foresee(table, &request->key.host, visit, request->l4, ending);

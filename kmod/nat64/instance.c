@@ -69,6 +69,25 @@ void nat64_settings_default(struct nat64_settings *settings)
 	memcpy(settings->plateaus, plateaus, sizeof(plateaus));
 }
 
+void nat64_settings_mark_strict(struct nat64_settings *settings, int setting)
+{
+	if (setting == OSNC_NAT64_SETTING_MAX_BLOCKS)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_BLOCKS;
+	else if (setting == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_SESSIONS;
+}
+
+void nat64_settings_mark_changed(struct nat64_settings *settings)
+{
+	struct nat64_settings builtin;
+	int setting;
+
+	nat64_settings_default(&builtin);
+	for (setting = 1; setting <= OSNC_NAT64_SETTING_MAX; setting++)
+		if (settings->value[setting] != builtin.value[setting])
+			nat64_settings_mark_strict(settings, setting);
+}
+
 static int check_prefix(const struct nat64_prefix6 *prefix, struct netlink_ext_ack *extack)
 {
 	int bit;
@@ -288,6 +307,8 @@ static void fill_policy(struct nat64_policy *policy, const struct nat64_settings
 	};
 	policy->max_per_subscriber = value[OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER];
 	policy->max_blocks = value[OSNC_NAT64_SETTING_MAX_BLOCKS];
+	policy->elastic_sessions = !(settings->strict_quotas & OSNC_NAT64_QUOTA_SESSIONS);
+	policy->elastic_blocks = !(settings->strict_quotas & OSNC_NAT64_QUOTA_BLOCKS);
 	policy->filtering = value[OSNC_NAT64_SETTING_FILTERING];
 	policy->hold_syn = value[OSNC_NAT64_SETTING_HOLD_SYN];
 	policy->inbound_refresh = value[OSNC_NAT64_SETTING_INBOUND_REFRESH];

@@ -42,6 +42,7 @@ void nat64_instance_put(struct nat64_instance *instance);
 /* What may be set. */
 struct nat64_settings {
 	u32 value[__OSNC_NAT64_SETTING_END];
+	u32 strict_quotas; /* OSNC_NAT64_QUOTA_*: set by the administrator, if only to the default value */
 	struct nat64_prefix6 pool6;
 	u8 plateau_count;
 	u8 error_pool4_count;
@@ -52,6 +53,10 @@ struct nat64_settings {
 
 /* As they are where nobody says otherwise: what a namespace starts from. */
 void nat64_settings_default(struct nat64_settings *settings);
+/* Makes the quota strict if setting, an enum osnc_nat64_setting, is one. */
+void nat64_settings_mark_strict(struct nat64_settings *settings, int setting);
+/* Makes the quotas strict whose values are not the module's defaults. */
+void nat64_settings_mark_changed(struct nat64_settings *settings);
 /* Whether they may stand together: 0 or -EINVAL with extack. */
 int nat64_settings_check(const struct nat64_settings *settings, struct netlink_ext_ack *extack);
 

@@ -9,16 +9,27 @@
 
 #include <linux/skbuff.h>
 
+#include "kmod/nat64/error_source.h"
 #include "kmod/nat64/mapcache.h"
 #include "kmod/nat64/namespace.h"
 #include "kmod/nat64/stateful.h"
+
+/* Completes the verdict of a stateless instance: an ICMP error is not lost for its source address. */
+static inline enum nat64_verdict nat64_mapping_finish(const struct nat64_entry *entry, const struct sk_buff *skb,
+						      const struct nat64_flow *flow, struct nat64_map *map,
+						      enum nat64_verdict verdict)
+{
+	if (likely(verdict == NAT64_OK) || flow->outer.upper != NAT64_ERROR)
+		return verdict;
+	return nat64_error_source_map(dev_net(skb->dev), skb->dev, &entry->rules->core, flow, map, verdict);
+}
 
 static inline enum nat64_verdict nat64_mapping_64(const struct nat64_entry *entry, struct sk_buff *skb,
 						  const struct nat64_flow *flow, struct nat64_map *map)
 {
 	if (entry->rules->mode == OSNC_NAT64_STATEFUL)
 		return nat64_stateful_64(entry, skb, flow, map);
-	return nat64_mapcache_64(entry, flow, map);
+	return nat64_mapping_finish(entry, skb, flow, map, nat64_mapcache_64(entry, flow, map));
 }
 
 static inline enum nat64_verdict nat64_mapping_46(const struct nat64_entry *entry, struct sk_buff *skb,
@@ -26,7 +37,7 @@ static inline enum nat64_verdict nat64_mapping_46(const struct nat64_entry *entr
 {
 	if (entry->rules->mode == OSNC_NAT64_STATEFUL)
 		return nat64_stateful_46(entry, skb, flow, map);
-	return nat64_mapcache_46(entry, flow, map);
+	return nat64_mapping_finish(entry, skb, flow, map, nat64_mapcache_46(entry, flow, map));
 }
 
 #endif

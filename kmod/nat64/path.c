@@ -6,6 +6,7 @@
 #include "kmod/nat64/core/table.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
+#include "kmod/nat64/native.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -54,11 +55,12 @@ bool nat64_path_is_hosts(struct net *net, const struct net_device *in, const str
 	}
 }
 
-/* An IPv4 destination that is an instance's only because pool6 takes any: it need not want it, and what is the router's own is the stack's. */
-static bool is_passed_over(const struct nat64_pass *pass, const struct sk_buff *skb)
+/* An IPv4 destination that is an instance's only because pool6 takes any: it need not want it, and what is the router's own or native is the stack's. */
+static bool is_passed_over(const struct nat64_pass *pass, struct sk_buff *skb)
 {
 	return !pass->entry->rules->embed_destinations ||
-	       (!pass->device && nat64_route_local4(pass->net, pass->in, ip_hdr(skb)->daddr));
+	       (!pass->device &&
+		(nat64_route_local4(pass->net, pass->in, ip_hdr(skb)->daddr) || nat64_native_input4(pass, skb)));
 }
 
 static bool in_eamt(const struct nat64_eamt *eamt, __be32 destination)
@@ -73,16 +75,13 @@ static __always_inline bool concerns(const struct nat64_rules *rules, const stru
 {
 	const struct nat64_eamt *eamt = rules->core.eamt;
 	struct nat64_in6 v6;
-	u64 half[2];
 
 	if (family == 4)
 		return rules->mode == OSNC_NAT64_STATEFUL || rules->embed_destinations ||
 		       (eamt && !nat64_eamt_far4(eamt, ip_hdr(skb)->daddr));
-	memcpy(half, &ipv6_hdr(skb)->daddr, sizeof(half));
-	if (!(((half[0] & rules->pool6_mask[0]) ^ rules->pool6[0]) |
-	      ((half[1] & rules->pool6_mask[1]) ^ rules->pool6[1])))
+	if (nat64_pool6_contains(rules, &ipv6_hdr(skb)->daddr))
 		return true;
-	memcpy(&v6, half, sizeof(v6));
+	memcpy(&v6, &ipv6_hdr(skb)->daddr, sizeof(v6));
 	return eamt && !nat64_eamt_far6(eamt, &v6);
 }
 

@@ -86,7 +86,7 @@ static inline void nat64_path_credit(struct nat64_pass *pass, const struct net_d
 	}
 }
 
-/* Takes a packet that was just made IPv4 back to IPv6 (RFC 7757 section 4); pass->entry is the instance. */
+/* Takes a packet that was just made IPv4 back to IPv6 (RFC 7757 section 4); pass->entry is the instance. NF_ACCEPT: it is for the router itself, and stays the caller's. */
 unsigned int nat64_path_hairpin(struct nat64_pass *pass, struct sk_buff *skb);
 
 #endif

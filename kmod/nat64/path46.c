@@ -255,6 +255,9 @@ unsigned int nat64_path_hairpin(struct nat64_pass *pass, struct sk_buff *skb)
 		verdict = pass->flow.outer.flags & NAT64_F_FRAGMENTED
 				  ? nat64_fragment_return(skb, pass, total)
 				  : nat64_mapping_46(pass->entry, skb, &pass->flow, &pass->map);
+	if (pass->entry->rules->mode == OSNC_NAT64_STATEFUL && !pass->device &&
+	    nat64_path_is_hosts(pass->net, pass->in, pass->entry->rules, &pass->flow, ip_hdr(skb)->daddr, verdict))
+		return NF_ACCEPT;
 	if (verdict == NAT64_OK)
 		verdict = admit(pass, skb, &exit);
 	if (verdict != NAT64_OK || exit.segment)

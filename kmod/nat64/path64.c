@@ -15,6 +15,7 @@
 #include "kmod/nat64/core/identification.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
+#include "kmod/nat64/native.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -193,13 +194,33 @@ static void send(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *ro
 	ip_local_out(pass->net, pass->sk, skb);
 }
 
+/* Delivers a hairpinned packet, now IPv4, to a service on the router's own pool4 address. */
+static void nat64_hairpin_deliver(struct nat64_pass *pass, struct sk_buff *skb)
+{
+	struct rtable *route;
+
+	pass->map.outer.source.v4 = ip_hdr(skb)->saddr;
+	pass->map.outer.destination.v4 = ip_hdr(skb)->daddr;
+	route = nat64_route4(pass->net, skb, pass->in, &pass->flow, &pass->map);
+	if (IS_ERR(route)) {
+		pass->fault.error = PTR_ERR(route);
+		nat64_path_refuse(pass, skb, 4, NAT64_NO_ROUTE);
+	} else if (route->rt_flags & (RTCF_BROADCAST | RTCF_MULTICAST)) {
+		ip_rt_put(route);
+		nat64_path_refuse(pass, skb, 4, NAT64_SCOPE);
+	} else {
+		send(pass, skb, route);
+	}
+}
+
 static unsigned int turn_back(struct nat64_pass *pass, struct sk_buff *skb)
 {
 	/* it comes in from now on: as from a device */
 	if (pass->local)
 		skb_orphan(skb);
 	local_bh_disable();
-	nat64_path_hairpin(pass, skb);
+	if (nat64_path_hairpin(pass, skb) == NF_ACCEPT)
+		nat64_hairpin_deliver(pass, skb);
 	local_bh_enable();
 	return NF_STOLEN;
 }
@@ -328,6 +349,8 @@ unsigned int nat64_path64(const struct nat64_snapshot *snapshot, const struct na
 	verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
 	if (verdict == NAT64_NOT_OURS)
 		return NF_ACCEPT;
+	if (unlikely(nat64_native_possible6(&pass, skb, verdict)) && nat64_native_input6(&pass, skb, verdict))
+		return NF_ACCEPT;
 	if (unlikely(verdict == NAT64_OK && (nat64_skb_must_segment(skb, SHRINK) || must_read(&pass, skb))))
 		return nat64_path_segments(snapshot, span, skb, 6, &pass);
 	if (likely(verdict == NAT64_OK))
@@ -360,19 +383,6 @@ unsigned int nat64_path64_device(const struct nat64_snapshot *snapshot, const st
 	return rewrite(&pass, skb, route);
 }
 
-/* An error of the host's own, whose source has no IPv4 address of its own in the translation: it gets the host's (RFC 7915 section 5.1, RFC 6791). */
-static enum nat64_verdict map_own_error(struct nat64_pass *pass)
-{
-	struct nat64_config core = pass->entry->rules->core;
-
-	/* the destination was found before the source was not */
-	core.error_pool4[0] = nat64_route_own4(pass->net, pass->in, pass->map.outer.destination.v4);
-	core.error_pool4_count = 1;
-	if (!core.error_pool4[0])
-		return NAT64_SOURCE_UNMAPPED;
-	return nat64_map_64(&core, &pass->flow, 0, &pass->map);
-}
-
 /* Those whom an EAMT entry gives an IPv4 address, itself among them, the host reaches as they are. */
 static bool within_pool6(const struct nat64_pass *pass, const struct sk_buff *skb)
 {
@@ -397,14 +407,13 @@ unsigned int nat64_path64_local(const struct nat64_snapshot *snapshot, const str
 		IP6CB(skb)->frag_max_size = mtu;
 	verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
 	/* what is held may be gone by now */
-	if (verdict == NAT64_NOT_OURS || (verdict != NAT64_FRAGMENT_HELD && !within_pool6(&pass, skb))) {
+	if (verdict == NAT64_NOT_OURS || (verdict != NAT64_FRAGMENT_HELD &&
+					  (!within_pool6(&pass, skb) || nat64_native_output6(&pass, skb, verdict)))) {
 		IP6CB(skb)->frag_max_size = 0;
 		return NF_ACCEPT;
 	}
 	if (verdict == NAT64_OK && nat64_skb_must_segment(skb, SHRINK))
 		return nat64_path_segments(snapshot, span, skb, 6, &pass);
-	if (verdict == NAT64_SOURCE_UNMAPPED && pass.flow.outer.upper == NAT64_ERROR)
-		verdict = map_own_error(&pass);
 	if (verdict == NAT64_OK)
 		verdict = admit(&pass, skb, &route);
 	if (verdict != NAT64_OK)

@@ -163,6 +163,7 @@ static void take(struct nat64_pool *pool, struct nat64_pool_entry *entry, u32 in
 
 	nat64_bit_set(taken, block);
 	pool->used++;
+	entry->used++;
 	/* The last one of the address? */
 	if (nat64_bits_pick(maps, 1, entry->blocks, 0) < 0)
 		nat64_bit_set(entry->full, index);
@@ -240,6 +241,23 @@ void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *
 	nat64_bit_clear(blocks_of(entry, index), place->block);
 	nat64_bit_clear(entry->full, index);
 	pool->used--;
+	entry->used--;
+}
+
+void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *capacity)
+{
+	u32 i;
+
+	*used = 0;
+	*capacity = 0;
+	for (i = 0; i < pool->count; i++) {
+		const struct nat64_pool_entry *entry = &pool->entries[i];
+
+		if (entry->line.mark != mark)
+			continue;
+		*used += entry->used;
+		*capacity += entry->blocks * entry->line.addresses;
+	}
 }
 
 static int claim_of_entry(struct nat64_pool *pool, struct nat64_pool_entry *entry, u32 address, u16 port, u16 count,

@@ -31,6 +31,7 @@ struct nat64_pool_entry {
 	struct nat64_pool_line line;
 	struct nat64_range range;
 	u32 blocks; /* of one address */
+	u32 used;   /* blocks of all its addresses that are taken */
 	u32 words;  /* of one address's bitmap */
 	u64 *taken; /* words for each address: blocks */
 	u64 *full;  /* a bit for each address */
@@ -84,6 +85,8 @@ int nat64_pool_covers(const struct nat64_pool *pool, u32 address, u16 port);
 /* The caller keeps others out. Takes a random block of a line with this mark; of this address only if it is not 0. 0 or -ENOSPC. */
 int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64_pool_place *place);
 void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *place);
+/* The caller keeps others out. Counts the taken blocks, and all blocks, of the lines with this mark. */
+void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *capacity);
 /* Takes the block that begins at port and has count ports, if there is such a block and it is free: 0 or -ENOENT. */
 int nat64_pool_claim(struct nat64_pool *pool, u32 address, u16 port, u16 count, u32 mark,
 		     struct nat64_pool_place *place);

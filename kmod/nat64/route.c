@@ -96,6 +96,18 @@ static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)
 	memcpy(to, from, sizeof(*to));
 }
 
+static __always_inline struct dst_entry *nat64_route6_cached(struct net *net, struct sk_buff *skb,
+							     struct net_device *in, struct flowi6 *wanted)
+{
+	struct dst_entry *dst = nat64_dstcache_get6(nat64_net(net), wanted);
+
+	if (likely(dst))
+		return dst;
+	dst = ip6_route_input_lookup(net, in, wanted, skb, RT6_LOOKUP_F_HAS_SADDR | RT6_LOOKUP_F_DST_NOREF);
+	nat64_dstcache_put6(nat64_net(net), wanted, dst);
+	return dst;
+}
+
 static struct dst_entry *look_up6(struct net *net, struct sk_buff *skb, struct net_device *in,
 				  const struct nat64_flow *flow, const struct nat64_map *map)
 {
@@ -112,16 +124,20 @@ static struct dst_entry *look_up6(struct net *net, struct sk_buff *skb, struct n
 				 ?: (__force u32)flow->outer.source.v4 * 31 + (__force u32)flow->outer.destination.v4) |
 			1,
 	};
-	struct dst_entry *dst;
 
 	copy_in6(&wanted.daddr, &map->outer.destination.v6);
 	copy_in6(&wanted.saddr, &map->outer.source.v6);
-	dst = nat64_dstcache_get6(nat64_net(net), &wanted);
-	if (likely(dst))
-		return dst;
-	dst = ip6_route_input_lookup(net, in, &wanted, skb, RT6_LOOKUP_F_HAS_SADDR | RT6_LOOKUP_F_DST_NOREF);
-	nat64_dstcache_put6(nat64_net(net), &wanted, dst);
-	return dst;
+	return nat64_route6_cached(net, skb, in, &wanted);
+}
+
+struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in,
+				       const struct nat64_in6 *source, const struct nat64_in6 *destination)
+{
+	struct flowi6 wanted = { .flowi6_iif = in->ifindex, .flowi6_mark = skb->mark, .mp_hash = 1 };
+
+	copy_in6(&wanted.daddr, destination);
+	copy_in6(&wanted.saddr, source);
+	return nat64_route6_cached(net, skb, in, &wanted);
 }
 
 struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_device *in,

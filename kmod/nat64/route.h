@@ -27,6 +27,10 @@ __be32 nat64_route_own4(struct net *net, const struct net_device *in, __be32 des
 struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_device *in,
 			       const struct nat64_flow *flow, const struct nat64_map *map);
 
+/* IPv6's route between two addresses for a packet of either family, as nat64_route6() returns it. */
+struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in,
+				       const struct nat64_in6 *source, const struct nat64_in6 *destination);
+
 /* Whether the stack keeps this IPv4 destination to itself: an address of this host, broadcast or multicast. */
 bool nat64_route_local4(struct net *net, const struct net_device *in, __be32 address);
 

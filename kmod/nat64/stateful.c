@@ -7,6 +7,7 @@
 #include "kmod/nat64/error.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
+#include "kmod/nat64/native.h"
 #include "kmod/nat64/probe.h"
 #include "kmod/nat64/stats.h"
 
@@ -45,8 +46,17 @@ static void on_probe(void *owner, const struct nat64_event *session)
 	nat64_probe_send(owner, session);
 }
 
+static int nat64_stateful_foreign(const void *packet)
+{
+	return nat64_native_masqueraded(packet);
+}
+
 static const struct nat64_owner calls = {
-	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe
+	.event = on_event,
+	.bound = on_bound,
+	.release = on_release,
+	.probe = on_probe,
+	.foreign = nat64_stateful_foreign,
 };
 
 static void collect(struct work_struct *work)
@@ -275,6 +285,7 @@ void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff 
 {
 	visit->config = &entry->rules->core;
 	visit->policy = &entry->rules->policy;
+	visit->packet = skb;
 	visit->now = nat64_stateful_now();
 	visit->mark = skb->mark;
 	visit->tcp_flags = flow->outer.upper == NAT64_TCP ? tcp_flags(skb, flow) : 0;

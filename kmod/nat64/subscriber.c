@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Subscribers and their port blocks. A block goes back to the pool when no port of it is taken or held down, which only the sweep looks for. */
+#include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
-#define BOUND_TRIES 16 /* ports that the host turned out to use, one after the other */
+#define BOUND_TRIES 16   /* ports that the host turned out to use, one after the other */
+#define RECENT_BLOCKS 16 /* blocks of a subscriber among which a port is chosen randomly */
 
 static void mask_prefix(struct nat64_in6 *address, u32 length)
 {
@@ -209,16 +211,6 @@ static int take_of_block(struct nat64_table *table, struct nat64_block *block, c
 	return index;
 }
 
-static struct nat64_block *nth_block(struct nat64_subscriber *subscriber, u32 mark, u32 n)
-{
-	struct nat64_block *block;
-
-	for (block = subscriber->block; block; block = block->next)
-		if (block->mark == mark && !block->dying && !n--)
-			return block;
-	return NULL;
-}
-
 static u32 count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
 {
 	const struct nat64_block *block;
@@ -229,22 +221,68 @@ static u32 count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
 	return count;
 }
 
+/* A port of a random one of the subscriber's first RECENT_BLOCKS blocks: its index in *of, or -1. */
+static int nat64_subscriber_take_recent(struct nat64_table *table, struct nat64_subscriber *subscriber,
+					const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of,
+					struct nat64_block ***rest)
+{
+	struct nat64_block *recent[RECENT_BLOCKS], **at;
+	u32 count = 0, start, i;
+	int index = -1;
+
+	for (at = &subscriber->block; *at && count < RECENT_BLOCKS; at = &(*at)->next)
+		if ((*at)->mark == visit->mark && !(*at)->dying)
+			recent[count++] = *at;
+	*rest = at;
+	start = ((u64)get_random_u32() * count) >> 32;
+	for (i = 0; i < count && index < 0; i++) {
+		*of = recent[(start + i) % count];
+		index = take_of_block(table, *of, visit, l4);
+	}
+	return index;
+}
+
+/*
+ * A port of any block that the subscriber has: its index in *of, or -1. A LAN can have thousands of blocks, so an older
+ * block with a free port moves to the front of the list, where the next search finds it at once.
+ */
+static int nat64_subscriber_take_owned(struct nat64_table *table, struct nat64_subscriber *subscriber,
+				       const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of)
+{
+	struct nat64_block **at, *block;
+	int index = nat64_subscriber_take_recent(table, subscriber, visit, l4, of, &at);
+
+	if (index >= 0)
+		return index;
+	for (; (block = *at); at = &block->next) {
+		if (block->mark != visit->mark || block->dying || block->ports.used[l4] == block->ports.count)
+			continue;
+		index = take_of_block(table, block, visit, l4);
+		if (index < 0)
+			continue;
+		*at = block->next;
+		block->next = subscriber->block;
+		subscriber->block = block;
+		*of = block;
+		break;
+	}
+	return index;
+}
+
 static enum nat64_verdict take_port(struct nat64_table *table, struct nat64_subscriber *subscriber,
 				    const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of,
 				    int *index)
 {
-	u32 count = count_blocks(subscriber, visit->mark), start, i;
 	enum nat64_verdict verdict;
+	u32 count, last;
 
-	start = ((u64)get_random_u32() * count) >> 32;
-	for (i = 0; i < count; i++) {
-		*of = nth_block(subscriber, visit->mark, (start + i) % count);
-		*index = take_of_block(table, *of, visit, l4);
-		if (*index >= 0)
-			return NAT64_OK;
-	}
+	*index = nat64_subscriber_take_owned(table, subscriber, visit, l4, of);
+	if (*index >= 0)
+		return NAT64_OK;
+	count = count_blocks(subscriber, visit->mark);
+	last = count + visit->policy->max_blocks;
 	/* A block of which the host or mappings by hand have all ports helps nobody: try the next, but not for ever. */
-	for (; count < visit->policy->max_blocks; count++) {
+	for (; count < last && nat64_quota_allows_block(table, visit, count); count++) {
 		*of = block_new(table, subscriber, visit, &verdict);
 		if (!*of)
 			return verdict;
@@ -323,14 +361,14 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 	spin_lock_bh(lock);
 	subscriber = find(table, bucket, &prefix);
 	if (subscriber) {
-		sessions = atomic_read(&subscriber->sessions) - ending;
+		sessions = atomic_read(&subscriber->sessions);
 		blocks = count_blocks(subscriber, visit->mark);
 	}
-	if (sessions >= visit->policy->max_per_subscriber)
+	if (!nat64_quota_allows_session(table, visit->policy, sessions, subscriber ? ending : 0))
 		verdict = NAT64_SUBSCRIBER_SESSIONS;
 	else if (subscriber && has_port(table, subscriber, visit, l4))
 		verdict = NAT64_OK;
-	else if (blocks >= visit->policy->max_blocks)
+	else if (!nat64_quota_allows_block(table, visit, blocks))
 		verdict = NAT64_SUBSCRIBER_PORTS;
 	else if (!has_block(table, subscriber, visit))
 		verdict = NAT64_POOL_EXHAUSTED;

@@ -334,6 +334,8 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 	} else {
 		if (scoped4(half->source.v4))
 			return NAT64_SCOPE;
+		if (visit->packet && !flow->hairpin && table->calls->foreign(visit->packet))
+			return NAT64_NOT_OURS;
 		verdict = open_or_foresee(table, visit, &request, foresight);
 		if (verdict != NAT64_OK)
 			return verdict;

@@ -17,6 +17,8 @@ struct nat64_policy {
 	struct nat64_lifetimes lifetimes;
 	u32 max_per_subscriber; /* sessions; 0: no session at all */
 	u16 max_blocks;         /* port blocks of a subscriber, for each mark of the pool */
+	u8 elastic_sessions;    /* 1: max_per_subscriber applies only while sessions are scarce (quota.h) */
+	u8 elastic_blocks;      /* 1: max_blocks applies only while blocks are scarce */
 	u8 filtering;           /* enum nat64_filtering */
 	u8 hold_syn;            /* 1: unsolicited SYNs wait for a SYN from IPv6 (RFC 5382 REQ-4) */
 	u8 inbound_refresh;     /* nat64_session_step() */
@@ -72,6 +74,8 @@ struct nat64_owner {
 	void (*release)(void *owner, void *packet, int expired);
 	/* Ask the ends of an idle connection whether they live (RFC 6146 3.5.2.2). By nat64_table_gc(), under rcu_read_lock(). */
 	void (*probe)(void *owner, const struct nat64_event *session);
+	/* 1: visit->packet, which has no session, belongs to another NAT on the same address. Called without locks. */
+	int (*foreign)(const void *packet);
 };
 
 /* Of the module, once. 0 or -ENOMEM. */
@@ -94,6 +98,7 @@ void nat64_table_listen(struct nat64_table *table, u32 mask);
 struct nat64_visit {
 	const struct nat64_config *config;
 	const struct nat64_policy *policy;
+	const void *packet; /* for nat64_owner.foreign; NULL: do not ask */
 	u32 now;
 	u32 mark;     /* of the packet: chooses the pool's lines for a new mapping */
 	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */

@@ -35,7 +35,9 @@ static void on_probe(void *owner, const struct nat64_event *session)
 {
 }
 
-static const struct nat64_owner calls = { on_event, on_bound, on_release, on_probe };
+static const struct nat64_owner calls = {
+	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe
+};
 
 static double now_ns(void)
 {

@@ -194,9 +194,9 @@ static const struct structure {
 	  "65535,32000,17914,8166,4352,2002,1492,1006,508,296,68",
 	  "MTU plateaus, in descending order, for a Fragmentation Needed without an MTU (RFC 1191 section 7.1)." },
 	{ "error-pool4", OSNC_NAT64_ATTR_ERROR_POOL4, put_error_pool4, show_error_pool4, "",
-	  "Up to 4 IPv4 source addresses for ICMPv6 errors whose source cannot be translated (RFC 6791)." },
+	  "Up to 4 IPv4 source addresses for ICMPv6 errors whose source cannot be translated (RFC 6791); if empty, an address of the router." },
 	{ "error-source6", OSNC_NAT64_ATTR_ERROR_SOURCE6, put_error_source6, show_error_source6, "none",
-	  "IPv6 source address for ICMPv4 errors whose source cannot be translated." },
+	  "IPv6 source address for ICMPv4 errors whose source cannot be translated; with none, an address of the router." },
 };
 
 /* ---- all of them -------------------------------------------------------------------------------------- */

@@ -6,7 +6,6 @@
 
 #define FIELD_MIN 128 /* octets of an original datagram field that an extension follows */
 #define STRUCTURE_MIN 4
-#define VERSION 2
 
 enum nat64_verdict nat64_extension_parse(const __u8 *message, __u8 family, __u32 length, __u32 seen, __u16 *quoted,
 					 __u16 *extension)
@@ -26,8 +25,7 @@ enum nat64_verdict nat64_extension_parse(const __u8 *message, __u8 family, __u32
 		return NAT64_ICMP_EXTENSION;
 	if (seen - ICMP_HEADER < field + STRUCTURE_MIN)
 		return NAT64_TRUNCATED;
-	if (message[ICMP_HEADER + field] >> 4 != VERSION)
-		return NAT64_ICMP_EXTENSION;
+	/* The version is not checked: unknown extensions pass as opaque bits (RFC 7915 4.2, 5.2). */
 	*quoted = (__u16)field;
 	*extension = (__u16)(body - field);
 	return NAT64_OK;

@@ -450,7 +450,9 @@ static NAT64_INLINE enum nat64_verdict parse_outer(const struct nat64_packet *pa
 	verdict = family == 4 ? parse_4(&view, 0, &flow->outer) : parse_6(&view, 0, &flow->outer);
 	if (verdict != NAT64_OK)
 		return verdict;
-	if (family == 4 ? nat64_scoped4(flow->outer.source.v4) : nat64_scoped6(&flow->outer.source.v6))
+	/* An ICMPv4 error keeps even an illegal source, for troubleshooting (RFC 7915 4.1). */
+	if (family == 4 ? nat64_scoped4(flow->outer.source.v4) && (plain || flow->outer.upper != NAT64_ERROR)
+			: nat64_scoped6(&flow->outer.source.v6))
 		return NAT64_SCOPE;
 	return !plain && flow->outer.upper == NAT64_ERROR ? parse_inner(packet, flow) : NAT64_OK;
 }

@@ -42,7 +42,7 @@
 	X(ICMP_TYPE,           "icmp_type",           "an ICMP message that has no translation: silently dropped by RFC 7915 4.2 or 5.2") \
 	X(ICMP_INNER,          "icmp_inner",          "an ICMP error whose inner packet cannot be translated") \
 	X(ICMP_INNER_ERROR,    "icmp_inner_error",    "an ICMP error about an ICMP error (RFC 7915 4.3)") \
-	X(ICMP_EXTENSION,      "icmp_extension",      "a malformed ICMP extension structure (RFC 4884 4)") \
+	X(ICMP_EXTENSION,      "icmp_extension",      "an ICMP error whose length attribute is invalid (RFC 4884 4)") \
 	/* the way out, found before a byte is changed */ \
 	X(HOP_LIMIT,           "hop_limit",           "hop limit exceeded: Time Exceeded was sent") \
 	X(PACKET_TOO_BIG,      "packet_too_big",      "longer than the path MTU: Packet Too Big or Fragmentation Needed was sent") \

@@ -123,7 +123,8 @@ def forward(half, hops):
 def four_to_six(config, choices, data, simple=False, hops=None, given=None):
 	half = header.read4(data, False)
 	simple = simple or config["hairpin"] == "simple"
-	if address.martian(half.source):
+	# RFC 7915 4.1: the illegal source of an ICMPv4 error is translated, for troubleshooting
+	if address.martian(half.source) and not (half.payload and icmp.is_error(half)):
 		raise Drop("SCOPE")
 	if address.within(half.destination, address.MARTIAN4):
 		raise Drop("NOT_OURS")

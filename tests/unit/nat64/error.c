@@ -482,6 +482,7 @@ START_TEST(bad_extensions)
 	const int family = _i ? 6 : 4;
 	const size_t unit = _i ? 8 : 4;
 	const uint8_t type = _i ? 3 : 11, shift = _i ? 24 : 16;
+	struct nat64_flow flow;
 	uint8_t *version;
 
 	quote(family, 17, 300);
@@ -495,8 +496,9 @@ START_TEST(bad_extensions)
 	translator_refuse(&config, &frame, NAT64_ICMP_EXTENSION);
 	error(family, type, 0, (uint32_t)(160 / unit) << shift, 160, 0, 8);
 	version = frame.packet.data + frame.packet.len - 8;
-	*version = 0x10;
-	translator_refuse(&config, &frame, NAT64_ICMP_EXTENSION);
+	*version = 0x10; /* an unknown version passes unchanged */
+	ck_assert_int_eq(nat64_parse(&frame.packet, family, &flow), NAT64_OK);
+	ck_assert_uint_eq(flow.extension, 8);
 	/* the attribute without an extension is no error */
 	error(family, type, 0, (uint32_t)(160 / unit) << shift, 160, 0, 0);
 	translator_pass(&config, &frame);

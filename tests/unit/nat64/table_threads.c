@@ -40,7 +40,9 @@ static void on_probe(void *owner, const struct nat64_event *session)
 	__atomic_add_fetch(&probes, 1, __ATOMIC_RELAXED);
 }
 
-static const struct nat64_owner calls = { on_event, on_bound, on_release, on_probe };
+static const struct nat64_owner calls = {
+	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe
+};
 
 static void packets(unsigned int *seed)
 {

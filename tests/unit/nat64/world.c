@@ -42,7 +42,9 @@ static void on_probe(void *owner, const struct nat64_event *session)
 	world->event = *session;
 }
 
-static const struct nat64_owner calls = { on_event, on_bound, on_release, on_probe };
+static const struct nat64_owner calls = {
+	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe
+};
 
 void world_defaults(struct world *world)
 {

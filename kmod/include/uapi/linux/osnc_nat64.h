@@ -70,9 +70,13 @@ enum osnc_nat64_attribute {
 	OSNC_NAT64_ATTR_MARK,     /* u32: of the packet to explain; none: 0 */
 	OSNC_NAT64_ATTR_FATE,     /* u8: enum osnc_nat64_fate: of a packet that a stateful instance would translate */
 	OSNC_NAT64_ATTR_DEVICE,   /* flag: the instance was made with a device, and goes with it */
+	OSNC_NAT64_ATTR_STRICT_QUOTAS, /* u32, in replies: OSNC_NAT64_QUOTA_* of the quotas that always apply */
 	__OSNC_NAT64_ATTR_END,
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
+
+#define OSNC_NAT64_QUOTA_BLOCKS 0x1   /* max-blocks */
+#define OSNC_NAT64_QUOTA_SESSIONS 0x2 /* max-per-subscriber */
 
 /* IFLA_INFO_DATA of a device of kind "nat64": it uses an instance, or gets a stateless one of its own, of its name. */
 #define OSNC_NAT64_LINK_KIND "nat64"
@@ -186,7 +190,7 @@ enum osnc_nat64_event {
 	X(CARRY_OTHER, "carry-other", FLAG, 0, 1, 1, "Pass upper-layer protocols other than TCP, UDP and ICMP unchanged (stateless only).") \
 	X(LOWEST_IPV6_MTU, "lowest-ipv6-mtu", NUMBER, 1280, 65535, 1280, "Largest IPv6 packet, in bytes, produced from an IPv4 packet without DF (RFC 7915 section 4).") \
 	X(MSS_CLAMP, "mss-clamp", FLAG, 0, 1, 1, "Clamp the MSS option of TCP SYNs to the MTU of the translated path.") \
-	X(EMBED_DESTINATIONS, "embed-destinations", FLAG, 0, 1, 1, "Translate IPv4 destinations outside the EAMT through pool6, except the router's own; 0 leaves them to the IPv4 stack.") \
+	X(EMBED_DESTINATIONS, "embed-destinations", FLAG, 0, 1, 1, "Translate IPv4 destinations outside the EAMT through pool6, unless they are the router's own or have a better IPv4 route; 0 leaves them all to the IPv4 stack.") \
 	X(EAMT_OVERLAP, "eamt-overlap", FLAG, 0, 1, 0, "Allow nested EAMT entries; the longest prefix wins (RFC 7757 section 3.2).") \
 	X(MARK, "mark", NUMBER, 0, 4294967295, 0, "Handle only packets whose firewall mark, masked with mark-mask, has this value.") \
 	X(MARK_MASK, "mark-mask", NUMBER, 0, 4294967295, 0, "Bits of the firewall mark that are compared with mark; 0 matches every packet.") \
@@ -195,8 +199,8 @@ enum osnc_nat64_event {
 	X(MAX_SESSIONS, "max-sessions", NUMBER, 64, 16777216, 262144, "Maximum sessions of a stateful instance; sizes the hash tables. Fixed once the instance has a pool4.") \
 	X(SUBSCRIBER_LENGTH, "subscriber-length", NUMBER, 32, 128, 64, "Length of the IPv6 prefix that identifies a subscriber. Fixed once the instance has a pool4.") \
 	X(BLOCK_SIZE, "block-size", NUMBER, 1, 4096, 128, "Ports per block; a subscriber is assigned one block at a time. Fixed once the instance has a pool4.") \
-	X(MAX_BLOCKS, "max-blocks", NUMBER, 1, 512, 16, "Maximum port blocks per subscriber and pool4 mark (RFC 6888 REQ-4).") \
-	X(MAX_PER_SUBSCRIBER, "max-per-subscriber", NUMBER, 0, 16777216, 4096, "Maximum sessions per subscriber (RFC 6888 REQ-4).") \
+	X(MAX_BLOCKS, "max-blocks", NUMBER, 1, 512, 16, "Maximum port blocks per subscriber and pool4 mark (RFC 6888 REQ-4). If not set, it applies only while 7/8 of those blocks are in use.") \
+	X(MAX_PER_SUBSCRIBER, "max-per-subscriber", NUMBER, 0, 16777216, 4096, "Maximum sessions per subscriber (RFC 6888 REQ-4). If not set, it applies only while 7/8 of max-sessions or of net.nat64.max_sessions are in use.") \
 	X(FILTERING, "filtering", FILTERING, 0, 1, 0, "Inbound filtering: endpoint-independent admits any IPv4 host to a mapping, address-dependent only hosts that the IPv6 host has sent to (RFC 4787 section 5).") \
 	X(HOLD_SYN, "hold-syn", FLAG, 0, 1, 1, "Hold an unsolicited TCP SYN from IPv4 for a simultaneous open (RFC 5382 REQ-4).") \
 	X(INBOUND_REFRESH, "inbound-refresh", FLAG, 0, 1, 1, "Let UDP and ICMP packets from IPv4 refresh their session (RFC 4787 REQ-6).") \

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Subscriber quotas. A strict quota always applies. An elastic one, which the administrator has not set, applies only
+ * while its resource is scarce: one LAN may then fill most of a pool, and the rest stays free for other subscribers.
+ */
+#ifndef OSNC_NAT64_QUOTA_H
+#define OSNC_NAT64_QUOTA_H
+
+#include "kmod/nat64/state.h"
+
+/* Scarce: at least seven eighths are in use. */
+static inline bool nat64_quota_scarce(u32 used, u32 capacity)
+{
+	return (u64)used * 8 >= (u64)capacity * 7;
+}
+
+/* Whether a subscriber with this many sessions may open another. A dry run passes sessions about to expire in ending. */
+static inline bool nat64_quota_allows_session(const struct nat64_table *table, const struct nat64_policy *policy,
+					      u32 sessions, u32 ending)
+{
+	if (likely(sessions - ending < policy->max_per_subscriber))
+		return true;
+	return policy->elastic_sessions &&
+	       !nat64_quota_scarce(atomic_read(&table->sessions) - ending, table->shape.max_sessions) &&
+	       !nat64_quota_scarce(atomic_read(&table->share->sessions) - ending, READ_ONCE(*table->share->max));
+}
+
+/* Whether a subscriber with this many blocks of the packet's mark may take another. Takes the pool lock. */
+static inline bool nat64_quota_allows_block(struct nat64_table *table, const struct nat64_visit *visit, u32 blocks)
+{
+	u32 used, capacity;
+
+	if (likely(blocks < visit->policy->max_blocks))
+		return true;
+	if (!visit->policy->elastic_blocks)
+		return false;
+	spin_lock_bh(&table->pool_lock);
+	nat64_pool_usage(table->pool, visit->mark, &used, &capacity);
+	spin_unlock_bh(&table->pool_lock);
+	return !nat64_quota_scarce(used, capacity);
+}
+
+#endif
