@@ -32,6 +32,7 @@ struct arp {
 	} * proxy;
 	size_t proxies;
 	unsigned found;
+	bool was_own;
 };
 
 /* Addresses in host order. */
@@ -138,11 +139,20 @@ static void look_at_subnet(struct arp *arp, const struct subnet *subnet, uint32_
 	if (!silent)
 		return;
 	inet_ntop(AF_INET, &example, text, sizeof(text));
+	arp->found++;
+	if (arp->was_own) {
+		const uint32_t address = htonl(subnet->address);
+		char current[INET_ADDRSTRLEN];
+
+		printf("instance %s: pool4 has %s, but the address of %s is %s: after a new lease, add the new address "
+		       "(nat64ctl pool4 add) and remove the old one; nat64(7) shows a setup that follows the lease\n",
+		       arp->instance, text, subnet->device, inet_ntop(AF_INET, &address, current, sizeof(current)));
+		return;
+	}
 	printf("instance %s: nothing here answers ARP on %s for %s", arp->instance, subnet->device, text);
 	if (silent > 1)
 		printf(" and %u more of its pool4", silent - 1);
 	printf(": ip route add %s dev lo; ip neighbour add proxy %s dev %s\n", text, text, subnet->device);
-	arp->found++;
 }
 
 static void look_at_line(struct arp *arp, uint32_t first, uint32_t last)
@@ -181,10 +191,10 @@ static int look(uint8_t command, struct nlattr **attrs, void *arg)
 	return 0;
 }
 
-unsigned check_arp(struct keel_netlink *kernel, const char *instance)
+unsigned check_arp(struct keel_netlink *kernel, const char *instance, bool was_own)
 {
 	struct ndmsg header = { .ndm_family = AF_INET, .ndm_flags = NTF_PROXY };
-	struct arp arp = { .instance = instance, .route = keel_rtnetlink_open() };
+	struct arp arp = { .instance = instance, .was_own = was_own, .route = keel_rtnetlink_open() };
 	struct keel_buffer error = { 0 };
 
 	/* what cannot be found out is not told */

@@ -7,10 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/prefix.h"
+#include "tools/nat64ctl/text.h"
 
 static const char *const l4_names[] = { "tcp", "udp", "icmp" };
 
@@ -35,7 +37,7 @@ const char *l4_name(uint8_t l4)
 int parse_l4(const char *text, uint8_t *out, struct keel_buffer *error)
 {
 	for (uint8_t i = 0; i < KEEL_COUNT(l4_names); i++)
-		if (!strcmp(text, l4_names[i])) {
+		if (!strcasecmp(text, l4_names[i])) {
 			*out = i;
 			return 0;
 		}
@@ -60,15 +62,9 @@ int parse_end(const char *text, int family, void *address, uint16_t *port, struc
 
 /* ---- pool4 -------------------------------------------------------------------------------------------- */
 
-struct line {
-	struct prefix4 prefix;
-	uint16_t first, last;
-	uint32_t mark;
-};
-
-static int parse_line(char **words, int n, struct line *out, struct keel_buffer *error)
+int pool4_parse(char **words, int n, struct pool4_entry *out, struct keel_buffer *error)
 {
-	struct line line = { .first = 1024, .last = 65535 };
+	struct pool4_entry line = { .first = 1024, .last = 65535 };
 	int ret = prefix4_parse(words[0], &line.prefix, error);
 
 	if (ret)
@@ -87,19 +83,19 @@ static int parse_line(char **words, int n, struct line *out, struct keel_buffer 
 		}
 	}
 	if (n > 2) {
-		char *end;
+		long long mark;
 
-		line.mark = (uint32_t)strtoul(words[2], &end, 0);
-		if (!*words[2] || *end) {
+		if (!text_parse_number(words[2], &mark) || mark < INT32_MIN || mark > UINT32_MAX) {
 			keel_buffer_printf(error, "'%s' is not a mark", words[2]);
 			return -EINVAL;
 		}
+		line.mark = (uint32_t)mark;
 	}
 	*out = line;
 	return 0;
 }
 
-static int put_line(struct nl_msg *message, const struct line *line)
+static int put_line(struct nl_msg *message, const struct pool4_entry *line)
 {
 	struct nlattr *nest = nla_nest_start(message, OSNC_NAT64_ATTR_POOL4 | NLA_F_NESTED);
 
@@ -116,8 +112,8 @@ int change_pool4(struct keel_netlink *kernel, uint8_t command, const char *name,
 		 struct keel_buffer *error)
 {
 	struct nl_msg *message;
-	struct line line;
-	int ret = parse_line(words, n, &line, error);
+	struct pool4_entry line;
+	int ret = pool4_parse(words, n, &line, error);
 
 	if (ret)
 		return ret;

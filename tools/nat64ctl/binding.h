@@ -7,6 +7,16 @@
 #include <stdio.h>
 
 #include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/prefix.h"
+
+struct pool4_entry {
+	struct prefix4 prefix;
+	uint16_t first, last;
+	uint32_t mark;
+};
+
+/* words: PREFIX [FIRST-LAST [MARK]]. Returns 0, or -errno with error. */
+int pool4_parse(char **words, int n, struct pool4_entry *out, struct keel_buffer *error);
 
 /* words: PREFIX [FIRST-LAST [MARK]]. command: POOL4_ADD or POOL4_REMOVE. 0 or -errno with error. */
 int change_pool4(struct keel_netlink *kernel, uint8_t command, const char *name, char **words, int n,

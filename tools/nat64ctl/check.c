@@ -8,7 +8,10 @@
 #include <string.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
+#include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/command.h"
+
+#define INSTANCES_MAX 256 /* upper bound of net.nat64.max_instances */
 
 long number_in(const char *path)
 {
@@ -114,10 +117,18 @@ static unsigned check_routes(void)
 
 struct seen {
 	unsigned instances, idle, owns;
-	struct own own[16]; /* more than that are not looked at */
+	struct own own[INSTANCES_MAX];
 	unsigned hookless;
-	char hookless_name[16][OSNC_NAT64_NAME_MAX];
+	char hookless_name[INSTANCES_MAX][OSNC_NAT64_NAME_MAX];
 };
+
+static uint32_t instance_setting(struct nlattr **attrs, int setting)
+{
+	const struct nlattr *nest = attrs[OSNC_NAT64_ATTR_SETTINGS];
+	const struct nlattr *value = nest ? nla_find(nla_data(nest), nla_len(nest), setting) : NULL;
+
+	return value ? nla_get_u32(value) : 0;
+}
 
 static void note(struct seen *seen, struct nlattr **attrs)
 {
@@ -129,6 +140,9 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	memcpy(&own->pool6, nla_data(attrs[OSNC_NAT64_ATTR_POOL6]), 16);
 	snprintf(own->name, sizeof(own->name), "%s", nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
 	own->stateless = nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATELESS;
+	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
+	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
+	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	seen->owns++;
 }
 
@@ -136,7 +150,7 @@ static void note_hooks(struct seen *seen, struct nlattr **attrs)
 {
 	struct nlattr *settings[OSNC_NAT64_SETTING_MAX + 1] = { NULL };
 
-	if (seen->hookless == 16 || !attrs[OSNC_NAT64_ATTR_SETTINGS] ||
+	if (seen->hookless == INSTANCES_MAX || !attrs[OSNC_NAT64_ATTR_SETTINGS] ||
 	    nla_parse_nested(settings, OSNC_NAT64_SETTING_MAX, attrs[OSNC_NAT64_ATTR_SETTINGS], NULL) ||
 	    !settings[OSNC_NAT64_SETTING_HOOKS] || nla_get_u32(settings[OSNC_NAT64_SETTING_HOOKS]))
 		return;
@@ -175,11 +189,18 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 	found += check_routes();
 	found += check_links(seen.hookless_name, seen.hookless);
 	for (unsigned i = 0; i < seen.owns; i++) {
-		if (seen.own[i].stateless)
-			check_own4(kernel, seen.own[i].name);
+		struct own *own = &seen.own[i];
+
+		device_find(own);
+		if (!own->stateless)
+			found += check_pool4(kernel, own);
+		else if (own->hooks)
+			check_own4(kernel, own->name);
+		/* The pool6 of a stateless device is routed elsewhere if the IPv4 hosts are on this side (a CLAT). */
+		if (!own->hooks && !own->stateless && own->device[0] && check_device_route6(own))
+			found++;
 		else
-			found += check_arp(kernel, seen.own[i].name);
-		check_own(kernel, &seen.own[i]);
+			check_own(kernel, own);
 	}
 	return found ? EXIT_FOUND : 0;
 }

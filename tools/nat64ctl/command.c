@@ -68,6 +68,8 @@ static const struct command rows[] = {
 	{ { "settings", "", "List settings and their defaults.", NULL, 0, 0, 0 }, true, run_settings },
 	{ { "load", "FILE", "Replace the configuration.", NULL, 0, 1, 1 }, false, run_load },
 	{ { "save", "", "Print the configuration.", NULL, 0, 0, 0 }, false, run_save },
+	{ { "import jool", "FILE [MODE]", "Convert a Jool configuration.", NULL, 0, 1, 2 }, true, run_import_jool },
+	{ { "import tayga", "FILE", "Convert a TAYGA configuration.", NULL, 0, 1, 1 }, true, run_import_tayga },
 	{ { "check", "", "Diagnose the router's setup.", NULL, 0, 0, 0 }, false, run_check },
 	{ { "explain", "NAME HEX|FILE", "Dry-run the given packet.", explain_rows, KEEL_COUNT(explain_rows), 2, 2 }, false, run_explain },
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1 }, false, run_log_record },

@@ -3,6 +3,7 @@
 #ifndef NAT64CTL_COMMAND_H
 #define NAT64CTL_COMMAND_H
 
+#include <net/if.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -114,6 +115,12 @@ int run_device_remove(struct keel_netlink *kernel, const struct given *given, ch
 int run_device_list(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		    struct keel_buffer *error);
 
+/* import.c */
+int run_import_jool(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		    struct keel_buffer *error);
+int run_import_tayga(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		     struct keel_buffer *error);
+
 /* load.c, save.c, explain.c, check.c */
 int run_save(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 int run_load(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
@@ -127,18 +134,25 @@ struct own {
 	char name[OSNC_NAT64_NAME_MAX];
 	struct in6_addr pool6;
 	unsigned length; /* not 0 */
-	bool stateless;
+	bool stateless, hooks;
+	unsigned subscriber_length, block_size;
+	char device[IF_NAMESIZE]; /* a nat64 device that is up and uses the instance, or empty */
 };
 
 void check_own(struct keel_netlink *kernel, const struct own *own);
 /* The same of IPv4: whether what this host sends to the addresses of the instance's EAMT comes in again, to be translated. */
 void check_own4(struct keel_netlink *kernel, const char *instance);
 
-/* arp.c: for check. Says which addresses of a stateful instance's pool4 neighbours ask for in vain; how much it said. */
-unsigned check_arp(struct keel_netlink *kernel, const char *instance);
+/* arp.c: for check. Says which addresses of a stateful instance's pool4 neighbours ask for in vain; how much it said. was_own: advise as for a former address of the router. */
+unsigned check_arp(struct keel_netlink *kernel, const char *instance, bool was_own);
 
 /* device.c: for check. Says which devices of kind nat64 translate nothing, and which of n instances without hooks no device uses; how much it said. */
 unsigned check_links(char (*hookless)[OSNC_NAT64_NAME_MAX], unsigned n);
+
+/* device.c: for check. Sets own->device. */
+void device_find(struct own *own);
+/* own.c: for check. Reports it if pool6 is not routed into own->device. Returns the number of problems. */
+unsigned check_device_route6(const struct own *own);
 
 /* check.c: a number in a file below /proc, or -1. */
 long number_in(const char *path);

@@ -265,6 +265,20 @@ static unsigned check_device(const json_t *device)
 	return 1;
 }
 
+void device_find(struct own *own)
+{
+	json_t *array = json_array(), *device;
+	size_t i;
+
+	ask(RTM_GETLINK, NLM_F_DUMP, make_all, NULL, 0, note_device, array, NULL);
+	json_array_foreach(array, i, device)
+		if (json_is_true(json_object_get(device, "up")) &&
+		    !strcmp(json_string_value(json_object_get(device, "instance")), own->name))
+			snprintf(own->device, sizeof(own->device), "%s",
+				 json_string_value(json_object_get(device, "device")));
+	json_decref(array);
+}
+
 unsigned check_links(char (*hookless)[OSNC_NAT64_NAME_MAX], unsigned n)
 {
 	json_t *array = json_array(), *device;

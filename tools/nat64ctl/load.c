@@ -15,13 +15,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/nat64ctl/binding.h"
-#include "tools/nat64ctl/change.h"
-#include "tools/nat64ctl/fixed.h"
+#include "tools/nat64ctl/entries.h"
+#include "tools/nat64ctl/text.h"
 
-#define WORDS_MAX 64
+#define EAMS_PER_BATCH 48 /* as many as one netlink message holds */
+#define INSTANCES_MAX 256
 
 struct names {
 	char **name;
@@ -35,12 +36,19 @@ static void free_names(struct names *names)
 	free(names->name);
 }
 
+/* The index of name, or names->n. */
+static size_t names_find(const struct names *names, const char *name)
+{
+	size_t i = 0;
+
+	while (i < names->n && strcmp(names->name[i], name))
+		i++;
+	return i;
+}
+
 static bool has_name(const struct names *names, const char *name)
 {
-	for (size_t i = 0; i < names->n; i++)
-		if (!strcmp(names->name[i], name))
-			return true;
-	return false;
+	return names_find(names, name) < names->n;
 }
 
 static int add_name(struct names *names, const char *name)
@@ -67,33 +75,55 @@ static int note_name(uint8_t command, struct nlattr **attrs, void *arg)
 
 /* ---- statements --------------------------------------------------------------------------------------- */
 
-struct bib {
-	char *instance;
-	unsigned line;
-	bool there; /* in the kernel */
-	struct fixed fixed;
-};
-
 struct load {
 	struct keel_netlink *kernel;
-	struct names there;  /* in the kernel before */
-	struct names stated; /* in the file so far */
-	struct eam *eams;    /* of the instance in hand, not yet sent */
-	size_t eams_n, eams_room;
-	char *hand;
-	struct bib *bibs; /* all that are stated */
-	size_t bibs_n;
-	unsigned line;
+	struct names there;         /* in the kernel before */
+	struct names stated;        /* in the file so far */
+	bool nested[INSTANCES_MAX]; /* by index in stated: eamt-overlap is set */
+	struct entries eamt, pool4, bib;
+	size_t eams_sent;
+	unsigned line; /* that an error is reported for; 0: the whole file */
 };
 
+/* Sends the pending EAMT entries, which are of one instance. On failure, load->line is that of the rejected entry. */
 static int send_eams(struct load *load, struct keel_buffer *error)
 {
-	int ret = 0;
+	const size_t count = load->eamt.count - load->eams_sent;
+	struct eam batch[EAMS_PER_BATCH];
+	const struct entry *pending;
+	const char *name;
 
-	if (load->eams_n)
-		ret = change_eamt(load->kernel, OSNC_NAT64_CMD_EAMT_ADD, load->hand, load->eams, load->eams_n, error);
-	load->eams_n = 0;
-	return ret;
+	if (!count)
+		return 0;
+	pending = &load->eamt.entry[load->eams_sent];
+	name = load->stated.name[pending->instance];
+	load->eams_sent += count;
+	for (size_t i = 0; i < count; i++)
+		batch[i] = pending[i].eam;
+	if (!change_eamt(load->kernel, OSNC_NAT64_CMD_EAMT_ADD, name, batch, count, error))
+		return 0;
+	/* A rejected message changes nothing, so the entries can be retried singly. */
+	keel_buffer_clear(error);
+	for (size_t i = 0; i < count; i++) {
+		const int ret = change_eamt(load->kernel, OSNC_NAT64_CMD_EAMT_ADD, name, &batch[i], 1, error);
+
+		if (ret) {
+			load->line = pending[i].line;
+			return ret;
+		}
+	}
+	return 0;
+}
+
+static bool words_allow_nesting(char **words, int n)
+{
+	static const char name[] = "eamt-overlap=";
+	long long value = 0;
+
+	for (int i = 2; i < n; i++)
+		if (!strncasecmp(words[i], name, strlen(name)) && !text_parse_flag(words[i] + strlen(name), &value))
+			text_parse_number(words[i] + strlen(name), &value);
+	return value;
 }
 
 static int state_instance(struct load *load, char **words, int n, struct keel_buffer *error)
@@ -105,6 +135,11 @@ static int state_instance(struct load *load, char **words, int n, struct keel_bu
 				 n < 2 ? "instance NAME [SETTING=VALUE]..." : "this instance was stated already");
 		return -EINVAL;
 	}
+	if (load->stated.n == INSTANCES_MAX) {
+		keel_buffer_printf(error, "more than %d instances", INSTANCES_MAX);
+		return -E2BIG;
+	}
+	load->nested[load->stated.n] = words_allow_nesting(words, n);
 	ret = add_name(&load->stated, words[1]);
 	if (ret)
 		return ret;
@@ -117,105 +152,84 @@ static int state_instance(struct load *load, char **words, int n, struct keel_bu
 			   error);
 	/* What was mapped on lines that are stated again goes on: only the end of the transaction counts. */
 	for (int i = 2; i < n && !ret; i++)
-		if (!strcmp(words[i], "mode=stateful"))
+		if (!strcasecmp(words[i], "mode=stateful"))
 			ret = tell(load->kernel,
 				   instance_message(load->kernel, OSNC_NAT64_CMD_POOL4_REMOVE, 0, words[1]), error);
 	return ret;
 }
 
-static int state_pool4(struct load *load, char **words, int n, struct keel_buffer *error)
+/* Checks the number of words against usage and finds the instance that the statement names. */
+static int entry_init(struct entry *entry, const struct load *load, char **words, bool complete, const char *usage,
+		      struct keel_buffer *error)
 {
-	if (n < 3 || n > 5 || !has_name(&load->stated, words[1])) {
-		keel_buffer_puts(error, n < 3 || n > 5 ? "pool4 NAME PREFIX [PORT[-PORT] [MARK]]"
-						       : "no instance of this name was stated above");
+	if (!complete) {
+		keel_buffer_printf(error, "expected: %s", usage);
 		return -EINVAL;
 	}
-	return change_pool4(load->kernel, OSNC_NAT64_CMD_POOL4_ADD, words[1], words + 2, n - 2, error);
+	*entry = (struct entry){ .line = load->line, .instance = names_find(&load->stated, words[1]) };
+	if (entry->instance < load->stated.n)
+		return 0;
+	keel_buffer_printf(error, "no earlier line declares the instance '%s'", words[1]);
+	return -EINVAL;
+}
+
+static int state_pool4(struct load *load, char **words, int n, struct keel_buffer *error)
+{
+	struct entry entry;
+	int ret = entry_init(&entry, load, words, n >= 3 && n <= 5, "pool4 NAME PREFIX [PORT[-PORT] [MARK]]", error);
+
+	if (!ret)
+		ret = pool4_parse(words + 2, n - 2, &entry.pool4, error);
+	if (!ret)
+		ret = change_pool4(load->kernel, OSNC_NAT64_CMD_POOL4_ADD, words[1], words + 2, n - 2, error);
+	return ret ? ret : entries_add(&load->pool4, &entry);
 }
 
 static int state_eam(struct load *load, char **words, int n, struct keel_buffer *error)
 {
-	struct eam eam;
-	int ret;
+	const size_t pending = load->eamt.count - load->eams_sent;
+	struct entry entry;
+	int ret = entry_init(&entry, load, words, n == 4, "eamt NAME IPV4-PREFIX IPV6-PREFIX", error);
 
-	if (n != 4 || !has_name(&load->stated, words[1])) {
-		keel_buffer_puts(error, n != 4 ? "eamt NAME IPV4-PREFIX IPV6-PREFIX"
-					       : "no instance of this name was stated above");
-		return -EINVAL;
-	}
-	ret = eam_parse(words[2], words[3], &eam, error);
-	if (!ret && load->hand && strcmp(load->hand, words[1]))
+	if (!ret)
+		ret = eam_parse(words[2], words[3], &entry.eam, error);
+	if (!ret && entries_check_eam(&entry, error))
+		ret = -EINVAL;
+	if (!ret && pending &&
+	    (pending == EAMS_PER_BATCH || load->eamt.entry[load->eams_sent].instance != entry.instance))
 		ret = send_eams(load, error);
-	if (ret)
-		return ret;
-	if (!load->hand || strcmp(load->hand, words[1])) {
-		free(load->hand);
-		load->hand = strdup(words[1]);
-	}
-	if (load->eams_n == load->eams_room) {
-		const size_t room = load->eams_room ? 2 * load->eams_room : 64;
-		struct eam *grown = realloc(load->eams, room * sizeof(*grown));
-
-		if (!grown)
-			return -ENOMEM;
-		load->eams = grown;
-		load->eams_room = room;
-	}
-	load->eams[load->eams_n++] = eam;
-	return load->hand ? 0 : -ENOMEM;
+	return ret ? ret : entries_add(&load->eamt, &entry);
 }
 
 static int state_bib(struct load *load, char **words, int n, struct keel_buffer *error)
 {
-	struct bib *grown, bib = { .line = load->line };
-	int ret;
+	struct entry entry;
+	int ret = entry_init(&entry, load, words, n == 5, "bib NAME PROTOCOL IPV6#PORT IPV4#PORT", error);
 
-	if (n != 5 || !has_name(&load->stated, words[1])) {
-		keel_buffer_puts(error, n != 5 ? "bib NAME PROTOCOL IPV6#PORT IPV4#PORT"
-					       : "no instance of this name was stated above");
-		return -EINVAL;
-	}
-	ret = fixed_parse(words + 2, &bib.fixed, error);
-	if (ret)
-		return ret;
-	grown = realloc(load->bibs, (load->bibs_n + 1) * sizeof(*grown));
-	if (!grown)
-		return -ENOMEM;
-	load->bibs = grown;
-	bib.instance = strdup(words[1]);
-	if (!bib.instance)
-		return -ENOMEM;
-	load->bibs[load->bibs_n++] = bib;
-	return 0;
+	if (!ret)
+		ret = fixed_parse(words + 2, &entry.bib, error);
+	return ret ? ret : entries_add(&load->bib, &entry);
 }
 
 static int state(struct load *load, char *line, struct keel_buffer *error)
 {
-	char *words[WORDS_MAX], *save;
-	int n = 0;
+	char *words[TEXT_WORDS_MAX];
+	const int n = text_split(line, words, error);
 
-	for (char *word = strtok_r(line, " \t\r\n", &save); word && *word != '#';
-	     word = strtok_r(NULL, " \t\r\n", &save)) {
-		if (n == WORDS_MAX) {
-			keel_buffer_puts(error, "too many words");
-			return -EINVAL;
-		}
-		words[n++] = word;
-	}
-	if (!n)
-		return 0;
-	if (!strcmp(words[0], "instance")) {
+	if (n <= 0)
+		return n;
+	if (!strcasecmp(words[0], "instance")) {
 		const int ret = send_eams(load, error);
 
 		return ret ? ret : state_instance(load, words, n, error);
 	}
-	if (!strcmp(words[0], "eamt"))
+	if (!strcasecmp(words[0], "eamt"))
 		return state_eam(load, words, n, error);
-	if (!strcmp(words[0], "pool4"))
+	if (!strcasecmp(words[0], "pool4"))
 		return state_pool4(load, words, n, error);
-	if (!strcmp(words[0], "bib"))
+	if (!strcasecmp(words[0], "bib"))
 		return state_bib(load, words, n, error);
-	keel_buffer_printf(error, "'%s' is none of 'instance', 'eamt', 'pool4' and 'bib'", words[0]);
+	keel_buffer_printf(error, "unknown statement '%.40s'; expected instance, eamt, pool4 or bib", words[0]);
 	return -EINVAL;
 }
 
@@ -235,108 +249,119 @@ static int remove_rest(struct load *load, struct keel_buffer *error)
 	return 0;
 }
 
-static int read_file(struct load *load, FILE *file, const char *path, struct keel_buffer *error)
+/* The kernel names no entry when it rejects a commit. Looks for the line, and replaces the message if there is one. */
+static void load_locate_conflict(struct load *load, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why;
-	KEEL_AUTO_FREE char *line = NULL;
-	size_t room = 0;
-	int ret = 0;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer conflict = { 0 };
 
-	keel_buffer_init(&why, 0);
-	while (!ret && getline(&line, &room, file) >= 0) {
+	if (!strncmp(keel_buffer_text(error), "EAMT:", 5))
+		load->line = entries_check_overlap(&load->eamt, load->nested, &conflict);
+	else
+		load->line = entries_check_pool4(&load->pool4, &conflict);
+	if (!load->line)
+		return;
+	keel_buffer_clear(error);
+	keel_buffer_puts(error, keel_buffer_text(&conflict));
+}
+
+/* Runs the transaction. On failure it ends with the socket, and nothing has changed. */
+static int load_commit(struct load *load, char *text, struct keel_buffer *error)
+{
+	struct keel_netlink *kernel = load->kernel;
+	int ret = tell(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_BEGIN, 0), error);
+
+	/* what is there is read within the transaction: if it changes before the commit, the kernel refuses that */
+	if (!ret)
+		ret = keel_netlink_ask(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
+				       OSNC_NAT64_ATTR_MAX, note_name, &load->there, error);
+	while (!ret && text) {
 		load->line++;
-		ret = state(load, line, &why);
+		ret = state(load, strsep(&text, "\n"), error);
 	}
 	if (!ret)
-		ret = send_eams(load, &why);
+		ret = send_eams(load, error);
 	if (ret)
-		keel_buffer_printf(error, "%s:%u: %s", path, load->line,
-				   why.len ? keel_buffer_text(&why) : strerror(-ret));
-	return ret ? ret : remove_rest(load, error);
+		return ret;
+	load->line = entries_check_bib(&load->bib, &load->pool4, error);
+	ret = load->line ? -EINVAL : remove_rest(load, error);
+	if (ret)
+		return ret;
+	ret = tell(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_COMMIT, 0), error);
+	if (ret == -EINVAL)
+		load_locate_conflict(load, error);
+	return ret;
 }
 
 /* ---- BIB entries, when the rest is in force ------------------------------------------------------------- */
 
-static struct bib *stated_bib(const struct load *load, const char *instance, const struct fixed *fixed)
+static struct entry *stated_bib(const struct load *load, size_t instance, const struct fixed *fixed)
 {
-	for (size_t i = 0; i < load->bibs_n; i++)
-		if (!strcmp(load->bibs[i].instance, instance) && fixed_same(&load->bibs[i].fixed, fixed))
-			return &load->bibs[i];
+	for (size_t i = 0; i < load->bib.count; i++)
+		if (load->bib.entry[i].instance == instance && fixed_same(&load->bib.entry[i].bib, fixed))
+			return &load->bib.entry[i];
 	return NULL;
 }
 
 /* Removes what is not stated first: what is may want its ports. */
-static int remove_bibs(struct load *load, const char *instance, struct keel_buffer *error)
+static int remove_bibs(struct load *load, size_t instance, struct keel_buffer *error)
 {
+	const char *name = load->stated.name[instance];
 	KEEL_AUTO_FREE struct fixed *there = NULL;
 	size_t n = 0;
-	int ret = fixed_list(load->kernel, instance, &there, &n, error);
+	int ret = fixed_list(load->kernel, name, &there, &n, error);
 
 	for (size_t i = 0; i < n && !ret; i++) {
-		struct bib *bib = stated_bib(load, instance, &there[i]);
+		struct entry *entry = stated_bib(load, instance, &there[i]);
 
-		if (bib)
-			bib->there = true;
+		if (entry)
+			entry->active = true;
 		else
-			ret = fixed_change(load->kernel, OSNC_NAT64_CMD_BIB_REMOVE, instance, &there[i], error);
+			ret = fixed_change(load->kernel, OSNC_NAT64_CMD_BIB_REMOVE, name, &there[i], error);
 	}
 	return ret;
 }
 
-static int follow_bibs(struct load *load, const char *path, struct keel_buffer *error)
+static int follow_bibs(struct load *load, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why;
 	int ret = 0;
 
-	keel_buffer_init(&why, 0);
 	for (size_t i = 0; i < load->stated.n && !ret; i++)
-		ret = remove_bibs(load, load->stated.name[i], error);
-	for (size_t i = 0; i < load->bibs_n && !ret; i++) {
-		const struct bib *bib = &load->bibs[i];
+		ret = remove_bibs(load, i, error);
+	for (size_t i = 0; i < load->bib.count && !ret; i++) {
+		const struct entry *entry = &load->bib.entry[i];
 
-		if (bib->there)
-			continue;
-		ret = fixed_change(load->kernel, OSNC_NAT64_CMD_BIB_ADD, bib->instance, &bib->fixed, &why);
-		if (ret)
-			keel_buffer_printf(error, "%s:%u: %s (what stands above is in force, and all but BIB entries)",
-					   path, bib->line, why.len ? keel_buffer_text(&why) : strerror(-ret));
+		load->line = entry->line;
+		if (!entry->active)
+			ret = fixed_change(load->kernel, OSNC_NAT64_CMD_BIB_ADD, load->stated.name[entry->instance],
+					   &entry->bib, error);
 	}
+	if (ret)
+		keel_buffer_puts(error, " (the file is active, except for the remaining static BIB entries)");
 	return ret;
 }
 
 int run_load(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error)
 {
-	const bool from_stdin = !strcmp(operands[0], "-");
-	const char *path = from_stdin ? "stdin" : operands[0];
-	FILE *file = from_stdin ? stdin : fopen(operands[0], "re");
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	struct load load = { .kernel = kernel };
-	int ret;
+	int ret = text_read(operands[0], &text, error);
 
-	if (!file) {
-		ret = -errno;
-		keel_buffer_printf(error, "%s: %s", operands[0], strerror(-ret));
+	if (ret)
 		return ret;
+	ret = load_commit(&load, text.len ? (char *)text.data : NULL, &why);
+	if (!ret)
+		ret = follow_bibs(&load, &why);
+	if (ret) {
+		keel_buffer_puts(error, text_name(operands[0]));
+		if (load.line)
+			keel_buffer_printf(error, ":%u", load.line);
+		keel_buffer_printf(error, ": %s", why.len ? keel_buffer_text(&why) : strerror(-ret));
 	}
-	/* what is there is read within the transaction: if it changes before the commit, the kernel refuses that */
-	ret = tell(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_BEGIN, 0), error);
-	if (!ret)
-		ret = keel_netlink_ask(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
-				       OSNC_NAT64_ATTR_MAX, note_name, &load.there, error);
-	if (!ret)
-		ret = read_file(&load, file, path, error);
-	/* on failure the transaction ends with the socket */
-	if (!ret)
-		ret = tell(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_COMMIT, 0), error);
-	if (!ret)
-		ret = follow_bibs(&load, path, error);
-	for (size_t i = 0; i < load.bibs_n; i++)
-		free(load.bibs[i].instance);
-	free(load.bibs);
 	free_names(&load.there);
 	free_names(&load.stated);
-	free(load.eams);
-	free(load.hand);
-	if (!from_stdin)
-		fclose(file);
+	free(load.eamt.entry);
+	free(load.pool4.entry);
+	free(load.bib.entry);
 	return ret;
 }

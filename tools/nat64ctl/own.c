@@ -119,6 +119,22 @@ void check_own(struct keel_netlink *kernel, const struct own *own)
 	       prefix, own->length, address, own->name, prefix, own->length, device);
 }
 
+unsigned check_device_route6(const struct own *own)
+{
+	const struct in6_addr destination = embedded(own);
+	struct nl_sock *route = keel_rtnetlink_open();
+	const bool routed = !route || route6_device(route, &destination) == if_nametoindex(own->device);
+	char prefix[INET6_ADDRSTRLEN];
+
+	nl_socket_free(route);
+	if (routed)
+		return 0;
+	inet_ntop(AF_INET6, &own->pool6, prefix, sizeof(prefix));
+	printf("instance %s: pool6 is not routed into %s: ip -6 route replace %s/%u dev %s\n", own->name, own->device,
+	       prefix, own->length, own->device);
+	return 1;
+}
+
 struct past {
 	struct nl_sock *route;
 	struct ifaddrs *own;

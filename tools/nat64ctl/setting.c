@@ -5,10 +5,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/prefix.h"
+#include "tools/nat64ctl/text.h"
 
 /* ---- numbers and choices ------------------------------------------------------------------------------ */
 
@@ -47,22 +49,24 @@ static const struct row rows[] = {
 
 static int parse_number(const struct row *row, const char *text, uint32_t *out, struct keel_buffer *error)
 {
+	const bool flag = row->choices == flag_choices;
 	long long value;
-	char *end;
 
 	for (int i = 0; row->choices[i]; i++)
-		if (!strcmp(text, row->choices[i])) {
+		if (!strcasecmp(text, row->choices[i])) {
 			*out = (uint32_t)i;
 			return 0;
 		}
-	errno = 0;
-	value = strtoll(text, &end, 0);
-	if (!*text || *end || errno || row->choices[0] || value < row->least || value > row->most) {
+	if (!(text_parse_number(text, &value) || (flag && text_parse_flag(text, &value))) || row->choices[0] ||
+	    value < row->least || value > row->most) {
 		keel_buffer_printf(error, "%s must be", row->name);
 		for (int i = 0; row->choices[i]; i++)
 			keel_buffer_printf(error, "%s%s", i ? " or " : " ", row->choices[i]);
-		if (!row->choices[0])
+		if (flag)
+			keel_buffer_puts(error, " 0, 1, off or on");
+		else if (!row->choices[0])
 			keel_buffer_printf(error, " %lld to %lld", row->least, row->most);
+		keel_buffer_printf(error, ", not '%s'", text);
 		return -EINVAL;
 	}
 	*out = (uint32_t)value;
@@ -80,7 +84,7 @@ static int put_pool6(struct nl_msg *message, const char *text, struct keel_buffe
 {
 	struct prefix6 prefix = { .length = 0 };
 
-	if (strcmp(text, "none")) {
+	if (strcasecmp(text, "none")) {
 		const int ret = prefix6_parse(text, &prefix, error);
 
 		if (ret)
@@ -138,7 +142,7 @@ static int put_error_source6(struct nl_msg *message, const char *text, struct ke
 {
 	struct in6_addr address = IN6ADDR_ANY_INIT;
 
-	if (strcmp(text, "none") && inet_pton(AF_INET6, text, &address) != 1) {
+	if (strcasecmp(text, "none") && inet_pton(AF_INET6, text, &address) != 1) {
 		keel_buffer_printf(error, "'%s' is no IPv6 address", text);
 		return -EINVAL;
 	}
@@ -208,10 +212,10 @@ static int put_word(struct nl_msg *message, struct nl_msg *numbers, const char *
 	uint32_t value;
 	int ret;
 
-	if (n == 4 && !memcmp(word, "mode", n)) {
-		const bool stateful = !strcmp(equals + 1, "stateful");
+	if (n == 4 && !strncasecmp(word, "mode", n)) {
+		const bool stateful = !strcasecmp(equals + 1, "stateful");
 
-		if (stateful || !strcmp(equals + 1, "stateless"))
+		if (stateful || !strcasecmp(equals + 1, "stateless"))
 			return nla_put_u8(message, OSNC_NAT64_ATTR_MODE,
 					  stateful ? OSNC_NAT64_STATEFUL : OSNC_NAT64_STATELESS)
 				       ? -ENOMEM
@@ -220,10 +224,10 @@ static int put_word(struct nl_msg *message, struct nl_msg *numbers, const char *
 		return -EINVAL;
 	}
 	for (size_t i = 0; n && i < KEEL_COUNT(structures); i++)
-		if (strlen(structures[i].name) == n && !memcmp(structures[i].name, word, n))
+		if (strlen(structures[i].name) == n && !strncasecmp(structures[i].name, word, n))
 			return structures[i].put(message, equals + 1, error);
 	for (size_t i = 0; n && i < KEEL_COUNT(rows); i++) {
-		if (strlen(rows[i].name) != n || memcmp(rows[i].name, word, n))
+		if (strlen(rows[i].name) != n || strncasecmp(rows[i].name, word, n))
 			continue;
 		ret = parse_number(&rows[i], equals + 1, &value, error);
 		if (ret)
@@ -279,6 +283,16 @@ static long long default_here(const struct row *row)
 	return value;
 }
 
+/* Whether the setting is a quota that always applies: it must be saved even if it has its default value. */
+static bool setting_is_strict(struct nlattr **attrs, const struct row *row)
+{
+	const uint32_t strict = attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS] ? nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS])
+								     : 0;
+
+	return (row->type == OSNC_NAT64_SETTING_MAX_BLOCKS && strict & OSNC_NAT64_QUOTA_BLOCKS) ||
+	       (row->type == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER && strict & OSNC_NAT64_QUOTA_SESSIONS);
+}
+
 static void for_each(struct nlattr **attrs, each_fn each, void *arg)
 {
 	struct nlattr *numbers[OSNC_NAT64_SETTING_MAX + 1] = { NULL };
@@ -305,6 +319,8 @@ static void for_each(struct nlattr **attrs, each_fn each, void *arg)
 		show_number(&rows[i], number_of(&rows[i], nla_get_u32(numbers[rows[i].type])), &value);
 		show_number(&rows[i], rows[i].standard, &standard);
 		show_number(&rows[i], default_here(&rows[i]), &here);
+		if (setting_is_strict(attrs, &rows[i]))
+			keel_buffer_clear(&standard);
 		each(rows[i].name, keel_buffer_text(&value), keel_buffer_text(&standard), keel_buffer_text(&here), arg);
 	}
 }

@@ -33,3 +33,17 @@ struct way4 way4(struct nl_sock *route, uint32_t source, unsigned device, uint32
 	keel_rtnetlink_ask(route, message, note_way, &way, NULL);
 	return way;
 }
+
+unsigned route6_device(struct nl_sock *route, const struct in6_addr *address)
+{
+	struct rtmsg header = { .rtm_family = AF_INET6, .rtm_dst_len = 128 };
+	struct nl_msg *message = keel_rtnetlink_message(RTM_GETROUTE, 0, &header, sizeof(header));
+	struct way4 way = { .type = RTN_UNSPEC };
+
+	if (message && nla_put(message, RTA_DST, sizeof(*address), address)) {
+		nlmsg_free(message);
+		message = NULL;
+	}
+	keel_rtnetlink_ask(route, message, note_way, &way, NULL);
+	return way.device;
+}

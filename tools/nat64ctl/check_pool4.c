@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/nat64ctl/check_pool4.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/entries.h"
+#include "tools/nat64ctl/nft.h"
+#include "tools/nat64ctl/way.h"
+
+#define ANY_GLOBAL_ADDRESS 0x08080808 /* for route lookups only */
+#define FEW_BLOCKS 256                /* fewer than the addresses that the hosts of a LAN use */
+
+struct pool4_check {
+	const struct own *instance;
+	struct entries entries;
+	struct ifaddrs *addresses;
+	struct nl_sock *route;
+	char uplink[IF_NAMESIZE]; /* interface of the default route, or empty */
+	struct nft_snat rules[NFT_SNAT_MAX];
+	size_t rule_count;
+};
+
+static int pool4_collect(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct nlattr *fields[OSNC_NAT64_POOL4_MAX + 1] = { NULL };
+	struct entry entry = { 0 };
+
+	if (!attrs[OSNC_NAT64_ATTR_POOL4] ||
+	    nla_parse_nested(fields, OSNC_NAT64_POOL4_MAX, attrs[OSNC_NAT64_ATTR_POOL4], NULL))
+		return -EBADMSG;
+	for (int type = OSNC_NAT64_POOL4_V4; type <= OSNC_NAT64_POOL4_LAST_PORT; type++)
+		if (!fields[type])
+			return -EBADMSG;
+	entry.pool4.prefix.address.s_addr = nla_get_u32(fields[OSNC_NAT64_POOL4_V4]);
+	entry.pool4.prefix.length = nla_get_u8(fields[OSNC_NAT64_POOL4_LENGTH]);
+	entry.pool4.first = nla_get_u16(fields[OSNC_NAT64_POOL4_FIRST_PORT]);
+	entry.pool4.last = nla_get_u16(fields[OSNC_NAT64_POOL4_LAST_PORT]);
+	return entries_add(arg, &entry);
+}
+
+static uint32_t pool4_address(const struct pool4_entry *entry)
+{
+	return ntohl(entry->prefix.address.s_addr);
+}
+
+static bool pool4_contains(const struct pool4_entry *entry, uint32_t address)
+{
+	return !((uint64_t)(address ^ pool4_address(entry)) >> (32 - entry->prefix.length));
+}
+
+/* The interface that has an address within the entry, or NULL. */
+static const char *pool4_owner(const struct pool4_check *check, const struct pool4_entry *entry)
+{
+	for (const struct ifaddrs *own = check->addresses; own; own = own->ifa_next)
+		if (own->ifa_addr && own->ifa_addr->sa_family == AF_INET &&
+		    pool4_contains(entry, ntohl(((const struct sockaddr_in *)own->ifa_addr)->sin_addr.s_addr)))
+			return own->ifa_name;
+	return NULL;
+}
+
+/* RFC 1918 */
+static bool pool4_is_private(const struct pool4_entry *entry)
+{
+	const uint32_t address = pool4_address(entry);
+
+	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
+}
+
+/* A rule with a port range matches only TCP and UDP; a later one without a range is taken to be for the rest. */
+static unsigned pool4_check_shared_ports(const struct pool4_check *check, const struct pool4_entry *entry,
+					 const char *text)
+{
+	const char *owner = pool4_owner(check, entry);
+	const bool below = entry->first - 1024 > 65535 - entry->last;
+	bool ranged = false;
+
+	for (const struct nft_snat *rule = check->rules; rule < check->rules + check->rule_count; rule++) {
+		if (rule->address ? !pool4_contains(entry, rule->address)
+				  : !owner || !nft_snat_matches_device(rule, owner))
+			continue;
+		ranged |= rule->first != 0;
+		if (rule->first ? rule->first > entry->last || rule->last < entry->first : ranged)
+			continue;
+		printf("instance %s: IPv4 source NAT also assigns ports %u-%u of %s, so flows can collide: ",
+		       check->instance->name, entry->first, entry->last, text);
+		if (entry->first <= 1024 && entry->last == 65535)
+			printf("give pool4 only the ports 61000-65535 and source NAT the rest\n");
+		else
+			printf("put this rule first: oifname %s meta l4proto { tcp, udp } masquerade to :%d-%d\n",
+			       owner ? owner : check->uplink, below ? 1024 : entry->last + 1,
+			       below ? entry->first - 1 : 65535);
+		return 1;
+	}
+	return 0;
+}
+
+/* Packets that the hooks translate have no IPv4 conntrack entry, so masquerading skips them. */
+static unsigned pool4_check_private(const struct pool4_check *check, const struct pool4_entry *entry, const char *text)
+{
+	const char *name = check->instance->name;
+
+	if (!pool4_is_private(entry) || pool4_owner(check, entry) || !check->uplink[0])
+		return 0;
+	for (size_t i = 0; i < check->rule_count; i++) {
+		if (!nft_snat_matches_device(&check->rules[i], check->uplink))
+			continue;
+		printf("instance %s: pool4 %s is private, and source NAT on %s applies only after a nat64 device: "
+		       "nat64ctl instance set %s hooks=0; nat64ctl device add nat0 instance=%s; ip link set nat0 up\n",
+		       name, text, check->uplink, name, name);
+		return 1;
+	}
+	return 0;
+}
+
+static unsigned pool4_check_device_route(const struct pool4_check *check, const struct pool4_entry *entry,
+					 const char *text)
+{
+	const char *device = check->instance->device;
+
+	if (way4(check->route, 0, 0, pool4_address(entry)).device == if_nametoindex(device))
+		return 0;
+	if (pool4_owner(check, entry))
+		printf("instance %s: pool4 %s has an address of this router, which cannot be routed into %s: "
+		       "use a private address and masquerading, or hooks=1\n",
+		       check->instance->name, text, device);
+	else
+		printf("instance %s: pool4 %s is not routed into %s: ip route add %s dev %s\n", check->instance->name,
+		       text, device, text, device);
+	return 1;
+}
+
+/* One address whose ports start above the local port range: the form of an entry for the router's own address. */
+static bool pool4_was_own(const struct pool4_check *check)
+{
+	const struct pool4_entry *entry = &check->entries.entry[0].pool4;
+	FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
+	char range[32] = "", *high = range;
+
+	if (file) {
+		if (fgets(range, sizeof(range), file))
+			high += strcspn(range, " \t");
+		fclose(file);
+	}
+	return check->entries.count == 1 && entry->prefix.length == 32 && *high &&
+	       entry->first > strtoul(high, NULL, 10) && !pool4_owner(check, entry);
+}
+
+static void pool4_note_blocks(const struct pool4_check *check)
+{
+	const struct own *instance = check->instance;
+	uint64_t blocks = 0;
+
+	if (instance->subscriber_length <= 64 || instance->block_size <= 16)
+		return;
+	for (size_t i = 0; i < check->entries.count; i++) {
+		const struct pool4_entry *entry = &check->entries.entry[i].pool4;
+
+		blocks += (uint64_t)((unsigned)(entry->last - entry->first) / instance->block_size + 1)
+			  << (32 - entry->prefix.length);
+	}
+	if (blocks < FEW_BLOCKS)
+		printf("note: instance %s: pool4 has %u port blocks and so serves at most %u IPv6 addresses at a time: "
+		       "create the instance with block-size=16 or subscriber-length=64\n",
+		       instance->name, (unsigned)blocks, (unsigned)blocks);
+}
+
+static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct pool4_check *check)
+{
+	const struct own *instance = check->instance;
+	const bool was_own = instance->hooks && pool4_was_own(check);
+	char text[PREFIX_TEXT];
+	unsigned found = 0, unanswered;
+
+	for (size_t i = 0; i < check->entries.count; i++) {
+		const struct pool4_entry *entry = &check->entries.entry[i].pool4;
+
+		prefix4_show(&entry->prefix.address, entry->prefix.length, text);
+		if (instance->hooks)
+			found += pool4_check_shared_ports(check, entry, text) + pool4_check_private(check, entry, text);
+		else if (instance->device[0])
+			found += pool4_check_device_route(check, entry, text);
+	}
+	pool4_note_blocks(check);
+	unanswered = check_arp(kernel, instance->name, was_own);
+	if (was_own && !unanswered)
+		printf("note: instance %s: pool4 %s is not an address of this router; if it was before a new lease, replace "
+		       "it (nat64ctl pool4 add, then pool4 remove)\n",
+		       instance->name, text);
+	return found + unanswered;
+}
+
+unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct pool4_check check = { .instance = instance, .route = keel_rtnetlink_open() };
+	unsigned found = 1;
+
+	if (!check.route || getifaddrs(&check.addresses) ||
+	    keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_POOL4_GET, NLM_F_DUMP, instance->name),
+			     OSNC_NAT64_ATTR_MAX, pool4_collect, &check.entries, &error)) {
+		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
+		       error.len ? keel_buffer_text(&error) : strerror(errno));
+	} else if (!check.entries.count) {
+		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX, or for the router's "
+		       "own address: nat64ctl pool4 add %s ADDRESS 61000-65535\n",
+		       instance->name, instance->name, instance->name);
+	} else {
+		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
+		check.rule_count = nft_snat_list(check.rules);
+		found = pool4_check_entries(kernel, &check);
+	}
+	free(check.entries.entry);
+	freeifaddrs(check.addresses);
+	nl_socket_free(check.route);
+	return found;
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/nat64ctl/nft.h"
+
+#include <arpa/inet.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_nat.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nf_tables_compat.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <netlink/attr.h>
+#include <netlink/netlink.h>
+
+#include "tools/lib/keel/rtnetlink.h"
+
+/* What the expressions of one rule have established so far. */
+struct nft_rule {
+	struct nft_snat snat;
+	uint8_t registers[NFT_REG_MAX + 1][NFT_REG_SIZE];
+	uint32_t meta_key; /* of the preceding expression, or UINT32_MAX */
+	bool is_snat;
+};
+
+struct nft_dump {
+	struct nft_snat *rules;
+	size_t count;
+};
+
+static struct nlattr *nft_find(const struct nlattr *nest, int type)
+{
+	return nest ? nla_find(nla_data(nest), nla_len(nest), type) : NULL;
+}
+
+static uint32_t nft_get_u32(const struct nlattr *nest, int type)
+{
+	const struct nlattr *attr = nft_find(nest, type);
+
+	return attr && nla_len(attr) == sizeof(uint32_t) ? ntohl(nla_get_u32(attr)) : UINT32_MAX;
+}
+
+/* The big-endian number of size bytes in the register that an attribute names, or 0. */
+static uint32_t nft_get_register(const struct nft_rule *rule, const struct nlattr *data, int type, size_t size)
+{
+	const uint32_t index = nft_get_u32(data, type);
+	uint32_t value = 0;
+
+	for (size_t i = 0; index <= NFT_REG_MAX && i < size; i++)
+		value = value << 8 | rule->registers[index][i];
+	return value;
+}
+
+static void nft_parse_immediate(struct nft_rule *rule, const struct nlattr *data)
+{
+	const uint32_t index = nft_get_u32(data, NFTA_IMMEDIATE_DREG);
+	const struct nlattr *value = nft_find(nft_find(data, NFTA_IMMEDIATE_DATA), NFTA_DATA_VALUE);
+
+	if (value && index <= NFT_REG_MAX)
+		nla_memcpy(rule->registers[index], value, NFT_REG_SIZE);
+}
+
+static void nft_parse_cmp(struct nft_rule *rule, const struct nlattr *data)
+{
+	const struct nlattr *value = nft_find(nft_find(data, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+
+	if (!value || nft_get_u32(data, NFTA_CMP_OP) != NFT_CMP_EQ)
+		return;
+	if (rule->meta_key == NFT_META_OIFNAME) {
+		nla_memcpy(rule->snat.device, value, IF_NAMESIZE - 1);
+		rule->snat.device_is_prefix = !memchr(nla_data(value), 0, (size_t)nla_len(value));
+	} else if (rule->meta_key == NFT_META_OIF && nla_len(value) == sizeof(uint32_t)) {
+		if_indextoname(nla_get_u32(value), rule->snat.device);
+	}
+}
+
+static void nft_parse_ports(struct nft_rule *rule, const struct nlattr *data, int first, int last)
+{
+	rule->is_snat = true;
+	rule->snat.first = (uint16_t)nft_get_register(rule, data, first, 2);
+	rule->snat.last = (uint16_t)nft_get_register(rule, data, last, 2);
+}
+
+/* The MASQUERADE and SNAT targets of iptables-nft. */
+static void nft_parse_target(struct nft_rule *rule, const struct nlattr *data)
+{
+	const struct nlattr *name = nft_find(data, NFTA_TARGET_NAME), *info = nft_find(data, NFTA_TARGET_INFO);
+	struct nf_nat_ipv4_multi_range_compat old = { 0 };
+	struct nf_nat_range range = { 0 };
+
+	if (!name || !info || (nla_strcmp(name, "MASQUERADE") && nla_strcmp(name, "SNAT")))
+		return;
+	rule->is_snat = true;
+	if (nft_get_u32(data, NFTA_TARGET_REV)) {
+		nla_memcpy(&range, info, sizeof(range));
+	} else {
+		nla_memcpy(&old, info, sizeof(old));
+		range.min_addr.ip = old.range[0].min_ip;
+		range.min_proto = old.range[0].min;
+		range.max_proto = old.range[0].max;
+	}
+	rule->snat.address = ntohl(range.min_addr.ip);
+	rule->snat.first = ntohs(range.min_proto.all);
+	rule->snat.last = ntohs(range.max_proto.all);
+}
+
+static void nft_parse_expression(struct nft_rule *rule, const struct nlattr *expression)
+{
+	const struct nlattr *name = nft_find(expression, NFTA_EXPR_NAME), *data = nft_find(expression, NFTA_EXPR_DATA);
+
+	if (!name)
+		return;
+	if (!nla_strcmp(name, "immediate")) {
+		nft_parse_immediate(rule, data);
+	} else if (!nla_strcmp(name, "cmp")) {
+		nft_parse_cmp(rule, data);
+	} else if (!nla_strcmp(name, "target")) {
+		nft_parse_target(rule, data);
+	} else if (!nla_strcmp(name, "masq")) {
+		nft_parse_ports(rule, data, NFTA_MASQ_REG_PROTO_MIN, NFTA_MASQ_REG_PROTO_MAX);
+	} else if (!nla_strcmp(name, "nat") && nft_get_u32(data, NFTA_NAT_TYPE) == NFT_NAT_SNAT &&
+		   nft_get_u32(data, NFTA_NAT_FAMILY) != NFPROTO_IPV6) {
+		nft_parse_ports(rule, data, NFTA_NAT_REG_PROTO_MIN, NFTA_NAT_REG_PROTO_MAX);
+		rule->snat.address = nft_get_register(rule, data, NFTA_NAT_REG_ADDR_MIN, 4);
+	}
+	rule->meta_key = nla_strcmp(name, "meta") ? UINT32_MAX : nft_get_u32(data, NFTA_META_KEY);
+}
+
+static int nft_parse_rule(struct nl_msg *message, void *arg)
+{
+	const struct nfgenmsg *header = nlmsg_data(nlmsg_hdr(message));
+	struct nlattr *list = nlmsg_find_attr(nlmsg_hdr(message), sizeof(*header), NFTA_RULE_EXPRESSIONS), *expression;
+	struct nft_rule rule = { .meta_key = UINT32_MAX };
+	struct nft_dump *dump = arg;
+	int left;
+
+	if (!list || (header->nfgen_family != NFPROTO_IPV4 && header->nfgen_family != NFPROTO_INET))
+		return NL_OK;
+	nla_for_each_nested(expression, list, left) nft_parse_expression(&rule, expression);
+	if (rule.snat.last < rule.snat.first)
+		rule.snat.last = rule.snat.first;
+	if (rule.is_snat && dump->count < NFT_SNAT_MAX)
+		dump->rules[dump->count++] = rule.snat;
+	return NL_OK;
+}
+
+size_t nft_snat_list(struct nft_snat rules[NFT_SNAT_MAX])
+{
+	const struct nfgenmsg header = { .nfgen_family = NFPROTO_UNSPEC, .version = NFNETLINK_V0 };
+	const int type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETRULE;
+	struct nl_sock *socket = nl_socket_alloc();
+	struct nft_dump dump = { .rules = rules };
+
+	if (socket && !nl_connect(socket, NETLINK_NETFILTER))
+		keel_rtnetlink_ask(socket, keel_rtnetlink_message(type, NLM_F_DUMP, &header, sizeof(header)),
+				   nft_parse_rule, &dump, NULL);
+	nl_socket_free(socket);
+	return dump.count;
+}
+
+bool nft_snat_matches_device(const struct nft_snat *rule, const char *device)
+{
+	if (!rule->device[0] || rule->device_is_prefix)
+		return !strncmp(device, rule->device, strlen(rule->device));
+	return !strcmp(device, rule->device);
+}

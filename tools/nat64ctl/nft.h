@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The namespace's IPv4 source NAT rules, read from nftables (which also holds the rules of iptables-nft). */
+#ifndef NAT64CTL_NFT_H
+#define NAT64CTL_NFT_H
+
+#include <net/if.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define NFT_SNAT_MAX 256
+
+struct nft_snat {
+	char device[IF_NAMESIZE]; /* output interface that the rule matches; empty: any */
+	bool device_is_prefix;
+	uint32_t address;     /* SNAT address in host order; 0: masquerade */
+	uint16_t first, last; /* ports that the rule assigns; first is 0 if it names none */
+};
+
+/* Fills rules in ruleset order and returns their number. Returns 0 if nftables cannot be read. */
+size_t nft_snat_list(struct nft_snat rules[NFT_SNAT_MAX]);
+
+bool nft_snat_matches_device(const struct nft_snat *rule, const char *device);
+
+#endif
