@@ -175,6 +175,7 @@ help:
 	@echo 'make bench          every benchmark: $(BENCHES)'
 	@echo 'make install        install below PREFIX ($(PREFIX)) and SYSCONFDIR ($(SYSCONFDIR)); DESTDIR stages'
 	@echo 'make uninstall      remove the installed files; configuration and data stay'
+	@echo 'make deb            Debian packages, into build/deb (first: tools/setup deb)'
 	@echo 'make clean          remove build/'
 
 # a list variable, for scripts: make -s SAN=1 print-UNITS

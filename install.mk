@@ -57,6 +57,16 @@ $(foreach page,$(wildcard Documentation/man/*.[1-9]),\
 $(eval $(call install,$(wildcard Documentation/*.md),$(DOCDIR),644))
 $(foreach part,abi design guide,$(eval $(call install,$(wildcard Documentation/$(part)/*.md),$(DOCDIR)/$(part),644)))
 
+# $(call install_program,NAME,DIRECTORY): installs $(B)/bin/NAME and its bash completion.
+define install_program
+$(call install,$(B)/bin/$(1),$(2),755)
+$(call install,$(B)/completion/$(1),$(DATADIR)/bash-completion/completions,644)
+endef
+
+$(B)/completion/%: tools/completion.bash
+	@mkdir -p $(@D)
+	$(Q){ cat $<; echo 'complete -o default -F _osnc_complete $*'; } >$@
+
 # Directories that are compiled in (tools/lib/keel/paths.h). A change rebuilds only the objects that include the header.
 define INSTALL_PATHS
 #define OSNC_SYSCONFDIR "$(patsubst %/,%,$(SYSCONFDIR))"
@@ -85,4 +95,12 @@ install: $$(install_sources)
 uninstall:
 	$(Q)$(installer) uninstall $(INSTALL) $(INSTALL_LINKS)
 
-.PHONY: install uninstall FORCE
+# Debian packages, into build/deb. dpkg-buildpackage works on a copy, because it cleans the tree.
+deb:
+	$(Q)rm -rf build/deb
+	$(Q)mkdir -p build/deb/osnc
+	$(Q)tar -c --anchored --exclude=./build --exclude=./.git --exclude=./tests . | tar -x -C build/deb/osnc
+	$(Q)cd build/deb/osnc && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
+	$(Q)rm -rf build/deb/osnc
+
+.PHONY: install uninstall deb FORCE

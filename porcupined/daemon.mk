@@ -8,7 +8,7 @@ NODE_PARTS := admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
-$(eval $(call install,$(B)/bin/porcupined,$(SBINDIR),755))
+$(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 $(eval $(call install_settings,porcupined,porcupine))

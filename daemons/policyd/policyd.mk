@@ -11,7 +11,7 @@ POLICYD := $(patsubst %,daemons/policyd/%.c,control enforcement main manager mee
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call program,policyd,$(POLICYD),audit policylint access policy keel,\
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd,))
-$(eval $(call install,$(B)/bin/policyd,$(SBINDIR),755))
+$(eval $(call install_program,policyd,$(SBINDIR)))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
 $(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy))
 endif

@@ -4,7 +4,7 @@ SPINED := $(patsubst %,daemons/spined/%.c,binding confinement control entry expl
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))
 $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))
-$(eval $(call install,$(B)/bin/spined,$(SBINDIR),755))
+$(eval $(call install_program,spined,$(SBINDIR)))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
 $(eval $(call install_settings,spined,osnc))
 endif

@@ -2,4 +2,4 @@
 DVMCTL := $(patsubst %,tools/dvmctl/%.c,broker command diff dump explain main output print profile progress rewrite runtime state sweep text verify)
 $(eval $(call program,dvmctl,$(DVMCTL),change archive rewrite discharge universe verify classfile keel,\
 	libdeflate libevent jansson,-lm))
-$(eval $(call install,$(B)/bin/dvmctl,$(BINDIR),755))
+$(eval $(call install_program,dvmctl,$(BINDIR)))

@@ -2,4 +2,4 @@
 PORCUPINECTL := $(patsubst %,tools/porcupinectl/%.c,command delegate main secret show size)
 $(eval $(call program,porcupinectl,$(PORCUPINECTL),admin mail transfer queue auth store message keel,\
 	libevent libcrypto libidn2 lmdb libzstd jansson libsystemd,-lunistring -lcrypt))
-$(eval $(call install,$(B)/bin/porcupinectl,$(BINDIR),755))
+$(eval $(call install_program,porcupinectl,$(BINDIR)))
