@@ -217,10 +217,13 @@ const char *told(void)
 	struct pollfd p = { .fd = notified, .events = POLLIN };
 	ssize_t n;
 
-	if (poll(&p, 1, 10000) != 1)
-		ck_abort_msg("nothing was notified; stderr: %s", read_file(errors));
-	n = recv(notified, text, sizeof(text) - 1, 0);
-	text[n > 0 ? n : 0] = '\0';
+	/* Whether a start takes long enough to extend its timeout depends on the machine. */
+	do {
+		if (poll(&p, 1, 50000) != 1)
+			ck_abort_msg("nothing was notified; stderr: %s", read_file(errors));
+		n = recv(notified, text, sizeof(text) - 1, 0);
+		text[n > 0 ? n : 0] = '\0';
+	} while (strstr(text, "EXTEND_TIMEOUT_USEC=") == text);
 	return text;
 }
 

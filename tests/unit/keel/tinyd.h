@@ -52,7 +52,7 @@ void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Starts the daemon with up to two arguments. prepare runs in the child first. */
 void launch_with(void (*prepare)(void), char *first, char *second);
 void launch(char *first, char *second);
-/* The next words for the service manager; fails after ten seconds. */
+/* The next words for the service manager; fails after 50 seconds. */
 const char *told(void);
 /* Waits for these. */
 void await(const char *words);
