@@ -298,7 +298,7 @@ enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64
 					 __be16 *port)
 {
 	spinlock_t *lock = lock_of(table, subscriber);
-	struct nat64_block *block;
+	struct nat64_block *block = NULL;
 	enum nat64_verdict verdict;
 	int index;
 
