@@ -156,7 +156,7 @@ static int run_child(struct model *m, struct fixture *f, void (*what)(struct mod
 	return WEXITSTATUS(status);
 }
 
-/* which: odd = writes are torn; and two halves of all k, so that each test is short. */
+/* which: below 2 = writes are torn, which is all that the plain run does; and two halves of all k, so that each test is short. */
 static void end_at_every_call(void (*what)(struct model *m, struct fixture *f), int which)
 {
 	struct model *m = mmap(NULL, sizeof(*m), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -164,14 +164,14 @@ static void end_at_every_call(void (*what)(struct model *m, struct fixture *f), 
 	int end = DISK_KILLED;
 
 	ck_assert_ptr_ne(m, MAP_FAILED);
-	for (k = 1 + (unsigned)which / 2; end == DISK_KILLED; k += 2) {
+	for (k = 1 + (unsigned)which % 2; end == DISK_KILLED; k += 2) {
 		struct fixture f;
 
 		model_init(m);
 		fixture_make(&f);
 		f.config.segment_size = 48u << 10;
 		f.config.body_memory = 24u << 10;
-		end = run_child(m, &f, what, k, which % 2);
+		end = run_child(m, &f, what, k, which < 2);
 		ck_assert_msg(end == DISK_KILLED || !end, "call %u: the child ended with %d", k, end);
 		killed += end == DISK_KILLED;
 		look(m, &f, (k / 2) % 2);
@@ -195,6 +195,7 @@ END_TEST
 
 int main(void)
 {
+	const int variants = getenv("OSNC_LONG") ? 4 : 2;
 	Suite *s = suite_create("store crash");
 	TCase *t = tcase_create("crash");
 	SRunner *r;
@@ -202,8 +203,8 @@ int main(void)
 
 	keel_log_set_level(KEEL_LOG_ERROR);
 	tcase_set_timeout(t, 120);
-	tcase_add_loop_test(t, at_every_call, 0, 4);
-	tcase_add_loop_test(t, at_every_call_for_imap, 0, 4);
+	tcase_add_loop_test(t, at_every_call, 0, variants);
+	tcase_add_loop_test(t, at_every_call_for_imap, 0, variants);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
