@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A set of nodes, and the operator's steps that make a cluster of them."""
+import os
+import sys
+
+from .network import Network
+from .node import DOMAIN, LIMIT, PASSWORD, Failure, Node, wait_for
+
+
+class Cluster:
+	"""Creates the nodes n1, n2, ... without starting them. As a context manager, it kills them at the end."""
+
+	def __init__(self, directory, size=3, settings=None, namespaces=False):
+		self.directory, self.settings = directory, settings or {}
+		self.network = Network() if namespaces else None
+		self.nodes = []
+		for _ in range(size):
+			self.add()
+
+	def __enter__(self):
+		return self
+
+	def __exit__(self, kind, error, trace):
+		if kind and issubclass(kind, Exception):
+			for node in self.nodes:
+				print(f"--- {node.name}: {node.status().get('summary', 'no status')}\n{node.tail()}", file=sys.stderr)
+		self.close()
+
+	def close(self):
+		for node in self.nodes:
+			node.kill()
+		if self.network:
+			self.network.close()
+
+	def add(self, settings=None):
+		"""Returns a new node, neither started nor joined."""
+		name = f"n{len(self.nodes) + 1}"
+		namespace = self.network.host_add() if self.network else None
+		self.nodes.append(Node(os.path.join(self.directory, name), name, {**self.settings, **(settings or {})}, namespace))
+		return self.nodes[-1]
+
+	def others(self, *nodes):
+		return [node for node in self.nodes if node not in nodes]
+
+	def form(self):
+		"""Starts the nodes, makes the first a cluster and joins the others."""
+		for node in self.nodes:
+			if not node.running():
+				node.start()
+		self.nodes[0].ctl("cluster", "init")
+		for node in self.nodes[1:]:
+			self.join(node, self.nodes[0])
+		self.wait_healthy()
+		return self
+
+	@staticmethod
+	def join(node, member):
+		node.ctl("cluster", "join", member.address, member.ctl("cluster", "token").stdout.strip())
+
+	def replace(self, node):
+		"""Wipes a node, removes it from the cluster and joins it again under the same name."""
+		node.wipe()
+		member = self.leader(self.others(node))
+		member.ctl("cluster", "remove", node.name)
+		node.start()
+		self.join(node, member)
+
+	def accounts_add(self, *names):
+		"""Creates DOMAIN and accounts with PASSWORD; returns their addresses. Call it once."""
+		addresses = [f"{name}@{DOMAIN}" for name in names]
+		self.nodes[0].ask("domain.add", domain=DOMAIN)
+		for address in addresses:
+			self.nodes[0].ask("user.add", address=address, password=PASSWORD)
+		return addresses
+
+	def check_alive(self):
+		for node in self.nodes:
+			node.check_alive()
+
+	def wait(self, what, condition, limit=LIMIT):
+		"""Like wait_for(), but fails at once if a node crashes."""
+		return wait_for(what, lambda: self.check_alive() or condition(), limit)
+
+	def leader(self, among=None):
+		"""Waits until the given nodes (default: those running) agree that one of them leads, and returns it."""
+		nodes = among or [node for node in self.nodes if node.running()]
+
+		def agreed():
+			names = {node.status().get("leader") for node in nodes}
+			return next((node for node in nodes if names == {node.name}), None)
+
+		return self.wait(f"a leader among {nodes}", agreed)
+
+	def wait_healthy(self, among=None, limit=LIMIT):
+		"""Waits until each of the nodes reports a healthy cluster of just these nodes."""
+		nodes = among or self.nodes
+
+		def healthy(status):
+			return status.get("healthy") and len(status["nodes"]) == len(nodes)
+
+		self.wait("a healthy cluster", lambda: all(healthy(node.status()) for node in nodes), limit)
+
+	def drop(self, sources, destinations):
+		"""Drops the packets in one direction. Clients still reach every node."""
+		if not self.network:
+			raise Failure("partitions need Cluster(namespaces=True)")
+		for source in sources:
+			for destination in destinations:
+				self.network.drop(source.host, destination.host)
+
+	def isolate(self, *nodes):
+		self.drop(nodes, self.others(*nodes))
+		self.drop(self.others(*nodes), nodes)
+
+	def heal(self):
+		self.network.heal()

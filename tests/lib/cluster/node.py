@@ -1,0 +1,241 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One porcupined process with its directory, its control socket and stock clients for its ports."""
+import collections
+import contextlib
+import http.client
+import imaplib
+import json
+import os
+import poplib
+import random
+import shutil
+import signal
+import smtplib
+import socket
+import subprocess
+import time
+
+TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
+BIN = os.path.join(TOP, "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
+DOMAIN = "cluster.example"
+PASSWORD = "secret"
+LIMIT = 120  # seconds; only ends a hang
+LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
+ports_taken = set()
+
+
+class Failure(Exception):
+	"""The nodes did not do what the test requires."""
+
+
+class Refused(Failure):
+	"""A control request was answered with an error."""
+
+
+def wait_for(what, condition, limit=LIMIT, interval=0.05):
+	"""Returns the first true result of condition()."""
+	deadline = time.monotonic() + limit
+	while not (result := condition()):
+		if time.monotonic() > deadline:
+			raise Failure(f"waited {limit} s for {what}")
+		time.sleep(interval)
+	return result
+
+
+def port_allocate():
+	"""Stays below the ephemeral range, where a client could take the port of a node that is down."""
+	while True:
+		port = random.SystemRandom().randrange(10000, 32768)
+		with socket.socket() as probe, contextlib.suppress(OSError):
+			probe.bind(("127.0.0.1", port))
+			if port not in ports_taken:
+				ports_taken.add(port)
+				return port
+
+
+def settings_format(settings):
+	"""Turns {"group.name": value} into the text of a settings file, leaving out the values that are None."""
+	lines, groups = [], collections.defaultdict(list)
+	for key, value in settings.items():
+		group, _, name = key.rpartition(".")
+		if value is not None:
+			(groups[group] if group else lines).append(f"{name} = {json.dumps(value)};")
+	return "\n".join(lines + [f"{group} = {{ {' '.join(rows)} }};" for group, rows in groups.items()]) + "\n"
+
+
+class Endpoint:
+	"""The client's view of a node: ports on 127.0.0.1 of its namespace, and the control socket."""
+
+	def __init__(self, name, ports, control, namespace=None):
+		self.name, self.ports, self.control, self.namespace = name, ports, control, namespace
+
+	def __repr__(self):
+		return self.name
+
+	def entered(self):
+		return self.namespace.entered() if self.namespace else contextlib.nullcontext()
+
+	def ask(self, verb, limit=LIMIT, **members):
+		"""Returns the answer to a control request. Raises Refused, or OSError if the node does not answer."""
+		with socket.socket(socket.AF_UNIX) as connection:
+			connection.settimeout(limit)
+			connection.connect(self.control)
+			connection.sendall(json.dumps({"verb": verb, **members}).encode() + b"\n")
+			with connection.makefile("rb") as lines:
+				for answer in map(json.loads, lines):
+					if answer.get("ok"):
+						return answer
+					if "ok" in answer:
+						raise Refused(f"{self.name}: {verb}: {answer['error']}")
+		raise ConnectionResetError(f"{self.name}: {verb}: the node closed the control connection")
+
+	def status(self):
+		"""Returns the answer to cluster.status, or {} if there is none."""
+		try:
+			return self.ask("cluster.status", limit=10)
+		except (OSError, Refused):
+			return {}
+
+	def get(self, path):
+		"""Returns the status and the text of a page of the metrics listener."""
+		with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.ports["metrics"])) as connection:
+			connection.timeout = LIMIT
+			with self.entered():
+				connection.request("GET", path)
+			response = connection.getresponse()
+			return response.status, response.read().decode()
+
+	def metric(self, name):
+		"""Returns the sum over all labels."""
+		rows = [line.rsplit(" ", 1) for line in self.get("/metrics")[1].splitlines() if not line.startswith("#")]
+		values = [float(row[1]) for row in rows if row[0].partition("{")[0] == name]
+		if not values:
+			raise Failure(f"{self.name} has no metric {name}")
+		return sum(values)
+
+	def smtp(self, listener="smtp", limit=LIMIT):
+		with self.entered():
+			client = smtplib.LMTP if listener == "lmtp" else smtplib.SMTP
+			return client("127.0.0.1", self.ports[listener], "client.example", timeout=limit)
+
+	def pop3(self, account=None, password=PASSWORD, limit=LIMIT):
+		"""Logs in if an account is given; so does imap()."""
+		with self.entered():
+			client = poplib.POP3("127.0.0.1", self.ports["pop3"], limit)
+		if account:
+			client.user(account)
+			client.pass_(password)
+		return client
+
+	def imap(self, account=None, password=PASSWORD, limit=LIMIT):
+		with self.entered():
+			client = imaplib.IMAP4("127.0.0.1", self.ports["imap"], limit)
+		if account:
+			client.login(account, password)
+		return client
+
+	def send(self, account, message=b"Subject: test\r\n\r\ntext\r\n", limit=LIMIT):
+		"""Delivers by SMTP; raises smtplib's exceptions."""
+		with contextlib.closing(self.smtp(limit=limit)) as client:
+			client.sendmail("sender@client.example", [account], message)
+
+	def messages(self, account, password=PASSWORD, limit=LIMIT):
+		"""Returns {UIDL: bytes} by POP3, in the order of the mailbox."""
+		with contextlib.closing(self.pop3(account, password, limit)) as client:
+			rows = [row.decode().split() for row in client.uidl()[1]]
+			found = {uidl: b"\r\n".join(client.retr(number)[1]) + b"\r\n" for number, uidl in rows}
+			client.quit()
+		return found
+
+
+class Node(Endpoint):
+	"""Changes to settings, environment, program and wrapper (a command prefix) take effect at the next start."""
+
+	def __init__(self, directory, name, settings=None, namespace=None):
+		ports = {listener: port_allocate() for listener in (*LISTENERS, "metrics", "cluster")}
+		super().__init__(name, ports, os.path.join(directory, "control"), namespace)
+		self.directory = directory
+		self.store, self.config, self.log = (os.path.join(directory, leaf) for leaf in ("store", "config", "log"))
+		self.host = namespace.address if namespace else "127.0.0.1"
+		self.address = f"{self.host}:{ports['cluster']}"
+		self.program, self.wrapper, self.environment = os.path.join(BIN, "porcupined"), [], {}
+		self.process = None
+		self.settings = {
+			"user": "", "hostname": f"{name}.{DOMAIN}", "auth.yescrypt_cost": 1,
+			"store.path": self.store, "control.path": self.control, "tls.certificate": "", "tls.key": "",
+			"metrics.listen": f"127.0.0.1:{ports['metrics']}", "cluster.listen": self.address, "cluster.name": name,
+			**{f"{listener}.listen": [f"127.0.0.1:{ports[listener]}"] for listener in LISTENERS},
+			**{f"{listener}s.listen": [] for listener in ("submission", "pop3", "imap")},
+			**{f"{listener}.plaintext_on_loopback": True for listener in ("submission", "pop3", "imap")},
+			**(settings or {})}
+		os.makedirs(self.store, mode=0o700, exist_ok=True)
+
+	def launch(self):
+		with open(self.config, "w", encoding="utf-8") as file:
+			file.write(settings_format(self.settings))
+		with open(self.log, "ab") as log, self.entered():
+			self.process = subprocess.Popen([*self.wrapper, self.program, "--config", self.config], stdout=log, stderr=log,
+							stdin=subprocess.DEVNULL, env={**os.environ, **self.environment})
+
+	def answers(self):
+		self.check_alive()
+		try:
+			self.ask("help")
+		except Refused:
+			pass
+		except OSError:
+			return False
+		return True
+
+	def start(self):
+		"""Returns when the control socket answers; a member may still lack a majority."""
+		self.launch()
+		wait_for(f"{self.name} to start", self.answers, interval=0.02)
+
+	def running(self):
+		return self.process is not None and self.process.poll() is None
+
+	def check_alive(self):
+		"""Fails if the process has exited other than by kill() or stop()."""
+		if self.process and self.process.poll() is not None:
+			raise Failure(f"{self.name} exited with status {self.process.returncode}:\n{self.tail()}")
+
+	def kill(self):
+		if self.process:
+			self.process.kill()
+			self.process.wait()
+		self.process = None
+
+	def stop(self):
+		"""Sends SIGTERM and requires exit status 0."""
+		self.process.terminate()
+		wait_for(f"{self.name} to stop", lambda: not self.running())
+		if self.process.returncode:
+			self.check_alive()
+		self.process = None
+
+	def pause(self):
+		self.process.send_signal(signal.SIGSTOP)
+
+	def resume(self):
+		self.process.send_signal(signal.SIGCONT)
+
+	def wipe(self):
+		self.kill()
+		for entry in os.scandir(self.store):
+			(shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
+
+	def ctl(self, *words, check=True, stdin=""):
+		"""Runs porcupinectl and returns the CompletedProcess; with check, a failure raises Refused."""
+		done = subprocess.run([os.path.join(BIN, "porcupinectl"), "--socket", self.control, *words], input=stdin,
+				      capture_output=True, text=True, timeout=5 * LIMIT)
+		if check and done.returncode:
+			raise Refused(f"{self.name}: porcupinectl {' '.join(words)}: status {done.returncode}: {done.stderr}")
+		return done
+
+	def logged(self):
+		with open(self.log, encoding="utf-8", errors="replace") as file:
+			return file.read()
+
+	def tail(self, lines=20):
+		return "\n".join(self.logged().splitlines()[-lines:]) if os.path.exists(self.log) else ""
