@@ -154,12 +154,11 @@ ADMIN_RUN(admin_domain_remove)
 /* Sets out if the domain has a postmaster. Returns 0, or the error of an unknown outcome. */
 static int first_postmaster(struct mail *mail, const char *domain, char out[STORE_ADDRESS_MAX])
 {
-	struct mail_resolve found;
-	char address[STORE_ADDRESS_MAX];
+	struct mail_resolve found = { .call.synced = true }; /* a node starts without a majority */
 
-	snprintf(address, sizeof(address), "postmaster@%s", domain);
-	if (!admin_resolve(mail, address, &found) && found.n)
-		strcpy(out, address);
+	snprintf(found.address, sizeof(found.address), "postmaster@%s", domain);
+	if (mail_resolve(mail, &found) == MAIL_DONE && found.n)
+		strcpy(out, found.address);
 	return found.call.outcome == MAIL_UNKNOWN ? found.call.error : 0;
 }
 
@@ -178,8 +177,10 @@ int admin_postmaster(struct mail *mail, const char *hostname, char out[STORE_ADD
 	*out = '\0';
 	ret = address_domain(hostname, domain) ? 0 : first_postmaster(mail, domain, out);
 	if (!ret && !*out)
-		ret = admin_list(mail, &(struct mail_list){
-					       .kind = MAIL_LIST_DOMAINS, .each_name = domain_collect, .arg = &names });
+		ret = admin_list(mail, &(struct mail_list){ .call.synced = true,
+							    .kind = MAIL_LIST_DOMAINS,
+							    .each_name = domain_collect,
+							    .arg = &names });
 	for (size_t at = 0; !ret && !*out && at < names.len; at += strlen((const char *)names.data + at) + 1)
 		ret = first_postmaster(mail, (const char *)names.data + at, out);
 	return ret;

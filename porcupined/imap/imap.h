@@ -162,6 +162,8 @@ void imap_session_greet(struct imap_session *s, bool secure, bool plaintext, enu
 /* Consumes from *at, never past end. Passwords lie in these octets: the glue wipes its input buffer. */
 enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, const uint8_t *end,
 				  struct keel_buffer *out);
+/* Bytes of a literal that are still to come; that much input completes no command. */
+uint64_t imap_session_literal_left(const struct imap_session *s);
 /* At WORK: a slice of what the command wants done. */
 void imap_session_work(struct imap_session *s, struct keel_buffer *out);
 /* Answer to LOGIN. On IMAP_REASON_NONE backend and arg are used until the session is freed. */

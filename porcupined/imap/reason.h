@@ -52,6 +52,7 @@
 	X(DELETED,         "BYE", "",                    "The mailbox was deleted",                  "deleted",           "another session deleted the selected mailbox") \
 	X(BEHIND,          "BYE", "UNAVAILABLE",         "Too many changes at once: connect again",  "behind",            "too many changes to the selected mailbox accumulated while the client did not poll") \
 	X(UNKNOWN_OUTCOME, "BYE", "UNAVAILABLE",         "Outcome unknown: connect again",           "unknown_outcome",   "the mail store could not confirm whether the command took effect") \
+	X(NO_MAJORITY,     "BYE", "UNAVAILABLE",         "Mail store unreachable: connect again",    "no_majority",       "the node could not reach a majority of its cluster") \
 	X(SHUTDOWN,        "BYE", "UNAVAILABLE",         "Server is shutting down",                  "shutdown",          "the server is shutting down") \
 	X(TIMEOUT,         "BYE", "",                    "Idle too long",                            "timeout",           "idle timeout") \
 	X(CONNECTIONS,     "BYE", "UNAVAILABLE",         "Too many connections",                     "connections",       "limits.connections or limits.connections_per_address was reached")

@@ -275,6 +275,13 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 	}
 }
 
+uint64_t imap_session_literal_left(const struct imap_session *s)
+{
+	if (s->mode == IMAP_MODE_BODY)
+		return s->append->left;
+	return s->mode == IMAP_MODE_LITERAL ? s->literal : 0;
+}
+
 void imap_session_work(struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_cursor c = { s->line.data + s->args, s->line.data + s->line.len };

@@ -33,6 +33,7 @@ struct mail_backend {
 /* The first member of a backend's state. */
 struct mail {
 	const struct mail_backend *backend;
+	struct mail_cluster *cluster; /* NULL on a lone node */
 };
 
 static inline bool mail_call_blocks(const struct mail_call *call)

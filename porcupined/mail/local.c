@@ -6,29 +6,17 @@
 #include "porcupined/mail/local.h"
 
 #include <errno.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/mail/backend.h"
 #include "porcupined/mail/local_command.h"
+#include "porcupined/mail/local_state.h"
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define INLINE_BODY_MAX (512u << 10) /* bytes that an event loop hashes itself, in about a millisecond */
-#define LOCAL_WOULD_BLOCK (MAIL_STARTED + 1)
-
-struct local {
-	struct mail mail;
-	struct store *store;
-	struct maildrops *maildrops;
-	struct keel_worker_pool *workers;
-	pthread_mutex_t workers_lock; /* keeps jobs away from a pool that is being freed */
-	atomic_bool stopped;
-};
 
 struct local_watch {
 	struct store_watch watch;
@@ -194,8 +182,7 @@ static void local_unlock(struct mail *mail, struct mail_lock *request)
 	maildrop_unlock(local_of(mail)->maildrops, request->account->id.octet);
 }
 
-/* Performs a call on this thread. Returns its error, or LOCAL_WOULD_BLOCK. */
-static int local_perform(struct local *local, struct mail_call *call, bool may_block)
+int local_perform(struct local *local, struct mail_call *call, bool may_block)
 {
 	struct store *store = local->store;
 	void *request = call;
@@ -226,6 +213,8 @@ static int local_perform(struct local *local, struct mail_call *call, bool may_b
 		return local_watch(store, request);
 	case MAIL_OP_LOCK:
 		return local_lock(local, request);
+	case MAIL_OP_SYNC:
+		return 0;
 	}
 	return -EINVAL;
 }
@@ -253,7 +242,7 @@ static void local_job_run(struct keel_worker_job *job)
 	else if (call_is_direct(call))
 		call->error = local_command_build(local->store, (void *)call, &txn);
 	else
-		call->error = local_perform(local, call, true);
+		call->error = local->perform(local, call, true);
 	call->state = txn;
 }
 
@@ -269,7 +258,7 @@ static void local_job_done(struct keel_worker_job *job)
 		mail_call_end_here(call, call->error);
 }
 
-static int local_job_submit(struct local *local, struct mail_call *call)
+int local_job_submit(struct local *local, struct mail_call *call)
 {
 	bool stopped;
 
@@ -303,7 +292,7 @@ static int local_start(struct mail *mail, struct mail_call *call)
 
 	if (local->stopped)
 		return -ECANCELED;
-	ret = local_perform(local, call, mail_call_blocks(call));
+	ret = local->perform(local, call, mail_call_blocks(call));
 	if (ret != LOCAL_WOULD_BLOCK)
 		return ret;
 	if (call->nowait)
@@ -363,30 +352,39 @@ static void local_free(struct mail *mail)
 	free(local);
 }
 
+const struct mail_backend local_backend = {
+	.start = local_start,
+	.writable = local_writable,
+	.body_open = local_body_open,
+	.body_append = local_body_append,
+	.body_close = local_body_close,
+	.read_close = local_read_close,
+	.unwatch = local_unwatch,
+	.unlock = local_unlock,
+	.stop = local_stop,
+	.free = local_free,
+};
+
+int local_init(struct local *local, struct store *store, struct keel_worker_pool *workers)
+{
+	if (maildrops_new(&local->maildrops))
+		return -ENOMEM;
+	local->mail.backend = &local_backend;
+	local->store = store;
+	local->workers = workers;
+	local->perform = local_perform;
+	pthread_mutex_init(&local->workers_lock, NULL);
+	return 0;
+}
+
 int mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out)
 {
-	static const struct mail_backend backend = {
-		.start = local_start,
-		.writable = local_writable,
-		.body_open = local_body_open,
-		.body_append = local_body_append,
-		.body_close = local_body_close,
-		.read_close = local_read_close,
-		.unwatch = local_unwatch,
-		.unlock = local_unlock,
-		.stop = local_stop,
-		.free = local_free,
-	};
 	struct local *local = calloc(1, sizeof(*local));
 
-	if (!local || maildrops_new(&local->maildrops)) {
+	if (!local || local_init(local, store, workers)) {
 		free(local);
 		return -ENOMEM;
 	}
-	local->mail.backend = &backend;
-	local->store = store;
-	local->workers = workers;
-	pthread_mutex_init(&local->workers_lock, NULL);
 	*out = &local->mail;
 	return 0;
 }

@@ -7,6 +7,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/backend.h"
+#include "porcupined/mail/replicated.h"
 #include "tools/lib/keel/cleanup.h"
 
 uint64_t mail_now(void)
@@ -78,6 +79,11 @@ static enum mail_outcome mail_call_start(struct mail *mail, struct mail_call *ca
 		return mail_call_wait(call);
 	ret = mail->backend->start(mail, call);
 	return ret == MAIL_STARTED ? MAIL_PENDING : mail_call_set_result(call, ret);
+}
+
+enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call)
+{
+	return mail_call_start(mail, call, MAIL_OP_SYNC, MAIL_BUCKET_ALL);
 }
 
 enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
@@ -181,6 +187,21 @@ void mail_unlock(struct mail_lock *request)
 	if (request->held)
 		request->call.mail->backend->unlock(request->call.mail, request);
 	request->held = false;
+}
+
+bool mail_replicated(struct mail *mail)
+{
+	return mail->cluster != NULL;
+}
+
+bool mail_owns_queue(struct mail *mail)
+{
+	return !mail->cluster || mail->cluster->leads(mail->cluster);
+}
+
+bool mail_has_node(struct mail *mail, const char *host)
+{
+	return mail->cluster && mail->cluster->has_node(mail->cluster, host);
 }
 
 void mail_stop(struct mail *mail)

@@ -43,6 +43,7 @@ enum mail_op {
 	MAIL_OP_READ_NEXT,
 	MAIL_OP_WATCH,
 	MAIL_OP_LOCK,
+	MAIL_OP_SYNC,
 };
 
 struct mail_call {
@@ -56,6 +57,7 @@ struct mail_call {
 	struct keel_post_box *box;
 	void (*done)(struct mail_call *call);
 	bool nowait;
+	bool synced; /* read this node's state as it is: the caller has used mail_sync(), or accepts a stale answer */
 	uint32_t timeout_ms; /* 0 selects MAIL_TIMEOUT_MS */
 
 	/* Set when the call starts. */
@@ -77,6 +79,12 @@ struct mail_call {
 
 /* Monotonic milliseconds. */
 uint64_t mail_now(void);
+
+/*
+ * Ends when this node shows every change that was done on any node before the call, and has notified its watches.
+ * Other reads do the same first, unless they are marked as synced. On a lone node it ends at once.
+ */
+enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 
 /* ---- resolve ---- */
 
@@ -306,6 +314,11 @@ void mail_unlock(struct mail_lock *request);
 
 /* ---- the node's side ---- */
 
+bool mail_replicated(struct mail *mail);
+/* Whether this node should send the outbound queue. In a cluster this is a hint: two nodes may briefly think so. */
+bool mail_owns_queue(struct mail *mail);
+/* Whether host is the host name of another node of the cluster. */
+bool mail_has_node(struct mail *mail, const char *host);
 /* The backend's rows for the metrics page. */
 const struct keel_metric *mail_metrics(size_t *n);
 /* Refuses all later calls with -ECANCELED. Pending calls still end. NULL is allowed. */

@@ -77,6 +77,16 @@ int maildrop_lock(struct maildrops *d, const uint8_t id[16])
 	return ret;
 }
 
+bool maildrop_is_locked(struct maildrops *d, const uint8_t id[16])
+{
+	bool locked;
+
+	pthread_mutex_lock(&d->lock);
+	locked = *find(d, id) != NULL;
+	pthread_mutex_unlock(&d->lock);
+	return locked;
+}
+
 void maildrop_unlock(struct maildrops *d, const uint8_t id[16])
 {
 	struct drop **at, *one;

@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_MAIL_MAILDROP_H
 #define PORCUPINED_MAIL_MAILDROP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct maildrops;
@@ -12,6 +13,7 @@ int maildrops_new(struct maildrops **out);
 void maildrops_free(struct maildrops **drops);
 /* id: 16 octets of the account's. 0; -EBUSY: another session has it; -ENOMEM. */
 int maildrop_lock(struct maildrops *drops, const uint8_t id[16]);
+bool maildrop_is_locked(struct maildrops *drops, const uint8_t id[16]);
 /* Of one that was locked. */
 void maildrop_unlock(struct maildrops *drops, const uint8_t id[16]);
 

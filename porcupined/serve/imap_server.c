@@ -27,8 +27,9 @@ struct imap_server {
 	struct imap_session *session;
 	struct login *login; /* while somebody logs in */
 	struct mailstore mail;
-	bool good;  /* logged in: mail is there */
-	bool flush; /* a worker's output waits to be sent */
+	bool good;   /* logged in: mail is there */
+	bool flush;  /* a worker's output waits to be sent */
+	bool synced; /* the input at hand arrived before a successful mail_sync() */
 	struct waker *waker;
 	struct keel_worker_job job;
 	struct keel_buffer out; /* of a worker */
@@ -197,6 +198,56 @@ static void work(struct imap_server *p)
 	keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
 }
 
+/* ---- changes from other nodes ---- */
+
+struct imap_sync {
+	struct mail_call call;
+	struct imap_server *server;
+};
+
+static void sync_end(struct imap_sync *sync, struct keel_buffer *out)
+{
+	sync->server->synced = true;
+	if (sync->call.error)
+		imap_session_expire(sync->server->session, IMAP_REASON_NO_MAJORITY, out);
+	free(sync);
+}
+
+static void sync_done(struct mail_call *call)
+{
+	struct imap_sync *sync = (struct imap_sync *)(void *)call;
+	struct connection *c = &sync->server->c;
+
+	sync_end(sync, connection_answer(c));
+	if (connection_drop(c))
+		connection_resume(c);
+}
+
+/*
+ * The engine answers many commands from its view of the mailbox, which must first catch up with the cluster. Waiting
+ * here keeps workers free while there is no majority. Returns true if the session must wait.
+ */
+static bool sync_start(struct imap_server *p, size_t input, struct keel_buffer *out)
+{
+	struct mail *mail = p->c.loop->node->mail;
+	struct imap_sync *sync;
+
+	if (!p->good || p->synced || !mail_replicated(mail) || input <= imap_session_literal_left(p->session))
+		return false;
+	sync = malloc(sizeof(*sync));
+	if (!sync) {
+		imap_session_expire(p->session, IMAP_REASON_NO_MEMORY, out);
+		return false;
+	}
+	*sync = (struct imap_sync){ { .box = p->c.loop->box, .done = sync_done }, p };
+	if (mail_sync(mail, &sync->call) != MAIL_PENDING) {
+		sync_end(sync, out);
+		return false;
+	}
+	connection_hold(&p->c);
+	return true;
+}
+
 /* ---- a connection's protocol ------------------------------------------------------------------------------------------ */
 
 static bool open_session(struct connection *c, bool refuse, struct keel_buffer *out)
@@ -220,9 +271,12 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 		p->flush = false;
 		return CONNECTION_FLUSH;
 	}
+	if (sync_start(p, (size_t)(end - *at), out))
+		return CONNECTION_WAIT;
 	for (;;) {
 		switch (imap_session_step(p->session, at, end, out)) {
 		case IMAP_EVENT_INPUT:
+			p->synced = false;
 			return CONNECTION_READ;
 		case IMAP_EVENT_WAIT:
 			return CONNECTION_WAIT;

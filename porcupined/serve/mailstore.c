@@ -34,6 +34,7 @@ static struct imap_message shown(const struct store_message *m)
 static int mailstore_list(struct mailstore *m, struct mail_list *request)
 {
 	request->account = &m->account;
+	request->call.synced = true; /* by the server, before the engine saw the command */
 	mail_list(m->mail, request);
 	return request->call.error;
 }
@@ -116,7 +117,7 @@ static int remove_mailbox(void *arg, const struct imap_mailbox *mailbox)
 static int quota(void *arg, uint64_t *used, uint64_t *limit)
 {
 	struct mailstore *m = arg;
-	struct mail_usage request = { .account = &m->account };
+	struct mail_usage request = { .call.synced = true, .account = &m->account };
 
 	if (mail_usage(m->mail, &request) != MAIL_DONE)
 		return request.call.error;
@@ -391,7 +392,7 @@ static void body_drop(void *arg)
 /* Returns 0 if one more message of that size fits, -EDQUOT, or the error of the call. */
 static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
 {
-	struct mail_usage request = { .call.nowait = nowait,
+	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
 				      .account = &m->account,
 				      .quota = m->quota,
 				      .more = { .messages = 1, .octets = octets } };

@@ -37,6 +37,7 @@ static const char *const op_names[] = {
 	[MAIL_OP_RESOLVE] = "resolve", [MAIL_OP_ACCOUNT] = "account", [MAIL_OP_USAGE] = "usage",
 	[MAIL_OP_SUBMIT] = "submit",   [MAIL_OP_LIST] = "list",       [MAIL_OP_READ_OPEN] = "open",
 	[MAIL_OP_READ_NEXT] = "next",  [MAIL_OP_WATCH] = "watch",     [MAIL_OP_LOCK] = "lock",
+	[MAIL_OP_SYNC] = "sync",
 };
 
 static struct {
