@@ -68,6 +68,10 @@ ADMIN_RUN(admin_accept_loss)
 	const int ret = store_accept_loss(admin->store);
 	size_t n;
 
+	if (ret == -EPERM)
+		return admin_say(error, ret,
+				 "cannot accept a loss on a member of a cluster: run porcupinectl cluster remove on "
+				 "another node, empty this node's store directory and join again");
 	if (ret)
 		return admin_say(error, ret, "cannot record the loss: %s", strerror(-ret));
 	store_missing_segments(admin->store, &n);
@@ -97,6 +101,8 @@ static int transfer(const struct admin *admin, json_t *request, bool out, json_t
 		ret = admin_account(admin, address, &account, error);
 	if (ret)
 		return ret;
+	if (!out && store_writable(admin->store) == -EROFS)
+		return admin_change_failed(admin, -EROFS, "cannot import", error);
 	how.format = strcmp(format, "mbox") ? STORE_MAILDIR : STORE_MBOX;
 	ret = (out ? store_export : store_import)(admin->store, &account, &how, error, &messages);
 	if (ret)

@@ -164,7 +164,7 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 	if (ret == -ETIMEDOUT)
 		return admin_say(error, ret, "the change could not be confirmed: check whether it took effect");
 	store_missing_segments(admin->store, &missing);
-	return admin_say(error, ret, "%s: %s", what, missing ? ADMIN_INCOMPLETE : strerror(-ret));
+	return admin_say(error, ret, "%s: %s", what, missing ? ADMIN_INCOMPLETE : store_strerror(admin->store, ret));
 }
 
 int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error)

@@ -13,6 +13,7 @@ int mailbox_put(struct index *ix, MDB_txn *txn, const struct store_id *account, 
 int mailbox_rescue_inbox(struct index *ix, MDB_txn *txn, const struct store_id *account, uint64_t created);
 int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
 		   struct index_mailbox *row);
+int mailbox_gone(struct index *ix, MDB_txn *txn, const struct store_id *account, uint32_t uidvalidity);
 void mailbox_count(struct index_mailbox *box, uint32_t flags, bool comes);
 int apply_mailbox(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
 int apply_mailbox_removed(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);

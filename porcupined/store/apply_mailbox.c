@@ -75,7 +75,7 @@ void mailbox_count(struct index_mailbox *box, uint32_t flags, bool comes)
 }
 
 /* The account has had a mailbox of this UIDVALIDITY, and whoever gets its name must not have it again. */
-static int mailbox_gone(struct index *ix, MDB_txn *txn, const struct store_id *account, uint32_t uidvalidity)
+int mailbox_gone(struct index *ix, MDB_txn *txn, const struct store_id *account, uint32_t uidvalidity)
 {
 	uint32_t top;
 	int r = index_get(ix, txn, INDEX_GONE, account, sizeof(*account), &top, sizeof(top), NULL, NULL);

@@ -10,7 +10,7 @@
 bool store_command_is_refusal(int error)
 {
 	return error == -EEXIST || error == -ENOENT || error == -ESTALE || error == -EMLINK || error == -ENOTEMPTY ||
-	       error == -EINVAL;
+	       error == -EINVAL || error == -EBADMSG;
 }
 
 int command_applied_read(struct store *store, uint64_t *index)
@@ -72,6 +72,10 @@ int command_prepare(struct store *store, struct store_txn *txn)
 	if (txn->command <= store->last_command)
 		return -EALREADY;
 	store->last_command = txn->command;
+	/* After a start with a clock that was set back, new ids must not repeat those of the replayed commands. */
+	for (uint64_t hlc = atomic_load(&store->hlc);
+	     hlc < txn->clock && !atomic_compare_exchange_weak(&store->hlc, &hlc, txn->clock);)
+		;
 	if (txn->change)
 		r = flags_evaluate(store, txn);
 	return r ? r : command_load_counters(store, txn);

@@ -34,7 +34,7 @@ unsigned store_command_version(const void *data, size_t n);
 
 struct store_command_call {
 	uint64_t index; /* position in the replicated log; rises from call to call, and may skip values */
-	/* Optional. Receives what store_txn_report() would: each new entry, and each change of flags. */
+	/* Optional. Receives what store_txn_report() would or, for a change of flags, each message as it then is. */
 	struct store_message *reports;
 	size_t n_reports;
 	/* Optional, with room for STORE_COMMAND_MESSAGES_MAX. Receives an enum store_outcome per message of a change. */
@@ -50,14 +50,38 @@ struct store_command_call {
  * -EPROTONOSUPPORT  Its version is too new; apply nothing further.
  * -ENOMEM           Try it again.
  *
- * done() gets 0 once the command is durable, -EALREADY if the store has passed that index, a refusal, or a local
- * error. After a local error the store refuses everything with -EROFS until it is opened again.
+ * done() gets 0 once the command is applied, -EALREADY if the store has passed that index, a refusal, or a local
+ * error. After a local error the store refuses everything with -EROFS until it is opened again. On a replica an
+ * applied command is durable only after store_sync(); a power cut leaves a prefix of the commands.
  */
 int store_command_apply(struct store *store, const struct store_command_call *call, const void *data, size_t n);
 /* True for the errors of done() that every replica gives for that command, and that leave the store unchanged. */
 bool store_command_is_refusal(int error);
 /* The index of the last command that changed the store, or 0. Replay continues after it. [blocks] */
 int store_command_applied(struct store *store, uint64_t *index);
+
+/* Makes every command durable whose done() has run. A failure is a local error. [blocks] */
+int store_sync(struct store *store);
+
+enum { STORE_PROPOSAL_DIRECTORY = 1 /* changes accounts, aliases or domains */ };
+
+/*
+ * A store that is opened with a proposer is a replica: store_commit() and the changes of flags encode a command and
+ * propose it. From then on it is read-only without one, until store_replica_leave(). store_open() refuses a replica
+ * that has lost records, with -EBADMSG or -ENODATA.
+ */
+struct store_proposer {
+	/*
+	 * Called on any thread. Takes over command's memory. call is copied; its index is unset; its reports and
+	 * outcomes stay valid until done(). done() runs exactly once, on any thread, possibly inside propose().
+	 * -ETIMEDOUT is an unknown outcome; -EAGAIN means that there was no majority, and no effect.
+	 */
+	void (*propose)(struct store_proposer *proposer, struct keel_buffer *command, unsigned flags,
+			const struct store_command_call *call);
+};
+
+/* Makes the closed store at path a lone store. With renew, its next opening assigns new UIDVALIDITYs. [blocks] */
+int store_replica_leave(const char *path, bool renew, struct keel_buffer *error);
 
 /* SHA-256 of the logical state, which is independent of segments, compaction and index rebuilds. [blocks] */
 int store_digest(struct store *store, uint8_t digest[STORE_DIGEST_SIZE]);

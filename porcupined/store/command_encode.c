@@ -11,7 +11,7 @@ static void header_encode(struct store *store, enum command_kind kind, size_t co
 	keel_buffer_le16(out, STORE_COMMAND_VERSION);
 	keel_buffer_le16(out, kind);
 	keel_buffer_le32(out, (uint32_t)count);
-	keel_buffer_le64(out, store->node);
+	keel_buffer_le64(out, store->origin);
 	keel_buffer_le64(out, store_hlc(store));
 }
 

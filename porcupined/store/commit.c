@@ -224,13 +224,20 @@ static int segment_begin(struct store *store, uint64_t need, bool small)
 	}
 	store->void_first = store->void_last = 0;
 	store->active = s;
-	store->active_at = SEGMENT_HEADER;
+	store->active_at = store->writeback_at = SEGMENT_HEADER;
 	footer_draft_init(&store->draft, s->id);
 	return 0;
 }
 
 static void segment_end(struct store *store)
 {
+	/* No record of the next segment may become durable before all of this one. */
+	if (store_sync(store)) {
+		footer_draft_free(&store->draft);
+		store->active->abandoned = true;
+		segment_unpin(&store->segments, keel_take(store->active));
+		return;
+	}
 	store->draft.trailer.data_end = store->active_at;
 	store->manifest.dirty = true;
 	keeper_seal(store, keel_take(store->active), &store->draft);
@@ -254,6 +261,8 @@ static int segment_ready(struct store *store, uint64_t need, bool body)
 	}
 	if (store->active)
 		return 0;
+	if (store->proposer && store_writable(store) == -EROFS)
+		return -EROFS;
 	r = segment_begin(store, need, false);
 	if (r == -ENOSPC && !body)
 		r = segment_begin(store, need, true);
@@ -264,7 +273,7 @@ static int segment_ready(struct store *store, uint64_t need, bool body)
  * A write or fdatasync failed: what the kernel holds of this file can no longer be trusted to reach the disk, and asking again
  * would only hide that. The segment stays as it is up to the last LSN known durable; the next one says which LSNs never were.
  */
-static void abandon(struct store *store, int error)
+static void abandon(struct store *store, int error, bool commands)
 {
 	uint64_t synced = atomic_load(&store->synced_lsn);
 	struct segment *s = keel_take(store->active);
@@ -284,7 +293,7 @@ static void abandon(struct store *store, int error)
 	s->abandoned = true;
 	segment_unpin(&store->segments, s);
 	/* Replicas have the same LSNs, so none may become void. The commands are applied again after a start. */
-	if (store->last_command) {
+	if (commands) {
 		command_stop(store, error);
 		return;
 	}
@@ -342,7 +351,7 @@ static int write_batch(struct store *store, struct batch *batch)
 		r = prepare(store, t, synced, &g);
 	if (!r)
 		r = flush(&g);
-	if (!r && fdatasync(store->active->fd))
+	if (!r && !store->proposer && fdatasync(store->active->fd))
 		r = -errno;
 	if (r)
 		return r;
@@ -383,14 +392,18 @@ static void commit_batch(struct store *store, struct batch *batch)
 	int r = write_batch(store, batch);
 
 	if (r) {
-		abandon(store, r);
+		abandon(store, r, batch->first->command);
 		fail_all(batch->first, r == -ENOSPC ? -ENOSPC : -EIO);
 		return;
 	}
-	manifest_extend(store, store->active, store->active_at);
-	if (first)
-		manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
-	atomic_store(&store->synced_lsn, store->next_lsn - 1);
+	if (store->proposer) {
+		replica_written(store);
+	} else {
+		manifest_extend(store, store->active, store->active_at);
+		if (first)
+			manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
+		atomic_store(&store->synced_lsn, store->next_lsn - 1);
+	}
 	now = store_monotonic();
 	keel_count(&store_metric.commits);
 	keel_count_by(&store_metric.transactions, batch->n);
@@ -527,8 +540,12 @@ void store_commit(struct store *store, struct store_txn **txn, void (*done)(void
 
 	t->done = done;
 	t->arg = arg;
+	if (!t->command && store->proposer) {
+		replica_propose(t);
+		return;
+	}
 	if (!t->command) {
-		t->origin = store->node;
+		t->origin = store->origin;
 		t->clock = store_hlc(store);
 	}
 	t->began = store_monotonic();

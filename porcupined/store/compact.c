@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
 #include "tools/lib/keel/cleanup.h"
@@ -153,6 +154,9 @@ static int compact_run(struct run *run, uint64_t *freed)
 
 	if (!r)
 		r = compact_gather(run);
+	/* The index, which has said what is dead, may be ahead of a replica's durable log. */
+	if (!r)
+		r = store_sync(store);
 	if (r)
 		return r;
 	for (size_t i = 0; i < run->n; i++) {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes of flags: read, changed and written under a lock of the account, so that none undoes another's. */
+/* Changes of flags: read, changed and written under a lock of the account, so that none undoes another's.
+ * On a replica they are commands, which the commit thread evaluates. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -91,13 +93,49 @@ int flags_evaluate(struct store *store, struct store_txn *t)
 		const uint64_t lsn = change->targets[i].lsn;
 		struct store_message now;
 		uint8_t outcome;
+		size_t n;
 
 		r = change->purge ? purge_evaluate(t, &account, mailbox, lsn, c.flags, &outcome)
 				  : change_evaluate(t, &account, mailbox, lsn, &c, &now, &outcome);
 		if (change->outcomes)
 			change->outcomes[i] = outcome;
+		if (r || change->purge || outcome == STORE_GONE || i >= t->report_room)
+			continue;
+		t->report[i] = now;
+		if (outcome == STORE_CHANGED) {
+			struct txn_record *rows = txn_records(t, &n);
+
+			rows[n - 1].expected = i;
+		}
 	}
 	return r;
+}
+
+/* Proposes a change in batches. updated and outcomes are NULL for a purge. */
+static int change_propose(struct store *store, const struct store_account *account,
+			  const struct store_message *messages, size_t n, const struct store_command_change *change,
+			  struct store_message *updated, uint8_t *outcomes)
+{
+	const size_t most = n < STORE_COMMAND_MESSAGES_MAX ? n : STORE_COMMAND_MESSAGES_MAX;
+	KEEL_AUTO_FREE struct store_message *now = updated && n ? calloc(most, sizeof(*now)) : NULL;
+	uint8_t got[STORE_COMMAND_MESSAGES_MAX];
+
+	if (updated && n && !now)
+		return -ENOMEM;
+	for (size_t at = 0; at < n; at += most) {
+		const size_t count = n - at < most ? n - at : most;
+		const int r = replica_change(store, account, messages + at, count, change, now, got);
+
+		/* Earlier batches stay, so the failure is not one without effect. */
+		if (r)
+			return at && r == -EAGAIN ? -ETIMEDOUT : r;
+		for (size_t i = 0; updated && i < count; i++) {
+			outcomes[at + i] = got[i];
+			if (got[i] != STORE_GONE)
+				updated[at + i] = now[i];
+		}
+	}
+	return 0;
 }
 
 /* Some messages in one transaction. */
@@ -158,6 +196,10 @@ int store_change_keywords(struct store *store, const struct store_account *accou
 	pthread_mutex_t *lock = lock_of(store, account);
 	int r;
 
+	if (store->proposer)
+		return change_propose(store, account, messages, n,
+				      &(struct store_command_change){ false, how, flags, keywords, unchanged_since },
+				      messages, outcomes);
 	pthread_mutex_lock(lock);
 	r = store_barrier(store); /* a caller may know messages that the rows do not have yet */
 	for (size_t at = 0; !r && at < n; at += AT_ONCE)
@@ -191,6 +233,9 @@ int store_expunge_flagged(struct store *store, const struct store_account *accou
 	pthread_mutex_t *lock = lock_of(store, account);
 	int r;
 
+	if (store->proposer)
+		return change_propose(store, account, messages, n,
+				      &(struct store_command_change){ .purge = true, .flags = flags }, NULL, NULL);
 	pthread_mutex_lock(lock);
 	r = store_barrier(store);
 	for (size_t at = 0; !r && at < n; at += AT_ONCE)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -74,13 +75,15 @@ static int uid_find(struct store *store, const struct store_id *account, const s
 		index_read_end(&store->index, &txn);
 		if (r)
 			return r;
-		*row = (struct uid_row){
-			.mailbox = *mailbox, .modseq = box.modseq, .uidnext = box.uidnext, .used = true
-		};
+		*row = (struct uid_row){ .account = *account,
+					 .mailbox = *mailbox,
+					 .modseq = box.modseq,
+					 .uidnext = box.uidnext,
+					 .used = true };
 		store->uids.n++;
 	}
 	*out = row;
-	return row->gone ? -ENOENT : 0;
+	return row->gone || memcmp(&row->account, account, sizeof(*account)) ? -ENOENT : 0;
 }
 
 /* The next UID (if take) and MODSEQ of a mailbox. Commit thread only. -ENOENT: no such mailbox. */
@@ -92,7 +95,7 @@ int uid_next(struct store *store, const struct store_id *account, const struct s
 
 	if (r)
 		return r;
-	*uid = take ? row->uidnext++ : 0;
+	*uid = take && row->uidnext < UINT32_MAX ? row->uidnext++ : 0; /* a UID never repeats */
 	*modseq = ++row->modseq;
 	row->last_lsn = lsn;
 	return 0;
@@ -191,7 +194,7 @@ void indexer_push(struct store *store, struct store_txn *first, struct store_txn
 	if (wake)
 		pthread_cond_signal(&store->wake_index);
 	if (store->n_pending > BACKLOG_MAX)
-		atomic_store(&store->writable, -ENOSPC); /* the keeper lifts it */
+		atomic_compare_exchange_strong(&store->writable, &(int){ 0 }, -ENOSPC); /* the keeper lifts it */
 	pthread_mutex_unlock(&store->lock_index);
 }
 
@@ -216,9 +219,11 @@ static int apply_all(struct store *store, const struct store_txn *first, uint64_
 			octets = 0;
 		}
 		octets += t->space;
+		/* Of the commands' indexes, only the last counts. */
 		for (size_t i = 0; i < n && !r; i++)
-			r = index_apply(ix, txn, &rows[i].record, t->segment, rows[i].offset,
-					t->small.data + rows[i].at + RECORD_HEADER);
+			if (rows[i].record.type != RECORD_APPLIED || !t->next || !t->next->command)
+				r = index_apply(ix, txn, &rows[i].record, t->segment, rows[i].offset,
+						t->small.data + rows[i].at + RECORD_HEADER);
 	}
 	if (!r && segment)
 		r = index_count_segment(ix, txn, segment, octets, 0);
@@ -292,7 +297,7 @@ static void *index_main(void *arg)
 		pthread_mutex_lock(&store->lock_index);
 		if (r && !store->index_error)
 			keel_log(KEEL_LOG_ERROR, "store: the index cannot follow the log", "error", strerror(-r), NULL);
-		store->index_error = r;
+		store->index_error = store_command_is_refusal(r) ? -EIO : r; /* a guard returns it as its own */
 		if (!r)
 			store->indexed_lsn = lsn;
 		pthread_cond_broadcast(&store->indexed);

@@ -24,6 +24,7 @@
 #define STAGING "restore.tmp"
 #define COMMITTED "restore"
 #define PREVIOUS "previous"
+#define DISCARD "discard" /* in restore/: the previous files are deleted, not kept */
 
 struct store_install {
 	struct store *store; /* NULL: no process has the store open */
@@ -39,18 +40,23 @@ static int staging_remove_entry(const char *path, const struct stat *st, int typ
 	return remove(path) ? errno : 0;
 }
 
-static int staging_remove(const char *store_path)
+int directory_remove(const char *path)
 {
-	char path[PATH_MAX];
-	int r;
+	const int r = nftw(path, staging_remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 
-	if (snprintf(path, sizeof(path), "%s/" STAGING, store_path) >= (int)sizeof(path))
-		return -ENAMETOOLONG;
-	r = nftw(path, staging_remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 	return r >= 0 ? -r : errno == ENOENT ? 0 : -errno;
 }
 
-static int directory_make(int at, const char *name)
+static int subdirectory_remove(const char *store_path, const char *name)
+{
+	char path[PATH_MAX];
+
+	if (snprintf(path, sizeof(path), "%s/%s", store_path, name) >= (int)sizeof(path))
+		return -ENAMETOOLONG;
+	return directory_remove(path);
+}
+
+int directory_make(int at, const char *name)
 {
 	int fd;
 
@@ -97,7 +103,14 @@ static int previous_publish(int dir, int committed)
 	return 0;
 }
 
-static int install_switch(int dir, int committed)
+static int previous_discard(const char *path, int committed)
+{
+	const int r = subdirectory_remove(path, COMMITTED "/" PREVIOUS);
+
+	return r ? r : fsync(committed) || unlinkat(committed, DISCARD, 0) ? -errno : 0;
+}
+
+static int install_switch(int dir, const char *path, int committed)
 {
 	static const char *const names[] = { "log", MANIFEST_FILE, "STORE" };
 	KEEL_AUTO_CLOSE int previous = directory_make(committed, PREVIOUS);
@@ -115,16 +128,17 @@ static int install_switch(int dir, int committed)
 			r = name_move(committed, dir, names[i]);
 	}
 	if (!r)
-		r = previous_publish(dir, committed);
+		r = faccessat(committed, DISCARD, F_OK, 0) ? previous_publish(dir, committed)
+							   : previous_discard(path, committed);
 	return r ? r : unlinkat(dir, COMMITTED, AT_REMOVEDIR) || fsync(dir) ? -errno : 0;
 }
 
 int install_complete(int dir, const char *path, struct keel_buffer *error)
 {
 	KEEL_AUTO_CLOSE int committed = openat(dir, COMMITTED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const int r = committed >= 0 ? install_switch(dir, committed) : errno == ENOENT ? 0 : -errno;
+	const int r = committed >= 0 ? install_switch(dir, path, committed) : errno == ENOENT ? 0 : -errno;
 
-	staging_remove(path); /* left by an interrupted restore; it only wastes space */
+	subdirectory_remove(path, STAGING); /* left by an interrupted restore; it only wastes space */
 	if (r)
 		keel_buffer_printf(error, "cannot complete the restore in %s/" COMMITTED ": %s", path, strerror(-r));
 	return r;
@@ -137,6 +151,13 @@ static int install_lock(struct store_install *install, struct keel_buffer *error
 	install->dir = directory_make(AT_FDCWD, install->path);
 	if (install->dir < 0)
 		return install->dir;
+	if (replica_is_member(install->dir)) {
+		keel_buffer_printf(error,
+				   "cannot restore into %s: the node is a member of a cluster; restore into an empty "
+				   "directory, start a node there and run porcupinectl cluster init",
+				   install->path);
+		return -EPERM;
+	}
 	if (install->store && !faccessat(install->dir, COMMITTED, F_OK, 0)) {
 		keel_buffer_puts(error, "an earlier restore is waiting for the node's restart");
 		return -EBUSY;
@@ -218,18 +239,23 @@ int store_install_add(struct store_install *install, const struct store_snapshot
 	return r ? r : keel_buffer_append(&install->listed, &entry, sizeof(entry));
 }
 
-int store_install_commit(struct store_install *install, bool renew)
+int staging_finish(int staging, const struct store_snapshot *snapshot, const struct keel_buffer *listed,
+		   unsigned incompat, bool renew)
 {
-	const struct store_snapshot *snapshot = install->snapshot;
-	KEEL_AUTO_CLOSE int log = directory_make(install->staging, "log");
+	KEEL_AUTO_CLOSE int log = directory_make(staging, "log");
 	int r = log < 0 ? log : fsync(log) ? -errno : 0;
 
 	if (!r)
-		r = manifest_write(install->staging, (const void *)install->listed.data,
-				   install->listed.len / sizeof(struct manifest_entry), NULL, renew);
-	if (!r)
-		r = store_identity_write(install->staging, &snapshot->uuid, snapshot->node, snapshot->compat,
-					 snapshot->incompat);
+		r = manifest_write(staging, (const void *)listed->data, listed->len / sizeof(struct manifest_entry),
+				   NULL, renew);
+	return r ? r : store_identity_write(staging, &snapshot->uuid, snapshot->node, snapshot->compat, incompat);
+}
+
+int store_install_commit(struct store_install *install, bool renew)
+{
+	int r = staging_finish(install->staging, install->snapshot, &install->listed,
+			       install->snapshot->incompat & ~FEATURES_CLUSTER, renew);
+
 	if (!r && renameat(install->dir, STAGING, install->dir, COMMITTED))
 		r = -errno;
 	if (r)
@@ -241,6 +267,36 @@ int store_install_commit(struct store_install *install, bool renew)
 	return fsync(install->dir) ? -errno : 0;
 }
 
+static int received_commit(int dir, const char *directory)
+{
+	KEEL_AUTO_CLOSE int received = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	KEEL_AUTO_CLOSE int parent = -1, mark = -1;
+
+	/* STORE is written last. */
+	if (received < 0 || faccessat(received, "STORE", F_OK, 0))
+		return -errno;
+	parent = openat(received, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (parent >= 0)
+		mark = openat(received, DISCARD, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (mark < 0 || fsync(received) || renameat(AT_FDCWD, directory, dir, COMMITTED))
+		return -errno;
+	return fsync(dir) || fsync(parent) ? -errno : 0;
+}
+
+int store_snapshot_adopt(const char *path, const char *directory, struct keel_buffer *error)
+{
+	KEEL_AUTO_CLOSE int dir = directory_make(AT_FDCWD, path), lock = -1;
+	int r = dir < 0 ? dir : store_lock_take(dir, path, &lock, error);
+
+	if (!r)
+		r = install_complete(dir, path, error);
+	if (!r)
+		r = received_commit(dir, directory);
+	if (r && !error->len)
+		keel_buffer_printf(error, "cannot install the snapshot %s in %s: %s", directory, path, strerror(-r));
+	return r;
+}
+
 void store_install_free(struct store_install **at)
 {
 	struct store_install *install = keel_take(*at);
@@ -248,7 +304,7 @@ void store_install_free(struct store_install **at)
 	if (!install)
 		return;
 	if (install->staging >= 0 && !install->committed)
-		staging_remove(install->path);
+		subdirectory_remove(install->path, STAGING);
 	keel_close_at(&install->staging);
 	keel_close_at(&install->lock);
 	keel_close_at(&install->dir);

@@ -329,6 +329,8 @@ int store_accept_loss(struct store *store)
 	const uint64_t *ids = ids_of(&manifest->missing, &n);
 	int r = 0;
 
+	if (replica_is_member(store->dir))
+		return -EPERM;
 	if (!n)
 		return 0;
 	pthread_mutex_lock(&manifest->lock);

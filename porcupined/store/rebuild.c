@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/store/apply.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -139,6 +140,16 @@ static int rebuild_rescue_owner(struct rebuild *b, const struct footer_row *row)
 	return r > 0 ? 0 : r;
 }
 
+/* The removal states the mailbox's last UIDVALIDITY, but an import may have replaced a greater one. */
+static int rebuild_note_removed(struct rebuild *b, const struct footer_row *row)
+{
+	struct record_mailbox mailbox;
+
+	if (row->record.type != RECORD_MAILBOX || record_get_mailbox(row->payload, row->record.length, &mailbox))
+		return 0;
+	return mailbox_gone(&b->store->index, b->txn, &row->record.account, mailbox.uidvalidity);
+}
+
 static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const struct footer_row *row)
 {
 	struct index *ix = &b->store->index;
@@ -152,7 +163,7 @@ static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const stru
 	if (pass != PASS_BODIES && is_removed(b, &row->record.account))
 		return 0;
 	if (in_removed_mailbox(b, row))
-		return 0;
+		return rebuild_note_removed(b, row);
 	if (++b->rows % ROWS_PER_COMMIT == 0) {
 		r = index_commit(ix, &b->txn, 0);
 		if (!r)

@@ -163,7 +163,8 @@ static void survey(struct store *store, const struct unsealed *all, size_t n, si
 	uint64_t first = n_rows ? rows[0].record.lsn : UINT64_MAX;
 	uint64_t last = n_rows ? rows[n_rows - 1].record.lsn : 0;
 
-	*out = (struct surroundings){ .synced = store->index.covered };
+	/* A replica indexes records before they are durable. */
+	*out = (struct surroundings){ .synced = store->incompat & FEATURE_REPLICA ? 0 : store->index.covered };
 	for (size_t i = 0; i < store->segments.n; i++) {
 		const struct segment *s = store->segments.rows[i];
 
@@ -230,7 +231,9 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 		if (empty || !gaps[i].length || (gaps[i].offset >= cut && s.synced < gaps[i].first))
 			continue;
 		quarantine(store, u, &gaps[i]);
-		r = footer_draft_bad(&draft, gaps[i].offset, gaps[i].length);
+		r = replica_diverge(store);
+		if (!r)
+			r = footer_draft_bad(&draft, gaps[i].offset, gaps[i].length);
 		if (gaps[i].offset + gaps[i].length > end)
 			end = (gaps[i].offset + gaps[i].length + 7) & ~7ull;
 	}
@@ -423,6 +426,11 @@ int recover(struct store *store, bool fresh_index, struct keel_buffer *error)
 		index_distrust(&store->index);
 	if (store->manifest.missing.len || store->manifest.renew)
 		fresh_index = true;
+	/* A replica's state must follow from its segments alone, as that of its copies does. */
+	if (store->config.proposer) {
+		fresh_index |= !(store->incompat & FEATURE_REPLICA);
+		max_lsn = 0;
+	}
 	for (size_t i = 0; i < store->segments.n; i++) {
 		const struct footer_trailer *t = &store->segments.rows[i]->trailer;
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <zstd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/scan.h"
 #include "porcupined/store/state.h"
@@ -322,6 +323,7 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 
 	if (r)
 		return r;
+	store_sync(store);                        /* only durable records are read; after a failure there are fewer */
 	pthread_mutex_lock(&store->lock_compact); /* segments stay where they are */
 	r = segment_ids(&store->segments, &ids, &n);
 	if (!r)

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
@@ -39,6 +40,9 @@ int store_snapshot_take(struct store *store, struct store_snapshot *snapshot)
 	};
 	if (store->manifest.missing.len)
 		return -ENODATA;
+	r = store_sync(store);
+	if (r)
+		return r;
 	pthread_mutex_lock(&store->lock_compact);
 	/* Durable ends advance under the table's lock, a whole batch at a time: this is a prefix of the log. */
 	pthread_mutex_lock(&table->lock);

@@ -53,11 +53,27 @@ int store_snapshot_encode(const struct store_snapshot *snapshot, struct keel_buf
 /* Parses, and modifies, such a text. -EBADMSG: damaged; -EPROTONOSUPPORT: written by a newer release. */
 int store_snapshot_decode(struct keel_buffer *text, struct store_snapshot *snapshot);
 
+/* Transfers exactly n bytes, at most 1 MiB, and returns 0, or returns -errno. */
+typedef int (*store_stream_fn)(void *arg, void *data, size_t n);
+
+/* Writes a taken snapshot to a stream. */
+int store_snapshot_send(struct store_snapshot *snapshot, store_stream_fn write, void *arg);
+/* Creates directory, in place of an older one, with a verified and durable copy. A failure removes it again. */
+int store_snapshot_receive(const char *directory, store_stream_fn read, void *arg, struct keel_buffer *error);
+/*
+ * Atomically commits a received directory, which must be on the same file system, to the closed store at path. The
+ * next store_open() switches to it and deletes the previous files.
+ */
+int store_snapshot_adopt(const char *path, const char *directory, struct keel_buffer *error);
+/* Removes a received directory, if it exists. */
+int store_snapshot_discard(const char *directory);
+
 struct store_install;
 
 /*
  * Begins to stage a snapshot, which stays borrowed. The target is an open store or, if store is NULL, the directory
- * path, which is created if necessary and may hold a damaged store. On failure, error has the reason.
+ * path, which is created if necessary and may hold a damaged store. On failure, error has the reason;
+ * -EPERM: the node is a member of a cluster. The result is a lone store, even if the snapshot is a replica's.
  */
 int store_install_begin(struct store *store, const char *path, const struct store_snapshot *snapshot,
 			struct keel_buffer *error, struct store_install **install);

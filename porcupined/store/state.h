@@ -49,7 +49,7 @@ enum txn_guard {
 struct txn_record {
 	struct record record;
 	enum txn_guard guard;
-	uint64_t expected; /* LSN */
+	uint64_t expected; /* LSN; in a change of flags, the index of the record's target */
 	struct store_id source;
 	size_t at;       /* of the record in small; bodies: unused */
 	uint64_t mail;   /* octets that it adds to its account's mailboxes */
@@ -109,7 +109,7 @@ static inline struct txn_record *txn_records(const struct store_txn *t, size_t *
 /* ---- counters of mailboxes, kept by the commit thread ---------------------------------------------- */
 
 struct uid_row {
-	struct store_id mailbox;
+	struct store_id account, mailbox;
 	uint64_t modseq, last_lsn;
 	uint32_t uidnext;
 	bool used;
@@ -133,14 +133,21 @@ struct seal_job {
 	struct footer_draft draft;
 };
 
+/* A replica's commit thread writes without syncing; any thread may sync what it has written. */
+struct log_position {
+	uint64_t segment, end, lsn;
+};
+
 struct store {
 	struct store_config config;
 	char *path;
 	int dir, lock;
 	struct store_id uuid;
 	uint64_t node;
-	unsigned compat;           /* feature bits */
-	_Atomic unsigned incompat; /* the commit thread sets them once there is one */
+	uint64_t origin;                 /* of new ids and records */
+	struct store_proposer *proposer; /* set once the store is open as a replica */
+	unsigned compat;                 /* feature bits */
+	_Atomic unsigned incompat;       /* the commit thread sets them once there is one */
 	struct segment_table segments;
 	struct manifest manifest;
 	struct index index;
@@ -166,6 +173,12 @@ struct store {
 	uint64_t void_first, void_last; /* to be stated by the next segment */
 	struct uid_table uids;
 	_Atomic uint64_t synced_lsn;
+	uint64_t writeback_at; /* offset in the active segment up to which writeback has been started */
+
+	/* syncs of a replica */
+	pthread_mutex_t lock_sync;
+	struct log_position written; /* under the segment table's lock */
+	int sync_error;              /* permanent; under lock_sync */
 
 	/* index queue */
 	pthread_mutex_t lock_index;
@@ -210,7 +223,10 @@ struct store {
 	1u /* record types from MAILBOX_REMOVED on; mailboxes besides INBOX; entries that share a body within an account */
 
 #define FEATURE_EXTENSIONS 2u /* enum record_extension; keywords from STORE_FLAG_KEYWORDS on */
-#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS)
+#define FEATURE_REPLICA 4u    /* changed by commands only, and its log may end in records that were never synced */
+#define FEATURE_DIVERGED 8u   /* a replica that has lost records */
+#define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
+#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -218,6 +234,14 @@ int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsi
 int store_lock_take(int dir, const char *path, int *lock, struct keel_buffer *error);
 /* install.c: switches to a committed snapshot, if there is one. The caller holds the lock. 0, or -errno with error. */
 int install_complete(int dir, const char *path, struct keel_buffer *error);
+/* install.c: removes a directory with its content, if it exists. */
+int directory_remove(const char *path);
+/* install.c: opens the directory name, which is created if necessary. Returns a descriptor or -errno. */
+int directory_make(int at, const char *name);
+/* install.c: completes a staging directory whose log/ has the snapshot's segments in listed. */
+struct store_snapshot;
+int staging_finish(int staging, const struct store_snapshot *snapshot, const struct keel_buffer *listed,
+		   unsigned incompat, bool renew);
 /* snapshot.c: reads size bytes and computes their CRC32C; unless to is -1, writes them there, durably. -EBADMSG: short file. */
 struct store_snapshot_progress;
 int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress);
@@ -250,6 +274,21 @@ int flags_evaluate(struct store *store, struct store_txn *t);
 int command_prepare(struct store *store, struct store_txn *txn);
 /* command.c: a store that skipped a command would diverge from its replicas, so a local error makes it read-only. */
 void command_stop(struct store *store, int error);
+/* replica.c: true if the store directory dir belongs to a member of a cluster. */
+bool replica_is_member(int dir);
+/* replica.c: the last step of store_open(). 0, or -errno with error. */
+int replica_start(struct store *store, struct keel_buffer *error);
+/* replica.c: records durably that a replica is about to lose records. Does nothing for a lone store. */
+int replica_diverge(struct store *store);
+/* replica.c: store_commit() on a replica. Frees txn. */
+void replica_propose(struct store_txn *txn);
+/* replica.c: proposes a change, and waits until it is visible. reports may be NULL. */
+struct store_command_change;
+int replica_change(struct store *store, const struct store_account *account, const struct store_message *messages,
+		   size_t n, const struct store_command_change *change, struct store_message *reports,
+		   uint8_t *outcomes);
+/* replica.c, on the commit thread: the active segment has been written up to active_at. */
+void replica_written(struct store *store);
 /* command.c: store_command_applied() without a barrier. */
 int command_applied_read(struct store *store, uint64_t *index);
 /* txn.c: store_txn_flags() with a keyword set, which may be NULL. */

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
@@ -48,7 +49,7 @@ uint64_t store_hlc(struct store *store)
 
 struct store_id store_new_id(struct store *store)
 {
-	uint64_t clock = __builtin_bswap64(store_hlc(store)), node = __builtin_bswap64(store->node);
+	uint64_t clock = __builtin_bswap64(store_hlc(store)), node = __builtin_bswap64(store->origin);
 	struct store_id id;
 
 	memcpy(id.octet, &clock, 8);
@@ -70,6 +71,13 @@ void store_config_defaults(struct store_config *c)
 int store_writable(const struct store *store)
 {
 	return atomic_load(&store->writable);
+}
+
+const char *store_strerror(const struct store *store, int error)
+{
+	if (error == -EROFS && store->incompat & FEATURE_REPLICA && !store->proposer)
+		return "the store is a replica of a cluster's mail; make the change through a running node";
+	return strerror(-error);
 }
 
 /* ---- identity ----------------------------------------------------------------------------------- */
@@ -256,6 +264,7 @@ static void init_locks(struct store *store)
 	pthread_cond_init(&store->wake_index, &monotonic);
 	pthread_cond_init(&store->indexed, NULL);
 	pthread_mutex_init(&store->lock_rows, NULL);
+	pthread_mutex_init(&store->lock_sync, NULL);
 	pthread_mutex_init(&store->lock_keeper, NULL);
 	pthread_mutex_init(&store->lock_room, NULL);
 	pthread_cond_init(&store->wake_keeper, &monotonic);
@@ -309,6 +318,7 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 	r = !store->path || join(path, "log", &log) || join(path, "index", &index) ? -ENOMEM : 0;
 	if (!r)
 		r = open_dir(store, error);
+	store->origin = config->proposer ? config->origin : store->node;
 	if (!r)
 		r = segment_table_open(&store->segments, log, &store->uuid, true, error);
 	if (!r)
@@ -324,11 +334,13 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 			keel_buffer_printf(error, "threads: %s", strerror(-r));
 	}
 	store->started = !r;
-	if (!r && store->manifest.renew && !store->manifest.missing.len) {
+	if (!r && store->manifest.renew && !store->manifest.missing.len && !(store->incompat & FEATURE_REPLICA)) {
 		r = uidvalidity_renew(store);
 		if (r)
 			keel_buffer_printf(error, "cannot assign new UIDVALIDITY values in %s: %s", path, strerror(-r));
 	}
+	if (!r)
+		r = replica_start(store, error);
 	if (r) {
 		store_close(&store);
 		return r;
@@ -346,6 +358,7 @@ void store_close(struct store **at)
 		return;
 	if (store->started) {
 		commit_stop(store);
+		store_sync(store); /* a segment that was abandoned is not sealed */
 		keeper_drain(store);
 		keeper_stop(store);
 		indexer_stop(store);
@@ -380,8 +393,8 @@ int store_get_status(struct store *store, struct store_status *out)
 	int code;
 
 	uuid_text(&store->uuid, got.uuid);
-	got.next_lsn = got.synced_lsn + 1;
 	pthread_mutex_lock(&store->lock_index);
+	got.next_lsn = (store->promised_lsn > got.synced_lsn ? store->promised_lsn : got.synced_lsn) + 1;
 	got.indexed_lsn = store->indexed_lsn;
 	pthread_mutex_unlock(&store->lock_index);
 	pthread_mutex_lock(&store->segments.lock);

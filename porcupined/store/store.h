@@ -20,6 +20,7 @@ struct store;
 struct store_body;
 struct store_txn;
 struct store_reader;
+struct store_proposer;
 
 struct store_config {
 	uint64_t segment_size; /* octets; a segment is sealed when the next transaction would pass it */
@@ -29,7 +30,9 @@ struct store_config {
 	uint64_t reserve;      /* octets of the file system to leave free: below, the store takes no new mail */
 	bool compress;         /* zstd for bodies that shrink */
 	bool background_compaction;
-	bool create; /* make the store if the directory holds none */
+	bool create;                     /* make the store if the directory holds none */
+	struct store_proposer *proposer; /* not NULL: the store is a replica, see command.h */
+	uint64_t origin; /* with proposer: the node in new ids, since all replicas share the file STORE */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */
@@ -45,6 +48,8 @@ void store_close(struct store **store);
 
 /* Why the store takes no new mail: 0 (it does), -ENOSPC or -EROFS. */
 int store_writable(const struct store *store);
+/* strerror(), but for -EROFS it names the cause and the remedy. The text is static. */
+const char *store_strerror(const struct store *store, int error);
 
 /* ---- addresses ---------------------------------------------------------------------------------- */
 
@@ -123,7 +128,8 @@ void store_txn_free(struct store_txn **txn);
 const struct store_id *store_txn_body_id(const struct store_txn *txn);
 
 /* Hands *txn over (NULL afterwards). done runs once, on the store's commit thread, after fdatasync: error 0 = durable; -ENOSPC, -EROFS,
- * -EIO, or what a record of an account is refused with = not stored. It must be short: post to a loop. */
+ * -EIO, or what a record of an account is refused with = not stored. It must be short: post to a loop. On a replica the
+ * transaction becomes a command, and done runs as struct store_proposer says. */
 void store_commit(struct store *store, struct store_txn **txn, void (*done)(void *arg, int error), void *arg);
 /* The same, waiting; what was committed is visible when it returns. [blocks] */
 int store_commit_wait(struct store *store, struct store_txn **txn);
@@ -216,7 +222,8 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
  * incomplete: it refuses every change with -EROFS, and look-ups of an address or a domain return -ENODATA in
  * place of -ENOENT. Borrowed until the store is closed. */
 const uint64_t *store_missing_segments(const struct store *store, size_t *n);
-/* Gives up the missing segments. From its next opening the store is writable, with new UIDVALIDITYs. [blocks] */
+/* Gives up the missing segments. From its next opening the store is writable, with new UIDVALIDITYs.
+ * -EPERM: the node is a member of a cluster. [blocks] */
 int store_accept_loss(struct store *store);
 /* Rewrites sealed segments whose dead share is at least min_dead percent (0 = all). -ENODATA: the store is incomplete;
  * -EBUSY: a snapshot is held. [blocks] */

@@ -363,6 +363,15 @@ void txn_report(const struct store_txn *t)
 		struct record_entry e;
 		struct record_flags f;
 
+		if (t->change) { /* flags_evaluate() has reported the rest */
+			if (r->type == RECORD_FLAGS && rows[i].expected < left &&
+			    !record_get_flags(payload, r->length, &f)) {
+				out[rows[i].expected].flags = f.flags;
+				out[rows[i].expected].keyword_digest = keywords_digest(&f.keywords);
+				out[rows[i].expected].modseq = f.modseq;
+			}
+			continue;
+		}
 		if (r->type == RECORD_ENTRY && !record_get_entry(payload, r->length, &e))
 			*out = (struct store_message){ .mailbox = e.mailbox,
 						       .id = r->object,

@@ -118,7 +118,7 @@ static int segment_reuse(struct backup_job *job, const struct store_snapshot *pr
 	char name[NAME_SIZE];
 	int r;
 
-	if (!known || known->salt != segment->salt || known->size != segment->size)
+	if (!known || known->salt != segment->salt || known->size != segment->size || known->end != segment->end)
 		return 0;
 	segment_name(segment, name);
 	r = keel_files_stat(job->files, name, &status);

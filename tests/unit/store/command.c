@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
+#include "tests/unit/store/power.h"
 #include "tests/unit/store/proposer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -21,6 +23,7 @@ static struct fixture leader, replica;
 static struct logged_command commands[COMMANDS];
 static struct command_result results[COMMANDS];
 static unsigned seed;
+static struct store_proposer idle_proposer; /* makes a store a replica; nothing is proposed there */
 
 static void log_make(int number)
 {
@@ -29,6 +32,7 @@ static void log_make(int number)
 	seed = (unsigned)number + 1;
 	leader.config.compress = number % 2;
 	leader.config.body_memory = 6000;
+	replica.config.proposer = number % 2 ? &idle_proposer : NULL;
 	fixture_open(&leader);
 	proposer_run(&leader, seed, commands, COMMANDS);
 	for (size_t i = 0; i < COMMANDS; i++)
@@ -155,6 +159,69 @@ START_TEST(killed_and_replayed)
 }
 END_TEST
 
+/* Applies the remaining commands, with syncs and compactions in between. *durable follows what a sync has promised. */
+static void replica_run(size_t *durable)
+{
+	for (size_t first = replica_applied(), last; first < COMMANDS; first = last) {
+		const unsigned dice = (unsigned)rand_r(&seed) % 8;
+		uint64_t freed;
+
+		last = step_end(first, 12);
+		replica_apply(first, last);
+		if (dice == 0) {
+			ck_assert_int_eq(store_compact(replica.store, 0, NULL, NULL, &freed), 0);
+		} else if (dice == 1) {
+			ck_assert_int_eq(store_sync(replica.store), 0);
+			*durable = last;
+			while (*durable && commands[*durable - 1].result.error)
+				--*durable;
+		}
+	}
+}
+
+/* Any unsynced sector may be lost. In half of the cuts the index survives, and is then ahead of the log. */
+START_TEST(power_cut_and_replayed)
+{
+	size_t *durable = mmap(NULL, sizeof(*durable), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	unsigned cuts = 0, lost = 0;
+	struct store_status state;
+	int status;
+
+	log_make(_i);
+	fixture_close(&leader); /* no threads across fork() */
+	replica.config.proposer = &idle_proposer;
+	replica.config.segment_size = _i % 2 ? 48u << 10 : 256u << 10;
+	do {
+		const unsigned call = 1 + (unsigned)rand_r(&seed) % 60;
+		const pid_t pid = fork();
+
+		if (!pid) {
+			power_watch(&replica);
+			if (call % 5 == 0)
+				disk_kill_at(call / 4, false);
+			fixture_open(&replica);
+			ck_assert(!store_get_status(replica.store, &state) && !state.quarantined);
+			ck_assert_uint_eq(state.indexed_lsn, state.synced_lsn);
+			ck_assert_uint_ge(replica_applied(), *durable);
+			disk_kill_at(call, call % 2);
+			replica_run(durable);
+			_exit(0);
+		}
+		ck_assert(waitpid(pid, &status, 0) == pid && WIFEXITED(status));
+		if (WEXITSTATUS(status) == DISK_KILLED)
+			lost += power_cut(&replica, &seed);
+		if (rand_r(&seed) % 2)
+			image_lose_index(&replica);
+	} while (WEXITSTATUS(status) == DISK_KILLED && ++cuts < 10000);
+	ck_assert_msg(!WEXITSTATUS(status) && cuts > 3 && lost, "status %d, %u cuts, %u sectors lost",
+		      WEXITSTATUS(status), cuts, lost);
+	fixture_open(&leader);
+	fixture_open(&replica);
+	ck_assert(replica_agrees());
+	munmap(durable, sizeof(*durable));
+}
+END_TEST
+
 /* A failed write stops the replica; after a start it continues with the LSNs and UIDs of the others. */
 START_TEST(failed_and_replayed)
 {
@@ -229,6 +296,32 @@ START_TEST(uidvalidity_ignores_compaction)
 }
 END_TEST
 
+/* A removed mailbox whose import lowered its UIDVALIDITY leaves the same mark in a rebuilt index. */
+START_TEST(uidvalidity_ignores_rebuild)
+{
+	struct store_account account = { .address = "anna@example.org" };
+	struct store_mailbox first = { .name = "Sent" }, second = first;
+	struct store_txn *txn;
+
+	fixture_open(&leader);
+	fixture_open(&replica);
+	ck_assert(!store_txn_new(leader.store, &txn) && !store_txn_account(txn, &account));
+	both_apply(0, &txn);
+	ck_assert(!store_txn_new(leader.store, &txn) && !store_txn_mailbox(txn, &account, &first));
+	both_apply(1, &txn);
+	ck_assert(!store_txn_new(leader.store, &txn) && !store_txn_mailbox_import(txn, &account, &first.id, 5, 1));
+	both_apply(2, &txn);
+	ck_assert(!store_txn_new(leader.store, &txn) && !store_txn_mailbox_remove(txn, &account, &first.id));
+	both_apply(3, &txn);
+	fixture_close(&replica);
+	image_lose_index(&replica);
+	fixture_open(&replica);
+	ck_assert(!store_txn_new(leader.store, &txn) && !store_txn_mailbox(txn, &account, &second));
+	both_apply(4, &txn);
+	ck_assert(replica_agrees());
+}
+END_TEST
+
 static void ignore_result(void *arg, int error)
 {
 }
@@ -282,8 +375,10 @@ int main(void)
 	tcase_add_loop_test(t, one_large_batch, 0, seeds);
 	tcase_add_loop_test(t, compacted_and_rebuilt, 0, seeds);
 	tcase_add_loop_test(t, killed_and_replayed, 0, seeds);
+	tcase_add_loop_test(t, power_cut_and_replayed, 0, seeds);
 	tcase_add_loop_test(t, failed_and_replayed, 0, seeds);
 	tcase_add_test(t, uidvalidity_ignores_compaction);
+	tcase_add_test(t, uidvalidity_ignores_rebuild);
 	tcase_add_loop_test(t, malformed_commands, 0, seeds);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);

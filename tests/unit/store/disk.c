@@ -11,6 +11,7 @@ static struct {
 	_Atomic int left; /* calls to the end, 0 = never */
 	bool torn;
 	bool half;
+	void (*synced)(int fd);
 	_Atomic unsigned long full_above;
 	struct {
 		_Atomic int skip, times;
@@ -37,6 +38,11 @@ void disk_fail(enum disk_call call, int error, unsigned skip, int times)
 void disk_fail_half(bool half)
 {
 	disk.half = half;
+}
+
+void disk_on_sync(void (*synced)(int fd))
+{
+	disk.synced = synced;
 }
 
 void disk_heal(void)
@@ -140,14 +146,23 @@ WRAP(ssize_t, copy_file_range, int from, off_t *from_at, int to, off_t *to_at, s
 }
 
 /* The page cache outlives the process: syncing would only take time. */
+static int sync_pretend(enum disk_call call, int fd)
+{
+	const int r = (int)finish(step(call), 0);
+
+	if (!r && disk.synced)
+		disk.synced(fd);
+	return r;
+}
+
 WRAP(int, fdatasync, int fd)
 {
-	return (int)finish(step(DISK_fdatasync), 0);
+	return sync_pretend(DISK_fdatasync, fd);
 }
 
 WRAP(int, fsync, int fd)
 {
-	return (int)finish(step(DISK_fsync), 0);
+	return sync_pretend(DISK_fsync, fd);
 }
 
 struct MDB_env;

@@ -40,6 +40,8 @@ void disk_fail_half(bool half);
 void disk_full_above(unsigned long n);
 /* Has the plan for the call failed one yet? */
 bool disk_failed(enum disk_call call);
+/* synced() runs in every fsync and fdatasync that succeeds; NULL = nothing does. */
+void disk_on_sync(void (*synced)(int fd));
 /* All work again. */
 void disk_heal(void);
 unsigned disk_count(enum disk_call call);
