@@ -6,7 +6,8 @@
  * counts stand in a file that is mapped shared: see struct orders.
  *
  *   LIAR_DIR      the directory, absolute; below it, what starts with LIAR_SKIP (relative) is left alone
- *   LIAR_SHADOW   the folder of the shadow: ino.N (contents), dir.NAME (directory listings), boot_id, orders
+ *   LIAR_SHADOW   the folder of the shadow: ino.N (contents), dir.NAME (directory listings), boot_id, orders;
+ *                 tree.N (listings by inode, with subdirectories), moved.N (inode N has changed its directory)
  */
 #include <dirent.h>
 #include <dlfcn.h>
@@ -27,26 +28,10 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "tests/fault/liar.h"
+
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FDS 65536
-
-enum lie {
-	LIE_NONE,
-	LIE_NOSYNC, /* fsync and fdatasync do nothing and say yes */
-	LIE_DROP,   /* every lie_every-th write does nothing and says yes */
-	LIE_FLIP,   /* every lie_every-th write has one bit wrong */
-};
-
-/* tests/fault/powerloss knows the offsets. */
-struct orders {
-	uint32_t kill_in;    /* steps to SIGKILL; 0 = never */
-	uint32_t eio_syncs;  /* that many next syncs of files fail, and what they were to make durable is not */
-	uint32_t eio_writes; /* that many next writes fail */
-	uint32_t enospc;     /* while nonzero nothing can be allocated */
-	uint32_t lie, lie_every;
-	/* counts */
-	uint32_t steps, syncs, writes, lies, eios, enospcs;
-};
 
 struct range {
 	off_t from, to;
@@ -68,22 +53,6 @@ static struct orders *orders;
 static struct file *files;
 static struct file *_Atomic by_fd[FDS];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-
-/* X(result, name, parameters): the calls of libc that are stood in for. */
-#define CALLS(X) \
-	X(int, openat, (int, const char *, int, ...)) \
-	X(int, close, (int)) \
-	X(ssize_t, pwrite, (int, const void *, size_t, off_t)) \
-	X(ssize_t, pwritev, (int, const struct iovec *, int, off_t)) \
-	X(ssize_t, write, (int, const void *, size_t)) \
-	X(ssize_t, copy_file_range, (int, off_t *, int, off_t *, size_t, unsigned)) \
-	X(int, ftruncate, (int, off_t)) \
-	X(int, fallocate, (int, int, off_t, off_t)) \
-	X(int, posix_fallocate, (int, off_t, off_t)) \
-	X(int, fsync, (int)) \
-	X(int, fdatasync, (int)) \
-	X(int, renameat, (int, const char *, int, const char *)) \
-	X(int, unlinkat, (int, const char *, int))
 
 #define X(result, name, parameters) static result(*real_##name) parameters;
 CALLS(X)
@@ -174,6 +143,7 @@ static void track(int fd, bool created)
 
 	if (!orders || fd < 0 || fd >= FDS)
 		return;
+	by_fd[fd] = NULL; /* closedir() and fclose() bypass close() */
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	len = readlink(link, path, sizeof(path) - 1);
 	if (len < (ssize_t)n)
@@ -266,7 +236,7 @@ static void shadow_file(int fd, struct file *f, struct range *ranges, size_t n, 
 }
 
 /* The names a directory has now, into the file at path. */
-static void list_directory(int fd, const char *path)
+static void list_directory(int fd, const char *path, bool subdirectories)
 {
 	char name[64];
 	struct dirent *entry;
@@ -281,6 +251,8 @@ static void list_directory(int fd, const char *path)
 	while ((entry = readdir(dir)))
 		if (entry->d_type == DT_REG)
 			fprintf(out, "%ju %s\n", (uintmax_t)entry->d_ino, entry->d_name);
+		else if (subdirectories && entry->d_type == DT_DIR && entry->d_name[strspn(entry->d_name, ".")])
+			fprintf(out, "%ju %s/\n", (uintmax_t)entry->d_ino, entry->d_name);
 	closedir(dir);
 	if (fclose(out))
 		die(path);
@@ -291,6 +263,7 @@ static int sync_directory(int fd, const struct file *f, int (*real)(int))
 {
 	static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
 	char path[PATH_MAX + 300], tmp[PATH_MAX + 304], name[256];
+	char tree[PATH_MAX + 32], tree_tmp[PATH_MAX + 32];
 	int r;
 
 	snprintf(name, sizeof(name), "%s", f->path);
@@ -299,10 +272,13 @@ static int sync_directory(int fd, const struct file *f, int (*real)(int))
 			*p = '%';
 	snprintf(path, sizeof(path), "%s/dir.%s", shadow_path, name);
 	snprintf(tmp, sizeof(tmp), "%s.new", path);
+	snprintf(tree, sizeof(tree), "%s/tree.%ju", shadow_path, (uintmax_t)f->ino);
+	snprintf(tree_tmp, sizeof(tree_tmp), "%s/listing", shadow_path);
 	pthread_mutex_lock(&turn);
-	list_directory(fd, tmp);
+	list_directory(fd, tmp, false);
+	list_directory(fd, tree_tmp, true);
 	r = real(fd);
-	if (!r && rename(tmp, path))
+	if (!r && (rename(tmp, path) || rename(tree_tmp, tree)))
 		die(path);
 	pthread_mutex_unlock(&turn);
 	step();
@@ -323,6 +299,8 @@ static int sync_file(int fd, int (*real)(int))
 	count(&orders->syncs);
 	if (lies(LIE_NOSYNC))
 		return 0;
+	if (orders->sync_delay_ms)
+		usleep(orders->sync_delay_ms * 1000);
 	if (f->directory)
 		return sync_directory(fd, f, real);
 	pthread_mutex_lock(&lock);
@@ -560,10 +538,23 @@ int posix_fallocate(int fd, off_t at, off_t n)
 
 /* ---- names: what the last sync of the directory saw is what is durable, so only the moments matter ------------------ */
 
+static void move_note(int from_at, const char *from)
+{
+	char path[PATH_MAX + 32];
+	struct stat st;
+
+	if (fstatat(from_at, from, &st, AT_SYMLINK_NOFOLLOW))
+		return;
+	snprintf(path, sizeof(path), "%s/moved.%ju", shadow_path, (uintmax_t)st.st_ino);
+	real_close(real_openat(AT_FDCWD, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+}
+
 int renameat(int from_at, const char *from, int to_at, const char *to)
 {
 	int r;
 
+	if (orders && (lookup(from_at) != lookup(to_at) || strchr(from, '/') || strchr(to, '/')))
+		move_note(from_at, from);
 	if (!lookup(from_at))
 		return real_renameat(from_at, from, to_at, to);
 	step();

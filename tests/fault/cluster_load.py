@@ -1,0 +1,335 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""SMTP, POP3 and IMAP clients that connect to random nodes and record a history for cluster_history.py."""
+import contextlib
+import imaplib
+import itertools
+import json
+import random
+import re
+import smtplib
+import threading
+import time
+
+import record
+import wire
+from cluster import PASSWORD, wait_for
+
+SENDER = "sender@client.example"
+FLAGS = ("\\Flagged", "\\Answered", "red", "green", "blue")
+KEPT = 12  # clients delete from a mailbox that has more messages
+LARGE = 1200 << 10
+LIMIT = 20  # seconds until a client gives up
+ID_FETCH = "(UID BODY.PEEK[HEADER.FIELDS (X-Attempt)])"
+TEMPORARY = re.compile(r"\[(SYS/TEMP|IN-USE|UNAVAILABLE|EXPUNGEISSUED)\]|socket error")
+
+
+class Ended(Exception):
+	"""The session cannot go on."""
+
+
+def id_find(header):
+	match = re.search(rb"(?m)^X-Attempt: (\S+)", header)
+	return match[1].decode() if match else "none"
+
+
+def row_build(key, message):
+	ident, sha = record.identify(message)
+	return [key, ident or "none", sha, record.digest(message)]
+
+
+class Session:
+	"""One connection. As a context manager it absorbs the failures of nodes, and records the permanent ones."""
+
+	protocol = None
+
+	def __init__(self, load, node, account=None):
+		self.load, self.node, self.account = load, node, account
+		self.client = None
+		self.ids = {}  # by key, as of the last listing
+
+	def __enter__(self):
+		return self
+
+	def __exit__(self, kind, error, trace):
+		if self.client:
+			with contextlib.suppress(OSError):
+				self.close()
+		if isinstance(error, (wire.Refused, imaplib.IMAP4.error)):
+			self.failure_note(str(error))
+		return isinstance(error, (OSError, Ended, wire.Broken, wire.Refused, imaplib.IMAP4.error))
+
+	def close(self):
+		self.client.close()
+
+	def note(self, op, begin, **fields):
+		self.load.note({"op": op, "node": self.node.name, "protocol": self.protocol, "account": self.account,
+				"begin": begin, "end": time.monotonic(), **fields})
+
+	def failure_note(self, text, **fields):
+		if not TEMPORARY.search(text):
+			self.note("error", time.monotonic(), text=text, **fields)
+
+	@contextlib.contextmanager
+	def change(self, op, **fields):
+		"""Records a change whatever happens to it; the body may update the fields."""
+		begin = time.monotonic()
+		try:
+			yield fields
+		finally:
+			self.note(op, begin, **fields)
+
+
+class Smtp(Session):
+	protocol = "smtp"
+
+	def open(self):
+		self.client = self.node.smtp(limit=LIMIT)
+		self.client.ehlo()
+
+	def require(self, reply):
+		if reply[0] >= 500:
+			self.failure_note(f"{reply[0]} {reply[1]!r}")
+		if reply[0] != 250:
+			raise Ended
+
+	def send(self, rng, accounts, size=None):
+		self.account = accounts[0]
+		ident, message = self.load.message_build(rng, accounts, size)
+		with self.change("send", id=ident, sha=record.digest(message), outcomes=dict.fromkeys(accounts, "refused")) as send:
+			self.require(self.client.mail(SENDER, ["BODY=8BITMIME"]))
+			for account in accounts:
+				self.require(self.client.rcpt(account))
+			send["outcomes"] = dict.fromkeys(accounts, "unknown")
+			try:
+				reply = self.client.data(message)
+			except smtplib.SMTPDataError as error:
+				send["outcomes"] = dict.fromkeys(accounts, "refused")
+				self.require((error.smtp_code, error.smtp_error))
+			# 451 and 421 are how a node reports an unknown outcome; every other refusal must have no effect.
+			if reply[0] == 250 or (reply[0] >= 400 and reply[0] not in (421, 451)):
+				send["outcomes"] = dict.fromkeys(accounts, "ok" if reply[0] == 250 else "refused")
+			self.require(reply)
+		self.load.acknowledged += 1
+
+
+class Pop3(Session):
+	protocol = "pop3"
+
+	def open(self, **fields):
+		begin = time.monotonic()
+		with self.node.entered():
+			self.client = wire.Mailbox(f"127.0.0.1:{self.node.ports['pop3']}", self.account, self.load.password, LIMIT)
+		uidls = self.client.uidl()
+		self.note("list", begin, keys=list(uidls.values()), **fields)
+		self.numbers = {uidl: number for number, uidl in uidls.items()}
+		with self.change("read", rows=[]) as read:
+			for uidl in self.numbers:
+				if header := self.get(uidl, "TOP {} 0"):
+					self.ids[uidl] = id_find(header)
+					read["rows"].append([uidl, self.ids[uidl]])
+
+	def get(self, uidl, command):
+		try:
+			return self.client.multiline(command.format(self.numbers[uidl]))
+		except wire.Refused as error:
+			self.failure_note(str(error), key=uidl)
+			return None
+
+	def read(self, uidls):
+		with self.change("read", rows=[]) as read:
+			read["rows"].extend(row_build(uidl, message) for uidl in uidls if (message := self.get(uidl, "RETR {}")))
+		return len(read["rows"]) == len(uidls)
+
+	def quit(self, uidls=()):
+		for uidl in uidls:
+			self.client.dele(self.numbers[uidl])
+		if not uidls:
+			return self.client.quit()
+		with self.change("delete", ids=[self.ids[uidl] for uidl in uidls], ok=False) as delete:
+			self.client.quit()
+			delete["ok"] = True
+
+
+class Imap(Session):
+	protocol = "imap"
+
+	def close(self):
+		self.client.shutdown()
+
+	def require(self, reply):
+		if reply[0] != "OK":
+			self.failure_note(str(reply[1][-1]))
+			raise Ended
+		return reply[1]
+
+	def open(self, **fields):
+		self.client = self.node.imap(limit=LIMIT)
+		self.client.login(self.account, self.load.password)
+		self.require(self.client.enable("CONDSTORE"))
+		begin = time.monotonic()
+		self.require(self.client.select())
+		for name in ("uidvalidity", "uidnext", "highestmodseq"):
+			fields[name] = int(self.client.response(name)[1][-1])
+		self.list(begin, **fields)
+
+	def poll(self):
+		begin = time.monotonic()
+		self.require(self.client.noop())
+		self.list(begin)
+
+	def fetch(self, uids, items):
+		self.client.untagged_responses.clear()
+		return self.require(self.client.uid("FETCH", uids, items))
+
+	def literals(self, uids, items):
+		return {int(re.search(rb"UID (\d+)", part[0])[1]): part[1]
+			for part in self.fetch(uids, items) if isinstance(part, tuple)}
+
+	def list(self, begin, **fields):
+		# The size distinguishes the answers from unsolicited flag updates.
+		lines = [line.decode() for line in self.fetch("1:*", "(UID FLAGS MODSEQ RFC822.SIZE)") if line and b"SIZE" in line]
+		self.note("list", begin, keys=[int(re.search(r"UID (\d+)", line)[1]) for line in lines], **fields,
+			  states=[[int(re.search(r"MODSEQ \((\d+)", line)[1]), re.search(r"FLAGS \((.*?)\)", line)[1].split()]
+				  for line in lines])
+		begin = time.monotonic()
+		self.ids = {uid: id_find(header) for uid, header in self.literals("1:*", ID_FETCH).items()}
+		self.note("read", begin, rows=list(self.ids.items()))
+
+	def read(self, uids):
+		begin = time.monotonic()
+		found = self.literals(",".join(map(str, uids)), "(UID BODY.PEEK[])") if uids else {}
+		self.note("read", begin, rows=[row_build(uid, message) for uid, message in found.items()])
+		return len(found) == len(uids)
+
+	def flag(self, uid, flag):
+		with self.change("flag", id=self.ids[uid], flag=flag, ok=False) as change:
+			self.require(self.client.uid("STORE", str(uid), "+FLAGS", f"({flag})"))
+			change["ok"] = True
+
+	def expunge(self, uid):
+		self.flag(uid, "\\Deleted")
+		with self.change("delete", ids=[self.ids[uid]], ok=False) as delete:
+			self.require(self.client.uid("EXPUNGE", str(uid)))
+			delete["ok"] = True
+
+	def append(self, rng):
+		ident, message = self.load.message_build(rng, [self.account])
+		with self.change("send", id=ident, sha=record.digest(message), outcomes={self.account: "unknown"}) as send:
+			reply = self.client.append("INBOX", None, None, message)
+			send["outcomes"] = {self.account: "ok" if reply[0] == "OK" else "refused"}
+			text = self.require(reply)[-1]
+		self.note("read", time.monotonic(), rows=[[int(re.search(rb"APPENDUID \d+ (\d+)", text)[1]), ident]])
+
+
+class Load:
+	"""Runs the clients while it is entered. The first account is an archive: none of its mail is deleted."""
+
+	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15):
+		self.nodes, self.password, self.pause = nodes, password, pause
+		self.archive, *self.accounts = accounts
+		self.path, self.seed = path, seed
+		self.events, self.crashes, self.threads = [], [], []
+		self.acknowledged = 0
+		self.serial = itertools.count()
+		self.stopping = threading.Event()
+
+	def __enter__(self):
+		for number, client in enumerate((self.smtp_run, self.pop3_run, self.imap_run) * 2 + (self.smtp_run,)):
+			self.spawn(self.client_repeat, client, random.Random(f"{self.seed} {number}"))
+		return self
+
+	def __exit__(self, kind, error, trace):
+		self.stopping.set()
+		for thread in self.threads:
+			thread.join()
+		self.save()
+		if self.crashes and not kind:
+			raise self.crashes[0]
+
+	def spawn(self, function, *arguments):
+		def run():
+			try:
+				function(*arguments)
+			except Exception as error:
+				self.crashes.append(error)
+
+		self.threads.append(threading.Thread(target=run, daemon=True))
+		self.threads[-1].start()
+
+	def note(self, event):
+		self.events.append(event)
+
+	def save(self):
+		with open(self.path, "w", encoding="ascii") as file:
+			file.writelines(json.dumps(event) + "\n" for event in self.events)
+
+	def message_build(self, rng, accounts, size=None):
+		ident = f"m{next(self.serial)}"
+		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), (96, 3, 1))[0]
+		return ident, record.compose(ident, rng, size, SENDER, accounts)
+
+	def rest(self, rng):
+		"""Returns whether the load goes on."""
+		return not self.stopping.wait(rng.uniform(0, 2 * self.pause))
+
+	def client_repeat(self, client, rng):
+		while self.rest(rng):
+			client(rng, rng.choice(self.nodes))
+
+	def smtp_run(self, rng, node):
+		with Smtp(self, node) as session:
+			session.open()
+			for _ in range(rng.randint(1, 3)):
+				session.send(rng, rng.sample(self.accounts, rng.choice((1, 1, 2))) + [self.archive] * (rng.random() < 0.2))
+
+	def pop3_run(self, rng, node):
+		with Pop3(self, node, rng.choice(self.accounts)) as session:
+			session.open()
+			surplus = rng.sample(sorted(session.ids), max(0, len(session.ids) - KEPT))
+			session.read(surplus)
+			session.quit(surplus)
+
+	def imap_run(self, rng, node):
+		with Imap(self, node, rng.choice(self.accounts)) as session:
+			session.open()
+			for _ in range(rng.randint(1, 6)):
+				if not session.ids or rng.random() < 0.2:
+					session.append(rng)
+				elif len(session.ids) > KEPT // 2 and rng.random() < 0.5:
+					uid = rng.choice(sorted(session.ids))
+					session.read([uid])
+					session.expunge(uid)
+				else:
+					session.flag(rng.choice(sorted(session.ids)), rng.choice(FLAGS))
+				if not self.rest(rng):
+					break
+				session.poll()
+
+	def deliver(self, rng, node, accounts, size=None):
+		"""Makes one attempt; returns whether it was acknowledged."""
+		with Smtp(self, node) as session:
+			session.open()
+			session.send(rng, accounts, size)
+			return True
+		return False
+
+	def mailbox_read(self, kind, node, account, whole=False, **fields):
+		"""Makes one attempt; returns whether it identified, and with whole read, every message."""
+		with kind(self, node, account) as session:
+			session.open(**fields)
+			complete = kind is Imap or len(session.ids) == len(session.numbers)
+			complete = complete and (not whole or session.read(list(session.ids)))
+			if kind is Pop3:
+				session.quit()
+			return complete
+		return False
+
+	def read_back(self):
+		"""Reads everything from every node. In the second round, any difference between nodes is a step backwards."""
+		try:
+			for whole, node, kind in itertools.product((True, False), self.nodes, (Pop3, Imap)):
+				for account in (self.archive, *self.accounts):
+					wait_for(f"{node} to serve {account} by {kind.protocol}",
+						 lambda: self.mailbox_read(kind, node, account, whole, final=True), interval=0.5)
+		finally:
+			self.save()
