@@ -124,7 +124,7 @@ static int change_propose(struct store *store, const struct store_account *accou
 		return -ENOMEM;
 	for (size_t at = 0; at < n; at += most) {
 		const size_t count = n - at < most ? n - at : most;
-		const int r = replica_change(store, account, messages + at, count, change, now, got);
+		const int r = replica_propose_change(store, account, messages + at, count, change, now, got);
 
 		/* Earlier batches stay, so the failure is not one without effect. */
 		if (r)

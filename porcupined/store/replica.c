@@ -23,7 +23,7 @@ int replica_diverge(struct store *store)
 	return store->incompat & FEATURE_REPLICA ? store_need(store, FEATURE_DIVERGED) : 0;
 }
 
-int replica_start(struct store *store, struct keel_buffer *error)
+int replica_attach(struct store *store, struct keel_buffer *error)
 {
 	int r;
 
@@ -131,9 +131,9 @@ static void proposal_ended(void *arg, int error)
 	sem_post(&waiter->ended);
 }
 
-int replica_change(struct store *store, const struct store_account *account, const struct store_message *messages,
-		   size_t n, const struct store_command_change *change, struct store_message *reports,
-		   uint8_t *outcomes)
+int replica_propose_change(struct store *store, const struct store_account *account,
+			   const struct store_message *messages, size_t n, const struct store_command_change *change,
+			   struct store_message *reports, uint8_t *outcomes)
 {
 	struct proposal_waiter waiter;
 	const struct store_command_call call = { .reports = reports,

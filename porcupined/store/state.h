@@ -277,16 +277,16 @@ void command_stop(struct store *store, int error);
 /* replica.c: true if the store directory dir belongs to a member of a cluster. */
 bool replica_is_member(int dir);
 /* replica.c: the last step of store_open(). 0, or -errno with error. */
-int replica_start(struct store *store, struct keel_buffer *error);
+int replica_attach(struct store *store, struct keel_buffer *error);
 /* replica.c: records durably that a replica is about to lose records. Does nothing for a lone store. */
 int replica_diverge(struct store *store);
 /* replica.c: store_commit() on a replica. Frees txn. */
 void replica_propose(struct store_txn *txn);
 /* replica.c: proposes a change, and waits until it is visible. reports may be NULL. */
 struct store_command_change;
-int replica_change(struct store *store, const struct store_account *account, const struct store_message *messages,
-		   size_t n, const struct store_command_change *change, struct store_message *reports,
-		   uint8_t *outcomes);
+int replica_propose_change(struct store *store, const struct store_account *account,
+			   const struct store_message *messages, size_t n, const struct store_command_change *change,
+			   struct store_message *reports, uint8_t *outcomes);
 /* replica.c, on the commit thread: the active segment has been written up to active_at. */
 void replica_written(struct store *store);
 /* command.c: store_command_applied() without a barrier. */

@@ -340,7 +340,7 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 			keel_buffer_printf(error, "cannot assign new UIDVALIDITY values in %s: %s", path, strerror(-r));
 	}
 	if (!r)
-		r = replica_start(store, error);
+		r = replica_attach(store, error);
 	if (r) {
 		store_close(&store);
 		return r;
