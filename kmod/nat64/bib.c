@@ -105,11 +105,28 @@ static void bib_insert(struct nat64_table *table, struct nat64_bib *bib)
 	bib_event(table, bib, 0);
 }
 
+enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_visit *visit,
+				 const struct nat64_request *request, struct nat64_visit *aimed)
+{
+	*aimed = *visit;
+	aimed->remote = request->key.remote;
+	aimed->remote_port = request->key.remote_port;
+	if (!visit->policy->automatic)
+		return NAT64_OK;
+	aimed->mark = be32_to_cpu(table->calls->source(table->owner, aimed));
+	return aimed->mark ? NAT64_OK : NAT64_NO_ROUTE;
+}
+
 struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_visit *visit,
 				 const struct nat64_request *request, enum nat64_verdict *verdict)
 {
-	struct nat64_bib *bib = kmem_cache_zalloc(bibs, GFP_ATOMIC | __GFP_NOWARN);
+	struct nat64_visit aimed;
+	struct nat64_bib *bib;
 
+	*verdict = nat64_bib_aim(table, visit, request, &aimed);
+	if (*verdict != NAT64_OK)
+		return NULL;
+	bib = kmem_cache_zalloc(bibs, GFP_ATOMIC | __GFP_NOWARN);
 	*verdict = NAT64_NO_MEMORY;
 	if (!bib)
 		return NULL;
@@ -123,7 +140,7 @@ struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_v
 	*verdict = NAT64_SUBSCRIBER_SESSIONS;
 	if (!nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), 0))
 		goto no_port;
-	*verdict = nat64_subscriber_take(table, bib->subscriber, visit, bib->l4, &bib->pool, &bib->pool_port);
+	*verdict = nat64_subscriber_take(table, bib->subscriber, &aimed, bib->l4, &bib->pool, &bib->pool_port);
 	if (*verdict != NAT64_OK)
 		goto no_port;
 	bib_insert(table, bib);

@@ -9,7 +9,9 @@
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/event.h"
 #include "kmod/nat64/hook.h"
+#include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/stateful.h"
+#include "kmod/nat64/uplink.h"
 
 /* ---- snapshots ------------------------------------------------------------------------------------------------- */
 
@@ -89,7 +91,7 @@ static int copy_entry(struct nat64_draft *draft, const struct nat64_entry *from)
 	entry->rules = nat64_rules_get(from->rules);
 	entry->settings = from->rules->settings;
 	entry->eams = nat64_eams_get(from->rules->eams);
-	entry->pool4 = nat64_pool4_get(from->rules->pool4);
+	entry->pool4 = nat64_pool4_get(from->rules->configured_pool4);
 	draft->entry[draft->count++] = entry;
 	return 0;
 }
@@ -311,22 +313,37 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 	return 0;
 }
 
-static int build_rules(struct nat64_draft *draft, struct netlink_ext_ack *extack)
+/* Every commit reads the router's addresses, which may have changed since the draft was opened. */
+static int nat64_draft_build_entry(struct nat64_net *nn, struct nat64_draft_entry *entry,
+				   struct netlink_ext_ack *extack)
 {
+	const u8 mode = entry->instance->mode;
+	struct nat64_pool4 *automatic = NULL;
+	struct nat64_rules *rules;
+
+	if (nat64_uplink_wanted(mode, &entry->settings, entry->pool4)) {
+		automatic = nat64_uplink_pool4(nn->net, &entry->settings);
+		if (!automatic)
+			return -ENOMEM;
+		if (entry->rules && !nat64_pool4_equal(entry->rules->pool4, automatic))
+			dirty(entry);
+	}
+	rules = entry->rules ?: nat64_rules_build(mode, &entry->settings, entry->eams, entry->pool4, automatic, extack);
+	nat64_pool4_put(automatic);
+	if (IS_ERR(rules))
+		return PTR_ERR(rules);
+	entry->rules = rules;
+	return 0;
+}
+
+static int build_rules(struct nat64_net *nn, struct nat64_draft *draft, struct netlink_ext_ack *extack)
+{
+	int ret = 0;
 	u32 i;
 
-	for (i = 0; i < draft->count; i++) {
-		struct nat64_draft_entry *entry = draft->entry[i];
-		struct nat64_rules *rules;
-
-		if (entry->rules)
-			continue;
-		rules = nat64_rules_build(entry->instance->mode, &entry->settings, entry->eams, entry->pool4, extack);
-		if (IS_ERR(rules))
-			return PTR_ERR(rules);
-		entry->rules = rules;
-	}
-	return 0;
+	for (i = 0; i < draft->count && !ret; i++)
+		ret = nat64_draft_build_entry(nn, draft->entry[i], extack);
+	return ret;
 }
 
 static int build_filters(struct nat64_snapshot *snapshot, struct nat64_front_view *view)
@@ -432,12 +449,13 @@ static void unregister_fronts(struct nat64_net *nn)
 			nat64_hook_unregister(&nn->front[i]);
 }
 
-static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot)
+static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot, bool refresh)
 {
 	struct nat64_snapshot *old;
 	int i;
 
-	nn->generation++;
+	if (!refresh)
+		nn->generation++;
 	if (snapshot)
 		snapshot->generation = nn->generation;
 	old = rcu_replace_pointer(nn->snapshot, snapshot, lockdep_is_held(&nn->lock));
@@ -446,7 +464,9 @@ static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot)
 	unregister_fronts(nn);
 	nat64_device_commit(nn, snapshot);
 	nat64_stateful_commit(nn, old, snapshot);
-	nat64_event_commit(nn, old, snapshot);
+	nat64_masquerade_update(nn);
+	if (!refresh)
+		nat64_event_commit(nn, old, snapshot);
 	retire_snapshot(old);
 }
 
@@ -465,7 +485,7 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 	front = kcalloc(draft->count + 1, sizeof(*front), GFP_KERNEL);
 	if (!front)
 		return -ENOMEM;
-	ret = build_rules(draft, extack);
+	ret = build_rules(nn, draft, extack);
 	if (!ret)
 		ret = prepare_tables(nn, draft, extack);
 	if (!ret)
@@ -485,8 +505,21 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 		unregister_fronts(nn);
 		return ret;
 	}
-	swap_snapshot(nn, snapshot);
+	swap_snapshot(nn, snapshot, draft->refresh);
 	return 0;
+}
+
+int nat64_draft_refresh(struct nat64_net *nn)
+{
+	struct nat64_draft *draft = nat64_draft_open(nn, 0, NULL);
+	int ret;
+
+	if (IS_ERR(draft))
+		return PTR_ERR(draft);
+	draft->refresh = true;
+	ret = nat64_draft_commit(nn, draft, NULL);
+	nat64_draft_close(nn, draft);
+	return ret;
 }
 
 void nat64_draft_end(struct nat64_net *nn)
@@ -495,5 +528,5 @@ void nat64_draft_end(struct nat64_net *nn)
 
 	list_for_each_entry_safe(draft, next, &nn->drafts, list) nat64_draft_close(nn, draft);
 	if (rcu_access_pointer(nn->snapshot))
-		swap_snapshot(nn, NULL);
+		swap_snapshot(nn, NULL, false);
 }

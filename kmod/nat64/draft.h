@@ -22,6 +22,7 @@ struct nat64_draft {
 	struct list_head list; /* in nat64_net.drafts if it belongs to a socket */
 	u32 portid;
 	u32 generation; /* that it started from */
+	bool refresh;   /* see nat64_draft_refresh() */
 	u32 count, room;
 	struct nat64_draft_entry **entry;
 };
@@ -33,6 +34,8 @@ struct nat64_draft *nat64_draft_find(struct nat64_net *nn, u32 portid);
 void nat64_draft_close(struct nat64_net *nn, struct nat64_draft *draft);
 /* -ESTALE if another was committed since it was opened. Does not close it. */
 int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct netlink_ext_ack *extack);
+/* Rebuilds automatic pools. The configuration and its generation stay, so open transactions remain valid. */
+int nat64_draft_refresh(struct nat64_net *nn);
 
 /* What an instance starts from: the namespace's defaults, as far as the mode knows them. */
 void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_settings *settings);

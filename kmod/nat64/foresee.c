@@ -9,11 +9,14 @@ static enum nat64_verdict room_for(struct nat64_table *table, const struct nat64
 {
 	const int full = (u32)atomic_read(&table->sessions) - ending >= table->shape.max_sessions;
 	enum nat64_verdict verdict = NAT64_OK;
+	struct nat64_visit aimed;
 
 	if (bib && !nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), ending))
 		return NAT64_SUBSCRIBER_SESSIONS;
 	if (!bib && !full)
-		verdict = nat64_subscriber_foresee(table, &request->key.host, visit, request->l4, ending);
+		verdict = nat64_bib_aim(table, visit, request, &aimed);
+	if (!bib && !full && verdict == NAT64_OK)
+		verdict = nat64_subscriber_foresee(table, &request->key.host, &aimed, request->l4, ending);
 	if (verdict == NAT64_OK &&
 	    (full || (u32)atomic_read(&table->share->sessions) - ending >= READ_ONCE(*table->share->max)))
 		verdict = NAT64_SESSION_LIMIT;

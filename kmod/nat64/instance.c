@@ -75,6 +75,8 @@ void nat64_settings_mark_strict(struct nat64_settings *settings, int setting)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_BLOCKS;
 	else if (setting == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_SESSIONS;
+	else if (setting == OSNC_NAT64_SETTING_BLOCK_SIZE)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_BLOCK_SIZE;
 }
 
 void nat64_settings_mark_changed(struct nat64_settings *settings)
@@ -136,6 +138,10 @@ int nat64_settings_check(const struct nat64_settings *settings, struct netlink_e
 		}
 	if (value[OSNC_NAT64_SETTING_MARK] & ~value[OSNC_NAT64_SETTING_MARK_MASK]) {
 		NL_SET_ERR_MSG(extack, "mark: has bits that mark-mask does not look at");
+		return -EINVAL;
+	}
+	if (value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT] > value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT]) {
+		NL_SET_ERR_MSG(extack, "uplink-first-port: must not exceed uplink-last-port");
 		return -EINVAL;
 	}
 	return 0;
@@ -313,6 +319,8 @@ static void fill_policy(struct nat64_policy *policy, const struct nat64_settings
 	policy->hold_syn = value[OSNC_NAT64_SETTING_HOLD_SYN];
 	policy->inbound_refresh = value[OSNC_NAT64_SETTING_INBOUND_REFRESH];
 	policy->paired = value[OSNC_NAT64_SETTING_PAIRED];
+	policy->automatic_first_port = value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT];
+	policy->automatic_last_port = value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT];
 }
 
 static void fill_pool6(struct nat64_rules *rules)
@@ -331,7 +339,8 @@ static void fill_pool6(struct nat64_rules *rules)
 }
 
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
-				      struct nat64_pool4 *pool4, struct netlink_ext_ack *extack)
+				      struct nat64_pool4 *pool4, struct nat64_pool4 *automatic,
+				      struct netlink_ext_ack *extack)
 {
 	static atomic64_t last_serial = ATOMIC64_INIT(0);
 	struct nat64_rules *rules = kzalloc(sizeof(*rules), GFP_KERNEL_ACCOUNT);
@@ -344,7 +353,9 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->settings = *settings;
 	rules->mode = mode;
 	rules->eams = nat64_eams_get(eams);
-	rules->pool4 = nat64_pool4_get(pool4);
+	rules->configured_pool4 = nat64_pool4_get(pool4);
+	rules->pool4 = nat64_pool4_get(automatic ?: pool4);
+	rules->policy.automatic = !!automatic;
 	fill_core(&rules->core, settings);
 	fill_pool6(rules);
 	fill_policy(&rules->policy, settings);
@@ -382,6 +393,7 @@ void nat64_rules_put(struct nat64_rules *rules)
 	if (!rules || !refcount_dec_and_test(&rules->users))
 		return;
 	nat64_eams_put(rules->eams);
+	nat64_pool4_put(rules->configured_pool4);
 	nat64_pool4_put(rules->pool4);
 	kvfree(rules->eamt_memory);
 	kfree(rules);

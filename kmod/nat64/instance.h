@@ -30,7 +30,7 @@ struct nat64_instance {
 	char name[OSNC_NAT64_NAME_MAX];
 	struct nat64_counters __percpu *counters;
 	struct nat64_mapcache __percpu *mapcache; /* of a stateless one */
-	struct nat64_stateful *stateful;          /* NULL: stateless, or without a pool4 yet */
+	struct nat64_stateful *stateful;          /* NULL: stateless, or without a pool yet */
 	struct nat64_stateful *prepared;          /* to be that if the commit under way succeeds */
 };
 
@@ -93,14 +93,16 @@ struct nat64_rules {
 	refcount_t users;
 	struct nat64_settings settings;
 	struct nat64_eams *eams;
-	struct nat64_pool4 *pool4; /* of a stateful instance */
+	struct nat64_pool4 *pool4; /* of a stateful instance: the configured entries, or the automatic pool (uplink.h) */
+	struct nat64_pool4 *configured_pool4;
 	struct nat64_policy policy;
 	void *eamt_memory;
 };
 
-/* Builds them, with references of their own to eams and pool4. -errno with extack. */
+/* Builds them, with references of their own to eams, pool4 and automatic (which may be NULL). -errno with extack. */
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
-				      struct nat64_pool4 *pool4, struct netlink_ext_ack *extack);
+				      struct nat64_pool4 *pool4, struct nat64_pool4 *automatic,
+				      struct netlink_ext_ack *extack);
 struct nat64_rules *nat64_rules_get(struct nat64_rules *rules);
 /* Readers of a snapshot that is gone have to be gone too. */
 void nat64_rules_put(struct nat64_rules *rules);

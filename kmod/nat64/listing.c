@@ -123,6 +123,10 @@ static int change_fixed(struct nat64_net *nn, struct genl_info *info, bool add)
 
 	if (ret)
 		return ret;
+	if (add && !stateful->rules->configured_pool4->count) {
+		NL_SET_ERR_MSG(info->extack, "a static BIB entry needs a fixed address: the instance has no pool4 yet");
+		return -ENOENT;
+	}
 	mutex_lock(&stateful->lock);
 	ret = (add ? nat64_table_fix : nat64_table_unfix)(stateful->table, &stateful->rules->policy, &fixed,
 							  nat64_stateful_now());
@@ -272,13 +276,13 @@ int nat64_listing_pool4(struct sk_buff *message, struct netlink_callback *cb)
 	mutex_lock(&nn->lock);
 	entry = nat64_netlink_entry(nn, name, cb->extack);
 	cb->seq = nn->generation + 1;
-	for (; entry && place->line < entry->rules->pool4->count; place->line++) {
+	for (; entry && place->line < entry->rules->configured_pool4->count; place->line++) {
 		void *header = begin(&dump);
 
 		if (!header)
 			break;
 		genl_dump_check_consistent(cb, header);
-		if (nat64_pool4_put_line(message, &entry->rules->pool4->line[place->line])) {
+		if (nat64_pool4_put_line(message, &entry->rules->configured_pool4->line[place->line])) {
 			genlmsg_cancel(message, header);
 			break;
 		}

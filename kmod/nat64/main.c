@@ -9,6 +9,7 @@
 #include "kmod/nat64/netlink.h"
 #include "kmod/nat64/path.h"
 #include "kmod/nat64/sysctl.h"
+#include "kmod/nat64/uplink.h"
 
 unsigned int nat64_net_id __read_mostly;
 const struct nat64_front_view nat64_no_view;
@@ -80,7 +81,12 @@ static int __init begin(void)
 	ret = nat64_device_register();
 	if (ret)
 		goto unregister_netlink;
+	ret = nat64_uplink_init();
+	if (ret)
+		goto unregister_device;
 	return 0;
+unregister_device:
+	nat64_device_unregister();
 unregister_netlink:
 	nat64_netlink_unregister();
 unregister:
@@ -94,6 +100,7 @@ free_table:
 
 static void __exit end(void)
 {
+	nat64_uplink_exit();
 	nat64_device_unregister();
 	nat64_netlink_unregister();
 	unregister_pernet_device(&net_operations);

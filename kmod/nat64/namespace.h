@@ -69,7 +69,8 @@ struct nat64_net {
 	struct net *net;
 	u32 fronts; /* that are registered, or fewer */
 	u32 generation;
-	struct mutex lock; /* what follows, and who may swap the snapshot */
+	bool address_shared; /* a pool has an address of the router, and masquerade.c has its hook */
+	struct mutex lock;   /* what follows, and who may swap the snapshot */
 	struct list_head drafts;
 	struct list_head devices;        /* that were made here, wherever they are; to change it rtnl is held, too */
 	atomic_t sequence[NAT64_GROUPS]; /* of events */

@@ -54,11 +54,16 @@ static void place_line(struct nat64_pool *pool, const struct nat64_pool_line *li
 	pool->entries[at].line = *line;
 }
 
-static int entry_init(struct nat64_pool_entry *entry, u16 block_size)
+static int entry_init(struct nat64_pool_entry *entry, const struct nat64_pool_layout *layout)
 {
 	entry->range.first = entry->line.first_port;
 	entry->range.last = entry->line.last_port;
-	entry->range.size = block_size;
+	entry->range.size = layout->block_size;
+	while (layout->shrink && entry->halvings < NAT64_POOL_HALVINGS_MAX && entry->range.size > 1 &&
+	       (u64)nat64_range_blocks(&entry->range) * entry->line.addresses < NAT64_POOL_FEW_BLOCKS) {
+		entry->range.size /= 2;
+		entry->halvings++;
+	}
 	entry->blocks = nat64_range_blocks(&entry->range);
 	entry->words = NAT64_WORDS(entry->blocks);
 	entry->taken = kvcalloc((size_t)entry->words * entry->line.addresses, sizeof(u64), GFP_KERNEL_ACCOUNT);
@@ -85,7 +90,8 @@ static void join_spans(struct nat64_pool *pool)
 	}
 }
 
-static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *lines, u32 count, u16 block_size)
+static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *lines, u32 count,
+		     const struct nat64_pool_layout *layout)
 {
 	u32 i;
 
@@ -95,7 +101,7 @@ static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *line
 	for (i = 0; i < count; i++)
 		place_line(pool, &lines[i]);
 	for (i = 0; i < count; i++) {
-		if (entry_init(&pool->entries[i], block_size))
+		if (entry_init(&pool->entries[i], layout))
 			return -ENOMEM;
 		pool->blocks += pool->entries[i].blocks * pool->entries[i].line.addresses;
 	}
@@ -103,8 +109,8 @@ static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *line
 	return 0;
 }
 
-enum nat64_pool_error nat64_pool_build(const struct nat64_pool_line *lines, u32 count, u16 block_size,
-				       struct nat64_pool **out, u32 *bad)
+enum nat64_pool_error nat64_pool_build_layout(const struct nat64_pool_line *lines, u32 count,
+					      const struct nat64_pool_layout *layout, struct nat64_pool **out, u32 *bad)
 {
 	enum nat64_pool_error error = lines_bad(lines, count, bad);
 	struct nat64_pool *pool;
@@ -114,12 +120,17 @@ enum nat64_pool_error nat64_pool_build(const struct nat64_pool_line *lines, u32 
 	pool = kvzalloc(sizeof(*pool) + count * sizeof(pool->entries[0]), GFP_KERNEL_ACCOUNT);
 	if (!pool)
 		return NAT64_POOL_MEMORY;
-	if (pool_init(pool, lines, count, block_size)) {
+	if (pool_init(pool, lines, count, layout)) {
 		nat64_pool_free(pool);
 		return NAT64_POOL_MEMORY;
 	}
 	*out = pool;
 	return NAT64_POOL_OK;
+}
+
+struct nat64_pool *nat64_pool_alloc_empty(void)
+{
+	return kvzalloc(sizeof(struct nat64_pool), GFP_KERNEL_ACCOUNT);
 }
 
 void nat64_pool_free(struct nat64_pool *pool)

@@ -27,14 +27,24 @@ enum nat64_pool_error {
 #define NAT64_POOL_MAX 65536
 #define NAT64_POOL_LINES_MAX 1024
 
+/* How entries are divided into blocks. */
+struct nat64_pool_layout {
+	u16 block_size; /* 1 to NAT64_BLOCK_MAX */
+	u8 shrink;      /* halve the blocks of an entry until it has NAT64_POOL_FEW_BLOCKS */
+};
+
+#define NAT64_POOL_FEW_BLOCKS 256
+#define NAT64_POOL_HALVINGS_MAX 3
+
 struct nat64_pool_entry {
 	struct nat64_pool_line line;
 	struct nat64_range range;
-	u32 blocks; /* of one address */
-	u32 used;   /* blocks of all its addresses that are taken */
-	u32 words;  /* of one address's bitmap */
-	u64 *taken; /* words for each address: blocks */
-	u64 *full;  /* a bit for each address */
+	u8 halvings; /* range.size is the layout's block size >> halvings */
+	u32 blocks;  /* of one address */
+	u32 used;    /* blocks of all its addresses that are taken */
+	u32 words;   /* of one address's bitmap */
+	u64 *taken;  /* words for each address: blocks */
+	u64 *full;   /* a bit for each address */
 };
 
 /* Addresses without their ports, apart from each other. */
@@ -58,9 +68,21 @@ struct nat64_pool_place {
 	u16 block;
 };
 
-/* May sleep. On failure *bad is the line that is wrong. block_size: 1 to NAT64_BLOCK_MAX. */
-enum nat64_pool_error nat64_pool_build(const struct nat64_pool_line *lines, u32 count, u16 block_size,
-				       struct nat64_pool **out, u32 *bad);
+/* May sleep. On failure *bad is the line that is wrong. */
+enum nat64_pool_error nat64_pool_build_layout(const struct nat64_pool_line *lines, u32 count,
+					      const struct nat64_pool_layout *layout, struct nat64_pool **out,
+					      u32 *bad);
+
+static inline enum nat64_pool_error nat64_pool_build(const struct nat64_pool_line *lines, u32 count, u16 block_size,
+						     struct nat64_pool **out, u32 *bad)
+{
+	const struct nat64_pool_layout layout = { .block_size = block_size };
+
+	return nat64_pool_build_layout(lines, count, &layout, out, bad);
+}
+
+/* A pool without addresses, or NULL. */
+struct nat64_pool *nat64_pool_alloc_empty(void);
 void nat64_pool_free(struct nat64_pool *pool);
 
 /* 1: address (host order) is one of the pool's, with whatever port or mark. Lockless. */

@@ -7,7 +7,7 @@
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 
-static struct nat64_pool4 *make(u32 room)
+struct nat64_pool4 *nat64_pool4_alloc(u32 room)
 {
 	struct nat64_pool4 *pool4 = kvzalloc(struct_size(pool4, line, room), GFP_KERNEL_ACCOUNT);
 
@@ -18,7 +18,7 @@ static struct nat64_pool4 *make(u32 room)
 
 struct nat64_pool4 *nat64_pool4_new(void)
 {
-	return make(0);
+	return nat64_pool4_alloc(0);
 }
 
 struct nat64_pool4 *nat64_pool4_get(struct nat64_pool4 *pool4)
@@ -79,6 +79,18 @@ static bool same(const struct nat64_pool_line *a, const struct nat64_pool_line *
 	       a->last_port == b->last_port && a->mark == b->mark;
 }
 
+bool nat64_pool4_equal(const struct nat64_pool4 *a, const struct nat64_pool4 *b)
+{
+	u32 i;
+
+	if (a->count != b->count)
+		return false;
+	for (i = 0; i < a->count; i++)
+		if (!same(&a->line[i], &b->line[i]))
+			return false;
+	return true;
+}
+
 static int remove_line(struct nat64_pool4 *pool4, const struct nat64_pool_line *line)
 {
 	u32 i;
@@ -122,7 +134,7 @@ struct nat64_pool4 *nat64_pool4_change(const struct nat64_pool4 *old, const stru
 		NL_SET_ERR_MSG(extack, "pool4: more than 1024 lines");
 		return ERR_PTR(-E2BIG);
 	}
-	pool4 = make(old->count + named);
+	pool4 = nat64_pool4_alloc(old->count + named);
 	if (!pool4)
 		return ERR_PTR(-ENOMEM);
 	if (add || named) {
@@ -155,7 +167,8 @@ int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *
 	return 0;
 }
 
-struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, u16 block_size, struct netlink_ext_ack *extack)
+struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, const struct nat64_pool_layout *layout,
+				     struct netlink_ext_ack *extack)
 {
 	static const char *const why[] = {
 		[NAT64_POOL_LINES] = "pool4: no line, or more than 1024",
@@ -169,7 +182,9 @@ struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, u16 block_
 	enum nat64_pool_error error;
 	u32 bad;
 
-	error = nat64_pool_build(pool4->line, pool4->count, block_size, &pool, &bad);
+	if (!pool4->count)
+		return nat64_pool_alloc_empty() ?: ERR_PTR(-ENOMEM);
+	error = nat64_pool_build_layout(pool4->line, pool4->count, layout, &pool, &bad);
 	if (error == NAT64_POOL_OK)
 		return pool;
 	NL_SET_ERR_MSG(extack, "pool4: cannot be");

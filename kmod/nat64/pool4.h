@@ -17,6 +17,9 @@ struct nat64_pool4 {
 
 /* An empty one; NULL: no memory. */
 struct nat64_pool4 *nat64_pool4_new(void);
+/* An empty one with capacity for this many entries. */
+struct nat64_pool4 *nat64_pool4_alloc(u32 room);
+bool nat64_pool4_equal(const struct nat64_pool4 *a, const struct nat64_pool4 *b);
 struct nat64_pool4 *nat64_pool4_get(struct nat64_pool4 *pool4);
 void nat64_pool4_put(struct nat64_pool4 *pool4);
 
@@ -26,7 +29,8 @@ struct nat64_pool4 *nat64_pool4_change(const struct nat64_pool4 *old, const stru
 /* Into a message: 0 or -EMSGSIZE. */
 int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *line);
 /* The pool of these lines. ERR_PTR with extack. May sleep. */
-struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, u16 block_size, struct netlink_ext_ack *extack);
+struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, const struct nat64_pool_layout *layout,
+				     struct netlink_ext_ack *extack);
 
 static inline u8 nat64_pool4_length(const struct nat64_pool_line *line)
 {
@@ -39,6 +43,17 @@ static inline bool nat64_pool4_has(const struct nat64_pool4 *pool4, __be32 addre
 
 	for (i = 0; i < pool4->count; i++)
 		if (be32_to_cpu(address) - pool4->line[i].first < pool4->line[i].addresses)
+			return true;
+	return false;
+}
+
+static inline bool nat64_pool4_covers(const struct nat64_pool4 *pool4, __be32 address, __be16 port)
+{
+	const struct nat64_pool_line *line;
+
+	for (line = pool4->line; line < pool4->line + pool4->count; line++)
+		if (be32_to_cpu(address) - line->first < line->addresses && be16_to_cpu(port) >= line->first_port &&
+		    be16_to_cpu(port) <= line->last_port)
 			return true;
 	return false;
 }

@@ -91,6 +91,23 @@ __be32 nat64_route_own4(struct net *net, const struct net_device *in, __be32 des
 	return wanted.saddr;
 }
 
+__be32 nat64_route_source4(struct net *net, const struct net_device *in, u32 mark, __be32 destination)
+{
+	struct flowi4 wanted = {
+		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(in),
+		.flowi4_mark = mark,
+		.daddr = destination,
+	};
+	struct rtable *route;
+
+	wanted.flowi4_oif = device_by_rules(net, &wanted, in);
+	route = ip_route_output_key(net, &wanted);
+	if (IS_ERR(route))
+		return 0;
+	ip_rt_put(route);
+	return wanted.saddr;
+}
+
 static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)
 {
 	memcpy(to, from, sizeof(*to));

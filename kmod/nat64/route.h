@@ -23,6 +23,9 @@ struct rtable *nat64_route4_local(struct net *net, const struct sk_buff *skb, co
 /* The host's own address towards an IPv4 destination, or 0. */
 __be32 nat64_route_own4(struct net *net, const struct net_device *in, __be32 destination);
 
+/* The source address that routing selects for a packet with this mark that arrived on in, or 0. */
+__be32 nat64_route_source4(struct net *net, const struct net_device *in, u32 mark, __be32 destination);
+
 /* IPv6's route for an IPv4 packet, without a reference; its error says why there is none. */
 struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_device *in,
 			       const struct nat64_flow *flow, const struct nat64_map *map);

@@ -76,7 +76,8 @@ struct nat64_block {
 	struct nat64_pool_place place;
 	u32 mark;
 	u16 first;
-	u8 dying; /* in no pool any more */
+	u8 dying;    /* in no pool any more */
+	u8 halvings; /* of its pool entry */
 	u64 id;
 	struct nat64_ports ports;
 };
@@ -208,6 +209,9 @@ struct nat64_request {
 	__be16 pool_port;
 };
 
+/* Fills aimed, the visit with which a port for request is chosen. Returns NAT64_OK or NAT64_NO_ROUTE. */
+enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_visit *visit,
+				 const struct nat64_request *request, struct nat64_visit *aimed);
 /* With the binding lock held: a mapping for request's host and port, or NULL and why. */
 struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_visit *visit,
 				 const struct nat64_request *request, enum nat64_verdict *verdict);

@@ -7,8 +7,10 @@
 #include "kmod/nat64/error.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
+#include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/native.h"
 #include "kmod/nat64/probe.h"
+#include "kmod/nat64/route.h"
 #include "kmod/nat64/stats.h"
 
 /* The table is looked at as a whole every 8 s. */
@@ -46,9 +48,35 @@ static void on_probe(void *owner, const struct nat64_event *session)
 	nat64_probe_send(owner, session);
 }
 
-static int nat64_stateful_foreign(const void *packet)
+static int nat64_stateful_foreign(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address,
+				  __be16 port)
 {
-	return nat64_native_masqueraded(packet);
+	/* A resolver on the router picks source ports from the whole range, mapped or not. */
+	return nat64_native_masqueraded(visit->packet) ||
+	       (visit->policy->automatic && on_bound(owner, l4, address, port));
+}
+
+/* Flows that were masqueraded before the pool had their port. */
+static int nat64_stateful_clashes(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address,
+				  __be16 port)
+{
+	const struct nat64_net *nn = ((const struct nat64_stateful *)owner)->nn;
+
+	return READ_ONCE(nn->address_shared) &&
+	       nat64_masquerade_tuple_used(nn->net, l4, address, port, visit->remote, visit->remote_port);
+}
+
+static __be32 nat64_stateful_source(void *owner, const struct nat64_visit *visit)
+{
+	struct net *net = ((const struct nat64_stateful *)owner)->nn->net;
+	const struct sk_buff *skb = visit->packet;
+	const bool routed_here = skb && net_eq(dev_net(skb->dev), net);
+	__be32 source;
+
+	rcu_read_lock();
+	source = nat64_route_source4(net, routed_here ? skb->dev : net->loopback_dev, visit->mark, visit->remote);
+	rcu_read_unlock();
+	return source;
 }
 
 static const struct nat64_owner calls = {
@@ -57,6 +85,8 @@ static const struct nat64_owner calls = {
 	.release = on_release,
 	.probe = on_probe,
 	.foreign = nat64_stateful_foreign,
+	.clashes = nat64_stateful_clashes,
+	.source = nat64_stateful_source,
 };
 
 static void collect(struct work_struct *work)
@@ -118,38 +148,81 @@ static bool same_shape(const struct nat64_shape *a, const struct nat64_shape *b)
 	       a->block_size == b->block_size;
 }
 
-int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance, struct nat64_rules *rules,
-			   struct netlink_ext_ack *extack)
+/* A pool with few blocks would refuse subscribers while nearly all of its ports are free. */
+static struct nat64_pool_layout nat64_stateful_layout(const struct nat64_rules *rules)
 {
-	struct nat64_stateful *stateful = instance->stateful;
-	const struct nat64_shape shape = shape_of(&rules->settings);
-	struct nat64_pool *pool;
-	int ret;
+	const struct nat64_settings *settings = &rules->settings;
 
-	if (rules->eams->count) {
-		NL_SET_ERR_MSG(extack, "a stateful instance has no EAMT");
-		return -EINVAL;
-	}
-	if (stateful && !same_shape(&stateful->shape, &shape)) {
+	return (struct nat64_pool_layout){
+		.block_size = settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
+		.shrink = !(settings->strict_quotas & OSNC_NAT64_QUOTA_BLOCK_SIZE) &&
+			  (rules->policy.automatic || settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH] > 64),
+	};
+}
+
+static bool nat64_stateful_same_pool(const struct nat64_rules *a, const struct nat64_rules *b)
+{
+	return nat64_stateful_layout(a).shrink == nat64_stateful_layout(b).shrink &&
+	       (a->pool4 == b->pool4 ||
+		(a->policy.automatic && b->policy.automatic && nat64_pool4_equal(a->pool4, b->pool4)));
+}
+
+/* The rules that apply once an instance has a configured pool4. */
+static int nat64_stateful_check_change(struct nat64_stateful *stateful, const struct nat64_rules *rules,
+				       struct netlink_ext_ack *extack)
+{
+	const struct nat64_shape shape = shape_of(&rules->settings);
+	struct nat64_counts counts;
+
+	if (!same_shape(&stateful->shape, &shape)) {
 		NL_SET_ERR_MSG(
 			extack,
 			"max-sessions, subscriber-length and block-size cannot be changed any more: remove the instance");
 		return -EINVAL;
 	}
-	if (stateful && stateful->rules && stateful->rules->pool4 == rules->pool4)
+	if (rules->configured_pool4->count)
 		return 0;
-	if (!rules->pool4->count && !stateful)
-		return 0; /* it translates nothing yet */
-	if (!rules->pool4->count) {
+	if (!rules->policy.automatic) {
 		NL_SET_ERR_MSG(extack, "pool4: the last line cannot go: remove the instance");
 		return -EINVAL;
 	}
-	ret = rules->settings.value[OSNC_NAT64_SETTING_SHARE_HOST_PORTS]
-		      ? 0
-		      : nat64_hostport_check(nn->net, rules->pool4, extack);
+	nat64_table_counts(stateful->table, &counts);
+	if (counts.fixed) {
+		NL_SET_ERR_MSG(extack, "pool4: a BIB entry that was added by hand would be left outside");
+		return -EBUSY;
+	}
+	return 0;
+}
+
+int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance, struct nat64_rules *rules,
+			   struct netlink_ext_ack *extack)
+{
+	const struct nat64_pool_layout layout = nat64_stateful_layout(rules);
+	const struct nat64_shape shape = shape_of(&rules->settings);
+	struct nat64_stateful *stateful = instance->stateful;
+	struct nat64_pool *pool;
+	int ret = 0;
+
+	if (rules->eams->count) {
+		NL_SET_ERR_MSG(extack, "a stateful instance has no EAMT");
+		return -EINVAL;
+	}
+	if (!stateful && !rules->pool4->count && !rules->policy.automatic)
+		return 0; /* it translates nothing yet */
+	if (stateful && stateful->rules->configured_pool4->count)
+		ret = nat64_stateful_check_change(stateful, rules, extack);
 	if (ret)
 		return ret;
-	pool = nat64_pool4_build(rules->pool4, shape.block_size, extack);
+	/* Until the first pool4 entry, another shape replaces the table. */
+	if (stateful && !same_shape(&stateful->shape, &shape))
+		stateful = NULL;
+	if (stateful && nat64_stateful_same_pool(stateful->rules, rules))
+		return 0;
+	if (!rules->settings.value[OSNC_NAT64_SETTING_SHARE_HOST_PORTS])
+		ret = nat64_hostport_check(nn->net, rules->configured_pool4, extack);
+	if (ret)
+		return ret;
+	pool = nat64_pool4_build(rules->pool4, &layout, extack);
 	if (IS_ERR(pool))
 		return PTR_ERR(pool);
 	if (!stateful)
@@ -161,19 +234,6 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 	}
 	stateful->next = pool;
 	return 0;
-}
-
-void nat64_stateful_settle(struct nat64_instance *instance, bool commits)
-{
-	if (!commits)
-		nat64_stateful_free(instance->prepared);
-	else if (instance->prepared)
-		smp_store_release(&instance->stateful, instance->prepared);
-	instance->prepared = NULL;
-	if (!commits && instance->stateful) {
-		nat64_pool_free(instance->stateful->next);
-		instance->stateful->next = NULL;
-	}
 }
 
 static void follow(struct nat64_stateful *stateful, struct nat64_rules *rules)
@@ -217,6 +277,37 @@ static void stop(struct nat64_stateful *stateful)
 	nat64_table_release(stateful->table, is_any, NULL);
 	nat64_table_leave(stateful->table);
 	nat64_rules_put(before);
+}
+
+/* Frees a table that was replaced. Its blocks end with events, so that the subscriber log stays complete. */
+static void nat64_stateful_retire(struct nat64_stateful *stateful)
+{
+	struct nat64_pool *empty = nat64_pool_alloc_empty();
+
+	mutex_lock(&stateful->lock);
+	if (empty && nat64_table_set_pool(stateful->table, &stateful->rules->policy, empty, nat64_stateful_now()))
+		nat64_pool_free(empty);
+	mutex_unlock(&stateful->lock);
+	stop(stateful);
+	nat64_stateful_free(stateful);
+}
+
+void nat64_stateful_settle(struct nat64_instance *instance, bool commits)
+{
+	struct nat64_stateful *old = instance->stateful;
+
+	if (!commits) {
+		nat64_stateful_free(instance->prepared);
+	} else if (instance->prepared) {
+		smp_store_release(&instance->stateful, instance->prepared);
+		if (old)
+			nat64_stateful_retire(old);
+	}
+	instance->prepared = NULL;
+	if (!commits && old) {
+		nat64_pool_free(old->next);
+		old->next = NULL;
+	}
 }
 
 static bool holds(const struct nat64_snapshot *snapshot, const struct nat64_instance *instance)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The session table of a stateful instance, from its first pool4 to the instance's end: its packets, its time, its events. */
+/* The session table of a stateful instance, from its first pool to the instance's end: its packets, its time, its events. */
 #ifndef OSNC_NAT64_STATEFUL_H
 #define OSNC_NAT64_STATEFUL_H
 

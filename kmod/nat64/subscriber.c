@@ -157,6 +157,7 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 	block->mark = visit->mark;
 	block->first = nat64_range_first(range, block->place.block);
 	block->dying = 0;
+	block->halvings = table->pool->entries[block->place.entry].halvings;
 	block->id = atomic64_inc_return(&table->next_id);
 	nat64_ports_init(&block->ports, nat64_range_count(range, block->place.block), visit->now);
 	for (reserved = table->reserved; reserved; reserved = reserved->next)
@@ -191,6 +192,13 @@ static struct nat64_block *block_new(struct nat64_table *table, struct nat64_sub
 	return block;
 }
 
+static bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit *visit, enum nat64_l4 l4,
+				   __be32 address, __be16 port)
+{
+	return table->calls->bound(table->owner, l4, address, port) ||
+	       (table->calls->clashes && table->calls->clashes(table->owner, visit, l4, address, port));
+}
+
 /* A free port of this block that the host does not use: its index, or -1. */
 static int take_of_block(struct nat64_table *table, struct nat64_block *block, const struct nat64_visit *visit,
 			 enum nat64_l4 l4)
@@ -200,8 +208,8 @@ static int take_of_block(struct nat64_table *table, struct nat64_block *block, c
 
 	for (tries = 0; tries < BOUND_TRIES; tries++) {
 		index = nat64_ports_take(&block->ports, l4, get_random_u32(), visit->now, hold_down);
-		if (index < 0 || !table->calls->bound(table->owner, l4, cpu_to_be32(block->place.address),
-						      cpu_to_be16(block->first + index)))
+		if (index < 0 || !nat64_port_unavailable(table, visit, l4, cpu_to_be32(block->place.address),
+							 cpu_to_be16(block->first + index)))
 			break;
 		refused[tries] = index;
 		index = -1;
@@ -211,14 +219,16 @@ static int take_of_block(struct nat64_table *table, struct nat64_block *block, c
 	return index;
 }
 
+/* In blocks of full size, so that the quota allows as many ports where the pool has smaller blocks. */
 static u32 count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
 {
 	const struct nat64_block *block;
 	u32 count = 0;
 
 	for (block = subscriber->block; block; block = block->next)
-		count += block->mark == mark && !block->dying;
-	return count;
+		if (block->mark == mark && !block->dying)
+			count += 1U << NAT64_POOL_HALVINGS_MAX >> block->halvings;
+	return count >> NAT64_POOL_HALVINGS_MAX;
 }
 
 /* A port of a random one of the subscriber's first RECENT_BLOCKS blocks: its index in *of, or -1. */

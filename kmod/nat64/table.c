@@ -310,6 +310,11 @@ static int request_46(const struct nat64_half *half, int l4, struct nat64_reques
 	return 1;
 }
 
+static bool nat64_automatic_has_port(const struct nat64_policy *policy, __be16 port)
+{
+	return be16_to_cpu(port) >= policy->automatic_first_port && be16_to_cpu(port) <= policy->automatic_last_port;
+}
+
 static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, const struct nat64_visit *visit,
 						  const struct nat64_flow *flow, struct nat64_map *map,
 						  struct nat64_foresight *foresight)
@@ -332,9 +337,12 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 		map->way = &session->way;
 		request.key.port = session->key.port;
 	} else {
+		if (visit->policy->automatic && !nat64_automatic_has_port(visit->policy, request.pool_port))
+			return NAT64_NO_MAPPING;
 		if (scoped4(half->source.v4))
 			return NAT64_SCOPE;
-		if (visit->packet && !flow->hairpin && table->calls->foreign(visit->packet))
+		if (visit->packet && !flow->hairpin &&
+		    table->calls->foreign(table->owner, visit, l4, request.pool, request.pool_port))
 			return NAT64_NOT_OURS;
 		verdict = open_or_foresee(table, visit, &request, foresight);
 		if (verdict != NAT64_OK)

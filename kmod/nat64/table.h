@@ -23,6 +23,8 @@ struct nat64_policy {
 	u8 hold_syn;            /* 1: unsolicited SYNs wait for a SYN from IPv6 (RFC 5382 REQ-4) */
 	u8 inbound_refresh;     /* nat64_session_step() */
 	u8 paired; /* 1: a subscriber never gets a second address (RFC 6888 REQ-2); 0: only if the first has no block left */
+	u8 automatic; /* 1: the pool is the router's addresses, each with its own mark; nat64_owner.source selects one */
+	u16 automatic_first_port, automatic_last_port;
 };
 
 /* What cannot: another table. */
@@ -43,6 +45,7 @@ struct nat64_share {
 struct nat64_table;
 struct nat64_session;
 struct nat64_bib;
+struct nat64_visit;
 
 /* What happens to the table's objects, as a listener or a log sees it. */
 enum nat64_event_type { NAT64_EVENT_BLOCK, NAT64_EVENT_BIB, NAT64_EVENT_SESSION };
@@ -74,8 +77,12 @@ struct nat64_owner {
 	void (*release)(void *owner, void *packet, int expired);
 	/* Ask the ends of an idle connection whether they live (RFC 6146 3.5.2.2). By nat64_table_gc(), under rcu_read_lock(). */
 	void (*probe)(void *owner, const struct nat64_event *session);
-	/* 1: visit->packet, which has no session, belongs to another NAT on the same address. Called without locks. */
-	int (*foreign)(const void *packet);
+	/* 1: visit->packet, which has no session, is for another NAT or a socket on this address. Called without locks. */
+	int (*foreign)(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address, __be16 port);
+	/* Optional. 1: another NAT has a flow from this address and port to visit->remote. */
+	int (*clashes)(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address, __be16 port);
+	/* For an automatic pool: the router's source address towards visit->remote, or 0 if there is no route. */
+	__be32 (*source)(void *owner, const struct nat64_visit *visit);
 };
 
 /* Of the module, once. 0 or -ENOMEM. */
@@ -102,6 +109,9 @@ struct nat64_visit {
 	u32 now;
 	u32 mark;     /* of the packet: chooses the pool's lines for a new mapping */
 	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
+	/* The table sets these in its own copy while it chooses a port. */
+	__be16 remote_port;
+	__be32 remote;
 };
 
 /*

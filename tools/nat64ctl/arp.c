@@ -144,8 +144,8 @@ static void look_at_subnet(struct arp *arp, const struct subnet *subnet, uint32_
 		const uint32_t address = htonl(subnet->address);
 		char current[INET_ADDRSTRLEN];
 
-		printf("instance %s: pool4 has %s, but the address of %s is %s: after a new lease, add the new address "
-		       "(nat64ctl pool4 add) and remove the old one; nat64(7) shows a setup that follows the lease\n",
+		printf("instance %s: pool4 has %s, but the address of %s is %s: after a new lease, remove the entry "
+		       "(nat64ctl pool4 remove); an instance without a pool4 follows the lease\n",
 		       arp->instance, text, subnet->device, inet_ntop(AF_INET, &address, current, sizeof(current)));
 		return;
 	}

@@ -11,7 +11,8 @@
 #include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/command.h"
 
-#define INSTANCES_MAX 256 /* upper bound of net.nat64.max_instances */
+#define INSTANCES_MAX 256   /* upper bound of net.nat64.max_instances */
+#define SMALL_BLOCK_SIZE 16 /* of a small pool, if block-size is not set */
 
 long number_in(const char *path)
 {
@@ -143,6 +144,9 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
+	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);
+	if (own->automatic && !(nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS]) & OSNC_NAT64_QUOTA_BLOCK_SIZE))
+		own->block_size = SMALL_BLOCK_SIZE;
 	seen->owns++;
 }
 

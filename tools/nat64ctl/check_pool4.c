@@ -14,6 +14,7 @@
 
 #define ANY_GLOBAL_ADDRESS 0x08080808 /* for route lookups only */
 #define FEW_BLOCKS 256                /* fewer than the addresses that the hosts of a LAN use */
+#define FEW_PORTS 4096                /* too few for the module to move masqueraded flows to */
 
 struct pool4_check {
 	const struct own *instance;
@@ -71,6 +72,20 @@ static bool pool4_is_private(const struct pool4_entry *entry)
 	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
 }
 
+/* The number of unprivileged ports of an address that are not in pool4. */
+static unsigned pool4_count_spare_ports(const struct pool4_check *check, uint32_t address)
+{
+	unsigned spare = 65536 - 1024;
+
+	for (size_t i = 0; i < check->entries.count; i++) {
+		const struct pool4_entry *entry = &check->entries.entry[i].pool4;
+
+		if (pool4_contains(entry, address) && entry->last >= 1024)
+			spare -= entry->last + 1U - (entry->first < 1024 ? 1024 : entry->first);
+	}
+	return spare;
+}
+
 /* A rule with a port range matches only TCP and UDP; a later one without a range is taken to be for the rest. */
 static unsigned pool4_check_shared_ports(const struct pool4_check *check, const struct pool4_entry *entry,
 					 const char *text)
@@ -79,6 +94,8 @@ static unsigned pool4_check_shared_ports(const struct pool4_check *check, const 
 	const bool below = entry->first - 1024 > 65535 - entry->last;
 	bool ranged = false;
 
+	if (owner && check->instance->automatic && pool4_count_spare_ports(check, pool4_address(entry)) >= FEW_PORTS)
+		return 0;
 	for (const struct nft_snat *rule = check->rules; rule < check->rules + check->rule_count; rule++) {
 		if (rule->address ? !pool4_contains(entry, rule->address)
 				  : !owner || !nft_snat_matches_device(rule, owner))
@@ -109,9 +126,9 @@ static unsigned pool4_check_private(const struct pool4_check *check, const struc
 	for (size_t i = 0; i < check->rule_count; i++) {
 		if (!nft_snat_matches_device(&check->rules[i], check->uplink))
 			continue;
-		printf("instance %s: pool4 %s is private, and source NAT on %s applies only after a nat64 device: "
-		       "nat64ctl instance set %s hooks=0; nat64ctl device add nat0 instance=%s; ip link set nat0 up\n",
-		       name, text, check->uplink, name, name);
+		printf("instance %s: pool4 %s is private, and source NAT on %s does not apply to translated packets: "
+		       "remove the entry, and the instance uses the address of %s (nat64ctl pool4 remove %s %s %u-%u)\n",
+		       name, text, check->uplink, check->uplink, name, text, entry->first, entry->last);
 		return 1;
 	}
 	return 0;
@@ -188,10 +205,23 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 	pool4_note_blocks(check);
 	unanswered = check_arp(kernel, instance->name, was_own);
 	if (was_own && !unanswered)
-		printf("note: instance %s: pool4 %s is not an address of this router; if it was before a new lease, replace "
-		       "it (nat64ctl pool4 add, then pool4 remove)\n",
+		printf("note: instance %s: pool4 %s is not an address of this router; if it was before a new lease, remove "
+		       "it (nat64ctl pool4 remove): an instance without a pool4 follows the lease\n",
 		       instance->name, text);
 	return found + unanswered;
+}
+
+static unsigned pool4_check_automatic(const struct pool4_check *check)
+{
+	for (const struct ifaddrs *own = check->addresses; own; own = own->ifa_next)
+		if (own->ifa_addr && own->ifa_addr->sa_family == AF_INET &&
+		    ntohl(((const struct sockaddr_in *)own->ifa_addr)->sin_addr.s_addr) >> 24 != IN_LOOPBACKNET &&
+		    (!check->uplink[0] || !strcmp(own->ifa_name, check->uplink) || own->ifa_flags & IFF_LOOPBACK))
+			return 0;
+	printf("instance %s has no pool4, and %s has no IPv4 address to use instead: configure the uplink, or "
+	       "nat64ctl pool4 add %s PREFIX\n",
+	       check->instance->name, check->uplink[0] ? check->uplink : "the router", check->instance->name);
+	return 1;
 }
 
 unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
@@ -205,10 +235,12 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 			     OSNC_NAT64_ATTR_MAX, pool4_collect, &check.entries, &error)) {
 		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
 		       error.len ? keel_buffer_text(&error) : strerror(errno));
+	} else if (!check.entries.count && instance->automatic && instance->hooks) {
+		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
+		found = pool4_check_automatic(&check);
 	} else if (!check.entries.count) {
-		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX, or for the router's "
-		       "own address: nat64ctl pool4 add %s ADDRESS 61000-65535\n",
-		       instance->name, instance->name, instance->name);
+		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX\n",
+		       instance->name, instance->name);
 	} else {
 		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
 		check.rule_count = nft_snat_list(check.rules);

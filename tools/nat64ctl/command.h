@@ -135,8 +135,9 @@ struct own {
 	struct in6_addr pool6;
 	unsigned length; /* not 0 */
 	bool stateless, hooks;
-	unsigned subscriber_length, block_size;
-	char device[IF_NAMESIZE]; /* a nat64 device that is up and uses the instance, or empty */
+	bool automatic; /* the module has automatic pools, and keeps masquerading off pool4's ports */
+	unsigned subscriber_length, block_size; /* block_size: the smallest that the instance uses */
+	char device[IF_NAMESIZE];               /* a nat64 device that is up and uses the instance, or empty */
 };
 
 void check_own(struct keel_netlink *kernel, const struct own *own);

@@ -263,9 +263,6 @@ static void jool_print_pool4(struct import *import, const struct entries *pool4)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer overlap = { 0 };
 	char prefix[PREFIX_TEXT];
 
-	if (!pool4->count)
-		import_note(import, "no equivalent: an empty pool4; add this line: pool4 %s UPLINK-ADDRESS %s",
-			    import->name, JOOL_DEFAULT_PORTS);
 	if (entries_check_pool4(pool4, &overlap))
 		import_note(import, "pool4: each entry serves all protocols; remove the overlaps before loading");
 	for (size_t i = 0; i < pool4->count; i++) {

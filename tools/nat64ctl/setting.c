@@ -290,6 +290,7 @@ static bool setting_is_strict(struct nlattr **attrs, const struct row *row)
 								     : 0;
 
 	return (row->type == OSNC_NAT64_SETTING_MAX_BLOCKS && strict & OSNC_NAT64_QUOTA_BLOCKS) ||
+	       (row->type == OSNC_NAT64_SETTING_BLOCK_SIZE && strict & OSNC_NAT64_QUOTA_BLOCK_SIZE) ||
 	       (row->type == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER && strict & OSNC_NAT64_QUOTA_SESSIONS);
 }
 

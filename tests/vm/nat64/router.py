@@ -3,6 +3,7 @@
 """Traffic for the router scenario. usage: router.py FUNCTION [ARGUMENT]..."""
 import errno
 import socket
+import subprocess
 import sys
 
 from netns import opened
@@ -65,16 +66,63 @@ def refused(source):
 		assert error.errno == errno.EHOSTUNREACH, error
 
 
+def hosts(*sources):
+	"""One datagram from each address."""
+	server = udp("server", SERVER4)
+	for source in sources:
+		udp("client", source).sendto(b"request", (POOL6 + SERVER4, server.getsockname()[1]))
+		server.recv(100)
+
+
 def same_port():
-	"""A masqueraded host uses the port of a mapping, towards another service."""
-	six = udp("client", "2001:db8:1::2")
-	first, second, third = (udp("server", SERVER4) for _ in range(3))
+	"""A masqueraded host uses the port of a session towards the same service, with UDP, TCP and ICMP."""
+	six, first, second = udp("client", "2001:db8:1::2"), udp("server", SERVER4), udp("server", SERVER4)
 	mapped = exchange(six, first, POOL6 + SERVER4)
-	assert exchange(udp("client", "10.0.0.2", mapped[1]), second, SERVER4) == mapped
+	four = udp("client", "10.0.0.2", mapped[1])
+	moved = exchange(four, first, SERVER4)
+	assert moved[0] == mapped[0] and moved[1] < 61000, moved
+	assert exchange(four, first, SERVER4) == moved
 	assert exchange(six, first, POOL6 + SERVER4) == mapped
-	# Filtering is still endpoint-independent for everything else.
-	third.sendto(b"unsolicited", mapped)
+	# Filtering is still endpoint-independent.
+	second.sendto(b"unsolicited", mapped)
 	assert six.recv(100) == b"unsolicited"
+
+	listener = opened("server", socket.AF_INET, socket.SOCK_STREAM, bind=(SERVER4, 0))
+	listener.listen()
+	port, pairs = 0, []
+	for source, address in (("2001:db8:1::2", POOL6 + SERVER4), ("10.0.0.2", SERVER4)):
+		client = opened("client", family(source), socket.SOCK_STREAM, bind=(source, port))
+		client.connect((address, listener.getsockname()[1]))
+		server, (_, port) = listener.accept()
+		pairs.append((client, server))
+	assert port < 61000, port
+	for client, server in pairs:
+		server.sendall(b"reply")
+		assert client.recv(100) == b"reply"
+
+	echo = opened("client", socket.AF_INET, socket.SOCK_DGRAM, socket.IPPROTO_ICMP, bind=("10.0.0.2", mapped[1]))
+	seen = opened("server", socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
+	echo.sendto(bytes([8, 0, 0, 0, 0, 0, 0, 1]), (SERVER4, 0))
+	assert echo.recv(100)[0] == 0
+	assert int.from_bytes(seen.recv(100)[24:26], "big") < 61000
+
+
+def own_socket():
+	"""A socket of the router, such as a resolver's, binds a port that has a mapping. Both get their replies."""
+	six, first, second = udp("client", "2001:db8:1::2"), udp("server", SERVER4), udp("server", SERVER4)
+	mapped = exchange(six, first, POOL6 + SERVER4)
+	own = udp("nat", *mapped)
+	exchange(own, second, SERVER4)
+	assert exchange(six, first, POOL6 + SERVER4) == mapped
+
+
+def older_flow(*command):
+	"""Runs command in the router between a masqueraded flow from port 61000 and a translated one."""
+	four, server = udp("client", "10.0.0.2", 61000), udp("server", SERVER4)
+	assert exchange(four, server, SERVER4)[1] == 61000
+	subprocess.run(["nsenter", "--net=/run/netns/nat", *command], check=True)
+	assert exchange(udp("client", "2001:db8:1::2"), server, POOL6 + SERVER4)[1] == 61001
+	assert exchange(four, server, SERVER4)[1] == 61000
 
 
 def same_endpoints():

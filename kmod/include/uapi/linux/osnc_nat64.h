@@ -75,8 +75,9 @@ enum osnc_nat64_attribute {
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
 
-#define OSNC_NAT64_QUOTA_BLOCKS 0x1   /* max-blocks */
-#define OSNC_NAT64_QUOTA_SESSIONS 0x2 /* max-per-subscriber */
+#define OSNC_NAT64_QUOTA_BLOCKS 0x1     /* max-blocks */
+#define OSNC_NAT64_QUOTA_SESSIONS 0x2   /* max-per-subscriber */
+#define OSNC_NAT64_QUOTA_BLOCK_SIZE 0x4 /* block-size */
 
 /* IFLA_INFO_DATA of a device of kind "nat64": it uses an instance, or gets a stateless one of its own, of its name. */
 #define OSNC_NAT64_LINK_KIND "nat64"
@@ -198,7 +199,7 @@ enum osnc_nat64_event {
 	X(PRIORITY4, "priority4", SIGNED, -4000, 4000, -210, "Priority of the IPv4 PREROUTING hook; chains that set marks need a lower one.") \
 	X(MAX_SESSIONS, "max-sessions", NUMBER, 64, 16777216, 262144, "Maximum sessions of a stateful instance; sizes the hash tables. Fixed once the instance has a pool4.") \
 	X(SUBSCRIBER_LENGTH, "subscriber-length", NUMBER, 32, 128, 64, "Length of the IPv6 prefix that identifies a subscriber. Fixed once the instance has a pool4.") \
-	X(BLOCK_SIZE, "block-size", NUMBER, 1, 4096, 128, "Ports per block; a subscriber is assigned one block at a time. Fixed once the instance has a pool4.") \
+	X(BLOCK_SIZE, "block-size", NUMBER, 1, 4096, 128, "Ports per block; a subscriber is assigned one block at a time. If not set, small pools can have smaller blocks. Fixed once the instance has a pool4.") \
 	X(MAX_BLOCKS, "max-blocks", NUMBER, 1, 512, 16, "Maximum port blocks per subscriber and pool4 mark (RFC 6888 REQ-4). If not set, it applies only while 7/8 of those blocks are in use.") \
 	X(MAX_PER_SUBSCRIBER, "max-per-subscriber", NUMBER, 0, 16777216, 4096, "Maximum sessions per subscriber (RFC 6888 REQ-4). If not set, it applies only while 7/8 of max-sessions or of net.nat64.max_sessions are in use.") \
 	X(FILTERING, "filtering", FILTERING, 0, 1, 0, "Inbound filtering: endpoint-independent admits any IPv4 host to a mapping, address-dependent only hosts that the IPv6 host has sent to (RFC 4787 section 5).") \
@@ -217,7 +218,9 @@ enum osnc_nat64_event {
 	X(FTP_CONNECTIONS, "ftp-connections", NUMBER, 1, 65536, 1024, "Maximum FTP control connections that ftp-alg tracks; further ones pass unchanged.") \
 	X(HOOKS, "hooks", FLAG, 0, 1, 1, "Receive packets through netfilter hooks; with 0, only nat64 devices feed the instance and other traffic has no overhead.") \
 	X(ERROR_SOURCE, "error-source", ERROR_SOURCE, 0, 1, 0, "Source of a translated ICMP error: the router that sent it, or the destination of the packet in error (RFC 6146 section 3.6.1).") \
-	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Handling of an unsolicited TCP SYN to an unbound port of a pool4 address that the router owns: deliver it locally (router) or apply hold-syn (hold).")
+	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Handling of an unsolicited TCP SYN to an unbound port of a pool4 address that the router owns: deliver it locally (router) or apply hold-syn (hold).") \
+	X(UPLINK_FIRST_PORT, "uplink-first-port", NUMBER, 1, 65535, 61000, "First port that a stateful instance without a pool4 uses on the router's addresses.") \
+	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port that a stateful instance without a pool4 uses on the router's addresses.")
 
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")
 #define OSNC_NAT64_CHOICES_OWN_SYN(X) X("router") X("hold")
