@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(patsubst %,porcupined/daemon/%.c,check control main) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
-	$(patsubst %,porcupined/outbound/%.c,dispatch dsn hosts intake outbound relay relay_message resolver settle) \
+	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
 	$(patsubst %,porcupined/node/%.c,metrics rules settings tls)
 NODE_PARTS := admin mail transfer queue auth smtp pop3 imap message store keel

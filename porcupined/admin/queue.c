@@ -130,9 +130,12 @@ static int show_entry(const struct admin *admin, const struct entries *e, size_t
 			  (m->flags & QUEUE_HELD) != 0, "warned", (m->flags & QUEUE_WARNED) != 0);
 	mail_read_close(&read);
 	*out = entry;
+	if (entry && admin->queue && mail_replicated(admin->mail))
+		json_object_set_new(entry, "under_way", json_boolean(row->busy || m->flags & QUEUE_CLAIMED));
+	else if (entry && row->known)
+		json_object_set_new(entry, "under_way", json_boolean(row->busy));
 	if (!entry || !row->known)
 		return 0;
-	json_object_set_new(entry, "under_way", json_boolean(row->busy));
 	json_object_set_new(entry, "tries", json_integer(row->attempts));
 	json_object_set_new(entry, "next_try", json_integer((json_int_t)row->pause));
 	json_object_set_new(entry, "last_answer", json_string(row->said));
@@ -218,7 +221,7 @@ ADMIN_RUN(admin_queue_show)
 
 /* ---- changing ------------------------------------------------------------------------------------------------- */
 
-static int set_held(const struct admin *admin, struct entries *e, bool held)
+static int flags_change(const struct admin *admin, struct entries *e, enum store_change how, uint32_t flags)
 {
 	KEEL_AUTO_FREE uint8_t *outcomes = malloc(e->n + 1);
 
@@ -228,8 +231,8 @@ static int set_held(const struct admin *admin, struct entries *e, bool held)
 								       .account = &e->account,
 								       .messages = e->messages,
 								       .n_messages = e->n,
-								       .how = held ? STORE_ADD : STORE_TAKE,
-								       .flags = QUEUE_HELD,
+								       .how = how,
+								       .flags = flags,
 								       .unchanged_since = UINT64_MAX,
 								       .outcomes = outcomes })
 		    : 0;
@@ -244,13 +247,27 @@ static int remove_all(const struct admin *admin, const struct entries *e)
 		    : 0;
 }
 
+static int retry_all(const struct admin *admin, struct entries *e)
+{
+	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
+	int ret;
+
+	/* The queue's owner may be another node, which learns of it through its watch. */
+	if (mail_replicated(admin->mail)) {
+		ret = flags_change(admin, e, STORE_ADD, QUEUE_RETRY);
+		return ret ? ret : flags_change(admin, e, STORE_TAKE, QUEUE_RETRY | QUEUE_HELD);
+	}
+	ret = flags_change(admin, e, STORE_TAKE, QUEUE_HELD);
+	/* the node hears of flags by itself, and in this order */
+	return ret ? ret : ask(admin, e, e->n, true, &rows);
+}
+
 enum change { HOLD, RETRY, REMOVE };
 
 static int change(const struct admin *admin, json_t *request, enum change what, json_t **result,
 		  struct keel_buffer *error)
 {
 	KEEL_CLEANUP(free_entries) struct entries e = { .n = 0 };
-	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
 	struct selection s;
 	int ret = take_selection(request, false, &s, error);
 
@@ -258,10 +275,9 @@ static int change(const struct admin *admin, json_t *request, enum change what, 
 		ret = find_entries(admin, &s, &e, error);
 	if (ret)
 		return ret;
-	ret = what == REMOVE ? remove_all(admin, &e) : set_held(admin, &e, what == HOLD);
-	/* the node hears of flags by itself, and in this order */
-	if (!ret && what == RETRY)
-		ret = ask(admin, &e, e.n, true, &rows);
+	ret = what == REMOVE  ? remove_all(admin, &e)
+	      : what == RETRY ? retry_all(admin, &e)
+			      : flags_change(admin, &e, STORE_ADD, QUEUE_HELD);
 	if (ret)
 		return admin_change_failed(admin, ret, "not changed", error);
 	*result = json_pack("{s:I}", "entries", (json_int_t)e.n);

@@ -40,6 +40,7 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 		.retry_most = s->queue_retry_most,
 		.warn_after = s->queue_warn_after,
 		.give_up_after = s->queue_give_up_after,
+		.claim_timeout = s->queue_claim_timeout,
 	};
 	if (!*s->smarthost_user)
 		return 0;

@@ -136,6 +136,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Time in the queue after which the sender gets one delay notification; 0 = never." },
 	{ "queue.give_up_after", KEEL_SETTING_SECONDS, AT(queue_give_up_after), "5d", 1, 31536000,
 	  .help = "Time in the queue after which an undelivered message bounces." },
+	{ "queue.claim_timeout", KEEL_SETTING_SECONDS, AT(queue_claim_timeout), "10m", 1, 86400,
+	  .help = "In a cluster, time after which a node sends a message that another node has begun to send without recording a result." },
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it." },

@@ -38,6 +38,7 @@ struct node_settings {
 	int queue_tls; /* enum queue_tls */
 	uint64_t queue_port, queue_connections, queue_connections_per_domain;
 	uint64_t queue_timeout, queue_retry_first, queue_retry_most, queue_warn_after, queue_give_up_after;
+	uint64_t queue_claim_timeout;
 
 	uint64_t auth_cost, cache_entries, cache_seconds;
 };

@@ -9,6 +9,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/outbound/claim.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -81,20 +82,31 @@ static bool is_held(const struct item *item)
 	return item->message.flags & QUEUE_HELD && !item->gone && !item->over;
 }
 
+static bool item_is_claimed(const struct item *item)
+{
+	return (item->message.flags & QUEUE_CLAIMED || claim_is_own(item)) && !item->gone && !item->over;
+}
+
+/* When an item that waits is next looked at. */
+static uint64_t item_wake_time(const struct item *item)
+{
+	return item_is_claimed(item) ? item->clear_due : is_held(item) ? UINT64_MAX : item->due;
+}
+
 /* Into the list where it belongs. */
 static void enlist(struct item *item, uint64_t now)
 {
 	struct destination *d = item->to;
 
-	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item);
+	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item) && !item_is_claimed(item);
 	if (item->listed) {
 		TAILQ_INSERT_TAIL(&d->due, item, link);
 		d->due_n++;
 		return;
 	}
 	TAILQ_INSERT_TAIL(&d->waiting, item, link);
-	if (!is_held(item) && item->due < d->soonest)
-		d->soonest = item->due;
+	if (item_wake_time(item) < d->soonest)
+		d->soonest = item_wake_time(item);
 }
 
 static void unlist(struct item *item)
@@ -129,6 +141,8 @@ int dispatch_add(struct outbound *o, const struct store_message *message, char *
 	if (message->lsn > o->newest)
 		o->newest = message->lsn;
 	keel_gauge_add(&node_metric.queued, 1);
+	item->message.flags = 0;
+	claim_observe(o, item, message);
 	dispatch_release(item, dispatch_now());
 	return 0;
 }
@@ -169,12 +183,17 @@ static bool dispatch_is_suspended(const struct outbound *o)
 	return mail_writable(o->node->mail) == -EROFS;
 }
 
+static bool dispatch_owns_queue(const struct outbound *o)
+{
+	return !o->replicated || mail_owns_queue(o->node->mail);
+}
+
 size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
 {
 	struct item *item;
 	size_t n = 0;
 
-	if (dispatch_is_suspended(o))
+	if (dispatch_is_suspended(o) || !dispatch_owns_queue(o))
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
 	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= o->ready &&
@@ -204,18 +223,32 @@ static void wake_one(struct outbound *o, struct item *item, uint64_t now)
 
 static void wake(struct outbound *o, struct destination *d, uint64_t now)
 {
+	struct item *claimed[SMTP_CLIENT_RECIPIENTS];
+	size_t n = 0;
+
 	if (d->soonest > now)
 		return;
 	d->soonest = UINT64_MAX;
 	for (struct item *item = TAILQ_FIRST(&d->waiting), *next; item; item = next) {
 		next = TAILQ_NEXT(item, link);
-		if (is_held(item))
-			continue;
-		if (item->due <= now)
+		if (item_wake_time(item) > now) {
+			if (item_wake_time(item) < d->soonest)
+				d->soonest = item_wake_time(item);
+		} else if (!item_is_claimed(item)) {
 			wake_one(o, item, now);
-		else if (item->due < d->soonest)
-			d->soonest = item->due;
+		} else if (!claim_is_own(item) && !dispatch_owns_queue(o)) {
+			if (now + 1 < d->soonest)
+				d->soonest = now + 1;
+		} else if (n < SMTP_CLIENT_RECIPIENTS) {
+			unlist(item);
+			item->busy = true;
+			claimed[n++] = item;
+		} else {
+			d->soonest = now; /* the end of this batch brings the next look */
+		}
 	}
+	if (n)
+		claim_clear(o, claimed, n);
 }
 
 /* Is there enough for one more connection? */
@@ -231,7 +264,9 @@ void dispatch_run(struct outbound *o)
 {
 	const struct destination *last = TAILQ_LAST(&o->destinations, destination_list);
 	const uint64_t now = dispatch_now();
-	bool more = last && !o->draining && !dispatch_is_suspended(o);
+	const bool sends = !o->draining && dispatch_owns_queue(o);
+	/* A node that no longer sends still records its results and clears its claims. */
+	bool more = last && (sends || o->replicated) && !dispatch_is_suspended(o);
 
 	for (struct destination *d = TAILQ_FIRST(&o->destinations), *next; more; d = next) {
 		next = TAILQ_NEXT(d, link);
@@ -241,7 +276,8 @@ void dispatch_run(struct outbound *o)
 			continue;
 		}
 		wake(o, d, now);
-		if (o->relays_n >= o->rules->queue.connections || o->settling >= SETTLING_MOST || !wants_relay(o, d))
+		if (!sends || o->relays_n >= o->rules->queue.connections || o->settling >= SETTLING_MOST ||
+		    !wants_relay(o, d))
 			continue;
 		/* the others come first the next time */
 		TAILQ_REMOVE(&o->destinations, d, link);

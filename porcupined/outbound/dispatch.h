@@ -31,6 +31,9 @@ struct item {
 	struct destination *to;
 	TAILQ_ENTRY(item) link; /* of one of its lists, unless it is busy */
 	uint64_t due;           /* monotonic seconds */
+	/* See claim.h. */
+	uint64_t claimed_at, unclaimed_at; /* MODSEQs: of this node's claim; at which there last was none */
+	uint64_t clear_due; /* monotonic seconds: when a claim is to be cleared, unless the item is busy */
 	unsigned attempts;
 	char *said;  /* what came of the last try; NULL = none has failed since the start */
 	bool busy;   /* a relay has it, or the store */
@@ -77,6 +80,7 @@ struct outbound {
 	uint64_t serial;
 	struct intake *intake;
 	bool listing; /* intake is working through a list of the queue, which may be out of date */
+	bool replicated;
 	bool draining, drained, halted;
 	bool started;
 	pthread_t thread;

@@ -83,6 +83,10 @@ static void on_exchanges(void *arg, int result, const struct queue_exchange *lis
 		return;
 	}
 	memcpy(sorted, list, n * sizeof(*sorted));
+	/* Every node of a cluster counts as this server. */
+	for (size_t i = 0; h->is_peer && i < n; i++)
+		if (h->is_peer(h->arg, sorted[i].name))
+			snprintf(sorted[i].name, sizeof(sorted[i].name), "%s", h->hostname);
 	n = queue_route(sorted, n, h->hostname, (uint32_t)random());
 	h->n = n < HOSTS_EXCHANGES ? n : HOSTS_EXCHANGES;
 	memcpy(h->exchanges, sorted, h->n * sizeof(*sorted));

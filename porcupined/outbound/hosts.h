@@ -15,6 +15,9 @@
 struct hosts {
 	struct resolver *resolver;
 	const char *hostname; /* ours; borrowed */
+	/* Optional: whether name is another node of the cluster. */
+	bool (*is_peer)(void *arg, const char *name);
+	void *arg;
 	unsigned port;
 	struct queue_exchange exchanges[HOSTS_EXCHANGES];
 	size_t n, at;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -68,8 +69,15 @@ static void entry_opened(struct intake *intake)
 static void entry_load(struct intake *intake, const struct store_message *message)
 {
 	struct outbound *outbound = intake->outbound;
+	struct item *item = dispatch_find(outbound, message->lsn);
 
-	if (dispatch_find(outbound, message->lsn))
+	/* A repeated list makes up for changes that the watch has dropped. */
+	if (item && message->modseq > item->message.modseq) {
+		claim_observe(outbound, item, message);
+		if (!item->busy)
+			dispatch_release(item, item->due);
+	}
+	if (item)
 		return;
 	if (memcmp(&message->body, &intake->loading.body, sizeof(message->body)) != 0)
 		intake->complete = outbound->newest;
@@ -92,7 +100,7 @@ static void change_apply(struct intake *intake, const struct change *change)
 	if (!item)
 		return;
 	if (change->event == STORE_FLAGS)
-		item->message.flags = change->message.flags;
+		claim_observe(intake->outbound, item, &change->message);
 	else
 		item->gone = true;
 	if (!item->busy)
@@ -229,7 +237,10 @@ int intake_new(struct outbound *outbound, struct intake **out)
 	*intake = (struct intake){
 		.outbound = outbound,
 		.watch = { { .box = outbound->box, .done = watch_done }, queue, queue->id, watch_notify },
-		.list = { { .box = outbound->box, .done = list_done }, MAIL_LIST_MESSAGES, queue, queue->id },
+		.list = { { .box = outbound->box, .done = list_done, .synced = true },
+			  MAIL_LIST_MESSAGES,
+			  queue,
+			  queue->id },
 		.read = { { .box = outbound->box, .done = read_done }, queue, queue->id },
 	};
 	STAILQ_INIT(&intake->changes);

@@ -20,7 +20,7 @@
 int outbound_account(struct node *node)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
-	struct mail_account find = { .address = QUEUE_ADDRESS, .account = &node->queue };
+	struct mail_account find = { .call.synced = true, .address = QUEUE_ADDRESS, .account = &node->queue };
 	struct mail_submit create = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 
 	mail_account(node->mail, &find);
@@ -165,6 +165,7 @@ int outbound_start(struct node *node, struct outbound **out)
 	if (!o)
 		return -ENOMEM;
 	o->node = node;
+	o->replicated = mail_replicated(node->mail);
 	o->rules = rules_get(node->rules);
 	o->ended_post.run = run_ended;
 	dispatch_init(o);
@@ -236,8 +237,10 @@ static void run_ask(struct keel_post *post)
 {
 	struct ask *a = (struct ask *)(void *)post;
 	const uint64_t now = dispatch_now();
+	/* Only the queue's owner makes attempts. */
+	const size_t n = mail_owns_queue(a->o->node->mail) ? a->n : 0;
 
-	for (size_t i = 0; i < a->n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		struct admin_attempt *row = &a->rows[i];
 		struct item *item = dispatch_find(a->o, row->entry);
 

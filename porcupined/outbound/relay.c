@@ -342,6 +342,11 @@ static void run(struct relay *r)
 
 /* ---- the beginning ------------------------------------------------------------------------------------------------ */
 
+static bool relay_is_peer(void *mail, const char *name)
+{
+	return mail_has_node(mail, name);
+}
+
 static void connect_to(struct relay *r)
 {
 	const struct rules_queue *q = &r->rules->queue;
@@ -355,7 +360,9 @@ static void connect_to(struct relay *r)
 						 .starttls = !r->plain,
 						 .tls_needed = q->tls != QUEUE_TLS_MAY || (login && !loopback),
 						 .user = login ? q->smarthost_user : NULL,
-						 .password = q->smarthost_password };
+						 .password = q->smarthost_password,
+						 .is_peer = relay_is_peer,
+						 .arg = r->o->node->mail };
 	r->client = smtp_client_new(&r->config);
 	r->bev = bufferevent_socket_new(r->o->base, -1, BEV_OPT_CLOSE_ON_FREE);
 	if (!r->client || !r->bev) {
@@ -416,9 +423,12 @@ void relay_start(struct outbound *o, struct destination *d)
 	o->relays_n++;
 	d->relays++;
 	keel_gauge_add(&node_metric.relays, 1);
-	r->hosts = (struct hosts){
-		.resolver = o->resolver, .hostname = r->rules->hostname, .port = r->rules->queue.port, .found = on_host
-	};
+	r->hosts = (struct hosts){ .resolver = o->resolver,
+				   .hostname = r->rules->hostname,
+				   .port = r->rules->queue.port,
+				   .found = on_host,
+				   .is_peer = relay_is_peer,
+				   .arg = o->node->mail };
 	hosts_begin(&r->hosts, d->domain, o->smarthost);
 }
 

@@ -11,6 +11,7 @@ struct relay_reader {
 	struct mail_read read;
 	struct relay *relay; /* NULL: abandoned */
 	bool pending;
+	bool claimed; /* the attempt to claim the entries has begun */
 	bool fetched; /* read has a part of the body that has not been sent */
 };
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "porcupined/message/message.h"
+#include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -39,6 +40,11 @@ static void reader_done(struct mail_call *call)
 		reader->relay->read_done(reader->relay);
 	else
 		relay_reader_close(&reader);
+}
+
+static void reader_claimed(void *reader)
+{
+	reader_done(&((struct relay_reader *)reader)->read.call);
 }
 
 /* Returns NULL if out of memory. */
@@ -97,13 +103,34 @@ static void drop_withdrawn(struct relay *r)
 	r->n = left;
 }
 
-/* Takes what is due, and opens it. Called again when an open that was pending has ended. */
+/* Starts to claim the entries, or else drops those that this node has not won. */
+static void entries_claim(struct relay *r)
+{
+	size_t left = 0;
+
+	if (!r->reader->claimed) {
+		r->reader->claimed = true;
+		r->reader->pending = claim_take(r->o, r->items, r->n, reader_claimed, r->reader);
+	}
+	if (r->reader->pending)
+		return;
+	for (size_t i = 0; i < r->n; i++)
+		if (claim_allows(r->o, r->items[i]))
+			r->items[left++] = r->items[i];
+		else
+			dispatch_release(r->items[i], dispatch_now() + CLAIM_RETRY_SECONDS);
+	r->n = left;
+}
+
+/* Takes what is due, opens it and claims it. Called again when a call that was pending has ended. */
 static void take_message(struct relay *r)
 {
 	drop_withdrawn(r);
 	while (!r->reader || !r->reader->pending) {
 		const int error = r->reader ? r->reader->read.call.error : 0;
 
+		if (r->reader && r->n && !error)
+			entries_claim(r);
 		if (r->reader && r->n && !error)
 			return;
 		relay_reader_close(&r->reader);

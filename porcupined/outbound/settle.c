@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/dsn.h"
 #include "porcupined/node/metrics.h"
@@ -81,6 +82,20 @@ static void settlement_submit(struct mail_submit *submit, int error)
 		settlement_submitted(&submit->call);
 }
 
+/* A DSN needs the claims as sending does, or two nodes could both bounce a message, or one bounce what the other sent. */
+static void settlement_claimed(void *arg)
+{
+	struct settlement *s = arg;
+
+	for (size_t i = 0; i < s->n; i++) {
+		if (!s->items[i]->over && !claim_allows(s->o, s->items[i])) {
+			settlement_submit(&s->submit, -EBUSY);
+			return;
+		}
+	}
+	dsn_prepare(s->dsn, &s->submit, settlement_submit);
+}
+
 static void commit(struct settlement *s)
 {
 	struct outbound *o = s->o;
@@ -98,10 +113,10 @@ static void commit(struct settlement *s)
 					  .flags = QUEUE_WARNED };
 	if (messages && s->failures_n)
 		s->dsn = dsn_new(o, s->items[0], s->failures, s->failures_n, s->delay);
-	if (s->dsn)
-		dsn_prepare(s->dsn, &s->submit, settlement_submit);
-	else
+	if (!s->dsn)
 		settlement_submit(&s->submit, !messages || s->failures_n ? -ENOMEM : 0);
+	else if (!claim_take(o, s->items, s->n, settlement_claimed, s))
+		settlement_claimed(s);
 }
 
 void settle_over(struct outbound *o, struct item *item)

@@ -19,6 +19,8 @@
 enum queue_flag {
 	QUEUE_WARNED = 1 << 1,    /* the sender knows that it takes long (STORE_ANSWERED) */
 	QUEUE_HELD = 1 << 2,      /* an operator holds it back (STORE_FLAGGED) */
+	QUEUE_CLAIMED = 1 << 0,   /* in a cluster: a node is sending it (STORE_SEEN) */
+	QUEUE_RETRY = 1 << 4,     /* in a cluster: clearing it makes the entry due on every node (STORE_DRAFT) */
 	QUEUE_EIGHT_BIT = 1 << 5, /* the message has octets above 127 */
 	QUEUE_UTF8 = 1 << 6,      /* its header has (RFC 6532) */
 };

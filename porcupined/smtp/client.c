@@ -71,12 +71,23 @@ static bool begins(const char *text, const char *name)
 	return n && !strncasecmp(text, name, n) && (text[n] == ' ' || !text[n]);
 }
 
+static bool greeting_is_own(const struct smtp_client *c)
+{
+	const size_t n = strcspn(c->answer.text, " ");
+	char name[sizeof(c->answer.text)];
+
+	memcpy(name, c->answer.text, n);
+	name[n] = '\0';
+	/* without a domain the name may be anybody's */
+	return strchr(name, '.') &&
+	       (begins(name, c->config->hostname) || (c->config->is_peer && c->config->is_peer(c->config->arg, name)));
+}
+
 static void take_greeting(struct smtp_client *c, struct keel_buffer *out)
 {
 	if (c->answer.code != 220)
 		their_trouble(c, out);
-	/* without a domain the name may be anybody's */
-	else if (strchr(c->config->hostname, '.') && begins(c->answer.text, c->config->hostname))
+	else if (greeting_is_own(c))
 		own_trouble(c, "5.4.6", "mail for this domain comes back to this server", out);
 	else
 		say_hello(c, "EHLO ", SMTP_AWAITED_EHLO, out);

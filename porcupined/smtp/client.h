@@ -26,6 +26,9 @@ struct smtp_client_config {
 	bool starttls;               /* the glue can do TLS: it is begun wherever it is offered (RFC 7435) */
 	bool tls_needed;             /* no login and no mail without TLS */
 	const char *user, *password; /* to log in with (RFC 4954); NULL = nobody logs in */
+	/* Optional: whether the name in a greeting is another node of the cluster, which counts as ourselves. */
+	bool (*is_peer)(void *arg, const char *name);
+	void *arg;
 };
 
 enum smtp_client_event {

@@ -9,6 +9,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/outbound/claim.h"
 #include "porcupined/queue/queue.h"
 #include "tests/unit/keel/suite.h"
 
@@ -21,10 +22,24 @@ static uint64_t now;
 static char started[4096]; /* the domains that got a connection, in order */
 static size_t settled, over, looks;
 static int writable;
+static bool owner;
+static struct mail_submit *submitted;
 
 int mail_writable(struct mail *mail)
 {
 	return writable;
+}
+
+bool mail_owns_queue(struct mail *mail)
+{
+	return owner;
+}
+
+enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
+{
+	ck_assert(!submitted && request->command == MAIL_FLAGS && request->flags == QUEUE_CLAIMED);
+	submitted = request;
+	return MAIL_PENDING;
 }
 
 uint64_t loop_monotonic_ms(void)
@@ -263,6 +278,127 @@ START_TEST(looks_are_rare)
 }
 END_TEST
 
+/* The watch reports new flags of entry 1. */
+static void flags_seen(uint32_t flags, uint64_t modseq)
+{
+	struct item *item = dispatch_find(&o, 1);
+
+	claim_observe(&o, item, &(struct store_message){ .lsn = 1, .flags = flags, .modseq = modseq });
+	if (!item->busy)
+		dispatch_release(item, item->due);
+}
+
+static void submitted_end(enum store_change how, uint64_t since, int error, enum store_outcome outcome, uint64_t modseq)
+{
+	struct mail_submit *request = submitted;
+
+	ck_assert(request && request->how == how && request->unchanged_since == since);
+	submitted = NULL;
+	request->call.error = error;
+	request->outcomes[0] = (uint8_t)outcome;
+	request->messages[0].modseq = modseq;
+	request->call.done(&request->call);
+}
+
+static struct item *cluster_entry_add(uint32_t flags)
+{
+	o.replicated = owner = true;
+	rules.queue.claim_timeout = 600;
+	add("a.example", 1, flags);
+	return dispatch_find(&o, 1);
+}
+
+START_TEST(only_the_owner_sends)
+{
+	struct item *item = cluster_entry_add(0);
+
+	owner = false;
+	dispatch_run(&o);
+	ck_assert(!*started && !dispatch_take(&o, item->to, &item));
+	owner = true;
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "a.example");
+}
+END_TEST
+
+START_TEST(a_successor_waits_for_a_claim)
+{
+	cluster_entry_add(QUEUE_CLAIMED);
+	now += 600;
+	dispatch_run(&o);
+	ck_assert(!*started && !submitted);
+	now += 1;
+	dispatch_run(&o);
+	/* Another node was faster, and has claimed it again. */
+	flags_seen(0, 5);
+	flags_seen(QUEUE_CLAIMED, 6);
+	submitted_end(STORE_TAKE, 0, 0, STORE_MODIFIED, 6);
+	now += 600;
+	dispatch_run(&o);
+	ck_assert(!*started && !submitted);
+	now += 1;
+	dispatch_run(&o);
+	submitted_end(STORE_TAKE, 6, 0, STORE_CHANGED, 7);
+	flags_seen(0, 7);
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "a.example");
+}
+END_TEST
+
+START_TEST(a_deposed_owner_clears_its_claim)
+{
+	struct item *item = cluster_entry_add(0);
+
+	ck_assert(dispatch_take(&o, item->to, &item) == 1 && claim_take(&o, &item, 1, NULL, NULL));
+	flags_seen(QUEUE_CLAIMED, 5);
+	submitted_end(STORE_ADD, 0, 0, STORE_CHANGED, 5);
+	ck_assert(claim_allows(&o, item));
+	owner = false;
+	flags_seen(QUEUE_CLAIMED | QUEUE_HELD, 6);
+	dispatch_release(item, now + 300);
+	dispatch_run(&o);
+	submitted_end(STORE_TAKE, 6, -EAGAIN, STORE_CHANGED, 0);
+	now += CLAIM_RETRY_SECONDS;
+	dispatch_run(&o);
+	flags_seen(QUEUE_HELD, 7);
+	submitted_end(STORE_TAKE, 6, 0, STORE_CHANGED, 7);
+	owner = true;
+	flags_seen(QUEUE_HELD | QUEUE_RETRY, 8);
+	flags_seen(0, 9);
+	dispatch_run(&o);
+	ck_assert(!claim_allows(&o, item) && !submitted && !o.settling && *started);
+}
+END_TEST
+
+START_TEST(a_claim_is_lost)
+{
+	struct item *item = cluster_entry_add(0);
+
+	ck_assert(dispatch_take(&o, item->to, &item) == 1 && claim_take(&o, &item, 1, NULL, NULL));
+	submitted_end(STORE_ADD, 0, -ETIMEDOUT, STORE_CHANGED, 5);
+	ck_assert(!claim_allows(&o, item) && claim_take(&o, &item, 1, NULL, NULL));
+	submitted_end(STORE_ADD, 0, 0, STORE_MODIFIED, 5);
+	ck_assert(!claim_allows(&o, item) && claim_take(&o, &item, 1, NULL, NULL));
+	/* The node is paused until a successor has taken over. */
+	flags_seen(QUEUE_CLAIMED, 5);
+	flags_seen(0, 6);
+	flags_seen(QUEUE_CLAIMED, 7);
+	submitted_end(STORE_ADD, 0, 0, STORE_CHANGED, 5);
+	dispatch_release(item, now);
+	dispatch_run(&o);
+	ck_assert(!claim_allows(&o, item) && !submitted);
+}
+END_TEST
+
+START_TEST(a_lone_node_ignores_claims)
+{
+	add("a.example", 1, QUEUE_CLAIMED);
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "a.example");
+	ck_assert(!claim_take(&o, (struct item *[]){ dispatch_find(&o, 1) }, 1, NULL, NULL) && !submitted);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -275,5 +411,10 @@ int main(void)
 	tcase_add_test(tc, recipients_of_a_message_together);
 	tcase_add_test(tc, what_is_not_sent);
 	tcase_add_test(tc, looks_are_rare);
+	tcase_add_test(tc, only_the_owner_sends);
+	tcase_add_test(tc, a_successor_waits_for_a_claim);
+	tcase_add_test(tc, a_deposed_owner_clears_its_claim);
+	tcase_add_test(tc, a_claim_is_lost);
+	tcase_add_test(tc, a_lone_node_ignores_claims);
 	return suite_run("dispatch", tc);
 }

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "porcupined/auth/address.h"
-#include "porcupined/outbound/dispatch.h"
+#include "porcupined/outbound/claim.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/queue.h"
 #include "tests/unit/keel/suite.h"
@@ -20,7 +20,8 @@ static struct node node = { .queue.id.octet = { 9 } };
 static struct outbound o = { .node = &node, .rules = &rules };
 static int resolved, domain, committed; /* what the store says: 0 or -errno */
 static uint64_t age;                    /* of the message */
-static char done[512];                  /* what was done, in order */
+static size_t claims_won;
+static char done[512]; /* what was done, in order */
 
 static void note(const char *what, uint64_t which)
 {
@@ -87,6 +88,13 @@ enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
 		else
 			note("expunge", request->messages[i].lsn);
 	return call_end(&request->call, committed);
+}
+
+bool claim_take(struct outbound *out, struct item *const *items, size_t n, void (*ended)(void *arg), void *arg)
+{
+	for (size_t i = 0; i < n && i < claims_won; i++)
+		items[i]->claimed_at = 1;
+	return false;
 }
 
 uint64_t dispatch_now(void)
@@ -199,6 +207,20 @@ START_TEST(a_warning_leaves_the_other_flags)
 }
 END_TEST
 
+START_TEST(a_report_needs_the_claims)
+{
+	resolved = domain = committed = 0;
+	rules.queue.retry_first = 1;
+	o.replicated = true;
+	claims_won = 1;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "anna@here.example"), "again in 60, again in 60");
+	claims_won = 2;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "anna@here.example"),
+			 "report to 1, expunge 1, expunge 2, gone 1, gone 2");
+	o.replicated = false;
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -208,5 +230,6 @@ int main(void)
 	tcase_add_test(tc, who_is_told);
 	tcase_add_test(tc, a_store_in_trouble);
 	tcase_add_test(tc, a_warning_leaves_the_other_flags);
+	tcase_add_test(tc, a_report_needs_the_claims);
 	return suite_run("settle", tc);
 }
