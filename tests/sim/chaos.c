@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The random scenario: load, administration and faults for some simulated seconds, then recovery. */
-#include "tests/sim/sim.h"
+/* The random scenarios: load, administration and faults for some simulated seconds, then recovery. */
+#include "tests/sim/shard.h"
 
 #define CHAOS_MS 12000
 #define SEGMENTS_WANTED 4
@@ -20,11 +20,6 @@ static unsigned chaos_pick(struct sim *sim, unsigned a, unsigned b, unsigned c)
 static struct sim_node *node_pick(struct sim *sim)
 {
 	return &sim->nodes[random_range(&sim->random, 0, sim->settings.nodes - 1)];
-}
-
-static bool node_responds(const struct sim_node *node)
-{
-	return node->journal && node->paused_until <= node->sim->now;
 }
 
 /* A replica of a random group that believes it leads, so deposed leaders get requests too. */
@@ -66,13 +61,31 @@ static void chaos_request(struct sim *sim)
 		client_submit(leader, count, random_range(&sim->random, 0, 100));
 }
 
+/* Any member takes requests. Large commands come in bursts, which fill the windows. */
+static void chaos_request_shard(struct sim *sim)
+{
+	struct sim_node *node = node_pick(sim);
+	struct sim_replica *member = &node->replicas[random_range(&sim->random, 0, sim->settings.groups - 1)];
+	bool large = sim->settings.large_bytes && random_permille(&sim->random, 6);
+	unsigned count = random_range(&sim->random, 1, !large && random_permille(&sim->random, 2) ? 300 : 3);
+
+	for (unsigned i = 0; member->shard && node_responds(node) && i < count; i++) {
+		if (random_permille(&sim->random, 300))
+			ledger_submit(member, 0);
+		else
+			ledger_submit(member, random_range(&sim->random, 8, large ? sim->settings.large_bytes : 100));
+	}
+}
+
 static void chaos_compact(struct sim *sim)
 {
 	struct sim_node *node = node_pick(sim);
 	struct sim_replica *replica = &node->replicas[random_range(&sim->random, 0, sim->settings.groups - 1)];
 	unsigned behind = random_range(&sim->random, 0, 2);
 
-	if (node_responds(node) && replica->replica && replica->state.index > behind)
+	if (node_responds(node) && replica->shard)
+		member_checkpoint(replica);
+	else if (node_responds(node) && replica->replica && replica->state.index > behind)
 		client_compact(replica, replica->state.index - behind, chaos_pick(sim, 0, 3, 40));
 }
 
@@ -81,9 +94,14 @@ static void chaos_trim(struct sim *sim)
 {
 	struct sim_node *node = node_pick(sim);
 	struct journal_group *oldest = node_responds(node) ? journal_group_oldest(node->journal) : NULL;
-	struct sim_replica *replica = oldest ? &node->replicas[journal_group_id(oldest)] : NULL;
+	/* A shard's record has the number of its group and a high bit. */
+	struct sim_replica *replica = oldest ? &node->replicas[(uint32_t)journal_group_id(oldest)] : NULL;
 
-	if (replica && replica->replica && journal_segment_count(node->journal) > SEGMENTS_WANTED)
+	if (!replica || !replica->replica || journal_segment_count(node->journal) <= SEGMENTS_WANTED)
+		return;
+	if (replica->shard)
+		member_checkpoint(replica);
+	else
 		client_compact(replica, replica->state.index, 0);
 }
 
@@ -111,7 +129,9 @@ static void chaos_change(struct sim *sim)
 	const struct replica_member *member;
 	struct sim_replica *resident;
 
-	if (!leader)
+	if (sim->settings.shards && random_permille(&sim->random, 50))
+		roster_leave(victim_pick(sim));
+	if (!leader || sim->settings.shards)
 		return;
 	resident = &node->replicas[leader->group->number];
 	member = &status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)];
@@ -134,15 +154,6 @@ static void chaos_transfer(struct sim *sim)
 		client_transfer(
 			leader,
 			status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)].id);
-}
-
-static void node_restart(struct sim_node *node, bool power)
-{
-	struct sim *sim = node->sim;
-	unsigned longest = chaos_pick(sim, 10, 300, 2000);
-
-	node_crash(node, power);
-	sim_schedule(sim, random_range(&sim->random, 1, longest), (struct sim_event){ .type = SIM_BOOT, .node = node });
 }
 
 static void chaos_crash(struct sim *sim)
@@ -201,12 +212,9 @@ static void chaos_wipe(struct sim *sim)
 		if (!client_can_lose(&node->replicas[g]))
 			return;
 	}
-	node_restart(node, true);
-	sim_trace(sim, "node %u is wiped", node->number);
-	sim_disk_erase(&node->disk);
-	node->formatted = false;
-	for (unsigned g = 0; g < SIM_GROUPS; g++)
-		node->replicas[g] = (struct sim_replica){ .node = node, .group = &sim->groups[g] };
+	if (sim->settings.shards && !roster_leave(node))
+		return;
+	node_wipe(node);
 	sim->counters.wipes++;
 }
 
@@ -245,11 +253,16 @@ void chaos_run(struct sim *sim)
 	for (size_t i = 0; i < ACTION_COUNT; i++)
 		rates[i] = chaos_pick(sim, 0, (chaos_actions[i].permille + 2) / 3, chaos_actions[i].permille);
 	settings_pick(sim);
-	client_found(sim, random_range(&sim->random, 1, sim->settings.nodes));
+	if (sim->settings.shards)
+		roster_found(sim);
+	else
+		client_found(sim, random_range(&sim->random, 1, sim->settings.nodes));
 	while (sim_ok(sim) && sim->now < CHAOS_MS) {
 		sim_run(sim, random_range(&sim->random, 0, 20));
 		if (random_permille(&sim->random, load))
-			chaos_request(sim);
+			(sim->settings.shards ? chaos_request_shard : chaos_request)(sim);
+		if (sim->settings.shards && random_permille(&sim->random, 300))
+			roster_step(sim);
 		for (size_t i = 0; sim_ok(sim) && i < ACTION_COUNT; i++) {
 			if (random_permille(&sim->random, rates[i]))
 				chaos_actions[i].run(sim);
@@ -260,4 +273,15 @@ void chaos_run(struct sim *sim)
 	}
 	if (sim_ok(sim))
 		client_expect_recovery(sim);
+}
+
+void chaos_run_shards(struct sim *sim)
+{
+	const unsigned size = random_range(&sim->random, 0, 99);
+
+	sim->settings.shards = true;
+	sim->settings.request_ms = chaos_pick(sim, 300, 3000, SIM_REQUEST_MS_MAX);
+	/* Few runs have large commands, because these take most of the time. */
+	sim->settings.large_bytes = size < 1 ? 24 * SHARD_DATA_MAX : size < 10 ? 3 * SHARD_DATA_MAX : 0;
+	chaos_run(sim);
 }

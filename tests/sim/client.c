@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The actions of clients and of an administrator, and the liveness check. */
 #include "porcupined/store/crc32c.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/shard.h"
 
 #define PROGRESS_LIMIT_MS 20000
 #define PROGRESS_STEP_MS 20
 
-static uint64_t id_allocate(struct sim_node *node)
+uint64_t client_allocate_id(struct sim_node *node)
 {
 	return ++node->sim->generation * 10 + node->number;
 }
@@ -21,7 +21,7 @@ static void group_found(struct sim *sim, struct sim_group *group, unsigned voter
 	for (unsigned i = 0; i < voters && i < sim->settings.nodes; i++) {
 		struct sim_node *node = &sim->nodes[(group->number + i) % sim->settings.nodes];
 
-		founders->members[founders->count++] = (struct replica_member){ id_allocate(node), true };
+		founders->members[founders->count++] = (struct replica_member){ client_allocate_id(node), true };
 	}
 	for (unsigned i = 0; i < founders->count; i++) {
 		struct sim_replica *replica = &sim->nodes[node_of(founders->members[i].id)].replicas[group->number];
@@ -127,7 +127,7 @@ int client_add(struct sim_replica *leader, struct sim_node *node)
 {
 	struct sim_replica *replica = &node->replicas[leader->group->number];
 	struct journal_group *log = journal_group_find(node->journal, leader->group->number);
-	uint64_t id = id_allocate(node);
+	uint64_t id = client_allocate_id(node);
 	int err = client_change(leader, REPLICA_ADD_STANDBY, id);
 
 	if (err)
@@ -238,5 +238,8 @@ void client_expect_recovery(struct sim *sim)
 		sim->nodes[n].disk.fail_countdown = 0;
 		node_boot(&sim->nodes[n]);
 	}
-	client_expect_progress(sim);
+	if (settings->shards)
+		roster_expect_progress(sim);
+	else
+		client_expect_progress(sim);
 }

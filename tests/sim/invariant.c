@@ -28,6 +28,9 @@ static void leader_check(struct sim_replica *leader, const struct replica_messag
 	/* An assertion of the library, which Debian compiles out. replica_status() is safe in a callback. */
 	if (!leader->replica)
 		return;
+	/* A shard announces a commit with a heartbeat of its own, at the commit index. */
+	if (leader->shard && !message->append.count && message->append.previous_index == message->append.commit)
+		return;
 	replica_status(leader->replica, &status);
 	member = replica_configuration_find(&status.configuration, message->to);
 	if (member && status.term == message->term &&

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The state machine, a running checksum of its entries, and the copying of its state between nodes. */
 #include "porcupined/store/crc32c.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/shard.h"
 
 static struct sim_event machine_event(const struct sim_replica *replica, enum sim_event_type type)
 {
@@ -10,7 +10,7 @@ static struct sim_event machine_event(const struct sim_replica *replica, enum si
 	};
 }
 
-static bool machine_busy(struct sim_replica *replica)
+bool machine_busy(struct sim_replica *replica)
 {
 	struct sim *sim = replica->node->sim;
 
@@ -20,17 +20,14 @@ static bool machine_busy(struct sim_replica *replica)
 	return true;
 }
 
-static int machine_apply(void *context, uint64_t index, const struct replica_entry *entry)
+void machine_record(struct sim_replica *replica, uint64_t index, const struct replica_entry *entry)
 {
-	struct sim_replica *replica = context;
 	struct sim *sim = replica->node->sim;
 
-	if (machine_busy(replica))
-		return -EAGAIN;
 	if (index != replica->state.index + 1) {
 		sim_violate(sim, "replica %" PRIu64 " applies entry %" PRIu64 " after %" PRIu64, replica->id, index,
 			    replica->state.index);
-		return 0;
+		return;
 	}
 	sim_trace(sim, "group %u replica %" PRIu64 " applies %" PRIu64 "/%" PRIu64 " type %d", replica->group->number,
 		  replica->id, index, entry->term, entry->type);
@@ -39,7 +36,16 @@ static int machine_apply(void *context, uint64_t index, const struct replica_ent
 		crc32c(replica->state.checksum + (uint32_t)entry->term * 4 + entry->type, entry->data, entry->len);
 	sim->digest = crc32c(sim->digest + (uint32_t)sim->now, &replica->state.checksum, sizeof(uint32_t));
 	invariant_check_applied(replica, entry);
-	if (random_permille(&sim->random, 20))
+}
+
+static int machine_apply(void *context, uint64_t index, const struct replica_entry *entry)
+{
+	struct sim_replica *replica = context;
+
+	if (machine_busy(replica))
+		return -EAGAIN;
+	machine_record(replica, index, entry);
+	if (random_permille(&replica->node->sim->random, 20))
 		replica->durable = replica->state;
 	return 0;
 }
@@ -93,10 +99,11 @@ static void fetch_serve(struct sim_replica *replica, uint64_t leader)
 
 	if (source && source->replica && !sim->cut[source->node->number][replica->node->number] &&
 	    !random_permille(&sim->random, sim->settings.fetch_failure) &&
-	    replica_offer(source->replica, replica->id, &offer) == 0) {
+	    (source->shard ? member_offer(source, replica->id, &offer, &event.value) : replica_offer(source->replica, replica->id, &offer)) == 0) {
 		if (offer.snapshot.index != source->state.index || peer_frame_encode(&event.frame, &offer))
 			sim_violate(sim, "the offer of replica %" PRIu64 " does not describe its state", leader);
-		event.value = source->state.checksum;
+		if (!source->shard)
+			event.value = source->state.checksum;
 	}
 	sim_schedule(sim, random_range(&sim->random, 1, sim->settings.fetch_ms), event);
 }
@@ -105,11 +112,11 @@ static void fetch_end(struct sim_replica *replica, const struct sim_event *event
 {
 	struct peer_frame frame;
 	bool copied = peer_frame_decode(&frame, event->frame.data, event->frame.len) == PEER_OK;
+	const struct replica_message *offer = copied ? &frame.message : NULL;
 
 	if (copied)
 		replica->fetched = (struct sim_state){ frame.message.snapshot.index, (uint32_t)event->value };
-	node_settle(replica,
-		    replica_fetch_end(replica->replica, copied ? &frame.message : NULL, node_now(replica->node)));
+	node_settle(replica, replica->shard ? member_fetch_end(replica, offer, event->value) : replica_fetch_end(replica->replica, offer, node_now(replica->node)));
 	invariant_check_configuration(replica);
 }
 

@@ -8,10 +8,11 @@
 #define SEEDS_LONG 10000
 #define SEEDS_REPLAYED 5
 
-static const char usage[] = "usage: cluster_sim [--seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
+static const char usage[] = "usage: cluster_sim [[--shards] --seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
 			    "\n"
 			    "Without --seeds and --script, runs every script and a fixed set of seeds.\n"
 			    "  --seeds FIRST[-LAST]  run the random scenario for these seeds\n"
+			    "  --shards              run each replica of that scenario inside a shard\n"
 			    "  --script NAME         run one fixed scenario\n"
 			    "  --without RULE        disable one rule of the Raft driver\n"
 			    "  --trace               print every message, fault and applied entry\n";
@@ -19,7 +20,7 @@ static const char usage[] = "usage: cluster_sim [--seeds FIRST[-LAST] | --script
 static struct sim sim;
 static struct sim_counters totals;
 static uint32_t digest;
-static bool tracing;
+static bool tracing, shards;
 
 static bool scenario_run(void (*run)(struct sim *), uint64_t seed)
 {
@@ -29,23 +30,39 @@ static bool scenario_run(void (*run)(struct sim *), uint64_t seed)
 	return sim_ok(&sim);
 }
 
+static bool seed_run(uint64_t seed)
+{
+	return scenario_run(shards ? chaos_run_shards : chaos_run, seed);
+}
+
+static const char *shards_option(void)
+{
+	return shards ? "--shards " : "";
+}
+
 static unsigned seeds_run(uint64_t first, uint64_t last)
 {
 	unsigned failed = 0;
 
+	totals = (struct sim_counters){ 0 };
+	digest = 0;
 	for (uint64_t seed = first; seed <= last; seed++) {
-		if (!scenario_run(chaos_run, seed)) {
-			printf("FAIL: --seeds %" PRIu64 ": %s\n", seed, sim.violation);
+		if (!seed_run(seed)) {
+			printf("FAIL: %s--seeds %" PRIu64 ": %s\n", shards_option(), seed, sim.violation);
 			failed++;
 		}
 		digest = digest * 31 + sim.digest;
 #define X(name) totals.name += sim.counters.name;
 		SIM_COUNTERS(X)
+		SIM_SHARD_COUNTERS(X)
 #undef X
 	}
-	printf("seeds %" PRIu64 "-%" PRIu64 ": %u failed; digest %08x", first, last, failed, digest);
+	printf("%s--seeds %" PRIu64 "-%" PRIu64 ": %u failed; digest %08x", shards_option(), first, last, failed, digest);
 #define X(name) printf("; " #name " %" PRIu64, totals.name);
 	SIM_COUNTERS(X)
+	if (shards) {
+		SIM_SHARD_COUNTERS(X)
+	}
 #undef X
 	putchar('\n');
 	return failed;
@@ -77,12 +94,12 @@ static unsigned replay_check(uint64_t seed)
 {
 	uint32_t first;
 
-	scenario_run(chaos_run, seed);
+	seed_run(seed);
 	first = sim.digest;
-	scenario_run(chaos_run, seed);
+	seed_run(seed);
 	if (sim.digest == first)
 		return 0;
-	printf("FAIL: --seeds %" PRIu64 " does not replay\n", seed);
+	printf("FAIL: %s--seeds %" PRIu64 " does not replay\n", shards_option(), seed);
 	return 1;
 }
 
@@ -93,9 +110,25 @@ static unsigned coverage_check(const char *name, uint64_t count)
 	return !count;
 }
 
-static unsigned suite_run(void)
+static unsigned suite_run_seeds(void)
 {
 	const char *long_run = getenv("OSNC_LONG");
+	unsigned failed = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS_REPLAYED; seed++)
+		failed += replay_check(seed);
+	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? SEEDS_LONG : SEEDS_PLAIN);
+#define X(name) failed += coverage_check(#name, totals.name);
+	SIM_COUNTERS(X)
+	if (shards) {
+		SIM_SHARD_COUNTERS(X)
+	}
+#undef X
+	return failed;
+}
+
+static unsigned suite_run(void)
+{
 	unsigned failed = 0;
 
 	for (const struct sim_script *script = sim_scripts; script->name; script++) {
@@ -103,13 +136,10 @@ static unsigned suite_run(void)
 		if (script->violation)
 			failed += script_run_without_rule(script);
 	}
-	for (uint64_t seed = 1; seed <= SEEDS_REPLAYED; seed++)
-		failed += replay_check(seed);
-	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? SEEDS_LONG : SEEDS_PLAIN);
-#define X(name) failed += coverage_check(#name, totals.name);
-	SIM_COUNTERS(X)
-#undef X
-	return failed;
+	shards = false;
+	failed += suite_run_seeds();
+	shards = true;
+	return failed + suite_run_seeds();
 }
 
 /* With 'rule', only the scripts that are named after a rule. Ends the program if there is none. */
@@ -145,7 +175,7 @@ int main(int argc, char **argv)
 	static const struct option options[] = {
 		{ "seeds", required_argument, NULL, 's' },   { "script", required_argument, NULL, 'c' },
 		{ "without", required_argument, NULL, 'w' }, { "trace", no_argument, NULL, 't' },
-		{ "help", no_argument, NULL, 'h' },          { NULL },
+		{ "help", no_argument, NULL, 'h' }, { "shards", no_argument, NULL, 'S' },        { NULL },
 	};
 	const struct sim_script *script = NULL;
 	uint64_t first = 1, last = 0;
@@ -160,6 +190,8 @@ int main(int argc, char **argv)
 			script = script_find(optarg, false);
 		else if (option == 'w')
 			bypassed_rule = script_find(optarg, true)->name;
+		else if (option == 'S')
+			shards = true;
 		else if (option == 't')
 			tracing = true;
 		else

@@ -39,13 +39,24 @@ static void message_trace(struct sim *sim, const char *action, const struct repl
 		  m->to, m->term, text);
 }
 
-static void frame_schedule(struct sim *sim, unsigned to, const struct keel_buffer *frame)
+static void frame_schedule(struct sim *sim, unsigned to, enum sim_event_type type, const struct keel_buffer *frame)
 {
-	struct sim_event event = { .type = SIM_FRAME, .node = &sim->nodes[to] };
+	struct sim_event event = { .type = type, .node = &sim->nodes[to] };
 	bool late = random_permille(&sim->random, sim->settings.long_delay);
 
 	keel_buffer_append(&event.frame, frame->data, frame->len);
 	sim_schedule(sim, random_range(&sim->random, 1, late ? LONG_DELAY_MS : sim->settings.network_ms), event);
+}
+
+void network_transmit(struct sim_node *from, unsigned to, enum sim_event_type type, const struct keel_buffer *frame)
+{
+	struct sim *sim = from->sim;
+
+	if (sim->cut[from->number][to] || random_permille(&sim->random, sim->settings.loss))
+		return;
+	frame_schedule(sim, to, type, frame);
+	if (random_permille(&sim->random, sim->settings.duplication))
+		frame_schedule(sim, to, type, frame);
 }
 
 void network_send(struct sim_replica *sender, const struct replica_message *message)
@@ -65,12 +76,8 @@ void network_send(struct sim_replica *sender, const struct replica_message *mess
 	sim->digest = crc32c(sim->digest + (uint32_t)sim->now, frame.data, frame.len);
 	if (verdict == SIM_CAPTURE && !sim->captured.len)
 		keel_buffer_append(&sim->captured, frame.data, frame.len);
-	if (verdict == SIM_DELIVER && !sim->cut[sender->node->number][to] &&
-	    !random_permille(&sim->random, sim->settings.loss)) {
-		frame_schedule(sim, to, &frame);
-		if (random_permille(&sim->random, sim->settings.duplication))
-			frame_schedule(sim, to, &frame);
-	}
+	if (verdict == SIM_DELIVER)
+		network_transmit(sender->node, to, SIM_FRAME, &frame);
 	keel_buffer_free(&frame);
 }
 
@@ -89,7 +96,7 @@ static void frame_deliver(struct sim *sim, const struct keel_buffer *data)
 	if (!replica || !replica->replica)
 		return;
 	message_trace(sim, "receives", &frame.message);
-	node_settle(replica, replica_receive(replica->replica, &frame.message, node_now(replica->node)));
+	node_settle(replica, replica->shard ? shard_receive(replica->shard, &frame.message, node_now(replica->node)) : replica_receive(replica->replica, &frame.message, node_now(replica->node)));
 	if (replica->replica && frame.message.type == REPLICA_APPEND && frame.message.append.count)
 		invariant_check_configuration(replica);
 }

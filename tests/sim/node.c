@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A node: one process with a journal, its commit thread and its replicas. */
-#include "tests/sim/sim.h"
+#include "tests/sim/shard.h"
 
 #define SLOW_DISK_MS 800
 #define REBOOT_MS 200
@@ -23,6 +23,21 @@ uint64_t node_now(const struct sim_node *node)
 	return node->sim->now - node->boot_time;
 }
 
+bool node_responds(const struct sim_node *node)
+{
+	return node->journal && node->paused_until <= node->sim->now;
+}
+
+void node_stop_replica(struct sim_replica *replica)
+{
+	if (replica->shard)
+		shard_stop(replica->shard);
+	else
+		replica_stop(replica->replica);
+	replica->replica = NULL;
+	replica->shard = NULL;
+}
+
 void node_crash(struct sim_node *node, bool power)
 {
 	struct sim *sim = node->sim;
@@ -31,10 +46,11 @@ void node_crash(struct sim_node *node, bool power)
 	for (unsigned g = 0; g < SIM_GROUPS; g++) {
 		struct sim_replica *replica = &node->replicas[g];
 
-		replica_stop(replica->replica);
-		replica->replica = NULL;
+		node_stop_replica(replica);
 		memset(replica->requests, 0, sizeof(replica->requests));
-		if (power)
+		if (sim->settings.shards)
+			member_crash(replica);
+		else if (power)
 			replica->state = replica->durable;
 	}
 	journal_close(node->journal);
@@ -46,6 +62,29 @@ void node_crash(struct sim_node *node, bool power)
 	sim->counters.power_cuts += power;
 	if (power)
 		sim->counters.torn_writes += sim_disk_cut_power(&node->disk);
+}
+
+void node_restart(struct sim_node *node, bool power)
+{
+	static const unsigned downtimes[] = { 10, 300, 2000 };
+	struct sim *sim = node->sim;
+	unsigned longest = downtimes[random_range(&sim->random, 0, 2)];
+
+	node_crash(node, power);
+	sim_schedule(sim, random_range(&sim->random, 1, longest), (struct sim_event){ .type = SIM_BOOT, .node = node });
+}
+
+void node_wipe(struct sim_node *node)
+{
+	struct sim *sim = node->sim;
+
+	node_restart(node, true);
+	sim_trace(sim, "node %u is wiped", node->number);
+	sim_disk_erase(&node->disk);
+	node->formatted = false;
+	for (unsigned g = 0; g < SIM_GROUPS; g++)
+		node->replicas[g] = (struct sim_replica){ .node = node, .group = &sim->groups[g] };
+	sim->leaving = NULL;
 }
 
 /* A disk error ends the process, or is the moment of a power cut. */
@@ -82,7 +121,11 @@ void node_settle(struct sim_replica *replica, int result)
 		sim_violate(node->sim, "replica %" PRIu64 " stopped: %s", replica->id, replica_error(replica->replica));
 	else if (result == -EBADMSG)
 		sim_violate(node->sim, "replica %" PRIu64 " refused a message from a peer", replica->id);
-	else if (replica->replica)
+	else if (replica->shard && shard_error(replica->shard))
+		sim_violate(node->sim, "member %" PRIu64 " stopped: %s", replica->id, shard_error(replica->shard));
+	else if (replica->shard && replica->deadline > node->sim->now) /* one poll may follow several events */
+		replica->deadline = node->sim->now + random_range(&node->sim->random, 0, 1);
+	else if (replica->replica && !replica->shard)
 		replica->deadline = node->boot_time + replica_deadline(replica->replica);
 	node_commit(node);
 }
@@ -99,7 +142,7 @@ static void node_start_replica(struct sim_replica *replica)
 		.seed = (uint32_t)random_next(&node->sim->random),
 	};
 	char error[REPLICA_ERROR_SIZE];
-	int err = replica_start(&replica->replica, &options, node_now(node), error);
+	int err = node->sim->settings.shards ? member_start(replica, error) : replica_start(&replica->replica, &options, node_now(node), error);
 
 	if (err && err != -EAGAIN)
 		sim_violate(node->sim, "replica %" PRIu64 " does not start: %s", replica->id, error);
@@ -110,10 +153,14 @@ static void node_start_replica(struct sim_replica *replica)
 
 void node_poll(struct sim_replica *replica)
 {
-	if (replica->replica)
+	if (replica->shard) {
+		node_settle(replica, shard_poll(replica->shard, node_now(replica->node)));
+		replica->deadline = replica->node->boot_time + shard_deadline(replica->shard);
+	} else if (replica->replica) {
 		node_settle(replica, replica_poll(replica->replica, node_now(replica->node)));
-	else if (replica->id)
+	} else if (replica->id) {
 		node_start_replica(replica);
+	}
 }
 
 /* Repeats the creation or removal of a replica that a crash interrupted, as the cluster map would. */

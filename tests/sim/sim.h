@@ -13,12 +13,15 @@
 
 #include "porcupined/peer/frame.h"
 #include "porcupined/replica/replica.h"
+#include "porcupined/shard/shard.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/random.h"
 
 #define SIM_NODES 5
 #define SIM_GROUPS 3
 #define SIM_REQUESTS 64
+#define SIM_ROSTER_MAX 64
+#define SIM_REQUEST_MS_MAX 100000 /* longer than a run */
 #define SIM_NEVER UINT64_MAX
 
 #define SIM_COUNTERS(X) \
@@ -41,9 +44,19 @@
 	X(segments_removed) \
 	X(messages)
 
+/* Of the scenario with shards only. */
+#define SIM_SHARD_COUNTERS(X) \
+	X(forwards) \
+	X(large_commands) \
+	X(skipped_commands) \
+	X(without_effect) \
+	X(unknown) \
+	X(departures)
+
 struct sim_counters {
 #define X(name) uint64_t name;
 	SIM_COUNTERS(X)
+	SIM_SHARD_COUNTERS(X)
 #undef X
 };
 
@@ -59,7 +72,7 @@ struct sim_request {
 	uint64_t committed; /* the group's highest applied index when it was submitted */
 };
 
-/* The replica of one group on one node. All but 'replica' and 'requests' survives a crash. */
+/* The replica of one group on one node. All but 'replica', 'shard' and 'requests' survives a crash. */
 struct sim_replica {
 	struct sim_node *node;
 	struct sim_group *group;
@@ -73,6 +86,10 @@ struct sim_replica {
 	uint64_t sent_term;
 	uint64_t vote_term;
 	uint64_t vote;
+	/* With shards: 'replica' belongs to 'shard', and the machine's state is a prefix of the group's ledger. */
+	struct shard *shard;
+	uint64_t commands, durable_commands, fetched_commands;
+	struct shard_checkpoint checkpoint; /* that is in progress, unless its index is 0 */
 };
 
 struct sim_node {
@@ -86,6 +103,7 @@ struct sim_node {
 	uint64_t paused_until;
 	bool committing;
 	bool disk_stalled;
+	uint64_t map_version; /* that the node knows */
 	struct sim_replica replicas[SIM_GROUPS];
 };
 
@@ -99,6 +117,11 @@ struct sim_proposal {
 	struct replica_configuration configuration;
 };
 
+/* A member in the cluster's map, with the versions of the map that add it and mark it as leaving. */
+struct sim_listing {
+	uint64_t id, joined, left;
+};
+
 /* The facts about a group that its replicas must agree with. */
 struct sim_group {
 	unsigned number;
@@ -106,6 +129,9 @@ struct sim_group {
 	struct keel_buffer leaders;   /* uint64_t id by term */
 	struct keel_buffer proposals; /* configurations that may still be committed */
 	struct replica_configuration configuration; /* committed */
+	struct keel_buffer ledger; /* see ledger.c */
+	struct sim_listing roster[SIM_ROSTER_MAX];
+	unsigned listed;
 };
 
 struct sim_settings {
@@ -115,6 +141,9 @@ struct sim_settings {
 	unsigned network_ms; /* the most that a message usually takes */
 	unsigned disk_ms;
 	unsigned fetch_ms;
+	bool shards;
+	unsigned request_ms;  /* from a request to its deadline */
+	unsigned large_bytes; /* the most that a large command has; 0: there are none */
 	/* permille */
 	unsigned loss;
 	unsigned duplication;
@@ -124,7 +153,7 @@ struct sim_settings {
 	unsigned machine_busy;
 };
 
-enum sim_event_type { SIM_FRAME, SIM_COMMIT_WRITE, SIM_COMMIT_END, SIM_FETCH_SERVE, SIM_FETCH_END, SIM_WAKE, SIM_BOOT };
+enum sim_event_type { SIM_FRAME, SIM_FORWARD, SIM_COMMIT_WRITE, SIM_COMMIT_END, SIM_FETCH_SERVE, SIM_FETCH_END, SIM_WAKE, SIM_BOOT };
 
 struct sim_event {
 	uint64_t time;
@@ -134,7 +163,7 @@ struct sim_event {
 	unsigned boot;
 	unsigned group;
 	uint64_t id;    /* of the replica that fetches */
-	uint64_t value; /* the leader to fetch from, the fetched checksum, or the commit's error */
+	uint64_t value; /* the leader to fetch from, the fetched checksum or commands, or the commit's error */
 	struct keel_buffer frame;
 };
 
@@ -149,6 +178,10 @@ struct sim {
 	struct sim_node nodes[SIM_NODES];
 	struct sim_group groups[SIM_GROUPS];
 	uint64_t generation; /* of the latest replica id */
+	uint64_t map_version;
+	struct sim_node *leaving; /* until it is wiped */
+	struct keel_buffer requests; /* to shards; see ledger.c */
+	uint64_t open_requests;
 
 	bool cut[SIM_NODES][SIM_NODES]; /* from, to */
 	enum sim_verdict (*filter)(struct sim *sim, const struct replica_message *message);
@@ -172,6 +205,8 @@ void sim_run(struct sim *sim, unsigned ms);
 
 /* network.c */
 void network_send(struct sim_replica *sender, const struct replica_message *message);
+/* Sends a frame of type SIM_FRAME or SIM_FORWARD, subject to the network's faults. */
+void network_transmit(struct sim_node *from, unsigned to, enum sim_event_type type, const struct keel_buffer *frame);
 void network_deliver(struct sim_node *node, const struct keel_buffer *frame);
 void network_release(struct sim *sim);
 void network_isolate(struct sim *sim, unsigned node);
@@ -181,6 +216,11 @@ void network_heal(struct sim *sim);
 uint64_t node_now(const struct sim_node *node);
 void node_boot(struct sim_node *node);
 void node_crash(struct sim_node *node, bool power);
+/* Crashes the node and boots it after a random time. */
+void node_restart(struct sim_node *node, bool power);
+void node_wipe(struct sim_node *node);
+bool node_responds(const struct sim_node *node);
+void node_stop_replica(struct sim_replica *replica);
 /* To be called after every call of a replica, with its result. */
 void node_settle(struct sim_replica *replica, int result);
 void node_handle(struct sim_event *event);
@@ -191,6 +231,10 @@ unsigned node_of(uint64_t id);
 
 /* machine.c: the state machine and snapshot copies */
 extern const struct replica_ops machine_ops;
+/* Whether the machine refuses this call; it then wakes the replica later. */
+bool machine_busy(struct sim_replica *replica);
+/* Adds an applied entry to the replica's state, and checks it. */
+void machine_record(struct sim_replica *replica, uint64_t index, const struct replica_entry *entry);
 void machine_handle(struct sim_event *event);
 
 /* invariant.c */
@@ -201,6 +245,7 @@ void invariant_check_state(struct sim_replica *replica);
 void invariant_check_configuration(struct sim_replica *replica);
 
 /* client.c: what clients and an administrator do. Results are those of the replica's functions. */
+uint64_t client_allocate_id(struct sim_node *node);
 /* Starts the nodes and founds each group with 'voters' replicas on consecutive nodes, from the node of its number. */
 void client_found(struct sim *sim, unsigned voters);
 /* The running leader with the highest term, or NULL. */
@@ -219,8 +264,9 @@ void client_expect_progress(struct sim *sim);
 /* Ends all faults, starts all nodes and expects progress. */
 void client_expect_recovery(struct sim *sim);
 
-/* chaos.c: a random scenario */
+/* chaos.c: the random scenarios, of bare replicas and of shards */
 void chaos_run(struct sim *sim);
+void chaos_run_shards(struct sim *sim);
 
 /* script.c: fixed scenarios */
 struct sim_script {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Simulated time: the event queue and the replicas' timers. */
-#include "tests/sim/sim.h"
+#include "tests/sim/shard.h"
 
 void sim_init(struct sim *sim, uint64_t seed, bool tracing)
 {
@@ -29,7 +29,7 @@ void sim_exit(struct sim *sim)
 		struct sim_node *node = &sim->nodes[n];
 
 		for (unsigned g = 0; g < SIM_GROUPS; g++)
-			replica_stop(node->replicas[g].replica);
+			node_stop_replica(&node->replicas[g]);
 		journal_close(node->journal);
 		sim->counters.segments_removed += node->disk.removals;
 		sim_disk_erase(&node->disk);
@@ -41,6 +41,7 @@ void sim_exit(struct sim *sim)
 	}
 	for (size_t i = 0; i < sim->events.len / sizeof(*events); i++)
 		keel_buffer_free(&events[i].frame);
+	ledger_exit(sim);
 	keel_buffer_free(&sim->events);
 	keel_buffer_free(&sim->captured);
 }
@@ -133,6 +134,8 @@ static void event_handle(struct sim *sim, struct sim_event *event)
 	/* A frame may reach a later boot of its node, as when a peer reconnects and flushes its queue. */
 	if (event->type == SIM_FRAME)
 		network_deliver(node, &event->frame);
+	else if (event->type == SIM_FORWARD)
+		member_receive_forward(node, &event->frame);
 	else if (event->boot == node->boot)
 		node_handle(event);
 	keel_buffer_free(&event->frame);
