@@ -99,7 +99,8 @@ static void fetch_serve(struct sim_replica *replica, uint64_t leader)
 
 	if (source && source->replica && !sim->cut[source->node->number][replica->node->number] &&
 	    !random_permille(&sim->random, sim->settings.fetch_failure) &&
-	    (source->shard ? member_offer(source, replica->id, &offer, &event.value) : replica_offer(source->replica, replica->id, &offer)) == 0) {
+	    (source->shard ? member_offer(source, replica->id, &offer, &event.value)
+			   : replica_offer(source->replica, replica->id, &offer)) == 0) {
 		if (offer.snapshot.index != source->state.index || peer_frame_encode(&event.frame, &offer))
 			sim_violate(sim, "the offer of replica %" PRIu64 " does not describe its state", leader);
 		if (!source->shard)
@@ -116,7 +117,8 @@ static void fetch_end(struct sim_replica *replica, const struct sim_event *event
 
 	if (copied)
 		replica->fetched = (struct sim_state){ frame.message.snapshot.index, (uint32_t)event->value };
-	node_settle(replica, replica->shard ? member_fetch_end(replica, offer, event->value) : replica_fetch_end(replica->replica, offer, node_now(replica->node)));
+	node_settle(replica, replica->shard ? member_fetch_end(replica, offer, event->value)
+					    : replica_fetch_end(replica->replica, offer, node_now(replica->node)));
 	invariant_check_configuration(replica);
 }
 

@@ -8,14 +8,15 @@
 #define SEEDS_LONG 10000
 #define SEEDS_REPLAYED 5
 
-static const char usage[] = "usage: cluster_sim [[--shards] --seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
-			    "\n"
-			    "Without --seeds and --script, runs every script and a fixed set of seeds.\n"
-			    "  --seeds FIRST[-LAST]  run the random scenario for these seeds\n"
-			    "  --shards              run each replica of that scenario inside a shard\n"
-			    "  --script NAME         run one fixed scenario\n"
-			    "  --without RULE        disable one rule of the Raft driver\n"
-			    "  --trace               print every message, fault and applied entry\n";
+static const char usage[] =
+	"usage: cluster_sim [[--shards] --seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
+	"\n"
+	"Without --seeds and --script, runs every script and a fixed set of seeds.\n"
+	"  --seeds FIRST[-LAST]  run the random scenario for these seeds\n"
+	"  --shards              run each replica of that scenario inside a shard\n"
+	"  --script NAME         run one fixed scenario\n"
+	"  --without RULE        disable one rule of the Raft driver\n"
+	"  --trace               print every message, fault and applied entry\n";
 
 static struct sim sim;
 static struct sim_counters totals;
@@ -57,7 +58,8 @@ static unsigned seeds_run(uint64_t first, uint64_t last)
 		SIM_SHARD_COUNTERS(X)
 #undef X
 	}
-	printf("%s--seeds %" PRIu64 "-%" PRIu64 ": %u failed; digest %08x", shards_option(), first, last, failed, digest);
+	printf("%s--seeds %" PRIu64 "-%" PRIu64 ": %u failed; digest %08x", shards_option(), first, last, failed,
+	       digest);
 #define X(name) printf("; " #name " %" PRIu64, totals.name);
 	SIM_COUNTERS(X)
 	if (shards) {
@@ -173,9 +175,13 @@ static bool range_parse(const char *text, uint64_t *first, uint64_t *last)
 int main(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "seeds", required_argument, NULL, 's' },   { "script", required_argument, NULL, 'c' },
-		{ "without", required_argument, NULL, 'w' }, { "trace", no_argument, NULL, 't' },
-		{ "help", no_argument, NULL, 'h' }, { "shards", no_argument, NULL, 'S' },        { NULL },
+		{ "seeds", required_argument, NULL, 's' },
+		{ "script", required_argument, NULL, 'c' },
+		{ "without", required_argument, NULL, 'w' },
+		{ "trace", no_argument, NULL, 't' },
+		{ "help", no_argument, NULL, 'h' },
+		{ "shards", no_argument, NULL, 'S' },
+		{ NULL },
 	};
 	const struct sim_script *script = NULL;
 	uint64_t first = 1, last = 0;

@@ -96,7 +96,9 @@ static void frame_deliver(struct sim *sim, const struct keel_buffer *data)
 	if (!replica || !replica->replica)
 		return;
 	message_trace(sim, "receives", &frame.message);
-	node_settle(replica, replica->shard ? shard_receive(replica->shard, &frame.message, node_now(replica->node)) : replica_receive(replica->replica, &frame.message, node_now(replica->node)));
+	node_settle(replica, replica->shard
+				     ? shard_receive(replica->shard, &frame.message, node_now(replica->node))
+				     : replica_receive(replica->replica, &frame.message, node_now(replica->node)));
 	if (replica->replica && frame.message.type == REPLICA_APPEND && frame.message.append.count)
 		invariant_check_configuration(replica);
 }

@@ -142,7 +142,8 @@ static void node_start_replica(struct sim_replica *replica)
 		.seed = (uint32_t)random_next(&node->sim->random),
 	};
 	char error[REPLICA_ERROR_SIZE];
-	int err = node->sim->settings.shards ? member_start(replica, error) : replica_start(&replica->replica, &options, node_now(node), error);
+	int err = node->sim->settings.shards ? member_start(replica, error)
+					     : replica_start(&replica->replica, &options, node_now(node), error);
 
 	if (err && err != -EAGAIN)
 		sim_violate(node->sim, "replica %" PRIu64 " does not start: %s", replica->id, error);

@@ -21,19 +21,20 @@ void roster_found(struct sim *sim)
 	for (unsigned n = 0; n < sim->settings.nodes; n++)
 		node_boot(&sim->nodes[n]);
 	for (unsigned g = 0; g < sim->settings.groups; g++) {
-		struct sim_replica *founder = &sim->nodes[g % sim->settings.nodes].replicas[g];
+		struct sim_replica *founder = &sim->nodes[g < sim->settings.nodes ? g : 0].replicas[g];
 		struct sim_group *group = &sim->groups[g];
 
 		for (unsigned index = 0; index <= REPLICA_BOOTSTRAP_INDEX; index++)
 			keel_buffer_append(&group->log, &(struct sim_committed){ .term = 1 },
 					   sizeof(struct sim_committed));
 		roster_add(founder, true);
-		group->configuration = (struct replica_configuration){ .count = 1, .members = { { founder->id, true } } };
+		group->configuration =
+			(struct replica_configuration){ .count = 1, .members = { { founder->id, true } } };
 		if (journal_commit(founder->node->journal))
 			sim_violate(sim, "cannot found group %u", g);
 	}
 	for (unsigned g = 0; g < sim->settings.groups; g++)
-		node_poll(&sim->nodes[g % sim->settings.nodes].replicas[g]);
+		node_poll(&sim->nodes[g < sim->settings.nodes ? g : 0].replicas[g]);
 }
 
 /* Whether a configuration that is or may become committed has this member. */
@@ -131,7 +132,8 @@ static bool roster_is_settled(const struct sim *sim)
 			return false;
 		for (unsigned n = 0; n < sim->settings.nodes; n++) {
 			const struct sim_replica *member = &sim->nodes[n].replicas[group->number];
-			const struct replica_member *listed = replica_configuration_find(&group->configuration, member->id);
+			const struct replica_member *listed =
+				replica_configuration_find(&group->configuration, member->id);
 
 			if (!listed || !listed->voter || !member->shard || member->fetched.index ||
 			    member->commands != ledger_length(group) || member->state.index != group_committed(group))
@@ -146,7 +148,8 @@ static void roster_expect_settled(struct sim *sim)
 	for (unsigned waited = 0; sim_ok(sim) && !roster_is_settled(sim); waited += PROGRESS_STEP_MS) {
 		if (waited >= PROGRESS_LIMIT_MS)
 			sim_violate(sim, "%s after %u ms without faults",
-				    sim->open_requests ? "a request has not ended" : "a member does not vote or catch up",
+				    sim->open_requests ? "a request has not ended"
+						       : "a member does not vote or catch up",
 				    waited);
 		roster_step(sim);
 		sim_run(sim, PROGRESS_STEP_MS);

@@ -129,7 +129,7 @@ struct sim_group {
 	struct keel_buffer leaders;   /* uint64_t id by term */
 	struct keel_buffer proposals; /* configurations that may still be committed */
 	struct replica_configuration configuration; /* committed */
-	struct keel_buffer ledger; /* see ledger.c */
+	struct keel_buffer ledger;                  /* see ledger.c */
 	struct sim_listing roster[SIM_ROSTER_MAX];
 	unsigned listed;
 };
@@ -153,7 +153,16 @@ struct sim_settings {
 	unsigned machine_busy;
 };
 
-enum sim_event_type { SIM_FRAME, SIM_FORWARD, SIM_COMMIT_WRITE, SIM_COMMIT_END, SIM_FETCH_SERVE, SIM_FETCH_END, SIM_WAKE, SIM_BOOT };
+enum sim_event_type {
+	SIM_FRAME,
+	SIM_FORWARD,
+	SIM_COMMIT_WRITE,
+	SIM_COMMIT_END,
+	SIM_FETCH_SERVE,
+	SIM_FETCH_END,
+	SIM_WAKE,
+	SIM_BOOT
+};
 
 struct sim_event {
 	uint64_t time;
@@ -179,7 +188,7 @@ struct sim {
 	struct sim_group groups[SIM_GROUPS];
 	uint64_t generation; /* of the latest replica id */
 	uint64_t map_version;
-	struct sim_node *leaving; /* until it is wiped */
+	struct sim_node *leaving;    /* until it is wiped */
 	struct keel_buffer requests; /* to shards; see ledger.c */
 	uint64_t open_requests;
 

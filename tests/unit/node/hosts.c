@@ -54,12 +54,17 @@ static void found(struct hosts *h, const struct resolver_address *a)
 	snprintf(tried + len, sizeof(tried) - len, "%s%s/%s", len ? " " : "", h->name, text);
 }
 
+static bool is_peer(void *arg, const char *name)
+{
+	return !strcmp(name, "peer");
+}
+
 /* Goes through all that there is; the trouble's status, or "". */
 static const char *go(const char *domain, const char *smarthost)
 {
 	static struct hosts h;
 
-	h = (struct hosts){ .hostname = "a9", .port = 25, .found = found };
+	h = (struct hosts){ .hostname = "a9", .port = 25, .found = found, .is_peer = is_peer };
 	tried[0] = '\0';
 	hosts_begin(&h, domain, smarthost);
 	while (!over)
@@ -106,6 +111,9 @@ START_TEST(what_ends_it)
 	dns.list[0] = (struct queue_exchange){ "a9", 5 };
 	dns.list[1] = (struct queue_exchange){ "a1", 5 };
 	dns.n = 2;
+	ck_assert_str_eq(go("a1", NULL), "5.4.6");
+	ck_assert_str_eq(tried, "");
+	dns.list[0] = (struct queue_exchange){ "peer", 5 };
 	ck_assert_str_eq(go("a1", NULL), "5.4.6");
 	ck_assert_str_eq(tried, "");
 }
