@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-BROKER := $(patsubst %,jvm-broker/broker/%.c,absent attestation cache check checksum control digest directory fetch gradle jar lookup main \
+BROKER := $(patsubst %,jvm-broker/broker/%.c,absent attestation cache check checksum control digest directory domain fetch gradle jar lookup main \
 	manifest member metrics order path policy product repack report server settings signature signer site upstream)
 $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge universe verify classfile keel,\
 	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate libcurl,))

@@ -45,6 +45,7 @@ static void sum(struct policy *p, const struct broker_settings *s)
 	keel_buffer_printf(&text, "%s\n%s\n%s\n%s\n%s\n%d %d %d %d %d\n", p->package, s->entry_hook, s->exit_hook,
 			   s->guard, p->calls, p->passes.meter, p->passes.certify, p->passes.failing,
 			   p->passes.skip_allocations, s->mode);
+	keel_buffer_puts(&text, p->domain);
 	digest_sha256(text.data, text.len, p->digest);
 	keel_buffer_free(&text);
 }
@@ -91,6 +92,26 @@ int policy_init_exempt(const struct broker_settings *s, struct policy *out, stru
 	return policy_init(&without, out, error);
 }
 
+int policy_init_domain(const struct broker_settings *s, const struct domain_limits *limits, struct policy *out,
+		       struct keel_buffer *error)
+{
+	struct broker_settings own = *s;
+	int ret;
+
+	own.work = limits->work ?: s->work;
+	own.octets = limits->memory ?: s->octets;
+	own.threads = limits->threads ?: s->threads;
+	own.resources = limits->resources ?: s->resources;
+	ret = policy_init(&own, out, error);
+	if (ret)
+		return ret;
+	memcpy(out->domain, limits->name, sizeof(out->domain));
+	memcpy(out->jars, limits->jars, sizeof(out->jars));
+	out->passes.domain = out->domain;
+	sum(out, &own);
+	return 0;
+}
+
 void policy_free(struct policy *p)
 {
 	free(p->entry);
@@ -132,6 +153,8 @@ void policy_describe(const struct broker_settings *s, struct keel_buffer *out)
 	describe_limit(out, s->octets, "bytes allocated");
 	describe_limit(out, s->threads, "threads started");
 	describe_limit(out, s->resources, "files and connections opened");
+	for (size_t i = 0; s->limits && s->limits[i]; i++)
+		keel_buffer_printf(out, "limits of domain %s\n", s->limits[i]);
 	for (size_t i = 0; s->guarded && s->guarded[i]; i++)
 		keel_buffer_printf(out, "calls of %s go to %s first\n", s->guarded[i], s->guard);
 	if (*s->entry_hook)

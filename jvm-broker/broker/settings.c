@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "jvm-broker/broker/domain.h"
 #include "jvm-broker/broker/fetch.h"
 #include "jvm-broker/broker/policy.h"
 #include "tools/lib/keel/cleanup.h"
@@ -83,6 +84,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Limit on the threads that an application starts; 0 = no limit." },
 	{ "policy.resources", KEEL_SETTING_NUMBER, AT(resources), "0",
 	  .help = "Limit on the files, connections and processes that an application opens; 0 = no limit." },
+	{ "policy.limits", KEEL_SETTING_STRINGS, AT(limits), "",
+	  .help = "Domains with separate limits, each as NAME jar=PATTERN work=N memory=SIZE threads=N resources=N; jar may be repeated, and an omitted limit has the value of the setting above." },
 	{ "policy.guarded", KEEL_SETTING_STRINGS, AT(guarded), "",
 	  .help = "Calls to guard: shell patterns of CLASS.METHOD, such as java.lang.System.exit." },
 	{ "policy.guard", KEEL_SETTING_STRING, AT(guard), "dvm.Guard.refuse",
@@ -173,6 +176,7 @@ static int mode_check(const struct broker_settings *s, struct keel_buffer *error
 		{ "policy.memory", s->octets },
 		{ "policy.threads", s->threads },
 		{ "policy.resources", s->resources },
+		{ "policy.limits", s->limits && s->limits[0] },
 		{ "policy.guarded", s->guarded && s->guarded[0] },
 		{ "policy.entry_hook", *s->entry_hook },
 		{ "policy.exit_hook", *s->exit_hook },
@@ -202,6 +206,22 @@ static int check_endpoints(const char *name, char *const *list, struct keel_buff
 	return 0;
 }
 
+static int limits_check(const struct broker_settings *s, struct keel_buffer *error)
+{
+	struct domain_limits limits, earlier;
+
+	for (size_t i = 0; s->limits && s->limits[i]; i++) {
+		if (domain_limits_parse(s->limits[i], &limits, error))
+			return -EINVAL;
+		for (size_t k = 0; k < i; k++)
+			if (!domain_limits_parse(s->limits[k], &earlier, error) && !strcmp(earlier.name, limits.name)) {
+				keel_buffer_printf(error, "policy.limits: domain %s is listed twice", limits.name);
+				return -EINVAL;
+			}
+	}
+	return 0;
+}
+
 int broker_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct broker_settings *s = settings;
@@ -213,7 +233,7 @@ int broker_settings_validate(const void *settings, struct keel_buffer *error)
 	    check_endpoints("https.listen", s->https_listen, error) ||
 	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
 		return -EINVAL;
-	if (upstream_settings_check(s, error) || mode_check(s, error))
+	if (upstream_settings_check(s, error) || mode_check(s, error) || limits_check(s, error))
 		return -EINVAL;
 	if (*s->cache_path != '/') {
 		keel_buffer_puts(error, "cache.path: it must be a whole path");

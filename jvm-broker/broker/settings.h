@@ -34,7 +34,7 @@ struct broker_settings {
 
 	bool replace, certify;
 	uint64_t work, octets, threads, resources;
-	char **guarded, **exempt;
+	char **guarded, **exempt, **limits;
 	char *guard, *entry_hook, *exit_hook;
 	char *package, *classes;
 

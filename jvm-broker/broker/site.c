@@ -160,6 +160,19 @@ static int add_runtime(const struct policy *p, struct archive_writer *w, struct 
 	return ret;
 }
 
+static int add_meter(const struct policy *p, struct archive_writer *w, struct archive_deflater *deflater)
+{
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer class = { 0 };
+	char name[REWRITE_PACKAGE_MAX + REWRITE_DOMAIN_MAX + 32];
+	const int len = snprintf(name, sizeof(name), "%s" REWRITE_DOMAIN_METER "%s.class", p->package, p->domain);
+
+	keel_arena_init(&arena, 0);
+	if (rewrite_runtime_emit_domain(p->package, p->domain, &p->limits, &arena, &class))
+		return -ENOMEM;
+	return archive_writer_add(w, name, (size_t)len, class.data, class.len, deflater);
+}
+
 /* The classes and resources of the site's own jar */
 static int add_own(const char *path, struct archive_writer *w, struct keel_buffer *error)
 {
@@ -195,6 +208,8 @@ static int make_runtime(struct site *site, const struct broker_settings *s, stru
 	keel_buffer_init(&plain, 0);
 	archive_writer_init(&w, &plain, false);
 	ret = deflater ? add_runtime(&site->policy, &w, deflater) : -ENOMEM;
+	for (size_t i = 0; i < site->domains_n && !ret; i++)
+		ret = add_meter(&site->domains[i], &w, deflater);
 	ret = ret ?: add_own(s->classes, &w, error) ?: archive_writer_end(&w);
 	ret = ret ?: jar_make(&maker, plain.data, plain.len, &site->runtime.octets, &report, error);
 	json_decref(report);
@@ -235,7 +250,33 @@ const struct site_file *site_file(const struct site *site, enum path_kind kind)
 
 static const struct policy *policy_of(const struct site *site, const struct path *path)
 {
-	return named_matches(site->exempted, path->name) ? &site->exempt : &site->policy;
+	if (named_matches(site->exempted, path->name))
+		return &site->exempt;
+	for (size_t i = 0; i < site->domains_n; i++)
+		if (named_matches(site->domains[i].jars, path->name))
+			return &site->domains[i];
+	return &site->policy;
+}
+
+static int make_domains(struct site *site, const struct broker_settings *s, struct keel_buffer *error)
+{
+	size_t n = 0;
+	int ret;
+
+	while (s->limits && s->limits[n])
+		n++;
+	if (!n)
+		return 0;
+	site->domains = calloc(n, sizeof(*site->domains));
+	ret = site->domains ? 0 : -ENOMEM;
+	while (!ret && site->domains_n < n) {
+		struct domain_limits limits;
+
+		ret = domain_limits_parse(s->limits[site->domains_n], &limits, error)
+			      ?: policy_init_domain(s, &limits, &site->domains[site->domains_n], error);
+		site->domains_n += !ret;
+	}
+	return ret;
 }
 
 struct jar_maker site_maker(const struct site *site, const struct path *path)
@@ -315,7 +356,7 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	site->fresh_missing = s->fresh_missing < s->fresh ? s->fresh_missing : s->fresh;
 	site->unpacked = s->unpacked;
 	ret = upstream_init(s, &site->upstream, error) ?: policy_init(s, &site->policy, error);
-	ret = ret ?: policy_init_exempt(s, &site->exempt, error);
+	ret = ret ?: policy_init_exempt(s, &site->exempt, error) ?: make_domains(site, s, error);
 	site->exempted = policy_join(s->exempt);
 	site->tolerated = policy_join(s->tolerated);
 	if (!site->exempted || !site->tolerated)
@@ -346,6 +387,9 @@ void site_put(struct site **at)
 	upstream_exit(&site->upstream);
 	policy_free(&site->policy);
 	policy_free(&site->exempt);
+	for (size_t i = 0; i < site->domains_n; i++)
+		policy_free(&site->domains[i]);
+	free(site->domains);
 	free(site->exempted);
 	free(site->tolerated);
 	signer_free(&site->signer);

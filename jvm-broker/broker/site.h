@@ -3,6 +3,7 @@
 #ifndef JVM_BROKER_BROKER_SITE_H
 #define JVM_BROKER_BROKER_SITE_H
 
+#include "jvm-broker/broker/domain.h"
 #include "jvm-broker/broker/jar.h"
 #include "jvm-broker/broker/path.h"
 #include "jvm-broker/broker/product.h"
@@ -21,8 +22,10 @@ struct site {
 	struct upstream upstream;
 	struct policy policy, exempt; /* the second is for jars that match: */
 	char *exempted;               /* owned: patterns of paths, with commas between */
-	char *tolerated;              /* owned: verify.tolerated, likewise */
-	bool attest;                  /* serve.mode */
+	struct policy *domains;       /* owned: one for each entry of policy.limits */
+	size_t domains_n;
+	char *tolerated; /* owned: verify.tolerated, likewise */
+	bool attest;     /* serve.mode */
 	struct signer *signer;
 	struct site_world *world; /* what clients have; NULL: that is not known */
 	uint64_t fresh, fresh_missing, unpacked;

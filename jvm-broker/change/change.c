@@ -79,7 +79,8 @@ static enum rewrite_reason run_meter(struct rewrite *r, const struct verify_verd
 				     const struct passes *passes, struct change *change)
 {
 	(void)verdict;
-	return rewrite_meter_selected(r, passes->runtime, !passes->skip_allocations, &change->counts[CHANGE_TICKS]);
+	return rewrite_meter_selected(r, passes->runtime, passes->domain, !passes->skip_allocations,
+				      &change->counts[CHANGE_TICKS]);
 }
 
 /* "a/b/DVM$" for the class a/b/C. False: the package name is too long. */

@@ -19,6 +19,7 @@ struct passes {
 	struct rewrite_hooks hooks;
 	struct rewrite_guards guards; /* of no hook: none */
 	const char *runtime;          /* package of the classes that changed ones call: "a/b/" */
+	const char *domain;           /* whose meter is called; NULL: the common one */
 	unsigned release;             /* the newest Java release whose classes are accepted; 0 = 17 */
 	bool meter, certify;
 	bool skip_allocations; /* the meter does not count memory */

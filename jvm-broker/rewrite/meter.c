@@ -9,6 +9,7 @@
 #include "jvm-broker/classfile/opcode.h"
 #include "jvm-broker/rewrite/allocation.h"
 #include "jvm-broker/rewrite/call.h"
+#include "jvm-broker/rewrite/recursion.h"
 
 #define REFERENCE 4          /* octets of a reference in an array, as HotSpot has them up to 32 GB */
 #define HEADER 16            /* octets of an array without its elements */
@@ -65,7 +66,8 @@ static const struct {
 
 struct metering {
 	struct rewrite *r;
-	const char *package;
+	const char *package, *domain;
+	const bool *entry_ticks;   /* for each method; NULL: all get one */
 	uint16_t methods[TICKS_N]; /* 0: not asked for yet */
 	uint32_t n;
 	const int64_t *charges; /* of the current method (allocation.h); NULL: memory is not counted */
@@ -78,7 +80,9 @@ static uint16_t method_of(struct metering *m, enum tick which)
 	char owner[NAME_MAX];
 
 	if (!m->methods[which]) {
-		snprintf(owner, sizeof(owner), "%s%s", m->package, rewrite_runtime_name(REWRITE_RUNTIME_METER));
+		snprintf(owner, sizeof(owner), "%s%s%s", m->package,
+			 m->domain ? REWRITE_DOMAIN_METER : rewrite_runtime_name(REWRITE_RUNTIME_METER),
+			 m->domain ?: "");
 		m->methods[which] = classfile_pool_member(&m->r->pool, CLASSFILE_METHODREF, owner, ticks[which].name,
 							  ticks[which].descriptor);
 	}
@@ -332,7 +336,7 @@ static int meter_method(struct metering *m, unsigned method)
 		ret = -EINVAL;
 	if (!ret && m->allocations)
 		ret = rewrite_allocation_plan(&code, m->r->pool.arena, &m->charges);
-	if (!ret)
+	if (!ret && (!m->entry_ticks || m->entry_ticks[method]))
 		ret = tick(m, method, 0, REWRITE_ENTRY, TICK, NULL, 0);
 	for (uint32_t pc = 0; !ret && pc < code.len; pc += n) {
 		n = classfile_instruction_length(code.octets, pc, code.len);
@@ -354,16 +358,21 @@ static bool is_untouched(const struct metering *m)
 
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks_n)
 {
-	return rewrite_meter_selected(r, package, true, ticks_n);
+	return rewrite_meter_selected(r, package, NULL, true, ticks_n);
 }
 
-enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, bool allocations, uint32_t *ticks_n)
+enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, const char *domain, bool allocations,
+					   uint32_t *ticks_n)
 {
-	struct metering m = { .r = r, .package = package, .allocations = allocations };
+	struct metering m = { .r = r, .package = package, .domain = domain, .allocations = allocations };
 	int ret = 0;
 
-	if (strlen(package) > REWRITE_PACKAGE_MAX)
+	if (strlen(package) > REWRITE_PACKAGE_MAX || strlen(domain ?: "") > REWRITE_DOMAIN_MAX)
 		return REWRITE_REASON_TEXT;
+	if (domain) {
+		m.entry_ticks = rewrite_recursion_plan(r->from, r->pool.arena);
+		ret = m.entry_ticks ? 0 : -ENOMEM;
+	}
 	for (unsigned i = 0; i < r->from->methods_n && !ret && !is_untouched(&m); i++)
 		if (r->from->methods[i].code)
 			ret = meter_method(&m, i);

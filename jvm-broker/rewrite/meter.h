@@ -14,7 +14,11 @@
 /* Adds the ticks to a list; package: the runtime's, "" or "a/b/"; *ticks (may be NULL) is how many there are. Classes that the meter's own error is made of, and the
  * runtime, are left as they are. NONE, or CODE, POOL_FULL, MEMBERS_FULL or MEMORY. */
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks);
-/* The same; allocations false leaves out the calls that count memory. */
-enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, bool allocations, uint32_t *ticks);
+/*
+ * The same; allocations false leaves out the calls that count memory. Unless domain is NULL, the class calls that
+ * domain's meter, and methods that cannot be part of a recursion get no tick on entry.
+ */
+enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, const char *domain, bool allocations,
+					   uint32_t *ticks);
 
 #endif

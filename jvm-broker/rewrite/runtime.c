@@ -60,6 +60,47 @@ static const char tick_alone[] =
 	"ldc_w more work than is allowed | invokestatic @Meter.stop (" STRING ")V \n"
 	"done: | return | end \n";
 
+/*
+ * The meter of one domain; # stands for its name. A tick only counts down 'slice'. The volatile flag is read when the
+ * next slice is taken from 'work', so every thread of the domain stops within one slice.
+ */
+#define OWN "@" REWRITE_DOMAIN_METER "#."
+#define OWN_TAKE(field, amount, what) \
+	"getstatic " OWN field " J | " amount " | lsub | dup2 | putstatic " OWN field " J | lconst_0 | lcmp | ifge done \n" \
+	"ldc_w domain # used more " what " than is allowed | invokestatic " OWN "stop (" STRING ")V \n" \
+	"done: | return | end \n"
+
+static const char domain_meter[] =
+	"field 74 over " STRING "\n field 10 slice I \n"
+	"field 10 work J $0 \n field 10 octets J $1 \n field 10 threads J $2 \n field 10 resources J $3 \n"
+	"method 9 tick ()V 2 0 \n"
+	"getstatic " OWN "slice I | iconst_1 | isub | dup | putstatic " OWN "slice I | ifge done \n"
+	"invokestatic " OWN "refill ()V | done: | return | end \n"
+	"method 42 refill ()V 5 2 \n"
+	"getstatic " OWN "over " STRING " | ifnonnull stop | getstatic " OWN "work J | lconst_0 | lcmp | ifgt take \n"
+	"stop: | ldc_w domain # used more work than is allowed | invokestatic " OWN "stop (" STRING ")V \n"
+	"take: | getstatic " OWN "work J | lconst_1 | bipush 20 | lshl | invokestatic java/lang/Math.min (JJ)J | lstore_0 \n"
+	"getstatic " OWN "work J | lload_0 | lsub | putstatic " OWN "work J \n"
+	"lload_0 | l2i | iconst_1 | isub | putstatic " OWN "slice I | return | end \n"
+	"method 9 allocate ()V 2 0 \n"
+	"bipush 16 | i2l | invokestatic " OWN "allocate (J)V | return | end \n"
+	"method 9 allocate (II)V 4 2 \n"
+	"iload_0 | i2l | iload_1 | i2l | lmul | invokestatic " OWN "allocate (J)V | return | end \n"
+	"method 9 allocate (J)V 4 2 \n"
+	"lload_0 | lconst_0 | lcmp | iflt done \n"
+	OWN_TAKE("octets", "lload_0", "memory")
+	"method 41 start (" OBJECT ")V 4 1 \n"
+	"aload_0 | instanceof java/lang/Thread | ifeq done \n"
+	OWN_TAKE("threads", "lconst_1", "threads")
+	"method 41 open ()V 4 0 \n"
+	OWN_TAKE("resources", "lconst_1", "files and connections")
+	"method 10 stop (" STRING ")V 4 1 \n"
+	"getstatic " OWN "over " STRING " | ifnonnull again | aload_0 | putstatic " OWN "over " STRING "\n"
+	"again: | iconst_0 | putstatic " OWN "slice I | lconst_0 | putstatic " OWN "octets J \n"
+	"lconst_0 | putstatic " OWN "threads J | lconst_0 | putstatic " OWN "resources J \n"
+	"new @Exhausted | dup | getstatic " OWN "over " STRING "\n"
+	"invokespecial @Exhausted.<init> (" STRING ")V | athrow | end \n";
+
 static const char exhausted[] =
 	"method 1 <init> (" STRING ")V 2 2 \n"
 	"aload_0 | aload_1 | invokespecial java/lang/Error.<init> (" STRING ")V | return | end \n";
@@ -187,29 +228,26 @@ int rewrite_seed(const char *name, const char *above, uint16_t access, struct ke
 	return ret ?: out->failed;
 }
 
-enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char *package,
-					 const struct rewrite_limits *limits, struct keel_arena *arena,
-					 struct keel_buffer *out)
+/* members: texts for rewrite_assemble, up to a NULL */
+static enum rewrite_reason class_emit(const char *package, const char *simple_name, const char *above,
+				      const char *const *members, const struct rewrite_limits *limits,
+				      struct keel_arena *arena, struct keel_buffer *out)
 {
 	const int64_t values[] = { limits->work, limits->octets, limits->threads, limits->resources };
-	const bool only_work = limits->octets == REWRITE_UNLIMITED && limits->threads == REWRITE_UNLIMITED &&
-			       limits->resources == REWRITE_UNLIMITED;
 	enum rewrite_reason reason = REWRITE_REASON_MEMORY;
-	char name[REWRITE_PACKAGE_MAX + 16];
+	char name[REWRITE_PACKAGE_MAX + REWRITE_DOMAIN_MAX + 16];
 	struct keel_buffer begun;
 	struct classfile c;
 	struct rewrite r;
 
 	if (strlen(package) > REWRITE_PACKAGE_MAX)
 		return REWRITE_REASON_TEXT;
-	snprintf(name, sizeof(name), "%s%s", package, classes[which].name);
+	snprintf(name, sizeof(name), "%s%s", package, simple_name);
 	keel_buffer_init(&begun, 0);
-	if (!rewrite_seed(name, classes[which].above, CLASSFILE_FINAL, arena, &begun) &&
+	if (!rewrite_seed(name, above, CLASSFILE_FINAL, arena, &begun) &&
 	    !classfile_parse(begun.data, begun.len, arena, &c, NULL) && !rewrite_init(&r, arena, &c)) {
-		reason = rewrite_reason_of(rewrite_assemble(&r, package, values, classes[which].members));
-		if (!reason && which == REWRITE_RUNTIME_METER)
-			reason = rewrite_reason_of(
-				rewrite_assemble(&r, package, values, only_work ? tick_alone : tick_shared));
+		for (reason = REWRITE_REASON_NONE; *members && !reason; members++)
+			reason = rewrite_reason_of(rewrite_assemble(&r, package, values, *members));
 		if (!reason)
 			reason = rewrite_emit(&r, out, NULL);
 		rewrite_free(&r);
@@ -218,10 +256,49 @@ enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char 
 	return reason;
 }
 
+enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char *package,
+					 const struct rewrite_limits *limits, struct keel_arena *arena,
+					 struct keel_buffer *out)
+{
+	const bool only_work = limits->octets == REWRITE_UNLIMITED && limits->threads == REWRITE_UNLIMITED &&
+			       limits->resources == REWRITE_UNLIMITED;
+	const char *tick = only_work ? tick_alone : tick_shared;
+	const char *const members[] = { classes[which].members, which == REWRITE_RUNTIME_METER ? tick : NULL, NULL };
+
+	return class_emit(package, classes[which].name, classes[which].above, members, limits, arena, out);
+}
+
+enum rewrite_reason rewrite_runtime_emit_domain(const char *package, const char *domain,
+						const struct rewrite_limits *limits, struct keel_arena *arena,
+						struct keel_buffer *out)
+{
+	enum rewrite_reason reason = REWRITE_REASON_MEMORY;
+	char name[REWRITE_DOMAIN_MAX + 16];
+	struct keel_buffer text;
+
+	if (strlen(domain) > REWRITE_DOMAIN_MAX)
+		return REWRITE_REASON_TEXT;
+	snprintf(name, sizeof(name), REWRITE_DOMAIN_METER "%s", domain);
+	keel_buffer_init(&text, 0);
+	for (const char *c = domain_meter; *c; c++)
+		if (*c == '#')
+			keel_buffer_puts(&text, domain);
+		else
+			keel_buffer_putc(&text, (uint8_t)*c);
+	if (!text.failed && keel_buffer_text(&text))
+		reason = class_emit(package, name, "java/lang/Object",
+				    (const char *const[]){ keel_buffer_text(&text), NULL }, limits, arena, out);
+	keel_buffer_free(&text);
+	return reason;
+}
+
 bool rewrite_runtime_has(const char *package, struct classfile_text name)
 {
 	char ours[REWRITE_PACKAGE_MAX + 32];
+	const size_t len = (size_t)snprintf(ours, sizeof(ours), "%s" REWRITE_DOMAIN_METER, package);
 
+	if (name.len > len && !memcmp(name.data, ours, len))
+		return true;
 	for (unsigned i = 0; i < REWRITE_RUNTIME_N; i++) {
 		const int n = snprintf(ours, sizeof(ours), "%s%s", package, rewrite_runtime_name(i));
 

@@ -30,7 +30,9 @@ struct rewrite_limits {
 };
 #define REWRITE_UNLIMITED INT64_MAX
 
-#define REWRITE_PACKAGE_MAX 200 /* octets of the runtime's package */
+#define REWRITE_PACKAGE_MAX 200       /* octets of the runtime's package */
+#define REWRITE_DOMAIN_MAX 48         /* bytes of a domain's name */
+#define REWRITE_DOMAIN_METER "Meter$" /* followed by that name: the class of the domain's meter */
 
 /* "Meter" */
 const char *rewrite_runtime_name(enum rewrite_runtime which);
@@ -40,5 +42,9 @@ bool rewrite_runtime_has(const char *package, struct classfile_text name);
 enum rewrite_reason rewrite_runtime_emit(enum rewrite_runtime which, const char *package,
 					 const struct rewrite_limits *limits, struct keel_arena *arena,
 					 struct keel_buffer *out);
+/* The same for the meter of one domain. */
+enum rewrite_reason rewrite_runtime_emit_domain(const char *package, const char *domain,
+						const struct rewrite_limits *limits, struct keel_arena *arena,
+						struct keel_buffer *out);
 
 #endif
