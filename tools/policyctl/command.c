@@ -28,6 +28,7 @@ static const struct command rows[] = {
 	    policy_rows, 1, 3, 3 }, run_explain },
 	{ { "who-can", "OPERATION OBJECT", "List the allowed subjects.", policy_rows, 1, 2, 2 }, run_who_can },
 	{ { "diff", "OLD NEW", "Compare two policies' decisions.", NULL, 0, 2, 2 }, run_diff },
+	{ { "learn", "[AUDIT]", "Learn from a permissive run.", policy_rows, 1, 0, 1 }, run_learn },
 	{ { "status", "", "Show the enforcement status.", socket_rows, 1, 0, 0 }, run_status },
 	{ { "load", "[FILE]", "Activate a policy.", socket_rows, 1, 0, 1 }, run_load },
 	{ { "revoke", "SUBJECT OBJECT OPERATION", "Revoke a permission immediately.",

@@ -40,6 +40,9 @@ int run_explain(const struct given *given, char **operands, int n, json_t *answe
 int run_who_can(const struct given *given, char **operands, int n, json_t *answer);
 int run_diff(const struct given *given, char **operands, int n, json_t *answer);
 
+/* learn.c */
+int run_learn(const struct given *given, char **operands, int n, json_t *answer);
+
 /* daemon.c: what policyd does */
 int run_status(const struct given *given, char **operands, int n, json_t *answer);
 int run_load(const struct given *given, char **operands, int n, json_t *answer);

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-POLICYCTL := $(patsubst %,tools/policyctl/%.c,command daemon main question)
+POLICYCTL := $(patsubst %,tools/policyctl/%.c,command daemon learn learn_text main question)
 $(eval $(call program,policyctl,$(POLICYCTL),audit policylint access policy keel,jansson libevent libcrypto libsystemd,))
 $(eval $(call install_program,policyctl,$(BINDIR)))

@@ -7,38 +7,42 @@
 #include "daemons/policyd/access/access.h"
 #include "daemons/policyd/lint/lint.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/policyctl/command.h"
+#include "tools/policyctl/book.h"
 
 #define MEMORY (64u << 20)
 #define SIDS 4096
 
-/* A policy, held against identifiers. */
-struct book {
-	const char *path;
-	struct keel_arena arena;
-	struct keel_buffer error;
-	const struct policy *policy;
-	struct access_labels labels;
-	struct access_engine engine;
-};
-
-static void close_book(struct book *book)
+void close_book(struct book *book)
 {
 	keel_arena_free(&book->arena);
 	keel_buffer_free(&book->error);
+	keel_buffer_free(&book->text);
 }
 
-static int complain(json_t *answer, const char *what)
+int complain(json_t *answer, const char *what)
 {
 	fprintf(stderr, "policyctl: %s\n", what);
 	json_object_set_new(answer, "error", json_string(what));
 	return REFUSED;
 }
 
-/* Closed by the caller, whatever happens. DONE, or complains. */
-static int open_book(struct book *book, const char *path, json_t *answer)
+int book_compile(struct book *book, json_t *answer)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	int ret = policy_parse(&access_vocabulary, book->path, (const char *)book->text.data, book->text.len,
+			       &book->arena, &book->policy, &book->error);
+
+	if (!ret)
+		ret = access_labels_init(&book->labels, &book->arena, SIDS);
+	if (!ret)
+		ret = access_label_functions(&book->labels, book->policy, book->path, &book->error);
+	if (!ret)
+		ret = access_engine_init(&book->engine, book->policy, &book->labels, &book->arena);
+	book->named = book->labels.count;
+	return ret ? complain(answer, book->error.len ? keel_buffer_text(&book->error) : strerror(-ret)) : DONE;
+}
+
+int open_book(struct book *book, const char *path, json_t *answer)
+{
 	FILE *file = strcmp(path, "-") ? fopen(path, "re") : stdin;
 	char piece[4096];
 	size_t n;
@@ -47,28 +51,17 @@ static int open_book(struct book *book, const char *path, json_t *answer)
 	book->path = path;
 	keel_arena_init(&book->arena, MEMORY);
 	keel_buffer_init(&book->error, 0);
-	keel_buffer_init(&text, ACCESS_TEXT_MOST);
+	keel_buffer_init(&book->text, ACCESS_TEXT_MOST);
 	while (!ret && (n = fread(piece, 1, sizeof(piece), file)) > 0)
-		ret = keel_buffer_append(&text, piece, n);
+		ret = keel_buffer_append(&book->text, piece, n);
 	if (!ret && ferror(file))
 		ret = -EIO;
 	if (file && file != stdin)
 		fclose(file);
-	if (ret)
-		keel_buffer_printf(&book->error, "%s: %s", path, strerror(-ret));
-	else
-		ret = policy_parse(&access_vocabulary, path, (const char *)text.data, text.len, &book->arena,
-				   &book->policy, &book->error);
-	if (ret)
-		return complain(answer, keel_buffer_text(&book->error));
-	ret = access_labels_init(&book->labels, &book->arena, SIDS);
 	if (!ret)
-		ret = access_label_functions(&book->labels, book->policy, path, &book->error);
-	if (ret == -EINVAL)
-		return complain(answer, keel_buffer_text(&book->error));
-	if (!ret)
-		ret = access_engine_init(&book->engine, book->policy, &book->labels, &book->arena);
-	return ret ? complain(answer, strerror(-ret)) : DONE;
+		return book_compile(book, answer);
+	keel_buffer_printf(&book->error, "%s: %s", path, strerror(-ret));
+	return complain(answer, keel_buffer_text(&book->error));
 }
 
 void warnings_print(const json_t *warnings)

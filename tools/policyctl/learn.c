@@ -1,0 +1,409 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* policyctl learn: extends a policy by the operations that a permissive run needed, and replays them against it. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/control.h"
+#include "tools/policyctl/learn_text.h"
+
+struct access_request {
+	struct policy_object subject, object;
+	unsigned operation;
+};
+
+/* A distinct operation that was let through. */
+struct need {
+	struct access_request request; /* as the kernel decided it */
+	struct policy_object named;    /* the object, with the name of a function that the policy does not have */
+	size_t line;                   /* of its last record */
+	bool revoked, missing;
+	struct need *next;
+};
+
+struct learner {
+	struct book book;
+	struct keel_arena arena;
+	struct need *needs;
+	json_t *records;     /* the last permitted one of each need */
+	json_t *revocations; /* their records */
+	json_t *answer;
+	size_t refusals;
+};
+
+static const char *member_text(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
+}
+
+static void learner_warn(const struct learner *learner, json_t *text)
+{
+	json_array_append_new(json_object_get(learner->answer, "warnings"), text);
+}
+
+/* ---- the audit file -------------------------------------------------------------------------------------- */
+
+static void learner_take_record(struct learner *learner, json_t *record, size_t line)
+{
+	json_auto_t *key = json_sprintf("%s\n%s\n%s\n%s", member_text(record, "subject"),
+					member_text(record, "operation"), member_text(record, "object"),
+					member_text(record, "function"));
+
+	json_object_set_new(record, "position", json_integer((json_int_t)line));
+	if (!strcmp(member_text(record, "event"), "revoked"))
+		json_array_append(learner->revocations, record);
+	else if (!strcmp(member_text(record, "verdict"), "permitted"))
+		json_object_set(learner->records, json_string_value(key), record);
+	else if (!strcmp(member_text(record, "verdict"), "refused"))
+		learner->refusals++;
+}
+
+static int learner_read(struct learner *learner, const char *path)
+{
+	FILE *file = strcmp(path, "-") != 0 ? fopen(path, "re") : stdin;
+	struct keel_buffer *error = &learner->book.error;
+	KEEL_AUTO_FREE char *line = NULL;
+	size_t capacity = 0;
+
+	for (size_t n = 1; file && !error->len && getline(&line, &capacity, file) > 0; n++) {
+		const char *text = line + (strncmp(line, "\xef\xbb\xbf", 3) ? 0 : 3);
+		json_auto_t *record = json_loads(text, 0, NULL);
+
+		if (json_is_object(record))
+			learner_take_record(learner, record, n);
+		else if (text[strspn(text, " \t\r\n")] && (n == 1 || strchr(text, '\n'))) /* policyd may be writing */
+			keel_buffer_printf(error, "%s:%zu: not an audit record", path, n);
+	}
+	if (!file || ferror(file))
+		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(errno));
+	if (file && file != stdin)
+		fclose(file);
+	return error->len ? complain(learner->answer, keel_buffer_text(error)) : DONE;
+}
+
+/* symbol is "NAME" or "NAME [MODULE]"; the kernel marks a truncated one with '?'. */
+static void need_name_function(struct need *need, const char *symbol, struct keel_arena *arena)
+{
+	char *name = *symbol && !strchr(symbol, '?') ? keel_arena_take(arena, strlen(symbol) + 1) : NULL, *module;
+
+	if (!name)
+		return;
+	module = strstr(memcpy(name, symbol, strlen(symbol) + 1), " [");
+	if (module) {
+		*module = '\0';
+		module += 2;
+		module[strcspn(module, "]")] = '\0';
+	}
+	need->named = (struct policy_object){ ACCESS_FUNCTION, { name, module } };
+}
+
+static bool request_parse(const json_t *record, struct keel_arena *arena, struct access_request *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const char *word = member_text(record, "operation");
+	int operation;
+
+	if (policy_object_parse(&access_vocabulary, member_text(record, "subject"), arena, &out->subject, &error) ||
+	    policy_object_parse(&access_vocabulary, member_text(record, "object"), arena, &out->object, &error))
+		return false;
+	operation = policy_operation_find(&access_vocabulary.classes[out->object.class], word, strlen(word));
+	out->operation = (unsigned)operation;
+	return operation >= 0;
+}
+
+static void learner_parse_needs(struct learner *learner)
+{
+	struct need **last = &learner->needs;
+	const char *key;
+	json_t *record;
+
+	json_object_foreach(learner->records, key, record) {
+		struct need *need = keel_arena_zeroed(&learner->arena, 1, sizeof(*need));
+		const size_t line = (size_t)json_integer_value(json_object_get(record, "position"));
+
+		if (!need || !request_parse(record, &learner->arena, &need->request)) {
+			learner_warn(learner,
+				     json_sprintf("line %zu is skipped: it has no known subject, object and operation",
+						  line));
+			continue;
+		}
+		need->line = line;
+		need->revoked = !strcmp(member_text(record, "reason"), "revoked");
+		need->named = need->request.object;
+		if (need->named.class == ACCESS_FUNCTION)
+			need_name_function(need, member_text(record, "function"), &learner->arena);
+		*last = need;
+		last = &need->next;
+	}
+}
+
+/* ---- what is missing ------------------------------------------------------------------------------------- */
+
+/* The first named group of the last request's subject or object. */
+static const struct policy_group *book_group(const struct book *book, bool source)
+{
+	for (const struct policy_group *group = book->policy->groups; group; group = group->next)
+		if (group->name && access_is_in(&book->engine, source ? book->source : book->target, group))
+			return group;
+	return NULL;
+}
+
+/* A failure is left in book->error. */
+static struct access_answer book_decide(struct book *book, const struct access_request *request)
+{
+	struct access_answer answer = { .reason = ACCESS_REASON_OBJECT };
+
+	if (access_label(&book->labels, &request->subject, &book->source) ||
+	    access_label(&book->labels, &request->object, &book->target)) {
+		book->source = book->target = OSNC_SID_UNLABELLED;
+		if (!book->error.len)
+			keel_buffer_puts(&book->error,
+					 "too many distinct subjects and objects; learn from a part of the records");
+		return answer;
+	}
+	/* the kernel distinguishes only the functions that the policy names */
+	if (request->object.class == ACCESS_FUNCTION && book->target >= book->named)
+		book->target = OSNC_SID_FUNCTION;
+	access_engine_update(&book->engine);
+	access_explain(&book->engine, book->source, book->target, request->operation, &answer);
+	return answer;
+}
+
+/* A learned rule covers the whole domain, so the revocation counts if any member of the domain is subject to it. */
+static bool need_is_revoked(struct book *book, const struct need *need, const struct policy_object *selector)
+{
+	struct access_request request = { need->request.subject, need->named, need->request.operation };
+	const struct policy_group *domain;
+
+	if (book_decide(book, &request).reason == ACCESS_REASON_REVOKED)
+		return true;
+	domain = book_group(book, true);
+	if (!selector || selector->class != request.subject.class)
+		return false;
+	for (unsigned i = 0; i < POLICY_FACTS; i++)
+		if (selector->facts[i])
+			request.subject.facts[i] = selector->facts[i];
+	return book_decide(book, &request).reason == ACCESS_REASON_REVOKED && book_group(book, true) == domain;
+}
+
+/* Of the needs after a revocation, only those of the revoked subject itself show that it was lifted. */
+static void learner_apply_revocation(struct learner *learner, const json_t *record)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const size_t line = (size_t)json_integer_value(json_object_get(record, "position"));
+	struct book *book = &learner->book;
+	struct policy_object selector;
+	bool by_facts;
+
+	if (access_revoke(&book->engine, member_text(record, "subject"), member_text(record, "object"),
+			  member_text(record, "operation"), &book->arena, &error)) {
+		learner_warn(learner, json_sprintf("the revocation on line %zu does not apply to this policy: %s", line,
+						   keel_buffer_text(&error)));
+		return;
+	}
+	by_facts = !policy_object_parse(&access_vocabulary, member_text(record, "subject"), &learner->arena, &selector,
+					&error);
+	for (struct need *need = learner->needs; need; need = need->next)
+		if (need->line < line || book_decide(book, &need->request).reason != ACCESS_REASON_REVOKED)
+			need->revoked |= need_is_revoked(book, need, by_facts ? &selector : NULL);
+	access_restore(&book->engine);
+}
+
+static void object_put_exact(struct keel_buffer *out, const struct policy_object *object, unsigned except)
+{
+	const struct policy_class *class = &access_vocabulary.classes[object->class];
+
+	keel_buffer_puts(out, class->name);
+	for (unsigned i = 0; i < class->n_facts; i++)
+		if (object->facts[i] && i != except) {
+			keel_buffer_printf(out, " %s=", class->facts[i]);
+			text_put_value(out, object->facts[i]);
+		}
+}
+
+/* Gives each subject without a domain one, by its user. Coming last, it takes no subject from another. */
+static int learner_add_domains(struct learner *learner)
+{
+	json_auto_t *names = json_object();
+	struct book *book = &learner->book;
+	int status = DONE;
+
+	for (const struct need *need = learner->needs; need && !status; need = need->next) {
+		const bool dte = book->policy->kind == POLICY_DTE;
+		const char *name;
+
+		if (book_decide(book, &need->request).reason != ACCESS_REASON_SUBJECT ||
+		    !need->request.subject.facts[1])
+			continue;
+		name = text_name_new(book, names, "domain");
+		keel_buffer_printf(&book->text, "\n%s %s = ", dte ? "domain" : "manifest", name);
+		object_put_exact(&book->text, &need->request.subject, 0);
+		keel_buffer_puts(&book->text, dte ? ";\n" : " {\n}\n");
+		learner_warn(learner, json_sprintf("%s is new: rules for \"any\" now cover it, too", name));
+		status = book_compile(book, learner->answer);
+	}
+	return status;
+}
+
+/* Writes a matcher that the returned value completes; NULL: it is complete. */
+static const char *need_put_matcher(const struct need *need, struct keel_buffer *out)
+{
+	const struct policy_object *object = &need->named;
+	const struct policy_class *class = &access_vocabulary.classes[object->class];
+
+	object_put_exact(out, object, 0);
+	if (object->facts[0])
+		keel_buffer_printf(out, " %s=", class->facts[0]);
+	else if (class->n_facts && object->class != ACCESS_FUNCTION)
+		keel_buffer_printf(out, " %s!=\"*\"", class->facts[0]);
+	return object->facts[0];
+}
+
+static void learner_grant(struct learner *learner, const struct need *need, json_t *grants)
+{
+	const struct policy_group *domain = book_group(&learner->book, true),
+				  *group = book_group(&learner->book, false);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer matcher = { 0 };
+	const char *value = need_put_matcher(need, &matcher);
+	const bool whole = group && learner->book.policy->kind == POLICY_DTE &&
+			   (group->subject || (need->named.class == ACCESS_FUNCTION && !value));
+	json_auto_t *key = whole ? json_sprintf("%s %u", group->name, need->named.class)
+				 : json_sprintf("%s\n%s", keel_buffer_text(&matcher), value ? value : "");
+	json_t *domains;
+
+	if (!domain)
+		return;
+	if (!json_object_get(grants, json_string_value(key)))
+		json_object_set_new(grants, json_string_value(key),
+				    json_pack("{s:s*, s:s*, s:s*, s:i, s:{}}", "matcher",
+					      whole ? NULL : keel_buffer_text(&matcher), "value", value, "group",
+					      group ? group->name : NULL, "class", (int)need->named.class, "domains"));
+	domains = json_object_get(json_object_get(grants, json_string_value(key)), "domains");
+	json_object_set_new(domains, domain->name,
+			    json_integer(json_integer_value(json_object_get(domains, domain->name)) |
+					 1 << need->request.operation));
+}
+
+static int learner_extend(struct learner *learner)
+{
+	json_auto_t *grants = json_object();
+
+	for (struct need *need = learner->needs; need; need = need->next) {
+		const struct access_answer answer = book_decide(&learner->book, &need->request);
+
+		need->missing = answer.verdict != OSNC_ACCESS_ALLOWED;
+		if (need->missing && !need->revoked && answer.reason != ACCESS_REASON_DENIED)
+			learner_grant(learner, need, grants);
+	}
+	text_add_grants(&learner->book, grants);
+	return book_compile(&learner->book, learner->answer);
+}
+
+/* ---- the result ------------------------------------------------------------------------------------------ */
+
+static void need_replay(struct learner *learner, const struct need *need, json_t *changes, json_t *withheld)
+{
+	const struct access_request request = { need->request.subject, need->named, need->request.operation };
+	const struct access_answer answer = book_decide(&learner->book, &request);
+	const struct policy_group *domain = book_group(&learner->book, true);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const bool allowed = answer.verdict == OSNC_ACCESS_ALLOWED;
+
+	if (allowed && !need->missing)
+		return;
+	keel_buffer_printf(&text, "%s %s ", domain ? domain->name : "(no domain)",
+			   access_vocabulary.classes[need->named.class].operations[request.operation]);
+	policy_object_write(&access_vocabulary, &need->named, &text);
+	keel_buffer_printf(&text, ": %s",
+			   allowed ? "allowed, was refused"
+				   : access_reason_text(need->revoked ? ACCESS_REASON_REVOKED : answer.reason));
+	for (size_t i = 0; i < text.len; i++)
+		text.data[i] = text.data[i] < ' ' ? '?' : text.data[i];
+	json_object_set_new(allowed ? changes : withheld, keel_buffer_text(&text), json_true());
+	if (allowed && need->revoked)
+		keel_buffer_printf(&learner->book.error, "%sthe learned policy would lift a revocation: %s",
+				   learner->book.error.len ? "; " : "", keel_buffer_text(&text));
+}
+
+static int learner_report(struct learner *learner, const struct given *given)
+{
+	json_auto_t *changes = json_object(), *withheld = json_object();
+	struct book *book = &learner->book;
+	const char *line;
+	json_t *unused;
+
+	for (const struct need *need = learner->needs; need; need = need->next)
+		need_replay(learner, need, changes, withheld);
+	if (book->error.len)
+		return complain(learner->answer, keel_buffer_text(&book->error));
+	json_object_foreach(changes, line, unused) {
+		json_array_append_new(json_object_get(learner->answer, "changes"), json_string(line));
+		if (!given->json)
+			fprintf(stderr, "%s\n", line);
+	}
+	json_object_foreach(withheld, line, unused) {
+		keel_buffer_printf(&book->text, "\n# Not learned: %s\n", line);
+		learner_warn(learner, json_sprintf("not learned: %s", line));
+	}
+	if (book->text.failed)
+		return complain(learner->answer, "the learned policy is larger than 4 MiB");
+	json_object_set_new(learner->answer, "policy", json_string(keel_buffer_text(&book->text)));
+	if (!given->json)
+		fputs(keel_buffer_text(&book->text), stdout);
+	return DONE;
+}
+
+static int learner_run(struct learner *learner, const struct given *given, const char *audit)
+{
+	struct book *book = &learner->book;
+	json_t *record;
+	size_t i;
+
+	text_remove_permissive(book);
+	if (book_compile(book, learner->answer) || learner_read(learner, audit))
+		return REFUSED;
+	learner_parse_needs(learner);
+	if (!learner->needs)
+		learner_warn(learner, json_string("no operation was recorded as permitted; load a policy with a "
+						  "permissive rule and repeat the run"));
+	if (learner->refusals)
+		learner_warn(learner,
+			     json_sprintf("refused operations are not learned (%zu records)", learner->refusals));
+	if (learner_add_domains(learner))
+		return REFUSED;
+	json_array_foreach(learner->revocations, i, record)
+		learner_apply_revocation(learner, record);
+	return learner_extend(learner) ? REFUSED : learner_report(learner, given);
+}
+
+/* The audit file does not show gaps, but a running policyd has the kernel's count. */
+static void learner_check_losses(const struct learner *learner)
+{
+	json_auto_t *query = json_pack("{s:s}", "verb", "status"), *reply = NULL;
+
+	if (!keel_control_request(DEFAULT_SOCKET, query, NULL, NULL, 10, &reply) &&
+	    json_integer_value(json_object_get(json_object_get(reply, "kernel"), "lost")))
+		learner_warn(learner,
+			     json_string("the kernel has lost audit records since boot; the policy may be incomplete"));
+}
+
+int run_learn(const struct given *given, char **operands, int n, json_t *answer)
+{
+	json_auto_t *records = json_object(), *revocations = json_array();
+	struct learner learner = { .records = records, .revocations = revocations, .answer = answer };
+	int status = open_book(&learner.book, given->policy ? given->policy : DEFAULT_POLICY, answer);
+
+	json_object_update_new(answer, json_pack("{s:[], s:[]}", "changes", "warnings"));
+	if (!status)
+		status = learner_run(&learner, given, n ? operands[0] : DEFAULT_AUDIT);
+	if (!status && !n)
+		learner_check_losses(&learner);
+	warnings_print(json_object_get(answer, "warnings"));
+	close_book(&learner.book);
+	keel_arena_free(&learner.arena);
+	return status;
+}
