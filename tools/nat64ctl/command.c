@@ -8,6 +8,11 @@ static const struct keel_option stats_rows[] = {
 	  "Print all counters in Prometheus text format." },
 };
 
+static const struct keel_option save_rows[] = {
+	{ "devices", 'd', KEEL_OPTION_FLAG, offsetof(struct given, devices), NULL,
+	  "Include devices and their routes (version 2)." },
+};
+
 static const struct keel_option follow_rows[] = {
 	{ "buffer", 'b', KEEL_OPTION_NUMBER, offsetof(struct given, buffer), "KIB",
 	  "Size of the event buffer; default 1024." },
@@ -67,7 +72,8 @@ static const struct command rows[] = {
 	{ { "stats", "[NAME]", "Print the nonzero counters.", stats_rows, KEEL_COUNT(stats_rows), 0, 1 }, false, run_stats },
 	{ { "settings", "", "List settings and their defaults.", NULL, 0, 0, 0 }, true, run_settings },
 	{ { "load", "FILE", "Replace the configuration.", NULL, 0, 1, 1 }, false, run_load },
-	{ { "save", "", "Print the configuration.", NULL, 0, 0, 0 }, false, run_save },
+	{ { "unload", "FILE", "Remove all that FILE governs.", NULL, 0, 1, 1 }, false, run_unload },
+	{ { "save", "", "Print the configuration.", save_rows, KEEL_COUNT(save_rows), 0, 0 }, false, run_save },
 	{ { "import jool", "FILE [MODE]", "Convert a Jool configuration.", NULL, 0, 1, 2 }, true, run_import_jool },
 	{ { "import tayga", "FILE", "Convert a TAYGA configuration.", NULL, 0, 1, 1 }, true, run_import_tayga },
 	{ { "check", "", "Diagnose the router's setup.", NULL, 0, 0, 0 }, false, run_check },

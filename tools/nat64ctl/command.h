@@ -23,6 +23,7 @@
 struct given {
 	bool json;
 	bool prometheus;
+	bool devices;
 	uint64_t buffer; /* KiB; 0: the default */
 	uint64_t mark;
 	uint64_t keep; /* days; 0: for ever */
@@ -124,6 +125,8 @@ int run_import_tayga(struct keel_netlink *kernel, const struct given *given, cha
 /* load.c, save.c, explain.c, check.c */
 int run_save(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 int run_load(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
+int run_unload(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+	       struct keel_buffer *error);
 int run_explain(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		struct keel_buffer *error);
 int run_check(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/device.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/lib/keel/rtnetlink.h"
 
@@ -205,6 +205,31 @@ static int note_device(struct nl_msg *message, void *arg)
 				    json_integer(nla_get_u32(data[OSNC_NAT64_LINK_LOWEST_IPV6_MTU])));
 	}
 	return json_array_append_new(array, device) ? NL_STOP : NL_OK;
+}
+
+static int devices_append(struct nl_msg *message, void *arg)
+{
+	struct nlattr *attrs[IFLA_MAX + 1] = { NULL }, *data[OSNC_NAT64_LINK_MAX + 1] = { NULL };
+	struct device device = { 0 };
+
+	if (!is_ours(message, attrs, data) || attrs[IFLA_LINK_NETNSID])
+		return NL_OK;
+	nla_strlcpy(device.name, attrs[IFLA_IFNAME], sizeof(device.name));
+	nla_strlcpy(device.instance, data[OSNC_NAT64_LINK_INSTANCE], sizeof(device.instance));
+	device.owns = data[OSNC_NAT64_LINK_PREFIX];
+	device.index = ((const struct ifinfomsg *)nlmsg_data(nlmsg_hdr(message)))->ifi_index;
+	device.mtu = nla_get_u32(attrs[IFLA_MTU]);
+	keel_buffer_append(arg, &device, sizeof(device));
+	return NL_OK;
+}
+
+int devices_list(struct devices *devices, struct keel_buffer *error)
+{
+	struct keel_buffer array = { 0 };
+	const int ret = ask(RTM_GETLINK, NLM_F_DUMP, make_all, NULL, 0, devices_append, &array, error);
+
+	*devices = (struct devices){ (struct device *)array.data, array.len / sizeof(struct device) };
+	return ret ? ret : array.failed;
 }
 
 static void show_device(const json_t *device)

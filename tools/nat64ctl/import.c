@@ -72,8 +72,8 @@ static int import_print(struct import *import)
 	if (!notes || !settings || !statements || import->notes.failed || import->settings.failed ||
 	    import->statements.failed)
 		return -ENOMEM;
-	printf("%sinstance %s%s%s\n%s", notes, import->name, import->stateful ? " mode=stateful" : "", settings,
-	       statements);
+	printf("%s%sinstance %s%s%s\n%s", notes, import->has_device ? "version 2\n" : "", import->name,
+	       import->stateful ? " mode=stateful" : "", settings, statements);
 	if (isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO))
 		fputs(notes, stderr);
 	return 0;

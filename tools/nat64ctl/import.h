@@ -8,6 +8,7 @@
 struct import {
 	char name[OSNC_NAT64_NAME_MAX];
 	bool stateful;
+	bool has_device;               /* the statements need version 2 */
 	struct keel_buffer settings;   /* " NAME=VALUE" for the instance statement */
 	struct keel_buffer statements; /* lines after it */
 	struct keel_buffer notes;      /* one line for each option without an exact equivalent */

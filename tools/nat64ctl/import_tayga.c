@@ -135,9 +135,9 @@ int import_tayga(struct import *import, char *text, const char *file, const char
 	keel_buffer_puts(&import->settings, " hooks=0");
 	keel_buffer_printf(&import->statements, "pool4 %s %s\n", name, tayga.pool4);
 	import_note(import, "dynamic-pool: hosts share addresses and ports instead of leasing an address each");
-	import_note(import, "tun-device: after loading this file, create the device and its routes:");
-	import_note(import, "  nat64ctl device add %s instance=%s; ip link set %s up", name, name, name);
-	import_note(import, "  ip route add %s dev %s; ip -6 route add %s dev %s", tayga.pool4, name, tayga.pool6,
-		    name);
+	keel_buffer_printf(&import->statements, "device %s instance=%s\nroute %s %s\nroute %s %s\n", name, name, name,
+			   tayga.pool4, name, tayga.pool6);
+	import->has_device = true;
+	import_note(import, "tun-device: remove TAYGA's device before loading this file (ip link del %s)", name);
 	return 0;
 }

@@ -3,10 +3,13 @@
  * A file with the whole configuration of a namespace, a statement a line:
  *
  *	# a comment
+ *	version NUMBER
  *	instance NAME [SETTING=VALUE]...
  *	eamt NAME IPV4-PREFIX IPV6-PREFIX
  *	pool4 NAME PREFIX [PORT[-PORT] [MARK]]
  *	bib NAME PROTOCOL IPV6#PORT IPV4#PORT
+ *	device NAME instance=INSTANCE|prefix=PREFIX [SETTING=VALUE]...   (version 2: device_file.h)
+ *	route DEVICE PREFIX                                              (version 2)
  *
  * What it names is made or changed, what it does not name is removed; instances that stay keep their counters. BIB entries are no part
  * of the kernel's transaction: they follow when the rest is in force.
@@ -18,6 +21,7 @@
 #include <strings.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/device_file.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/text.h"
 
@@ -81,6 +85,7 @@ struct load {
 	struct names stated;        /* in the file so far */
 	bool nested[INSTANCES_MAX]; /* by index in stated: eamt-overlap is set */
 	struct entries eamt, pool4, bib;
+	struct device_file devices;
 	size_t eams_sent;
 	unsigned line; /* that an error is reported for; 0: the whole file */
 };
@@ -126,7 +131,8 @@ static bool words_allow_nesting(char **words, int n)
 	return value;
 }
 
-static int state_instance(struct load *load, char **words, int n, struct keel_buffer *error)
+/* owned: the instance belongs to a device, which exists. */
+static int state_instance(struct load *load, char **words, int n, bool owned, struct keel_buffer *error)
 {
 	int ret;
 
@@ -143,7 +149,7 @@ static int state_instance(struct load *load, char **words, int n, struct keel_bu
 	ret = add_name(&load->stated, words[1]);
 	if (ret)
 		return ret;
-	if (!has_name(&load->there, words[1]))
+	if (!owned && !has_name(&load->there, words[1]))
 		return change_instance(load->kernel, OSNC_NAT64_CMD_INSTANCE_ADD, words[1], false, words + 2, n - 2,
 				       error);
 	ret = change_instance(load->kernel, OSNC_NAT64_CMD_INSTANCE_SET, words[1], true, words + 2, n - 2, error);
@@ -211,6 +217,35 @@ static int state_bib(struct load *load, char **words, int n, struct keel_buffer 
 	return ret ? ret : entries_add(&load->bib, &entry);
 }
 
+/* device_file_parse() has validated the statement, except for what concerns instances. */
+static int state_device(struct load *load, char **words, int n, struct keel_buffer *error)
+{
+	const struct device *device = &device_file_find(&load->devices, words[1])->device;
+	const struct device_statement *owner = device_file_find(&load->devices, device->instance);
+	char *settings[TEXT_WORDS_MAX + 1] = { words[0], words[1], "hooks=0" };
+	int count = 3, ret;
+
+	if (!device->owns) {
+		if (owner && owner->device.owns)
+			keel_buffer_printf(error, "the instance %s belongs to the device of that name",
+					   device->instance);
+		else if (!has_name(&load->stated, device->instance))
+			keel_buffer_printf(error, "no earlier line declares the instance '%s'", device->instance);
+		else
+			return 0;
+		return -EINVAL;
+	}
+	for (int i = 2; i < n; i++) {
+		/* "prefix=" is one character longer than "pool6=". */
+		if (text_value(words[i], "prefix"))
+			settings[count++] = memcpy(words[i] + 1, "pool6", 5);
+		else if (!text_value(words[i], "mtu"))
+			settings[count++] = words[i];
+	}
+	ret = send_eams(load, error);
+	return ret ? ret : state_instance(load, settings, count, true, error);
+}
+
 static int state(struct load *load, char *line, struct keel_buffer *error)
 {
 	char *words[TEXT_WORDS_MAX];
@@ -221,7 +256,7 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 	if (!strcasecmp(words[0], "instance")) {
 		const int ret = send_eams(load, error);
 
-		return ret ? ret : state_instance(load, words, n, error);
+		return ret ? ret : state_instance(load, words, n, false, error);
 	}
 	if (!strcasecmp(words[0], "eamt"))
 		return state_eam(load, words, n, error);
@@ -229,7 +264,19 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 		return state_pool4(load, words, n, error);
 	if (!strcasecmp(words[0], "bib"))
 		return state_bib(load, words, n, error);
-	keel_buffer_printf(error, "unknown statement '%.40s'; expected instance, eamt, pool4 or bib", words[0]);
+	if (!strcasecmp(words[0], "version")) {
+		if (load->line == load->devices.version_line)
+			return 0;
+		keel_buffer_puts(error, "version must be the first statement");
+	} else if (!strcasecmp(words[0], "device") || !strcasecmp(words[0], "route")) {
+		if (load->devices.version >= DEVICE_FILE_VERSION)
+			return strcasecmp(words[0], "device") ? 0 : state_device(load, words, n, error);
+		keel_buffer_printf(error, "%s needs 'version 2' as the file's first statement", words[0]);
+	} else {
+		keel_buffer_printf(error,
+				   "unknown statement '%.40s'; expected instance, eamt, pool4, bib, device or route",
+				   words[0]);
+	}
 	return -EINVAL;
 }
 
@@ -340,20 +387,33 @@ static int follow_bibs(struct load *load, struct keel_buffer *error)
 	return ret;
 }
 
-int run_load(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error)
+static int load_apply(struct load *load, char *text, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	int ret = device_file_parse(&load->devices, text, error);
+
+	if (!ret)
+		ret = device_file_prepare(&load->devices, error);
+	if (ret)
+		load->line = load->devices.line;
+	else
+		ret = load_commit(load, text, error);
+	if (ret) {
+		device_file_undo(&load->devices);
+		return ret;
+	}
+	ret = device_file_apply(&load->devices, error);
+	load->line = load->devices.line;
+	return ret ? ret : follow_bibs(load, error);
+}
+
+static int load_text(struct keel_netlink *kernel, const char *path, char *text, struct keel_buffer *error)
+{
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	struct load load = { .kernel = kernel };
-	int ret = text_read(operands[0], &text, error);
+	const int ret = load_apply(&load, text, &why);
 
-	if (ret)
-		return ret;
-	ret = load_commit(&load, text.len ? (char *)text.data : NULL, &why);
-	if (!ret)
-		ret = follow_bibs(&load, &why);
 	if (ret) {
-		keel_buffer_puts(error, text_name(operands[0]));
+		keel_buffer_puts(error, text_name(path));
 		if (load.line)
 			keel_buffer_printf(error, ":%u", load.line);
 		keel_buffer_printf(error, ": %s", why.len ? keel_buffer_text(&why) : strerror(-ret));
@@ -363,5 +423,32 @@ int run_load(struct keel_netlink *kernel, const struct given *given, char **oper
 	free(load.eamt.entry);
 	free(load.pool4.entry);
 	free(load.bib.entry);
+	device_file_exit(&load.devices);
 	return ret;
+}
+
+int run_load(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = text_read(operands[0], &text, error);
+	char empty[] = "";
+
+	return ret ? ret : load_text(kernel, operands[0], text.len ? (char *)text.data : empty, error);
+}
+
+int run_unload(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+	       struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct device_file file = { .version = 1 };
+	char empty[32];
+
+	/* Stopping the unit must work even if the file has been removed or damaged. */
+	if (!text_read(operands[0], &text, error))
+		device_file_parse_version(&file, keel_buffer_text(&text), error);
+	if (error->len)
+		fprintf(stderr, "nat64ctl: %s; leaving devices alone\n", keel_buffer_text(error));
+	keel_buffer_clear(error);
+	snprintf(empty, sizeof(empty), "version %u", file.version);
+	return load_text(kernel, operands[0], empty, error);
 }

@@ -7,18 +7,73 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/binding.h"
+#include "tools/nat64ctl/device_file.h"
 #include "tools/nat64ctl/fixed.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/setting.h"
+#include "tools/nat64ctl/text.h"
 
 #define TRIES 5 /* while the configuration changes as it is read */
 
 struct save {
 	FILE *out;
 	const char *instance; /* in hand */
-	json_t *names;
+	json_t *names;        /* of each instance in the file, by its name in the kernel */
 	json_int_t generation;
+	bool with_devices;
+	struct devices devices;
 };
+
+static void save_end_device(const struct save *save, const struct device *device)
+{
+	if (device->mtu != DEVICE_DEFAULT_MTU)
+		fprintf(save->out, " mtu=%u", device->mtu);
+	fputc('\n', save->out);
+}
+
+/* In a device statement, pool6 is called prefix and hooks defaults to 0. */
+static int save_put_owner(struct save *save, const struct device *device, struct nlattr **attrs)
+{
+	json_t *all = settings_json(attrs);
+	KEEL_AUTO_FREE char *changed = NULL;
+	size_t size;
+	FILE *out = all ? open_memstream(&changed, &size) : NULL;
+
+	if (out)
+		settings_show(attrs, out);
+	if (!out || fclose(out)) {
+		json_decref(all);
+		return -ENOMEM;
+	}
+	fprintf(save->out, "device %s prefix=%s%s", device->name, json_string_value(json_object_get(all, "pool6")),
+		json_integer_value(json_object_get(all, "hooks")) ? " hooks=1" : "");
+	for (char *rest = changed, *word; (word = strsep(&rest, " "));)
+		if (*word && !text_value(word, "pool6") && !text_value(word, "hooks"))
+			fprintf(save->out, " %s", word);
+	save_end_device(save, device);
+	json_decref(all);
+	return json_object_set_new(save->names, device->instance, json_string(device->name)) ? -ENOMEM : 0;
+}
+
+static int save_put_devices(const struct save *save, struct keel_buffer *error)
+{
+	for (size_t i = 0; i < save->devices.count; i++) {
+		const struct device *device = &save->devices.device[i];
+
+		if (device->owns)
+			continue;
+		if (!json_object_get(save->names, device->instance)) {
+			keel_buffer_printf(
+				error,
+				"device %s uses the instance %s, which does not exist; add the instance or remove the device",
+				device->name, device->instance);
+			return -ENOENT;
+		}
+		fprintf(save->out, "device %s instance=%s", device->name, device->instance);
+		save_end_device(save, device);
+	}
+	return device_file_print_routes(&save->devices, save->out, error);
+}
 
 static int put_instance(uint8_t command, struct nlattr **attrs, void *arg)
 {
@@ -26,13 +81,16 @@ static int put_instance(uint8_t command, struct nlattr **attrs, void *arg)
 	struct save *save = arg;
 
 	save->generation = nla_get_u32(attrs[OSNC_NAT64_ATTR_GENERATION]);
+	for (size_t i = 0; i < save->devices.count; i++)
+		if (save->devices.device[i].owns && !strcmp(save->devices.device[i].instance, name))
+			return save_put_owner(save, &save->devices.device[i], attrs);
 	if (!save->out || attrs[OSNC_NAT64_ATTR_DEVICE])
 		return 0;
 	fprintf(save->out, "instance %s%s", name,
 		nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATEFUL ? " mode=stateful" : "");
 	settings_show(attrs, save->out);
 	fputc('\n', save->out);
-	return json_array_append_new(save->names, json_string(name)) ? -ENOMEM : 0;
+	return json_object_set_new(save->names, name, json_string(name)) ? -ENOMEM : 0;
 }
 
 static int put_eam(uint8_t command, struct nlattr **attrs, void *arg)
@@ -43,7 +101,7 @@ static int put_eam(uint8_t command, struct nlattr **attrs, void *arg)
 
 	if (!attrs[OSNC_NAT64_ATTR_EAM] || nla_parse_nested(eam, OSNC_NAT64_EAM_MAX, attrs[OSNC_NAT64_ATTR_EAM], NULL))
 		return -EBADMSG;
-	fprintf(save->out, "eamt %s %s %s\n", save->instance,
+	fprintf(save->out, "eamt %s %s %s\n", json_string_value(json_object_get(save->names, save->instance)),
 		prefix4_show(nla_data(eam[OSNC_NAT64_EAM_V4]), nla_get_u8(eam[OSNC_NAT64_EAM_V4_LENGTH]), v4),
 		prefix6_show(nla_data(eam[OSNC_NAT64_EAM_V6]), nla_get_u8(eam[OSNC_NAT64_EAM_V6_LENGTH]), v6));
 	return 0;
@@ -95,14 +153,20 @@ static int put_all(struct keel_netlink *kernel, struct save *save, struct keel_b
 {
 	struct save after = { 0 };
 	json_t *name;
-	size_t i;
-	int ret = ask_instances(kernel, save, error);
+	int ret = 0;
 
-	json_array_foreach(save->names, i, name) {
-		save->instance = json_string_value(name);
+	if (save->with_devices) {
+		fprintf(save->out, "version %d\n", DEVICE_FILE_VERSION);
+		ret = devices_list(&save->devices, error);
+	}
+	if (!ret)
+		ret = ask_instances(kernel, save, error);
+	json_object_foreach(save->names, save->instance, name) {
 		if (!ret)
 			ret = put_rest(kernel, save, error);
 	}
+	if (!ret && save->with_devices)
+		ret = save_put_devices(save, error);
 	if (!ret)
 		ret = ask_instances(kernel, &after, error);
 	return !ret && after.generation != save->generation ? -EAGAIN : ret;
@@ -114,7 +178,7 @@ int run_save(struct keel_netlink *kernel, const struct given *given, char **oper
 
 	for (int i = 0; i < TRIES && ret == -EAGAIN; i++) {
 		KEEL_AUTO_FREE char *text = NULL;
-		struct save save = { .names = json_array() };
+		struct save save = { .names = json_object(), .with_devices = given->devices };
 		size_t size = 0;
 
 		keel_buffer_clear(error);
@@ -125,6 +189,7 @@ int run_save(struct keel_netlink *kernel, const struct given *given, char **oper
 		if (!ret)
 			fputs(text, stdout);
 		json_decref(save.names);
+		free(save.devices.device);
 	}
 	return ret;
 }

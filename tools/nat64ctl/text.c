@@ -122,6 +122,13 @@ int text_split(char *line, char *words[TEXT_WORDS_MAX], struct keel_buffer *erro
 	return count;
 }
 
+const char *text_value(const char *word, const char *name)
+{
+	const size_t length = strlen(name);
+
+	return !strncasecmp(word, name, length) && word[length] == '=' ? word + length + 1 : NULL;
+}
+
 bool text_parse_number(const char *word, long long *value)
 {
 	const char *digits = word + (*word == '-' || *word == '+');

@@ -24,6 +24,9 @@ int text_read(const char *path, struct keel_buffer *text, struct keel_buffer *er
  */
 int text_split(char *line, char *words[TEXT_WORDS_MAX], struct keel_buffer *error);
 
+/* The text after the '=' if word is NAME=VALUE with this name, in any case; otherwise NULL. */
+const char *text_value(const char *word, const char *name);
+
 /* Parses a decimal number, even with leading zeros, or a hexadecimal one after "0x". Returns false if it is neither. */
 bool text_parse_number(const char *word, long long *value);
 
