@@ -18,14 +18,14 @@ static int charge(struct spine_ring *ring)
 {
 	const long pages = ring->size >> PAGE_SHIFT;
 	const long most = rlimit(RLIMIT_MEMLOCK) >> PAGE_SHIFT;
-	struct user_struct *user = get_uid(current_user());
+	struct user_struct *user = current_user();
 
 	if (atomic_long_add_return(pages, &user->locked_vm) > most && !capable(CAP_IPC_LOCK)) {
 		atomic_long_sub(pages, &user->locked_vm);
-		free_uid(user);
 		return -ENOBUFS;
 	}
-	ring->user = user;
+	/* The credentials pin the user: early releases of Linux 6.1 do not export free_uid(). */
+	ring->cred = get_current_cred();
 	return 0;
 }
 
@@ -76,9 +76,9 @@ void spine_ring_free(struct spine_ring *ring)
 	if (ring->event)
 		eventfd_ctx_put(ring->event);
 	vfree(ring->shared);
-	if (ring->user) {
-		atomic_long_sub(ring->size >> PAGE_SHIFT, &ring->user->locked_vm);
-		free_uid(ring->user);
+	if (ring->cred) {
+		atomic_long_sub(ring->size >> PAGE_SHIFT, &ring->cred->user->locked_vm);
+		put_cred(ring->cred);
 	}
 	memset(ring, 0, sizeof(*ring));
 }

@@ -18,7 +18,7 @@ struct spine_ring {
 	u32 receive_slots, send_slots; /* powers of two */
 	u32 received, sent;
 	struct eventfd_ctx *event; /* NULL: none */
-	struct user_struct *user;  /* whose locked memory it is */
+	const struct cred *cred;   /* whose locked memory it is */
 	unsigned long size;
 };
 
