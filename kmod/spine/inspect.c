@@ -19,7 +19,7 @@ struct inspection {
 	struct spine_text text;
 	u32 start[SPINE_FUNCTIONS_MAX];
 	struct spine_callee callee[CALLEES_MAX + KFUNCS];
-	u32 scratch[]; /* two for each instruction */
+	u32 scratch[]; /* two for each instruction, then a copy of the instructions */
 };
 
 static const struct {
@@ -127,6 +127,31 @@ static bool find_functions(const struct bpf_prog *prog, struct inspection *inspe
 	return at == prog->len;
 }
 
+/* Returns the number of the function that the call at @at leads to; -1 if that is not certain. */
+static s32 call_decode(const struct spine_text *text, const struct bpf_insn *insn, u32 at)
+{
+	/* One field has the number and the other the distance. Linux 7 swapped them, in a fix that may be backported. */
+	const bool in_imm = (u32)insn->imm < text->functions && (s16)(text->start[insn->imm] - at - 1) == insn->off;
+	const bool in_off = (u32)insn->off < text->functions && (s32)(text->start[insn->off] - at - 1) == insn->imm;
+
+	if (in_imm && in_off && insn->imm != insn->off)
+		return -1;
+	return in_imm ? insn->imm : in_off ? insn->off : -1;
+}
+
+/* Points @text at @copy, in which each call of a function has that function's number as its immediate. */
+static void text_normalize_calls(struct spine_text *text, struct bpf_insn *copy)
+{
+	u32 at;
+
+	for (at = 0; at < text->count; at++) {
+		copy[at] = text->insn[at];
+		if (copy[at].code == (BPF_JMP | BPF_CALL) && copy[at].src_reg == BPF_PSEUDO_CALL)
+			copy[at].imm = call_decode(text, &copy[at], at);
+	}
+	text->insn = copy;
+}
+
 static void add_surcharges(struct bpf_prog *prog, struct inspection *inspection)
 {
 	struct spine_surcharge surcharge = { .processors = num_possible_cpus() };
@@ -178,7 +203,7 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 		finding->refusal = SPINE_REFUSAL_TOO_LONG;
 		return 0;
 	}
-	inspection = kvzalloc(struct_size(inspection, scratch, 2 * prog->len), GFP_KERNEL);
+	inspection = kvzalloc(struct_size(inspection, scratch, 4 * prog->len), GFP_KERNEL);
 	if (!inspection)
 		return -ENOMEM;
 	inspection->text.insn = prog->insnsi;
@@ -190,6 +215,7 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 	if (!prog->jited || !find_functions(prog, inspection)) {
 		finding->refusal = SPINE_REFUSAL_SHAPE;
 	} else {
+		text_normalize_calls(&inspection->text, (struct bpf_insn *)&inspection->scratch[2 * prog->len]);
 		collect_callees(inspection);
 		add_surcharges(prog, inspection);
 		if (spine_contract_scan(&inspection->text, inspection->scratch, finding))
