@@ -6,4 +6,4 @@ $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge univ
 $(eval $(call install_program,jvm-broker,$(SBINDIR)))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
 $(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
-$(eval $(call install_settings,jvm-broker,jvm-broker,serve.mode=attest))
+$(eval $(call install_settings,jvm-broker,jvm-broker,serve.mode=attest verify.image=/usr/lib/jvm/default-java/lib/modules))
