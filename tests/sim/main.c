@@ -6,6 +6,7 @@
 
 #define SEEDS_PLAIN 300
 #define SEEDS_LONG 10000
+#define SEEDS_LONG_SHARDS 2000 /* with sanitizers, more would approach the time limit */
 #define SEEDS_REPLAYED 5
 
 static const char usage[] =
@@ -115,11 +116,12 @@ static unsigned coverage_check(const char *name, uint64_t count)
 static unsigned suite_run_seeds(void)
 {
 	const char *long_run = getenv("OSNC_LONG");
+	const uint64_t seeds_long = shards ? SEEDS_LONG_SHARDS : SEEDS_LONG;
 	unsigned failed = 0;
 
 	for (uint64_t seed = 1; seed <= SEEDS_REPLAYED; seed++)
 		failed += replay_check(seed);
-	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? SEEDS_LONG : SEEDS_PLAIN);
+	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? seeds_long : SEEDS_PLAIN);
 #define X(name) failed += coverage_check(#name, totals.name);
 	SIM_COUNTERS(X)
 	if (shards) {
