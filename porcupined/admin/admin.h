@@ -13,6 +13,7 @@
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/buffer.h"
 
+struct node;
 struct store;
 
 struct admin {
@@ -23,6 +24,7 @@ struct admin {
 	int (*progress)(uint64_t done, uint64_t total, void *arg); /* of long verbs; may be NULL */
 	void *arg;
 	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
+	struct node *node;      /* for the daemon's own verbs; NULL offline */
 	const char *store_path; /* for restore, the only verb that works with store == NULL */
 };
 

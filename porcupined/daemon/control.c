@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/daemon/cluster.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
@@ -28,6 +29,7 @@ struct order {
 	struct node *node;
 	struct keel_control_call *call;
 	const struct admin_verb *verb;
+	const struct cluster_verb *cluster; /* of which verb is a part, or NULL */
 	json_t *request, *result;
 	struct keel_buffer error;
 	int ret;
@@ -91,6 +93,7 @@ static void run_order(struct order *o)
 		.mail = o->node->mail,
 		.store = o->node->store,
 		.queue = &queue,
+		.node = o->node,
 		.cost = o->cost,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
@@ -106,8 +109,12 @@ static void end_order(struct order *o)
 	const char *why = o->error.len ? keel_buffer_text(&o->error) : NULL;
 
 	keel_close_at(&o->channel);
-	if (!o->ret && o->verb->domains)
+	if (!o->ret && o->verb->domains && !o->node->stopping)
 		node_refresh(o->node);
+	if (!o->ret && o->cluster && o->cluster->commit) {
+		o->node->restart_commit = o->cluster->commit;
+		event_active(o->node->restart, 0, 0);
+	}
 	if (o->ret)
 		keel_control_fail(o->call, "%s", why ? why : strerror(-o->ret));
 	else
@@ -161,9 +168,21 @@ static void *run_thread(void *arg)
 	return NULL;
 }
 
+/* The verbs that change this node's membership share their staged files. */
+static bool order_conflicts(const struct order *order)
+{
+	if (!order->cluster || !order->cluster->commit)
+		return false;
+	for (const struct order *other = order->node->care->first; other; other = other->next)
+		if (other->cluster && other->cluster->commit)
+			return true;
+	return order->node->restart_commit != NULL;
+}
+
 static void run_admin(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct node *node = arg;
+	const char *name = json_string_value(json_object_get(request, "verb"));
 	struct order *o = calloc(1, sizeof(*o));
 	int ret;
 
@@ -175,10 +194,11 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->call = call;
 	o->channel = -1;
 	o->cost = node->rules->auth_cost;
-	o->verb = admin_find(json_string_value(json_object_get(request, "verb")));
+	o->cluster = cluster_verb_find(name);
+	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
-	if (node->stopping || (o->verb->is_long && node->care->n >= LONG_AT_ONCE)) {
+	if (node->stopping || (o->verb->is_long && node->care->n >= LONG_AT_ONCE) || order_conflicts(o)) {
 		keel_buffer_puts(&o->error,
 				 node->stopping ? "the node is stopping" : "enough of this is running already");
 		o->ret = -EBUSY;
@@ -301,6 +321,7 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 
 static const struct keel_control_verb own[] = {
 	{ "status", run_status, "what the node is doing" },
+	{ "cluster.status", cluster_status_run, "the health of the cluster and its nodes" },
 	{ "metrics", run_metrics, "everything that is counted, as Prometheus text" },
 	{ "reload", run_reload, "read the settings and the certificate again" },
 	{ "stop", run_stop, "end the node" },
@@ -311,7 +332,7 @@ static struct keel_control_verb *all;
 
 static int make_table(size_t *n)
 {
-	*n = KEEL_COUNT(own) + admin_verbs_n;
+	*n = KEEL_COUNT(own) + admin_verbs_n + cluster_verbs_n;
 	all = calloc(*n, sizeof(*all));
 	if (!all)
 		return -ENOMEM;
@@ -319,6 +340,9 @@ static int make_table(size_t *n)
 	for (size_t i = 0; i < admin_verbs_n; i++)
 		all[KEEL_COUNT(own) + i] =
 			(struct keel_control_verb){ admin_verbs[i].name, run_admin, admin_verbs[i].help };
+	for (size_t i = 0; i < cluster_verbs_n; i++)
+		all[KEEL_COUNT(own) + admin_verbs_n + i] =
+			(struct keel_control_verb){ cluster_verbs[i].verb.name, run_admin, cluster_verbs[i].verb.help };
 	return 0;
 }
 

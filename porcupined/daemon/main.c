@@ -14,6 +14,7 @@
 #include "porcupined/mail/local.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
+#include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/net/loop.h"
@@ -31,6 +32,11 @@
 #include "tools/lib/keel/paths.h"
 
 #define BEAT_LATE 10 /* seconds without a tick after which a loop is called stuck */
+
+#define RETRY_FIRST_MS 2000
+#define RETRY_MAX_MS 60000
+
+static bool restart_broke; /* for the exit status, when the node is freed */
 
 static const struct listener_kind kinds[] = {
 	{ "smtp", &smtp_server_kind, offsetof(struct node_settings, smtp_listen), false },
@@ -138,7 +144,7 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	config.compress = s->store_compress;
 	config.background_compaction = s->store_compaction;
 	config.create = true;
-	return store_open(s->store_path, &config, error, &node->store);
+	return member_open(node->member_options, &config, &node->member, &node->store, error);
 }
 
 static int load_tls(const struct node_settings *s, struct tls **out, struct keel_buffer *error)
@@ -257,11 +263,18 @@ static int start_workers(struct node *node)
 				    &node->workers);
 }
 
-static bool healthy(void *arg)
+static bool healthy(void *arg, struct keel_buffer *text)
 {
 	struct node *node = arg;
+	const bool accepts = !node->stopping && !mail_writable(node->mail);
+	struct cluster_health health;
 
-	return !node->stopping && !store_writable(node->store);
+	if (!node->stopping && node->member && member_health(node->member, &health, NULL)) {
+		keel_buffer_printf(text, "%s\n", health.summary);
+		return accepts && cluster_state_serves(health.state);
+	}
+	keel_buffer_puts(text, accepts ? "ok\n" : "no new mail is taken\n");
+	return accepts;
 }
 
 static int start_rest(struct node *node)
@@ -304,6 +317,109 @@ static int first_domain(struct node *node, struct keel_buffer *error)
 	return ret;
 }
 
+/* The services: everything that depends on the open store. */
+static int services_start(struct node *node, struct keel_buffer *error)
+{
+	int ret = open_store(node, error);
+
+	if (ret)
+		return failed("cannot open the store", ret, error);
+	ret = start_workers(node);
+	if (!ret)
+		ret = node->member ? mail_replicated_new(node->store, node->workers, member_cluster(node->member),
+							 &node->mail)
+				   : mail_local_new(node->store, node->workers, &node->mail);
+	if (!ret)
+		ret = node->member ? member_start(node->member, node->mail, error) : first_domain(node, error);
+	if (!ret)
+		ret = make_rules(node, node->settings, &node->rules, error);
+	if (!ret)
+		ret = start_rest(node);
+	return ret ? failed("cannot start", ret, error) : 0;
+}
+
+/* Ends every session and operation; the store stays open. node->stopping is set. */
+static void services_halt(struct node *node)
+{
+	control_cancel(node);
+	for (size_t i = 0; i < node->n_loops; i++) {
+		loop_halt(node->loops[i]);
+		loop_join(node->loops[i]);
+	}
+	/* Workers finish; their answers let go of readers; the store finishes; its answers let go of the rest. */
+	member_halt(node->member);
+	control_join(node);
+	mail_stop(node->mail);
+	keel_worker_pool_free(&node->workers);
+	outbound_halt(node->outbound);
+	for (size_t i = 0; i < node->n_loops; i++)
+		keel_post_box_run(node->loops[i]->box);
+	if (node->box)
+		keel_post_box_run(node->box);
+}
+
+static void services_free(struct node *node)
+{
+	store_close(&node->store);
+	outbound_free(&node->outbound);
+	for (size_t i = 0; i < node->n_loops; i++)
+		loop_free(&node->loops[i]);
+	free(keel_take(node->loops));
+	node->n_loops = node->loops_running = 0;
+	rules_put(&node->rules);
+	login_cache_free(&node->logins);
+	mail_free(&node->mail);
+	member_free(&node->member);
+	limits_free(&node->limits);
+}
+
+/* Errors that come back at once are retried at doubling intervals. */
+static void restart_pace(struct node *node)
+{
+	unsigned *retry_ms = &node->member_options->retry_ms;
+	const uint64_t now = loop_monotonic_ms();
+
+	if (!node->restart_failed || now - node->restart_time > UINT64_C(2) * *retry_ms + RETRY_FIRST_MS)
+		*retry_ms = RETRY_FIRST_MS;
+	else if (*retry_ms < RETRY_MAX_MS)
+		*retry_ms *= 2;
+	node->restart_failed = false;
+	node->restart_time = now;
+}
+
+static void on_restart(evutil_socket_t fd, short what, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct node *node = arg;
+	int ret;
+
+	if (node->stopping)
+		return;
+	keel_log(KEEL_LOG_NOTICE, "closing all sessions to open the store again", NULL);
+	node->stopping = true;
+	node->loops_running++; /* the end of the last loop must not end the daemon */
+	services_halt(node);
+	ret = node->restart_commit ? keel_take(node->restart_commit)(node, &error) : 0;
+	if (ret)
+		failed("cannot become a member", ret, &error);
+	services_free(node);
+	event_del(node->restart);
+	restart_pace(node);
+	keel_buffer_clear(&error);
+	node->stopping = false;
+	node->broken = services_start(node, &error) != 0;
+	if (node->broken)
+		keel_service_stopped(node->service);
+}
+
+static void on_refresh(evutil_socket_t fd, short what, void *arg)
+{
+	struct node *node = arg;
+
+	if (!node->stopping)
+		node_refresh(node);
+}
+
 static int on_start(struct keel_service *service, const void *settings, void **state)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
@@ -312,25 +428,19 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 
 	keel_buffer_init(&error, 0);
 	node->base = keel_service_base(service);
-	ret = keel_post_box_new(node->base, &node->box);
+	node->restart = event_new(node->base, -1, 0, on_restart, node);
+	node->refresh = event_new(node->base, -1, 0, on_refresh, node);
+	ret = node->restart && node->refresh ? keel_post_box_new(node->base, &node->box) : -ENOMEM;
+	if (!ret)
+		ret = cluster_options_init(node);
 	if (ret)
 		return ret;
-	ret = open_store(node, &error);
-	if (ret)
-		return failed("cannot open the store", ret, &error);
-	ret = start_workers(node);
-	if (!ret)
-		ret = mail_local_new(node->store, node->workers, &node->mail);
-	if (!ret)
-		ret = first_domain(node, &error);
-	if (!ret)
-		ret = make_rules(node, node->settings, &node->rules, &error);
-	if (ret)
-		return failed("cannot start", ret, &error);
+	restart_pace(node);
 	message_charsets_hold(&node->charsets);
-	ret = start_rest(node);
-	if (!ret)
-		ret = control_start(node, &error);
+	ret = services_start(node, &error);
+	if (ret)
+		return ret;
+	ret = control_start(node, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
 	for (size_t i = 0; i < node->n_listeners; i++) {
@@ -410,36 +520,20 @@ static void on_end(struct keel_service *service, void *state)
 	if (!node)
 		return;
 	node->stopping = true;
-	control_cancel(node);
-	for (size_t i = 0; i < node->n_loops; i++) {
-		loop_halt(node->loops[i]);
-		loop_join(node->loops[i]);
-	}
-	/* Workers finish; their answers let go of readers; the store finishes; its answers let go of the rest. */
-	control_join(node);
-	mail_stop(node->mail);
-	keel_worker_pool_free(&node->workers);
-	outbound_halt(node->outbound);
-	for (size_t i = 0; i < node->n_loops; i++)
-		keel_post_box_run(node->loops[i]->box);
-	if (node->box)
-		keel_post_box_run(node->box);
+	restart_broke = node->broken;
+	services_halt(node);
 	control_stop(node);
-	store_close(&node->store);
-	outbound_free(&node->outbound);
-	for (size_t i = 0; i < node->n_loops; i++)
-		loop_free(&node->loops[i]);
-	free(node->loops);
-	node->loops = NULL;
+	services_free(node);
 	message_charsets_release(&node->charsets);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);
 	keel_post_box_free(&node->box);
-	rules_put(&node->rules);
-	login_cache_free(&node->logins);
-	mail_free(&node->mail);
-	limits_free(&node->limits);
+	if (node->restart)
+		event_free(node->restart);
+	if (node->refresh)
+		event_free(node->refresh);
+	cluster_options_free(node);
 	listeners_free(node);
 	free(node);
 }
@@ -465,7 +559,9 @@ int main(int argc, char **argv)
 		.alive = on_alive,
 	};
 	struct keel_service_face with_table = face;
+	int status;
 
 	with_table.settings = node_settings_table;
-	return keel_service_main(&with_table, argc, argv);
+	status = keel_service_main(&with_table, argc, argv);
+	return restart_broke ? 1 : status;
 }

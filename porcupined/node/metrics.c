@@ -71,7 +71,7 @@ int node_metrics_write(struct keel_buffer *out)
 }
 
 struct health {
-	bool (*healthy)(void *arg);
+	bool (*healthy)(void *arg, struct keel_buffer *text);
 	void *arg;
 };
 
@@ -88,15 +88,15 @@ static void on_metrics(struct evhttp_request *request, void *arg)
 
 static void on_health(struct evhttp_request *request, void *arg)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct health *h = arg;
+	const bool healthy = h->healthy(h->arg, &text);
 
-	if (h->healthy(h->arg))
-		keel_http_reply(request, HTTP_OK, "text/plain", "ok\n", 3);
-	else
-		keel_http_reply(request, HTTP_SERVUNAVAIL, "text/plain", "no new mail is taken\n", 21);
+	keel_http_reply(request, healthy ? HTTP_OK : HTTP_SERVUNAVAIL, "text/plain", text.data, text.len);
 }
 
-int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), void *arg, struct evhttp **out)
+int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg,
+		  struct evhttp **out)
 {
 	static struct health health;
 	struct evhttp *http = keel_http_new(base, 30);

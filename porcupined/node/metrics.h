@@ -37,6 +37,14 @@
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
 	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
 	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \
+	X(GAUGE,     cluster_healthy,  "porcupined_cluster_healthy", NULL, "1 if all nodes of the cluster are up, current and have disk space.") \
+	X(GAUGE,     cluster_available, "porcupined_cluster_available", NULL, "1 if this node reaches a leader and a majority of its cluster.") \
+	X(GAUGE,     cluster_nodes,    "porcupined_cluster_nodes", NULL, "Nodes in the cluster; 0 on a lone node.") \
+	X(GAUGE,     cluster_nodes_up, "porcupined_cluster_nodes_up", NULL, "Nodes of the cluster that are up, as this node sees them.") \
+	X(GAUGE,     cluster_survivable, "porcupined_cluster_failures_survivable", NULL, "Further node failures that the cluster survives.") \
+	X(GAUGE,     cluster_leader,   "porcupined_cluster_leader", NULL, "1 if this node is the leader.") \
+	X(COUNTER,   cluster_refused,  "porcupined_cluster_refused_connections_total", NULL, "Connections refused on the peer port.") \
+	X(COUNTER,   cluster_snapshots, "porcupined_cluster_snapshots_received_total", NULL, "Copies of the store received from the leader.") \
 	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "Time from the end of a message to its acknowledgement.") \
 	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "Time from a login request to its reply.")
 /* clang-format on */
@@ -61,8 +69,9 @@ int node_metrics_write(struct keel_buffer *out);
 
 struct event_base;
 struct evhttp;
-/* Serves /metrics and /health on fd (taken over). healthy() is asked on base's thread. 0 or -errno. */
-int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg), void *arg, struct evhttp **out);
+/* Serves /metrics and /health on fd (taken over). healthy() is asked on base's thread, and appends the reply's body. 0 or -errno. */
+int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg,
+		  struct evhttp **out);
 void metrics_end(struct evhttp **http);
 
 #endif

@@ -15,11 +15,14 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
+struct event;
 struct evhttp;
 struct limits;
 struct listener;
 struct loop;
 struct mail;
+struct member;
+struct member_options;
 struct outbound;
 struct store;
 
@@ -30,6 +33,15 @@ struct node {
 	struct keel_post_box *box;            /* to the main thread */
 	struct store *store;                  /* for daemon/ only: all others use mail */
 	struct mail *mail;
+	struct member *member; /* NULL on a lone node; for daemon/ only */
+	struct member_options *member_options;
+	/* Events of the main thread, which any thread may activate. */
+	struct event *restart; /* closes all sessions, and opens the store and the member again */
+	struct event *refresh; /* the directory has changed */
+	int (*restart_commit)(struct node *node, struct keel_buffer *error); /* see struct cluster_verb */
+	_Atomic bool restart_failed;                                         /* the restart follows a local error */
+	uint64_t restart_time;                                               /* monotonic ms */
+	bool broken;                                                         /* a restart has failed */
 	struct store_account queue; /* whose INBOX holds mail for other domains */
 	struct outbound *outbound;  /* which sends it */
 	struct keel_worker_pool *workers;

@@ -142,6 +142,19 @@ static const struct keel_setting rows[] = {
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it." },
 
+	{ "cluster.listen", KEEL_SETTING_STRING, AT(cluster_listen), "", .restart = true,
+	  .help = "Listen address for the other nodes, opened only by a member of a cluster; empty = the node cannot be a member." },
+	{ "cluster.address", KEEL_SETTING_STRING, AT(cluster_address), "", .restart = true,
+	  .help = "HOST:PORT at which the other nodes reach this one; empty = cluster.listen, with the host name in place of a wildcard." },
+	{ "cluster.name", KEEL_SETTING_STRING, AT(cluster_name), "", .restart = true,
+	  .help = "Name under which the node founds or joins a cluster; empty = the host name." },
+	{ "cluster.timeout", KEEL_SETTING_SECONDS, AT(cluster_timeout), "10s", 1, 60, .restart = true,
+	  .help = "Time that a request waits for a majority before the client gets a temporary failure." },
+	{ "cluster.election_timeout", KEEL_SETTING_NUMBER, AT(cluster_election_timeout), "300", 60, 60000, .restart = true,
+	  .help = "Silence of the leader, in milliseconds, after which the nodes elect another; must exceed a disk sync and a round trip." },
+	{ "cluster.journal_size", KEEL_SETTING_SIZE, AT(cluster_journal_size), "256M", 1u << 20, 1ull << 36, .restart = true,
+	  .help = "Bytes of changes kept for a node that is down; a node that is further behind copies the whole store." },
+
 	{ "auth.yescrypt_cost", KEEL_SETTING_NUMBER, AT(auth_cost), "0", 0, PASSWORD_COST_MOST,
 	  .help = "Cost factor of new yescrypt password hashes, 1 to 11; 0 = the libxcrypt default." },
 	{ "auth.cache_entries", KEEL_SETTING_NUMBER, AT(cache_entries), "65536", 0, 16777216, .restart = true,
@@ -209,6 +222,26 @@ static bool needs_tls(const char *name, char *const *list, struct keel_buffer *e
 	return true;
 }
 
+static int check_cluster(const struct node_settings *s, struct keel_buffer *error)
+{
+	char *const listen[] = { s->cluster_listen, NULL };
+	const char *port = strrchr(s->cluster_listen, ':'), *colon = strrchr(s->cluster_address, ':');
+	const char *why = NULL;
+
+	if (*s->cluster_listen && check_endpoints("cluster.listen", listen, error))
+		return -EINVAL;
+	if (port && (!strncmp(s->cluster_listen, "unix:", 5) || !strtoul(port + 1, NULL, 10)))
+		why = "cluster.listen: needs a fixed TCP port";
+	else if (*s->cluster_address && (!colon || colon == s->cluster_address || !strtoul(colon + 1, NULL, 10) ||
+					 strlen(s->cluster_address) > 259))
+		why = "cluster.address: not HOST:PORT";
+	else if (strlen(s->cluster_name) > 253)
+		why = "cluster.name: longer than 253 bytes";
+	if (why)
+		keel_buffer_puts(error, why);
+	return why ? -EINVAL : 0;
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -251,7 +284,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_puts(error, "tls.certificate, tls.key: both or none");
 		return -EINVAL;
 	}
-	if (check_smarthost(s->smarthost, error) || check_servers(s->queue_dns, error))
+	if (check_cluster(s, error) || check_smarthost(s->smarthost, error) || check_servers(s->queue_dns, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: both or none");

@@ -72,25 +72,37 @@ static void body_encode(struct keel_buffer *out, const struct replica_message *m
 	}
 }
 
+size_t peer_frame_begin(struct keel_buffer *out, unsigned type)
+{
+	const size_t start = out->len;
+
+	keel_buffer_le16(out, FRAME_MAGIC);
+	keel_buffer_putc(out, PEER_VERSION);
+	keel_buffer_putc(out, (uint8_t)type);
+	keel_buffer_le32(out, 0);
+	return start;
+}
+
+int peer_frame_end(struct keel_buffer *out, size_t start)
+{
+	const uint32_t length = htole32(out->len - start - PEER_HEADER_SIZE);
+
+	if (out->failed)
+		out->len = start;
+	else
+		memcpy(out->data + start + FRAME_LENGTH_OFFSET, &length, sizeof(length));
+	return out->failed;
+}
+
 int peer_frame_encode(struct keel_buffer *out, const struct replica_message *message)
 {
-	size_t start = out->len;
-	uint32_t length;
+	size_t start;
 
 	if (!replica_message_valid(message))
 		return -EINVAL;
-	keel_buffer_le16(out, FRAME_MAGIC);
-	keel_buffer_putc(out, PEER_VERSION);
-	keel_buffer_putc(out, message->type);
-	keel_buffer_le32(out, 0);
+	start = peer_frame_begin(out, message->type);
 	body_encode(out, message);
-	if (out->failed) {
-		out->len = start;
-		return out->failed;
-	}
-	length = htole32(out->len - start - PEER_HEADER_SIZE);
-	memcpy(out->data + start + FRAME_LENGTH_OFFSET, &length, sizeof(length));
-	return 0;
+	return peer_frame_end(out, start);
 }
 
 static bool flag_decode(struct keel_cursor *in, bool *flag)
@@ -181,7 +193,7 @@ enum peer_result peer_frame_decode(struct peer_frame *frame, const void *data, s
 	length = keel_cursor_le32(&in);
 	if (frame->version != PEER_VERSION)
 		return PEER_BAD_VERSION;
-	if (type < REPLICA_APPEND || type > REPLICA_TIMEOUT_NOW)
+	if (type < REPLICA_APPEND || (type > REPLICA_TIMEOUT_NOW && type < PEER_HELLO) || type > PEER_PEM)
 		return PEER_BAD_TYPE;
 	if (length > PEER_BODY_MAX)
 		return PEER_TOO_LARGE;
@@ -189,6 +201,11 @@ enum peer_result peer_frame_decode(struct peer_frame *frame, const void *data, s
 	if (len < frame->size)
 		return PEER_INCOMPLETE;
 
+	frame->type = type;
+	frame->body = in.at;
+	frame->len = length;
+	if (type >= PEER_HELLO)
+		return PEER_OK;
 	keel_cursor_init(&in, in.at, length);
 	frame->message = (struct replica_message){ .type = type };
 	if (!body_decode(&in, &frame->message, frame->entries) || !keel_cursor_ok(&in) || keel_cursor_left(&in))

@@ -30,15 +30,35 @@ enum peer_result {
 #undef X
 };
 
+/* The frames besides those of enum replica_message_type. The receiver decodes their bodies. */
+enum peer_type {
+	PEER_HELLO = 16,
+	PEER_REFUSAL = 17,
+	PEER_SHARD = 18,
+	PEER_STATUS = 19,
+	PEER_MAP = 20,
+	PEER_LOCK = 21,
+	PEER_LOCK_RESULT = 22,
+	PEER_COPY = 23,
+	PEER_JOIN = 24,
+	PEER_PEM = 25,
+};
+
 struct peer_frame {
 	size_t size;     /* header included; after PEER_INCOMPLETE, the bytes needed for the next attempt */
 	uint8_t version; /* as received, for the report of PEER_BAD_VERSION */
-	struct replica_message message;
+	uint8_t type;
+	const uint8_t *body; /* points into the input */
+	size_t len;
+	struct replica_message message;                  /* if the type is below PEER_HELLO */
 	struct replica_entry entries[REPLICA_BATCH_MAX]; /* of 'message'; their data points into the input */
 };
 
 /* Appends one frame. Returns 0, -EINVAL (the message is not valid; nothing is appended) or out->failed. */
 int peer_frame_encode(struct keel_buffer *out, const struct replica_message *message);
+/* Appends a header and returns its offset. After the body, peer_frame_end() returns 0 or out->failed. */
+size_t peer_frame_begin(struct keel_buffer *out, unsigned type);
+int peer_frame_end(struct keel_buffer *out, size_t start);
 /*
  * Decodes the frame at the start of 'data'. A bad header is refused without waiting for the body. After any result but
  * PEER_OK and PEER_INCOMPLETE the stream is unusable.

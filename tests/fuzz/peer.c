@@ -6,6 +6,15 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static int frame_encode(struct keel_buffer *out, const struct peer_frame *frame)
+{
+	if (frame->type < PEER_HELLO)
+		return peer_frame_encode(out, &frame->message);
+	peer_frame_begin(out, frame->type);
+	keel_buffer_append(out, frame->body, frame->len);
+	return peer_frame_end(out, 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct peer_frame frame;
@@ -14,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	while ((result = peer_frame_decode(&frame, data, size)) == PEER_OK) {
 		keel_buffer_clear(&again);
-		if (frame.size > size || peer_frame_encode(&again, &frame.message) || again.len != frame.size ||
+		if (frame.size > size || frame_encode(&again, &frame) || again.len != frame.size ||
 		    memcmp(again.data, data, frame.size) != 0)
 			abort();
 		data += frame.size;

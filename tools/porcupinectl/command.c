@@ -35,6 +35,12 @@ static const struct keel_option backup_rows[] = {
 static const struct keel_option restore_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Restore the intact part of a damaged backup." },
 };
+static const struct keel_option token_rows[] = {
+	{ "lifetime", 0, KEEL_OPTION_NUMBER, AT(lifetime), "SECONDS", "Validity of the token (default: 3600)." },
+};
+static const struct keel_option recover_rows[] = {
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Give up the other nodes." },
+};
 static const struct keel_option transfer_rows[] = {
 	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." },
@@ -246,6 +252,12 @@ static const struct command rows[] = {
 	{ { "accept-loss", "", "Give up missing segments.", NULL, 0, 0, 0 }, "accept_loss", NULL, show_loss, true },
 	{ { "export", "ADDRESS PATH", "Export an account's mail.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
 	{ { "import", "ADDRESS PATH", "Import mail into an account.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
+	{ { "cluster init", "", "Make this node a cluster of one.", NULL, 0, 0, 0 }, "cluster.init", NULL, cluster_show_status, false, true },
+	{ { "cluster token", "", "Create a token for joining.", token_rows, KEEL_COUNT(token_rows), 0, 0 }, "cluster.token", cluster_fill_token, cluster_show_token, false },
+	{ { "cluster join", "ADDRESS TOKEN", "Join a cluster.", NULL, 0, 2, 2 }, "cluster.join", cluster_fill_join, cluster_show_status, false, true },
+	{ { "cluster status", "", "Show the health of the cluster.", NULL, 0, 0, 0 }, "cluster.status", NULL, cluster_show_status, false },
+	{ { "cluster remove", "NODE", "Remove a node from the cluster.", NULL, 0, 1, 1 }, "cluster.remove", cluster_fill_remove, NULL, false },
+	{ { "cluster recover", "", "Continue without a majority.", recover_rows, KEEL_COUNT(recover_rows), 0, 0 }, "cluster.recover", fill_domain, cluster_show_status, false, true },
 	{ { "metrics", "", "Print Prometheus metrics.", NULL, 0, 0, 0 }, "metrics", NULL, show_metrics, false },
 	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1 }, "log_level", fill_level, show_level, false },
 	{ { "reload", "", "Reload settings and certificate.", NULL, 0, 0, 0 }, "reload", NULL, NULL, false },

@@ -34,6 +34,7 @@ struct given {
 	const char *format;
 	const char *mailbox;
 	uint64_t min_dead;
+	uint64_t lifetime;
 };
 
 struct command {
@@ -44,6 +45,7 @@ struct command {
 	/* Prints a good answer; returns the exit status. NULL: prints nothing. */
 	int (*show)(json_t *answer, FILE *out);
 	bool offline; /* works with --store */
+	bool awaits;  /* until the node serves as a member of a cluster; show() then gets the cluster's status */
 };
 
 extern const struct keel_subcommands commands; /* of struct command */
@@ -66,6 +68,15 @@ int show_compact(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
+
+/* cluster.c */
+int cluster_fill_token(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int cluster_fill_remove(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int cluster_show_token(json_t *answer, FILE *out);
+int cluster_show_status(json_t *answer, FILE *out);
+/* Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there. */
+int cluster_progress(json_t *status);
 
 /* delegate.c: the process that performs a verb's file operations with the caller's credentials. */
 struct delegate {

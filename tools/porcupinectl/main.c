@@ -22,6 +22,8 @@
 #define EXIT_USAGE 2
 #define EXIT_UNREACHED 3
 #define STOP_SECONDS 60
+#define MEMBER_POLL_US 100000
+#define MEMBER_POLLS_PER_NOTE 100
 
 static volatile sig_atomic_t interrupted;
 
@@ -117,6 +119,32 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 		: ret == -EACCES || ret == -ECONNRESET ? " (only root, the node's user and control.group may ask)"
 						       : "");
 	return EXIT_UNREACHED;
+}
+
+/* Replaces *answer with the cluster's status, once the node is a full member. Returns an exit status. */
+static int membership_await(const struct global *global, json_t **answer)
+{
+	json_t *request = json_pack("{s:s}", "verb", "cluster.status");
+	int status = 0, progress = 0;
+
+	for (unsigned poll = 1; !status && !progress; poll++) {
+		const char *summary;
+
+		usleep(MEMBER_POLL_US);
+		json_decref(keel_take(*answer));
+		status = ask_daemon(global, request, answer);
+		summary = json_string_value(json_object_get(*answer, "summary"));
+		progress = cluster_progress(*answer);
+		if (!status && (progress < 0 || poll % MEMBER_POLLS_PER_NOTE == 0))
+			fprintf(stderr, "porcupinectl: %s: %s\n",
+				progress ? "the node does not serve; see its log"
+					 : "waiting (the other nodes must reach cluster.address)",
+				summary ? summary : "it is stopping");
+	}
+	json_decref(request);
+	if (status || progress < 0)
+		json_decref(keel_take(*answer));
+	return status ? status : progress < 0;
 }
 
 /* What root made in a store its owner could not write: become the owner. */
@@ -232,6 +260,8 @@ static int run_command(const struct global *global, const struct command *comman
 	if (!status)
 		status = global->store ? ask_store(global, command, request, &answer)
 				       : ask_daemon(global, request, &answer);
+	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")))
+		status = membership_await(global, &answer);
 	if (!status && given->generate && json_is_true(json_object_get(answer, "ok")))
 		json_object_set(answer, "password", json_object_get(request, "password"));
 	json_decref(request);
