@@ -105,6 +105,7 @@ static const struct command rows[] = {
 	  run_class_runtime },
 	{ { "class verify", "PATH...", "Verify classes as HotSpot does.", verify_rows, KEEL_COUNT(verify_rows), 1, -1 },
 	  run_class_verify },
+	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", NULL, 0, 2, 2 }, run_jdk_secure },
 };
 
 const struct keel_subcommands commands = {

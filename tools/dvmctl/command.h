@@ -58,6 +58,8 @@ int run_class_dump(const struct given *given, char **operands, int n);
 int run_class_diff(const struct given *given, char **operands, int n);
 /* explain.c */
 int run_class_explain(const struct given *given, char **operands, int n);
+/* jdk.c */
+int run_jdk_secure(const struct given *given, char **operands, int n);
 /* rewrite.c */
 int run_class_rewrite(const struct given *given, char **operands, int n);
 /* runtime.c */

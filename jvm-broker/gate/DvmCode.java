@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import java.net.URL;
+import java.util.HashMap;
+import sun.net.www.ParseUtil;
+
+/** A JAR or class directory. Contexts hold these rather than domains, so that a new policy applies to them too. */
+final class DvmCode {
+	/** Stands for a thread on which only JDK code runs and which no application code created. */
+	static final DvmCode JDK = new DvmCode("jdk", null, null);
+
+	private static final String[] WRAPPERS = { "jar:", "war:", "nested:", "file:" };
+	private static final String[] ENTRY_SEPARATORS = { "!/", "/!", "*/" };
+	private static final HashMap<String, DvmCode> known = new HashMap<>();
+	private static volatile DvmContext loaded = DvmContext.EMPTY;
+
+	final String location, sha256;
+	final DvmTarget target;
+	private final String file; // the JAR, outermost archive or directory; null if it is remote
+
+	private DvmCode(String location, String file, String sha256) {
+		this.location = location;
+		this.file = file;
+		this.sha256 = sha256;
+		target = new DvmTarget(DvmTarget.CODE, location, sha256);
+	}
+
+	/** All code from which a class has been defined. */
+	static DvmContext loaded() {
+		return loaded;
+	}
+
+	/** Returns the resolved file of a URL and the entry inside it ("" or "!/name"), or null if it is not local. */
+	static String[] split(URL url) {
+		String text = url.getProtocol() + ":" + url.getPath(), entry = "";
+		for (String wrapper : WRAPPERS)
+			if (text.startsWith(wrapper))
+				text = text.substring(wrapper.length());
+		if (!text.startsWith("/") && !url.getProtocol().equals("file"))
+			return null;
+		int end = text.length();
+		for (String separator : ENTRY_SEPARATORS) {
+			int at = url.getProtocol().equals("file") ? -1 : text.indexOf(separator);
+			if (at >= 0 && at < end)
+				end = at;
+		}
+		if (end < text.length())
+			entry = "!/" + text.substring(end + 2);
+		while (entry.endsWith("/") || entry.endsWith("!"))
+			entry = entry.substring(0, entry.length() - 1);
+		String file = DvmPaths.target(decode(text.substring(0, end)), true).path();
+		return file == null ? null : new String[] { file, decode(entry) };
+	}
+
+	private static String decode(String path) {
+		try {
+			return ParseUtil.decode(path);
+		} catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+			return path;
+		}
+	}
+
+	static DvmCode of(URL url) {
+		String[] parts = split(url);
+		String authority = url.getHost() == null || url.getHost().isEmpty() ? ""
+			: "//" + url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
+		String file = parts == null ? null : parts[0];
+		String location = parts == null ? url.getProtocol() + ":" + authority + url.getPath() : file + parts[1];
+		// A JAR that is replaced under its name is other code, with another digest.
+		String key = file == null ? location : location + "\0" + DvmPaths.version(file);
+		synchronized (known) {
+			DvmCode code = known.get(key);
+			if (code == null) {
+				code = new DvmCode(location, file, DvmChannel.announce(location, file));
+				loaded = loaded.with(code);
+				known.put(key, code);
+			}
+			return code;
+		}
+	}
+
+	/** Whether the path is this code's own file, or lies in its directory. */
+	boolean contains(String path) {
+		return file != null && path != null && path.startsWith(file)
+			&& (path.length() == file.length() || path.charAt(file.length()) == '/');
+	}
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+/** Private fields of JDK classes. jvm-broker/jdk/hooks.c lists those that must exist, and adds the one named ADDED. */
+final class DvmFields {
+	static final String ADDED = "dvm$state";
+
+	private static final Unsafe UNSAFE = Unsafe.getUnsafe();
+
+	private DvmFields() {}
+
+	static long offset(Class<?> declaring, String name) {
+		return UNSAFE.objectFieldOffset(declaring, name);
+	}
+
+	static Object get(Object object, long offset) {
+		return UNSAFE.getReferenceAcquire(object, offset);
+	}
+
+	static void set(Object object, long offset, Object value) {
+		UNSAFE.putReferenceRelease(object, offset, value);
+	}
+
+	static void setIfNull(Object object, long offset, Object value) {
+		UNSAFE.compareAndSetReference(object, offset, null, value);
+	}
+
+	/** The offset of a field of the object's class or of a superclass. */
+	private static long search(Object object, String name) {
+		for (Class<?> type = object.getClass();; type = type.getSuperclass()) {
+			try {
+				return offset(type, name);
+			} catch (InternalError absent) {
+				if (type == Object.class)
+					throw absent;
+			}
+		}
+	}
+
+	static Object get(Object object, String name) {
+		return get(object, search(object, name));
+	}
+
+	static int getInt(Object object, String name) {
+		return UNSAFE.getInt(object, search(object, name));
+	}
+
+	static boolean getBoolean(Object object, String name) {
+		return UNSAFE.getBoolean(object, search(object, name));
+	}
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import static jdk.internal.misc.DvmOperation.DELETE;
+import static jdk.internal.misc.DvmOperation.EXECUTE;
+import static jdk.internal.misc.DvmOperation.LINK;
+import static jdk.internal.misc.DvmOperation.READ;
+import static jdk.internal.misc.DvmOperation.STAT;
+import static jdk.internal.misc.DvmOperation.WRITE;
+
+import java.io.File;
+
+/** Hooks for files and programs. A name is a String, a File or a Path. */
+public final class DvmFileHooks {
+	// Linux's open(2) and access(2), and RandomAccessFile
+	private static final int O_ACCMODE = 3, O_RDONLY = 0, O_WRONLY = 1, O_CREAT = 0100, O_TRUNC = 01000;
+	private static final int X_OK = 1, W_OK = 2, R_OK = 4, AT_SYMLINK_NOFOLLOW = 0x100, RANDOM_ACCESS_RDWR = 2;
+
+	/** The natives read this field; a subclass can override getPath(). */
+	private static final class FilePath {
+		static final long OFFSET = DvmFields.offset(File.class, "path");
+	}
+
+	private DvmFileHooks() {}
+
+	private static boolean isOff() {
+		return !DvmGate.active || DvmThread.current().busy;
+	}
+
+	static void check(int operation, Object name, boolean follow) {
+		if (isOff())
+			return;
+		if (name instanceof File)
+			name = DvmFields.get(name, FilePath.OFFSET);
+		if (!(name instanceof String) && !DvmPaths.isDefault(name))
+			return; // null, or a Path whose file system makes its own checked calls
+		if ((operation & READ) != 0 && DvmPaths.isJdkFile(name))
+			return;
+		long now = System.nanoTime();
+		DvmGate.check(operation, DvmPaths.target(name, follow, now), now);
+	}
+
+	public static void read(Object name) {
+		check(READ, name, true);
+	}
+
+	public static void write(Object name) {
+		check(WRITE, name, true);
+	}
+
+	public static void execute(Object name) {
+		check(EXECUTE, name, true);
+	}
+
+	public static void delete(Object name) {
+		check(DELETE, name, false);
+	}
+
+	/** Creates a directory entry, or changes a link itself. */
+	public static void writeEntry(Object name) {
+		check(WRITE, name, false);
+	}
+
+	public static void stat(Object name) {
+		check(STAT, name, true);
+	}
+
+	public static void statEntry(Object name) {
+		check(STAT, name, false);
+	}
+
+	public static void openRandomAccess(Object name, int mode) {
+		read(name);
+		if ((mode & RANDOM_ACCESS_RDWR) != 0)
+			write(name);
+	}
+
+	public static void open(Object name, int flags) {
+		if ((flags & O_ACCMODE) != O_WRONLY)
+			read(name);
+		if ((flags & O_ACCMODE) != O_RDONLY || (flags & (O_CREAT | O_TRUNC)) != 0)
+			write(name);
+	}
+
+	public static void access(Object name, int mode) {
+		if ((mode & R_OK) != 0 || mode == 0)
+			stat(name);
+		if ((mode & W_OK) != 0)
+			write(name);
+		if ((mode & X_OK) != 0)
+			execute(name);
+	}
+
+	public static void rename(Object from, Object to) {
+		if (isOff())
+			return;
+		writeEntry(from);
+		writeEntry(to);
+		DvmPaths.suspendCache();
+	}
+
+	/** The target of a symbolic link is checked when the link is used. */
+	public static void symlink(Object link) {
+		if (isOff())
+			return;
+		check(LINK, link, false);
+		writeEntry(link);
+		DvmPaths.suspendCache();
+	}
+
+	/** A hard link gives the file a second type. */
+	public static void link(Object existing, Object link) {
+		check(READ, existing, false);
+		writeEntry(existing);
+		symlink(link);
+	}
+
+	public static void openAt(int directory, Object name, int flags) {
+		if (!isOff())
+			open(DvmPaths.at(directory, name), flags);
+	}
+
+	public static void deleteAt(int directory, Object name) {
+		if (!isOff())
+			delete(DvmPaths.at(directory, name));
+	}
+
+	public static void renameAt(int fromDirectory, Object from, int toDirectory, Object to) {
+		if (!isOff())
+			rename(DvmPaths.at(fromDirectory, from), DvmPaths.at(toDirectory, to));
+	}
+
+	public static void statAt(int directory, Object name, int flags) {
+		if (!isOff())
+			check(STAT, DvmPaths.at(directory, name), (flags & AT_SYMLINK_NOFOLLOW) == 0);
+	}
+
+	public static void writeAt(int directory, Object name, int flags) {
+		if (!isOff())
+			check(WRITE, DvmPaths.at(directory, name), (flags & AT_SYMLINK_NOFOLLOW) == 0);
+	}
+
+	public static void writeDescriptor(int descriptor) {
+		writeAt(descriptor, null, 0);
+	}
+
+	/** Attribute views change a file through a read-only descriptor, by natives that cannot have a hook. */
+	public static void writeView(Object view) {
+		if (!isOff())
+			check(WRITE, DvmFields.get(view, "file"), DvmFields.getBoolean(view, "followLinks"));
+	}
+
+	public static void writeDirectoryView(Object view) {
+		if (isOff())
+			return;
+		Object file = DvmFields.get(view, "file");
+		check(WRITE, DvmPaths.at(DvmFields.getInt(DvmFields.get(view, "this$0"), "dfd"), file),
+			file == null || DvmFields.getBoolean(view, "followLinks"));
+	}
+
+	public static void startProcess(Object command, Object directory) {
+		if (isOff())
+			return;
+		execute(DvmPaths.program(((String[]) command)[0], (String) directory));
+		DvmPaths.suspendCache();
+	}
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import java.util.ArrayList;
+import jdk.internal.access.SharedSecrets;
+import jdk.internal.misc.DvmPolicy.Group;
+import jdk.internal.misc.DvmPolicy.Rights;
+
+/**
+ * Decides. Hooks run from the JVM's first thread on, so neither this class nor a class of hooks has an initializer.
+ * The gate uses no lambda and no regular expression, and calls no method that an application can override.
+ */
+public final class DvmGate {
+	/** Set once, before any application code runs. */
+	static boolean active;
+
+	private DvmGate() {}
+
+	/** Hook: the module system is ready. */
+	public static void start() {
+		for (String name : new String[] { "jdk.management", "jdk.sctp" }) { // they have hooks, but no export
+			Module module = ModuleLayer.boot().findModule(name).orElse(null);
+			try {
+				if (module != null)
+					SharedSecrets.getJavaLangAccess().addExports(Object.class.getModule(), "jdk.internal.misc", module);
+			} catch (UnsupportedOperationException dumping) {
+				break; // -Xshare:dump runs no application
+			}
+		}
+		String channel = System.clearProperty("dvm.channel"), modulePath = System.getProperty("jdk.module.path");
+		if (channel == null)
+			return;
+		DvmChannel.open(Integer.parseInt(channel));
+		DvmThread.current().launcher = true;
+		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
+		DvmLabel.of(Object.class);
+		DvmStack.captureAll();
+		if (modulePath != null)
+			DvmClassPath.addModulePath(modulePath);
+		active = true;
+	}
+
+	public static String domainName(Class<?> type) {
+		if (!active)
+			return null;
+		DvmContext context = DvmLabel.of(type).context;
+		Group domain = context.isEmpty() ? null : DvmChannel.policy(System.nanoTime()).domainOf(context.codes[0]);
+		return domain == null ? null : domain.name;
+	}
+
+	static void check(int operation, DvmTarget target) {
+		check(operation, target, System.nanoTime());
+	}
+
+	/** Throws SecurityException unless all code that takes part may perform the operation. */
+	static void check(int operation, DvmTarget target, long now) {
+		DvmPolicy policy = DvmChannel.policy(now);
+		if ((policy.commonOperations(policy.typeOf(target)) & operation) == 0)
+			checkStack(policy, operation, target);
+	}
+
+	private static void checkStack(DvmPolicy policy, int operation, DvmTarget target) {
+		DvmContext context = DvmStack.captureAll();
+		if (context.isEmpty() ? DvmThread.current().launcher : allows(policy, context, operation, target))
+			return;
+		DvmStack stack = DvmStack.inspect(policy, operation, target);
+		context = stack.context.isEmpty() && !stack.privileged ? stack.context.with(DvmCode.JDK) : stack.context;
+		decide(policy, context, stack.operation & DvmOperation.ALL, target);
+	}
+
+	/** Whether the operation is allowed and needs no record. */
+	static boolean allows(DvmPolicy policy, DvmContext context, int operation, DvmTarget target) {
+		Group type = policy.typeOf(target);
+		for (DvmCode code : context.codes) {
+			Rights rights = policy.rights(policy.domainOf(code), type);
+			if (policy.isRevoked(code) || (rights.audited & operation) != 0
+				|| (rights.allowed & operation) == 0 && !isImplied(policy, code, operation, target))
+				return false;
+		}
+		return true;
+	}
+
+	/** The rights that need no rule. */
+	private static boolean isImplied(DvmPolicy policy, DvmCode code, int operation, DvmTarget target) {
+		Group domain = policy.domainOf(code);
+		if ((operation & DvmOperation.READ) != 0)
+			return code.contains(target.path());
+		if (operation == DvmOperation.RESOLVE)
+			return policy.mayReach(domain, target) && policy.denyingLine(domain, policy.typeOf(target), operation) == null;
+		// A class that has at most the rights of this code has none to steal.
+		for (int i = 0; target.owners != null && i < target.owners.codes.length; i++)
+			if (target.owners.codes[i] == code || domain != null && policy.domainOf(target.owners.codes[i]) == domain)
+				return true;
+		return false;
+	}
+
+	private static void decide(DvmPolicy policy, DvmContext context, int operation, DvmTarget target) {
+		Group type = policy.typeOf(target);
+		for (DvmCode code : context.codes)
+			if (policy.isRevoked(code))
+				throw refuse(policy, code, operation, target, code.location + " is revoked");
+		ArrayList<DvmCode> lacking = new ArrayList<>(), audited = new ArrayList<>();
+		for (DvmCode code : context.codes) {
+			Rights rights = policy.rights(policy.domainOf(code), type);
+			if ((rights.allowed & operation) != 0 || isImplied(policy, code, operation, target)) {
+				if ((rights.audited & operation) != 0)
+					addOncePerDomain(policy, audited, code);
+			} else if (policy.enforcing && (rights.permissive & operation) == 0) {
+				throw refuse(policy, code, operation, target, reason(policy, code, operation, target));
+			} else {
+				addOncePerDomain(policy, lacking, code);
+			}
+		}
+		for (DvmCode code : lacking)
+			record("permitted", policy, code, operation, target, reason(policy, code, operation, target));
+		for (DvmCode code : audited)
+			record("audited", policy, code, operation, target, "");
+	}
+
+	private static void addOncePerDomain(DvmPolicy policy, ArrayList<DvmCode> list, DvmCode code) {
+		for (DvmCode other : list)
+			if (policy.domainOf(code) != null && policy.domainOf(other) == policy.domainOf(code))
+				return;
+		list.add(code);
+	}
+
+	private static String reason(DvmPolicy policy, DvmCode code, int operation, DvmTarget target) {
+		Group domain = policy.domainOf(code), type = policy.typeOf(target);
+		String line = policy.denyingLine(domain, type, operation);
+		if (line != null)
+			return "denied by the rule in line " + line;
+		return "missing rule: " + (domain == null ? "domain DOMAIN = code jar=" + DvmTarget.quote(code.location) + "; " : "")
+			+ (type == null ? "type TYPE = " + target + "; " : "") + "allow " + (domain == null ? "DOMAIN" : domain.name)
+			+ " " + (type == null ? "TYPE" : type.name) + " : " + DvmOperation.name(operation) + ";";
+	}
+
+	private static void record(String verdict, DvmPolicy policy, DvmCode code, int operation, DvmTarget target,
+		String reason) {
+		Group domain = policy.domainOf(code), type = policy.typeOf(target);
+		DvmChannel.record(verdict, code.location, code.sha256, domain == null ? "" : domain.name,
+			DvmOperation.name(operation), target.toString(), type == null ? "" : type.name, reason);
+	}
+
+	private static SecurityException refuse(DvmPolicy policy, DvmCode code, int operation, DvmTarget target,
+		String reason) {
+		Group domain = policy.domainOf(code);
+		record("refused", policy, code, operation, target, reason);
+		return new SecurityException((domain == null ? "code " + code.location : "domain " + domain.name) + " may not "
+			+ DvmOperation.name(operation) + " " + target + ": " + reason);
+	}
+}

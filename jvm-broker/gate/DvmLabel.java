@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import java.net.URL;
+import java.security.CodeSource;
+import java.security.ProtectionDomain;
+import java.util.IdentityHashMap;
+import jdk.internal.access.SharedSecrets;
+import jdk.internal.loader.ClassLoaders;
+
+/**
+ * The code that bounds the rights of the classes with one loader and protection domain: their location, and the
+ * creator of the loader, which could have claimed any location. Classes without a location have their definers instead.
+ */
+final class DvmLabel {
+	private static final DvmLabel TRANSPARENT = new DvmLabel(null, DvmContext.EMPTY, false);
+	private static final long LOADER_FIELD = DvmFields.offset(ClassLoader.class, DvmFields.ADDED);
+	private static final ClassLoader PLATFORM = ClassLoaders.platformClassLoader();
+	private static final ClassLoader APPLICATION = ClassLoaders.appClassLoader();
+	/** Reported for classes without a protection domain, such as proxies, which only the JDK can define. */
+	private static final ProtectionDomain ABSENT = protectionDomain(Object.class);
+
+	private static final ClassValue<DvmLabel> CACHE = new ClassValue<>() {
+		@Override
+		protected DvmLabel computeValue(Class<?> type) {
+			return find(type.getClassLoader(), protectionDomain(type), false);
+		}
+	};
+
+	/** Null for generated classes. */
+	final DvmCode code;
+	volatile DvmContext context;
+	private final boolean generated;
+
+	private static final class Loader {
+		final DvmContext creator;
+		final IdentityHashMap<ProtectionDomain, DvmLabel> labels = new IdentityHashMap<>(4);
+
+		Loader(DvmContext creator) {
+			this.creator = creator;
+		}
+	}
+
+	private DvmLabel(DvmCode code, DvmContext context, boolean generated) {
+		this.code = code;
+		this.context = context;
+		this.generated = generated;
+	}
+
+	private static ProtectionDomain protectionDomain(Class<?> type) {
+		return SharedSecrets.getJavaLangAccess().protectionDomain(type);
+	}
+
+	/** Whether the class comes from the boot or the platform loader. */
+	static boolean isSystem(Class<?> type) {
+		ClassLoader loader = type.getClassLoader();
+		return loader == null || loader == PLATFORM;
+	}
+
+	/** Like isSystem(), but includes the JDK's tool modules, which the application class loader defines. */
+	static boolean isJdk(Class<?> type) {
+		return isSystem(type) || type.getClassLoader() == APPLICATION && type.getModule().isNamed()
+			&& of(type) == TRANSPARENT;
+	}
+
+	static DvmLabel of(Class<?> type) {
+		return isSystem(type) ? TRANSPARENT : CACHE.get(type);
+	}
+
+	/** JDK 17 creates one such loader for each reflective accessor, also while it walks a stack. */
+	private static boolean isAccessorLoader(ClassLoader loader) {
+		return loader.getClass().getClassLoader() == null
+			&& loader.getClass().getName().equals("jdk.internal.reflect.DelegatingClassLoader");
+	}
+
+	static void loaderCreated(ClassLoader loader) {
+		if (DvmFields.get(loader, LOADER_FIELD) == null && !isAccessorLoader(loader))
+			DvmFields.set(loader, LOADER_FIELD, new Loader(DvmStack.captureCreator(false)));
+	}
+
+	/** Keeps a loader from passing its classes off as the JDK's by copying their protection domain. */
+	static void classDefining(ClassLoader loader, ProtectionDomain domain) {
+		if (domain == ABSENT)
+			find(loader, domain, true);
+	}
+
+	/** Runs before the class can, so that the fast path knows all loaded code. */
+	static void classDefined(Class<?> type) {
+		if (isSystem(type) || isAccessorLoader(type.getClassLoader()))
+			return;
+		DvmLabel label = find(type.getClassLoader(), protectionDomain(type), false);
+		if (!label.generated)
+			return;
+		DvmContext definer = DvmStack.captureCreator(true);
+		synchronized (label) {
+			label.context = label.context.with(definer);
+		}
+	}
+
+	private static DvmLabel find(ClassLoader classLoader, ProtectionDomain domain, boolean claimed) {
+		if (DvmFields.get(classLoader, LOADER_FIELD) == null) // the JVM created it
+			DvmFields.setIfNull(classLoader, LOADER_FIELD, new Loader(DvmContext.EMPTY));
+		Loader loader = (Loader) DvmFields.get(classLoader, LOADER_FIELD);
+		DvmLabel label;
+		synchronized (loader) {
+			label = loader.labels.get(domain);
+		}
+		if (label != null)
+			return label;
+		if (domain == ABSENT && !claimed)
+			return TRANSPARENT;
+		label = create(classLoader, loader.creator, domain.getCodeSource());
+		synchronized (loader) {
+			loader.labels.putIfAbsent(domain, label);
+			return loader.labels.get(domain);
+		}
+	}
+
+	private static DvmLabel create(ClassLoader loader, DvmContext creator, CodeSource source) {
+		URL location = source == null ? null : source.getLocation();
+		boolean image = location != null && location.getProtocol().equals("jrt");
+		if (image && loader == APPLICATION)
+			return TRANSPARENT;
+		if (location == null || image)
+			return new DvmLabel(null, creator, true);
+		DvmCode code = DvmCode.of(location);
+		return new DvmLabel(code, DvmContext.EMPTY.with(code).with(creator), false);
+	}
+}

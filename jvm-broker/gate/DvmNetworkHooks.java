@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import static jdk.internal.misc.DvmOperation.CONNECT;
+import static jdk.internal.misc.DvmOperation.LISTEN;
+import static jdk.internal.misc.DvmOperation.RESOLVE;
+
+import java.net.DatagramPacket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URL;
+import java.net.UnknownHostException;
+import java.util.Locale;
+
+/** Hooks for sockets, name lookups and the JDK's HTTP clients. */
+public final class DvmNetworkHooks {
+	private static final int ECHO_PORT = 7, HTTP_PORT = 80, HTTPS_PORT = 443;
+
+	private static final class State {
+		/** By InetAddress. Its own host name proves nothing: getByAddress() accepts any. */
+		static final DvmWeakMap<String> names = new DvmWeakMap<>();
+		static final DvmWeakMap<DvmContext> requesters = new DvmWeakMap<>(); // by MultiExchange
+	}
+
+	private DvmNetworkHooks() {}
+
+	private static String normalize(String host) {
+		return (host.endsWith(".") ? host.substring(0, host.length() - 1) : host).toLowerCase(Locale.ROOT);
+	}
+
+	/** A null address is the wildcard; a negative port is unknown. */
+	private static void check(int operation, InetAddress address, int port) {
+		if (!DvmGate.active)
+			return;
+		String text = address == null || address.isAnyLocalAddress() ? "0.0.0.0" : address.getHostAddress();
+		if (text.indexOf('%') >= 0)
+			text = text.substring(0, text.indexOf('%'));
+		DvmTarget target = new DvmTarget(DvmTarget.SOCKET, text, port < 0 ? null : Integer.toString(port), null);
+		target.hostName = address == null ? null : State.names.get(address);
+		DvmGate.check(operation, target);
+	}
+
+	private static void checkName(int operation, String host, String port) {
+		DvmTarget target = new DvmTarget(DvmTarget.SOCKET, null, port, null);
+		target.hostName = normalize(host);
+		DvmGate.check(operation, target);
+	}
+
+	public static void connect(Object address, int port) {
+		check(CONNECT, (InetAddress) address, port);
+	}
+
+	public static void send(Object socketAddress) {
+		if (socketAddress instanceof InetSocketAddress peer)
+			connect(peer.getAddress(), peer.getPort());
+	}
+
+	public static void sendPacket(Object packet) {
+		connect(((DatagramPacket) packet).getAddress(), ((DatagramPacket) packet).getPort());
+	}
+
+	public static void join(Object group) {
+		if (group instanceof InetSocketAddress address)
+			connect(address.getAddress(), -1);
+		else
+			connect(group, -1);
+	}
+
+	public static void probe(Object address) {
+		connect(address, ECHO_PORT);
+	}
+
+	/** Clients bind to port 0 too. */
+	public static void bind(Object address, int port) {
+		if (port != 0)
+			check(LISTEN, (InetAddress) address, port);
+	}
+
+	/** A server socket listens even on port 0. */
+	public static void bindServer(Object socketAddress) {
+		if (socketAddress == null)
+			check(LISTEN, null, 0);
+		else if (socketAddress instanceof InetSocketAddress local && local.getPort() == 0)
+			check(LISTEN, local.getAddress(), 0);
+	}
+
+	private static void checkUnix(int operation, Object path) {
+		if (DvmGate.active && DvmPaths.isDefault(path))
+			DvmGate.check(operation, new DvmTarget(DvmTarget.SOCKET, null, null, DvmPaths.target(path, true).path()));
+	}
+
+	public static void connectUnix(Object path) {
+		checkUnix(CONNECT, path);
+	}
+
+	public static void bindUnix(Object path) {
+		checkUnix(LISTEN, path);
+	}
+
+	public static void resolve(Object host) {
+		if (DvmGate.active && !normalize((String) host).equals("localhost"))
+			checkName(RESOLVE, (String) host, null);
+	}
+
+	public static void resolved(Object addresses, Object host) {
+		if (DvmGate.active)
+			for (InetAddress address : (InetAddress[]) addresses)
+				State.names.put(address, normalize((String) host));
+	}
+
+	/** For a request that may use a pooled connection or a proxy, and so makes no connect() to its host. */
+	private static void checkRequest(String host, int port) {
+		try {
+			connect(InetAddress.getByName(host), port);
+		} catch (UnknownHostException e) {
+			checkName(CONNECT, host, Integer.toString(port));
+		}
+	}
+
+	/** A connection or JAR is taken from a cache that all code shares. */
+	public static void reuse(Object location) {
+		if (!DvmGate.active)
+			return;
+		URL url = (URL) location;
+		String[] local = DvmCode.split(url);
+		if (local != null)
+			DvmFileHooks.read(local[0]);
+		else if (url.getHost() != null && !url.getHost().isEmpty())
+			checkRequest(url.getHost(), url.getPort() >= 0 ? url.getPort() : defaultPort(url.getProtocol()));
+	}
+
+	private static int defaultPort(String scheme) {
+		return scheme.equalsIgnoreCase("https") || scheme.equalsIgnoreCase("wss") ? HTTPS_PORT : HTTP_PORT;
+	}
+
+	public static void requestSubmitted(Object multiExchange) {
+		if (DvmGate.active)
+			State.requesters.put(multiExchange, DvmStack.capture());
+	}
+
+	/** HttpClient is about to send a request, a retry or a redirect, on a thread of its own. */
+	public static void requestSending(Object exchange) {
+		if (!DvmGate.active)
+			return;
+		URI uri = (URI) DvmFields.get(DvmFields.get(exchange, "request"), "uri");
+		if (uri == null) // the CONNECT to a proxy, for a request that was checked
+			return;
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task task = thread.enter(exchange, State.requesters.get(DvmFields.get(exchange, "multi")), true);
+		try {
+			checkRequest(uri.getHost(), uri.getPort() >= 0 ? uri.getPort() : defaultPort(uri.getScheme()));
+		} finally {
+			thread.task = task.outer;
+		}
+	}
+}

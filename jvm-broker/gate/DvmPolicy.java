@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+
+/** One table from dvm-run. Only its caches change; their entries are immutable, so threads may race to fill them. */
+final class DvmPolicy {
+	final boolean enforcing, learning;
+	final ArrayList<Rule> transfers = new ArrayList<>();
+	private final ArrayList<Group> groups = new ArrayList<>();
+	private final ArrayList<Rule> rules = new ArrayList<>();
+	private final HashSet<String> revoked = new HashSet<>();
+
+	/** A domain or a type. */
+	static final class Group {
+		final String name;
+		final int index;
+		final boolean isDomain;
+		final ArrayList<DvmMatcher> matchers = new ArrayList<>();
+		private Rights[] rights; // of a domain, by type
+		private Common common; // of a type
+
+		Group(String name, int index, boolean isDomain) {
+			this.name = name;
+			this.index = index;
+			this.isDomain = isDomain;
+		}
+	}
+
+	static final class Rule {
+		String effect, line;
+		HashSet<Group> sources, targets; // null: any
+		int operations;
+		Group domain; // of a transfer
+
+		boolean hasSource(Group group) {
+			return group != null && (sources == null || sources.contains(group));
+		}
+
+		boolean hasTarget(Group group) {
+			return group != null && (targets == null || targets.contains(group));
+		}
+	}
+
+	/** Operation masks of one domain on one type. */
+	static final class Rights {
+		static final Rights NONE = new Rights(0, 0, 0);
+		final int allowed, audited, permissive;
+
+		Rights(int allowed, int audited, int permissive) {
+			this.allowed = allowed;
+			this.audited = audited;
+			this.permissive = permissive;
+		}
+	}
+
+	static final class Membership {
+		final DvmPolicy policy;
+		final Group group;
+		final boolean revoked;
+
+		Membership(DvmPolicy policy, Group group, boolean revoked) {
+			this.policy = policy;
+			this.group = group;
+			this.revoked = revoked;
+		}
+	}
+
+	private static final class Common {
+		final DvmContext code;
+		final int operations;
+
+		Common(DvmContext code, int operations) {
+			this.code = code;
+			this.operations = operations;
+		}
+	}
+
+	DvmPolicy(List<String[]> lines) {
+		Group group = null;
+		DvmMatcher matcher = null;
+		enforcing = lines.get(0)[1].equals("enforce");
+		learning = lines.get(0)[1].equals("learn");
+		for (int i = 1; i < lines.size(); i++) {
+			String[] fields = lines.get(i);
+			switch (fields[0]) {
+			case "domain", "type" -> groups.add(group = new Group(fields[1], groups.size(), fields[0].equals("domain")));
+			case "match" -> group.matchers.add(matcher = new DvmMatcher(fields[1]));
+			case "test" -> matcher.addTest(fields);
+			case "rule" -> addRule(fields);
+			case "revoked" -> revoked.add(fields[1]);
+			default -> throw new IllegalArgumentException("unknown line in the policy table: " + fields[0]);
+			}
+		}
+	}
+
+	private HashSet<Group> parseGroups(String field) {
+		if (field.equals("*"))
+			return null;
+		HashSet<Group> set = new HashSet<>();
+		for (String index : field.split(","))
+			set.add(groups.get(Integer.parseInt(index)));
+		return set;
+	}
+
+	private void addRule(String[] fields) {
+		Rule rule = new Rule();
+		rule.effect = fields[1];
+		rule.line = fields[2];
+		rule.sources = parseGroups(fields[3]);
+		rule.targets = parseGroups(fields[4]);
+		if (rule.effect.equals("transfer")) {
+			rule.domain = groups.get(Integer.parseInt(fields[5]));
+			transfers.add(rule);
+			return;
+		}
+		for (int i = 5; i < fields.length; i++)
+			rule.operations |= DvmOperation.parse(fields[i]);
+		rules.add(rule);
+	}
+
+	private Group firstMatch(DvmTarget target) {
+		for (int i = 0; i < groups.size(); i++) {
+			Group group = groups.get(i);
+			for (int j = 0; j < group.matchers.size(); j++)
+				if (group.matchers.get(j).matches(target))
+					return group;
+		}
+		return null;
+	}
+
+	private Membership membership(DvmTarget target) {
+		Membership cached = target.membership;
+		if (cached == null || cached.policy != this)
+			target.membership = cached = new Membership(this, firstMatch(target),
+				target.kind == DvmTarget.CODE && revoked.contains(target.values[1]));
+		return cached;
+	}
+
+	/** Returns null if the target has no type. */
+	Group typeOf(DvmTarget target) {
+		return membership(target).group;
+	}
+
+	/** Returns null if the code has no domain. */
+	Group domainOf(DvmCode code) {
+		Group group = membership(code.target).group;
+		return group != null && group.isDomain ? group : null;
+	}
+
+	boolean isRevoked(DvmCode code) {
+		return membership(code.target).revoked;
+	}
+
+	Rights rights(Group domain, Group type) {
+		if (domain == null || type == null)
+			return Rights.NONE;
+		Rights[] row = domain.rights;
+		if (row == null)
+			domain.rights = row = new Rights[groups.size()];
+		Rights rights = row[type.index];
+		if (rights == null)
+			row[type.index] = rights = new Rights(mask("allow", domain, type) & ~mask("deny", domain, type),
+				mask("audit", domain, type), mask("permissive", domain, type));
+		return rights;
+	}
+
+	private int mask(String effect, Group domain, Group type) {
+		int operations = 0;
+		for (Rule rule : rules)
+			if (rule.effect.equals(effect) && rule.hasSource(domain) && rule.hasTarget(type))
+				operations |= rule.operations;
+		return operations;
+	}
+
+	/** Returns the line of a deny rule for the operation, or null. */
+	String denyingLine(Group domain, Group type, int operation) {
+		for (Rule rule : rules)
+			if (rule.effect.equals("deny") && rule.hasSource(domain) && rule.hasTarget(type)
+				&& (rule.operations & operation) != 0)
+				return rule.line;
+		return null;
+	}
+
+	/** The operations on the type that all code loaded so far may perform without a record. */
+	int commonOperations(Group type) {
+		if (type == null)
+			return 0;
+		DvmContext loaded = DvmCode.loaded();
+		Common common = type.common;
+		if (common == null || common.code != loaded) {
+			int operations = DvmOperation.ALL;
+			for (DvmCode code : loaded.codes) {
+				Rights rights = isRevoked(code) ? Rights.NONE : rights(domainOf(code), type);
+				operations &= rights.allowed & ~rights.audited;
+			}
+			type.common = common = new Common(loaded, operations);
+		}
+		return common.operations;
+	}
+
+	/** Whether the domain may connect to some port of the host, which implies the right to look it up. */
+	boolean mayReach(Group domain, DvmTarget socket) {
+		for (Group type : groups) {
+			boolean everyPort = false;
+			for (DvmMatcher matcher : type.matchers) {
+				if (!matcher.matchesHost(socket))
+					continue;
+				if ((rights(domain, type).allowed & DvmOperation.CONNECT) != 0)
+					return true;
+				everyPort |= matcher.matches(socket);
+			}
+			if (everyPort)
+				break;
+		}
+		return false;
+	}
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+/** An object of the policy language: a class and its attributes, of which null is unknown. */
+final class DvmTarget {
+	static final int CODE = 0, FILE = 1, SOCKET = 2, LIBRARY = 3, CLASS = 4, JVM = 5, METHOD = 6, DOMAIN = 7;
+	static final int HOST = 0; // the first attribute of a socket
+
+	static final String[] KINDS = { "code", "file", "socket", "library", "class", "jvm", "method", "domain" };
+	static final String[][] ATTRIBUTES = { { "jar", "sha256" }, { "path" }, { "host", "port", "path" }, { "name" },
+		{ "name", "jar" }, {}, { "class", "name" }, { "name" } };
+
+	final int kind;
+	final String[] values;
+	/** SOCKET: the name whose lookup gave the address, or that is being looked up. */
+	String hostName;
+	/** CLASS: the code that bounds the rights of the class. */
+	DvmContext owners;
+	/** Caches DvmPolicy.typeOf(). */
+	DvmPolicy.Membership membership;
+
+	DvmTarget(int kind, String... values) {
+		this.kind = kind;
+		this.values = values;
+	}
+
+	static int indexOf(String[] names, String name) {
+		for (int i = 0; i < names.length; i++)
+			if (names[i].equals(name))
+				return i;
+		throw new IllegalArgumentException("unknown name in the policy table: " + name);
+	}
+
+	String path() {
+		return kind == FILE ? values[0] : null;
+	}
+
+	static String quote(String value) {
+		return "\"" + value.replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
+	}
+
+	@Override
+	public String toString() {
+		StringBuilder text = new StringBuilder(KINDS[kind]);
+		for (int i = 0; i < values.length; i++) {
+			String value = i == HOST && hostName != null ? hostName : values[i];
+			if (value != null)
+				text.append(' ').append(ATTRIBUTES[kind][i]).append('=').append(quote(value));
+		}
+		return text.toString();
+	}
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+package jdk.internal.misc;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.util.TimerTask;
+import java.util.concurrent.CountedCompleter;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RecursiveAction;
+import java.util.concurrent.RecursiveTask;
+
+/** Hooks that carry a context to work that runs later or on another thread. */
+public final class DvmTaskHooks {
+	private static final class State {
+		static final long FUTURE_FIELD = DvmFields.offset(FutureTask.class, DvmFields.ADDED);
+		static final long FORK_JOIN_FIELD = DvmFields.offset(ForkJoinTask.class, DvmFields.ADDED);
+		static final long FACTORY_FIELD = DvmFields.offset(ForkJoinPool.class, "factory");
+		/** Tasks without a field for it. Wrapping them would break remove() and priority queues. */
+		static final DvmWeakMap<Queued> queued = new DvmWeakMap<>();
+	}
+
+	/** One Runnable may be queued several times; until all have started, it has the contexts of all. */
+	private static final class Queued {
+		DvmContext context = DvmContext.EMPTY;
+		int count;
+	}
+
+	private DvmTaskHooks() {}
+
+	public static void threadCreated(Object thread) {
+		if (DvmGate.active)
+			DvmThread.created((Thread) thread);
+	}
+
+	/** The launcher is done, and the handler that runs next is the application's. */
+	public static void threadFailed() {
+		if (DvmGate.active)
+			DvmThread.current().launcher = false;
+	}
+
+	private static void addToField(Object task, long field, DvmContext context) {
+		DvmFields.set(task, field, context.with((DvmContext) DvmFields.get(task, field)));
+	}
+
+	public static void submit(Object task) {
+		if (!DvmGate.active || task == null)
+			return;
+		DvmContext context = DvmStack.capture();
+		if (task instanceof FutureTask) {
+			addToField(task, State.FUTURE_FIELD, context);
+			return;
+		}
+		synchronized (State.queued) {
+			Queued entry = State.queued.get(task);
+			if (entry == null)
+				State.queued.put(task, entry = new Queued());
+			entry.context = context.with(entry.context);
+			entry.count++;
+		}
+	}
+
+	private static DvmContext submitter(Runnable task, boolean repeats) {
+		if (task instanceof FutureTask)
+			return (DvmContext) DvmFields.get(task, State.FUTURE_FIELD);
+		synchronized (State.queued) {
+			Queued entry = State.queued.get(task);
+			if (entry != null && !repeats && --entry.count == 0)
+				State.queued.remove(task);
+			return entry == null ? null : entry.context;
+		}
+	}
+
+	private static void runTask(Runnable runnable, boolean repeats) {
+		if (!DvmGate.active) {
+			runnable.run();
+			return;
+		}
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task task = thread.enter(runnable, submitter(runnable, repeats), true);
+		try {
+			runnable.run();
+		} finally {
+			thread.task = task.outer;
+		}
+	}
+
+	/** Replaces the call of run() in a ThreadPoolExecutor's worker. */
+	public static void run(Runnable task) {
+		runTask(task, false);
+	}
+
+	/** Replaces the call of run() in a Timer's thread. */
+	public static void runTimer(TimerTask task) {
+		runTask(task, true);
+	}
+
+	/** A virtual thread has its own context, so the tasks that mount it need none. */
+	private static boolean schedulesVirtualThreads(Object pool) {
+		Class<?> factory = DvmFields.get(pool, State.FACTORY_FIELD).getClass();
+		return factory.getClassLoader() == null && factory.getName().startsWith("java.lang.VirtualThread");
+	}
+
+	public static void push(Object task, Object pool) {
+		if (DvmGate.active && (pool == null || !schedulesVirtualThreads(pool)))
+			fork(task);
+	}
+
+	/** A task that splits itself walks the stack at most once. */
+	public static void fork(Object task) {
+		if (!DvmGate.active || task == null)
+			return;
+		DvmThread.Task parent = DvmThread.current().task;
+		boolean splits = parent != null && parent.object.getClass() == task.getClass()
+			&& (task instanceof CountedCompleter || task instanceof RecursiveAction || task instanceof RecursiveTask);
+		if (splits && parent.subtasks == null)
+			parent.subtasks = DvmStack.capture();
+		addToField(task, State.FORK_JOIN_FIELD, splits ? parent.subtasks : DvmStack.capture());
+	}
+
+	public static void forkJoinStart(Object task) {
+		if (!DvmGate.active)
+			return;
+		DvmContext submitter = (DvmContext) DvmFields.get(task, State.FORK_JOIN_FIELD);
+		boolean worker = Thread.currentThread() instanceof ForkJoinWorkerThread;
+		DvmThread.Task running = DvmThread.current().enter(task, submitter, worker);
+		if (worker && running.outer == null && submitter != null)
+			running.subtasks = running.context;
+	}
+
+	/** Also drops inner tasks that an Error kept from ending. */
+	public static void forkJoinEnd(Object task) {
+		if (!DvmGate.active)
+			return;
+		DvmThread thread = DvmThread.current();
+		for (DvmThread.Task running = thread.task; running != null; running = running.outer) {
+			if (running.object == task) {
+				thread.task = running.outer;
+				return;
+			}
+		}
+	}
+
+	/** An interface instance made from a handle has no frame of its creator, so the handle carries its context. */
+	public static MethodHandle bind(MethodHandle target) throws ReflectiveOperationException {
+		if (!DvmGate.active || target == null)
+			return target;
+		MethodHandle invoker = MethodHandles.lookup().findStatic(DvmTaskHooks.class, "invoke",
+			MethodType.methodType(Object.class, DvmContext.class, MethodHandle.class, Object[].class));
+		return MethodHandles.insertArguments(invoker, 0, DvmStack.capture(), target.asFixedArity())
+			.asCollector(Object[].class, target.type().parameterCount()).asType(target.type())
+			.withVarargs(target.isVarargsCollector());
+	}
+
+	private static Object invoke(DvmContext creator, MethodHandle target, Object[] arguments) throws Throwable {
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task task = thread.enter(target, creator, false);
+		try {
+			return target.invokeWithArguments(arguments);
+		} finally {
+			thread.task = task.outer;
+		}
+	}
+}

@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Applies the hook table. Anything that would leave a hook out or ineffective is an error. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "jvm-broker/classfile/name.h"
+#include "jvm-broker/classfile/opcode.h"
+#include "jvm-broker/jdk/hooks.h"
+#include "jvm-broker/jdk/jdk.h"
+#include "jvm-broker/rewrite/rewrite.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define NAME_SIZE 256
+#define CALL_SIZE 32
+
+const char jdk_releases[] = "17, 21 and 25";
+
+struct patch {
+	const struct archive *image;
+	struct archive_inflater *inflater;
+	struct keel_buffer *resources, *error;
+	struct keel_arena *arena;
+	unsigned release; /* a JDK_* bit */
+	const struct jdk_hook *class_row, *end;
+	struct classfile class;
+	struct rewrite rewrite;
+};
+
+/* A resolved hook method */
+struct callee {
+	struct classfile_signature signature;
+	uint16_t constant;
+};
+
+struct call {
+	uint8_t code[CALL_SIZE];
+	unsigned len, stack;
+};
+
+static unsigned release_bit(unsigned release)
+{
+	return release == 17 ? JDK_17 : release == 21 ? JDK_21 : release == 25 ? JDK_25 : 0;
+}
+
+bool jdk_release_is_supported(unsigned release)
+{
+	return release_bit(release) != 0;
+}
+
+static int patch_fail(struct patch *patch, const char *member, const char *why)
+{
+	keel_buffer_printf(patch->error, "cannot patch %s%s%s: %s", patch->class_row->member, *member ? "." : "",
+			   member, why);
+	return -EINVAL;
+}
+
+static bool text_is(struct classfile_text text, const char *string)
+{
+	return classfile_text_is(text, string, strlen(string));
+}
+
+static bool row_matches(const struct jdk_hook *row, const struct classfile *class,
+			const struct classfile_member *member)
+{
+	const struct classfile_text descriptor = classfile_utf8(class, member->descriptor);
+	const size_t len = strlen(row->parameters);
+
+	return text_is(classfile_utf8(class, member->name), row->member) && descriptor.data && descriptor.len >= len &&
+	       !memcmp(descriptor.data, row->parameters, len);
+}
+
+static int callee_resolve(struct patch *patch, const struct jdk_hook *row, struct callee *out)
+{
+	const struct jdk_resource *resources = (const struct jdk_resource *)patch->resources->data;
+	const char *method = strchr(row->hook, '.') + 1;
+	char owner[NAME_SIZE], name[2 * NAME_SIZE], descriptor[NAME_SIZE];
+	struct classfile class;
+
+	snprintf(owner, sizeof(owner), JDK_GATE_PACKAGE "%.*s", (int)(method - 1 - row->hook), row->hook);
+	snprintf(name, sizeof(name), "/java.base/%s.class", owner);
+	for (size_t i = 0; i < patch->resources->len / sizeof(*resources); i++) {
+		if (strcmp(resources[i].name, name) != 0 ||
+		    classfile_parse(resources[i].data, resources[i].size, patch->arena, &class, NULL))
+			continue;
+		for (const struct classfile_member *m = class.methods; m < class.methods + class.methods_n; m++) {
+			const struct classfile_text text = classfile_utf8(&class, m->descriptor);
+
+			if (!(m->access & CLASSFILE_PUBLIC) || !text_is(classfile_utf8(&class, m->name), method) ||
+			    classfile_signature_parse(text, &out->signature))
+				continue;
+			snprintf(descriptor, sizeof(descriptor), "%.*s", (int)text.len, text.data);
+			out->constant = classfile_pool_member(&patch->rewrite.pool, CLASSFILE_METHODREF, owner, method,
+							      descriptor);
+			return 0;
+		}
+	}
+	return patch_fail(patch, row->member, "the gate lacks its hook");
+}
+
+static bool type_is_reference(const struct classfile_type *type)
+{
+	return type->dimensions || type->base == 'L';
+}
+
+/* Finds the type and the local variable of a character of jdk_hook.arguments. */
+static bool argument_find(const struct classfile *class, const struct classfile_member *method, char which,
+			  struct classfile_type *type, unsigned *local)
+{
+	struct classfile_signature signature;
+
+	*local = 0;
+	if (classfile_signature_parse(classfile_utf8(class, method->descriptor), &signature))
+		return false;
+	if (which == 't') {
+		*type = (struct classfile_type){ .base = 'L' };
+		return !(method->access & CLASSFILE_STATIC);
+	}
+	if (which == 'r') {
+		*type = signature.result;
+		return type_is_reference(type);
+	}
+	*local = !(method->access & CLASSFILE_STATIC);
+	for (char position = '0'; classfile_signature_next(&signature, type); position++) {
+		if (position == which)
+			return *local <= UINT8_MAX && classfile_type_slots(type) == 1 && type->base != 'F';
+		*local += classfile_type_slots(type);
+	}
+	return false;
+}
+
+static void call_invoke(struct call *call, uint16_t constant)
+{
+	call->code[call->len++] = CLASSFILE_OP_INVOKESTATIC;
+	call->code[call->len++] = (uint8_t)(constant >> 8);
+	call->code[call->len++] = (uint8_t)constant;
+}
+
+/* HotSpot does not verify these classes, so the types are checked here. */
+static bool call_build(const struct classfile *class, const struct classfile_member *method, const struct jdk_hook *row,
+		       struct callee callee, struct call *call)
+{
+	struct classfile_type given, wanted;
+	unsigned local, first = 0;
+
+	*call = (struct call){ .stack = (unsigned)strlen(row->arguments) };
+	if (callee.signature.parameters != call->stack)
+		return false;
+	for (const char *which = row->arguments; classfile_signature_next(&callee.signature, &wanted); which++) {
+		if (!argument_find(class, method, *which, &given, &local))
+			return false;
+		if (!classfile_text_equal(given.text, wanted.text) &&
+		    !(type_is_reference(&given) && CLASSFILE_TEXT_IS(wanted.text, "Ljava/lang/Object;")))
+			return false;
+		if (which == row->arguments)
+			first = local;
+		if (*which == 'r') {
+			call->code[call->len++] = CLASSFILE_OP_DUP;
+			continue;
+		}
+		call->code[call->len++] = type_is_reference(&given) ? CLASSFILE_OP_ALOAD : CLASSFILE_OP_ILOAD;
+		call->code[call->len++] = (uint8_t)local;
+	}
+	call_invoke(call, callee.constant);
+	if (callee.signature.result.base != 'V') {
+		call->code[call->len++] = CLASSFILE_OP_ASTORE;
+		call->code[call->len++] = (uint8_t)first;
+	}
+	return true;
+}
+
+/* The JIT would replace such a method, and its hook with it. */
+static bool method_is_intrinsic(const struct classfile *class, const struct classfile_member *method)
+{
+	struct classfile_attributes list = classfile_member_attributes(class, method);
+	struct classfile_attribute attribute;
+
+	while (classfile_attributes_next(class, &list, &attribute) > 0)
+		for (uint32_t at = 2; attribute.kind == CLASSFILE_ATTR_ANNOTATIONS && at + 2 <= attribute.len; at++)
+			if (CLASSFILE_TEXT_IS(classfile_utf8(class, classfile_u16(class->data + attribute.at + at)),
+					      "Ljdk/internal/vm/annotation/IntrinsicCandidate;"))
+				return true;
+	return false;
+}
+
+static bool instruction_calls_run(const struct classfile *class, const uint8_t *instruction)
+{
+	struct classfile_reference_parts parts;
+
+	return (*instruction == CLASSFILE_OP_INVOKEVIRTUAL || *instruction == CLASSFILE_OP_INVOKEINTERFACE) &&
+	       !classfile_reference(class, classfile_u16(instruction + 1), &parts) &&
+	       CLASSFILE_TEXT_IS(parts.name, "run") && CLASSFILE_TEXT_IS(parts.descriptor, "()V");
+}
+
+/* Hooks each return or each call of run(). Returns how many there are, or -errno. */
+static int method_hook_sites(struct patch *patch, uint16_t index, const struct jdk_hook *row, const struct call *call)
+{
+	struct classfile_code code;
+	int sites = 0, ret = classfile_code_read(&patch->class, &patch->class.methods[index], &code);
+
+	for (uint32_t pc = 0, len; !ret && pc < code.len; pc += len) {
+		const uint8_t *instruction = code.octets + pc;
+
+		len = classfile_instruction_length(code.octets, pc, code.len);
+		if (!len)
+			return -EINVAL;
+		if (row->kind == JDK_HOOK_EXIT && *instruction >= CLASSFILE_OP_IRETURN &&
+		    *instruction <= CLASSFILE_OP_RETURN)
+			ret = rewrite_insert(&patch->rewrite, index, (uint16_t)pc, REWRITE_BEFORE, call->stack,
+					     call->code, call->len);
+		else if (row->kind == JDK_HOOK_RUN && instruction_calls_run(&patch->class, instruction))
+			/* the zeros after the call are nop */
+			ret = rewrite_patch(&patch->rewrite, (uint32_t)(instruction - patch->class.data), call->code,
+					    len);
+		else
+			continue;
+		sites++;
+	}
+	return ret ? ret : sites;
+}
+
+static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hook *row)
+{
+	const struct classfile_member *method = &patch->class.methods[index];
+	struct call call = { .len = 0 };
+	struct callee callee = { .constant = 0 };
+	int ret;
+
+	if (!method->code)
+		return patch_fail(patch, row->member, "the method has no bytecode");
+	if (method_is_intrinsic(&patch->class, method))
+		return patch_fail(patch, row->member, "the method is an intrinsic");
+	ret = callee_resolve(patch, row, &callee);
+	if (ret)
+		return ret;
+	if (row->kind == JDK_HOOK_RUN)
+		call_invoke(&call, callee.constant);
+	else if (!call_build(&patch->class, method, row, callee, &call))
+		return patch_fail(patch, row->member, "its parameters do not fit the hook");
+	if (row->kind == JDK_HOOK_ENTRY)
+		ret = rewrite_insert(&patch->rewrite, index, 0, REWRITE_ENTRY, call.stack, call.code, call.len);
+	else
+		ret = method_hook_sites(patch, index, row, &call) > 0 ? 0 : -EINVAL;
+	return ret ? patch_fail(patch, row->member, "the method has no place for the hook") : 0;
+}
+
+static int class_check_complete(struct patch *patch, const char *type)
+{
+	const struct classfile *class = &patch->class;
+
+	for (const struct classfile_member *m = class->methods; m < class->methods + class->methods_n; m++) {
+		const struct classfile_text name = classfile_utf8(class, m->name);
+		const struct classfile_text descriptor = classfile_utf8(class, m->descriptor);
+		const struct jdk_hook *row = patch->class_row + 1;
+		char member[NAME_SIZE];
+
+		if (m->access & CLASSFILE_PRIVATE || !descriptor.data ||
+		    !memmem(descriptor.data, descriptor.len, type, strlen(type)))
+			continue;
+		while (row < patch->end && !row_matches(row, class, m))
+			row++;
+		snprintf(member, sizeof(member), "%.*s", (int)name.len, name.data);
+		if (row == patch->end)
+			return patch_fail(patch, member, "the method is not in the hook table");
+	}
+	return 0;
+}
+
+static int class_add_field(struct patch *patch, const char *name)
+{
+	static const char descriptor[] = "Ljava/lang/Object;";
+	struct classfile_pool *pool = &patch->rewrite.pool;
+
+	return rewrite_add_field(&patch->rewrite, CLASSFILE_PRIVATE | CLASSFILE_TRANSIENT | CLASSFILE_SYNTHETIC,
+				 classfile_pool_utf8(pool, name, strlen(name)),
+				 classfile_pool_utf8(pool, descriptor, strlen(descriptor)), 0)
+		       ? patch_fail(patch, name, "cannot add the field")
+		       : 0;
+}
+
+static int row_apply(struct patch *patch, const struct jdk_hook *row)
+{
+	const struct classfile *class = &patch->class;
+	bool found = false;
+	int ret = 0;
+
+	if (row->kind == JDK_HOOK_EXEMPT)
+		return 0;
+	if (row->kind == JDK_HOOK_COMPLETE)
+		return class_check_complete(patch, row->parameters);
+	if (row->kind == JDK_HOOK_ADD_FIELD)
+		return class_add_field(patch, row->member);
+	for (unsigned i = 0; row->kind == JDK_HOOK_FIELD && i < class->fields_n; i++)
+		found |= row_matches(row, class, &class->fields[i]);
+	for (uint16_t i = 0; row->kind != JDK_HOOK_FIELD && i < class->methods_n && !ret; i++) {
+		if (class->methods[i].access & CLASSFILE_BRIDGE || !row_matches(row, class, &class->methods[i]))
+			continue;
+		found = true;
+		ret = method_hook(patch, i, row);
+	}
+	if (!found && row->required & patch->release)
+		return patch_fail(patch, row->member, "this JDK has no such member");
+	return ret;
+}
+
+static int class_emit(struct patch *patch, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
+	struct jdk_resource resource;
+	uint8_t *copy;
+
+	keel_buffer_init(&out, 0);
+	if (rewrite_emit(&patch->rewrite, &out, NULL))
+		return patch_fail(patch, "", "the rewriter rejects the class");
+	copy = keel_arena_take(patch->arena, out.len + strlen(name) + 1);
+	if (!copy)
+		return patch_fail(patch, "", "out of memory");
+	memcpy(copy, out.data, out.len);
+	memcpy(copy + out.len, name, strlen(name) + 1);
+	resource = (struct jdk_resource){ (const char *)copy + out.len, copy, out.len };
+	return keel_buffer_append(patch->resources, &resource, sizeof(resource))
+		       ? patch_fail(patch, "", "out of memory")
+		       : 0;
+}
+
+/* A run-time image may lack a whole module, and a release a class for which it needs no row. */
+static bool class_may_be_absent(const struct patch *patch)
+{
+	const char *class = patch->class_row->member;
+	char name[NAME_SIZE];
+	unsigned required = 0;
+
+	for (const struct jdk_hook *row = patch->class_row; row < patch->end; row++)
+		required |= row->required;
+	snprintf(name, sizeof(name), "/%.*s/module-info.class", (int)strcspn(class, "/"), class);
+	return !(required & patch->release) || !archive_find(patch->image, name, strlen(name));
+}
+
+static int class_patch(struct patch *patch)
+{
+	const struct archive_entry *entry;
+	const uint8_t *content;
+	char name[NAME_SIZE];
+	int ret = 0;
+
+	snprintf(name, sizeof(name), "/%s.class", patch->class_row->member);
+	entry = archive_find(patch->image, name, strlen(name));
+	if (!entry)
+		return class_may_be_absent(patch) ? 0 : patch_fail(patch, "", "this JDK has no such class");
+	if (archive_read(patch->image, entry, patch->inflater, patch->arena, &content) ||
+	    classfile_parse(content, entry->size, patch->arena, &patch->class, NULL))
+		return patch_fail(patch, "", "the class cannot be read");
+	if (rewrite_init(&patch->rewrite, patch->arena, &patch->class))
+		return patch_fail(patch, "", "out of memory");
+	for (const struct jdk_hook *row = patch->class_row + 1; row < patch->end && !ret; row++)
+		ret = row_apply(patch, row);
+	if (!ret)
+		ret = class_emit(patch, name);
+	rewrite_free(&patch->rewrite);
+	return ret;
+}
+
+int jdk_patch(const struct archive *image, unsigned release, struct keel_buffer *resources, struct keel_arena *arena,
+	      struct keel_buffer *error)
+{
+	struct patch patch = { .image = image,
+			       .inflater = archive_inflater_new(),
+			       .resources = resources,
+			       .error = error,
+			       .arena = arena,
+			       .release = release_bit(release),
+			       .end = jdk_hooks };
+	int ret = 0;
+
+	while (!ret && patch.end < jdk_hooks + jdk_hooks_count) {
+		patch.class_row = patch.end++;
+		while (patch.end < jdk_hooks + jdk_hooks_count && patch.end->kind != JDK_HOOK_CLASS)
+			patch.end++;
+		ret = patch.inflater ? class_patch(&patch) : patch_fail(&patch, "", "out of memory");
+	}
+	archive_inflater_free(&patch.inflater);
+	return ret;
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The two guesses of learn mode: which names differ in the next run, and which directories are used as a whole. */
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+
+#include "jvm-broker/security/learner.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define DIRECTORY_ENTRIES_MIN 4 /* with the same operation, before the whole directory is granted */
+#define GENERATED_DIGITS_MIN 6  /* counting the hyphens of a date */
+#define DIGITS "0123456789"
+
+/* Directories that belong to no single application. */
+static const char *const shared_directories[] = {
+	"",       "/bin",   "/boot", "/dev", "/etc",   "/etc/*",  "/home",  "/home/*",  "/lib",
+	"/lib/*", "/media", "/mnt",  "/opt", "/proc",  "/proc/*", "/root",  "/run",     "/sbin",
+	"/srv",   "/sys",   "/tmp",  "/usr", "/usr/*", "/var",    "/var/*", "/dev/shm",
+};
+
+static const char *need_path(const struct learner_need *need)
+{
+	return need->target.class == SECURITY_CLASS_FILE && !need->type ? need->target.facts[0] : NULL;
+}
+
+static bool need_is(const struct learner_need *need, const char *operation)
+{
+	return !strcmp(security_vocabulary.classes[need->target.class].operations[need->operation], operation);
+}
+
+static int string_compare(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Copies one path component, with '*' for long numbers and dates. Returns the end of the copy. */
+static char *component_mask(char *to, const char *from, const char *end)
+{
+	while (from < end) {
+		size_t run = strchr(DIGITS, *from) ? strspn(from, DIGITS "-") : 0;
+
+		while (run && from[run - 1] == '-')
+			run--;
+		if (run >= GENERATED_DIGITS_MIN) {
+			*to++ = '*';
+			from += run;
+		} else {
+			*to++ = *from++;
+		}
+	}
+	return to;
+}
+
+/* Masks the components that the application created, which are those among the sorted written paths. */
+static const char *path_mask(const char *path, const char **written, size_t n_written, struct keel_arena *arena)
+{
+	const size_t size = strlen(path) + 1;
+	char *masked = keel_arena_take(arena, size), *prefix = keel_arena_take(arena, size), *to = masked;
+
+	if (!masked || !prefix)
+		return NULL;
+	for (const char *from = path, *end; *from; from = end) {
+		end = strchrnul(from + 1, '/');
+		*(char *)mempcpy(prefix, path, (size_t)(end - path)) = '\0';
+		if (bsearch(&prefix, written, n_written, sizeof(*written), string_compare))
+			to = component_mask(to, from, end);
+		else
+			to = mempcpy(to, from, (size_t)(end - from));
+	}
+	*to = '\0';
+	return masked;
+}
+
+static int needs_mask(struct learner_need *needs, size_t n, struct keel_arena *arena)
+{
+	const char **written = keel_arena_zeroed(arena, n + 1, sizeof(*written));
+	size_t n_written = 0;
+
+	if (!written)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		if (need_path(&needs[i]) && need_is(&needs[i], "write"))
+			written[n_written++] = need_path(&needs[i]);
+	qsort(written, n_written, sizeof(*written), string_compare);
+	for (struct learner_need *need = needs; need < needs + n; need++) {
+		if (!need->has_domain)
+			need->subject = path_mask(need->subject, written, n_written, arena);
+		if (!need->subject)
+			return -ENOMEM;
+		if (!need_path(need))
+			continue;
+		need->target.facts[0] = path_mask(need_path(need), written, n_written, arena);
+		if (!need->target.facts[0])
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+static size_t directory_len(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? (size_t)(slash - path) : 0;
+}
+
+/* Equal for needs that differ at most in the last component of a path. */
+static int need_compare_directory(const struct learner_need *a, const struct learner_need *b)
+{
+	const char *x = need_path(a) ? need_path(a) : "", *y = need_path(b) ? need_path(b) : "";
+	int order = strcmp(a->subject, b->subject);
+
+	if (!order)
+		order = (int)a->operation - (int)b->operation;
+	if (!order)
+		order = (int)directory_len(x) - (int)directory_len(y);
+	return order ? order : strncmp(x, y, directory_len(x));
+}
+
+static int need_compare(const void *a, const void *b)
+{
+	const int order = need_compare_directory(a, b);
+
+	return order ? order : strcmp(need_path(a) ? need_path(a) : "", need_path(b) ? need_path(b) : "");
+}
+
+static int directory_grant(struct learner_need *needs, size_t n, struct keel_arena *arena)
+{
+	const size_t len = directory_len(need_path(needs));
+	char *pattern = keel_arena_take(arena, len + sizeof("/*"));
+
+	if (!pattern)
+		return -ENOMEM;
+	*(char *)mempcpy(pattern, need_path(needs), len) = '\0';
+	for (size_t i = 0; i < KEEL_COUNT(shared_directories); i++)
+		if (!fnmatch(shared_directories[i], pattern, FNM_PATHNAME))
+			return 0;
+	memcpy(pattern + len, "/*", sizeof("/*"));
+	for (size_t i = 0; i < n; i++)
+		needs[i].target.facts[0] = pattern;
+	return 0;
+}
+
+int learner_generalize(struct learner_need *needs, size_t n, struct keel_arena *arena)
+{
+	int ret = needs_mask(needs, n, arena);
+
+	if (ret || !n)
+		return ret;
+	qsort(needs, n, sizeof(*needs), need_compare);
+	for (size_t first = 0, end; first < n && !ret; first = end) {
+		const struct learner_need *need = &needs[first];
+		size_t entries = 1;
+
+		for (end = first + 1; end < n && !need_compare_directory(need, &needs[end]); end++)
+			entries += need_compare(&needs[end - 1], &needs[end]) != 0;
+		if (entries >= DIRECTORY_ENTRIES_MIN && need_path(need) && directory_len(need_path(need)) &&
+		    (need_is(need, "read") || need_is(need, "write") || need_is(need, "delete")))
+			ret = directory_grant(needs + first, end - first, arena);
+	}
+	return ret;
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* dvm-run: runs a Java application on a secured JDK, under a policy. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "tools/dvm-run/local.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/option.h"
+
+struct arguments {
+	struct local_options local;
+	const char *mode;
+};
+
+#define AT(field) offsetof(struct arguments, field)
+
+static const struct keel_option option_rows[] = {
+	{ "jdk", 0, KEEL_OPTION_STRING, AT(local.jdk), "DIR", "Use this output of dvmctl jdk secure." },
+	{ "policy", 'p', KEEL_OPTION_STRING, AT(local.policy), "FILE", "Apply this policy; SIGHUP reloads it." },
+	{ "mode", 'm', KEEL_OPTION_STRING, AT(mode), "MODE", "Choose enforce (default), audit or learn." },
+	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Write the learned policy to FILE." },
+	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append records to FILE as JSON lines." },
+	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Give the JAR with this digest no rights." },
+};
+
+static const struct keel_options option_table = {
+	.program = "dvm-run",
+	.synopsis = "-- JAVA-ARGUMENT...",
+	.summary = "Run a Java application under a security policy.",
+	.rows = option_rows,
+	.n = KEEL_COUNT(option_rows),
+	.stop_at_first = true,
+};
+
+static int usage_fail(const char *message)
+{
+	fprintf(stderr, "dvm-run: %s (see dvm-run --help)\n", message);
+	return EXIT_LAUNCHER;
+}
+
+static int command_run(struct arguments *arguments, char **java_arguments)
+{
+	struct local_options *local = &arguments->local;
+	const int mode = arguments->mode ? security_mode_parse(arguments->mode) : SECURITY_ENFORCE;
+
+	if (mode < 0)
+		return usage_fail("--mode must be enforce, audit or learn");
+	local->mode = (enum security_mode)mode;
+	if (!local->jdk)
+		return usage_fail("--jdk is missing");
+	if (!local->policy && mode != SECURITY_LEARN)
+		return usage_fail("--policy is missing");
+	if (!local->output != (mode != SECURITY_LEARN))
+		return usage_fail("--mode learn and --output require each other");
+	if (!*java_arguments)
+		return usage_fail("the arguments for java are missing");
+	return local_run(local, java_arguments);
+}
+
+int main(int argc, char **argv)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer message;
+	struct arguments arguments = { 0 };
+	int at, status;
+
+	keel_buffer_init(&message, 0);
+	at = keel_options_parse(&option_table, argc, argv, &arguments, &message);
+	if (at == -ECANCELED) {
+		fputs(keel_buffer_text(&message), stdout);
+		return 0;
+	}
+	if (at < 0)
+		return usage_fail(keel_buffer_text(&message));
+	status = command_run(&arguments, argv + at);
+	keel_options_free(&option_table, &arguments);
+	return status;
+}

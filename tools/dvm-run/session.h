@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* One secured JVM as a child process, and the socket that carries policies to its gate and records back. */
+#ifndef DVM_RUN_SESSION_H
+#define DVM_RUN_SESSION_H
+
+#include <event2/event.h>
+#include <sys/types.h>
+
+#include "jvm-broker/security/security.h"
+
+struct session;
+
+struct session_options {
+	const char *jdk;        /* the output of `dvmctl jdk secure` */
+	char *const *arguments; /* of java; NULL-terminated */
+	/* Called on the event loop. The JVM's threads wait while it blocks. May be NULL. */
+	void (*record)(void *context, const struct security_record *record);
+	void *context;
+};
+
+/*
+ * Starts java under the policy. The JVM is killed when the calling thread ends. Returns 0, or -errno with a message
+ * appended to error.
+ */
+int session_start(struct event_base *base, const struct session_options *options, const struct security_policy *policy,
+		  struct session **out, struct keel_buffer *error);
+
+/*
+ * Replaces the policy, mode and revocations; checks that start 100 ms later use them. Call it on the event loop's
+ * thread. Returns 0, or -errno with a message appended to error; the old policy then stays.
+ */
+int session_set_policy(struct session *session, const struct security_policy *policy, struct keel_buffer *error);
+
+pid_t session_pid(const struct session *session);
+
+/*
+ * Runs the event loop until the JVM has exited and its records are delivered, and frees the session. SIGTERM, SIGINT
+ * and SIGQUIT are forwarded. Returns the JVM's exit status, or 128 plus the signal that killed it.
+ */
+int session_wait(struct session *session);
+
+#endif

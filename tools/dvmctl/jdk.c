@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* dvmctl jdk secure: copies a JDK, compiles the gate with it, patches the image and dumps its class data archives. */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "jvm-broker/change/source.h"
+#include "jvm-broker/jdk/jdk.h"
+#include "jvm-broker/security/security.h"
+#include "tools/dvmctl/command.h"
+#include "tools/dvmctl/output.h"
+#include "tools/dvmctl/tree.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* JDK classes that the gate adds to every start; without a place in the archive, each start would parse them. */
+static const char *const archived_classes[] = {
+	"java/lang/ClassValue",
+	"java/lang/ClassValue$ClassValueMap",
+	"java/lang/ClassValue$Entry",
+	"java/lang/ClassValue$Identity",
+	"java/lang/ClassValue$Version",
+	"java/lang/ProcessEnvironment",
+	"java/lang/ProcessEnvironment$StringEnvironment",
+	"java/lang/ProcessEnvironment$Value",
+	"java/lang/ProcessEnvironment$Variable",
+	"java/lang/StackStreamFactory",
+	"java/lang/StackStreamFactory$FrameBuffer",
+	"java/lang/StackStreamFactory$StackFrameTraverser",
+	"java/lang/StackWalker$Option",
+	"sun/nio/fs/UnixException",
+};
+
+struct job {
+	char from[PATH_MAX]; /* the stock JDK, resolved */
+	char to[PATH_MAX];   /* the directory that becomes OUT */
+	unsigned release;
+	struct keel_arena arena;
+	struct keel_buffer resources; /* of struct jdk_resource */
+	struct keel_buffer error;
+};
+
+static void job_free(struct job *job)
+{
+	if (*job->to)
+		tree_remove(job->to);
+	keel_arena_free(&job->arena);
+	keel_buffer_free(&job->resources);
+	keel_buffer_free(&job->error);
+}
+
+/* Returns the concatenation, in the arena. */
+static char *job_join(struct job *job, const char *first, const char *second)
+{
+	char *text = keel_arena_take(&job->arena, strlen(first) + strlen(second) + 1);
+
+	if (!text) {
+		fputs("dvmctl: out of memory\n", stderr);
+		exit(EXIT_UNREAD);
+	}
+	stpcpy(stpcpy(text, first), second);
+	return text;
+}
+
+static int job_fail(struct job *job, const char *action, const char *path, int code)
+{
+	keel_buffer_printf(&job->error, "cannot %s %s: %s", action, path, strerror(code));
+	return -EIO;
+}
+
+static int job_execute(struct job *job, char *const *argv)
+{
+	posix_spawn_file_actions_t actions;
+	int code, status;
+	pid_t pid;
+
+	/* -Xshare:dump reports on standard output, also its errors. */
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+	code = posix_spawn(&pid, argv[0], &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	if (code || waitpid(pid, &status, 0) < 0)
+		return job_fail(job, "run", argv[0], code ? code : errno);
+	if (status)
+		keel_buffer_printf(&job->error, "%s failed", argv[0]);
+	return status ? -EINVAL : 0;
+}
+
+static int job_identify(struct job *job, const char *jdk)
+{
+	static const char version_key[] = "JAVA_VERSION=\"";
+	bool secured = false;
+	char line[256];
+	FILE *release;
+
+	if (!realpath(jdk, job->from))
+		return job_fail(job, "open", jdk, errno);
+	release = fopen(job_join(job, job->from, "/release"), "re");
+	while (release && fgets(line, sizeof(line), release)) {
+		secured |= !strncmp(line, SECURITY_RELEASE_LINE, strcspn(SECURITY_RELEASE_LINE, "\""));
+		if (!strncmp(line, version_key, strlen(version_key)))
+			job->release = (unsigned)strtoul(line + strlen(version_key), NULL, 10);
+	}
+	if (release)
+		fclose(release);
+	if (!job->release)
+		keel_buffer_printf(&job->error, "%s is not a JDK: it has no release file with JAVA_VERSION", jdk);
+	else if (secured)
+		keel_buffer_printf(&job->error, "%s is secured already; start from the stock JDK", jdk);
+	else if (!jdk_release_is_supported(job->release))
+		keel_buffer_printf(&job->error, "%s is Java %u; the supported releases are %s", jdk, job->release,
+				   jdk_releases);
+	else if (access(job_join(job, job->from, "/bin/javac"), X_OK))
+		keel_buffer_printf(&job->error, "%s has no bin/javac; install the JDK, not only the JRE", jdk);
+	return job->error.len ? -EINVAL : 0;
+}
+
+static int job_create_directory(struct job *job, const char *out)
+{
+	char *path = job_join(job, out, ""), resolved[PATH_MAX];
+	const mode_t mask = umask(0);
+	struct stat status;
+
+	umask(mask);
+	for (size_t len = strlen(path); len > 1 && path[len - 1] == '/';)
+		path[--len] = '\0';
+	if (!lstat(path, &status))
+		return job_fail(job, "create", out, EEXIST);
+	path = job_join(job, path, ".tmp-XXXXXX");
+	if (!mkdtemp(path))
+		return job_fail(job, "create", out, errno);
+	snprintf(job->to, sizeof(job->to), "%s", path);
+	if (!realpath(path, resolved) || chmod(path, 0755 & ~mask))
+		return job_fail(job, "create", out, errno);
+	memcpy(job->to, resolved, sizeof(resolved));
+	if (!strncmp(job->to, job_join(job, job->from, "/"), strlen(job->from) + 1)) {
+		keel_buffer_printf(&job->error, "cannot create %s inside the JDK", out);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+/* Stale archives, and jmods, from which jlink would make an image without the gate, stay behind. */
+static bool path_is_replaced(const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	return !strcmp(path, "lib/modules") || !strcmp(path, "lib/classlist") || !strcmp(path, "release") ||
+	       !strcmp(path, "jmods") || (suffix && !strcmp(suffix, ".jsa"));
+}
+
+static int job_add_class(struct job *job, const char *path, const char *relative)
+{
+	struct jdk_resource resource = { .name = job_join(job, "/java.base", relative) };
+	const uint8_t *data;
+	const int ret = source_map(path, &data, &resource.size);
+	uint8_t *copy;
+
+	if (ret)
+		return job_fail(job, "read", path, -ret);
+	resource.data = copy = keel_arena_take(&job->arena, resource.size);
+	if (copy)
+		memcpy(copy, data, resource.size);
+	source_unmap(data, resource.size);
+	return !copy || keel_buffer_append(&job->resources, &resource, sizeof(resource))
+		       ? job_fail(job, "read", path, ENOMEM)
+		       : 0;
+}
+
+static int job_compile_gate(struct job *job)
+{
+	char *directory = job_join(job, job->to, "/gate");
+	char *const options[] = { job_join(job, job->from, "/bin/javac"),
+				  "-J-XX:TieredStopAtLevel=1",
+				  "-J-XX:+UseSerialGC",
+				  "-XDstringConcat=inline", /* the gate runs before method handles work */
+				  "-XDignore.symbol.file",
+				  "-proc:none",
+				  job_join(job, "--patch-module=java.base=", directory),
+				  "-d",
+				  directory };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer argv;
+	glob_t classes = { 0 };
+	char *path = NULL;
+	int ret = 0;
+
+	keel_buffer_init(&argv, 0);
+	keel_buffer_append(&argv, options, sizeof(options));
+	for (const char *name = jdk_gate_sources, *text; *name && !ret; name = text + strlen(text) + 1) {
+		text = name + strlen(name) + 1;
+		path = job_join(job, job_join(job, directory, "/"), name);
+		keel_buffer_append(&argv, &path, sizeof(path));
+		ret = output_below(directory, name, strlen(name), text, strlen(text));
+	}
+	path = NULL;
+	if (ret || keel_buffer_append(&argv, &path, sizeof(path)))
+		return job_fail(job, "write to", directory, ret ? -ret : ENOMEM);
+	ret = job_execute(job, (char **)argv.data);
+	/* A relative pattern, because the directory's name may have wildcards. */
+	if (!ret && chdir(directory))
+		ret = job_fail(job, "open", directory, errno);
+	if (ret)
+		return ret;
+	glob("{*/*,*/*/*,*/*/*/*}/*.class", GLOB_BRACE, NULL, &classes);
+	for (size_t i = 0; i < classes.gl_pathc && !ret; i++)
+		ret = job_add_class(job, classes.gl_pathv[i], job_join(job, "/", classes.gl_pathv[i]));
+	globfree(&classes);
+	if (chdir(job->to) && !ret)
+		ret = job_fail(job, "open", job->to, errno);
+	tree_remove(directory);
+	return ret;
+}
+
+static int stream_close(struct job *job, FILE *stream, const char *path)
+{
+	const bool failed = ferror(stream);
+
+	return fclose(stream) || failed ? job_fail(job, "write", path, errno) : 0;
+}
+
+static int job_write_image(struct job *job, const struct archive *image)
+{
+	const struct jdk_resource *resources = (const struct jdk_resource *)job->resources.data;
+	const size_t n = job->resources.len / sizeof(*resources);
+	const char *path = job_join(job, job->to, "/lib/modules");
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer index;
+	size_t content;
+	FILE *stream;
+	int ret;
+
+	keel_buffer_init(&index, 0);
+	ret = jdk_image_index(image, resources, n, &job->arena, &index, &content);
+	stream = ret ? NULL : fopen(path, "wxe");
+	if (!stream)
+		return job_fail(job, "write", path, ret ? -ret : errno);
+	fwrite(index.data, 1, index.len, stream);
+	fwrite(image->data + content, 1, image->size - content, stream);
+	for (size_t i = 0; i < n; i++)
+		fwrite(resources[i].data, 1, resources[i].size, stream);
+	return stream_close(job, stream, path);
+}
+
+static int job_patch_image(struct job *job)
+{
+	const char *path = job_join(job, job->from, "/lib/modules");
+	struct archive image;
+	const uint8_t *data;
+	size_t size;
+	int ret = source_map(path, &data, &size);
+
+	if (ret)
+		return job_fail(job, "read", path, -ret);
+	if (archive_open(data, size, NULL, &job->arena, &image) || image.kind != ARCHIVE_JIMAGE) {
+		keel_buffer_printf(&job->error, "%s is not a run-time image", path);
+		ret = -EINVAL;
+	}
+	if (!ret)
+		ret = jdk_patch(&image, job->release, &job->resources, &job->arena, &job->error);
+	if (!ret)
+		ret = job_write_image(job, &image);
+	source_unmap(data, size);
+	return ret;
+}
+
+/* Copies a text file of the JDK, which may be absent, and adds lines. */
+static int job_extend(struct job *job, const char *name, const char *lines)
+{
+	const char *path = job_join(job, job->to, name);
+	FILE *stream = lines ? fopen(path, "wxe") : NULL;
+	const uint8_t *data;
+	size_t size;
+
+	if (!stream)
+		return job_fail(job, "write", path, lines ? errno : ENOMEM);
+	if (!source_map(job_join(job, job->from, name), &data, &size)) {
+		fwrite(data, 1, size, stream);
+		if (size && data[size - 1] != '\n')
+			fputc('\n', stream);
+		source_unmap(data, size);
+	}
+	fputs(lines, stream);
+	return stream_close(job, stream, path);
+}
+
+static int job_dump_archives(struct job *job)
+{
+	const struct jdk_resource *resources = (const struct jdk_resource *)job->resources.data;
+	char *argv[] = { job_join(job, job->to, "/bin/java"),
+			 "-Xshare:dump",
+			 "-Xlog:disable",
+			 "-Xlog:all=error",
+			 "-XX:+UseG1GC",
+			 "-Xmx128M",
+			 "-XX:+UseCompressedOops",
+			 NULL };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
+	int ret;
+
+	keel_buffer_init(&list, 0);
+	for (size_t i = 0; i < KEEL_COUNT(archived_classes); i++)
+		keel_buffer_printf(&list, "%s\n", archived_classes[i]);
+	for (size_t i = 0; i < job->resources.len / sizeof(*resources); i++) {
+		const char *class = strchr(resources[i].name + 1, '/') + 1;
+
+		if (strstr(class, "/Dvm"))
+			keel_buffer_printf(&list, "%.*s\n", (int)(strlen(class) - strlen(".class")), class);
+	}
+	ret = job_extend(job, "/lib/classlist", keel_buffer_text(&list));
+	if (!ret)
+		ret = job_execute(job, argv);
+	argv[KEEL_COUNT(argv) - 2] = "-XX:-UseCompressedOops"; /* for ZGC and heaps above 32 GiB */
+	if (!ret && !access(job_join(job, job->from, "/lib/server/classes_nocoops.jsa"), F_OK))
+		ret = job_execute(job, argv);
+	return ret;
+}
+
+static int job_run(struct job *job, const char *jdk, const char *out)
+{
+	KEEL_AUTO_CLOSE int start = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int ret = job_identify(job, jdk);
+
+	unsetenv("JAVA_TOOL_OPTIONS");
+	unsetenv("JDK_JAVA_OPTIONS");
+	unsetenv("_JAVA_OPTIONS");
+	unsetenv("CLASSPATH");
+	if (!ret)
+		ret = job_create_directory(job, out);
+	if (!ret)
+		ret = tree_copy(job->from, job->to, path_is_replaced, &job->error);
+	if (!ret)
+		ret = job_compile_gate(job);
+	if (!ret)
+		ret = job_patch_image(job);
+	if (!ret)
+		ret = job_dump_archives(job);
+	if (!ret)
+		ret = job_extend(job, "/release", SECURITY_RELEASE_LINE);
+	if (!ret && renameat(AT_FDCWD, job->to, start, out))
+		ret = job_fail(job, "create", out, errno);
+	return ret;
+}
+
+int run_jdk_secure(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(job_free) struct job job = { .release = 0 };
+	int ret;
+
+	keel_arena_init(&job.arena, 0);
+	keel_buffer_init(&job.resources, 0);
+	keel_buffer_init(&job.error, 0);
+	ret = job_run(&job, operands[0], operands[1]);
+	if (!ret)
+		return EXIT_DONE;
+	fprintf(stderr, "dvmctl: jdk secure: %s\n", keel_buffer_text(&job.error));
+	return ret == -EINVAL ? EXIT_REFUSED : EXIT_UNREAD;
+}

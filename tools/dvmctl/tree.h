@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Copying and removing directory trees. */
+#ifndef DVMCTL_TREE_H
+#define DVMCTL_TREE_H
+
+#include <stdbool.h>
+
+#include "tools/lib/keel/buffer.h"
+
+/*
+ * Copies the content of the absolute directory 'from' into the existing directory 'to', except for the relative paths
+ * that 'skip' selects. A symbolic link that leaves the tree becomes absolute. Returns 0, or -errno with a message.
+ */
+int tree_copy(const char *from, const char *to, bool (*skip)(const char *path), struct keel_buffer *error);
+
+/* Removes as much as it can, without following links. */
+void tree_remove(const char *path);
+
+#endif
