@@ -33,6 +33,8 @@ const struct nla_policy nat64_attribute_policy[OSNC_NAT64_ATTR_MAX + 1] = {
 	[OSNC_NAT64_ATTR_DEFAULTS] = { .type = NLA_FLAG },
 	[OSNC_NAT64_ATTR_POOL4] = { .type = NLA_NESTED },
 	[OSNC_NAT64_ATTR_BINDING] = { .type = NLA_NESTED },
+	[OSNC_NAT64_ATTR_SYNC_RECORDS] = { .type = NLA_BINARY,
+					   .len = OSNC_NAT64_SYNC_RECORDS_MAX * sizeof(struct osnc_nat64_sync_record) },
 };
 
 bool nat64_attribute_is_name(const char *name)

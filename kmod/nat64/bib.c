@@ -153,6 +153,32 @@ no_subscriber:
 	return NULL;
 }
 
+int nat64_bib_import(struct nat64_table *table, const struct nat64_event *record, u32 now, struct nat64_bib **out)
+{
+	struct nat64_bib *bib = kmem_cache_zalloc(bibs, GFP_ATOMIC | __GFP_NOWARN);
+	int error = -ENOMEM;
+
+	if (!bib)
+		return error;
+	bib->host = record->host;
+	bib->port = record->host_port;
+	bib->l4 = record->l4;
+	bib->pool = record->pool;
+	bib->pool_port = record->pool_port;
+	bib->subscriber = nat64_subscriber_get(table, &bib->host);
+	if (bib->subscriber)
+		error = nat64_replica_take_port(table, bib->subscriber, record, now);
+	if (error) {
+		if (bib->subscriber)
+			nat64_subscriber_refuse(table, bib->subscriber);
+		kmem_cache_free(bibs, bib);
+		return error;
+	}
+	bib_insert(table, bib);
+	*out = bib;
+	return 0;
+}
+
 static void bib_free_rcu(struct rcu_head *rcu)
 {
 	kmem_cache_free(bibs, container_of(rcu, struct nat64_bib, rcu));

@@ -35,6 +35,8 @@ void nat64_describe_session(const struct nat64_session *session, u32 now, struct
 	s32 left = nat64_life_end(life) - now;
 
 	*event = (struct nat64_event){
+		.sync = (life & NAT64_LIFE_REPLICA ? NAT64_SYNC_REPLICA : 0) |
+			(session->bib->fixed ? NAT64_SYNC_STATIC : 0),
 		.type = NAT64_EVENT_SESSION,
 		.l4 = session->l4,
 		.state = nat64_life_state(life),
@@ -189,7 +191,7 @@ int nat64_session_claim(struct nat64_session *session)
 	u64 life = atomic64_read(&session->life);
 
 	for (;;) {
-		u64 closed = nat64_life(nat64_life_end(life), NAT64_STATE_CLOSED, nat64_life_generation(life));
+		u64 closed = nat64_life_closed(life);
 		u64 found;
 
 		if (nat64_life_state(life) == NAT64_STATE_CLOSED)
@@ -239,7 +241,7 @@ void nat64_session_end(struct nat64_table *table, struct nat64_session *session,
 
 static enum nat64_verdict session_make(struct nat64_table *table, const struct nat64_visit *visit,
 				       struct nat64_request *request, struct nat64_bib *bib,
-				       const struct nat64_step *begin)
+				       const struct nat64_step *begin, u64 flags)
 {
 	struct nat64_session *session;
 	struct nat64_step step = *begin;
@@ -265,9 +267,16 @@ static enum nat64_verdict session_make(struct nat64_table *table, const struct n
 		step.state = NAT64_STATE_ESTABLISHED;
 		step.lifetime = visit->policy->lifetimes.tcp_established;
 	}
-	atomic64_set(&session->life, nat64_life(visit->now + step.lifetime, step.state, 0));
+	atomic64_set(&session->life, flags | nat64_life(visit->now + step.lifetime, step.state, 0));
 	session_insert(table, session, visit->now);
 	return NAT64_OK;
+}
+
+enum nat64_verdict nat64_session_import(struct nat64_table *table, const struct nat64_visit *visit,
+					struct nat64_request *request, struct nat64_bib *bib,
+					const struct nat64_step *step)
+{
+	return session_make(table, visit, request, bib, step, NAT64_LIFE_REPLICA);
 }
 
 static enum nat64_verdict create(struct nat64_table *table, const struct nat64_visit *visit,
@@ -282,7 +291,7 @@ static enum nat64_verdict create(struct nat64_table *table, const struct nat64_v
 		bib = nat64_bib_make(table, visit, request, &verdict);
 	if (!bib)
 		return verdict;
-	verdict = session_make(table, visit, request, bib, step);
+	verdict = session_make(table, visit, request, bib, step, 0);
 	if (verdict == NAT64_OK) {
 		request->pool = bib->pool;
 		request->pool_port = bib->pool_port;

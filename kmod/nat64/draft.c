@@ -175,8 +175,10 @@ void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_sett
 {
 	*settings = nn->defaults;
 	nat64_settings_mark_changed(settings);
-	if (mode != OSNC_NAT64_STATEFUL)
+	if (mode != OSNC_NAT64_STATEFUL) {
 		settings->value[OSNC_NAT64_SETTING_FTP_ALG] = 0;
+		settings->value[OSNC_NAT64_SETTING_FAILOVER] = 0;
+	}
 }
 
 int nat64_draft_add(struct nat64_net *nn, struct nat64_draft *draft, const char *name, u8 mode,

@@ -201,12 +201,16 @@ static bool decides_more6(const struct net *net)
 	return false;
 }
 
-static struct kept6 *slot6(struct nat64_dstcache *cache, const struct flowi6 *wanted)
+/* The source is part of the key only if a route depends on it, so that all peers of a host share one entry. */
+static struct kept6 *slot6(const struct net *net, struct nat64_dstcache *cache, const struct flowi6 *wanted)
 {
 	const u32 *to = (__force const u32 *)wanted->daddr.s6_addr32,
 		  *from = (__force const u32 *)wanted->saddr.s6_addr32;
+	u32 key = to[3] ^ to[2] ^ to[1];
 
-	return &cache->six[hash_32(to[3] ^ to[2] ^ to[1] ^ (from[3] ^ from[2] ^ from[1]) * 3, ORDER)];
+	if (fib6_routes_require_src(net))
+		key ^= (from[3] ^ from[2] ^ from[1]) * 3;
+	return &cache->six[hash_32(key, ORDER)];
 }
 
 struct dst_entry *nat64_dstcache_get6(struct nat64_net *nn, const struct flowi6 *wanted)
@@ -216,9 +220,9 @@ struct dst_entry *nat64_dstcache_get6(struct nat64_net *nn, const struct flowi6 
 
 	if (unlikely(!cache || decides_more6(nn->net)))
 		return NULL;
-	kept = slot6(cache, wanted);
+	kept = slot6(nn->net, cache, wanted);
 	if (!kept->dst || kept->iif != wanted->flowi6_iif || !ipv6_addr_equal(&kept->destination, &wanted->daddr) ||
-	    !ipv6_addr_equal(&kept->source, &wanted->saddr))
+	    (fib6_routes_require_src(nn->net) && !ipv6_addr_equal(&kept->source, &wanted->saddr)))
 		return NULL;
 	return dst_check(kept->dst, kept->cookie);
 }
@@ -239,7 +243,7 @@ void nat64_dstcache_put6(struct nat64_net *nn, const struct flowi6 *wanted, stru
 
 	if (!cache || dst->error || decides_more6(nn->net) || one_of_several(route) || !dst_hold_safe(dst))
 		return;
-	kept = slot6(cache, wanted);
+	kept = slot6(nn->net, cache, wanted);
 	dst_release(kept->dst);
 	*kept = (struct kept6){
 		.destination = wanted->daddr,

@@ -319,6 +319,7 @@ static void fill_policy(struct nat64_policy *policy, const struct nat64_settings
 	policy->hold_syn = value[OSNC_NAT64_SETTING_HOLD_SYN];
 	policy->inbound_refresh = value[OSNC_NAT64_SETTING_INBOUND_REFRESH];
 	policy->paired = value[OSNC_NAT64_SETTING_PAIRED];
+	policy->failover = value[OSNC_NAT64_SETTING_FAILOVER];
 	policy->automatic_first_port = value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT];
 	policy->automatic_last_port = value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT];
 }
@@ -371,6 +372,10 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	ret = nat64_settings_check(settings, extack);
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {
 		NL_SET_ERR_MSG(extack, "ftp-alg: only a stateful instance has it");
+		ret = -EINVAL;
+	}
+	if (!ret && rules->policy.failover && mode != OSNC_NAT64_STATEFUL) {
+		NL_SET_ERR_MSG(extack, "failover: a stateless instance has no state to share");
 		ret = -EINVAL;
 	}
 	if (!ret)

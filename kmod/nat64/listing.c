@@ -7,6 +7,7 @@
 #include "kmod/nat64/attribute.h"
 #include "kmod/nat64/netlink.h"
 #include "kmod/nat64/stateful.h"
+#include "kmod/nat64/sync.h"
 
 /* ---- objects into messages --------------------------------------------------------------------- */
 
@@ -161,6 +162,8 @@ int nat64_listing_flush(struct nat64_net *nn, struct genl_info *info)
 	mutex_lock(&stateful->lock);
 	nat64_table_flush(stateful->table, &stateful->rules->policy, nat64_stateful_now());
 	mutex_unlock(&stateful->lock);
+	if (stateful->failover)
+		nat64_sync_report_loss(nn);
 	return 0;
 }
 

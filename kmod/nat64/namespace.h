@@ -20,7 +20,7 @@
 #define NAT64_FRONTS_MAX 4 /* pairs of hook priorities in one namespace */
 
 /* Multicast groups of the netlink family, in its order. */
-enum nat64_group { NAT64_GROUP_EVENTS, NAT64_GROUP_BLOCKS, NAT64_GROUPS };
+enum nat64_group { NAT64_GROUP_EVENTS, NAT64_GROUP_BLOCKS, NAT64_GROUP_SYNC, NAT64_GROUPS };
 
 struct nat64_datagrams;
 struct nat64_dstcache;

@@ -8,6 +8,7 @@
 #include "kmod/nat64/attribute.h"
 #include "kmod/nat64/draft.h"
 #include "kmod/nat64/listing.h"
+#include "kmod/nat64/sync.h"
 
 const struct nat64_entry *nat64_netlink_entry(const struct nat64_net *nn, const char *name,
 					      struct netlink_ext_ack *extack)
@@ -293,6 +294,7 @@ static int (*const actions[__OSNC_NAT64_CMD_END])(struct nat64_net *nn, struct g
 	[OSNC_NAT64_CMD_BIB_REMOVE] = nat64_listing_bib_remove,
 	[OSNC_NAT64_CMD_SESSION_FLUSH] = nat64_listing_flush,
 	[OSNC_NAT64_CMD_BLOCK_GET] = do_block_get,
+	[OSNC_NAT64_CMD_SYNC_APPLY] = nat64_sync_apply,
 };
 
 static int locked(struct sk_buff *request, struct genl_info *info)
@@ -325,6 +327,8 @@ static const struct genl_ops operations[] = {
 	CHANGE(OSNC_NAT64_CMD_BIB_ADD),
 	CHANGE(OSNC_NAT64_CMD_BIB_REMOVE),
 	CHANGE(OSNC_NAT64_CMD_SESSION_FLUSH),
+	CHANGE(OSNC_NAT64_CMD_SYNC_APPLY),
+	{ .cmd = OSNC_NAT64_CMD_SYNC_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_sync_dump },
 	{ .cmd = OSNC_NAT64_CMD_POOL4_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_listing_pool4 },
 	{ .cmd = OSNC_NAT64_CMD_BIB_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_listing_bibs },
 	{ .cmd = OSNC_NAT64_CMD_SESSION_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_listing_sessions },
@@ -344,6 +348,7 @@ static const struct genl_ops operations[] = {
 static const struct genl_multicast_group groups[] = {
 	[NAT64_GROUP_EVENTS] = { .name = OSNC_NAT64_GROUP_EVENTS, .flags = GENL_MCAST_CAP_NET_ADMIN },
 	[NAT64_GROUP_BLOCKS] = { .name = OSNC_NAT64_GROUP_BLOCKS, .flags = GENL_MCAST_CAP_NET_ADMIN },
+	[NAT64_GROUP_SYNC] = { .name = OSNC_NAT64_GROUP_SYNC, .flags = GENL_MCAST_CAP_NET_ADMIN },
 };
 
 struct genl_family nat64_family __ro_after_init = {

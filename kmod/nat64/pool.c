@@ -65,10 +65,33 @@ static int entry_init(struct nat64_pool_entry *entry, const struct nat64_pool_la
 		entry->halvings++;
 	}
 	entry->blocks = nat64_range_blocks(&entry->range);
+	entry->capacity = entry->blocks * entry->line.addresses;
 	entry->words = NAT64_WORDS(entry->blocks);
 	entry->taken = kvcalloc((size_t)entry->words * entry->line.addresses, sizeof(u64), GFP_KERNEL_ACCOUNT);
 	entry->full = kvcalloc(NAT64_WORDS(entry->line.addresses), sizeof(u64), GFP_KERNEL_ACCOUNT);
 	return entry->taken && entry->full ? 0 : -ENOMEM;
+}
+
+/* Marks the foreign blocks as taken, so that allocation never sees them. */
+static int nat64_pool_entry_halve(const struct nat64_pool *pool, struct nat64_pool_entry *entry)
+{
+	u32 index, word;
+
+	entry->claimed = kvcalloc((size_t)entry->words * entry->line.addresses, sizeof(u64), GFP_KERNEL_ACCOUNT);
+	if (!entry->claimed)
+		return -ENOMEM;
+	entry->capacity = 0;
+	for (index = 0; index < entry->line.addresses; index++) {
+		const bool even = !nat64_pool_foreign(pool, entry->line.first + index, 0);
+		const u32 own = (entry->blocks + even) / 2;
+
+		for (word = 0; word < entry->words; word++)
+			entry->taken[(size_t)index * entry->words + word] = 0x5555555555555555ULL << even;
+		if (!own)
+			nat64_bit_set(entry->full, index);
+		entry->capacity += own;
+	}
+	return 0;
 }
 
 static void join_spans(struct nat64_pool *pool)
@@ -98,10 +121,12 @@ static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *line
 	pool->span = kvcalloc(count, sizeof(*pool->span), GFP_KERNEL_ACCOUNT);
 	if (!pool->span)
 		return -ENOMEM;
+	pool->half = layout->half;
 	for (i = 0; i < count; i++)
 		place_line(pool, &lines[i]);
 	for (i = 0; i < count; i++) {
-		if (entry_init(&pool->entries[i], layout))
+		if (entry_init(&pool->entries[i], layout) ||
+		    (pool->half && nat64_pool_entry_halve(pool, &pool->entries[i])))
 			return -ENOMEM;
 		pool->blocks += pool->entries[i].blocks * pool->entries[i].line.addresses;
 	}
@@ -141,6 +166,7 @@ void nat64_pool_free(struct nat64_pool *pool)
 		return;
 	for (i = 0; i < pool->count; i++) {
 		kvfree(pool->entries[i].taken);
+		kvfree(pool->entries[i].claimed);
 		kvfree(pool->entries[i].full);
 	}
 	kvfree(pool->span);
@@ -249,6 +275,10 @@ void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *
 	struct nat64_pool_entry *entry = &pool->entries[place->entry];
 	u32 index = place->address - entry->line.first;
 
+	if (nat64_pool_foreign(pool, place->address, place->block)) {
+		nat64_bit_clear(entry->claimed + (size_t)index * entry->words, place->block);
+		return;
+	}
 	nat64_bit_clear(blocks_of(entry, index), place->block);
 	nat64_bit_clear(entry->full, index);
 	pool->used--;
@@ -267,34 +297,55 @@ void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *c
 		if (entry->line.mark != mark)
 			continue;
 		*used += entry->used;
-		*capacity += entry->blocks * entry->line.addresses;
+		*capacity += entry->capacity;
 	}
 }
 
-static int claim_of_entry(struct nat64_pool *pool, struct nat64_pool_entry *entry, u32 address, u16 port, u16 count,
-			  struct nat64_pool_place *place)
+static struct nat64_pool_entry *nat64_pool_find(struct nat64_pool *pool, u32 address, u16 port)
 {
-	u32 index = address - entry->line.first;
-	u32 block = (port - entry->range.first) / entry->range.size;
+	struct nat64_pool_entry *entry;
 
-	if (nat64_range_first(&entry->range, block) != port || nat64_range_count(&entry->range, block) != count ||
-	    nat64_bit(blocks_of(entry, index), block))
+	for (entry = pool->entries; entry < pool->entries + pool->count; entry++)
+		if (address >= entry->line.first && address <= last(&entry->line) && port >= entry->line.first_port &&
+		    port <= entry->line.last_port)
+			return entry;
+	return NULL;
+}
+
+int nat64_pool_claim_port(struct nat64_pool *pool, u32 address, u16 port, struct nat64_pool_place *place)
+{
+	struct nat64_pool_entry *entry = nat64_pool_find(pool, address, port);
+	u32 index, block;
+	u64 *claimed;
+
+	if (!entry)
 		return -ENOENT;
-	take(pool, entry, index, block, place);
+	index = address - entry->line.first;
+	block = (port - entry->range.first) / entry->range.size;
+	if (!nat64_pool_foreign(pool, address, block)) {
+		if (nat64_bit(blocks_of(entry, index), block))
+			return -EEXIST;
+		take(pool, entry, index, block, place);
+		return 0;
+	}
+	claimed = entry->claimed + (size_t)index * entry->words;
+	if (nat64_bit(claimed, block))
+		return -EEXIST;
+	nat64_bit_set(claimed, block);
+	*place = (struct nat64_pool_place){ .address = address, .entry = entry - pool->entries, .block = block };
 	return 0;
 }
 
 int nat64_pool_claim(struct nat64_pool *pool, u32 address, u16 port, u16 count, u32 mark,
 		     struct nat64_pool_place *place)
 {
-	u32 i;
+	const struct nat64_pool_entry *entry = nat64_pool_find(pool, address, port);
+	u32 block;
 
-	for (i = 0; i < pool->count; i++) {
-		const struct nat64_pool_line *line = &pool->entries[i].line;
-
-		if (line->mark == mark && address >= line->first && address <= last(line) && port >= line->first_port &&
-		    port <= line->last_port)
-			return claim_of_entry(pool, &pool->entries[i], address, port, count, place);
-	}
-	return -ENOENT;
+	if (!entry || entry->line.mark != mark)
+		return -ENOENT;
+	block = (port - entry->range.first) / entry->range.size;
+	if (nat64_range_first(&entry->range, block) != port || nat64_range_count(&entry->range, block) != count)
+		return -ENOENT;
+	return nat64_pool_claim_port(pool, address, port, place) ? -ENOENT : 0;
 }

@@ -31,6 +31,7 @@ enum nat64_pool_error {
 struct nat64_pool_layout {
 	u16 block_size; /* 1 to NAT64_BLOCK_MAX */
 	u8 shrink;      /* halve the blocks of an entry until it has NAT64_POOL_FEW_BLOCKS */
+	u8 half;        /* fail-over: 1 or 2 assigns only every second block, the others are foreign; 0 assigns all */
 };
 
 #define NAT64_POOL_FEW_BLOCKS 256
@@ -39,12 +40,14 @@ struct nat64_pool_layout {
 struct nat64_pool_entry {
 	struct nat64_pool_line line;
 	struct nat64_range range;
-	u8 halvings; /* range.size is the layout's block size >> halvings */
-	u32 blocks;  /* of one address */
-	u32 used;    /* blocks of all its addresses that are taken */
-	u32 words;   /* of one address's bitmap */
-	u64 *taken;  /* words for each address: blocks */
-	u64 *full;   /* a bit for each address */
+	u8 halvings;  /* range.size is the layout's block size >> halvings */
+	u32 blocks;   /* of one address */
+	u32 capacity; /* blocks of all its addresses, without the foreign ones */
+	u32 used;     /* of those */
+	u32 words;    /* of one address's bitmap */
+	u64 *taken;   /* words for each address: blocks; foreign ones always count as taken */
+	u64 *claimed; /* the same for foreign blocks that a subscriber has; NULL without fail-over */
+	u64 *full;    /* a bit for each address */
 };
 
 /* Addresses without their ports, apart from each other. */
@@ -58,6 +61,7 @@ struct nat64_pool {
 	u32 count;
 	u32 blocks; /* in all */
 	u32 used;
+	u8 half;                           /* of its layout */
 	struct nat64_pool_entry entries[]; /* by first address */
 };
 
@@ -101,6 +105,12 @@ static inline int nat64_pool_has(const struct nat64_pool *pool, u32 address)
 	return low < pool->spans && address >= pool->span[low].first;
 }
 
+/* Whether only the fail-over peer assigns ports of this block. */
+static inline bool nat64_pool_foreign(const struct nat64_pool *pool, u32 address, u32 block)
+{
+	return pool->half && ((address + block) & 1) != pool->half - 1U;
+}
+
 /* 1: address and port are the pool's. Lockless. */
 int nat64_pool_covers(const struct nat64_pool *pool, u32 address, u16 port);
 
@@ -112,5 +122,7 @@ void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *c
 /* Takes the block that begins at port and has count ports, if there is such a block and it is free: 0 or -ENOENT. */
 int nat64_pool_claim(struct nat64_pool *pool, u32 address, u16 port, u16 count, u32 mark,
 		     struct nat64_pool_place *place);
+/* Takes the block that contains port, foreign or not. Returns 0, -EEXIST if it is taken, or -ENOENT. */
+int nat64_pool_claim_port(struct nat64_pool *pool, u32 address, u16 port, struct nat64_pool_place *place);
 
 #endif

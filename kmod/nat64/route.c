@@ -51,12 +51,49 @@ static struct flowi4 wanted4(const struct sk_buff *skb, const struct net_device 
 	};
 }
 
+/* Whether the FIB entry alone decides, without policy rules, VRFs or IPsec. */
+static bool nat64_route4_is_plain(const struct net *net, const struct flowi4 *wanted)
+{
+#ifdef CONFIG_IP_MULTIPLE_TABLES
+	if (net->ipv4.fib_has_custom_rules)
+		return false;
+#endif
+#ifdef CONFIG_XFRM
+	if (net->xfrm.policy_count[XFRM_POLICY_OUT])
+		return false;
+#endif
+	return !wanted->flowi4_l3mdev && !ipv4_is_multicast(wanted->daddr) && !ipv4_is_lbcast(wanted->daddr) &&
+	       !ipv4_is_zeronet(wanted->daddr) && !ipv4_is_loopback(wanted->saddr);
+}
+
+/*
+ * The route that the stack caches per CPU in the next hop, with a reference, or NULL if the full output lookup must
+ * decide. All destinations of a next hop share it, so the cost does not grow with their number.
+ */
+static struct rtable *nat64_route4_next_hop(struct net *net, struct flowi4 *wanted)
+{
+	struct fib_result result __uninitialized;
+	struct rtable *route;
+
+	if (!nat64_route4_is_plain(net, wanted) || fib_lookup(net, wanted, &result, 0) || result.type != RTN_UNICAST ||
+	    result.fi->nh || result.fi->fib_nhs != 1 || (!result.prefixlen && result.table->tb_num_default > 1) ||
+	    rcu_access_pointer(result.nhc->nhc_exceptions))
+		return NULL;
+	route = rcu_dereference(*raw_cpu_ptr(result.nhc->nhc_pcpu_rth_output));
+	if (!route || READ_ONCE(route->dst.obsolete) != DST_OBSOLETE_FORCE_CHK || route->rt_genid != rt_genid_ipv4(net))
+		return NULL;
+	return dst_hold_safe(&route->dst) ? route : NULL;
+}
+
 struct rtable *nat64_route4(struct net *net, const struct sk_buff *skb, const struct net_device *in,
 			    const struct nat64_flow *flow, const struct nat64_map *map)
 {
 	struct flowi4 wanted = wanted4(skb, in, flow, map), asked;
 	struct rtable *route;
 
+	route = nat64_route4_next_hop(net, &wanted);
+	if (likely(route))
+		return route;
 	wanted.flowi4_oif = device_by_rules(net, &wanted, in);
 	route = nat64_dstcache_get4(nat64_net(net), &wanted);
 	if (likely(route))

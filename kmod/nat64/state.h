@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table's objects and their locks. Only table.c, bib.c, binding.c, expect.c, foresee.c, subscriber.c, held.c and upkeep.c include this.
+ * The table's objects and their locks. Only table.c, bib.c, binding.c, expect.c, foresee.c, subscriber.c, held.c, replica.c and upkeep.c include this.
  *
  * Locks, outermost first:
  *	binding lock	chosen by IPv6 host and port: all that makes or ends mappings and sessions of it
@@ -36,7 +36,7 @@ struct nat64_session {
 	struct nat64_bib *bib;
 	u64 id;
 
-	/* From the low end: when it ends (32 bits, seconds), state (8), generation (24). */
+	/* From the low end: when it ends (32 bits, seconds), state (5), NAT64_LIFE_* (3), generation (24). */
 	atomic64_t life ____cacheline_aligned;
 	void *alg; /* cold state of an application gateway, NULL: none */
 	u64 way;   /* for nat64_map.way */
@@ -76,8 +76,9 @@ struct nat64_block {
 	struct nat64_pool_place place;
 	u32 mark;
 	u16 first;
-	u8 dying;    /* in no pool any more */
-	u8 halvings; /* of its pool entry */
+	u8 dying;        /* in no pool any more */
+	u8 halvings : 2; /* of its pool entry */
+	u8 foreign : 1;  /* the fail-over peer assigns its ports */
 	u64 id;
 	struct nat64_ports ports;
 };
@@ -138,11 +139,18 @@ struct nat64_table {
 	struct nat64_reserved *reserved;
 	spinlock_t held_lock;
 	struct nat64_held held[NAT64_HELD_MAX];
+	u8 complete; /* nat64_table_complete() */
+	u8 gc_pass;
 	u32 gc_session, gc_subscriber;
 	u32 gc_session_rest, gc_subscriber_rest; /* 256ths of a bucket that are due */
 };
 
 /* ---- life words ------------------------------------------------------------------------------- */
+
+/* Fail-over. A packet writes a life word without these, so the packet path needs no code for them. */
+#define NAT64_LIFE_REPLICA (1ULL << 39)     /* imported, and no packet since */
+#define NAT64_LIFE_EXPORTED (1ULL << 38)    /* reported to the peer, and no packet since */
+#define NAT64_LIFE_UNCONFIRMED (1ULL << 37) /* a replica that the current bulk transfer has not contained yet */
 
 static inline u64 nat64_life(u32 end, u8 state, u32 generation)
 {
@@ -156,12 +164,18 @@ static inline u32 nat64_life_end(u64 life)
 
 static inline u8 nat64_life_state(u64 life)
 {
-	return life >> 32 & 0xff;
+	return life >> 32 & 0x1f;
 }
 
 static inline u32 nat64_life_generation(u64 life)
 {
 	return life >> 40;
+}
+
+static inline u64 nat64_life_closed(u64 life)
+{
+	return (life & NAT64_LIFE_REPLICA) |
+	       nat64_life(nat64_life_end(life), NAT64_STATE_CLOSED, nat64_life_generation(life));
 }
 
 static inline int nat64_life_over(u64 life, u32 now)
@@ -215,6 +229,8 @@ enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_v
 /* With the binding lock held: a mapping for request's host and port, or NULL and why. */
 struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_visit *visit,
 				 const struct nat64_request *request, enum nat64_verdict *verdict);
+/* With the binding lock held: the BIB entry of the peer's session. Returns as nat64_table_import(). */
+int nat64_bib_import(struct nat64_table *table, const struct nat64_event *record, u32 now, struct nat64_bib **out);
 /* With the binding lock held and no session left. */
 void nat64_bib_end(struct nat64_table *table, struct nat64_bib *bib, const struct nat64_policy *policy, u32 now);
 /* No new sessions for this mapping. */
@@ -240,6 +256,10 @@ enum nat64_verdict nat64_binding_open(struct nat64_table *table, const struct na
 enum nat64_open nat64_binding_weigh(struct nat64_table *table, const struct nat64_visit *visit,
 				    const struct nat64_request *request, const struct nat64_bib *bib,
 				    struct nat64_step *step);
+/* With the binding lock held: creates a replica on bib. */
+enum nat64_verdict nat64_session_import(struct nat64_table *table, const struct nat64_visit *visit,
+					struct nat64_request *request, struct nat64_bib *bib,
+					const struct nat64_step *step);
 /* Changes the life word to CLOSED unless somebody else did: 1: the end is the caller's. */
 int nat64_session_claim(struct nat64_session *session);
 /* Ends a session that the caller claimed, and its mapping with the last one. */
@@ -263,6 +283,16 @@ void nat64_session_free(struct nat64_session *session);
 enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct nat64_visit *visit,
 				      struct nat64_request *request, struct nat64_foresight *foresight);
 
+/* ---- replica.c -------------------------------------------------------------------------------- */
+
+/* Reports the session's state and lifetime to the peer, with these NAT64_SYNC_* flags. */
+void nat64_replica_export(struct nat64_table *table, const struct nat64_session *session, u32 now, u8 flags);
+/* The same if the session has had a packet since its last refresh. */
+void nat64_replica_refresh(struct nat64_table *table, struct nat64_session *session, u32 now);
+/* Gives the subscriber the record's block and, for a session, takes its port. Returns as nat64_table_import(). */
+int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *subscriber,
+			    const struct nat64_event *record, u32 now);
+
 /* ---- subscriber.c ----------------------------------------------------------------------------- */
 
 /* Finds or makes it and counts one mapping in. NULL: no memory. */
@@ -278,7 +308,11 @@ enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64
 /* What making a mapping for host would come to: its subscriber's limits (ending sessions are not counted), and whether there is a port. Takes and gives back. */
 enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const struct nat64_in6 *host,
 					    const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending);
-/* Gives it back. */
+/* With the subscriber's lock held: gives it the block that contains this port. Returns as nat64_table_import(). */
+int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *subscriber, u32 address, u16 port,
+			   u32 now, struct nat64_block **out);
+u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_subscriber *subscriber);
+/* Gives a port back. */
 void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber *subscriber,
 			      const struct nat64_policy *policy, enum nat64_l4 l4, __be32 address, __be16 port,
 			      u32 now);
@@ -293,6 +327,12 @@ static inline spinlock_t *nat64_subscriber_lock(struct nat64_table *table, u32 b
 static inline int nat64_block_has(const struct nat64_block *block, u32 address, u16 port)
 {
 	return block->place.address == address && port >= block->first && port - block->first < block->ports.count;
+}
+
+/* Whether new BIB entries with this mark may use the block. */
+static inline bool nat64_block_serves(const struct nat64_block *block, u32 mark)
+{
+	return block->mark == mark && !block->dying && !block->foreign;
 }
 
 /* The one that has this port, or NULL. With its lock held. */

@@ -155,6 +155,7 @@ static struct nat64_pool_layout nat64_stateful_layout(const struct nat64_rules *
 
 	return (struct nat64_pool_layout){
 		.block_size = settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
+		.half = rules->policy.failover,
 		.shrink = !(settings->strict_quotas & OSNC_NAT64_QUOTA_BLOCK_SIZE) &&
 			  (rules->policy.automatic || settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH] > 64),
 	};
@@ -163,6 +164,7 @@ static struct nat64_pool_layout nat64_stateful_layout(const struct nat64_rules *
 static bool nat64_stateful_same_pool(const struct nat64_rules *a, const struct nat64_rules *b)
 {
 	return nat64_stateful_layout(a).shrink == nat64_stateful_layout(b).shrink &&
+	       a->policy.failover == b->policy.failover &&
 	       (a->pool4 == b->pool4 ||
 		(a->policy.automatic && b->policy.automatic && nat64_pool4_equal(a->pool4, b->pool4)));
 }
@@ -243,6 +245,7 @@ static void follow(struct nat64_stateful *stateful, struct nat64_rules *rules)
 	mutex_lock(&stateful->lock);
 	before = stateful->rules;
 	stateful->rules = nat64_rules_get(rules);
+	WRITE_ONCE(stateful->failover, rules->policy.failover);
 	if (rules->ftp_alg)
 		WRITE_ONCE(stateful->instance->gateway, 1);
 	if (stateful->next &&

@@ -15,6 +15,7 @@ struct nat64_stateful {
 	struct nat64_net *nn;
 	struct nat64_instance *instance; /* it owns this */
 	struct nat64_shape shape;
+	bool failover; /* of the active rules, for readers without the lock */
 	struct delayed_work work;
 	struct mutex lock;         /* the table's upkeep, and what follows */
 	struct nat64_rules *rules; /* in force; NULL: none yet, or the instance was removed */

@@ -28,6 +28,11 @@ static spinlock_t *lock_of(struct nat64_table *table, const struct nat64_subscri
 	return nat64_subscriber_lock(table, bucket_of(table, &subscriber->prefix));
 }
 
+u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_subscriber *subscriber)
+{
+	return bucket_of(table, &subscriber->prefix);
+}
+
 /* The bucket of a host's subscriber; prefix is filled. */
 static u32 place_of(const struct nat64_table *table, const struct nat64_in6 *host, struct nat64_in6 *prefix)
 {
@@ -86,6 +91,7 @@ static void describe(const struct nat64_table *table, const struct nat64_subscri
 		     const struct nat64_block *block, struct nat64_event *event)
 {
 	*event = (struct nat64_event){
+		.sync = block->foreign ? NAT64_SYNC_REPLICA : 0,
 		.type = NAT64_EVENT_BLOCK,
 		.bits = table->shape.subscriber_length,
 		.ports = block->ports.count,
@@ -137,13 +143,44 @@ static u32 paired_address(const struct nat64_subscriber *subscriber, u32 mark)
 	return 0;
 }
 
+static struct nat64_block *nat64_block_alloc(const struct nat64_table *table)
+{
+	return kmalloc(offsetof(struct nat64_block, ports) + nat64_ports_size(table->shape.block_size),
+		       GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+}
+
+/* With the pool lock held and block->place taken. */
+static void nat64_block_init(struct nat64_table *table, struct nat64_block *block, u32 now)
+{
+	const struct nat64_pool_entry *entry = &table->pool->entries[block->place.entry];
+	struct nat64_reserved *reserved;
+
+	block->mark = entry->line.mark;
+	block->first = nat64_range_first(&entry->range, block->place.block);
+	block->dying = 0;
+	block->halvings = entry->halvings;
+	block->foreign = nat64_pool_foreign(table->pool, block->place.address, block->place.block);
+	block->id = atomic64_inc_return(&table->next_id);
+	nat64_ports_init(&block->ports, nat64_range_count(&entry->range, block->place.block), now);
+	for (reserved = table->reserved; reserved; reserved = reserved->next)
+		if (nat64_block_has(block, reserved->address, reserved->port))
+			nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first);
+}
+
+/* With the subscriber's lock held. */
+static void nat64_block_link(struct nat64_table *table, struct nat64_subscriber *subscriber, struct nat64_block *block)
+{
+	block->next = subscriber->block;
+	subscriber->block = block;
+	atomic_inc(&table->blocks);
+	block_event(table, subscriber, block, 0);
+}
+
 /* With the pool lock held. */
 static int block_place(struct nat64_table *table, const struct nat64_subscriber *subscriber,
 		       const struct nat64_visit *visit, struct nat64_block *block)
 {
 	u32 address = paired_address(subscriber, visit->mark);
-	struct nat64_reserved *reserved;
-	const struct nat64_range *range;
 
 	if (table->moving)
 		return -ENOSPC;
@@ -153,16 +190,7 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 		if (nat64_pool_take(table->pool, visit->mark, 0, &block->place))
 			return -ENOSPC;
 	}
-	range = &table->pool->entries[block->place.entry].range;
-	block->mark = visit->mark;
-	block->first = nat64_range_first(range, block->place.block);
-	block->dying = 0;
-	block->halvings = table->pool->entries[block->place.entry].halvings;
-	block->id = atomic64_inc_return(&table->next_id);
-	nat64_ports_init(&block->ports, nat64_range_count(range, block->place.block), visit->now);
-	for (reserved = table->reserved; reserved; reserved = reserved->next)
-		if (nat64_block_has(block, reserved->address, reserved->port))
-			nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first);
+	nat64_block_init(table, block, visit->now);
 	return 0;
 }
 
@@ -170,8 +198,7 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 static struct nat64_block *block_new(struct nat64_table *table, struct nat64_subscriber *subscriber,
 				     const struct nat64_visit *visit, enum nat64_verdict *verdict)
 {
-	size_t size = offsetof(struct nat64_block, ports) + nat64_ports_size(table->shape.block_size);
-	struct nat64_block *block = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	struct nat64_block *block = nat64_block_alloc(table);
 	int error;
 
 	*verdict = NAT64_NO_MEMORY;
@@ -185,11 +212,31 @@ static struct nat64_block *block_new(struct nat64_table *table, struct nat64_sub
 		kfree(block);
 		return NULL;
 	}
-	block->next = subscriber->block;
-	subscriber->block = block;
-	atomic_inc(&table->blocks);
-	block_event(table, subscriber, block, 0);
+	nat64_block_link(table, subscriber, block);
 	return block;
+}
+
+int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *subscriber, u32 address, u16 port,
+			   u32 now, struct nat64_block **out)
+{
+	struct nat64_block *block = nat64_block_alloc(table);
+	int error;
+
+	if (!block)
+		return -ENOMEM;
+	spin_lock_bh(&table->pool_lock);
+	error = nat64_pool_claim_port(table->pool, address, port, &block->place);
+	if (!error)
+		nat64_block_init(table, block, now);
+	spin_unlock_bh(&table->pool_lock);
+	if (error) {
+		kfree(block);
+		return error;
+	}
+	block->ports.held = 1; /* the peer may have ports of it in hold-down */
+	nat64_block_link(table, subscriber, block);
+	*out = block;
+	return 0;
 }
 
 static bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit *visit, enum nat64_l4 l4,
@@ -226,7 +273,7 @@ static u32 count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
 	u32 count = 0;
 
 	for (block = subscriber->block; block; block = block->next)
-		if (block->mark == mark && !block->dying)
+		if (nat64_block_serves(block, mark))
 			count += 1U << NAT64_POOL_HALVINGS_MAX >> block->halvings;
 	return count >> NAT64_POOL_HALVINGS_MAX;
 }
@@ -241,7 +288,7 @@ static int nat64_subscriber_take_recent(struct nat64_table *table, struct nat64_
 	int index = -1;
 
 	for (at = &subscriber->block; *at && count < RECENT_BLOCKS; at = &(*at)->next)
-		if ((*at)->mark == visit->mark && !(*at)->dying)
+		if (nat64_block_serves(*at, visit->mark))
 			recent[count++] = *at;
 	*rest = at;
 	start = ((u64)get_random_u32() * count) >> 32;
@@ -265,7 +312,7 @@ static int nat64_subscriber_take_owned(struct nat64_table *table, struct nat64_s
 	if (index >= 0)
 		return index;
 	for (; (block = *at); at = &block->next) {
-		if (block->mark != visit->mark || block->dying || block->ports.used[l4] == block->ports.count)
+		if (!nat64_block_serves(block, visit->mark) || block->ports.used[l4] == block->ports.count)
 			continue;
 		index = take_of_block(table, block, visit, l4);
 		if (index < 0)
@@ -329,7 +376,7 @@ static int has_port(struct nat64_table *table, struct nat64_subscriber *subscrib
 	struct nat64_block *block;
 
 	for (block = subscriber->block; block; block = block->next) {
-		int index = block->mark == visit->mark && !block->dying ? take_of_block(table, block, visit, l4) : -1;
+		int index = nat64_block_serves(block, visit->mark) ? take_of_block(table, block, visit, l4) : -1;
 
 		if (index < 0)
 			continue;
@@ -488,9 +535,11 @@ void nat64_subscriber_move(struct nat64_table *table, u32 bucket)
 	spin_lock_bh(lock);
 	spin_lock_bh(&table->pool_lock);
 	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next)
-		for (block = subscriber->block; block; block = block->next)
+		for (block = subscriber->block; block; block = block->next) {
 			block->dying = !!nat64_pool_claim(table->pool, block->place.address, block->first,
 							  block->ports.count, block->mark, &block->place);
+			block->foreign = nat64_pool_foreign(table->pool, block->place.address, block->place.block);
+		}
 	spin_unlock_bh(&table->pool_lock);
 	spin_unlock_bh(lock);
 }

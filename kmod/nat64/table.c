@@ -69,7 +69,7 @@ static struct nat64_session *find4(struct nat64_table *table, const struct nat64
 /*
  * The packet's effect on its session. Within one second, and in one state, nothing is written. 0: it is over: as if it were not there.
  */
-static int touch(struct nat64_session *session, const struct nat64_visit *visit, int from6)
+static int touch(struct nat64_table *table, struct nat64_session *session, const struct nat64_visit *visit, int from6)
 {
 	u64 life = atomic64_read(&session->life);
 
@@ -86,8 +86,11 @@ static int touch(struct nat64_session *session, const struct nat64_visit *visit,
 		if (next == life)
 			return 1;
 		found = atomic64_cmpxchg(&session->life, life, next);
-		if (found == life)
+		if (found == life) {
+			if (step.state != nat64_life_state(life) && visit->policy->failover)
+				nat64_replica_export(table, session, visit->now, NAT64_SYNC_PACKET);
 			return 1;
+		}
 		life = found;
 	}
 }
@@ -233,11 +236,11 @@ static enum nat64_verdict error_46(struct nat64_table *table, const struct nat64
 /* ---- both ways -------------------------------------------------------------------------------- */
 
 /* foresight: NULL: in earnest. Known when this is compiled, so that packets pay nothing for the dry run. */
-static __always_inline int goes_by(struct nat64_session *session, const struct nat64_visit *visit, int from6,
-				   struct nat64_foresight *foresight)
+static __always_inline int goes_by(struct nat64_table *table, struct nat64_session *session,
+				   const struct nat64_visit *visit, int from6, struct nat64_foresight *foresight)
 {
 	if (!foresight)
-		return touch(session, visit, from6);
+		return touch(table, session, visit, from6);
 	if (nat64_life_over(atomic64_read(&session->life), visit->now))
 		return 0;
 	foresight->fate = NAT64_FATE_SESSION;
@@ -276,7 +279,7 @@ static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, con
 	request.key.port = half->source_port;
 	request.key.remote_port = remote_port(l4, half->destination_port);
 	session = nat64_find6(table, l4, &request.key);
-	if (likely(session && goes_by(session, visit, 1, foresight))) {
+	if (likely(session && goes_by(table, session, visit, 1, foresight))) {
 		request.pool = session->pool;
 		request.pool_port = session->pool_port;
 		map->hairpin = session->hairpin;
@@ -332,7 +335,7 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 	if (!request_46(half, l4, &request))
 		return no_session(half);
 	session = find4(table, &request);
-	if (likely(session && goes_by(session, visit, 0, foresight))) {
+	if (likely(session && goes_by(table, session, visit, 0, foresight))) {
 		map->outer.destination.v6 = session->key.host;
 		map->way = &session->way;
 		request.key.port = session->key.port;

@@ -24,6 +24,7 @@ struct nat64_policy {
 	u8 inbound_refresh;     /* nat64_session_step() */
 	u8 paired; /* 1: a subscriber never gets a second address (RFC 6888 REQ-2); 0: only if the first has no block left */
 	u8 automatic; /* 1: the pool is the router's addresses, each with its own mark; nat64_owner.source selects one */
+	u8 failover;  /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
 	u16 automatic_first_port, automatic_last_port;
 };
 
@@ -50,7 +51,14 @@ struct nat64_visit;
 /* What happens to the table's objects, as a listener or a log sees it. */
 enum nat64_event_type { NAT64_EVENT_BLOCK, NAT64_EVENT_BIB, NAT64_EVENT_SESSION };
 
+/* What a fail-over peer needs to know about an event. */
+#define NAT64_SYNC_REPLICA 0x1 /* a session whose latest packet the peer saw, or a block of the peer's half */
+#define NAT64_SYNC_PACKET 0x2  /* a packet has just changed the session's state */
+#define NAT64_SYNC_STATIC 0x4  /* the session's BIB entry is static */
+#define NAT64_SYNC_UPDATE 0x80 /* neither the beginning nor the end of the session: only for the peer */
+
 struct nat64_event {
+	u8 sync;               /* NAT64_SYNC_* */
 	u8 type;               /* enum nat64_event_type */
 	u8 gone;               /* 0: it came to be */
 	u8 l4;                 /* but for a block */
@@ -182,6 +190,20 @@ int nat64_table_attach(struct nat64_table *table, const struct nat64_ends *ends,
  */
 int nat64_table_expect(struct nat64_table *table, const struct nat64_visit *visit, const struct nat64_ends *ends,
 		       __be32 pool, u32 lifetime, __be16 *pool_port);
+
+/* ---- fail-over (replica.c); may sleep, one call at a time, not beside flush or set_pool ------------------------- */
+
+/*
+ * Applies a block or session of the peer's. Returns 0, -EEXIST (its port, block or host endpoint is in other use),
+ * -ENOENT (not in the pool, or its static BIB entry is missing), -ENOSPC or -ENOMEM.
+ */
+int nat64_table_import(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_event *record,
+		       u32 now);
+/* Bracket the import of the peer's whole table. If that is complete, replicas that it lacks are removed. */
+void nat64_table_bulk_begin(struct nat64_table *table, const struct nat64_policy *policy, bool complete, u32 now);
+void nat64_table_bulk_end(struct nat64_table *table, const struct nat64_policy *policy, bool complete, u32 now);
+/* Whether the table has received a bulk transfer since its creation, last flush or pool change. */
+bool nat64_table_complete(const struct nat64_table *table);
 
 /* ---- upkeep ----------------------------------------------------------------------------------- */
 

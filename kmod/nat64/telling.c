@@ -8,6 +8,7 @@
 #include "kmod/nat64/listing.h"
 #include "kmod/nat64/netlink.h"
 #include "kmod/nat64/stateful.h"
+#include "kmod/nat64/sync.h"
 
 #define RING 1024  /* a power of two */
 #define AT_ONCE 16 /* in one multicast */
@@ -16,9 +17,13 @@
 #define EVENT_MAX (3 * NLA_ALIGN(NLA_HDRLEN + sizeof(u32)) + NLA_HDRLEN + OSNC_NAT64_NAME_MAX + NAT64_LISTING_MAX)
 #define MESSAGE_MAX (NLMSG_HDRLEN + GENL_HDRLEN + EVENT_MAX)
 
-static bool is_of(enum nat64_group group, const struct nat64_event *event)
+static bool is_of(const struct nat64_stateful *stateful, enum nat64_group group, const struct nat64_event *event)
 {
-	return group == NAT64_GROUP_EVENTS || event->type == NAT64_EVENT_BLOCK || event->fixed;
+	if (group == NAT64_GROUP_EVENTS)
+		return !(event->sync & NAT64_SYNC_UPDATE);
+	if (group == NAT64_GROUP_BLOCKS)
+		return event->type == NAT64_EVENT_BLOCK || event->fixed;
+	return READ_ONCE(stateful->failover) && !(event->sync & NAT64_SYNC_REPLICA) && nat64_sync_carries(event);
 }
 
 static bool is_heard(const struct nat64_stateful *stateful, enum nat64_group group)
@@ -51,15 +56,33 @@ static void put_event(struct sk_buff *message, const struct nat64_stateful *stat
 	genlmsg_end(message, header);
 }
 
+/* Smaller than MESSAGE_MAX, for which the caller has made space. */
+static void nat64_telling_put_record(struct sk_buff *message, const struct nat64_stateful *stateful,
+				     const struct nat64_event *event)
+{
+	void *header = genlmsg_put(message, 0, 0, &nat64_family, 0, OSNC_NAT64_CMD_EVENT);
+	struct nat64_writer writer;
+
+	nat64_writer_begin(&writer, message);
+	nat64_write_number(&writer, OSNC_NAT64_ATTR_EVENT, (u8)OSNC_NAT64_EVENT_SYNC);
+	nat64_write_number(&writer, OSNC_NAT64_ATTR_INSTANCE_ID, stateful->instance->id);
+	nat64_sync_encode(event, nat64_write_head(&writer, OSNC_NAT64_ATTR_SYNC_RECORDS,
+						  sizeof(struct osnc_nat64_sync_record)));
+	nat64_writer_end(&writer);
+	genlmsg_end(message, header);
+}
+
 /* A number is used up for each group, whether there is memory or not: the gap tells. */
 static void tell(struct nat64_stateful *stateful, const struct nat64_event *event, struct sk_buff **messages)
 {
 	enum nat64_group group;
 
-	for (group = 0; group < NAT64_GROUPS; group++) {
+	if (messages[NAT64_GROUP_SYNC] && is_of(stateful, NAT64_GROUP_SYNC, event))
+		nat64_telling_put_record(messages[NAT64_GROUP_SYNC], stateful, event);
+	for (group = 0; group < NAT64_GROUP_SYNC; group++) {
 		u32 sequence;
 
-		if (!is_of(group, event))
+		if (!is_of(stateful, group, event))
 			continue;
 		sequence = atomic_inc_return(&stateful->nn->sequence[group]);
 		if (messages[group])
@@ -80,6 +103,9 @@ static bool tell_some(struct nat64_stateful *stateful)
 	for (group = 0; count && group < NAT64_GROUPS; group++)
 		messages[group] = is_heard(stateful, group) ? nlmsg_new(count * MESSAGE_MAX, GFP_ATOMIC | __GFP_NOWARN)
 							    : NULL;
+	if (count && !messages[NAT64_GROUP_SYNC] && READ_ONCE(stateful->failover) &&
+	    is_heard(stateful, NAT64_GROUP_SYNC))
+		nat64_sync_report_loss(stateful->nn);
 	spin_lock_bh(&telling->lock);
 	for (i = 0; i < count; i++) {
 		tell(stateful, &telling->ring[telling->tail % RING], messages);
@@ -132,11 +158,12 @@ void nat64_telling_end(struct nat64_telling *telling)
 void nat64_telling_event(struct nat64_stateful *stateful, const struct nat64_event *event)
 {
 	struct nat64_telling *telling = &stateful->telling;
+	enum nat64_group group = 0;
 	bool first;
 
-	if (!is_heard(stateful, NAT64_GROUP_EVENTS) &&
-	    !(is_of(NAT64_GROUP_BLOCKS, event) && is_heard(stateful, NAT64_GROUP_BLOCKS)))
-		return;
+	while (!is_of(stateful, group, event) || !is_heard(stateful, group))
+		if (++group == NAT64_GROUPS)
+			return;
 	spin_lock_bh(&telling->lock);
 	while (unlikely(telling->head - telling->tail == RING)) {
 		spin_unlock_bh(&telling->lock);

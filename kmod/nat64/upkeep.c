@@ -2,6 +2,8 @@
 /* What happens to the table apart from packets: time, the administrator's wishes, another pool, lists. */
 #include "kmod/nat64/state.h"
 
+#define NAT64_REFRESH_PASSES 4 /* of the expiry scan, between two refreshes of a session's replica */
+
 /* ---- time ------------------------------------------------------------------------------------- */
 
 static void expire(struct nat64_table *table, struct nat64_session *session, const struct nat64_policy *policy, u32 now)
@@ -14,7 +16,8 @@ static void expire(struct nat64_table *table, struct nat64_session *session, con
 	if (!nat64_life_over(life, now) || nat64_life_state(life) == NAT64_STATE_CLOSED)
 		return;
 	nat64_session_expire(nat64_life_state(life), session->l4, &policy->lifetimes, &step);
-	next = nat64_life(now + step.lifetime, step.state,
+	next = (life & NAT64_LIFE_REPLICA) |
+	       nat64_life(now + step.lifetime, step.state,
 			  nat64_life_generation(life) + (step.state != NAT64_STATE_CLOSED));
 	if ((u64)atomic64_cmpxchg(&session->life, life, next) != life)
 		return; /* a packet came just now */
@@ -45,10 +48,17 @@ void nat64_table_gc(struct nat64_table *table, const struct nat64_policy *policy
 		if (nat64_hash_first(&table->by6, table->gc_session)) {
 			rcu_read_lock();
 			nat64_hash_for_each(link, &table->by6, table->gc_session)
-				expire(table, container_of(link, struct nat64_session, by6), policy, now);
+			{
+				struct nat64_session *session = container_of(link, struct nat64_session, by6);
+
+				expire(table, session, policy, now);
+				if (policy->failover && table->gc_pass % NAT64_REFRESH_PASSES == 0)
+					nat64_replica_refresh(table, session, now);
+			}
 			rcu_read_unlock();
 		}
 		table->gc_session = (table->gc_session + 1) & table->by6.mask;
+		table->gc_pass += !table->gc_session;
 		if (!(buckets & 1023))
 			cond_resched();
 	}
@@ -93,6 +103,7 @@ static int any(struct nat64_table *table, const struct nat64_session *session, c
 void nat64_table_flush(struct nat64_table *table, const struct nat64_policy *policy, u32 now)
 {
 	end_sessions(table, policy, now, any, NULL);
+	table->complete = 0;
 }
 
 /* ---- mappings by hand ------------------------------------------------------------------------- */
@@ -209,6 +220,7 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 	spin_lock_bh(&table->pool_lock);
 	table->moving = 0;
 	spin_unlock_bh(&table->pool_lock);
+	table->complete = 0;
 	synchronize_rcu();
 	nat64_pool_free(old);
 	return 0;

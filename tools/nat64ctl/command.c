@@ -25,6 +25,19 @@ static const struct keel_option record_rows[] = {
 	  "Remove log files older than DAYS; default 0: keep all." },
 };
 
+static const struct keel_option sync_rows[] = {
+	{ "key", 0, KEEL_OPTION_STRING, offsetof(struct given, key), "FILE",
+	  "Key that both routers share; see nat64ctl(8)." },
+	{ "buffer", 'b', KEEL_OPTION_NUMBER, offsetof(struct given, buffer), "KIB",
+	  "Size of the event buffer; default 32768." },
+	{ "socket", 0, KEEL_OPTION_STRING, offsetof(struct given, socket), "PATH",
+	  "Status socket; default /run/nat64-sync/NAME.sock." },
+	{ "status", 's', KEEL_OPTION_FLAG, offsetof(struct given, status), NULL,
+	  "Print the state and lag of the running daemon." },
+	{ "prometheus", 'p', KEEL_OPTION_FLAG, offsetof(struct given, prometheus), NULL,
+	  "With --status: print Prometheus text format." },
+};
+
 static const struct keel_option explain_rows[] = {
 	{ "mark", 'm', KEEL_OPTION_NUMBER, offsetof(struct given, mark), "MARK",
 	  "Firewall mark of the packet; default 0." },
@@ -80,6 +93,7 @@ static const struct command rows[] = {
 	{ { "explain", "NAME HEX|FILE", "Dry-run the given packet.", explain_rows, KEEL_COUNT(explain_rows), 2, 2 }, false, run_explain },
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1 }, false, run_log_record },
 	{ { "log who-had", "DIRECTORY IPV4#PORT TIME [PROTOCOL]", "Find a port's subscriber.", NULL, 0, 3, 4 }, true, run_log_who_had },
+	{ { "sync", "NAME [ADDRESS:PORT]", "Share sessions with a peer.", sync_rows, KEEL_COUNT(sync_rows), 1, 2 }, false, run_sync },
 	{ { "monitor", "", "Print all events.", follow_rows, KEEL_COUNT(follow_rows), 0, 0 }, false, run_monitor },
 };
 /* clang-format on */

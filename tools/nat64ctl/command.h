@@ -27,6 +27,8 @@ struct given {
 	uint64_t buffer; /* KiB; 0: the default */
 	uint64_t mark;
 	uint64_t keep; /* days; 0: for ever */
+	bool status;
+	const char *key, *socket;
 };
 
 struct command {
@@ -115,6 +117,9 @@ int run_device_remove(struct keel_netlink *kernel, const struct given *given, ch
 		      struct keel_buffer *error);
 int run_device_list(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		    struct keel_buffer *error);
+
+/* sync.c */
+int run_sync(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 
 /* import.c */
 int run_import_jool(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

@@ -21,6 +21,7 @@ static const char *const number_choices[] = { NULL };
 static const char *const error_source_choices[] = { OSNC_NAT64_CHOICES_ERROR_SOURCE(X) NULL };
 static const char *const hairpin_choices[] = { OSNC_NAT64_CHOICES_HAIRPIN(X) NULL };
 static const char *const filtering_choices[] = { OSNC_NAT64_CHOICES_FILTERING(X) NULL };
+static const char *const failover_choices[] = { OSNC_NAT64_CHOICES_FAILOVER(X) NULL };
 static const char *const own_syn_choices[] = { OSNC_NAT64_CHOICES_OWN_SYN(X) NULL };
 #undef X
 
@@ -30,6 +31,7 @@ static const char *const own_syn_choices[] = { OSNC_NAT64_CHOICES_OWN_SYN(X) NUL
 #define CHOICES_HAIRPIN hairpin_choices
 #define CHOICES_ERROR_SOURCE error_source_choices
 #define CHOICES_FILTERING filtering_choices
+#define CHOICES_FAILOVER failover_choices
 #define CHOICES_OWN_SYN own_syn_choices
 
 struct row {

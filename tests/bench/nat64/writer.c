@@ -8,6 +8,7 @@
  *	proto=udp|tcp|icmp	what they carry (udp); an echo request, or with back= a reply
  *	flags=N			of TCP (16: ACK)
  *	each=N			flows of an IPv6 host (0: one host has them all); hosts are in /64s of their own
+ *	peers=N			flow i has peer i % N, added to the IPv6 destination or the IPv4 source, which ends in 16 zero bits
  *	back=FILE		IPv4: the flows are those that FILE, of learn=, knows, the other way: DESTINATION says nothing
  *	order=sweep		each flow once, from flow first=N on, without a warm-up; else at random, after 200 that do not count
  *	learn=FILE out=DEVICE	writes to FILE what source each flow has when it leaves by DEVICE (with order=sweep)
@@ -49,6 +50,7 @@ struct flow {
 	uint32_t address; /* IPv6: the source's second word; back: the IPv4 destination */
 	uint16_t port;    /* or identifier */
 	uint16_t check, header_check;
+	uint16_t peer; /* the last 16 bits of the peer's address */
 };
 
 /* A flow on the other side, as files have it. */
@@ -58,13 +60,13 @@ struct outside {
 };
 
 static const char *device, *source, *destination, *out, *learn, *caught, *back;
-static int family, count, flow_count, each, first, rounds = 5, tcp_flags = 16;
+static int family, count, flow_count, each, first, peers, rounds = 5, tcp_flags = 16;
 static uint8_t protocol = IPPROTO_UDP;
 static size_t payload, length, upper; /* length of a frame; where in it the upper layer begins */
 static bool sweep;
 static uint8_t frame[FRAME_MAX];
 static struct flow *flows;
-static size_t at_address, at_port, at_check;
+static size_t at_address, at_port, at_check, at_peer;
 
 static void die(const char *what)
 {
@@ -163,6 +165,7 @@ static uint32_t build(const uint8_t mac[6])
 			inet_pton(AF_INET, destination, &ip.daddr);
 		memcpy(frame + ip_at, &ip, sizeof(ip));
 		at_address = ip_at + offsetof(struct iphdr, daddr);
+		at_peer = ip_at + offsetof(struct iphdr, saddr) + 2;
 		if (protocol != IPPROTO_ICMP)
 			start = sum(&ip.saddr, 8, (uint32_t)size + protocol);
 	} else {
@@ -173,6 +176,7 @@ static uint32_t build(const uint8_t mac[6])
 		inet_pton(AF_INET6, destination, &ip.ip6_dst);
 		memcpy(frame + ip_at, &ip, sizeof(ip));
 		at_address = ip_at + offsetof(struct ip6_hdr, ip6_src) + 4;
+		at_peer = ip_at + offsetof(struct ip6_hdr, ip6_dst) + 14;
 		start = sum(&ip.ip6_src, 32, (uint32_t)size + protocol) - sum(frame + at_address, 4, 0);
 	}
 	return sum(frame + upper, size, start);
@@ -192,6 +196,7 @@ static void build_flows(uint32_t start)
 	for (int i = 0; i < flow_count; i++) {
 		struct flow *flow = &flows[i];
 		const int host = each ? i / each : 0;
+		const uint16_t peer = (uint16_t)(peers ? i % peers : 0);
 		struct outside outside;
 		uint32_t more;
 
@@ -204,10 +209,13 @@ static void build_flows(uint32_t start)
 			flow->port = outside.port;
 		}
 		more = sum(&flow->address, 4, 0);
-		flow->header_check = fold(header_sum + more);
+		flow->header_check = fold(header_sum + more + peer);
+		flow->peer = htons(peer);
 		/* plain IPv4's address is in the sum from the start, and ICMP's has none */
 		if (family == 4 && (!back || protocol == IPPROTO_ICMP))
 			more = 0;
+		if (protocol != IPPROTO_ICMP)
+			more += peer;
 		flow->check = fold(start + more + ntohs(flow->port));
 		if (!flow->check && protocol == IPPROTO_UDP)
 			flow->check = 0xffff;
@@ -219,6 +227,8 @@ static void build_flows(uint32_t start)
 static void put_flow(const struct flow *flow)
 {
 	memcpy(frame + at_address, &flow->address, 4);
+	if (peers)
+		memcpy(frame + at_peer, &flow->peer, 2);
 	memcpy(frame + at_port, &flow->port, 2);
 	memcpy(frame + at_check, &flow->check, 2);
 	if (family == 4)
@@ -382,6 +392,8 @@ static void option(char *word)
 		tcp_flags = atoi(value);
 	else if (!strcmp(word, "each"))
 		each = atoi(value);
+	else if (!strcmp(word, "peers"))
+		peers = atoi(value);
 	else if (!strcmp(word, "back"))
 		back = value;
 	else if (!strcmp(word, "order"))

@@ -119,6 +119,12 @@ class Author:
 		out += attribute(4, struct.pack("!H", self.dice.randrange(1, 65536))) + attribute(5, struct.pack("!I", 0xCB007100 | self.dice.randrange(8)))
 		return out + attribute(6, struct.pack("!H", self.dice.randrange(1024, 65536)))
 
+	def record(self):
+		pick = self.dice.randrange
+		host = struct.pack("!HHHHQ", 0x2001, 0xdb8, 0xe000, pick(3), 1)
+		return struct.pack("!BBBBI16sIIHHHH", pick(8), pick(16), pick(4), pick(9), pick(1000), host, 0xCB007100 | pick(8),
+				   0xC6336402, pick(4), pick(65536), pick(2), 0)
+
 	def configured(self):
 		out = b""
 		if self.dice.random() < 0.7:
@@ -150,6 +156,8 @@ class Author:
 			return name + b"".join(named("POOL4", self.pool4(), True) for _ in range(self.dice.randrange(0, 3)))
 		if command.startswith("BIB_"):
 			return name + named("BINDING", self.binding(), True)
+		if command == "SYNC_APPLY":
+			return name + named("SYNC_RECORDS", b"".join(self.record() for _ in range(self.dice.randrange(5))))
 		if command == "EXPLAIN":
 			return name + named("PACKET", self.dice.randbytes(self.dice.choice((20, 40, 60, 100, 1500)))) + named("MARK", b"\0\0\0\0")
 		return name
@@ -199,7 +207,7 @@ def main():
 	for name in names:
 		print(f"{name:18} taken {taken[name]:7} refused {refused[name]:7}")
 	# a BIB entry needs an instance whose pool is in force and has its port: two in ten thousand
-	rare = {"BIB_ADD", "BIB_REMOVE"} if count < 100000 else set()
+	rare = {"BIB_ADD", "BIB_REMOVE", "SYNC_GET", "SYNC_APPLY"} if count < 100000 else set()
 	never = [name for name in names if (not taken[name] and name not in rare) or not refused[name]]
 	assert not never, f"seed {seed}: never taken, or never refused: {never}"
 	assert lengths > count // 200 and unchanged > count // 100, f"seed {seed}: {lengths} wrong lengths, {unchanged} refusals looked at"

@@ -5,10 +5,13 @@
 #ifndef OSNC_UAPI_NAT64_H
 #define OSNC_UAPI_NAT64_H
 
+#include <linux/types.h>
+
 #define OSNC_NAT64_FAMILY "osnc_nat64"
 #define OSNC_NAT64_VERSION 1
 #define OSNC_NAT64_GROUP_EVENTS "events" /* all of enum osnc_nat64_event */
 #define OSNC_NAT64_GROUP_BLOCKS "blocks" /* but sessions, and BIB entries that were not made by hand */
+#define OSNC_NAT64_GROUP_SYNC "sync"     /* configuration events and OSNC_NAT64_EVENT_SYNC */
 
 #define OSNC_NAT64_NAME_MAX 16      /* octets of an instance's name with its NUL */
 #define OSNC_NAT64_PLATEAUS_MAX 16  /* MTUs */
@@ -39,6 +42,8 @@ enum osnc_nat64_command {
 	OSNC_NAT64_CMD_SESSION_GET,     /* dump: INSTANCE_NAME */
 	OSNC_NAT64_CMD_SESSION_FLUSH,   /* INSTANCE_NAME: ends every session of it, at once */
 	OSNC_NAT64_CMD_BLOCK_GET, /* dump: INSTANCE_NAME; do: answers the SEQUENCE of the last event sent to the group "blocks" */
+	OSNC_NAT64_CMD_SYNC_GET,   /* dump: INSTANCE_NAME; answers SYNC_RECORDS */
+	OSNC_NAT64_CMD_SYNC_APPLY, /* INSTANCE_NAME, SYNC_RECORDS; answers SYNC_CONFLICTS, SYNC_REJECTED */
 	__OSNC_NAT64_CMD_END,
 };
 
@@ -70,7 +75,10 @@ enum osnc_nat64_attribute {
 	OSNC_NAT64_ATTR_MARK,     /* u32: of the packet to explain; none: 0 */
 	OSNC_NAT64_ATTR_FATE,     /* u8: enum osnc_nat64_fate: of a packet that a stateful instance would translate */
 	OSNC_NAT64_ATTR_DEVICE,   /* flag: the instance was made with a device, and goes with it */
-	OSNC_NAT64_ATTR_STRICT_QUOTAS, /* u32, in replies: OSNC_NAT64_QUOTA_* of the quotas that always apply */
+	OSNC_NAT64_ATTR_STRICT_QUOTAS,  /* u32, in replies: OSNC_NAT64_QUOTA_* of the quotas that always apply */
+	OSNC_NAT64_ATTR_SYNC_RECORDS,   /* array of struct osnc_nat64_sync_record */
+	OSNC_NAT64_ATTR_SYNC_CONFLICTS, /* u32: records whose port, block or host endpoint is in other use */
+	OSNC_NAT64_ATTR_SYNC_REJECTED,  /* u32: records that are invalid, outside pool4 or over a limit */
 	__OSNC_NAT64_ATTR_END,
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
@@ -174,7 +182,41 @@ enum osnc_nat64_event {
 	OSNC_NAT64_EVENT_BIB_BEGUN,        /* the same */
 	OSNC_NAT64_EVENT_BIB_ENDED,        /* the same */
 	OSNC_NAT64_EVENT_SESSION_BEGUN,    /* the same */
-	OSNC_NAT64_EVENT_SESSION_ENDED     /* the same */
+	OSNC_NAT64_EVENT_SESSION_ENDED,    /* the same */
+	OSNC_NAT64_EVENT_SYNC,             /* INSTANCE_ID, SYNC_RECORDS; only in the group "sync" */
+};
+
+enum osnc_nat64_sync_type {
+	OSNC_NAT64_SYNC_UNSPEC,
+	OSNC_NAT64_SYNC_BULK_BEGIN,
+	OSNC_NAT64_SYNC_BULK_END,
+	OSNC_NAT64_SYNC_BLOCK,
+	OSNC_NAT64_SYNC_BLOCK_END,
+	OSNC_NAT64_SYNC_SESSION,
+	OSNC_NAT64_SYNC_SESSION_END,
+};
+
+#define OSNC_NAT64_SYNC_F_REPLICA 0x1  /* the sender has only a replica */
+#define OSNC_NAT64_SYNC_F_PACKET 0x2   /* a packet has just changed the session's state */
+#define OSNC_NAT64_SYNC_F_STATIC 0x4   /* the session's BIB entry is static */
+#define OSNC_NAT64_SYNC_F_COMPLETE 0x8 /* bulk transfer: the sender has received one itself */
+
+#define OSNC_NAT64_SYNC_RECORDS_MAX 96 /* in one attribute */
+
+/* Independent of the architecture, so that it can be sent to the fail-over peer as it is. */
+struct osnc_nat64_sync_record {
+	__u8 type;  /* enum osnc_nat64_sync_type */
+	__u8 flags; /* OSNC_NAT64_SYNC_F_* */
+	__u8 l4;    /* enum osnc_nat64_l4 */
+	__u8 state;
+	__be32 lifetime; /* remaining seconds */
+	__u8 host[16];   /* of a block: the subscriber's prefix */
+	__be32 pool;
+	__be32 remote;
+	__be16 host_port;
+	__be16 pool_port; /* of a block: the first */
+	__be16 remote_port;
+	__be16 reserved;
 };
 
 /*
@@ -220,8 +262,10 @@ enum osnc_nat64_event {
 	X(ERROR_SOURCE, "error-source", ERROR_SOURCE, 0, 1, 0, "Source of a translated ICMP error: the router that sent it, or the destination of the packet in error (RFC 6146 section 3.6.1).") \
 	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Handling of an unsolicited TCP SYN to an unbound port of a pool4 address that the router owns: deliver it locally (router) or apply hold-syn (hold).") \
 	X(UPLINK_FIRST_PORT, "uplink-first-port", NUMBER, 1, 65535, 61000, "First port that a stateful instance without a pool4 uses on the router's addresses.") \
-	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port that a stateful instance without a pool4 uses on the router's addresses.")
+	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port that a stateful instance without a pool4 uses on the router's addresses.") \
+	X(FAILOVER, "failover", FAILOVER, 0, 2, 0, "Place in a fail-over pair: off, first or second; each router of a pair assigns ports from its own half of the port blocks.")
 
+#define OSNC_NAT64_CHOICES_FAILOVER(X) X("off") X("first") X("second")
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")
 #define OSNC_NAT64_CHOICES_OWN_SYN(X) X("router") X("hold")
 #define OSNC_NAT64_CHOICES_FILTERING(X) X("endpoint-independent") X("address-dependent")
