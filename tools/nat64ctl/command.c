@@ -13,6 +13,13 @@ static const struct keel_option save_rows[] = {
 	  "Include devices and their routes (version 2)." },
 };
 
+static const struct keel_option clat_rows[] = {
+	{ "prefix", 'P', KEEL_OPTION_STRING, offsetof(struct given, prefix), "PREFIX",
+	  "NAT64 prefix; default: discover it." },
+	{ "address", 'A', KEEL_OPTION_STRING, offsetof(struct given, address), "IPV6",
+	  "IPv6 address of the CLAT; default: a random one." },
+};
+
 static const struct keel_option follow_rows[] = {
 	{ "buffer", 'b', KEEL_OPTION_NUMBER, offsetof(struct given, buffer), "KIB",
 	  "Size of the event buffer; default 1024." },
@@ -89,6 +96,7 @@ static const struct command rows[] = {
 	{ { "save", "", "Print the configuration.", save_rows, KEEL_COUNT(save_rows), 0, 0 }, false, run_save },
 	{ { "import jool", "FILE [MODE]", "Convert a Jool configuration.", NULL, 0, 1, 2 }, true, run_import_jool },
 	{ { "import tayga", "FILE", "Convert a TAYGA configuration.", NULL, 0, 1, 1 }, true, run_import_tayga },
+	{ { "clat", "DEVICE", "Give this IPv6-only host IPv4.", clat_rows, KEEL_COUNT(clat_rows), 1, 1 }, false, run_clat },
 	{ { "check", "", "Diagnose the router's setup.", NULL, 0, 0, 0 }, false, run_check },
 	{ { "explain", "NAME HEX|FILE", "Dry-run the given packet.", explain_rows, KEEL_COUNT(explain_rows), 2, 2 }, false, run_explain },
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1 }, false, run_log_record },

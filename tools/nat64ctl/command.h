@@ -24,6 +24,7 @@ struct given {
 	bool json;
 	bool prometheus;
 	bool devices;
+	const char *prefix, *address;
 	uint64_t buffer; /* KiB; 0: the default */
 	uint64_t mark;
 	uint64_t keep; /* days; 0: for ever */
@@ -120,6 +121,9 @@ int run_device_list(struct keel_netlink *kernel, const struct given *given, char
 
 /* sync.c */
 int run_sync(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
+
+/* clat.c */
+int run_clat(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 
 /* import.c */
 int run_import_jool(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

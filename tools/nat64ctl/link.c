@@ -86,3 +86,111 @@ int link_remove(struct nl_sock *socket, const char *name, struct keel_buffer *er
 {
 	return keel_rtnetlink_ask(socket, link_message(RTM_DELLINK, 0, name), NULL, NULL, error);
 }
+
+void link_disable_link_local(struct nl_sock *socket, const char *name)
+{
+	struct nl_msg *message = link_message(RTM_NEWLINK, 0, name);
+	struct nlattr *families = message ? nla_nest_start(message, IFLA_AF_SPEC) : NULL;
+	struct nlattr *family = families ? nla_nest_start(message, AF_INET6) : NULL;
+
+	if (!family || nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE)) {
+		nlmsg_free(message);
+		return;
+	}
+	nla_nest_end(message, family);
+	nla_nest_end(message, families);
+	keel_rtnetlink_ask(socket, message, NULL, NULL, NULL);
+}
+
+/* Completes and sends a request for a new device. data holds the kind's attributes. Frees both messages. */
+static int link_add(struct nl_sock *socket, struct nl_msg *message, const char *kind, struct nl_msg *data,
+		    bool complete, struct keel_buffer *error)
+{
+	struct nlattr *info = complete ? nla_nest_start(message, IFLA_LINKINFO) : NULL;
+
+	if (!info || nla_put_string(message, IFLA_INFO_KIND, kind) || nla_put_nested(message, IFLA_INFO_DATA, data) ||
+	    nla_nest_end(message, info) < 0)
+		nlmsg_free(keel_take(message));
+	nlmsg_free(data);
+	return keel_rtnetlink_ask(socket, message, NULL, NULL, error);
+}
+
+int link_add_veth(struct nl_sock *socket, const char *name, const char *peer, int namespace, struct keel_buffer *error)
+{
+	/* udev would replace a random MAC address a moment later, and leave the peer with a stale neighbour entry. */
+	static const uint8_t mac[ETH_ALEN] = { 0x02, 0, 0, 0, 0x64, 0x01 };
+	struct nl_msg *message = link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, name), *data = nlmsg_alloc();
+	struct nl_msg *other = link_message(RTM_NEWLINK, 0, peer);
+	const bool complete = message && data && other && !nla_put(message, IFLA_ADDRESS, sizeof(mac), mac) &&
+			      !nla_put_u32(other, IFLA_NET_NS_FD, namespace) &&
+			      !nla_put_nested(data, VETH_INFO_PEER, other);
+
+	nlmsg_free(other);
+	return link_add(socket, message, "veth", data, complete, error);
+}
+
+static int link_add_child_of_kind(struct nl_sock *socket, unsigned lower, const char *name, int namespace, bool ipvlan,
+				  struct keel_buffer *error)
+{
+	struct nl_msg *message = link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, name), *data = nlmsg_alloc();
+	const bool complete = message && data && !nla_put_u32(message, IFLA_LINK, lower) &&
+			      !nla_put_u32(message, IFLA_NET_NS_FD, namespace) &&
+			      !(ipvlan ? nla_put_u16(data, IFLA_IPVLAN_MODE, IPVLAN_MODE_L2)
+				       : nla_put_u32(data, IFLA_MACVLAN_MODE, MACVLAN_MODE_BRIDGE));
+
+	return link_add(socket, message, ipvlan ? "ipvlan" : "macvlan", data, complete, error);
+}
+
+int link_add_child(struct nl_sock *socket, unsigned lower, const char *name, int namespace, struct keel_buffer *error)
+{
+	return link_add_child_of_kind(socket, lower, name, namespace, true, NULL)
+		       ? link_add_child_of_kind(socket, lower, name, namespace, false, error)
+		       : 0;
+}
+
+int link_address_add(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error)
+{
+	const struct ifaddrmsg header = { .ifa_family = address->family,
+					  .ifa_prefixlen = address->length,
+					  .ifa_flags = address->flags,
+					  .ifa_index = address->device };
+	struct nl_msg *message =
+		keel_rtnetlink_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &header, sizeof(header));
+	const int size = address->family == AF_INET ? 4 : 16;
+
+	if (message && nla_put(message, IFA_LOCAL, size, &address->local))
+		nlmsg_free(keel_take(message));
+	return keel_rtnetlink_ask(socket, message, NULL, NULL, error);
+}
+
+struct link_address_search {
+	unsigned device;
+	const struct in6_addr *address;
+	int flags;
+};
+
+static int link_address_match(struct nl_msg *message, void *arg)
+{
+	const struct ifaddrmsg *header = nlmsg_data(nlmsg_hdr(message));
+	struct nlattr *attrs[IFA_MAX + 1] = { NULL }, *local;
+	struct link_address_search *search = arg;
+
+	if (nlmsg_parse(nlmsg_hdr(message), sizeof(*header), attrs, IFA_MAX, NULL) ||
+	    (search->device && search->device != header->ifa_index))
+		return NL_OK;
+	local = attrs[IFA_LOCAL] ? attrs[IFA_LOCAL] : attrs[IFA_ADDRESS];
+	if (local && !nla_memcmp(local, search->address, header->ifa_family == AF_INET ? 4 : 16))
+		search->flags = header->ifa_flags;
+	return NL_OK;
+}
+
+int link_address_flags(struct nl_sock *socket, unsigned device, int family, const struct in6_addr *address)
+{
+	struct link_address_search search = { .device = device, .address = address, .flags = -ENOENT };
+	const struct ifaddrmsg header = { .ifa_family = family };
+	const int ret = keel_rtnetlink_ask(socket,
+					   keel_rtnetlink_message(RTM_GETADDR, NLM_F_DUMP, &header, sizeof(header)),
+					   link_address_match, &search, NULL);
+
+	return ret ? ret : search.flags;
+}

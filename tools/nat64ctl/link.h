@@ -17,10 +17,30 @@ struct link_state {
 	unsigned mtu6; /* 0 if IPv6 is disabled */
 };
 
+/* An IPv4 address fills the first four bytes of its field. */
+struct link_address {
+	uint8_t family, length, flags;
+	unsigned device;
+	struct in6_addr local;
+};
+
 /* Whether the kernel accepts name for a new device, literally. */
 bool link_name_is_valid(const char *name);
 int link_get(struct nl_sock *socket, const char *name, struct link_state *state, struct keel_buffer *error);
 int link_set_up(struct nl_sock *socket, const char *name, unsigned mtu, struct keel_buffer *error);
 int link_remove(struct nl_sock *socket, const char *name, struct keel_buffer *error);
+/* Keeps a device that is still down from getting an IPv6 address, if the kernel has IPv6. */
+void link_disable_link_local(struct nl_sock *socket, const char *name);
+/* Creates a veth pair. namespace is a descriptor of the peer's network namespace. */
+int link_add_veth(struct nl_sock *socket, const char *name, const char *peer, int namespace, struct keel_buffer *error);
+/*
+ * Creates a device in namespace that shares the Ethernet device lower: an ipvlan, which also works on Wi-Fi, or a macvlan
+ * if that fails, as it does beside other macvlans.
+ */
+int link_add_child(struct nl_sock *socket, unsigned lower, const char *name, int namespace, struct keel_buffer *error);
+
+int link_address_add(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error);
+/* The IFA_F_* flags of an address of device (0: of any device), or -errno; -ENOENT if there is no such address. */
+int link_address_flags(struct nl_sock *socket, unsigned device, int family, const struct in6_addr *address);
 
 #endif
