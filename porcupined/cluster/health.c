@@ -77,7 +77,9 @@ static void health_describe(struct cluster_health *health, const struct cluster_
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",
 			 view->error);
 	else if (health->state == CLUSTER_JOINING)
-		snprintf(health->summary, sizeof(health->summary), "joining: this node is copying the cluster's mail");
+		snprintf(health->summary, sizeof(health->summary),
+			 "joining: this node is copying the cluster's mail%s%s",
+			 *view->copy_error ? "; the last attempt failed: " : "", view->copy_error);
 	else if (health->state == CLUSTER_UNAVAILABLE)
 		snprintf(rest, size, "; %s", tally->voters_up > tally->voters / 2 ? "no leader" : "no majority");
 	else if (!health->room)

@@ -38,8 +38,9 @@ struct cluster_view {
 	unsigned count;
 	/* Of the observing node. */
 	bool removed;
-	bool joining;      /* has no copy of the mail yet */
-	const char *error; /* the cause for which its replicas have stopped, or NULL */
+	bool joining;           /* needs a copy of the mail */
+	const char *copy_error; /* of its last attempt, or "" */
+	const char *error;      /* the cause for which its replicas have stopped, or NULL */
 };
 
 struct cluster_health {

@@ -30,6 +30,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
+#include "tools/lib/keel/service_timeout.h"
 
 #define BEAT_LATE 10 /* seconds without a tick after which a loop is called stuck */
 
@@ -391,10 +392,12 @@ static void on_restart(evutil_socket_t fd, short what, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct node *node = arg;
+	struct keel_service_timeout timeout;
 	int ret;
 
 	if (node->stopping)
 		return;
+	keel_service_timeout_start(&timeout); /* this thread also serves the watchdog */
 	keel_log(KEEL_LOG_NOTICE, "closing all sessions to open the store again", NULL);
 	node->stopping = true;
 	node->loops_running++; /* the end of the last loop must not end the daemon */
@@ -408,6 +411,7 @@ static void on_restart(evutil_socket_t fd, short what, void *arg)
 	keel_buffer_clear(&error);
 	node->stopping = false;
 	node->broken = services_start(node, &error) != 0;
+	keel_service_timeout_stop(&timeout);
 	if (node->broken)
 		keel_service_stopped(node->service);
 }

@@ -91,16 +91,22 @@ static int replicated_perform(struct local *local, struct mail_call *call, bool 
 	return ret;
 }
 
-/* Answers a look-up under the lease. Only a positive answer counts: new names do not wait for leases to expire. */
+/*
+ * Answers a look-up under the lease. New accounts do not wait for leases to expire, so only an existing account is
+ * confirmed: a new one could change a refusal, or the targets of an alias.
+ */
 static bool lease_confirms(struct replicated *replicated, struct mail_call *call)
 {
 	struct mail_resolve *resolve = (void *)call;
+	struct store_account account;
 	uint64_t version;
 
 	if (call->op != MAIL_OP_RESOLVE && call->op != MAIL_OP_ACCOUNT)
 		return false;
 	version = replicated->cluster->directory_version(replicated->cluster);
-	if (!version || version != replicated->indexed_version || local_perform(&replicated->local, call, false))
+	if (!version || version != replicated->indexed_version ||
+	    (call->op == MAIL_OP_RESOLVE && store_account_find(replicated->local.store, resolve->address, &account)) ||
+	    local_perform(&replicated->local, call, false))
 		return false;
 	if (call->op == MAIL_OP_ACCOUNT || (resolve->local && resolve->n && !resolve->full))
 		return true;

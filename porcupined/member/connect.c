@@ -6,14 +6,19 @@
 #include "porcupined/member/state.h"
 #include "tools/lib/keel/endpoint.h"
 
-#define HANDSHAKES_MAX 32
+#define ACCEPTED_MAX 128
+#define ACCEPTED_PER_SOURCE_MAX 16
 #define REDIAL_MS 400
 #define REDIAL_REFUSED_MS 2000
 
 struct connection_task {
 	struct member_task task;
 	struct peer_stream stream;
-	int fd; /* accepted */
+	/* Of an accepted connection. */
+	int fd;
+	uint64_t source;
+	LIST_ENTRY(connection_task) link;
+
 	uint64_t id;
 	char address[PEER_ADDRESS_SIZE]; /* to dial, or as announced by the peer that has dialed */
 	int error;
@@ -180,7 +185,7 @@ static void accept_done(struct member_task *task)
 	const bool linked = !work->error && !member->stopping && work->stream.service == PEER_SERVICE_LINK;
 	struct member_peer *peer = linked ? member_peer_find(member, work->id) : NULL;
 
-	member->handshakes--;
+	LIST_REMOVE(work, link);
 	if (peer) {
 		memcpy(peer->address, work->address, sizeof(peer->address));
 		member_peer_attach(peer, &work->stream, false);
@@ -188,10 +193,26 @@ static void accept_done(struct member_task *task)
 	peer_stream_close(&work->stream);
 }
 
+static bool source_is_admitted(const struct member *member, uint64_t source)
+{
+	const struct connection_task *work;
+	unsigned all = 0, same = 0;
+
+	LIST_FOREACH(work, &member->accepted, link)
+	{
+		all++;
+		same += work->source == source;
+	}
+	return all < ACCEPTED_MAX && same < ACCEPTED_PER_SOURCE_MAX;
+}
+
 static void listener_accept(evutil_socket_t listener, short what, void *arg)
 {
 	struct member *member = arg;
-	const int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	struct keel_endpoint peer = { .len = sizeof(peer.address) };
+	const int fd = accept4(listener, &peer.address.any, &peer.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	char address[KEEL_ENDPOINT_TEXT];
+	uint64_t source;
 	struct connection_task *work;
 
 	if (fd < 0) {
@@ -199,16 +220,19 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 			event_del(member->listener);
 		return;
 	}
-	work = member->handshakes < HANDSHAKES_MAX ? malloc(sizeof(*work)) : NULL;
+	keel_endpoint_peer(&peer.address.any, address, &source);
+	work = source_is_admitted(member, source) ? malloc(sizeof(*work)) : NULL;
 	if (work) {
-		*work = (struct connection_task){ { .run = accept_run, .done = accept_done }, .fd = fd };
+		*work = (struct connection_task){ { .run = accept_run, .done = accept_done },
+						  .fd = fd,
+						  .source = source };
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
 		if (member_task_start(member, &work->task)) {
-			member->handshakes++;
+			LIST_INSERT_HEAD(&member->accepted, work, link);
 			return;
 		}
 	}
-	member_log_refusal("", "too many connections are being set up");
+	member_log_refusal(address, "too many connections are being set up");
 	free(work);
 	close(fd);
 }

@@ -11,6 +11,7 @@
 #include "porcupined/store/snapshot.h"
 
 #define FETCH_PAUSE_MS 1000
+#define FETCH_PAUSE_FULL_MS 15000
 #define OFFER_ATTEMPTS 100
 #define OFFER_PAUSE_US 20000
 /* After its copy a node rebuilds the index, before it asks for entries. */
@@ -214,10 +215,11 @@ static void fetch_done(struct member_task *task)
 
 	if (!group->shard)
 		return;
+	snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", work->error ? work->stream.error : "");
 	if (work->error) {
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot copy from the leader", "address",
 				 work->address, "why", work->stream.error, NULL);
-		group->fetch_time = member->now + FETCH_PAUSE_MS;
+		group->fetch_time = member->now + (work->error == -ENOSPC ? FETCH_PAUSE_FULL_MS : FETCH_PAUSE_MS);
 	} else if (group->which == ROOT) {
 		work->error = member_map_adopt(member, &work->map);
 	}
@@ -240,6 +242,10 @@ void member_fetch_start(struct member_group *group)
 	struct fetch_task *work = possible ? calloc(1, sizeof(*work)) : NULL;
 
 	group->fetch_from = 0;
+	if (group->shard)
+		group->stuck_index = shard_boundary(group->shard);
+	if (member->full)
+		snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", strerror(ENOSPC));
 	if (work) {
 		work->task = (struct member_task){ .run = fetch_run, .done = fetch_done };
 		work->group = group;

@@ -90,23 +90,31 @@ int member_remove(struct member *member, const char *name, struct keel_buffer *e
 	return member_root_explain(result, "remove the node", error);
 }
 
+static void replica_has_mail(struct member *member, void *has_mail)
+{
+	*(bool *)has_mail = shard_snapshot_index(member->journal.journal, GROUP_ID(MAIL)) != 0;
+}
+
 int member_recover(struct member *member, struct keel_buffer *error)
 {
 	struct cluster_health health;
 	struct member_waiter waiter;
 	struct store_command_call call;
+	bool has_mail = false;
 	int err;
 
-	if (!member_health(member, &health, NULL))
+	if (!member_health(member, &health, NULL) || !member_call(member, replica_has_mail, &has_mail))
 		return -ECANCELED;
-	if (health.state == CLUSTER_JOINING || health.state == CLUSTER_FAILED) {
+	if (!has_mail || health.state == CLUSTER_FAILED) {
 		keel_buffer_printf(error, "cannot recover from this node: %s", health.summary);
 		return -EINVAL;
 	}
 	/* An election in progress is no reason to give up the other nodes. */
 	call = member_waiter_init(&waiter);
 	member_submit(member, MAIL, NULL, &call);
-	if (!member_waiter_wait(&waiter)) {
+	/* A barrier also fails on a node that is merely behind. */
+	if (!member_waiter_wait(&waiter) || (member_health(member, &health, NULL) &&
+					     health.state != CLUSTER_UNAVAILABLE && health.state != CLUSTER_REMOVED)) {
 		keel_buffer_puts(error, "the cluster has a majority; use porcupinectl cluster remove for a lost node");
 		return -EINVAL;
 	}

@@ -55,9 +55,11 @@ struct member_request {
 struct member_group {
 	struct member *member;
 	unsigned which;
-	struct shard *shard; /* NULL once stopped */
-	uint64_t fetch_from; /* the leader whose state is to be copied, until that starts */
-	uint64_t fetch_time; /* of the next attempt, at the earliest */
+	struct shard *shard;  /* NULL once stopped */
+	uint64_t fetch_from;  /* the leader whose state is to be copied, until that starts */
+	uint64_t fetch_time;  /* of the next attempt, at the earliest */
+	uint64_t stuck_index; /* the boundary at which the log could not continue without a copy */
+	char fetch_error[PEER_ERROR_SIZE];
 };
 
 enum { STATUS_FULL = 1, STATUS_FAILED = 2, STATUS_JOINING = 4 };
@@ -136,7 +138,8 @@ struct member {
 	struct member_peer peers[CLUSTER_NODES_MAX];
 	LIST_HEAD(, member_lock) locks;
 	uint64_t lock_number;
-	unsigned tasks, handshakes;
+	unsigned tasks;
+	LIST_HEAD(, connection_task) accepted;
 	_Atomic unsigned root_waiters; /* requests of operators in the root group */
 	bool root_busy;                /* with a request of the member's own */
 	bool checkpointing;

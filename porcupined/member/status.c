@@ -12,6 +12,12 @@ static void group_status(struct member *member, unsigned which, struct replica_s
 		shard_status(member->groups[which].shard, status);
 }
 
+/* Without a leader there is nothing to copy, and the node is unavailable like any other. */
+static bool group_is_stuck(const struct member_group *group, const struct replica_status *status)
+{
+	return status->leader && group->stuck_index == shard_boundary(group->shard);
+}
+
 unsigned member_status_flags(struct member *member, uint64_t *applied)
 {
 	struct replica_status status;
@@ -19,7 +25,10 @@ unsigned member_status_flags(struct member *member, uint64_t *applied)
 	group_status(member, MAIL, &status);
 	*applied = status.applied;
 	return (member->full ? STATUS_FULL : 0) | (member->error[0] ? STATUS_FAILED : 0) |
-	       (!status.applied || status.applied < status.snapshot_index ? STATUS_JOINING : 0);
+	       (!status.applied || status.applied < status.snapshot_index ||
+				group_is_stuck(&member->groups[MAIL], &status)
+			? STATUS_JOINING
+			: 0);
 }
 
 static bool group_is_promoting(const struct replica_status *status, uint64_t id)
@@ -40,6 +49,7 @@ void member_view(struct member *member, struct cluster_view *view)
 	*view = (struct cluster_view){ .count = member->map.node_count,
 				       .removed = member->removed,
 				       .joining = (own_flags & STATUS_JOINING) != 0,
+				       .copy_error = member->groups[MAIL].fetch_error,
 				       .error = member->error[0] ? member->error : NULL };
 	for (unsigned i = 0; i < view->count; i++) {
 		const uint64_t id = member->map.nodes[i].id;

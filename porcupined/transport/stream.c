@@ -281,7 +281,10 @@ int peer_stream_check_pin(struct peer_stream *stream, const uint8_t *pin, size_t
 static int stream_transfer(struct peer_stream *stream, const uint8_t *from, uint8_t *to, size_t len)
 {
 	const int64_t deadline = clock_ms() + stream->timeout_ms;
-	int err = 0;
+	/* A peer that is faster than this node's disk never makes it wait. */
+	int err = poll(&(struct pollfd){ .fd = stream->cancel, .events = POLLIN }, 1, 0) > 0
+			  ? stream_fail_errno(stream, -ECANCELED)
+			  : 0;
 
 	for (size_t at = 0, moved; !err && at < len; at += moved) {
 		moved = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Extends systemd's start timeout for as long as the daemon keeps using CPU time, as it does during a long recovery.
- * A start that blocks still times out. Internal to service.c.
+ * A start that blocks still times out. After the start, the same extends the watchdog's timeout.
  */
 #ifndef KEEL_SERVICE_TIMEOUT_H
 #define KEEL_SERVICE_TIMEOUT_H
