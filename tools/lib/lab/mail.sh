@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154 # tools/lab sets $lab and $top
+# The commands of tools/lab that concern its mail nodes.
+set -euo pipefail
+# shellcheck source=tools/lib/lab/node.sh
+. "$top/tools/lib/lab/node.sh"
+# shellcheck source=tools/lib/lab/message.sh
+. "$top/tools/lib/lab/message.sh"
+
+quote() { sed 's/^/  | /'; }
+
+programs_install() {
+	step 'packages'
+	"$top/tools/setup" run
+	step 'build'
+	make -C "$top" --no-print-directory -j"$(nproc)" programs
+	# A running node has its program open, so the new one replaces it by name.
+	rm -rf "$prefix.new"
+	make -C "$top" --no-print-directory install "DESTDIR=$prefix.new" PREFIX=/usr >/dev/null ||
+		die 'cannot install the programs' "make install DESTDIR=$prefix.new"
+	rm -rf "$prefix"
+	mv "$prefix.new" "$prefix"
+}
+
+failover_show() {
+	step 'node 1 dies'
+	node_signal 1 KILL killed
+	retry 'node 2 to notice' cluster_is 2 degraded
+	retry 'node 3 to notice' cluster_is 3 degraded
+	node_ctl 2 cluster status
+	message_read 2 3
+	step 'mail arrives without node 1'
+	message_send 3 'Sent while node 1 was down'
+	step 'node 1 returns and catches up'
+	node_start 1
+	retry 'node 1 to catch up' cluster_is 1 healthy
+	node_ctl 1 cluster status
+	message_read 1 1
+}
+
+# hints_print COUNT
+hints_print() {
+	local password
+	password=$(account_password "$recipient")
+	cat <<-END
+
+	The lab runs on this machine. Its accounts are $sender and $recipient (passwords: $lab/passwords).
+
+	  send      swaks -s 127.0.0.1:$(node_port 1 smtp) -t $recipient -f you@example.org
+	  read      curl --insecure -u $recipient:$password pop3s://127.0.0.1:$(node_port "$1" pop3s)/1
+	            curl --insecure -u $recipient:$password 'imaps://127.0.0.1:$(node_port "$1" imaps)/INBOX;MAILINDEX=1'
+	  submit    swaks -s 127.0.0.1:$(node_port 1 submission) -tls -au $recipient -ap $password -f $recipient -t $sender
+	  look      tools/lab status; tools/lab logs -f; curl -s http://127.0.0.1:$(node_port 1 metrics)/metrics
+	  manage    $prefix/usr/bin/porcupinectl --socket $lab/run/control --help
+	END
+	(($1 < 3)) || say '  break     tools/lab kill 2; tools/lab start 2; tools/lab chaos'
+	say '  stop      tools/lab down            (mail stays; --purge removes it)'
+}
+
+lab_up() {
+	local existing count n
+	existing=$(node_count)
+	case $#:${1:-} in
+	0:) count=$((existing > 3 ? existing : 3)) ;;
+	1:--nodes=*) count=${1#*=} ;;
+	2:--nodes) count=$2 ;;
+	*) die 'usage: tools/lab up [--nodes N]' ;;
+	esac
+	[[ $count =~ ^[1-9]$ ]] || die "--nodes $count: name a number from 1 to 9"
+	((count >= existing)) || die "the lab has $existing nodes and cannot shrink to $count" \
+		'tools/lab down --purge removes it; OSNC_LAB=DIR selects another lab'
+	programs_install
+	step 'nodes'
+	for ((n = 1; n <= count; n++)); do
+		node_prepare "$n" "$count"
+		node_start "$n"
+	done
+	if ((count > 1)); then
+		step 'cluster'
+		cluster_form "$count"
+	fi
+	step 'accounts'
+	accounts_create
+	step 'a message'
+	message_send 1 'The first message, with an attachment'
+	if ((count >= 3)); then failover_show; else message_read "$count" 1; fi
+	hints_print "$count"
+}
+
+lab_down() {
+	local count n stopped
+	[[ -z ${1:-} || $1 == --purge ]] || die 'usage: tools/lab down [--purge]'
+	count=$(node_count)
+	stopped=$(for ((n = count; n >= 1; n--)); do node_signal "$n" TERM stopped || exit; done)
+	say "${stopped:-no node runs}"
+	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
+	rm -rf "${lab:?}"/{node[2-9],store,tls,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
+		"$lab"/{{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
+	rmdir "$lab" 2>/dev/null || true
+	say "removed $lab"
+}
+
+lab_kill() {
+	node_require "$1"
+	node_pid "$1" >/dev/null || say "node $1 does not run"
+	node_signal "$1" KILL killed
+}
+
+lab_start() {
+	node_require "$1"
+	node_start "$1"
+}
+
+# status_json PID...: one for each node; empty if the node is down
+status_json() {
+	python3 - "$lab" "$prefix" "$@" <<-'END'
+	import json, sys
+	lab, prefix, *pids = sys.argv[1:]
+	def rows(path, separator):
+	    try:
+	        return [line.rstrip("\n").split(separator, 1) for line in open(path)]
+	    except OSError:
+	        return []
+	def node(number, pid):
+	    directory = lab if number == 1 else f"{lab}/node{number}"
+	    return {"name": f"node{number}", "pid": int(pid) if pid else None,
+	            "ports": {name: int(port) for name, port in rows(directory + "/ports", "=")},
+	            "control": directory + "/run/control", "store": directory + "/store"}
+	nodes = [node(number, pid) for number, pid in enumerate(pids, 1)]
+	first = nodes[0] if nodes else node(1, "")
+	print(json.dumps({
+	    "running": bool(first["pid"]),
+	    "pid": first["pid"],
+	    "ports": first["ports"],
+	    "accounts": [{"address": a, "password": p} for a, p in rows(lab + "/passwords", " ")],
+	    "folders": {"lab": lab, "store": first["store"], "prefix": prefix, "tls": lab + "/tls"},
+	    "files": {"settings": lab + "/porcupined.conf", "control": first["control"], "log": lab + "/log"},
+	    "nodes": nodes,
+	}, indent=1))
+	END
+}
+
+lab_status() {
+	local count n pids=() running=
+	count=$(node_count)
+	for ((n = 1; n <= count; n++)); do
+		pids+=("$(node_pid "$n" || true)")
+		[[ -z ${pids[n - 1]} ]] || running=${running:-$n}
+	done
+	if [[ ${1:-} == --json ]]; then
+		status_json "${pids[@]}"
+		return
+	fi
+	if [[ -z $running ]]; then
+		say "no node runs (lab: $lab)"
+		return 1
+	fi
+	say "lab: $lab; ports are on 127.0.0.1"
+	for ((n = 1; n <= count; n++)); do
+		if [[ -n ${pids[n - 1]} ]]; then say "node $n: process ${pids[n - 1]}"; else say "node $n: down"; fi
+		paste -s -d ' ' "$(node_directory "$n")/ports" | fold -s -w 76 | sed 's/^/  /'
+	done
+	if ((count > 1)); then node_ctl "$running" cluster status; else node_ctl 1 status; fi
+}
+
+lab_logs() {
+	local word n=1 options=(-n +1)
+	for word; do
+		if [[ $word == -f ]]; then options=(-n 50 -f); else n=$word; fi
+	done
+	node_require "$n"
+	exec tail "${options[@]}" "$(node_directory "$n")/log"
+}
