@@ -17,8 +17,8 @@
 
 /* clang-format off */
 static const struct keel_option options[] = {
-	{"smtp", 0, KEEL_OPTION_STRING, AT(smtp), "WHERE", "where to send: HOST:PORT or unix:PATH"},
-	{"pop3", 0, KEEL_OPTION_STRING, AT(pop3), "WHERE", "where to fetch: HOST:PORT"},
+	{"smtp", 0, KEEL_OPTION_STRING, AT(smtp), "WHERE", "where to send: HOST:PORT or unix:PATH; sessions take turns in a comma-separated list"},
+	{"pop3", 0, KEEL_OPTION_STRING, AT(pop3), "WHERE", "where to fetch: HOST:PORT, or such a list"},
 	{"pop3s", 0, KEEL_OPTION_STRING, AT(pop3s), "WHERE", "POP3 with TLS from the first octet, for idle sessions"},
 	{"drain", 0, KEEL_OPTION_STRING, AT(drain), "DIR:DIR", "before fetching wait until no file is left there: a queue"},
 	{"settle", 0, KEEL_OPTION_STRING, AT(settle), "FILE", "at the end sync, and wait until the control group rests whose cpu.stat or cpuacct.usage this is; 'machine': all of it"},

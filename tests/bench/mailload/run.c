@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The loop and the phases of a run: idle sessions, sending (with readers beside), reading back. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -9,6 +10,7 @@
 
 #define STILL_NS 60000000000ull
 #define AT_ONCE 512
+#define SERVER_MAX 300
 
 bool load_sending(const struct load *l)
 {
@@ -16,9 +18,25 @@ bool load_sending(const struct load *l)
 	       !l->ending;
 }
 
+/* Copies element turn, modulo their number, of a comma-separated list. */
+static const char *server_pick(const char *list, uint64_t turn, char server[SERVER_MAX])
+{
+	uint64_t count = 1;
+
+	for (const char *at = list; *at; at++)
+		count += *at == ',';
+	for (turn %= count; turn; turn--)
+		list += strcspn(list, ",") + 1;
+	snprintf(server, SERVER_MAX, "%.*s", (int)strcspn(list, ","), list);
+	return server;
+}
+
 static bool open_smtp(struct load *l)
 {
-	if (!conn_open(l, CONN_SMTP, l->config.smtp, l->config.tls))
+	static uint64_t turn;
+	char server[SERVER_MAX];
+
+	if (!conn_open(l, CONN_SMTP, server_pick(l->config.smtp, turn++, server), l->config.tls))
 		return false;
 	l->live_smtp++;
 	return true;
@@ -26,7 +44,9 @@ static bool open_smtp(struct load *l)
 
 static bool open_reader(struct load *l)
 {
-	struct conn *c = conn_open(l, CONN_POP3, l->config.pop3, l->config.pop3_tls);
+	char server[SERVER_MAX];
+	struct conn *c =
+		conn_open(l, CONN_POP3, server_pick(l->config.pop3, l->next_account, server), l->config.pop3_tls);
 
 	if (!c)
 		return false;
