@@ -236,6 +236,9 @@ void client_expect_recovery(struct sim *sim)
 	network_heal(sim);
 	for (unsigned n = 0; n < settings->nodes; n++) {
 		sim->nodes[n].disk.fail_countdown = 0;
+		/* A slow commit that has failed already would otherwise end its node later. */
+		if (sim->nodes[n].committing && sim->nodes[n].disk.failed)
+			node_crash(&sim->nodes[n], false);
 		node_boot(&sim->nodes[n]);
 	}
 	if (settings->shards)
