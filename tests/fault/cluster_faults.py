@@ -49,11 +49,12 @@ class Faults:
 			with session:
 				session.poll()
 
+		opened = None
 		with contextlib.ExitStack() as stack:
 			stack.enter_context(session).open()
-			stack.pop_all()
+			opened = stack.pop_all()
 		yield
-		if session.ids:
+		if opened:
 			self.load.spawn(poll)
 		for kind in (Pop3, Imap):
 			self.load.spawn(self.load.mailbox_read, kind, node, self.account)
