@@ -138,6 +138,8 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	n = messages.len / sizeof(*m);
 	if (!ret && n)
 		ret = s->backend->set_flags(s->arg, m, n, st->how, &st->flags, st->unchanged_since, outcomes);
+	if (!ret)
+		ret = imap_keywords_cover(s, m, n, out);
 	for (size_t i = 0; !ret && i < n; i++)
 		take_outcome(s, st, &m[i], outcomes[i], out);
 	keel_buffer_free(&messages);

@@ -200,7 +200,7 @@ static int put_attribute(struct imap_session *s, struct imap_fetching *f, const 
 /* ---- \Seen ------------------------------------------------------------------------------------------------------ */
 
 /* Marks this message and the next ones that are asked for. If that fails they are read all the same. */
-static void mark_seen(struct imap_session *s)
+static void mark_seen(struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_message messages[SEEN_AT_ONCE];
 	uint8_t outcomes[SEEN_AT_ONCE];
@@ -213,7 +213,8 @@ static void mark_seen(struct imap_session *s)
 				.key = e[i].key, .modseq = e[i].modseq, .uid = e[i].uid, .flags = e[i].flags
 			};
 	if (s->backend->set_flags(s->arg, messages, got, IMAP_STORE_ADD, &(struct imap_flags){ .bits = IMAP_SEEN },
-				  UINT64_MAX, outcomes))
+				  UINT64_MAX, outcomes) ||
+	    imap_keywords_cover(s, messages, got, out))
 		return;
 	for (size_t i = 0; i < got; i++) {
 		struct imap_entry *one = imap_view_find(&s->view, messages[i].key);
@@ -434,7 +435,7 @@ IMAP_HANDLER(imap_fetch)
 				continue;
 			}
 			if (f->marks && !(one->flags & IMAP_SEEN))
-				mark_seen(s);
+				mark_seen(s, out);
 			begin(s, f, one, out);
 		}
 		ret = go_on(s, f, one, out);

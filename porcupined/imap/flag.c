@@ -126,6 +126,20 @@ int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out)
 	return ret;
 }
 
+int imap_keywords_cover(struct imap_session *s, const struct imap_message *messages, size_t n, struct keel_buffer *out)
+{
+	struct imap_flags flags = { .bits = 0 };
+	bool unknown = false;
+
+	for (size_t i = 0; i < n; i++) {
+		flags.bits |= messages[i].flags;
+		unknown |= messages[i].keyword_digest != 0;
+	}
+	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS; i++)
+		unknown |= flags_has_keyword(&flags, i) && !*imap_keyword(s, i);
+	return unknown ? imap_keywords_refresh(s, out) : 0;
+}
+
 /* The index of a keyword, IMAP_KEYWORDS if the session knows none of that name. */
 static unsigned keyword_find(const struct imap_session *s, const struct imap_text *name)
 {

@@ -160,6 +160,8 @@ int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new
 		    struct imap_flags *flags, struct keel_buffer *out);
 /* Announces the account's keywords if another session has added some. 0 or -errno. */
 int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out);
+/* The same, if a message that set_flags() has returned may have a keyword that the session does not know. */
+int imap_keywords_cover(struct imap_session *s, const struct imap_message *messages, size_t n, struct keel_buffer *out);
 /* Learns the names of the account's keywords. 0 or -errno. */
 int imap_keywords_load(struct imap_session *s);
 /* The name of one, "" if there is none. */
