@@ -5,13 +5,6 @@
 
 #include "tools/porcupinectl/command.h"
 
-static const char *text_of(json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text ? text : "";
-}
-
 static int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error)
 {
 	if (!json_object_set_new(request, name, json_string(text)))

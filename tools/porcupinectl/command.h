@@ -51,6 +51,8 @@ struct command {
 extern const struct keel_subcommands commands; /* of struct command */
 
 /* show.c */
+/* A text member of an object, or "". */
+const char *text_of(json_t *object, const char *name);
 int show_status(json_t *answer, FILE *out);
 int show_users(json_t *answer, FILE *out);
 int show_domains(json_t *answer, FILE *out);

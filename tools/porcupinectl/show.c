@@ -5,7 +5,7 @@
 
 #include "tools/porcupinectl/command.h"
 
-static const char *text_of(json_t *object, const char *name)
+const char *text_of(json_t *object, const char *name)
 {
 	const char *text = json_string_value(json_object_get(object, name));
 
