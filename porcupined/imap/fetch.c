@@ -207,8 +207,8 @@ static void mark_seen(struct imap_session *s, struct keel_buffer *out)
 	size_t n, got = 0;
 	struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (size_t i = s->next; i < n && got < SEEN_AT_ONCE; i++)
-		if (imap_chosen(&s->chosen, i) && !e[i].gone && !(e[i].flags & IMAP_SEEN))
+	for (size_t i = s->next; i < n && got < SEEN_AT_ONCE; i = imap_chosen_next(&s->chosen, i + 1))
+		if (!e[i].gone && !(e[i].flags & IMAP_SEEN))
 			messages[got++] = (struct imap_message){
 				.key = e[i].key, .modseq = e[i].modseq, .uid = e[i].uid, .flags = e[i].flags
 			};
@@ -356,7 +356,7 @@ static void leave_unchanged(struct imap_session *s, uint64_t since)
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = imap_chosen_next(&s->chosen, 0); i < n; i = imap_chosen_next(&s->chosen, i + 1))
 		if (e[i].modseq <= since)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
@@ -391,6 +391,7 @@ static int prepare(struct imap_session *s, struct imap_cursor *c)
 	}
 	s->condstore |= f->tells_modseq;
 	leave_unchanged(s, f->changed_since);
+	s->next = imap_chosen_next(&s->chosen, 0);
 	return 0;
 }
 
@@ -429,9 +430,9 @@ IMAP_HANDLER(imap_fetch)
 		int ret;
 
 		if (!f->inside) {
-			if (!imap_chosen(&s->chosen, s->next) || one->gone) {
-				s->some_gone |= imap_chosen(&s->chosen, s->next);
-				s->next++;
+			if (one->gone) {
+				s->some_gone = true;
+				s->next = imap_chosen_next(&s->chosen, s->next + 1);
 				continue;
 			}
 			if (f->marks && !(one->flags & IMAP_SEEN))
@@ -445,8 +446,8 @@ IMAP_HANDLER(imap_fetch)
 		}
 		if (ret < 0 && !leave_out(s, f, ret, out))
 			return;
-		s->next++;
+		s->next = imap_chosen_next(&s->chosen, s->next + 1);
 	}
-	if (s->next == n)
+	if (s->next >= n)
 		end(s, f, out);
 }

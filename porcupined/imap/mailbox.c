@@ -36,6 +36,7 @@ void imap_leave(struct imap_session *s)
 	s->backend->close(s->arg);
 	s->state = IMAP_STATE_AUTHENTICATED;
 	keel_buffer_free(&s->view.entries);
+	keel_buffer_free(&s->view.saved);
 	memset(&s->view, 0, sizeof(s->view));
 }
 

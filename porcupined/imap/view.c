@@ -149,41 +149,91 @@ static void set_bits(uint8_t *bits, size_t from, size_t to)
 		bits[from / 8] |= (uint8_t)(1u << from % 8);
 }
 
-int imap_view_choose(const struct imap_view *v, const struct imap_text *set, bool uid, struct keel_buffer *bits)
+static void uids_choose(const struct imap_view *v, uint32_t first, uint32_t last, uint8_t *bits)
 {
-	struct imap_cursor c = { (uint8_t *)set->at, (uint8_t *)set->at + set->len };
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+
+	set_bits(bits, first_from(e, n, first), last == UINT32_MAX ? n : first_from(e, n, last + 1));
+}
+
+static void saved_choose(const struct imap_view *v, uint8_t *bits)
+{
+	const struct imap_uid_range *range = (const struct imap_uid_range *)(const void *)v->saved.data;
+
+	for (size_t i = 0; i < v->saved.len / sizeof(*range); i++)
+		uids_choose(v, range[i].first, range[i].last, bits);
+}
+
+/* A number or a range. Returns 0, -EINVAL, or -ERANGE after choosing the messages that do exist. */
+static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool uid, uint8_t *bits)
+{
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(v, &n);
 	const uint32_t greatest = uid ? (n ? e[n - 1].uid : 0) : (uint32_t)n;
-	const size_t octets = n / 8 + 1, at = bits->len;
+	uint32_t first, last;
+
+	if (!take_bound(c, greatest, &first))
+		return -EINVAL;
+	last = first;
+	if (imap_take(c, ':') && !take_bound(c, greatest, &last))
+		return -EINVAL;
+	if (first > last) {
+		const uint32_t other = first;
+
+		first = last;
+		last = other;
+	}
+	if (uid) {
+		uids_choose(v, first, last, bits);
+		return 0;
+	}
+	if (first && first <= n)
+		set_bits(bits, first - 1, last < n ? last : n);
+	return first && last <= n ? 0 : -ERANGE;
+}
+
+int imap_view_choose(const struct imap_view *v, const struct imap_text *set, bool uid, struct keel_buffer *bits)
+{
+	struct imap_cursor c = { (uint8_t *)set->at, (uint8_t *)set->at + set->len };
+	const size_t octets = imap_view_count(v) / 8 + 1, at = bits->len;
+	bool saved = false, beyond = false;
 
 	if (keel_buffer_reserve(bits, octets))
 		return -ENOMEM;
 	memset(bits->data + at, 0, octets);
 	bits->len += octets;
 	do {
-		uint32_t first, last;
+		int ret = 0;
 
-		if (!take_bound(&c, greatest, &first))
-			return -EINVAL;
-		last = first;
-		if (imap_take(&c, ':') && !take_bound(&c, greatest, &last))
-			return -EINVAL;
-		if (first > last) {
-			const uint32_t other = first;
-
-			first = last;
-			last = other;
-		}
-		if (uid)
-			set_bits(bits->data + at, first_from(e, n, first),
-				 last == UINT32_MAX ? n : first_from(e, n, last + 1));
-		else if (!first || last > n)
-			return -ERANGE;
+		if (imap_take(&c, '$'))
+			saved = true;
 		else
-			set_bits(bits->data + at, first - 1, last);
+			ret = range_choose(v, &c, uid, bits->data + at);
+		if (ret == -EINVAL)
+			return ret;
+		beyond |= ret == -ERANGE;
 	} while (imap_take(&c, ','));
-	return c.at == c.end ? 0 : -EINVAL;
+	if (saved)
+		saved_choose(v, bits->data + at);
+	return c.at != c.end ? -EINVAL : beyond ? -ERANGE : 0;
+}
+
+size_t imap_chosen_next(const struct keel_buffer *bits, size_t from)
+{
+	static const uint8_t none[256];
+	size_t at = from / 8;
+	unsigned octet = at < bits->len ? bits->data[at] >> from % 8 << from % 8 : 0;
+
+	while (!octet) {
+		if (++at >= bits->len)
+			return SIZE_MAX;
+		while (!bits->data[at] && at % sizeof(none) == 0 && bits->len - at > sizeof(none) &&
+		       !memcmp(bits->data + at, none, sizeof(none)))
+			at += sizeof(none);
+		octet = bits->data[at];
+	}
+	return at * 8 + (size_t)__builtin_ctz(octet);
 }
 
 void imap_run_add(struct imap_run *run, uint32_t number, struct keel_buffer *out)

@@ -17,10 +17,15 @@ struct imap_entry {
 	bool changed; /* its flags, and the client has not been told */
 };
 
+struct imap_uid_range {
+	uint32_t first, last;
+};
+
 struct imap_view {
 	uint8_t id[16];
 	uint32_t uidvalidity, uidnext; /* as it was opened */
 	struct keel_buffer entries;    /* struct imap_entry, by UID */
+	struct keel_buffer saved;      /* struct imap_uid_range: the search result "$" (RFC 5182) */
 	uint64_t highestmodseq;
 	size_t gone;
 	size_t told;  /* messages that the client knows of: the first ones */
@@ -50,7 +55,7 @@ struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key);
 void imap_view_compact(struct imap_view *v);
 
 /* Appends a bit for each message, set for those in a sequence-set. 0; -EINVAL: syntax; -ERANGE: a number that the mailbox does not have (UIDs may
- * name what is not there); -ENOMEM. */
+ * name what is not there), and the bits of the others are set; -ENOMEM. */
 int imap_view_choose(const struct imap_view *v, const struct imap_text *set, bool uid, struct keel_buffer *bits);
 
 /* Messages that came after the choice are in none. */
@@ -58,6 +63,9 @@ static inline bool imap_chosen(const struct keel_buffer *bits, size_t i)
 {
 	return i / 8 < bits->len && bits->data[i / 8] >> i % 8 & 1;
 }
+
+/* Returns the first chosen message from that index on, or SIZE_MAX. */
+size_t imap_chosen_next(const struct keel_buffer *bits, size_t from);
 
 /* Writes numbers, in rising order, as a sequence-set: "1:3,7". Each call adds one; the last one is flushed by number 0. */
 struct imap_run {

@@ -68,7 +68,7 @@ static const struct dialogue dialogues[] = {
 	THREE SELECT("3", UNSEEN("1"), "4", "3") "C: a FETCH 3:2,1 UID\n" SERVED("1", "UID 1") SERVED("2", "UID 2") SERVED("3", "UID 3") OK "C: a FETCH * UID\n" SERVED("3", "UID 3") OK
 	"C: a FETCH *:2 UID\n" SERVED("2", "UID 2") SERVED("3", "UID 3") OK "C: a FETCH 1,1,1:1 UID\n" SERVED("1", "UID 1") OK
 	"C: a FETCH 4 UID\nS: a BAD No such message\nC: a FETCH 1:4 UID\nS: a BAD No such message\nC: a FETCH 0 UID\nS: a" SYNTAX "C: a FETCH 1: UID\nS: a" SYNTAX
-	"C: a FETCH ,1 UID\nS: a" SYNTAX "C: a FETCH 1,, UID\nS: a" SYNTAX "C: a FETCH 1:2:3 UID\nS: a" SYNTAX "C: a FETCH $ UID\nS: a" SYNTAX "C: a FETCH 4294967296 UID\nS: a" SYNTAX
+	"C: a FETCH ,1 UID\nS: a" SYNTAX "C: a FETCH 1,, UID\nS: a" SYNTAX "C: a FETCH 1:2:3 UID\nS: a" SYNTAX "C: a FETCH $:1 UID\nS: a" SYNTAX "C: a FETCH 4294967296 UID\nS: a" SYNTAX
 	"C: a FETCH x UID\nS: a" SYNTAX LOGOUT },
 { "3501-9 an empty mailbox has no *", SELECT("0", "", "1", "1") "C: a FETCH 1:* FLAGS\nS: a BAD No such message\nC: a UID FETCH 1:* FLAGS\n" OK LOGOUT },
 { "3501-6.4.5 arguments that do not follow the grammar",
