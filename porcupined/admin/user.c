@@ -8,7 +8,7 @@
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
-/* The member "password" or "hash" as a crypt(3) string; neither: "", nobody logs in. */
+/* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */
 static int take_hash(const struct admin *admin, json_t *request, char out[STORE_HASH_MAX], struct keel_buffer *error)
 {
 	const char *password, *hash;
@@ -19,10 +19,8 @@ static int take_hash(const struct admin *admin, json_t *request, char out[STORE_
 		ret = admin_text(request, "hash", &hash, error);
 		if (ret)
 			return ret;
-		if (strlen(hash) >= STORE_HASH_MAX || !password_is_hash(hash))
-			return admin_say(error, -EINVAL, "the hash is none that crypt(3) knows here");
-		strcpy(out, hash);
-		return 0;
+		ret = password_import(hash, admin->cost, out);
+		return ret ? admin_say(error, ret, "%s", password_import_strerror(ret)) : 0;
 	}
 	if (!json_object_get(request, "password"))
 		return 0;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "porcupined/auth/scheme.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Of no password anybody knows: verifying against it costs what a true verification costs, so that the time does not tell whether
@@ -37,7 +38,7 @@ int password_hash(const char *password, unsigned cost, char out[PASSWORD_HASH_MA
 		return -ENOMEM;
 	result = crypt_r(password, salt, data);
 	if (!worked(result) || strlen(result) >= PASSWORD_HASH_MAX)
-		ret = errno == ENOMEM ? -ENOMEM : -EIO;
+		ret = -ENOMEM; /* the setting is valid; see crypt_hash_verify() */
 	else
 		strcpy(out, result);
 	password_wipe(data, sizeof(*data));
@@ -46,33 +47,14 @@ int password_hash(const char *password, unsigned cost, char out[PASSWORD_HASH_MA
 
 int password_verify(const char *hash, const char *password)
 {
-	KEEL_AUTO_FREE struct crypt_data *data = calloc(1, sizeof(*data));
-	const bool usable = password_is_hash(hash);
-	const char *result;
-	int ret = -EACCES;
+	bool fast;
+	const int ret = scheme_verify(hash, password, &fast);
 
-	if (!data)
+	if (!ret || ret == -ENOMEM)
+		return ret;
+	if ((fast || ret == -EINVAL) && crypt_hash_verify(nobody, password) == -ENOMEM)
 		return -ENOMEM;
-	errno = 0;
-	result = crypt_r(password, usable ? hash : nobody, data);
-	if (!worked(result) && errno == ENOMEM)
-		ret = -ENOMEM;
-	else if (usable && worked(result) && strlen(result) == strlen(hash) &&
-		 !CRYPTO_memcmp(result, hash, strlen(hash)))
-		ret = 0;
-	password_wipe(data, sizeof(*data));
-	return ret;
-}
-
-bool password_is_hash(const char *text)
-{
-	const size_t len = strlen(text);
-	int kind;
-
-	if (text[0] != '$' || len < 20 || len >= PASSWORD_HASH_MAX)
-		return false;
-	kind = crypt_checksalt(text);
-	return kind == CRYPT_SALT_OK || kind == CRYPT_SALT_METHOD_LEGACY || kind == CRYPT_SALT_TOO_CHEAP;
+	return -EACCES;
 }
 
 int password_generate(char out[PASSWORD_GENERATED])

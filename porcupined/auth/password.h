@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Passwords as crypt(3) strings, new ones by yescrypt (libxcrypt). */
+/* Password hashes: new ones by yescrypt (libxcrypt), imported ones as scheme.h describes. */
 #ifndef PORCUPINED_AUTH_PASSWORD_H
 #define PORCUPINED_AUTH_PASSWORD_H
 
@@ -14,10 +14,15 @@
 /* Hashes with a fresh salt. cost: 1 (fast) to 11, 0 = libxcrypt's default; each step about doubles time or memory. Takes milliseconds
  * to seconds: not on a loop. 0; -EINVAL (empty, too long, cost); -ENOMEM; -EIO. */
 int password_hash(const char *password, unsigned cost, char out[PASSWORD_HASH_MAX]);
-/* 0: it is the password; -EACCES: not, or hash is "" or no crypt(3) string (about as slow as a wrong one); -ENOMEM. Not on a loop. */
+/* 0: it is the password; -EACCES: not, or hash is "" or unusable (about as slow as a wrong one); -ENOMEM. Not on a loop. */
 int password_verify(const char *hash, const char *password);
-/* True if it looks like a string of crypt(3) that this machine can verify. */
-bool password_is_hash(const char *text);
+/*
+ * Converts a crypt(3) string or Dovecot's "{SCHEME}data" to the stored form; a clear-text password is hashed at cost.
+ * Returns 0, -ENOTSUP (unknown scheme), -EINVAL (damaged) or -errno. Not on a loop.
+ */
+int password_import(const char *text, unsigned cost, char out[PASSWORD_HASH_MAX]);
+/* Explains an error of password_import(). The text is static. */
+const char *password_import_strerror(int error);
 /* A password of 24 characters, 120 bits from the kernel. 0 or -errno. */
 int password_generate(char out[PASSWORD_GENERATED]);
 /* Overwrites n octets, and the compiler keeps that. */

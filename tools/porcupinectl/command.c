@@ -15,7 +15,7 @@
 	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",                                                       \
 	  "Read the password from FILE; - is stdin." },                                                                \
 	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
-	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) hash as the password." },                    \
+	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
 	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
 
 static const struct keel_option user_add_rows[] = {

@@ -7,29 +7,35 @@
 #include <unistd.h>
 
 #include "porcupined/auth/password.h"
+#include "tools/lib/keel/text.h"
 #include "tools/porcupinectl/command.h"
 
-/* The first line, without its end. */
+static int password_refuse(struct keel_buffer *error, const char *cause)
+{
+	keel_buffer_puts(error, cause);
+	return -EINVAL;
+}
+
+/* The first line, without a byte order mark and its end. */
 static int read_line(FILE *file, char *out, struct keel_buffer *error)
 {
-	size_t n;
+	size_t n = 0;
+	int c;
 
-	if (!fgets(out, PASSWORD_MAX, file)) {
-		keel_buffer_puts(error, "no password was given");
-		return -EINVAL;
+	while ((c = getc(file)) != EOF && c != '\n' && c != '\r') {
+		if (n == PASSWORD_MAX - 2) {
+			keel_buffer_printf(error, "the password is longer than %d octets", PASSWORD_MAX - 2);
+			return -EINVAL;
+		}
+		out[n++] = (char)c;
+		n -= keel_text_bom(out, n);
 	}
-	n = strlen(out);
-	if (n == PASSWORD_MAX - 1 && out[n - 1] != '\n') {
-		keel_buffer_printf(error, "the password is longer than %d octets", PASSWORD_MAX - 2);
-		return -EINVAL;
-	}
-	while (n && (out[n - 1] == '\n' || out[n - 1] == '\r'))
-		out[--n] = '\0';
-	if (!n) {
-		keel_buffer_puts(error, "the password is empty");
-		return -EINVAL;
-	}
-	return 0;
+	out[n] = '\0';
+	if (keel_text_is_utf16(out, n))
+		return password_refuse(error, "cannot read the password: " KEEL_TEXT_UTF16);
+	if (strlen(out) != n)
+		return password_refuse(error, "the password contains a NUL byte");
+	return n ? 0 : password_refuse(error, c == EOF ? "no password was given" : "the password is empty");
 }
 
 static int ask(const char *prompt, char *out, struct keel_buffer *error)

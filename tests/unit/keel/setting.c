@@ -218,6 +218,8 @@ static const struct {
 	{ "names = [ 1, 2 ];", "f.conf:1: names: must be a list of strings such as [ \"a\", \"b\" ]" },
 	{ "names = ( \"a\", ( \"b\" ) );", "f.conf:1: names: must be a list of strings such as [ \"a\", \"b\" ]" },
 	{ "serial = 1;\nserial = 2;", "f.conf:2: duplicate setting name" },
+	{ "smtp.timeout = 1;\rsmtp: { timeout = 2; };", "f.conf:2: smtp.timeout: is set twice" },
+	{ "\xff\xfes", "f.conf:1: the file is in UTF-16: save it as UTF-8" },
 	{ "serial = 1;\n\nsmtp: {\n", "f.conf:4: syntax error" },
 	{ "\nserial = 9223372036854775808;", "f.conf:2: the number does not fit into 63 bits" },
 	{ "serial = 0x10000000000000000L;", "f.conf:1: the number does not fit into 63 bits" },
@@ -237,6 +239,20 @@ START_TEST(mistake_is_named_with_its_line)
 	/* without a buffer for the reason the verdict is the same */
 	ck_assert_int_eq(keel_settings_load_text(&table, "f", mistakes[_i].text, strlen(mistakes[_i].text), &v, NULL),
 			 -EINVAL);
+}
+END_TEST
+
+START_TEST(as_people_write_it)
+{
+	static const char *const texts[] = {
+		"\xef\xbb\xbfserial = 7; smtp: { limit: { recipients = 9; }; };",
+		"# comment\rserial = 7;\r// comment\r\nsmtp: { limit.recipients = 9; };\r",
+		"smtp.limit.recipients = 9; smtp.timeout = 5; serial = 7;",
+	};
+
+	ck_assert_int_eq(load(texts[_i]), 0);
+	ck_assert_uint_eq(v.serial, 7);
+	ck_assert_uint_eq(v.recipients, 9);
 }
 END_TEST
 
@@ -524,6 +540,7 @@ int main(void)
 	tcase_add_test(tc, a_file_sets_every_type);
 	tcase_add_loop_test(tc, numbers_do_not_wrap, 0, sizeof(numbers) / sizeof(numbers[0]));
 	tcase_add_loop_test(tc, mistake_is_named_with_its_line, 0, sizeof(mistakes) / sizeof(mistakes[0]));
+	tcase_add_loop_test(tc, as_people_write_it, 0, 3);
 	tcase_add_test(tc, nul_octet);
 	tcase_add_test(tc, files);
 	tcase_add_loop_test(tc, an_assignment, 0, sizeof(assignments) / sizeof(assignments[0]));

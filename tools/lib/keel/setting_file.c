@@ -13,9 +13,11 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/setting.h"
 #include "tools/lib/keel/setting_row.h"
+#include "tools/lib/keel/text.h"
 
 #define FILE_MOST (1 << 18) /* octets of a file: libconfig takes quadratic time over its settings */
 #define DEPTH_MOST 8        /* brackets within brackets */
+#define DOT "-*-"           /* stands for a dot in a name, which libconfig does not allow */
 
 struct source {
 	const char *name;
@@ -125,6 +127,27 @@ static int pass_number(struct source *s)
 	return 0;
 }
 
+static void pass_name(struct source *s)
+{
+	for (;;) {
+		while (in_name(peek(s, 0)))
+			pass(s, 1);
+		if (peek(s, 0) != '.' || !in_name(peek(s, 1)))
+			return;
+		keel_buffer_puts(s->out, DOT);
+		s->at++;
+	}
+}
+
+static void name_append(struct keel_buffer *path, const char *name)
+{
+	for (const char *dot; (dot = strstr(name, DOT)); name = dot + strlen(DOT)) {
+		keel_buffer_append(path, name, (size_t)(dot - name));
+		keel_buffer_putc(path, '.');
+	}
+	keel_buffer_puts(path, name);
+}
+
 /* Copies the text to s->out, refusing what libconfig would mistake. */
 static int prepare(struct source *s)
 {
@@ -140,8 +163,7 @@ static int prepare(struct source *s)
 		else if (is_digit(c) || (c == '.' && is_digit(next)))
 			ret = pass_number(s);
 		else if (in_name(c) && c != '-')
-			while (in_name(peek(s, 0)))
-				pass(s, 1);
+			pass_name(s);
 		else if (c == '@')
 			ret = complain(s, "@include is not supported: settings are one file");
 		else if ((c == '{' || c == '[' || c == '(') && ++s->depth > DEPTH_MOST)
@@ -162,7 +184,24 @@ struct walk {
 	const char *file;
 	void *out;
 	struct keel_buffer *error;
+	struct keel_buffer *taken; /* the rows that have a value, as pointers */
 };
+
+/* libconfig does not know that "a.b" and "b" in the group "a" are one setting. */
+static int row_claim(const struct keel_setting *row, const struct walk *w)
+{
+	const uintptr_t key = (uintptr_t)row;
+
+	for (size_t at = 0; at < w->taken->len; at += sizeof(key))
+		if (!memcmp(w->taken->data + at, &key, sizeof(key))) {
+			keel_setting_say(w->error, "is set twice");
+			return -EINVAL;
+		}
+	if (!keel_buffer_append(w->taken, &key, sizeof(key)))
+		return 0;
+	keel_setting_say(w->error, "out of memory");
+	return -ENOMEM;
+}
 
 static int take_elements(const struct keel_setting *row, const config_setting_t *node, const struct walk *w)
 {
@@ -241,7 +280,7 @@ static int walk_group(const config_setting_t *group, struct keel_buffer *path, c
 		bool is_group;
 
 		path->len = start;
-		keel_buffer_puts(path, config_setting_name(node));
+		name_append(path, config_setting_name(node));
 		name = keel_buffer_text(path);
 		if (path->failed) {
 			keel_setting_say(w->error, "%s: out of memory", w->file);
@@ -257,7 +296,9 @@ static int walk_group(const config_setting_t *group, struct keel_buffer *path, c
 		said = w->error ? w->error->len : 0;
 		keel_setting_say(w->error, "%s:%u: %s: ", w->file, config_setting_source_line(node), name);
 		if (row) {
-			ret = take_node(row, node, w);
+			ret = row_claim(row, w);
+			if (!ret)
+				ret = take_node(row, node, w);
 		} else {
 			keel_setting_say(w->error, is_group ? "is a group: { NAME = VALUE; }" : "unknown setting");
 			if (!is_group)
@@ -273,16 +314,22 @@ static int walk_group(const config_setting_t *group, struct keel_buffer *path, c
 static int load_text(const struct keel_settings *table, const char *name, const char *text, size_t len, void *out,
 		     struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ready, path;
-	struct source source = { name, text, text + len, 1, 0, &ready, error };
-	const struct walk walk = { table, name, out, error };
-	const char *nul = memchr(text, '\0', len);
-	const char *prepared;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer clean = { 0 }, ready = { 0 }, path = { 0 }, taken = { 0 };
+	struct source source = { .name = name, .line = 1, .out = &ready, .error = error };
+	const struct walk walk = { table, name, out, error, &taken };
+	const char *prepared, *nul;
 	config_t config;
 	int ret;
 
-	keel_buffer_init(&ready, 0);
-	keel_buffer_init(&path, 0);
+	if (keel_buffer_append(&clean, text, len)) {
+		keel_setting_say(error, "%s: out of memory", name);
+		return -ENOMEM;
+	}
+	if (keel_text_normalize(&clean))
+		return complain(&source, KEEL_TEXT_UTF16);
+	source.at = clean.len ? (const char *)clean.data : "";
+	source.end = source.at + clean.len;
+	nul = memchr(source.at, '\0', clean.len);
 	if (nul) {
 		while (source.at < nul)
 			source.line += *source.at++ == '\n';
