@@ -36,7 +36,8 @@ static bool take_head(struct imap_session *s, struct imap_append *a)
 		if (!imap_take(&c, ' '))
 			return false;
 	}
-	if (c.at < c.end && *c.at == '"' && (!imap_take_date_time(&c, &a->date) || !imap_take(&c, ' ')))
+	a->dated = c.at < c.end && *c.at == '"';
+	if (a->dated && (!imap_take_date_time(&c, &a->date) || !imap_take(&c, ' ')))
 		return false;
 	if (c.at == c.end || *c.at != '{')
 		return false;
@@ -130,7 +131,7 @@ static void store(struct imap_session *s, struct keel_buffer *out)
 	if (!ret && a->flags_len)
 		ret = imap_flags_take(s, &flags_at, IMAP_NEW_KEYWORD_TRY_ADD, &flags, out);
 	if (!ret)
-		ret = s->backend->body_store(s->arg, &to, &flags, a->date, &uid);
+		ret = s->backend->body_store(s->arg, &to, &flags, a->dated ? &a->date : NULL, &uid);
 	if (ret == -ENOENT) {
 		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
 	} else if (ret == -EINVAL) {

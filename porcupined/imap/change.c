@@ -7,19 +7,26 @@
 
 #define AT_ONCE 1000u /* messages that one transaction of the store changes; copies are all in one */
 
-/* Appends the messages that are chosen, from s->next on, at most 'most'. */
-static int gather(struct imap_session *s, uint32_t flags, size_t most, struct keel_buffer *messages)
+/* The first message from that index on that the command is about; without a set, it is about all. */
+static size_t selection_next(const struct imap_session *s, size_t from)
+{
+	return s->chosen.len ? imap_chosen_next(&s->chosen, from) : from;
+}
+
+/* Appends the messages that are chosen, from s->next up to end, at most 'most'. */
+static int gather(struct imap_session *s, size_t end, uint32_t flags, size_t most, struct keel_buffer *messages)
 {
 	size_t n, got = 0;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (; s->next < n && got < most; s->next++) {
+	for (s->next = selection_next(s, s->next); s->next < end && got < most;
+	     s->next = selection_next(s, s->next + 1)) {
 		const struct imap_entry *one = &e[s->next];
 		const struct imap_message m = {
 			.key = one->key, .modseq = one->modseq, .uid = one->uid, .flags = one->flags
 		};
 
-		if ((s->chosen.len && !imap_chosen(&s->chosen, s->next)) || (one->flags & flags) != flags)
+		if ((one->flags & flags) != flags)
 			continue;
 		if (one->gone) {
 			s->some_gone |= !s->by_uid; /* a UID may name what is not there */
@@ -133,7 +140,7 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	int ret;
 
 	keel_buffer_init(&messages, 0);
-	ret = gather(s, 0, AT_ONCE, &messages);
+	ret = gather(s, imap_view_count(&s->view), 0, AT_ONCE, &messages);
 	m = (struct imap_message *)(void *)messages.data;
 	n = messages.len / sizeof(*m);
 	if (!ret && n)
@@ -143,7 +150,7 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	for (size_t i = 0; !ret && i < n; i++)
 		take_outcome(s, st, &m[i], outcomes[i], out);
 	keel_buffer_free(&messages);
-	return ret ? ret : s->next == imap_view_count(&s->view);
+	return ret ? ret : s->next >= imap_view_count(&s->view);
 }
 
 static void end_store(struct imap_session *s, struct storing *st, struct keel_buffer *out)
@@ -182,8 +189,8 @@ IMAP_HANDLER(imap_store)
 			imap_error(s, IMAP_REASON_SYNTAX, out);
 			return;
 		}
-		if (ret == -ENOBUFS) {
-			imap_refuse(s, IMAP_REASON_KEYWORDS, out);
+		if (ret == -ENOBUFS || ret == -ENAMETOOLONG) {
+			imap_refuse(s, ret == -ENOBUFS ? IMAP_REASON_KEYWORDS : IMAP_REASON_KEYWORD_LENGTH, out);
 			return;
 		}
 		if (!ret)
@@ -208,18 +215,22 @@ IMAP_HANDLER(imap_store)
 static int expunge_all(struct imap_session *s)
 {
 	struct keel_buffer messages;
+	size_t end;
 	int ret = imap_catch_up(s);
 
 	if (ret)
 		return ret;
+	s->next = imap_view_span(&s->view, &s->view.deleted_span, &end);
 	keel_buffer_init(&messages, 0);
 	do {
 		keel_buffer_clear(&messages);
-		ret = gather(s, IMAP_DELETED, AT_ONCE, &messages);
+		ret = gather(s, end, IMAP_DELETED, AT_ONCE, &messages);
 		if (!ret && messages.len)
 			ret = s->backend->expunge(s->arg, (const struct imap_message *)(const void *)messages.data,
 						  messages.len / sizeof(struct imap_message));
 	} while (!ret && messages.len);
+	if (!ret && !s->chosen.len)
+		s->view.deleted_span = (struct imap_span){ 0 };
 	keel_buffer_free(&messages);
 	return ret;
 }
@@ -286,7 +297,7 @@ static int copy_all(struct imap_session *s, const struct imap_mailbox *to, bool 
 	keel_buffer_init(&messages, 0);
 	keel_buffer_init(&uids, 0);
 	if (!ret)
-		ret = gather(s, 0, SIZE_MAX, &messages);
+		ret = gather(s, imap_view_count(&s->view), 0, SIZE_MAX, &messages);
 	if (!ret && s->some_gone)
 		ret = -ENOENT;
 	m = (const struct imap_message *)(const void *)messages.data;

@@ -170,7 +170,7 @@ static int add_keyword(struct imap_session *s, const struct imap_text *name, uns
 	int ret;
 
 	if (name->len >= sizeof(text))
-		return -ENOBUFS;
+		return -ENAMETOOLONG;
 	memcpy(text, name->at, name->len);
 	text[name->len] = '\0';
 	ret = s->backend->add_keyword(s->arg, text, index);
@@ -204,7 +204,8 @@ static int take_flag(struct imap_session *s, struct imap_cursor *c, enum imap_ne
 			return 0;
 		ret = add_keyword(s, &name, &index);
 		if (ret)
-			return ret == -ENOBUFS && policy == IMAP_NEW_KEYWORD_TRY_ADD ? 0 : ret;
+			return (ret == -ENOBUFS || ret == -ENAMETOOLONG) && policy == IMAP_NEW_KEYWORD_TRY_ADD ? 0
+													       : ret;
 		*added = true;
 	}
 	flags_add_keyword(flags, index);

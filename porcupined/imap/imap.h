@@ -73,7 +73,7 @@ struct imap_mailbox {
 struct imap_message {
 	uint64_t key; /* of the backend; rises with the UID */
 	uint64_t modseq;
-	uint64_t date; /* internal date, Unix seconds */
+	uint64_t date; /* internal date, Unix seconds; before 1970 negative, in two's complement */
 	uint64_t size; /* octets */
 	uint32_t uid, flags;
 	uint32_t keyword_digest;  /* checksum of its keywords outside flags, 0 = it has none: see message_keywords() */
@@ -130,8 +130,8 @@ struct imap_backend {
 	int (*body_begin)(void *arg, uint64_t octets);              /* (*) */
 	int (*body_data)(void *arg, const uint8_t *data, size_t n); /* (*) */
 	void (*body_drop)(void *arg);                               /* (*) also behind body_store() */
-	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
-			  uint32_t *uid);
+	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags,
+			  const uint64_t *date, uint32_t *uid); /* date: NULL = now */
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */

@@ -113,10 +113,10 @@ IMAP_HANDLER(imap_authenticate)
 
 	if (!imap_take_atom(c, &mechanism) || !(imap_take(c, ' ') || c->at == c->end)) {
 		fail(s, IMAP_REASON_SYNTAX, out);
-	} else if (!imap_text_is(&mechanism, "PLAIN")) {
-		fail(s, IMAP_REASON_MECHANISM, out);
 	} else if (!may_login(s)) {
 		fail(s, IMAP_REASON_TLS_REQUIRED, out);
+	} else if (!imap_text_is(&mechanism, "PLAIN")) {
+		fail(s, IMAP_REASON_MECHANISM, out);
 	} else if (c->at < c->end) {
 		plain(s, c->at, (size_t)(c->end - c->at), out);
 	} else {

@@ -72,9 +72,7 @@ static void describe(struct imap_session *s, struct keel_buffer *out)
 	keel_buffer_printf(out, "* OK [UIDVALIDITY %u] UIDs are valid\r\n", v->uidvalidity);
 	keel_buffer_printf(out, "* OK [UIDNEXT %u] Next UID\r\n",
 			   n && e[n - 1].uid >= v->uidnext ? e[n - 1].uid + 1 : v->uidnext);
-	keel_buffer_puts(out, "* OK [HIGHESTMODSEQ ");
-	keel_buffer_decimal(out, v->highestmodseq);
-	keel_buffer_puts(out, "] Greatest\r\n");
+	imap_modseq_announce(s, out);
 }
 
 /* The client hears which of the untagged answers are about the mailbox before (RFC 7162 3.2.11). */

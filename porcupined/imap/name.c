@@ -104,7 +104,7 @@ bool imap_name_read(const struct imap_text *wire, char out[IMAP_NAME_MAX])
 	if (!len || name[0] == IMAP_DELIMITER)
 		return false;
 	for (const char *at = name; *at; at++)
-		if ((uint8_t)*at < ' ' || strchr("%*\x7f", *at) || (at[0] == IMAP_DELIMITER && at[1] == IMAP_DELIMITER))
+		if ((uint8_t)*at < ' ' || *at == 0x7f || (at[0] == IMAP_DELIMITER && at[1] == IMAP_DELIMITER))
 			return false;
 	if (is_inbox(name))
 		memcpy(name, "INBOX", 5);

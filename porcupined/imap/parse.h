@@ -36,7 +36,7 @@ bool imap_take_tag(struct imap_cursor *c, size_t most, struct imap_text *out);
 bool imap_take_number(struct imap_cursor *c, uint64_t *out);
 /* date, perhaps quoted: days since 1970-01-01. */
 bool imap_take_date(struct imap_cursor *c, int64_t *days);
-/* date-time: Unix seconds; before 1970 is 0. */
+/* date-time: Unix seconds; before 1970 negative, in two's complement. */
 bool imap_take_date_time(struct imap_cursor *c, uint64_t *seconds);
 
 bool imap_text_is(const struct imap_text *text, const char *word);

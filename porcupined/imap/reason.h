@@ -13,7 +13,7 @@
 	X(BAD_STATE,       "BAD", "",                    "Not valid in this state",                  "bad_state",         "the command is not valid in the session's current state") \
 	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 octets") \
 	X(BARE_NEWLINE,    "BAD", "",                    "Bare CR or LF: end lines with CRLF",       "bare_newline",      "a command line has a CR or LF that is not part of CRLF") \
-	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login or 256 KiB after it") \
+	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB) or 256 KiB after it") \
 	X(TOO_MANY_ERRORS, "BYE", "",                    "Too many errors",                          "too_many_errors",   "an invalid command after limits.errors was reached") \
 	X(NOT_DONE,        "BAD", "",                    "IDLE ends with DONE",                      "not_done",          "input other than DONE during IDLE") \
 	/* the login */ \
@@ -28,7 +28,7 @@
 	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client address reached limits.failed_logins_per_minute") \
 	/* mailboxes */ \
-	X(BAD_NAME,        "NO",  "CANNOT",              "Not a name for a mailbox",                 "bad_name",          "a mailbox name that is not modified UTF-7, has control characters, % or *, or an empty level, or is too long") \
+	X(BAD_NAME,        "NO",  "CANNOT",              "Not a name for a mailbox",                 "bad_name",          "a mailbox name that is not modified UTF-7, has control characters or an empty level, or is too long") \
 	X(NO_MAILBOX,      "NO",  "NONEXISTENT",         "No such mailbox",                          "no_mailbox",        "a mailbox that does not exist") \
 	X(TRY_CREATE,      "NO",  "TRYCREATE",           "No such mailbox, it could be created",     "try_create",        "APPEND, COPY or MOVE to a mailbox that does not exist") \
 	X(EXISTS,          "NO",  "ALREADYEXISTS",       "The mailbox exists already",               "exists",            "CREATE or RENAME to the name of a mailbox that exists") \
@@ -36,7 +36,8 @@
 	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
 	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
-	X(KEYWORDS,        "NO",  "LIMIT",               "Too many or too long keywords",            "keywords",          "the account's keyword limit was reached") \
+	X(KEYWORDS,        "NO",  "LIMIT",               "An account has room for 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
+	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 octets",      "keyword_length",    "STORE of a keyword over 63 octets") \
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
 	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages are gone",            "expunged",          "another session has expunged some of the requested messages") \

@@ -58,11 +58,12 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 
 static void tell_expunged(struct imap_view *v, struct keel_buffer *out)
 {
-	size_t n;
+	size_t n, end;
 	const struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t first = imap_view_span(v, &v->gone_span, &end);
 
 	/* from the end: the numbers before are still right. What came and went since has none */
-	for (size_t i = v->told; i > 0; i--)
+	for (size_t i = end < v->told ? end : v->told; i > first; i--)
 		if (e[i - 1].gone) {
 			keel_buffer_puts(out, "* ");
 			keel_buffer_decimal(out, i);
@@ -98,15 +99,19 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 /* Another session may have given a changed or new message a keyword that is new to this one. */
 static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 {
-	size_t n;
+	size_t n, end;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
 
-	for (size_t i = s->view.changed ? 0 : s->view.told; i < n; i++)
-		if (e[i].changed || i >= s->view.told) {
+	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
+		if (e[i].changed) {
 			flags |= e[i].flags;
 			digests |= e[i].keyword_digest;
 		}
+	for (size_t i = s->view.told; i < n; i++) {
+		flags |= e[i].flags;
+		digests |= e[i].keyword_digest;
+	}
 	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
 		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
 	return digests || flags & ~known & ~(1u << 31) ? imap_keywords_refresh(s, out) : 0;
@@ -114,15 +119,23 @@ static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 
 static void tell_flags(struct imap_session *s, struct keel_buffer *out)
 {
-	size_t n;
+	size_t n, end;
 	struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
 		if (e[i].changed) {
 			e[i].changed = false;
 			imap_tell_entry(s, i, true, out);
 		}
 	s->view.changed = false;
+}
+
+void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out)
+{
+	keel_buffer_puts(out, "* OK [HIGHESTMODSEQ ");
+	keel_buffer_decimal(out, s->view.highestmodseq);
+	keel_buffer_puts(out, "] Greatest\r\n");
+	s->condstore_answered = s->condstore;
 }
 
 int imap_catch_up(struct imap_session *s)
@@ -158,6 +171,7 @@ static enum imap_reason tell_changes(struct imap_session *s, bool keep_numbers, 
 	}
 	if (v->changed)
 		tell_flags(s, out);
+	v->changed_span = (struct imap_span){ 0 };
 	return v->removed ? IMAP_REASON_DELETED : IMAP_REASON_NONE;
 }
 
@@ -193,6 +207,10 @@ static void finish(struct imap_session *s, const char *answer, const char *code,
 
 	if (s->state == IMAP_STATE_SELECTED)
 		reason = tell_changes(s, keep_numbers, out);
+	/* RFC 7162 3.1: the first command that enables CONDSTORE reports it. */
+	if (s->state == IMAP_STATE_SELECTED && s->condstore && !s->condstore_answered)
+		imap_modseq_announce(s, out);
+	s->condstore_answered = s->condstore;
 	if (s->mode != IMAP_MODE_CLOSE)
 		s->mode = IMAP_MODE_COMMAND;
 	keel_buffer_puts(out, *s->tag ? s->tag : "*");

@@ -5,7 +5,8 @@
 #include "porcupined/imap/session.h"
 #include "tools/lib/keel/credential.h"
 
-#define LINE_KEPT 512 /* octets of memory that an idle session keeps for commands */
+#define LINE_KEPT 512                /* octets of memory that an idle session keeps for commands */
+#define LINE_HEAD (IMAP_TAG_MAX + 4) /* octets that show whether a command is ID */
 
 struct imap_session *imap_session_new(const struct imap_config *config)
 {
@@ -115,11 +116,22 @@ static void refuse_line(struct imap_session *s, enum imap_reason reason, struct 
 	imap_error(s, reason, out);
 }
 
+static bool line_is_id(const struct imap_session *s)
+{
+	struct imap_cursor c = { s->line.data, s->line.data + s->line.len };
+	struct imap_text tag;
+
+	return s->mode != IMAP_MODE_AUTH && imap_take_tag(&c, IMAP_TAG_MAX, &tag) && imap_take(&c, ' ') &&
+	       imap_take_word(&c, "ID") && imap_take(&c, ' ');
+}
+
 /* Room for n more octets of the command, all at once: memory that grows would leave pieces of a password behind. */
 static enum imap_reason make_room(struct imap_session *s, uint64_t n)
 {
-	const size_t most = s->state == IMAP_STATE_EARLY ? IMAP_LINE_EARLY : IMAP_LINE_LATE;
+	size_t most = s->state == IMAP_STATE_EARLY ? IMAP_LINE_EARLY : IMAP_LINE_LATE;
 
+	if (s->state == IMAP_STATE_EARLY && s->line.len + n > most && s->line.len && line_is_id(s))
+		most = IMAP_LINE_ID;
 	if (n > most - s->line.len)
 		return IMAP_REASON_TOO_LONG;
 	return keel_buffer_reserve(&s->line, s->state == IMAP_STATE_EARLY ? most - s->line.len : (size_t)n)
@@ -270,6 +282,8 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 			take_literal(s, at, end);
 		else if (s->mode == IMAP_MODE_BODY)
 			take_body(s, at, end);
+		else if (s->state == IMAP_STATE_EARLY && s->line.len < LINE_HEAD && end - *at > LINE_HEAD)
+			collect(s, at, *at + LINE_HEAD, out); /* the verb decides how long the line may be */
 		else
 			collect(s, at, end, out);
 	}

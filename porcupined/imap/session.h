@@ -9,6 +9,7 @@
 
 #define IMAP_TAG_MAX 64            /* octets */
 #define IMAP_LINE_EARLY (8u << 10) /* octets of a command with its literals, before the login */
+#define IMAP_LINE_ID (68u << 10)   /* the same for ID: 30 pairs of 30 and 1024 octets, all escaped (RFC 2971 3.3) */
 #define IMAP_LINE_LATE (256u << 10)
 
 enum imap_state {
@@ -48,6 +49,7 @@ struct imap_command {
 struct imap_append {
 	uint64_t left; /* octets of the message still to come */
 	uint64_t date;
+	bool dated;
 	size_t flags, flags_len; /* in the command: the list as it came; length 0: none */
 	size_t line_len;         /* of the command when its message began */
 	uint8_t refuse;          /* enum imap_reason: the octets go nowhere */
@@ -76,10 +78,12 @@ struct imap_session {
 	uint8_t state; /* enum imap_state */
 	uint8_t mode;  /* enum imap_mode */
 	bool secure, plaintext;
-	bool asked;     /* LOGIN: the glue knows */
-	bool by_uid;    /* the command came behind UID */
-	bool begun;     /* work() has been called for the command */
-	bool condstore; /* the client knows of MODSEQ (RFC 7162 3.1) */
+	bool asked;              /* LOGIN: the glue knows */
+	bool by_uid;             /* the command came behind UID */
+	bool begun;              /* work() has been called for the command */
+	bool condstore;          /* the client knows of MODSEQ (RFC 7162 3.1) */
+	bool condstore_answered; /* the command that enabled it has ended */
+	bool rev2;               /* ENABLE IMAP4rev2 */
 
 	struct imap_append *append; /* in append_memory, or NULL */
 	struct keel_buffer append_memory;
@@ -120,6 +124,8 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out);
 void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *out);
 /* "* 3 FETCH (FLAGS (\Seen))", with UID and MODSEQ where they are due. */
 void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out);
+/* "* OK [HIGHESTMODSEQ n]" */
+void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out);
 /* Brings the view up to date; the client is told at the end of the command. 0 or -errno. */
 int imap_catch_up(struct imap_session *s);
 
@@ -155,7 +161,8 @@ enum imap_new_keyword {
 	IMAP_NEW_KEYWORD_ADD,    /* add and announce it */
 	IMAP_NEW_KEYWORD_TRY_ADD /* the same, but skip it if there is no room */
 };
-/* Flags of a client, in parentheses or not. 0, -EINVAL: syntax, -ENOBUFS: no room for a keyword, or -errno of the backend. */
+/* Flags of a client, in parentheses or not. 0, -EINVAL: syntax, -ENOBUFS: no room for a keyword,
+ * -ENAMETOOLONG: a keyword is too long, or -errno of the backend. */
 int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
 		    struct imap_flags *flags, struct keel_buffer *out);
 /* Announces the account's keywords if another session has added some. 0 or -errno. */

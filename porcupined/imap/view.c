@@ -3,6 +3,14 @@
 
 #include <errno.h>
 
+static void span_add(struct imap_span *span, uint64_t key)
+{
+	if (!span->end || key < span->first)
+		span->first = key;
+	if (key >= span->end)
+		span->end = key + 1;
+}
+
 int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 {
 	const struct imap_message *m = (const struct imap_message *)(const void *)messages->data;
@@ -20,27 +28,43 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 		keel_buffer_append(&v->entries, &e, sizeof(e));
 		if (e.modseq > v->highestmodseq)
 			v->highestmodseq = e.modseq;
+		if (e.flags & IMAP_DELETED)
+			span_add(&v->deleted_span, e.key);
 	}
 	v->told = n;
 	return 0;
 }
 
-struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key)
+/* The index of the first entry whose key is not below key. */
+static size_t view_seek(const struct imap_view *v, uint64_t key)
 {
 	size_t n, from = 0;
-	struct imap_entry *e = imap_view_entries(v, &n);
+	const struct imap_entry *e = imap_view_entries(v, &n);
 
 	while (from < n) {
 		const size_t middle = from + (n - from) / 2;
 
-		if (e[middle].key == key)
-			return &e[middle];
 		if (e[middle].key < key)
 			from = middle + 1;
 		else
 			n = middle;
 	}
-	return NULL;
+	return from;
+}
+
+struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key)
+{
+	size_t n;
+	struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t i = view_seek(v, key);
+
+	return i < n && e[i].key == key ? &e[i] : NULL;
+}
+
+size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end)
+{
+	*end = view_seek(v, span->end);
+	return view_seek(v, span->first);
 }
 
 static int arrive(struct imap_view *v, const struct imap_message *m)
@@ -56,6 +80,10 @@ static int arrive(struct imap_view *v, const struct imap_message *m)
 	/* it came between the watch and the list */
 	if (n && e[n - 1].key >= m->key)
 		return 0;
+	if (v->unused > n) {
+		keel_buffer_drop(&v->entries, v->unused * sizeof(one));
+		v->unused = 0;
+	}
 	return keel_buffer_append(&v->entries, &one, sizeof(one));
 }
 
@@ -70,6 +98,11 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 
 		if (m->modseq > v->highestmodseq)
 			v->highestmodseq = m->modseq;
+		/* Also if the entry is up to date: a command of this session may have written to it. */
+		if (c[i].kind == IMAP_FLAGS)
+			span_add(&v->changed_span, m->key);
+		if (c[i].kind != IMAP_EXPUNGED && (m->flags & IMAP_DELETED))
+			span_add(&v->deleted_span, m->key);
 		if (c[i].kind == IMAP_ARRIVED) {
 			ret = arrive(v, m);
 		} else if (c[i].kind == IMAP_REMOVED) {
@@ -79,6 +112,7 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 		} else if (c[i].kind == IMAP_EXPUNGED) {
 			e->gone = true;
 			v->gone++;
+			span_add(&v->gone_span, e->key);
 		} else if (m->modseq > e->modseq) {
 			e->changed |= e->flags != m->flags || e->keyword_digest != m->keyword_digest;
 			v->changed |= e->changed;
@@ -92,18 +126,28 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 
 void imap_view_compact(struct imap_view *v)
 {
-	size_t n, kept = 0, told = 0;
+	size_t n, end;
 	struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t first = imap_view_span(v, &v->gone_span, &end), told = v->told;
+	size_t kept = first;
 
-	for (size_t i = 0; i < n; i++) {
+	if (!v->gone)
+		return;
+	for (size_t i = first; i < end; i++)
 		if (e[i].gone)
-			continue;
-		told += i < v->told;
-		e[kept++] = e[i];
+			v->told -= i < told;
+		else
+			e[kept++] = e[i];
+	/* The shorter side closes the gap, so removing the oldest or the newest mail moves little. */
+	if (kept < n - end) {
+		memmove(e + (end - kept), e, kept * sizeof(*e));
+		v->unused += end - kept;
+	} else {
+		memmove(e + kept, e + end, (n - end) * sizeof(*e));
+		v->entries.len -= (end - kept) * sizeof(*e);
 	}
-	v->told = told;
-	v->entries.len = kept * sizeof(*e);
 	v->gone = 0;
+	v->gone_span = (struct imap_span){ 0 };
 }
 
 /* ---- sequence-sets (RFC 3501 9) -------------------------------------------------------------------------- */

@@ -15,18 +15,26 @@ struct imap_entry {
 	uint32_t keyword_digest;
 	bool gone;    /* expunged, and the client has not been told */
 	bool changed; /* its flags, and the client has not been told */
+	bool recent;  /* this session is the first to see it (RFC 3501 2.3.2) */
 };
 
 struct imap_uid_range {
 	uint32_t first, last;
 };
 
+/* Encloses the messages with some property, so that finding a few does not walk the mailbox. Zeroed, it is empty. */
+struct imap_span {
+	uint64_t first, end; /* keys; end is exclusive */
+};
+
 struct imap_view {
 	uint8_t id[16];
 	uint32_t uidvalidity, uidnext; /* as it was opened */
 	struct keel_buffer entries;    /* struct imap_entry, by UID */
+	size_t unused;                 /* entries at its start that belong to no message */
 	struct keel_buffer saved;      /* struct imap_uid_range: the search result "$" (RFC 5182) */
 	uint64_t highestmodseq;
+	struct imap_span gone_span, changed_span, deleted_span;
 	size_t gone;
 	size_t told;  /* messages that the client knows of: the first ones */
 	bool changed; /* flags, and the client has not been told */
@@ -36,13 +44,15 @@ struct imap_view {
 
 static inline struct imap_entry *imap_view_entries(const struct imap_view *v, size_t *n)
 {
-	*n = v->entries.len / sizeof(struct imap_entry);
-	return (struct imap_entry *)(void *)v->entries.data;
+	struct imap_entry *all = (struct imap_entry *)(void *)v->entries.data;
+
+	*n = v->entries.len / sizeof(*all) - v->unused;
+	return v->unused ? all + v->unused : all;
 }
 
 static inline size_t imap_view_count(const struct imap_view *v)
 {
-	return v->entries.len / sizeof(struct imap_entry);
+	return v->entries.len / sizeof(struct imap_entry) - v->unused;
 }
 
 /* Takes what the backend listed. 0 or -ENOMEM. */
@@ -51,6 +61,8 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages);
 int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes);
 /* The entry of a key, or NULL. */
 struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key);
+/* Returns the index of the first entry in the span, and sets *end behind the last. */
+size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end);
 /* Drops entries that are gone: the client knows. */
 void imap_view_compact(struct imap_view *v);
 

@@ -8,6 +8,7 @@
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/mailstore.h"
+#include "porcupined/serve/plaintext.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -46,8 +47,11 @@ static void count_refusals(struct imap_server *p)
 {
 	enum imap_reason reason;
 
-	while ((reason = imap_session_refused(p->session)) != IMAP_REASON_NONE)
+	while ((reason = imap_session_refused(p->session)) != IMAP_REASON_NONE) {
 		keel_count(&node_metric.imap_refused[reason]);
+		if (reason == IMAP_REASON_TLS_REQUIRED)
+			plaintext_refusal_log(&p->c, "imap.plaintext_on_loopback");
+	}
 }
 
 /* ---- what changes while the client idles --------------------------------------------------------------------- */

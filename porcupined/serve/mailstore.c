@@ -423,7 +423,7 @@ static int body_data(void *arg, const uint8_t *data, size_t n)
 	return mail_body_append(&m->body, data, n);
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, const uint64_t *date,
 		      uint32_t *uid)
 {
 	const struct store_keyword_set set = keyword_set_of(flags);
@@ -433,7 +433,8 @@ static int body_store(void *arg, const struct imap_mailbox *to, const struct ima
 	/* no delivery brought it: nothing stands in front of it */
 	const struct store_delivery d = { .account = m->account.id,
 					  .bucket = m->account.bucket,
-					  .date = date,
+					  .date = date ? *date : 0,
+					  .dated = date,
 					  .size = m->body.size,
 					  .flags = flags->bits,
 					  .keywords = &set,

@@ -9,6 +9,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/serve/flag.h"
 #include "porcupined/serve/login.h"
+#include "porcupined/serve/plaintext.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/pop3/pop3.h"
@@ -54,8 +55,11 @@ static void count_refusals(struct pop3_server *p)
 {
 	enum pop3_reason reason;
 
-	while ((reason = pop3_session_refused(p->session)) != POP3_REASON_NONE)
+	while ((reason = pop3_session_refused(p->session)) != POP3_REASON_NONE) {
 		keel_count(&node_metric.pop3_refused[reason]);
+		if (reason == POP3_REASON_TLS_REQUIRED)
+			plaintext_refusal_log(&p->c, "pop3.plaintext_on_loopback");
+	}
 }
 
 /* Ends a wait that has been answered. */

@@ -203,7 +203,7 @@ int store_txn_deliver(struct store_txn *t, struct store_body **body, const struc
 		const struct store_delivery *d = &deliveries[i];
 		struct record_entry e = { .uid = d->uid,
 					  .flags = d->flags,
-					  .date = d->date ? d->date : (uint64_t)time(NULL),
+					  .date = d->date || d->dated ? d->date : (uint64_t)time(NULL),
 					  .size = d->size,
 					  .mailbox = d->mailbox ? *d->mailbox : d->account,
 					  .body = row.record.object,

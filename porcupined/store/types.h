@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_STORE_TYPES_H
 #define PORCUPINED_STORE_TYPES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* 128-bit id of an object, account or mailbox. An account's INBOX has the account's id. */
@@ -62,7 +63,8 @@ struct store_usage {
 struct store_delivery {
 	struct store_id account;
 	uint16_t bucket;
-	uint64_t date;            /* internal date, Unix seconds; 0 = now */
+	uint64_t date; /* internal date, Unix seconds, in two's complement; 0 = now, unless dated */
+	bool dated;
 	uint64_t size;            /* octets a reader sees: the body and the fields put in front of it */
 	uint32_t flags;           /* enum store_flag and keywords, 0 for new mail */
 	const char *return_path;  /* without <>; "" = null */

@@ -16,6 +16,13 @@ static const struct dialogue dialogues[] = {
 { "3501-6.3.11 APPEND without flags and date; LITERAL+; an empty list",
 	LOGIN "R: a APPEND inbox {6+}\\r\\nA: b\\r\\n\\r\\n\nS: a OK [APPENDUID 1 1] Stored\n" LAST("", "02-Jan-2006 15:04:05 +0000")
 	"R: a append {5+}\\r\\nINBOX () {1+}\\r\\n\\0\\r\\n\nS: * 2 EXISTS\nS: a OK [APPENDUID 1 2] Stored\n" LOGOUT },
+{ "3501-6.3.11 dates up to 1970 are kept",
+	LOGIN "R: a APPEND INBOX \"01-Jan-1970 00:00:00 +0100\" {6+}\\r\\nA: b\\r\\n\\r\\n\nS: a OK [APPENDUID 1 1] Stored\n" LAST("", "31-Dec-1969 23:00:00 +0000")
+	"R: a APPEND INBOX \"01-Jan-1970 00:00:00 +0000\" {1+}\\r\\nx\\r\\n\nS: * 2 EXISTS\nS: a OK [APPENDUID 1 2] Stored\n"
+	"R: a APPEND INBOX \"28-Feb-1900 12:00:00 -1200\" {1+}\\r\\nx\\r\\n\nS: * 3 EXISTS\nS: a OK [APPENDUID 1 3] Stored\n"
+	"R: a APPEND INBOX \"02-Jan-0000 00:00:00 +0000\" {1+}\\r\\nx\\r\\n\nS: * 4 EXISTS\nS: a OK [APPENDUID 1 4] Stored\n"
+	"C: b FETCH 2:4 INTERNALDATE\nS: * 2 FETCH (INTERNALDATE \"01-Jan-1970 00:00:00 +0000\")\nS: * 3 FETCH (INTERNALDATE \"01-Mar-1900 00:00:00 +0000\")\n"
+	"S: * 4 FETCH (INTERNALDATE \"02-Jan-0000 00:00:00 +0000\")\nS: b OK Fetched\n" LOGOUT },
 { "3501-9 the last second of a day, the last zone, and what is beyond them",
 	LOGIN "R: a APPEND INBOX \"31-Dec-2005 23:59:60 +2359\" {6+}\\r\\nA: b\\r\\n\\r\\n\nS: a OK [APPENDUID 1 1] Stored\n" LAST("", "31-Dec-2005 00:01:00 +0000")
 	"R: a APPEND INBOX \"01-Jan-2006 24:00:00 +0000\" {1+}\\r\\nx\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX \"01-Jan-2006 23:60:00 +0000\" {1+}\\r\\nx\\r\\n\nS: a" SYNTAX
@@ -29,9 +36,9 @@ static const struct dialogue dialogues[] = {
 { "3501-6.3.11 a mailbox that is not there: TRYCREATE, and it is not made",
 	LOGIN "R: a APPEND x {1}\\r\\n\n" GO "R: y\\r\\n\nS: a NO [TRYCREATE] No such mailbox, it could be created\nC: b STATUS x (MESSAGES)\nS: b NO [NONEXISTENT] No such mailbox\n" LOGOUT },
 { "3501-6.3.11 what can be refused before the message is; with LITERAL+ behind it (RFC 7888 4)",
-	"Q: 10\n" LOGIN "C: a APPEND INBOX {100001}\nS: a NO [TOOBIG] Message too large\nC: a APPEND \"a*\" {1}\nS: a NO [CANNOT] Not a name for a mailbox\n"
+	"Q: 10\n" LOGIN "C: a APPEND INBOX {100001}\nS: a NO [TOOBIG] Message too large\nC: a APPEND \"/a\" {1}\nS: a NO [CANNOT] Not a name for a mailbox\n"
 	"C: a APPEND INBOX {0}\nS: a NO [CANNOT] A message has at least one octet\nC: a APPEND INBOX {11}\nS: a NO [OVERQUOTA] The account is full\n"
-	"R: a APPEND INBOX {100001+}\\r\\n\\*100001x\\r\\n\nS: a NO [TOOBIG] Message too large\nR: a APPEND \"a*\" {1+}\\r\\nx\\r\\n\nS: a NO [CANNOT] Not a name for a mailbox\n"
+	"R: a APPEND INBOX {100001+}\\r\\n\\*100001x\\r\\n\nS: a NO [TOOBIG] Message too large\nR: a APPEND \"/a\" {1+}\\r\\nx\\r\\n\nS: a NO [CANNOT] Not a name for a mailbox\n"
 	"R: a APPEND INBOX {0+}\\r\\n\\r\\n\nS: a NO [CANNOT] A message has at least one octet\nR: a APPEND INBOX {11+}\\r\\n01234567890\\r\\n\nS: a NO [OVERQUOTA] The account is full\n"
 	"R: a APPEND INBOX {10+}\\r\\n0123456789\\r\\n\nS: a OK [APPENDUID 1 1] Stored\n" LOGOUT },
 { "3501-6.3.11 arguments that do not follow the grammar: what follows is a literal still",
@@ -53,7 +60,7 @@ static const struct dialogue dialogues[] = {
 	LOGIN "R: a APPEND INBOX {9}\\r\\nabc\n" GO "X: expire SHUTDOWN\nS: * BYE [UNAVAILABLE] Server is shutting down\nE: CLOSE\n" },
 { "3501-6.3.11 a connection that ends within a message", LOGIN "R: a APPEND INBOX {9}\\r\\nabc\n" GO },
 { "3501-2.2.1 APPEND without a proper tag",
-	LOGIN "R: \\xe9 APPEND \"a*\" {1}\\r\\n\n" GO "R: x\\r\\n\nS: * BAD A command begins with a tag\n" LOGOUT },
+	LOGIN "R: \\xe9 APPEND \"/a\" {1}\\r\\n\n" GO "R: x\\r\\n\nS: * BAD A command begins with a tag\n" LOGOUT },
 { "3501-2.2 behind a message the line ends in CRLF",
 	LOGIN "R: a APPEND INBOX {1+}\\r\\nx\\n\nS: a BAD Bare CR or LF: end lines with CRLF\nC: b NOOP\nS: b OK Done\n" LOGOUT },
 };

@@ -370,7 +370,7 @@ static void body_drop(void *arg)
 	((struct account *)arg)->has_body = false;
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, uint64_t date,
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, const uint64_t *date,
 		      uint32_t *uid)
 {
 	struct account *a = arg;
@@ -382,7 +382,7 @@ static int body_store(void *arg, const struct imap_mailbox *to, const struct ima
 	made = account_add_message(a, to->id[0] - 1u, a->body);
 	made->flags = flags->bits;
 	keywords_change(&a->messages[a->count - 1], IMAP_STORE_REPLACE, flags);
-	made->date = date ? date : ACCOUNT_DATE;
+	made->date = date ? *date : ACCOUNT_DATE;
 	*uid = made->uid;
 	account_tell(a, IMAP_ARRIVED, &a->messages[a->count - 1]);
 	return 0;

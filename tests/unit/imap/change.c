@@ -43,7 +43,7 @@ static const struct dialogue dialogues[] = {
 { "3501-7.2.6 a keyword that another session has made is announced before it is told",
 	BEGIN "X: flags 1 $New\nC: a NOOP\n" WITH(" $New") FETCHED("1", "FLAGS ($New)") "S: a OK Done\n" LOGOUT },
 { "7162-3.1 a client that knows MODSEQ is told it with flags",
-	BEGIN "C: a ENABLE CONDSTORE\nS: * ENABLED CONDSTORE\nS: a OK Enabled\nX: flags 1 \\Seen\nC: a NOOP\n" FETCHED("1", "UID 1 MODSEQ (4) FLAGS (\\Seen)") "S: a OK Done\n"
+	BEGIN "C: a ENABLE CONDSTORE\nS: * ENABLED CONDSTORE\nS: * OK [HIGHESTMODSEQ 3] Greatest\nS: a OK Enabled\nX: flags 1 \\Seen\nC: a NOOP\n" FETCHED("1", "UID 1 MODSEQ (4) FLAGS (\\Seen)") "S: a OK Done\n"
 	"C: a FETCH 2 BODY[TEXT]\nS: * 2 FETCH (BODY[TEXT] {5}\nS: two\nS:  FLAGS (\\Seen) MODSEQ (5))\nS: a OK Fetched\n" LOGOUT },
 { "3501-5.2 a message that came and went between two commands",
 	BEGIN "X: arrive x\nX: expunge 4\nC: a NOOP\nS: a OK Done\nX: arrive x\nX: expunge 5\nX: arrive y\nX: expunge 1\nC: a NOOP\nS: * 1 EXPUNGE\nS: * 3 EXISTS\nS: a OK Done\n" LOGOUT },

@@ -16,6 +16,9 @@ static const struct dialogue dialogues[] = {
 { "3501-6.2.3 user names and passwords in UTF-8, and in what is none",
 	GREETING "R: a LOGIN \\xc3\\xa9 \"\\xc3\\xa9sesame\"\\r\\n\nE: LOGIN \\xc3\\xa9 \\xc3\\xa9sesame\nA: LOGIN_FAILED\nS: a NO [AUTHENTICATIONFAILED] Wrong user or password\n"
 	"R: a LOGIN \\xe9 sesame\\r\\n\nS: a BAD Not well-formed UTF-8\nR: a LOGIN u \"sesame\\xe9\"\\r\\n\nS: a BAD Not well-formed UTF-8\n" LOGOUT },
+{ "5530-3 without TLS every mechanism gets PRIVACYREQUIRED",
+	"S: * OK [" EARLY("LOGINDISABLED") "] mx.example IMAP ready\nC: a AUTHENTICATE LOGIN\nS: a NO [PRIVACYREQUIRED] Plaintext login is refused: use TLS\n"
+	"C: b AUTHENTICATE CRAM-MD5\nS: b NO [PRIVACYREQUIRED] Plaintext login is refused: use TLS\n" LOGOUT, .no_plaintext = true },
 { "3501-6.2.3 LOGIN where plaintext is refused",
 	"S: * OK [" EARLY("LOGINDISABLED") "] mx.example IMAP ready\nC: a LOGIN u sesame\nS: a NO [PRIVACYREQUIRED] Plaintext login is refused: use TLS\n"
 	"C: a AUTHENTICATE PLAIN " RESPONSE "\nS: a NO [PRIVACYREQUIRED] Plaintext login is refused: use TLS\n"

@@ -39,9 +39,13 @@ static const struct dialogue dialogues[] = {
 	"C: a CREATE InBox\nS: a NO [ALREADYEXISTS] The mailbox exists already\nC: a CREATE inbox/x\nS: a OK Done\n"
 	"C: a LIST \"\" *\nS: * LIST (\\HasChildren) \"/\" \"INBOX\"\nS: * LIST (\\HasNoChildren) \"/\" \"INBOX/x\"\nS: * LIST (\\HasChildren) \"/\" \"a\"\nS: * LIST (\\HasChildren) \"/\" \"a/b\"\n"
 	"S: * LIST (\\HasNoChildren) \"/\" \"a/b/c\"\nS: * LIST (\\HasNoChildren) \"/\" \"d\"\nS: a OK Listed\n" LOGOUT },
+{ "3501-5.1 names may contain % and *",
+	LOGIN "C: a CREATE \"VAT 19%\"\nS: a OK Done\nC: b CREATE \"*Todo\"\nS: b OK Done\nC: c RENAME \"*Todo\" \"%/*\"\nS: c OK Done\n"
+	"C: d LIST \"\" \"VAT 19%\"\nS: * LIST (\\HasNoChildren) \"/\" \"VAT 19%\"\nS: d OK Listed\n"
+	"C: e STATUS \"%/*\" (MESSAGES)\nS: * STATUS \"%/*\" (MESSAGES 0)\nS: e OK Done\n" LOGOUT },
 { "3501-5.1 names that are none",
 	LOGIN "C: a CREATE \"\"\nS: a" BAD_NAME "C: a CREATE /\nS: a" BAD_NAME "C: a CREATE /a\nS: a" BAD_NAME "C: a CREATE a//b\nS: a" BAD_NAME
-	"C: a CREATE \"a*\"\nS: a" BAD_NAME "C: a CREATE \"%\"\nS: a" BAD_NAME "R: a CREATE \\\"a\\tb\\\"\\r\\n\nS: a" BAD_NAME "R: a CREATE \\xc3\\xa9\\r\\n\nS: a" BAD_NAME
+	"R: a CREATE \\\"a\\tb\\\"\\r\\n\nS: a" BAD_NAME "R: a CREATE \\xc3\\xa9\\r\\n\nS: a" BAD_NAME
 	"R: a CREATE \\*1023x\\r\\n\nS: a OK Done\nR: a CREATE \\*1024x\\r\\n\nS: a" BAD_NAME LOGOUT },
 { "3501-5.1.3 modified UTF-7: only the one way to write a name is one",
 	LOGIN "C: a CREATE &AOk-t&AOk-\nS: a OK Done\nC: a CREATE &2D3eCg-\nS: a OK Done\nC: a CREATE &-\nS: a OK Done\nC: a CREATE &ZeVnLIqe-/&U,BTFw-\nS: a OK Done\n"

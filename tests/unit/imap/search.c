@@ -59,10 +59,10 @@ static const struct dialogue dialogues[] = {
 	"C: a SEARCH RETURN (MIN ALL) NEW\nS: * ESEARCH (TAG \"a\")\nS: a OK Searched\nC: a SEARCH RETURN (COUNT) CHARSET UTF-8 NEW\nS: * ESEARCH (TAG \"a\") COUNT 0\nS: a OK Searched\n"
 	BAD("RETURN ALL") BAD("RETURN (X) ALL") BAD("RETURN (ALL") BAD("RETURN (ALL)") BAD("RETURN (ALL)SEEN") LOGOUT },
 { "7162-3.1.5 MODSEQ: found by it, the answer tells the greatest",
-	BEGIN "C: a SEARCH MODSEQ 3\nS: * SEARCH 3 4 (MODSEQ 4)\nS: a OK Searched\nC: a SEARCH MODSEQ 9\nS: * SEARCH\nS: a OK Searched\nC: a SEARCH MODSEQ \"/flags/\\\\draft\" all 2 1:3\nS: * SEARCH 2 3 (MODSEQ 3)\nS: a OK Searched\n"
+	BEGIN "C: a SEARCH MODSEQ 3\nS: * SEARCH 3 4 (MODSEQ 4)\nS: * OK [HIGHESTMODSEQ 4] Greatest\nS: a OK Searched\nC: a SEARCH MODSEQ 9\nS: * SEARCH\nS: a OK Searched\nC: a SEARCH MODSEQ \"/flags/\\\\draft\" all 2 1:3\nS: * SEARCH 2 3 (MODSEQ 3)\nS: a OK Searched\n"
 	BAD("MODSEQ") BAD("MODSEQ \"/flags\"") LOGOUT },
 { "4731-3.2 with RETURN the MODSEQ is that of what is told",
-	BEGIN "C: a SEARCH RETURN (MIN) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 MODSEQ 1\nS: a OK Searched\nC: a SEARCH RETURN (MAX) 1:3 MODSEQ 1\nS: * ESEARCH (TAG \"a\") MAX 3 MODSEQ 3\nS: a OK Searched\n"
+	BEGIN "C: a SEARCH RETURN (MIN) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 MODSEQ 1\nS: * OK [HIGHESTMODSEQ 4] Greatest\nS: a OK Searched\nC: a SEARCH RETURN (MAX) 1:3 MODSEQ 1\nS: * ESEARCH (TAG \"a\") MAX 3 MODSEQ 3\nS: a OK Searched\n"
 	"C: a SEARCH RETURN (MIN MAX) MODSEQ 2\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4 MODSEQ 4\nS: a OK Searched\nC: a SEARCH RETURN (MIN COUNT) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 COUNT 4 MODSEQ 4\nS: a OK Searched\n" LOGOUT },
 { "search: at most 32 keys read whole messages",
 	BEGIN FOUND(EIGHT EIGHT EIGHT EIGHT "SEEN", " 1") BAD(EIGHT EIGHT EIGHT EIGHT "TEXT n") LOGOUT },

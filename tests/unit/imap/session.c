@@ -29,6 +29,10 @@ static const struct dialogue dialogues[] = {
 	GREETING "R: a NOOP\\r\\nl LOGIN u sesame\\r\\nb STATUS INBOX (MESSAGES)\\r\\nc SELECT INBOX\\r\\nd NOOP\\r\\nz LOGOUT\\r\\n\nS: a OK Done\n"
 	"E: LOGIN u sesame\nS: l OK [" LATE "] Logged in\nS: * STATUS \"INBOX\" (MESSAGES 0)\nS: b OK Done\n"
 	OPENED("0", "", "1", "1") "S: c OK [READ-WRITE] Selected\nS: d OK Done\nS: * BYE Logging out\nS: z OK Goodbye\nE: CLOSE\n" },
+{ "2971-3.3 the largest list is answered before the login",
+	GREETING "R: a ID (\"a\" \"\\*63000x\")\\r\\n\nS: * ID (\"name\" \"porcupined\")\nS: a OK Done\n"
+	"R: b id (\"a\" {31000+}\\r\\n\\*31000x)\\r\\n\nS: * ID (\"name\" \"porcupined\")\nS: b OK Done\n"
+	"R: c ID (\"a\" \"\\*70000x\")\\r\\n\nS: * BYE [TOOBIG] Command too long\nE: CLOSE\n" },
 { "2971-3 ID in any state; what a client says of itself is passed over",
 	GREETING "C: a ID NIL\nS: * ID (\"name\" \"porcupined\")\nS: a OK Done\nC: b ID (\"name\" \"x\" \"version\" NIL)\nS: * ID (\"name\" \"porcupined\")\nS: b OK Done\n"
 	"R: c ID (\"name\" {3+}\\r\\n\\r\\n\\r)\\r\\n\nS: * ID (\"name\" \"porcupined\")\nS: c OK Done\nC: d ID\nS: d" SYNTAX LOGOUT },
@@ -55,7 +59,7 @@ static const struct dialogue dialogues[] = {
 { "3501-7.1.5 the server ends within a literal",
 	LOGIN "R: a CREATE {10}\\r\\nabc\nS: + Ready\nX: expire SHUTDOWN\nS: * BYE [UNAVAILABLE] Server is shutting down\nE: CLOSE\n" },
 { "errors: the one after the limit ends the session; what is refused for other reasons is none",
-	LOGIN "C: a FOO\nS: a BAD Unknown command\nC: b SELECT x\nS: b NO [NONEXISTENT] No such mailbox\nC: c CREATE \"a%\"\nS: c NO [CANNOT] Not a name for a mailbox\n"
+	LOGIN "C: a FOO\nS: a BAD Unknown command\nC: b SELECT x\nS: b NO [NONEXISTENT] No such mailbox\nC: c CREATE /a\nS: c NO [CANNOT] Not a name for a mailbox\n"
 	"C: d CREATE\nS: d" SYNTAX "C: e CLOSE\nS: e BAD Not valid in this state\nS: * BYE Too many errors\nE: CLOSE\n", .config = { .errors = 3 } },
 
 /* literals */

@@ -18,7 +18,7 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.6 keywords: new ones are announced, unknown ones are not taken away",
 	BEGIN "C: a STORE 1 -FLAGS ($Junk)\n" FETCHED("1", "FLAGS ()") STORED "C: a STORE 1 +FLAGS ($Junk)\n" WITH(" $Junk") FETCHED("1", "FLAGS ($Junk)") STORED
 	"C: a STORE 2 +FLAGS ($JUNK \\Seen)\n" FETCHED("2", "FLAGS (\\Seen $Junk)") STORED
-	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] Too many or too long keywords\n" LOGOUT },
+	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] Keyword too long: at most 63 octets\n" LOGOUT },
 #define A_TO_Z " a b c d e f g h i j k l m n o p q r s t u v w x y z"
 { "3501-6.4.6 keywords beyond the 26th are like the others",
 	BEGIN "C: a STORE 1 FLAGS.SILENT (zz" A_TO_Z " yy)\n" WITH(" zz" A_TO_Z " yy") STORED
@@ -31,7 +31,7 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.8 UID STORE",
 	BEGIN "C: a UID STORE 2,9 +FLAGS (\\Seen)\n" FETCHED("2", "UID 2 FLAGS (\\Seen)") STORED "C: a UID STORE 9 +FLAGS (\\Seen)\n" STORED LOGOUT },
 { "7162-3.1.3 UNCHANGEDSINCE: what has changed is left alone and named; MODSEQ is told, also to .SILENT",
-	BEGIN "C: a STORE 1:3 (UNCHANGEDSINCE 2) +FLAGS.SILENT (\\Seen)\n" FETCHED("1", "UID 1 MODSEQ (4)") FETCHED("2", "UID 2 MODSEQ (5)") "S: a OK [MODIFIED 3] Some had changed\n"
+	BEGIN "C: a STORE 1:3 (UNCHANGEDSINCE 2) +FLAGS.SILENT (\\Seen)\n" FETCHED("1", "UID 1 MODSEQ (4)") FETCHED("2", "UID 2 MODSEQ (5)") "S: * OK [HIGHESTMODSEQ 5] Greatest\nS: a OK [MODIFIED 3] Some had changed\n"
 	"C: a UID STORE 1:3 (UNCHANGEDSINCE 4) FLAGS (\\Draft)\n" FETCHED("1", "UID 1 MODSEQ (6) FLAGS (\\Draft)") FETCHED("3", "UID 3 MODSEQ (7) FLAGS (\\Draft)") "S: a OK [MODIFIED 2] Some had changed\n"
 	"C: a STORE 1:3 (UNCHANGEDSINCE 0) FLAGS ()\nS: a OK [MODIFIED 1:3] Some had changed\n" LOGOUT },
 { "3501-6.4.3 EXPUNGE removes what is marked, from the end on",
