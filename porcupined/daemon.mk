@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control main) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control main trace) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
-	$(patsubst %,porcupined/node/%.c,metrics rules settings tls)
-NODE_PARTS := member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
+	$(patsubst %,porcupined/node/%.c,metrics networks rules settings tls)
+NODE_PARTS := trace member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt -largon2 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
-$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025'))
+$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' \
+	trace.path=/var/lib/porcupine/trace))

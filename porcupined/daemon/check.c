@@ -44,5 +44,7 @@ int daemon_check(const struct keel_preflight *check, const void *settings)
 
 	if (!ret)
 		ret = tls_check(check, s);
+	if (!ret && *s->trace_path)
+		ret = keel_preflight_directory(check, "trace.path", s->trace_path);
 	return ret ? ret : keel_preflight_directory(check, "store.path", s->store_path);
 }

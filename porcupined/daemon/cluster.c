@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/daemon/trace.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -56,6 +57,7 @@ int cluster_options_init(struct node *node)
 		.reserve = s->store_reserve,
 		.restart = member_wants_restart,
 		.directory_changed = member_changed_directory,
+		.answer = trace_verb_answer,
 		.arg = node,
 	};
 	if (*s->hostname)
@@ -211,6 +213,7 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
 	{ { "cluster.recover", recover_run, true, false, "found a new cluster from this node alone: force" },
 	  recover_commit },
+	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },
 };
 const size_t cluster_verbs_n = KEEL_COUNT(cluster_verbs);
 

@@ -26,6 +26,7 @@
 #include "porcupined/serve/pop3_server.h"
 #include "porcupined/serve/smtp_server.h"
 #include "porcupined/store/store.h"
+#include "porcupined/trace/trace.h"
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -84,6 +85,8 @@ static int give_directories(const struct node_settings *s, struct keel_buffer *e
 	if (!geteuid() && *s->user)
 		owner = getpwnam(s->user);
 	ret = give_directory(s->store_path, owner, error);
+	if (!ret)
+		ret = give_directory(s->trace_path, owner, error);
 	if (!ret && *s->control_path)
 		ret = give_directory(s->control_path, owner, error);
 	for (size_t i = 0; !ret && s->lmtp_listen && s->lmtp_listen[i]; i++)
@@ -439,6 +442,11 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 		ret = cluster_options_init(node);
 	if (ret)
 		return ret;
+	if (*node->settings->trace_path)
+		ret = trace_open(node->settings->trace_path, node->settings->trace_size, node->base, &node->trace,
+				 &error);
+	if (ret)
+		return failed("cannot start", ret, &error);
 	restart_pace(node);
 	message_charsets_hold(&node->charsets);
 	ret = services_start(node, &error);
@@ -528,6 +536,7 @@ static void on_end(struct keel_service *service, void *state)
 	services_halt(node);
 	control_stop(node);
 	services_free(node);
+	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)

@@ -88,6 +88,7 @@ static void member_tick(struct member *member)
 	member_status_tick(member);
 	member_peers_tick(member);
 	member_locks_review(member);
+	member_queries_review(member);
 	member_root_tick(member);
 	if (member->listener)
 		event_add(member->listener, NULL); /* it pauses when descriptors run out */

@@ -32,6 +32,8 @@ struct member_options {
 	/* Both run on the member's thread. */
 	void (*restart)(void *arg, bool failed); /* the store and the member must be closed and opened again */
 	void (*directory_changed)(void *arg);
+	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
+	void (*answer)(void *arg, const char *question, struct keel_buffer *answer);
 	void *arg;
 };
 
@@ -60,6 +62,18 @@ int member_token_create(struct member *member, uint64_t expires, char token[MEMB
 int member_remove(struct member *member, const char *name, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */
 int member_recover(struct member *member, struct keel_buffer *error);
+
+struct member_answers {
+	unsigned n;
+	struct {
+		char name[CLUSTER_NAME_SIZE];
+		struct keel_buffer text; /* empty if the node did not answer */
+	} of[CLUSTER_NODES_MAX];
+};
+
+/* Asks every other node; needs no majority. 'answers' starts zeroed. Returns 0, or -ECANCELED after member_halt(). */
+int member_query(struct member *member, const char *question, struct member_answers *answers);
+void member_answers_free(struct member_answers *answers);
 
 /* ---- Becoming a member: stage the files, stop serving, commit, open the store again ---- */
 

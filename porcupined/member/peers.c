@@ -39,6 +39,7 @@ static void peer_detach(struct member_peer *peer, const char *why)
 	if (node && why)
 		keel_log(KEEL_LOG_NOTICE, "cluster: peer disconnected", "name", node->name, "why", why, NULL);
 	member_locks_review(peer->member);
+	member_queries_review(peer->member);
 }
 
 void member_peers_close(struct member *member)
@@ -207,6 +208,8 @@ static const char *link_on_frame(void *arg, const struct peer_frame *frame)
 		valid = status_receive(peer, frame);
 	else if (frame->type == PEER_MAP)
 		valid = map_receive(peer->member, frame);
+	else if (frame->type == PEER_QUERY || frame->type == PEER_ANSWER)
+		valid = member_query_receive(peer, frame);
 	else
 		valid = member_lock_receive(peer, frame);
 	return valid ? NULL : "frame is malformed, or not meant for this link";

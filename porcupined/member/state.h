@@ -137,7 +137,8 @@ struct member {
 	struct member_applier applier;
 	struct member_peer peers[CLUSTER_NODES_MAX];
 	LIST_HEAD(, member_lock) locks;
-	uint64_t lock_number;
+	LIST_HEAD(, member_query) queries;
+	uint64_t lock_number, query_number;
 	unsigned tasks;
 	LIST_HEAD(, connection_task) accepted;
 	_Atomic unsigned root_waiters; /* requests of operators in the root group */
@@ -255,6 +256,12 @@ void member_lock_ask(struct mail_cluster *cluster, const struct store_id *accoun
 bool member_lock_receive(struct member_peer *peer, const struct peer_frame *frame);
 /* Stops waiting for peers that are down. */
 void member_locks_review(struct member *member);
+
+/* query.c */
+/* Returns false for a malformed frame. */
+bool member_query_receive(struct member_peer *peer, const struct peer_frame *frame);
+/* Ends the queries that have no answer left to wait for. */
+void member_queries_review(struct member *member);
 
 /* status.c */
 void member_status_tick(struct member *member);

@@ -411,6 +411,7 @@ void connection_new(struct loop *loop, const struct connection_kind *kind, int f
 	c->fd = fd;
 	c->rules = rules_get(loop->rules);
 	c->local = keel_endpoint_peer(address, c->peer, &c->key);
+	c->address = networks_address(address);
 	c->exempt = c->local && c->rules->exempt_loopback;
 	keel_buffer_init(&c->input, 0);
 	keel_buffer_init(&c->output, 0);

@@ -63,6 +63,7 @@ struct connection {
 	struct keel_buffer output;          /* what the socket did not take */
 	struct connection *next, *previous; /* of its timeout list */
 	uint64_t active;                    /* loop seconds */
+	struct in6_addr address;            /* of the client, for networks_contain() */
 	uint64_t key;                       /* for limits */
 	int fd;
 	unsigned holds; /* jobs that refer to it */

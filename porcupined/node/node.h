@@ -25,6 +25,7 @@ struct member;
 struct member_options;
 struct outbound;
 struct store;
+struct trace;
 
 struct node {
 	struct keel_service *service;
@@ -46,6 +47,7 @@ struct node {
 	struct outbound *outbound;  /* which sends it */
 	struct keel_worker_pool *workers;
 	struct limits *limits;
+	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;
 	struct keel_buffer charsets; /* of message_charsets_hold() */
 	struct rules *rules;         /* newest; main thread only */

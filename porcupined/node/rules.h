@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "porcupined/imap/imap.h"
+#include "porcupined/node/networks.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/pop3/pop3.h"
 #include "porcupined/smtp/smtp.h"

@@ -162,6 +162,10 @@ static const struct keel_setting rows[] = {
 	{ "auth.cache_seconds", KEEL_SETTING_SECONDS, AT(cache_seconds), "10m", 0, 86400,
 	  .help = "Lifetime of an entry in the login cache." },
 
+	{ "trace.path", KEEL_SETTING_STRING, AT(trace_path), "", .restart = true,
+	  .help = "Directory of the mail events that porcupinectl trace searches; created if missing; empty = events are only logged." },
+	{ "trace.size", KEEL_SETTING_SIZE, AT(trace_size), "512M", 1u << 16, 1ull << 36, .restart = true,
+	  .help = "Disk space of trace.path, half of it for refusals; the oldest events are removed." },
 	{ "metrics.listen", KEEL_SETTING_STRING, AT(metrics_listen), "127.0.0.1:9725", .restart = true,
 	  .help = "HTTP listen address for /metrics (Prometheus) and /health; empty = disabled." },
 	{ "control.path", KEEL_SETTING_STRING, AT(control_path), "/run/porcupine/control", .restart = true,

@@ -15,6 +15,8 @@ struct node_settings {
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
+	char *trace_path;
+	uint64_t trace_size;
 	char *control_path, *control_group;
 
 	char *store_path;

@@ -42,6 +42,8 @@ enum peer_type {
 	PEER_COPY = 23,
 	PEER_JOIN = 24,
 	PEER_PEM = 25,
+	PEER_QUERY = 26,
+	PEER_ANSWER = 27,
 };
 
 struct peer_frame {

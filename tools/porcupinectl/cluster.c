@@ -5,7 +5,7 @@
 
 #include "tools/porcupinectl/command.h"
 
-static int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error)
+int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error)
 {
 	if (!json_object_set_new(request, name, json_string(text)))
 		return 0;

@@ -38,6 +38,9 @@ static const struct keel_option restore_rows[] = {
 static const struct keel_option token_rows[] = {
 	{ "lifetime", 0, KEEL_OPTION_NUMBER, AT(lifetime), "SECONDS", "Validity of the token (default: 3600)." },
 };
+static const struct keel_option trace_rows[] = {
+	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
+};
 static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Give up the other nodes." },
 };
@@ -245,6 +248,7 @@ static const struct command rows[] = {
 	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },
 	{ { "queue hold", "ENTRY|DOMAIN|all", "Hold queued mail.", NULL, 0, 1, 1 }, "queue.hold", fill_entries, show_changed, true },
 	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail.", NULL, 0, 1, 1 }, "queue.remove", fill_entries, show_changed, true },
+	{ { "trace", "ADDRESS|MESSAGE-ID", "Show what happened to mail.", trace_rows, KEEL_COUNT(trace_rows), 1, 1 }, "trace", trace_fill, trace_show, false },
 	{ { "scrub", "", "Verify all stored data.", NULL, 0, 0, 0 }, "scrub", NULL, show_scrub, true },
 	{ { "compact", "", "Reclaim space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 }, "compact", fill_compact, show_compact, true },
 	{ { "backup", "DIR", "Create or update a backup.", backup_rows, KEEL_COUNT(backup_rows), 1, 1 }, "backup", fill_backup, show_backup, true },

@@ -35,6 +35,7 @@ struct given {
 	const char *mailbox;
 	uint64_t min_dead;
 	uint64_t lifetime;
+	uint64_t limit;
 };
 
 struct command {
@@ -71,7 +72,13 @@ int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
 
+/* trace.c */
+int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int trace_show(json_t *answer, FILE *out);
+
 /* cluster.c */
+/* Sets a text member. Returns 0, or -EINVAL with error. */
+int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error);
 int cluster_fill_token(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_remove(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

@@ -19,6 +19,7 @@
  * memory can still say so. */
 #define LINE_MOST 4096
 #define PAIRS_MOST 24
+#define CUT_RESERVE sizeof("\"...\n")
 
 struct line {
 	char text[LINE_MOST];
@@ -100,9 +101,7 @@ const char *keel_log_number(struct keel_log_number *n, int64_t v)
 /* All of it or nothing: an escape is never cut in half. Room for the mark of a cut line stays free. */
 static void put(struct line *line, const char *text, size_t n)
 {
-	static const size_t reserve = sizeof("\"...\n");
-
-	if (line->cut || n > LINE_MOST - reserve - line->len) {
+	if (line->cut || n > LINE_MOST - CUT_RESERVE - line->len) {
 		line->cut = true;
 		return;
 	}
@@ -165,6 +164,19 @@ static void put_escaped(struct line *line, const char *text, bool quoted)
 		}
 		at++;
 	}
+}
+
+size_t keel_log_escape(char *out, size_t size, const char *text)
+{
+	const size_t start = LINE_MOST - CUT_RESERVE - (size - 1); /* leaves put() exactly the capacity of 'out' */
+	struct line line;
+
+	line.len = start;
+	line.cut = false;
+	put_escaped(&line, text, false);
+	memcpy(out, line.text + start, line.len - start);
+	out[line.len - start] = '\0';
+	return line.len - start;
 }
 
 static bool plain(const char *value)
@@ -333,14 +345,11 @@ static uint64_t monotonic(void)
 	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
 }
 
-void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, const char *text, ...)
+static bool limit_admits(struct keel_log_limit *limit, enum keel_log_level level, const char *text)
 {
 	const uint64_t now = monotonic();
 	uint64_t window, suppressed = 0;
-	va_list ap;
 
-	if (!keel_log_on(level))
-		return;
 	window = __atomic_load_n(&limit->window, __ATOMIC_RELAXED);
 	if (!window || now - window >= (uint64_t)limit->interval * 1000000000u) {
 		/* the thread that opens the window also reports the last one */
@@ -357,7 +366,21 @@ void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, c
 
 		log_pairs(level, text, pair, 1);
 	}
-	if (__atomic_fetch_add(&limit->count, 1, __ATOMIC_RELAXED) >= limit->burst)
+	return __atomic_fetch_add(&limit->count, 1, __ATOMIC_RELAXED) < limit->burst;
+}
+
+void keel_log_pairs(struct keel_log_limit *limit, enum keel_log_level level, const char *text,
+		    const char *const (*pairs)[2], unsigned n)
+{
+	if (keel_log_on(level) && (!limit || limit_admits(limit, level, text)))
+		log_pairs(level, text, pairs, n < PAIRS_MOST ? n : PAIRS_MOST);
+}
+
+void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, const char *text, ...)
+{
+	va_list ap;
+
+	if (!keel_log_on(level) || !limit_admits(limit, level, text))
 		return;
 	va_start(ap, text);
 	log_va(level, text, ap);

@@ -7,6 +7,7 @@
 #define KEEL_LOG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum keel_log_level {
@@ -46,6 +47,11 @@ void keel_log(enum keel_log_level level, const char *text, ...) __attribute__((s
 /* The same under a rate limit. */
 void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, const char *text, ...)
 	__attribute__((sentinel));
+/* The same with an array of keys and values. limit may be NULL. */
+void keel_log_pairs(struct keel_log_limit *limit, enum keel_log_level level, const char *text,
+		    const char *const (*pairs)[2], unsigned n);
+/* Copies text, escaped as an unquoted value and cut to fit 'size' (at most 4000) with its NUL. Returns the length. */
+size_t keel_log_escape(char *out, size_t size, const char *text);
 /* True if such a line would be written: guards costly arguments. */
 bool keel_log_on(enum keel_log_level level);
 

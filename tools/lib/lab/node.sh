@@ -69,6 +69,7 @@ settings_print() {
 	metrics = { listen = "127.0.0.1:$(node_port "$1" metrics)"; };
 	store = { path = "$directory/store"; };
 	tls = { certificate = "$directory/tls/certificate.pem"; key = "$directory/tls/key.pem"; };
+	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
 	END
 	for listener in smtp lmtp pop3s imaps submissions; do
@@ -84,13 +85,13 @@ settings_print() {
 node_prepare() {
 	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions)
 	directory=$(node_directory "$1")
-	mkdir -p "$directory"/{run,tls,store} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
+	mkdir -p "$directory"/{run,tls,store,trace} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
 	chmod 755 "$directory" "$directory/run"
 	if ((EUID == 0)); then
 		id "$user" >/dev/null 2>&1 ||
 			useradd --system --no-create-home --home-dir "$lab" --shell /usr/sbin/nologin "$user" ||
 			die "cannot create the user $user"
-		chown "$user": "$directory"/{run,tls,store}
+		chown "$user": "$directory"/{run,tls,store,trace}
 	fi
 	(($2 == 1)) || ports+=(cluster)
 	ports_choose "$1" "${ports[@]}"
