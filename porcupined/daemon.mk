@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control main trace) \
-	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main review trace) \
+	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
-	$(patsubst %,porcupined/net/%.c,connection limits linger listener loop) \
-	$(patsubst %,porcupined/node/%.c,metrics networks rules settings tls)
+	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
+	$(patsubst %,porcupined/node/%.c,metrics networks rules settings site tls)
 NODE_PARTS := trace member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt -largon2 $(or $(RAFT_LIBS),-l:libraft.a)
@@ -12,4 +12,5 @@ $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' \
+	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	trace.path=/var/lib/porcupine/trace))

@@ -13,6 +13,8 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/daemon/cluster.h"
+#include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/review.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
@@ -111,6 +113,7 @@ static void end_order(struct order *o)
 	keel_close_at(&o->channel);
 	if (!o->ret && o->verb->domains && !o->node->stopping)
 		node_refresh(o->node);
+	review_start(o->node);
 	if (!o->ret && o->cluster && o->cluster->commit) {
 		o->node->restart_commit = o->cluster->commit;
 		event_active(o->node->restart, 0, 0);
@@ -268,6 +271,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	}
 	if (node->metrics_port)
 		json_object_set_new(ports, "metrics", json_integer(node->metrics_port));
+	if (node->autoconfig_port)
+		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
 	keel_control_ok(call,
 			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o}", "version", OSNC_VERSION,
 				  "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
@@ -322,6 +327,7 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 static const struct keel_control_verb own[] = {
 	{ "status", run_status, "what the node is doing" },
 	{ "cluster.status", cluster_status_run, "the health of the cluster and its nodes" },
+	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
 	{ "metrics", run_metrics, "everything that is counted, as Prometheus text" },
 	{ "reload", run_reload, "read the settings and the certificate again" },
 	{ "stop", run_stop, "end the node" },

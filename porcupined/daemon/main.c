@@ -16,6 +16,8 @@
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/review.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -115,7 +117,7 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	*state = node;
 	node->service = service;
 	node->settings = settings;
-	node->control_fd = node->metrics_fd = -1;
+	node->control_fd = node->metrics_fd = node->autoconfig_fd = -1;
 	node->started = (uint64_t)time(NULL);
 	node->message_size = node->settings->message_size;
 	ret = give_directories(node->settings, &error);
@@ -123,6 +125,10 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
 	if (ret)
 		return failed("cannot serve", ret, &error);
+	if (*node->settings->autoconfig_listen)
+		ret = keel_endpoint_listen(node->settings->autoconfig_listen, &node->autoconfig_fd, &error);
+	if (ret)
+		return failed("cannot serve autoconfig.listen", ret, &error);
 	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
 	if (node->metrics_fd >= 0)
 		node->metrics_fd = dup(node->metrics_fd);
@@ -425,6 +431,7 @@ static void on_refresh(evutil_socket_t fd, short what, void *arg)
 
 	if (!node->stopping)
 		node_refresh(node);
+	review_start(node);
 }
 
 static int on_start(struct keel_service *service, const void *settings, void **state)
@@ -452,7 +459,9 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = services_start(node, &error);
 	if (ret)
 		return ret;
-	ret = control_start(node, &error);
+	ret = discovery_start(node);
+	if (!ret)
+		ret = control_start(node, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
 	for (size_t i = 0; i < node->n_listeners; i++) {
@@ -538,6 +547,7 @@ static void on_end(struct keel_service *service, void *state)
 	services_free(node);
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
+	discovery_stop(node);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);

@@ -26,7 +26,7 @@
 	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "AUTHENTICATE PLAIN requests another user's identity") \
 	X(LOGIN_FAILED,    "NO",  "AUTHENTICATIONFAILED", "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
 	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
-	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client address reached limits.failed_logins_per_minute") \
+	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
 	/* mailboxes */ \
 	X(BAD_NAME,        "NO",  "CANNOT",              "Not a name for a mailbox",                 "bad_name",          "a mailbox name that is not modified UTF-7, has control characters or an empty level, or is too long") \
 	X(NO_MAILBOX,      "NO",  "NONEXISTENT",         "No such mailbox",                          "no_mailbox",        "a mailbox that does not exist") \
@@ -56,7 +56,9 @@
 	X(NO_MAJORITY,     "BYE", "UNAVAILABLE",         "Mail store unreachable: connect again",    "no_majority",       "the node could not reach a majority of its cluster") \
 	X(SHUTDOWN,        "BYE", "UNAVAILABLE",         "Server is shutting down",                  "shutdown",          "the server is shutting down") \
 	X(TIMEOUT,         "BYE", "",                    "Idle too long",                            "timeout",           "idle timeout") \
-	X(CONNECTIONS,     "BYE", "UNAVAILABLE",         "Too many connections",                     "connections",       "limits.connections or limits.connections_per_address was reached")
+	X(CONNECTIONS,     "BYE", "UNAVAILABLE",         "Too many connections",                     "connections",       "limits.connections or limits.connections_per_address was reached") \
+	X(USER_SESSIONS,   "NO",  "LIMIT",               "Too many sessions of this user",           "user_sessions",     "limits.sessions_per_user was reached") \
+	X(REVOKED,         "BYE", "",                    "Account has changed: log in again",        "revoked",           "the account was removed or locked, or its password was changed; the session closes")
 /* clang-format on */
 
 #endif

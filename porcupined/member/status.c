@@ -144,12 +144,12 @@ static void health_report(struct member *member, void *arg)
 		const struct cluster_node_view *node = &view.nodes[i];
 
 		json_array_append_new(call->nodes,
-				      json_pack("{s:s, s:I, s:s, s:b, s:b, s:s, s:I, s:I, s:b}", "name",
-						node->node->name, "id", (json_int_t)node->node->id, "address",
-						node->node->address, "self", node->node->id == member->id, "up",
-						node->up, "role", cluster_role_name(node), "applied",
-						(json_int_t)node->applied, "lag", (json_int_t)(newest - node->applied),
-						"full", node->full));
+				      json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:s, s:I, s:I, s:b}", "host",
+						node->node->host, "name", node->node->name, "id",
+						(json_int_t)node->node->id, "address", node->node->address, "self",
+						node->node->id == member->id, "up", node->up, "role",
+						cluster_role_name(node), "applied", (json_int_t)node->applied, "lag",
+						(json_int_t)(newest - node->applied), "full", node->full));
 	}
 }
 

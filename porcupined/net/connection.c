@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "porcupined/net/admission.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
@@ -29,6 +30,7 @@ static void destroy(struct connection *c)
 	keel_buffer_free(&c->input);
 	keel_buffer_free(&c->output);
 	rules_put(&c->rules);
+	free(c->user);
 	free(c);
 	loop_one_less(loop);
 }
@@ -53,7 +55,7 @@ void connection_close(struct connection *c)
 		close(c->fd);
 	keel_gauge_add(c->kind->sessions, -1);
 	if (c->counted)
-		limits_leave(c->loop->node->limits, c->key);
+		limits_leave(c->loop->node->limits, c->slot);
 	if (!c->holds)
 		destroy(c);
 }
@@ -317,16 +319,50 @@ static void take_input(struct connection *c)
 	connection_drop(c);
 }
 
+static void connection_admit(struct connection *c, enum admission admission)
+{
+	const bool refuse = admission == ADMISSION_REFUSED;
+
+	c->admitting = admission == ADMISSION_PENDING;
+	if (c->admitting) {
+		read_on(c);
+		return;
+	}
+	if (admission == ADMISSION_FAILED || (refuse && c->secure)) {
+		connection_close(c);
+		return;
+	}
+	if (c->secure) {
+		begin_tls(c);
+		return;
+	}
+	loop_touch(c->loop, c, (enum loop_list)c->kind->list);
+	if (!c->kind->open(c, refuse, connection_answer(c))) {
+		connection_close(c);
+		return;
+	}
+	c->opened = true;
+	step(c, NULL, NULL);
+}
+
 static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
 	struct connection *c = arg;
 
+	if (c->admitting) {
+		connection_admit(c, admission_continue(c));
+		return;
+	}
 	if (c->handshaking) {
 		handshake(c);
 		return;
 	}
 	if (c->waiting || c->flushing || c->starting || c->closing || c->output.len >= OUTPUT_HIGH) {
 		read_off(c);
+		return;
+	}
+	if (c->revoked) {
+		connection_expire(c, CONNECTION_REVOKED);
 		return;
 	}
 	loop_touch(c->loop, c, (enum loop_list)c->list);
@@ -398,8 +434,6 @@ void connection_new(struct loop *loop, const struct connection_kind *kind, int f
 		    bool secure)
 {
 	struct connection *c = calloc(1, kind->size);
-	struct keel_buffer *out = &loop->out;
-	bool refuse;
 
 	keel_count(kind->taken);
 	if (!c) {
@@ -410,33 +444,15 @@ void connection_new(struct loop *loop, const struct connection_kind *kind, int f
 	c->loop = loop;
 	c->fd = fd;
 	c->rules = rules_get(loop->rules);
-	c->local = keel_endpoint_peer(address, c->peer, &c->key);
-	c->address = networks_address(address);
-	c->exempt = c->local && c->rules->exempt_loopback;
+	c->secure = secure;
 	keel_buffer_init(&c->input, 0);
 	keel_buffer_init(&c->output, 0);
 	event_assign(&c->read_event, loop->base, fd, EV_READ | EV_PERSIST, on_readable, c);
 	event_assign(&c->write_event, loop->base, fd, EV_WRITE, on_writable, c);
 	loop->connections++;
 	keel_gauge_add(kind->sessions, 1);
-	loop_touch(loop, c, (enum loop_list)kind->list);
-	c->counted = limits_enter(loop->node->limits, c->key, c->rules->connections,
-				  c->exempt ? 0 : c->rules->connections_per_address);
-	refuse = !c->counted;
-	if (secure) {
-		if (refuse)
-			connection_close(c);
-		else
-			begin_tls(c);
-		return;
-	}
-	keel_buffer_clear(out);
-	if (!kind->open(c, refuse, out)) {
-		connection_close(c);
-		return;
-	}
-	c->opened = true;
-	step(c, NULL, NULL);
+	loop_touch(loop, c, LOOP_BRIEF);
+	connection_admit(c, admission_start(c, address));
 }
 
 void connection_expire(struct connection *c, enum connection_end why)
@@ -446,6 +462,8 @@ void connection_expire(struct connection *c, enum connection_end why)
 		loop_touch(c->loop, c, (enum loop_list)c->list);
 		return;
 	}
+	if (c->admitting && why == CONNECTION_TIMEOUT)
+		admission_report(c, "no PROXY header from an address in proxy.networks");
 	if (!c->opened || c->handshaking || c->starting || c->closing || c->output.len) {
 		connection_close(c);
 		return;

@@ -18,6 +18,7 @@
 #include "tools/lib/keel/buffer.h"
 
 struct connection;
+struct connection_user;
 struct loop;
 struct rules;
 
@@ -30,7 +31,12 @@ enum connection_verdict {
 	CONNECTION_CLOSE, /* the end, once the output has gone */
 };
 
-enum connection_end { CONNECTION_TIMEOUT, CONNECTION_SHUTDOWN, CONNECTION_REFUSED };
+enum connection_end { CONNECTION_TIMEOUT, CONNECTION_SHUTDOWN, CONNECTION_REVOKED };
+/* Initializes a table from enum connection_end to a protocol's reasons. */
+#define CONNECTION_END_REASONS(prefix) \
+	{ \
+		prefix##TIMEOUT, prefix##SHUTDOWN, prefix##REVOKED \
+	}
 
 /* A protocol. Its state embeds struct connection as the first member. */
 struct connection_kind {
@@ -65,12 +71,17 @@ struct connection {
 	uint64_t active;                    /* loop seconds */
 	struct in6_addr address;            /* of the client, for networks_contain() */
 	uint64_t key;                       /* for limits */
+	uint64_t slot;                      /* under which the session is counted: key, or its user's */
+	struct connection_user *user;       /* owned; NULL before a login */
 	int fd;
 	unsigned holds; /* jobs that refer to it */
 	uint8_t list;   /* enum loop_list */
 	bool counted;   /* limits_leave() is due */
 	bool opened;
-	bool reading; /* read_event is pending */
+	bool secure;    /* TLS comes first */
+	bool admitting; /* awaits a PROXY header */
+	bool revoked;   /* its login is no longer valid */
+	bool reading;   /* read_event is pending */
 	bool waiting, flushing, starting, handshaking, closing;
 	bool dead;   /* the socket is closed; freed with the last hold */
 	bool local;  /* the peer is on this machine */

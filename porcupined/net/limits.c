@@ -71,29 +71,39 @@ static struct guest *find(struct limits *l, uint64_t key)
 	return g;
 }
 
+/* Finds or creates the entry; NULL if memory is short. */
+static struct guest *guest_get(struct limits *l, uint64_t key)
+{
+	struct guest **slot = slot_of(l, key), *g = find(l, key);
+
+	if (g)
+		return g;
+	g = malloc(sizeof(*g));
+	if (g) {
+		*g = (struct guest){ .next = *slot, .key = key };
+		*slot = g;
+		l->guests++;
+	}
+	return g;
+}
+
+static bool session_add(struct limits *l, uint64_t key, uint64_t each)
+{
+	struct guest *g = guest_get(l, key);
+
+	if (!g || (each && g->sessions >= each))
+		return false;
+	g->sessions++;
+	atomic_fetch_add_explicit(&l->sessions, 1, memory_order_relaxed);
+	return true;
+}
+
 bool limits_enter(struct limits *l, uint64_t key, uint64_t total, uint64_t each)
 {
-	struct guest *g;
 	bool good;
 
 	pthread_mutex_lock(&l->lock);
-	g = find(l, key);
-	good = atomic_load_explicit(&l->sessions, memory_order_relaxed) < total && (!g || !each || g->sessions < each);
-	if (good && !g) {
-		struct guest **slot = slot_of(l, key);
-
-		g = calloc(1, sizeof(*g));
-		if (g) {
-			*g = (struct guest){ .next = *slot, .key = key };
-			*slot = g;
-			l->guests++;
-		}
-		good = g;
-	}
-	if (good) {
-		g->sessions++;
-		atomic_fetch_add_explicit(&l->sessions, 1, memory_order_relaxed);
-	}
+	good = atomic_load_explicit(&l->sessions, memory_order_relaxed) < total && session_add(l, key, each);
 	pthread_mutex_unlock(&l->lock);
 	return good;
 }
@@ -122,18 +132,36 @@ static void sweep(struct limits *l, struct guest **at, uint64_t now)
 	}
 }
 
-void limits_leave(struct limits *l, uint64_t key)
+static void session_remove(struct limits *l, uint64_t key)
 {
-	struct guest *g;
+	struct guest *g = find(l, key);
 
-	pthread_mutex_lock(&l->lock);
-	g = find(l, key);
 	g->sessions--;
 	atomic_fetch_sub_explicit(&l->sessions, 1, memory_order_relaxed);
 	/* no clock here: what has spent goes a minute after that, when somebody of the chain sends or leaves */
 	if (!g->sessions && !has_spent(g, l->now))
 		sweep(l, slot_of(l, key), l->now);
+}
+
+void limits_leave(struct limits *l, uint64_t key)
+{
+	pthread_mutex_lock(&l->lock);
+	session_remove(l, key);
 	pthread_mutex_unlock(&l->lock);
+}
+
+bool limits_move(struct limits *l, uint64_t from, uint64_t to, uint64_t each)
+{
+	bool good;
+
+	if (from == to)
+		return true;
+	pthread_mutex_lock(&l->lock);
+	good = session_add(l, to, each);
+	if (good)
+		session_remove(l, from);
+	pthread_mutex_unlock(&l->lock);
+	return good;
 }
 
 /* Takes one more, or only looks whether that could be. */
@@ -149,7 +177,11 @@ static bool ask(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t 
 	/* another loop may have looked at the clock later and come here first */
 	l->now = now = now > l->now ? now : l->now;
 	sweep(l, slot_of(l, key), now);
-	g = find(l, key);
+	g = take ? guest_get(l, key) : find(l, key);
+	if (!g) {
+		pthread_mutex_unlock(&l->lock);
+		return !take;
+	}
 	past = now - g->of[kind].time;
 	g->of[kind].spent = g->of[kind].spent > past ? g->of[kind].spent - past : 0;
 	g->of[kind].time = now;

@@ -101,6 +101,24 @@ static void say_goodbye(struct loop *loop)
 		event_base_loopbreak(loop->base);
 }
 
+static void sessions_review(struct loop *loop)
+{
+	loop->reviewed = loop->now;
+	loop->review_due = false;
+	for (int list = 0; list < LOOP_LISTS; list++) {
+		for (struct connection *c = loop->chains[list].first, *next; c; c = next) {
+			next = c->next;
+			if (!c->user || c->closing || (!c->revoked && loop->is_valid(c)))
+				continue;
+			c->revoked = true;
+			if (c->waiting)
+				loop->review_due = true;
+			else
+				connection_expire(c, CONNECTION_REVOKED);
+		}
+	}
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct loop *loop = arg;
@@ -116,6 +134,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 			connection_expire(c, CONNECTION_TIMEOUT);
 		}
 	}
+	if (loop->review_due)
+		sessions_review(loop);
 	linger_tick(loop->linger, loop->now);
 	if (loop->draining)
 		say_goodbye(loop);
@@ -167,6 +187,26 @@ void loop_halt(struct loop *loop)
 {
 	loop->halt_post.run = run_halt;
 	keel_post_send(loop->box, &loop->halt_post);
+}
+
+/* A review reads every session's account, so a series of changes gets one review a second. */
+static void review_run(struct keel_post *post)
+{
+	struct loop *loop = LOOP_OF(post, review_post);
+
+	loop->review_posted = false;
+	loop->review_due = true;
+	if (loop->reviewed != loop->now)
+		sessions_review(loop);
+}
+
+void loop_review(struct loop *loop, bool (*is_valid)(const struct connection *c))
+{
+	loop->is_valid = is_valid;
+	if (atomic_exchange(&loop->review_posted, true))
+		return;
+	loop->review_post.run = review_run;
+	keel_post_send(loop->box, &loop->review_post);
 }
 
 struct new_rules {

@@ -61,6 +61,9 @@ struct node {
 	int metrics_fd; /* bound, not yet served, or -1 */
 	unsigned metrics_port;
 	struct evhttp *metrics;
+	int autoconfig_fd; /* like metrics_fd */
+	unsigned autoconfig_port;
+	struct evhttp *autoconfig;
 	struct care *care;     /* long work under way */
 	uint64_t started;      /* Unix seconds */
 	uint64_t message_size; /* what the store was opened with: it stays until a restart */

@@ -67,11 +67,16 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = address_parse(s->postmaster, false, r->postmaster);
 	if (!ret)
 		ret = take_queue(s, &r->queue);
+	if (!ret)
+		ret = networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
+	if (!ret)
+		ret = networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
+	r->references = 1;
 	if (ret) {
-		free(r);
+		rules_put(&r);
 		return ret;
 	}
-	r->references = 1;
+	snprintf(r->login_domain, sizeof(r->login_domain), "%s", *s->default_domain ? s->default_domain : r->hostname);
 	r->smtp = (struct smtp_config){
 		.protocol = SMTP_PROTOCOL_SMTP,
 		.hostname = r->hostname,
@@ -110,6 +115,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->connections_per_address = s->connections_per_address;
 	r->messages_per_minute = s->messages_per_minute;
 	r->failed_logins_per_minute = s->failed_logins_per_minute;
+	r->sessions_per_user = s->sessions_per_user;
+	r->failed_logins_per_user = s->failed_logins_per_user;
 	r->quota = s->quota;
 	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;
@@ -134,5 +141,7 @@ void rules_put(struct rules **at)
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
 	tls_free(&r->tls);
+	networks_free(&r->trusted);
+	networks_free(&r->proxies);
 	free(r);
 }

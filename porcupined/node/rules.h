@@ -21,6 +21,7 @@ struct tls;
 struct rules {
 	_Atomic unsigned references;
 	char hostname[256];
+	char login_domain[256];   /* of login names that have none */
 	char postmaster[320];     /* canonical, or "" */
 	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
 	struct smtp_config smtp, lmtp, submission;
@@ -29,6 +30,8 @@ struct rules {
 	struct tls *tls; /* NULL = none; a reference */
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
+	uint64_t sessions_per_user, failed_logins_per_user;
+	struct networks trusted, proxies;
 	uint64_t quota;
 	uint64_t cache_seconds;
 	unsigned auth_cost;

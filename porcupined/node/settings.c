@@ -8,6 +8,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
+#include "porcupined/node/networks.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -23,7 +24,7 @@ static const struct keel_setting rows[] = {
 	{ "log_level", KEEL_SETTING_CHOICE, AT(log_level), "info", .choices = levels,
 	  .help = "Log level: error, warning, notice, info (one line per message and login) or debug." },
 	{ "hostname", KEEL_SETTING_STRING, AT(hostname), "",
-	  .help = "Host name in greetings, trace fields and the self-signed certificate, and the domain of login names that have none; empty = the system's host name." },
+	  .help = "Host name in greetings, trace fields and the self-signed certificate; empty = the system's host name." },
 	{ "postmaster", KEEL_SETTING_STRING, AT(postmaster), "",
 	  .help = "Recipient of mail for <postmaster> and for local domains without a postmaster address; empty = the postmaster account of a local domain." },
 	{ "loops", KEEL_SETTING_NUMBER, AT(loops), "0", 0, 256, .restart = true,
@@ -64,6 +65,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Idle timeout of IMAP sessions, also during IDLE; RFC 3501 requires at least 30 minutes." },
 	{ "imap.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(imap_plaintext), "false",
 	  .help = "Allow IMAP logins without TLS on loopback." },
+	{ "proxy.networks", KEEL_SETTING_STRINGS, AT(proxy_networks), "",
+	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) of load balancers; each of their connections to a mail port must start with a PROXY header, version 1 or 2, within tls.timeout." },
 
 	{ "store.path", KEEL_SETTING_STRING, AT(store_path), "/var/lib/porcupine/store", .restart = true,
 	  .help = "Directory of the mail store; created if missing." },
@@ -93,10 +96,16 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum number of concurrent sessions." },
 	{ "limits.connections_per_address", KEEL_SETTING_NUMBER, AT(connections_per_address), "50", 0, 1000000,
 	  .help = "Maximum number of concurrent sessions per client address (IPv6: per /64); 0 = no limit." },
+	{ "limits.sessions_per_user", KEEL_SETTING_NUMBER, AT(sessions_per_user), "0", 0, 1000000,
+	  .help = "Maximum number of logged-in sessions per account, protocol and node, which then no longer count against limits.connections_per_address; 0 = they count by address." },
 	{ "limits.messages_per_minute", KEEL_SETTING_NUMBER, AT(messages_per_minute), "600", 0, 1000000,
 	  .help = "Maximum number of messages per minute and client address (IPv6: per /64); 0 = no limit." },
 	{ "limits.failed_logins_per_minute", KEEL_SETTING_NUMBER, AT(failed_logins_per_minute), "30", 0, 1000000,
 	  .help = "Maximum number of failed logins per minute and client address (IPv6: per /64), including logins deferred because too many are pending; above it, every login from the address gets a temporary failure; 0 = no limit." },
+	{ "limits.failed_logins_per_user", KEEL_SETTING_NUMBER, AT(failed_logins_per_user), "0", 0, 1000000,
+	  .help = "Maximum number of failed logins per minute for one user name from one client address, also an exempt one; above it, only that user gets a temporary failure there; keep it well below limits.failed_logins_per_minute; 0 = no limit." },
+	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "",
+	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) that are exempt from the per-address limits, such as webmail hosts." },
 	{ "limits.exempt_loopback", KEEL_SETTING_BOOL, AT(exempt_loopback), "true",
 	  .help = "Exempt 127.0.0.0/8, ::1 and Unix sockets from the per-address limits." },
 	{ "limits.recipients", KEEL_SETTING_NUMBER, AT(recipients), "1000", 100, 30000,
@@ -155,6 +164,8 @@ static const struct keel_setting rows[] = {
 	{ "cluster.journal_size", KEEL_SETTING_SIZE, AT(cluster_journal_size), "256M", 1u << 20, 1ull << 36, .restart = true,
 	  .help = "Bytes of changes kept for a node that is down; a node that is further behind copies the whole store." },
 
+	{ "auth.default_domain", KEEL_SETTING_STRING, AT(default_domain), "",
+	  .help = "Domain of login names that have none; empty = hostname." },
 	{ "auth.yescrypt_cost", KEEL_SETTING_NUMBER, AT(auth_cost), "0", 0, PASSWORD_COST_MOST,
 	  .help = "Cost factor of new yescrypt password hashes, 1 to 11; 0 = the libxcrypt default." },
 	{ "auth.cache_entries", KEEL_SETTING_NUMBER, AT(cache_entries), "65536", 0, 16777216, .restart = true,
@@ -162,6 +173,10 @@ static const struct keel_setting rows[] = {
 	{ "auth.cache_seconds", KEEL_SETTING_SECONDS, AT(cache_seconds), "10m", 0, 86400,
 	  .help = "Lifetime of an entry in the login cache." },
 
+	{ "autoconfig.listen", KEEL_SETTING_STRING, AT(autoconfig_listen), "", .restart = true,
+	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
+	{ "autoconfig.host", KEEL_SETTING_STRING, AT(autoconfig_host), "",
+	  .help = "Host name to which mail clients connect, in the autoconfiguration file and porcupinectl domain dns; empty = hostname." },
 	{ "trace.path", KEEL_SETTING_STRING, AT(trace_path), "", .restart = true,
 	  .help = "Directory of the mail events that porcupinectl trace searches; created if missing; empty = events are only logged." },
 	{ "trace.size", KEEL_SETTING_SIZE, AT(trace_size), "512M", 1u << 16, 1ull << 36, .restart = true,
@@ -246,6 +261,27 @@ static int check_cluster(const struct node_settings *s, struct keel_buffer *erro
 	return why ? -EINVAL : 0;
 }
 
+static int domain_check(const char *name, const char *text, struct keel_buffer *error)
+{
+	char domain[256];
+
+	if (!*text || !address_domain(text, domain))
+		return 0;
+	keel_buffer_printf(error, "%s: \"%s\" is not a domain name", name, text);
+	return -EINVAL;
+}
+
+static int clients_check(const struct node_settings *s, struct keel_buffer *error)
+{
+	char *const autoconfig[] = { s->autoconfig_listen, NULL };
+
+	return networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
+	       networks_check(s->proxy_networks, "proxy.networks", error) ||
+	       domain_check("auth.default_domain", s->default_domain, error) ||
+	       domain_check("autoconfig.host", s->autoconfig_host, error) ||
+	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -288,7 +324,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_puts(error, "tls.certificate, tls.key: both or none");
 		return -EINVAL;
 	}
-	if (check_cluster(s, error) || check_smarthost(s->smarthost, error) || check_servers(s->queue_dns, error))
+	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
+	    check_servers(s->queue_dns, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: both or none");

@@ -15,6 +15,7 @@ struct node_settings {
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
+	char *autoconfig_listen, *autoconfig_host;
 	char *trace_path;
 	uint64_t trace_size;
 	char *control_path, *control_group;
@@ -33,7 +34,9 @@ struct node_settings {
 
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t recipients, messages, commands, errors, logins;
+	uint64_t sessions_per_user, failed_logins_per_user;
 	bool exempt_loopback;
+	char **trusted_networks, **proxy_networks;
 
 	char **queue_dns;
 	char *smarthost, *smarthost_user, *smarthost_password_file;
@@ -45,6 +48,7 @@ struct node_settings {
 	char *cluster_listen, *cluster_address, *cluster_name;
 	uint64_t cluster_timeout, cluster_election_timeout, cluster_journal_size;
 
+	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;
 };
 

@@ -27,7 +27,7 @@
 	X(OTHER_IDENTITY,  "AUTH",        "May not act for another user",            "other_identity",   "AUTH PLAIN requests another user's identity") \
 	X(LOGIN_FAILED,    "AUTH",        "Wrong user or password",                  "login_failed",     "unknown user or wrong password") \
 	X(TOO_MANY_LOGINS, "AUTH",        "Wrong user or password, too many times",  "too_many_logins",  "limits.logins was reached; the session closes") \
-	X(TOO_MANY_FAILURES, "SYS/TEMP",  "Too many failed logins, try again later", "too_many_failures", "the client address reached limits.failed_logins_per_minute") \
+	X(TOO_MANY_FAILURES, "SYS/TEMP",  "Too many failed logins, try again later", "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
 	X(LOGIN_DELAY,     "LOGIN-DELAY", "Too soon after the last login",           "login_delay",      "a login within LOGIN-DELAY seconds of the last one") \
 	X(IN_USE,          "IN-USE",      "Maildrop is locked by another session",   "in_use",           "another session has locked the maildrop") \
 	/* the maildrop */ \
@@ -41,7 +41,9 @@
 	X(NO_MEMORY,       "SYS/TEMP",    "Out of memory",                           "no_memory",        "out of memory for the session state") \
 	X(SHUTDOWN,        "SYS/TEMP",    "Server is shutting down",                 "shutdown",         "the server is shutting down") \
 	X(TIMEOUT,         "",            "Idle too long",                           "timeout",          "idle timeout (no reply is sent)") \
-	X(CONNECTIONS,     "SYS/TEMP",    "Too many connections",                    "connections",      "limits.connections or limits.connections_per_address was reached")
+	X(CONNECTIONS,     "SYS/TEMP",    "Too many connections",                    "connections",      "limits.connections or limits.connections_per_address was reached") \
+	X(USER_SESSIONS,   "SYS/TEMP",    "Too many sessions of this user",          "user_sessions",    "limits.sessions_per_user was reached") \
+	X(REVOKED,         "SYS/TEMP",    "Account has changed: log in again",       "revoked",          "the account was removed or locked, or its password was changed; the session closes")
 /* clang-format on */
 
 #endif

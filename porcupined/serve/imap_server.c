@@ -113,6 +113,8 @@ static enum imap_reason login_reason(int result)
 		return IMAP_REASON_LOGIN_FAILED;
 	case -EPERM:
 		return IMAP_REASON_TOO_MANY_FAILURES;
+	case -EUSERS:
+		return IMAP_REASON_USER_SESSIONS;
 	default:
 		return IMAP_REASON_TRY_AGAIN;
 	}
@@ -328,8 +330,9 @@ static void secured(struct connection *c, struct keel_buffer *out)
 
 static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
 {
-	imap_session_expire(server_of(c)->session,
-			    why == CONNECTION_TIMEOUT ? IMAP_REASON_TIMEOUT : IMAP_REASON_SHUTDOWN, out);
+	static const enum imap_reason reasons[] = CONNECTION_END_REASONS(IMAP_REASON_);
+
+	imap_session_expire(server_of(c)->session, reasons[why], out);
 }
 
 static void close_session(struct connection *c)

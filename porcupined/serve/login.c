@@ -7,6 +7,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/user.h"
 #include "tools/lib/keel/log.h"
 
 #define LOGINS_WAITING 1000 /* logins that may wait for hashing; a worker does some 30 a second */
@@ -26,15 +27,41 @@ static void charge_failure(const struct connection *c)
 			    c->rules->failed_logins_per_minute);
 }
 
-/* Why a login cannot be looked at now. An answer that tells a remembered password from another is a guess, and must be paid for as one. */
-static int not_now(const struct connection *c, bool cached)
+/* 'ask' is limits_left() or limits_take(). */
+static bool user_may_fail(const struct login *l, typeof(limits_take) *ask)
 {
+	const struct connection *c = l->connection;
+
+	return ask(c->loop->node->limits, l->key, LIMITS_FAILURES, loop_monotonic_ms(),
+		   c->rules->failed_logins_per_user);
+}
+
+/* A flood of these costs no hashing, so it must not flood the log. */
+static void login_log_deferred(const struct login *l, int error)
+{
+	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
+	const struct connection *c = l->connection;
+	const char *why = "too many pending logins, or the store is unavailable";
+
+	if (error == -EPERM)
+		why = user_may_fail(l, limits_left) ? "limits.failed_logins_per_minute"
+						    : "limits.failed_logins_per_user";
+	keel_log_limited(&limit, KEEL_LOG_INFO, "login deferred", "protocol", c->kind->name, "client",
+			 *c->peer ? c->peer : "local", "user", l->user, "why", why, NULL);
+}
+
+/* Why a login cannot be looked at now. An answer that tells a remembered password from another is a guess, and must be paid for as one. */
+static int not_now(const struct login *l)
+{
+	const struct connection *c = l->connection;
 	struct node *node = c->loop->node;
 
+	if (!user_may_fail(l, limits_left))
+		return -EPERM;
 	if (!c->exempt && !limits_left(node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
 				       c->rules->failed_logins_per_minute))
 		return -EPERM;
-	if (cached || keel_worker_waiting(node->workers) < LOGINS_WAITING)
+	if (l->cached || keel_worker_waiting(node->workers) < LOGINS_WAITING)
 		return 0;
 	charge_failure(c);
 	return -EAGAIN;
@@ -65,6 +92,11 @@ static void login_verified(struct keel_worker_job *job)
 	struct login *l = LOGIN_OF(job, job);
 
 	l->checked = true;
+	/* Parallel guesses all passed not_now(). Those beyond the user's limit get one answer, right or wrong. */
+	if (!user_may_fail(l, l->result == -EACCES ? limits_take : limits_left))
+		l->result = -EPERM;
+	else if (!l->result && !l->connection->dead)
+		l->result = user_attach(l->connection, &l->account);
 	l->done(l->connection, l->result);
 }
 
@@ -81,10 +113,11 @@ static int login_check(struct login *l, int error)
 		l->cached = l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) && *l->password &&
 			    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
 					     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
-		ret = not_now(c, l->cached);
+		ret = not_now(l);
 	}
 	if (ret) {
 		password_wipe(l->password, sizeof(l->password));
+		login_log_deferred(l, ret);
 		return ret;
 	}
 	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
@@ -105,9 +138,8 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 		void (*done)(struct connection *c, int result))
 {
 	const size_t len = strlen(password);
-	/* a name without a domain belongs to this host */
 	int ret = strchr(user, '@') ? address_parse(user, false, l->user)
-				    : address_canonical(user, c->rules->hostname, false, l->user);
+				    : address_canonical(user, c->rules->login_domain, false, l->user);
 
 	l->began = monotonic_ns();
 	l->found = l->cached = l->checked = false;
@@ -120,8 +152,10 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 					 .address = l->user,
 					 .account = &l->account,
 					 .current = true };
-	if (ret) {
+	if (ret)
 		l->user[0] = '\0';
+	l->key = c->rules->failed_logins_per_user ? user_key(l->user, c->key) : 0;
+	if (ret) {
 		ret = login_check(l, -ENOENT);
 	} else if (mail_account(c->loop->node->mail, &l->find) != MAIL_PENDING) {
 		ret = login_check(l, l->find.call.error);

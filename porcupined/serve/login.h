@@ -20,6 +20,7 @@ struct login {
 	bool cached;  /* the password needs no hashing */
 	bool checked; /* the password was looked at */
 	uint64_t began;
+	uint64_t key; /* for the limits: the user at the client's address */
 	struct connection *connection;
 	void (*done)(struct connection *c, int result);
 	union {
@@ -33,7 +34,8 @@ struct login {
 
 /*
  * Returns 0 and holds the connection: done() runs later on the loop and drops it. Otherwise returns the error at once.
- * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures from this address.
+ * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures from this address;
+ * -EUSERS, too many sessions of this user.
  * user and password are copied.
  */
 int login_begin(struct login *l, struct connection *c, const char *user, const char *password,

@@ -104,6 +104,8 @@ static enum pop3_reason login_reason(ssize_t result)
 		return POP3_REASON_IN_USE;
 	case -EPERM:
 		return POP3_REASON_TOO_MANY_FAILURES;
+	case -EUSERS:
+		return POP3_REASON_USER_SESSIONS;
 	default:
 		return POP3_REASON_TRY_AGAIN;
 	}
@@ -413,9 +415,10 @@ static void secured(struct connection *c, struct keel_buffer *out)
 
 static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
 {
+	static const enum pop3_reason reasons[] = CONNECTION_END_REASONS(POP3_REASON_);
+
 	mail_read_close(&server_of(c)->read);
-	pop3_session_expire(server_of(c)->session,
-			    why == CONNECTION_TIMEOUT ? POP3_REASON_TIMEOUT : POP3_REASON_SHUTDOWN, out);
+	pop3_session_expire(server_of(c)->session, reasons[why], out);
 }
 
 static void close_session(struct connection *c)

@@ -415,6 +415,8 @@ static bool recipient_start(struct smtp_server *s, struct keel_buffer *out)
 
 static enum smtp_reason login_reason(int result)
 {
+	if (result == -EUSERS)
+		return SMTP_REASON_USER_SESSIONS;
 	return !result ? SMTP_REASON_NONE : result == -EACCES ? SMTP_REASON_LOGIN_FAILED : SMTP_REASON_LOGIN_LATER;
 }
 
@@ -539,8 +541,9 @@ static void secured(struct connection *c, struct keel_buffer *out)
 
 static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
 {
-	smtp_session_expire(server_of(c)->session,
-			    why == CONNECTION_TIMEOUT ? SMTP_REASON_TIMEOUT : SMTP_REASON_SHUTDOWN, out);
+	static const enum smtp_reason reasons[] = CONNECTION_END_REASONS(SMTP_REASON_);
+
+	smtp_session_expire(server_of(c)->session, reasons[why], out);
 }
 
 static void close_session(struct connection *c)

@@ -239,6 +239,7 @@ static const struct command rows[] = {
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2 }, "quota.set", fill_quota_set, NULL, true },
 	{ { "domain add", "DOMAIN", "Add a local domain.", NULL, 0, 1, 1 }, "domain.add", fill_domain, show_added, true },
 	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
+	{ { "domain dns", "DOMAIN", "Print the DNS records to publish.", NULL, 0, 1, 1 }, "domain.dns", fill_domain, show_records, false },
 	{ { "domain remove", "DOMAIN", "Remove a local domain.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
 	{ { "alias add", "ADDRESS TARGET...", "Create an alias.", NULL, 0, 2, -1 }, "alias.add", fill_alias_add, show_added, true },
 	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },

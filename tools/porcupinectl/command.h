@@ -57,6 +57,7 @@ const char *text_of(json_t *object, const char *name);
 int show_status(json_t *answer, FILE *out);
 int show_users(json_t *answer, FILE *out);
 int show_domains(json_t *answer, FILE *out);
+int show_records(json_t *answer, FILE *out);
 int show_aliases(json_t *answer, FILE *out);
 int show_added(json_t *answer, FILE *out);
 int show_removed(json_t *answer, FILE *out);

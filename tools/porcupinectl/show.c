@@ -76,6 +76,18 @@ int show_domains(json_t *answer, FILE *out)
 	return 0;
 }
 
+int show_records(json_t *answer, FILE *out)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "records"), i, row)
+		fprintf(out, "%-39s IN %-5s %s\n", text_of(row, "name"), text_of(row, "type"), text_of(row, "value"));
+	json_array_foreach(json_object_get(answer, "notes"), i, row)
+		fprintf(out, "; %s\n", json_string_value(row));
+	return 0;
+}
+
 int show_aliases(json_t *answer, FILE *out)
 {
 	json_t *alias, *target;

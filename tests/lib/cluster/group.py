@@ -66,9 +66,10 @@ class Cluster:
 		self.join(node, member)
 
 	def accounts_add(self, *names):
-		"""Creates DOMAIN and accounts with PASSWORD; returns their addresses. Call it once."""
+		"""Creates DOMAIN and accounts with PASSWORD; returns their addresses."""
 		addresses = [f"{name}@{DOMAIN}" for name in names]
-		self.nodes[0].ask("domain.add", domain=DOMAIN)
+		if DOMAIN not in self.nodes[0].ask("domain.list")["domains"]:
+			self.nodes[0].ask("domain.add", domain=DOMAIN)
 		for address in addresses:
 			self.nodes[0].ask("user.add", address=address, password=PASSWORD)
 		return addresses

@@ -69,6 +69,8 @@ settings_print() {
 	metrics = { listen = "127.0.0.1:$(node_port "$1" metrics)"; };
 	store = { path = "$directory/store"; };
 	tls = { certificate = "$directory/tls/certificate.pem"; key = "$directory/tls/key.pem"; };
+	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
+	limits = { sessions_per_user = 200; failed_logins_per_user = 10; };
 	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
 	END
@@ -83,7 +85,7 @@ settings_print() {
 
 # node_prepare N COUNT: also stops a node that runs with other settings
 node_prepare() {
-	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions)
+	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions autoconfig)
 	directory=$(node_directory "$1")
 	mkdir -p "$directory"/{run,tls,store,trace} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
 	chmod 755 "$directory" "$directory/run"

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/discovery.h"
+
+#include <errno.h>
+#include <event2/http.h>
+#include <strings.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/member/member.h"
+#include "porcupined/net/listener.h"
+#include "porcupined/node/site.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/http.h"
+
+#define HTTP_TIMEOUT_SECONDS 30
+
+static struct site site_of(const struct node *node)
+{
+	const struct node_settings *settings = node->settings;
+	struct site site = { .host = *settings->autoconfig_host ? settings->autoconfig_host : node->rules->hostname,
+			     .autoconfig_port = node->autoconfig_port,
+			     .smarthost = *settings->smarthost };
+
+	/* Without TLS no remote client can log in. */
+#define X(listener, element, type, implicit_tls)                                                                       \
+	site.ports[SITE_##listener] = node->rules->tls ? listener_port(node, #listener) : 0;
+	SITE_SERVICES(X)
+#undef X
+	return site;
+}
+
+static void autoconfig_reply(struct evhttp_request *request, void *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const struct site site = site_of(node);
+
+	site_autoconfig_append(&site, &text);
+	keel_http_reply(request, text.failed ? HTTP_INTERNAL : HTTP_OK, "text/xml; charset=utf-8", text.data,
+			text.failed ? 0 : text.len);
+}
+
+int discovery_start(struct node *node)
+{
+	if (node->autoconfig_fd < 0)
+		return 0;
+	node->autoconfig_port = keel_endpoint_port(node->autoconfig_fd);
+	node->autoconfig = keel_http_new(node->base, HTTP_TIMEOUT_SECONDS);
+	if (!node->autoconfig || evhttp_set_cb(node->autoconfig, "/mail/config-v1.1.xml", autoconfig_reply, node) ||
+	    evhttp_set_cb(node->autoconfig, "/.well-known/autoconfig/mail/config-v1.1.xml", autoconfig_reply, node) ||
+	    !keel_http_add_socket(node->autoconfig, node->autoconfig_fd))
+		return -ENOMEM;
+	node->autoconfig_fd = -1;
+	return 0;
+}
+
+void discovery_stop(struct node *node)
+{
+	keel_http_free(keel_take(node->autoconfig));
+	keel_close_at(&node->autoconfig_fd);
+}
+
+/* Nodes behind a load balancer may share a host name. */
+static void exchanger_add(json_t *exchangers, const char *host)
+{
+	json_t *known;
+	size_t i;
+
+	json_array_foreach(exchangers, i, known)
+		if (!strcasecmp(json_string_value(known), host))
+			return;
+	json_array_append_new(exchangers, json_string(host));
+}
+
+static json_t *exchangers_list(const struct node *node)
+{
+	json_t *exchangers = json_array(), *nodes = json_array(), *row;
+	struct cluster_health health;
+	size_t i;
+
+	if (!node->member || !member_health(node->member, &health, nodes))
+		exchanger_add(exchangers, node->rules->hostname);
+	json_array_foreach(nodes, i, row)
+		exchanger_add(exchangers, json_string_value(json_object_get(row, "host")));
+	json_decref(nodes);
+	return exchangers;
+}
+
+void discovery_dns_run(struct keel_control_call *call, json_t *request, void *arg)
+{
+	const char *text = json_string_value(json_object_get(request, "domain"));
+	struct mail_resolve domain = { .call.synced = true };
+	const struct node *node = arg;
+	const struct site site = site_of(node);
+	json_t *exchangers;
+
+	if (!text || address_domain(text, domain.address)) {
+		keel_control_fail(call, "%s is not a domain", text ? text : "an empty name");
+		return;
+	}
+	if (mail_resolve(node->mail, &domain) != MAIL_DONE) {
+		keel_control_fail(call, "domain %s: %s", domain.address, strerror(-domain.call.error));
+		return;
+	}
+	if (!domain.local) {
+		keel_control_fail(call, "domain %s is not local: add it first (porcupinectl domain add %s)",
+				  domain.address, domain.address);
+		return;
+	}
+	exchangers = exchangers_list(node);
+	keel_control_ok(call, site_records(&site, domain.address, exchangers));
+	json_decref(exchangers);
+}

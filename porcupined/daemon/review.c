@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/review.h"
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/serve/user.h"
+
+static struct {
+	struct mail_call sync; /* a replica's index can lag behind the change that it has reported */
+	struct node *node;
+	bool running, again;
+} review;
+
+static void review_synced(struct mail_call *call)
+{
+	struct node *node = review.node;
+
+	review.running = false;
+	for (size_t i = 0; !node->stopping && i < node->n_loops; i++)
+		loop_review(node->loops[i], user_is_valid);
+}
+
+static void review_resume(struct mail_call *call)
+{
+	review_synced(call);
+	if (review.again)
+		review_start(review.node);
+}
+
+void review_start(struct node *node)
+{
+	review.again = review.running;
+	if (review.running || node->stopping)
+		return;
+	review.running = true;
+	review.node = node;
+	review.sync = (struct mail_call){ .box = node->box, .done = review_resume };
+	if (mail_sync(node->mail, &review.sync) != MAIL_PENDING)
+		review_synced(&review.sync);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The user of a logged-in session: counted against limits.sessions_per_user, and logged out when the account changes. */
+#ifndef PORCUPINED_SERVE_USER_H
+#define PORCUPINED_SERVE_USER_H
+
+#include "porcupined/net/connection.h"
+
+struct store_account;
+
+/* A 64-bit key for the limits, from a text and a number. Clients cannot predict collisions. */
+uint64_t user_key(const char *text, uint64_t number);
+/*
+ * Attaches the account whose password the client has proved. Returns 0; -EUSERS at the limit of sessions; -EAGAIN if
+ * the account has changed since it was read, or memory is short.
+ */
+int user_attach(struct connection *c, const struct store_account *account);
+/* False once the account is removed or locked, or has another password. For loop_review(). */
+bool user_is_valid(const struct connection *c);
+
+#endif
