@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/message/message.h"
 
-#define SHOWN_MAX 320 /* octets of one value: a line stays far below 998 (RFC 5322 2.1.1) */
+#define SHOWN_MAX 320 /* octets of one value of Received: a line stays far below 998 (RFC 5322 2.1.1) */
 
 /* A value that came from outside: controls, and the octets of avoid, become '?'. */
-static void append_clean(struct keel_buffer *out, const char *text, const char *avoid)
+static void append_limited(struct keel_buffer *out, const char *text, const char *avoid, size_t limit)
 {
-	for (size_t n = 0; *text && n < SHOWN_MAX; text++, n++) {
+	for (size_t n = 0; *text && n < limit; text++, n++) {
 		const uint8_t octet = (uint8_t)*text;
 
 		keel_buffer_putc(out, octet < ' ' || octet == 0x7f || strchr(avoid, octet) ? '?' : octet);
 	}
+}
+
+static void append_clean(struct keel_buffer *out, const char *text, const char *avoid)
+{
+	append_limited(out, text, avoid, SHOWN_MAX);
 }
 
 /* All or nothing: forgets what was appended after 'before' if it failed. */
@@ -57,7 +62,7 @@ static int field(struct keel_buffer *out, const char *name, const char *value, c
 	const size_t before = out->len;
 
 	keel_buffer_puts(out, name);
-	append_clean(out, value, "");
+	append_limited(out, value, "", SIZE_MAX); /* a shortened address would be another one */
 	keel_buffer_puts(out, end);
 	return finish(out, before);
 }

@@ -63,6 +63,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		snprintf(r->hostname, sizeof(r->hostname), "%s", s->hostname);
 	else if (gethostname(r->hostname, sizeof(r->hostname) - 1) || !r->hostname[0])
 		strcpy(r->hostname, "localhost");
+	if (address_domain(s->origin, r->origin))
+		strcpy(r->origin, r->hostname);
 	if (*s->postmaster)
 		ret = address_parse(s->postmaster, false, r->postmaster);
 	if (!ret)
@@ -87,6 +89,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.commands = (unsigned)s->commands,
 		.errors = (unsigned)s->errors,
 		.text_line = s->text_line,
+		.require_crlf = s->require_crlf,
 	};
 	r->lmtp = r->smtp;
 	r->lmtp.protocol = SMTP_PROTOCOL_LMTP;

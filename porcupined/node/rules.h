@@ -22,6 +22,7 @@ struct rules {
 	_Atomic unsigned references;
 	char hostname[256];
 	char login_domain[256];   /* of login names that have none */
+	char origin[256];         /* the domain of addresses that have none */
 	char postmaster[320];     /* canonical, or "" */
 	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
 	struct smtp_config smtp, lmtp, submission;

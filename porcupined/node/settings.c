@@ -9,6 +9,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/node/networks.h"
+#include "porcupined/node/smarthost.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -40,6 +41,10 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum message size, in bytes." },
 	{ "smtp.text_line", KEEL_SETTING_SIZE, AT(text_line), "0", 0, 1u << 30,
 	  .help = "Maximum length of a message line, in bytes including CRLF; 0 = no limit. RFC 5321 specifies 1000." },
+	{ "smtp.require_crlf", KEEL_SETTING_BOOL, AT(require_crlf), "false",
+	  .help = "Refuse commands and messages with a bare CR or LF, instead of repairing their line ends." },
+	{ "smtp.origin", KEEL_SETTING_STRING, AT(origin), "",
+	  .help = "Domain of senders and recipients that have none, such as root; empty = the host name." },
 	{ "submission.listen", KEEL_SETTING_STRINGS, AT(submission_listen), "*:587", .restart = true,
 	  .help = "Listen addresses for authenticated submission with STARTTLS." },
 	{ "submissions.listen", KEEL_SETTING_STRINGS, AT(submissions_listen), "*:465", .restart = true,
@@ -120,7 +125,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum number of failed logins per session." },
 
 	{ "queue.smarthost", KEEL_SETTING_STRING, AT(smarthost), "", .restart = true,
-	  .help = "HOST:PORT of a relay for all outbound mail; empty = deliver to each domain's MX hosts. A reload that changes it is refused." },
+	  .help = "Relay for all outbound mail, as HOST:PORT, [HOST]:PORT or [HOST] (port 25), where HOST is a name or an address; empty = deliver to each domain's MX hosts. A reload that changes it is refused." },
 	{ "queue.smarthost_user", KEEL_SETTING_STRING, AT(smarthost_user), "",
 	  .help = "User name for authentication at the smarthost; empty = no authentication." },
 	{ "queue.smarthost_password_file", KEEL_SETTING_STRING, AT(smarthost_password_file), "",
@@ -128,7 +133,7 @@ static const struct keel_setting rows[] = {
 	{ "queue.tls", KEEL_SETTING_CHOICE, AT(queue_tls), "opportunistic", .choices = tls_ways,
 	  .help = "Outbound STARTTLS policy: opportunistic (used if offered), required, or verified (required, with a valid certificate for the server's name). Credentials are sent without TLS only on loopback." },
 	{ "queue.dns", KEEL_SETTING_STRINGS, AT(queue_dns), "", .restart = true,
-	  .help = "DNS servers, as ADDRESS or ADDRESS:PORT; empty = those in /etc/resolv.conf." },
+	  .help = "DNS servers, as ADDRESS or ADDRESS:PORT; empty = those in /etc/resolv.conf, which is read again when it changes." },
 	{ "queue.port", KEEL_SETTING_NUMBER, AT(queue_port), "25", 1, 65535,
 	  .help = "Destination port for delivery to MX hosts." },
 	{ "queue.connections", KEEL_SETTING_NUMBER, AT(queue_connections), "100", 1, 10000,
@@ -207,12 +212,11 @@ static int check_endpoints(const char *name, char *const *list, struct keel_buff
 
 static int check_smarthost(const char *text, struct keel_buffer *error)
 {
-	const char *colon = strrchr(text, ':');
-	const int port = colon ? atoi(colon + 1) : 0;
+	struct smarthost smarthost;
 
-	if (!*text || (colon > text && port > 0 && port < 65536))
+	if (!*text || smarthost_parse(text, &smarthost))
 		return 0;
-	keel_buffer_printf(error, "queue.smarthost: \"%s\" is not HOST:PORT", text);
+	keel_buffer_printf(error, "queue.smarthost: \"%s\" is not HOST:PORT, [HOST]:PORT or [HOST]", text);
 	return -EINVAL;
 }
 
@@ -314,6 +318,10 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		}
 	if (*s->postmaster && address_parse(s->postmaster, false, canonical)) {
 		keel_buffer_printf(error, "postmaster: \"%s\" is not an address", s->postmaster);
+		return -EINVAL;
+	}
+	if (*s->origin && address_domain(s->origin, canonical)) {
+		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);
 		return -EINVAL;
 	}
 	if (!*s->store_path) {

@@ -28,6 +28,8 @@ struct node_settings {
 	bool tls_self_signed;
 
 	uint64_t message_size, text_line;
+	bool require_crlf;
+	char *origin;
 	uint64_t quota;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
 	bool pop3_plaintext, imap_plaintext, submission_plaintext;

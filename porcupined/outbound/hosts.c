@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "porcupined/node/smarthost.h"
+
 static void nobody(struct hosts *h, const char *status, const char *text)
 {
 	h->trouble = (struct smtp_outcome){ .fate = *status == '5' ? SMTP_FATE_REFUSED : SMTP_FATE_LATER };
@@ -124,17 +126,16 @@ static bool literal(struct hosts *h, const char *domain)
 
 void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
 {
+	struct smarthost parsed;
+
 	h->n = h->at = h->addresses_n = h->address_at = 0;
 	h->any = false;
 	h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_OPEN };
-	if (smarthost) {
-		const char *colon = strrchr(smarthost, ':');
-
-		snprintf(h->name, sizeof(h->name), "%.*s", (int)(colon - smarthost), smarthost);
-		h->port = (unsigned)atoi(colon + 1);
-	} else {
-		snprintf(h->name, sizeof(h->name), "%s", domain);
+	if (smarthost && smarthost_parse(smarthost, &parsed)) {
+		domain = parsed.name;
+		h->port = parsed.port;
 	}
+	snprintf(h->name, sizeof(h->name), "%s", domain);
 	if (*h->name == '[') {
 		if (!literal(h, h->name)) {
 			nobody(h, "5.1.2", "the domain is no address that mail can be sent to");
@@ -143,7 +144,7 @@ void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
 		h->addresses_n = 1;
 		hosts_next(h);
 	} else if (smarthost) {
-		use(h, h->name);
+		use(h, domain);
 	} else {
 		resolver_exchanges(h->resolver, h->name, on_exchanges, h);
 	}

@@ -30,7 +30,7 @@ struct hosts {
 	void (*found)(struct hosts *hosts, const struct resolver_address *address);
 };
 
-/* The fields resolver, hostname, port and found are set. domain: A-labels or a literal; smarthost: HOST:PORT, NULL = none. */
+/* The fields resolver, hostname, port and found are set. domain: A-labels or a literal; smarthost: the setting, NULL = none. */
 void hosts_begin(struct hosts *h, const char *domain, const char *smarthost);
 void hosts_next(struct hosts *h);
 

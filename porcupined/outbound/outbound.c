@@ -40,6 +40,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	struct outbound *o = arg;
 
 	intake_retry(o->intake);
+	resolver_refresh(o->resolver);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
@@ -52,6 +53,7 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 	struct outbound *o = arg;
 
 	o->ready = intake_complete(o->intake);
+	resolver_refresh(o->resolver);
 	dispatch_run(o);
 }
 
@@ -110,7 +112,13 @@ struct new_rules {
 static void run_rules(struct keel_post *post)
 {
 	struct new_rules *n = (struct new_rules *)(void *)post;
+	/* OpenSSL reads the trusted certificates only for a new context. Sessions keep the old one alive. */
+	SSL_CTX *verified = n->rules->queue.tls == QUEUE_TLS_VERIFIED ? tls_client_new(true) : NULL;
 
+	if (verified) {
+		SSL_CTX_free(n->o->tls_verified);
+		n->o->tls_verified = verified;
+	}
 	rules_put(&n->o->rules);
 	n->o->rules = n->rules;
 	free(n);

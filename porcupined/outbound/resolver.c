@@ -9,9 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "tools/lib/keel/cleanup.h"
 
+#define RESOLV_CONF "/etc/resolv.conf"
 #define EXCHANGES_MOST 32 /* of a domain; others are not looked at */
 #define ADDRESSES_MOST 8  /* of a server */
 
@@ -27,6 +29,10 @@ struct resolver {
 	ares_channel channel;
 	struct event *timer;
 	struct watched *first;
+	bool local;
+	bool follows;     /* the servers are those of RESOLV_CONF */
+	bool replacing;   /* the previous channel is being destroyed */
+	struct stat conf; /* when the channel was made; zero if there was no file */
 };
 
 struct question {
@@ -112,29 +118,68 @@ static int set_servers(struct resolver *r, char *const *servers)
 	return *text && ares_set_servers_ports_csv(r->channel, text) != ARES_SUCCESS ? -EINVAL : 0;
 }
 
-int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out)
+static struct stat conf_stat(void)
+{
+	struct stat st;
+
+	return stat(RESOLV_CONF, &st) ? (struct stat){ 0 } : st;
+}
+
+static bool channel_open(struct resolver *r, ares_channel *out)
 {
 	/* names are whole: no search list */
 	struct ares_options options = { .flags = ARES_FLAG_NOSEARCH,
 					.timeout = 3000,
 					.tries = 3,
-					.lookups = (char *)(local ? "fb" : "b"),
-					.sock_state_cb = on_state };
+					.lookups = (char *)(r->local ? "fb" : "b"),
+					.sock_state_cb = on_state,
+					.sock_state_cb_data = r };
 	const int mask = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_LOOKUPS |
 			 ARES_OPT_SOCK_STATE_CB | ARES_OPT_DOMAINS;
+	const struct stat conf = conf_stat();
+
+	if (ares_init_options(out, &options, mask) != ARES_SUCCESS)
+		return false;
+	r->conf = conf;
+	return true;
+}
+
+/* c-ares reads the file only for a new channel. */
+void resolver_refresh(struct resolver *r)
+{
+	ares_channel previous = r->channel, channel;
+	struct stat conf;
+
+	if (!r->follows)
+		return;
+	conf = conf_stat();
+	if ((conf.st_dev == r->conf.st_dev && conf.st_ino == r->conf.st_ino && conf.st_size == r->conf.st_size &&
+	     conf.st_ctim.tv_sec == r->conf.st_ctim.tv_sec && conf.st_ctim.tv_nsec == r->conf.st_ctim.tv_nsec) ||
+	    !channel_open(r, &channel))
+		return;
+	r->channel = channel;
+	r->replacing = true;
+	ares_destroy(previous);
+	r->replacing = false;
+	arm(r);
+}
+
+int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out)
+{
 	struct resolver *r = calloc(1, sizeof(*r));
 	int ret = -ENOMEM;
 
 	if (!r)
 		return ret;
 	r->base = base;
-	options.sock_state_cb_data = r;
+	r->local = local;
+	r->follows = !servers || !*servers;
 	if (ares_library_init(ARES_LIB_INIT_ALL) != ARES_SUCCESS) {
 		free(r);
 		return ret;
 	}
 	r->timer = evtimer_new(base, on_timer, r);
-	if (r->timer && ares_init_options(&r->channel, &options, mask) == ARES_SUCCESS)
+	if (r->timer && channel_open(r, &r->channel))
 		ret = set_servers(r, servers);
 	if (ret)
 		resolver_free(&r);
@@ -197,6 +242,10 @@ static void on_exchanges(void *arg, int status, int timeouts, unsigned char *ans
 	struct ares_mx_reply *found = NULL;
 	size_t n = 0;
 
+	if (status == ARES_EDESTRUCTION && q.resolver->replacing) {
+		ares_query(q.resolver->channel, ((struct question *)arg)->name, ns_c_in, ns_t_mx, on_exchanges, arg);
+		return;
+	}
 	free(arg);
 	if (status == ARES_SUCCESS)
 		status = ares_parse_mx_reply(answer, len, &found);
@@ -273,6 +322,10 @@ static void on_addresses(void *arg, int status, int timeouts, struct ares_addrin
 
 	if (found)
 		ares_freeaddrinfo(found);
+	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
+		ask_addresses(q, q->family);
+		return;
+	}
 	if (ask_again(q, result))
 		return;
 	if (q->in_doubt && !n && result != -ECANCELED)
@@ -291,13 +344,14 @@ static void ask_addresses(struct question *q, int family)
 
 void resolver_exchanges(struct resolver *r, const char *domain, resolver_exchanges_fn done, void *arg)
 {
-	struct question *q = malloc(sizeof(*q));
+	struct question *q = malloc(sizeof(*q) + strlen(domain) + 1);
 
 	if (!q) {
 		done(arg, -EAGAIN, NULL, 0);
 		return;
 	}
-	*q = (struct question){ .exchanges = done, .arg = arg };
+	*q = (struct question){ .resolver = r, .exchanges = done, .arg = arg };
+	strcpy(q->name, domain);
 	ares_query(r->channel, domain, ns_c_in, ns_t_mx, on_exchanges, q);
 	arm(r);
 }

@@ -22,6 +22,8 @@ struct resolver_address {
 
 /* servers: ADDRESS or ADDRESS:PORT, NULL-terminated; NULL or none: those of /etc/resolv.conf. local: /etc/hosts is asked first. 0 or -errno. */
 int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out);
+/* Follows a change of /etc/resolv.conf; questions in flight are asked again. Not from within an answer. */
+void resolver_refresh(struct resolver *resolver);
 /* Answers all that is asked with -ECANCELED. */
 void resolver_cancel(struct resolver *resolver);
 /* The same first. */

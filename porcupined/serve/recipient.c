@@ -60,15 +60,16 @@ bool recipient_resume(struct recipient *r)
 
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size)
 {
+	const char *domain = *path->domain ? path->domain : r->rules->origin;
 	int ret;
 
-	if (!*path->domain)
+	if (!*path->domain && !strcasecmp(path->local, "postmaster"))
 		return postmaster(r, false);
-	ret = address_canonical(path->local, path->domain, false, r->resolve.address);
+	ret = address_canonical(path->local, domain, false, r->resolve.address);
 	if (ret == -ENOMEM)
 		return recipient_end(r, SMTP_REASON_STORAGE);
 	/* an impossible local-part is nobody; an impossible domain is not ours */
-	if (ret && address_domain(path->domain, r->resolve.address))
+	if (ret && address_domain(domain, r->resolve.address))
 		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
 	r->asked = ret ? RECIPIENT_DOMAIN : RECIPIENT_ADDRESS;
 	r->resolve.check_quota = !is_postmaster(r->resolve.address);

@@ -13,6 +13,7 @@
 #include "porcupined/serve/flag.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/plaintext.h"
 #include "porcupined/serve/submission.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
@@ -213,21 +214,23 @@ static void answer(struct smtp_server *s, enum smtp_reason reason, struct keel_b
 	forget(s);
 }
 
-static void count_refusals(struct smtp_server *s)
+/* Every refusal of a session passes here. */
+static void server_refused(void *arg, const struct smtp_refusal *refusal)
 {
-	enum smtp_reason reason;
+	struct smtp_server *s = arg;
 
-	while ((reason = smtp_session_refused(s->session)) != SMTP_REASON_NONE)
-		keel_count(&node_metric.smtp_refused[reason]);
+	keel_count(&node_metric.smtp_refused[refusal->reason]);
+	if (refusal->reason == SMTP_REASON_LOGIN_NEEDS_TLS ||
+	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
+	     !(s->c.local && s->c.rules->submission_plaintext)))
+		plaintext_refusal_log(&s->c, "submission.plaintext_on_loopback");
 }
 
 /* Ends a wait that has been answered. */
 static void server_resume(struct smtp_server *s)
 {
-	if (connection_drop(&s->c)) {
-		count_refusals(s);
+	if (connection_drop(&s->c))
 		connection_resume(&s->c);
-	}
 }
 
 /* Answers with the result of the submit; an unknown outcome is a temporary failure, like other errors. */
@@ -456,6 +459,7 @@ static bool open_session(struct connection *c, bool refuse, const struct smtp_co
 	if (!s->session)
 		return false;
 	envelope_init(&s->envelope);
+	smtp_session_observe(s->session, server_refused, s);
 	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->submission_plaintext);
 	smtp_session_greet(s->session, refuse ? SMTP_REASON_CONNECTIONS : SMTP_REASON_NONE, out);
 	return true;
@@ -527,11 +531,7 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 static enum connection_verdict step(struct connection *c, const uint8_t **at, const uint8_t *end,
 				    struct keel_buffer *out)
 {
-	struct smtp_server *s = server_of(c);
-	const enum connection_verdict verdict = run_session(s, at, end, out);
-
-	count_refusals(s);
-	return verdict;
+	return run_session(server_of(c), at, end, out);
 }
 
 static void secured(struct connection *c, struct keel_buffer *out)

@@ -11,14 +11,14 @@ static enum smtp_event hello(struct smtp_session *s, struct keel_cursor *c, enum
 {
 	const size_t len = (size_t)(c->end - c->at);
 
-	if (!smtp_path_hello(c->at, len)) {
+	if (!len) {
 		smtp_error(s, SMTP_REASON_HELLO_SYNTAX, out);
 		return SMTP_EVENT_INPUT;
 	}
 	/* RFC 5321 4.1.4: a second EHLO acts like RSET */
 	smtp_session_reset(s);
 	keel_buffer_clear(&s->peer);
-	if (keel_buffer_append(&s->peer, c->at, len) || keel_buffer_putc(&s->peer, '\0')) {
+	if (smtp_path_hello(c->at, len, &s->peer)) {
 		keel_buffer_clear(&s->peer);
 		smtp_refuse(s, SMTP_REASON_NO_MEMORY, out);
 		return SMTP_EVENT_INPUT;
@@ -111,7 +111,7 @@ static enum smtp_event unsupported(struct smtp_session *s, struct keel_cursor *c
 	return refuse(s, SMTP_REASON_NOT_SUPPORTED, out);
 }
 
-enum argument { NEVER, NEEDED, FREE };
+enum argument { NEVER, NEEDED, FREE, NAME /* free, and may have control characters */ };
 
 /*        verb        handler      argument  syntax (HELP; NULL: not offered) */
 #define VERBS(X) \
@@ -119,10 +119,10 @@ enum argument { NEVER, NEEDED, FREE };
 	X("RCPT",     smtp_rcpt,   NEEDED, "RCPT TO:<path>") \
 	X("DATA",     data,        NEVER,  "DATA") \
 	X("BDAT",     smtp_bdat,   FREE,   "BDAT n [LAST]") \
-	X("EHLO",     ehlo,        FREE,   "EHLO name (LMTP: LHLO)") \
-	X("LHLO",     lhlo,        FREE,   NULL) \
-	X("HELO",     helo,        FREE,   "HELO name") \
-	X("QUIT",     quit,        NEVER,  "QUIT") \
+	X("EHLO",     ehlo,        NAME,   "EHLO name (LMTP: LHLO)") \
+	X("LHLO",     lhlo,        NAME,   NULL) \
+	X("HELO",     helo,        NAME,   "HELO name") \
+	X("QUIT",     quit,        FREE,   "QUIT") \
 	X("RSET",     rset,        NEVER,  "RSET") \
 	X("NOOP",     noop,        FREE,   "NOOP") \
 	X("STARTTLS", starttls,    NEVER,  "STARTTLS") \
@@ -175,16 +175,16 @@ enum smtp_event smtp_command(struct smtp_session *s, const uint8_t *line, size_t
 	const struct verb *verb;
 
 	/* RFC 5321 4.1.1: white space before CRLF is tolerated */
-	while (c.end > c.at && (c.end[-1] == ' ' || c.end[-1] == '\t'))
+	while (c.end > c.at && smtp_is_blank(c.end[-1]))
 		c.end--;
-	for (const uint8_t *t = c.at; t < c.end; t++)
-		if (*t < ' ' || *t == 0x7f)
-			return refuse(s, SMTP_REASON_CONTROL, out);
-	while (c.at < c.end && *c.at != ' ')
+	smtp_skip_blanks(&c);
+	for (line = c.at; c.at < c.end && !smtp_is_blank(*c.at);)
 		c.at++;
 	verb = find_verb(line, (size_t)(c.at - line));
-	while (c.at < c.end && *c.at == ' ')
-		c.at++;
+	smtp_skip_blanks(&c);
+	for (const uint8_t *t = line; t < c.end && !(verb && verb->argument == NAME); t++)
+		if ((*t < ' ' && *t != '\t') || *t == 0x7f)
+			return refuse(s, SMTP_REASON_CONTROL, out);
 	if (config->commands && s->commands >= config->commands) {
 		smtp_refuse(s, SMTP_REASON_TOO_MANY_COMMANDS, out);
 		return SMTP_EVENT_INPUT;

@@ -18,7 +18,7 @@ static enum smtp_reason no_message(const struct smtp_session *s)
 
 static void start_message(struct smtp_session *s)
 {
-	s->text = SMTP_TEXT_START;
+	s->lines = (struct smtp_lines){ .state = SMTP_TEXT_START };
 	s->received = 0;
 	s->line_octets = 0;
 	s->failed = SMTP_REASON_NONE;
@@ -119,12 +119,12 @@ static enum smtp_event end_of_chunk(struct smtp_session *s, struct keel_buffer *
 		smtp_error(s, reason, out);
 		return SMTP_EVENT_INPUT;
 	}
-	if (s->chunk_last && s->text == SMTP_TEXT_CR && s->failed == SMTP_REASON_NONE)
+	if (s->chunk_last && s->lines.state == SMTP_TEXT_CR && s->failed == SMTP_REASON_NONE)
 		s->failed = SMTP_REASON_BARE_NEWLINE;
 	if (s->chunk_last || s->failed != SMTP_REASON_NONE)
 		return end_of_message(s, out);
 	s->mode = SMTP_MODE_COMMAND;
-	smtp_reply_chunk(s->received, out);
+	smtp_reply_chunk(s->received + s->lines.held, out);
 	return SMTP_EVENT_INPUT;
 }
 
@@ -174,7 +174,7 @@ static enum smtp_event deliver(struct smtp_session *s, const uint8_t *p, size_t 
 
 static void bare(struct smtp_session *s)
 {
-	s->text = SMTP_TEXT_MIDDLE;
+	s->lines.state = SMTP_TEXT_MIDDLE;
 	if (s->failed == SMTP_REASON_NONE)
 		s->failed = SMTP_REASON_BARE_NEWLINE;
 }
@@ -184,16 +184,16 @@ static bool special(struct smtp_session *s, const uint8_t **at)
 {
 	const uint8_t octet = **at;
 
-	switch ((enum smtp_text)s->text) {
+	switch ((enum smtp_text)s->lines.state) {
 	case SMTP_TEXT_DOT:
 		/* any other octet: the dot was stuffed (RFC 5321 4.5.2) and is dropped */
-		s->text = octet == '\r' ? SMTP_TEXT_DOT_CR : SMTP_TEXT_MIDDLE;
+		s->lines.state = octet == '\r' ? SMTP_TEXT_DOT_CR : SMTP_TEXT_MIDDLE;
 		*at += octet == '\r';
 		break;
 	case SMTP_TEXT_DOT_CR:
 		if (octet == '\n') {
 			++*at;
-			s->text = SMTP_TEXT_START; /* a chunk that is refused begins no message */
+			s->lines.state = SMTP_TEXT_START; /* a chunk that is refused begins no message */
 			return true;
 		}
 		bare(s);
@@ -201,44 +201,55 @@ static bool special(struct smtp_session *s, const uint8_t **at)
 	case SMTP_TEXT_CR:
 		bare(s);
 		break;
-	case SMTP_TEXT_START:
-	case SMTP_TEXT_MIDDLE:
+	default:
 		++*at;
 		if (octet == '\n')
 			bare(s);
 		else
-			s->text = SMTP_TEXT_DOT;
+			s->lines.state = SMTP_TEXT_DOT;
 		break;
 	}
 	return false;
 }
 
+/* As smtp_repair_next(), but a bare CR or LF fails the message. */
+static struct smtp_piece strict_next(struct smtp_session *s, const uint8_t **at, const uint8_t *end, bool dots)
+{
+	struct smtp_piece piece = { .data = *at };
+
+	if (s->lines.state != SMTP_TEXT_DOT && s->lines.state != SMTP_TEXT_DOT_CR)
+		piece.len = smtp_text_span(*at, (size_t)(end - *at), (enum smtp_text)s->lines.state, dots);
+	if (piece.len)
+		s->lines.state = (uint8_t)smtp_text_after(*at, piece.len);
+	else
+		piece.last = special(s, at);
+	*at += piece.len;
+	return piece;
+}
+
 enum smtp_event smtp_receive(struct smtp_session *s, const uint8_t **at, const uint8_t *end, struct keel_buffer *out)
 {
 	const bool dots = s->mode == SMTP_MODE_DATA;
+	struct smtp_piece piece;
 
 	if (!dots && (uint64_t)(end - *at) > s->chunk_left)
 		end = *at + s->chunk_left;
 	while (*at < end) {
 		const uint8_t *start = *at;
-		enum smtp_event event = SMTP_EVENT_INPUT;
-		size_t n = 0;
 
-		if (s->text != SMTP_TEXT_DOT && s->text != SMTP_TEXT_DOT_CR)
-			n = smtp_text_span(start, (size_t)(end - start), (enum smtp_text)s->text, dots);
-		if (n) {
-			s->text = smtp_text_after(start, n);
-			*at += n;
-			event = deliver(s, start, n);
-		} else if (special(s, at)) {
+		piece = s->config->require_crlf ? strict_next(s, at, end, dots)
+						: smtp_repair_next(&s->lines, at, end, dots);
+		if (piece.last)
 			return end_of_message(s, out);
-		}
 		if (!dots)
 			s->chunk_left -= (uint64_t)(*at - start);
-		if (event != SMTP_EVENT_INPUT)
-			return event;
+		if (piece.len && deliver(s, piece.data, piece.len) == SMTP_EVENT_BODY)
+			return SMTP_EVENT_BODY;
 	}
-	if (!dots && s->chunk_left == 0)
+	if (dots || s->chunk_left)
+		return SMTP_EVENT_INPUT;
+	if (!s->chunk_last || !s->lines.held)
 		return end_of_chunk(s, out);
-	return SMTP_EVENT_INPUT;
+	piece = smtp_repair_finish(&s->lines);
+	return deliver(s, piece.data, piece.len);
 }

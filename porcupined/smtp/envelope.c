@@ -16,9 +16,9 @@ static int next_parameter(struct keel_cursor *c, struct parameter *p)
 
 	if (at == c->end)
 		return 0;
-	if (*at != ' ')
+	if (!smtp_is_blank(*at))
 		return -1;
-	while (at < c->end && *at == ' ')
+	while (at < c->end && smtp_is_blank(*at))
 		at++;
 	if (at == c->end)
 		return 0;
@@ -31,7 +31,7 @@ static int next_parameter(struct keel_cursor *c, struct parameter *p)
 		return -1;
 	if (at < c->end && *at == '=') {
 		for (p->value = ++at; at < c->end; at++)
-			if (*at <= ' ' || *at == '=' || *at == 0x7f)
+			if (*at <= ' ' || *at == 0x7f)
 				break;
 		p->value_len = (size_t)(at - p->value);
 	}
@@ -63,46 +63,99 @@ static bool read_size(const struct parameter *p, uint64_t *size)
 	return true;
 }
 
-static enum smtp_reason mail_parameters(struct smtp_session *s, struct keel_cursor *c)
+/* Keeps a value that is xtext for printable text (RFC 3461 4). '=' and UTF-8 pass unencoded, as clients send them. */
+static enum smtp_reason xtext_keep(const struct parameter *p, struct keel_buffer *store, const char **out)
 {
-	bool size = false, body = false, auth = false;
+	if (*out || !p->value_len)
+		return SMTP_REASON_PARAMETER_VALUE;
+	for (size_t i = 0; i < p->value_len; i++)
+		if (p->value[i] == '+' && smtp_xtext_octet((const char *)p->value + i, p->value_len - i) < 0)
+			return SMTP_REASON_PARAMETER_VALUE;
+	keel_buffer_clear(store);
+	*out = keel_buffer_append(store, p->value, p->value_len) ? NULL : keel_buffer_text(store);
+	return *out ? SMTP_REASON_NONE : SMTP_REASON_NO_MEMORY;
+}
+
+static enum smtp_reason ret_parse(const struct parameter *p, uint8_t *ret)
+{
+	if (*ret)
+		return SMTP_REASON_PARAMETER_VALUE;
+	if (equal(p->value, p->value_len, "FULL"))
+		*ret = SMTP_RET_FULL;
+	else if (equal(p->value, p->value_len, "HDRS"))
+		*ret = SMTP_RET_HDRS;
+	return *ret ? SMTP_REASON_NONE : SMTP_REASON_PARAMETER_VALUE;
+}
+
+static enum smtp_reason mail_parameter(struct smtp_session *s, const struct parameter *p)
+{
+	bool valid;
+
+	if (equal(p->name, p->name_len, "SIZE")) {
+		valid = read_size(p, &s->declared_size);
+	} else if (equal(p->name, p->name_len, "BODY")) {
+		if (equal(p->value, p->value_len, "BINARYMIME"))
+			return SMTP_REASON_BINARYMIME;
+		valid = equal(p->value, p->value_len, "7BIT") || equal(p->value, p->value_len, "8BITMIME");
+	} else if (equal(p->name, p->name_len, "SMTPUTF8")) {
+		valid = s->smtputf8 = !p->value;
+	} else if (equal(p->name, p->name_len, "AUTH")) {
+		/* RFC 4954 5: who sent it first. Only one who is trusted may say so, and nobody is. */
+		valid = p->value_len;
+	} else if (s->config->dsn && equal(p->name, p->name_len, "RET")) {
+		return ret_parse(p, &s->dsn.ret);
+	} else if (s->config->dsn && equal(p->name, p->name_len, "ENVID")) {
+		return xtext_keep(p, &s->envid, &s->dsn.envid);
+	} else {
+		return SMTP_REASON_PARAMETER_UNKNOWN;
+	}
+	return valid ? SMTP_REASON_NONE : SMTP_REASON_PARAMETER_VALUE;
+}
+
+static enum smtp_reason rcpt_parameter(struct smtp_session *s, const struct parameter *p)
+{
+	if (s->config->dsn && equal(p->name, p->name_len, "NOTIFY")) {
+		if (s->dsn.notify || !p->value)
+			return SMTP_REASON_PARAMETER_VALUE;
+		s->dsn.notify = smtp_notify_parse((const char *)p->value, p->value_len);
+		return s->dsn.notify ? SMTP_REASON_NONE : SMTP_REASON_PARAMETER_VALUE;
+	}
+	if (!s->config->dsn || !equal(p->name, p->name_len, "ORCPT"))
+		return SMTP_REASON_PARAMETER_UNKNOWN;
+	if (!p->value || !memchr(p->value, ';', p->value_len))
+		return SMTP_REASON_PARAMETER_VALUE;
+	return xtext_keep(p, &s->orcpt, &s->dsn.orcpt);
+}
+
+static enum smtp_reason parameters_parse(struct smtp_session *s, struct keel_cursor *c, const struct smtp_path *path,
+					 enum smtp_reason (*parse)(struct smtp_session *s, const struct parameter *p))
+{
 	struct parameter p;
 	int ret;
 
 	while ((ret = next_parameter(c, &p)) > 0) {
-		if (s->hello == SMTP_HELLO_HELO)
-			return SMTP_REASON_PARAMETER_UNKNOWN;
-		if (equal(p.name, p.name_len, "SIZE")) {
-			if (size || !p.value || !read_size(&p, &s->declared_size))
-				return SMTP_REASON_PARAMETER_VALUE;
-			size = true;
-		} else if (equal(p.name, p.name_len, "BODY")) {
-			if (p.value && equal(p.value, p.value_len, "BINARYMIME"))
-				return SMTP_REASON_BINARYMIME;
-			if (body || !p.value ||
-			    (!equal(p.value, p.value_len, "7BIT") && !equal(p.value, p.value_len, "8BITMIME")))
-				return SMTP_REASON_PARAMETER_VALUE;
-			body = true;
-		} else if (equal(p.name, p.name_len, "SMTPUTF8")) {
-			if (s->smtputf8 || p.value)
-				return SMTP_REASON_PARAMETER_VALUE;
-			s->smtputf8 = true;
-		} else if (s->config->submission && equal(p.name, p.name_len, "AUTH")) {
-			/* RFC 4954 5: who sent it first. Only one who is trusted may say so, and nobody is. */
-			if (auth || !p.value_len)
-				return SMTP_REASON_PARAMETER_VALUE;
-			auth = true;
-		} else {
-			return SMTP_REASON_PARAMETER_UNKNOWN;
-		}
+		const enum smtp_reason reason = parse(s, &p);
+
+		if (reason != SMTP_REASON_NONE)
+			return reason;
 	}
 	if (ret < 0)
 		return SMTP_REASON_SYNTAX;
-	if (s->sender.utf8 && !s->smtputf8)
-		return SMTP_REASON_NEED_SMTPUTF8;
-	if (s->config->message_size && s->declared_size > s->config->message_size)
-		return SMTP_REASON_TOO_BIG;
+	/* Clients that know no SMTPUTF8 do send UTF-8 in local-parts; a domain has an ASCII form. */
+	for (const char *at = path->domain; path->utf8 && !s->smtputf8 && *at; at++)
+		if (*at & 0x80)
+			return SMTP_REASON_NEED_SMTPUTF8;
 	return SMTP_REASON_NONE;
+}
+
+/* error: the refusal counts toward the limit of errors. */
+static enum smtp_event argument_refuse(struct smtp_session *s, enum smtp_reason reason, bool error,
+				       const struct keel_cursor *argument, struct keel_buffer *out)
+{
+	s->argument = *argument;
+	(error ? smtp_error : smtp_refuse)(s, reason, out);
+	s->argument = (struct keel_cursor){ 0 };
+	return SMTP_EVENT_INPUT;
 }
 
 /* "FROM:" or "TO:", and the spaces that many clients put behind it although the grammar has none. */
@@ -112,16 +165,17 @@ static bool keyword(struct keel_cursor *c, const char *word)
 
 	if ((size_t)(c->end - c->at) < n || strncasecmp((const char *)c->at, word, n))
 		return false;
-	for (c->at += n; c->at < c->end && *c->at == ' ';)
-		c->at++;
+	c->at += n;
+	smtp_skip_blanks(c);
 	return true;
 }
 
 enum smtp_event smtp_mail(struct smtp_session *s, struct keel_cursor *c, struct keel_buffer *out)
 {
+	const struct keel_cursor argument = *c;
 	enum smtp_reason reason = SMTP_REASON_SYNTAX;
 
-	if (s->hello == SMTP_HELLO_NONE)
+	if (s->hello == SMTP_HELLO_NONE && s->config->protocol == SMTP_PROTOCOL_LMTP)
 		reason = SMTP_REASON_HELLO_FIRST;
 	else if (s->config->submission && !s->logged_in)
 		reason = SMTP_REASON_LOGIN_FIRST;
@@ -134,14 +188,14 @@ enum smtp_event smtp_mail(struct smtp_session *s, struct keel_cursor *c, struct 
 	if (reason == SMTP_REASON_NONE) {
 		s->declared_size = 0;
 		s->smtputf8 = false;
-		reason = mail_parameters(s, c);
+		reason = parameters_parse(s, c, &s->sender, mail_parameter);
+		if (reason == SMTP_REASON_NONE && s->config->message_size && s->declared_size > s->config->message_size)
+			reason = SMTP_REASON_TOO_BIG;
 		if (reason != SMTP_REASON_NONE)
 			smtp_session_reset(s);
 	}
-	if (reason != SMTP_REASON_NONE) {
-		smtp_error(s, reason, out);
-		return SMTP_EVENT_INPUT;
-	}
+	if (reason != SMTP_REASON_NONE)
+		return argument_refuse(s, reason, true, &argument, out);
 	if (s->config->submission) {
 		s->mode = SMTP_MODE_MAIL;
 		return SMTP_EVENT_MAIL;
@@ -153,9 +207,8 @@ enum smtp_event smtp_mail(struct smtp_session *s, struct keel_cursor *c, struct 
 
 enum smtp_event smtp_rcpt(struct smtp_session *s, struct keel_cursor *c, struct keel_buffer *out)
 {
+	const struct keel_cursor argument = *c;
 	enum smtp_reason reason = SMTP_REASON_SYNTAX;
-	struct parameter p;
-	int ret;
 
 	if (!s->in_mail) {
 		reason = SMTP_REASON_NEED_MAIL;
@@ -167,21 +220,15 @@ enum smtp_event smtp_rcpt(struct smtp_session *s, struct keel_cursor *c, struct 
 			reason = smtp_path_parse(c, SMTP_PATH_FORWARD, &s->recipient_text, &s->recipient);
 	}
 	if (reason == SMTP_REASON_NONE) {
-		ret = next_parameter(c, &p);
-		if (ret)
-			reason = ret < 0 ? SMTP_REASON_SYNTAX : SMTP_REASON_PARAMETER_UNKNOWN;
-		else if (s->recipient.utf8 && !s->smtputf8)
-			reason = SMTP_REASON_NEED_SMTPUTF8;
+		s->dsn.notify = 0;
+		s->dsn.orcpt = NULL;
+		reason = parameters_parse(s, c, &s->recipient, rcpt_parameter);
 	}
-	if (reason != SMTP_REASON_NONE) {
-		smtp_error(s, reason, out);
-		return SMTP_EVENT_INPUT;
-	}
+	if (reason != SMTP_REASON_NONE)
+		return argument_refuse(s, reason, true, &argument, out);
 	/* not an error: RFC 5321 4.5.3.1.10 lets the client send to the rest later */
-	if (s->config->recipients && s->accepted >= s->config->recipients) {
-		smtp_refuse(s, SMTP_REASON_TOO_MANY_RECIPIENTS, out);
-		return SMTP_EVENT_INPUT;
-	}
+	if (s->config->recipients && s->accepted >= s->config->recipients)
+		return argument_refuse(s, SMTP_REASON_TOO_MANY_RECIPIENTS, false, &argument, out);
 	s->mode = SMTP_MODE_RCPT;
 	return SMTP_EVENT_RCPT;
 }

@@ -4,10 +4,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include "porcupined/smtp/mailbox.h"
+
 #define LABEL_MAX 63 /* octets (RFC 1035 2.3.4) */
 
 enum {
-	ATEXT = 1,  /* RFC 5322 3.2.3 */
 	LETDIG = 2, /* RFC 5321 4.1.2, and the underscore, which real hosts have */
 	DIGIT = 4,
 	HEX = 8,
@@ -15,21 +16,17 @@ enum {
 
 /* clang-format off */
 static const uint8_t classes[256] = {
-	['0' ... '9'] = ATEXT | LETDIG | DIGIT | HEX,
-	['A' ... 'F'] = ATEXT | LETDIG | HEX, ['G' ... 'Z'] = ATEXT | LETDIG,
-	['a' ... 'f'] = ATEXT | LETDIG | HEX, ['g' ... 'z'] = ATEXT | LETDIG,
-	['_'] = ATEXT | LETDIG,
-	['!'] = ATEXT, ['#'] = ATEXT, ['$'] = ATEXT, ['%'] = ATEXT, ['&'] = ATEXT, ['\''] = ATEXT,
-	['*'] = ATEXT, ['+'] = ATEXT, ['-'] = ATEXT, ['/'] = ATEXT, ['='] = ATEXT, ['?'] = ATEXT,
-	['^'] = ATEXT, ['`'] = ATEXT, ['{'] = ATEXT, ['|'] = ATEXT, ['}'] = ATEXT, ['~'] = ATEXT,
+	['0' ... '9'] = LETDIG | DIGIT | HEX,
+	['A' ... 'F'] = LETDIG | HEX, ['G' ... 'Z'] = LETDIG,
+	['a' ... 'f'] = LETDIG | HEX, ['g' ... 'z'] = LETDIG,
+	['_'] = LETDIG,
 };
 /* clang-format on */
 
 /* One parse: the bytes, where the result goes, and what is known of it. */
 struct parse {
 	const uint8_t *at, *end;
-	struct keel_buffer *store; /* NULL: the part is only checked */
-	enum smtp_reason reason;   /* NONE: a plain error of grammar */
+	enum smtp_reason reason; /* NONE: a plain error of grammar */
 	bool utf8;
 };
 
@@ -59,14 +56,6 @@ static bool is(const struct parse *p, uint8_t octet)
 	return p->at < p->end && *p->at == octet;
 }
 
-static bool keep(struct parse *p, const uint8_t *from, size_t n)
-{
-	if (!p->store || !keel_buffer_append(p->store, from, n))
-		return true;
-	p->reason = SMTP_REASON_NO_MEMORY;
-	return false;
-}
-
 /* One character of a class, or a UTF-8 sequence: its octets, or 0. */
 static size_t character(struct parse *p, uint8_t class)
 {
@@ -82,50 +71,6 @@ static size_t character(struct parse *p, uint8_t class)
 	else
 		p->reason = SMTP_REASON_NOT_UTF8;
 	return n;
-}
-
-static bool dot_string(struct parse *p)
-{
-	const uint8_t *start = p->at;
-
-	for (;;) {
-		const uint8_t *atom = p->at;
-		size_t n;
-
-		while ((n = character(p, ATEXT)))
-			p->at += n;
-		if (p->reason || p->at == atom)
-			return false;
-		if (!is(p, '.'))
-			return keep(p, start, (size_t)(p->at - start));
-		p->at++;
-	}
-}
-
-static bool quoted_string(struct parse *p)
-{
-	for (p->at++; p->at < p->end && *p->at != '"';) {
-		size_t n = 1;
-
-		if (*p->at == '\\') {
-			p->at++;
-			if (p->at == p->end || *p->at < ' ' || *p->at > '~')
-				return false;
-		} else if (*p->at >= 0x80) {
-			n = character(p, 0);
-			if (!n)
-				return false;
-		} else if (*p->at < ' ' || *p->at == 0x7f) {
-			return false;
-		}
-		if (!keep(p, p->at, n))
-			return false;
-		p->at += n;
-	}
-	if (!is(p, '"'))
-		return false;
-	p->at++;
-	return true;
 }
 
 static bool ipv4(const uint8_t *at, const uint8_t *end)
@@ -210,13 +155,11 @@ static bool address_literal(struct parse *p)
 	if (!close || !literal(start + 1, close))
 		return false;
 	p->at = close + 1;
-	return keep(p, start, (size_t)(p->at - start));
+	return true;
 }
 
 static bool domain(struct parse *p)
 {
-	const uint8_t *start = p->at;
-
 	if (is(p, '['))
 		return address_literal(p);
 	for (;;) {
@@ -235,112 +178,72 @@ static bool domain(struct parse *p)
 		if (p->at == label || *label == '-' || p->at[-1] == '-' || (p->at - label > LABEL_MAX && !p->utf8))
 			return false;
 		if (!is(p, '.'))
-			return keep(p, start, (size_t)(p->at - start));
-		p->at++;
-	}
-}
-
-/* "@a,@b:" (RFC 5321 appendix C): checked, then forgotten. */
-static bool source_route(struct parse *p)
-{
-	for (;;) {
-		if (!is(p, '@'))
-			return false;
-		p->at++;
-		if (!domain(p))
-			return false;
-		if (is(p, ':')) {
-			p->at++;
 			return true;
-		}
-		if (!is(p, ','))
+		p->at++;
+	}
+}
+
+static bool local_part(struct parse *p)
+{
+	while (p->at < p->end) {
+		const size_t n = *p->at < 0x80 ? *p->at >= ' ' && *p->at != 0x7f : character(p, 0);
+
+		if (!n)
 			return false;
-		p->at++;
+		p->at += n;
 	}
-}
-
-static bool postmaster(const struct keel_buffer *local)
-{
-	static const char name[] = "postmaster";
-
-	return local->len == strlen(name) && !strncasecmp((const char *)local->data, name, strlen(name));
-}
-
-/* From behind "<" to behind ">"; domain_at: where the domain lies in the store. */
-static bool path_text(struct parse *p, enum smtp_path_kind kind, struct keel_buffer *store, size_t *domain_at)
-{
-	static const uint8_t nul = 0;
-	const uint8_t *mailbox;
-	bool ok;
-
-	*domain_at = 0;
-	if (kind == SMTP_PATH_REVERSE && is(p, '>')) {
-		p->at++;
-		p->store = store;
-		return keep(p, &nul, 1);
-	}
-	if (is(p, '@') && !source_route(p))
-		return false;
-	p->store = store;
-	mailbox = p->at;
-	ok = is(p, '"') ? quoted_string(p) : dot_string(p);
-	if (!ok)
-		return false;
-	if (store->len > SMTP_PATH_LOCAL) {
-		p->reason = SMTP_REASON_PATH_TOO_LONG;
-		return false;
-	}
-	if (kind == SMTP_PATH_FORWARD && is(p, '>') && postmaster(store)) {
-		*domain_at = store->len;
-		p->at++;
-		return keep(p, &nul, 1);
-	}
-	if (!is(p, '@') || !keep(p, &nul, 1))
-		return false;
-	*domain_at = store->len;
-	p->at++;
-	if (!domain(p))
-		return false;
-	if (!is(p, '>') || !keep(p, &nul, 1))
-		return false;
-	if (store->len - 1 - *domain_at > SMTP_PATH_DOMAIN || (size_t)(p->at - mailbox) + 2 > SMTP_PATH_TOTAL) {
-		p->reason = SMTP_REASON_PATH_TOO_LONG;
-		return false;
-	}
-	p->at++;
 	return true;
 }
 
 enum smtp_reason smtp_path_parse(struct keel_cursor *c, enum smtp_path_kind kind, struct keel_buffer *store,
 				 struct smtp_path *path)
 {
-	struct parse p = { .at = c->at, .end = c->end };
-	size_t domain_at;
+	const enum smtp_reason bad = kind == SMTP_PATH_REVERSE ? SMTP_REASON_BAD_SENDER : SMTP_REASON_BAD_RECIPIENT;
+	struct keel_cursor rest = *c;
+	struct parse p;
+	size_t local_len;
+	const bool scanned = smtp_mailbox_scan(&rest, store, &local_len);
 
-	keel_buffer_clear(store);
-	if (!is(&p, '<'))
-		return kind == SMTP_PATH_REVERSE ? SMTP_REASON_BAD_SENDER : SMTP_REASON_BAD_RECIPIENT;
-	p.at++;
-	if (!path_text(&p, kind, store, &domain_at)) {
-		if (p.reason)
-			return p.reason;
-		return kind == SMTP_PATH_REVERSE ? SMTP_REASON_BAD_SENDER : SMTP_REASON_BAD_RECIPIENT;
+	if (store->failed || !keel_buffer_text(store))
+		return SMTP_REASON_NO_MEMORY;
+	if (!scanned || (!store->len && kind == SMTP_PATH_FORWARD))
+		return bad;
+	if (!store->len) {
+		*path = (struct smtp_path){ .local = "", .domain = "" };
+		*c = rest;
+		return SMTP_REASON_NONE;
 	}
-	c->at = p.at;
-	path->local = (const char *)store->data;
-	path->domain = (const char *)store->data + domain_at;
-	path->utf8 = p.utf8;
+	p = (struct parse){ .at = store->data, .end = store->data + local_len };
+	if (!local_part(&p))
+		return p.reason ? p.reason : bad;
+	if (local_len < store->len) {
+		if (store->data[store->len - 1] == '.')
+			store->data[--store->len] = '\0';
+		p.at++;
+		p.end = store->data + store->len;
+		if (p.end - p.at > SMTP_PATH_DOMAIN)
+			return SMTP_REASON_PATH_TOO_LONG;
+		if (!domain(&p) || p.at != p.end)
+			return p.reason ? p.reason : bad;
+		store->data[local_len++] = '\0';
+	}
+	*path = (struct smtp_path){ (const char *)store->data, (const char *)store->data + local_len, p.utf8 };
+	*c = rest;
 	return SMTP_REASON_NONE;
 }
 
-bool smtp_path_hello(const uint8_t *text, size_t len)
+int smtp_path_hello(const uint8_t *text, size_t len, struct keel_buffer *out)
 {
-	if (len == 0 || len > SMTP_PATH_DOMAIN)
-		return false;
-	if (text[0] == '[')
-		return text[len - 1] == ']' && literal(text + 1, text + len - 1);
-	for (size_t i = 0; i < len; i++)
-		if (text[i] <= ' ' || text[i] > '~' || strchr("()<>@,;\"\\[]", text[i]))
-			return false;
-	return true;
+	const uint8_t *last;
+
+	if (len > SMTP_PATH_DOMAIN)
+		len = SMTP_PATH_DOMAIN;
+	last = text + len - 1;
+	if (*text == '[' && *last == ']' && (literal(text + 1, last) || ipv6(text + 1, last)))
+		keel_buffer_append(out, text, len);
+	else
+		for (; text <= last; text++)
+			keel_buffer_putc(out,
+					 *text <= ' ' || *text > '~' || strchr("()<>@,;\"\\[]", *text) ? '?' : *text);
+	return keel_buffer_putc(out, '\0');
 }

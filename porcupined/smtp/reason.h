@@ -12,12 +12,12 @@
 	X(UNKNOWN_COMMAND,     500, "5.5.1", "Command not recognised",                              "unknown_command",     0, "unknown command") \
 	X(NOT_SUPPORTED,       502, "5.5.1", "Command not implemented",                             "not_supported",       0, "a known command that is not offered (EXPN, TURN, ETRN; AUTH outside submission; STARTTLS without a certificate)") \
 	X(LINE_TOO_LONG,       500, "5.5.2", "Command line too long",                               "line_too_long",       0, "a command line is longer than 2048 octets") \
-	X(BARE_NEWLINE,        550, "5.5.2", "Bare CR or LF is not allowed in a message",           "bare_newline",        0, "a message has a CR or LF that is not part of CRLF") \
-	X(BARE_COMMAND,        500, "5.5.2", "Bare CR or LF: end command lines with CRLF",          "bare_command",        0, "a command line has a CR or LF that is not part of CRLF") \
+	X(BARE_NEWLINE,        550, "5.5.2", "Bare CR or LF is not allowed in a message",           "bare_newline",        0, "with smtp.require_crlf, a message has a CR or LF that is not part of CRLF") \
+	X(BARE_COMMAND,        500, "5.5.2", "Bare CR or LF: end command lines with CRLF",          "bare_command",        0, "with smtp.require_crlf, a command line has a CR or LF that is not part of CRLF") \
 	X(CONTROL,             500, "5.5.2", "Control character in command",                        "control",             0, "NUL or another control character in a command line") \
 	/* who is there */ \
-	X(HELLO_SYNTAX,        501, "5.5.4", "A domain or an address literal is needed",            "hello_syntax",        0, "HELO, EHLO or LHLO with a missing or invalid name") \
-	X(HELLO_FIRST,         503, "5.5.1", "Introduce yourself first",                            "hello_first",         0, "MAIL before HELO, EHLO or LHLO") \
+	X(HELLO_SYNTAX,        501, "5.5.4", "A domain or an address literal is needed",            "hello_syntax",        0, "HELO, EHLO or LHLO without a name") \
+	X(HELLO_FIRST,         503, "5.5.1", "Introduce yourself first",                            "hello_first",         0, "MAIL before LHLO, or AUTH before EHLO") \
 	X(WANT_LHLO,           500, "5.5.1", "This is LMTP: use LHLO",                              "want_lhlo",           0, "HELO or EHLO on an LMTP port (RFC 2033 4.1)") \
 	X(WANT_EHLO,           500, "5.5.1", "This is SMTP: use EHLO",                              "want_ehlo",           0, "LHLO on an SMTP port") \
 	X(ALREADY_SECURE,      503, "5.5.1", "TLS is already active",                               "already_secure",      0, "STARTTLS inside TLS") \
@@ -40,11 +40,11 @@
 	X(MIXED_BDAT,          503, "5.5.1", "The message was begun with BDAT",                     "mixed_bdat",          0, "RCPT or DATA between the first BDAT and BDAT LAST (RFC 3030 2)") \
 	X(BAD_SENDER,          501, "5.1.7", "Bad sender address syntax",                           "bad_sender",          0, "invalid reverse-path in MAIL") \
 	X(BAD_RECIPIENT,       501, "5.1.3", "Bad recipient address syntax",                        "bad_recipient",       0, "invalid forward-path in RCPT") \
-	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a local-part over 64, a domain over 255 or a path over 256 octets") \
+	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a domain over 255 octets") \
 	X(NOT_UTF8,            553, "5.6.7", "Address is not well-formed UTF-8",                    "not_utf8",            0, "an address is not valid UTF-8") \
-	X(NEED_SMTPUTF8,       553, "5.6.7", "Non-ASCII address needs SMTPUTF8",                    "need_smtputf8",       0, "an internationalised address in a transaction without SMTPUTF8 (RFC 6531 3.2)") \
-	X(PARAMETER_UNKNOWN,   555, "5.5.4", "Parameter not recognised or not implemented",         "parameter_unknown",   0, "a MAIL or RCPT parameter that was not advertised, or any parameter after HELO") \
-	X(PARAMETER_VALUE,     501, "5.5.4", "Bad value of a parameter",                            "parameter_value",     0, "a repeated parameter, or a missing or invalid value") \
+	X(NEED_SMTPUTF8,       553, "5.6.7", "Non-ASCII address needs SMTPUTF8",                    "need_smtputf8",       0, "an internationalised domain in a transaction without SMTPUTF8 (RFC 6531 3.2)") \
+	X(PARAMETER_UNKNOWN,   555, "5.5.4", "Parameter not recognised or not implemented",         "parameter_unknown",   0, "a MAIL or RCPT parameter that was not advertised") \
+	X(PARAMETER_VALUE,     501, "5.5.4", "Bad value of a parameter",                            "parameter_value",     0, "a missing or invalid value, or a repeated DSN parameter") \
 	X(BINARYMIME,          555, "5.6.1", "BODY=BINARYMIME is not offered",                      "binarymime",          0, "BODY=BINARYMIME") \
 	X(NO_SUCH_USER,        550, "5.1.1", "No such user here",                                   "no_such_user",        1, "unknown recipient in a local domain") \
 	X(NOT_LOCAL,           550, "5.7.1", "Relaying denied: domain is not local",                "not_local",           1, "relaying denied: the recipient's domain is not local") \

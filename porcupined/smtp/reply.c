@@ -35,33 +35,31 @@ void smtp_reply(struct keel_buffer *out, const char *text)
 	keel_buffer_append(out, "\r\n", 2);
 }
 
-static void count(struct smtp_session *s, enum smtp_reason reason)
+void smtp_session_observe(struct smtp_session *s, smtp_refusal_fn on_refusal, void *arg)
 {
-	if (reason == SMTP_REASON_NONE || s->refused[reason] == UINT8_MAX)
-		return;
-	s->refused[reason]++;
-	s->refusals++;
+	s->on_refusal = on_refusal;
+	s->on_refusal_arg = arg;
 }
 
-enum smtp_reason smtp_session_refused(struct smtp_session *s)
+static void refusal_report(const struct smtp_session *s, enum smtp_reason reason)
 {
-	if (!s->refusals)
-		return SMTP_REASON_NONE;
-	for (unsigned r = 0; r < SMTP_REASON_COUNT; r++) {
-		if (!s->refused[r])
-			continue;
-		s->refused[r]--;
-		s->refusals--;
-		return (enum smtp_reason)r;
-	}
-	return SMTP_REASON_NONE;
+	const struct smtp_refusal refusal = {
+		.reason = reason,
+		.sender = s->in_mail || s->mode == SMTP_MODE_MAIL ? &s->sender : NULL,
+		.recipient = s->mode == SMTP_MODE_RCPT ? &s->recipient : NULL,
+		.argument = s->argument.at,
+		.argument_len = s->argument.at ? (size_t)(s->argument.end - s->argument.at) : 0,
+	};
+
+	if (s->on_refusal && reason != SMTP_REASON_NONE)
+		s->on_refusal(s->on_refusal_arg, &refusal);
 }
 
 void smtp_refuse(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out)
 {
 	const struct reason *r = &reasons[reason];
 
-	count(s, reason);
+	refusal_report(s, reason);
 	keel_buffer_decimal(out, r->code);
 	/* RFC 2034 4: not in the reply to HELO and EHLO */
 	if (reason != SMTP_REASON_HELLO_SYNTAX && reason != SMTP_REASON_WANT_LHLO && reason != SMTP_REASON_WANT_EHLO) {
@@ -80,7 +78,7 @@ void smtp_refuse(struct smtp_session *s, enum smtp_reason reason, struct keel_bu
 void smtp_error(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out)
 {
 	if (s->config->errors && s->errors >= s->config->errors) {
-		count(s, reason);
+		refusal_report(s, reason);
 		reason = SMTP_REASON_TOO_MANY_ERRORS;
 	}
 	s->errors++;
@@ -103,7 +101,7 @@ void smtp_session_greet(struct smtp_session *s, enum smtp_reason refuse, struct 
 		return;
 	}
 	/* RFC 2034 4: no status code here; a reason that is not 421 still ends the session, so it is told as one or as 554 */
-	count(s, refuse);
+	refusal_report(s, refuse);
 	keel_buffer_puts(out, r->code < 500 ? "421 " : "554 ");
 	append_most(out, s->config->hostname, NAME_MAX_SHOWN);
 	keel_buffer_putc(out, ' ');
@@ -130,6 +128,8 @@ void smtp_reply_hello(const struct smtp_session *s, struct keel_buffer *out)
 		keel_buffer_puts(out, "\r\n250-STARTTLS");
 	if (config->submission && smtp_may_login(s))
 		keel_buffer_puts(out, "\r\n250-AUTH PLAIN LOGIN");
+	if (config->dsn)
+		keel_buffer_puts(out, "\r\n250-DSN");
 	smtp_reply(out, "\r\n250-8BITMIME\r\n250-SMTPUTF8\r\n250-CHUNKING\r\n250-ENHANCEDSTATUSCODES\r\n250 HELP");
 }
 

@@ -3,14 +3,12 @@
 
 #include "tools/lib/keel/credential.h"
 
-#define KEPT 128 /* octets a path may hold between transactions: two of them keep an idle session under 1 KiB */
-
 struct smtp_session *smtp_session_new(const struct smtp_config *config)
 {
 	struct keel_buffer memory;
 	struct smtp_session *s;
 
-	keel_buffer_init(&memory, 0);
+	keel_buffer_init(&memory, sizeof(*s));
 	if (keel_buffer_reserve(&memory, sizeof(*s)))
 		return NULL;
 	s = (struct smtp_session *)(void *)memory.data;
@@ -31,6 +29,8 @@ void smtp_session_free(struct smtp_session **s)
 	keel_buffer_free(&(*s)->peer);
 	keel_buffer_free(&(*s)->sender_text);
 	keel_buffer_free(&(*s)->recipient_text);
+	keel_buffer_free(&(*s)->envid);
+	keel_buffer_free(&(*s)->orcpt);
 	memory = (*s)->self;
 	keel_buffer_free(&memory);
 	*s = NULL;
@@ -38,15 +38,8 @@ void smtp_session_free(struct smtp_session **s)
 
 size_t smtp_session_memory(const struct smtp_session *s)
 {
-	return s->self.cap + s->line.cap + s->login.cap + s->peer.cap + s->sender_text.cap + s->recipient_text.cap;
-}
-
-static void shrink(struct keel_buffer *b)
-{
-	if (b->cap > KEPT)
-		keel_buffer_free(b);
-	else
-		keel_buffer_clear(b);
+	return s->self.cap + s->line.cap + s->login.cap + s->peer.cap + s->sender_text.cap + s->recipient_text.cap +
+	       s->envid.cap + s->orcpt.cap;
 }
 
 /* The transaction is over and the glue knows. */
@@ -56,8 +49,11 @@ static void end_transaction(struct smtp_session *s)
 	s->accepted = 0;
 	s->declared_size = 0;
 	s->sender = s->recipient = (struct smtp_path){ .local = "", .domain = "" };
-	shrink(&s->sender_text);
-	shrink(&s->recipient_text);
+	keel_buffer_free(&s->sender_text);
+	keel_buffer_free(&s->recipient_text);
+	s->dsn = (struct smtp_dsn){ 0 };
+	keel_buffer_free(&s->envid);
+	keel_buffer_free(&s->orcpt);
 }
 
 void smtp_session_reset(struct smtp_session *s)
@@ -72,7 +68,7 @@ static enum smtp_event skip_line(struct smtp_session *s, const uint8_t **at, con
 	while (*at < end) {
 		const uint8_t octet = *(*at)++;
 
-		if (octet == '\n' && s->skip_cr) {
+		if (octet == '\n' && (s->skip_cr || !s->config->require_crlf)) {
 			s->line_state = SMTP_LINE_GOOD;
 			break;
 		}
@@ -81,7 +77,7 @@ static enum smtp_event skip_line(struct smtp_session *s, const uint8_t **at, con
 	return SMTP_EVENT_INPUT;
 }
 
-/* Refuses the line at once; what remains of it up to a true CRLF is skipped, for nothing else ends a line (RFC 5321 2.3.8). */
+/* Refuses the line at once; what remains of it is skipped. */
 static enum smtp_event bad_line(struct smtp_session *s, enum smtp_reason reason, uint8_t octet, struct keel_buffer *out)
 {
 	keel_buffer_wipe(&s->line);
@@ -111,11 +107,16 @@ static enum smtp_event collect_line(struct smtp_session *s, const uint8_t **at, 
 		const uint8_t octet = *(*at)++;
 		const bool after_cr = s->line.len && s->line.data[s->line.len - 1] == '\r';
 
-		if (after_cr ? octet != '\n' : octet == '\n')
+		if (s->config->require_crlf && after_cr != (octet == '\n'))
 			return bad_line(s, SMTP_REASON_BARE_COMMAND, octet, out);
-		if (after_cr) {
-			const enum smtp_event event = take(s, s->line.data, s->line.len - 1, out);
+		if (octet == '\n') {
+			const uint8_t *line = s->line.len ? s->line.data : (const uint8_t *)"";
+			size_t len = s->line.len;
+			enum smtp_event event;
 
+			while (len && line[len - 1] == '\r')
+				len--;
+			event = take(s, line, len, out);
 			keel_buffer_wipe(&s->line);
 			return event;
 		}
@@ -203,13 +204,21 @@ void smtp_session_wire(struct smtp_session *s, bool secure, bool plaintext)
 	s->plaintext = plaintext;
 }
 
+/* Ends the wait for an answer. The refusal comes first, because the mode tells which address it is about. */
+static bool answer_accepts(struct smtp_session *s, enum smtp_reason refuse, struct keel_buffer *out)
+{
+	if (refuse != SMTP_REASON_NONE)
+		smtp_refuse(s, refuse, out);
+	if (s->mode != SMTP_MODE_CLOSE)
+		s->mode = SMTP_MODE_COMMAND;
+	return refuse == SMTP_REASON_NONE;
+}
+
 void smtp_session_mail(struct smtp_session *s, enum smtp_reason refuse, struct keel_buffer *out)
 {
 	if (s->mode != SMTP_MODE_MAIL)
 		return;
-	s->mode = SMTP_MODE_COMMAND;
-	if (refuse != SMTP_REASON_NONE) {
-		smtp_refuse(s, refuse, out);
+	if (!answer_accepts(s, refuse, out)) {
 		smtp_session_reset(s);
 		return;
 	}
@@ -221,11 +230,8 @@ void smtp_session_rcpt(struct smtp_session *s, enum smtp_reason refuse, struct k
 {
 	if (s->mode != SMTP_MODE_RCPT)
 		return;
-	s->mode = SMTP_MODE_COMMAND;
-	if (refuse != SMTP_REASON_NONE) {
-		smtp_refuse(s, refuse, out);
+	if (!answer_accepts(s, refuse, out))
 		return;
-	}
 	s->accepted++;
 	s->commands--; /* it counted itself; a message may have more recipients than a session idle commands */
 	smtp_reply(out, "250 2.1.5 Recipient OK");
@@ -318,6 +324,11 @@ const struct smtp_path *smtp_session_recipient(const struct smtp_session *s)
 	return &s->recipient;
 }
 
+const struct smtp_dsn *smtp_session_dsn(const struct smtp_session *s)
+{
+	return &s->dsn;
+}
+
 uint64_t smtp_session_declared_size(const struct smtp_session *s)
 {
 	return s->declared_size;
@@ -344,7 +355,7 @@ const char *smtp_session_with(const struct smtp_session *s)
 					 { { "UTF8LMTP", "UTF8LMTPS" }, { "UTF8LMTPA", "UTF8LMTPSA" } } },
 	};
 
-	if (s->hello == SMTP_HELLO_HELO)
+	if (s->hello != SMTP_HELLO_EXTENDED)
 		return "SMTP";
 	return names[s->config->protocol][s->smtputf8][s->logged_in][s->secure];
 }

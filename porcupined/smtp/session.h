@@ -3,8 +3,8 @@
 #ifndef PORCUPINED_SMTP_SESSION_H
 #define PORCUPINED_SMTP_SESSION_H
 
+#include "porcupined/smtp/repair.h"
 #include "porcupined/smtp/smtp.h"
-#include "porcupined/smtp/text.h"
 #include "tools/lib/keel/cursor.h"
 
 #define SMTP_COMMAND_LINE 2048 /* octets with CRLF: 512 (RFC 5321 4.5.3.1.4), and room for what extensions add */
@@ -40,6 +40,9 @@ struct smtp_session {
 	struct keel_buffer peer;
 	struct keel_buffer sender_text, recipient_text; /* what the paths point to */
 	struct smtp_path sender, recipient;
+	struct keel_buffer envid, orcpt; /* what dsn points to */
+	struct smtp_dsn dsn;
+	struct smtp_lines lines;
 
 	uint64_t declared_size;
 	uint64_t received;    /* octets of this message */
@@ -57,7 +60,6 @@ struct smtp_session {
 	uint8_t mode;       /* enum smtp_mode */
 	uint8_t hello;      /* enum smtp_hello */
 	uint8_t line_state; /* enum smtp_line */
-	uint8_t text;       /* enum smtp_text */
 	uint8_t failed;     /* enum smtp_reason: why the message or chunk will be refused */
 	bool secure;
 	bool plaintext; /* logins are taken without TLS */
@@ -73,9 +75,21 @@ struct smtp_session {
 	bool discard; /* STARTTLS came: plaintext is thrown away */
 	bool abort;   /* SMTP_EVENT_ABORT is due */
 
-	unsigned refusals; /* not yet told by smtp_session_refused() */
-	uint8_t refused[SMTP_REASON_COUNT];
+	smtp_refusal_fn on_refusal;
+	void *on_refusal_arg;
+	struct keel_cursor argument; /* of MAIL or RCPT, while the engine reads it */
 };
+
+static inline bool smtp_is_blank(uint8_t octet)
+{
+	return octet == ' ' || octet == '\t';
+}
+
+static inline void smtp_skip_blanks(struct keel_cursor *c)
+{
+	while (c->at < c->end && smtp_is_blank(*c->at))
+		c->at++;
+}
 
 /* reply.c: every reply line ends in CRLF and has at most 512 octets (RFC 5321 4.5.3.1.5). */
 void smtp_reply(struct keel_buffer *out, const char *text);

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "porcupined/smtp/dsn.h"
 #include "tools/lib/keel/buffer.h"
 
 enum smtp_protocol { SMTP_PROTOCOL_SMTP, SMTP_PROTOCOL_LMTP };
@@ -28,6 +29,8 @@ struct smtp_config {
 	const char *hostname;  /* in greeting, replies and the trace */
 	bool starttls;         /* offer STARTTLS (RFC 3207) */
 	bool submission;       /* RFC 6409: AUTH is offered, MAIL needs a login and is asked about */
+	bool dsn;              /* offer DSN (RFC 3461) */
+	bool require_crlf;     /* refuse a bare CR or LF instead of repairing it */
 	unsigned logins;       /* failed ones of a session; 0 = no limit; then 421 */
 	uint64_t message_size; /* SIZE (RFC 1870), octets; 0 = none advertised */
 	unsigned recipients;   /* a transaction; at least 100 (RFC 5321 4.5.3.1.8) */
@@ -71,9 +74,21 @@ enum smtp_reason {
 /* A path (RFC 5321 4.1.2) as parsed: borrowed from the session. */
 struct smtp_path {
 	const char *local; /* local-part, unquoted, UTF-8 if SMTPUTF8 (RFC 6531); "" and domain "" = null reverse-path */
-	const char *domain; /* as given, or an address literal in brackets; "" = <postmaster> */
+	const char *domain; /* as given, or an address literal in brackets; "" = the client gave none */
 	bool utf8;          /* has octets above 127 */
 };
+
+/* A negative reply. The texts are borrowed, and are the client's: they may hold any octet but control characters. */
+struct smtp_refusal {
+	enum smtp_reason reason;
+	const struct smtp_path *sender;    /* NULL outside a transaction */
+	const struct smtp_path *recipient; /* NULL unless the glue refused RCPT */
+	/* If the engine refused MAIL or RCPT: its argument as the client wrote it, from behind the verb. */
+	const uint8_t *argument;
+	size_t argument_len;
+};
+
+typedef void (*smtp_refusal_fn)(void *arg, const struct smtp_refusal *refusal);
 
 struct smtp_session; /* see smtp_session_new */
 
@@ -85,6 +100,8 @@ size_t smtp_session_memory(const struct smtp_session *s);
 
 /* Before the greeting. secure: TLS is there from the first octet (RFC 8314). plaintext: logins are taken without it. */
 void smtp_session_wire(struct smtp_session *s, bool secure, bool plaintext);
+/* Every refusal, by the engine or the glue, is passed to on_refusal(), which must not change the session. */
+void smtp_session_observe(struct smtp_session *s, smtp_refusal_fn on_refusal, void *arg);
 /* Appends the 220 greeting (or 421 / 554 with a reason other than SMTP_REASON_NONE, after which step gives CLOSE). */
 void smtp_session_greet(struct smtp_session *s, enum smtp_reason refuse, struct keel_buffer *out);
 /* Consumes from *at, never past end. */
@@ -118,6 +135,8 @@ bool smtp_session_logged_in(const struct smtp_session *s);
 /* Valid at RCPT; the reverse-path also until COMMIT has been answered. Both are empty while there is no transaction. */
 const struct smtp_path *smtp_session_sender(const struct smtp_session *s);
 const struct smtp_path *smtp_session_recipient(const struct smtp_session *s);
+/* Valid at RCPT; ret and envid also until COMMIT has been answered. */
+const struct smtp_dsn *smtp_session_dsn(const struct smtp_session *s);
 /* SIZE= of MAIL FROM, 0 if absent. */
 uint64_t smtp_session_declared_size(const struct smtp_session *s);
 /* At BODY. */
@@ -126,9 +145,6 @@ const uint8_t *smtp_session_body(const struct smtp_session *s, size_t *len);
  * UTF8SMTP... (RFC 3848, RFC 6531). */
 const char *smtp_session_peer_name(const struct smtp_session *s);
 const char *smtp_session_with(const struct smtp_session *s);
-/* The reason of a negative reply not yet told, then NONE: the glue counts refusals with it after each step and answer, until NONE
- * (one step may send several). */
-enum smtp_reason smtp_session_refused(struct smtp_session *s);
 /* Table look-ups for logs, metrics and documentation. */
 const char *smtp_reason_name(enum smtp_reason reason);
 const char *smtp_reason_text(enum smtp_reason reason);

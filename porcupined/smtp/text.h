@@ -14,6 +14,8 @@ enum smtp_text {
 	SMTP_TEXT_CR,     /* a CR, whose LF must follow */
 	SMTP_TEXT_DOT,    /* a dot at the start of a line (DATA only) */
 	SMTP_TEXT_DOT_CR, /* a dot and a CR (DATA only) */
+	SMTP_TEXT_LF,     /* a bare LF that was repaired (DATA only) */
+	SMTP_TEXT_LF_DOT, /* that and a dot */
 };
 
 /*

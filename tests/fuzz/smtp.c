@@ -2,7 +2,7 @@
 /*
  * SMTP and LMTP sessions against any client. The first octets choose the configuration and seed the answers and the cuts; the rest is what
  * the client sends. It is sent twice, cut in two ways with the same answers: replies, events and message must be the same. Watched:
- * message octets are a slice of the input, no bare CR or LF is ever committed, no event comes while an answer is due, reply lines end in
+ * no bare CR or LF is ever committed, no event comes while an answer is due, reply lines end in
  * CRLF and have at most 512 octets, LMTP has one reply a recipient, limits hold.
  */
 #include <stdio.h>
@@ -28,7 +28,7 @@ struct world {
 	unsigned recipients;
 	uint8_t before; /* the last octet of the message */
 	bool begun, closed;
-	uint8_t wire; /* 1: submission, 2: TLS from the start, 4: logins without it */
+	uint8_t wire; /* 1: submission, 2: TLS from the start, 4: logins without it, 8: no repair, 16: DSN */
 	bool logged_in;
 };
 
@@ -87,7 +87,7 @@ static enum smtp_reason draw_reason(struct world *w)
 
 static void check_path(const struct smtp_path *path, bool recipient)
 {
-	require(strlen(path->local) <= 64 && strlen(path->domain) <= 255, "path too long");
+	require(strlen(path->domain) <= 255, "path too long");
 	for (const char *t = path->local; *t; t++)
 		require((uint8_t)*t >= ' ' && *t != 0x7f, "control octet in a local-part");
 	for (const char *t = path->domain; *t; t++)
@@ -103,7 +103,8 @@ static void on_body(struct world *w, const uint8_t *start, const uint8_t *at)
 
 	body = smtp_session_body(w->s, &len);
 	require(w->begun, "BODY without BEGIN");
-	require(len && body >= start && body + len <= at, "body is no slice of the input");
+	require(len, "empty body");
+	require(!w->config.require_crlf || (body >= start && body + len <= at), "body is no slice of the input");
 	for (size_t i = 0; i < len; i++) {
 		require(body[i] != '\n' || w->before == '\r', "bare LF in a message");
 		require(w->before != '\r' || body[i] == '\n', "bare CR in a message");
@@ -238,8 +239,6 @@ static bool feed(struct world *w, const uint8_t *octets, size_t n)
 		tls = event == SMTP_EVENT_TLS;
 	}
 	free(input);
-	while (smtp_session_refused(w->s))
-		;
 	return tls;
 }
 
@@ -262,6 +261,8 @@ static void converse(struct world *w, const uint8_t *opening, const uint8_t *dat
 		.text_line = flags & 64 ? TEXT_LINE : 0,
 		.submission = (w->wire & 1) && !(flags & 1),
 		.logins = 2,
+		.require_crlf = w->wire & 8,
+		.dsn = w->wire & 16,
 	};
 	keel_buffer_init(&w->out, 0);
 	keel_buffer_init(&w->log, 0);
@@ -287,7 +288,7 @@ static void converse(struct world *w, const uint8_t *opening, const uint8_t *dat
 		feed(w, data, 0);
 		require(w->closed, "a session outlived its end");
 	}
-	require(smtp_session_memory(w->s) < 8192, "a session is large");
+	require(smtp_session_memory(w->s) < 16384, "a session is large");
 	smtp_session_free(&w->s);
 	keel_buffer_free(&w->out);
 }

@@ -5,9 +5,9 @@ KEEL_BASE := tools/lib/keel/buffer.c tools/lib/keel/cleanup.c
 $(eval $(call unit,node_limits,$(T)/limits.c $(N)/net/limits.c $(KEEL_BASE),,))
 $(eval $(call unit,node_linger,$(T)/linger.c $(N)/net/linger.c,libevent,))
 $(eval $(call unit,node_maildrop,$(T)/maildrop.c $(N)/mail/maildrop.c $(KEEL_BASE),,))
-$(eval $(call unit,node_settings,$(T)/settings.c $(N)/node/settings.c $(N)/node/networks.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
+$(eval $(call unit,node_settings,$(T)/settings.c $(N)/node/settings.c $(N)/node/networks.c $(N)/node/smarthost.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c $(KEEL_BASE),libconfig libidn2 libcrypto,-lunistring))
-$(eval $(call unit,node_hosts,$(T)/hosts.c $(N)/outbound/hosts.c porcupined/queue/route.c,,))
+$(eval $(call unit,node_hosts,$(T)/hosts.c $(N)/outbound/hosts.c $(N)/node/smarthost.c porcupined/queue/route.c,,))
 $(eval $(call unit,node_submission,$(T)/submission.c $(N)/serve/submission.c $(patsubst %,porcupined/message/%.c,date field) \
 	tools/lib/keel/cursor.c $(KEEL_BASE),,))
 $(eval $(call unit,node_tls,$(T)/tls.c $(N)/node/tls.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c $(KEEL_BASE),libssl libcrypto,))

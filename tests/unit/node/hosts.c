@@ -135,6 +135,16 @@ END_TEST
 
 START_TEST(a_smarthost_takes_all)
 {
+	static const char *const forms[][2] = {
+		{ "[a1]:2525", "a1/10.0.0.1" },       { "[a1]", "a1/10.0.0.1" },
+		{ "[a1]:submission", "a1/10.0.0.1" }, { "10.1.2.3:25", "[10.1.2.3]/10.1.2.3" },
+		{ "[IPv6:::1]:25", "[::1]/::1" },
+	};
+
+	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++) {
+		ck_assert_str_eq(go("", forms[i][0]), "");
+		ck_assert_str_eq(tried, forms[i][1]);
+	}
 	dns.exchanges = -ENOENT;
 	ck_assert_str_eq(go("", "a2:587"), "");
 	ck_assert_str_eq(tried, "a2/10.0.0.1 a2/10.0.0.2");

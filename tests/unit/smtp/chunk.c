@@ -16,11 +16,11 @@
 
 /* clang-format off */
 static const struct dialogue dialogues[] = {
-{ "3030-2 one chunk", EHLO MAIL RCPT "R: BDAT 6 LAST\\r\\nab\\r\\n.\\x0d\n" BEGIN "B: ab\\r\\n.\\r\n" BARE "E: ABORT\n" },
+{ "3030-2 one chunk", EHLO MAIL RCPT "R: BDAT 6 LAST\\r\\nab\\r\\n.\\x0d\n" BEGIN "B: ab\\r\\n.\\r\n" BARE "E: ABORT\n", { .require_crlf = true } },
 { "3030-2 two chunks, dots are not stuffed, CRLF across the border",
 	EHLO MAIL RCPT "R: BDAT 6\\r\\n.\\r\\n..\\r\n" BEGIN "B: .\\r\\n..\\r\nS: 250 2.0.0 6 octets received\n"
 	"R: BDAT 1\\r\\n\\n\nB: \\n\nS: 250 2.0.0 7 octets received\n"
-	"R: bdat 3 last\\r\\nx\\r\\n\nB: x\\r\\n\n" COMMIT MAIL },
+	"R: bdat 3 last\\r\\nx\\r\\n\nB: x\\r\\n\n" COMMIT MAIL, { .require_crlf = true } },
 { "3030-2 BDAT 0 LAST ends a message", EHLO MAIL RCPT "R: BDAT 3\\r\\na\\r\\n\n" BEGIN "B: a\\r\\n\nS: 250 2.0.0 3 octets received\n"
 	"C: BDAT 0 LAST\n" COMMIT "C: BDAT 0 LAST\nS: 503 5.5.1 MAIL is needed first\n" QUIT },
 { "3030-2 an empty message by BDAT 0 LAST", EHLO MAIL RCPT "C: BDAT 0 LAST\n" BEGIN COMMIT },
@@ -50,10 +50,13 @@ static const struct dialogue dialogues[] = {
 { "3030-2 BDAT with another word: its octets are swallowed, the message fails",
 	EHLO MAIL RCPT "R: BDAT 6 FIRST\\r\\nQUIT\\r\\n\nS: 501 5.5.4 Syntax error in parameters\nE: ABORT\n" MAIL },
 { "3030-2 a failed chunk fails the message; pipelined chunks behind it are swallowed",
-	EHLO MAIL RCPT "R: BDAT 3\\r\\na\\nbBDAT 6 LAST\\r\\nQUIT\\r\\n\n" BEGIN "B: a\n" BARE "E: ABORT\nS: 503 5.5.1 MAIL is needed first\n" MAIL },
+	EHLO MAIL RCPT "R: BDAT 3\\r\\na\\nbBDAT 6 LAST\\r\\nQUIT\\r\\n\n" BEGIN "B: a\n" BARE "E: ABORT\nS: 503 5.5.1 MAIL is needed first\n" MAIL, { .require_crlf = true } },
 { "a bare CR at the end of the last chunk", EHLO MAIL RCPT "R: BDAT 2\\r\\na\\r\n" BEGIN "B: a\\r\nS: 250 2.0.0 2 octets received\n"
-	"C: BDAT 0 LAST\n" BARE "E: ABORT\n" },
-{ "a bare LF at the start of the first chunk", EHLO MAIL RCPT "R: BDAT 1 LAST\\r\\n\\n\n" BEGIN BARE "E: ABORT\n" },
+	"C: BDAT 0 LAST\n" BARE "E: ABORT\n", { .require_crlf = true } },
+{ "a bare LF at the start of the first chunk", EHLO MAIL RCPT "R: BDAT 1 LAST\\r\\n\\n\n" BEGIN BARE "E: ABORT\n", { .require_crlf = true } },
+{ "3030-3 line ends are repaired across chunks",
+	EHLO MAIL RCPT "R: BDAT 2\\r\\na\\r\n" BEGIN "B: a\nS: 250 2.0.0 2 octets received\n"
+	"R: BDAT 8 LAST\\r\\n\\n.\\n..\\rb\\r\nB: \\r\\n.\\r\\n.. b\\r\\n\n" COMMIT },
 { "3030-2 a message without an end of line", EHLO MAIL RCPT "R: BDAT 1 LAST\\r\\nx\n" BEGIN "B: x\n" COMMIT },
 { "1870-6.3 the limit counts over chunks", EHLO_SIZE("4") MAIL RCPT "R: BDAT 3\\r\\nabc\n" BEGIN "B: abc\nS: 250 2.0.0 3 octets received\n"
 	"R: BDAT 3\\r\\ndef\nB: d\nS: 552 5.3.4 Message exceeds the size limit\nE: ABORT\nC: NOOP\nS: 250 2.0.0 OK\n", { .message_size = 4 } },
@@ -66,7 +69,7 @@ static const struct dialogue dialogues[] = {
 { "2033-4.2 one reply for each accepted recipient, in order",
 	LHLO MAIL RCPT "C: RCPT TO:<w@d.example>\nE: RCPT w d.example\nA: NO_SUCH_USER\nS: 550 5.1.1 No such user here\n" RCPT2 RCPT DATA_LMTP
 	"C: x\nC: .\nB: x\\r\\n\nE: COMMIT\nA: NONE OVER_QUOTA NONE\nS: 250 2.0.0 OK id1\nS: 452 4.2.2 Mailbox is full\nS: 250 2.0.0 OK id1\n" MAIL, { LMTP } },
-{ "2033-4.2 a refused message: its reason for each recipient", LHLO MAIL RCPT RCPT2 DATA_LMTP "R: a\\rb\\r\\n.\\r\\n\nB: a\\r\n" BARE BARE "E: ABORT\n", { LMTP } },
+{ "2033-4.2 a refused message: its reason for each recipient", LHLO MAIL RCPT RCPT2 DATA_LMTP "R: a\\rb\\r\\n.\\r\\n\nB: a\\r\n" BARE BARE "E: ABORT\n", { LMTP, .require_crlf = true } },
 { "2033-4.2 DATA without an accepted recipient is 503",
 	LHLO MAIL "C: RCPT TO:<w@d.example>\nE: RCPT w d.example\nA: NO_SUCH_USER\nS: 550 5.1.1 No such user here\nC: DATA\nS: 503 5.5.1 A valid recipient is needed first\n",
 	{ LMTP } },
@@ -75,7 +78,7 @@ static const struct dialogue dialogues[] = {
 	LHLO MAIL RCPT RCPT2 "R: BDAT 3\\r\\na\\r\\n\n" BEGIN_LMTP "B: a\\r\\n\nS: 250 2.0.0 3 octets received\n"
 	"C: BDAT 0 LAST\nE: COMMIT\nA: NONE NO_SPACE\nS: 250 2.0.0 OK id1\nS: 452 4.3.1 Insufficient system storage\n" MAIL, { LMTP } },
 { "2033-4.2 BDAT that fails: a chunk has one reply, LAST one for each recipient",
-	LHLO MAIL RCPT RCPT2 "R: BDAT 1\\r\\n\\n\n" BEGIN_LMTP BARE "E: ABORT\n" MAIL RCPT RCPT2 "R: BDAT 1 LAST\\r\\n\\n\n" BEGIN_LMTP BARE BARE "E: ABORT\n", { LMTP } },
+	LHLO MAIL RCPT RCPT2 "R: BDAT 1\\r\\n\\n\n" BEGIN_LMTP BARE "E: ABORT\n" MAIL RCPT RCPT2 "R: BDAT 1 LAST\\r\\n\\n\n" BEGIN_LMTP BARE BARE "E: ABORT\n", { LMTP, .require_crlf = true } },
 { "no word about a recipient is no promise to it",
 	LHLO MAIL RCPT RCPT2 DATA_LMTP "C: .\nE: COMMIT\nA: NONE\nS: 250 2.0.0 OK id1\nS: 451 4.3.0 Storage error, try again later\n", { LMTP } },
 };

@@ -321,7 +321,8 @@ static void one_event(struct run *r, enum smtp_event event, const uint8_t *start
 	case SMTP_EVENT_BODY: {
 		const uint8_t *octets = smtp_session_body(r->s, &len);
 
-		if (len == 0 || octets < start || octets + len > at)
+		/* A repair adds line ends, dots and spaces. */
+		if (len == 0 || ((octets < start || octets + len > at) && !strchr("\r. ", *octets)))
 			r->broken = "body is no slice of the input";
 		add(&body, (const char *)octets, len);
 		return;

@@ -40,7 +40,7 @@ static const struct dialogue dialogues[] = {
 	"C: DATA\nS: 503 5.5.1 MAIL is needed first\n" LOGIN "A: LOGIN_FAILED\nS: 535 5.7.8 Wrong user or password\nC: MAIL FROM:<a@b.example>\n" FIRST QUIT, SUBMIT },
 { "4954-5 AUTH= of MAIL is taken and not believed",
 	OFFERED LOGIN IN "C: MAIL FROM:<a@b.example> AUTH=<> SIZE=9\nE: MAIL a b.example\n" SENDER "C: RSET\nS: 250 2.0.0 OK\n"
-	"C: MAIL FROM:<a@b.example> AUTH=e+3Dmc2@example.com AUTH=<>\nS: 501 5.5.4 Bad value of a parameter\n"
+	"C: MAIL FROM:<a@b.example> AUTH=e+3Dmc2@example.com AUTH\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> AUTH\nS: 501 5.5.4 Bad value of a parameter\n" QUIT, SUBMIT },
 { "6409-6.1 a sender who is somebody else",
 	OFFERED LOGIN IN FROM "A: NOT_YOUR_ADDRESS\nS: 553 5.7.1 Sender address is not yours\nC: RCPT TO:<u@d.example>\nS: 503 5.5.1 MAIL is needed first\n"
@@ -53,13 +53,14 @@ static const struct dialogue dialogues[] = {
 	OFFERED "C: MAIL FROM:<a@b.example>\n" FIRST LOGIN IN FROM SENDER QUIT, .config = { .submission = true, .starttls = true }, .plaintext = true },
 { "4954-4 on port 25 AUTH is not offered, with TLS neither",
 	LISTED("") "C: AUTH PLAIN " PLAIN "\nS: 502 5.5.1 Command not implemented\nC: MAIL FROM:<a@b.example> AUTH=<>\n"
-	"S: 555 5.5.4 Parameter not recognised or not implemented\n" MAIL QUIT, .secure = true, .plaintext = true },
+	SENDER QUIT, .secure = true, .plaintext = true },
 { "4616-2 messages that are none, and another identity",
 	OFFERED "C: AUTH PLAIN =\n" BAD "C: AUTH PLAIN dQBzZXNhbWU=\n" BAD "C: AUTH PLAIN AHUA\n" BAD "C: AUTH PLAIN AHUAc2VzYW1lAA==\n" BAD
 	"C: AUTH PLAIN dgB1AHNlc2FtZQ==\n" BAD "C: AUTH PLAIN AHUA+A==\n" BAD "C: AUTH PLAIN dQB1AHNlc2FtZQ==\nE: LOGIN u sesame\n" IN QUIT, SUBMIT },
 { "a line of AUTH that is too long or has a bare LF; what remains of it is no command",
 	OFFERED "C: AUTH PLAIN\nS: 334 \nR: \\*2047A\\r\\nNOOP\\r\\n\nS: 500 5.5.2 Command line too long\nS: 250 2.0.0 OK\n"
-	"C: AUTH PLAIN\nS: 334 \nR: " PLAIN "\\n" PLAIN "\\r\\nNOOP\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\nS: 250 2.0.0 OK\n" QUIT, SUBMIT },
+	"C: AUTH PLAIN\nS: 334 \nR: " PLAIN "\\n" PLAIN "\\r\\nNOOP\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\nS: 250 2.0.0 OK\n" QUIT,
+	.config = { .submission = true, .require_crlf = true }, .secure = true },
 { "the limit of failed logins",
 	OFFERED LOGIN "A: LOGIN_FAILED\nS: 535 5.7.8 Wrong user or password\n" LOGIN "A: LOGIN_LATER\nS: 454 4.7.0 Cannot authenticate now, try again later\n"
 	LOGIN "A: LOGIN_FAILED\nS: 421 4.7.0 mx.example Wrong user or password, too many times\nE: CLOSE\n",

@@ -27,7 +27,13 @@ static const struct dialogue dialogues[] = {
 	"S: 552 5.3.4 Message exceeds the size limit\nE: ABORT\n" MAIL, { .message_size = 10 } },
 { "5321-2.3.8 a bare LF: refused at the true end, the session goes on",
 	EHLO MAIL RCPT DATA "R: a\\nb\\r\\nc\\r\\n.\\r\\n\nB: a\nS: 550 5.5.2 Bare CR or LF is not allowed in a message\nE: ABORT\n" MAIL RCPT DATA
-	"C: .\n" COMMIT },
+	"C: .\n" COMMIT, { .require_crlf = true } },
+{ "5321-2.3.8 bare line ends are repaired",
+	EHLO MAIL RCPT DATA "R: a\\nb\\rc\\r\\r\\n\\n..d\\n.e\\n.\\n\\r\\r\\rf\\r\\n.\\r\\n\n"
+	"B: a\\r\\nb c\\r\\n\\r\\n.d\\r\\n.e\\r\\n.\\r\\n   f\\r\\n\n" COMMIT },
+{ "1870-6.3 the limit counts the repaired message",
+	EHLO_SIZE("4") MAIL RCPT DATA "R: \\n\\n\\r\\n.\\r\\n\nB: \\r\\n\\r\\n\nS: 552 5.3.4 Message exceeds the size limit\nE: ABORT\n",
+	{ .message_size = 4 } },
 { "the glue fails the body: no COMMIT; the reason at the end",
 	EHLO MAIL RCPT "C: DATA\nE: BEGIN ESMTP c.example <a@b.example> 0\nA: FAIL NO_SPACE\nS: 354 End data with <CRLF>.<CRLF>\n"
 	"C: text\nC: .\nS: 452 4.3.1 Insufficient system storage\nE: ABORT\n" MAIL },
@@ -95,7 +101,7 @@ START_TEST(nothing_but_crlf_dot_crlf_ends_a_message)
 
 	for (unsigned i = 0; i < KEEL_COUNT(corpus); i++) {
 		const struct smuggling *row = &corpus[i];
-		const struct dialogue d = { .name = row->sent, .script = script };
+		const struct dialogue d = { .name = row->sent, .script = script, .config.require_crlf = true };
 
 		if (!strcmp(row->sent, "\\r\\r\\n.\\r\\n")) {
 			/* here the message ends, so what follows are commands of this client: refused message, new transaction */
@@ -117,6 +123,35 @@ START_TEST(nothing_but_crlf_dot_crlf_ends_a_message)
 }
 END_TEST
 
+/* With repair, the same sequences are text of one message. */
+START_TEST(repair_ends_no_message)
+{
+	static const struct smuggling rows[] = {
+		{ "\\n.\\n", "\\r\\n.\\r\\n" },
+		{ "\\n.\\r\\n", "\\r\\n.\\r\\n" },
+		{ "\\n.\\r", "\\r\\n. " },
+		{ "\\r.\\r", " . " },
+		{ "\\r.\\r\\n", " .\\r\\n" },
+		{ "\\r.\\n", " .\\r\\n" },
+		{ "\\r\\n.\\n", "\\r\\n.\\r\\n" },
+		{ "\\r\\n.\\r", "\\r\\n. " },
+		{ "\\r\\n.\\r\\r\\n", "\\r\\n.\\r\\n" },
+		{ "\\n\\r.\\n\\r", "\\r\\n .\\r\\n " },
+		{ "\\r\\n..\\n", "\\r\\n.\\r\\n" },
+		{ "\\r\\0\\n.\\r\\n", " \\0\\r\\n.\\r\\n" },
+	};
+	static char script[16384];
+
+	for (unsigned i = 0; i < KEEL_COUNT(rows); i++) {
+		const struct dialogue d = { .name = rows[i].sent, .script = script };
+
+		snprintf(script, sizeof(script), "%sR: head%s%s\\r\\n.\\r\\n\nB: head%s%s\\r\\n\n%s",
+			 EHLO MAIL RCPT DATA, rows[i].sent, SMUGGLED, rows[i].body, SMUGGLED, COMMIT MAIL);
+		ck_assert_uint_eq(dialogue_run(&d, 1), 0);
+	}
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("smtp_message");
@@ -127,6 +162,7 @@ int main(void)
 	tcase_set_timeout(tc, 60);
 	tcase_add_test(tc, dialogues_hold);
 	tcase_add_test(tc, nothing_but_crlf_dot_crlf_ends_a_message);
+	tcase_add_test(tc, repair_ends_no_message);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);

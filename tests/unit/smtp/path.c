@@ -32,25 +32,25 @@ static const struct row {
 	{ "<postmaster>", F, 0, "postmaster", "", "" },
 	{ "<POSTmaster>", F, 0, "POSTmaster", "", "" },
 	{ "<\"postmaster\">", F, 0, "postmaster", "", "" },
-	{ "<postmaster>", R, BAD_S },
-	{ "<postmasters>", F, BAD_R },
+	{ "<postmaster>", R, 0, "postmaster", "", "" },
+	{ "<postmasters>", F, 0, "postmasters", "", "" },
 	{ "<postmaster@b>", F, 0, "postmaster", "b", "" },
-	{ "", F, BAD_R }, { "a@b", F, BAD_R }, { "<a@b", F, BAD_R }, { "<a@>", F, BAD_R }, { "<@b>", F, BAD_R },
-	{ "<a>", F, BAD_R }, { "<a@b@c>", F, BAD_R }, { "< a@b>", F, BAD_R }, { "<a@b >", F, BAD_R }, { "<a b@c>", F, BAD_R },
+	{ "", F, BAD_R }, { "a@b", F, 0, "a", "b", "" }, { "<a@b", F, BAD_R }, { "<a@>", F, BAD_R }, { "<@b>", F, 0, "", "b", "" },
+	{ "<a>", F, 0, "a", "", "" }, { "<a@b@c>", F, 0, "a@b", "c", "" }, { "< a@b>", F, 0, "a", "b", "" }, { "<a@b >", F, 0, "a", "b", "" }, { "<a b@c>", F, BAD_R },
 	{ "<", R, BAD_S }, { "<a", R, BAD_S },
 	/* dot-string */
-	{ "<.a@b>", F, BAD_R }, { "<a.@b>", F, BAD_R }, { "<a..b@c>", F, BAD_R }, { "<.@b>", F, BAD_R },
-	{ "<a,b@c>", F, BAD_R }, { "<a(b)@c>", F, BAD_R }, { "<a\\b@c>", F, BAD_R }, { "<a;b@c>", F, BAD_R },
+	{ "<.a@b>", F, 0, ".a", "b", "" }, { "<a.@b>", F, 0, "a.", "b", "" }, { "<a..b@c>", F, 0, "a..b", "c", "" }, { "<.@b>", F, 0, ".", "b", "" },
+	{ "<a,b@c>", F, BAD_R }, { "<a(b)@c>", F, 0, "a", "c", "" }, { "<a\\b@c>", F, 0, "ab", "c", "" }, { "<a;b@c>", F, BAD_R },
 	/* quoted-string */
 	{ "<\"a b\"@c>", F, 0, "a b", "c", "" },
 	{ "<\"a@b>\"@c>", F, 0, "a@b>", "c", "" },
 	{ "<\"a\\\"b\\\\c\\d\"@e>", F, 0, "a\"b\\cd", "e", "" },
 	{ "<\"\"@c>", F, 0, "", "c", "" },
 	{ "<\".a..b.\"@c>", F, 0, ".a..b.", "c", "" },
-	{ "<\"a@c>", F, BAD_R }, { "<\"a\\\"@c>", F, BAD_R }, { "<\"a\"b@c>", F, BAD_R }, { "<\"a\tb\"@c>", F, BAD_R }, { "<\"a\\", F, BAD_R },
+	{ "<\"a@c>", F, BAD_R }, { "<\"a\\\"@c>", F, BAD_R }, { "<\"a\"b@c>", F, 0, "ab", "c", "" }, { "<\"a\tb\"@c>", F, BAD_R }, { "<\"a\\", F, BAD_R },
 	{ "<\"a\x7f\"@c>", F, BAD_R }, { "<\"a\\\x7f\"@c>", F, BAD_R },
 	/* domains */
-	{ "<a@b.>", F, BAD_R }, { "<a@.b>", F, BAD_R }, { "<a@b..c>", F, BAD_R }, { "<a@-b>", F, BAD_R }, { "<a@b->", F, BAD_R },
+	{ "<a@b.>", F, 0, "a", "b", "" }, { "<a@.b>", F, BAD_R }, { "<a@b..c>", F, BAD_R }, { "<a@-b>", F, BAD_R }, { "<a@b->", F, BAD_R },
 	{ "<a@b-.c>", F, BAD_R }, { "<a@b!c>", F, BAD_R }, { "<a@b/c>", F, BAD_R },
 	{ "<a@b_c.d>", F, 0, "a", "b_c.d", "" },
 	{ "<a@1.2.3.4>", F, 0, "a", "1.2.3.4", "" },
@@ -74,22 +74,23 @@ static const struct row {
 	/* source routes */
 	{ "<@x:a@b>", F, 0, "a", "b", "" },
 	{ "<@x,@y.z:a@b>", R, 0, "a", "b", "" },
-	{ "<@x,y:a@b>", F, BAD_R }, { "<@x,:a@b>", F, BAD_R }, { "<@x a@b>", F, BAD_R }, { "<@:a@b>", F, BAD_R }, { "<@x:>", R, BAD_S },
+	{ "<@x,y:a@b>", F, 0, "a", "b", "" }, { "<@x,:a@b>", F, 0, "a", "b", "" }, { "<@x a@b>", F, BAD_R }, { "<@:a@b>", F, 0, "a", "b", "" }, { "<@x:>", R, BAD_S },
+	/* RFC 822 forms */
+	{ "<<a@b>> X", F, 0, "a", "b", " X" }, { "<Anna B. (x (y)) <a@b>>", F, 0, "a", "b", "" }, { "<a@b;>,", F, 0, "a", "b", "" },
+	{ "<a@host.(none)>", R, 0, "a", "host", "" }, { "<\"\">", R, 0, "", "", "" }, { "a@b X", R, 0, "a", "b", " X" },
+	{ "<a@b,c@d>", F, BAD_R }, { "<a@b><c@d>", F, BAD_R }, { "<a(@b>", F, BAD_R }, { "<a@b>X", F, BAD_R }, { "<a@.>", F, BAD_R },
 	/* lengths */
-	{ "<" SIXTY "aaaa@b>", F, 0, SIXTY "aaaa", "b", "" },
-	{ "<" SIXTY "aaaaa@b>", F, LONG },
-	{ "<\"" SIXTY "aaa\\ \"@b>", F, 0, SIXTY "aaa ", "b", "" },
-	{ "<\"" SIXTY "aaaa\\ \"@b>", F, LONG },
-	{ "<a@" SIXTY "." SIXTY "." SIXTY "." SIXTY ".aaaaaaaa>", F, 0, "a", SIXTY "." SIXTY "." SIXTY "." SIXTY ".aaaaaaaa", "" },
-	{ "<a@" SIXTY "." SIXTY "." SIXTY "." SIXTY ".aaaaaaaaa>", F, LONG },
+	{ "<" SIXTY SIXTY SIXTY SIXTY SIXTY "@b>", F, 0, SIXTY SIXTY SIXTY SIXTY SIXTY, "b", "" },
+	{ "<a@" SIXTY "." SIXTY "." SIXTY "." SIXTY "." TEN "a>", F, 0, "a", SIXTY "." SIXTY "." SIXTY "." SIXTY "." TEN "a", "" },
+	{ "<a@" SIXTY "." SIXTY "." SIXTY "." SIXTY "." TEN "aa>", F, LONG },
 	/* UTF-8 */
 	{ "<\xc3\xbc@b>", F, 0, "\xc3\xbc", "b", "", true },
 	{ "<\"\xc3\xbc x\"@b>", F, 0, "\xc3\xbc x", "b", "", true },
 	{ "<a@\xe4\xbe\x8b.\xf0\x9f\x98\x80>", F, 0, "a", "\xe4\xbe\x8b.\xf0\x9f\x98\x80", "", true },
 	{ "<\xff@b>", F, NOT_8 }, { "<\xc3@b>", F, NOT_8 }, { "<a@\x80>", F, NOT_8 }, { "<\"\xc3\"@b>", F, NOT_8 },
 	{ "<\xc1\xbf@b>", F, NOT_8 }, { "<\xe0\x80\x80@b>", F, NOT_8 }, { "<\xed\xa0\x80@b>", F, NOT_8 }, { "<\xf4\x90\x80\x80@b>", F, NOT_8 },
-	{ "<\xf5\x80\x80\x80@b>", F, NOT_8 }, { "<\xf0\x80\x80\x80@b>", F, NOT_8 }, { "<\xe4\xbe", F, NOT_8 }, { "<\xe4\xbe@b>", F, NOT_8 },
-	{ "<@\xc3\xbc:a@b>", F, 0, "a", "b", "", true },
+	{ "<\xf5\x80\x80\x80@b>", F, NOT_8 }, { "<\xf0\x80\x80\x80@b>", F, NOT_8 }, { "\xe4\xbe", F, NOT_8 }, { "<\xe4\xbe@b>", F, NOT_8 },
+	{ "<@\xc3\xbc:a@b>", F, 0, "a", "b", "" },
 };
 /* clang-format on */
 
@@ -120,24 +121,30 @@ END_TEST
 
 START_TEST(names_of_clients)
 {
-	static const struct {
-		const char *text;
-		bool good;
-	} names[] = {
-		{ "a", true },        { "a.b.c", true },     { "host_1", true },     { "-", true },
-		{ "a/b", true },      { "[1.2.3.4]", true }, { "[IPv6:::1]", true }, { "", false },
-		{ "a b", false },     { "a(b)", false },     { "a;b", false },       { "<a>", false },
-		{ "[1.2.3]", false }, { "[", false },        { "a]", false },        { "\xc3\xbc", false },
-		{ "a\x01", false },   { "a\\b", false },     { "\"a\"", false },     { "[1.2.3.4]x", false },
+	static const char *const names[][2] = {
+		{ "host_1.a-b" },
+		{ "[1.2.3.4]" },
+		{ "[IPv6:::1]" },
+		{ "[::1]" },
+		{ "a b", "a?b" },
+		{ "[", "?" },
+		{ "x ([1.2.3.4]);", "x???1.2.3.4???" },
+		{ "[1.2.3]", "?1.2.3?" },
+		{ "B\xc3\x9cRO\r\x01", "B??RO??" },
+		{ "<\"a\\\">", "??a???" },
 	};
-	char name[256];
+	struct keel_buffer out = { 0 };
+	uint8_t name[300];
 
-	for (unsigned i = 0; i < KEEL_COUNT(names); i++)
-		ck_assert_msg(smtp_path_hello((const uint8_t *)names[i].text, strlen(names[i].text)) == names[i].good,
-			      "%s", names[i].text);
+	for (unsigned i = 0; i < KEEL_COUNT(names); i++) {
+		ck_assert_int_eq(smtp_path_hello((const uint8_t *)names[i][0], strlen(names[i][0]), &out), 0);
+		ck_assert_str_eq((const char *)out.data, names[i][names[i][1] != NULL]);
+		keel_buffer_clear(&out);
+	}
 	memset(name, 'a', sizeof(name));
-	ck_assert(smtp_path_hello((const uint8_t *)name, 255));
-	ck_assert(!smtp_path_hello((const uint8_t *)name, 256));
+	smtp_path_hello(name, sizeof(name), &out);
+	ck_assert_uint_eq(strlen((const char *)out.data), 255);
+	keel_buffer_free(&out);
 }
 END_TEST
 

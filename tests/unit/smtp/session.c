@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define BAD_VALUE "S: 501 5.5.4 Bad value of a parameter\n"
+
 /* clang-format off */
 static const struct dialogue dialogues[] = {
 { "5321-4.1.1.1 EHLO lists the extensions; QUIT closes", EHLO QUIT },
@@ -21,20 +23,15 @@ static const struct dialogue dialogues[] = {
 { "5321-3.2 HELO: one line, no extensions, with SMTP",
 	"C: HELO c.example\nS: 250 mx.example\n" MAIL RCPT
 	"C: DATA\nE: BEGIN SMTP c.example <a@b.example> 0\nS: 354 End data with <CRLF>.<CRLF>\nC: .\n" COMMIT QUIT },
-{ "5321-4.1.1.11 parameters after HELO are refused",
-	"C: HELO c.example\nS: 250 mx.example\nC: MAIL FROM:<a@b.example> SIZE=1\n"
-	"S: 555 5.5.4 Parameter not recognised or not implemented\n" MAIL },
+{ "5321-4.1.1.11 parameters are taken after HELO too",
+	"C: HELO c.example\nS: 250 mx.example\nC: MAIL FROM:<a@b.example> SIZE=1\nS: 250 2.1.0 Sender OK\n" },
 { "5321-4.1.1.1 a name is needed, and one that cannot break a trace field",
 	"C: EHLO\nS: 501 A domain or an address literal is needed\n"
 	"C: HELO\nS: 501 A domain or an address literal is needed\n"
-	"C: EHLO two names\nS: 501 A domain or an address literal is needed\n"
-	"C: EHLO a(b)\nS: 501 A domain or an address literal is needed\n"
-	"C: EHLO [1.2.3.256]\nS: 501 A domain or an address literal is needed\n"
-	"C: HELO [1.2.3.4]\nS: 250 mx.example\n"
-	"C: HELO [IPv6:::1]\nS: 250 mx.example\n"
-	"C: HELO host_1\nS: 250 mx.example\n" },
-{ "5321-4.1.4 MAIL needs EHLO; RCPT and DATA need MAIL; MAIL does not nest",
-	"C: MAIL FROM:<a@b.example>\nS: 503 5.5.1 Introduce yourself first\n" EHLO
+	"R: HELO a (b);\\rX:\\0\\r\\n\nS: 250 mx.example\n" MAIL RCPT
+	"C: DATA\nE: BEGIN SMTP a??b???X:? <a@b.example> 0\nS: 354 End data with <CRLF>.<CRLF>\n" },
+{ "5321-4.1.4 RCPT and DATA need MAIL, which needs no EHLO and does not nest",
+	MAIL EHLO
 	"C: RCPT TO:<u@d.example>\nS: 503 5.5.1 MAIL is needed first\n"
 	"C: DATA\nS: 503 5.5.1 MAIL is needed first\n" MAIL
 	"C: MAIL FROM:<a@b.example>\nS: 503 5.5.1 Sender was already given\n"
@@ -70,27 +67,26 @@ static const struct dialogue dialogues[] = {
 	"C: mail from:<a@b.example>\t \nS: 250 2.1.0 Sender OK\nC: Rcpt  To: <u@d.example>\nE: RCPT u d.example\n"
 	"S: 250 2.1.5 Recipient OK\nC: rset \nS: 250 2.0.0 OK\nE: ABORT\n" },
 { "5321-4.3.2 arguments where none belong, none where some do",
-	"C: QUIT now\nS: 501 5.5.4 Syntax error in parameters\nC: RSET x\nS: 501 5.5.4 Syntax error in parameters\n"
+	"C: RSET x\nS: 501 5.5.4 Syntax error in parameters\n"
 	"C: DATA x\nS: 501 5.5.4 Syntax error in parameters\nC: VRFY\nS: 501 5.5.4 Syntax error in parameters\n" EHLO
 	"C: MAIL\nS: 501 5.5.4 Syntax error in parameters\nC: MAIL TO:<a@b.example>\nS: 501 5.5.4 Syntax error in parameters\n"
-	"C: MAIL FROM:<a@b.example>SIZE=1\nS: 501 5.5.4 Syntax error in parameters\n"
+	"C: MAIL FROM:<a@b.example>SIZE=1\nS: 501 5.1.7 Bad sender address syntax\n"
 	"C: MAIL FROM:<a@b.example> =1\nS: 501 5.5.4 Syntax error in parameters\n" MAIL
 	"C: RCPT\nS: 501 5.5.4 Syntax error in parameters\nC: RCPT <u@d.example>\nS: 501 5.5.4 Syntax error in parameters\n" },
 { "5321-4.5.5 the null reverse-path; 5321-4.5.1 postmaster without a domain",
 	EHLO "C: MAIL FROM:<>\nS: 250 2.1.0 Sender OK\nC: RCPT TO:<PostMaster>\nE: RCPT PostMaster \nS: 250 2.1.5 Recipient OK\n"
 	"C: DATA\nE: BEGIN ESMTP c.example <@> 0\nS: 354 End data with <CRLF>.<CRLF>\nC: .\n" COMMIT },
-{ "5321-4.1.1.3 RCPT TO:<> and a sender's bare name are refused",
-	EHLO "C: MAIL FROM:<postmaster>\nS: 501 5.1.7 Bad sender address syntax\n" MAIL
-	"C: RCPT TO:<>\nS: 501 5.1.3 Bad recipient address syntax\nC: RCPT TO:<u>\nS: 501 5.1.3 Bad recipient address syntax\n"
-	"C: RCPT TO:u@d.example\nS: 501 5.1.3 Bad recipient address syntax\n" },
+{ "5321-4.1.1.3 RCPT TO:<> is refused; brackets and domains may be missing",
+	EHLO "C: MAIL FROM:root\nS: 250 2.1.0 Sender OK\n"
+	"C: RCPT TO:<>\nS: 501 5.1.3 Bad recipient address syntax\nC: RCPT TO:<u>\nE: RCPT u \nS: 250 2.1.5 Recipient OK\n"
+	"C: RCPT TO:u@d.example\nE: RCPT u d.example\nS: 250 2.1.5 Recipient OK\n" },
 { "5321-4.1.2 source routes are dropped, quoted local-parts unquoted",
 	EHLO MAIL "C: RCPT TO:<@x.example,@y.example:\"a \\\"b\"@d.example>\nE: RCPT a \"b d.example\nS: 250 2.1.5 Recipient OK\n"
 	"C: RCPT TO:<u@[127.0.0.1]>\nE: RCPT u [127.0.0.1]\nS: 250 2.1.5 Recipient OK\n" },
 { "5321-4.5.3.1 lengths of local-part, domain and path",
-	EHLO "R: MAIL FROM:<\\*64a@b.example>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
-	"R: MAIL FROM:<\\*65a@b.example>\\r\\n\nS: 501 5.1.0 Address too long\n"
-	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*60b>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
-	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*61b>\\r\\n\nS: 501 5.1.0 Address too long\n"
+	EHLO "R: MAIL FROM:<\\*2000a@b.example>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
+	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*63b>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
+	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*62b.c>\\r\\n\nS: 501 5.1.0 Address too long\n"
 	"R: MAIL FROM:<a@\\*64b>\\r\\n\nS: 501 5.1.7 Bad sender address syntax\n" },
 { "1870-6 declared size: kept, over the limit, beyond 64 bits, no number",
 	"C: HELO c.example\nS: 250 mx.example\n"
@@ -101,21 +97,29 @@ static const struct dialogue dialogues[] = {
 	"C: MAIL FROM:<a@b.example> SIZE=123456789012345678901\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> SIZE=1x\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> SIZE\nS: 501 5.5.4 Bad value of a parameter\n"
-	"C: MAIL FROM:<a@b.example> SIZE=1 SIZE=2\nS: 501 5.5.4 Bad value of a parameter\n"
-	"C: MAIL FROM:<a@b.example> size=1000\nS: 250 2.1.0 Sender OK\n" RCPT
+	"C: MAIL FROM:<a@b.example> SIZE=1 size=1000\nS: 250 2.1.0 Sender OK\n" RCPT
 	"C: DATA\nE: BEGIN ESMTP c.example <a@b.example> 1000\nS: 354 End data with <CRLF>.<CRLF>\nC: .\n" COMMIT,
 	{ .message_size = 1000 } },
 { "6152-2 BODY; 3030-4 BINARYMIME is not offered; 5321-4.1.1.11 unknown parameters",
 	EHLO "C: MAIL FROM:<a@b.example> BODY=9BIT\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> BODY\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> BODY=BINARYMIME\nS: 555 5.6.1 BODY=BINARYMIME is not offered\n"
-	"C: MAIL FROM:<a@b.example> BODY=7BIT BODY=7BIT\nS: 501 5.5.4 Bad value of a parameter\n"
 	"C: MAIL FROM:<a@b.example> RET=FULL\nS: 555 5.5.4 Parameter not recognised or not implemented\n"
 	"C: MAIL FROM:<a@b.example>  body=8bitmime SIZE=5\nS: 250 2.1.0 Sender OK\n"
 	"C: RCPT TO:<u@d.example> NOTIFY=NEVER\nS: 555 5.5.4 Parameter not recognised or not implemented\n" },
-{ "6531-3.2 non-ASCII addresses only with SMTPUTF8",
-	EHLO "R: MAIL FROM:<\\xc3\\xbc@b.example>\\r\\n\nS: 553 5.6.7 Non-ASCII address needs SMTPUTF8\n" MAIL
-	"R: RCPT TO:<\\xc3\\xbc@d.example>\\r\\n\nS: 553 5.6.7 Non-ASCII address needs SMTPUTF8\n"
+{ "3461-4 DSN parameters",
+	"C: EHLO c.example\nS: 250-mx.example\nS: 250-PIPELINING\nS: 250-SIZE\nS: 250-DSN\nS: 250-8BITMIME\n"
+	"S: 250-SMTPUTF8\nS: 250-CHUNKING\nS: 250-ENHANCEDSTATUSCODES\nS: 250 HELP\n"
+	"C: MAIL FROM:<> RET=ALL\n" BAD_VALUE "C: MAIL FROM:<> RET=FULL RET=FULL\n" BAD_VALUE "C: MAIL FROM:<> RET\n" BAD_VALUE
+	"C: MAIL FROM:<> ENVID=\n" BAD_VALUE "C: MAIL FROM:<> ENVID=a+2\n" BAD_VALUE "C: MAIL FROM:<> ENVID=a+0D+0AX:\n" BAD_VALUE
+	"C: MAIL FROM:<> ENVID=a ENVID=a\n" BAD_VALUE "C: MAIL FROM:<> ret=hdrs ENVID=a+2Bb=\nS: 250 2.1.0 Sender OK\n"
+	"C: RCPT TO:<u> NOTIFY=NEVER,DELAY\n" BAD_VALUE "C: RCPT TO:<u> NOTIFY=DELAY,\n" BAD_VALUE "C: RCPT TO:<u> NOTIFY\n" BAD_VALUE
+	"C: RCPT TO:<u> ORCPT=u@d\n" BAD_VALUE "C: RCPT TO:<u> ORCPT=rfc822;+0A\n" BAD_VALUE
+	"C: RCPT TO:<u@d> NOTIFY=success,DELAY ORCPT=rfc822;u+2Bx@d\nE: RCPT u d\nS: 250 2.1.5 Recipient OK\n"
+	"C: RCPT TO:<u@d> NOTIFY=NEVER ORCPT=rfc822;u@d\nE: RCPT u d\nS: 250 2.1.5 Recipient OK\n", { .dsn = true } },
+{ "6531-3.2 non-ASCII domains only with SMTPUTF8",
+	EHLO "R: MAIL FROM:<a@\\xc3\\xbc.example>\\r\\n\nS: 553 5.6.7 Non-ASCII address needs SMTPUTF8\n"
+	"R: MAIL FROM:<\\xc3\\xbc@b.example>\\r\\n\nS: 250 2.1.0 Sender OK\n"
 	"R: RCPT TO:<u@\\xc3\\xbc.example>\\r\\n\nS: 553 5.6.7 Non-ASCII address needs SMTPUTF8\n" },
 { "6531-3.3 with SMTPUTF8, well-formed only; with UTF8SMTP",
 	EHLO "C: MAIL FROM:<a@b.example> SMTPUTF8=1\nS: 501 5.5.4 Bad value of a parameter\n"
@@ -125,11 +129,16 @@ static const struct dialogue dialogues[] = {
 	"R: RCPT TO:<\\xed\\xa0\\x80@d.example>\\r\\n\nS: 553 5.6.7 Address is not well-formed UTF-8\n"
 	"R: RCPT TO:<\\xc3\\xbc@\\xc3\\xbc.example>\\r\\n\nE: RCPT \xc3\xbc \xc3\xbc.example\nS: 250 2.1.5 Recipient OK\n"
 	"C: DATA\nE: BEGIN UTF8SMTP c.example <a@b.example> 0\nS: 354 End data with <CRLF>.<CRLF>\nC: .\n" COMMIT MAIL },
+{ "5321-2.3.8 a bare LF ends a command line",
+	"R: NOOP\\n\\tNOOP\\tx\\r\\r\\n\\n\nS: 250 2.0.0 OK\nS: 250 2.0.0 OK\nS: 500 5.5.1 Command not recognised\n"
+	"R: NOOP\\rQUIT\\r\\n\nS: 500 5.5.2 Control character in command\n"
+	"R: NOOP \\*3000x\\nNOOP\\n\nS: 500 5.5.2 Command line too long\nS: 250 2.0.0 OK\n" },
 { "5321-2.3.8 a bare LF or CR ends no command line",
 	"R: NOOP\\nNOOP\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\n"
 	"R: NOOP\\rQUIT\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\n"
 	"R: NOOP\\r\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\n"
-	"R: \\nQUIT\\nQUIT\\rQUIT\\n\\rQUIT\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\n" "C: NOOP\nS: 250 2.0.0 OK\n" },
+	"R: \\nQUIT\\nQUIT\\rQUIT\\n\\rQUIT\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\n" "C: NOOP\nS: 250 2.0.0 OK\n",
+	{ .require_crlf = true } },
 { "5321-4.1.2 control octets in a command",
 	EHLO "R: MAIL FROM:<a\\0@b.example>\\r\\n\nS: 500 5.5.2 Control character in command\n"
 	"R: NOOP\\0\\r\\n\nS: 500 5.5.2 Control character in command\n"
@@ -160,7 +169,7 @@ static const struct dialogue dialogues[] = {
 { "3207-4.2 STARTTLS: state forgotten, plaintext behind it discarded, offered once",
 	"C: STARTTLS x\nS: 501 5.5.4 Syntax error in parameters\n"
 	"C: HELO c.example\nS: 250 mx.example\n" MAIL RCPT "C: STARTTLS\nS: 220 2.0.0 Ready to start TLS\nE: ABORT\nE: TLS\n"
-	"X: secured\nC: MAIL FROM:<a@b.example>\nS: 503 5.5.1 Introduce yourself first\nC: STARTTLS\nS: 503 5.5.1 TLS is already active\n"
+	"X: secured\nC: RCPT TO:<a@b.example>\nS: 503 5.5.1 MAIL is needed first\nC: STARTTLS\nS: 503 5.5.1 TLS is already active\n"
 	EHLO MAIL RCPT "C: DATA\nE: BEGIN ESMTPS c.example <a@b.example> 0\nS: 354 End data with <CRLF>.<CRLF>\nC: .\n" COMMIT,
 	{ .starttls = true } },
 { "3207-4 time-out while the handshake is due: no word in the clear",
@@ -221,24 +230,28 @@ START_TEST(a_message_without_an_id)
 }
 END_TEST
 
+static void refusal_note(void *notes, const struct smtp_refusal *refusal)
+{
+	keel_buffer_printf(notes, "%s|%s|%s|", smtp_reason_name(refusal->reason),
+			   refusal->sender ? refusal->sender->local : "-",
+			   refusal->recipient ? refusal->recipient->local : "-");
+	keel_buffer_append(notes, refusal->argument, refusal->argument_len);
+	keel_buffer_putc(notes, '\n');
+}
+
 /* Every refusal is told once, also when one step brings several. */
 START_TEST(refusals_are_counted)
 {
 	static const struct smtp_config config = { .hostname = "mx.example", .recipients = 100 };
 	struct smtp_session *s = smtp_session_new(&config);
-	unsigned told[SMTP_REASON_COUNT] = { 0 };
-	struct keel_buffer out;
-	enum smtp_reason reason;
+	struct keel_buffer out, notes = { 0 };
 
 	keel_buffer_init(&out, 0);
-	ck_assert_uint_eq(smtp_session_refused(s), SMTP_REASON_NONE);
-	feed(s, "X\r\nX\r\nDATA\r\nEHLO c\r\nMAIL FROM:<>\r\nRCPT TO:<a@b>\r\nX\r\nRCPT TO:<a@b>\r\n", &out);
-	while ((reason = smtp_session_refused(s)))
-		told[reason]++;
-	ck_assert_uint_eq(told[SMTP_REASON_UNKNOWN_COMMAND], 3);
-	ck_assert_uint_eq(told[SMTP_REASON_NEED_MAIL], 1);
-	ck_assert_uint_eq(told[SMTP_REASON_NO_SUCH_USER], 2);
-	ck_assert_str_eq(smtp_reason_name(SMTP_REASON_NO_SUCH_USER), "no_such_user");
+	smtp_session_observe(s, refusal_note, &notes);
+	feed(s, "DATA\r\nMAIL FROM:<a b>\r\nMAIL FROM:<s@b>\r\nRCPT TO:<r@b>\r\nX\r\nRCPT TO:<r@> X=1\r\n", &out);
+	ck_assert_str_eq(keel_buffer_text(&notes), "need_mail|-|-|\nbad_sender|-|-|FROM:<a b>\nno_such_user|s|r|\n"
+						   "unknown_command|s|-|\nbad_recipient|s|-|TO:<r@> X=1\n");
+	keel_buffer_free(&notes);
 	keel_buffer_free(&out);
 	smtp_session_free(&s);
 	ck_assert_ptr_null(s);
