@@ -3,7 +3,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main 
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
-	$(patsubst %,porcupined/node/%.c,metrics networks rules settings site smarthost tls)
+	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
 NODE_PARTS := trace member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
 NODE_LIBS := -lunistring -lcrypt -largon2 $(or $(RAFT_LIBS),-l:libraft.a)

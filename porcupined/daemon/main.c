@@ -24,6 +24,7 @@
 #include "porcupined/node/node.h"
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/node/parse_cache.h"
 #include "porcupined/serve/imap_server.h"
 #include "porcupined/serve/pop3_server.h"
 #include "porcupined/serve/smtp_server.h"
@@ -294,6 +295,8 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
+		ret = parse_cache_new(node->settings->imap_cache_size, &node->parsed);
+	if (!ret)
 		ret = outbound_account(node);
 	if (!ret)
 		ret = outbound_start(node, &node->outbound);
@@ -378,6 +381,7 @@ static void services_free(struct node *node)
 	node->n_loops = node->loops_running = 0;
 	rules_put(&node->rules);
 	login_cache_free(&node->logins);
+	parse_cache_free(&node->parsed);
 	mail_free(&node->mail);
 	member_free(&node->member);
 	limits_free(&node->limits);

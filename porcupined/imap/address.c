@@ -3,7 +3,9 @@
 #include "porcupined/imap/string.h"
 
 struct reader {
-	struct keel_buffer *out;
+	imap_address_visitor *visit;
+	void *arg;
+	int result;                 /* of the last visit */
 	struct keel_buffer name;    /* words in front of <, or all words if that does not come */
 	struct keel_buffer comment; /* the last one */
 	struct keel_buffer route;   /* @a,@b */
@@ -24,37 +26,38 @@ static void forget_address(struct reader *r)
 	r->angle = r->angled = r->at = false;
 }
 
-/* NIL where there is nothing. */
-static void append_some(struct keel_buffer *out, const struct keel_buffer *text)
+static struct message_text text_or_nil(const struct keel_buffer *text)
 {
-	imap_nstring_append(out, text->len ? text->data : NULL, text->len);
+	return (struct message_text){ text->len ? text->data : NULL, text->len };
+}
+
+static struct message_text text_or_empty(const struct keel_buffer *text)
+{
+	return (struct message_text){ text->len ? text->data : (const uint8_t *)"", text->len };
+}
+
+static void address_visit(struct reader *r, const struct imap_address *address)
+{
+	if (!r->result)
+		r->result = r->visit(address, r->arg);
 }
 
 static void end_address(struct reader *r)
 {
 	/* words without an address: a local name, or nonsense that is shown */
 	const bool bare = !r->angled && !r->at;
-	const struct keel_buffer *local = bare ? &r->name : &r->local;
+	const struct imap_address address = { text_or_nil(r->angled && r->name.len ? &r->name : &r->comment),
+					      text_or_nil(&r->route), text_or_empty(bare ? &r->name : &r->local),
+					      text_or_empty(&r->domain) };
 
-	if (r->name.len || r->local.len || r->domain.len) {
-		keel_buffer_putc(r->out, '(');
-		append_some(r->out, r->angled && r->name.len ? &r->name : &r->comment);
-		keel_buffer_putc(r->out, ' ');
-		append_some(r->out, &r->route);
-		keel_buffer_putc(r->out, ' ');
-		imap_string_append(r->out, local->data, local->len);
-		keel_buffer_putc(r->out, ' ');
-		imap_string_append(r->out, r->domain.data, r->domain.len);
-		keel_buffer_putc(r->out, ')');
-	}
+	if (r->name.len || r->local.len || r->domain.len)
+		address_visit(r, &address);
 	forget_address(r);
 }
 
 static void begin_group(struct reader *r)
 {
-	keel_buffer_puts(r->out, "(NIL NIL ");
-	imap_string_append(r->out, r->name.data, r->name.len);
-	keel_buffer_puts(r->out, " NIL)");
+	address_visit(r, &(struct imap_address){ .local = text_or_empty(&r->name) });
 	r->group = true;
 	forget_address(r);
 }
@@ -62,7 +65,7 @@ static void begin_group(struct reader *r)
 static void end_group(struct reader *r)
 {
 	if (r->group)
-		keel_buffer_puts(r->out, "(NIL NIL NIL NIL)");
+		address_visit(r, &(struct imap_address){ 0 });
 	r->group = false;
 }
 
@@ -143,18 +146,17 @@ static void read_special(struct reader *r, const struct message_token *token)
 
 static int failure(const struct reader *r)
 {
-	const struct keel_buffer *const all[] = { r->out, &r->name, &r->comment, &r->route, &r->local, &r->domain };
+	const struct keel_buffer *const all[] = { &r->name, &r->comment, &r->route, &r->local, &r->domain };
 
 	for (unsigned i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (all[i]->failed)
 			return all[i]->failed;
-	return 0;
+	return r->result;
 }
 
-int imap_addresses_append(struct keel_buffer *out, struct message_text value)
+int imap_addresses_each(struct message_text value, imap_address_visitor *visit, void *arg)
 {
-	const size_t before = out->len;
-	struct reader r = { .out = out };
+	struct reader r = { .visit = visit, .arg = arg };
 	struct message_token token;
 	struct keel_cursor c;
 	int ret = 0;
@@ -174,14 +176,33 @@ int imap_addresses_append(struct keel_buffer *out, struct message_text value)
 	if (!ret) {
 		end_address(&r);
 		end_group(&r);
-		ret = out->failed;
+		ret = r.result;
 	}
-	if (ret)
-		out->len = before;
 	keel_buffer_free(&r.name);
 	keel_buffer_free(&r.comment);
 	keel_buffer_free(&r.route);
 	keel_buffer_free(&r.local);
 	keel_buffer_free(&r.domain);
+	return ret;
+}
+
+static int address_write(const struct imap_address *address, void *out)
+{
+	const struct message_text members[] = { address->name, address->route, address->local, address->domain };
+
+	for (size_t i = 0; i < sizeof(members) / sizeof(*members); i++) {
+		keel_buffer_putc(out, i ? ' ' : '(');
+		imap_nstring_append(out, members[i].at, members[i].len);
+	}
+	return keel_buffer_putc(out, ')');
+}
+
+int imap_addresses_append(struct keel_buffer *out, struct message_text value)
+{
+	const size_t before = out->len;
+	const int ret = out->failed ? out->failed : imap_addresses_each(value, address_write, out);
+
+	if (ret)
+		out->len = before;
 	return ret;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/imap/attribute.h"
 
+#include "porcupined/imap/item.h"
 #include "porcupined/imap/string.h"
 
 #define KIND(kind_) .kind = IMAP_ATTRIBUTE_##kind_
@@ -20,6 +21,10 @@ static const struct { const char *word; struct imap_attribute attribute; } words
 	{ "RFC822",        { SECTION(ALL), .label = "RFC822" } },
 	{ "BODY.PEEK",     { SECTION(ALL), .peek = true } },
 	{ "BODY",          { SECTION(ALL) } },
+	{ "BINARY.PEEK",   { KIND(BINARY), .peek = true } },
+	{ "BINARY.SIZE",   { KIND(BINARY_SIZE), .peek = true } },
+	{ "BINARY",        { KIND(BINARY) } },
+	{ "PREVIEW",       { KIND(PREVIEW) } },
 };
 
 static const struct { const char *word; uint8_t kinds[5]; uint8_t n; } macros[] = {
@@ -49,6 +54,7 @@ static bool take_names(struct imap_cursor *c, struct imap_attribute *a, struct k
 	struct imap_text text;
 
 	a->name = names->len / sizeof(struct imap_name);
+	a->common = !a->levels && !a->except;
 	if (!imap_take(c, ' ') || !imap_take(c, '('))
 		return false;
 	do {
@@ -58,6 +64,7 @@ static bool take_names(struct imap_cursor *c, struct imap_attribute *a, struct k
 
 		keel_buffer_append(names, &name, sizeof(name));
 		a->names++;
+		a->common &= imap_field_is_common(name.at, name.len);
 	} while (imap_take(c, ' '));
 	return imap_take(c, ')');
 }
@@ -97,6 +104,26 @@ static bool take_partial(struct imap_cursor *c, struct imap_attribute *a)
 	       imap_take(c, '>');
 }
 
+/* section-binary, and a range unless only the size is asked for. */
+static bool binary_take(struct imap_cursor *c, struct imap_attribute *a)
+{
+	if (!imap_take(c, '[') || (!imap_take(c, ']') && !(take_numbers(c, a) && imap_take(c, ']'))))
+		return false;
+	return a->kind == IMAP_ATTRIBUTE_BINARY_SIZE || take_partial(c, a);
+}
+
+/* " (LAZY)". Another list belongs to the command, as in "PREVIEW (CHANGEDSINCE 1)". */
+static bool lazy_take(struct imap_cursor *c)
+{
+	struct imap_cursor ahead = *c;
+
+	if (!imap_take(&ahead, ' ') || !imap_take(&ahead, '(') || !imap_take_word(&ahead, "LAZY") ||
+	    !imap_take(&ahead, ')'))
+		return false;
+	*c = ahead;
+	return true;
+}
+
 static bool take_one(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names)
 {
 	struct imap_attribute a;
@@ -107,6 +134,9 @@ static bool take_one(struct imap_cursor *c, struct keel_buffer *out, struct keel
 	if (i == sizeof(words) / sizeof(*words) || out->len >= IMAP_ATTRIBUTES_MAX * sizeof(a))
 		return false;
 	a = words[i].attribute;
+	a.lazy = a.kind == IMAP_ATTRIBUTE_PREVIEW && lazy_take(c);
+	if (a.kind >= IMAP_ATTRIBUTE_BINARY && !binary_take(c, &a))
+		return false;
 	if (a.kind == IMAP_ATTRIBUTE_SECTION && !a.label) {
 		if (imap_take(c, '[')) {
 			if (!take_section(c, &a, names) || !imap_take(c, ']') || !take_partial(c, &a))
@@ -162,7 +192,9 @@ void imap_label_append(const struct imap_attribute *a, const struct keel_buffer 
 		keel_buffer_puts(out, a->label);
 		return;
 	}
-	keel_buffer_puts(out, "BODY[");
+	keel_buffer_puts(out, a->kind == IMAP_ATTRIBUTE_SECTION  ? "BODY["
+			      : a->kind == IMAP_ATTRIBUTE_BINARY ? "BINARY["
+								 : "BINARY.SIZE[");
 	for (uint8_t i = 0; i < a->levels; i++) {
 		if (i)
 			keel_buffer_putc(out, '.');

@@ -19,7 +19,10 @@ enum imap_attribute_kind {
 	IMAP_ATTRIBUTE_ENVELOPE,
 	IMAP_ATTRIBUTE_BODY,
 	IMAP_ATTRIBUTE_BODYSTRUCTURE,
+	IMAP_ATTRIBUTE_PREVIEW,
 	IMAP_ATTRIBUTE_SECTION, /* octets of the message */
+	IMAP_ATTRIBUTE_BINARY,  /* those of a part, decoded (RFC 3516) */
+	IMAP_ATTRIBUTE_BINARY_SIZE,
 };
 
 struct imap_attribute {
@@ -29,6 +32,8 @@ struct imap_attribute {
 	bool fields, except; /* only fields of the header: the names, or all but them */
 	bool peek;           /* \Seen is left alone */
 	bool partial;
+	bool common;       /* fields: the message's own, and imap_field_is_common() holds for all names */
+	bool lazy;         /* PREVIEW may be NIL */
 	const char *label; /* as the answer calls it; NULL: BODY[...] */
 	uint32_t number[IMAP_LEVELS_MAX];
 	size_t name, names;  /* of fields: the first and how many, in the list of names */

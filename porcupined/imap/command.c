@@ -37,6 +37,8 @@ static const struct imap_command commands[] = {
 	{ "UNSELECT",     imap_unselect,     SELECTED },
 	{ "EXPUNGE",      imap_expunge,      SELECTED, .works = true, .uid = true },
 	{ "SEARCH",       imap_search,       SELECTED, .works = true, .uid = true, .numbers = true },
+	{ "SORT",         imap_sort,         SELECTED, .works = true, .uid = true, .numbers = true },
+	{ "THREAD",       imap_thread,       SELECTED, .works = true, .uid = true, .numbers = true },
 	{ "FETCH",        imap_fetch,        SELECTED, .works = true, .uid = true, .numbers = true },
 	{ "STORE",        imap_store,        SELECTED, .works = true, .uid = true, .numbers = true },
 	{ "COPY",         imap_copy,         SELECTED, .works = true, .uid = true },

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/imap/content.h"
 
+#define LOOKUP_COST 512 /* bytes that take as long to read as a look-up in the store's index */
+
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg)
 {
 	memset(c, 0, sizeof(*c));
@@ -17,19 +19,37 @@ static void stop(struct imap_content *c)
 	c->left = 0;
 }
 
-void imap_content_free(struct imap_content *c)
+static void content_reset(struct imap_content *c)
 {
 	stop(c);
-	keel_buffer_free(&c->head);
 	if (c->has_structure)
 		message_structure_free(&c->structure);
-	c->has_head = c->has_structure = false;
+	c->has_head = c->has_fields = c->has_structure = c->detailed = false;
+}
+
+void imap_content_free(struct imap_content *c)
+{
+	content_reset(c);
+	keel_buffer_free(&c->head);
+	keel_buffer_free(&c->fields);
 }
 
 void imap_content_set(struct imap_content *c, const struct imap_message *message)
 {
-	imap_content_free(c);
+	content_reset(c);
 	c->message = *message;
+}
+
+int imap_content_detail(struct imap_content *c)
+{
+	int ret;
+
+	if (c->detailed)
+		return 0;
+	ret = c->backend->message(c->arg, &c->message);
+	c->detailed = !ret;
+	c->read += LOOKUP_COST;
+	return ret;
 }
 
 /* From the first octet on. */
@@ -41,6 +61,7 @@ static int begin(struct imap_content *c)
 	ret = c->backend->read(c->arg, &c->message);
 	c->reading = !ret;
 	c->at = 0;
+	c->read += LOOKUP_COST;
 	return ret;
 }
 

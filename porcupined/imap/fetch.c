@@ -2,29 +2,9 @@
 /* FETCH (RFC 3501 6.4.5, 7.4.2): one message after the other, in slices; a long one is itself cut into slices. */
 #include <errno.h>
 
-#include "porcupined/imap/attribute.h"
-#include "porcupined/imap/bodystructure.h"
-#include "porcupined/imap/content.h"
-#include "porcupined/imap/envelope.h"
-#include "porcupined/imap/session.h"
-#include "porcupined/imap/string.h"
+#include "porcupined/imap/value.h"
 
 #define SEEN_AT_ONCE 64u /* messages that are marked in one go: not those the client may never come to */
-
-struct imap_fetching {
-	struct imap_content content;
-	struct keel_buffer names; /* struct imap_name: of HEADER.FIELDS */
-	struct keel_buffer attributes;
-	uint64_t changed_since;
-	bool marks;                     /* \Seen is set for what is read */
-	bool tells_flags, tells_modseq; /* they are among the attributes */
-	bool inside;                    /* a message's answer has begun */
-	bool damaged;                   /* a message was left out */
-	size_t attribute;               /* the next one */
-	size_t start;                   /* of the answer in out */
-	bool detailed;                  /* date and size are known */
-	uint64_t left;                  /* octets of a literal still to come */
-};
 
 void imap_fetching_end(struct imap_session *s)
 {
@@ -33,168 +13,10 @@ void imap_fetching_end(struct imap_session *s)
 	if (!f)
 		return;
 	imap_content_free(&f->content);
+	imap_part_close(&f->part);
 	keel_buffer_free(&f->names);
 	keel_buffer_free(&f->attributes);
 	s->fetching = NULL;
-}
-
-/* ---- the parts of an answer; 0 or -errno ------------------------------------------------------------------- */
-
-static int detail(struct imap_session *s, struct imap_fetching *f)
-{
-	int ret = 0;
-
-	if (!f->detailed)
-		ret = s->backend->message(s->arg, &f->content.message);
-	f->detailed = !ret;
-	return ret;
-}
-
-/* Cuts from..to to what was asked for. */
-static void cut(const struct imap_attribute *a, uint64_t *from, uint64_t *to)
-{
-	if (!a->partial)
-		return;
-	*from = a->from < *to - *from ? *from + a->from : *to;
-	if (a->most < *to - *from)
-		*to = *from + a->most;
-}
-
-static void put_literal_head(const struct imap_fetching *f, const struct imap_attribute *a, uint64_t octets,
-			     struct keel_buffer *out)
-{
-	imap_label_append(a, &f->names, out);
-	keel_buffer_puts(out, " {");
-	keel_buffer_decimal(out, octets);
-	keel_buffer_puts(out, "}\r\n");
-}
-
-static int put_missing(const struct imap_fetching *f, const struct imap_attribute *a, struct keel_buffer *out)
-{
-	imap_label_append(a, &f->names, out);
-	keel_buffer_puts(out, " NIL");
-	return 0;
-}
-
-/* Where the section lies in the message, and its part. -ENOENT: there is none. */
-static int find_section(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a, uint64_t *from,
-			uint64_t *to, uint32_t *part)
-{
-	int ret;
-
-	if (a->levels) {
-		ret = imap_content_structure(&f->content);
-		return ret ? ret
-			   : imap_section_find(&f->content.structure, a->number, a->levels, a->text, from, to, part);
-	}
-	*from = *to = 0;
-	ret = a->text == IMAP_SECTION_ALL || a->text == IMAP_SECTION_TEXT ? detail(s, f) : 0;
-	if (!ret)
-		*to = f->content.message.size;
-	if (ret || a->text == IMAP_SECTION_ALL)
-		return ret;
-	ret = imap_content_head(&f->content);
-	*(a->text == IMAP_SECTION_TEXT ? from : to) = f->content.header.length;
-	return ret;
-}
-
-static int put_fields(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a, uint32_t part,
-		      struct keel_buffer *out)
-{
-	const struct imap_name *names = (const struct imap_name *)(const void *)f->names.data + a->name;
-	uint64_t from = 0, to;
-	int ret;
-
-	keel_buffer_clear(&s->found);
-	if (a->levels) {
-		const struct message_text header = message_structure_header(&f->content.structure, part);
-
-		ret = imap_fields_append(&s->found, header.at, header.len, names, a->names, a->except);
-	} else {
-		ret = imap_fields_append(&s->found, f->content.head.data, f->content.head.len, names, a->names,
-					 a->except);
-	}
-	if (ret)
-		return ret;
-	to = s->found.len;
-	cut(a, &from, &to);
-	put_literal_head(f, a, to - from, out);
-	imap_octets_append(out, s->found.data + from, (size_t)(to - from));
-	return out->failed;
-}
-
-static int put_section(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
-		       struct keel_buffer *out)
-{
-	const uint8_t *data;
-	uint64_t from, to;
-	uint32_t part;
-	ssize_t n;
-	int ret = find_section(s, f, a, &from, &to, &part);
-
-	if (ret)
-		return ret == -ENOENT && f->content.has_structure ? put_missing(f, a, out) : ret;
-	if (a->fields)
-		return put_fields(s, f, a, part, out);
-	cut(a, &from, &to);
-	if (from == to) {
-		put_literal_head(f, a, 0, out);
-		return 0;
-	}
-	/* the first octets come before the announcement: until then a damaged message can be left out */
-	ret = imap_content_seek(&f->content, from);
-	if (ret)
-		return ret;
-	n = imap_content_next(&f->content, to - from < IMAP_SLICE ? to - from : IMAP_SLICE, &data);
-	if (n <= 0)
-		return n ? (int)n : -EBADMSG;
-	put_literal_head(f, a, to - from, out);
-	f->left = to - from - (uint64_t)n;
-	imap_octets_append(out, data, (size_t)n);
-	return out->failed;
-}
-
-static int put_attribute(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
-			 struct imap_entry *e, struct keel_buffer *out)
-{
-	int ret = 0;
-
-	switch ((enum imap_attribute_kind)a->kind) {
-	case IMAP_ATTRIBUTE_UID:
-		keel_buffer_puts(out, "UID ");
-		return keel_buffer_decimal(out, e->uid);
-	case IMAP_ATTRIBUTE_FLAGS:
-		keel_buffer_puts(out, "FLAGS ");
-		imap_flags_append(s, e, out);
-		return 0;
-	case IMAP_ATTRIBUTE_MODSEQ:
-		keel_buffer_puts(out, "MODSEQ (");
-		keel_buffer_decimal(out, e->modseq);
-		return keel_buffer_putc(out, ')');
-	case IMAP_ATTRIBUTE_INTERNALDATE:
-		ret = detail(s, f);
-		keel_buffer_puts(out, "INTERNALDATE ");
-		imap_date_append(out, f->content.message.date);
-		return ret;
-	case IMAP_ATTRIBUTE_SIZE:
-		ret = detail(s, f);
-		keel_buffer_puts(out, "RFC822.SIZE ");
-		keel_buffer_decimal(out, f->content.message.size);
-		return ret;
-	case IMAP_ATTRIBUTE_ENVELOPE:
-		ret = imap_content_head(&f->content);
-		keel_buffer_puts(out, "ENVELOPE ");
-		return ret ? ret : imap_envelope_append(out, f->content.head.data, f->content.head.len);
-	case IMAP_ATTRIBUTE_BODY:
-	case IMAP_ATTRIBUTE_BODYSTRUCTURE:
-		ret = imap_content_structure(&f->content);
-		keel_buffer_puts(out, a->kind == IMAP_ATTRIBUTE_BODY ? "BODY " : "BODYSTRUCTURE ");
-		return ret ? ret
-			   : imap_bodystructure_append(out, &f->content.structure, 0, a->kind != IMAP_ATTRIBUTE_BODY);
-	case IMAP_ATTRIBUTE_SECTION:
-		return put_section(s, f, a, out);
-	}
-	return -EINVAL;
 }
 
 /* ---- \Seen ------------------------------------------------------------------------------------------------------ */
@@ -236,28 +58,12 @@ static void begin(struct imap_session *s, struct imap_fetching *f, struct imap_e
 	const struct imap_message message = { .key = e->key, .modseq = e->modseq, .uid = e->uid, .flags = e->flags };
 
 	imap_content_set(&f->content, &message);
-	f->detailed = false;
 	f->inside = true;
 	f->attribute = 0;
 	f->start = out->len;
 	keel_buffer_puts(out, "* ");
 	keel_buffer_decimal(out, s->next + 1);
 	keel_buffer_puts(out, " FETCH (");
-}
-
-/* The rest of a literal, as far as the slice goes. */
-static int pump(const struct imap_session *s, struct imap_fetching *f, struct keel_buffer *out)
-{
-	while (f->left && out->len < s->full) {
-		const uint8_t *data;
-		const ssize_t n = imap_content_next(&f->content, f->left < IMAP_SLICE ? f->left : IMAP_SLICE, &data);
-
-		if (n <= 0)
-			return n ? (int)n : -EBADMSG;
-		f->left -= (uint64_t)n;
-		imap_octets_append(out, data, (size_t)n);
-	}
-	return out->failed;
 }
 
 static bool is_full(const struct imap_session *s, const struct imap_fetching *f, const struct keel_buffer *out)
@@ -272,7 +78,7 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 	const size_t n = f->attributes.len / sizeof(*a);
 
 	for (;;) {
-		int ret = pump(s, f, out);
+		int ret = imap_value_continue(s, f, out);
 
 		if (ret)
 			return ret;
@@ -282,7 +88,7 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 			break;
 		if (f->attribute)
 			keel_buffer_putc(out, ' ');
-		ret = put_attribute(s, f, &a[f->attribute++], e, out);
+		ret = imap_value_append(s, f, &a[f->attribute++], e, out);
 		if (ret)
 			return ret;
 	}
@@ -312,14 +118,14 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 	f->left = 0;
 	f->inside = false;
 	out->len = f->start;
-	if (error == -ENOMEM || error == -EAGAIN || error == -ETIMEDOUT) {
+	if (imap_error_is_temporary(error)) {
 		imap_fail(s, error, out);
 		return false;
 	}
 	if (error == -ENOENT)
 		s->some_gone = true;
 	else
-		f->damaged = true;
+		f->refusal = error == -EILSEQ ? IMAP_REASON_UNKNOWN_CTE : IMAP_REASON_STORAGE;
 	return true;
 }
 
@@ -385,7 +191,7 @@ static int prepare(struct imap_session *s, struct imap_cursor *c)
 	if (ret || c->at != c->end)
 		return ret ? ret : -EINVAL;
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
-		f->marks |= a[i].kind == IMAP_ATTRIBUTE_SECTION && !a[i].peek && !s->view.read_only;
+		f->marks |= a[i].kind >= IMAP_ATTRIBUTE_SECTION && !a[i].peek && !s->view.read_only;
 		f->tells_flags |= a[i].kind == IMAP_ATTRIBUTE_FLAGS;
 		f->tells_modseq |= a[i].kind == IMAP_ATTRIBUTE_MODSEQ;
 	}
@@ -397,8 +203,8 @@ static int prepare(struct imap_session *s, struct imap_cursor *c)
 
 static void end(struct imap_session *s, const struct imap_fetching *f, struct keel_buffer *out)
 {
-	if (f->damaged)
-		imap_refuse(s, IMAP_REASON_STORAGE, out);
+	if (f->refusal != IMAP_REASON_NONE)
+		imap_refuse(s, f->refusal, out);
 	else if (s->some_gone && !s->by_uid)
 		imap_refuse(s, IMAP_REASON_EXPUNGED, out);
 	else

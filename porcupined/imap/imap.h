@@ -126,6 +126,10 @@ struct imap_backend {
 	int (*read)(void *arg, const struct imap_message *message);
 	ssize_t (*next)(void *arg, const uint8_t **data);
 	void (*read_end)(void *arg);
+	/* An optional cache of values derived from a message; get appends the value if it has it. Neither waits. */
+	bool (*cache_get)(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out);
+	void (*cache_put)(void *arg, const struct imap_message *message, unsigned item, const void *value, size_t len);
+	uint64_t (*now)(void *arg); /* Unix seconds */
 	/* A message that APPEND brings. */
 	int (*body_begin)(void *arg, uint64_t octets);              /* (*) */
 	int (*body_data)(void *arg, const uint8_t *data, size_t n); /* (*) */

@@ -6,12 +6,11 @@
 enum argument { PLAIN, TEXT, FIELD_TEXT, NUMBER, DATE, FLAG_NAME, SEQUENCE };
 
 /* clang-format off */
-/* \Recent is never set: NEW and RECENT match nothing, OLD everything. */
 static const struct { const char *word; uint8_t kind, argument; uint32_t flags; const char *field; } words[] = {
 	{ "ALL",        IMAP_KEY_AND },
-	{ "OLD",        IMAP_KEY_AND },
-	{ "NEW",        IMAP_KEY_NONE },
-	{ "RECENT",     IMAP_KEY_NONE },
+	{ "OLD",        IMAP_KEY_OLD },
+	{ "NEW",        IMAP_KEY_RECENT,   PLAIN, IMAP_SEEN },
+	{ "RECENT",     IMAP_KEY_RECENT },
 	{ "ANSWERED",   IMAP_KEY_FLAGS,    PLAIN, IMAP_ANSWERED },
 	{ "DELETED",    IMAP_KEY_FLAGS,    PLAIN, IMAP_DELETED },
 	{ "DRAFT",      IMAP_KEY_FLAGS,    PLAIN, IMAP_DRAFT },
@@ -31,6 +30,8 @@ static const struct { const char *word; uint8_t kind, argument; uint32_t flags; 
 	{ "BEFORE",     IMAP_KEY_BEFORE,  DATE },
 	{ "ON",         IMAP_KEY_ON,      DATE },
 	{ "SINCE",      IMAP_KEY_SINCE,   DATE },
+	{ "OLDER",      IMAP_KEY_OLDER,   NUMBER },
+	{ "YOUNGER",    IMAP_KEY_YOUNGER, NUMBER },
 	{ "SENTBEFORE", IMAP_KEY_SENT_BEFORE, DATE },
 	{ "SENTON",     IMAP_KEY_SENT_ON,     DATE },
 	{ "SENTSINCE",  IMAP_KEY_SENT_SINCE,  DATE },
@@ -91,7 +92,7 @@ static bool take_inside(struct imap_cursor *c, struct keel_buffer *keys, uint32_
 		else
 			key_at(keys, parent)->inside = one;
 		last = one;
-	} while (--count && imap_take(c, ' '));
+	} while (--count && imap_take(c, ' ') && c->at < c->end); /* some clients end the command with a space */
 	return !count || count > IMAP_KEYS_MAX;
 }
 
@@ -124,7 +125,8 @@ static bool take_argument(struct imap_cursor *c, size_t word, struct imap_key *k
 	case FLAG_NAME:
 		return imap_take_atom(c, &key->text);
 	case NUMBER:
-		return take_number(c, key->kind == IMAP_KEY_MODSEQ, &key->number);
+		return take_number(c, key->kind == IMAP_KEY_MODSEQ, &key->number) &&
+		       (key->kind < IMAP_KEY_OLDER || (key->number && key->number <= UINT32_MAX));
 	case DATE:
 		if (!imap_take_date(c, &days))
 			return false;
@@ -182,7 +184,7 @@ static uint32_t take_key(struct imap_cursor *c, struct keel_buffer *keys, unsign
 		at = add(keys, IMAP_KEY_OR);
 		return at && imap_take(c, ' ') && take_inside(c, keys, at, 2, depth - 1) ? at : 0;
 	}
-	if ((*c->at >= '0' && *c->at <= '9') || *c->at == '*') {
+	if ((*c->at >= '0' && *c->at <= '9') || *c->at == '*' || *c->at == '$') {
 		struct imap_text set;
 
 		at = add(keys, IMAP_KEY_SET);

@@ -14,8 +14,9 @@ enum imap_key_kind {
 	IMAP_KEY_AND, /* all that are inside; none: every message */
 	IMAP_KEY_OR,
 	IMAP_KEY_NOT,
-	IMAP_KEY_NONE, /* no message */
-	IMAP_KEY_SET,  /* chosen by number or UID */
+	IMAP_KEY_RECENT, /* and without flags */
+	IMAP_KEY_OLD,
+	IMAP_KEY_SET, /* chosen by number or UID */
 	IMAP_KEY_FLAGS,
 	IMAP_KEY_NO_FLAGS,
 	IMAP_KEY_KEYWORD, /* by name: text */
@@ -25,6 +26,8 @@ enum imap_key_kind {
 	IMAP_KEY_BEFORE,
 	IMAP_KEY_ON,
 	IMAP_KEY_SINCE,
+	IMAP_KEY_OLDER, /* number: seconds (RFC 5032) */
+	IMAP_KEY_YOUNGER,
 	IMAP_KEY_SENT_BEFORE, /* from here on the header is read */
 	IMAP_KEY_SENT_ON,
 	IMAP_KEY_SENT_SINCE,
@@ -40,7 +43,8 @@ struct imap_key {
 	uint32_t flags;
 	uint64_t number; /* octets, MODSEQ, or days since 1970: an int64_t */
 	struct imap_text field, text;
-	size_t bits; /* SET: where the caller has what was chosen */
+	size_t bits;     /* SET: where the caller has what was chosen */
+	size_t upcoming; /* SET: the caller's next chosen message */
 };
 
 /* Takes all keys up to the end of the command. Appends struct imap_key; the first is the AND of all. text is borrowed. */

@@ -4,8 +4,9 @@
 #include <errno.h>
 #include <strings.h>
 
+#include "porcupined/imap/address.h"
+#include "porcupined/imap/part.h"
 #include "porcupined/message/finder.h"
-#include "porcupined/message/parameter.h"
 #include "porcupined/message/text.h"
 #include "porcupined/message/word.h"
 
@@ -24,7 +25,7 @@ static bool is_name(struct message_text name, const struct imap_text *wanted)
 
 bool imap_match_sent(const struct imap_content *c, int64_t *day)
 {
-	struct keel_cursor header = cursor_of(c->head.data, c->head.len);
+	struct keel_cursor header = cursor_of(c->fields.data, c->fields.len);
 	struct message_field field;
 	int64_t time;
 	int zone;
@@ -62,9 +63,34 @@ static bool feed(struct imap_content *c, struct message_finder *finder, struct m
 	return message_finder_found(finder);
 }
 
-bool imap_match_header(struct imap_content *c, const struct imap_text *name, const struct imap_text *text)
+static int address_feed(const struct imap_address *address, void *finder)
 {
-	struct keel_cursor header = cursor_of(c->head.data, c->head.len);
+	if (!address->domain.len)
+		return 0;
+	message_finder_feed(finder, address->local.at, address->local.len);
+	message_finder_feed(finder, "@", 1);
+	message_finder_feed(finder, address->domain.at, address->domain.len);
+	message_finder_end(finder);
+	return message_finder_found(finder);
+}
+
+/* An address may be written with comments, quotes or spaces inside; ENVELOPE shows it without them. */
+static bool addresses_match(struct imap_content *c, struct message_finder *finder, const struct message_field *field)
+{
+	static const char *const names[] = { "From", "To", "Cc", "Bcc" };
+	int ret = 0;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (message_text_is(field->name, names[i]))
+			ret = imap_addresses_each(field->value, address_feed, finder);
+	failed(c, ret < 0 ? ret : 0);
+	return ret > 0;
+}
+
+bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *name,
+		       const struct imap_text *text)
+{
+	struct keel_cursor header = cursor_of(fields->data, fields->len);
 	struct message_finder finder;
 	struct message_field field;
 	bool found = false;
@@ -75,51 +101,13 @@ bool imap_match_header(struct imap_content *c, const struct imap_text *name, con
 		if (!name)
 			found = feed(c, &finder, field.lines);
 		else if (is_name(field.name, name))
-			found = !text->len || feed(c, &finder, field.value);
+			found = !text->len || feed(c, &finder, field.value) || addresses_match(c, &finder, &field);
 	}
 	message_finder_free(&finder);
 	return found;
 }
 
 /* ---- bodies --------------------------------------------------------------------------------------------- */
-
-#define TOKEN_MAX 64 /* octets of the name of an encoding or a charset */
-
-/* What it takes to read a part: false if it holds no text. */
-static bool read_header(const struct imap_content *c, uint32_t part, char encoding[TOKEN_MAX], char charset[TOKEN_MAX])
-{
-	const struct message_text text = message_structure_header(&c->structure, part);
-	struct keel_cursor header = cursor_of(text.at, text.len);
-	struct message_value value;
-	struct message_field field;
-	bool is_text = true;
-
-	encoding[0] = charset[0] = '\0';
-	while (message_field_next(&header, &field)) {
-		const bool type = message_text_is(field.name, "Content-Type");
-
-		if (!type && !message_text_is(field.name, "Content-Transfer-Encoding"))
-			continue;
-		message_value_read(&value, field.value);
-		if (!type) {
-			if (value.type.len && value.type.len < TOKEN_MAX) {
-				memcpy(encoding, value.type.at, value.type.len);
-				encoding[value.type.len] = '\0';
-			}
-			continue;
-		}
-		is_text = !value.type.len || message_text_is(value.type, "text");
-		for (unsigned i = 0; i < value.count; i++) {
-			const struct message_parameter *p = &value.parameter[i];
-
-			if (!message_text_is(p->name, "charset") || p->value.len >= TOKEN_MAX)
-				continue;
-			memcpy(charset, p->value.at, p->value.len);
-			charset[p->value.len] = '\0';
-		}
-	}
-	return is_text;
-}
 
 static bool match_part(struct imap_content *c, uint32_t i, struct message_text_finder *finder)
 {
@@ -141,16 +129,19 @@ static bool match_part(struct imap_content *c, uint32_t i, struct message_text_f
 bool imap_match_body(struct imap_content *c, const struct imap_text *text)
 {
 	const uint32_t n = message_structure_count(&c->structure);
-	char encoding[TOKEN_MAX], charset[TOKEN_MAX];
+	struct imap_part_type type;
 	struct message_text_finder finder;
 	bool begun = false, found = false;
 
 	for (uint32_t i = 0; i < n && !found; i++) {
-		if (message_structure_part(&c->structure, i)->kind != MESSAGE_PART_LEAF ||
-		    !read_header(c, i, encoding, charset))
+		if (message_structure_part(&c->structure, i)->kind != MESSAGE_PART_LEAF)
 			continue;
-		if (failed(c, begun ? message_text_finder_next(&finder, encoding, charset)
-				    : message_text_finder_init(&finder, encoding, charset, text->at, text->len)))
+		imap_part_describe(&c->structure, i, &type);
+		if (!type.text)
+			continue;
+		if (failed(c,
+			   begun ? message_text_finder_next(&finder, type.encoding, type.charset)
+				 : message_text_finder_init(&finder, type.encoding, type.charset, text->at, text->len)))
 			break;
 		begun = true;
 		found = match_part(c, i, &finder);

@@ -9,10 +9,11 @@
 #include "porcupined/imap/content.h"
 #include "porcupined/imap/parse.h"
 
-/* The day of its Date field, since 1970-01-01, as the writer's calendar had it. The header was read. */
+/* The day of its Date field, since 1970-01-01, as the writer's calendar had it. c->fields was loaded. */
 bool imap_match_sent(const struct imap_content *c, int64_t *day);
-/* A field of that name with the text in it; NULL: any line of the header. The header was read. */
-bool imap_match_header(struct imap_content *c, const struct imap_text *field, const struct imap_text *text);
+/* A field of that name with the text in it; NULL: any line of the header. fields: c->head or c->fields. */
+bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *field,
+		       const struct imap_text *text);
 /* A text part with the text in it. The structure was read. */
 bool imap_match_body(struct imap_content *c, const struct imap_text *text);
 

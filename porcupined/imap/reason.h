@@ -41,7 +41,8 @@
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
 	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages are gone",            "expunged",          "another session has expunged some of the requested messages") \
-	X(CHARSET,         "NO",  "BADCHARSET (US-ASCII UTF-8)", "Unknown character set",            "charset",           "SEARCH in a character set other than US-ASCII and UTF-8") \
+	X(CHARSET,         "NO",  "BADCHARSET (US-ASCII UTF-8)", "Unknown character set",            "charset",           "SEARCH, SORT or THREAD in a character set other than US-ASCII and UTF-8") \
+	X(UNKNOWN_CTE,     "NO",  "UNKNOWN-CTE",         "Unknown transfer encoding",                "unknown_cte",       "FETCH BINARY of a part with an unknown transfer encoding") \
 	X(TOO_BIG,         "NO",  "TOOBIG",              "Message too large",                        "too_big",           "APPEND of a message over smtp.message_size") \
 	X(EMPTY,           "NO",  "CANNOT",              "A message has at least one octet",         "empty",             "APPEND of an empty message") \
 	X(QUOTA,           "NO",  "OVERQUOTA",           "The account is full",                      "quota",             "APPEND, COPY or MOVE over the account's quota") \

@@ -49,8 +49,10 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 		keel_buffer_puts(out, s->secure || s->plaintext ? " AUTH=PLAIN" : " LOGINDISABLED");
 		return;
 	}
-	keel_buffer_puts(out, " IDLE NAMESPACE CHILDREN UNSELECT UIDPLUS MOVE CONDSTORE ESEARCH LIST-EXTENDED "
-			      "LIST-STATUS SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=");
+	keel_buffer_puts(out,
+			 " IDLE NAMESPACE CHILDREN UNSELECT UIDPLUS MOVE CONDSTORE ESEARCH LIST-EXTENDED "
+			 "SEARCHRES WITHIN SORT SORT=DISPLAY ESORT THREAD=REFERENCES THREAD=ORDEREDSUBJECT PREVIEW "
+			 "LIST-STATUS SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=");
 	keel_buffer_decimal(out, s->config->message_size);
 }
 

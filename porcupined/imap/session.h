@@ -208,6 +208,8 @@ IMAP_HANDLER(imap_getquota);
 IMAP_HANDLER(imap_getquotaroot);
 IMAP_HANDLER(imap_expunge);
 IMAP_HANDLER(imap_search);
+IMAP_HANDLER(imap_sort);
+IMAP_HANDLER(imap_thread);
 IMAP_HANDLER(imap_fetch);
 IMAP_HANDLER(imap_store);
 IMAP_HANDLER(imap_copy);

@@ -24,6 +24,7 @@ struct mail;
 struct member;
 struct member_options;
 struct outbound;
+struct parse_cache;
 struct store;
 struct trace;
 
@@ -49,6 +50,7 @@ struct node {
 	struct limits *limits;
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;
+	struct parse_cache *parsed;
 	struct keel_buffer charsets; /* of message_charsets_hold() */
 	struct rules *rules;         /* newest; main thread only */
 	struct listener *listeners;

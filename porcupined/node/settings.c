@@ -68,6 +68,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Listen addresses for IMAP with implicit TLS." },
 	{ "imap.timeout", KEEL_SETTING_SECONDS, AT(imap_timeout), "30m", 1, 86400,
 	  .help = "Idle timeout of IMAP sessions, also during IDLE; RFC 3501 requires at least 30 minutes." },
+	{ "imap.cache_size", KEEL_SETTING_SIZE, AT(imap_cache_size), "128M", 0, 1ull << 36, .restart = true,
+	  .help = "Memory for parsed headers, structures and sort keys, about 1 KiB per message; 0 = no cache." },
 	{ "imap.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(imap_plaintext), "false",
 	  .help = "Allow IMAP logins without TLS on loopback." },
 	{ "proxy.networks", KEEL_SETTING_STRINGS, AT(proxy_networks), "",

@@ -32,6 +32,7 @@ struct node_settings {
 	char *origin;
 	uint64_t quota;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
+	uint64_t imap_cache_size;
 	bool pop3_plaintext, imap_plaintext, submission_plaintext;
 
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;

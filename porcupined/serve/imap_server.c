@@ -131,6 +131,7 @@ static int begin_mail(struct imap_server *p)
 	p->waker = w;
 	mailstore_begin(&p->mail, p->c.loop->node->mail, account, account->quota ? account->quota : p->c.rules->quota,
 			wake, w);
+	p->mail.cache = p->c.loop->node->parsed;
 	p->good = true;
 	return 0;
 }

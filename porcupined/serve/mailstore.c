@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "porcupined/message/message.h"
+#include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
@@ -380,6 +382,30 @@ static ssize_t next(void *arg, const uint8_t **data)
 	return (ssize_t)m->read.len;
 }
 
+static bool mailstore_cache_get(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out)
+{
+	const struct mailstore *m = arg;
+	const struct parse_cache_key key = { m->watch.mailbox, message->key, message->uid, (uint16_t)item };
+	const bool found = parse_cache_get(m->cache, &key, out);
+
+	keel_count(found ? &node_metric.imap_cache_hits : &node_metric.imap_cache_misses);
+	return found;
+}
+
+static void mailstore_cache_put(void *arg, const struct imap_message *message, unsigned item, const void *value,
+				size_t len)
+{
+	const struct mailstore *m = arg;
+	const struct parse_cache_key key = { m->watch.mailbox, message->key, message->uid, (uint16_t)item };
+
+	parse_cache_put(m->cache, &key, value, len);
+}
+
+static uint64_t mailstore_now(void *arg)
+{
+	return (uint64_t)time(NULL);
+}
+
 /* ---- a message that comes ------------------------------------------------------------------------------------------- */
 
 static void body_drop(void *arg)
@@ -477,6 +503,9 @@ const struct imap_backend mailstore_backend = {
 	.read = read_message,
 	.next = next,
 	.read_end = read_end,
+	.cache_get = mailstore_cache_get,
+	.cache_put = mailstore_cache_put,
+	.now = mailstore_now,
 	.body_begin = body_begin,
 	.body_data = body_data,
 	.body_drop = body_drop,

@@ -7,11 +7,13 @@
 
 #include "porcupined/imap/imap.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/parse_cache.h"
 
 struct mailstore {
 	struct mail *mail;
 	struct store_account account;
-	uint64_t quota; /* octets, 0 = none */
+	uint64_t quota;            /* octets, 0 = none */
+	struct parse_cache *cache; /* set by the caller of mailstore_begin() */
 	/* the open mailbox */
 	struct mail_watch watch;
 	pthread_mutex_t lock;

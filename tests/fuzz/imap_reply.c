@@ -52,6 +52,7 @@ static void take_quoted(struct reader *r)
 
 static void take_literal(struct reader *r)
 {
+	const bool binary = r->at[-1] == '~';
 	size_t n = 0, digits = 0;
 
 	for (r->at++; r->at < r->end && *r->at >= '0' && *r->at <= '9'; r->at++, digits++)
@@ -64,7 +65,7 @@ static void take_literal(struct reader *r)
 		r->cut = true;
 		return;
 	}
-	must(r, !memchr(r->at, '\0', n), "a NUL in a literal");
+	must(r, binary || !memchr(r->at, '\0', n), "a NUL in a literal");
 	r->at += n;
 }
 
@@ -150,8 +151,9 @@ static void take_tagged(struct imap_replies *all, struct reader *r)
 
 static void take_untagged(struct imap_replies *all, struct reader *r)
 {
-	static const char *const kinds[] = { "CAPABILITY ", "LIST ",   "LSUB ",  "STATUS ",    "FLAGS ", "ESEARCH ",
-					     "SEARCH",      "ENABLED", "QUOTA ", "QUOTAROOT ", "ID ",    "NAMESPACE " };
+	static const char *const kinds[] = { "CAPABILITY ", "LIST ",      "LSUB ",   "STATUS ", "FLAGS ",
+					     "ESEARCH ",    "SEARCH",     "ENABLED", "QUOTA ",  "QUOTAROOT ",
+					     "ID ",         "NAMESPACE ", "SORT",    "THREAD" };
 	size_t i = 0;
 
 	if (r->at < r->end && *r->at >= '0' && *r->at <= '9') {

@@ -3,6 +3,7 @@ $(eval $(call unit,imap_string,tests/unit/imap/string.c porcupined/imap/string.c
 imap_unit = $(eval $(call unit,imap_$(1),tests/unit/imap/$(1).c $(IMAP_SHOWN) $(MESSAGE_STRUCTURE) $(patsubst %,tools/lib/keel/%.c,buffer cursor),,))
 $(call imap_unit,envelope)
 $(call imap_unit,section)
+$(eval $(call unit,imap_order,tests/unit/imap/order.c porcupined/imap/order.c tools/lib/keel/buffer.c,,))
 
 # whole sessions, with an account in memory
 IMAP_ACCOUNT := $(patsubst %,tests/unit/imap/%.c,account backend) $(IMAP) $(IMAP_KEEL) $(MESSAGE)
@@ -14,6 +15,7 @@ $(call imap_sessions,slice)
 IMAP_DIALOGUE_LIBS := -lunistring -Wl,--wrap=realloc,--wrap=free
 imap_dialogue = $(eval $(call unit,imap_$(1),tests/unit/imap/$(1).c $(patsubst %,tests/unit/imap/%.c,dialogue memory script) $(IMAP_ACCOUNT),,$(IMAP_DIALOGUE_LIBS)))
 $(call imap_dialogue,append)
+$(call imap_dialogue,binary)
 $(call imap_dialogue,change)
 $(call imap_dialogue,fetch)
 $(call imap_dialogue,list)
@@ -21,4 +23,5 @@ $(call imap_dialogue,login)
 $(call imap_dialogue,mailbox)
 $(call imap_dialogue,search)
 $(call imap_dialogue,session)
+$(call imap_dialogue,sort)
 $(call imap_dialogue,store)

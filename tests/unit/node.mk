@@ -15,3 +15,4 @@ $(eval $(call unit,node_dispatch,$(T)/dispatch.c $(N)/outbound/claim.c $(N)/outb
 	libevent libssl libcrypto jansson libconfig libsystemd,))
 $(eval $(call unit,node_settle,$(T)/settle.c $(N)/outbound/dsn.c $(N)/outbound/settle.c $(patsubst %,porcupined/message/%.c,date header trace) porcupined/queue/report.c \
 	porcupined/queue/route.c tools/lib/keel/log.c $(KEEL_BASE),libssl libcrypto jansson libconfig libsystemd,))
+$(eval $(call unit,node_parse_cache,tests/unit/node/parse_cache.c porcupined/node/parse_cache.c tools/lib/keel/buffer.c,,))

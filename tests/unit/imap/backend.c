@@ -337,6 +337,11 @@ static void read_end(void *arg)
 	((struct account *)arg)->reading = NULL;
 }
 
+static uint64_t now(void *arg)
+{
+	return ACCOUNT_DATE + 100;
+}
+
 static int body_begin(void *arg, uint64_t octets)
 {
 	struct account *a = arg;
@@ -409,6 +414,7 @@ const struct imap_backend backend_functions = {
 	.read = read_message,
 	.next = next,
 	.read_end = read_end,
+	.now = now,
 	.body_begin = body_begin,
 	.body_data = body_data,
 	.body_drop = body_drop,

@@ -24,8 +24,9 @@ struct dialogue {
 /* What most dialogues begin with. */
 #define EARLY(more) "CAPABILITY IMAP4rev1 LITERAL+ ID ENABLE SASL-IR " more
 #define LATE                                                                                                                               \
-	"CAPABILITY IMAP4rev1 LITERAL+ ID ENABLE IDLE NAMESPACE CHILDREN UNSELECT UIDPLUS MOVE CONDSTORE ESEARCH LIST-EXTENDED LIST-STATUS " \
-	"SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=100000"
+	"CAPABILITY IMAP4rev1 LITERAL+ ID ENABLE IDLE NAMESPACE CHILDREN UNSELECT UIDPLUS MOVE CONDSTORE ESEARCH LIST-EXTENDED " \
+	"SEARCHRES WITHIN SORT SORT=DISPLAY ESORT THREAD=REFERENCES THREAD=ORDEREDSUBJECT PREVIEW " \
+	"LIST-STATUS SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=100000"
 #define GREETING "S: * OK [" EARLY("AUTH=PLAIN") "] mx.example IMAP ready\n"
 #define LOGIN GREETING "C: l LOGIN u@d.example sesame\nE: LOGIN u@d.example sesame\nS: l OK [" LATE "] Logged in\n"
 #define LOGOUT "C: z LOGOUT\nS: * BYE Logging out\nS: z OK Goodbye\nE: CLOSE\n"

@@ -19,7 +19,8 @@ static const struct { const char *verb; unsigned where; const char *answer; } ro
 	{ "GETQUOTA", LATE, "BAD" }, { "GETQUOTAROOT", LATE, "BAD" },
 	{ "CHECK", OPEN, "OK" }, { "CLOSE", OPEN, "OK" }, { "UNSELECT", OPEN, "OK" }, { "EXPUNGE", OPEN | UID, "OK" },
 	{ "SEARCH", OPEN | UID, "BAD" }, { "FETCH", OPEN | UID, "BAD" }, { "STORE", OPEN | UID, "BAD" }, { "COPY", OPEN | UID, "BAD" }, { "MOVE", OPEN | UID, "BAD" },
-	{ "SETQUOTA", 0, "" }, { "SORT", 0, "" }, { "THREAD", 0, "" }, { "UID", 0, "" }, { "DONE", 0, "" }, { "GETACL", 0, "" }, { "X", 0, "" },
+	{ "SORT", OPEN | UID, "BAD" }, { "THREAD", OPEN | UID, "BAD" },
+	{ "SETQUOTA", 0, "" }, { "UID", 0, "" }, { "DONE", 0, "" }, { "GETACL", 0, "" }, { "X", 0, "" },
 };
 /* clang-format on */
 

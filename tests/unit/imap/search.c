@@ -31,7 +31,7 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.4 numbers and UIDs; UID SEARCH answers UIDs",
 	BEGIN FOUND("2:3", " 2 3") FOUND("*", " 4") FOUND("UID 3:99", " 3 4") FOUND("1,4 UID 4", " 4") "C: a STORE 3 FLAGS.SILENT (\\Deleted)\nS: a OK Stored\nC: a EXPUNGE\nS: * 3 EXPUNGE\nS: a OK Expunged\n"
 	"C: a UID SEARCH ALL\nS: * SEARCH 1 2 4\nS: a OK Searched\nC: a UID SEARCH 3\nS: * SEARCH 4\nS: a OK Searched\nC: a SEARCH UID 4\nS: * SEARCH 3\nS: a OK Searched\n"
-	"C: a SEARCH 4\nS: a BAD No such message\n" BAD("UID 0") BAD("UID") LOGOUT },
+	FOUND("4", "") BAD("UID 0") BAD("UID") LOGOUT },
 { "3501-6.4.4 sizes and internal dates",
 	BEGIN FOUND("LARGER 1000", " 4") FOUND("SMALLER 1004", " 1 2 3") FOUND("LARGER 1003", " 4") FOUND("LARGER 1004", "") FOUND("BEFORE 2-Jan-1970", "") FOUND("BEFORE \"3-Jan-1970\"", " 1")
 	FOUND("ON 02-jan-1970", " 1") FOUND("ON 3-Jan-2006", " 3") FOUND("SINCE 3-Jan-2006", " 3") FOUND("SINCE 1-Jan-2006 BEFORE 3-Jan-2006", " 2 4") FOUND("BEFORE 1-Jan-1800", "") FOUND("ON 1-Jan-1800", "") FOUND("SINCE 1-Jan-1800", " 1 2 3 4")
@@ -66,6 +66,32 @@ static const struct dialogue dialogues[] = {
 	"C: a SEARCH RETURN (MIN MAX) MODSEQ 2\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4 MODSEQ 4\nS: a OK Searched\nC: a SEARCH RETURN (MIN COUNT) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 COUNT 4 MODSEQ 4\nS: a OK Searched\n" LOGOUT },
 { "search: at most 32 keys read whole messages",
 	BEGIN FOUND(EIGHT EIGHT EIGHT EIGHT "SEEN", " 1") BAD(EIGHT EIGHT EIGHT EIGHT "TEXT n") LOGOUT },
+{ "3501-6.4.4 numbers beyond the mailbox match nothing; a space may end the command",
+	BEGIN FOUND("1:100 NOT DELETED", " 1 2 4") FOUND("7,9:8", "") FOUND("9:*", " 4") FOUND("2,100", " 2") FOUND("NOT 9", " 1 2 3 4") FOUND("ALL ", " 1 2 3 4") FOUND("OR 1 2 ", " 1 2")
+	FOUND("OR UID 4 (1:2 2:3)", " 2 4") FOUND("OR 4 SEEN", " 1 4") BAD("OR 1 ") BAD("(ALL ") BAD("9,x") LOGOUT },
+{ "3501-6.4.4 an empty mailbox has no matches",
+	SELECT("0", "", "1", "1") FOUND("1:*", "") FOUND("*", "") FOUND("UID 1:*", "") LOGOUT },
+{ "3501-6.4.4 addresses are also found as ENVELOPE shows them",
+	"M: From: <a (x)@ (y) b.example>\\r\\nTo: g: \"c\"@d.example, e @ f.example;\\r\\nSubject: a @ b\\r\\n\\r\\n\n" SELECT("1", UNSEEN("1"), "2", "1")
+	FOUND("FROM a@b.example", " 1") FOUND("FROM \"(x)\"", " 1") FOUND("TO c@d.example", " 1") FOUND("HEADER to E@F.", " 1") FOUND("TO lee@f", "") FOUND("SUBJECT a@b", "") LOGOUT },
+{ "5032-3 OLDER and YOUNGER include the boundary",
+	BEGIN FOUND("OLDER 100", " 1 2 4") FOUND("OLDER 101", " 1") FOUND("YOUNGER 100", " 2 3 4") FOUND("YOUNGER 99", " 3") FOUND("YOUNGER 4294967295", " 1 2 3 4")
+	BAD("OLDER 0") BAD("YOUNGER") BAD("YOUNGER 4294967296") LOGOUT },
+{ "5182-2.1 the saved result serves every command, with numbers or UIDs",
+	BEGIN FOUND("$", "") "C: a SEARCH RETURN (SAVE) OR 1 3:4\nS: a OK Searched\n" FOUND("$", " 1 3 4") FOUND("UID $ UNSEEN", " 3 4") FOUND("NOT $", " 2")
+	"C: a FETCH $ UID\nS: * 1 FETCH (UID 1)\nS: * 3 FETCH (UID 3)\nS: * 4 FETCH (UID 4)\nS: a OK Fetched\n"
+	"C: a UID SEARCH RETURN (SAVE) $ UNSEEN\nS: a OK Searched\nC: a UID STORE $ +FLAGS.SILENT (\\Flagged)\nS: a OK Stored\n" FOUND("FLAGGED", " 1 3 4")
+	"C: a UID EXPUNGE $\nS: * 3 EXPUNGE\nS: a OK Expunged\n" FOUND("$", " 3") FOUND("1,$", " 1 3")
+	"C: a COPY $ INBOX\nS: * 4 EXISTS\nS: a OK [COPYUID 1 4 5] Copied\n" FOUND("$", " 3") LOGOUT },
+{ "5182-2.1 BAD keeps the saved result; NO and SELECT empty it",
+	SELECT_THREE "C: a SEARCH RETURN (SAVE) 2\nS: a OK Searched\n" BAD("RETURN (SAVE) FOO") FOUND("1", " 1") FOUND("$", " 2")
+	"C: a SEARCH RETURN (SAVE) CHARSET x ALL\nS: a NO [BADCHARSET (US-ASCII UTF-8)] Unknown character set\n" FOUND("$", "")
+	"C: a STORE $ FLAGS (\\Deleted)\nS: a OK Stored\n" FOUND("DELETED", "")
+	"C: a SEARCH RETURN (SAVE) 2\nS: a OK Searched\nC: a UNSELECT\nS: a OK Closed\nC: s SELECT INBOX\n" OPENED("3", UNSEEN("1"), "4", "3") "S: s OK [READ-WRITE] Selected\n" FOUND("$", "") LOGOUT },
+{ "5182-2.4 SAVE with MIN and MAX keeps only those",
+	BEGIN "C: a SEARCH RETURN (SAVE MIN) UNSEEN\nS: * ESEARCH (TAG \"a\") MIN 2\nS: a OK Searched\n" FOUND("$", " 2")
+	"C: a SEARCH RETURN (MAX SAVE MIN) UNSEEN\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4\nS: a OK Searched\n" FOUND("$", " 2 4")
+	"C: a SEARCH RETURN (SAVE MAX COUNT) UNSEEN\nS: * ESEARCH (TAG \"a\") MAX 4 COUNT 3\nS: a OK Searched\n" FOUND("$", " 2 3 4") LOGOUT },
 { "3501-6.4.4 what cannot be read matches nothing",
 	BEGIN "X: fail read 74\nC: a SEARCH BODY morning\nS: * SEARCH\nS: a OK Searched\nX: fail message 2\nC: a SEARCH LARGER 0\nS: * SEARCH 2 3 4\nS: a OK Searched\n" LOGOUT },
 };

@@ -154,6 +154,48 @@ START_TEST(store_and_search_yield_too)
 }
 END_TEST
 
+/* Every message answers the next one, so that the thread is as deep as the mailbox is long. */
+START_TEST(sort_and_thread_yield_too)
+{
+	for (int i = 1; i <= MANY; i++) {
+		const size_t at = account.used;
+
+		account.used += (size_t)sprintf((char *)account.octets + at,
+						"Subject: %04d\r\nMessage-ID: <%d@x>\r\nReferences: <%d@x>\r\n\r\n",
+						MANY - i, i, i + 1);
+		account_add_message(&account, 0, at)->size += 5000; /* the following bytes are its body */
+	}
+	open_inbox();
+	say("a SORT RETURN (MIN MAX COUNT) (SUBJECT) UTF-8 ALL\r\n");
+	ck_assert_uint_gt(slices, 2);
+	ck_assert_str_eq(keel_buffer_text(&all), "* ESEARCH (TAG \"a\") MIN 4000 MAX 1 COUNT 4000\r\na OK Sorted\r\n");
+	say("a THREAD REFERENCES UTF-8 ALL\r\n");
+	ck_assert_uint_gt(slices, 2);
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&all), "* THREAD (4000 3999 3998 "));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&all), " 3 2 1)\r\na OK Threaded\r\n"));
+}
+END_TEST
+
+START_TEST(a_decoded_part_goes_out_in_slices)
+{
+	static const char head[] = "* 1 FETCH (BINARY[1]<1> ~{209999}\r\n";
+
+	account.used = (size_t)sprintf((char *)account.octets, "Content-Transfer-Encoding: base64\r\n\r\n");
+	for (int i = 0; i < 70000; i++, account.used += 4)
+		memcpy(account.octets + account.used, "YQBi", 4);
+	account_add_message(&account, 0, 0);
+	open_inbox();
+	account.piece = 1001;
+	say("a FETCH 1 (BINARY.PEEK[1]<1.300000> BINARY.SIZE[1])\r\n");
+	ck_assert_uint_gt(slices, 2);
+	ck_assert_mem_eq(all.data, head, strlen(head));
+	for (size_t i = 0; i < 209999; i++)
+		if (all.data[strlen(head) + i] != (uint8_t) "a\0b"[(i + 1) % 3])
+			ck_abort_msg("byte %zu differs", i);
+	ck_assert_str_eq(keel_buffer_text(&all) + strlen(head) + 209999, " BINARY.SIZE[1] 210000)\r\na OK Fetched\r\n");
+}
+END_TEST
+
 /* The client counts octets: a BYE would be taken for the message's. */
 START_TEST(an_end_within_a_message_says_nothing)
 {
@@ -220,6 +262,8 @@ int main(void)
 	tcase_add_test(tc, a_great_message_goes_out_in_slices);
 	tcase_add_test(tc, many_messages_go_out_in_slices);
 	tcase_add_test(tc, store_and_search_yield_too);
+	tcase_add_test(tc, sort_and_thread_yield_too);
+	tcase_add_test(tc, a_decoded_part_goes_out_in_slices);
 	tcase_add_test(tc, an_end_within_a_message_says_nothing);
 	tcase_add_test(tc, a_message_that_breaks_off_ends_the_session);
 	tcase_add_test(tc, a_message_that_breaks_off_before_it_is_sent_is_left_out);
