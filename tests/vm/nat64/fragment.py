@@ -31,6 +31,13 @@ def embedded(address):
 	return socket.inet_ntop(IPV6, socket.inet_pton(IPV6, POOL6)[:12] + socket.inet_aton(address))
 
 
+def identification_new():
+	"""One that no earlier check has used: the translator and the hosts still remember their incomplete datagrams"""
+	with open("/tmp/fragment-identifications", "ab") as used:
+		used.write(b".")
+		return used.tell()
+
+
 class Sender:
 	"""One end, which sends datagrams in pieces."""
 
@@ -59,7 +66,7 @@ class Sender:
 			+ self.source + self.destination + message[start:end])
 
 	def cut(self, protocol, message, size=1200, flags=0):
-		identification = random.randrange(1, 1 << 16)
+		identification = identification_new()
 		return [self.piece(identification, protocol, message, start, start + size, flags) for start in range(0, len(message), size)]
 
 	def send(self, pieces):
@@ -176,10 +183,10 @@ def overlap():
 			"last over the second": [(0, 1200), (1200, 2400), (2392, 3600)],
 			"before the first": [(2400, 3600), (1200, 2408), (0, 1200)],
 		}.items():
-			number = random.randrange(1, 1 << 16)
+			number = identification_new()
 			sender.send([sender.piece(number, UDP, message, start, end) for start, end in cuts])
 			silent(sink, f"{way} overlap, {name}", 0.2)
-		number = random.randrange(1, 1 << 16)
+		number = identification_new()
 		short = sender.piece(number, UDP, message[:2400], 1200, 2400)
 		sender.send([sender.piece(number, UDP, message, 0, 1200), sender.piece(number, UDP, message, 2400, 3600), short])
 		silent(sink, f"{way} a piece behind the last", 0.2)

@@ -34,9 +34,12 @@ fail() {
 
 # What went wrong is told with the counters, in one line: who shows only the end of what was printed shows the reason too.
 leave() {
-	local status=$?
+	local status=$? name
 	trap - EXIT ERR
 	((status == 0)) || ctl stats | awk '{ printf("%s %s=%s", NR == 1 ? "counters:" : ",", $2, $3) } END { print "" }' >&2
+	((status == 0)) || for name in client nat server; do
+		echo "losses in $name: $(in_ns "$name" nstat -asj | grep -oE '"\w*(Fail|Err|Discard|Timeout|Overlap)\w*":[0-9]+' | xargs)" >&2
+	done
 	exit "$status"
 }
 trap leave EXIT
