@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main review trace) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main review services trace) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \

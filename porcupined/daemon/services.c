@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/services.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "porcupined/admin/admin.h"
+#include "porcupined/daemon/cluster.h"
+#include "porcupined/daemon/control.h"
+#include "porcupined/mail/local.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/parse_cache.h"
+#include "porcupined/node/tls.h"
+#include "porcupined/outbound/outbound.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/certificate.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/log.h"
+
+int services_fail(const char *what, int ret, struct keel_buffer *error)
+{
+	const char *why = error->len ? keel_buffer_text(error) : NULL;
+
+	keel_log(KEEL_LOG_ERROR, what, "why", why ? why : strerror(-ret), NULL);
+	return ret;
+}
+
+static int open_store(struct node *node, struct keel_buffer *error)
+{
+	const struct node_settings *s = node->settings;
+	struct store_config config;
+
+	store_config_defaults(&config);
+	config.segment_size = s->store_segment_size;
+	config.body_memory = s->store_body_memory;
+	config.total_memory = s->store_total_memory;
+	/* room for the trace in front of the largest message */
+	config.message_size = s->message_size + 65536;
+	config.reserve = s->store_reserve;
+	config.compress = s->store_compress;
+	config.background_compaction = s->store_compaction;
+	config.create = true;
+	return member_open(node->member_options, &config, &node->member, &node->store, error);
+}
+
+static int load_tls(const struct node_settings *s, struct tls **out, struct keel_buffer *error)
+{
+	char hostname[256] = "";
+	bool made = false;
+	int ret = 0;
+
+	*out = NULL;
+	if (!*s->tls_certificate)
+		return 0;
+	if (*s->hostname)
+		snprintf(hostname, sizeof(hostname), "%s", s->hostname);
+	else
+		gethostname(hostname, sizeof(hostname) - 1);
+	if (s->tls_self_signed)
+		ret = keel_certificate_make(s->tls_certificate, s->tls_key, KEEL_CERTIFICATE_SERVER,
+					    *hostname ? hostname : "localhost", &made, error);
+	if (made)
+		keel_log(KEEL_LOG_NOTICE, "made a self-signed certificate: replace it with one that clients can verify",
+			 "certificate", s->tls_certificate, "key", s->tls_key, NULL);
+	return ret ? ret : tls_new(s->tls_certificate, s->tls_key, out, error);
+}
+
+static int find_postmaster(struct node *node, struct rules *rules)
+{
+	const int ret = admin_postmaster(node->mail, rules->hostname, rules->own_postmaster);
+
+	if (!ret && !*rules->postmaster)
+		strcpy(rules->postmaster, rules->own_postmaster);
+	return ret;
+}
+
+int services_rules_new(struct node *node, const struct node_settings *s, struct rules **out, struct keel_buffer *error)
+{
+	struct rules *rules;
+	struct tls *tls;
+	int ret = load_tls(s, &tls, error);
+
+	if (ret)
+		return ret;
+	ret = rules_new(s, node->message_size, tls, &rules);
+	if (ret) {
+		tls_free(&tls);
+		return ret;
+	}
+	ret = find_postmaster(node, rules);
+	if (ret)
+		rules_put(&rules);
+	else
+		*out = rules;
+	return ret;
+}
+
+int services_rules_set(struct node *node, struct rules *rules)
+{
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < node->n_loops; i++)
+		ret = loop_set_rules(node->loops[i], rules);
+	if (!ret)
+		ret = outbound_set_rules(node->outbound, rules);
+	if (ret)
+		return ret;
+	rules_put(&node->rules);
+	node->rules = rules;
+	return 0;
+}
+
+int node_refresh(struct node *node)
+{
+	struct tls *tls = tls_get(node->rules->tls);
+	struct rules *rules = NULL;
+	int ret = rules_new(node->settings, node->message_size, tls, &rules);
+
+	if (ret)
+		tls_free(&tls);
+	else
+		ret = find_postmaster(node, rules);
+	if (!ret)
+		ret = services_rules_set(node, rules);
+	if (ret) {
+		rules_put(&rules);
+		keel_log(KEEL_LOG_ERROR, "cannot refresh the rules", "why", strerror(-ret), NULL);
+	}
+	return ret;
+}
+
+static int start_loops(struct node *node)
+{
+	const long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	const size_t n = node->settings->loops ? node->settings->loops : cores > 0 ? (size_t)cores : 1;
+	int ret;
+
+	node->loops = calloc(n, sizeof(*node->loops));
+	if (!node->loops)
+		return -ENOMEM;
+	for (; node->n_loops < n; node->n_loops++) {
+		ret = loop_new(node, (unsigned)node->n_loops, node->rules, &node->loops[node->n_loops]);
+		if (ret)
+			return ret;
+	}
+	for (size_t i = 0; i < n; i++) {
+		ret = loop_start(node->loops[i]);
+		if (ret)
+			return ret;
+		node->loops_running++;
+	}
+	return 0;
+}
+
+static int start_workers(struct node *node)
+{
+	return keel_worker_pool_new(keel_worker_pool_size(node->settings->workers, sysconf(_SC_NPROCESSORS_ONLN)),
+				    &node->workers);
+}
+
+static bool healthy(void *arg, struct keel_buffer *text)
+{
+	struct node *node = arg;
+	const bool accepts = !node->stopping && !mail_writable(node->mail);
+	struct cluster_health health;
+
+	if (!node->stopping && node->member && member_health(node->member, &health, NULL)) {
+		keel_buffer_printf(text, "%s\n", health.summary);
+		return accepts && cluster_state_serves(health.state);
+	}
+	keel_buffer_puts(text, accepts ? "ok\n" : "no new mail is taken\n");
+	return accepts;
+}
+
+static int start_rest(struct node *node)
+{
+	int ret = limits_new(&node->limits);
+
+	if (!ret)
+		ret = login_cache_new(node->settings->cache_entries, &node->logins);
+	if (!ret)
+		ret = parse_cache_new(node->settings->imap_cache_size, &node->parsed);
+	if (!ret)
+		ret = outbound_account(node);
+	if (!ret)
+		ret = outbound_start(node, &node->outbound);
+	if (!ret)
+		ret = start_loops(node);
+	if (!ret && node->metrics_fd >= 0) {
+		node->metrics_port = keel_endpoint_port(node->metrics_fd);
+		evutil_make_socket_nonblocking(node->metrics_fd);
+		ret = metrics_serve(node->base, node->metrics_fd, healthy, node, &node->metrics);
+		if (!ret)
+			node->metrics_fd = -1;
+	}
+	return ret;
+}
+
+/* A fresh node takes mail for its own name, at least for its postmaster. */
+static int first_domain(struct node *node, struct keel_buffer *error)
+{
+	char hostname[256] = "";
+	bool added;
+	int ret;
+
+	if (*node->settings->hostname)
+		snprintf(hostname, sizeof(hostname), "%s", node->settings->hostname);
+	else
+		gethostname(hostname, sizeof(hostname) - 1);
+	ret = admin_first_domain(&(struct admin){ .mail = node->mail, .store = node->store }, hostname, &added, error);
+	if (added)
+		keel_log(KEEL_LOG_NOTICE, "made the host's name a local domain, with its postmaster", "domain",
+			 hostname, NULL);
+	return ret;
+}
+
+int services_start(struct node *node, struct keel_buffer *error)
+{
+	int ret = open_store(node, error);
+
+	if (ret)
+		return services_fail("cannot open the store", ret, error);
+	ret = start_workers(node);
+	if (!ret)
+		ret = node->member ? mail_replicated_new(node->store, node->workers, member_cluster(node->member),
+							 &node->mail)
+				   : mail_local_new(node->store, node->workers, &node->mail);
+	if (!ret)
+		ret = node->member ? member_start(node->member, node->mail, error) : first_domain(node, error);
+	if (!ret)
+		ret = services_rules_new(node, node->settings, &node->rules, error);
+	if (!ret)
+		ret = start_rest(node);
+	return ret ? services_fail("cannot start", ret, error) : 0;
+}
+
+void services_halt(struct node *node)
+{
+	control_cancel(node);
+	for (size_t i = 0; i < node->n_loops; i++) {
+		loop_halt(node->loops[i]);
+		loop_join(node->loops[i]);
+	}
+	/* Workers finish; their answers let go of readers; the store finishes; its answers let go of the rest. */
+	member_halt(node->member);
+	control_join(node);
+	mail_stop(node->mail);
+	keel_worker_pool_free(&node->workers);
+	outbound_halt(node->outbound);
+	for (size_t i = 0; i < node->n_loops; i++)
+		keel_post_box_run(node->loops[i]->box);
+	if (node->box)
+		keel_post_box_run(node->box);
+}
+
+void services_free(struct node *node)
+{
+	store_close(&node->store);
+	outbound_free(&node->outbound);
+	for (size_t i = 0; i < node->n_loops; i++)
+		loop_free(&node->loops[i]);
+	free(keel_take(node->loops));
+	node->n_loops = node->loops_running = 0;
+	rules_put(&node->rules);
+	login_cache_free(&node->logins);
+	parse_cache_free(&node->parsed);
+	mail_free(&node->mail);
+	member_free(&node->member);
+	limits_free(&node->limits);
+}
