@@ -7,7 +7,7 @@ struct reader {
 	void *arg;
 	int result;                 /* of the last visit */
 	struct keel_buffer name;    /* words in front of <, or all words if that does not come */
-	struct keel_buffer comment; /* the last one */
+	struct keel_buffer comment; /* the last one outside of < > */
 	struct keel_buffer route;   /* @a,@b */
 	struct keel_buffer local, domain;
 	bool angle;  /* inside of < > */
@@ -166,6 +166,8 @@ int imap_addresses_each(struct message_text value, imap_address_visitor *visit, 
 		if (token.kind == MESSAGE_TOKEN_SPECIAL) {
 			read_special(&r, &token);
 		} else if (token.kind == MESSAGE_TOKEN_COMMENT) {
+			if (r.angle)
+				continue;
 			keel_buffer_clear(&r.comment);
 			message_token_append(&r.comment, &token);
 		} else {

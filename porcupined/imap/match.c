@@ -23,7 +23,7 @@ static bool is_name(struct message_text name, const struct imap_text *wanted)
 	return name.len == wanted->len && !strncasecmp((const char *)name.at, (const char *)wanted->at, wanted->len);
 }
 
-bool imap_match_sent(const struct imap_content *c, int64_t *day)
+int64_t imap_match_sent(const struct imap_content *c)
 {
 	struct keel_cursor header = cursor_of(c->fields.data, c->fields.len);
 	struct message_field field;
@@ -34,12 +34,11 @@ bool imap_match_sent(const struct imap_content *c, int64_t *day)
 		if (!message_text_is(field.name, "Date"))
 			continue;
 		if (message_date_parse((const char *)field.value.at, field.value.len, &time, &zone))
-			return false;
+			break;
 		time += 60 * (int64_t)zone;
-		*day = time / 86400 - (time % 86400 < 0);
-		return true;
+		return time / 86400 - (time % 86400 < 0);
 	}
-	return false;
+	return 0;
 }
 
 /* True if there was an error. Nothing is so long as what a finder does not take. */

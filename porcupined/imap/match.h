@@ -9,8 +9,8 @@
 #include "porcupined/imap/content.h"
 #include "porcupined/imap/parse.h"
 
-/* The day of its Date field, since 1970-01-01, as the writer's calendar had it. c->fields was loaded. */
-bool imap_match_sent(const struct imap_content *c, int64_t *day);
+/* The day of its Date field, since 1970-01-01, as the writer's calendar had it; 0 without one. c->fields was loaded. */
+int64_t imap_match_sent(const struct imap_content *c);
 /* A field of that name with the text in it; NULL: any line of the header. fields: c->head or c->fields. */
 bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *field,
 		       const struct imap_text *text);

@@ -101,7 +101,6 @@ static bool ask(struct imap_session *s, struct imap_searching *q, const struct i
 {
 	const int64_t date = (int64_t)q->content.message.date, asked = (int64_t)key->number;
 	const int64_t day = date / 86400 - (date % 86400 < 0);
-	int64_t sent;
 
 	switch ((enum imap_key_kind)key->kind) {
 	case IMAP_KEY_SET:
@@ -133,11 +132,11 @@ static bool ask(struct imap_session *s, struct imap_searching *q, const struct i
 	case IMAP_KEY_YOUNGER:
 		return date >= (int64_t)q->now - asked;
 	case IMAP_KEY_SENT_BEFORE:
-		return imap_match_sent(&q->content, &sent) && sent < asked;
+		return imap_match_sent(&q->content) < asked;
 	case IMAP_KEY_SENT_ON:
-		return imap_match_sent(&q->content, &sent) && sent == asked;
+		return imap_match_sent(&q->content) == asked;
 	case IMAP_KEY_SENT_SINCE:
-		return imap_match_sent(&q->content, &sent) && sent >= asked;
+		return imap_match_sent(&q->content) >= asked;
 	case IMAP_KEY_HEADER:
 		return header_matches(q, key);
 	case IMAP_KEY_TEXT:

@@ -102,24 +102,26 @@ static bool read_char(struct reader *r, char c)
 	return true;
 }
 
-/* Minutes east of Greenwich. Letters that say nothing sure are 0, as is none (RFC 5322 4.3). */
-static int read_zone(struct reader *r, int *minutes)
+/* Some mailers separate hours, minutes and seconds by dots. */
+static bool time_separator_read(struct reader *r)
+{
+	return read_char(r, ':') || read_char(r, '.');
+}
+
+/* Minutes east of Greenwich. A zone that is missing or says nothing sure is 0 (RFC 5322 4.3, RFC 5256 2.2). */
+static int read_zone(struct reader *r)
 {
 	static const char names[] = "EDTESTCDTCSTMDTMSTPDTPST"; /* -4 -5 -5 -6 -6 -7 -7 -8 */
 	const bool west = read_char(r, '-');
 	int value;
 
-	*minutes = 0;
 	if (west || read_char(r, '+')) {
 		if (read_number(r, &value) != 4 || value % 100 > 59)
-			return -EINVAL;
-		*minutes = (value / 100 * 60 + value % 100) * (west ? -1 : 1);
-		return 0;
+			return 0;
+		return (value / 100 * 60 + value % 100) * (west ? -1 : 1);
 	}
 	value = read_name(r, names);
-	if (value >= 0)
-		*minutes = -60 * (4 + (value + 1) / 2);
-	return 0;
+	return value >= 0 ? -60 * (4 + (value + 1) / 2) : 0;
 }
 
 /* Days since 1970 of the first of a month; month: 0 = January, 12 = the next one. */
@@ -148,12 +150,13 @@ int message_date_parse(const char *text, size_t n, int64_t *time, int *zone_minu
 		year += digits == 2 && year < 50 ? 2000 : 1900;
 	if (year < 1900 || day < 1 || day > first_of(year, month + 1) - first_of(year, month))
 		return -EINVAL;
-	if (!read_number(&r, &hour) || !read_char(&r, ':') || !read_number(&r, &minute))
+	if (!read_number(&r, &hour) || !time_separator_read(&r) || !read_number(&r, &minute))
 		return -EINVAL;
-	if (read_char(&r, ':') && !read_number(&r, &second))
+	if (time_separator_read(&r) && !read_number(&r, &second))
 		return -EINVAL;
-	if (hour > 23 || minute > 59 || second > 60 || read_zone(&r, &zone))
+	if (hour > 23 || minute > 59 || second > 60)
 		return -EINVAL;
+	zone = read_zone(&r);
 	*time = (first_of(year, month) + day - 1) * DAY + hour * 3600 + minute * 60 + second - zone * 60;
 	*zone_minutes = zone;
 	return 0;

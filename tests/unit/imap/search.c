@@ -37,7 +37,7 @@ static const struct dialogue dialogues[] = {
 	FOUND("ON 02-jan-1970", " 1") FOUND("ON 3-Jan-2006", " 3") FOUND("SINCE 3-Jan-2006", " 3") FOUND("SINCE 1-Jan-2006 BEFORE 3-Jan-2006", " 2 4") FOUND("BEFORE 1-Jan-1800", "") FOUND("ON 1-Jan-1800", "") FOUND("SINCE 1-Jan-1800", " 1 2 3 4")
 	BAD("LARGER") BAD("LARGER x") BAD("ON 1-Foo-2006") BAD("ON 0-Jan-2006") BAD("ON \"1-Jan-2006") BAD("ON 2006-01-01") BAD("SMALLER 99999999999999999999") LOGOUT },
 { "3501-6.4.4 dates of the Date field, as its writer's calendar had them",
-	BEGIN FOUND("SENTON 2-Jan-2006", " 1") FOUND("SENTON 3-Jan-2006", "") FOUND("SENTBEFORE 4-Jan-2006", " 1") FOUND("SENTSINCE 3-Jan-2006", " 2") FOUND("SENTSINCE 1-Jan-1970", " 1 2") LOGOUT },
+	BEGIN FOUND("SENTON 2-Jan-2006", " 1") FOUND("SENTON 3-Jan-2006", "") FOUND("SENTBEFORE 4-Jan-2006", " 1 3 4") FOUND("SENTSINCE 3-Jan-2006", " 2") FOUND("SENTSINCE 2-Jan-1970", " 1 2") LOGOUT },
 { "3501-6.4.4 fields: decoded, in any case",
 	BEGIN FOUND("FROM ANN", " 1") FOUND("FROM d.example", " 1") FOUND("TO b@", " 1") FOUND("CC c@d", " 2") FOUND("BCC e@d", " 2") FOUND("SUBJECT hello", " 1") FOUND("SUBJECT \"e an u\"", " 2")
 	"R: a SEARCH CHARSET UTF-8 SUBJECT {7+}\\r\\ngr\\xc3\\xbc\\xc3\\x9fe\\r\\n\nS: * SEARCH 2\nS: a OK Searched\n"
