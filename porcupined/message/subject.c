@@ -29,7 +29,7 @@ int message_casemap_append(struct keel_buffer *out, struct message_text value)
 	const size_t start = out->len;
 	struct keel_buffer text = { 0 };
 	struct message_utf8 utf8 = { 0 };
-	const int ret = message_word_decode(&text, value.at, value.len);
+	const int ret = value.len ? message_word_decode(&text, value.at, value.len) : 0;
 
 	for (size_t i = 0; i < text.len && !ret; i++) {
 		const uint8_t byte = text.data[i];
