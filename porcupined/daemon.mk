@@ -4,13 +4,15 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main 
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
+NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE_PARTS := trace member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
-NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd
+NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
 NODE_LIBS := -lunistring -lcrypt -largon2 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
-$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' \
+NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
+$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	trace.path=/var/lib/porcupine/trace))

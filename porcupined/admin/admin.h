@@ -15,12 +15,14 @@
 
 struct node;
 struct store;
+struct store_mailbox_names;
 
 struct admin {
 	struct mail *mail;                                         /* for users, aliases, domains and the queue */
 	struct store *store;                                       /* for the verbs that work on this node's files */
 	const struct admin_queue *queue;                           /* NULL = no node is running */
 	unsigned cost;                                             /* of new password hashes: see password_hash() */
+	const struct store_mailbox_names *mailboxes;               /* of new accounts; may be NULL */
 	int (*progress)(uint64_t done, uint64_t total, void *arg); /* of long verbs; may be NULL */
 	void *arg;
 	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */

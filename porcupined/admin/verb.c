@@ -169,9 +169,12 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 
 int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error)
 {
-	const int ret = admin_submit(admin->mail,
-				     &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n });
+	int ret;
 
+	for (size_t i = 0; i < n; i++)
+		edits[i].mailboxes = admin->mailboxes;
+	ret = admin_submit(admin->mail,
+			   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n });
 	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
 }
 

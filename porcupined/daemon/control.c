@@ -42,6 +42,7 @@ struct order {
 	_Atomic bool cancel;
 	uint64_t told; /* monotonic ms of the last progress line */
 	unsigned cost; /* of password hashes; the rules are the main thread's */
+	struct store_mailbox_names mailboxes;
 	bool threaded;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
@@ -97,6 +98,7 @@ static void run_order(struct order *o)
 		.queue = &queue,
 		.node = o->node,
 		.cost = o->cost,
+		.mailboxes = &o->mailboxes,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
@@ -197,6 +199,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->call = call;
 	o->channel = -1;
 	o->cost = node->rules->auth_cost;
+	o->mailboxes = node->rules->default_mailboxes;
 	o->cluster = cluster_verb_find(name);
 	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
 	o->request = json_incref(request);

@@ -1,10 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* APPEND (RFC 3501 6.3.11): its message goes to the backend while it comes, and never lies in memory here. */
+/* APPEND (RFC 3501 6.3.11, RFC 3502): its messages go to the backend while they come, and never lie in memory here. */
 #include <errno.h>
-#include <stdio.h>
 
 #include "porcupined/imap/name.h"
 #include "porcupined/imap/session.h"
+
+/* Limits of one command with several messages, which the store holds in memory while it commits them. */
+#define APPEND_MESSAGES_MAX 16384u
+#define APPEND_TOTAL_MAX (256u << 20)
+#define APPEND_FLAGS_MAX (1u << 20)
+
+struct append_head {
+	uint64_t size, date;
+	size_t flags_len; /* of its list in imap_append.flags; 0: none */
+	bool dated;
+};
 
 void imap_append_forget(struct imap_session *s)
 {
@@ -12,38 +22,33 @@ void imap_append_forget(struct imap_session *s)
 		return;
 	if (s->append->begun)
 		s->backend->body_drop(s->arg);
+	keel_buffer_free(&s->append->heads);
+	keel_buffer_free(&s->append->flags);
 	s->append = NULL;
 	keel_buffer_free(&s->append_memory);
 }
 
-/* "tag APPEND mailbox [flags] [date-time] {n}": all but the message. */
-static bool take_head(struct imap_session *s, struct imap_append *a)
+/* " [flags] [date-time] [~]{n}", up to the end of the line. *flags is set to the list. */
+static bool head_take(struct imap_cursor *c, struct append_head *head, const uint8_t **flags)
 {
-	struct imap_cursor c = { s->line.data, s->line.data + s->line.len };
-	struct imap_text name;
-
-	if (!imap_keep_tag(s, &c) || !imap_take(&c, ' ') || !imap_take_word(&c, "APPEND") || !imap_take(&c, ' ') ||
-	    !imap_take_astring(&c, &name) || !imap_take(&c, ' '))
+	if (!imap_take(c, ' '))
 		return false;
-	if (c.at < c.end && *c.at == '(') {
-		const uint8_t *end = memchr(c.at, ')', (size_t)(c.end - c.at));
+	*flags = c->at;
+	if (c->at < c->end && *c->at == '(') {
+		const uint8_t *end = memchr(c->at, ')', (size_t)(c->end - c->at));
 
 		if (!end)
 			return false;
-		a->flags = (size_t)(c.at - s->line.data);
-		a->flags_len = (size_t)(end + 1 - c.at);
-		c.at += a->flags_len;
-		if (!imap_take(&c, ' '))
+		head->flags_len = (size_t)(end + 1 - c->at);
+		c->at += head->flags_len;
+		if (!imap_take(c, ' '))
 			return false;
 	}
-	a->dated = c.at < c.end && *c.at == '"';
-	if (a->dated && (!imap_take_date_time(&c, &a->date) || !imap_take(&c, ' ')))
+	head->dated = c->at < c->end && *c->at == '"';
+	if (head->dated && (!imap_take_date_time(c, &head->date) || !imap_take(c, ' ')))
 		return false;
-	if (c.at == c.end || *c.at != '{')
-		return false;
-	if (!imap_name_read(&name, a->name))
-		a->refuse = IMAP_REASON_BAD_NAME;
-	return true;
+	imap_take(c, '~'); /* literal8 (RFC 3516 4.4): any octet is stored anyway */
+	return imap_take(c, '{') && !memchr(c->at, '{', (size_t)(c->end - c->at));
 }
 
 static enum imap_reason reason_of(int error)
@@ -63,34 +68,75 @@ static enum imap_reason reason_of(int error)
 	}
 }
 
-bool imap_append_begin(struct imap_session *s, uint64_t octets, bool sync, struct keel_buffer *out)
+static bool append_start(struct imap_session *s, const struct imap_text *name)
 {
 	struct imap_append *a;
 
-	if (!(s->state & IMAP_STATE_IN))
+	if (keel_buffer_reserve(&s->append_memory, sizeof(*a)))
 		return false;
-	keel_buffer_free(&s->append_memory);
-	if (keel_buffer_reserve(&s->append_memory, sizeof(*a))) {
+	a = (struct imap_append *)(void *)s->append_memory.data;
+	memset(a, 0, sizeof(*a));
+	a->line_len = s->line.len;
+	if (!imap_name_read(name, s->rev2, a->name))
+		a->refuse = IMAP_REASON_BAD_NAME;
+	s->append = a;
+	return true;
+}
+
+static enum imap_reason message_begin(struct imap_session *s, const struct append_head *head, const uint8_t *flags)
+{
+	struct imap_append *a = s->append;
+	const size_t n = a->heads.len / sizeof(*head);
+	int ret;
+
+	if (!head->size) /* RFC 3502 6.3.11: also how a client cancels the command */
+		return IMAP_REASON_EMPTY;
+	if (head->size > s->config->message_size)
+		return IMAP_REASON_TOO_BIG;
+	a->total += head->size;
+	if (n && (n == APPEND_MESSAGES_MAX || a->total > APPEND_TOTAL_MAX ||
+		  a->flags.len + head->flags_len > APPEND_FLAGS_MAX))
+		return IMAP_REASON_APPEND_LIMIT;
+	if (keel_buffer_append(&a->heads, head, sizeof(*head)) || keel_buffer_append(&a->flags, flags, head->flags_len))
+		return IMAP_REASON_TRY_AGAIN;
+	ret = s->backend->body_begin(s->arg, head->size);
+	a->begun |= !ret;
+	return reason_of(ret);
+}
+
+/* Takes the command up to the announcement of a message: "tag APPEND mailbox head", or only a head behind a message. */
+static bool line_take(struct imap_session *s, struct imap_text *name, struct append_head *head, const uint8_t **flags)
+{
+	struct imap_cursor c = { s->line.data, s->line.data + s->line.len };
+	struct imap_append *a = s->append;
+
+	if (!a)
+		return imap_keep_tag(s, &c) && imap_take(&c, ' ') && imap_take_word(&c, "APPEND") &&
+		       imap_take(&c, ' ') && imap_take_astring(&c, name) && head_take(&c, head, flags);
+	c.at += a->line_len;
+	a->malformed = a->malformed || !head_take(&c, head, flags);
+	return !a->malformed;
+}
+
+bool imap_append_begin(struct imap_session *s, uint64_t octets, bool sync, struct keel_buffer *out)
+{
+	struct append_head head = { .size = octets };
+	struct imap_append *a;
+	struct imap_text name;
+	const uint8_t *flags;
+
+	if (!(s->state & IMAP_STATE_IN) || !line_take(s, &name, &head, &flags))
+		return false;
+	if (!s->append && !append_start(s, &name)) {
+		keel_buffer_free(&s->append_memory);
 		imap_session_expire(s, IMAP_REASON_NO_MEMORY, out);
 		return true;
 	}
-	a = (struct imap_append *)(void *)s->append_memory.data;
-	memset(a, 0, sizeof(*a));
-	if (!take_head(s, a)) {
-		keel_buffer_free(&s->append_memory);
-		return false;
-	}
-	s->append = a;
+	a = s->append;
 	a->left = octets;
-	a->line_len = s->line_from = s->line.len;
-	if (!a->refuse && !octets)
-		a->refuse = IMAP_REASON_EMPTY;
-	if (!a->refuse && octets > s->config->message_size)
-		a->refuse = IMAP_REASON_TOO_BIG;
-	if (!a->refuse) {
-		a->refuse = (uint8_t)reason_of(s->backend->body_begin(s->arg, octets));
-		a->begun = !a->refuse;
-	}
+	if (!a->refuse)
+		a->refuse = (uint8_t)message_begin(s, &head, flags);
+	s->line_from = s->line.len = a->line_len;
 	if (a->refuse && sync) {
 		imap_refuse(s, a->refuse, out); /* forgets the append, too */
 		return true;
@@ -115,33 +161,70 @@ void imap_append_data(struct imap_session *s, const uint8_t *data, size_t n)
 	}
 }
 
-static void store(struct imap_session *s, struct keel_buffer *out)
+/* Appends a struct imap_new_message for each head. */
+static int messages_describe(struct imap_session *s, struct keel_buffer *messages, struct keel_buffer *out)
 {
 	const struct imap_append *a = s->append;
-	struct imap_cursor flags_at = { s->line.data + a->flags, s->line.data + a->flags + a->flags_len };
-	struct imap_mailbox to;
-	struct imap_flags flags = { 0 };
-	uint32_t uid;
-	char code[64];
-	int ret = imap_find(s, a->name, &to);
+	const struct append_head *head = (const struct append_head *)(const void *)a->heads.data;
+	int ret = s->state == IMAP_STATE_SELECTED ? 0 : imap_keywords_load(s);
 
-	if (!ret && s->state != IMAP_STATE_SELECTED)
-		ret = imap_keywords_load(s);
-	/* RFC 3501 6.3.11: flags SHOULD be set; the message matters more than a keyword. */
-	if (!ret && a->flags_len)
-		ret = imap_flags_take(s, &flags_at, IMAP_NEW_KEYWORD_TRY_ADD, &flags, out);
-	if (!ret)
-		ret = s->backend->body_store(s->arg, &to, &flags, a->dated ? &a->date : NULL, &uid);
-	if (ret == -ENOENT) {
-		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
-	} else if (ret == -EINVAL) {
-		imap_error(s, IMAP_REASON_SYNTAX, out);
-	} else if (ret) {
-		imap_fail(s, ret, out);
-	} else {
-		snprintf(code, sizeof(code), "APPENDUID %u %u", to.uidvalidity, uid);
-		imap_done(s, code, "Stored", out);
+	for (size_t i = 0, at = 0; !ret && i < a->heads.len / sizeof(*head); at += head[i++].flags_len) {
+		struct imap_new_message message = { head[i].size, head[i].date, head[i].dated };
+
+		/* RFC 3501 6.3.11: flags SHOULD be set; the message matters more than a keyword. */
+		if (head[i].flags_len) {
+			struct imap_cursor list = { a->flags.data + at, a->flags.data + at + head[i].flags_len };
+
+			ret = imap_flags_take(s, &list, IMAP_NEW_KEYWORD_TRY_ADD, &message.flags, out);
+		}
+		if (!ret)
+			ret = keel_buffer_append(messages, &message, sizeof(message));
 	}
+	return ret;
+}
+
+/* Stores the messages, and writes the response code "APPENDUID uidvalidity uids" (RFC 4315 3). */
+static int messages_store(struct imap_session *s, struct keel_buffer *code, struct keel_buffer *out)
+{
+	const size_t n = s->append->heads.len / sizeof(struct append_head);
+	struct keel_buffer messages = { 0 }, memory = { 0 };
+	struct imap_run run = { 0 };
+	struct imap_mailbox to;
+	uint32_t *uids;
+	int ret = imap_find(s, s->append->name, &to);
+
+	if (!ret)
+		ret = messages_describe(s, &messages, out);
+	if (!ret)
+		ret = keel_buffer_reserve(&memory, n * sizeof(*uids));
+	uids = (uint32_t *)(void *)memory.data;
+	if (!ret)
+		ret = s->backend->body_store(s->arg, &to, (const struct imap_new_message *)(const void *)messages.data,
+					     n, uids);
+	if (!ret) {
+		keel_buffer_printf(code, "APPENDUID %u ", to.uidvalidity);
+		for (size_t i = 0; i < n; i++)
+			imap_run_add(&run, uids[i], code);
+		imap_run_add(&run, 0, code);
+	}
+	keel_buffer_free(&messages);
+	keel_buffer_free(&memory);
+	return ret;
+}
+
+static void store(struct imap_session *s, struct keel_buffer *out)
+{
+	struct keel_buffer code = { 0 };
+	const int ret = messages_store(s, &code, out);
+
+	if (ret == -ENOENT)
+		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
+	else if (ret == -EINVAL)
+		imap_error(s, IMAP_REASON_SYNTAX, out);
+	else if (ret)
+		imap_fail(s, ret, out);
+	else
+		imap_done_with(s, &code, "Stored", out);
 }
 
 IMAP_HANDLER(imap_append)

@@ -262,6 +262,7 @@ IMAP_HANDLER(imap_close)
 	}
 	if (!s->view.read_only)
 		ret = expunge_all(s);
+	imap_recent_save(s);
 	imap_leave(s);
 	if (ret)
 		imap_fail(s, ret, out);
@@ -328,7 +329,7 @@ static void copy(struct imap_session *s, struct imap_cursor *c, bool move, struc
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
-	ret = imap_name_read(&text, name) ? imap_find(s, name, &to) : -ENOENT;
+	ret = imap_name_read(&text, s->rev2, name) ? imap_find(s, name, &to) : -ENOENT;
 	if (ret == -ENOENT) {
 		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
 		return;

@@ -11,12 +11,13 @@
 static const struct imap_command commands[] = {
 	{ "CAPABILITY",   imap_capability,   ANY },
 	{ "NOOP",         imap_noop,         ANY },
-	{ "LOGOUT",       imap_logout,       ANY },
+	{ "LOGOUT",       imap_logout,       ANY, .leaves = true },
 	{ "ID",           imap_id,           ANY },
 	{ "STARTTLS",     imap_starttls,     EARLY },
 	{ "LOGIN",        imap_login,        EARLY },
 	{ "AUTHENTICATE", imap_authenticate, EARLY },
 	{ "ENABLE",       imap_enable,       IN },
+	{ "COMPRESS",     imap_compress,     IN },
 	{ "IDLE",         imap_idle,         IN },
 	{ "NAMESPACE",    imap_namespace,    IN },
 	{ "SELECT",       imap_select,       IN, .works = true },
@@ -34,7 +35,7 @@ static const struct imap_command commands[] = {
 	{ "GETQUOTAROOT", imap_getquotaroot, IN, .works = true },
 	{ "CHECK",        imap_noop,         SELECTED },
 	{ "CLOSE",        imap_close,        SELECTED, .works = true },
-	{ "UNSELECT",     imap_unselect,     SELECTED },
+	{ "UNSELECT",     imap_unselect,     SELECTED, .leaves = true },
 	{ "EXPUNGE",      imap_expunge,      SELECTED, .works = true, .uid = true },
 	{ "SEARCH",       imap_search,       SELECTED, .works = true, .uid = true, .numbers = true },
 	{ "SORT",         imap_sort,         SELECTED, .works = true, .uid = true, .numbers = true },
@@ -113,7 +114,7 @@ void imap_run(struct imap_session *s, struct keel_buffer *out)
 	}
 	s->args = (size_t)(c.at - s->line.data);
 	s->begun = false;
-	if (command->works)
+	if (command->works || (command->leaves && s->view.recent_unsaved))
 		s->mode = IMAP_MODE_WORK;
 	else
 		command->run(s, &c, out);
@@ -149,6 +150,7 @@ IMAP_HANDLER(imap_logout)
 {
 	if (!no_arguments(s, c, out))
 		return;
+	imap_recent_save(s);
 	/* what has changed no longer matters */
 	imap_leave(s);
 	imap_untagged(out, "BYE Logging out");
@@ -170,7 +172,7 @@ IMAP_HANDLER(imap_id)
 IMAP_HANDLER(imap_enable)
 {
 	struct imap_text name;
-	bool condstore = false;
+	bool condstore = false, qresync = false, rev2 = false;
 
 	do {
 		if (!imap_take_atom(c, &name)) {
@@ -178,12 +180,34 @@ IMAP_HANDLER(imap_enable)
 			return;
 		}
 		condstore |= imap_text_is(&name, "CONDSTORE");
+		qresync |= imap_text_is(&name, "QRESYNC");
+		rev2 |= imap_text_is(&name, "IMAP4rev2");
 	} while (imap_take(c, ' '));
 	if (!no_arguments(s, c, out))
 		return;
-	s->condstore |= condstore;
-	imap_untagged(out, condstore ? "ENABLED CONDSTORE" : "ENABLED");
+	s->condstore |= condstore || qresync;
+	s->qresync |= qresync;
+	s->rev2 |= rev2;
+	keel_buffer_printf(out, "* ENABLED%s%s%s\r\n", condstore ? " CONDSTORE" : "", qresync ? " QRESYNC" : "",
+			   rev2 ? " IMAP4rev2" : "");
 	imap_done(s, NULL, "Enabled", out);
+}
+
+/* RFC 4978 3 */
+IMAP_HANDLER(imap_compress)
+{
+	if (!s->config->compress) {
+		imap_error(s, IMAP_REASON_UNKNOWN_COMMAND, out);
+	} else if (!imap_take_word(c, "DEFLATE") || c->at != c->end) {
+		imap_error(s, IMAP_REASON_SYNTAX, out);
+	} else if (s->compressed) {
+		imap_refuse(s, IMAP_REASON_COMPRESSED, out);
+	} else {
+		imap_done(s, NULL, "Begin compression", out);
+		s->compressed = s->mode != IMAP_MODE_CLOSE;
+		if (s->compressed)
+			s->mode = IMAP_MODE_COMPRESS;
+	}
 }
 
 IMAP_HANDLER(imap_idle)

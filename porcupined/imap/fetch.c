@@ -2,6 +2,7 @@
 /* FETCH (RFC 3501 6.4.5, 7.4.2): one message after the other, in slices; a long one is itself cut into slices. */
 #include <errno.h>
 
+#include "porcupined/imap/resync.h"
 #include "porcupined/imap/value.h"
 
 #define SEEN_AT_ONCE 64u /* messages that are marked in one go: not those the client may never come to */
@@ -93,6 +94,10 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 			return ret;
 	}
 	/* marked as seen by this command, or changed by another session */
+	if (e->changed && (s->qresync || s->rev2) && !f->tells_uid) {
+		keel_buffer_puts(out, " UID ");
+		keel_buffer_decimal(out, e->uid);
+	}
 	if (e->changed && !f->tells_flags) {
 		keel_buffer_puts(out, " FLAGS ");
 		imap_flags_append(s, e, out);
@@ -134,12 +139,25 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 static int take_modifier(struct imap_session *s, struct imap_cursor *c, struct imap_fetching *f)
 {
 	static const struct imap_attribute modseq = { .kind = IMAP_ATTRIBUTE_MODSEQ };
+	bool since = false;
 
 	if (!imap_take(c, ' '))
 		return 0;
-	if (!imap_take(c, '(') || !imap_take_word(c, "CHANGEDSINCE") || !imap_take(c, ' ') ||
-	    !imap_take_number(c, &f->changed_since) || !imap_take(c, ')'))
+	if (!imap_take(c, '('))
 		return -EINVAL;
+	do {
+		if (imap_take_word(c, "VANISHED"))
+			f->vanished = true;
+		else if (imap_take_word(c, "CHANGEDSINCE") && imap_take(c, ' ') &&
+			 imap_take_number(c, &f->changed_since))
+			since = true;
+		else
+			return -EINVAL;
+	} while (imap_take(c, ' '));
+	if (!imap_take(c, ')') || !since || (f->vanished && !s->by_uid))
+		return -EINVAL;
+	if (f->vanished && !s->qresync)
+		return -EPERM;
 	s->condstore = true;
 	return keel_buffer_append(&f->attributes, &modseq, sizeof(modseq));
 }
@@ -167,7 +185,7 @@ static void leave_unchanged(struct imap_session *s, uint64_t since)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
 
-static int prepare(struct imap_session *s, struct imap_cursor *c)
+static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_buffer *out)
 {
 	struct imap_fetching *f;
 	const struct imap_attribute *a;
@@ -193,12 +211,13 @@ static int prepare(struct imap_session *s, struct imap_cursor *c)
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
 		f->marks |= a[i].kind >= IMAP_ATTRIBUTE_SECTION && !a[i].peek && !s->view.read_only;
 		f->tells_flags |= a[i].kind == IMAP_ATTRIBUTE_FLAGS;
+		f->tells_uid |= a[i].kind == IMAP_ATTRIBUTE_UID;
 		f->tells_modseq |= a[i].kind == IMAP_ATTRIBUTE_MODSEQ;
 	}
 	s->condstore |= f->tells_modseq;
 	leave_unchanged(s, f->changed_since);
 	s->next = imap_chosen_next(&s->chosen, 0);
-	return 0;
+	return f->vanished ? imap_vanished_tell(s, &set, f->changed_since, out) : 0;
 }
 
 static void end(struct imap_session *s, const struct imap_fetching *f, struct keel_buffer *out)
@@ -218,8 +237,12 @@ IMAP_HANDLER(imap_fetch)
 	struct imap_entry *e = imap_view_entries(&s->view, &n);
 
 	if (!s->begun) {
-		const int ret = prepare(s, c);
+		const int ret = prepare(s, c, out);
 
+		if (ret == -EPERM) {
+			imap_error(s, IMAP_REASON_NOT_ENABLED, out);
+			return;
+		}
 		if (ret == -EINVAL || ret == -ERANGE) {
 			imap_error(s, ret == -EINVAL ? IMAP_REASON_SYNTAX : IMAP_REASON_NO_MESSAGE, out);
 			return;

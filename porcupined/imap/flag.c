@@ -5,7 +5,7 @@
 
 #include "porcupined/imap/session.h"
 
-/* RFC 3501 2.3.2. \Recent is never set: see the ledger. */
+/* RFC 3501 2.3.2. \Recent is not stored: see recent.c. */
 static const struct {
 	const char *name;
 	uint32_t bit;
@@ -83,6 +83,8 @@ static void append_names(const struct imap_session *s, const struct imap_flags *
 				keel_buffer_putc(out, ' ');
 			keel_buffer_puts(out, imap_keyword(s, i));
 		}
+	if (*last && out->len > from)
+		keel_buffer_putc(out, ' ');
 	keel_buffer_puts(out, last);
 	keel_buffer_putc(out, ')');
 }
@@ -96,7 +98,7 @@ void imap_flags_append(const struct imap_session *s, const struct imap_entry *e,
 		     e->keyword_digest                ? keyword_count(s)
 		     : e->flags >= IMAP_KEYWORD_FIRST ? IMAP_FLAG_KEYWORDS
 						      : 0,
-		     "", out);
+		     e->recent && !s->rev2 ? "\\Recent" : "", out);
 }
 
 void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
@@ -112,7 +114,7 @@ void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
 	keel_buffer_puts(out, "\r\n* OK [PERMANENTFLAGS ");
 	if (s->view.read_only)
 		memset(&flags, 0, sizeof(flags));
-	append_names(s, &flags, keyword_count(s), room && !s->view.read_only ? " \\*" : "", out);
+	append_names(s, &flags, keyword_count(s), room && !s->view.read_only ? "\\*" : "", out);
 	keel_buffer_puts(out, "] Flags that stay\r\n");
 }
 

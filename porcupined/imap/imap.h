@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * IMAP4rev1 server sessions (RFC 3501, with the extensions that it names as capabilities) as a pure engine: bytes in, replies appended to a
+ * IMAP server sessions (RFC 3501 and RFC 9051, with the extensions that it names as capabilities) as a pure engine: bytes in, replies appended to a
  * buffer, events out. The glue owns sockets, passwords and the store.
  *
  *	for (;;) {
@@ -34,6 +34,7 @@ enum imap_reason {
 struct imap_config {
 	const char *hostname;
 	bool starttls;         /* offer STARTTLS */
+	bool compress;         /* offer COMPRESS=DEFLATE */
 	unsigned errors;       /* bad commands a session may send before it is closed; 0 = no limit */
 	unsigned logins;       /* the failed login that closes the session; 0 = none does */
 	uint64_t message_size; /* the largest message that APPEND takes, octets */
@@ -62,11 +63,23 @@ struct imap_flags {
 	uint8_t keywords[IMAP_KEYWORDS / 8];
 };
 
+/* Special uses (RFC 6154 2). The bits are stored. */
+enum imap_use {
+	IMAP_USE_ARCHIVE = 1 << 0,
+	IMAP_USE_DRAFTS = 1 << 1,
+	IMAP_USE_JUNK = 1 << 2,
+	IMAP_USE_SENT = 1 << 3,
+	IMAP_USE_TRASH = 1 << 4,
+};
+
 struct imap_mailbox {
 	uint8_t id[16];
 	uint32_t uidvalidity, uidnext;
 	uint64_t highestmodseq;
 	uint64_t messages, octets, unseen, deleted;
+	uint32_t first_recent;    /* for recent_count() */
+	uint32_t uses;            /* enum imap_use, as given to create() */
+	uint64_t uses_order;      /* greater for a later create() */
 	char name[IMAP_NAME_MAX]; /* UTF-8 */
 };
 
@@ -78,6 +91,13 @@ struct imap_message {
 	uint32_t uid, flags;
 	uint32_t keyword_digest;  /* checksum of its keywords outside flags, 0 = it has none: see message_keywords() */
 	uint32_t previous_digest; /* set by set_flags(): keyword_digest before the change */
+};
+
+/* A message that APPEND brings. */
+struct imap_new_message {
+	uint64_t size, date;
+	bool dated; /* false: the date is now */
+	struct imap_flags flags;
 };
 
 enum imap_change_kind { IMAP_ARRIVED, IMAP_FLAGS, IMAP_EXPUNGED, IMAP_REMOVED };
@@ -99,7 +119,7 @@ struct imap_backend {
 	int (*mailboxes)(void *arg, int (*each)(const struct imap_mailbox *mailbox, void *each_arg), void *each_arg);
 	int (*subscriptions)(void *arg, int (*each)(const char *name, void *each_arg), void *each_arg);
 	int (*subscribe)(void *arg, const char *name, bool on);
-	int (*create)(void *arg, const char *name); /* -EEXIST */
+	int (*create)(void *arg, const char *name, uint32_t uses); /* -EEXIST */
 	int (*rename)(void *arg, const char *from,
 		      const char *to); /* with all below; INBOX: its mail moves. -ENOENT, -EEXIST */
 	int (*remove)(void *arg, const struct imap_mailbox *mailbox);
@@ -110,6 +130,12 @@ struct imap_backend {
 	int (*changes)(
 		void *arg,
 		struct keel_buffer *changes); /* (*) appends struct imap_change; -EOVERFLOW: there were too many */
+	/* Appends the uint32_t UIDs that were expunged after that MODSEQ, in any order. -ENODATA: they are not known. */
+	int (*expunged)(void *arg, uint64_t since, struct keel_buffer *uids);
+	/* (*) Returns the lowest UID that no session has claimed as \Recent, and claims those below end. */
+	uint32_t (*recent_claim)(void *arg, uint32_t end);
+	void (*recent_save)(void *arg); /* makes the claims durable, if it can */
+	int (*recent_count)(void *arg, const struct imap_mailbox *mailbox, uint64_t *n); /* unclaimed messages */
 	int (*message)(void *arg, struct imap_message *message); /* fills in date and size by key. -ENOENT */
 	int (*keywords)(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX]); /* (*) "" = free */
 	/* (*) The keywords outside flags that the message has now, as in struct imap_flags. -ENOENT */
@@ -130,12 +156,12 @@ struct imap_backend {
 	bool (*cache_get)(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out);
 	void (*cache_put)(void *arg, const struct imap_message *message, unsigned item, const void *value, size_t len);
 	uint64_t (*now)(void *arg); /* Unix seconds */
-	/* A message that APPEND brings. */
+	/* The messages that APPEND brings. Each has its body_begin(); one body_store() keeps all of them, or none. */
 	int (*body_begin)(void *arg, uint64_t octets);              /* (*) */
 	int (*body_data)(void *arg, const uint8_t *data, size_t n); /* (*) */
 	void (*body_drop)(void *arg);                               /* (*) also behind body_store() */
-	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags,
-			  const uint64_t *date, uint32_t *uid); /* date: NULL = now */
+	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+			  uint32_t *uids);
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */
@@ -146,7 +172,8 @@ enum imap_event {
 	IMAP_EVENT_LOGIN, /* verify imap_session_user()/password(): answer imap_session_login() */
 	IMAP_EVENT_WORK,  /* flush, call imap_session_work() where it may wait, send what it appends, then step again */
 	IMAP_EVENT_TLS,   /* flush, handshake, then imap_session_secured(); plaintext is discarded until then */
-	IMAP_EVENT_CLOSE, /* flush, then close. Also when out has failed */
+	IMAP_EVENT_COMPRESS, /* all further input and output is compressed (RFC 4978) */
+	IMAP_EVENT_CLOSE,    /* flush, then close. Also when out has failed */
 };
 
 #define IMAP_SLICE 65536 /* octets of output, about, that one call of work() appends */
@@ -186,6 +213,8 @@ const char *imap_session_user(const struct imap_session *s);
 const char *imap_session_password(const struct imap_session *s);
 /* The reason of a negative reply not yet told, then NONE: the glue counts refusals with it after each step, work and answer. */
 enum imap_reason imap_session_refused(struct imap_session *s);
+/* Whether the UTF-8 text is a mailbox name as the engine would store it. */
+bool imap_name_is_canonical(const char *name);
 /* Table look-ups for logs, metrics and documentation. */
 const char *imap_reason_name(enum imap_reason reason);
 const char *imap_reason_text(enum imap_reason reason);

@@ -6,6 +6,7 @@
 #include "porcupined/imap/name.h"
 #include "porcupined/imap/session.h"
 #include "porcupined/imap/status.h"
+#include "porcupined/imap/use.h"
 #include "tools/lib/keel/sort.h"
 
 #define ROWS_MAX 65536u /* levels of all names, of mailboxes and of subscriptions */
@@ -21,6 +22,7 @@ enum name_fact {
 struct row {
 	struct imap_mailbox mailbox; /* without EXISTS: the name only */
 	unsigned facts;
+	uint32_t uses;
 };
 
 /* What the client asks for. */
@@ -29,8 +31,8 @@ struct request {
 	bool only_subscribed, recursive, only_special;
 	bool show_subscribed;
 	unsigned status;
-	uint64_t limit; /* of APPEND */
-	bool root;      /* only the delimiter is asked for */
+	bool utf8;
+	bool root; /* only the delimiter is asked for */
 	char patterns[PATTERNS_MAX][IMAP_NAME_MAX];
 	size_t n;
 };
@@ -50,6 +52,7 @@ static int add(struct keel_buffer *rows, const struct imap_mailbox *mailbox, con
 	memcpy(row->mailbox.name, name, len);
 	row->mailbox.name[len] = '\0';
 	row->facts = facts;
+	row->uses = 0;
 	rows->len += sizeof(*row);
 	return 0;
 }
@@ -87,6 +90,28 @@ static int compare(const void *a, const void *b)
 	return order ? order : (int)(y->facts & EXISTS) - (int)(x->facts & EXISTS);
 }
 
+static void uses_assign(struct row *rows, size_t n)
+{
+	struct row *holder[IMAP_USES] = { NULL };
+	uint64_t best[IMAP_USES] = { 0 };
+
+	for (size_t i = 0; i < n; i++) {
+		uint64_t score = 0;
+		const uint32_t uses = rows[i].facts & EXISTS
+					      ? imap_use_score(&rows[i].mailbox, rows[i].facts & SUBSCRIBED, &score)
+					      : 0;
+
+		for (unsigned use = 0; use < IMAP_USES; use++)
+			if ((uses >> use & 1) && score > best[use]) {
+				best[use] = score;
+				holder[use] = &rows[i];
+			}
+	}
+	for (unsigned use = 0; use < IMAP_USES; use++)
+		if (holder[use])
+			holder[use]->uses |= 1u << use;
+}
+
 /* One row a name, with all that is known of it. */
 static int gather(struct imap_session *s, struct keel_buffer *rows)
 {
@@ -107,6 +132,7 @@ static int gather(struct imap_session *s, struct keel_buffer *rows)
 		else if (kept++ != i)
 			row[kept - 1] = row[i];
 	rows->len = kept * sizeof(*row);
+	uses_assign(row, kept);
 	return 0;
 }
 
@@ -114,8 +140,6 @@ static int gather(struct imap_session *s, struct keel_buffer *rows)
 
 static void tell(const struct request *r, const struct row *row, bool for_children, struct keel_buffer *out)
 {
-	const char *use = row->facts & EXISTS ? imap_name_use(row->mailbox.name) : NULL;
-
 	keel_buffer_puts(out, r->lsub ? "* LSUB (" : "* LIST (");
 	if (r->lsub) {
 		keel_buffer_puts(out, for_children ? "\\Noselect" : "");
@@ -125,18 +149,13 @@ static void tell(const struct request *r, const struct row *row, bool for_childr
 			keel_buffer_puts(out, " \\Noselect \\NonExistent");
 		if ((r->show_subscribed || r->only_subscribed) && (row->facts & SUBSCRIBED))
 			keel_buffer_puts(out, " \\Subscribed");
-		if (use) {
-			keel_buffer_putc(out, ' ');
-			keel_buffer_puts(out, use);
-		}
+		imap_uses_append(out, row->uses);
 	}
 	keel_buffer_puts(out, ") \"/\" ");
-	imap_name_append(out, row->mailbox.name);
+	imap_name_append(out, row->mailbox.name, r->utf8);
 	if (for_children && !r->lsub)
 		keel_buffer_puts(out, " (\"CHILDINFO\" (\"SUBSCRIBED\"))");
 	keel_buffer_puts(out, "\r\n");
-	if (r->status && (row->facts & EXISTS))
-		imap_status_append(&row->mailbox, r->limit, r->status, out);
 }
 
 static bool matches(const struct request *r, const struct row *row, bool only_levels)
@@ -152,17 +171,19 @@ static bool matches(const struct request *r, const struct row *row, bool only_le
 	return false;
 }
 
-static void answer(const struct request *r, const struct row *row, struct keel_buffer *out)
+static int answer(const struct imap_session *s, const struct request *r, const struct row *row, struct keel_buffer *out)
 {
 	const bool wanted = r->only_subscribed ? row->facts & SUBSCRIBED : row->facts & (EXISTS | CHILD);
 	/* RFC 3501 6.3.9, RFC 5258 3.5: a name stands for those below it that are subscribed and do not match */
 	const bool for_children = (r->lsub ? !wanted : r->recursive) && r->only_subscribed &&
 				  (row->facts & CHILD_SUBSCRIBED);
 
-	if (r->only_special && !((row->facts & EXISTS) && imap_name_use(row->mailbox.name)))
-		return;
-	if ((wanted || for_children) && matches(r, row, r->lsub && !wanted))
-		tell(r, row, for_children, out);
+	if (r->only_special && !row->uses)
+		return 0;
+	if (!(wanted || for_children) || !matches(r, row, r->lsub && !wanted))
+		return 0;
+	tell(r, row, for_children, out);
+	return r->status && (row->facts & EXISTS) ? imap_status_append(s, &row->mailbox, r->status, out) : 0;
 }
 
 /* ---- the question ----------------------------------------------------------------------------------------------- */
@@ -211,7 +232,7 @@ static bool take_patterns(struct imap_cursor *c, const struct imap_text *referen
 			return false;
 		r->root = !several && !pattern.len;
 		/* what is no name matches none */
-		if (imap_pattern_read(reference, &pattern, r->patterns[r->n]))
+		if (imap_pattern_read(reference, &pattern, r->utf8, r->patterns[r->n]))
 			r->n++;
 	} while (several && imap_take(c, ' '));
 	return !several || imap_take(c, ')');
@@ -240,7 +261,7 @@ static void run(struct imap_session *s, struct imap_cursor *c, struct request *r
 	ret = gather(s, &rows);
 	row = (const struct row *)(const void *)rows.data;
 	for (size_t i = 0; !ret && i < rows.len / sizeof(*row); i++)
-		answer(r, &row[i], out);
+		ret = answer(s, r, &row[i], out);
 	keel_buffer_free(&rows);
 	if (ret)
 		imap_fail(s, ret, out);
@@ -250,14 +271,14 @@ static void run(struct imap_session *s, struct imap_cursor *c, struct request *r
 
 IMAP_HANDLER(imap_list)
 {
-	struct request r = { .limit = s->config->message_size };
+	struct request r = { .utf8 = s->rev2 };
 
 	run(s, c, &r, out);
 }
 
 IMAP_HANDLER(imap_lsub)
 {
-	struct request r = { .lsub = true, .only_subscribed = true };
+	struct request r = { .lsub = true, .only_subscribed = true, .utf8 = s->rev2 };
 
 	run(s, c, &r, out);
 }

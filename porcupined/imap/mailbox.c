@@ -3,9 +3,12 @@
 #include <errno.h>
 
 #include "porcupined/imap/name.h"
+#include "porcupined/imap/resync.h"
 #include "porcupined/imap/session.h"
 #include "porcupined/imap/status.h"
 #include "porcupined/imap/string.h"
+#include "porcupined/imap/use.h"
+#include "porcupined/message/nfc.h"
 
 struct finding {
 	const char *name;
@@ -48,7 +51,7 @@ static bool take_name(struct imap_session *s, struct imap_cursor *c, bool last, 
 
 	if (!imap_take_astring(c, &text) || (last ? c->at != c->end : !imap_take(c, ' ')))
 		imap_error(s, IMAP_REASON_SYNTAX, out);
-	else if (!imap_name_read(&text, name))
+	else if (!imap_name_read(&text, s->rev2, name))
 		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
 	else
 		return true;
@@ -57,22 +60,27 @@ static bool take_name(struct imap_session *s, struct imap_cursor *c, bool last, 
 
 /* ---- opening and closing -------------------------------------------------------------------------------------- */
 
-static void describe(struct imap_session *s, struct keel_buffer *out)
+static void describe(struct imap_session *s, const char *name, struct keel_buffer *out)
 {
 	const struct imap_view *v = &s->view;
 	size_t n, first = 0;
 	const struct imap_entry *e = imap_view_entries(v, &n);
 
 	imap_flags_announce(s, out);
-	keel_buffer_printf(out, "* %zu EXISTS\r\n* 0 RECENT\r\n", n);
+	keel_buffer_printf(out, "* %zu EXISTS\r\n", n);
+	imap_recent_announce(s, out);
 	while (first < n && (e[first].flags & IMAP_SEEN))
 		first++;
-	if (first < n)
+	if (first < n && !s->rev2)
 		keel_buffer_printf(out, "* OK [UNSEEN %zu] First unseen\r\n", first + 1);
 	keel_buffer_printf(out, "* OK [UIDVALIDITY %u] UIDs are valid\r\n", v->uidvalidity);
-	keel_buffer_printf(out, "* OK [UIDNEXT %u] Next UID\r\n",
-			   n && e[n - 1].uid >= v->uidnext ? e[n - 1].uid + 1 : v->uidnext);
+	keel_buffer_printf(out, "* OK [UIDNEXT %u] Next UID\r\n", v->uidnext);
 	imap_modseq_announce(s, out);
+	if (!s->rev2)
+		return;
+	keel_buffer_puts(out, "* LIST () \"/\" "); /* RFC 9051 6.3.2 */
+	imap_name_append(out, name, true);
+	keel_buffer_puts(out, "\r\n");
 }
 
 /* The client hears which of the untagged answers are about the mailbox before (RFC 7162 3.2.11). */
@@ -80,6 +88,7 @@ static void leave_aloud(struct imap_session *s, struct keel_buffer *out)
 {
 	if (s->state != IMAP_STATE_SELECTED)
 		return;
+	imap_recent_save(s);
 	imap_leave(s);
 	imap_untagged(out, "OK [CLOSED] The mailbox before is closed");
 }
@@ -108,32 +117,62 @@ static int open_mailbox(struct imap_session *s, const char *name)
 	return ret;
 }
 
-static void select_mailbox(struct imap_session *s, struct imap_cursor *c, bool read_only, struct keel_buffer *out)
+/* " (CONDSTORE QRESYNC (...))", if it is there. */
+static bool parameters_take(struct imap_cursor *c, bool *condstore, struct imap_resync *resync)
+{
+	if (!imap_take(c, ' '))
+		return true;
+	if (!imap_take(c, '('))
+		return false;
+	do {
+		if (imap_take_word(c, "CONDSTORE"))
+			*condstore = true;
+		else if (!imap_take_word(c, "QRESYNC") || !imap_take(c, ' ') || !imap_resync_take(c, resync))
+			return false;
+	} while (imap_take(c, ' '));
+	return imap_take(c, ')');
+}
+
+/* Returns false if the command has ended. */
+static bool select_begin(struct imap_session *s, struct imap_cursor *c, bool read_only, struct keel_buffer *out)
 {
 	char name[IMAP_NAME_MAX];
+	struct imap_resync resync = { 0 };
 	struct imap_text text;
 	bool condstore = false;
 	int ret;
 
-	if (!imap_take_astring(c, &text) ||
-	    (imap_take(c, ' ') &&
-	     !(condstore = imap_take(c, '(') && imap_take_word(c, "CONDSTORE") && imap_take(c, ')'))) ||
-	    c->at != c->end) {
+	if (!imap_take_astring(c, &text) || !parameters_take(c, &condstore, &resync) || c->at != c->end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
-		return;
+		return false;
+	}
+	if (resync.uidvalidity && !s->qresync) {
+		imap_error(s, IMAP_REASON_NOT_ENABLED, out);
+		return false;
 	}
 	s->condstore |= condstore;
 	/* RFC 3501 6.3.1: also if it fails, what was open is not any more */
 	leave_aloud(s, out);
-	ret = imap_name_read(&text, name) ? open_mailbox(s, name) : -ENOENT;
+	ret = imap_name_read(&text, s->rev2, name) ? open_mailbox(s, name) : -ENOENT;
+	if (!ret) {
+		s->view.read_only = read_only;
+		imap_recent_claim(s, 0);
+		s->view.recent_unsaved = !read_only; /* also the claims of a session that lost its connection */
+		imap_recent_save(s);
+		describe(s, name, out);
+		ret = resync.uidvalidity ? imap_resync_begin(s, &resync, out) : 0;
+	}
 	if (ret) {
 		imap_leave(s);
 		imap_fail(s, ret, out);
-		return;
 	}
-	s->view.read_only = read_only;
-	describe(s, out);
-	imap_done(s, read_only ? "READ-ONLY" : "READ-WRITE", "Selected", out);
+	return !ret;
+}
+
+static void select_mailbox(struct imap_session *s, struct imap_cursor *c, bool read_only, struct keel_buffer *out)
+{
+	if ((s->begun || select_begin(s, c, read_only, out)) && imap_resync_continue(s, out))
+		imap_done(s, read_only ? "READ-ONLY" : "READ-WRITE", "Selected", out);
 }
 
 IMAP_HANDLER(imap_select)
@@ -152,6 +191,7 @@ IMAP_HANDLER(imap_unselect)
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
+	imap_recent_save(s);
 	imap_leave(s);
 	imap_done(s, NULL, "Closed", out);
 }
@@ -175,22 +215,36 @@ static int create_above(struct imap_session *s, const char *name)
 	for (const char *at = strchr(name, IMAP_DELIMITER); at && !ret; at = strchr(at + 1, IMAP_DELIMITER)) {
 		memcpy(parent, name, (size_t)(at - name));
 		parent[at - name] = '\0';
-		ret = s->backend->create(s->arg, parent);
+		ret = s->backend->create(s->arg, parent, 0);
 		if (ret == -EEXIST)
 			ret = 0;
 	}
 	return ret;
 }
 
+/* RFC 9051 5.1 */
+static bool name_may_be_new(const struct imap_session *s, const char *name)
+{
+	return !s->rev2 || message_is_net_unicode(name);
+}
+
 IMAP_HANDLER(imap_create)
 {
 	char name[IMAP_NAME_MAX];
-	int ret;
+	struct imap_text text;
+	uint32_t uses = 0;
+	int ret = !imap_take_astring(c, &text) ? -EINVAL : imap_take(c, ' ') ? imap_uses_take(c, &uses) : 0;
 
-	if (!take_name(s, c, true, name, out))
-		return;
-	ret = create_above(s, name);
-	end(s, ret ? ret : s->backend->create(s->arg, name), out);
+	if (ret == -EINVAL || c->at != c->end) {
+		imap_error(s, IMAP_REASON_SYNTAX, out);
+	} else if (ret) {
+		imap_refuse(s, IMAP_REASON_SPECIAL_USE, out);
+	} else if (!imap_name_read(&text, s->rev2, name) || !name_may_be_new(s, name)) {
+		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
+	} else {
+		ret = create_above(s, name);
+		end(s, ret ? ret : s->backend->create(s->arg, name, uses), out);
+	}
 }
 
 IMAP_HANDLER(imap_delete)
@@ -219,7 +273,7 @@ IMAP_HANDLER(imap_rename)
 
 	if (!take_name(s, c, false, from, out) || !take_name(s, c, true, to, out))
 		return;
-	if (imap_name_is_below(to, from) && strcmp(from, "INBOX") != 0) {
+	if ((imap_name_is_below(to, from) && strcmp(from, "INBOX") != 0) || !name_may_be_new(s, to)) {
 		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
 		return;
 	}
@@ -263,9 +317,9 @@ IMAP_HANDLER(imap_status)
 		return;
 	}
 	s->condstore |= items & IMAP_STATUS_HIGHESTMODSEQ;
-	ret = imap_name_read(&text, name) ? imap_find(s, name, &mailbox) : -ENOENT;
+	ret = imap_name_read(&text, s->rev2, name) ? imap_find(s, name, &mailbox) : -ENOENT;
 	if (!ret)
-		imap_status_append(&mailbox, s->config->message_size, items, out);
+		ret = imap_status_append(s, &mailbox, items, out);
 	end(s, ret, out);
 }
 
@@ -311,7 +365,7 @@ IMAP_HANDLER(imap_getquotaroot)
 	ret = imap_find(s, name, &mailbox);
 	if (!ret) {
 		keel_buffer_puts(out, "* QUOTAROOT ");
-		imap_name_append(out, name);
+		imap_name_append(out, name, s->rev2);
 		keel_buffer_puts(out, " \"\"\r\n");
 		ret = tell_quota(s, out);
 	}

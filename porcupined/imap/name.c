@@ -30,11 +30,15 @@ static void put_wire(struct keel_buffer *out, const char *name)
 	message_utf7_end(&w);
 }
 
-void imap_name_append(struct keel_buffer *out, const char *name)
+void imap_name_append(struct keel_buffer *out, const char *name, bool utf8)
 {
 	uint8_t octets[WIRE_MAX];
 	struct keel_buffer wire = on_stack(octets, sizeof(octets));
 
+	if (utf8) {
+		(name[strcspn(name, "\r\n")] ? imap_string_append : imap_quoted_append)(out, name, strlen(name));
+		return;
+	}
 	put_wire(&wire, name);
 	imap_string_append(out, wire.data, wire.len);
 }
@@ -83,19 +87,24 @@ static bool is_inbox(const char *name)
 	return !strncasecmp(name, "INBOX", 5) && (!name[5] || name[5] == IMAP_DELIMITER);
 }
 
-static bool read_wire(const struct imap_text *wire, char out[IMAP_NAME_MAX])
+static bool read_wire(const struct imap_text *wire, bool utf8, char out[IMAP_NAME_MAX])
 {
 	struct keel_buffer text = on_stack((uint8_t *)out, IMAP_NAME_MAX);
 
-	return wire->len && take_wire(wire, &text);
+	if (!wire->len)
+		return false;
+	if (!utf8)
+		return take_wire(wire, &text);
+	return keel_is_utf8(wire->at, wire->len) && !keel_buffer_append(&text, wire->at, wire->len) &&
+	       keel_buffer_text(&text);
 }
 
-bool imap_name_read(const struct imap_text *wire, char out[IMAP_NAME_MAX])
+bool imap_name_read(const struct imap_text *wire, bool utf8, char out[IMAP_NAME_MAX])
 {
 	char name[IMAP_NAME_MAX];
 	size_t len;
 
-	if (!read_wire(wire, name))
+	if (!read_wire(wire, utf8, name))
 		return false;
 	len = strlen(name);
 	/* RFC 3501 6.3.3: a delimiter at the end only says that there will be levels below */
@@ -112,12 +121,21 @@ bool imap_name_read(const struct imap_text *wire, char out[IMAP_NAME_MAX])
 	return true;
 }
 
-bool imap_pattern_read(const struct imap_text *reference, const struct imap_text *pattern, char out[IMAP_NAME_MAX])
+bool imap_name_is_canonical(const char *name)
+{
+	char read[IMAP_NAME_MAX];
+
+	return imap_name_read(&(struct imap_text){ (const uint8_t *)name, strlen(name) }, true, read) &&
+	       !strcmp(read, name);
+}
+
+bool imap_pattern_read(const struct imap_text *reference, const struct imap_text *pattern, bool utf8,
+		       char out[IMAP_NAME_MAX])
 {
 	char before[IMAP_NAME_MAX] = "", name[IMAP_NAME_MAX] = "";
 
-	if ((reference->len && !read_wire(reference, before)) || (pattern->len && !read_wire(pattern, name)) ||
-	    strlen(before) + strlen(name) >= IMAP_NAME_MAX)
+	if ((reference->len && !read_wire(reference, utf8, before)) ||
+	    (pattern->len && !read_wire(pattern, utf8, name)) || strlen(before) + strlen(name) >= IMAP_NAME_MAX)
 		return false;
 	memcpy(out, before, strlen(before) + 1);
 	memcpy(out + strlen(out), name, strlen(name) + 1);
@@ -150,22 +168,4 @@ bool imap_name_is_below(const char *name, const char *parent)
 	const size_t n = strlen(parent);
 
 	return !strncmp(name, parent, n) && name[n] == IMAP_DELIMITER;
-}
-
-const char *imap_name_use(const char *name)
-{
-	/* clang-format off */
-	static const struct { const char *name, *use; } uses[] = {
-		{ "Archive", "\\Archive" }, { "Archives", "\\Archive" },
-		{ "Drafts", "\\Drafts" },
-		{ "Junk", "\\Junk" }, { "Spam", "\\Junk" },
-		{ "Sent", "\\Sent" }, { "Sent Items", "\\Sent" }, { "Sent Messages", "\\Sent" },
-		{ "Trash", "\\Trash" }, { "Deleted Items", "\\Trash" }, { "Deleted Messages", "\\Trash" },
-	};
-	/* clang-format on */
-
-	for (size_t i = 0; i < sizeof(uses) / sizeof(*uses); i++)
-		if (!strcmp(uses[i].name, name))
-			return uses[i].use;
-	return NULL;
 }

@@ -41,7 +41,7 @@ void imap_untagged(struct keel_buffer *out, const char *text)
 
 void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *out)
 {
-	keel_buffer_puts(out, "IMAP4rev1 LITERAL+ ID ENABLE");
+	keel_buffer_puts(out, "IMAP4rev1 IMAP4rev2 LITERAL+ ID ENABLE");
 	if (s->state == IMAP_STATE_EARLY) {
 		keel_buffer_puts(out, " SASL-IR");
 		if (s->config->starttls && !s->secure)
@@ -54,11 +54,14 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 			 "SEARCHRES WITHIN SORT SORT=DISPLAY ESORT THREAD=REFERENCES THREAD=ORDEREDSUBJECT PREVIEW "
 			 "LIST-STATUS SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=");
 	keel_buffer_decimal(out, s->config->message_size);
+	keel_buffer_puts(out, " BINARY CREATE-SPECIAL-USE MULTIAPPEND QRESYNC");
+	if (s->config->compress)
+		keel_buffer_puts(out, " COMPRESS=DEFLATE");
 }
 
 /* ---- what has changed in the open mailbox ------------------------------------------------------------------ */
 
-static void tell_expunged(struct imap_view *v, struct keel_buffer *out)
+static void tell_expunged(const struct imap_view *v, struct keel_buffer *out)
 {
 	size_t n, end;
 	const struct imap_entry *e = imap_view_entries(v, &n);
@@ -71,18 +74,38 @@ static void tell_expunged(struct imap_view *v, struct keel_buffer *out)
 			keel_buffer_decimal(out, i);
 			keel_buffer_puts(out, " EXPUNGE\r\n");
 		}
-	imap_view_compact(v);
+}
+
+/* RFC 7162 3.2.10: replaces EXPUNGE. */
+static void tell_vanished(const struct imap_view *v, struct keel_buffer *out)
+{
+	size_t n, end;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+	struct imap_run run = { 0 };
+
+	for (size_t i = imap_view_span(v, &v->gone_span, &end); i < end && i < v->told; i++) {
+		if (!e[i].gone)
+			continue;
+		if (!run.first)
+			keel_buffer_puts(out, "* VANISHED ");
+		imap_run_add(&run, e[i].uid, out);
+	}
+	if (!run.first)
+		return;
+	imap_run_add(&run, 0, out);
+	keel_buffer_puts(out, "\r\n");
 }
 
 void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out)
 {
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n) + index;
+	const bool uid = s->by_uid || s->condstore || s->rev2;
 
 	keel_buffer_puts(out, "* ");
 	keel_buffer_decimal(out, index + 1);
 	keel_buffer_puts(out, " FETCH (");
-	if (s->by_uid || s->condstore) {
+	if (uid) {
 		keel_buffer_puts(out, "UID ");
 		keel_buffer_decimal(out, e->uid);
 	}
@@ -92,7 +115,7 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 		keel_buffer_putc(out, ')');
 	}
 	if (flags) {
-		keel_buffer_puts(out, s->by_uid || s->condstore ? " FLAGS " : "FLAGS ");
+		keel_buffer_puts(out, uid ? " FLAGS " : "FLAGS ");
 		imap_flags_append(s, e, out);
 	}
 	keel_buffer_puts(out, ")\r\n");
@@ -134,8 +157,11 @@ static void tell_flags(struct imap_session *s, struct keel_buffer *out)
 
 void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out)
 {
+	const struct imap_view *v = &s->view;
+
+	/* A client that resynchronizes from this value must still learn of the expunges that are held back. */
 	keel_buffer_puts(out, "* OK [HIGHESTMODSEQ ");
-	keel_buffer_decimal(out, s->view.highestmodseq);
+	keel_buffer_decimal(out, v->gone ? v->gone_modseq - 1 : v->highestmodseq);
 	keel_buffer_puts(out, "] Greatest\r\n");
 	s->condstore_answered = s->condstore;
 }
@@ -161,16 +187,22 @@ static enum imap_reason tell_changes(struct imap_session *s, bool keep_numbers, 
 
 	if (ret)
 		return ret == -EOVERFLOW ? IMAP_REASON_BEHIND : IMAP_REASON_NO_MEMORY;
-	if (v->gone && !keep_numbers)
-		tell_expunged(v, out);
+	if (v->gone && !keep_numbers) {
+		(s->qresync ? tell_vanished : tell_expunged)(v, out);
+		imap_view_compact(v);
+		s->vanished = s->qresync;
+	}
 	if (keywords_catch_up(s, out))
 		return IMAP_REASON_NO_MEMORY;
 	if (imap_view_count(v) > v->told) {
+		imap_recent_claim(s, v->told);
 		v->told = imap_view_count(v);
 		keel_buffer_puts(out, "* ");
 		keel_buffer_decimal(out, v->told);
 		keel_buffer_puts(out, " EXISTS\r\n");
 	}
+	if (v->recent != v->recent_told)
+		imap_recent_announce(s, out);
 	if (v->changed)
 		tell_flags(s, out);
 	v->changed_span = (struct imap_span){ 0 };
@@ -207,10 +239,11 @@ static void finish(struct imap_session *s, const char *answer, const char *code,
 	const bool keep_numbers = !s->command || (s->command->numbers && !s->by_uid);
 	enum imap_reason reason = IMAP_REASON_NONE;
 
+	s->vanished = false;
 	if (s->state == IMAP_STATE_SELECTED)
 		reason = tell_changes(s, keep_numbers, out);
 	/* RFC 7162 3.1: the first command that enables CONDSTORE reports it. */
-	if (s->state == IMAP_STATE_SELECTED && s->condstore && !s->condstore_answered)
+	if (s->state == IMAP_STATE_SELECTED && s->condstore && (!s->condstore_answered || (s->qresync && s->view.gone)))
 		imap_modseq_announce(s, out);
 	s->condstore_answered = s->condstore;
 	if (s->mode != IMAP_MODE_CLOSE)
@@ -220,6 +253,8 @@ static void finish(struct imap_session *s, const char *answer, const char *code,
 	keel_buffer_puts(out, answer);
 	if (code && *code)
 		keel_buffer_printf(out, " [%s]", code);
+	else if (s->vanished && !strcmp(answer, "OK")) /* RFC 7162 3.2.7 */
+		keel_buffer_printf(out, " [HIGHESTMODSEQ %llu]", (unsigned long long)s->view.highestmodseq);
 	keel_buffer_putc(out, ' ');
 	keel_buffer_puts(out, text);
 	keel_buffer_puts(out, "\r\n");

@@ -144,8 +144,8 @@ static void begin_literal(struct imap_session *s, uint64_t octets, bool sync, st
 {
 	enum imap_reason reason;
 
-	/* Asking reads the whole command again; of APPEND's literals only the mailbox comes before the message. */
-	if (!s->append && s->literals++ < 2 && imap_append_begin(s, octets, sync, out)) {
+	/* Asking reads the whole command again; of APPEND's literals only the mailbox comes before the messages. */
+	if ((s->append || s->literals++ < 2) && imap_append_begin(s, octets, sync, out)) {
 		if (!s->append)
 			clear_line(s);
 		return;
@@ -270,6 +270,9 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 		case IMAP_MODE_TLS:
 			*at = end;
 			return IMAP_EVENT_TLS;
+		case IMAP_MODE_COMPRESS:
+			s->mode = IMAP_MODE_COMMAND;
+			return IMAP_EVENT_COMPRESS;
 		case IMAP_MODE_CLOSE:
 			*at = end;
 			return IMAP_EVENT_CLOSE;

@@ -22,13 +22,14 @@ enum imap_state {
 
 enum imap_mode {
 	IMAP_MODE_COMMAND,
-	IMAP_MODE_LITERAL, /* octets of a literal are due */
-	IMAP_MODE_BODY,    /* the same, of APPEND's message */
-	IMAP_MODE_AUTH,    /* the client's answer to AUTHENTICATE is due */
-	IMAP_MODE_IDLE,    /* DONE is due */
-	IMAP_MODE_LOGIN,   /* imap_session_login() is due */
-	IMAP_MODE_WORK,    /* imap_session_work() is due, perhaps again */
-	IMAP_MODE_TLS,     /* imap_session_secured() is due */
+	IMAP_MODE_LITERAL,  /* octets of a literal are due */
+	IMAP_MODE_BODY,     /* the same, of APPEND's message */
+	IMAP_MODE_AUTH,     /* the client's answer to AUTHENTICATE is due */
+	IMAP_MODE_IDLE,     /* DONE is due */
+	IMAP_MODE_LOGIN,    /* imap_session_login() is due */
+	IMAP_MODE_WORK,     /* imap_session_work() is due, perhaps again */
+	IMAP_MODE_TLS,      /* imap_session_secured() is due */
+	IMAP_MODE_COMPRESS, /* IMAP_EVENT_COMPRESS is due */
 	IMAP_MODE_CLOSE,
 };
 
@@ -41,19 +42,21 @@ struct imap_command {
 	imap_handler *run;
 	uint8_t states; /* enum imap_state: where it is valid */
 	bool works;     /* in imap_session_work() */
+	bool leaves;    /* the same, if claims of \Recent have to be saved */
 	bool uid;       /* also behind UID */
 	bool numbers;   /* message numbers stay as they are until it is over (RFC 3501 7.4.1) */
 };
 
-/* APPEND, from its head to the end of its message. */
+/* APPEND, from its head to the end of its last message. */
 struct imap_append {
-	uint64_t left; /* octets of the message still to come */
-	uint64_t date;
-	bool dated;
-	size_t flags, flags_len; /* in the command: the list as it came; length 0: none */
-	size_t line_len;         /* of the command when its message began */
-	uint8_t refuse;          /* enum imap_reason: the octets go nowhere */
-	bool begun;              /* the backend has a body */
+	uint64_t left;            /* octets of the current message still to come */
+	uint64_t total;           /* octets of all messages */
+	struct keel_buffer heads; /* one for each message */
+	struct keel_buffer flags; /* their flag lists as they came */
+	size_t line_len;          /* of the command when its first message began */
+	uint8_t refuse;           /* enum imap_reason: the octets go nowhere */
+	bool begun;               /* the backend has a body */
+	bool malformed;           /* something other than a message followed a message */
 	char name[IMAP_NAME_MAX];
 };
 
@@ -83,7 +86,10 @@ struct imap_session {
 	bool begun;              /* work() has been called for the command */
 	bool condstore;          /* the client knows of MODSEQ (RFC 7162 3.1) */
 	bool condstore_answered; /* the command that enabled it has ended */
-	bool rev2;               /* ENABLE IMAP4rev2 */
+	bool qresync;            /* ENABLE QRESYNC */
+	bool vanished;           /* the end of this command has reported expunges to such a client */
+	bool compressed;
+	bool rev2; /* ENABLE IMAP4rev2 */
 
 	struct imap_append *append; /* in append_memory, or NULL */
 	struct keel_buffer append_memory;
@@ -150,6 +156,14 @@ void imap_forget_login(struct imap_session *s);
 int imap_find(struct imap_session *s, const char *name, struct imap_mailbox *out);
 void imap_leave(struct imap_session *s);
 
+/* ---- recent.c ---- */
+/* Marks the messages from that index on as \Recent, unless another session was first. */
+void imap_recent_claim(struct imap_session *s, size_t from);
+/* "* n RECENT" */
+void imap_recent_announce(struct imap_session *s, struct keel_buffer *out);
+/* Before the mailbox is left, in imap_session_work(). */
+void imap_recent_save(struct imap_session *s);
+
 /* ---- flag.c ------------------------------------------------------------------------------------------------------- */
 /* "(\Seen $Forwarded)" */
 void imap_flags_append(const struct imap_session *s, const struct imap_entry *e, struct keel_buffer *out);
@@ -189,6 +203,7 @@ IMAP_HANDLER(imap_starttls);
 IMAP_HANDLER(imap_login);
 IMAP_HANDLER(imap_authenticate);
 IMAP_HANDLER(imap_enable);
+IMAP_HANDLER(imap_compress);
 IMAP_HANDLER(imap_idle);
 IMAP_HANDLER(imap_namespace);
 IMAP_HANDLER(imap_select);

@@ -27,15 +27,29 @@ bool imap_status_take(struct imap_cursor *c, unsigned *items)
 	return imap_take(c, ')');
 }
 
-void imap_status_append(const struct imap_mailbox *m, uint64_t limit, unsigned items, struct keel_buffer *out)
+static int status_recent(const struct imap_session *s, const struct imap_mailbox *m, uint64_t *n)
 {
-	/* no message is \Recent here: see the ledger */
-	const uint64_t values[ITEMS] = { m->messages, 0,         m->uidnext,       m->uidvalidity, m->unseen,
-					 m->deleted,  m->octets, m->highestmodseq, limit };
+	const bool selected = s->state == IMAP_STATE_SELECTED && !memcmp(s->view.id, m->id, sizeof(m->id));
+	const int ret = s->backend->recent_count(s->arg, m, n);
+
+	if (selected && !s->view.read_only)
+		*n += s->view.recent;
+	return ret;
+}
+
+int imap_status_append(const struct imap_session *s, const struct imap_mailbox *m, unsigned items,
+		       struct keel_buffer *out)
+{
+	uint64_t recent = 0;
+	const int ret = items & IMAP_STATUS_RECENT ? status_recent(s, m, &recent) : 0;
+	const uint64_t values[ITEMS] = { m->messages, recent,    m->uidnext,       m->uidvalidity,         m->unseen,
+					 m->deleted,  m->octets, m->highestmodseq, s->config->message_size };
 	bool more = false;
 
+	if (ret)
+		return ret;
 	keel_buffer_puts(out, "* STATUS ");
-	imap_name_append(out, m->name);
+	imap_name_append(out, m->name, s->rev2);
 	keel_buffer_puts(out, " (");
 	for (unsigned i = 0; i < ITEMS; i++) {
 		if (!(items >> i & 1))
@@ -48,4 +62,5 @@ void imap_status_append(const struct imap_mailbox *m, uint64_t limit, unsigned i
 		keel_buffer_decimal(out, values[i]);
 	}
 	keel_buffer_puts(out, ")\r\n");
+	return 0;
 }

@@ -3,8 +3,7 @@
 #ifndef PORCUPINED_IMAP_STATUS_H
 #define PORCUPINED_IMAP_STATUS_H
 
-#include "porcupined/imap/imap.h"
-#include "porcupined/imap/parse.h"
+#include "porcupined/imap/session.h"
 
 enum imap_status {
 	IMAP_STATUS_MESSAGES = 1 << 0,
@@ -20,7 +19,8 @@ enum imap_status {
 
 /* "(MESSAGES UNSEEN)" */
 bool imap_status_take(struct imap_cursor *c, unsigned *items);
-/* "* STATUS name (...)"; limit: octets of a message that APPEND takes. */
-void imap_status_append(const struct imap_mailbox *mailbox, uint64_t limit, unsigned items, struct keel_buffer *out);
+/* "* STATUS name (...)". Returns 0 or the backend's error. */
+int imap_status_append(const struct imap_session *s, const struct imap_mailbox *mailbox, unsigned items,
+		       struct keel_buffer *out);
 
 #endif

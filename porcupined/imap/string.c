@@ -25,6 +25,11 @@ static void append_quoted(struct keel_buffer *out, const uint8_t *text, size_t n
 	keel_buffer_putc(out, '"');
 }
 
+void imap_quoted_append(struct keel_buffer *out, const void *text, size_t n)
+{
+	append_quoted(out, text, n);
+}
+
 void imap_octets_append(struct keel_buffer *out, const void *octets, size_t n)
 {
 	uint8_t *at, *end;

@@ -14,6 +14,8 @@
 void imap_string_append(struct keel_buffer *out, const void *text, size_t n);
 /* The same; text NULL = NIL. */
 void imap_nstring_append(struct keel_buffer *out, const void *text, size_t n);
+/* Quoted, for text without CR, LF and NUL. Only IMAP4rev2 permits UTF-8 in it. */
+void imap_quoted_append(struct keel_buffer *out, const void *text, size_t n);
 /* The octets of a literal, or a piece of them. */
 void imap_octets_append(struct keel_buffer *out, const void *octets, size_t n);
 /* An atom if it can be one and does not read as NIL, else a string. */

@@ -13,14 +13,15 @@ struct imap_fetching {
 	struct keel_buffer names;     /* struct imap_name: of HEADER.FIELDS */
 	struct keel_buffer attributes;
 	uint64_t changed_since;
-	bool marks;                     /* \Seen is set for what is read */
-	bool tells_flags, tells_modseq; /* they are among the attributes */
-	bool inside;                    /* a message's answer has begun */
-	enum imap_reason refusal;       /* a message was left out, or a part of it */
-	size_t attribute;               /* the next one */
-	size_t start;                   /* of the answer in out */
-	bool binary;                    /* the literal comes from part */
-	uint64_t left;                  /* octets of a literal still to come */
+	bool vanished;                             /* the modifier of that name */
+	bool marks;                                /* \Seen is set for what is read */
+	bool tells_flags, tells_modseq, tells_uid; /* they are among the attributes */
+	bool inside;                               /* a message's answer has begun */
+	enum imap_reason refusal;                  /* a message was left out, or a part of it */
+	size_t attribute;                          /* the next one */
+	size_t start;                              /* of the answer in out */
+	bool binary;                               /* the literal comes from part */
+	uint64_t left;                             /* octets of a literal still to come */
 };
 
 /* Appends an attribute of f->content's message, except for the last f->left bytes. Returns 0 or -errno. */

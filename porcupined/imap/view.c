@@ -28,6 +28,8 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 		keel_buffer_append(&v->entries, &e, sizeof(e));
 		if (e.modseq > v->highestmodseq)
 			v->highestmodseq = e.modseq;
+		if (e.uid >= v->uidnext)
+			v->uidnext = e.uid + 1;
 		if (e.flags & IMAP_DELETED)
 			span_add(&v->deleted_span, e.key);
 	}
@@ -77,6 +79,8 @@ static int arrive(struct imap_view *v, const struct imap_message *m)
 					.flags = m->flags,
 					.keyword_digest = m->keyword_digest };
 
+	if (m->uid >= v->uidnext)
+		v->uidnext = m->uid + 1;
 	/* it came between the watch and the list */
 	if (n && e[n - 1].key >= m->key)
 		return 0;
@@ -111,7 +115,8 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 			continue;
 		} else if (c[i].kind == IMAP_EXPUNGED) {
 			e->gone = true;
-			v->gone++;
+			if (!v->gone++)
+				v->gone_modseq = m->modseq;
 			span_add(&v->gone_span, e->key);
 		} else if (m->modseq > e->modseq) {
 			e->changed |= e->flags != m->flags || e->keyword_digest != m->keyword_digest;
@@ -133,11 +138,14 @@ void imap_view_compact(struct imap_view *v)
 
 	if (!v->gone)
 		return;
-	for (size_t i = first; i < end; i++)
-		if (e[i].gone)
-			v->told -= i < told;
-		else
+	for (size_t i = first; i < end; i++) {
+		if (!e[i].gone) {
 			e[kept++] = e[i];
+			continue;
+		}
+		v->told -= i < told;
+		v->recent -= e[i].recent;
+	}
 	/* The shorter side closes the gap, so removing the oldest or the newest mail moves little. */
 	if (kept < n - end) {
 		memmove(e + (end - kept), e, kept * sizeof(*e));

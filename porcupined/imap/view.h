@@ -29,12 +29,15 @@ struct imap_span {
 
 struct imap_view {
 	uint8_t id[16];
-	uint32_t uidvalidity, uidnext; /* as it was opened */
-	struct keel_buffer entries;    /* struct imap_entry, by UID */
-	size_t unused;                 /* entries at its start that belong to no message */
-	struct keel_buffer saved;      /* struct imap_uid_range: the search result "$" (RFC 5182) */
+	uint32_t uidvalidity, uidnext;
+	struct keel_buffer entries; /* struct imap_entry, by UID */
+	size_t unused;              /* entries at its start that belong to no message */
+	struct keel_buffer saved;   /* struct imap_uid_range: the search result "$" (RFC 5182) */
 	uint64_t highestmodseq;
 	struct imap_span gone_span, changed_span, deleted_span;
+	uint64_t gone_modseq;       /* of the earliest expunge among the gone */
+	size_t recent, recent_told; /* messages */
+	bool recent_unsaved;
 	size_t gone;
 	size_t told;  /* messages that the client knows of: the first ones */
 	bool changed; /* flags, and the client has not been told */

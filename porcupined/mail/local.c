@@ -75,7 +75,7 @@ static int local_account_visit(const struct store_account *account, void *arg)
 	return request->each_account(account, &usage, request->arg);
 }
 
-/* The kinds that wait for the index to catch up. */
+/* The kinds that wait for the index to catch up, or may walk many of its rows. */
 static int local_list_blocking(struct store *store, struct mail_list *request)
 {
 	switch (request->kind) {
@@ -85,6 +85,10 @@ static int local_list_blocking(struct store *store, struct mail_list *request)
 		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
 	case MAIL_LIST_SUBSCRIPTIONS:
 		return store_each_subscription(store, &request->account->id, request->each_name, request->arg);
+	case MAIL_LIST_COUNT:
+		return store_mailbox_count_from(store, &request->mailbox, (uint32_t)request->since, &request->n);
+	case MAIL_LIST_EXPUNGED:
+		return store_mailbox_expunged(store, &request->mailbox, request->since, request->uids);
 	case MAIL_LIST_DOMAINS:
 		return store_each_domain(store, request->each_name, request->arg);
 	case MAIL_LIST_ACCOUNTS:
@@ -322,6 +326,11 @@ static int local_body_append(void *spool, const void *data, size_t n)
 	return store_body_append(spool, data, n);
 }
 
+static void local_body_next(void *spool)
+{
+	store_body_next(spool);
+}
+
 static void local_body_close(void *spool)
 {
 	struct store_body *body = spool;
@@ -357,6 +366,7 @@ const struct mail_backend local_backend = {
 	.writable = local_writable,
 	.body_open = local_body_open,
 	.body_append = local_body_append,
+	.body_next = local_body_next,
 	.body_close = local_body_close,
 	.read_close = local_read_close,
 	.unwatch = local_unwatch,

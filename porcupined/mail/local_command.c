@@ -85,6 +85,21 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 	return ret;
 }
 
+static int messages_append(struct store *store, struct mail_submit *request)
+{
+	struct store_body *body;
+	struct store_txn *txn;
+	int ret = store_txn_new(store, &txn);
+
+	if (ret)
+		return ret;
+	body = keel_take(request->body->spool);
+	ret = store_txn_deliver_each(txn, &body, request->deliveries, request->n_deliveries);
+	if (request->reports)
+		store_txn_report(txn, request->reports, request->n_deliveries);
+	return txn_finish(store, &txn, ret);
+}
+
 /* ---- copy and move ---- */
 
 static int messages_copy_batch(struct store *store, const struct mail_submit *request, size_t first, size_t n)
@@ -146,6 +161,8 @@ static int mailbox_create(struct store *store, struct mail_submit *request)
 	if (ret)
 		return ret;
 	ret = store_txn_mailbox(txn, request->account, &mailbox);
+	if (!ret && request->uses)
+		ret = store_txn_attribute(txn, request->account, &mailbox.id, STORE_ATTRIBUTE_USES, request->uses);
 	request->mailbox = mailbox.id;
 	return txn_finish(store, &txn, ret);
 }
@@ -190,6 +207,17 @@ static int mailbox_remove(struct store *store, const struct mail_submit *request
 	const int ret = store_txn_new(store, &txn);
 
 	return ret ? ret : txn_finish(store, &txn, store_txn_mailbox_remove(txn, request->account, &request->mailbox));
+}
+
+static int mailbox_set_recent(struct store *store, const struct mail_submit *request)
+{
+	struct store_txn *txn;
+	int ret = store_txn_new(store, &txn);
+
+	if (ret)
+		return ret;
+	ret = store_txn_attribute(txn, request->account, &request->mailbox, STORE_ATTRIBUTE_FIRST_RECENT, request->uid);
+	return txn_finish(store, &txn, ret);
 }
 
 /* ---- subscriptions and keywords ---- */
@@ -255,6 +283,16 @@ static int keyword_add(struct store *store, struct mail_submit *request)
 
 /* ---- the directory ---- */
 
+static int account_put(struct store_txn *txn, struct mail_edit *edit)
+{
+	static const struct store_id none;
+	const bool fresh = !memcmp(&edit->account.id, &none, sizeof(none));
+	const int ret = store_txn_account(txn, &edit->account);
+
+	return ret || !fresh || !edit->mailboxes ? ret
+						 : store_txn_account_mailboxes(txn, &edit->account, edit->mailboxes);
+}
+
 static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 {
 	struct store_account *account = &edit->account;
@@ -262,7 +300,7 @@ static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 	account->bucket = address_bucket(account->address);
 	switch (edit->kind) {
 	case MAIL_EDIT_ACCOUNT:
-		return store_txn_account(txn, account);
+		return account_put(txn, edit);
 	case MAIL_EDIT_ACCOUNT_REMOVE:
 		return store_txn_account_remove(txn, account);
 	case MAIL_EDIT_ALIAS:
@@ -295,6 +333,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_EXPUNGE:
 	case MAIL_MARK:
 		return txn_finish(store, &txn, local_command_build(store, request, &txn));
+	case MAIL_APPEND:
+		return messages_append(store, request);
 	case MAIL_FLAGS:
 		return store_change_keywords(store, request->account, request->messages, request->n_messages,
 					     request->how, request->flags, request->keywords, request->unchanged_since,
@@ -311,6 +351,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 		return mailbox_rename(store, request);
 	case MAIL_MAILBOX_REMOVE:
 		return mailbox_remove(store, request);
+	case MAIL_MAILBOX_RECENT:
+		return mailbox_set_recent(store, request);
 	case MAIL_SUBSCRIBE:
 	case MAIL_UNSUBSCRIBE:
 		return subscription_set(store, request, request->command == MAIL_SUBSCRIBE);

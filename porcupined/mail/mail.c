@@ -123,6 +123,11 @@ int mail_body_append(struct mail_body *body, const void *data, size_t n)
 	return ret;
 }
 
+void mail_body_next(struct mail_body *body)
+{
+	body->mail->backend->body_next(body->spool);
+}
+
 void mail_body_close(struct mail_body *body)
 {
 	if (body->spool)

@@ -18,6 +18,7 @@
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/worker.h"
 
+struct keel_buffer;
 struct keel_metric;
 struct mail;
 
@@ -145,6 +146,8 @@ int mail_writable(struct mail *mail);
 int mail_body_open(struct mail *mail, struct mail_body *body);
 /* Returns 0, -EFBIG, -ENOSPC, -ENOMEM or -EIO. After an error the body can only be closed. */
 int mail_body_append(struct mail_body *body, const void *data, size_t n);
+/* Starts a further message in the body, for MAIL_APPEND. */
+void mail_body_next(struct mail_body *body);
 /* Idempotent. Also required after the body was submitted. */
 void mail_body_close(struct mail_body *body);
 
@@ -157,15 +160,17 @@ void mail_body_close(struct mail_body *body);
  */
 enum mail_command {
 	MAIL_DELIVER,        /* body to deliveries, of any accounts; fills reports. -ENOENT: a mailbox is gone */
+	MAIL_APPEND,         /* the same, but body holds one message for each delivery, of its size */
 	MAIL_EXPUNGE,        /* removes messages, as they were listed; also delivers body, if there is one */
 	MAIL_MARK,           /* adds flags to messages; also delivers body, if there is one */
 	MAIL_FLAGS,          /* applies how, flags and keywords to messages; updates them and fills outcomes */
 	MAIL_PURGE,          /* removes those of messages that have all of flags */
 	MAIL_COPY,           /* messages to mailbox, within quota; fills reports. -ENOENT, -EDQUOT */
 	MAIL_MOVE,           /* messages to mailbox; fills reports. -ENOENT */
-	MAIL_MAILBOX_CREATE, /* name; sets mailbox. -EEXIST, -EMLINK */
+	MAIL_MAILBOX_CREATE, /* name, with uses; sets mailbox. -EEXIST, -EMLINK */
 	MAIL_MAILBOX_RENAME, /* name and its children to new_name. -ENOENT, -EEXIST, -ENAMETOOLONG */
 	MAIL_MAILBOX_REMOVE, /* mailbox, with its messages. -ENOENT */
+	MAIL_MAILBOX_RECENT, /* sets the first recent UID of mailbox to uid */
 	MAIL_SUBSCRIBE,      /* name. -EMLINK */
 	MAIL_UNSUBSCRIBE,    /* name */
 	MAIL_KEYWORD,        /* finds or allocates name; sets keyword. -ENOSPC */
@@ -186,6 +191,7 @@ struct mail_edit {
 	enum mail_edit_kind kind;
 	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
 	const char *const *targets;   /* of an alias: canonical addresses, NULL-terminated */
+	const struct store_mailbox_names *mailboxes; /* of a new account, subscribed; NULL is none */
 };
 
 struct mail_submit {
@@ -211,6 +217,7 @@ struct mail_submit {
 	const char *name, *new_name;
 	uint64_t quota; /* bytes; 0 is unlimited */
 	unsigned keyword;
+	uint32_t uses, uid;
 
 	struct mail_edit *edits;
 	size_t n_edits;
@@ -231,6 +238,8 @@ enum mail_list_kind {
 	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
 	MAIL_LIST_EXTRAS,   /* fills extras for *messages, by its mailbox and lsn. Ends at once while that is watched */
 	MAIL_LIST_KEYWORDS, /* fills keywords. Ends at once while a mailbox of the account is watched */
+	MAIL_LIST_COUNT,    /* sets n to the number of messages of mailbox from the UID since on */
+	MAIL_LIST_EXPUNGED, /* appends to uids those that left mailbox after the MODSEQ since. -ENODATA: not known */
 	/* The directory, in order of names. These need no account. */
 	MAIL_LIST_DOMAINS,  /* calls each_name() */
 	MAIL_LIST_ACCOUNTS, /* calls each_account() */
@@ -246,6 +255,8 @@ struct mail_list {
 	size_t n;
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
 	struct store_message_extras *extras;
+	uint64_t since;
+	struct keel_buffer *uids; /* of uint32_t */
 
 	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
 	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);

@@ -108,7 +108,10 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.errors = (unsigned)s->errors,
 		.logins = (unsigned)s->logins,
 		.message_size = message_size,
+		.compress = s->imap_compress,
 	};
+	for (char *const *name = s->imap_default_mailboxes; name && *name; name++)
+		strcpy(r->default_mailboxes.name[r->default_mailboxes.n++], *name);
 	r->tls = tls;
 	r->smtp_timeout = s->smtp_timeout;
 	r->pop3_timeout = s->pop3_timeout;

@@ -15,6 +15,7 @@
 #include "porcupined/node/settings.h"
 #include "porcupined/pop3/pop3.h"
 #include "porcupined/smtp/smtp.h"
+#include "porcupined/store/types.h"
 
 struct tls;
 
@@ -28,6 +29,7 @@ struct rules {
 	struct smtp_config smtp, lmtp, submission;
 	struct pop3_config pop3;
 	struct imap_config imap;
+	struct store_mailbox_names default_mailboxes;
 	struct tls *tls; /* NULL = none; a reference */
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;

@@ -8,8 +8,10 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
+#include "porcupined/imap/imap.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/smarthost.h"
+#include "porcupined/store/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -72,6 +74,10 @@ static const struct keel_setting rows[] = {
 	  .help = "Memory for parsed headers, structures and sort keys, about 1 KiB per message; 0 = no cache." },
 	{ "imap.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(imap_plaintext), "false",
 	  .help = "Allow IMAP logins without TLS on loopback." },
+	{ "imap.default_mailboxes", KEEL_SETTING_STRINGS, AT(imap_default_mailboxes), "",
+	  .help = "Mailboxes that a new account gets besides INBOX, all subscribed; at most 16." },
+	{ "imap.compress", KEEL_SETTING_BOOL, AT(imap_compress), "true",
+	  .help = "Offer COMPRESS=DEFLATE to IMAP clients that have logged in." },
 	{ "proxy.networks", KEEL_SETTING_STRINGS, AT(proxy_networks), "",
 	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) of load balancers; each of their connections to a mail port must start with a PROXY header, version 1 or 2, within tls.timeout." },
 
@@ -239,6 +245,31 @@ static int check_servers(char *const *list, struct keel_buffer *error)
 	return 0;
 }
 
+static int check_mailboxes(char *const *list, struct keel_buffer *error)
+{
+	struct store_mailbox_names limits;
+
+	for (size_t i = 0; list && list[i]; i++) {
+		const char *why = NULL;
+
+		if (i == KEEL_COUNT(limits.name))
+			why = "exceeds the limit of 16 names";
+		else if (strlen(list[i]) >= sizeof(*limits.name))
+			why = "is longer than 255 bytes";
+		else if (!strcasecmp(list[i], "INBOX"))
+			why = "always exists; leave it out";
+		else if (!imap_name_is_canonical(list[i]))
+			why = "is not a mailbox name: write UTF-8, with / between levels";
+		for (size_t k = 0; k < i && !why; k++)
+			why = strcmp(list[k], list[i]) ? NULL : "is listed twice";
+		if (why) {
+			keel_buffer_printf(error, "imap.default_mailboxes: \"%s\" %s", list[i], why);
+			return -EINVAL;
+		}
+	}
+	return 0;
+}
+
 static bool needs_tls(const char *name, char *const *list, struct keel_buffer *error)
 {
 	if (!list || !list[0])
@@ -326,6 +357,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);
 		return -EINVAL;
 	}
+	if (check_mailboxes(s->imap_default_mailboxes, error))
+		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");
 		return -EINVAL;

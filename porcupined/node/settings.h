@@ -13,6 +13,8 @@ struct node_settings {
 	uint64_t loops, workers;
 
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
+	char **imap_default_mailboxes;
+	bool imap_compress;
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
 	char *autoconfig_listen, *autoconfig_host;

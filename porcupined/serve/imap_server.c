@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "porcupined/imap/imap.h"
+#include "porcupined/serve/compress.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/mailstore.h"
@@ -33,7 +34,10 @@ struct imap_server {
 	bool synced; /* the input at hand arrived before a successful mail_sync() */
 	struct waker *waker;
 	struct keel_worker_job job;
-	struct keel_buffer out; /* of a worker */
+	struct keel_buffer out;    /* of a worker */
+	struct compress *compress; /* after COMPRESS */
+	size_t sealed;             /* bytes of the loop's output that are ready for the wire */
+	bool yield;                /* other sessions run before more input is inflated */
 };
 
 #define SERVER_OF(at, member) ((struct imap_server *)(void *)((char *)(at)-offsetof(struct imap_server, member)))
@@ -176,6 +180,8 @@ static void run_work(struct keel_worker_job *job)
 	struct imap_server *p = SERVER_OF(job, job);
 
 	imap_session_work(p->session, &p->out);
+	if (p->compress)
+		compress_output(p->compress, &p->out, 0);
 }
 
 static void work_done(struct keel_worker_job *job)
@@ -188,6 +194,7 @@ static void work_done(struct keel_worker_job *job)
 	else if (p->out.len)
 		keel_buffer_append(out, p->out.data, p->out.len);
 	p->flush = p->out.len;
+	p->sealed = out->len;
 	if (p->out.cap > OUT_KEPT || p->out.failed)
 		keel_buffer_free(&p->out);
 	else
@@ -198,8 +205,16 @@ static void work_done(struct keel_worker_job *job)
 	}
 }
 
-static void work(struct imap_server *p)
+static void output_seal(struct imap_server *p, struct keel_buffer *out)
 {
+	if (p->compress)
+		compress_output(p->compress, out, p->sealed);
+	p->sealed = out->len;
+}
+
+static void work(struct imap_server *p, struct keel_buffer *out)
+{
+	output_seal(p, out); /* the worker continues the stream */
 	connection_hold(&p->c);
 	p->job = (struct keel_worker_job){ .run = run_work, .done = work_done, .back = p->c.loop->box };
 	keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
@@ -292,13 +307,54 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case IMAP_EVENT_WORK:
-			work(p);
+			work(p, out);
 			return CONNECTION_WAIT;
 		case IMAP_EVENT_TLS:
 			return CONNECTION_TLS;
+		case IMAP_EVENT_COMPRESS:
+			p->compress = compress_new();
+			p->sealed = out->len;
+			return p->compress ? CONNECTION_FLUSH : CONNECTION_CLOSE;
 		case IMAP_EVENT_CLOSE:
 			return CONNECTION_CLOSE;
 		}
+	}
+}
+
+/*
+ * Inflates one chunk per step. Before the next one the client must have read its replies, and an empty job lets the
+ * loop serve other sessions, so no compression ratio can exhaust memory or hold the loop.
+ */
+static enum connection_verdict run_compressed(struct imap_server *p, const uint8_t **at, const uint8_t *end,
+					      struct keel_buffer *out)
+{
+	struct compress *z = p->compress;
+
+	if (p->yield) {
+		p->yield = false;
+		work(p, out);
+		return CONNECTION_WAIT;
+	}
+	for (bool inflated = false;; inflated = true) {
+		const uint8_t *plain = z->plain.len ? z->plain.data : (const uint8_t *)"", *next = plain + z->used;
+		const enum connection_verdict verdict = run_session(p, &next, plain + z->plain.len, out);
+		int ret;
+
+		z->used = (size_t)(next - plain);
+		if (verdict != CONNECTION_READ)
+			return verdict;
+		if (*at == end && !z->pending) {
+			keel_buffer_free(&z->plain);
+			z->used = 0;
+			return CONNECTION_READ;
+		}
+		p->yield = inflated;
+		if (p->yield)
+			return CONNECTION_FLUSH;
+		ret = compress_input(z, at, end);
+		if (ret)
+			imap_session_expire(p->session,
+					    ret == -ENOMEM ? IMAP_REASON_NO_MEMORY : IMAP_REASON_BAD_DEFLATE, out);
 	}
 }
 
@@ -312,13 +368,17 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 	/* what changes from now on may be news to an IDLE that begins here */
 	if (p->waker)
 		atomic_store(&p->waker->idling, true);
-	verdict = run_session(p, at, end, out);
+	verdict = (p->compress ? run_compressed : run_session)(p, at, end, out);
+	output_seal(p, out);
+	p->sealed = 0;
 	/* while a worker has the session it is not looked at */
 	if (verdict != CONNECTION_WAIT)
 		count_refusals(p);
 	idling = verdict != CONNECTION_WAIT && imap_session_idling(p->session);
 	if (idling)
 		keel_buffer_free(&p->out);
+	if (idling && p->compress)
+		compress_trim(p->compress);
 	if (p->waker)
 		atomic_store(&p->waker->idling, idling);
 	return verdict;
@@ -344,6 +404,7 @@ static void close_session(struct connection *c)
 	if (p->good)
 		mailstore_end(&p->mail);
 	end_waker(p);
+	compress_free(&p->compress);
 	keel_buffer_free(&p->out);
 	end_login(p);
 }

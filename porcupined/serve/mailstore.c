@@ -32,8 +32,7 @@ static struct imap_message shown(const struct store_message *m)
 				      .keyword_digest = m->keyword_digest };
 }
 
-/* Both run a request for the session's account and return its error. */
-static int mailstore_list(struct mailstore *m, struct mail_list *request)
+int mailstore_list(struct mailstore *m, struct mail_list *request)
 {
 	request->account = &m->account;
 	request->call.synced = true; /* by the server, before the engine saw the command */
@@ -41,7 +40,7 @@ static int mailstore_list(struct mailstore *m, struct mail_list *request)
 	return request->call.error;
 }
 
-static int mailstore_submit(struct mailstore *m, struct mail_submit *request)
+int mailstore_submit(struct mailstore *m, struct mail_submit *request)
 {
 	request->account = &m->account;
 	mail_submit(m->mail, request);
@@ -77,7 +76,10 @@ static int visit_one(const struct store_mailbox *m, void *arg)
 				    .messages = m->usage.messages,
 				    .octets = m->usage.octets,
 				    .unseen = m->unseen,
-				    .deleted = m->deleted };
+				    .deleted = m->deleted,
+				    .first_recent = m->first_recent,
+				    .uses = m->uses,
+				    .uses_order = m->uses_lsn };
 
 	memcpy(box.id, m->id.octet, sizeof(box.id));
 	strcpy(box.name, m->name);
@@ -103,9 +105,10 @@ static int subscribe(void *arg, const char *name, bool on)
 							    .name = name });
 }
 
-static int create(void *arg, const char *name)
+static int create(void *arg, const char *name, uint32_t uses)
 {
-	return mailstore_submit(arg, &(struct mail_submit){ .command = MAIL_MAILBOX_CREATE, .name = name });
+	return mailstore_submit(arg,
+				&(struct mail_submit){ .command = MAIL_MAILBOX_CREATE, .name = name, .uses = uses });
 }
 
 static int remove_mailbox(void *arg, const struct imap_mailbox *mailbox)
@@ -216,6 +219,8 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 
 	close_mailbox(m);
 	memcpy(list.mailbox.octet, mailbox->id, sizeof(list.mailbox));
+	m->recent = (struct recent_mark){ list.mailbox, mailbox->uidvalidity, mailbox->first_recent };
+	m->recent_stored = mailbox->first_recent;
 	m->watch = (struct mail_watch){ .account = &m->account, .mailbox = list.mailbox, .notify = tell };
 	/* first: what comes after the list is told, what comes before it may be told, too */
 	ret = mail_watch(m->mail, &m->watch) == MAIL_DONE ? mailstore_list(m, &list) : m->watch.call.error;
@@ -245,6 +250,15 @@ static int changes(void *arg, struct keel_buffer *out)
 	}
 	pthread_mutex_unlock(&m->lock);
 	return overflow ? -EOVERFLOW : out->failed;
+}
+
+static int mailstore_expunged(void *arg, uint64_t since, struct keel_buffer *uids)
+{
+	struct mailstore *m = arg;
+
+	return mailstore_list(
+		m, &(struct mail_list){
+			   .kind = MAIL_LIST_EXPUNGED, .mailbox = m->watch.mailbox, .since = since, .uids = uids });
 }
 
 static int message(void *arg, struct imap_message *message)
@@ -413,15 +427,16 @@ static void body_drop(void *arg)
 	struct mailstore *m = arg;
 
 	mail_body_close(&m->body);
+	m->bodies = 0;
 }
 
-/* Returns 0 if one more message of that size fits, -EDQUOT, or the error of the call. */
+/* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
 static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
 {
 	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
 				      .account = &m->account,
 				      .quota = m->quota,
-				      .more = { .messages = 1, .octets = octets } };
+				      .more = { .messages = m->bodies, .octets = octets } };
 
 	if (m->quota && mail_usage(m->mail, &request) != MAIL_DONE)
 		return request.call.error;
@@ -433,13 +448,18 @@ static int body_begin(void *arg, uint64_t octets)
 	struct mailstore *m = arg;
 	int ret = mail_writable(m->mail);
 
-	body_drop(m);
 	if (ret)
 		return ret;
+	m->bodies = m->body.spool ? m->bodies + 1 : 1;
 	/* This runs on the loop. If the usage is not known here, body_store() checks the quota. */
-	ret = quota_check(m, octets, true);
+	ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
 	m->quota_checked = !ret;
-	return ret == -EDQUOT ? ret : mail_body_open(m->mail, &m->body);
+	if (ret == -EDQUOT)
+		return ret;
+	if (!m->body.spool)
+		return mail_body_open(m->mail, &m->body);
+	mail_body_next(&m->body);
+	return 0;
 }
 
 static int body_data(void *arg, const uint8_t *data, size_t n)
@@ -449,36 +469,40 @@ static int body_data(void *arg, const uint8_t *data, size_t n)
 	return mail_body_append(&m->body, data, n);
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, const uint64_t *date,
-		      uint32_t *uid)
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+		      uint32_t *uids)
 {
-	const struct store_keyword_set set = keyword_set_of(flags);
 	struct mailstore *m = arg;
-	struct store_message report = { .uid = 0 };
+	KEEL_AUTO_FREE struct store_keyword_set *sets = calloc(n, sizeof(*sets));
+	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
+	KEEL_AUTO_FREE struct store_message *reports = calloc(n, sizeof(*reports));
 	struct store_id id;
-	/* no delivery brought it: nothing stands in front of it */
-	const struct store_delivery d = { .account = m->account.id,
-					  .bucket = m->account.bucket,
-					  .date = date ? *date : 0,
-					  .dated = date,
-					  .size = m->body.size,
-					  .flags = flags->bits,
-					  .keywords = &set,
-					  .return_path = "",
-					  .delivered_to = "",
-					  .mailbox = &id };
-	int ret = m->quota_checked ? 0 : quota_check(m, d.size, false);
+	int ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
 
-	if (ret)
-		return ret;
+	if (ret || !sets || !deliveries || !reports)
+		return ret ? ret : -ENOMEM;
 	memcpy(id.octet, to->id, sizeof(id));
-	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_DELIVER,
+	for (size_t i = 0; i < n; i++) {
+		sets[i] = keyword_set_of(&messages[i].flags);
+		/* no delivery brought it: nothing stands in front of it */
+		deliveries[i] = (struct store_delivery){ .account = m->account.id,
+							 .bucket = m->account.bucket,
+							 .date = messages[i].date,
+							 .dated = messages[i].dated,
+							 .size = messages[i].size,
+							 .flags = messages[i].flags.bits,
+							 .keywords = &sets[i],
+							 .return_path = "",
+							 .delivered_to = "",
+							 .mailbox = &id };
+	}
+	ret = mailstore_submit(m, &(struct mail_submit){ .command = n > 1 ? MAIL_APPEND : MAIL_DELIVER,
 							 .body = &m->body,
-							 .deliveries = &d,
-							 .n_deliveries = 1,
-							 .reports = &report });
-	if (!ret)
-		*uid = report.uid;
+							 .deliveries = deliveries,
+							 .n_deliveries = n,
+							 .reports = reports });
+	for (size_t i = 0; i < n && !ret; i++)
+		uids[i] = reports[i].uid;
 	return ret;
 }
 
@@ -493,6 +517,10 @@ const struct imap_backend mailstore_backend = {
 	.open = open_mailbox,
 	.close = close_mailbox,
 	.changes = changes,
+	.expunged = mailstore_expunged,
+	.recent_claim = mailstore_recent_claim,
+	.recent_save = mailstore_recent_save,
+	.recent_count = mailstore_recent_count,
 	.message = message,
 	.keywords = keywords,
 	.message_keywords = message_keywords,

@@ -8,6 +8,7 @@
 #include "porcupined/imap/imap.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/node/parse_cache.h"
+#include "porcupined/serve/recent.h"
 
 struct mailstore {
 	struct mail *mail;
@@ -16,6 +17,8 @@ struct mailstore {
 	struct parse_cache *cache; /* set by the caller of mailstore_begin() */
 	/* the open mailbox */
 	struct mail_watch watch;
+	struct recent_mark recent;
+	uint32_t recent_stored; /* recent.first as the store is known to have it */
 	pthread_mutex_t lock;
 	struct keel_buffer changes; /* struct imap_change that nobody has taken; under lock */
 	bool overflow;              /* there were more than are kept; under lock */
@@ -25,9 +28,10 @@ struct mailstore {
 	struct mail_read read;
 	struct keel_buffer front;
 	bool front_due;
-	/* the message that comes */
+	/* the messages that come */
 	struct mail_body body;
-	bool quota_checked; /* before the message came */
+	size_t bodies;
+	bool quota_checked; /* before the last one came */
 };
 
 extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */
@@ -36,5 +40,8 @@ extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */
 void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
 		     void (*changed)(void *arg), void *arg);
 void mailstore_end(struct mailstore *m);
+/* Both run a request for the session's account and return its error. */
+int mailstore_list(struct mailstore *m, struct mail_list *request);
+int mailstore_submit(struct mailstore *m, struct mail_submit *request);
 
 #endif

@@ -75,10 +75,9 @@ int index_rescue_account(struct index *ix, MDB_txn *txn, const struct record *r)
 	return error ? error : 1;
 }
 
-/* Rows whose keys begin with the account's id. */
-static int drop_rows(struct index *ix, MDB_txn *txn, enum index_table table, const struct store_id *account)
+int index_drop_prefix(struct index *ix, MDB_txn *txn, enum index_table table, const void *prefix, size_t n)
 {
-	MDB_val k = { sizeof(*account), (void *)account }, v;
+	MDB_val k = { n, (void *)prefix }, v;
 	MDB_cursor *cursor;
 	int code = mdb_cursor_open(txn, ix->dbi[table], &cursor);
 
@@ -86,7 +85,7 @@ static int drop_rows(struct index *ix, MDB_txn *txn, enum index_table table, con
 		return index_error(code);
 	for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code;
 	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
-		if (k.mv_size < sizeof(*account) || memcmp(k.mv_data, account, sizeof(*account)))
+		if (k.mv_size < n || memcmp(k.mv_data, prefix, n))
 			break;
 		code = mdb_cursor_del(cursor, 0);
 		if (code)
@@ -98,7 +97,8 @@ static int drop_rows(struct index *ix, MDB_txn *txn, enum index_table table, con
 
 static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
 {
-	static const enum index_table tables[] = { INDEX_NAME, INDEX_GONE, INDEX_SUBSCRIPTION, INDEX_KEYWORD };
+	static const enum index_table tables[] = { INDEX_NAME, INDEX_GONE, INDEX_SUBSCRIPTION, INDEX_KEYWORD,
+						   INDEX_ATTRIBUTE };
 	struct record_text address;
 	struct index_account row;
 	struct index_mailbox_key key = { .account = r->object };
@@ -118,7 +118,7 @@ static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct re
 		return error;
 	error = 0;
 	for (size_t i = 0; !error && i < KEEL_COUNT(tables); i++)
-		error = drop_rows(ix, txn, tables[i], &r->object);
+		error = index_drop_prefix(ix, txn, tables[i], &r->object, sizeof(r->object));
 	if (error)
 		return error;
 	code = mdb_cursor_open(txn, ix->dbi[INDEX_MAILBOX], &cursor);
@@ -226,6 +226,8 @@ int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 	case RECORD_SUBSCRIPTION_REMOVED:
 	case RECORD_KEYWORD:
 		return apply_owned(ix, txn, r, payload);
+	case RECORD_ATTRIBUTE:
+		return attribute_apply(ix, txn, r, payload);
 	case RECORD_APPLIED:
 		return r->length != sizeof(uint64_t)
 			       ? -EBADMSG

@@ -5,6 +5,17 @@
 
 #include "porcupined/store/index.h"
 
+/* apply.c: deletes the rows whose keys begin with prefix. */
+int index_drop_prefix(struct index *ix, MDB_txn *txn, enum index_table table, const void *prefix, size_t n);
+
+/* attribute.c */
+int attribute_apply(struct index *ix, MDB_txn *txn, const struct record *record, const uint8_t *payload);
+/* Completes a mailbox whose id and account are set. */
+int attributes_read(struct index *ix, MDB_txn *txn, struct store_mailbox *mailbox);
+
+/* expunged.c */
+int expunged_add(struct index *ix, MDB_txn *txn, const struct store_id *mailbox, uint64_t modseq, uint32_t uid);
+
 /* apply_mailbox.c */
 int mailbox_get(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
 		struct index_mailbox *row);

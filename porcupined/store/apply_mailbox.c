@@ -123,6 +123,8 @@ int apply_mailbox_removed(struct index *ix, MDB_txn *txn, const struct record *r
 		return error == -ENOENT ? 0 : error;
 	error = mailbox_gone(ix, txn, &r->account, uidvalidity);
 	if (!error)
+		error = index_drop_prefix(ix, txn, INDEX_ATTRIBUTE, &key, sizeof(key));
+	if (!error)
 		error = index_delete(ix, txn, INDEX_MAILBOX, &key, sizeof(key));
 	if (error)
 		return error == -ENOENT ? 0 : error;

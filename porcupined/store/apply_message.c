@@ -214,6 +214,8 @@ int apply_expunge(struct index *ix, MDB_txn *txn, const struct record *r, const 
 			error = flags_dead(ix, txn, row.flags_segment);
 		if (!error)
 			error = body_release(ix, txn, &row.body);
+		if (!error)
+			error = expunged_add(ix, txn, &e.mailbox, e.modseq, row.uid);
 		row.modseq = e.modseq;
 		tell(ix, STORE_EXPUNGED, &e.mailbox, e.target, &row);
 	}
@@ -290,6 +292,8 @@ int mailbox_empty(struct index *ix, MDB_txn *txn, const struct store_id *mailbox
 			break;
 	}
 	mdb_cursor_close(cursor);
+	if (!error && (!code || code == MDB_NOTFOUND))
+		error = index_drop_prefix(ix, txn, INDEX_EXPUNGED, mailbox, sizeof(*mailbox));
 	if (!error && (!code || code == MDB_NOTFOUND))
 		tell(ix, STORE_MAILBOX_GONE, mailbox, 0, &(struct index_entry){ 0 });
 	return error ? error : code == MDB_NOTFOUND ? 0 : index_error(code);

@@ -119,7 +119,7 @@ int store_body_append(struct store_body *b, const void *data, size_t n)
 
 	if (b->failed)
 		return b->failed;
-	if (n > c->message_size || b->size > c->message_size - n)
+	if (n > c->message_size || b->size - b->message_start > c->message_size - n)
 		return b->failed = -EFBIG;
 	if (atomic_load_explicit(&b->store->body_octets, memory_order_relaxed) > c->total_memory &&
 	    limit > BODY_PRESSED)

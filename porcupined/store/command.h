@@ -9,8 +9,11 @@
 
 #include "porcupined/store/store.h"
 
-/* The greatest version that this release applies. Propose a command only if every replica supports its version. */
-#define STORE_COMMAND_VERSION 1u
+/*
+ * The greatest version that this release applies. Propose a command only if every replica supports its version, which
+ * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction.
+ */
+#define STORE_COMMAND_VERSION 2u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 

@@ -30,6 +30,7 @@ static const unsigned guards_allowed[] = {
 	[RECORD_SUBSCRIPTION] = GUARD(NONE),
 	[RECORD_SUBSCRIPTION_REMOVED] = GUARD(NONE),
 	[RECORD_KEYWORD] = GUARD(KEYWORD),
+	[RECORD_ATTRIBUTE] = GUARD(NONE),
 };
 
 unsigned store_command_version(const void *data, size_t n)
@@ -78,6 +79,8 @@ static int body_decode(struct keel_cursor *c, struct txn_record *row, struct sto
 	if (!keel_cursor_ok(c) || record->flags & ~RECORD_ZSTD || record->length < RECORD_DIGEST ||
 	    record->length > RECORD_PAYLOAD_MAX || crc32c(0, payload, record->length) != record->payload_crc)
 		return -EPROTO;
+	if (txn->body)
+		return txn_body_append(txn, row, payload);
 	r = store_body_new(txn->store, &txn->body);
 	if (r)
 		return r;
@@ -96,6 +99,8 @@ static int payload_decode(struct keel_cursor *c, struct txn_record *row, struct 
 	int r;
 
 	if (!keel_cursor_ok(c) || record->type == RECORD_BODY || !record->length)
+		return -EPROTO;
+	if (record->type == RECORD_ATTRIBUTE && record->length != sizeof(struct record_attribute))
 		return -EPROTO;
 	if (record->type == RECORD_ENTRY) {
 		if (record_get_entry(payload, record->length, &entry) || entry.uid > STORE_IMPORTED_MAX ||
@@ -116,7 +121,7 @@ static int applied_append(struct store_txn *txn)
 	return txn_record_append(txn, &row, &txn->command);
 }
 
-static int records_decode(struct keel_cursor *c, size_t n, struct store_txn *txn)
+static int records_decode(struct keel_cursor *c, unsigned version, size_t n, struct store_txn *txn)
 {
 	struct keel_cursor ahead = *c;
 	struct txn_record row;
@@ -132,7 +137,13 @@ static int records_decode(struct keel_cursor *c, size_t n, struct store_txn *txn
 		r = applied_append(txn);
 	for (size_t i = 0; !r && i < n; i++) {
 		r = row_decode(c, &row);
-		if (!r)
+		if (r)
+			break;
+		if (version < 2 && (row.record.type == RECORD_BODY || row.record.type == RECORD_ATTRIBUTE))
+			r = -EPROTO;
+		else if (row.record.type == RECORD_BODY && txn->body)
+			r = body_decode(c, &row, txn);
+		else
 			r = payload_decode(c, &row, txn);
 	}
 	return r;
@@ -191,7 +202,7 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 	if (!keel_cursor_ok(&c) || !version || txn->clock > INT64_MAX)
 		return -EPROTO;
 	if (kind == COMMAND_TXN)
-		r = records_decode(&c, count, txn);
+		r = records_decode(&c, version, count, txn);
 	else if (kind == COMMAND_FLAGS || kind == COMMAND_PURGE)
 		r = change_decode(&c, count, kind == COMMAND_PURGE, txn);
 	else

@@ -1,39 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
-#include <unistd.h>
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/keywords.h"
 #include "porcupined/store/state.h"
 
-static void header_encode(struct store *store, enum command_kind kind, size_t count, struct keel_buffer *out)
+static void header_encode(struct store *store, unsigned version, enum command_kind kind, size_t count,
+			  struct keel_buffer *out)
 {
-	keel_buffer_le16(out, STORE_COMMAND_VERSION);
+	keel_buffer_le16(out, (uint16_t)version);
 	keel_buffer_le16(out, kind);
 	keel_buffer_le32(out, (uint32_t)count);
 	keel_buffer_le64(out, store->origin);
 	keel_buffer_le64(out, store_hlc(store));
 }
 
-/* The stored payload is in the spill file, if there is one, and continues in memory. */
-static int body_encode(const struct store_body *body, uint32_t length, struct keel_buffer *out)
+static unsigned txn_version(const struct txn_record *rows, size_t n)
 {
-	const int r = keel_buffer_reserve(out, length);
-
-	if (r)
-		return r;
-	for (uint64_t at = 0; at < body->spilled;) {
-		const ssize_t n = pread(body->spill, out->data + out->len, body->spilled - at, (off_t)at);
-
-		if (n <= 0)
-			return n ? -errno : -EIO;
-		at += (uint64_t)n;
-		out->len += (size_t)n;
-	}
-	return keel_buffer_append(out, body->memory.data + RECORD_HEADER, length - body->spilled);
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].record.type == RECORD_ATTRIBUTE || (i && rows[i].record.type == RECORD_BODY))
+			return 2;
+	return 1;
 }
 
-static int row_encode(const struct store_txn *txn, const struct txn_record *row, struct keel_buffer *out)
+static int row_encode(const struct store_txn *txn, const struct txn_record *row, bool first, struct keel_buffer *out)
 {
 	const struct record *record = &row->record;
 
@@ -47,12 +37,14 @@ static int row_encode(const struct store_txn *txn, const struct txn_record *row,
 		keel_buffer_append(out, &row->source, sizeof(row->source));
 	}
 	keel_buffer_le32(out, record->length);
-	if (record->type != RECORD_BODY)
-		return keel_buffer_append(out, txn->small.data + row->at + RECORD_HEADER, record->length);
-	keel_buffer_putc(out, record->flags);
-	keel_buffer_le32(out, record->raw);
-	keel_buffer_le32(out, record->payload_crc);
-	return body_encode(txn->body, record->length, out);
+	if (record->type == RECORD_BODY) {
+		keel_buffer_putc(out, record->flags);
+		keel_buffer_le32(out, record->raw);
+		keel_buffer_le32(out, record->payload_crc);
+		if (first)
+			return body_read(txn->body, 0, record->length, out);
+	}
+	return keel_buffer_append(out, txn->small.data + row->at + RECORD_HEADER, record->length);
 }
 
 int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *out)
@@ -62,9 +54,9 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 	int r = n > COMMAND_RECORDS_MAX ? -E2BIG : 0;
 
 	if (!r)
-		header_encode(txn->store, COMMAND_TXN, n, out);
+		header_encode(txn->store, txn_version(rows, n), COMMAND_TXN, n, out);
 	for (size_t i = 0; !r && i < n; i++)
-		r = row_encode(txn, &rows[i], out);
+		r = row_encode(txn, &rows[i], !i, out);
 	return r ? r : out->failed;
 }
 
@@ -76,7 +68,7 @@ int store_command_encode_change(struct store *store, const struct store_account 
 
 	if (n > STORE_COMMAND_MESSAGES_MAX)
 		return -E2BIG;
-	header_encode(store, change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n, out);
+	header_encode(store, 1, change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n, out);
 	keel_buffer_append(out, &account->id, sizeof(account->id));
 	keel_buffer_le16(out, account->bucket);
 	keel_buffer_putc(out, (uint8_t)change->how);

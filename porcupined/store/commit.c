@@ -166,7 +166,7 @@ static int prepare(struct store *store, struct store_txn *t, uint64_t synced, st
 	t->segment = store->active->id;
 	for (size_t i = 0; i < n; i++) {
 		struct record *rec = &rows[i].record;
-		bool body = rec->type == RECORD_BODY;
+		bool body = !i && rec->type == RECORD_BODY;
 		uint8_t *header = body ? t->body->memory.data : t->small.data + rows[i].at;
 
 		rec->lsn = store->next_lsn++;

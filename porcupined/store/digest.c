@@ -7,10 +7,9 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
-static const enum index_table tables[] = {
-	INDEX_ACCOUNT,      INDEX_DOMAIN,  INDEX_ALIAS, INDEX_MAILBOX, INDEX_NAME,
-	INDEX_SUBSCRIPTION, INDEX_KEYWORD, INDEX_ENTRY, INDEX_BODY,    INDEX_APPLIED
-};
+static const enum index_table tables[] = { INDEX_ACCOUNT, INDEX_DOMAIN,       INDEX_ALIAS,    INDEX_MAILBOX,
+					   INDEX_NAME,    INDEX_SUBSCRIPTION, INDEX_KEYWORD,  INDEX_ENTRY,
+					   INDEX_BODY,    INDEX_APPLIED,      INDEX_ATTRIBUTE };
 
 _Static_assert(sizeof(struct index_account) == 48 && sizeof(struct index_mailbox) == 56 &&
 		       sizeof(struct index_entry) == 88,

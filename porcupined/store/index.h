@@ -25,6 +25,8 @@
 	X(GONE, "mailbox-gone", 0)        /* account id -> greatest UIDVALIDITY of a mailbox that went, or has another name */ \
 	X(SUBSCRIPTION, "subscription", 0) /* index_named_key -> LSN and name */                                       \
 	X(KEYWORD, "keyword", 0)          /* index_keyword_key -> LSN and name */                                      \
+	X(ATTRIBUTE, "attribute", 0)      /* index_attribute_key -> LSN and value */                                   \
+	X(EXPUNGED, "expunged", 0)        /* mailbox id, MODSEQ (big-endian) -> UID */                                 \
 	X(ENTRY, "entry", 0)              /* mailbox id, LSN (big-endian) -> index_entry and strings */                \
 	X(BODY, "body", 0)                /* body id -> index_body */                                                  \
 	X(APPLIED, "applied", 0)          /* INDEX_APPLIED_KEY -> LSN and the index of the last command */             \
@@ -170,6 +172,11 @@ int index_named_key(const struct store_id *account, const struct record_text *na
 struct index_keyword_key {
 	struct store_id account;
 	uint32_t index;
+};
+
+struct index_attribute_key {
+	struct store_id account, mailbox;
+	uint32_t kind;
 };
 
 /* Reads an entry's row with its texts. 0, -ENOENT or -EIO. */

@@ -72,6 +72,7 @@ static int is_live_mailbox(struct run *run, MDB_txn *txn, const struct footer_ro
 	struct index_mailbox box;
 	struct index_entry entry;
 	struct index_entry_key key;
+	struct record_attribute attribute;
 	struct record_keyword k;
 	struct record_flags f;
 	struct record_text text;
@@ -101,6 +102,12 @@ static int is_live_mailbox(struct run *run, MDB_txn *txn, const struct footer_ro
 			return -EBADMSG;
 		numbered = (struct index_keyword_key){ r->account, k.index };
 		return is_row(run, txn, INDEX_KEYWORD, &numbered, sizeof(numbered), r->lsn);
+	case RECORD_ATTRIBUTE:
+		if (record_get_attribute(row->payload, r->length, &attribute))
+			return -EBADMSG;
+		return is_row(run, txn, INDEX_ATTRIBUTE,
+			      &(struct index_attribute_key){ r->account, r->object, attribute.kind },
+			      sizeof(struct index_attribute_key), r->lsn);
 	default: /* RECORD_SUBSCRIPTION */
 		if (record_get_name(row->payload, r->length, &text))
 			return -EBADMSG;
@@ -160,6 +167,7 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 	case RECORD_FLAGS:
 	case RECORD_SUBSCRIPTION:
 	case RECORD_KEYWORD:
+	case RECORD_ATTRIBUTE:
 		return is_live_mailbox(run, txn, row);
 	case RECORD_COUNTER:
 		error = note_counter(run, r, &r->object);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/store/apply.h"
 #include "porcupined/store/keywords.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -145,7 +146,7 @@ static int describe(struct index *ix, MDB_txn *txn, const struct index_mailbox_k
 				       .unseen = box.unseen,
 				       .deleted = box.deleted };
 	memcpy(out->name, name, len);
-	return 0;
+	return attributes_read(ix, txn, out);
 }
 
 int store_mailbox_status(struct store *store, const struct store_id *account, const struct store_id *mailbox,

@@ -67,6 +67,7 @@ static bool in_pass(enum pass pass, uint8_t type)
 	case RECORD_MAILBOX_REMOVED: /* the same: only its UIDVALIDITY stays used up */
 	case RECORD_SUBSCRIPTION:    /* of an account that is there */
 	case RECORD_KEYWORD:
+	case RECORD_ATTRIBUTE:
 		return pass == PASS_COUNTERS;
 	case RECORD_BODY:
 		return pass == PASS_BODIES;

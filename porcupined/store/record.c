@@ -366,6 +366,14 @@ int record_get_keyword(const void *payload, size_t n, struct record_keyword *k)
 	return 0;
 }
 
+int record_get_attribute(const void *payload, size_t n, struct record_attribute *a)
+{
+	if (n != sizeof(*a))
+		return -EBADMSG;
+	memcpy(a, payload, n);
+	return 0;
+}
+
 int record_put_alias(struct keel_buffer *b, const char *alias, const char *const *targets)
 {
 	uint16_t n = 0;

@@ -36,7 +36,8 @@
 	X(SUBSCRIPTION, 14, "subscription")                                                                            \
 	X(SUBSCRIPTION_REMOVED, 15, "subscription-removed")                                                            \
 	X(KEYWORD, 16, "keyword")                                                                                      \
-	X(APPLIED, 17, "applied")
+	X(APPLIED, 17, "applied")                                                                                      \
+	X(ATTRIBUTE, 18, "attribute")
 
 enum record_type {
 #define X(name, number, text) RECORD_##name = number,
@@ -149,6 +150,11 @@ struct record_keyword {
 	struct record_text name;
 };
 
+/* Also the payload's layout. */
+struct record_attribute {
+	uint32_t kind, value;
+};
+
 struct record_alias {
 	struct record_text alias;
 	uint16_t n;
@@ -176,6 +182,7 @@ int record_get_text(const void *payload, size_t n, struct record_text *t);
 /* The same for the name of a mailbox, which may be longer. */
 int record_get_name(const void *payload, size_t n, struct record_text *t);
 int record_get_keyword(const void *payload, size_t n, struct record_keyword *k);
+int record_get_attribute(const void *payload, size_t n, struct record_attribute *a);
 int record_get_alias(const void *payload, size_t n, struct record_alias *a);
 
 #endif

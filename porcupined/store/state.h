@@ -20,12 +20,13 @@ struct store_body {
 	struct store *store;
 	/* Room for the record header, then octets; after spilling: those not yet in the file. */
 	struct keel_buffer memory;
-	uint64_t size;      /* octets of the body */
-	uint64_t charged;   /* of store->body_octets */
-	int spill;          /* fd of an unnamed file, or -1 */
-	uint64_t spilled;   /* octets in it */
-	uint32_t crc;       /* of those */
-	EVP_MD_CTX *digest; /* over those */
+	uint64_t size;          /* octets of the body */
+	uint64_t message_start; /* see store_body_next() */
+	uint64_t charged;       /* of store->body_octets */
+	int spill;              /* fd of an unnamed file, or -1 */
+	uint64_t spilled;       /* octets in it */
+	uint32_t crc;           /* of those */
+	EVP_MD_CTX *digest;     /* over those */
 	int failed;
 };
 
@@ -51,7 +52,7 @@ struct txn_record {
 	enum txn_guard guard;
 	uint64_t expected; /* LSN; in a change of flags, the index of the record's target */
 	struct store_id source;
-	size_t at;       /* of the record in small; bodies: unused */
+	size_t at;       /* of the record in small; unused for the transaction's own body */
 	uint64_t mail;   /* octets that it adds to its account's mailboxes */
 	uint64_t offset; /* in the segment, once written */
 };
@@ -256,6 +257,11 @@ struct store_id store_new_id(struct store *store);
 /* body.c: hashes what is still in memory; the memory then holds the rest of the record behind the header: octets, digest, padding.
  * Sets length, raw, payload_crc and flags of r. */
 int body_finish(struct store_body *body, struct record *r);
+
+/* bodies.c: appends n bytes of the body, or after body_finish() of its payload, from offset at. */
+int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out);
+/* bodies.c: adds a finished body record behind the transaction's own. */
+int txn_body_append(struct store_txn *txn, const struct txn_record *row, const void *payload);
 
 /* guard.c, on the commit thread: may t be committed now? 0; -EEXIST, -ENOENT, -ESTALE: an account, a mailbox or a message is not as t takes
  * it to be; or the index' error. Waits for the index. Mailboxes get their UIDVALIDITY. */

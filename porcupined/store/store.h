@@ -76,6 +76,8 @@ int store_each_alias(struct store *store, int (*each)(const char *alias, const c
 int store_body_new(struct store *store, struct store_body **out);
 /* 0, -ENOMEM, -ENOSPC, -EFBIG (over message_size), -EIO. After a failure only free. May write to a spill file. */
 int store_body_append(struct store_body *body, const void *data, size_t n);
+/* Starts a further message in the body, with a size limit of its own. See store_txn_deliver_each(). */
+void store_body_next(struct store_body *body);
 uint64_t store_body_size(const struct store_body *body);
 void store_body_free(struct store_body **body);
 
@@ -83,9 +85,12 @@ void store_body_free(struct store_body **body);
  * change of flags and an expunge are one each, so a move is two. */
 int store_txn_new(struct store *store, struct store_txn **out);
 /* Takes *body (it is NULL afterwards, also on failure) for n >= 1 recipients: one body record and n entries. Hashes: call it on the
- * thread that may spend the time. At most one body a transaction. */
+ * thread that may spend the time. The transaction must be empty. */
 int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
 		      size_t n);
+/* The same for a body that holds n messages in a row: each delivery gets the next size bytes. Holds them in memory. */
+int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			   size_t n);
 /* Removes a message from its mailbox. */
 int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message);
 /* A new entry in mailbox that refers to the same body, with date, strings and keyword set of the message. -ENOENT, here or from the commit: the message
@@ -111,6 +116,9 @@ int store_txn_mailbox_import(struct store_txn *txn, const struct store_account *
 /* With its mail. INBOX: -EINVAL. The commit fails with -ENOENT if it was removed before. */
 int store_txn_mailbox_remove(struct store_txn *txn, const struct store_account *account,
 			     const struct store_id *mailbox);
+/* Has no effect if the mailbox is gone by then. */
+int store_txn_attribute(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			enum store_attribute kind, uint32_t value);
 int store_txn_subscribe(struct store_txn *txn, const struct store_account *account, const char *name, bool on);
 /* Gives the keyword at index its name, for ever. The commit fails with -EEXIST if the place is taken, or the name (ASCII case ignored) has
  * one; -ENOENT if the account is gone. */
@@ -118,6 +126,9 @@ int store_txn_keyword(struct store_txn *txn, const struct store_account *account
 /* Makes or changes an account; a new one has a zero id and gets its id here. INBOX comes with it. The commit fails with -EEXIST if the
  * address of a new one has an account, -ENOENT if the account was removed, -ESTALE if it was changed since it was found. */
 int store_txn_account(struct store_txn *txn, struct store_account *account);
+/* Creates and subscribes mailboxes for an account that this transaction creates. Names must differ, also from INBOX. */
+int store_txn_account_mailboxes(struct store_txn *txn, const struct store_account *account,
+				const struct store_mailbox_names *names);
 /* Its mail goes with it. The commit fails with -ENOENT if the account was removed before. */
 int store_txn_account_remove(struct store_txn *txn, const struct store_account *account);
 int store_txn_domain(struct store_txn *txn, const char *domain, bool remove);
@@ -140,6 +151,12 @@ int store_barrier(struct store *store);
 
 /* The messages of a mailbox in order of arrival, after a barrier: an array to free(). [blocks] */
 int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n);
+
+/* Counts the messages from that UID on, without a barrier. */
+int store_mailbox_count_from(struct store *store, const struct store_id *mailbox, uint32_t uid, size_t *n);
+/* Appends the uint32_t UIDs expunged after that MODSEQ, without a barrier. -ENODATA: the history starts later. */
+int store_mailbox_expunged(struct store *store, const struct store_id *mailbox, uint64_t since,
+			   struct keel_buffer *uids);
 
 /* One message as the rows have it now, without a barrier. -ENOENT: it is gone, or not there yet. */
 int store_message_find(struct store *store, const struct store_id *mailbox, uint64_t lsn, struct store_message *out);

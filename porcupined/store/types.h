@@ -4,6 +4,7 @@
 #define PORCUPINED_STORE_TYPES_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* 128-bit id of an object, account or mailbox. An account's INBOX has the account's id. */
@@ -98,13 +99,28 @@ struct store_message_extras {
 	char uidl[STORE_UIDL_MAX]; /* imported; "" = none */
 };
 
+/* The numbers are part of the format. */
+enum store_attribute {
+	STORE_ATTRIBUTE_USES,         /* special uses (RFC 6154), as bits that the store does not interpret */
+	STORE_ATTRIBUTE_FIRST_RECENT, /* the lowest UID that no IMAP session has been notified of */
+	STORE_ATTRIBUTES
+};
+
+/* The mailboxes that a new account gets besides INBOX. */
+struct store_mailbox_names {
+	size_t n;
+	char name[16][256];
+};
+
 struct store_mailbox {
 	struct store_id id, account;
 	uint32_t uidvalidity;
 	uint32_t uidnext;
 	uint64_t highestmodseq;
 	struct store_usage usage;
-	uint64_t unseen, deleted; /* messages */
+	uint64_t unseen, deleted;    /* messages */
+	uint32_t uses, first_recent; /* enum store_attribute; 0 if never set */
+	uint64_t uses_lsn;           /* orders assignments of uses */
 	char name[STORE_NAME_MAX];
 };
 

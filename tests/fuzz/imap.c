@@ -95,6 +95,7 @@ static void fill(const uint8_t *opening)
 	strcpy(account.subscriptions[0], "a/b");
 	account.limit = opening[0] & 16 ? 3000 : 0;
 	account.piece = opening[5];
+	account.mailboxes[0].first_recent = opening[1] % 8;
 	for (unsigned n = opening[4] % 12; n; n--)
 		add_message(&state, draw(&state, 3) ? 0 : 1);
 	if (opening[4] >= 240) {
@@ -107,9 +108,9 @@ static void fill(const uint8_t *opening)
 /* Before a command works: another session does something, or the store will fail. */
 static void happen(struct world *w)
 {
-	static const char *const names[] = { "mailboxes", "subscriptions", "create",   "open", "message",
-					     "keywords",  "set_flags",     "expunge",  "copy", "read",
-					     "next",      "body_store",    "subscribe" };
+	static const char *const names[] = { "mailboxes", "subscriptions", "create",    "open",     "message",
+					     "keywords",  "set_flags",     "expunge",   "copy",     "read",
+					     "next",      "body_store",    "subscribe", "expunged", "recent_count" };
 	static const int errors[] = { -EIO, -ENOENT, -ENOSPC, -EBADMSG, -EEXIST };
 	const uint32_t what = draw(&w->answers, 40), one = draw(&w->answers, (uint32_t)account.count + 1);
 	const struct account_message *m = &account.messages[one];
@@ -216,6 +217,7 @@ static void begin(struct world *w, const uint8_t *opening, bool whole)
 					  .starttls = opening[0] & 1,
 					  .errors = opening[0] & 2 ? ERRORS : 0,
 					  .logins = LOGINS,
+					  .compress = true,
 					  .message_size = 5000 };
 	fill(opening);
 	keel_buffer_init(&w->out, 0);
@@ -225,6 +227,8 @@ static void begin(struct world *w, const uint8_t *opening, bool whole)
 	w->inside = true;
 	if (opening[0] & 0xc0)
 		feed_text(w, "l LOGIN u p\r\n");
+	if ((opening[0] & 0xc0) && opening[6] >= 192)
+		feed_text(w, opening[6] & 1 ? "e ENABLE QRESYNC\r\n" : "e ENABLE QRESYNC IMAP4rev2\r\n");
 	if (opening[0] & 0x80)
 		feed_text(w, opening[0] & 0x20 ? "s EXAMINE INBOX (CONDSTORE)\r\n" : "s SELECT INBOX\r\n");
 	w->inside = false;

@@ -8,7 +8,8 @@
 struct reader {
 	const uint8_t *at, *end;
 	const char *wrong;
-	bool cut; /* the rest is to come */
+	bool utf8; /* quoted strings may have it */
+	bool cut;  /* the rest is to come */
 };
 
 static bool take(struct reader *r, const char *text)
@@ -43,7 +44,7 @@ static void take_quoted(struct reader *r)
 	for (r->at++; r->at < r->end && *r->at != '"'; r->at++) {
 		r->at += *r->at == '\\';
 		if (r->at < r->end)
-			must(r, *r->at && *r->at < 0x80 && *r->at != '\r' && *r->at != '\n',
+			must(r, *r->at && (r->utf8 || *r->at < 0x80) && *r->at != '\r' && *r->at != '\n',
 			     "no octet for a quoted string");
 	}
 	r->cut |= r->at >= r->end;
@@ -135,6 +136,18 @@ static void take_count(struct imap_replies *all, struct reader *r)
 	}
 }
 
+static void take_vanished(struct imap_replies *all, struct reader *r)
+{
+	do {
+		const unsigned long first = take_number(r), last = take(r, ":") ? take_number(r) : first;
+
+		must(r, all->open && first && first <= last && last - first < all->exists,
+		     "VANISHED of messages that are not there");
+		all->exists -= last - first + 1;
+	} while (take(r, ","));
+	must(r, take(r, "\r\n"), "VANISHED without a set");
+}
+
 static void take_tagged(struct imap_replies *all, struct reader *r)
 {
 	const uint8_t *tag = r->at;
@@ -153,11 +166,15 @@ static void take_untagged(struct imap_replies *all, struct reader *r)
 {
 	static const char *const kinds[] = { "CAPABILITY ", "LIST ",      "LSUB ",   "STATUS ", "FLAGS ",
 					     "ESEARCH ",    "SEARCH",     "ENABLED", "QUOTA ",  "QUOTAROOT ",
-					     "ID ",         "NAMESPACE ", "SORT",    "THREAD" };
+					     "ID ",         "NAMESPACE ", "SORT",    "THREAD",  "VANISHED (EARLIER) " };
 	size_t i = 0;
 
 	if (r->at < r->end && *r->at >= '0' && *r->at <= '9') {
 		take_count(all, r);
+		return;
+	}
+	if (r->end - r->at > 9 && r->at[9] != '(' && take(r, "VANISHED ")) {
+		take_vanished(all, r);
 		return;
 	}
 	if (take(r, "OK [CLOSED]"))
@@ -178,7 +195,7 @@ static void take_untagged(struct imap_replies *all, struct reader *r)
 const uint8_t *imap_replies_read(struct imap_replies *all, const uint8_t *at, const uint8_t *end)
 {
 	while (at < end && !all->wrong) {
-		struct reader r = { .at = at, .end = end };
+		struct reader r = { .at = at, .end = end, .utf8 = all->rev2 };
 		const struct imap_replies before = *all;
 
 		/* a short piece may be the start of anything */
@@ -195,6 +212,7 @@ const uint8_t *imap_replies_read(struct imap_replies *all, const uint8_t *at, co
 			return at;
 		}
 		all->wrong = r.wrong;
+		all->rev2 |= !strncmp((const char *)at, "* ENABLED", 9) && memmem(at, (size_t)(r.at - at), "rev2", 4);
 		at = r.at;
 	}
 	return at;

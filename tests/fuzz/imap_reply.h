@@ -9,8 +9,9 @@
 
 struct imap_replies {
 	unsigned long exists; /* messages of the open mailbox */
-	bool open;            /* one is, or is about to be */
-	unsigned tagged;      /* answers that end a command, the untagged BAD for a line without a tag too */
+	bool rev2;
+	bool open;       /* one is, or is about to be */
+	unsigned tagged; /* answers that end a command, the untagged BAD for a line without a tag too */
 	const char *wrong;
 };
 

@@ -17,6 +17,7 @@ imap_dialogue = $(eval $(call unit,imap_$(1),tests/unit/imap/$(1).c $(patsubst %
 $(call imap_dialogue,append)
 $(call imap_dialogue,binary)
 $(call imap_dialogue,change)
+$(call imap_dialogue,extension)
 $(call imap_dialogue,fetch)
 $(call imap_dialogue,list)
 $(call imap_dialogue,login)

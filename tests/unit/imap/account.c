@@ -48,7 +48,9 @@ size_t account_add_mailbox(struct account *a, const char *name)
 		i++;
 	if (i == ACCOUNT_MAILBOXES)
 		abort();
-	a->mailboxes[i] = (struct account_mailbox){ .uidvalidity = ++a->uidvalidity, .uidnext = 1, .highestmodseq = 1 };
+	a->mailboxes[i] = (struct account_mailbox){
+		.uidvalidity = ++a->uidvalidity, .uidnext = 1, .highestmodseq = 1, .first_recent = UINT32_MAX
+	};
 	strcpy(a->mailboxes[i].name, name);
 	return i;
 }
@@ -168,7 +170,10 @@ struct imap_mailbox account_describe(const struct account *a, size_t i)
 	struct imap_mailbox m = { .id = { (uint8_t)(i + 1) },
 				  .uidvalidity = box->uidvalidity,
 				  .uidnext = box->uidnext,
-				  .highestmodseq = box->highestmodseq };
+				  .highestmodseq = box->highestmodseq,
+				  .first_recent = box->first_recent,
+				  .uses = box->uses,
+				  .uses_order = box->uidvalidity };
 
 	strcpy(m.name, box->name);
 	for (size_t k = 0; k < a->count; k++) {

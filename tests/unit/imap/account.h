@@ -18,6 +18,8 @@ struct account_mailbox {
 	char name[IMAP_NAME_MAX]; /* "" = free */
 	uint32_t uidvalidity, uidnext;
 	uint64_t highestmodseq;
+	uint32_t uses;
+	uint32_t first_recent; /* UINT32_MAX: no message is ever recent */
 };
 
 struct account_message {

@@ -44,7 +44,7 @@ static const struct dialogue dialogues[] = {
 { "3501-6.3.11 arguments that do not follow the grammar: what follows is a literal still",
 	LOGIN "C: a APPEND\nS: a" SYNTAX "C: a APPEND INBOX\nS: a" SYNTAX "C: a APPEND INBOX x\nS: a" SYNTAX "C: a APPEND INBOX \"x\"\nS: a" SYNTAX
 	"R: a APPEND INBOX \"32-Jan-2006 15:04:05 +0000\" {6+}\\r\\nb NOOP\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX \"02-Jan-2006 25:04:05 +0000\" {1+}\\r\\nx\\r\\n\nS: a" SYNTAX
-	"R: a APPEND INBOX \"02-Jan-2006 15 {1+}\\r\\nx\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX (\\\\Seen {1+}\\r\\nx\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX {1+}\\r\\nxy\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX {1+}\\r\\nx {1+}\\r\\nx\\r\\n\nS: a" SYNTAX
+	"R: a APPEND INBOX \"02-Jan-2006 15 {1+}\\r\\nx\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX (\\\\Seen {1+}\\r\\nx\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX {1+}\\r\\nxy\\r\\n\nS: a" SYNTAX
 	LOGOUT },
 { "3501-6.3.11 flags that are none: told behind the message, which is not kept",
 	LOGIN "R: a APPEND INBOX (\\\\Recent) {1}\\r\\n\n" GO "R: x\\r\\n\nS: a" SYNTAX "R: a APPEND INBOX (()) {1+}\\r\\nx\\r\\n\nS: a" SYNTAX

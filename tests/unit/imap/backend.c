@@ -90,12 +90,14 @@ static int subscribe(void *arg, const char *name, bool on)
 	return 0;
 }
 
-static int create(void *arg, const char *name)
+static int create(void *arg, const char *name, uint32_t uses)
 {
+	struct account *a = arg;
+
 	FAIL("create");
 	if (find_mailbox(arg, name) >= 0)
 		return -EEXIST;
-	account_add_mailbox(arg, name);
+	a->mailboxes[account_add_mailbox(a, name)].uses = uses;
 	return 0;
 }
 
@@ -166,6 +168,49 @@ static int changes(void *arg, struct keel_buffer *out)
 	FAIL("changes");
 	a->changed = 0;
 	return a->overflow ? -EOVERFLOW : keel_buffer_append(out, a->changes, n * sizeof(*a->changes));
+}
+
+static int expunged(void *arg, uint64_t since, struct keel_buffer *uids)
+{
+	const struct account *a = arg;
+
+	FAIL("expunged");
+	for (size_t i = a->count; i > 0; i--) {
+		const struct account_message *one = &a->messages[i - 1];
+
+		if (one->mailbox == a->open && one->gone && one->m.modseq > since)
+			keel_buffer_append(uids, &one->m.uid, sizeof(one->m.uid));
+	}
+	return uids->failed;
+}
+
+static uint32_t recent_claim(void *arg, uint32_t end)
+{
+	struct account *a = arg;
+	const uint32_t first = a->mailboxes[a->open].first_recent;
+
+	if (end > first)
+		a->mailboxes[a->open].first_recent = end;
+	return first;
+}
+
+static void recent_save(void *arg)
+{
+	struct account *a = arg;
+
+	if (a->open == ACCOUNT_MAILBOXES)
+		a->broken = "claims saved without an open mailbox";
+}
+
+static int recent_count(void *arg, const struct imap_mailbox *mailbox, uint64_t *n)
+{
+	const struct account *a = arg;
+
+	FAIL("recent_count");
+	*n = 0;
+	for (const struct account_message *one = a->messages; one < a->messages + a->count; one++)
+		*n += one->mailbox == mailbox->id[0] - 1u && !one->gone && one->m.uid >= mailbox->first_recent;
+	return 0;
 }
 
 static int message(void *arg, struct imap_message *m)
@@ -347,12 +392,11 @@ static int body_begin(void *arg, uint64_t octets)
 	struct account *a = arg;
 
 	FAIL("body_begin");
-	if (a->has_body)
-		a->broken = "two bodies at a time";
-	if (is_full(a, octets))
+	if (!a->has_body)
+		a->body = a->used;
+	if (is_full(a, a->used - a->body + octets))
 		return -EDQUOT;
 	a->has_body = true;
-	a->body = a->used;
 	return 0;
 }
 
@@ -375,21 +419,28 @@ static void body_drop(void *arg)
 	((struct account *)arg)->has_body = false;
 }
 
-static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_flags *flags, const uint64_t *date,
-		      uint32_t *uid)
+static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+		      uint32_t *uids)
 {
 	struct account *a = arg;
-	struct imap_message *made;
 
 	FAIL("body_store");
 	if (!a->has_body)
 		a->broken = "no body to store";
-	made = account_add_message(a, to->id[0] - 1u, a->body);
-	made->flags = flags->bits;
-	keywords_change(&a->messages[a->count - 1], IMAP_STORE_REPLACE, flags);
-	made->date = date ? *date : ACCOUNT_DATE;
-	*uid = made->uid;
-	account_tell(a, IMAP_ARRIVED, &a->messages[a->count - 1]);
+	if (a->count + n >= ACCOUNT_MESSAGES)
+		return -ENOSPC;
+	for (size_t i = 0; i < n; a->body += messages[i++].size) {
+		struct imap_message *made = account_add_message(a, to->id[0] - 1u, a->body);
+
+		made->size = messages[i].size;
+		made->flags = messages[i].flags.bits;
+		keywords_change(&a->messages[a->count - 1], IMAP_STORE_REPLACE, &messages[i].flags);
+		made->date = messages[i].dated ? messages[i].date : ACCOUNT_DATE;
+		uids[i] = made->uid;
+		account_tell(a, IMAP_ARRIVED, &a->messages[a->count - 1]);
+	}
+	if (a->body != a->used)
+		a->broken = "sizes that differ from the octets";
 	return 0;
 }
 
@@ -404,6 +455,10 @@ const struct imap_backend backend_functions = {
 	.open = open_mailbox,
 	.close = close_mailbox,
 	.changes = changes,
+	.expunged = expunged,
+	.recent_claim = recent_claim,
+	.recent_save = recent_save,
+	.recent_count = recent_count,
 	.message = message,
 	.keywords = keywords,
 	.message_keywords = message_keywords,

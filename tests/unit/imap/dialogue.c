@@ -117,6 +117,9 @@ static void one_event(struct run *r, enum imap_event event, const uint8_t *at, c
 			show_event("TLS");
 		r->tls = true;
 		return;
+	case IMAP_EVENT_COMPRESS:
+		show_event("COMPRESS");
+		break;
 	case IMAP_EVENT_CLOSE:
 		if (r->shown < r->out.len && !r->out.failed)
 			show("P: ", (const char *)r->out.data + r->shown, r->out.len - r->shown);

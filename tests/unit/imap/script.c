@@ -215,6 +215,8 @@ bool script_happen(struct account *a, const char *what)
 		account_expunge(a, (uint32_t)strtoul(what + 8, NULL, 10));
 	} else if (!strcmp(what, "remove")) {
 		account_remove_open(a);
+	} else if (!strncmp(what, "recent ", 7)) {
+		a->mailboxes[0].first_recent = (uint32_t)strtoul(what + 7, NULL, 10);
 	} else if (!strcmp(what, "overflow")) {
 		a->overflow = true;
 	} else if (!strncmp(what, "fail ", 5)) {

@@ -25,6 +25,7 @@
  *		flags 2 \Seen            the flags of UID 2 there; no names: none
  *		expunge 2                UID 2 there
  *		remove                   the open mailbox
+ *		recent 2                 from UID 2 on, INBOX has messages that no session has seen; by default none are
  *		overflow                 more changes than the store keeps
  *		fail copy 28 [1]         the next call of the backend's function gives -28 (after 1 that succeeds)
  */

@@ -337,16 +337,18 @@ START_TEST(malformed_commands)
 	fixture_open(&replica);
 	for (size_t i = 0; i < COMMANDS; i++) {
 		struct keel_buffer *bytes = &commands[i].bytes;
+		const uint8_t version = bytes->data[0];
 		int r;
 
 		call.index = i + 1;
-		ck_assert_uint_eq(store_command_version(bytes->data, bytes->len), STORE_COMMAND_VERSION);
+		ck_assert_uint_eq(store_command_version(bytes->data, bytes->len), version);
+		ck_assert(version == 1 || version == STORE_COMMAND_VERSION);
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data,
 						     (size_t)rand_r(&seed) % bytes->len),
 				 -EPROTO);
-		bytes->data[0]++;
+		bytes->data[0] = STORE_COMMAND_VERSION + 1;
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data, bytes->len), -EPROTONOSUPPORT);
-		bytes->data[0]--;
+		bytes->data[0] = version;
 		if (i > 20)
 			bytes->data[2 + (size_t)rand_r(&seed) % (bytes->len - 2)] ^= 1 << rand_r(&seed) % 8;
 		r = store_command_apply(replica.store, &call, bytes->data, bytes->len);

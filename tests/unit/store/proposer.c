@@ -89,11 +89,11 @@ static void proposal_look(struct proposal *p)
 	free(list);
 }
 
-static int propose_delivery(struct proposal *p, const struct store_id *mailbox)
+static int propose_delivery(struct proposal *p, const struct store_id *mailbox, bool halves)
 {
 	const struct store_delivery delivery = { .account = p->account.id,
 						 .bucket = p->account.bucket,
-						 .size = 1000,
+						 .size = halves ? 500 : 1000,
 						 .return_path = "from@example.org",
 						 .delivered_to = p->account.address,
 						 .mailbox = mailbox,
@@ -106,6 +106,8 @@ static int propose_delivery(struct proposal *p, const struct store_id *mailbox)
 	ck_assert_int_eq(store_body_new(p->store, &body), 0);
 	for (unsigned i = dice(p, 10); i < 10; i++) /* the larger ones go through a spill file */
 		ck_assert_int_eq(store_body_append(body, text, sizeof(text)), 0);
+	if (halves)
+		return store_txn_deliver_each(p->txn, &body, twice, 2);
 	return store_txn_deliver(p->txn, &body, twice, 1 + dice(p, 2));
 }
 
@@ -127,8 +129,10 @@ static int propose_txn(struct proposal *p, unsigned kind)
 	char name[16];
 
 	snprintf(name, sizeof(name), "name%u", dice(p, NAMES));
+	if (kind < 4)
+		return store_txn_attribute(p->txn, &p->account, &box.id, kind % STORE_ATTRIBUTES, dice(p, 9));
 	if (kind < 30)
-		return propose_delivery(p, &box.id);
+		return propose_delivery(p, &box.id, kind < 10);
 	if (kind < 40)
 		return propose_copy(p, &box.id, kind % 2);
 	if (kind < 45)

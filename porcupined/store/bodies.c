@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Several messages in one transaction. The first body is the transaction's own; the others lie among its records. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "porcupined/store/state.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define BODIES_CHUNK (64u << 10)
+
+int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out)
+{
+	const uint64_t end = at + n, spilled = end < body->spilled ? end : body->spilled;
+	const int r = keel_buffer_reserve(out, n);
+
+	if (r)
+		return r;
+	while (at < spilled) {
+		const ssize_t got = pread(body->spill, out->data + out->len, spilled - at, (off_t)at);
+
+		if (got <= 0)
+			return got ? -errno : -EIO;
+		at += (uint64_t)got;
+		out->len += (size_t)got;
+	}
+	return at == end ? 0
+			 : keel_buffer_append(out, body->memory.data + RECORD_HEADER + (at - body->spilled), end - at);
+}
+
+void store_body_next(struct store_body *body)
+{
+	body->message_start = body->size;
+}
+
+int txn_body_append(struct store_txn *txn, const struct txn_record *row, const void *payload)
+{
+	const int r = txn_record_append(txn, row, payload);
+	struct txn_record *rows;
+	size_t n;
+
+	if (r)
+		return r;
+	rows = txn_records(txn, &n);
+	rows[n - 1].record = row->record;
+	return 0;
+}
+
+/* Adds the delivery of the message that starts at that offset of the spool to an empty transaction. */
+static int bodies_deliver_one(struct store_txn *txn, const struct store_body *spool, uint64_t at,
+			      const struct store_delivery *delivery)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chunk = { 0 };
+	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
+	int r = delivery->size > spool->size - at ? -EINVAL : store_body_new(txn->store, &body);
+
+	for (uint64_t done = 0; !r && done < delivery->size; done += chunk.len) {
+		const uint64_t left = delivery->size - done;
+
+		keel_buffer_clear(&chunk);
+		r = body_read(spool, at + done, left < BODIES_CHUNK ? left : BODIES_CHUNK, &chunk);
+		if (!r)
+			r = store_body_append(body, chunk.data, chunk.len);
+	}
+	return r ? r : store_txn_deliver(txn, &body, delivery, 1);
+}
+
+static int bodies_deliver_further(struct store_txn *txn, const struct store_body *spool, uint64_t at,
+				  const struct store_delivery *delivery)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	KEEL_CLEANUP(store_txn_free) struct store_txn *one = NULL;
+	struct txn_record *rows;
+	size_t n;
+	int r = store_txn_new(txn->store, &one);
+
+	if (!r)
+		r = bodies_deliver_one(one, spool, at, delivery);
+	if (r)
+		return r;
+	rows = txn_records(one, &n);
+	/* Also for INBOX: the index frees only the last body of a transaction whose account is gone. */
+	rows[1].guard = TXN_GUARD_PLACE;
+	txn->extended |= one->extended;
+	txn->modern |= one->modern;
+	r = body_read(one->body, 0, rows[0].record.length, &payload);
+	if (!r)
+		r = txn_body_append(txn, &rows[0], payload.data);
+	return r ? r : txn_record_append(txn, &rows[1], one->small.data + rows[1].at + RECORD_HEADER);
+}
+
+int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			   size_t n)
+{
+	KEEL_CLEANUP(store_body_free) struct store_body *spool = keel_take(*body);
+	uint64_t at = 0;
+	int r = n ? spool->failed : -EINVAL;
+
+	for (size_t i = 0; !r && i < n; at += deliveries[i++].size)
+		r = (i ? bodies_deliver_further : bodies_deliver_one)(txn, spool, at, &deliveries[i]);
+	return r;
+}
