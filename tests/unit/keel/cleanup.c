@@ -58,6 +58,7 @@ START_TEST(closing_keeps_errno)
 	keel_close_at(&bad);
 	keel_close_at(&none);
 	ck_assert_int_eq(errno, ENOENT);
+	ck_assert_int_eq(bad, -1);
 }
 END_TEST
 

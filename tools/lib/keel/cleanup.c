@@ -21,5 +21,6 @@ void keel_close_at(int *at)
 
 	if (*at >= 0)
 		close(*at);
+	*at = -1;
 	errno = saved;
 }
