@@ -53,10 +53,13 @@ public final class Meters {
 			reset(much);
 			field(what.equals("arrays") ? "octets" : what.equals("threads") ? "threads" : what.equals("files") ? "resources" : "work")
 					.setLong(null, what.equals("threads") ? 20 : 100000);
-			thread.setDaemon(true);
 			thread.start();
-			thread.join(60000);
-			System.out.println(what + ": " + (thread.isAlive() ? "goes on" : said[0]));
+			thread.join();
+			/* a thread that it started could still trip the meter after the next reset */
+			for (Thread other : Thread.getAllStackTraces().keySet())
+				if (!other.isDaemon() && other != Thread.currentThread())
+					other.join();
+			System.out.println(what + ": " + said[0]);
 		}
 	}
 }
