@@ -123,9 +123,9 @@ static int need_compare(const void *a, const void *b)
 	return order ? order : strcmp(need_path(a) ? need_path(a) : "", need_path(b) ? need_path(b) : "");
 }
 
-static int directory_grant(struct learner_need *needs, size_t n, struct keel_arena *arena)
+/* The directory is the first len bytes of every path. */
+static int directory_grant(struct learner_need *needs, size_t n, size_t len, struct keel_arena *arena)
 {
-	const size_t len = directory_len(need_path(needs));
 	char *pattern = keel_arena_take(arena, len + sizeof("/*"));
 
 	if (!pattern)
@@ -140,12 +140,10 @@ static int directory_grant(struct learner_need *needs, size_t n, struct keel_are
 	return 0;
 }
 
-int learner_generalize(struct learner_need *needs, size_t n, struct keel_arena *arena)
+static int directories_grant(struct learner_need *needs, size_t n, struct keel_arena *arena)
 {
-	int ret = needs_mask(needs, n, arena);
+	int ret = 0;
 
-	if (ret || !n)
-		return ret;
 	qsort(needs, n, sizeof(*needs), need_compare);
 	for (size_t first = 0, end; first < n && !ret; first = end) {
 		const struct learner_need *need = &needs[first];
@@ -155,7 +153,65 @@ int learner_generalize(struct learner_need *needs, size_t n, struct keel_arena *
 			entries += need_compare(&needs[end - 1], &needs[end]) != 0;
 		if (entries >= DIRECTORY_ENTRIES_MIN && need_path(need) && directory_len(need_path(need)) &&
 		    (need_is(need, "read") || need_is(need, "write") || need_is(need, "delete")))
-			ret = directory_grant(needs + first, end - first, arena);
+			ret = directory_grant(needs + first, end - first, directory_len(need_path(need)), arena);
 	}
 	return ret;
+}
+
+static const char *need_read_path(const struct learner_need *need)
+{
+	return need_path(need) && need_is(need, "read") ? need_path(need) : "";
+}
+
+static int path_rank(char c)
+{
+	return c == '/' ? 1 : 2 * (unsigned char)c;
+}
+
+/* Sorts a subject's reads so that a directory is followed by everything below it. */
+static int need_compare_tree(const void *left, const void *right)
+{
+	const struct learner_need *a = left, *b = right;
+	const char *x = need_read_path(a), *y = need_read_path(b);
+
+	while (*x && *x == *y)
+		x++, y++;
+	return strcmp(a->subject, b->subject) ?: path_rank(*x) - path_rank(*y);
+}
+
+static bool need_is_below(const struct learner_need *need, const struct learner_need *directory)
+{
+	const size_t len = strlen(need_read_path(directory));
+
+	return len && !strcmp(need->subject, directory->subject) &&
+	       !strncmp(need_read_path(need), need_read_path(directory), len) && need_read_path(need)[len] == '/';
+}
+
+/* A class path directory is probed for every class, mostly in subdirectories, and for other classes in the next run. */
+static int trees_grant(struct learner_need *needs, size_t n, struct keel_arena *arena)
+{
+	int ret = 0;
+
+	qsort(needs, n, sizeof(*needs), need_compare_tree);
+	for (size_t top = 0; top < n && !ret; top++) {
+		const size_t len = strlen(need_read_path(&needs[top]));
+		const char *previous = "";
+		size_t entries = 0, end;
+
+		for (end = top + 1; end < n && need_is_below(&needs[end], &needs[top]); end++) {
+			const char *entry = need_path(&needs[end]) + len + 1;
+			const size_t entry_len = strcspn(entry, "/");
+
+			entries += entry_len != strcspn(previous, "/") || strncmp(entry, previous, entry_len) != 0;
+			previous = entry;
+		}
+		if (entries >= DIRECTORY_ENTRIES_MIN)
+			ret = directory_grant(needs + top + 1, end - top - 1, len, arena);
+	}
+	return ret;
+}
+
+int learner_generalize(struct learner_need *needs, size_t n, struct keel_arena *arena)
+{
+	return n ? needs_mask(needs, n, arena) ?: directories_grant(needs, n, arena) ?: trees_grant(needs, n, arena) : 0;
 }
