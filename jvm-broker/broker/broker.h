@@ -3,6 +3,7 @@
 #ifndef JVM_BROKER_BROKER_H
 #define JVM_BROKER_BROKER_H
 
+#include "jvm-broker/broker/console.h"
 #include "jvm-broker/broker/order.h"
 #include "jvm-broker/broker/server.h"
 #include "tools/lib/keel/control.h"
@@ -20,12 +21,14 @@ struct broker {
 	const struct broker_settings *settings;
 	struct listener *listeners;
 	size_t listeners_n;
-	int metrics_fd;
+	int metrics_fd, console_fd;
 	struct keel_post_box *box;
 	struct keel_worker_pool *workers;
 	struct cache *cache;
 	struct orders *orders;
-	struct site *site; /* what requests begin with */
+	struct site *site;       /* what requests begin with */
+	struct central *central; /* NULL without central.path */
+	struct console *console;
 	struct server *server;
 	struct evhttp *metrics;
 	struct keel_control *control;

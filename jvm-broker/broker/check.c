@@ -7,7 +7,7 @@
 
 static int https_check(const struct keel_preflight *check, const struct broker_settings *s)
 {
-	if (!s->https_listen || !s->https_listen[0])
+	if (!broker_uses_tls(s))
 		return 0;
 	if (!keel_preflight_key_pair_is_absent(s->tls_certificate, s->tls_key))
 		return server_check_tls(s, check->error);
@@ -40,5 +40,7 @@ int broker_check(const struct keel_preflight *check, const void *settings)
 
 	if (!ret)
 		ret = site_check(check, s);
+	if (!ret && *s->central_path)
+		ret = keel_preflight_directory(check, "central.path", s->central_path);
 	return ret ? ret : keel_preflight_directory(check, "cache.path", s->cache_path);
 }

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/central_control.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -154,6 +155,9 @@ static const struct keel_control_verb verbs[] = {
 	{ "flush", run_flush, "Forget all that was made." },
 	{ "policy", run_policy, "What is done to classes." },
 	{ "metrics", run_metrics, "All counters as Prometheus text." },
+#define X(name, help) { #name, central_control_run, help },
+	CENTRAL_VERBS(X)
+#undef X
 };
 
 int control_start(struct broker *b, struct keel_buffer *error)

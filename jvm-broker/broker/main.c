@@ -64,6 +64,8 @@ static int give_folders(const struct broker_settings *s, struct keel_buffer *err
 
 	if (!ret && *s->control_path)
 		ret = give_parent(s->control_path, owner, error);
+	if (!ret && *s->central_path)
+		ret = give_parent(s->central_path, owner, error) ?: give_folder(s->central_path, owner, error);
 	return ret ?: broker_location_is_remote(s->upstream) ? 0 : give_folder(s->upstream, owner, error);
 }
 
@@ -95,11 +97,15 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	if (!b)
 		return -ENOMEM;
 	*state = b;
-	*b = (struct broker){ .service = service, .settings = s, .metrics_fd = -1, .started = (uint64_t)time(NULL) };
+	*b = (struct broker){
+		.service = service, .settings = s, .metrics_fd = -1, .console_fd = -1, .started = (uint64_t)time(NULL)
+	};
 	ret = give_folders(s, &error) ?: listen_to(b, s->http_listen, false, &error);
 	ret = ret ?: listen_to(b, s->https_listen, true, &error);
 	if (!ret && *s->metrics_listen)
 		ret = keel_endpoint_listen(s->metrics_listen, &b->metrics_fd, &error);
+	if (!ret && *s->console_listen)
+		ret = keel_endpoint_listen(s->console_listen, &b->console_fd, &error);
 	return ret ? failed("cannot serve", ret, &error) : 0;
 }
 
@@ -126,7 +132,7 @@ static int make_certificates(const struct broker_settings *s, struct keel_buffer
 	else if (gethostname(hostname, sizeof(hostname) - 1) || !*hostname)
 		strcpy(hostname, "localhost");
 	snprintf(signer, sizeof(signer), "jvm-broker of %s", hostname);
-	if (s->https_listen && s->https_listen[0])
+	if (broker_uses_tls(s))
 		ret = make_certificate(s->tls_certificate, s->tls_key, KEEL_CERTIFICATE_SERVER, hostname,
 				       "made a self-signed certificate: replace it with one that clients can verify",
 				       error);
@@ -166,6 +172,55 @@ static int serve(struct broker *b, struct keel_buffer *error)
 	return ret;
 }
 
+static int site_replace(struct broker *b, const struct broker_settings *settings, struct keel_buffer *error)
+{
+	struct site *site;
+	const int ret = site_new(settings, b->site, &site, error);
+
+	if (ret)
+		return ret;
+	server_set_site(b->server, settings, site);
+	if (b->central)
+		central_configure(b->central, settings, site);
+	site_put(&b->site);
+	b->site = site;
+	b->settings = settings;
+	return 0;
+}
+
+static void on_published(void *central)
+{
+	central_broadcast(central);
+}
+
+static int serve_central(struct broker *b)
+{
+	struct central *central = b->central;
+	unsigned port;
+	int ret;
+
+	if (!central)
+		return 0;
+	central->orders = b->orders;
+	central->cache = b->cache;
+	central->workers = b->workers;
+	central->box = b->box;
+	central->state.changed = on_published;
+	central->state.arg = central;
+	central_configure(central, b->settings, b->site);
+	server_set_central(b->server, central);
+	ret = central_start(central, keel_service_base(b->service));
+	if (ret || b->console_fd < 0)
+		return ret;
+	port = keel_endpoint_port(b->console_fd);
+	b->console = console_alloc(central, b->settings->console_tls);
+	if (!b->console || server_accept_console(b->server, b->console_fd, b->settings, b->console))
+		return -ENOMEM;
+	b->console_fd = -1;
+	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "console", "port", KEEL_N(port), NULL);
+	return 0;
+}
+
 static int on_start(struct keel_service *service, const void *settings, void **state)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
@@ -176,11 +231,14 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	keel_buffer_init(&error, 0);
 	ret = keel_post_box_new(keel_service_base(service), &b->box) ?:
 	      cache_open(s->cache_path, s->cache_size, &b->cache, &error) ?: make_certificates(s, &error);
+	if (!ret && *s->central_path)
+		ret = central_alloc(s, &b->central, &error);
 	ret = ret ?: site_new(s, NULL, &b->site, &error);
 	ret = ret
 		      ?: keel_worker_pool_new(keel_worker_pool_size(s->workers, sysconf(_SC_NPROCESSORS_ONLN)),
 					      &b->workers);
-	ret = ret ?: orders_new(b->cache, b->workers, b->box, s->downloads, &b->orders) ?: serve(b, &error) ?: control_start(b, &error);
+	ret = ret ?: orders_new(b->cache, b->workers, b->box, s->downloads, &b->orders) ?: serve(b, &error);
+	ret = ret ?: serve_central(b) ?: control_start(b, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
@@ -193,19 +251,14 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct broker *b = state;
-	struct site *site;
 	int ret;
 
 	(void)old;
 	keel_buffer_init(&error, 0);
-	ret = server_reload_tls(b->server, &error) ?: site_new(settings, b->site, &site, &error);
+	ret = server_reload_tls(b->server, &error) ?: site_replace(b, settings, &error);
 	if (ret)
 		return failed("reload", ret, &error);
-	server_set_site(b->server, settings, site);
-	site_put(&b->site);
-	b->site = site;
-	b->settings = settings;
-	keel_service_status(service, "serving %s", site->upstream.from);
+	keel_service_status(service, "serving %s", b->site->upstream.from);
 	return 0;
 }
 
@@ -214,6 +267,8 @@ static void on_stop(struct keel_service *service, void *state)
 	struct broker *b = state;
 
 	(void)service;
+	if (b->central)
+		central_stop(b->central);
 	if (b->server)
 		server_stop(b->server);
 }
@@ -225,6 +280,8 @@ static void on_end(struct keel_service *service, void *state)
 	(void)service;
 	if (!b)
 		return;
+	if (b->central)
+		central_stop(b->central);
 	/* workers finish what they have; their answers go out as far as they can */
 	if (b->orders)
 		orders_stop(b->orders);
@@ -233,6 +290,8 @@ static void on_end(struct keel_service *service, void *state)
 		keel_post_box_run(b->box);
 	keel_control_free(&b->control);
 	server_free(&b->server);
+	console_free(&b->console);
+	central_free(&b->central);
 	keel_http_free(b->metrics);
 	keel_post_box_free(&b->box);
 	orders_free(&b->orders);
@@ -241,6 +300,7 @@ static void on_end(struct keel_service *service, void *state)
 	for (size_t i = 0; i < b->listeners_n; i++)
 		keel_close_at(&b->listeners[i].fd);
 	keel_close_at(&b->metrics_fd);
+	keel_close_at(&b->console_fd);
 	free(b->listeners);
 	free(b);
 }

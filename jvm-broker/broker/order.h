@@ -17,6 +17,7 @@
 	X(UNREADABLE,  502, "unreadable",  "the upstream file is not a readable JAR") \
 	X(CORRUPT,     502, "corrupt",     "the file does not match its upstream checksum or signature") \
 	X(REJECTED,    502, "rejected",    "the file fails verification") \
+	X(REVOKED,     403, "revoked",     "the file is revoked") \
 	X(LARGE,       502, "large",       "the file exceeds a size limit") \
 	X(UNREACHABLE, 502, "unreachable", "upstream is unreachable or sent an invalid response") \
 	X(SILENT,      504, "silent",      "upstream timed out") \

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/broker/console.h"
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
@@ -27,6 +28,9 @@
 struct server {
 	struct event_base *base;
 	struct evhttp *plain, *secure;
+	struct evhttp *console_http; /* its own origin: a served file must not be able to script the console */
+	struct console *console;
+	struct central *central;
 	struct evhttp_bound_socket *sockets[SOCKETS_MOST];
 	struct evhttp *of[SOCKETS_MOST]; /* whose socket it is */
 	size_t sockets_n;
@@ -211,8 +215,12 @@ static int add_object(struct evbuffer *body, struct cached *object)
 static void on_ordered(void *arg, struct order_result *result)
 {
 	struct visit *v = arg;
+	struct order_result revoked = { ORDER_REVOKED, "" };
 	struct evbuffer *body;
 
+	if (v->server->central && order_status(result->outcome) == HTTP_OK &&
+	    central_revokes(v->server->central, result))
+		result = &revoked;
 	keel_count(&broker_metric.outcomes[result->outcome]);
 	v->outcome = order_counter(result->outcome);
 	if (order_status(result->outcome) != HTTP_OK) {
@@ -282,11 +290,8 @@ static bool request_wants_revalidation(struct evhttp_request *request)
 	return directives && (strcasestr(directives, "no-cache") || strcasestr(directives, "max-age=0"));
 }
 
-static void on_request(struct evhttp_request *request, void *arg)
+static void repository_serve(struct server *server, struct evhttp_request *request, const char *url)
 {
-	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
-	const char *url = uri ? evhttp_uri_get_path(uri) : NULL;
-	struct server *server = arg;
 	struct visit *v = calloc(1, sizeof(*v));
 	enum path_reason reason;
 
@@ -314,6 +319,32 @@ static void on_request(struct evhttp_request *request, void *arg)
 	} else {
 		lookup_start(server->orders, v->site, &v->path, request_wants_revalidation(request), on_ordered, v);
 	}
+}
+
+static void on_request(struct evhttp_request *request, void *arg)
+{
+	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
+	const char *url = uri ? evhttp_uri_get_path(uri) : NULL;
+	struct server *server = arg;
+	char client[64];
+
+	if (server->central && url && !strncmp(url, WIRE_PREFIX, strlen(WIRE_PREFIX))) {
+		name_client(request, client);
+		central_serve(server->central, request, client);
+	} else if (evhttp_request_get_command(request) == EVHTTP_REQ_POST) {
+		evhttp_send_error(request, HTTP_NOTIMPLEMENTED, NULL);
+	} else {
+		repository_serve(server, request, url);
+	}
+}
+
+static void on_console_request(struct evhttp_request *request, void *arg)
+{
+	const struct server *server = arg;
+	char client[64];
+
+	name_client(request, client);
+	console_serve(server->console, request, client);
 }
 
 /* ---- the server ---------------------------------------------------------------------------------------------------------------------------- */
@@ -391,7 +422,7 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 	server->tls_key = strdup(s->tls_key);
 	if (!server->plain || !server->secure || !server->tls_certificate || !server->tls_key)
 		ret = -ENOMEM;
-	else if (s->https_listen && s->https_listen[0])
+	else if (broker_uses_tls(s))
 		ret = load_tls(s->tls_certificate, s->tls_key, &server->tls, error);
 	if (ret) {
 		server_free(&server);
@@ -402,9 +433,8 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 	return 0;
 }
 
-int server_accept(struct server *server, int fd, bool tls)
+static int socket_add(struct server *server, struct evhttp *http, int fd)
 {
-	struct evhttp *http = tls ? server->secure : server->plain;
 	struct evhttp_bound_socket *bound = server->sockets_n < SOCKETS_MOST ? keel_http_add_socket(http, fd) : NULL;
 
 	if (!bound)
@@ -412,6 +442,37 @@ int server_accept(struct server *server, int fd, bool tls)
 	server->of[server->sockets_n] = http;
 	server->sockets[server->sockets_n++] = bound;
 	return 0;
+}
+
+int server_accept(struct server *server, int fd, bool tls)
+{
+	return socket_add(server, tls ? server->secure : server->plain, fd);
+}
+
+static void http_allow_post(struct evhttp *http)
+{
+	evhttp_set_allowed_methods(http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
+	evhttp_set_max_body_size(http, WIRE_BODY_MAX);
+}
+
+void server_set_central(struct server *server, struct central *central)
+{
+	server->central = central;
+	http_allow_post(server->plain);
+	http_allow_post(server->secure);
+}
+
+int server_accept_console(struct server *server, int fd, const struct broker_settings *s, struct console *console)
+{
+	server->console = console;
+	server->console_http = new_http(server, s->timeout);
+	if (!server->console_http)
+		return -ENOMEM;
+	http_allow_post(server->console_http);
+	evhttp_set_gencb(server->console_http, on_console_request, server);
+	if (s->console_tls)
+		evhttp_set_bevcb(server->console_http, on_secure, server);
+	return socket_add(server, server->console_http, fd);
 }
 
 void server_set_site(struct server *server, const struct broker_settings *s, struct site *site)
@@ -440,6 +501,7 @@ void server_free(struct server **at)
 	server->stopping = false;
 	keel_http_free(server->plain);
 	keel_http_free(server->secure);
+	keel_http_free(server->console_http);
 	SSL_CTX_free(server->tls);
 	free(server->tls_certificate);
 	free(server->tls_key);

@@ -5,6 +5,8 @@
 
 #include "jvm-broker/broker/order.h"
 
+struct central;
+struct console;
 struct event_base;
 struct server;
 
@@ -18,6 +20,10 @@ int server_check_tls(const struct broker_settings *s, struct keel_buffer *error)
 int server_reload_tls(struct server *server, struct keel_buffer *error);
 /* Takes over a socket that listens. 0 or -ENOMEM. */
 int server_accept(struct server *server, int fd, bool tls);
+/* Passes the requests of dvm-run to central, which is borrowed, and refuses the files that it revokes. */
+void server_set_central(struct server *server, struct central *central);
+/* Takes over a listening socket for the console, which is borrowed. 0 or -ENOMEM. */
+int server_accept_console(struct server *server, int fd, const struct broker_settings *s, struct console *console);
 /* Requests from now on are the new site's. */
 void server_set_site(struct server *server, const struct broker_settings *s, struct site *site);
 /* No new connections. */

@@ -107,6 +107,17 @@ static const struct keel_setting rows[] = {
 	{ "signing.key", KEEL_SETTING_STRING, AT(key), "/var/lib/jvm-broker/signing/key.pem",
 	  .help = "Code signing key (PEM); it must be RSA, whose signatures are reproducible." },
 
+	{ "central.path", KEEL_SETTING_STRING, AT(central_path), "", .restart = true,
+	  .help = "Directory of the published policy, revocations, audit records and secured JDKs; empty = central control is off." },
+	{ "central.audit_size", KEEL_SETTING_SIZE, AT(audit_size), "256M", 1u << 16, 1ull << 50,
+	  .help = "Size in bytes at which the audit file is rotated; one older file is kept." },
+	{ "central.archives", KEEL_SETTING_BOOL, AT(archives), "true",
+	  .help = "Build class-data archives for the applications that dvm-run starts." },
+	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
+	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
+	{ "console.tls", KEEL_SETTING_BOOL, AT(console_tls), "true", .restart = true,
+	  .help = "Serve the console over HTTPS, with https.certificate." },
+
 	{ "cache.path", KEEL_SETTING_STRING, AT(cache_path), "/var/lib/jvm-broker/cache", .restart = true,
 	  .help = "Cache directory; it may be emptied while the broker is stopped." },
 	{ "cache.size", KEEL_SETTING_SIZE, AT(cache_size), "10G", 1u << 20, 1ull << 50, .restart = true,
@@ -129,6 +140,11 @@ static const struct keel_setting rows[] = {
 /* clang-format on */
 
 const struct keel_settings broker_settings_table = { rows, KEEL_COUNT(rows), sizeof(struct broker_settings) };
+
+bool broker_uses_tls(const struct broker_settings *s)
+{
+	return (s->https_listen && s->https_listen[0]) || (*s->console_listen && s->console_tls);
+}
 
 bool broker_location_is_remote(const char *location)
 {
@@ -222,6 +238,22 @@ static int limits_check(const struct broker_settings *s, struct keel_buffer *err
 	return 0;
 }
 
+static int central_check(const struct broker_settings *s, struct keel_buffer *error)
+{
+	char *const console[] = { s->console_listen, NULL };
+
+	if (*s->central_path && *s->central_path != '/') {
+		keel_buffer_printf(error, "central.path: \"%s\" is not an absolute path", s->central_path);
+		return -EINVAL;
+	}
+	if (!*s->central_path && *s->console_listen) {
+		keel_buffer_puts(error, "console.listen needs central control; set central.path");
+		return -EINVAL;
+	}
+	return *s->console_listen && check_endpoints("console.listen", console, error) ? -EINVAL
+										       : limits_check(s, error);
+}
+
 int broker_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct broker_settings *s = settings;
@@ -233,7 +265,7 @@ int broker_settings_validate(const void *settings, struct keel_buffer *error)
 	    check_endpoints("https.listen", s->https_listen, error) ||
 	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
 		return -EINVAL;
-	if (upstream_settings_check(s, error) || mode_check(s, error) || limits_check(s, error))
+	if (upstream_settings_check(s, error) || mode_check(s, error) || central_check(s, error))
 		return -EINVAL;
 	if (*s->cache_path != '/') {
 		keel_buffer_puts(error, "cache.path: it must be a whole path");

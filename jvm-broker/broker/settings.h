@@ -40,6 +40,10 @@ struct broker_settings {
 
 	char *certificate, *key;
 
+	char *central_path, *console_listen;
+	uint64_t audit_size;
+	bool archives, console_tls;
+
 	char *cache_path;
 	uint64_t cache_size;
 
@@ -51,6 +55,8 @@ extern const struct keel_settings broker_settings_table;
 /* What rows cannot express. 0, or -EINVAL with error. */
 int broker_settings_validate(const void *settings, struct keel_buffer *error);
 
+/* Does a listener need the HTTPS certificate? */
+bool broker_uses_tls(const struct broker_settings *s);
 /* Is the location of an upstream repository a URL, as opposed to a directory? */
 bool broker_location_is_remote(const char *location);
 

@@ -3,12 +3,14 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "tools/dvm-run/broker.h"
 #include "tools/dvm-run/local.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/option.h"
 
 struct arguments {
 	struct local_options local;
+	struct broker_options broker;
 	const char *mode;
 };
 
@@ -21,6 +23,10 @@ static const struct keel_option option_rows[] = {
 	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Write the learned policy to FILE." },
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Give the JAR with this digest no rights." },
+	{ "broker", 'b', KEEL_OPTION_STRING, AT(broker.url), "URL", "Get the JDK, policy and JARs from a broker." },
+	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this output of dvmctl broker enroll." },
+	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Keep the broker's files in DIR." },
+	{ "fetch", 0, KEEL_OPTION_STRINGS, AT(broker.fetch), "PATH", "Also get this file from the broker." },
 };
 
 static const struct keel_options option_table = {
@@ -38,11 +44,27 @@ static int usage_fail(const char *message)
 	return EXIT_LAUNCHER;
 }
 
+static int command_run_broker(struct arguments *arguments, char **java_arguments)
+{
+	const struct local_options *local = &arguments->local;
+
+	if (local->policy || arguments->mode || local->output || local->audit || local->revoked)
+		return usage_fail("--broker excludes --policy, --mode, --output, --audit and --revoke");
+	if (!*java_arguments)
+		return usage_fail("the arguments for java are missing");
+	arguments->broker.jdk = local->jdk;
+	return broker_run(&arguments->broker, java_arguments);
+}
+
 static int command_run(struct arguments *arguments, char **java_arguments)
 {
 	struct local_options *local = &arguments->local;
 	const int mode = arguments->mode ? security_mode_parse(arguments->mode) : SECURITY_ENFORCE;
 
+	if (arguments->broker.url)
+		return command_run_broker(arguments, java_arguments);
+	if (arguments->broker.site || arguments->broker.cache || arguments->broker.fetch)
+		return usage_fail("--site, --cache and --fetch need --broker");
 	if (mode < 0)
 		return usage_fail("--mode must be enforce, audit or learn");
 	local->mode = (enum security_mode)mode;

@@ -5,11 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/dvmctl/command.h"
+#include "tools/dvmctl/broker.h"
 #include "tools/lib/keel/control.h"
 
-/* The answer, printed if JSON is wanted, for the caller to free; NULL: *status is to be returned. */
-static json_t *ask(const struct given *given, json_t *request, int *status)
+json_t *broker_ask(const struct given *given, json_t *request, int *status)
 {
 	const char *path = given->socket ?: BROKER_SOCKET, *why;
 	json_t *answer = NULL;
@@ -61,7 +60,7 @@ static void print_counts(const char *what, json_t *counts)
 int run_broker_status(const struct given *given, char **operands, int n)
 {
 	int status;
-	json_t *answer = ask(given, json_pack("{s:s}", "verb", "status"), &status);
+	json_t *answer = broker_ask(given, json_pack("{s:s}", "verb", "status"), &status);
 
 	(void)operands;
 	(void)n;
@@ -87,7 +86,7 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 	size_t i;
 
 	(void)n;
-	answer = ask(given, json_pack("{s:s, s:s}", "verb", "explain", "path", path ?: "/"), &status);
+	answer = broker_ask(given, json_pack("{s:s, s:s}", "verb", "explain", "path", path ?: "/"), &status);
 	if (!answer)
 		return status;
 	printf("from %s\nmade %s, %" JSON_INTEGER_FORMAT " bytes\n", text(answer, "input"), text(answer, "served"),
@@ -114,7 +113,7 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 int run_broker_policy(const struct given *given, char **operands, int n)
 {
 	int status;
-	json_t *answer = ask(given, json_pack("{s:s}", "verb", "policy"), &status);
+	json_t *answer = broker_ask(given, json_pack("{s:s}", "verb", "policy"), &status);
 
 	(void)operands;
 	(void)n;
@@ -128,7 +127,7 @@ int run_broker_policy(const struct given *given, char **operands, int n)
 int run_broker_flush(const struct given *given, char **operands, int n)
 {
 	int status;
-	json_t *answer = ask(given, json_pack("{s:s}", "verb", "flush"), &status);
+	json_t *answer = broker_ask(given, json_pack("{s:s}", "verb", "flush"), &status);
 
 	(void)operands;
 	(void)n;

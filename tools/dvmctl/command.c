@@ -14,13 +14,35 @@
 	{ "profile", 'p', KEEL_OPTION_STRING, AT(profile), "hotspot17|jvms", "Choose the rules (default: hotspot17)." }, \
 	{ "release", 'r', KEEL_OPTION_NUMBER, AT(release), "N", "Accept class files up to Java N." }, \
 	{ "class-path", 'c', KEEL_OPTION_STRING, AT(class_path), "PATH", "Run link checks against PATH." }
+#define ROWS_BROKER \
+	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Use this control socket." }, \
+	{ "json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the response as JSON." }
 #define ROW_RUNTIME \
 	{ "runtime", 0, KEEL_OPTION_STRING, AT(runtime), "PACKAGE", "Name the runtime package (default: dvm)." }
 /* clang-format on */
 
 static const struct keel_option broker_rows[] = {
-	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Use this control socket." },
-	{ "json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the response as JSON." },
+	ROWS_BROKER,
+};
+
+static const struct keel_option enroll_rows[] = {
+	ROWS_BROKER,
+	{ "renew", 0, KEEL_OPTION_FLAG, AT(renew), NULL, "Replace the token of all clients." },
+};
+
+static const struct keel_option password_rows[] = {
+	ROWS_BROKER,
+	{ "remove", 0, KEEL_OPTION_FLAG, AT(remove), NULL, "Remove the user instead." },
+};
+
+static const struct keel_option publish_rows[] = {
+	ROWS_BROKER,
+	{ "audit", 0, KEEL_OPTION_FLAG, AT(audit), NULL, "Record violations without refusing them." },
+};
+
+static const struct keel_option revoke_rows[] = {
+	ROWS_BROKER,
+	{ "reason", 0, KEEL_OPTION_STRING, AT(reason), "TEXT", "Record why the JAR is revoked." },
 };
 
 static const struct keel_option dump_rows[] = {
@@ -85,12 +107,28 @@ static const struct keel_options global_table = {
 };
 
 static const struct command rows[] = {
+	{ { "broker audit", "", "Show the newest audit records of clients.", broker_rows, KEEL_COUNT(broker_rows), 0,
+	    0 },
+	  run_broker_audit },
+	{ { "broker clients", "", "List the clients and their JARs.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
+	  run_broker_clients },
+	{ { "broker enroll", "", "Print the site file that clients need.", enroll_rows, KEEL_COUNT(enroll_rows), 0, 0 },
+	  run_broker_enroll },
 	{ { "broker explain", "URL", "Show the report on a served JAR.", broker_rows, KEEL_COUNT(broker_rows), 1, 1 },
 	  run_broker_explain },
 	{ { "broker flush", "", "Empty the broker's cache.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
 	  run_broker_flush },
+	{ { "broker password", "USER", "Generate a console user's password.", password_rows, KEEL_COUNT(password_rows),
+	    1, 1 },
+	  run_broker_password },
 	{ { "broker policy", "", "Show the broker's active policy.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
 	  run_broker_policy },
+	{ { "broker publish", "FILE", "Send a security policy to all clients.", publish_rows, KEEL_COUNT(publish_rows),
+	    1, 1 },
+	  run_broker_publish },
+	{ { "broker published", "", "Show the security policy and revocations.", broker_rows, KEEL_COUNT(broker_rows),
+	    0, 0 },
+	  run_broker_published },
 	{ { "broker status", "", "Show broker and cache counters.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
 	  run_broker_status },
 	{ { "class diff", "BEFORE AFTER", "Compare classes member by member.", diff_rows, KEEL_COUNT(diff_rows), 2, 2 },
@@ -106,6 +144,11 @@ static const struct command rows[] = {
 	{ { "class verify", "PATH...", "Verify classes as HotSpot does.", verify_rows, KEEL_COUNT(verify_rows), 1, -1 },
 	  run_class_verify },
 	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", NULL, 0, 2, 2 }, run_jdk_secure },
+	{ { "revoke", "SHA256", "Take every right from a JAR, on all clients.", revoke_rows, KEEL_COUNT(revoke_rows), 1,
+	    1 },
+	  run_revoke },
+	{ { "unrevoke", "SHA256", "Withdraw a revocation.", broker_rows, KEEL_COUNT(broker_rows), 1, 1 },
+	  run_unrevoke },
 };
 
 const struct keel_subcommands commands = {

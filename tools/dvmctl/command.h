@@ -38,6 +38,8 @@ struct given {
 	uint64_t release;                          /* of Java; 0 = 17 */
 	uint64_t jobs;                             /* 0 = one a processor */
 	const char *socket;                        /* of a broker; NULL = BROKER_SOCKET */
+	const char *reason;                        /* of a revocation */
+	bool audit, renew, remove;
 };
 
 struct command {
@@ -52,6 +54,15 @@ int run_broker_explain(const struct given *given, char **operands, int n);
 int run_broker_flush(const struct given *given, char **operands, int n);
 int run_broker_policy(const struct given *given, char **operands, int n);
 int run_broker_status(const struct given *given, char **operands, int n);
+/* central.c */
+int run_broker_audit(const struct given *given, char **operands, int n);
+int run_broker_clients(const struct given *given, char **operands, int n);
+int run_broker_enroll(const struct given *given, char **operands, int n);
+int run_broker_password(const struct given *given, char **operands, int n);
+int run_broker_publish(const struct given *given, char **operands, int n);
+int run_broker_published(const struct given *given, char **operands, int n);
+int run_revoke(const struct given *given, char **operands, int n);
+int run_unrevoke(const struct given *given, char **operands, int n);
 /* dump.c */
 int run_class_dump(const struct given *given, char **operands, int n);
 /* diff.c */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The control socket's verbs for central control. arg is the struct broker. */
+#ifndef JVM_BROKER_BROKER_CENTRAL_CONTROL_H
+#define JVM_BROKER_BROKER_CENTRAL_CONTROL_H
+
+#include "tools/lib/keel/control.h"
+
+/* clang-format off */
+#define CENTRAL_VERBS(X) \
+	X(publish,   "Publish a security policy: name, text, audit.") \
+	X(published, "The published policy and revocations.") \
+	X(revoke,    "Revoke a JAR: sha256, reason.") \
+	X(unrevoke,  "Withdraw a revocation: sha256.") \
+	X(clients,   "The registered clients.") \
+	X(audit,     "The newest audit records.") \
+	X(enroll,    "The site file for clients: renew.") \
+	X(password,  "Generate a console user's password: user, remove.")
+/* clang-format on */
+
+/* Runs the verb that the request names. */
+void central_control_run(struct keel_control_call *call, json_t *request, void *arg);
+
+#endif

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/jdk_index.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+struct scan {
+	struct jdk_index *index;
+	const json_t *previous;
+};
+
+static int file_describe(void *files, const char *path, const char *name, const struct stat *status)
+{
+	static const char *const unneeded[] = { "demo", "docs", "jmods", "man", "lib/src.zip" };
+	char sha256[WIRE_SHA256_SIZE];
+	int ret;
+
+	for (size_t i = 0; i < KEEL_COUNT(unneeded); i++)
+		if (!strcmp(name, unneeded[i]))
+			return 1;
+	if (!S_ISREG(status->st_mode))
+		return 0;
+	ret = disk_sha256(path, sha256);
+	if (ret) {
+		keel_log(KEEL_LOG_WARNING, "cannot read a file of a JDK", "path", path, "why", strerror(-ret), NULL);
+		return ret;
+	}
+	if (json_array_append_new(files,
+				  json_pack("{s:s, s:s, s:I, s:b}", "path", name, "sha256", sha256, "size",
+					    (json_int_t)status->st_size, "executable", !!(status->st_mode & S_IXUSR))))
+		return -EILSEQ;
+	return 0;
+}
+
+static bool jdk_is_secured(const char *home)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/release", home);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	return !disk_read(path, &text) && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
+}
+
+static int jdk_add(struct scan *scan, const char *home, const char *name)
+{
+	const json_t *known = json_object_get(scan->previous, name);
+	char stamp[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
+	KEEL_AUTO_FREE char *manifest = NULL;
+	WIRE_AUTO_JSON json_t *files = NULL;
+	int ret = disk_stamp(home, stamp);
+	json_t *file;
+	size_t i;
+
+	if (ret)
+		return ret;
+	if (!strcmp(stamp, wire_text(known, "stamp"))) {
+		files = json_incref(json_object_get(known, "files"));
+	} else {
+		files = json_array();
+		ret = disk_walk(home, file_describe, files);
+	}
+	manifest = json_dumps(files, JSON_COMPACT);
+	if (ret || !manifest)
+		return ret ?: -ENOMEM;
+	wire_sha256(manifest, strlen(manifest), sha256);
+	json_object_set_new(scan->index->manifests, sha256, json_string(manifest));
+	json_array_foreach(files, i, file)
+		json_object_set_new(scan->index->files, wire_text(file, "sha256"),
+				    json_sprintf("%s/%s", home, wire_text(file, "path")));
+	if (json_object_set_new(scan->index->jdks, name,
+				json_pack("{s:s, s:s, s:s, s:O, s:s}", "name", name, "path", home, "stamp", stamp,
+					  "files", files, "sha256", sha256)))
+		return -EILSEQ;
+	return 0;
+}
+
+static int jdk_visit(void *scan, const char *home, const char *name, const struct stat *status)
+{
+	int ret;
+
+	if (!jdk_is_secured(home)) {
+		keel_log(KEEL_LOG_WARNING, "not a secured JDK; create one with dvmctl jdk secure", "path", home, NULL);
+		return 1;
+	}
+	ret = jdk_add(scan, home, name);
+	if (ret)
+		keel_log(KEEL_LOG_WARNING, "cannot serve a JDK", "path", home, "why", strerror(-ret), NULL);
+	else
+		keel_log(KEEL_LOG_NOTICE, "serving a secured JDK", "name", name, NULL);
+	return 1;
+}
+
+void jdk_index_scan(struct jdk_index *index, const char *directory)
+{
+	KEEL_AUTO_FREE char *root = disk_path("%s/jdk", directory);
+	struct jdk_index previous = *index;
+	int ret;
+
+	*index = (struct jdk_index){ json_object(), json_object(), json_object() };
+	mkdir(root, 0750);
+	ret = disk_walk(root, jdk_visit, &(struct scan){ index, previous.jdks });
+	if (ret)
+		keel_log(KEEL_LOG_WARNING, "cannot list the JDKs", "path", root, "why", strerror(-ret), NULL);
+	jdk_index_exit(&previous);
+}
+
+void jdk_index_exit(struct jdk_index *index)
+{
+	json_decref(index->jdks);
+	json_decref(index->manifests);
+	json_decref(index->files);
+}
+
+json_t *jdk_index_find(const struct jdk_index *index, const char *name)
+{
+	json_t *jdk, *last = NULL;
+	const char *key;
+
+	if (*name)
+		return json_object_get(index->jdks, name);
+	json_object_foreach(index->jdks, key, jdk)
+		if (!last || strverscmp(key, wire_text(last, "name")) > 0)
+			last = jdk;
+	return last;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The secured JDKs that the broker serves: the directories in jdk/ of the central directory. */
+#ifndef JVM_BROKER_BROKER_JDK_INDEX_H
+#define JVM_BROKER_BROKER_JDK_INDEX_H
+
+#include "jvm-broker/wire/wire.h"
+
+struct jdk_index {
+	json_t *jdks;      /* by name: name, path, stamp, files, and sha256 of the manifest */
+	json_t *manifests; /* by digest: the text, a JSON array of path, sha256, size and executable */
+	json_t *files;     /* by digest: the path */
+};
+
+/* Builds the index, zeroed or in use, again. An unchanged JDK is not read; an unusable one is logged and left out. */
+void jdk_index_scan(struct jdk_index *index, const char *directory);
+void jdk_index_exit(struct jdk_index *index);
+/* For the name "", the last JDK in version order. NULL if there is none. */
+json_t *jdk_index_find(const struct jdk_index *index, const char *name);
+
+#endif

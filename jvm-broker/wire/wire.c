@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/wire/wire.h"
+
+#include <openssl/crypto.h>
+#include <openssl/sha.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/buffer.h"
+#include "tools/lib/keel/cleanup.h"
+
+const char *wire_text(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key)) ?: "";
+}
+
+json_int_t wire_number(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+/* The length of the printable character at text; 0 for a control character or malformed UTF-8 (RFC 3629). */
+static size_t character_length(const unsigned char *text)
+{
+	static const uint32_t least[] = { 0, 0x20, 0xa0, 0x800, 0x10000 };
+	const size_t len = *text < 0x80 ? 1 : *text < 0xc0 ? 0 : *text < 0xe0 ? 2 : *text < 0xf0 ? 3 : 4;
+	uint32_t code = len == 1 ? *text : *text & (0xffu >> len);
+
+	for (size_t i = 1; i < len; i++) {
+		if ((text[i] & 0xc0) != 0x80)
+			return 0;
+		code = code << 6 | (text[i] & 0x3f);
+	}
+	if (code < least[len] || code == 0x7f || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
+		return 0;
+	/* line separators and bidirectional overrides would rearrange the text around them */
+	return (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069) ? 0 : len;
+}
+
+json_t *wire_printable(const char *text, size_t max)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
+
+	while (*text && out.len < max && !out.failed) {
+		const size_t len = character_length((const unsigned char *)text);
+
+		if (len)
+			keel_buffer_append(&out, text, len);
+		else
+			keel_buffer_printf(&out, "\\x%02x", (unsigned char)*text);
+		text += len ?: 1;
+	}
+	if (*text)
+		keel_buffer_puts(&out, "...");
+	return json_string(keel_buffer_text(&out));
+}
+
+bool wire_is_hex(const char *text, size_t size)
+{
+	return strspn(text, "0123456789abcdef") == size - 1 && !text[size - 1];
+}
+
+void wire_hex(const unsigned char *bytes, size_t len, char *out)
+{
+	for (size_t i = 0; i < len; i++)
+		snprintf(out + 2 * i, 3, "%02x", bytes[i]);
+}
+
+void wire_sha256(const void *data, size_t len, char out[WIRE_SHA256_SIZE])
+{
+	unsigned char digest[SHA256_DIGEST_LENGTH];
+
+	wire_hex(SHA256(data, len, digest), sizeof(digest), out);
+}
+
+void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE])
+{
+	WIRE_AUTO_JSON json_t *subject = json_pack("[s, I, O?]", wire_text(request, "jdk"),
+						   wire_number(request, "class_path"),
+						   json_object_get(request, "files"));
+	KEEL_AUTO_FREE char *text = json_dumps(subject, JSON_COMPACT);
+
+	if (!text)
+		abort();
+	wire_sha256(text, strlen(text), out);
+}
+
+void wire_random(char out[WIRE_RANDOM_SIZE])
+{
+	unsigned char bytes[WIRE_RANDOM_SIZE / 2];
+
+	if (getentropy(bytes, sizeof(bytes)))
+		abort();
+	wire_hex(bytes, sizeof(bytes), out);
+}
+
+bool wire_secret_equal(const char *a, const char *b)
+{
+	return strlen(a) == strlen(b) && !CRYPTO_memcmp(a, b, strlen(a));
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The protocol between jvm-broker and dvm-run: Documentation/design/dvm-central.md. */
+#ifndef JVM_BROKER_WIRE_H
+#define JVM_BROKER_WIRE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#define WIRE_FORMAT 1
+#define WIRE_PREFIX "/.dvm/"       /* no repository path begins with a dot */
+#define WIRE_BODY_MAX (240 * 1024) /* bytes of a request; below the input limit of keel_http */
+#define WIRE_JARS_MAX 2000
+#define WIRE_RECORDS_MAX 500            /* audit records in one request */
+#define WIRE_CLASS_LIST_MAX (16u << 20) /* bytes, inflated */
+#define WIRE_POLL_SECONDS 25
+
+/*
+ * HotSpot accepts a class-data archive only if each JAR is the same file as the one named at dump time, with the same
+ * modification time. Both sides therefore open their JAR directory as this descriptor, and date their JARs alike.
+ */
+#define WIRE_JARS_FD 200
+#define WIRE_JARS_TIME 1000000000
+
+#define WIRE_SHA256_SIZE 65 /* hexadecimal digits and a NUL */
+#define WIRE_RANDOM_SIZE 33
+
+#define WIRE_AUTO_JSON __attribute__((cleanup(json_decrefp)))
+
+/* The member as a string; "" if it is none. */
+const char *wire_text(const json_t *object, const char *key);
+/* The member as an integer; 0 if it is none. */
+json_int_t wire_number(const json_t *object, const char *key);
+/* A new JSON string of at most about max bytes. Control characters and malformed UTF-8 become \xNN. */
+json_t *wire_printable(const char *text, size_t max);
+
+/* Does the text consist of exactly size - 1 lower-case hexadecimal digits? */
+bool wire_is_hex(const char *text, size_t size);
+void wire_hex(const unsigned char *bytes, size_t len, char *out);
+void wire_sha256(const void *data, size_t len, char out[WIRE_SHA256_SIZE]);
+/* Identifies the JDK and the files that a launch request names. The signed answer repeats it. */
+void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE]);
+/* 128 random bits. Aborts if the system has no randomness. */
+void wire_random(char out[WIRE_RANDOM_SIZE]);
+/* Compares in a time that does not depend on the content. */
+bool wire_secret_equal(const char *a, const char *b);
+
+#endif

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/dvm-run/agent.h"
+
+#include <event2/event.h>
+#include <libdeflate.h>
+#include <poll.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/dvm-run/spool.h"
+#include "tools/lib/keel/base64.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define AGENT_RETRY_MS 500
+#define AGENT_REPORT_MS 500
+#define AGENT_REQUEST_SECONDS 15
+#define AGENT_EXIT_SECONDS 10
+#define AGENT_TRAINING_SECONDS 60 /* after which a JVM that still runs has finished starting */
+#define AGENT_NAME_MAX 256
+#define AGENT_TEXT_MAX 1024
+#define AGENT_JAR_OVERHEAD 100 /* bytes of JSON for a JAR besides its path */
+
+struct agent {
+	struct agent_options options;
+	char id[WIRE_RANDOM_SIZE];
+	struct spool spool;
+	pthread_t threads[2];
+	size_t threads_n;
+	int stop, arrived; /* event descriptors */
+	struct event *event;
+	_Atomic json_int_t serial; /* the newest that has arrived */
+	atomic_bool online, changed;
+	bool classes_sent;
+
+	pthread_mutex_t mutex; /* of the rest */
+	json_t *identity;      /* id, host, user, application */
+	json_t *jars;          /* by digest: the path */
+	size_t jars_size;
+	json_t *state; /* not yet passed to the event loop */
+	time_t started;
+};
+
+/* Sleeps. False once the agent stops. */
+static bool agent_wait(const struct agent *agent, int milliseconds)
+{
+	return poll(&(struct pollfd){ agent->stop, POLLIN }, 1, milliseconds) <= 0;
+}
+
+static json_t *agent_describe(struct agent *agent)
+{
+	json_t *description, *jars = json_array(), *path;
+	const char *sha256;
+
+	pthread_mutex_lock(&agent->mutex);
+	description = json_deep_copy(agent->identity);
+	json_object_foreach(agent->jars, sha256, path)
+		json_array_append_new(jars, json_pack("{s:s, s:s}", "path", json_string_value(path), "sha256", sha256));
+	pthread_mutex_unlock(&agent->mutex);
+	json_object_update_new(
+		description, json_pack("{s:i, s:I, s:I, s:s, s:o}", "pid", (int)agent->options.pid, "started",
+				       (json_int_t)agent->started, "serial", (json_int_t)agent->serial, "jdk",
+				       wire_text(json_object_get(agent->options.launch, "jdk"), "name"), "jars", jars));
+	return description;
+}
+
+/* status: the JVM's exit status, or -1 while it runs */
+static bool agent_register(struct agent *agent, struct link *link, int status)
+{
+	WIRE_AUTO_JSON json_t *description = agent_describe(agent);
+	KEEL_CLEANUP(link_request_exit)
+	struct link_request request = { WIRE_PREFIX "register", description,
+					status < 0 ? AGENT_REQUEST_SECONDS : AGENT_EXIT_SECONDS };
+
+	if (status >= 0)
+		json_object_set_new(description, "exit_status", json_integer(status));
+	return link_run(link, &request);
+}
+
+/* Passes an authentic, newer state to the event loop. */
+static bool state_accept(struct agent *agent, const struct keel_buffer *sealed)
+{
+	json_t *state = cache_state_update(agent->options.cache, sealed);
+	const json_int_t serial = wire_number(state, "serial");
+
+	if (serial <= agent->serial) {
+		json_decref(state);
+		return false;
+	}
+	agent->serial = serial;
+	pthread_mutex_lock(&agent->mutex);
+	json_decref(agent->state);
+	agent->state = state;
+	pthread_mutex_unlock(&agent->mutex);
+	eventfd_write(agent->arrived, 1);
+	return true;
+}
+
+static void *poller_run(void *arg)
+{
+	struct agent *agent = arg;
+	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, agent->stop };
+	bool warned = false, registered = false;
+
+	for (int delay = 0; agent_wait(agent, delay);) {
+		KEEL_AUTO_FREE char *path = disk_path(WIRE_PREFIX "poll?id=%s&serial=%" JSON_INTEGER_FORMAT, agent->id,
+						      (json_int_t)agent->serial);
+		KEEL_CLEANUP(link_request_exit)
+		struct link_request request = { path, NULL, WIRE_POLL_SECONDS + AGENT_REQUEST_SECONDS };
+		const char *trouble = NULL;
+
+		registered = registered || agent_register(agent, &link, -1);
+		agent->online = registered;
+		if (!link_run(&link, &request)) {
+			trouble = link_request_cause(&request);
+			agent->online = registered = false;
+		} else if (request.status == 200 && !state_accept(agent, &request.response)) {
+			trouble = "its policy is not signed by the site, or is not newer";
+		}
+		/* 404: the broker has restarted */
+		if (trouble && !warned && request.status != 404 && agent_wait(agent, 0))
+			fprintf(stderr, "dvm-run: no updates from %s: %s; the current policy stays active\n",
+				link.site->url, trouble);
+		warned = trouble != NULL;
+		delay = trouble ? AGENT_RETRY_MS : 0;
+	}
+	return NULL;
+}
+
+/* Deflated and in base64. A list that does not fit a request loses its end. */
+static json_t *class_list_pack(const char *path, size_t capacity)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { .limit = WIRE_CLASS_LIST_MAX }, text = { 0 };
+	struct libdeflate_compressor *deflater = libdeflate_alloc_compressor(6);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 };
+	size_t len = 0;
+
+	disk_read(path, &list);
+	for (size_t n = list.len; deflater && !keel_buffer_reserve(&packed, capacity) && n && !len; n = n / 4 * 3)
+		len = libdeflate_deflate_compress(deflater, list.data, n, packed.data, capacity / 4 * 3);
+	libdeflate_free_compressor(deflater);
+	return len && !keel_base64_write(packed.data, len, &text) ? json_string(keel_buffer_text(&text)) : NULL;
+}
+
+static void classes_send(struct agent *agent, struct link *link, long seconds)
+{
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "launch", NULL, seconds };
+	const size_t used = json_dumpb(agent->options.request, NULL, 0, JSON_COMPACT) + 64;
+	WIRE_AUTO_JSON json_t *body = NULL;
+
+	if (!agent->options.class_list || agent->classes_sent || used >= WIRE_BODY_MAX)
+		return;
+	agent->classes_sent = true;
+	request.body = body = json_deep_copy(agent->options.request);
+	if (!json_object_set_new(body, "classes", class_list_pack(agent->options.class_list, WIRE_BODY_MAX - used)))
+		link_run(link, &request);
+}
+
+static void *reporter_run(void *arg)
+{
+	struct agent *agent = arg;
+	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, agent->stop };
+
+	while (agent_wait(agent, AGENT_REPORT_MS)) {
+		if (!agent->online)
+			continue;
+		if (atomic_exchange(&agent->changed, false) && !agent_register(agent, &link, -1))
+			agent->changed = true;
+		spool_send(&agent->spool, &link, AGENT_REQUEST_SECONDS);
+		if (time(NULL) - agent->started >= AGENT_TRAINING_SECONDS)
+			classes_send(agent, &link, AGENT_REQUEST_SECONDS);
+	}
+	return NULL;
+}
+
+static void state_deliver(evutil_socket_t fd, short events, void *arg)
+{
+	struct agent *agent = arg;
+	WIRE_AUTO_JSON json_t *state = NULL;
+	eventfd_t count;
+
+	eventfd_read(fd, &count);
+	pthread_mutex_lock(&agent->mutex);
+	state = keel_take(agent->state);
+	pthread_mutex_unlock(&agent->mutex);
+	if (state)
+		agent->options.update(agent->options.context, state);
+}
+
+/* The list stays small enough for one request. */
+static void jar_add(struct agent *agent, const char *path, const char *sha256)
+{
+	WIRE_AUTO_JSON json_t *name = wire_printable(path, AGENT_TEXT_MAX);
+	const size_t size = json_dumpb(name, NULL, 0, JSON_ENCODE_ANY) + AGENT_JAR_OVERHEAD;
+
+	pthread_mutex_lock(&agent->mutex);
+	if (*sha256 && !json_object_get(agent->jars, sha256) && agent->jars_size + size < WIRE_BODY_MAX - 8192) {
+		json_object_set(agent->jars, sha256, name);
+		agent->jars_size += size;
+		agent->changed = true;
+	}
+	pthread_mutex_unlock(&agent->mutex);
+}
+
+void agent_record(struct agent *agent, const struct security_record *record)
+{
+	const char *const texts[][2] = { { "verdict", security_verdict_name(record->verdict) },
+					 { "domain", record->domain },
+					 { "operation", record->operation },
+					 { "target", record->target },
+					 { "type", record->type },
+					 { "reason", record->reason },
+					 { "jar", record->jar },
+					 { "sha256", record->sha256 } };
+	WIRE_AUTO_JSON json_t *line = NULL;
+
+	if (record->verdict == SECURITY_CODE) {
+		jar_add(agent, record->jar, record->sha256);
+		return;
+	}
+	line = json_deep_copy(agent->identity);
+	json_object_set_new(line, "time", json_integer(time(NULL)));
+	for (size_t i = 0; i < KEEL_COUNT(texts); i++)
+		json_object_set_new(line, texts[i][0], wire_printable(texts[i][1], AGENT_TEXT_MAX));
+	spool_append(&agent->spool, line);
+}
+
+static json_t *identity_build(const struct agent *agent)
+{
+	const struct passwd *account = getpwuid(getuid());
+	KEEL_AUTO_FREE char *user = account ? disk_path("%s", account->pw_name) : disk_path("%u", getuid());
+	char host[AGENT_NAME_MAX] = "";
+
+	gethostname(host, sizeof(host) - 1);
+	return json_pack("{s:s, s:o, s:o, s:o}", "id", agent->id, "host", wire_printable(host, AGENT_NAME_MAX), "user",
+			 wire_printable(user, AGENT_NAME_MAX), "application",
+			 wire_printable(agent->options.application, AGENT_NAME_MAX));
+}
+
+static void threads_start(struct agent *agent)
+{
+	static void *(*const functions[])(void *) = { poller_run, reporter_run };
+	sigset_t all, saved;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, &saved);
+	while (agent->threads_n < KEEL_COUNT(functions) &&
+	       !pthread_create(&agent->threads[agent->threads_n], NULL, functions[agent->threads_n], agent))
+		agent->threads_n++;
+	pthread_sigmask(SIG_SETMASK, &saved, NULL);
+}
+
+struct agent *agent_start(struct event_base *base, const struct agent_options *options)
+{
+	struct agent *agent = malloc(sizeof(*agent));
+	json_t *file;
+	size_t i;
+
+	if (!agent)
+		return NULL;
+	*agent = (struct agent){ .options = *options,
+				 .stop = eventfd(0, EFD_CLOEXEC),
+				 .arrived = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+				 .serial = options->serial,
+				 .mutex = PTHREAD_MUTEX_INITIALIZER,
+				 .jars = json_object(),
+				 .started = time(NULL) };
+	wire_random(agent->id);
+	agent->identity = identity_build(agent);
+	spool_init(&agent->spool, options->cache->path);
+	json_array_foreach(json_object_get(options->launch, "files"), i, file)
+		jar_add(agent, wire_text(file, "path"), wire_text(file, "sha256"));
+	agent->changed = false;
+	agent->event = event_new(base, agent->arrived, EV_READ | EV_PERSIST, state_deliver, agent);
+	if (agent->identity && agent->stop >= 0 && agent->arrived >= 0 && agent->event &&
+	    !event_add(agent->event, NULL))
+		threads_start(agent);
+	if (agent->threads_n == KEEL_COUNT(agent->threads))
+		return agent;
+	agent_stop(agent, 128 + SIGKILL);
+	return NULL;
+}
+
+void agent_stop(struct agent *agent, int status)
+{
+	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, -1 };
+
+	eventfd_write(agent->stop, 1);
+	for (size_t i = 0; i < agent->threads_n; i++)
+		pthread_join(agent->threads[i], NULL);
+	if (agent_register(agent, &link, status)) {
+		spool_send(&agent->spool, &link, AGENT_EXIT_SECONDS);
+		/* an application that fails has not loaded its usual classes */
+		if (!status || status == 128 + SIGTERM || status == 128 + SIGINT)
+			classes_send(agent, &link, AGENT_EXIT_SECONDS);
+	}
+	if (agent->event)
+		event_free(agent->event);
+	keel_close_at(&agent->stop);
+	keel_close_at(&agent->arrived);
+	spool_exit(&agent->spool);
+	json_decref(agent->identity);
+	json_decref(agent->jars);
+	json_decref(agent->state);
+	free(agent);
+}

@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/dvm-run/broker.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/dvm-run/agent.h"
+#include "tools/dvm-run/audit.h"
+#include "tools/dvm-run/java_command.h"
+#include "tools/dvm-run/local.h"
+#include "tools/dvm-run/session.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/paths.h"
+
+#define SITE_DEFAULT OSNC_SYSCONFDIR "/jvm-broker/site.json"
+#define LAUNCH_SECONDS 15 /* for the broker's answer, if the cache could start the application */
+
+struct run {
+	struct site site;
+	struct cache cache;
+	struct link link;
+	struct java_command command;
+	json_t *request, *launch, *state;
+	struct keel_buffer sealed_launch; /* empty if the broker is down */
+	char *launch_name;                /* in the cache */
+	char *jdk, *jars, *class_list;
+	char *jars_option, *archive_option, *class_path;
+	char **arguments;
+	struct event_base *base;
+	struct event *hangup;
+	struct session *session;
+	struct agent *agent;
+	struct keel_buffer error;
+};
+
+static void run_exit(struct run *run)
+{
+	void *const owned[] = { run->launch_name,    run->jdk,        run->jars,     run->class_list, run->jars_option,
+				run->archive_option, run->class_path, run->arguments };
+
+	if (run->class_list)
+		unlink(run->class_list);
+	for (size_t i = 0; i < KEEL_COUNT(owned); i++)
+		free(owned[i]);
+	if (run->hangup)
+		event_free(run->hangup);
+	if (run->base)
+		event_base_free(run->base);
+	json_decref(run->request);
+	json_decref(run->launch);
+	json_decref(run->state);
+	keel_buffer_free(&run->sealed_launch);
+	keel_buffer_free(&run->error);
+	link_exit(&run->link);
+	cache_exit(&run->cache);
+	site_exit(&run->site);
+}
+
+static __attribute__((format(printf, 2, 3))) int run_fail(struct run *run, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	keel_buffer_vprintf(&run->error, format, arguments);
+	va_end(arguments);
+	return -EINVAL;
+}
+
+static int request_build(struct run *run, const struct broker_options *options)
+{
+	json_t *files = json_array();
+	int leading = java_command_files(&run->command, files);
+	char nonce[WIRE_RANDOM_SIZE];
+
+	for (size_t i = 0; options->fetch && options->fetch[i]; i++)
+		if (json_array_append_new(files, json_string(options->fetch[i] + (*options->fetch[i] == '/'))))
+			leading = -1;
+	wire_random(nonce);
+	run->request = json_pack("{s:s, s:o, s:i, s:s}", "jdk", options->jdk ?: "", "files", files, "class_path",
+				 run->command.own_archive ? 0 : leading, "nonce", nonce);
+	return run->request && leading >= 0 ? 0 : run_fail(run, "the name of a JDK or a JAR is not UTF-8");
+}
+
+static bool launch_answers(const json_t *launch, const char *digest)
+{
+	return !strcmp(wire_text(launch, "request"), digest);
+}
+
+/* Asks the broker; if it is down, takes the answer of the last start. A refusal is final. */
+static int launch_obtain(struct run *run)
+{
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "launch", run->request };
+	WIRE_AUTO_JSON json_t *cached = NULL;
+	char digest[WIRE_SHA256_SIZE];
+
+	wire_launch_digest(run->request, digest);
+	run->launch_name = disk_path("launches/%s", digest);
+	cached = cache_document_load(&run->cache, run->launch_name, "launch");
+	request.seconds = cached ? LAUNCH_SECONDS : 0;
+	if (link_run(&run->link, &request)) {
+		run->launch = site_unseal(&run->site, &request.response, "launch");
+		if (!launch_answers(run->launch, digest) ||
+		    strcmp(wire_text(run->launch, "nonce"), wire_text(run->request, "nonce")) != 0)
+			return run_fail(run, "refusing the answer of %s: %s", run->site.url,
+					run->launch ? "it belongs to another request"
+						    : "it is not signed with the certificate in the site file");
+		return keel_buffer_append(&run->sealed_launch, request.response.data, request.response.len);
+	}
+	if (request.status / 100 == 4 && request.status != 429)
+		return run_fail(run, "%s: %s", run->site.url, link_request_cause(&request));
+	if (!launch_answers(cached, digest))
+		return run_fail(run, "%s: %s; the cache cannot start this application", run->site.url,
+				link_request_cause(&request));
+	fprintf(stderr, "dvm-run: %s: %s; starting from the cache\n", run->site.url, link_request_cause(&request));
+	run->launch = keel_take(cached);
+	return 0;
+}
+
+static struct link *run_link(struct run *run)
+{
+	return run->sealed_launch.len ? &run->link : NULL;
+}
+
+/* The state is at least as new as the launch document says, and as any that this cache has seen. */
+static int state_obtain(struct run *run)
+{
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "state", NULL, LAUNCH_SECONDS };
+	const json_int_t announced = wire_number(run->launch, "serial");
+	json_int_t serial;
+
+	run->state = cache_document_load(&run->cache, "state", "state");
+	if (wire_number(run->state, "serial") < announced && run_link(run)) {
+		if (!link_run(&run->link, &request))
+			return run_fail(run, "cannot download the policy: %s", link_request_cause(&request));
+		json_decref(run->state);
+		run->state = cache_state_update(&run->cache, &request.response);
+	}
+	serial = wire_number(run->state, "serial");
+	if (!run->state)
+		return run_fail(run, "there is no policy with the site's signature");
+	if (serial < announced)
+		return run_fail(run, "refusing the policy with serial %lld: the site has published %lld", serial,
+				announced);
+	if (serial > announced && run_link(run))
+		fprintf(stderr, "dvm-run: %s offers the older serial %lld; keeping the policy with serial %lld\n",
+			run->site.url, announced, serial);
+	return 0;
+}
+
+static bool file_is_revoked(const json_t *state, const json_t *file)
+{
+	const json_t *revoked = json_object_get(state, "revoked");
+
+	return json_object_get(revoked, wire_text(file, "sha256")) ||
+	       json_object_get(revoked, wire_text(file, "upstream_sha256"));
+}
+
+/* An archive only saves time, so the application starts without one that is unusable. */
+static void archive_obtain(struct run *run)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const json_t *archive = json_object_get(run->launch, "archive");
+	KEEL_AUTO_FREE char *path = archive ? cache_archive(&run->cache, run_link(run), archive, &error) : NULL;
+
+	if (path) {
+		run->archive_option = disk_path("-XX:SharedArchiveFile=%s", path);
+	} else if (archive) {
+		fprintf(stderr, "dvm-run: %s; starting without the archive\n", keel_buffer_text(&error));
+	} else if (run_link(run) && json_is_true(json_object_get(run->launch, "wants_classes"))) {
+		run->class_list = disk_path("%s/classes.%s", run->cache.path, wire_text(run->request, "nonce"));
+		run->archive_option = disk_path("-XX:DumpLoadedClassList=%s", run->class_list);
+	}
+}
+
+static int files_obtain(struct run *run)
+{
+	const json_t *files = json_object_get(run->launch, "files");
+	KEEL_AUTO_CLOSE int directory = -1;
+	json_t *file;
+	size_t i;
+
+	json_array_foreach(files, i, file)
+		if (file_is_revoked(run->state, file))
+			return run_fail(run, "%s: the file is revoked", wire_text(file, "path"));
+	run->jdk = cache_jdk(&run->cache, run_link(run), json_object_get(run->launch, "jdk"), &run->error);
+	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;
+	if (!run->jars)
+		return -EIO;
+	archive_obtain(run);
+	if (run_link(run))
+		cache_document_store(&run->cache, run->launch_name, &run->sealed_launch);
+	/* without this descriptor the JVM ignores the archive */
+	directory = open(run->jars, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fcntl(WIRE_JARS_FD, F_GETFD) < 0)
+		dup2(directory, WIRE_JARS_FD);
+	return 0;
+}
+
+static int arguments_build(struct run *run)
+{
+	char *const *given = run->command.arguments;
+	size_t n = 0, at = 0;
+
+	while (given[n])
+		n++;
+	run->arguments = calloc(n + 3, sizeof(*run->arguments));
+	if (!run->arguments)
+		return -ENOMEM;
+	run->arguments[at++] = run->jars_option = disk_path("-Ddvm.jars=%s", run->jars);
+	if (run->archive_option)
+		run->arguments[at++] = run->archive_option;
+	memcpy(run->arguments + at, given, n * sizeof(*given));
+	if (run->command.class_path) {
+		run->class_path = java_command_localize(&run->command, run->jars);
+		run->arguments[at + run->command.class_path_at] = run->class_path;
+	}
+	return 0;
+}
+
+static void run_on_record(void *context, const struct security_record *record)
+{
+	struct run *run = context;
+
+	if (record->verdict == SECURITY_REFUSED)
+		audit_print(record);
+	if (run->agent)
+		agent_record(run->agent, record);
+}
+
+/* Starts the JVM, or updates it, with the policy of one state and the revocations of another. */
+static int policy_apply(struct run *run, const json_t *state, const json_t *revocations)
+{
+	const struct session_options options = { run->jdk, run->arguments, run_on_record, run };
+	const json_t *files = json_object_get(run->launch, "files");
+	json_t *revoked = json_object_get(revocations, "revoked"), *value;
+	KEEL_AUTO_FREE const char **digests =
+		calloc(json_object_size(revoked) + json_array_size(files) + 1, sizeof(char *));
+	struct security_policy policy = {
+		.name = "the broker's policy",
+		.text = wire_text(state, "policy"),
+		.len = strlen(wire_text(state, "policy")),
+		.mode = strcmp(wire_text(state, "mode"), "audit") ? SECURITY_ENFORCE : SECURITY_AUDIT,
+		.revoked = digests,
+	};
+	const char *sha256;
+	size_t i;
+
+	if (!digests)
+		return -ENOMEM;
+	json_object_foreach(revoked, sha256, value)
+		digests[policy.n_revoked++] = sha256;
+	/* the JVM knows a rewritten JAR only by the digest of what was served */
+	json_array_foreach(files, i, value)
+		if (file_is_revoked(revocations, value))
+			digests[policy.n_revoked++] = wire_text(value, "sha256");
+	return run->session ? session_set_policy(run->session, &policy, &run->error)
+			    : session_start(run->base, &options, &policy, &run->session, &run->error);
+}
+
+static void run_on_state(void *context, const json_t *state)
+{
+	struct run *run = context;
+
+	if (!policy_apply(run, state, state)) {
+		json_decref(run->state);
+		run->state = json_deep_copy(state);
+		return;
+	}
+	/* a newer broker may accept a policy that this release does not */
+	fprintf(stderr, "dvm-run: %s; applying only the new revocations\n", keel_buffer_text(&run->error));
+	policy_apply(run, run->state, state);
+	keel_buffer_clear(&run->error);
+}
+
+static void run_on_hangup(evutil_socket_t signal, short events, void *context)
+{
+	const struct run *run = context;
+
+	kill(session_pid(run->session), SIGHUP);
+}
+
+static int jvm_start(struct run *run)
+{
+	int ret;
+
+	run->base = event_base_new();
+	run->hangup = run->base ? evsignal_new(run->base, SIGHUP, run_on_hangup, run) : NULL;
+	if (!run->hangup)
+		return -ENOMEM;
+	ret = policy_apply(run, run->state, run->state);
+	if (ret)
+		return ret;
+	/* after the fork, so that the JVM inherits nohup's disposition */
+	event_add(run->hangup, NULL);
+	run->agent = agent_start(
+		run->base, &(struct agent_options){ &run->cache, run->command.application, session_pid(run->session),
+						    wire_number(run->state, "serial"), run->launch, run->request,
+						    run->class_list, run_on_state, run });
+	if (run->agent)
+		return 0;
+	kill(session_pid(run->session), SIGKILL);
+	session_wait(run->session);
+	return run_fail(run, "cannot start the threads that follow the broker");
+}
+
+int broker_run(const struct broker_options *options, char *const *arguments)
+{
+	struct run run = { .link = { &run.site, -1 } };
+	int ret, status;
+
+	signal(SIGPIPE, SIG_IGN);
+	java_command_parse(&run.command, arguments);
+	ret = site_init(&run.site, options->url, options->site ?: SITE_DEFAULT, &run.error);
+	ret = ret ?: cache_init(&run.cache, &run.site, options->cache, &run.error);
+	ret = ret ?: request_build(&run, options) ?: launch_obtain(&run) ?: state_obtain(&run) ?: files_obtain(&run);
+	link_exit(&run.link);
+	ret = ret ?: arguments_build(&run) ?: jvm_start(&run);
+	if (ret) {
+		fprintf(stderr, "dvm-run: %s\n", run.error.len ? keel_buffer_text(&run.error) : strerror(-ret));
+		run_exit(&run);
+		return EXIT_LAUNCHER;
+	}
+	status = session_wait(run.session);
+	agent_stop(run.agent, status);
+	run_exit(&run);
+	return status;
+}

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/dvm-run/cache.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define MANIFEST_MAX (64u << 20)
+#define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
+
+/* A directory that must hold exactly the listed files */
+struct tree {
+	const struct cache *cache;
+	struct link *link;
+	const char *root;
+	const json_t *files;
+	bool jdk;
+	json_t *expected; /* during a check: the digests of the files not yet seen, by path */
+	struct keel_buffer *error;
+};
+
+static int path_fail(struct keel_buffer *error, const char *action, const char *path, int ret)
+{
+	if (ret)
+		keel_buffer_printf(error, "cannot %s %s: %s", action, path, strerror(-ret));
+	return ret;
+}
+
+int cache_init(struct cache *cache, const struct site *site, const char *directory, struct keel_buffer *error)
+{
+	const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+	const char *certificate = wire_text(site->file, "certificate");
+	KEEL_AUTO_FREE char *path = NULL;
+	char digest[WIRE_SHA256_SIZE];
+	int ret;
+
+	wire_sha256(certificate, strlen(certificate), digest);
+	if (directory && *directory)
+		path = disk_path("%s/%.16s/", directory, digest);
+	else if (xdg && *xdg == '/')
+		path = disk_path("%s/dvm-run/%.16s/", xdg, digest);
+	else if (home && *home)
+		path = disk_path("%s/.cache/dvm-run/%.16s/", home, digest);
+	if (!path) {
+		keel_buffer_puts(error, "HOME is not set; name a directory with --cache");
+		return -ENOENT;
+	}
+	ret = disk_make_parents(path);
+	*cache = (struct cache){ site, ret ? NULL : realpath(path, NULL) };
+	if (!cache->path)
+		return path_fail(error, "create", path, ret ?: -errno);
+	if (strchr(cache->path, ':')) {
+		keel_buffer_printf(error, "%s has a colon, so no class path can name it; use --cache", cache->path);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+void cache_exit(struct cache *cache)
+{
+	free(cache->path);
+}
+
+/* Closing the descriptor unlocks. In a read-only cache there is no lock, and no writer. */
+static int lock_take(const char *path)
+{
+	KEEL_AUTO_FREE char *name = disk_path("%s.lock", path);
+	const int fd = disk_make_parents(name) ? -1 : open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		flock(fd, LOCK_EX);
+	return fd;
+}
+
+json_t *cache_document_load(const struct cache *cache, const char *name, const char *type)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/%s", cache->path, name);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sealed = { 0 };
+	json_t *document;
+
+	if (disk_read(path, &sealed))
+		return NULL;
+	document = site_unseal(cache->site, &sealed, type);
+	if (!document)
+		fprintf(stderr, "dvm-run: refusing %s: it was altered\n", path);
+	return document;
+}
+
+void cache_document_store(const struct cache *cache, const char *name, const struct keel_buffer *sealed)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/%s", cache->path, name);
+	const int ret = disk_make_parents(path) ?: disk_replace(path, sealed->data, sealed->len, true);
+
+	if (ret)
+		fprintf(stderr, "dvm-run: cannot write %s: %s\n", path, strerror(-ret));
+}
+
+json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed)
+{
+	WIRE_AUTO_JSON json_t *offered = site_unseal(cache->site, sealed, "state");
+	KEEL_AUTO_FREE char *path = disk_path("%s/state", cache->path);
+	CACHE_AUTO_UNLOCK int lock = -1;
+	json_t *stored;
+
+	if (!offered)
+		return NULL;
+	lock = lock_take(path);
+	stored = cache_document_load(cache, "state", "state");
+	if (stored && wire_number(stored, "serial") >= wire_number(offered, "serial"))
+		return stored;
+	json_decref(stored);
+	cache_document_store(cache, "state", sealed);
+	return keel_take(offered);
+}
+
+static bool file_matches(const char *path, const char *sha256)
+{
+	char actual[WIRE_SHA256_SIZE];
+
+	return !disk_sha256(path, actual) && !strcmp(actual, sha256);
+}
+
+/* The file gets its name only if it has the digest. */
+static int file_download(struct link *link, const char *url, const char *path, const json_t *file, uint64_t size_max,
+			 struct keel_buffer *error)
+{
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { .path = url, .size_max = size_max };
+	KEEL_AUTO_FREE char *partial = disk_path("%s.XXXXXX", path);
+	int ret = disk_make_parents(path);
+	KEEL_AUTO_CLOSE int fd = ret ? -1 : mkostemp(partial, O_CLOEXEC);
+
+	if (fd < 0)
+		return path_fail(error, "create", path, ret ?: -errno);
+	request.fd = fd;
+	if (!link_run(link, &request)) {
+		keel_buffer_printf(error, "cannot download %s%s: %s", link->site->url, url,
+				   link_request_cause(&request));
+		ret = -EIO;
+	} else if (!file_matches(partial, wire_text(file, "sha256"))) {
+		keel_buffer_printf(error, "refusing %s%s: it does not have the signed SHA-256 %s", link->site->url, url,
+				   wire_text(file, "sha256"));
+		ret = -EBADMSG;
+	} else if (fchmod(fd, json_is_true(json_object_get(file, "executable")) ? 0500 : 0400) ||
+		   rename(partial, path)) {
+		ret = path_fail(error, "create", path, -errno);
+	}
+	if (ret)
+		unlink(partial);
+	return ret;
+}
+
+static int jdk_file_download(const struct tree *tree, const char *path, const json_t *file)
+{
+	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "jdk?sha256=%s", wire_text(file, "sha256"));
+
+	return file_download(tree->link, url, path, file, (uint64_t)wire_number(file, "size"), tree->error);
+}
+
+/* Applications share their JARs through hard links in objects/. */
+static int jar_download(const struct tree *tree, const char *path, const json_t *file)
+{
+	KEEL_AUTO_FREE char *object = disk_path("%s/objects/%s", tree->cache->path, wire_text(file, "sha256"));
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
+	int ret;
+
+	if (file_matches(object, wire_text(file, "sha256")) && !disk_make_parents(path) && !link(object, path))
+		return 0;
+	keel_buffer_putc(&url, '/');
+	for (const unsigned char *c = (const unsigned char *)wire_text(file, "path"); *c; c++)
+		keel_buffer_printf(&url, isalnum(*c) || strchr("-._~/", *c) ? "%c" : "%%%02X", *c);
+	ret = file_download(tree->link, keel_buffer_text(&url) ?: "", path, file, (uint64_t)wire_number(file, "size"),
+			    tree->error);
+	if (ret)
+		return ret;
+	unlink(object);
+	if (disk_make_parents(object) || link(path, object))
+		fprintf(stderr, "dvm-run: cannot link %s; it will not be shared with other applications\n", object);
+	return path_fail(tree->error, "set the time of", path, disk_date(path));
+}
+
+static int tree_download(const struct tree *tree)
+{
+	KEEL_AUTO_FREE char *partial = disk_path("%s.partial/", tree->root);
+	int ret;
+
+	disk_remove(partial);
+	ret = path_fail(tree->error, "create", partial, disk_make_parents(partial));
+	for (size_t i = 0; !ret && i < json_array_size(tree->files); i++) {
+		const json_t *file = json_array_get(tree->files, i);
+		KEEL_AUTO_FREE char *path = disk_path("%s%s", partial, wire_text(file, "path"));
+
+		ret = tree->jdk ? jdk_file_download(tree, path, file) : jar_download(tree, path, file);
+	}
+	if (!ret) {
+		disk_remove(tree->root);
+		ret = path_fail(tree->error, "create", tree->root, rename(partial, tree->root) ? -errno : 0);
+	}
+	disk_remove(partial);
+	return ret;
+}
+
+static int tree_check_file(void *arg, const char *path, const char *name, const struct stat *status)
+{
+	struct tree *tree = arg;
+	const char *sha256 = wire_text(tree->expected, name);
+
+	if (S_ISDIR(status->st_mode))
+		return 0;
+	if (!S_ISREG(status->st_mode) || !file_matches(path, sha256)) {
+		keel_buffer_printf(tree->error, "refusing %s: it was %s", path, *sha256 ? "altered" : "added");
+		return -EBADMSG;
+	}
+	/* a copy of the cache may have lost the time that the archive expects */
+	if (!tree->jdk && status->st_mtime != WIRE_JARS_TIME)
+		disk_date(path);
+	json_object_del(tree->expected, name);
+	return 0;
+}
+
+static int tree_check(struct tree *tree)
+{
+	WIRE_AUTO_JSON json_t *expected = json_object();
+	json_t *file;
+	size_t i;
+	int ret;
+
+	json_array_foreach(tree->files, i, file)
+		if (json_object_set(expected, wire_text(file, "path"), json_object_get(file, "sha256")))
+			return path_fail(tree->error, "check", tree->root, -ENOMEM);
+	tree->expected = expected;
+	ret = disk_walk(tree->root, tree_check_file, tree);
+	if (ret)
+		return ret == -EBADMSG ? ret : path_fail(tree->error, "read", tree->root, ret);
+	if (!json_object_size(expected))
+		return 0;
+	keel_buffer_printf(tree->error, "refusing %s: %s was removed", tree->root,
+			   json_object_iter_key(json_object_iter(expected)));
+	return -EBADMSG;
+}
+
+static int tree_provide(struct tree *tree)
+{
+	const bool absent = access(tree->root, F_OK) != 0;
+
+	if (absent && !tree->link)
+		return path_fail(tree->error, "read", tree->root, -ENOENT);
+	if (!absent) {
+		const int ret = tree_check(tree);
+
+		if (!ret || !tree->link)
+			return ret;
+		fprintf(stderr, "dvm-run: %s; downloading it again\n", keel_buffer_text(tree->error));
+		keel_buffer_clear(tree->error);
+	}
+	return tree_download(tree);
+}
+
+/* A single file that is named by its digest */
+static int file_provide(struct link *link, const char *url, const char *path, const json_t *file, uint64_t size_max,
+			struct keel_buffer *error)
+{
+	const bool absent = access(path, F_OK) != 0;
+
+	if (file_matches(path, wire_text(file, "sha256")))
+		return 0;
+	if (!link) {
+		keel_buffer_printf(error, "refusing %s: it was %s", path, absent ? "removed" : "altered");
+		return -EBADMSG;
+	}
+	if (!absent)
+		fprintf(stderr, "dvm-run: refusing %s: it was altered; downloading it again\n", path);
+	return file_download(link, url, path, file, size_max, error);
+}
+
+/* Hashing a JDK would take longer than starting it. It is hashed again only if an inode has changed. */
+char *cache_jdk(const struct cache *cache, struct link *link, const json_t *jdk, struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *root = disk_path("%s/jdks/%s", cache->path, wire_text(jdk, "sha256"));
+	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "jdk?sha256=%s", wire_text(jdk, "sha256"));
+	KEEL_AUTO_FREE char *manifest_path = disk_path("%s.json", root);
+	KEEL_AUTO_FREE char *stamp_path = disk_path("%s.stamp", root);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer checked = { 0 };
+	CACHE_AUTO_UNLOCK int lock = lock_take(root);
+	WIRE_AUTO_JSON json_t *files = NULL;
+	char stamp[WIRE_SHA256_SIZE];
+
+	if (!disk_stamp(root, stamp) && !disk_read(stamp_path, &checked) &&
+	    !strcmp(stamp, keel_buffer_text(&checked) ?: ""))
+		return keel_take(root);
+	if (file_provide(link, url, manifest_path, jdk, MANIFEST_MAX, error))
+		return NULL;
+	files = json_load_file(manifest_path, 0, NULL);
+	if (tree_provide(&(struct tree){ cache, link, root, files, true, .error = error }))
+		return NULL;
+	if (!disk_stamp(root, stamp))
+		disk_replace(stamp_path, stamp, strlen(stamp), false);
+	return keel_take(root);
+}
+
+char *cache_jars(const struct cache *cache, struct link *link, const json_t *files, struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *list = json_dumps(files, JSON_COMPACT), *root = NULL;
+	CACHE_AUTO_UNLOCK int lock = -1;
+	char digest[WIRE_SHA256_SIZE];
+	int ret;
+
+	wire_sha256(list ?: "", strlen(list ?: ""), digest);
+	root = disk_path("%s/applications/%.32s", cache->path, digest);
+	lock = lock_take(root);
+	ret = tree_provide(&(struct tree){ cache, link, root, files, false, .error = error });
+	return ret ? NULL : keel_take(root);
+}
+
+char *cache_archive(const struct cache *cache, struct link *link, const json_t *archive, struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/archives/%s.jsa", cache->path, wire_text(archive, "sha256"));
+	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "archive?key=%s", wire_text(archive, "key"));
+
+	return file_provide(link, url, path, archive, (uint64_t)wire_number(archive, "size"), error) ? NULL
+												     : keel_take(path);
+}

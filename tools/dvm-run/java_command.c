@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/dvm-run/java_command.h"
+
+#include <stdlib.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define CLASS_PATH_JOINED "--class-path="
+
+/* From java(1) */
+static const char *const class_path_options[] = { "-cp", "-classpath", "--class-path", NULL };
+static const char *const operand_options[] = {
+	"-p",
+	"--module-path",
+	"--upgrade-module-path",
+	"--add-modules",
+	"--limit-modules",
+	"--add-reads",
+	"--add-exports",
+	"--add-opens",
+	"--patch-module",
+	"--enable-native-access",
+	"--source",
+	NULL,
+};
+static const char *const archive_prefixes[] = { "-Xshare:", "-XX:SharedArchiveFile", "-XX:ArchiveClassesAtExit",
+						"-XX:DumpLoadedClassList", "-XX:AOT" };
+
+static bool list_has(const char *const *list, const char *word)
+{
+	for (; *list; list++)
+		if (!strcmp(*list, word))
+			return true;
+	return false;
+}
+
+void java_command_parse(struct java_command *command, char *const *arguments)
+{
+	*command = (struct java_command){ .arguments = arguments, .application = "" };
+	for (size_t i = 0; arguments[i] && !*command->application; i++) {
+		const char *word = arguments[i];
+		const bool jar = !strcmp(word, "-jar");
+
+		for (size_t k = 0; k < KEEL_COUNT(archive_prefixes); k++)
+			command->own_archive |= !strncmp(word, archive_prefixes[k], strlen(archive_prefixes[k]));
+		if (!strncmp(word, CLASS_PATH_JOINED, strlen(CLASS_PATH_JOINED))) {
+			command->class_path = word + strlen(CLASS_PATH_JOINED);
+			command->class_path_at = i;
+		} else if (arguments[i + 1] && (jar || list_has(class_path_options, word))) {
+			command->class_path = arguments[++i];
+			command->class_path_at = i;
+			command->application = jar ? arguments[i] : "";
+		} else if (arguments[i + 1] && list_has(operand_options, word)) {
+			i++;
+		} else if (!strncmp(word, "--module=", 9)) {
+			command->application = word + 9;
+		} else if (*word != '-' && *word != '@') {
+			command->application = word;
+		}
+	}
+}
+
+/* An empty element is the working directory. */
+static bool element_is_local(const char *element)
+{
+	return strchr("/.", *element) != NULL;
+}
+
+int java_command_files(const struct java_command *command, json_t *files)
+{
+	KEEL_AUTO_FREE char *elements = disk_path("%s", command->class_path ?: "");
+	bool local = false;
+	int leading = 0;
+
+	for (char *rest = elements; rest;) {
+		const char *element = strsep(&rest, ":");
+
+		if (element_is_local(element))
+			local = true;
+		else if (json_array_append_new(files, json_string(element)))
+			return -1;
+		leading += !local;
+	}
+	return leading;
+}
+
+char *java_command_localize(const struct java_command *command, const char *directory)
+{
+	const char *argument = command->arguments[command->class_path_at];
+	KEEL_AUTO_FREE char *elements = disk_path("%s", command->class_path);
+	struct keel_buffer out = { 0 };
+
+	keel_buffer_append(&out, argument, (size_t)(command->class_path - argument));
+	for (char *rest = elements; rest;) {
+		const char *element = strsep(&rest, ":");
+
+		if (!element_is_local(element))
+			keel_buffer_printf(&out, "%s/", directory);
+		keel_buffer_printf(&out, "%s%s", element, rest ? ":" : "");
+	}
+	keel_buffer_putc(&out, '\0');
+	if (out.failed)
+		abort();
+	return (char *)out.data;
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The commands for a broker's central control: policy, revocations, clients, audit records and credentials. */
+#include <errno.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/dvmctl/broker.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define POLICY_READ_MAX (512u << 10) /* bytes; above the broker's limit, below that of the control socket */
+
+/* Sends the request, and prints the answer unless it was a refusal or was printed as JSON. */
+static int request_run(const struct given *given, json_t *request, void (*print)(json_t *answer))
+{
+	int status;
+	WIRE_AUTO_JSON json_t *answer = broker_ask(given, request, &status);
+
+	if (answer)
+		print(answer);
+	return status;
+}
+
+static void time_print(json_int_t seconds)
+{
+	const time_t time = (time_t)seconds;
+	char text[64] = "";
+	struct tm tm;
+
+	if (gmtime_r(&time, &tm))
+		strftime(text, sizeof(text), "%FT%TZ", &tm);
+	fputs(text, stdout);
+}
+
+static void serial_print(json_t *answer)
+{
+	printf("serial %" JSON_INTEGER_FORMAT "\n", wire_number(answer, "serial"));
+}
+
+int run_broker_publish(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = POLICY_READ_MAX };
+	const int ret = strcmp(operands[0], "-") ? disk_read(operands[0], &text) : disk_read_fd(0, &text);
+	json_t *string;
+
+	if (ret) {
+		fprintf(stderr, "dvmctl: cannot read %s: %s\n", operands[0], strerror(ret == -EMSGSIZE ? EFBIG : -ret));
+		return EXIT_UNREAD;
+	}
+	string = strlen(keel_buffer_text(&text) ?: "") == text.len ? json_string(keel_buffer_text(&text)) : NULL;
+	if (!string) {
+		fprintf(stderr, "dvmctl: %s is not UTF-8 text\n", operands[0]);
+		return EXIT_REFUSED;
+	}
+	return request_run(given,
+			   json_pack("{s:s, s:o, s:o, s:b}", "verb", "publish", "name",
+				     wire_printable(operands[0], 200), "text", string, "audit", given->audit),
+			   serial_print);
+}
+
+/* The output is a valid policy file. */
+static void published_print(json_t *answer)
+{
+	const char *sha256;
+	json_t *entry;
+
+	fputs(wire_text(answer, "policy"), stdout);
+	printf("\n# serial %" JSON_INTEGER_FORMAT ", %s\n", wire_number(answer, "serial"),
+	       json_is_string(json_object_get(answer, "policy")) ? wire_text(answer, "mode") : "no policy");
+	json_object_foreach(json_object_get(answer, "revoked"), sha256, entry) {
+		printf("# revoked %s by %s at ", sha256, wire_text(entry, "by"));
+		time_print(wire_number(entry, "time"));
+		printf("%s%s\n", *wire_text(entry, "reason") ? ": " : "", wire_text(entry, "reason"));
+	}
+}
+
+int run_broker_published(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s}", "verb", "published"), published_print);
+}
+
+int run_revoke(const struct given *given, char **operands, int n)
+{
+	return request_run(given,
+			   json_pack("{s:s, s:o, s:o}", "verb", "revoke", "sha256", wire_printable(operands[0], 200),
+				     "reason", wire_printable(given->reason ?: "", 1000)),
+			   serial_print);
+}
+
+int run_unrevoke(const struct given *given, char **operands, int n)
+{
+	return request_run(given,
+			   json_pack("{s:s, s:o}", "verb", "unrevoke", "sha256", wire_printable(operands[0], 200)),
+			   serial_print);
+}
+
+static void clients_print(json_t *answer)
+{
+	json_t *client, *jar;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(answer, "clients"), i, client) {
+		printf("%s@%s pid %" JSON_INTEGER_FORMAT " %s: %s, JDK %s, serial %" JSON_INTEGER_FORMAT "%s\n",
+		       wire_text(client, "user"), wire_text(client, "host"), wire_number(client, "pid"),
+		       wire_text(client, "application"), wire_text(client, "status"), wire_text(client, "jdk"),
+		       wire_number(client, "serial"),
+		       wire_number(client, "serial") == wire_number(answer, "serial") ? " (current)" : "");
+		json_array_foreach(json_object_get(client, "jars"), k, jar)
+			printf("  %s  %s\n", wire_text(jar, "sha256"), wire_text(jar, "path"));
+	}
+}
+
+int run_broker_clients(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s}", "verb", "clients"), clients_print);
+}
+
+static void records_print(json_t *answer)
+{
+	json_t *record;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "records"), i, record) {
+		time_print(wire_number(record, "time"));
+		printf(" %s@%s %s: %s domain=%s %s %s: %s\n", wire_text(record, "user"), wire_text(record, "host"),
+		       wire_text(record, "application"), wire_text(record, "verdict"), wire_text(record, "domain"),
+		       wire_text(record, "operation"), wire_text(record, "target"), wire_text(record, "reason"));
+	}
+}
+
+int run_broker_audit(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s}", "verb", "audit"), records_print);
+}
+
+static void site_print(json_t *answer)
+{
+	json_object_del(answer, "ok");
+	json_dumpf(answer, stdout, JSON_INDENT(2));
+	putchar('\n');
+}
+
+int run_broker_enroll(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s, s:b}", "verb", "enroll", "renew", given->renew), site_print);
+}
+
+static void password_print(json_t *answer)
+{
+	if (*wire_text(answer, "password"))
+		puts(wire_text(answer, "password"));
+}
+
+int run_broker_password(const struct given *given, char **operands, int n)
+{
+	return request_run(given,
+			   json_pack("{s:s, s:o, s:b}", "verb", "password", "user", wire_printable(operands[0], 200),
+				     "remove", given->remove),
+			   password_print);
+}
