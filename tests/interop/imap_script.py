@@ -54,7 +54,8 @@ MESSAGES = (
 	"FETCH 9 FLAGS", "UID FETCH 9:* FLAGS",
 	"STORE 2:3 +FLAGS (\\Answered)", "2: NOOP", "UID STORE 2 -FLAGS.SILENT ($Label)", "STORE 3 FLAGS (new)", "2: NOOP",
 	"STORE 3 +FLAGS (\\Recent)", coded(f"STORE 3 +FLAGS ({'k' * 64})"),
-	f"APPEND INBOX {DATED} {message(7)}", "2: NOOP", "COPY 1:2 d", "UID COPY 99 d", "COPY 1 none", "STATUS d (MESSAGES RECENT)",
+	f"APPEND INBOX {DATED} {message(7)}", "2: NOOP", "COPY 1:2 d", "UID COPY 99 d", "COPY 1 none",
+	"STATUS d (MESSAGES RECENT)",
 	"MOVE 2 d", "2: FETCH 1 UID", "2: NOOP", "STORE 1,3 +FLAGS.SILENT \\Deleted", "UID EXPUNGE 1:3", "EXPUNGE", "2: NOOP",
 	"SEARCH RETURN (MIN MAX COUNT ALL) ALL", "UID SEARCH RETURN () UNSEEN", "CHECK", "CLOSE",
 )
