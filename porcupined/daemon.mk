@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main review services trace) \
-	$(patsubst %,porcupined/serve/%.c,envelope imap_server login mailstore pop3_server recipient smtp_server submission user) \
+	$(patsubst %,porcupined/serve/%.c,envelope imap_server incoming login mailstore pop3_server recipient smtp_server smtp_trace submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
@@ -13,6 +13,6 @@ $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
-$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) \
+$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
-	trace.path=/var/lib/porcupine/trace))
+	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace))

@@ -58,6 +58,7 @@ static int entry_open(const struct admin *admin, const struct entries *e, size_t
 static int is_meant(const struct admin *admin, const struct entries *e, size_t index, const struct selection *s,
 		    bool *meant)
 {
+	KEEL_AUTO_FREE char *recipient = NULL;
 	struct mail_read read;
 	const char *at;
 	int ret;
@@ -66,7 +67,9 @@ static int is_meant(const struct admin *admin, const struct entries *e, size_t i
 	if (!*meant || !*s->domain)
 		return 0;
 	ret = entry_open(admin, e, index, &read);
-	at = ret ? NULL : strrchr(read.delivered_to, '@');
+	if (!ret)
+		recipient = strndup(read.delivered_to, strcspn(read.delivered_to, "\t"));
+	at = recipient ? strrchr(recipient, '@') : NULL;
 	*meant = at && !strcasecmp(at + 1, s->domain);
 	mail_read_close(&read);
 	/* one that has just gone is none */
@@ -125,9 +128,10 @@ static int show_entry(const struct admin *admin, const struct entries *e, size_t
 	*out = NULL;
 	if (entry_open(admin, e, index, &read))
 		return read.call.outcome == MAIL_UNKNOWN ? read.call.error : 0;
-	entry = json_pack("{s:I, s:s, s:s, s:I, s:I, s:b, s:b}", "entry", (json_int_t)m->lsn, "from", read.return_path,
-			  "to", read.delivered_to, "size", (json_int_t)m->size, "arrived", (json_int_t)m->date, "held",
-			  (m->flags & QUEUE_HELD) != 0, "warned", (m->flags & QUEUE_WARNED) != 0);
+	entry = json_pack("{s:I, s:s, s:s%, s:I, s:I, s:b, s:b}", "entry", (json_int_t)m->lsn, "from", read.return_path,
+			  "to", read.delivered_to, strcspn(read.delivered_to, "\t"), "size", (json_int_t)m->size,
+			  "arrived", (json_int_t)m->date, "held", (m->flags & QUEUE_HELD) != 0, "warned",
+			  (m->flags & QUEUE_WARNED) != 0);
 	mail_read_close(&read);
 	*out = entry;
 	if (entry && admin->queue && mail_replicated(admin->mail))

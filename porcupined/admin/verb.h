@@ -56,6 +56,7 @@ ADMIN_RUN(admin_domain_add);
 ADMIN_RUN(admin_domain_list);
 ADMIN_RUN(admin_domain_remove);
 ADMIN_RUN(admin_alias_add);
+ADMIN_RUN(admin_alias_import);
 ADMIN_RUN(admin_alias_list);
 ADMIN_RUN(admin_alias_remove);
 ADMIN_RUN(admin_queue_list);

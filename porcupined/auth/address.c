@@ -183,6 +183,17 @@ int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX])
 	return canonical(local, len, at + 1, keep_detail, out);
 }
 
+int address_lookup_key(const char *local, const char *domain, char out[ADDRESS_MAX])
+{
+	int ret = address_canonical(local, domain, false, out);
+
+	if (ret && ret != -ENOMEM)
+		ret = address_domain(domain, out);
+	if (ret)
+		*out = '\0';
+	return ret == -ENOMEM ? ret : 0;
+}
+
 uint16_t address_bucket(const char *canonical)
 {
 	uint8_t digest[EVP_MAX_MD_SIZE];

@@ -19,6 +19,8 @@ int address_canonical(const char *local, const char *domain, bool keep_detail, c
 int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX]);
 /* A domain alone. */
 int address_domain(const char *domain, char out[256]);
+/* For mail to local@domain: the canonical address; the domain alone if no account can have that name; else "". 0 or -ENOMEM. */
+int address_lookup_key(const char *local, const char *domain, char out[ADDRESS_MAX]);
 /* First 12 bits (big-endian) of SHA-256 of the canonical address: 0..4095. */
 uint16_t address_bucket(const char *canonical);
 

@@ -43,6 +43,7 @@ static const struct listener_kind kinds[] = {
 	{ "submission", &submission_server_kind, offsetof(struct node_settings, submission_listen), false },
 	{ "submissions", &submission_server_kind, offsetof(struct node_settings, submissions_listen), true },
 	{ "lmtp", &lmtp_server_kind, offsetof(struct node_settings, lmtp_listen), false },
+	{ "sendmail", &sendmail_server_kind, offsetof(struct node_settings, sendmail_listen), false },
 	{ "pop3", &pop3_server_kind, offsetof(struct node_settings, pop3_listen), false },
 	{ "pop3s", &pop3_server_kind, offsetof(struct node_settings, pop3s_listen), true },
 	{ "imap", &imap_server_kind, offsetof(struct node_settings, imap_listen), false },
@@ -90,6 +91,8 @@ static int give_directories(const struct node_settings *s, struct keel_buffer *e
 	for (size_t i = 0; !ret && s->lmtp_listen && s->lmtp_listen[i]; i++)
 		if (!strncmp(s->lmtp_listen[i], "unix:", 5))
 			ret = give_directory(s->lmtp_listen[i] + 5, owner, error);
+	for (size_t i = 0; !ret && s->sendmail_listen && s->sendmail_listen[i]; i++)
+		ret = give_directory(s->sendmail_listen[i] + 5, owner, error);
 	return ret;
 }
 

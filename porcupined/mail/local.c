@@ -13,6 +13,7 @@
 #include "porcupined/mail/local_state.h"
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/mail/quota.h"
+#include "porcupined/mail/resolve.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -34,26 +35,6 @@ static struct mail_call *call_of_job(struct keel_worker_job *job)
 }
 
 /* ---- operations ---- */
-
-static int local_resolve(struct store *store, struct mail_resolve *request)
-{
-	const char *at = strrchr(request->address, '@');
-	uint64_t quotas[STORE_TARGETS_MAX];
-	size_t n = STORE_TARGETS_MAX;
-	int ret = *request->address ? store_domain_find(store, at ? at + 1 : request->address) : -ENOENT;
-
-	if (ret && ret != -ENOENT)
-		return ret;
-	request->local = !ret;
-	ret = at ? store_resolve(store, request->address, request->accounts, request->buckets, quotas, &n) : -ENOENT;
-	if (ret)
-		return ret == -ENOENT ? 0 : ret;
-	request->n = n;
-	for (size_t i = 0; i < n && request->check_quota && !request->full; i++)
-		request->full = quota_full(store, &request->accounts[i], quotas[i] ? quotas[i] : request->default_quota,
-					   request->size);
-	return 0;
-}
 
 static int local_usage(struct store *store, struct mail_usage *request, bool may_block)
 {
@@ -193,7 +174,7 @@ int local_perform(struct local *local, struct mail_call *call, bool may_block)
 
 	switch (call->op) {
 	case MAIL_OP_RESOLVE:
-		return local_resolve(store, request);
+		return resolve_run(store, request);
 	case MAIL_OP_ACCOUNT: {
 		const struct mail_account *find = request;
 		size_t missing;

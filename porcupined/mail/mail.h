@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "porcupined/store/types.h"
+#include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/worker.h"
 
@@ -89,21 +90,62 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 
 /* ---- resolve ---- */
 
+#define MAIL_TARGETS_MAX 50000u /* behind one address; a message has at most 65534 entries */
+
+/* Besides canonical local addresses, the stored targets of an alias are these. */
+#define MAIL_ALIAS_FORWARD "\1"  /* prefix of an address whose domain was not local when it was added */
+#define MAIL_ALIAS_OVERRIDE "\2" /* first target of an alias that comes before the account of its name */
+#define MAIL_ALIAS_DISCARD "/dev/null"
+/* The alias "*@DOMAIN" is the domain's catch-all. If its only target is "*@OTHER", mail goes to the same name there. */
+#define MAIL_ALIAS_ANY "*@"
+
+enum mail_target_kind { MAIL_TARGET_ACCOUNT, MAIL_TARGET_FORWARD, MAIL_TARGET_DISCARD };
+
+struct mail_target {
+	enum mail_target_kind kind;
+	struct store_id account;
+	uint16_t bucket;
+	bool full;      /* with check_quota: the account has no room */
+	size_t address; /* offset in texts; the local-part is not quoted */
+};
+
+/* A zeroed one is empty. */
+struct mail_targets {
+	struct keel_buffer rows; /* struct mail_target */
+	struct keel_buffer texts;
+	size_t srs_sender; /* offset in texts of the sender for forwarded copies; 0: they keep theirs */
+};
+
+static inline const struct mail_target *mail_targets_get(const struct mail_targets *targets, size_t *n)
+{
+	*n = targets->rows.len / sizeof(struct mail_target);
+	return (const struct mail_target *)(const void *)targets->rows.data;
+}
+
+static inline void mail_targets_free(struct mail_targets *targets)
+{
+	keel_buffer_free(&targets->rows);
+	keel_buffer_free(&targets->texts);
+}
+
 struct mail_resolve {
 	struct mail_call call;
 	char address[STORE_ADDRESS_MAX]; /* canonical; a bare domain asks only whether it is local */
+	const char
+		*local_part; /* optional, as in the envelope: an unknown address may be an SRS or a catch-all address */
+	const char *sender;  /* optional, not quoted: is rewritten for forwarded copies, unless its domain is local */
+	struct mail_targets *targets; /* optional; its content is replaced */
 	bool check_quota;
 	uint64_t size;          /* with check_quota: bytes about to be delivered */
 	uint64_t default_quota; /* with check_quota: for accounts without their own; 0 is unlimited */
 
 	bool local; /* the domain is local */
-	bool full;  /* with check_quota: at least one account has no room */
-	size_t n;   /* 0: no such address */
-	struct store_id accounts[STORE_TARGETS_MAX];
-	uint16_t buckets[STORE_TARGETS_MAX];
+	bool alias; /* the answer is not just the account of that name */
+	bool full;  /* with check_quota: all targets are accounts without room */
+	size_t n;   /* targets; 0: no such address */
 };
 
-/* Finds the accounts that receive mail for an address, each once. Errors: -ELOOP, -E2BIG (aliases). */
+/* Finds the targets that receive mail for an address, each once. Errors: -E2BIG (MAIL_TARGETS_MAX). */
 enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request);
 
 /* ---- account ---- */
@@ -190,7 +232,7 @@ enum mail_edit_kind {
 struct mail_edit {
 	enum mail_edit_kind kind;
 	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
-	const char *const *targets;   /* of an alias: canonical addresses, NULL-terminated */
+	const char *const *targets;   /* of an alias: see MAIL_ALIAS_FORWARD; NULL-terminated */
 	const struct store_mailbox_names *mailboxes; /* of a new account, subscribed; NULL is none */
 };
 

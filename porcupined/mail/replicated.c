@@ -108,7 +108,7 @@ static bool lease_confirms(struct replicated *replicated, struct mail_call *call
 	    (call->op == MAIL_OP_RESOLVE && store_account_find(replicated->local.store, resolve->address, &account)) ||
 	    local_perform(&replicated->local, call, false))
 		return false;
-	if (call->op == MAIL_OP_ACCOUNT || (resolve->local && resolve->n && !resolve->full))
+	if (call->op == MAIL_OP_ACCOUNT || (resolve->local && resolve->n && !resolve->alias && !resolve->full))
 		return true;
 	resolve->local = resolve->full = false;
 	resolve->n = 0;

@@ -21,6 +21,7 @@ struct message_trace {
 	const char *tls;     /* version and cipher for a comment; NULL = no TLS */
 	const char *id;      /* of the message here; NULL = none */
 	uint64_t time;       /* Unix seconds */
+	const char *user;    /* of a local socket, for a comment; may be NULL */
 };
 
 /* The five append whole lines or nothing: 0, -ENOMEM, -EMSGSIZE. */

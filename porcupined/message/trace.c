@@ -38,6 +38,11 @@ int message_trace_append(struct keel_buffer *out, const struct message_trace *tr
 		append_clean(out, trace->address, structure);
 		keel_buffer_puts(out, "])");
 	}
+	if (trace->user) {
+		keel_buffer_puts(out, " (");
+		append_clean(out, trace->user, "()\\");
+		keel_buffer_puts(out, ")");
+	}
 	keel_buffer_puts(out, "\r\n\tby ");
 	append_clean(out, trace->host, structure);
 	keel_buffer_puts(out, " with ");

@@ -70,6 +70,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = take_queue(s, &r->queue);
 	if (!ret)
+		ret = networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
+	if (!ret)
 		ret = networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
 	if (!ret)
 		ret = networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
@@ -96,6 +98,12 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->submission = r->smtp;
 	r->submission.submission = true;
 	r->submission.logins = (unsigned)s->logins;
+	r->sendmail = r->smtp;
+	/* porcupine-sendmail completes the addresses of a header with the name in the greeting. */
+	r->sendmail.hostname = r->origin;
+	r->sendmail.starttls = r->sendmail.require_crlf = false;
+	r->sendmail.dsn = r->submission.dsn = true;
+	r->smtp.dsn = s->smtp_dsn;
 	r->pop3 = (struct pop3_config){
 		.hostname = r->hostname,
 		.stls = tls != NULL,
@@ -147,6 +155,7 @@ void rules_put(struct rules **at)
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
 	tls_free(&r->tls);
+	networks_free(&r->relay_networks);
 	networks_free(&r->trusted);
 	networks_free(&r->proxies);
 	free(r);

@@ -26,7 +26,8 @@ struct rules {
 	char origin[256];         /* the domain of addresses that have none */
 	char postmaster[320];     /* canonical, or "" */
 	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
-	struct smtp_config smtp, lmtp, submission;
+	struct smtp_config smtp, lmtp, submission, sendmail;
+	struct networks relay_networks;
 	struct pop3_config pop3;
 	struct imap_config imap;
 	struct store_mailbox_names default_mailboxes;

@@ -47,6 +47,12 @@ static const struct keel_setting rows[] = {
 	  .help = "Refuse commands and messages with a bare CR or LF, instead of repairing their line ends." },
 	{ "smtp.origin", KEEL_SETTING_STRING, AT(origin), "",
 	  .help = "Domain of senders and recipients that have none, such as root; empty = the host name." },
+	{ "smtp.relay_networks", KEEL_SETTING_STRINGS, AT(relay_networks), "",
+	  .help = "Networks, as ADDRESS or ADDRESS/LENGTH, whose clients may send mail to any domain through smtp.listen without a login." },
+	{ "smtp.dsn", KEEL_SETTING_BOOL, AT(smtp_dsn), "false",
+	  .help = "Offer delivery status notifications (RFC 3461) on smtp.listen; submission always offers them." },
+	{ "sendmail.listen", KEEL_SETTING_STRINGS, AT(sendmail_listen), "", .restart = true,
+	  .help = "Sockets (unix:PATH) for porcupine-sendmail, through which every local user may send mail to any domain." },
 	{ "submission.listen", KEEL_SETTING_STRINGS, AT(submission_listen), "*:587", .restart = true,
 	  .help = "Listen addresses for authenticated submission with STARTTLS." },
 	{ "submissions.listen", KEEL_SETTING_STRINGS, AT(submissions_listen), "*:465", .restart = true,
@@ -218,6 +224,17 @@ static int check_endpoints(const char *name, char *const *list, struct keel_buff
 	return 0;
 }
 
+static int sendmail_check(char *const *list, struct keel_buffer *error)
+{
+	for (size_t i = 0; list && list[i]; i++)
+		if (strncmp(list[i], "unix:", 5) != 0) {
+			keel_buffer_printf(error, "sendmail.listen: \"%s\" is not unix:PATH; see smtp.relay_networks",
+					   list[i]);
+			return -EINVAL;
+		}
+	return check_endpoints("sendmail.listen", list, error);
+}
+
 static int check_smarthost(const char *text, struct keel_buffer *error)
 {
 	struct smarthost smarthost;
@@ -353,6 +370,9 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_printf(error, "postmaster: \"%s\" is not an address", s->postmaster);
 		return -EINVAL;
 	}
+	if (networks_check(s->relay_networks, "smtp.relay_networks", error) ||
+	    sendmail_check(s->sendmail_listen, error))
+		return -EINVAL;
 	if (*s->origin && address_domain(s->origin, canonical)) {
 		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);
 		return -EINVAL;

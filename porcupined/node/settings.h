@@ -30,8 +30,9 @@ struct node_settings {
 	bool tls_self_signed;
 
 	uint64_t message_size, text_line;
-	bool require_crlf;
+	bool require_crlf, smtp_dsn;
 	char *origin;
+	char **relay_networks, **sendmail_listen;
 	uint64_t quota;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
 	uint64_t imap_cache_size;

@@ -13,6 +13,7 @@
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define NOTICES "!"        /* the domain of entries with a notice */
 #define BEHIND_ONE 8       /* messages that wait behind a connection before another one is made */
 #define SETTLING_MOST 1000 /* transactions at one time: each holds a report in memory */
 
@@ -36,9 +37,10 @@ static int by_lsn(const void *a, const void *b)
 }
 
 /* Of a recipient; a smarthost takes the mail of all domains alike. */
-static struct destination *destination_of(struct outbound *o, const char *recipient)
+static struct destination *destination_of(struct outbound *o, const char *recipient, uint32_t flags)
 {
-	const char *at = strrchr(recipient, '@'), *domain = o->smarthost || !at ? "" : at + 1;
+	const char *at = strrchr(recipient, '@');
+	const char *domain = queue_flags_notice(flags) ? NOTICES : o->smarthost || !at ? "" : at + 1;
 	const size_t n = strlen(domain);
 	struct destination *d = calloc(1, sizeof(*d) + n + 1), **found;
 
@@ -121,13 +123,19 @@ static void unlist(struct item *item)
 int dispatch_add(struct outbound *o, const struct store_message *message, char *sender, char *recipient)
 {
 	struct item *item = calloc(1, sizeof(*item)), **found;
-	struct destination *d = item ? destination_of(o, recipient) : NULL;
+	struct queue_entry entry;
+	struct destination *d;
 	int ret = -ENOMEM;
 
+	queue_entry_split(recipient, &entry);
+	d = item ? destination_of(o, recipient, message->flags) : NULL;
 	if (d) {
-		*item = (struct item){
-			.message = *message, .sender = sender, .recipient = recipient, .to = d, .busy = true
-		};
+		*item = (struct item){ .message = *message,
+				       .sender = sender,
+				       .recipient = recipient,
+				       .entry = entry,
+				       .to = d,
+				       .busy = true };
 		found = tsearch(item, &o->items, by_lsn);
 		ret = !found ? -ENOMEM : *found != item ? -EEXIST : 0;
 	}
@@ -188,6 +196,18 @@ static bool dispatch_owns_queue(const struct outbound *o)
 	return !o->replicated || mail_owns_queue(o->node->mail);
 }
 
+static bool text_equal(const char *a, const char *b)
+{
+	return a && b ? !strcmp(a, b) : a == b;
+}
+
+/* Forwarded copies have the sender and the Delivered-To field of their alias. */
+static bool item_shares_transaction(const struct item *a, const struct item *b)
+{
+	return !memcmp(&a->message.body, &b->message.body, sizeof(a->message.body)) &&
+	       text_equal(a->entry.alias, b->entry.alias) && text_equal(a->entry.srs_sender, b->entry.srs_sender);
+}
+
 size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
 {
 	struct item *item;
@@ -197,7 +217,7 @@ size_t dispatch_take(struct outbound *o, struct destination *d, struct item **it
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
 	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= o->ready &&
-	       (!n || !memcmp(&item->message.body, &items[0]->message.body, sizeof(item->message.body)))) {
+	       (!n || item_shares_transaction(item, items[0]))) {
 		unlist(item);
 		item->busy = true;
 		items[n++] = item;
@@ -260,6 +280,15 @@ static bool wants_relay(const struct outbound *o, const struct destination *d)
 	       d->relays < o->rules->queue.connections_per_domain;
 }
 
+static void notices_run(struct outbound *o, struct destination *d)
+{
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	size_t n;
+
+	while (o->settling < SETTLING_MOST && (n = dispatch_take(o, d, items)))
+		settle(o, items, NULL, n, "");
+}
+
 void dispatch_run(struct outbound *o)
 {
 	const struct destination *last = TAILQ_LAST(&o->destinations, destination_list);
@@ -276,6 +305,10 @@ void dispatch_run(struct outbound *o)
 			continue;
 		}
 		wake(o, d, now);
+		if (sends && !strcmp(d->domain, NOTICES)) {
+			notices_run(o, d);
+			continue;
+		}
 		if (!sends || o->relays_n >= o->rules->queue.connections || o->settling >= SETTLING_MOST ||
 		    !wants_relay(o, d))
 			continue;

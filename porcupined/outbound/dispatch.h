@@ -28,6 +28,7 @@ struct attempt {
 struct item {
 	struct store_message message;
 	char *sender, *recipient; /* one allocation, the sender's */
+	struct queue_entry entry; /* points there too */
 	struct destination *to;
 	TAILQ_ENTRY(item) link; /* of one of its lists, unless it is busy */
 	uint64_t due;           /* monotonic seconds */
@@ -118,7 +119,7 @@ void relay_start(struct outbound *o, struct destination *d);
 void relay_end_idle(struct outbound *o, bool all);
 
 /* settle.c: what came of a message for these recipients, which are busy, goes to the store: who was served or refused is expunged, in one
- * transaction with the report to the sender. */
+ * transaction with the report to the sender. outcomes is NULL for entries with a notice. */
 void settle(struct outbound *o, struct item **items, const struct smtp_outcome *outcomes, size_t n, const char *server);
 /* Expunges what only that is missing for. */
 void settle_over(struct outbound *o, struct item *item);

@@ -10,10 +10,13 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/envelope.h"
+#include "porcupined/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define HEADER_MAX (64u << 10) /* bytes of the original header that a DSN returns */
+#define HEADER_MAX (64u << 10)  /* bytes of the original header that a DSN returns */
+#define RETURN_MAX (256u << 10) /* bytes of a message up to which RET=FULL is honoured */
 
 #define DSN_OF(at, member) ((struct dsn *)(void *)((char *)(at)-offsetof(struct dsn, member)))
 
@@ -24,12 +27,18 @@ struct dsn {
 	struct mail_submit *submit;
 	void (*done)(struct mail_submit *submit, int error);
 
+	bool whole; /* the body is returned too */
+	char id[56];
+	struct keel_buffer address; /* the sender, not quoted */
+	char *local_part;
 	struct mail_resolve sender;
+	struct mail_targets targets;
+	struct envelope envelope;
 	struct mail_read read;
 	struct message_header parser;
-	struct keel_buffer header;
+	struct keel_buffer header; /* and the body */
+	size_t header_len;
 	struct mail_body body;
-	struct store_delivery deliveries[STORE_TARGETS_MAX];
 
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
 	size_t n_failures;
@@ -47,6 +56,9 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	dsn->item = item;
 	dsn->delay = delay;
 	dsn->n_failures = n;
+	/* Any client can provoke a loop notice, and must not get a body sent to a forged sender that way. */
+	dsn->whole = queue_flags_notice(item->message.flags) != QUEUE_NOTICE_LOOP && !delay && !failures->action &&
+		     queue_flags_ret(item->message.flags) == SMTP_RET_FULL && item->message.size <= RETURN_MAX;
 	keel_buffer_init(&dsn->header, 0);
 	for (size_t i = 0; i < n; i++) {
 		struct attempt *copy = &dsn->attempts[i];
@@ -70,28 +82,57 @@ void dsn_free(struct dsn **dsn)
 		return;
 	mail_body_close(&taken->body);
 	keel_buffer_free(&taken->header);
+	keel_buffer_free(&taken->address);
+	free(taken->local_part);
+	mail_targets_free(&taken->targets);
+	envelope_free(&taken->envelope);
 	free(taken);
 }
 
-static int dsn_format(const struct dsn *dsn, struct keel_buffer *out)
+/* Decodes into room that was reserved, so that earlier results stay where they are. */
+static const char *xtext_decode(struct keel_buffer *texts, const char *xtext)
 {
+	const size_t start = texts->len;
+
+	if (!xtext)
+		return NULL;
+	smtp_xtext_decode(texts, xtext);
+	keel_buffer_putc(texts, '\0');
+	return (const char *)texts->data + start;
+}
+
+static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer texts = { 0 };
 	const struct rules *rules = dsn->outbound->rules;
 	const struct store_message *message = &dsn->item->message;
-	char id[56];
-	const struct queue_report report = { .hostname = rules->hostname,
-					     .postmaster = *rules->postmaster ? rules->postmaster : "postmaster",
-					     .sender = dsn->item->sender,
-					     .id = id,
-					     .now = (uint64_t)time(NULL),
-					     .arrived = message->date,
-					     .until = dsn->delay ? message->date + rules->queue.give_up_after : 0,
-					     .failures = dsn->failures,
-					     .n = dsn->n_failures,
-					     .header = dsn->header.data,
-					     .header_len = dsn->header.len };
+	const char *envid = dsn->item->entry.envid;
+	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
+	struct queue_report report = { .hostname = rules->hostname,
+				       .postmaster = *rules->postmaster ? rules->postmaster : "postmaster",
+				       .sender = dsn->item->sender,
+				       .id = dsn->id,
+				       .now = (uint64_t)time(NULL),
+				       .arrived = message->date,
+				       .until = dsn->delay ? message->date + rules->queue.give_up_after : 0,
+				       .failures = failures,
+				       .n = dsn->n_failures,
+				       .header = dsn->header.data,
+				       .header_len = dsn->header_len,
+				       .body_len = dsn->header.len - dsn->header_len };
+	size_t room = envid ? strlen(envid) + 1 : 0;
 
-	snprintf(id, sizeof(id), "%llx.%llx.%llx", (unsigned long long)report.now, (unsigned long long)message->lsn,
-		 (unsigned long long)++dsn->outbound->serial);
+	for (size_t i = 0; i < dsn->n_failures; i++)
+		room += dsn->failures[i].orcpt ? strlen(dsn->failures[i].orcpt) + 1 : 0;
+	if (keel_buffer_reserve(&texts, room))
+		return -ENOMEM;
+	report.envid = xtext_decode(&texts, envid);
+	for (size_t i = 0; i < dsn->n_failures; i++) {
+		failures[i] = dsn->failures[i];
+		failures[i].orcpt = xtext_decode(&texts, failures[i].orcpt);
+	}
+	snprintf(dsn->id, sizeof(dsn->id), "%llx.%llx.%llx", (unsigned long long)report.now,
+		 (unsigned long long)message->lsn, (unsigned long long)++dsn->outbound->serial);
 	return queue_report_append(out, &report);
 }
 
@@ -105,43 +146,42 @@ static bool text_has_eight_bit(const struct keel_buffer *text)
 
 static int dsn_spool(struct dsn *dsn)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct node *node = dsn->outbound->node;
-	const struct mail_resolve *sender = &dsn->sender;
-	size_t front;
-	int ret;
+	struct envelope_message message = { .queue = &node->queue, .sender = "" };
+	int ret = dsn_format(dsn, &text);
 
-	keel_buffer_init(&text, 0);
-	/* An entry's size includes the fields that a reader puts in front of the body. */
-	message_front_append(&text, "", dsn->item->sender);
-	front = text.len;
-	text.len = 0;
-	ret = dsn_format(dsn, &text);
+	message.size = text.len;
+	message.queue_flags = text_has_eight_bit(&text) ? QUEUE_EIGHT_BIT : 0;
+	/* With the Message-ID of the original, the trace of that shows the way of its report. */
+	message.entry = (struct queue_entry){ .id = dsn->id, .message_id = dsn->item->entry.message_id };
 	if (!ret)
-		ret = mail_body_open(node->mail, &dsn->body);
+		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
+	if (ret || !dsn->submit->n_deliveries)
+		return ret;
+	ret = mail_body_open(node->mail, &dsn->body);
 	if (!ret)
 		ret = mail_body_append(&dsn->body, text.data, text.len);
 	if (ret)
 		return ret;
-	for (size_t i = 0; i < sender->n; i++) {
-		const bool queued = !memcmp(&sender->accounts[i], &node->queue.id, sizeof(node->queue.id));
-
-		dsn->deliveries[i] =
-			(struct store_delivery){ .account = sender->accounts[i],
-						 .bucket = sender->buckets[i],
-						 .size = front + text.len,
-						 .flags = queued && text_has_eight_bit(&text) ? QUEUE_EIGHT_BIT : 0,
-						 .return_path = "",
-						 .delivered_to = dsn->item->sender };
-	}
 	dsn->submit->body = &dsn->body;
-	dsn->submit->deliveries = dsn->deliveries;
-	dsn->submit->n_deliveries = sender->n;
 	keel_count(&node_metric.reports);
 	return 0;
 }
 
-/* Takes the result of a read. Returns whether more of the header is wanted. */
+void dsn_trace(const struct dsn *dsn)
+{
+	if (dsn->submit->body)
+		trace_event(dsn->outbound->node->trace,
+			    &(struct trace_event){ .kind = dsn->sender.local ? "delivered" : "queued",
+						   .id = dsn->id,
+						   .sender = "<>",
+						   .recipient = dsn->item->sender,
+						   .message_id = dsn->item->entry.message_id,
+						   .reason = "delivery status notification" });
+}
+
+/* Takes the result of a read. Returns whether more of the message is wanted. */
 static bool header_take(struct dsn *dsn)
 {
 	const struct mail_read *read = &dsn->read;
@@ -151,24 +191,32 @@ static bool header_take(struct dsn *dsn)
 	if (!read->len)
 		return false;
 	message_header_feed(&dsn->parser, read->data, read->len);
-	return !keel_buffer_append(&dsn->header, read->data, read->len) && !dsn->parser.ended &&
-	       dsn->header.len < HEADER_MAX;
+	return !keel_buffer_append(&dsn->header, read->data, read->len) &&
+	       (dsn->whole || (!dsn->parser.ended && dsn->header.len < HEADER_MAX));
 }
 
 /* The DSN returns as much of the header as could be read: a damaged message must bounce too. */
 static void header_read(struct mail_call *call)
 {
 	struct dsn *dsn = DSN_OF(call, read);
+	size_t len;
 
 	while (header_take(dsn))
 		if (mail_read_next(&dsn->read) == MAIL_PENDING)
 			return;
 	mail_read_close(&dsn->read);
+	len = dsn->header.len;
 	/* Drop the empty line and everything after it. */
-	if (dsn->parser.ended && dsn->parser.length >= 2 && dsn->parser.length - 2 < dsn->header.len)
-		dsn->header.len = dsn->parser.length - 2;
-	if (dsn->header.len > HEADER_MAX)
-		dsn->header.len = HEADER_MAX;
+	if (dsn->parser.ended && dsn->parser.length >= 2 && dsn->parser.length - 2 < len)
+		len = dsn->parser.length - 2;
+	if (len > HEADER_MAX)
+		len = HEADER_MAX;
+	/* A cut inside a line end would leave a bare CR. */
+	while (len && dsn->header.data[len - 1] != '\n')
+		len--;
+	dsn->header_len = len;
+	if (!dsn->whole || call->error || dsn->header.failed)
+		dsn->header.len = len;
 	dsn->done(dsn->submit, dsn_spool(dsn));
 }
 
@@ -182,23 +230,21 @@ static void dsn_drop(struct dsn *dsn)
 static void sender_resolved(struct mail_call *call)
 {
 	struct dsn *dsn = DSN_OF(call, sender);
-	struct mail_resolve *sender = &dsn->sender;
+	const struct mail_resolve *sender = &dsn->sender;
 	const struct store_account *queue = &dsn->outbound->node->queue;
+	int ret = call->error;
 
-	/* A retry does not repair aliases that loop or have too many targets. */
-	if (call->error == -ELOOP || call->error == -E2BIG || (!call->error && !sender->n && sender->local)) {
+	/* A retry does not repair an alias that has too many targets. */
+	if (ret == -E2BIG || (!ret && !sender->n && sender->local)) {
 		dsn_drop(dsn);
 		return;
 	}
-	if (call->error) {
-		dsn->done(dsn->submit, call->error);
+	if (!ret)
+		ret = envelope_add(&dsn->envelope, (const char *)dsn->address.data, sender->n ? &dsn->targets : NULL,
+				   &(struct smtp_dsn){ 0 });
+	if (ret) {
+		dsn->done(dsn->submit, ret);
 		return;
-	}
-	/* The sender's domain is no longer local, so the DSN goes through the queue. */
-	if (!sender->n) {
-		sender->accounts[0] = queue->id;
-		sender->buckets[0] = queue->bucket;
-		sender->n = 1;
 	}
 	message_header_init(&dsn->parser);
 	dsn->read = (struct mail_read){ .call = { .box = call->box, .done = header_read },
@@ -209,13 +255,35 @@ static void sender_resolved(struct mail_call *call)
 		header_read(&dsn->read.call);
 }
 
+/* Undoes the quoting of message_address_append(). Returns 0 or -ENOMEM. */
+static int sender_parse(struct dsn *dsn, const char *at)
+{
+	for (const char *octet = dsn->item->sender; octet < at; octet++) {
+		if (*octet == '"')
+			continue;
+		octet += *octet == '\\';
+		keel_buffer_putc(&dsn->address, (uint8_t)*octet);
+	}
+	if (keel_buffer_append(&dsn->address, at, strlen(at) + 1))
+		return -ENOMEM;
+	dsn->local_part = strndup((const char *)dsn->address.data, dsn->address.len - strlen(at) - 1);
+	return dsn->local_part ? address_lookup_key(dsn->local_part, at + 1, dsn->sender.address) : -ENOMEM;
+}
+
 void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error))
 {
+	const char *at = strrchr(dsn->item->sender, '@');
+
 	dsn->submit = submit;
 	dsn->done = done;
-	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };
-	if (address_parse(dsn->item->sender, false, dsn->sender.address))
+	if (!at) {
 		dsn_drop(dsn);
-	else if (mail_resolve(dsn->outbound->node->mail, &dsn->sender) != MAIL_PENDING)
+		return;
+	}
+	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };
+	dsn->sender.targets = &dsn->targets;
+	dsn->sender.call.error = sender_parse(dsn, at);
+	dsn->sender.local_part = dsn->local_part;
+	if (dsn->sender.call.error || mail_resolve(dsn->outbound->node->mail, &dsn->sender) != MAIL_PENDING)
 		sender_resolved(&dsn->sender.call);
 }

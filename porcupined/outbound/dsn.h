@@ -10,7 +10,7 @@ struct dsn;
 
 /*
  * Returns a DSN about the message of item, which must outlive it, or NULL if out of memory. failures are copied, except
- * their recipients. delay: the DSN is a warning, and delivery continues.
+ * their recipients and orcpts, which are xtext. delay: the DSN is a warning, and delivery continues.
  */
 struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const struct queue_failure *failures, size_t n,
 		    bool delay);
@@ -21,5 +21,7 @@ void dsn_free(struct dsn **dsn);
  * once on the outbound thread, possibly before this function returns. The DSN must outlive the submission.
  */
 void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error));
+/* After the submission has succeeded. */
+void dsn_trace(const struct dsn *dsn);
 
 #endif

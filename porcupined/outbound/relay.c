@@ -324,8 +324,7 @@ static void run(struct relay *r)
 			bufferevent_disable(r->bev, EV_READ);
 			return;
 		case SMTP_CLIENT_BODY:
-			r->sending = true;
-			relay_body_send(r, &out);
+			relay_body_begin(r, &out);
 			break;
 		case SMTP_CLIENT_DONE:
 			relay_message_done(r);

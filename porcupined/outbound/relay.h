@@ -31,6 +31,7 @@ struct relay {
 	/* the message under way, or the one at which the last server went away */
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	const char *recipients[SMTP_CLIENT_RECIPIENTS];
+	struct smtp_dsn dsns[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	size_t n;
 	unsigned messages; /* so far */
@@ -47,6 +48,8 @@ struct relay {
 
 /* Starts the next message. False: none is due. True with r->reader->pending: call again from read_done(). */
 bool relay_message_next(struct relay *r, struct keel_buffer *out);
+/* At SMTP_CLIENT_BODY. */
+void relay_body_begin(struct relay *r, struct keel_buffer *out);
 /* Appends as much of the body as has been read and the connection should hold. */
 void relay_body_send(struct relay *r, struct keel_buffer *out);
 /* Records the outcomes of the message. */

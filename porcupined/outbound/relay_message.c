@@ -149,18 +149,19 @@ static void take_message(struct relay *r)
 /* Octets that go out: an entry's size counts the fields that its reader would see in front. */
 static uint64_t size_of(const struct item *item)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 }, added = { 0 };
 
-	keel_buffer_init(&front, 0);
 	message_front_append(&front, item->sender, item->recipient);
-	return item->message.size > front.len ? item->message.size - front.len : 0;
+	if (item->entry.alias)
+		message_delivered_to_append(&added, item->entry.alias);
+	return item->message.size > front.len ? item->message.size - front.len + added.len : 0;
 }
 
 /* False: nothing is due, or it is others' turn. */
 bool relay_message_next(struct relay *r, struct keel_buffer *out)
 {
 	const struct item *first;
-	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes };
+	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes, .dsns = r->dsns };
 
 	if (!r->reader && r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections)
 		return false;
@@ -170,15 +171,31 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 	if (!r->n)
 		return false;
 	first = r->items[0];
-	for (size_t i = 0; i < r->n; i++)
-		r->recipients[i] = r->items[i]->recipient;
-	mail.sender = first->sender;
+	for (size_t i = 0; i < r->n; i++) {
+		const struct item *item = r->items[i];
+
+		r->recipients[i] = item->recipient;
+		r->dsns[i] = (struct smtp_dsn){ .ret = queue_flags_ret(item->message.flags),
+						.notify = queue_flags_notify(item->message.flags),
+						.envid = item->entry.envid,
+						.orcpt = item->entry.orcpt };
+	}
+	mail.sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
 	mail.n = r->n;
 	mail.size = size_of(first);
 	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
 	mail.utf8 = first->message.flags & QUEUE_UTF8;
 	smtp_client_mail(r->client, &mail, out);
 	return true;
+}
+
+void relay_body_begin(struct relay *r, struct keel_buffer *out)
+{
+	/* RFC 9228: by this field the alias recognizes the message if it comes back. */
+	if (r->items[0]->entry.alias)
+		message_delivered_to_append(out, r->items[0]->entry.alias);
+	r->sending = true;
+	relay_body_send(r, out);
 }
 
 /* As much of the body as the connection should hold. */

@@ -10,6 +10,7 @@
 #include "porcupined/outbound/dsn.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/queue.h"
+#include "porcupined/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -38,6 +39,8 @@ static void finish(struct settlement *s)
 	if (s->error && !o->halted)
 		keel_log(KEEL_LOG_ERROR, "cannot write down what became of a message", "entry",
 			 KEEL_N(s->items[0]->message.lsn), "why", strerror(-s->error), NULL);
+	if (!s->error && s->dsn)
+		dsn_trace(s->dsn);
 	for (size_t i = 0; i < s->n; i++) {
 		struct item *item = s->items[i];
 
@@ -146,18 +149,37 @@ static void keep_attempt(struct item *item, const struct smtp_outcome *outcome, 
 	item->said = said;
 }
 
-static void log_outcome(const struct item *item, const struct smtp_outcome *outcome, const char *server,
-			const char *what)
+static void log_outcome(const struct outbound *o, const struct item *item, const struct smtp_outcome *outcome,
+			const char *server, const char *what, const char *kind)
 {
-	char answer[300];
+	const char *sender = *item->sender ? item->sender : "<>";
+	char answer[300], reason[600];
 
 	snprintf(answer, sizeof(answer), "%s %s", outcome->status, outcome->text);
 	keel_log(outcome->fate == SMTP_FATE_REFUSED ? KEEL_LOG_WARNING : KEEL_LOG_INFO, what, "entry",
-		 KEEL_N(item->message.lsn), "from", *item->sender ? item->sender : "<>", "to", item->recipient,
-		 "server", server, "code", KEEL_N(outcome->code), "answer", answer, NULL);
+		 KEEL_N(item->message.lsn), "from", sender, "to", item->recipient, "server", server, "code",
+		 KEEL_N(outcome->code), "answer", answer, NULL);
+	snprintf(reason, sizeof(reason), "%s%s%s", server, *server ? ": " : "", answer);
+	trace_event(o->node->trace,
+		    &(struct trace_event){ .kind = kind,
+					   .id = item->entry.id,
+					   .sender = sender,
+					   .recipient = item->entry.alias ? item->entry.alias : item->recipient,
+					   .mailbox = item->entry.alias ? item->recipient : NULL,
+					   .message_id = item->entry.message_id,
+					   .reason = reason });
 }
 
-enum course { GO_ON, REPORT, WARN, FORGET };
+/* The last three are settlements of their own, since a DSN has one subject. */
+enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, COURSE_COUNT };
+
+/* RFC 3461 4.1; RFC 5321 4.5.5: a report about a report would never end. */
+static bool sender_wants(const struct item *item, enum smtp_notify what)
+{
+	const uint8_t notify = queue_flags_notify(item->message.flags);
+
+	return *item->sender && (notify ? notify & what : what != SMTP_NOTIFY_SUCCESS);
+}
 
 /* What is done about one recipient; logs and counts it. chance: the same for all of a message, so that they are tried again together. */
 static enum course judge(struct outbound *o, struct item *item, const struct smtp_outcome *outcome, const char *server,
@@ -165,12 +187,13 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 {
 	const struct rules_queue *rules = &o->rules->queue;
 	const uint64_t now = (uint64_t)time(NULL), age = now > item->message.date ? now - item->message.date : 0;
-	const bool null = !*item->sender, late = outcome->fate != SMTP_FATE_REFUSED && age >= rules->give_up_after;
+	const bool late = outcome->fate != SMTP_FATE_REFUSED && age >= rules->give_up_after;
+	const bool bounce = sender_wants(item, SMTP_NOTIFY_FAILURE);
 
 	if (outcome->fate == SMTP_FATE_TAKEN) {
 		keel_count(&node_metric.sent);
-		log_outcome(item, outcome, server, "message sent");
-		return FORGET;
+		log_outcome(o, item, outcome, server, "message sent", "sent");
+		return !outcome->dsn && sender_wants(item, SMTP_NOTIFY_SUCCESS) ? CONFIRM : FORGET;
 	}
 	if (item->gone)
 		return FORGET;
@@ -178,56 +201,89 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 	item->due = dispatch_now() + queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance);
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
-		/* RFC 5321 4.5.5: a report about a report would never end */
-		log_outcome(item, outcome, server,
-			    null   ? "message dropped: no sender to tell"
-			    : late ? "message given up"
-				   : "message refused");
-		return null ? FORGET : REPORT;
+		log_outcome(o, item, outcome, server,
+			    !*item->sender ? "message dropped: no sender to tell"
+			    : late         ? "message given up"
+					   : "message refused",
+			    bounce ? "bounced" : "dropped");
+		return bounce ? REPORT : FORGET;
 	}
-	log_outcome(item, outcome, server, "message delayed");
-	return !null && rules->warn_after && age >= rules->warn_after && !(item->message.flags & QUEUE_WARNED) ? WARN
-													       : GO_ON;
+	log_outcome(o, item, outcome, server, "message delayed", "deferred");
+	return sender_wants(item, SMTP_NOTIFY_DELAY) && rules->warn_after && age >= rules->warn_after &&
+			       !(item->message.flags & QUEUE_WARNED)
+		       ? WARN
+		       : GO_ON;
 }
 
-static void add(struct settlement *s, struct item *item, const struct smtp_outcome *outcome, const char *server)
+static struct queue_failure notice_result(const struct item *item)
 {
-	s->items[s->n++] = item;
-	if (outcome)
-		s->failures[s->failures_n++] = (struct queue_failure){ .recipient = item->recipient,
-								       .status = outcome->status,
-								       .server = server,
-								       .code = outcome->code,
-								       .text = outcome->text };
+	switch (queue_flags_notice(item->message.flags)) {
+	case QUEUE_NOTICE_DELIVERED:
+		return (struct queue_failure){ .status = "2.0.0",
+					       .text = "delivered to the mailbox",
+					       .action = "delivered" };
+	case QUEUE_NOTICE_EXPANDED:
+		return (struct queue_failure){ .status = "2.0.0",
+					       .text = "passed on by an alias",
+					       .action = "expanded" };
+	case QUEUE_NOTICE_FULL:
+		return (struct queue_failure){ .status = "5.2.2", .text = "the mailbox is full" };
+	default:
+		return (struct queue_failure){ .status = "5.4.6", .text = "the message is forwarded in a loop" };
+	}
+}
+
+/* Adds the item to the settlement of its course, which may be the first. */
+static void settlement_add(struct outbound *o, struct settlement **all, enum course course, struct item *item,
+			   const struct queue_failure *result)
+{
+	struct settlement **s = &all[course == FORGET ? REPORT : course];
+
+	if (!*s)
+		*s = calloc(1, sizeof(**s));
+	if (!*s) {
+		dispatch_release(item, dispatch_now() + STORE_AGAIN);
+		return;
+	}
+	(*s)->o = o;
+	(*s)->delay = course == WARN;
+	(*s)->items[(*s)->n++] = item;
+	if (course != FORGET)
+		(*s)->failures[(*s)->failures_n++] = *result;
 }
 
 void settle(struct outbound *o, struct item **items, const struct smtp_outcome *outcomes, size_t n, const char *server)
 {
-	struct settlement *end = calloc(1, sizeof(*end)), *delay = calloc(1, sizeof(*delay));
+	struct settlement *all[COURSE_COUNT] = { 0 };
 	const uint32_t chance = (uint32_t)random();
 
-	if (end && delay) {
-		end->o = delay->o = o;
-		delay->delay = true;
-	}
 	for (size_t i = 0; i < n; i++) {
-		const enum course course = judge(o, items[i], &outcomes[i], server, chance);
+		struct item *item = items[i];
+		struct queue_failure result;
+		enum course course;
 
-		items[i]->over = course == FORGET;
-		if (!end || !delay)
-			dispatch_release(items[i], dispatch_now() + STORE_AGAIN);
-		else if (course == GO_ON)
-			dispatch_release(items[i], items[i]->due);
+		if (outcomes) {
+			course = judge(o, item, &outcomes[i], server, chance);
+			result = (struct queue_failure){ .status = outcomes[i].status,
+							 .code = outcomes[i].code,
+							 .text = outcomes[i].text,
+							 .action = course == CONFIRM ? "relayed" : NULL };
+			/* If its confirmation cannot be stored, a message is still not sent again. */
+			item->over = course == FORGET || course == CONFIRM;
+		} else {
+			result = notice_result(item);
+			course = result.action ? CONFIRM : REPORT;
+		}
+		result.recipient = item->recipient;
+		result.orcpt = item->entry.orcpt;
+		result.server = server;
+		if (course == GO_ON)
+			dispatch_release(item, item->due);
 		else
-			add(course == WARN ? delay : end, items[i], course == FORGET ? NULL : &outcomes[i], server);
+			settlement_add(o, all, course, item, &result);
 	}
 	/* each frees itself */
-	if (end && end->n)
-		commit(end);
-	else
-		free(end);
-	if (delay && delay->n)
-		commit(delay);
-	else
-		free(delay);
+	for (size_t i = 0; i < COURSE_COUNT; i++)
+		if (all[i])
+			commit(all[i]);
 }

@@ -12,7 +12,8 @@
 
 #include "tools/lib/keel/buffer.h"
 
-/* The account whose INBOX the queue is. No domain is called so: nobody logs in, gets mail or is managed under that address. */
+/* The account whose INBOX the queue is. No domain is called so: nobody logs in, gets mail or is managed under that address.
+ * In place of a password hash it holds the SRS secret, from the first forwarding alias on. */
 #define QUEUE_ADDRESS "queue@!"
 
 /* Flags of an entry, where those of the store and an account's keywords stand. */
@@ -24,6 +25,48 @@ enum queue_flag {
 	QUEUE_EIGHT_BIT = 1 << 5, /* the message has octets above 127 */
 	QUEUE_UTF8 = 1 << 6,      /* its header has (RFC 6532) */
 };
+
+/* Fields in the flags above those. */
+#define QUEUE_NOTIFY_SHIFT 7  /* 4 bits: enum smtp_notify */
+#define QUEUE_RET_SHIFT 11    /* 2 bits: enum smtp_ret */
+#define QUEUE_NOTICE_SHIFT 13 /* 3 bits: enum queue_notice */
+
+/* An entry with a notice is not sent: it stands for a DSN about a local delivery, and lends that the message. */
+enum queue_notice {
+	QUEUE_NOTICE_NONE,
+	QUEUE_NOTICE_DELIVERED,
+	QUEUE_NOTICE_EXPANDED,
+	QUEUE_NOTICE_FULL,
+	QUEUE_NOTICE_LOOP,
+};
+
+static inline uint8_t queue_flags_notify(uint32_t flags)
+{
+	return flags >> QUEUE_NOTIFY_SHIFT & 15;
+}
+
+static inline uint8_t queue_flags_ret(uint32_t flags)
+{
+	return flags >> QUEUE_RET_SHIFT & 3;
+}
+
+static inline enum queue_notice queue_flags_notice(uint32_t flags)
+{
+	return (enum queue_notice)(flags >> QUEUE_NOTICE_SHIFT & 7);
+}
+
+/* An entry's delivered-to text is the recipient and these fields, each after a tab. Absent ones are NULL. */
+struct queue_entry {
+	const char *id, *message_id; /* for the trace */
+	const char *alias;           /* through which the message is forwarded */
+	const char *srs_sender;      /* replaces the sender towards the next server */
+	const char *envid, *orcpt;   /* RFC 3461 */
+};
+
+/* Appends the fields to the recipient in out. Control characters become '?'. Returns 0 or -errno. */
+int queue_entry_append(struct keel_buffer *out, const struct queue_entry *entry);
+/* Cuts text behind the recipient, and points entry at its fields. */
+void queue_entry_split(char *text, struct queue_entry *entry);
 
 /* Seconds until the next try after so many have failed: first, then half as much again each time, up to most; less up to a fifth by chance, so
  * that what failed together does not come back together. */
@@ -49,18 +92,22 @@ struct queue_failure {
 	const char *server; /* who said it; "" = nobody: we know ourselves */
 	unsigned code;      /* SMTP's; 0 = none */
 	const char *text;   /* printable ASCII */
+	const char *action; /* of a success: delivered, relayed or expanded; else NULL */
+	const char *orcpt;  /* decoded, with its type; may be NULL */
 };
 
 struct queue_report {
-	const char *hostname, *postmaster; /* ours */
-	const char *sender;                /* who gets it */
-	const char *id;                    /* unique, of letters and digits */
-	uint64_t now, arrived;             /* Unix seconds */
-	uint64_t until;                    /* it is tried so long; 0 = it has failed */
-	const struct queue_failure *failures;
+	const char *hostname, *postmaster;    /* ours */
+	const char *sender;                   /* who gets it */
+	const char *id;                       /* unique, of letters and digits */
+	uint64_t now, arrived;                /* Unix seconds */
+	uint64_t until;                       /* it is tried so long; 0 = it has failed */
+	const struct queue_failure *failures; /* all with an action, or all without */
 	size_t n;
 	const uint8_t *header; /* of the message, with CRLF line ends */
 	size_t header_len;
+	size_t body_len;   /* bytes behind the header, with the empty line, that are returned too */
+	const char *envid; /* decoded; may be NULL */
 };
 
 /* Appends a whole message. 0 or -errno. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Delivery status notifications: a text for people, one for programs (RFC 3464), and the header of the message (RFC 3462). */
+/* Delivery status notifications: a text for people, one for programs (RFC 3464), and the message or its header (RFC 3462). */
 #include "porcupined/message/message.h"
 #include "porcupined/queue/queue.h"
 
@@ -18,15 +18,20 @@ static bool is_ascii(const char *text)
 	return true;
 }
 
+static bool status_is_ascii(const struct queue_report *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (!is_ascii(r->failures[i].recipient) || (r->failures[i].orcpt && !is_ascii(r->failures[i].orcpt)))
+			return false;
+	return !r->envid || is_ascii(r->envid);
+}
+
 static bool eight_bit(const struct queue_report *r)
 {
-	for (size_t i = 0; i < r->header_len; i++)
+	for (size_t i = 0; i < r->header_len + r->body_len; i++)
 		if (r->header[i] > 127)
 			return true;
-	for (size_t i = 0; i < r->n; i++)
-		if (!is_ascii(r->failures[i].recipient))
-			return true;
-	return !is_ascii(r->sender);
+	return !status_is_ascii(r) || !is_ascii(r->sender);
 }
 
 static void put_top(struct keel_buffer *out, const struct queue_report *r)
@@ -37,8 +42,10 @@ static void put_top(struct keel_buffer *out, const struct queue_report *r)
 	put_clean(out, r->postmaster);
 	keel_buffer_puts(out, ">\r\nTo: <");
 	put_clean(out, r->sender);
-	keel_buffer_puts(out, r->until ? ">\r\nSubject: Your message is delayed\r\n"
-				       : ">\r\nSubject: Your message could not be delivered\r\n");
+	keel_buffer_printf(out, ">\r\nSubject: Your message %s\r\n",
+			   r->failures->action ? "was delivered"
+			   : r->until          ? "is delayed"
+					       : "could not be delivered");
 	/* RFC 3834 5 */
 	keel_buffer_puts(out, "Auto-Submitted: auto-replied\r\nMIME-Version: 1.0\r\n");
 	keel_buffer_printf(
@@ -60,7 +67,10 @@ static void put_text(struct keel_buffer *out, const struct queue_report *r)
 {
 	put_part(out, r, "text/plain; charset=utf-8");
 	keel_buffer_printf(out, "This is the mail server %s.\r\n\r\n", r->hostname);
-	if (r->until) {
+	if (r->failures->action) {
+		keel_buffer_puts(out,
+				 "You asked for a report on the delivery of your message to the addresses below.\r\n");
+	} else if (r->until) {
 		keel_buffer_puts(out,
 				 "Your message has not reached the addresses below yet. You need not do anything:\r\n"
 				 "it will be tried until ");
@@ -90,24 +100,32 @@ static void put_text(struct keel_buffer *out, const struct queue_report *r)
 	keel_buffer_puts(out, "\r\n");
 }
 
+static void put_field(struct keel_buffer *out, const char *name, const char *value)
+{
+	if (!value)
+		return;
+	keel_buffer_puts(out, name);
+	put_clean(out, value);
+	keel_buffer_puts(out, "\r\n");
+}
+
 static void put_status(struct keel_buffer *out, const struct queue_report *r)
 {
 	/* RFC 6533 3: with internationalised addresses the type is another one */
-	bool wide = false;
-
-	for (size_t i = 0; i < r->n; i++)
-		wide |= !is_ascii(r->failures[i].recipient);
-	put_part(out, r, wide ? "message/global-delivery-status" : "message/delivery-status");
+	put_part(out, r, status_is_ascii(r) ? "message/delivery-status" : "message/global-delivery-status");
+	put_field(out, "Original-Envelope-Id: ", r->envid);
 	keel_buffer_printf(out, "Reporting-MTA: dns; %s\r\nArrival-Date: ", r->hostname);
 	message_date_append(out, r->arrived);
 	keel_buffer_puts(out, "\r\n");
 	for (size_t i = 0; i < r->n; i++) {
 		const struct queue_failure *f = &r->failures[i];
 
-		keel_buffer_puts(out, is_ascii(f->recipient) ? "\r\nFinal-Recipient: rfc822; "
-							     : "\r\nFinal-Recipient: utf-8; ");
-		put_clean(out, f->recipient);
-		keel_buffer_printf(out, "\r\nAction: %s\r\nStatus: %s\r\n", r->until ? "delayed" : "failed", f->status);
+		keel_buffer_puts(out, "\r\n");
+		put_field(out, "Original-Recipient: ", f->orcpt);
+		put_field(out, is_ascii(f->recipient) ? "Final-Recipient: rfc822; " : "Final-Recipient: utf-8; ",
+			  f->recipient);
+		put_field(out, "Action: ", f->action ? f->action : r->until ? "delayed" : "failed");
+		put_field(out, "Status: ", f->status);
 		if (*f->server) {
 			keel_buffer_puts(out, "Remote-MTA: dns; ");
 			put_clean(out, f->server);
@@ -132,13 +150,17 @@ static void put_status(struct keel_buffer *out, const struct queue_report *r)
 
 static void put_header(struct keel_buffer *out, const struct queue_report *r)
 {
+	const size_t len = r->header_len + r->body_len;
 	bool wide = false;
 
 	for (size_t i = 0; i < r->header_len; i++)
 		wide |= r->header[i] > 127;
-	put_part(out, r, wide ? "message/global-headers" : "text/rfc822-headers");
-	keel_buffer_append(out, r->header, r->header_len);
-	if (r->header_len && r->header[r->header_len - 1] != '\n')
+	if (r->body_len)
+		put_part(out, r, wide ? "message/global" : "message/rfc822");
+	else
+		put_part(out, r, wide ? "message/global-headers" : "text/rfc822-headers");
+	keel_buffer_append(out, r->header, len);
+	if (len && r->header[len - 1] != '\n')
 		keel_buffer_puts(out, "\r\n");
 }
 

@@ -1,42 +1,72 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who gets a message: accounts of ours, each once, and recipients elsewhere, for whom the queue's account gets it. */
+/* The targets of a message, and the store entries that they become. Addresses come in as "local@domain", unquoted. */
 #ifndef PORCUPINED_SERVE_ENVELOPE_H
 #define PORCUPINED_SERVE_ENVELOPE_H
 
-#include "porcupined/serve/recipient.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/queue/queue.h"
+#include "porcupined/smtp/dsn.h"
 
+#define ENVELOPE_TARGETS_MAX 65000u /* a transaction of the store has 65535 records */
+
+enum envelope_kind {
+	ENVELOPE_ACCOUNT,
+	ENVELOPE_REMOTE,  /* a recipient in another domain */
+	ENVELOPE_FORWARD, /* a target of an alias in another domain */
+	ENVELOPE_DISCARD,
+	ENVELOPE_NOTICE, /* a result that the sender may have to be told */
+};
+
+/* Texts are offsets for envelope_text(); 0 is the empty text. */
 struct envelope_target {
+	enum envelope_kind kind;
+	enum queue_notice notice;
 	struct store_id account;
 	uint16_t bucket;
-	bool elsewhere;
-	size_t delivered_to; /* offset in texts */
+	uint8_t notify;
+	bool repeated;    /* an earlier target gets the message in its place */
+	size_t recipient; /* as accepted */
+	size_t address;   /* to which that leads */
+	size_t srs_sender, orcpt;
 };
 
+/* A zeroed one is empty. */
 struct envelope {
 	struct keel_buffer targets; /* struct envelope_target */
-	struct keel_buffer texts;   /* the recipients as accepted, each with its NUL */
-	unsigned recipients;        /* accepted */
+	struct keel_buffer texts;
+	struct keel_buffer deliveries, entries; /* of envelope_deliveries() */
+	unsigned recipients;                    /* accepted */
+	bool queued;                            /* a target is in another domain */
+	bool forwarded;
 };
 
-void envelope_init(struct envelope *e);
+/* Leaves it empty. */
 void envelope_free(struct envelope *e);
-/* Forgets all; keeps a little memory for the next one. */
-void envelope_clear(struct envelope *e);
 
 const struct envelope_target *envelope_targets(const struct envelope *e, size_t *n);
-const char *envelope_text(const struct envelope *e, const struct envelope_target *target);
-
-/* Both: SMTP_REASON_NONE, or why not; then nothing has changed. postmaster: who <postmaster> is. */
-enum smtp_reason envelope_add(struct envelope *e, const struct smtp_path *path, const struct recipient *found,
-			      const char *postmaster);
-enum smtp_reason envelope_add_elsewhere(struct envelope *e, const struct smtp_path *path,
-					const struct store_account *queue);
+const char *envelope_text(const struct envelope *e, size_t offset);
 
 /*
- * Fills out with one delivery for each target, based on common, whose size is that of the body. Targets elsewhere get
- * queue_flags instead of its flags. Returns 0 or -ENOMEM.
+ * Adds a recipient with its targets, or without if it is in another domain. Uses notify and orcpt of dsn. Returns 0, or
+ * -ENOMEM or -E2BIG without a change.
  */
-int envelope_deliveries(const struct envelope *e, const struct store_delivery *common, uint32_t queue_flags,
-			struct store_delivery *out);
+int envelope_add(struct envelope *e, const char *recipient, const struct mail_targets *targets,
+		 const struct smtp_dsn *dsn);
+/* The message has been delivered to that quoted address before: a recipient that forwards it would close a loop. */
+void envelope_break_loop(struct envelope *e, const char *delivered_to);
+/* Whether loops were all that the message had for recipients. */
+bool envelope_is_loop(const struct envelope *e);
+
+struct envelope_message {
+	const struct store_account *queue;
+	const char *sender;
+	uint64_t size;
+	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
+	uint8_t ret;
+	struct queue_entry entry; /* id, message_id and envid count */
+};
+
+/* Sets the deliveries of submit, which the envelope owns; there may be none. Returns 0 or -ENOMEM. */
+int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit);
 
 #endif

@@ -31,6 +31,7 @@ static bool postmaster(struct recipient *r, bool own)
 {
 	r->asked = own ? RECIPIENT_OWN_POSTMASTER : RECIPIENT_POSTMASTER;
 	r->resolve.check_quota = false;
+	r->resolve.local_part = NULL;
 	strcpy(r->resolve.address, own ? r->rules->own_postmaster : r->rules->postmaster);
 	return recipient_ask(r);
 }
@@ -46,11 +47,12 @@ bool recipient_resume(struct recipient *r)
 
 	if (found->call.error)
 		return recipient_end(r, trouble(found->address, found->call.error));
-	if (!found->local && (r->asked == RECIPIENT_DOMAIN || r->asked == RECIPIENT_ADDRESS))
+	if (!found->local && r->asked == RECIPIENT_ADDRESS &&
+	    !(r->local_root && !strcmp(r->rules->origin, r->rules->hostname)))
 		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
 	if (found->n)
 		return recipient_end(r, found->full ? SMTP_REASON_OVER_QUOTA : SMTP_REASON_NONE);
-	if (r->asked == RECIPIENT_ADDRESS && is_postmaster(found->address))
+	if (r->asked == RECIPIENT_ADDRESS && (r->local_root || is_postmaster(found->address)))
 		return postmaster(r, false);
 	/* RFC 5321 4.5.1: also while the setting names nobody */
 	if (r->asked == RECIPIENT_POSTMASTER)
@@ -61,17 +63,14 @@ bool recipient_resume(struct recipient *r)
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size)
 {
 	const char *domain = *path->domain ? path->domain : r->rules->origin;
-	int ret;
 
+	r->resolve.targets = &r->targets;
 	if (!*path->domain && !strcasecmp(path->local, "postmaster"))
 		return postmaster(r, false);
-	ret = address_canonical(path->local, domain, false, r->resolve.address);
-	if (ret == -ENOMEM)
+	if (address_lookup_key(path->local, domain, r->resolve.address))
 		return recipient_end(r, SMTP_REASON_STORAGE);
-	/* an impossible local-part is nobody; an impossible domain is not ours */
-	if (ret && address_domain(domain, r->resolve.address))
-		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
-	r->asked = ret ? RECIPIENT_DOMAIN : RECIPIENT_ADDRESS;
+	r->asked = RECIPIENT_ADDRESS;
+	r->resolve.local_part = path->local;
 	r->resolve.check_quota = !is_postmaster(r->resolve.address);
 	r->resolve.size = size;
 	r->resolve.default_quota = r->rules->quota;

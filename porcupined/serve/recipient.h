@@ -8,19 +8,22 @@
 #include "porcupined/smtp/smtp.h"
 
 struct recipient {
-	struct mail_resolve resolve; /* the accounts behind the address */
+	struct mail_resolve resolve;
+	struct mail_targets targets; /* behind the address; the caller frees them */
+	bool local_root;             /* "root" from a program on this host: the postmaster stands in for it */
 	enum smtp_reason reason;
 	struct mail *mail;
 	const struct rules *rules;
-	enum { RECIPIENT_DOMAIN, RECIPIENT_ADDRESS, RECIPIENT_POSTMASTER, RECIPIENT_OWN_POSTMASTER } asked;
+	enum { RECIPIENT_ADDRESS, RECIPIENT_POSTMASTER, RECIPIENT_OWN_POSTMASTER } asked;
 };
 
 /*
- * The caller sets resolve.call, mail and rules. True: a call is pending, and its done() goes on with recipient_resume().
+ * The caller zeroes r and sets resolve.call, resolve.sender, mail and rules. True: a call is pending, and its done()
+ * goes on with recipient_resume().
  * False: reason is SMTP_REASON_NONE with resolve filled, or why not.
  *
  * size: octets announced, 0 = unknown. An account is full when what it has plus the message is
- * over its quota; of an alias no target may be full, so that nobody misses what the others got. The postmaster of a local domain, and
+ * over its quota; an alias is full when all its targets are. The postmaster of a local domain, and
  * <postmaster>, is always accepted (RFC 5321 4.5.1).
  */
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size);

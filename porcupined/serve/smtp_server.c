@@ -5,18 +5,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <sys/socket.h>
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/message/message.h"
-#include "porcupined/serve/envelope.h"
-#include "porcupined/serve/flag.h"
+#include "porcupined/serve/incoming.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/plaintext.h"
+#include "porcupined/serve/recipient.h"
+#include "porcupined/serve/smtp_trace.h"
 #include "porcupined/serve/submission.h"
-#include "porcupined/node/tls.h"
-#include "porcupined/queue/queue.h"
 #include "porcupined/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -24,194 +22,26 @@
 struct smtp_server {
 	struct connection c;
 	struct smtp_session *session;
-	struct submission *submission; /* NULL on ports where nobody logs in */
-	/* the transaction */
-	struct envelope envelope;
-	struct mail_body body;
-	struct message_header header;
-	bool utf8;        /* the transaction is SMTPUTF8 */
-	bool header_utf8; /* octets above 127 in the header */
-	uint64_t size;    /* as it came, without our trace */
-	uint64_t began;   /* monotonic ns: the message was whole */
-	char id[24];
+	struct submission *submission; /* NULL unless the client logs in, or may relay without a login */
+	struct incoming *incoming;     /* from the first RCPT of a transaction on */
+	bool trusted;                  /* the client may relay without a login */
+	char user[16];                 /* on the sendmail socket: "uid N" */
 };
 
-/* The look-up for one MAIL or RCPT. It and struct storing are allocated on demand, to keep idle sessions small. */
+/* The look-up for one MAIL or RCPT. It and struct incoming are allocated on demand, to keep idle sessions small. */
 struct lookup {
-	struct recipient found; /* MAIL uses only its resolve */
+	struct recipient found; /* MAIL uses only its resolve and targets */
 	struct smtp_server *server;
+	/* Copies for the call, since the transaction may end while that is pending. */
+	struct smtp_path path;
+	char texts[];
 };
-
-struct storing {
-	struct mail_submit submit;
-	struct smtp_server *server;
-	struct keel_buffer sender;
-	struct store_delivery deliveries[];
-};
-
-static uint64_t monotonic_ns(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
-
-/* ---- the transaction ------------------------------------------------------------------------------ */
-
-static void forget(struct smtp_server *s)
-{
-	mail_body_close(&s->body);
-	envelope_clear(&s->envelope);
-}
-
-static enum smtp_reason reason_of(int error)
-{
-	switch (error) {
-	case 0:
-		return SMTP_REASON_NONE;
-	case -ENOSPC:
-	case -EROFS:
-		return SMTP_REASON_NO_SPACE;
-	case -EFBIG:
-		return SMTP_REASON_TOO_BIG;
-	default:
-		return SMTP_REASON_STORAGE;
-	}
-}
-
-/* 13 digits of base 32 that this node gives out once: seconds, loop, count. */
-static void new_id(struct loop *loop, uint64_t seconds, char out[24])
-{
-	static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
-	uint64_t v = seconds << 30 | (uint64_t)(loop->index & 0xff) << 22 | (loop->serial++ & 0x3fffff);
-
-	out[13] = '\0';
-	for (int i = 12; i >= 0; i--, v >>= 5)
-		out[i] = digits[v & 31];
-}
-
-static enum smtp_reason begin(struct smtp_server *s)
-{
-	struct loop *loop = s->c.loop;
-	struct keel_buffer *trace = &loop->scratch;
-	char tls[96];
-	int ret;
-
-	if (!s->c.exempt && !limits_take(loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
-					 s->c.rules->messages_per_minute))
-		return SMTP_REASON_RATE;
-	ret = mail_writable(loop->node->mail);
-	if (!ret)
-		ret = mail_body_open(loop->node->mail, &s->body);
-	if (ret)
-		return reason_of(ret);
-	const uint64_t now = (uint64_t)time(NULL);
-
-	new_id(loop, now, s->id);
-	if (s->c.ssl)
-		tls_describe(s->c.ssl, tls, sizeof(tls));
-	keel_buffer_clear(trace);
-	message_trace_append(trace, &(struct message_trace){ .helo = smtp_session_peer_name(s->session),
-							     .address = s->c.peer,
-							     .host = s->c.rules->hostname,
-							     .with = smtp_session_with(s->session),
-							     .tls = s->c.ssl ? tls : NULL,
-							     .id = s->id,
-							     .time = now });
-	ret = trace->failed ? trace->failed : mail_body_append(&s->body, trace->data, trace->len);
-	if (ret) {
-		mail_body_close(&s->body);
-		return reason_of(ret);
-	}
-	message_header_init(&s->header);
-	if (s->submission)
-		submission_begin(s->submission);
-	s->utf8 = !strncmp(smtp_session_with(s->session), "UTF8", 4);
-	s->header_utf8 = false;
-	s->size = 0;
-	return SMTP_REASON_NONE;
-}
-
-static void take_header(struct smtp_server *s, const uint8_t *data, size_t n)
-{
-	const uint64_t before = s->header.length;
-	uint64_t in_header;
-
-	message_header_feed(&s->header, data, n);
-	in_header = s->header.length - before;
-	for (uint64_t i = 0; s->utf8 && i < in_header && i < n; i++)
-		s->header_utf8 |= data[i] > 127;
-}
-
-static int put_body(struct smtp_server *s, const uint8_t *data, size_t n, bool ended)
-{
-	return s->submission ? submission_write(s->submission, &s->body, data, n, ended, s->id, s->c.rules->hostname)
-			     : mail_body_append(&s->body, data, n);
-}
-
-static void take_body(struct smtp_server *s)
-{
-	size_t n;
-	const uint8_t *data = smtp_session_body(s->session, &n);
-	int ret;
-
-	if (!s->body.spool)
-		return; /* it has failed before: the rest is swallowed */
-	if (!s->header.ended)
-		take_header(s, data, n);
-	s->size += n;
-	ret = put_body(s, data, n, s->header.ended);
-	if (ret) {
-		smtp_session_fail_body(s->session, reason_of(ret));
-		mail_body_close(&s->body);
-	}
-}
-
-/* ---- storing it -------------------------------------------------------------------------------------- */
 
 #define SERVER_OF(at, member) ((struct smtp_server *)(void *)((char *)(at)-offsetof(struct smtp_server, member)))
 
-static void log_message(const struct smtp_server *s, enum smtp_reason reason)
+static const char *server_user(const struct smtp_server *s)
 {
-	const struct smtp_path *from = smtp_session_sender(s->session);
-	const enum keel_log_level level = reason == SMTP_REASON_NONE ? KEEL_LOG_INFO : KEEL_LOG_WARNING;
-	const bool null = !*from->local && !*from->domain;
-	char sender[340];
-
-	if (!keel_log_on(level))
-		return;
-	snprintf(sender, sizeof(sender), null ? "<>" : *from->domain ? "%s@%s" : "%s", from->local, from->domain);
-	keel_log(level, reason == SMTP_REASON_NONE ? "message stored" : "message not stored", "id", s->id, "protocol",
-		 s->c.kind->name, "client", *s->c.peer ? s->c.peer : "local", "from", sender, "to",
-		 s->envelope.texts.len ? (const char *)s->envelope.texts.data : "", "recipients",
-		 KEEL_N(s->envelope.recipients), "size", KEEL_N(s->size), reason == SMTP_REASON_NONE ? NULL : "reason",
-		 smtp_reason_name(reason), NULL);
-}
-
-/* Answers COMMIT and lets go of the transaction. */
-static void answer(struct smtp_server *s, enum smtp_reason reason, struct keel_buffer *out)
-{
-	KEEL_AUTO_FREE enum smtp_reason *many = NULL;
-	enum smtp_reason one[32], *reasons = one;
-	size_t targets;
-	const size_t n = s->envelope.recipients ? s->envelope.recipients : 1;
-
-	envelope_targets(&s->envelope, &targets);
-	if (reason == SMTP_REASON_NONE) {
-		keel_count(&node_metric.received);
-		keel_count_by(&node_metric.received_octets, s->size);
-		keel_count_by(&node_metric.deliveries, targets);
-		keel_histogram_observe(&node_metric.accept, monotonic_ns() - s->began);
-	}
-	log_message(s, reason);
-	if (n > KEEL_COUNT(one))
-		reasons = many = malloc(n * sizeof(*many));
-	for (size_t i = 0; reasons && i < n; i++)
-		reasons[i] = reason;
-	/* without memory for the list the engine says 451 to all: the client sends it again */
-	smtp_session_commit(s->session, reasons, reasons ? n : 0, s->id, out);
-	forget(s);
+	return *s->user ? s->user : NULL;
 }
 
 /* Every refusal of a session passes here. */
@@ -224,6 +54,10 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
 	     !(s->c.local && s->c.rules->submission_plaintext)))
 		plaintext_refusal_log(&s->c, "submission.plaintext_on_loopback");
+	/* The connection traces its own limits, and the end of an idle session refuses no mail. */
+	if (refusal->reason != SMTP_REASON_CONNECTIONS &&
+	    (refusal->sender || (refusal->reason != SMTP_REASON_TIMEOUT && refusal->reason != SMTP_REASON_SHUTDOWN)))
+		smtp_trace_refusal(&s->c, server_user(s), s->incoming, refusal);
 }
 
 /* Ends a wait that has been answered. */
@@ -233,109 +67,64 @@ static void server_resume(struct smtp_server *s)
 		connection_resume(&s->c);
 }
 
-/* Answers with the result of the submit; an unknown outcome is a temporary failure, like other errors. */
-static void storing_end(struct storing *storing, int error, struct keel_buffer *out)
+/* ---- messages ---- */
+
+static enum smtp_reason message_begin(struct smtp_server *s)
 {
-	answer(storing->server, reason_of(error), out);
-	keel_buffer_free(&storing->sender);
-	free(storing);
+	if (!s->c.exempt && !limits_take(s->c.loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
+					 s->c.rules->messages_per_minute))
+		return SMTP_REASON_RATE;
+	return incoming_begin(s->incoming);
 }
 
-static void storing_done(struct mail_call *call)
+static void message_stored(struct mail_call *call)
 {
-	struct storing *storing = (struct storing *)(void *)call;
-	struct smtp_server *s = storing->server;
+	struct incoming *in = (struct incoming *)(void *)call;
+	struct smtp_server *s = SERVER_OF(in->c, c);
 
-	storing_end(storing, call->error, connection_answer(&s->c));
+	incoming_finish(in, connection_answer(&s->c));
+	incoming_free(&s->incoming);
 	server_resume(s);
 }
 
-static uint32_t queue_flags(const struct smtp_server *s)
+/* True: the answer will come. */
+static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 {
-	return (s->submission->eight_bit ? QUEUE_EIGHT_BIT : 0) | (s->header_utf8 ? QUEUE_UTF8 : 0);
-}
+	const bool pending = incoming_commit(s->incoming, message_stored, out);
 
-/* Fills in the deliveries, one for each target. */
-static int prepare(struct smtp_server *s, struct storing *storing)
-{
-	const struct smtp_path *from = smtp_session_sender(s->session);
-	struct store_delivery common = { .date = (uint64_t)time(NULL),
-					 .size = s->body.size,
-					 .flags = s->header_utf8 ? NODE_FLAG_UTF8 : 0 };
-
-	message_address_append(&storing->sender, from->local, from->domain);
-	common.return_path = keel_buffer_text(&storing->sender);
-	if (!common.return_path)
-		return -ENOMEM;
-	return envelope_deliveries(&s->envelope, &common, s->submission ? queue_flags(s) : 0, storing->deliveries);
-}
-
-/* True: the answer will come. False: answered. */
-static bool storing_start(struct smtp_server *s, struct keel_buffer *out)
-{
-	struct storing *storing;
-	size_t n;
-	int ret;
-
-	envelope_targets(&s->envelope, &n);
-	storing = malloc(sizeof(*storing) + n * sizeof(*storing->deliveries));
-	if (!storing) {
-		answer(s, SMTP_REASON_STORAGE, out);
-		return false;
-	}
-	*storing = (struct storing){ .submit = { .call = { .box = s->c.loop->box, .done = storing_done },
-						 .command = MAIL_DELIVER,
-						 .body = &s->body,
-						 .deliveries = storing->deliveries,
-						 .n_deliveries = n },
-				     .server = s };
-	keel_buffer_init(&storing->sender, 0);
-	ret = prepare(s, storing);
-	if (!ret && mail_submit(s->c.loop->node->mail, &storing->submit) == MAIL_PENDING) {
+	if (pending)
 		connection_hold(&s->c);
-		return true;
-	}
-	storing_end(storing, ret ? ret : storing->submit.call.error, out);
-	return false;
-}
-
-/* True: the answer will come. False: answered. */
-static bool commit(struct smtp_server *s, struct keel_buffer *out)
-{
-	int ret;
-
-	s->began = monotonic_ns();
-	if (s->header.received > MESSAGE_HOPS_MAX) {
-		answer(s, SMTP_REASON_LOOP, out);
-		return false;
-	}
-	if (!s->body.spool || !s->envelope.targets.len) {
-		answer(s, SMTP_REASON_STORAGE, out);
-		return false;
-	}
-	/* a message that is all header */
-	ret = s->submission && !s->header.ended ? put_body(s, NULL, 0, true) : 0;
-	if (ret) {
-		answer(s, reason_of(ret), out);
-		return false;
-	}
-	return storing_start(s, out);
+	else
+		incoming_free(&s->incoming);
+	return pending;
 }
 
 /* ---- senders and recipients ---------------------------------------------------------------------------- */
 
-static struct lookup *lookup_new(struct smtp_server *s, void (*done)(struct mail_call *call))
+static struct lookup *lookup_new(struct smtp_server *s, const struct smtp_path *path, const char *sender,
+				 void (*done)(struct mail_call *call))
 {
-	struct lookup *lookup = malloc(sizeof(*lookup));
+	const size_t local = strlen(path->local) + 1, domain = strlen(path->domain) + 1, rest = strlen(sender) + 1;
+	struct lookup *lookup = calloc(1, sizeof(*lookup) + local + domain + rest);
 
 	if (!lookup)
 		return NULL;
+	lookup->path.local = memcpy(lookup->texts, path->local, local);
+	lookup->path.domain = memcpy(lookup->texts + local, path->domain, domain);
+	lookup->found.resolve.sender = memcpy(lookup->texts + local + domain, sender, rest);
 	lookup->server = s;
 	lookup->found.mail = s->c.loop->node->mail;
 	lookup->found.rules = s->c.rules;
 	lookup->found.resolve.call = (struct mail_call){ .box = s->c.loop->box, .done = done };
-	lookup->found.resolve.check_quota = false;
+	lookup->found.resolve.targets = &lookup->found.targets;
 	return lookup;
+}
+
+static void lookup_free(struct lookup *lookup)
+{
+	if (lookup)
+		mail_targets_free(&lookup->found.targets);
+	free(lookup);
 }
 
 static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
@@ -345,7 +134,7 @@ static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct k
 	smtp_session_mail(s->session,
 			  lookup ? submission_sender(s->submission, from, &lookup->found.resolve) : SMTP_REASON_STORAGE,
 			  out);
-	free(lookup);
+	lookup_free(lookup);
 }
 
 static void sender_done(struct mail_call *call)
@@ -360,10 +149,9 @@ static void sender_done(struct mail_call *call)
 /* True: the answer will come. */
 static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 {
-	struct lookup *lookup = lookup_new(s, sender_done);
+	struct lookup *lookup = lookup_new(s, smtp_session_sender(s->session), "", sender_done);
 
-	if (lookup &&
-	    submission_sender_find(lookup->found.mail, smtp_session_sender(s->session), &lookup->found.resolve)) {
+	if (lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve)) {
 		connection_hold(&s->c);
 		return true;
 	}
@@ -374,19 +162,33 @@ static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 static enum smtp_reason take_recipient(struct smtp_server *s, const struct recipient *found)
 {
 	const struct smtp_path *path = smtp_session_recipient(s->session);
+	const struct rules *rules = s->c.rules;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
+	/* Other clients reach other domains only through aliases. */
+	const bool relay = found->reason == SMTP_REASON_NOT_LOCAL && (s->trusted || smtp_session_logged_in(s->session));
+	int ret;
 
-	/* nobody else reaches other domains through us */
-	if (found->reason == SMTP_REASON_NOT_LOCAL && s->submission && smtp_session_logged_in(s->session))
-		return envelope_add_elsewhere(&s->envelope, path, &s->c.loop->node->queue);
-	if (found->reason != SMTP_REASON_NONE)
+	if (found->reason != SMTP_REASON_NONE && !relay)
 		return found->reason;
-	return envelope_add(&s->envelope, path, found, s->c.rules->postmaster);
+	if (!*path->domain && *rules->postmaster && !strcasecmp(path->local, "postmaster"))
+		keel_buffer_puts(&address, rules->postmaster);
+	else
+		keel_buffer_printf(&address, "%s@%s", path->local, *path->domain ? path->domain : rules->origin);
+	ret = keel_buffer_putc(&address, '\0');
+	if (!ret)
+		ret = envelope_add(&s->incoming->envelope, (const char *)address.data, relay ? NULL : &found->targets,
+				   smtp_session_dsn(s->session));
+	return !ret ? SMTP_REASON_NONE : ret == -E2BIG ? SMTP_REASON_TOO_MANY_RECIPIENTS : SMTP_REASON_STORAGE;
 }
 
 static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
 {
-	smtp_session_rcpt(s->session, lookup ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE, out);
-	free(lookup);
+	smtp_session_rcpt(s->session, lookup && s->incoming ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE,
+			  out);
+	lookup_free(lookup);
+	/* A transaction without a recipient ends without SMTP_EVENT_ABORT. */
+	if (s->incoming && !s->incoming->envelope.recipients)
+		incoming_free(&s->incoming);
 }
 
 static void recipient_done(struct mail_call *call)
@@ -403,10 +205,15 @@ static void recipient_done(struct mail_call *call)
 /* True: the answer will come. */
 static bool recipient_start(struct smtp_server *s, struct keel_buffer *out)
 {
-	struct lookup *lookup = lookup_new(s, recipient_done);
+	const struct smtp_path *path = smtp_session_recipient(s->session);
+	struct lookup *lookup;
 
-	if (lookup && recipient_find(&lookup->found, smtp_session_recipient(s->session),
-				     smtp_session_declared_size(s->session))) {
+	if (!s->incoming)
+		s->incoming = incoming_new(&s->c, s->session, s->submission, server_user(s));
+	lookup = s->incoming ? lookup_new(s, path, (const char *)s->incoming->sender.data, recipient_done) : NULL;
+	if (lookup)
+		lookup->found.local_root = *s->user && !*path->domain && !strcmp(path->local, "root");
+	if (lookup && recipient_find(&lookup->found, &lookup->path, smtp_session_declared_size(s->session))) {
 		connection_hold(&s->c);
 		return true;
 	}
@@ -458,27 +265,48 @@ static bool open_session(struct connection *c, bool refuse, const struct smtp_co
 	s->session = smtp_session_new(config);
 	if (!s->session)
 		return false;
-	envelope_init(&s->envelope);
 	smtp_session_observe(s->session, server_refused, s);
 	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->submission_plaintext);
 	smtp_session_greet(s->session, refuse ? SMTP_REASON_CONNECTIONS : SMTP_REASON_NONE, out);
 	return true;
 }
 
+static bool open_submitting(struct connection *c, bool refuse, const struct smtp_config *config,
+			    struct keel_buffer *out)
+{
+	struct smtp_server *s = server_of(c);
+
+	s->submission = submission_new();
+	s->trusted = !config->submission;
+	if (s->submission && open_session(c, refuse, config, out))
+		return true;
+	submission_free(&s->submission);
+	return false;
+}
+
 static bool open_smtp(struct connection *c, bool refuse, struct keel_buffer *out)
 {
+	if (networks_contain(&c->rules->relay_networks, &c->address))
+		return open_submitting(c, refuse, &c->rules->smtp, out);
 	return open_session(c, refuse, &c->rules->smtp, out);
 }
 
 static bool open_submission(struct connection *c, bool refuse, struct keel_buffer *out)
 {
-	struct smtp_server *s = server_of(c);
+	return open_submitting(c, refuse, &c->rules->submission, out);
+}
 
-	s->submission = submission_new();
-	if (s->submission && open_session(c, refuse, &c->rules->submission, out))
-		return true;
-	submission_free(&s->submission);
-	return false;
+/* Serves only Unix sockets, whatever systemd has passed under that name. */
+static bool open_sendmail(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	struct smtp_server *s = server_of(c);
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+
+	if (*c->peer || getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len))
+		return false;
+	snprintf(s->user, sizeof(s->user), "uid %u", (unsigned)peer.uid);
+	return open_submitting(c, refuse, &c->rules->sendmail, out);
 }
 
 static bool open_lmtp(struct connection *c, bool refuse, struct keel_buffer *out)
@@ -508,17 +336,17 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_BEGIN:
-			smtp_session_begin(s->session, begin(s), out);
+			smtp_session_begin(s->session, message_begin(s), out);
 			break;
 		case SMTP_EVENT_BODY:
-			take_body(s);
+			incoming_write(s->incoming);
 			break;
 		case SMTP_EVENT_COMMIT:
-			if (commit(s, out))
+			if (message_commit(s, out))
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_ABORT:
-			forget(s);
+			incoming_free(&s->incoming);
 			break;
 		case SMTP_EVENT_TLS:
 			return CONNECTION_TLS;
@@ -550,8 +378,7 @@ static void close_session(struct connection *c)
 {
 	struct smtp_server *s = server_of(c);
 
-	mail_body_close(&s->body);
-	envelope_free(&s->envelope);
+	incoming_free(&s->incoming);
 	smtp_session_free(&s->session);
 	submission_free(&s->submission);
 }
@@ -590,6 +417,19 @@ const struct connection_kind submission_server_kind = {
 	.taken = &node_metric.submission_connections,
 	.sessions = &node_metric.submission_sessions,
 	.open = open_submission,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};
+
+const struct connection_kind sendmail_server_kind = {
+	.name = "sendmail",
+	.size = sizeof(struct smtp_server),
+	.list = LOOP_SMTP,
+	.taken = &node_metric.smtp_connections,
+	.sessions = &node_metric.smtp_sessions,
+	.open = open_sendmail,
 	.step = step,
 	.secured = secured,
 	.expire = expire,

@@ -5,6 +5,6 @@
 
 #include "porcupined/net/connection.h"
 
-extern const struct connection_kind smtp_server_kind, lmtp_server_kind, submission_server_kind;
+extern const struct connection_kind smtp_server_kind, lmtp_server_kind, submission_server_kind, sendmail_server_kind;
 
 #endif

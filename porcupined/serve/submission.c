@@ -36,21 +36,28 @@ void submission_free(struct submission **at)
 
 bool submission_sender_find(struct mail *mail, const struct smtp_path *from, struct mail_resolve *found)
 {
-	found->n = 0;
-	found->call.error = 0;
-	return !address_canonical(from->local, from->domain, false, found->address) &&
-	       mail_resolve(mail, found) == MAIL_PENDING;
+	found->local_part = from->local;
+	found->call.error = address_lookup_key(from->local, from->domain, found->address);
+	return *found->address && mail_resolve(mail, found) == MAIL_PENDING;
 }
 
 enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
 				   const struct mail_resolve *found)
 {
-	if (!*from->local && !*from->domain)
+	const struct store_account *account = &s->login.account;
+	size_t n;
+	const struct mail_target *targets = mail_targets_get(found->targets, &n);
+
+	if (!*from->domain)
 		return SMTP_REASON_NONE;
 	if (found->call.error)
 		return SMTP_REASON_STORAGE;
-	for (size_t i = 0; i < found->n; i++)
-		if (!memcmp(&found->accounts[i], &s->login.account.id, sizeof(found->accounts[i])))
+	/* An alias may forward all mail of the account. */
+	if (found->alias && found->n && !strcmp(found->address, account->address))
+		return SMTP_REASON_NONE;
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind == MAIL_TARGET_ACCOUNT &&
+		    !memcmp(&targets[i].account, &account->id, sizeof(account->id)))
 			return SMTP_REASON_NONE;
 	return SMTP_REASON_NOT_YOUR_ADDRESS;
 }
@@ -59,17 +66,8 @@ enum smtp_reason submission_sender(const struct submission *s, const struct smtp
 
 void submission_begin(struct submission *s)
 {
-	s->headed = s->eight_bit = false;
+	s->headed = false;
 	keel_buffer_clear(&s->header);
-}
-
-static bool has_eight_bit(const uint8_t *data, size_t n)
-{
-	uint8_t all = 0;
-
-	for (size_t i = 0; i < n; i++)
-		all |= data[i];
-	return all > 127;
 }
 
 /* Puts the fields that are missing to out. */
@@ -105,7 +103,6 @@ int submission_write(struct submission *s, struct mail_body *body, const void *d
 	int ret;
 
 	keel_buffer_init(&fields, 0);
-	s->eight_bit = s->eight_bit || has_eight_bit(data, n);
 	if (s->headed)
 		return mail_body_append(body, data, n);
 	ret = keel_buffer_append(&s->header, data, n);

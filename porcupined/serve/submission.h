@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Message submission (RFC 6409): who has logged in, as whom he may send, and the fields that his message lacks. A part of an SMTP
- * session on a submission port; on other ports there is none.
+ * session on a submission port. Clients that may relay without a login get the missing fields too.
  */
 #ifndef PORCUPINED_SERVE_SUBMISSION_H
 #define PORCUPINED_SERVE_SUBMISSION_H
@@ -15,15 +15,15 @@ struct submission {
 	struct login login;        /* of who has logged in, or tries to */
 	struct keel_buffer header; /* of the message, until it is whole */
 	bool headed;               /* it has been written */
-	bool eight_bit;            /* the message has octets above 127 */
 };
 
 struct submission *submission_new(void);
 void submission_free(struct submission **s);
 
-/* Looks the sender up; the caller sets found->call. True: the call is pending. submission_sender() follows its end. */
+/* Looks the sender up; the caller zeroes found and sets call and targets. True: the call is pending. submission_sender() follows its end. */
 bool submission_sender_find(struct mail *mail, const struct smtp_path *from, struct mail_resolve *found);
-/* May he send as that? An address of his, or the null path, which notifications about his mail need (RFC 8098 3). */
+/* May he send as that? An address whose mail he gets, one without a domain, which is replaced by his, or the null path,
+ * which notifications about his mail need (RFC 8098 3). */
 enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
 				   const struct mail_resolve *found);
 

@@ -55,7 +55,7 @@ static void their_trouble(struct smtp_client *c, struct keel_buffer *out)
 
 static void say_hello(struct smtp_client *c, const char *verb, enum smtp_awaited awaited, struct keel_buffer *out)
 {
-	c->pipelining = c->size = c->eight_bit = c->utf8 = c->starttls = c->plain = c->login = false;
+	c->pipelining = c->size = c->eight_bit = c->utf8 = c->starttls = c->plain = c->login = c->dsn = false;
 	c->size_most = 0;
 	keel_buffer_puts(out, verb);
 	keel_buffer_puts(out, c->config->hostname);
@@ -102,6 +102,8 @@ static void take_extension(struct smtp_client *c, const char *text)
 		c->eight_bit = true;
 	else if (begins(text, "SMTPUTF8"))
 		c->utf8 = true;
+	else if (begins(text, "DSN"))
+		c->dsn = true;
 	else if (begins(text, "STARTTLS"))
 		c->starttls = true;
 	else if (begins(text, "SIZE")) {

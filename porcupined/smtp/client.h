@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "porcupined/smtp/dsn.h"
 #include "tools/lib/keel/buffer.h"
 
 /* Shared by all sessions with a server, immutable while one lives. */
@@ -52,6 +53,7 @@ struct smtp_outcome {
 	uint16_t code;   /* the server's; 0 = it did not say anything: we know ourselves */
 	char status[12]; /* enhanced status code (RFC 3463) */
 	char text[256];  /* printable ASCII */
+	bool dsn;        /* TAKEN: the server offers DSN, and so takes over the reports */
 };
 
 #define SMTP_CLIENT_RECIPIENTS 100 /* of one mail: every server takes so many (RFC 5321 4.5.3.1.8) */
@@ -61,10 +63,11 @@ struct smtp_client_mail {
 	const char *sender; /* as in the path, without <>; "" = null */
 	const char *const *recipients;
 	struct smtp_outcome *outcomes; /* written here, one for each recipient */
-	size_t n;                      /* 1 to SMTP_CLIENT_RECIPIENTS */
+	size_t n;                      /* at least 1 */
 	uint64_t size;                 /* octets of the message; 0 = unknown */
 	bool eight_bit;                /* it has octets above 127 */
 	bool utf8;                     /* its header has */
+	const struct smtp_dsn *dsns;   /* NULL, or one for each recipient; ret and envid are those of the first */
 };
 
 struct smtp_client;

@@ -41,7 +41,7 @@ struct smtp_client {
 	bool secure;
 	bool logged_in;
 	/* what the server offers */
-	bool pipelining, size, eight_bit, utf8, starttls, plain, login;
+	bool pipelining, size, eight_bit, utf8, starttls, plain, login, dsn;
 	uint64_t size_most; /* 0 = it did not say */
 	/* the mail */
 	struct smtp_client_mail mail;

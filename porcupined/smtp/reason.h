@@ -48,13 +48,13 @@
 	X(BINARYMIME,          555, "5.6.1", "BODY=BINARYMIME is not offered",                      "binarymime",          0, "BODY=BINARYMIME") \
 	X(NO_SUCH_USER,        550, "5.1.1", "No such user here",                                   "no_such_user",        1, "unknown recipient in a local domain") \
 	X(NOT_LOCAL,           550, "5.7.1", "Relaying denied: domain is not local",                "not_local",           1, "relaying denied: the recipient's domain is not local") \
-	X(OVER_QUOTA,          452, "4.2.2", "Mailbox is full",                                     "over_quota",          1, "the message would put the recipient over quota") \
+	X(OVER_QUOTA,          452, "4.2.2", "Mailbox is full",                                     "over_quota",          1, "the message would put the recipient, or every member of an alias, over quota") \
 	X(TOO_MANY_RECIPIENTS, 452, "4.5.3", "Too many recipients",                                 "too_many_recipients", 0, "more recipients than limits.recipients") \
 	/* the message */ \
 	X(TOO_BIG,             552, "5.3.4", "Message exceeds the size limit",                      "too_big",             0, "the declared SIZE or the message exceeds smtp.message_size") \
 	X(TEXT_LINE_TOO_LONG,  554, "5.6.0", "Message has a line over the length limit",            "text_line_too_long",  0, "a message line exceeds smtp.text_line") \
 	X(CHUNK_SYNTAX,        421, "5.5.4", "BDAT without a size: what follows cannot be told from commands", "chunk_syntax", 0, "BDAT with an invalid size; the session closes") \
-	X(LOOP,                554, "5.4.6", "Too many hops",                                       "loop",                1, "more than 100 Received fields (RFC 5321 6.3)") \
+	X(LOOP,                554, "5.4.6", "Too many hops",                                       "loop",                1, "more than 100 Received fields (RFC 5321 6.3), or the message has already been forwarded through each recipient") \
 	X(STORAGE,             451, "4.3.0", "Storage error, try again later",                      "storage",             1, "the message could not be written to disk") \
 	X(NO_SPACE,            452, "4.3.1", "Insufficient system storage",                         "no_space",            1, "the disk is full or the store is read-only") \
 	/* the connection ends */ \

@@ -47,6 +47,7 @@ static void refusal_report(const struct smtp_session *s, enum smtp_reason reason
 		.reason = reason,
 		.sender = s->in_mail || s->mode == SMTP_MODE_MAIL ? &s->sender : NULL,
 		.recipient = s->mode == SMTP_MODE_RCPT ? &s->recipient : NULL,
+		.message = s->begun || s->chunked || s->mode == SMTP_MODE_BEGIN,
 		.argument = s->argument.at,
 		.argument_len = s->argument.at ? (size_t)(s->argument.end - s->argument.at) : 0,
 	};

@@ -245,9 +245,7 @@ void smtp_session_begin(struct smtp_session *s, enum smtp_reason refuse, struct 
 		s->begun = refuse == SMTP_REASON_NONE;
 		s->failed = (uint8_t)refuse;
 		s->mode = SMTP_MODE_BDAT;
-	} else if (refuse != SMTP_REASON_NONE) {
-		s->mode = SMTP_MODE_COMMAND;
-		smtp_refuse(s, refuse, out);
+	} else if (!answer_accepts(s, refuse, out)) {
 		smtp_session_reset(s);
 	} else {
 		s->begun = true;

@@ -86,6 +86,7 @@ struct smtp_refusal {
 	/* If the engine refused MAIL or RCPT: its argument as the client wrote it, from behind the verb. */
 	const uint8_t *argument;
 	size_t argument_len;
+	bool message; /* after DATA or BDAT: it concerns all accepted recipients */
 };
 
 typedef void (*smtp_refusal_fn)(void *arg, const struct smtp_refusal *refusal);

@@ -2,6 +2,10 @@
 /* One mail from MAIL to the answer behind its final dot (RFC 5321 3.3), seen by the client. */
 #include "porcupined/smtp/exchange.h"
 
+/* RFC 3461 4.2, 4.4 */
+#define ENVID_MAX 100
+#define ORCPT_MAX 500
+
 static bool is_ascii(const char *text)
 {
 	for (; *text; text++)
@@ -28,6 +32,16 @@ static size_t next_open(const struct smtp_client *c, size_t at)
 
 /* ---- what is sent -------------------------------------------------------------------------------------- */
 
+/* Leaves out a value that the server might refuse the mail for, and encodes the '=' that some clients do not. */
+static void xtext_parameter_send(const char *name, const char *value, size_t limit, struct keel_buffer *out)
+{
+	if (!value || strlen(value) > limit || !is_ascii(value))
+		return;
+	keel_buffer_puts(out, name);
+	for (; *value; value++)
+		keel_buffer_append(out, *value == '=' ? "+3D" : value, *value == '=' ? 3 : 1);
+}
+
 static void send_mail(struct smtp_client *c, bool utf8, struct keel_buffer *out)
 {
 	keel_buffer_puts(out, "MAIL FROM:<");
@@ -41,6 +55,11 @@ static void send_mail(struct smtp_client *c, bool utf8, struct keel_buffer *out)
 		keel_buffer_puts(out, " BODY=8BITMIME");
 	if (utf8)
 		keel_buffer_puts(out, " SMTPUTF8");
+	if (c->dsn && c->mail.dsns) {
+		if (c->mail.dsns->ret)
+			keel_buffer_puts(out, c->mail.dsns->ret == SMTP_RET_FULL ? " RET=FULL" : " RET=HDRS");
+		xtext_parameter_send(" ENVID=", c->mail.dsns->envid, ENVID_MAX, out);
+	}
 	keel_buffer_puts(out, "\r\n");
 }
 
@@ -48,7 +67,14 @@ static void send_recipient(struct smtp_client *c, size_t at, struct keel_buffer 
 {
 	keel_buffer_puts(out, "RCPT TO:<");
 	keel_buffer_puts(out, c->mail.recipients[at]);
-	keel_buffer_puts(out, ">\r\n");
+	keel_buffer_putc(out, '>');
+	if (c->dsn && c->mail.dsns) {
+		if (c->mail.dsns[at].notify)
+			keel_buffer_puts(out, " NOTIFY=");
+		smtp_notify_append(out, c->mail.dsns[at].notify);
+		xtext_parameter_send(" ORCPT=", c->mail.dsns[at].orcpt, ORCPT_MAX, out);
+	}
+	keel_buffer_puts(out, "\r\n");
 }
 
 /* What the server cannot take is refused here. True: the mail needs SMTPUTF8, and it has that. */
@@ -253,6 +279,7 @@ void smtp_client_take(struct smtp_client *c, struct keel_buffer *out)
 		break;
 	default: /* END */
 		smtp_outcome_of(&outcome, &c->answer);
+		outcome.dsn = c->dsn;
 		smtp_client_end_mail(c, &outcome);
 		c->awaited = SMTP_AWAITED_READY;
 	}

@@ -7,8 +7,6 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define ALIAS_DEPTH 8
-
 static int account_get(struct index *ix, MDB_txn *txn, const char *address, size_t len, struct store_account *out)
 {
 	struct index_account row;
@@ -68,72 +66,41 @@ int store_domain_find(struct store *store, const char *domain)
 	return absence_qualify(store, r);
 }
 
-struct resolving {
-	struct store_id *ids;
-	uint16_t *buckets;
-	uint64_t *quotas;
-	size_t n, cap;
-};
-
-static int resolve(struct index *ix, MDB_txn *txn, const char *address, size_t len, unsigned depth,
-		   struct resolving *out)
+/* Appends each target and the separator. */
+static int alias_targets_append(const uint8_t *payload, size_t len, char separator, struct keel_buffer *out)
 {
-	struct store_account account;
 	struct record_alias alias;
-	const uint8_t *payload;
-	size_t payload_len, at = 0;
-	uint64_t lsn;
-	int r = account_get(ix, txn, address, len, &account);
+	size_t at = 0;
 
-	if (!r) {
-		for (size_t i = 0; i < out->n; i++)
-			if (!memcmp(&out->ids[i], &account.id, sizeof(account.id)))
-				return 0;
-		if (out->n == out->cap)
-			return -E2BIG;
-		out->ids[out->n] = account.id;
-		if (out->buckets)
-			out->buckets[out->n] = account.bucket;
-		if (out->quotas)
-			out->quotas[out->n] = account.quota;
-		out->n++;
-		return 0;
-	}
-	if (r != -ENOENT)
-		return r;
-	r = index_get(ix, txn, INDEX_ALIAS, address, len, &lsn, sizeof(lsn), &payload, &payload_len);
-	if (r)
-		return r;
-	if (!depth)
-		return -ELOOP;
-	if (record_get_alias(payload, payload_len, &alias))
+	if (record_get_alias(payload, len, &alias))
 		return -EIO;
 	for (uint16_t i = 0; i < alias.n; i++) {
 		uint16_t n;
 
 		memcpy(&n, alias.targets.at + at, 2);
-		r = resolve(ix, txn, alias.targets.at + at + 2, n, depth - 1, out);
-		/* A target that is gone does not take the mail of the others with it. */
-		if (r && r != -ENOENT)
-			return r;
+		keel_buffer_append(out, alias.targets.at + at + 2, n);
+		keel_buffer_putc(out, (uint8_t)separator);
 		at += 2u + n;
 	}
-	return out->n ? 0 : -ENOENT;
+	return out->failed;
 }
 
-int store_resolve(struct store *store, const char *address, struct store_id *out, uint16_t *buckets, uint64_t *quotas,
-		  size_t *n)
+int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets)
 {
-	struct resolving found = { out, buckets, quotas, 0, *n };
 	MDB_txn *txn = index_read(&store->index);
-	int r;
+	const uint8_t *payload;
+	size_t len;
+	uint64_t lsn;
+	int r = -ENOENT;
 
 	if (!txn)
 		return -EAGAIN;
-	r = *address ? resolve(&store->index, txn, address, strlen(address), ALIAS_DEPTH, &found) : -ENOENT;
-	index_read_end(&store->index, &txn);
+	if (*address)
+		r = index_get(&store->index, txn, INDEX_ALIAS, address, strlen(address), &lsn, sizeof(lsn), &payload,
+			      &len);
 	if (!r)
-		*n = found.n;
+		r = alias_targets_append(payload, len, '\0', targets);
+	index_read_end(&store->index, &txn);
 	return absence_qualify(store, r);
 }
 
@@ -225,25 +192,16 @@ static int one_alias(const MDB_val *k, const MDB_val *v, void *arg)
 	struct each_alias *e = arg;
 	char name[STORE_ADDRESS_MAX] = "";
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
-	struct record_alias alias;
-	size_t at = 0;
+	int r;
 
-	if (k->mv_size >= sizeof(name) || v->mv_size < 8 ||
-	    record_get_alias((const uint8_t *)v->mv_data + 8, v->mv_size - 8, &alias))
+	if (k->mv_size >= sizeof(name) || v->mv_size < 8)
 		return -EIO;
 	memcpy(name, k->mv_data, k->mv_size);
-	for (uint16_t i = 0; i < alias.n; i++) {
-		uint16_t n;
-
-		memcpy(&n, alias.targets.at + at, 2);
-		if (i)
-			keel_buffer_putc(&targets, ',');
-		keel_buffer_append(&targets, alias.targets.at + at + 2, n);
-		at += 2u + n;
-	}
-	const char *text = keel_buffer_text(&targets);
-
-	return text ? e->each(name, text, e->arg) : -ENOMEM;
+	r = alias_targets_append((const uint8_t *)v->mv_data + 8, v->mv_size - 8, ',', &targets);
+	if (r)
+		return r;
+	targets.data[targets.len - 1] = '\0';
+	return e->each(name, (const char *)targets.data, e->arg);
 }
 
 int store_each_alias(struct store *store, int (*each)(const char *alias, const char *targets, void *arg), void *arg)

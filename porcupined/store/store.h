@@ -55,10 +55,8 @@ const char *store_strerror(const struct store *store, int error);
 
 /* All take canonical addresses (auth/address.h), lower-case domains. -ENOENT if there is none. */
 int store_account_find(struct store *store, const char *address, struct store_account *out);
-/* The accounts that mail for address goes to: the account itself, or an alias' targets, aliases followed up to 8 deep, each
- * account once. *n: in capacity of out, out count. -ENOENT; -ELOOP; -E2BIG. */
-int store_resolve(struct store *store, const char *address, struct store_id *out, uint16_t *buckets, uint64_t *quotas,
-		  size_t *n);
+/* Appends the targets of an alias as they were stored, each with a NUL. */
+int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets);
 int store_domain_find(struct store *store, const char *domain);
 /* Messages and octets of all mailboxes of an account, as far as the index has come. */
 int store_usage(struct store *store, const struct store_id *account, struct store_usage *out);

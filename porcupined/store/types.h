@@ -15,7 +15,6 @@ struct store_id {
 #define STORE_BUCKETS 4096
 #define STORE_ADDRESS_MAX 320          /* 64 @ 255, and the NUL */
 #define STORE_HASH_MAX 256             /* a crypt(3) string and its NUL */
-#define STORE_TARGETS_MAX 256          /* accounts behind one address */
 #define STORE_NAME_MAX 1024            /* a mailbox' name and its NUL: UTF-8, opaque to the store but for "INBOX" */
 #define STORE_MAILBOXES 4096           /* of an account: the commit thread sorts them all for each new one */
 #define STORE_KEYWORDS 1024            /* of an account */

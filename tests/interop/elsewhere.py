@@ -19,14 +19,14 @@ def packed(name):
 class Names:
 	"""Answers from zone: {name: [("MX", 10, "mx.example"), ("A", "127.0.0.2"), ("CNAME", "other.example")]}. What is not in it does not exist."""
 
-	def __init__(self, zone):
+	def __init__(self, zone, host="127.0.0.1", port=0):
 		self.zone = zone
 		self.asked = []
 		self.silent = False
 		self.broken = {}  # {(name, type): seconds}: SERVFAIL at once, or if there are seconds the answer after these
 		self.sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-		self.sock.bind(("127.0.0.1", 0))
-		self.address = f"127.0.0.1:{self.sock.getsockname()[1]}"
+		self.sock.bind((host, port))
+		self.address = f"{host}:{self.sock.getsockname()[1]}"
 		threading.Thread(target=self.serve, daemon=True).start()
 
 	def record(self, name, row):

@@ -26,6 +26,10 @@ static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
 static const struct keel_option force_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also remove its accounts, aliases and mail." },
 };
+static const struct keel_option alias_rows[] = {
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect a user's mail." },
+	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain of names that have none." },
+};
 static const struct keel_option compact_rows[] = {
 	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
@@ -150,18 +154,6 @@ static int fill_domain(const struct given *given, char **operands, int n, json_t
 	return 0;
 }
 
-static int fill_alias_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_t *targets = json_array();
-	int ret = fill_address(given, operands, n, request, error);
-
-	for (int i = 1; !ret && i < n; i++)
-		if (json_array_append_new(targets, json_string(operands[i])))
-			ret = bad_utf8(error, operands[i]);
-	json_object_set_new(request, "targets", targets);
-	return ret;
-}
-
 /* An entry's number, "all", or a domain. */
 static int fill_entries(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
@@ -241,7 +233,8 @@ static const struct command rows[] = {
 	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
 	{ { "domain dns", "DOMAIN", "Print the DNS records to publish.", NULL, 0, 1, 1 }, "domain.dns", fill_domain, show_records, false },
 	{ { "domain remove", "DOMAIN", "Remove a local domain.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
-	{ { "alias add", "ADDRESS TARGET...", "Create an alias.", NULL, 0, 2, -1 }, "alias.add", fill_alias_add, show_added, true },
+	{ { "alias add", "ADDRESS TARGET...", "Create an alias.", alias_rows, 1, 2, -1 }, "alias.add", alias_fill_add, alias_show, true },
+	{ { "alias import", "FILE", "Import an aliases or virtual file.", alias_rows, KEEL_COUNT(alias_rows), 1, 1 }, "alias.import", alias_fill_import, alias_show, true },
 	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Remove an alias.", NULL, 0, 1, 1 }, "alias.remove", fill_address, show_removed, true },
 	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },

@@ -33,6 +33,7 @@ struct given {
 	bool verify;
 	const char *format;
 	const char *mailbox;
+	const char *domain;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -76,6 +77,11 @@ int show_level(json_t *answer, FILE *out);
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int trace_show(json_t *answer, FILE *out);
+
+/* alias.c */
+int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int alias_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int alias_show(json_t *answer, FILE *out);
 
 /* cluster.c */
 /* Sets a text member. Returns 0, or -EINVAL with error. */

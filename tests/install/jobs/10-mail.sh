@@ -19,6 +19,9 @@ job_first_boot() {
 	echo secret-word | porcupinectl user add anna@example.org
 	mail_send 'before the reboot'
 	mail_check 'imaps://127.0.0.1/INBOX;UID=1' 'before the reboot'
+	echo secret-word | porcupinectl user add ben@example.org
+	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.org
+	curl -sSk -u ben@example.org:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
 }
 
 job_after_reboot() {
@@ -30,7 +33,7 @@ job_after_reboot() {
 	echo '# edited' >>/etc/porcupine/porcupined.conf
 	dpkg --install porcupined_*.deb
 	grep -qx '# edited' /etc/porcupine/porcupined.conf || fail 'an upgrade replaces the configuration'
-	dpkg --purge porcupined
+	dpkg --purge porcupined-mta porcupined
 	! systemctl -q is-active porcupined || fail 'porcupined outlives its package'
 	dpkg --install porcupined_*.deb
 	mail_check pop3s://127.0.0.1/2 'after the reboot'

@@ -125,15 +125,18 @@ static size_t inbox_list(struct store_message *first)
 
 START_TEST(a_call_that_ends_at_once_has_no_callback)
 {
-	struct mail_resolve resolve = { call_async(), ADDRESS };
+	struct mail_targets targets = { 0 };
+	struct mail_resolve resolve = { call_async(), ADDRESS, .targets = &targets };
+	size_t n;
 
 	ck_assert_int_eq(mail_resolve(mail, &resolve), MAIL_DONE);
 	ck_assert_uint_eq(resolve.call.bucket, address_bucket(ADDRESS));
 	ck_assert_uint_eq(resolve.n, 1);
-	ck_assert_mem_eq(&resolve.accounts[0], &anna.id, sizeof(anna.id));
+	ck_assert_mem_eq(&mail_targets_get(&targets, &n)->account, &anna.id, sizeof(anna.id));
 	resolve.address[0] = '\0';
 	ck_assert_int_eq(mail_resolve(mail, &resolve), MAIL_DONE);
 	ck_assert(!resolve.n && !resolve.local);
+	mail_targets_free(&targets);
 	keel_post_box_run(box);
 	ck_assert_uint_eq(ended, 0);
 }

@@ -9,6 +9,7 @@
 #include "porcupined/outbound/claim.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/queue.h"
+#include "porcupined/trace/event.h"
 #include "tests/unit/keel/suite.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -20,6 +21,7 @@ static struct node node = { .queue.id.octet = { 9 } };
 static struct outbound o = { .node = &node, .rules = &rules };
 static int resolved, domain, committed; /* what the store says: 0 or -errno */
 static uint64_t age;                    /* of the message */
+static uint32_t flags;
 static size_t claims_won;
 static char done[512]; /* what was done, in order */
 
@@ -30,10 +32,8 @@ static void note(const char *what, uint64_t which)
 	snprintf(done + len, sizeof(done) - len, "%s%s %llu", len ? ", " : "", what, (unsigned long long)which);
 }
 
-int address_parse(const char *text, bool keep_detail, char out[ADDRESS_MAX])
+void trace_event(struct trace *trace, const struct trace_event *event)
 {
-	strcpy(out, text);
-	return 0;
 }
 
 static enum mail_outcome call_end(struct mail_call *call, int error)
@@ -44,7 +44,10 @@ static enum mail_outcome call_end(struct mail_call *call, int error)
 
 enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 {
-	request->accounts[0] = (struct store_id){ { 1 } };
+	const struct mail_target target = { .account = { { 1 } } };
+
+	keel_buffer_append(&request->targets->rows, &target, sizeof(target));
+	keel_buffer_append(&request->targets->texts, "a@b", 4);
 	request->n = !resolved;
 	request->local = !domain;
 	return call_end(&request->call, resolved != -ENOENT ? resolved : domain != -ENOENT ? domain : 0);
@@ -127,6 +130,7 @@ static const char *after(enum smtp_fate first, enum smtp_fate second, const char
 	free(a.said);
 	free(b.said);
 	a = b = (struct item){ .message.date = (uint64_t)time(NULL) - age,
+			       .message.flags = flags,
 			       .sender = (char *)sender,
 			       .recipient = "x@far.example" };
 	a.message.lsn = 1;
@@ -149,6 +153,19 @@ START_TEST(each_gets_his_own)
 	rules.queue.retry_first = 1;
 	ck_assert_str_eq(after(SMTP_FATE_LATER, SMTP_FATE_REFUSED, "anna@here.example"),
 			 "again in 1, report to 1, expunge 2, gone 2");
+}
+END_TEST
+
+START_TEST(notify_selects_the_reports)
+{
+	resolved = domain = committed = 0;
+	flags = SMTP_NOTIFY_NEVER << QUEUE_NOTIFY_SHIFT;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_TAKEN, "anna@here.example"),
+			 "expunge 1, expunge 2, gone 1, gone 2");
+	flags = (SMTP_NOTIFY_SUCCESS | SMTP_NOTIFY_FAILURE) << QUEUE_NOTIFY_SHIFT;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_TAKEN, "anna@here.example"),
+			 "report to 1, expunge 1, gone 1, report to 1, expunge 2, gone 2");
+	flags = 0;
 }
 END_TEST
 
@@ -227,6 +244,7 @@ int main(void)
 
 	tcase_add_test(tc, each_gets_his_own);
 	tcase_add_test(tc, an_entry_outlasts_a_list_in_progress);
+	tcase_add_test(tc, notify_selects_the_reports);
 	tcase_add_test(tc, who_is_told);
 	tcase_add_test(tc, a_store_in_trouble);
 	tcase_add_test(tc, a_warning_leaves_the_other_flags);

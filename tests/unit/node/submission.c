@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/cleanup.h"
 
 static struct keel_buffer stored;
 static int failure;
@@ -15,10 +16,10 @@ int mail_body_append(struct mail_body *body, const void *data, size_t n)
 	return failure ? failure : keel_buffer_append(&stored, data, n);
 }
 
-int address_canonical(const char *local, const char *domain, bool keep_detail, char out[ADDRESS_MAX])
+int address_lookup_key(const char *local, const char *domain, char out[ADDRESS_MAX])
 {
 	snprintf(out, ADDRESS_MAX, "%s@%s", local, domain);
-	return *domain ? 0 : -EINVAL;
+	return 0;
 }
 
 /* "list@d" is accounts 1 and 2, "two@d" is 2. */
@@ -27,16 +28,18 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 	const bool list = !strcmp(request->address, "list@d");
 
 	request->call.error = strcmp(request->address, "broken@d") ? 0 : -EIO;
-	memset(request->accounts, 0, sizeof(request->accounts));
-	request->accounts[0].octet[0] = list ? 1 : 2;
-	request->accounts[1].octet[0] = 2;
 	request->n = list ? 2 : !strcmp(request->address, "two@d");
+	for (uint8_t i = 0; i < request->n; i++)
+		keel_buffer_append(&request->targets->rows,
+				   &(struct mail_target){ .account.octet = { (uint8_t)(2 - i) } },
+				   sizeof(struct mail_target));
 	return request->call.error ? MAIL_REFUSED : MAIL_DONE;
 }
 
 static enum smtp_reason sender_check(const struct submission *s, const struct smtp_path *from)
 {
-	struct mail_resolve found;
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	struct mail_resolve found = { .targets = &targets };
 
 	ck_assert(!submission_sender_find(NULL, from, &found));
 	return submission_sender(s, from, &found);
@@ -113,22 +116,6 @@ START_TEST(a_header_has_an_end)
 }
 END_TEST
 
-START_TEST(eight_bit_text_is_seen)
-{
-	struct submission *s = submission_new();
-
-	submission_begin(s);
-	submission_write(s, NULL, "a: b\r\n\r\n", 8, true, "id", "mx");
-	ck_assert(!s->eight_bit);
-	submission_write(s, NULL, "x\x80y", 3, true, "id", "mx");
-	submission_write(s, NULL, "xyz", 3, true, "id", "mx");
-	ck_assert(s->eight_bit);
-	submission_begin(s);
-	ck_assert(!s->eight_bit);
-	submission_free(&s);
-}
-END_TEST
-
 START_TEST(who_is_who)
 {
 	struct submission *s = submission_new();
@@ -138,7 +125,7 @@ START_TEST(who_is_who)
 	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "list", "d", false }), SMTP_REASON_NONE);
 	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "", "", false }), SMTP_REASON_NONE);
 	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "three", "d", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
-	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "two", "", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
+	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "root", "", false }), SMTP_REASON_NONE);
 	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "broken", "d", false }), SMTP_REASON_STORAGE);
 	s->login.account.id.octet[0] = 1;
 	ck_assert_int_eq(sender_check(s, &(struct smtp_path){ "two", "d", false }), SMTP_REASON_NOT_YOUR_ADDRESS);
@@ -153,7 +140,6 @@ int main(void)
 	keel_buffer_init(&stored, 0);
 	tcase_add_test(tc, missing_fields_come_first);
 	tcase_add_test(tc, a_header_has_an_end);
-	tcase_add_test(tc, eight_bit_text_is_seen);
 	tcase_add_test(tc, who_is_who);
 	return suite_run("submission", tc);
 }

@@ -139,17 +139,18 @@ static void list(void)
 	static const unsigned bert[] = { 4, 7, 10, 13, 16, 19, 22, 25, 28, 31, 32, 33, 34, 35, 36, 37, 38, 39 };
 	static const unsigned carl[] = { 2, 8, 11, 14, 17, 20, 23, 26, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40 };
 	struct store_account none;
-	struct store_id ids[4];
+	struct keel_buffer targets = { 0 };
 	char domains[128] = "";
-	size_t n = 4;
 
 	check_account("anna@example.org", anna, KEEL_COUNT(anna), 20);
 	check_account("bert@example.org", bert, KEEL_COUNT(bert), 20);
 	check_account("carl@example.net", carl, KEEL_COUNT(carl), 21);
 	ck_assert_int_eq(store_account_find(f.store, "gone@example.org", &none), -ENOENT);
-	ck_assert_int_eq(store_resolve(f.store, "team@example.org", ids, NULL, NULL, &n), 0);
-	ck_assert_uint_eq(n, 2);
-	ck_assert_int_eq(store_resolve(f.store, "old@example.org", ids, NULL, NULL, &n), -ENOENT);
+	ck_assert_int_eq(store_alias_find(f.store, "team@example.org", &targets), 0);
+	ck_assert_str_eq((const char *)targets.data, "anna@example.org");
+	ck_assert_uint_eq(targets.len, 2 * sizeof("anna@example.org"));
+	ck_assert_int_eq(store_alias_find(f.store, "old@example.org", &targets), -ENOENT);
+	keel_buffer_free(&targets);
 	ck_assert_int_eq(store_each_domain(f.store, one_domain, domains), 0);
 	ck_assert_str_eq(domains, "example.com example.net example.org ");
 }

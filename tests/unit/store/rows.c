@@ -111,20 +111,18 @@ START_TEST(aliases)
 {
 	static const char *const targets[] = { "a@example.org", NULL };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer row;
-	struct store_id ids[4];
-	size_t n = 4;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
 
 	keel_buffer_init(&row, 0);
 	keel_buffer_le64(&row, 1);
 	ck_assert_int_eq(record_put_alias(&row, "t@example.org", targets), 0);
 	put(INDEX_ALIAS, "t@example.org", 13, row.data, row.len);
 	ck_assert_int_eq(store_each_alias(f.store, any_alias, NULL), 0);
-	ck_assert_int_eq(store_resolve(f.store, "t@example.org", ids, NULL, NULL, &n), 0);
+	ck_assert_int_eq(store_alias_find(f.store, "t@example.org", &found), 0);
 	for (size_t cut = row.len - 1; cut > 5; cut--) {
 		put(INDEX_ALIAS, "t@example.org", 13, row.data, cut);
 		ck_assert_int_eq(store_each_alias(f.store, any_alias, NULL), -EIO);
-		n = 4;
-		ck_assert_int_eq(store_resolve(f.store, "t@example.org", ids, NULL, NULL, &n), -EIO);
+		ck_assert_int_eq(store_alias_find(f.store, "t@example.org", &found), -EIO);
 	}
 }
 END_TEST

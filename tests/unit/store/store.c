@@ -201,33 +201,24 @@ END_TEST
 
 START_TEST(aliases)
 {
-	struct store_account a = fixture_account(&f, "a@example.org"), b = fixture_account(&f, "bb@example.org");
-	const char *both[] = { "a@example.org", "bb@example.org", "gone@example.org", NULL };
-	const char *loop[] = { "loop@example.org", NULL }, *team[] = { "team@example.org", "a@example.org", NULL };
-	struct store_id ids[4];
+	static const char stored[] = "a@example.org\0bb@example.org";
+	const char *both[] = { "a@example.org", "bb@example.org", NULL };
+	struct keel_buffer targets = { 0 };
 	struct store_txn *txn;
-	size_t n = 4;
 
 	ck_assert_int_eq(store_txn_new(f.store, &txn), 0);
 	ck_assert_int_eq(store_txn_alias(txn, "team@example.org", 7, both), 0);
-	ck_assert_int_eq(store_txn_alias(txn, "all@example.org", 7, team), 0);
-	ck_assert_int_eq(store_txn_alias(txn, "loop@example.org", 7, loop), 0);
 	ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
-	ck_assert_int_eq(store_resolve(f.store, "all@example.org", ids, NULL, NULL, &n), 0);
-	ck_assert_uint_eq(n, 2);
-	ck_assert_int_eq(memcmp(&ids[0], &a.id, 16), 0);
-	ck_assert_int_eq(memcmp(&ids[1], &b.id, 16), 0);
-	n = 4;
-	ck_assert_int_eq(store_resolve(f.store, "loop@example.org", ids, NULL, NULL, &n), -ELOOP);
-	n = 1;
-	ck_assert_int_eq(store_resolve(f.store, "team@example.org", ids, NULL, NULL, &n), -E2BIG);
+	ck_assert_int_eq(store_alias_find(f.store, "team@example.org", &targets), 0);
+	ck_assert_uint_eq(targets.len, sizeof(stored));
+	ck_assert_mem_eq(targets.data, stored, sizeof(stored));
+	keel_buffer_free(&targets);
 	ck_assert_int_eq(store_txn_new(f.store, &txn), 0);
 	ck_assert_int_eq(store_txn_alias(txn, "team@example.org", 7, NULL), 0);
 	ck_assert_int_eq(store_txn_domain(txn, "example.org", true), 0);
 	ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
 	for (int round = 0; round < 2; round++) {
-		n = 4;
-		ck_assert_int_eq(store_resolve(f.store, "team@example.org", ids, NULL, NULL, &n), -ENOENT);
+		ck_assert_int_eq(store_alias_find(f.store, "team@example.org", &targets), -ENOENT);
 		ck_assert_int_eq(store_domain_find(f.store, "example.org"), -ENOENT);
 		fixture_close(&f);
 		drop_index();

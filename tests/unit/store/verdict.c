@@ -101,16 +101,33 @@ static bool flags_happened(const struct model *m, struct fixture *f)
 	return list[op->at].flags != box->messages[op->at].flags;
 }
 
+/* The account that the alias names, or MODEL_ACCOUNTS if there is no alias. */
+static unsigned alias_account(struct fixture *f)
+{
+	struct keel_buffer targets = { 0 };
+	const int r = store_alias_find(f->store, MODEL_ALIAS_ADDRESS, &targets);
+	char address[STORE_ADDRESS_MAX];
+	unsigned account = 0;
+
+	ck_assert(!r || r == -ENOENT);
+	for (; account < MODEL_ACCOUNTS; account++) {
+		model_address(account, address);
+		if (!r && !strcmp(address, (const char *)targets.data))
+			break;
+	}
+	keel_buffer_free(&targets);
+	ck_assert(r || account < MODEL_ACCOUNTS);
+	return account;
+}
+
 /* Did what was under way come to be? Told from one thing that it changes; the checks that follow hold it to all the others. */
 static bool happened(struct model *m, struct fixture *f)
 {
 	const struct model_op *op = &m->now;
 	const struct model_account *a = &m->accounts[op->account % MODEL_ACCOUNTS];
 	struct store_account account;
-	struct store_id id;
 	char address[64];
 	unsigned i = op->account;
-	size_t n = 1;
 
 	switch (op->kind) {
 	case MODEL_DELIVER:
@@ -136,8 +153,7 @@ static bool happened(struct model *m, struct fixture *f)
 	case MODEL_KEYWORD:
 		return keywords(f, a) > a->keywords;
 	case MODEL_ALIAS:
-		return (store_resolve(f->store, MODEL_ALIAS_ADDRESS, &id, NULL, NULL, &n) == 0) ==
-		       (op->account < MODEL_ACCOUNTS);
+		return alias_account(f) == op->account;
 	case MODEL_NOTHING:
 		return false;
 	default:
@@ -258,22 +274,13 @@ static void check_account(struct model *m, struct fixture *f, unsigned i, bool b
 void model_check(struct model *m, struct fixture *f, bool bodies)
 {
 	struct store_status status;
-	struct store_id id;
-	size_t n = 1;
-	int r;
 
 	if (happened(m, f))
 		model_apply(m, &m->now);
 	m->now.kind = MODEL_NOTHING;
 	for (unsigned i = 0; i < MODEL_ACCOUNTS; i++)
 		check_account(m, f, i, bodies);
-	r = store_resolve(f->store, MODEL_ALIAS_ADDRESS, &id, NULL, NULL, &n);
-	if (m->alias < MODEL_ACCOUNTS && m->accounts[m->alias].exists) {
-		ck_assert_int_eq(r, 0);
-		ck_assert_int_eq(memcmp(&id, &m->accounts[m->alias].id, sizeof(id)), 0);
-	} else {
-		ck_assert_int_eq(r, -ENOENT);
-	}
+	ck_assert_uint_eq(alias_account(f), m->alias);
 	ck_assert_int_eq(store_get_status(f->store, &status), 0);
 	ck_assert_uint_ge(status.next_lsn, m->lsn);
 	m->lsn = status.next_lsn;

@@ -73,8 +73,10 @@ settings_print() {
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; };
 	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
+	sendmail = { listen = [ "unix:$directory/run/submit" ]; };
+	smtp = { listen = [ "127.0.0.1:$(node_port "$1" smtp)" ]; dsn = true; };
 	END
-	for listener in smtp lmtp pop3s imaps submissions; do
+	for listener in lmtp pop3s imaps submissions; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; };"
 	done
 	for listener in pop3 imap submission; do

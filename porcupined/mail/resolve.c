@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Expands an address breadth first. Each name is visited once, so cycles and shared aliases cost nothing. */
+#include "porcupined/mail/resolve.h"
+
+#include <errno.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/auth/srs.h"
+#include "porcupined/mail/quota.h"
+#include "porcupined/queue/queue.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define DOMAIN_HOPS_MAX 8 /* of catch-alls that name another domain */
+
+struct expansion {
+	struct store *store;
+	struct mail_resolve *request;
+	struct keel_buffer pending; /* stored targets, each with a NUL */
+	void *seen;                 /* tsearch(3) tree of names */
+	size_t full, forwards;
+};
+
+static void expansion_exit(struct expansion *e)
+{
+	keel_buffer_free(&e->pending);
+	tdestroy(e->seen, free);
+}
+
+static int name_compare(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Returns 0, and points *name to a copy that does not move; -EEXIST from the second time on; or -ENOMEM. */
+static int expansion_mark(struct expansion *e, const char **name)
+{
+	char *copy = strdup(*name), **found = copy ? tsearch(copy, &e->seen, name_compare) : NULL;
+
+	if (found && *found == copy) {
+		*name = copy;
+		return 0;
+	}
+	free(copy);
+	return found ? -EEXIST : -ENOMEM;
+}
+
+static int expansion_add(struct expansion *e, struct mail_target target, const char *address)
+{
+	struct mail_targets *targets = e->request->targets;
+
+	if (++e->request->n > MAIL_TARGETS_MAX)
+		return -E2BIG;
+	e->full += target.full;
+	e->forwards += target.kind == MAIL_TARGET_FORWARD;
+	if (!targets)
+		return 0;
+	target.address = targets->texts.len;
+	keel_buffer_append(&targets->texts, address, strlen(address) + 1);
+	return targets->texts.failed ? targets->texts.failed
+				     : keel_buffer_append(&targets->rows, &target, sizeof(target));
+}
+
+static int expansion_add_account(struct expansion *e, const struct store_account *account)
+{
+	const struct mail_resolve *request = e->request;
+	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
+
+	target.full = request->check_quota &&
+		      quota_full(e->store, &account->id, account->quota ? account->quota : request->default_quota,
+				 request->size);
+	return expansion_add(e, target, account->address);
+}
+
+static bool pending_has(const struct keel_buffer *pending, size_t at, const char *name)
+{
+	for (; at < pending->len; at += strlen((const char *)pending->data + at) + 1)
+		if (!strcmp((const char *)pending->data + at, name))
+			return true;
+	return false;
+}
+
+/* Adds the account, or queues the targets of the alias. Returns -ENOENT if the name is neither. */
+static int expansion_visit_name(struct expansion *e, const char *name)
+{
+	const size_t start = e->pending.len;
+	struct store_account account;
+	const int absent = store_account_find(e->store, name, &account);
+	int ret;
+
+	if (absent && absent != -ENOENT && absent != -ENODATA)
+		return absent;
+	ret = store_alias_find(e->store, name, &e->pending);
+	if (absent || (ret && ret != -ENOENT && ret != -ENODATA))
+		return ret;
+	if (ret || strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE) != 0)
+		e->pending.len = start;
+	else if (!pending_has(&e->pending, start, name))
+		return 0;
+	return expansion_add_account(e, &account);
+}
+
+/* The domain of a forwarding target may have become local since. */
+static int expansion_visit_forward(struct expansion *e, const char *address)
+{
+	char name[ADDRESS_MAX];
+	int ret = address_domain(strrchr(address, '@') + 1, name) ? -ENOENT : store_domain_find(e->store, name);
+
+	if (ret == -ENOENT)
+		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD }, address);
+	if (ret)
+		return ret;
+	ret = address_parse(address, false, name);
+	if (ret)
+		return ret == -ENOMEM ? ret : 0;
+	return keel_buffer_append(&e->pending, name, strlen(name) + 1);
+}
+
+/* Visits a stored target, unless it has been visited. */
+static int expansion_visit(struct expansion *e, const char *target)
+{
+	const int ret = expansion_mark(e, &target);
+
+	if (ret)
+		return ret == -EEXIST ? 0 : ret;
+	if (!strcmp(target, MAIL_ALIAS_DISCARD))
+		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_DISCARD }, target);
+	if (!strchr(target, '@'))
+		return 0;
+	return *target == *MAIL_ALIAS_FORWARD ? expansion_visit_forward(e, target + 1)
+					      : expansion_visit_name(e, target);
+}
+
+static int expansion_drain(struct expansion *e)
+{
+	for (size_t at = 0; at < e->pending.len; at += strlen((const char *)e->pending.data + at) + 1) {
+		const int ret = expansion_visit(e, (const char *)e->pending.data + at);
+
+		/* A target that is gone does not take the mail of the others with it. */
+		if (ret && ret != -ENOENT)
+			return ret;
+	}
+	return 0;
+}
+
+static int expansion_run(struct expansion *e, const char *name)
+{
+	struct store_account account;
+	int ret = expansion_visit_name(e, name);
+
+	if (ret || !e->pending.len)
+		return ret;
+	e->request->alias = true;
+	ret = expansion_mark(e, &name);
+	if (!ret)
+		ret = expansion_drain(e);
+	/* An account keeps its mail when its alias leads nowhere. */
+	if (!ret && !e->request->n && !store_account_find(e->store, name, &account))
+		ret = expansion_add_account(e, &account);
+	return ret;
+}
+
+/* Fills queue->hash. Returns -ENOENT if no alias has ever forwarded mail. */
+static int secret_find(struct store *store, struct store_account *queue)
+{
+	const int ret = store_account_find(store, QUEUE_ADDRESS, queue);
+
+	return ret || *queue->hash ? ret : -ENOENT;
+}
+
+static int expansion_run_srs(struct expansion *e)
+{
+	struct store_account queue;
+	int ret = secret_find(e->store, &queue);
+
+	if (ret)
+		return ret;
+	keel_buffer_puts(&e->pending, MAIL_ALIAS_FORWARD);
+	ret = srs_reverse(queue.hash, (uint64_t)time(NULL), e->request->local_part, &e->pending);
+	if (!ret)
+		ret = keel_buffer_putc(&e->pending, '\0');
+	if (ret == -EINVAL)
+		keel_buffer_clear(&e->pending);
+	return ret == -EINVAL ? -ENOENT : ret ? ret : expansion_drain(e);
+}
+
+/* at: the '@' in the request's address, or NULL if the local-part cannot be a name. */
+static int expansion_run_catch_all(struct expansion *e, const char *at, const char *domain)
+{
+	const char *address = e->request->address;
+	char any[2 * ADDRESS_MAX], name[2 * ADDRESS_MAX];
+
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", domain);
+	for (unsigned hop = 0; hop < DOMAIN_HOPS_MAX; hop++) {
+		int ret = store_alias_find(e->store, any, &e->pending);
+		const char *first = (const char *)e->pending.data;
+
+		if (ret)
+			return ret;
+		if (strncmp(first, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) != 0 || strlen(first) + 1 != e->pending.len)
+			return expansion_drain(e);
+		snprintf(any, sizeof(any), "%s", first);
+		snprintf(name, sizeof(name), "%.*s%s", at ? (int)(at - address) : 0, address, first + 1);
+		e->pending.len = 0;
+		ret = at && strlen(name) < ADDRESS_MAX ? expansion_run(e, name) : -ENOENT;
+		if (ret != -ENOENT)
+			return ret;
+	}
+	return -ENOENT;
+}
+
+static int sender_rewrite(struct store *store, const struct mail_resolve *request, const char *domain)
+{
+	const char *at = strrchr(request->sender, '@');
+	struct mail_targets *targets = request->targets;
+	struct store_account queue;
+	char origin[256];
+	int ret;
+
+	if (!at)
+		return 0;
+	ret = address_domain(at + 1, origin) ? -ENOENT : store_domain_find(store, origin);
+	if (ret != -ENOENT)
+		return ret;
+	ret = secret_find(store, &queue);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	targets->srs_sender = targets->texts.len;
+	ret = srs_forward(queue.hash, (uint64_t)time(NULL), request->sender, domain, &targets->texts);
+	return ret ? ret : keel_buffer_putc(&targets->texts, '\0');
+}
+
+int resolve_run(struct store *store, struct mail_resolve *request)
+{
+	KEEL_CLEANUP(expansion_exit) struct expansion e = { .store = store, .request = request };
+	const char *at = strrchr(request->address, '@'), *domain = at ? at + 1 : request->address;
+	int ret = store_domain_find(store, domain);
+
+	if (ret && ret != -ENOENT)
+		return ret;
+	request->local = !ret;
+	request->alias = false;
+	request->n = 0;
+	if (request->targets) {
+		keel_buffer_clear(&request->targets->rows);
+		keel_buffer_clear(&request->targets->texts);
+		request->targets->srs_sender = 0;
+	}
+	ret = at ? expansion_run(&e, request->address) : -ENOENT;
+	if (ret == -ENOENT && request->local && request->local_part) {
+		request->alias = true;
+		if (srs_is_rewritten(request->local_part))
+			ret = expansion_run_srs(&e);
+		if (ret == -ENOENT)
+			ret = expansion_run_catch_all(&e, at, domain);
+	}
+	if (!ret && e.forwards && request->sender && request->targets)
+		ret = sender_rewrite(store, request, domain);
+	request->full = request->n && e.full == request->n;
+	if (ret)
+		request->n = 0;
+	return ret == -ENOENT ? 0 : ret;
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/serve/incoming.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/message/field.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/tls.h"
+#include "porcupined/serve/flag.h"
+#include "porcupined/serve/smtp_trace.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
+
+static uint64_t monotonic_ns(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+}
+
+static enum smtp_reason reason_of(int error)
+{
+	switch (error) {
+	case 0:
+		return SMTP_REASON_NONE;
+	case -ENOSPC:
+	case -EROFS:
+		return SMTP_REASON_NO_SPACE;
+	case -EFBIG:
+		return SMTP_REASON_TOO_BIG;
+	default:
+		return SMTP_REASON_STORAGE;
+	}
+}
+
+struct incoming *incoming_new(struct connection *c, struct smtp_session *session, struct submission *submission,
+			      const char *user)
+{
+	const struct smtp_path *from = smtp_session_sender(session);
+	struct incoming *in = malloc(sizeof(*in));
+
+	if (!in)
+		return NULL;
+	*in = (struct incoming){ .c = c, .session = session, .submission = submission, .user = user };
+	if (*from->local && !*from->domain && smtp_session_logged_in(session))
+		keel_buffer_puts(&in->sender, submission->login.account.address);
+	else if (*from->local || *from->domain)
+		keel_buffer_printf(&in->sender, "%s@%s", from->local, *from->domain ? from->domain : c->rules->origin);
+	if (keel_buffer_putc(&in->sender, '\0'))
+		incoming_free(&in);
+	return in;
+}
+
+void incoming_free(struct incoming **at)
+{
+	struct incoming *in = keel_take(*at);
+
+	if (!in)
+		return;
+	mail_body_close(&in->body);
+	envelope_free(&in->envelope);
+	keel_buffer_free(&in->sender);
+	keel_buffer_free(&in->fields);
+	free(in);
+}
+
+/* ---- receiving ---- */
+
+/* 13 digits of base 32 that this node gives out once: seconds, loop, count. */
+static void id_generate(struct loop *loop, uint64_t seconds, char out[24])
+{
+	static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
+	uint64_t v = seconds << 30 | (uint64_t)(loop->index & 0xff) << 22 | (loop->serial++ & 0x3fffff);
+
+	out[13] = '\0';
+	for (int i = 12; i >= 0; i--, v >>= 5)
+		out[i] = digits[v & 31];
+}
+
+static int received_write(struct incoming *in)
+{
+	const struct connection *c = in->c;
+	struct keel_buffer *trace = &c->loop->scratch;
+	const uint64_t now = (uint64_t)time(NULL);
+	char tls[96];
+
+	id_generate(c->loop, now, in->id);
+	if (c->ssl)
+		tls_describe(c->ssl, tls, sizeof(tls));
+	keel_buffer_clear(trace);
+	message_trace_append(trace, &(struct message_trace){ .helo = smtp_session_peer_name(in->session),
+							     .address = c->peer,
+							     .host = c->rules->hostname,
+							     .with = smtp_session_with(in->session),
+							     .tls = c->ssl ? tls : NULL,
+							     .id = in->id,
+							     .time = now,
+							     .user = in->user });
+	return trace->failed ? trace->failed : mail_body_append(&in->body, trace->data, trace->len);
+}
+
+enum smtp_reason incoming_begin(struct incoming *in)
+{
+	struct mail *mail = in->c->loop->node->mail;
+	int ret = mail_writable(mail);
+
+	if (!ret)
+		ret = mail_body_open(mail, &in->body);
+	if (!ret)
+		ret = received_write(in);
+	if (in->submission)
+		submission_begin(in->submission);
+	in->utf8 = !strncmp(smtp_session_with(in->session), "UTF8", 4);
+	return reason_of(ret);
+}
+
+static bool has_eight_bit(const uint8_t *data, size_t n)
+{
+	uint8_t all = 0;
+
+	for (size_t i = 0; i < n; i++)
+		all |= data[i];
+	return all > 127;
+}
+
+static void header_take(struct incoming *in, const uint8_t *data, size_t n)
+{
+	const uint64_t before = in->header.length;
+	const size_t room = FIELDS_MAX - in->fields.len;
+
+	message_header_feed(&in->header, data, n);
+	n = (size_t)(in->header.length - before);
+	in->header_utf8 |= in->utf8 && has_eight_bit(data, n);
+	keel_buffer_append(&in->fields, data, n < room ? n : room);
+}
+
+static int body_write(struct incoming *in, const uint8_t *data, size_t n, bool ended)
+{
+	return in->submission
+		       ? submission_write(in->submission, &in->body, data, n, ended, in->id, in->c->rules->hostname)
+		       : mail_body_append(&in->body, data, n);
+}
+
+void incoming_write(struct incoming *in)
+{
+	size_t n;
+	const uint8_t *data = smtp_session_body(in->session, &n);
+	int ret;
+
+	if (!in->body.spool)
+		return; /* it has failed before: the rest is swallowed */
+	if (!in->header.ended)
+		header_take(in, data, n);
+	in->size += n;
+	in->eight_bit = in->eight_bit || (in->envelope.queued && has_eight_bit(data, n));
+	ret = body_write(in, data, n, in->header.ended);
+	if (ret) {
+		smtp_session_fail_body(in->session, reason_of(ret));
+		mail_body_close(&in->body);
+	}
+}
+
+void incoming_read_fields(struct incoming *in)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	unsigned hops = in->envelope.forwarded ? MESSAGE_HOPS_MAX : 0;
+	struct message_field field;
+	struct keel_cursor c;
+
+	keel_cursor_init(&c, in->fields.data, in->fields.len);
+	while ((hops || !*in->message_id) && message_field_next(&c, &field)) {
+		const bool hop = hops && message_text_is(field.name, "Delivered-To");
+
+		if (!hop && (*in->message_id || !message_text_is(field.name, "Message-ID")))
+			continue;
+		keel_buffer_clear(&value);
+		if (message_field_unfold(&value, field.value) || !keel_buffer_text(&value))
+			continue;
+		hops -= hop;
+		if (hop)
+			envelope_break_loop(&in->envelope, keel_buffer_text(&value));
+		else
+			snprintf(in->message_id, sizeof(in->message_id), "%s", keel_buffer_text(&value));
+	}
+	if (!*in->message_id && in->submission && in->submission->headed)
+		snprintf(in->message_id, sizeof(in->message_id), "<%s@%.228s>", in->id, in->c->rules->hostname);
+}
+
+/* ---- storing ---- */
+
+static void incoming_answer(struct incoming *in, enum smtp_reason reason, struct keel_buffer *out)
+{
+	const size_t n = in->envelope.recipients;
+	enum smtp_reason *many = n > 1 ? calloc(n, sizeof(*many)) : NULL;
+
+	if (reason == SMTP_REASON_NONE) {
+		keel_count(&node_metric.received);
+		keel_count_by(&node_metric.received_octets, in->size);
+		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
+		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
+	}
+	smtp_trace_message(in, reason);
+	for (size_t i = 0; many && i < n; i++)
+		many[i] = reason;
+	/* Without memory for the list, LMTP says 451 to the other recipients: the client sends it again. */
+	smtp_session_commit(in->session, many ? many : &reason, many ? n : 1, in->id, out);
+	free(many);
+}
+
+/* An unknown outcome is a temporary failure, like other errors. */
+void incoming_finish(struct incoming *in, struct keel_buffer *out)
+{
+	incoming_answer(in, reason_of(in->submit.call.error), out);
+}
+
+static int deliveries_prepare(struct incoming *in)
+{
+	const struct smtp_dsn *dsn = smtp_session_dsn(in->session);
+	const struct envelope_message message = {
+		.queue = &in->c->loop->node->queue,
+		.sender = (const char *)in->sender.data,
+		.size = in->body.size,
+		.flags = in->header_utf8 ? NODE_FLAG_UTF8 : 0,
+		.queue_flags = (in->eight_bit ? QUEUE_EIGHT_BIT : 0) | (in->header_utf8 ? QUEUE_UTF8 : 0),
+		.ret = dsn->ret,
+		.entry = { .id = in->id, .message_id = in->message_id, .envid = dsn->envid },
+	};
+
+	return envelope_deliveries(&in->envelope, &message, &in->submit);
+}
+
+bool incoming_commit(struct incoming *in, void (*done)(struct mail_call *call), struct keel_buffer *out)
+{
+	int ret = in->body.spool ? in->fields.failed : -EIO;
+
+	in->began = monotonic_ns();
+	/* a message that is all header */
+	if (!ret && in->submission && !in->header.ended)
+		ret = body_write(in, NULL, 0, true);
+	incoming_read_fields(in);
+	if (in->header.received > MESSAGE_HOPS_MAX || envelope_is_loop(&in->envelope)) {
+		incoming_answer(in, SMTP_REASON_LOOP, out);
+		return false;
+	}
+	in->submit = (struct mail_submit){ .call = { .box = in->c->loop->box, .done = done },
+					   .command = MAIL_DELIVER,
+					   .body = &in->body };
+	if (!ret)
+		ret = deliveries_prepare(in);
+	if (ret)
+		in->submit.call.error = ret;
+	else if (in->submit.n_deliveries && mail_submit(in->c->loop->node->mail, &in->submit) == MAIL_PENDING)
+		return true;
+	incoming_finish(in, out);
+	return false;
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The message that an SMTP session receives: from its first recipient until it is stored. */
+#ifndef PORCUPINED_SERVE_INCOMING_H
+#define PORCUPINED_SERVE_INCOMING_H
+
+#include "porcupined/message/message.h"
+#include "porcupined/net/connection.h"
+#include "porcupined/serve/envelope.h"
+#include "porcupined/serve/submission.h"
+#include "porcupined/smtp/smtp.h"
+
+#define INCOMING_MESSAGE_ID_MAX 256
+
+struct incoming {
+	struct mail_submit submit;
+	struct connection *c;
+	struct smtp_session *session;
+	struct submission *submission; /* adds missing fields; may be NULL */
+	const char *user;              /* of a local socket; may be NULL */
+	struct keel_buffer sender;     /* qualified, not quoted */
+	struct envelope envelope;
+	struct mail_body body;
+	struct message_header header;
+	struct keel_buffer fields; /* the beginning of the header */
+	bool utf8;                 /* the transaction is SMTPUTF8 */
+	bool header_utf8;          /* then: the header has octets above 127 */
+	bool eight_bit;            /* known only if the message goes to the queue */
+	bool refused;              /* and that has been traced */
+	uint64_t size;             /* as it came, without our trace */
+	uint64_t began;            /* monotonic ns: the message was whole */
+	char id[24];
+	char message_id[INCOMING_MESSAGE_ID_MAX];
+};
+
+/* Takes the session's sender. Returns NULL if out of memory. */
+struct incoming *incoming_new(struct connection *c, struct smtp_session *session, struct submission *submission,
+			      const char *user);
+void incoming_free(struct incoming **at);
+
+/* For SMTP_EVENT_BEGIN and SMTP_EVENT_BODY. */
+enum smtp_reason incoming_begin(struct incoming *in);
+void incoming_write(struct incoming *in);
+/*
+ * For SMTP_EVENT_COMMIT. Returns true if done() follows with &in->submit.call, and must call incoming_finish(); false
+ * if the session has its answer.
+ */
+bool incoming_commit(struct incoming *in, void (*done)(struct mail_call *call), struct keel_buffer *out);
+void incoming_finish(struct incoming *in, struct keel_buffer *out);
+/* Sets message_id from as much of the header as has come. */
+void incoming_read_fields(struct incoming *in);
+
+#endif

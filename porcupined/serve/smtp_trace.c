@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/serve/smtp_trace.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "porcupined/net/loop.h"
+#include "porcupined/trace/event.h"
+#include "tools/lib/keel/log.h"
+
+#define SHOWN_MAX 1024 /* bytes of an address */
+
+static struct trace_event event_init(const char *kind, const struct connection *c, const char *user,
+				     const struct incoming *in)
+{
+	const char *sender = in ? (const char *)in->sender.data : NULL;
+
+	return (struct trace_event){ .kind = kind,
+				     .protocol = c->kind->name,
+				     .client = user       ? user
+					       : *c->peer ? c->peer
+							  : "local",
+				     .sender = sender && !*sender ? "<>" : sender,
+				     .id = in ? in->id : NULL,
+				     .message_id = in ? in->message_id : NULL };
+}
+
+static const char *path_show(const struct smtp_path *path, char out[SHOWN_MAX])
+{
+	snprintf(out, SHOWN_MAX, "%s%s%s", path->local, *path->domain ? "@" : "", path->domain);
+	return *out ? out : "<>";
+}
+
+/* The address in an argument that may have no valid syntax: the text in angle brackets, or all behind the keyword. */
+static const char *argument_show(const struct smtp_refusal *refusal, char out[SHOWN_MAX])
+{
+	char *start, *end;
+
+	snprintf(out, SHOWN_MAX, "%.*s", (int)refusal->argument_len, (const char *)refusal->argument);
+	start = strchr(out, '<');
+	end = start ? strrchr(start, '>') : NULL;
+	if (end && end > start + 1) {
+		*end = '\0';
+		return start + 1;
+	}
+	start = strchr(out, ':');
+	return start ? start + 1 : out;
+}
+
+void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
+			const struct smtp_refusal *refusal)
+{
+	struct trace *trace = c->loop->node->trace;
+	struct trace_event event = event_init("refused", c, user, in);
+	char sender[SHOWN_MAX], recipient[SHOWN_MAX], argument[SHOWN_MAX], reason[160];
+	const struct envelope_target *targets;
+	size_t n;
+
+	snprintf(reason, sizeof(reason), "%s: %s", smtp_reason_name(refusal->reason),
+		 smtp_reason_text(refusal->reason));
+	event.reason = reason;
+	if (!in && refusal->sender)
+		event.sender = path_show(refusal->sender, sender);
+	if (refusal->recipient)
+		event.recipient = path_show(refusal->recipient, recipient);
+	if (refusal->argument_len && (*refusal->argument | 0x20) == 'f')
+		event.sender = argument_show(refusal, argument);
+	else if (refusal->argument_len)
+		event.recipient = argument_show(refusal, argument);
+	if (!in || !refusal->message || refusal->argument) {
+		trace_event(trace, &event);
+		return;
+	}
+	/* LMTP refuses a message once for each recipient. */
+	if (in->refused)
+		return;
+	in->refused = true;
+	incoming_read_fields(in);
+	targets = envelope_targets(&in->envelope, &n);
+	for (size_t i = 0; i < n; i++) {
+		event.recipient = envelope_text(&in->envelope, targets[i].recipient);
+		if (!i || targets[i].recipient != targets[i - 1].recipient)
+			trace_event(trace, &event);
+	}
+}
+
+static void target_trace(const struct incoming *in, const struct envelope_target *target, struct trace_event event)
+{
+	static const char *const kinds[] = {
+		[ENVELOPE_ACCOUNT] = "delivered", [ENVELOPE_REMOTE] = "queued",      [ENVELOPE_FORWARD] = "forwarded",
+		[ENVELOPE_DISCARD] = "discarded", [ENVELOPE_NOTICE] = "undelivered",
+	};
+	const char *address = envelope_text(&in->envelope, target->address);
+
+	if (target->notice == QUEUE_NOTICE_DELIVERED || target->notice == QUEUE_NOTICE_EXPANDED ||
+	    (target->repeated && target->notice))
+		return;
+	event.kind = kinds[target->kind];
+	event.recipient = envelope_text(&in->envelope, target->recipient);
+	event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
+	event.reason = target->notice == QUEUE_NOTICE_FULL   ? "over_quota: Mailbox is full"
+		       : target->notice == QUEUE_NOTICE_LOOP ? "loop: Forwarding loop"
+		       : target->repeated                    ? "one copy serves several recipients"
+							     : NULL;
+	trace_event(in->c->loop->node->trace, &event);
+}
+
+void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
+{
+	const struct trace_event event = event_init(NULL, in->c, in->user, in);
+	const bool stored = reason == SMTP_REASON_NONE;
+	size_t n;
+	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
+
+	keel_log(stored ? KEEL_LOG_INFO : KEEL_LOG_WARNING, stored ? "message stored" : "message not stored", "id",
+		 in->id, "protocol", event.protocol, "client", event.client, "from", event.sender, "to",
+		 n ? envelope_text(&in->envelope, targets->recipient) : "", "recipients",
+		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), stored ? NULL : "reason",
+		 smtp_reason_name(reason), NULL);
+	for (size_t i = 0; stored && i < n; i++)
+		target_trace(in, &targets[i], event);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The log lines and trace events of SMTP sessions. */
+#ifndef PORCUPINED_SERVE_SMTP_TRACE_H
+#define PORCUPINED_SERVE_SMTP_TRACE_H
+
+#include "porcupined/serve/incoming.h"
+
+/* user and in may be NULL. The refusal of a message gives one event for each recipient. */
+void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
+			const struct smtp_refusal *refusal);
+/* Logs the result of storing a message and, if that succeeded, gives one event for each target. */
+void smtp_trace_message(const struct incoming *in, enum smtp_reason reason);
+
+#endif

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A site for tests of mail routing: one node or a cluster of three, with a smarthost that records what it gets."""
+import contextlib
+import email
+import email.policy
+import itertools
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+from cluster import BIN, DOMAIN, PASSWORD, Cluster  # noqa: E402
+from elsewhere import Remote  # noqa: E402
+
+OUTSIDER = "sender@client.example"
+TEXT = b"Message-ID: <1@client.example>\r\nSubject: test\r\n\r\ntext\r\n"
+EXTENSIONS = ["PIPELINING", "8BITMIME", "SMTPUTF8", "SIZE", "DSN"]
+serial = itertools.count()
+
+
+def parse(data):
+	return email.message_from_bytes(data, policy=email.policy.default)
+
+
+def report_fields(data):
+	"""Returns the fields of a DSN about its message, then those about each recipient."""
+	return list(parse(data).iter_parts())[1].get_payload()
+
+
+class Site(unittest.TestCase):
+	"""In a cluster, the operator, the senders and the readers each use another node."""
+	size = 1
+	settings = {}
+
+	@classmethod
+	def setUpClass(cls):
+		cls.directory = cls.enterClassContext(tempfile.TemporaryDirectory())
+		cls.remote = Remote("127.0.0.1")
+		cls.addClassCleanup(cls.remote.close)
+		cls.cluster = cls.enterClassContext(Cluster(cls.directory, cls.size, {
+			"loops": 1, "cluster.timeout": "60s", "cluster.election_timeout": 5000, "store.segment_size": "1M",
+			"smtp.dsn": True, "smtp.origin": DOMAIN, "smtp.relay_networks": ["127.0.0.8/30"],
+			"queue.smarthost": f"[localhost]:{cls.remote.port}", **cls.settings}))
+		for node in cls.cluster.nodes:
+			node.settings["sendmail.listen"] = [f"unix:{node.directory}/sendmail"]
+			node.start()
+		if cls.size > 1:
+			cls.cluster.form()
+		cls.cluster.accounts_add()
+		cls.admin, cls.front, cls.back = (cls.cluster.nodes[i % cls.size] for i in range(3))
+
+	@classmethod
+	def tearDownClass(cls):
+		"""An orderly exit lets the sanitizers report leaks."""
+		for node in cls.cluster.nodes:
+			node.stop()
+
+	def setUp(self):
+		self.sent()
+		self.remote.say.clear()
+		self.remote.commands.clear()
+		self.remote.extensions = list(EXTENSIONS)
+
+	@staticmethod
+	def address(name="alias"):
+		return f"{name}{next(serial)}@{DOMAIN}"
+
+	def user(self, **members):
+		address = self.address("user")
+		self.admin.ask("user.add", address=address, password=PASSWORD, **members)
+		return address
+
+	def alias(self, *targets):
+		address = self.address()
+		self.admin.ctl("alias", "add", address, *targets)
+		return address
+
+	def send(self, recipients, sender=OUTSIDER, text=TEXT, mail=(), rcpt=(), login=None, node=None):
+		with contextlib.closing((node or self.front).smtp("submission" if login else "smtp")) as client:
+			if login:
+				client.login(login, PASSWORD)
+			self.assertEqual(client.sendmail(sender, recipients, text, mail, rcpt), {})
+
+	def reply(self, recipient, node=None):
+		"""Returns the code of the reply to RCPT."""
+		with contextlib.closing((node or self.front).smtp()) as client:
+			client.mail("")
+			return client.docmd("RCPT", f"TO:<{recipient}>")[0]
+
+	def sent(self):
+		"""Waits for an empty queue. Returns (sender, recipients, data) of what the smarthost got since the last call."""
+		self.cluster.wait("an empty queue", lambda: not self.admin.ask("queue.list")["total"])
+		messages = [message[:3] for message in self.remote.messages]
+		self.remote.messages.clear()
+		return messages
+
+	def inbox(self, account):
+		return list(self.back.messages(account).values())
+
+	def sendmail(self, *words, text=b"Subject: test\n\ntext\n", status=0, program=None, **options):
+		done = subprocess.run([program or os.path.join(BIN, "porcupine-sendmail"), *words], input=text, capture_output=True,
+				      env={**os.environ, "PORCUPINE_SENDMAIL": f"{self.front.directory}/sendmail"}, timeout=300,
+				      **options)
+		self.assertEqual(done.returncode, status, done.stderr)
+		return done

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The commands that create aliases. */
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/control.h"
+#include "tools/porcupinectl/alias_file.h"
+#include "tools/porcupinectl/command.h"
+
+#define FILE_MAX (16u << 20)
+
+static int file_read(const char *path, struct keel_buffer *text)
+{
+	KEEL_AUTO_CLOSE int fd = strcmp(path, "-") != 0 ? open(path, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
+	char chunk[16384];
+	ssize_t n;
+
+	if (fd < 0)
+		return -errno;
+	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
+		if (keel_buffer_append(text, chunk, (size_t)n) || text->len > FILE_MAX)
+			return text->failed ? text->failed : -EFBIG;
+	return n < 0 ? -errno : 0;
+}
+
+int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	json_t *targets = json_array();
+
+	if (json_object_set_new(request, "targets", targets) ||
+	    (given->force && json_object_set_new(request, "force", json_true())))
+		return -ENOMEM;
+	for (int i = 1; i < n; i++)
+		if (json_array_append_new(targets, json_string(operands[i]))) {
+			keel_buffer_printf(error, "%s is not UTF-8", operands[i]);
+			return -EINVAL;
+		}
+	return operand_set(request, "address", operands[0], error);
+}
+
+int alias_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	json_t *rules = json_array();
+	int ret;
+
+	if (json_object_set_new(request, "aliases", rules) ||
+	    (given->force && json_object_set_new(request, "force", json_true())))
+		return -ENOMEM;
+	ret = given->domain ? operand_set(request, "domain", given->domain, error) : 0;
+	if (!ret)
+		ret = alias_file_parse(operands[0], file_read, rules, error);
+	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
+		return ret;
+	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file",
+			   operands[0], json_array_size(rules));
+	return -E2BIG;
+}
+
+int alias_show(json_t *answer, FILE *out)
+{
+	const long long forwards = json_integer_value(json_object_get(answer, "forwards"));
+	json_t *note;
+	size_t i;
+
+	if (*text_of(answer, "address"))
+		fprintf(out, "added %s\n", text_of(answer, "address"));
+	else
+		fprintf(out, "%lld added, %lld replaced, %lld unchanged\n",
+			json_integer_value(json_object_get(answer, "added")),
+			json_integer_value(json_object_get(answer, "replaced")),
+			json_integer_value(json_object_get(answer, "unchanged")));
+	if (forwards)
+		fprintf(out, "mail is forwarded to %lld %s in other domains\n", forwards,
+			forwards == 1 ? "address" : "addresses");
+	json_array_foreach(json_object_get(answer, "notes"), i, note)
+		fprintf(out, "%s\n", json_string_value(note));
+	return 0;
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/sendmail/submit.h"
+
+#include <err.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "porcupined/smtp/client.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define CONNECTS_PER_SECOND 10
+#define CHUNK 65536
+
+struct session {
+	int fd;
+	struct smtp_client *client;
+	struct smtp_client_mail mail;
+	struct keel_buffer out, message;
+	char greeting[512];
+	bool begun;
+};
+
+/* Returns a socket, or -1. */
+static int node_connect(const struct job *job)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	int error = ENAMETOOLONG;
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", job->socket);
+	for (unsigned attempt = 0; strlen(job->socket) < sizeof(address.sun_path); attempt++) {
+		KEEL_AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+		if (fd >= 0 && !connect(fd, (const struct sockaddr *)&address, sizeof(address)))
+			return keel_take_fd(fd);
+		error = errno;
+		if ((error != ENOENT && error != ECONNREFUSED) || attempt >= job->wait * CONNECTS_PER_SECOND)
+			break;
+		usleep(1000000 / CONNECTS_PER_SECOND);
+	}
+	warnx("cannot connect to %s: %s (is porcupined running, with sendmail.listen set?)", job->socket,
+	      strerror(error));
+	return -1;
+}
+
+/* ---- one message ---- */
+
+/* Writes and reads at once, since the replies to many recipients come before all commands have gone. */
+static size_t session_exchange(struct session *s, uint8_t input[CHUNK])
+{
+	for (size_t sent = 0;;) {
+		struct pollfd ready = { .fd = s->fd, .events = sent < s->out.len ? POLLIN | POLLOUT : POLLIN };
+		ssize_t n;
+
+		if (poll(&ready, 1, (int)smtp_client_patience(s->client) * 1000) <= 0) {
+			smtp_client_lost(s->client, "no answer from porcupined in time");
+			return 0;
+		}
+		if (ready.revents == POLLOUT) {
+			n = send(s->fd, s->out.data + sent, s->out.len - sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+			sent += n > 0 ? (size_t)n : errno == EAGAIN ? 0 : s->out.len - sent;
+			continue;
+		}
+		keel_buffer_drop(&s->out, sent);
+		n = recv(s->fd, input, CHUNK, 0);
+		if (n <= 0)
+			smtp_client_lost(s->client, "porcupined has closed the connection");
+		else if (!*s->greeting)
+			snprintf(s->greeting, sizeof(s->greeting), "%.*s", (int)n, (const char *)input);
+		return n > 0 ? (size_t)n : 0;
+	}
+}
+
+static void session_begin(struct session *s, const struct job *job)
+{
+	struct author author = job->author;
+	char domain[256] = "localhost";
+
+	sscanf(s->greeting, "220 %255s", domain);
+	author.domain = domain;
+	draft_compose(&job->draft, &author, &s->message);
+	s->out.failed = s->message.failed;
+	s->mail.size = s->message.len;
+	s->begun = true;
+	smtp_client_mail(s->client, &s->mail, &s->out);
+}
+
+static void session_run(struct session *s, const struct job *job)
+{
+	static uint8_t input[CHUNK];
+	const uint8_t *at = input, *end = input;
+
+	for (;;) {
+		switch (smtp_client_step(s->client, &at, end, &s->out)) {
+		case SMTP_CLIENT_INPUT:
+			at = input;
+			end = input + session_exchange(s, input);
+			break;
+		case SMTP_CLIENT_READY:
+			if (s->begun)
+				smtp_client_quit(s->client, &s->out);
+			else
+				session_begin(s, job);
+			break;
+		case SMTP_CLIENT_BODY:
+			smtp_client_body(s->client, s->message.data, s->message.len, &s->out);
+			smtp_client_body_end(s->client, &s->out);
+			break;
+		case SMTP_CLIENT_DONE:
+			break;
+		case SMTP_CLIENT_TLS:
+		case SMTP_CLIENT_CLOSE:
+			return;
+		}
+	}
+}
+
+static int session_report(const struct session *s)
+{
+	int status = EX_OK;
+
+	for (size_t i = 0; i < s->mail.n; i++) {
+		const struct smtp_outcome *outcome = s->begun ? &s->mail.outcomes[i] : smtp_client_trouble(s->client);
+
+		if (outcome->fate == SMTP_FATE_TAKEN)
+			continue;
+		warnx("not sent to %s: %s %s", s->mail.recipients[i], outcome->status, outcome->text);
+		if (outcome->fate != SMTP_FATE_REFUSED)
+			status = EX_TEMPFAIL;
+		else if (status == EX_OK)
+			status = !strcmp(outcome->status, "5.1.1") ? EX_NOUSER : EX_DATAERR;
+	}
+	return status;
+}
+
+static void session_exit(struct session *s)
+{
+	smtp_client_free(&s->client);
+	keel_buffer_free(&s->out);
+	keel_buffer_free(&s->message);
+}
+
+int job_submit(const struct job *job)
+{
+	static const struct smtp_client_config config = { .hostname = "localhost" };
+	KEEL_AUTO_CLOSE int fd = node_connect(job);
+	KEEL_CLEANUP(session_exit) struct session s = { .fd = fd, .client = smtp_client_new(&config) };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer recipients = { 0 }, dsns = { 0 }, outcomes = { 0 };
+
+	if (s.fd < 0)
+		return EX_TEMPFAIL;
+	for (size_t at = 0; at < job->recipients.len; s.mail.n++) {
+		const char *recipient = (const char *)job->recipients.data + at;
+
+		keel_buffer_append(&recipients, (const void *)&recipient, sizeof(recipient));
+		keel_buffer_append(&dsns, &job->dsn, sizeof(job->dsn));
+		keel_buffer_append(&outcomes, &(struct smtp_outcome){ 0 }, sizeof(struct smtp_outcome));
+		at += strlen(recipient) + 1;
+	}
+	s.mail.sender = job->sender;
+	s.mail.recipients = (const char *const *)(const void *)recipients.data;
+	s.mail.dsns = (const struct smtp_dsn *)(const void *)dsns.data;
+	s.mail.outcomes = (struct smtp_outcome *)(void *)outcomes.data;
+	if (!s.client || outcomes.failed || recipients.failed || dsns.failed) {
+		warnx("out of memory");
+		return EX_OSERR;
+	}
+	session_run(&s, job);
+	return session_report(&s);
+}
+
+/* ---- a session of the caller's ---- */
+
+static bool output_write(const uint8_t *data, size_t n)
+{
+	return fwrite(data, 1, n, stdout) == n && !fflush(stdout);
+}
+
+int job_converse(const struct job *job)
+{
+	static uint8_t input[CHUNK], output[CHUNK];
+	KEEL_AUTO_CLOSE int fd = node_connect(job);
+	size_t sent = 0, len = 0;
+	bool open = true;
+
+	if (fd < 0) {
+		fputs("421 4.3.2 porcupined is not running\r\n", stdout);
+		return EX_TEMPFAIL;
+	}
+	for (;;) {
+		struct pollfd ready[] = { { .fd = fd, .events = sent < len ? POLLIN | POLLOUT : POLLIN },
+					  { .fd = open && sent == len ? STDIN_FILENO : -1, .events = POLLIN } };
+		ssize_t n;
+
+		if (poll(ready, KEEL_COUNT(ready), -1) < 0)
+			return EX_OSERR;
+		if (ready[0].revents & ~POLLOUT) {
+			n = recv(fd, output, sizeof(output), 0);
+			if (n <= 0 || !output_write(output, (size_t)n))
+				return n > 0 ? EX_IOERR : EX_OK;
+		} else if (ready[0].revents) {
+			n = send(fd, input + sent, len - sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+			sent += n > 0 ? (size_t)n : errno == EAGAIN ? 0 : len - sent;
+		} else {
+			n = read(STDIN_FILENO, input, sizeof(input));
+			open = n > 0;
+			sent = 0;
+			len = open ? (size_t)n : 0;
+			if (!open)
+				shutdown(fd, SHUT_WR);
+		}
+	}
+}
