@@ -33,7 +33,7 @@ public final class DvmGate {
 		DvmChannel.open(Integer.parseInt(channel));
 		DvmThread.current().launcher = true;
 		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
-		DvmLabel.of(Object.class);
+		DvmLabel.labelPreloaded();
 		DvmStack.captureAll();
 		if (modulePath != null)
 			DvmClassPath.addModulePath(modulePath);

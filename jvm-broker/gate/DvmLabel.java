@@ -4,6 +4,7 @@ package jdk.internal.misc;
 import java.net.URL;
 import java.security.CodeSource;
 import java.security.ProtectionDomain;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import jdk.internal.access.SharedSecrets;
 import jdk.internal.loader.ClassLoaders;
@@ -95,6 +96,13 @@ final class DvmLabel {
 		synchronized (label) {
 			label.context = label.context.with(definer);
 		}
+	}
+
+	/** With an AOT cache (JEP 483), the JVM defines the application's classes before the gate starts. */
+	static void labelPreloaded() {
+		Object classes = DvmFields.get(APPLICATION, DvmFields.offset(ClassLoader.class, "classes"));
+		for (Object type : ((ArrayList<?>) classes).toArray())
+			classDefined((Class<?>) type);
 	}
 
 	private static DvmLabel find(ClassLoader classLoader, ProtectionDomain domain, boolean claimed) {

@@ -213,6 +213,7 @@ const struct jdk_hook jdk_hooks[] = {
 	/* Class loading and reflection */
 	CLASS("java.base/java/lang/ClassLoader"),
 	ADD_FIELD,
+	FIELD("classes"),
 	EXIT("<init>", "(Ljava/lang/Void;", RUNTIME "loaderCreated", "t"),
 	ENTRY("preDefineClass", "(" STRING "Ljava/security/ProtectionDomain;", RUNTIME "classDefining", "t1"),
 	ENTRY("addClass", "(" JAVA_CLASS, RUNTIME "classDefined", "0"),
