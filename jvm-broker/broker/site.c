@@ -211,7 +211,11 @@ static int make_runtime(struct site *site, const struct broker_settings *s, stru
 	for (size_t i = 0; i < site->domains_n && !ret; i++)
 		ret = add_meter(&site->domains[i], &w, deflater);
 	ret = ret ?: add_own(s->classes, &w, error) ?: archive_writer_end(&w);
-	ret = ret ?: jar_make(&maker, plain.data, plain.len, &site->runtime.octets, &report, error);
+	/* a build that still depends on the runtime would copy its signature into a shaded JAR */
+	if (site->attest)
+		ret = ret ?: keel_buffer_append(&site->runtime.octets, plain.data, plain.len);
+	else
+		ret = ret ?: jar_make(&maker, plain.data, plain.len, &site->runtime.octets, &report, error);
 	json_decref(report);
 	archive_deflater_free(&deflater);
 	return ret;
