@@ -11,7 +11,6 @@
 #ifndef OSNC_KMOD_COMPAT_KFUNC_H
 #define OSNC_KMOD_COMPAT_KFUNC_H
 
-#include <linux/bpf.h>
 #include <linux/btf.h>
 #include <linux/btf_ids.h>
 #include <linux/compiler.h>

@@ -7,6 +7,7 @@
 
 #include "kmod/compat/timer.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
+#include "kmod/spine/core/contract.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/run.h"
 

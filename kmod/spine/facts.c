@@ -2,10 +2,19 @@
 #include "kmod/spine/facts.h"
 
 #include <linux/module.h>
+#include <net/netns/bpf.h>
 
 #include "kmod/compat/kfunc.h"
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "kmod/spine/inspect.h"
+
+/*
+ * The verifier compares the type of spine_facts()'s argument with the kernel's struct bpf_prog by BTF id. For Linux 7,
+ * Debian 13's pahole fails to deduplicate that struct and gives the module copies of it. So this file sees only its
+ * forward declaration (no <linux/bpf.h>), and names a small kernel struct that points to it: matching that one resolves
+ * the declaration to the kernel's type. Kbuild links this file first, ahead of any copy that would match instead.
+ */
+static struct netns_bpf *const spine_facts_btf_anchor __used;
 
 __bpf_kfunc_start_defs();
 

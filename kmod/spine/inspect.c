@@ -7,6 +7,7 @@
 #include <linux/slab.h>
 
 #include "kmod/spine/callable.h"
+#include "kmod/spine/core/contract.h"
 #include "kmod/spine/core/weight.h"
 #include "kmod/spine/operation.h"
 

@@ -3,9 +3,9 @@
 #ifndef OSNC_SPINE_INSPECT_H
 #define OSNC_SPINE_INSPECT_H
 
-#include <linux/bpf.h>
+#include "kmod/spine/core/finding.h"
 
-#include "kmod/spine/core/contract.h"
+struct bpf_prog;
 
 /*
  * May sleep. 0 with @finding, which may be a refusal; or -ENOMEM. @prog stays the caller's; he must have a reference.

@@ -12,6 +12,7 @@
 #include <linux/bpf.h>
 #include <linux/types.h>
 
+#include "kmod/spine/core/finding.h"
 #include "kmod/spine/core/refusal.h"
 
 #define SPINE_TEXT_MAX 65536   /* instructions of one program, functions included */
@@ -34,12 +35,6 @@ struct spine_text {
 	const struct spine_callee *callee;
 	__u32 callees;
 	__u32 most; /* the cost that the longest path may have, in weighted instructions */
-};
-
-struct spine_finding {
-	__u32 refusal; /* enum spine_refusal */
-	__u32 at;      /* the offending instruction; for SPINE_REFUSAL_COST the first one of the program */
-	__u32 cost;    /* of the longest path, if there is no refusal, or the refusal is SPINE_REFUSAL_COST */
 };
 
 /*
