@@ -2,3 +2,5 @@
 D := daemons/spined
 $(eval $(call unit,spined_manifest,tests/unit/spined/manifest.c $(D)/manifest.c tools/lib/keel/buffer.c,,))
 $(eval $(call unit,spined_binding,tests/unit/spined/binding.c $(D)/binding.c tools/lib/keel/buffer.c,,))
+$(eval $(call unit,spined_reader,tests/unit/spined/reader.c $(D)/reader.c tools/lib/keel/buffer.c,libevent,))
+$(B)/tests/unit/spined/reader.o: | $(B)/syscall_names.h
