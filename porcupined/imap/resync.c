@@ -145,14 +145,13 @@ int imap_vanished_tell(struct imap_session *s, const struct imap_text *set, uint
 	struct imap_uid_range range;
 	int ret;
 
-	if (since >= s->view.highestmodseq)
-		return 0;
 	do {
 		if (!imap_take(&c, '$') && range_take(&c, s->view.uidnext - 1, &range))
 			keel_buffer_append(&ranges, &range, sizeof(range));
 	} while (imap_take(&c, ','));
 	ret = ranges.failed ? -ENOMEM : s->backend->expunged(s->arg, since, &history);
-	if (ret != -ENOMEM)
+	/* The history also has an expunge that raced with SELECT, which the view's MODSEQ may lack. */
+	if (!ret || (ret != -ENOMEM && since < s->view.highestmodseq))
 		vanished_report(&s->view, &ranges, ret ? NULL : &history, out);
 	keel_buffer_free(&ranges);
 	keel_buffer_free(&history);
