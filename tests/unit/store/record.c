@@ -260,7 +260,7 @@ START_TEST(header)
 	ck_assert_str_eq(record_type_name(1), "body");
 	ck_assert_str_eq(record_type_name(0), "unknown");
 	ck_assert_str_eq(record_type_name(16), "keyword");
-	ck_assert_str_eq(record_type_name(18), "unknown");
+	ck_assert_str_eq(record_type_name(200), "unknown");
 }
 END_TEST
 
