@@ -56,11 +56,12 @@ static bool record_split(const char *line, size_t len, struct column columns[COL
 	return true;
 }
 
+/* A comment may follow a Message-ID. */
 static struct column column_unbracket(struct column column)
 {
-	if (column.len > 2 && column.text[0] == '<' && column.text[column.len - 1] == '>')
-		return (struct column){ column.text + 1, column.len - 2 };
-	return column;
+	const char *end = column.len > 2 && *column.text == '<' ? memchr(column.text + 2, '>', column.len - 2) : NULL;
+
+	return end ? (struct column){ column.text + 1, (size_t)(end - column.text - 1) } : column;
 }
 
 void trace_key_init(char key[TRACE_VALUE_SIZE], const char *text)
