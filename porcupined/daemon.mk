@@ -7,7 +7,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main 
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE_PARTS := trace member transport cluster shard peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
-NODE_LIBS := -lunistring -lcrypt -largon2 $(or $(RAFT_LIBS),-l:libraft.a)
+NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))

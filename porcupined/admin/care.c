@@ -5,7 +5,6 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/store/store.h"
-#include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 json_t *admin_findings(struct keel_buffer *report)
@@ -14,14 +13,19 @@ json_t *admin_findings(struct keel_buffer *report)
 	char *line, *rest;
 
 	report->failed = 0; /* full: what did not fit is counted all the same */
-	if (report->len == report->limit)
+	if (report->limit && report->len == report->limit)
 		report->len--;
 	report->limit = 0;
 	keel_buffer_text(report);
 	rest = (char *)report->data;
-	while (report->len && (line = strsep(&rest, "\n")))
-		if (*line)
-			json_array_append_new(findings, json_string(line));
+	while (report->len && (line = strsep(&rest, "\n"))) {
+		if (!*line || !json_array_append_new(findings, json_string(line)))
+			continue;
+		for (char *at = line; *at; at++) /* it is not UTF-8 */
+			if ((uint8_t)*at >= 0x80)
+				*at = '?';
+		json_array_append_new(findings, json_string(line));
+	}
 	return findings;
 }
 
@@ -77,50 +81,4 @@ ADMIN_RUN(admin_accept_loss)
 	store_missing_segments(admin->store, &n);
 	*result = json_pack("{s:I, s:b}", "segments", (json_int_t)n, "restart", n && admin->queue);
 	return 0;
-}
-
-static int transfer(const struct admin *admin, json_t *request, bool out, json_t **result, struct keel_buffer *error)
-{
-	struct store_account account;
-	struct store_transfer how = { .channel = admin->channel, .progress = admin->progress, .arg = admin->arg };
-	const char *format;
-	char address[STORE_ADDRESS_MAX];
-	uint64_t messages = 0;
-	size_t missing;
-	int ret = admin_address(request, address, error);
-
-	if (!ret)
-		ret = admin_path(request, &how.path, error);
-	if (!ret)
-		ret = admin_text(request, "format", &format, error);
-	if (!ret && strcmp(format, "maildir") && strcmp(format, "mbox"))
-		ret = admin_say(error, -EINVAL, "format: maildir or mbox, not %s", format);
-	if (!ret && json_object_get(request, "mailbox"))
-		ret = admin_text(request, "mailbox", &how.mailbox, error);
-	if (!ret)
-		ret = admin_account(admin, address, &account, error);
-	if (ret)
-		return ret;
-	if (!out && store_writable(admin->store) == -EROFS)
-		return admin_change_failed(admin, -EROFS, "cannot import", error);
-	how.format = strcmp(format, "mbox") ? STORE_MAILDIR : STORE_MBOX;
-	ret = (out ? store_export : store_import)(admin->store, &account, &how, error, &messages);
-	if (ret)
-		return ret;
-	store_missing_segments(admin->store, &missing);
-	if (out && missing)
-		return admin_say(error, -ENODATA, "wrote %llu messages to %s, but the export may be incomplete",
-				 (unsigned long long)messages, how.path);
-	*result = json_pack("{s:s, s:s, s:I}", "address", address, "path", how.path, "messages", (json_int_t)messages);
-	return 0;
-}
-
-ADMIN_RUN(admin_export)
-{
-	return transfer(admin, request, true, result, error);
-}
-
-ADMIN_RUN(admin_import)
-{
-	return transfer(admin, request, false, result, error);
 }

@@ -45,7 +45,7 @@ static int take_quota(json_t *request, uint64_t *out, struct keel_buffer *error)
 	return 0;
 }
 
-static int must_be_free(const struct admin *admin, const char *address, struct keel_buffer *error)
+int admin_address_check_free(const struct admin *admin, const char *address, struct keel_buffer *error)
 {
 	struct store_account account;
 	struct mail_resolve found;
@@ -80,13 +80,13 @@ ADMIN_RUN(admin_user_add)
 	if (!ret)
 		ret = take_quota(request, &account.quota, error);
 	if (!ret)
-		ret = must_be_free(admin, account.address, error);
+		ret = admin_address_check_free(admin, account.address, error);
 	if (!ret)
 		ret = take_hash(admin, request, account.hash, error);
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&admin_lock);
-	ret = must_be_free(admin, account.address, error);
+	ret = admin_address_check_free(admin, account.address, error);
 	if (!ret)
 		ret = put(admin, &account, error);
 	pthread_mutex_unlock(&admin_lock);

@@ -16,6 +16,8 @@ pthread_mutex_t admin_lock = PTHREAD_MUTEX_INITIALIZER;
 const struct admin_verb admin_verbs[] = {
 	{ "user.add", admin_user_add, false, false,
 	  "create an account: address; password, hash or neither (no login); quota" },
+	{ "user.import", admin_user_import, true, false,
+	  "create the accounts of a Dovecot passwd-file: path; optional domain, scheme" },
 	{ "user.list", admin_user_list, false, false, "list accounts: optional domain" },
 	{ "user.remove", admin_user_remove, false, false, "remove an account and its mail: address" },
 	{ "user.passwd", admin_user_passwd, false, false,
@@ -44,7 +46,7 @@ const struct admin_verb admin_verbs[] = {
 	{ "export", admin_export, true, false,
 	  "export an account's mail: address, format (maildir or mbox), path, mailbox (default: all; mbox: INBOX)" },
 	{ "import", admin_import, true, false,
-	  "import mail into an account: address, format (maildir or mbox), path, mailbox (as for export)" },
+	  "import mail into an account: address, format (maildir or mbox), path, mailbox (as for export), add, uidl_format" },
 };
 const size_t admin_verbs_n = KEEL_COUNT(admin_verbs);
 

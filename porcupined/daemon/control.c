@@ -41,6 +41,7 @@ struct order {
 	struct keel_post ended;
 	_Atomic bool cancel;
 	uint64_t told; /* monotonic ms of the last progress line */
+	uint64_t default_quota;
 	unsigned cost; /* of password hashes; the rules are the main thread's */
 	struct store_mailbox_names mailboxes;
 	bool threaded;
@@ -99,6 +100,7 @@ static void run_order(struct order *o)
 		.node = o->node,
 		.cost = o->cost,
 		.mailboxes = &o->mailboxes,
+		.default_quota = o->default_quota,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
@@ -200,6 +202,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->channel = -1;
 	o->cost = node->rules->auth_cost;
 	o->mailboxes = node->rules->default_mailboxes;
+	o->default_quota = node->settings->quota;
 	o->cluster = cluster_verb_find(name);
 	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
 	o->request = json_incref(request);

@@ -61,7 +61,7 @@ static int local_list_blocking(struct store *store, struct mail_list *request)
 {
 	switch (request->kind) {
 	case MAIL_LIST_MESSAGES:
-		return store_mailbox_list(store, &request->mailbox, &request->messages, &request->n);
+		return store_maildrop_list(store, &request->mailbox, &request->messages, &request->n, request->uidls);
 	case MAIL_LIST_MAILBOXES:
 		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
 	case MAIL_LIST_SUBSCRIPTIONS:

@@ -298,7 +298,8 @@ struct mail_list {
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
 	struct store_message_extras *extras;
 	uint64_t since;
-	struct keel_buffer *uids; /* of uint32_t */
+	struct keel_buffer *uids;  /* of uint32_t */
+	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */
 
 	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
 	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);

@@ -63,7 +63,9 @@ static void list_one(const struct pop3_session *s, bool uidl, size_t index, stru
 
 	keel_buffer_decimal(out, index + 1);
 	keel_buffer_putc(out, ' ');
-	if (uidl) {
+	if (uidl && m->uidl) {
+		keel_buffer_puts(out, m->uidl);
+	} else if (uidl) {
 		for (unsigned i = 0; i < sizeof(m->id); i++) {
 			id[2 * i] = digits[m->id[i] >> 4];
 			id[2 * i + 1] = digits[m->id[i] & 15];

@@ -63,6 +63,7 @@ struct pop3_message {
 	uint64_t size;  /* octets as RETR sends them, before dot-stuffing, without the final line */
 	uint8_t id[16]; /* UIDL shows it as 32 hexadecimal digits */
 	bool utf8; /* internationalised (RFC 6532): without UTF8 mode RETR and TOP are refused with [UTF8] (RFC 6856 5) */
+	const char *uidl; /* from another server, shown instead of id; may be NULL */
 };
 
 struct pop3_session;

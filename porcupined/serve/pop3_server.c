@@ -25,6 +25,7 @@ struct pop3_server {
 	struct login login;
 	struct store_message *messages;
 	struct pop3_message *shown;
+	struct keel_buffer uidls; /* shown points into it */
 	size_t n;
 	struct mail_lock lock;
 	bool good; /* logged in */
@@ -80,12 +81,15 @@ static void let_go(struct pop3_server *p)
 
 static int maildrop_show(struct pop3_server *p)
 {
+	const char *uidl = (const char *)p->uidls.data;
+
 	p->messages = p->list.messages;
 	p->n = p->list.n;
 	p->shown = calloc(p->n + 1, sizeof(*p->shown));
 	if (!p->shown)
 		return -ENOMEM;
-	for (size_t i = 0; i < p->n; i++) {
+	for (size_t i = 0; i < p->n; i++, uidl += strlen(uidl) + 1) {
+		p->shown[i].uidl = *uidl ? uidl : NULL;
 		p->shown[i].size = p->messages[i].size;
 		p->shown[i].utf8 = p->messages[i].flags & NODE_FLAG_UTF8;
 		memcpy(p->shown[i].id, p->messages[i].id.octet, sizeof(p->shown[i].id));
@@ -123,6 +127,7 @@ static void login_done(struct pop3_server *p, int result)
 		let_go(p);
 		free(keel_take(p->messages));
 		free(keel_take(p->shown));
+		keel_buffer_free(&p->uidls);
 		p->n = 0;
 	}
 	pop3_session_login(p->session, reason, p->shown, p->n, out);
@@ -147,7 +152,8 @@ static void maildrop_locked(struct mail_call *call)
 	p->list = (struct mail_list){ .call = { .box = call->box, .done = maildrop_listed },
 				      .kind = MAIL_LIST_MESSAGES,
 				      .account = &p->login.account,
-				      .mailbox = p->login.account.id };
+				      .mailbox = p->login.account.id,
+				      .uidls = &p->uidls };
 	if (mail_list(call->mail, &p->list) != MAIL_PENDING)
 		maildrop_listed(&p->list.call);
 }
@@ -431,6 +437,7 @@ static void close_session(struct connection *c)
 	free(p->messages);
 	pop3_session_free(&p->session);
 	free(p->shown);
+	keel_buffer_free(&p->uidls);
 }
 
 const struct connection_kind pop3_server_kind = {

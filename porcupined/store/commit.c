@@ -104,7 +104,7 @@ static int number_entry(struct store *store, struct txn_record *row, uint8_t *pa
 	memcpy(&mailbox, payload + RECORD_ENTRY_MAILBOX, sizeof(mailbox));
 	memcpy(&uid, payload + RECORD_ENTRY_UID, sizeof(uid)); /* an imported one, or 0 */
 	memset(payload + RECORD_ENTRY_UID, 0, sizeof(uid));
-	r = uid ? uid_raise(store, &row->record.account, &mailbox, row->record.lsn, uid) : 0;
+	r = uid ? uid_raise(store, &row->record.account, &mailbox, row->record.lsn, uid, 0) : 0;
 	if (!r)
 		r = uid_next(store, &row->record.account, &mailbox, row->record.lsn, true, &uid, &modseq);
 	if (r)
@@ -136,7 +136,7 @@ static int number_counter(struct store *store, const struct record *record, cons
 	int r = record_get_counter(payload, record->length, &counter);
 
 	if (!r)
-		r = uid_raise(store, &record->account, &record->object, record->lsn, counter.uidnext);
+		r = uid_raise(store, &record->account, &record->object, record->lsn, counter.uidnext, counter.modseq);
 	return r == -ENOENT ? 0 : r;
 }
 

@@ -121,11 +121,13 @@ int guard_places(struct store *store, const struct store_txn *t)
 	int r = 0;
 
 	for (size_t i = 0; !r && i < n; i++) {
-		struct store_id mailbox;
+		struct store_id mailbox = rows[i].record.object;
 
 		if (rows[i].guard != TXN_GUARD_PLACE)
 			continue;
-		memcpy(&mailbox, t->small.data + rows[i].at + RECORD_HEADER + RECORD_ENTRY_MAILBOX, sizeof(mailbox));
+		if (rows[i].record.type == RECORD_ENTRY)
+			memcpy(&mailbox, t->small.data + rows[i].at + RECORD_HEADER + RECORD_ENTRY_MAILBOX,
+			       sizeof(mailbox));
 		r = uid_known(store, &rows[i].record.account, &mailbox);
 	}
 	return r;

@@ -102,7 +102,7 @@ int uid_next(struct store *store, const struct store_id *account, const struct s
 }
 
 int uid_raise(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
-	      uint32_t uidnext)
+	      uint32_t uidnext, uint64_t modseq)
 {
 	struct uid_row *row;
 	const int r = uid_find(store, account, mailbox, &row);
@@ -111,6 +111,8 @@ int uid_raise(struct store *store, const struct store_id *account, const struct 
 		return r;
 	if (uidnext > row->uidnext)
 		row->uidnext = uidnext;
+	if (modseq > row->modseq)
+		row->modseq = modseq;
 	row->last_lsn = lsn;
 	return 0;
 }

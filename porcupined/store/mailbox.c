@@ -58,27 +58,55 @@ int store_usage(struct store *store, const struct store_id *account, struct stor
 	return r;
 }
 
+struct listing {
+	struct keel_buffer *messages;
+	struct keel_buffer *uidls; /* may be NULL */
+};
+
+static int add_uidl(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, bool extended,
+		    struct keel_buffer *uidls)
+{
+	struct index_entry_texts texts = { 0 };
+	struct index_entry row;
+	const int r = extended ? index_entry_get(ix, txn, key, &row, &texts) : 0;
+
+	keel_buffer_append(uidls, texts.uidl.at, texts.uidl.len);
+	return r ? r : keel_buffer_putc(uidls, '\0');
+}
+
 static int add_message(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg)
 {
 	struct index_entry_key key;
 	struct index_entry row;
 	struct store_message m;
+	const struct listing *l = arg;
+	int r;
 
 	if (k->mv_size != sizeof(key) || v->mv_size < sizeof(row))
 		return -EIO;
 	memcpy(&key, k->mv_data, sizeof(key));
 	memcpy(&row, v->mv_data, sizeof(row));
 	m = index_message(&key.mailbox, __builtin_bswap64(key.lsn_be), &row);
-	return keel_buffer_append(arg, &m, sizeof(m));
+	r = keel_buffer_append(l->messages, &m, sizeof(m));
+	if (r || !l->uidls)
+		return r;
+	return add_uidl(ix, txn, &key, v->mv_size > sizeof(row) + row.return_path_len + 2 + row.delivered_to_len,
+			l->uidls);
 }
 
 int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n)
+{
+	return store_maildrop_list(store, mailbox, out, n, NULL);
+}
+
+int store_maildrop_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n,
+			struct keel_buffer *uidls)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	int r = store_barrier(store);
 
 	if (!r)
-		r = walk(store, INDEX_ENTRY, mailbox, add_message, &list);
+		r = walk(store, INDEX_ENTRY, mailbox, add_message, &(struct listing){ &list, uidls });
 	if (r)
 		return r;
 	*n = list.len / sizeof(**out);
@@ -196,18 +224,21 @@ int store_each_mailbox(struct store *store, const struct store_id *account,
 struct each_name {
 	int (*each)(const char *name, void *arg);
 	void *arg;
+	bool receipts; /* instead of subscriptions */
 };
 
 static int one_name(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg)
 {
 	const struct each_name *e = arg;
 	const size_t lsn = sizeof(uint64_t);
-	char name[STORE_NAME_MAX] = "";
+	char name[STORE_NAME_MAX];
 
-	if (v->mv_size < lsn || v->mv_size - lsn >= sizeof(name))
+	if (v->mv_size <= lsn || v->mv_size - lsn >= sizeof(name))
 		return -EIO;
-	memcpy(name, (const char *)v->mv_data + lsn, v->mv_size - lsn);
-	return e->each(name, e->arg);
+	if ((((const char *)v->mv_data)[lsn] == RECORD_RECEIPTS) != e->receipts)
+		return 0;
+	*(char *)mempcpy(name, (const char *)v->mv_data + lsn, v->mv_size - lsn) = '\0';
+	return e->each(name + e->receipts, e->arg);
 }
 
 int store_each_subscription(struct store *store, const struct store_id *account,
@@ -216,6 +247,14 @@ int store_each_subscription(struct store *store, const struct store_id *account,
 	int r = store_barrier(store);
 
 	return r ? r : walk(store, INDEX_SUBSCRIPTION, account, one_name, &(struct each_name){ each, arg });
+}
+
+int store_each_receipts(struct store *store, const struct store_id *account, int (*each)(const char *text, void *arg),
+			void *arg)
+{
+	int r = store_barrier(store);
+
+	return r ? r : walk(store, INDEX_SUBSCRIPTION, account, one_name, &(struct each_name){ each, arg, true });
 }
 
 static int one_keyword(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg)

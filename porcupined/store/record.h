@@ -45,6 +45,8 @@ enum record_type {
 #undef X
 };
 
+#define RECORD_RECEIPTS 1 /* first byte of a subscription's name that holds an import's receipts instead */
+
 enum record_flag {
 	RECORD_TXN_END = 1 << 0, /* last record of its transaction */
 	RECORD_ZSTD = 1 << 1,    /* the stored payload is compressed; raw is its length before */

@@ -44,7 +44,7 @@ enum txn_guard {
 	TXN_GUARD_KEYWORD, /* the place and the name are free */
 	TXN_GUARD_UNUSED,  /* a mailbox has assigned no UID, and is as the record `expected` left it */
 	/* Without a barrier, so that it shares a batch: */
-	TXN_GUARD_PLACE, /* an entry: its mailbox is there */
+	TXN_GUARD_PLACE, /* an entry or a counter: its mailbox is there */
 };
 
 struct txn_record {
@@ -317,7 +317,7 @@ int uid_next(struct store *store, const struct store_id *account, const struct s
 	     bool take, uint32_t *uid, uint64_t *modseq);
 /* Makes the mailbox' next UID at least uidnext, as of the record lsn. 0, or -ENOENT: no such mailbox. */
 int uid_raise(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
-	      uint32_t uidnext);
+	      uint32_t uidnext, uint64_t modseq);
 /* 0, or -ENOENT: no such mailbox, or one that uid_gone() was told of. */
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox);
 /* The mailbox is removed by a durable record that the index may not have yet. */

@@ -107,6 +107,8 @@ void store_txn_report(struct store_txn *txn, struct store_message *out, size_t n
  * of that name, -ENOENT if it or the account is gone. Names are compared as they are after all of the transaction, so that a tree
  * of them can be renamed at once; all of one account. -EMLINK if it would make more than STORE_MAILBOXES. INBOX: -EINVAL. */
 int store_txn_mailbox(struct store_txn *txn, const struct store_account *account, struct store_mailbox *mailbox);
+/* Above the MODSEQs that clients have from a server that counts changes, so that all mail looks changed to them. */
+#define STORE_IMPORTED_MODSEQ (1u << 30)
 /* Gives a mailbox, also INBOX, the UIDVALIDITY and UIDNEXT that it had on another server. The commit fails with -ENOTEMPTY if
  * the mailbox has assigned a UID, -ESTALE if it was renamed meanwhile, -ENOENT if it is gone. [blocks] */
 int store_txn_mailbox_import(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
@@ -145,10 +147,31 @@ int store_commit_wait(struct store *store, struct store_txn **txn);
 /* Returns when everything that was durable before the call is visible to readers. Short, but may take the index lock. [blocks] */
 int store_barrier(struct store *store);
 
+/* ---- importing ---------------------------------------------------------------------------------- */
+
+/* store_commit() for each of n transactions, in order, so that they share a sync. done runs n times. */
+void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
+		      void *arg);
+/* Raises the mailbox's UIDNEXT, unless it is higher. The commit fails with -ENOENT if the mailbox is gone. */
+int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			    uint32_t uidnext);
+/* Gives the mailbox a new UIDVALIDITY. -ENOENT, here or from the commit. [blocks] */
+int store_txn_mailbox_renew(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox);
+
+/* An account has a set of texts in which imports record what they have added. They last as long as the account. */
+#define STORE_RECEIPTS_MAX (STORE_NAME_MAX - 2) /* bytes of one */
+int store_txn_receipts(struct store_txn *txn, const struct store_account *account, const char *text);
+/* As store_each_subscription(). [blocks] */
+int store_each_receipts(struct store *store, const struct store_id *account, int (*each)(const char *text, void *arg),
+			void *arg);
+
 /* ---- reading ------------------------------------------------------------------------------------ */
 
 /* The messages of a mailbox in order of arrival, after a barrier: an array to free(). [blocks] */
 int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n);
+/* The same. Unless uidls is NULL, it gets a string for each message: the imported UIDL, or "". [blocks] */
+int store_maildrop_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n,
+			struct keel_buffer *uidls);
 
 /* Counts the messages from that UID on, without a barrier. */
 int store_mailbox_count_from(struct store *store, const struct store_id *mailbox, uint32_t uid, size_t *n);

@@ -167,16 +167,6 @@ static struct record_text text_of(const char *text)
 	return (struct record_text){ text, n > UINT16_MAX ? UINT16_MAX : (uint16_t)n };
 }
 
-/* RFC 1939 7: 1 to 70 characters from 0x21 to 0x7E. */
-static bool uidl_is_valid(const char *uidl)
-{
-	size_t n = 0;
-
-	while ((uint8_t)uidl[n] > 0x20 && (uint8_t)uidl[n] < 0x7f)
-		n++;
-	return n && n < STORE_UIDL_MAX && !uidl[n];
-}
-
 int store_txn_deliver(struct store_txn *t, struct store_body **body, const struct store_delivery *deliveries, size_t n)
 {
 	struct store_body *b = keel_take(*body);
@@ -213,7 +203,7 @@ int store_txn_deliver(struct store_txn *t, struct store_body **body, const struc
 					  .uidl = text_of(d->uidl ? d->uidl : "") };
 		size_t at;
 
-		if (d->uid > STORE_IMPORTED_MAX || (d->uidl && !uidl_is_valid(d->uidl)))
+		if (d->uid > STORE_IMPORTED_MAX || (d->uidl && !store_uidl_is_valid(d->uidl)))
 			return -EINVAL;
 		t->extended |= e.keywords.len || e.uidl.len;
 		at = begin(t);
@@ -553,7 +543,9 @@ int store_txn_mailbox_import(struct store_txn *t, const struct store_account *ac
 		return r;
 	take_for_granted(t, TXN_GUARD_UNUSED, lsn);
 	at = begin(t);
-	record_put_counter(&t->small, &(struct record_counter){ .uidvalidity = uidvalidity, .uidnext = uidnext });
+	record_put_counter(&t->small, &(struct record_counter){ .uidvalidity = uidvalidity,
+								.uidnext = uidnext,
+								.modseq = STORE_IMPORTED_MODSEQ });
 	return end(t, at, RECORD_COUNTER, account->bucket, &account->id, mailbox);
 }
 

@@ -4,6 +4,7 @@
 #define PORCUPINED_STORE_TYPES_H
 
 #include <stdbool.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -110,6 +111,15 @@ struct store_mailbox_names {
 	size_t n;
 	char name[16][256];
 };
+/* RFC 1939 7: 1 to 70 characters from 0x21 to 0x7E. */
+static inline bool store_uidl_is_valid(const char *uidl)
+{
+	size_t n = 0;
+
+	while ((uint8_t)uidl[n] > 0x20 && (uint8_t)uidl[n] < 0x7f)
+		n++;
+	return n && n < STORE_UIDL_MAX && !uidl[n];
+}
 
 struct store_mailbox {
 	struct store_id id, account;

@@ -7,10 +7,12 @@
 #include <unistd.h>
 
 #include "porcupined/message/message.h"
+#include "porcupined/transfer/mbox.h"
 #include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define FROM "From "
+#define KEYWORDS_PER_LINE 15 /* of 63 bytes each: a line has at most 998 */
 
 static int write_out(FILE *to, const void *data, size_t n)
 {
@@ -114,21 +116,48 @@ int export_counted(struct transfer *t, int r, const char *mailbox, const struct 
 	return r == -EBADMSG || r == -ENODATA ? 0 : r;
 }
 
+/* Status comes last, so that an import can tell these fields from the message's own. */
+static int state_append(const struct transfer *t, const struct store_message *m, struct keel_buffer *out)
+{
+	struct store_message_extras extras = { 0 };
+	const uint32_t first = (m->flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
+	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
+	int r = m->keyword_digest ? store_message_extras(t->store, &m->mailbox, m->lsn, &extras) : 0;
+
+	if (!r && !first && !m->keyword_digest)
+		return mbox_flags_append(out, m->flags);
+	if (!r)
+		r = store_keywords(t->store, &t->account->id, names);
+	if (r)
+		return r == -ENOENT ? -ENODATA : r;
+	keel_buffer_puts(out, "X-Keywords:");
+	for (unsigned i = 0, n = 0; i < STORE_KEYWORDS; i++)
+		if (i < STORE_FLAG_KEYWORDS ? first >> i & 1 : extras.keywords.bits[i / 8] >> i % 8 & 1u)
+			keel_buffer_printf(out, "%s %s", ++n % KEYWORDS_PER_LINE ? "" : "\n", names[i]);
+	keel_buffer_putc(out, '\n');
+	return mbox_flags_append(out, m->flags);
+}
+
 static int export_separated(const struct transfer *t, const struct store_message *m, FILE *to)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
 	struct writer w = { .to = to, .mbox = true, .line_start = true };
 	off_t before = ftello(to);
 	time_t date = (time_t)m->date;
 	struct store_reader *reader;
 	char text[64];
 	struct tm tm;
-	int r = open_message(t, m, &reader);
+	int r = state_append(t, m, &state);
 
+	if (!r)
+		r = open_message(t, m, &reader);
 	if (r)
 		return r;
 	gmtime_r(&date, &tm);
-	strftime(text, sizeof(text), "From MAILER-DAEMON %a %b %e %H:%M:%S %Y\n", &tm);
+	strftime(text, sizeof(text), "From " MBOX_EXPORT_SENDER " %a %b %e %H:%M:%S %Y\n", &tm);
 	r = write_out(to, text, strlen(text));
+	if (!r)
+		r = write_out(to, state.data, state.len);
 	if (!r)
 		r = write_message(reader, &w);
 	if (!r && !w.line_start)

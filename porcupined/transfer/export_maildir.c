@@ -161,7 +161,8 @@ static int put_subscriptions(const struct transfer *t)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const int r = store_each_subscription(t->store, &t->account->id, add_subscription, &text);
 
-	return r || !text.len ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
+	/* Even if it is empty: without the file, an import subscribes every folder. */
+	return r ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
 }
 
 /* ---- mailboxes ----------------------------------------------------------------------------------------- */

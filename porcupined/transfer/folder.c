@@ -48,64 +48,84 @@ int folder_name_append(struct keel_buffer *out, const char *mailbox)
 
 /* ---- from a folder --------------------------------------------------------------------------------- */
 
+struct reading {
+	struct keel_buffer *out;
+	char separator;
+	bool renamed;
+};
+
 /* A character of a level, as UTF-8. */
-static void put_point(struct keel_buffer *out, uint32_t point)
+static void put_point(struct reading *to, uint32_t point)
 {
+	const uint32_t put = point == '/' ? DIVISION_SLASH : point < ' ' || point == 0x7f ? '_' : point;
 	uint8_t octets[4];
 
-	if (point == '/')
-		point = DIVISION_SLASH;
-	if (point < ' ' || point == 0x7f || point == '%' || point == '*')
-		point = '_';
-	keel_buffer_append(out, octets, message_utf8_write(octets, point));
+	to->renamed |= put != point;
+	keel_buffer_append(to->out, octets, message_utf8_write(octets, put));
 }
 
 /* What stands behind '&'. False: that is no modified UTF-7. */
-static bool take_shifted(const uint8_t **at, struct keel_buffer *out)
+static bool take_shifted(const uint8_t **at, struct reading *to)
 {
 	struct message_utf7_reader r = { .at = *at, .end = *at + strlen((const char *)*at) };
 	uint32_t code;
 	int ret;
 
 	while ((ret = message_utf7_next(&r, &code)) > 0)
-		put_point(out, code);
+		put_point(to, code);
 	*at = r.at;
 	return !ret;
 }
 
 /* False: shifted, and name is no modified UTF-7. */
-static bool read_levels(const char *name, bool shifted, struct keel_buffer *out)
+static bool read_levels(const char *name, bool shifted, struct reading *to)
 {
 	const uint8_t *at = (const uint8_t *)name;
+	struct keel_buffer *out = to->out;
 
 	keel_buffer_clear(out);
+	to->renamed = false;
 	while (*at) {
-		if (*at == '.') {
+		if (*at == to->separator) {
 			at++;
 			if (out->len && out->data[out->len - 1] != '/')
 				keel_buffer_putc(out, '/');
+			else
+				to->renamed = true;
 		} else if (shifted && *at == '&') {
 			at++;
-			if (!take_shifted(&at, out))
+			if (!take_shifted(&at, to))
 				return false;
 		} else if (shifted && *at >= 0x80) {
 			return false;
 		} else {
-			put_point(out, take_point(&at));
+			const uint8_t *start = at;
+
+			put_point(to, take_point(&at));
+			to->renamed |= *start >= 0x80 && at == start + 1; /* Latin-1 is a guess */
 		}
 	}
-	if (out->len && out->data[out->len - 1] == '/')
+	if (out->len && out->data[out->len - 1] == '/') {
 		out->len--;
+		to->renamed = true;
+	}
 	return true;
 }
 
 int folder_name_read(const char *name, char out[STORE_NAME_MAX])
 {
+	return folder_path_read(name, '.', out, &(bool){ false });
+}
+
+int folder_path_read(const char *name, char separator, char out[STORE_NAME_MAX], bool *renamed)
+{
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
+	struct reading to = { &text, separator };
 
 	keel_buffer_init(&text, STORE_NAME_MAX - 1);
-	if (!read_levels(name, true, &text))
-		read_levels(name, false, &text);
+	if (!read_levels(name, true, &to))
+		read_levels(name, false, &to);
+	*renamed = to.renamed;
 	if (text.failed)
 		return text.failed == -EMSGSIZE ? -ENAMETOOLONG : text.failed;
 	if (!text.len)

@@ -10,7 +10,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/transfer/import.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define KEYWORDS_MOST (1u << 20)   /* octets of the names of a folder's keywords, or of a message's */
@@ -249,18 +249,19 @@ static const struct labelled *find(const struct import_flags *f, const char *fil
 	return from && !strncmp(rows[from - 1].file, file, n) && !rows[from - 1].file[n] ? &rows[from - 1] : NULL;
 }
 
-static int add_labels(struct transfer *t, struct import_flags *f, const char *keywords, struct import_marks *flags)
+int import_keywords_add(struct transfer *t, struct import_flags *f, const char *keywords, const char *separators,
+			struct import_marks *flags)
 {
 	int r = 0;
 
 	while (!r && *keywords) {
-		const size_t n = strcspn(keywords, "\n");
+		const size_t n = strcspn(keywords, separators);
 		char name[IMPORT_KEYWORD] = "";
 
 		strncat(name, keywords, n < sizeof(name) ? n : sizeof(name) - 1);
 		if (n)
 			r = add_keyword(t, f, name, flags);
-		keywords += n + (keywords[n] == '\n');
+		keywords += n + (keywords[n] != '\0');
 	}
 	return r;
 }
@@ -306,12 +307,14 @@ int import_flags_of(struct transfer *t, struct import_flags *f, const char *file
 	const struct labelled *labelled = find(f, file, base);
 	const char *info = file + base;
 	struct import_marks flags = { 0 };
-	int r = labelled ? add_labels(t, f, labelled->keywords, &flags) : 0;
+	int r = labelled ? import_keywords_add(t, f, labelled->keywords, "\n", &flags) : 0;
 
 	info += strncmp(info, TRANSFER_INFO, strlen(TRANSFER_INFO)) ? strlen(info) : strlen(TRANSFER_INFO);
 	for (; !r && *info && *info != ','; info++) {
 		if (*info >= 'a' && *info <= 'z')
 			r = add_keyword(t, f, f->letters[*info - 'a'], &flags);
+		if (*info == 'P')
+			r = add_keyword(t, f, "$Forwarded", &flags);
 		for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)
 			if (*info == transfer_flags[i].letter)
 				flags.flags |= transfer_flags[i].flag;

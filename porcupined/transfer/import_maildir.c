@@ -7,21 +7,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/transfer/decompress.h"
 #include "porcupined/transfer/folder.h"
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/transfer/import.h"
+#include "porcupined/transfer/uidlist.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SUBSCRIPTIONS_MOST (1u << 20) /* octets of their file */
-#define LEVELS_MOST 8                 /* of directories that are searched for folders of another layout */
+#define UIDLIST_MOST (1u << 30)
+#define LEVELS_MOST 8 /* of directories that are searched for folders of another layout */
 
 struct folder {
 	const char *name; /* of its directory; "" = the top */
 };
 
-struct incoming {
-	struct importing im;
-	struct import_flags flags;
-	uint64_t done, total; /* messages */
+struct mail {
+	const char *name;
+	const char *part;              /* cur or new */
+	const struct uidlist_row *row; /* NULL: it has no UID */
 };
 
 /* A file below a folder is left out, and told. */
@@ -33,175 +36,157 @@ static void leave_out(struct transfer *t, int r, const struct folder *f, const c
 
 /* ---- messages ---------------------------------------------------------------------------------------------- */
 
-/* Dovecot's zlib plugin leaves such files, with nothing in their names that says so. */
-static bool is_compressed(const char *data, size_t n)
-{
-	static const char *const begins[] = { "\x1f\x8b", "BZh91AY&SY", "\x28\xb5\x2f\xfd", "\xfd\x37zXZ",
-					      "Dovecot-LZ4" };
+struct sink {
+	struct import *im;
+	int error;
+};
 
-	for (size_t i = 0; i < KEEL_COUNT(begins); i++)
-		if (n >= strlen(begins[i]) && !memcmp(data, begins[i], strlen(begins[i])))
-			return true;
-	return false;
+static int sink_append(void *arg, const char *data, size_t n)
+{
+	struct sink *sink = arg;
+
+	return sink->error = import_message_append(sink->im, data, n);
 }
 
 /* 0 or -errno of the store. *left_out: -errno of what is wrong with the file. */
-static int import_file(struct importing *im, int fd, const struct import_marks *flags, int *left_out)
+static int import_file(struct import *im, FILE *from, struct import_message *message, int *left_out)
 {
-	char buffer[65536];
-	bool first = true;
+	struct sink sink = { im };
 	struct stat st;
-	ssize_t n = 0;
-	int r = import_begin(im);
+	int r = import_message_begin(im);
 
-	while (!r && (n = read(fd, buffer, sizeof(buffer))) > 0) {
-		if (first && is_compressed(buffer, (size_t)n)) {
-			*left_out = -EMEDIUMTYPE;
-			return 0;
-		}
-		first = false;
-		r = import_octets(im, buffer, (size_t)n);
-	}
-	if (!r && (n < 0 || fstat(fd, &st))) {
-		*left_out = -errno;
-		return 0;
-	}
-	if (!r)
-		r = import_end(im, st.st_mtime, flags);
-	if (r != -EFBIG)
+	if (r)
 		return r;
-	*left_out = r;
-	return 0;
+	r = fstat(fileno(from), &st) ? -errno : decompress_file(from, sink_append, &sink);
+	if (!r) {
+		message->date = st.st_mtime;
+		r = sink.error = import_message_end(im, message);
+	}
+	if (r && (r == -EFBIG || !sink.error))
+		*left_out = r;
+	return *left_out ? 0 : r;
 }
 
-/* path: below the folder, cur/NAME or new/NAME. */
-static int import_mail(struct incoming *in, const struct folder *f, const char *path)
+static int import_mail(struct import *im, const struct folder *f, struct import_target *target, const struct mail *mail)
 {
-	struct transfer *t = in->im.t;
-	KEEL_AUTO_CLOSE int fd = keel_files_open(t->files, TRANSFER_JOIN(f->name, path));
-	struct import_marks flags;
+	struct transfer *t = im->t;
+	const char *path = TRANSFER_JOIN(mail->part, mail->name);
+	char base[NAME_MAX + 1];
+	struct import_message message = { .origin = base,
+					  .file = base,
+					  .uid = mail->row ? mail->row->uid : 0,
+					  .uidl = mail->row ? mail->row->uidl : NULL,
+					  .targets = { target },
+					  .n_targets = 1 };
+	FILE *from = import_open_text(t, TRANSFER_JOIN(f->name, path), INT64_MAX);
 	int r, left_out = 0;
 
-	if (fd == -EPIPE) /* the client is gone */
+	if (!from && errno == EPIPE) /* the client is gone */
 		return -ECANCELED;
-	if (fd < 0) {
-		if (fd != -EISDIR && fd != -ESPIPE)
-			leave_out(t, fd, f, path);
+	if (!from) {
+		if (errno != EISDIR && errno != ESPIPE)
+			leave_out(t, -errno, f, path);
 		return 0;
 	}
-	r = import_flags_of(t, &in->flags, path + strlen("cur/"), &flags);
+	setvbuf(from, NULL, _IONBF, 0); /* it is read in large parts */
+	snprintf(base, sizeof(base), "%.*s", (int)strcspn(mail->name, ":"), mail->name);
+	r = import_flags_of(t, &im->flags, mail->name, &message.marks);
 	if (!r)
-		r = import_file(&in->im, fd, &flags, &left_out);
-	store_body_free(&in->im.body);
+		r = import_file(im, from, &message, &left_out);
+	fclose(from);
 	if (left_out)
 		leave_out(t, left_out, f, path);
-	return r ? transfer_refuse(t, r, "%s/%s%s%s: %s", t->how->path, f->name, *f->name ? "/" : "", path,
-				   transfer_reason(r))
-		 : 0;
+	return r;
 }
 
 /* ---- folders ------------------------------------------------------------------------------------------------ */
 
-/* A file's name begins with when it came: SECONDS.MFRACTION..., or SECONDS.anything. */
+/* By UID, then by the time that a file's name begins with: SECONDS.MFRACTION..., or SECONDS.anything. */
 static int by_arrival(const void *one, const void *other)
 {
-	const char *a = *(const char *const *)one, *b = *(const char *const *)other;
-	char *x, *y;
-	uint64_t first = strtoull(a, &x, 10), second = strtoull(b, &y, 10);
+	const struct mail *a = one, *b = other;
+	uint64_t first = a->row ? a->row->uid : UINT32_MAX, second = b->row ? b->row->uid : UINT32_MAX;
+	char *x = NULL, *y = NULL;
 
+	if (first == second) {
+		first = strtoull(a->name, &x, 10);
+		second = strtoull(b->name, &y, 10);
+	}
 	if (first == second) {
 		first = strncmp(x, ".M", 2) ? 0 : strtoull(x + 2, NULL, 10);
 		second = strncmp(y, ".M", 2) ? 0 : strtoull(y + 2, NULL, 10);
 	}
-	return first < second ? -1 : first > second ? 1 : strcmp(a, b);
+	if (first != second)
+		return first < second ? -1 : 1;
+	return strcmp(a->name, b->name) ? strcmp(a->name, b->name) : strcmp(a->part, b->part);
 }
 
-static int by_name(const void *one, const void *other)
+/* Leaves the list empty if the folder has none that can be used. */
+static void uidlist_load(struct transfer *t, const struct folder *f, struct uidlist *list)
 {
-	return strcmp(*(const char *const *)one, *(const char *const *)other);
-}
+	const char *name = "dovecot-uidlist";
+	FILE *from = import_open_text(t, TRANSFER_JOIN(f->name, name), UIDLIST_MOST);
+	char chunk[4096];
+	size_t n;
+	int r;
 
-struct listing {
-	struct keel_buffer names;
-	const char **entries; /* into names */
-	size_t n, at;
-};
-
-static void free_listing(struct listing *l)
-{
-	keel_buffer_free(&l->names);
-	free(l->entries);
-}
-
-/* A directory that is not there is empty. hidden: with the names that begin with a dot. */
-static int list(const struct transfer *t, const char *dir, bool hidden, int (*order)(const void *, const void *),
-		struct listing *out)
-{
-	const int r = keel_files_list(t->files, dir, &out->names);
-	const char *names = (const char *)out->names.data;
-	size_t n = 0;
-
-	if (r)
-		return r == -ENOENT ? 0 : r;
-	for (size_t at = 0; at < out->names.len; at++)
-		n += !names[at];
-	out->entries = calloc(n + 1, sizeof(*out->entries));
-	if (!out->entries)
-		return -ENOMEM;
-	for (size_t at = 0; at < out->names.len; at += strlen(names + at) + 1)
-		if (hidden || names[at] != '.')
-			out->entries[out->n++] = names + at;
-	if (order)
-		qsort(out->entries, out->n, sizeof(*out->entries), order);
-	return 0;
-}
-
-/* The earlier one of what is left; NULL at the end. */
-static const char *next_mail(struct listing *fresh, struct listing *cur, char out[4 + NAME_MAX + 1])
-{
-	const bool more = cur->at < cur->n;
-	struct listing *from =
-		more && (fresh->at == fresh->n || by_arrival(&cur->entries[cur->at], &fresh->entries[fresh->at]) <= 0)
-			? cur
-			: fresh;
-
-	if (from->at == from->n)
-		return NULL;
-	snprintf(out, 4 + NAME_MAX + 1, "%s/%s", from == cur ? "cur" : "new", from->entries[from->at++]);
-	return out;
-}
-
-static int import_folder(struct incoming *in, const char *name, const char *mailbox)
-{
-	KEEL_CLEANUP(free_listing) struct listing fresh = { 0 }, cur = { 0 };
-	struct transfer *t = in->im.t;
-	struct folder f = { .name = name };
-	char path[4 + NAME_MAX + 1];
-	const char *file;
-	int r = import_mailbox(t, mailbox, &in->im.mailbox);
-
-	if (r)
-		return transfer_refuse(t, r, "%s/%s: %s", t->how->path, name, transfer_reason(r));
-	/* In this order: mail that somebody reads meanwhile goes from new to cur. */
-	r = list(t, TRANSFER_JOIN(name, "new"), false, by_arrival, &fresh);
-	if (r)
-		leave_out(t, r, &f, "new");
-	r = list(t, TRANSFER_JOIN(name, "cur"), false, by_arrival, &cur);
-	if (r)
-		leave_out(t, r, &f, "cur");
-	r = import_flags_open(t, &in->flags, name, &file);
-	if (r)
-		leave_out(t, r, &f, file);
-	r = 0;
-	while (!r && next_mail(&fresh, &cur, path)) {
-		r = import_mail(in, &f, path);
-		in->done++;
-		if (in->total < in->done)
-			in->total = in->done;
-		if (!r)
-			r = transfer_progress(t, in->done, in->total);
+	if (!from && errno == ENOENT) {
+		name = "courierimapuiddb";
+		from = import_open_text(t, TRANSFER_JOIN(f->name, name), UIDLIST_MOST);
 	}
-	return r;
+	if (!from) {
+		if (errno != ENOENT)
+			leave_out(t, -errno, f, name);
+		return;
+	}
+	while ((n = fread(chunk, 1, sizeof(chunk), from)) > 0)
+		keel_buffer_append(&list->text, chunk, n);
+	r = ferror(from) ? -EIO : list->text.failed ? list->text.failed : uidlist_parse(list);
+	fclose(from);
+	if (r == -EBADMSG || r == -ERANGE)
+		transfer_complain(t, r, "%s/%s:%u: %s, so the folder's UIDs were not kept", t->how->path,
+				  TRANSFER_JOIN(f->name, name), list->line,
+				  r == -ERANGE ? "a number is too large" : "the list is damaged");
+	else if (r)
+		leave_out(t, r, f, name);
+}
+
+static void mails_list(struct transfer *t, const struct folder *f, const char *part, const struct uidlist *uids,
+		       struct import_listing *listing, struct keel_buffer *mails)
+{
+	const int r = import_list(t, TRANSFER_JOIN(f->name, part), false, listing);
+
+	if (r)
+		leave_out(t, r, f, part);
+	for (size_t i = 0; i < listing->n; i++) {
+		const struct mail mail = { listing->entries[i], part, uidlist_find(uids, listing->entries[i]) };
+
+		keel_buffer_append(mails, &mail, sizeof(mail));
+	}
+}
+
+static int mails_import(struct import *im, const struct folder *f, struct import_target *target, struct mail *mails,
+			size_t n)
+{
+	int r = 0;
+
+	if (n)
+		qsort(mails, n, sizeof(*mails), by_arrival);
+	/* Of two files with one name, the first keeps the UID. */
+	for (size_t i = n; i > 1; i--)
+		if (mails[i - 1].row == mails[i - 2].row)
+			mails[i - 1].row = NULL;
+	if (n && target->uidvalidity)
+		qsort(mails, n, sizeof(*mails), by_arrival);
+	for (size_t i = 0; !r && i < n; i++) {
+		r = import_mail(im, f, target, &mails[i]);
+		im->done++;
+		if (im->total < im->done)
+			im->total = im->done;
+		if (!r)
+			r = transfer_progress(im->t, im->done, im->total);
+	}
+	return r ? r : import_target_raise(im, target);
 }
 
 /* In doubt it has: who then tries to read it tells why he cannot. */
@@ -210,6 +195,40 @@ static bool has(const struct transfer *t, const char *dir, const char *name)
 	struct keel_file_status status;
 
 	return keel_files_stat(t->files, TRANSFER_JOIN(dir, name), &status) != -ENOENT;
+}
+
+/* Without a list of subscriptions, clients would not show a new mailbox. */
+static bool must_subscribe(const struct transfer *t)
+{
+	return t->how->mailbox || !(has(t, "", TRANSFER_SUBSCRIPTIONS) || has(t, "", "courierimapsubscribed"));
+}
+
+static int import_folder(struct import *im, const char *name, const char *mailbox)
+{
+	KEEL_CLEANUP(import_listing_free) struct import_listing fresh = { 0 }, cur = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer mails = { 0 };
+	KEEL_CLEANUP(uidlist_free) struct uidlist uids = { 0 };
+	struct transfer *t = im->t;
+	struct folder f = { .name = name };
+	struct import_target *target;
+	struct keel_file_status acl;
+	const char *file;
+	int r;
+
+	uidlist_load(t, &f, &uids);
+	r = import_target_open(im, mailbox, must_subscribe(t), uids.uidvalidity, uids.uidnext, &target);
+	if (r)
+		return transfer_refuse(t, r, "%s/%s: %s", t->how->path, name, transfer_reason(r));
+	/* In this order: mail that somebody reads meanwhile goes from new to cur. */
+	mails_list(t, &f, "new", &uids, &fresh, &mails);
+	mails_list(t, &f, "cur", &uids, &cur, &mails);
+	r = import_flags_open(t, &im->flags, name, &file);
+	if (r)
+		leave_out(t, r, &f, file);
+	if (!keel_files_stat(t->files, TRANSFER_JOIN(name, "dovecot-acl"), &acl) && acl.size)
+		transfer_note(t, "%s: its access control list was dropped, because mailboxes are not shared", mailbox);
+	return mails.failed ? mails.failed
+			    : mails_import(im, &f, target, (void *)mails.data, mails.len / sizeof(struct mail));
 }
 
 static bool is_folder(const struct transfer *t, const char *dir)
@@ -228,9 +247,9 @@ static int directory_check(const struct transfer *t, const char *name)
 
 static bool holds_folders(const struct transfer *t, const char *dir, unsigned levels)
 {
-	KEEL_CLEANUP(free_listing) struct listing l = { 0 };
+	KEEL_CLEANUP(import_listing_free) struct import_listing l = { 0 };
 
-	if (!levels || list(t, dir, true, NULL, &l))
+	if (!levels || import_list(t, dir, true, &l))
 		return false;
 	for (size_t i = 0; i < l.n; i++) {
 		const char *below = TRANSFER_JOIN(dir, l.entries[i]);
@@ -241,25 +260,26 @@ static bool holds_folders(const struct transfer *t, const char *dir, unsigned le
 	return false;
 }
 
-static void count(struct incoming *in, const char *dir)
+static void count(struct import *im, const char *dir)
 {
 	static const char *const parts[] = { "new", "cur" };
 
 	for (size_t i = 0; i < KEEL_COUNT(parts); i++) {
-		KEEL_CLEANUP(free_listing) struct listing l = { 0 };
+		KEEL_CLEANUP(import_listing_free) struct import_listing l = { 0 };
 
-		if (!list(in->im.t, TRANSFER_JOIN(dir, parts[i]), false, NULL, &l))
-			in->total += l.n;
+		if (!import_list(im->t, TRANSFER_JOIN(dir, parts[i]), false, &l))
+			im->total += l.n;
 	}
 }
 
 /* What is in the top besides cur, new and tmp: a folder, or none of our business. counting: only that. */
-static int import_entry(struct incoming *in, const char *name, bool counting)
+static int import_entry(struct import *im, const char *name, bool counting)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
 	const struct folder f = { .name = name };
-	struct transfer *t = in->im.t;
+	struct transfer *t = im->t;
 	char mailbox[STORE_NAME_MAX];
+	bool renamed;
 	int r = directory_check(t, name);
 
 	if (!r && !counting)
@@ -275,7 +295,7 @@ static int import_entry(struct incoming *in, const char *name, bool counting)
 	if (!is_folder(t, name))
 		return 0;
 	if (counting) {
-		count(in, name);
+		count(im, name);
 		return 0;
 	}
 	if (name[0] != '.') {
@@ -283,12 +303,14 @@ static int import_entry(struct incoming *in, const char *name, bool counting)
 				  t->how->path, name);
 		return 0;
 	}
-	r = folder_name_read(name + 1, mailbox);
+	r = folder_path_read(name + 1, '.', mailbox, &renamed);
 	if (r) {
 		transfer_complain(t, r, "%s/%s: no mailbox can have such a name", t->how->path, name);
 		return 0;
 	}
-	return import_folder(in, name, mailbox);
+	if (renamed)
+		transfer_note(t, "%s/%s was renamed to %s", t->how->path, name, mailbox);
+	return import_folder(im, name, mailbox);
 }
 
 /* ---- subscriptions ------------------------------------------------------------------------------------------ */
@@ -340,11 +362,11 @@ static int import_subscriptions(struct transfer *t, const char *file, bool couri
 	return r;
 }
 
-int import_maildir(struct transfer *t)
+int import_maildir(struct import *im)
 {
-	struct incoming in = { .im.t = t };
-	KEEL_CLEANUP(free_listing) struct listing entries = { 0 };
-	int r = list(t, "", true, by_name, &entries);
+	struct transfer *t = im->t;
+	KEEL_CLEANUP(import_listing_free) struct import_listing entries = { 0 };
+	int r = import_list(t, "", true, &entries);
 
 	if (r == -ENOTDIR || (!r && !has(t, "", "cur") && !has(t, "", "new")))
 		return transfer_refuse(t, r ? r : -ENOENT, "%s: no Maildir: it, or cur and new in it, are missing",
@@ -353,13 +375,12 @@ int import_maildir(struct transfer *t)
 		return r;
 	if (t->how->mailbox)
 		entries.n = 0;
-	count(&in, "");
+	count(im, "");
 	for (size_t i = 0; i < entries.n; i++)
-		import_entry(&in, entries.entries[i], true);
-	r = import_folder(&in, "", t->how->mailbox ? t->how->mailbox : "INBOX");
+		import_entry(im, entries.entries[i], true);
+	r = import_folder(im, "", t->how->mailbox ? t->how->mailbox : "INBOX");
 	for (size_t i = 0; !r && i < entries.n; i++)
-		r = import_entry(&in, entries.entries[i], false);
-	import_flags_free(&in.flags);
+		r = import_entry(im, entries.entries[i], false);
 	if (r || t->how->mailbox)
 		return r;
 	/* What is left of Courier's after a move to Dovecot is old. */

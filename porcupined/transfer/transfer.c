@@ -6,25 +6,50 @@
 #include <string.h>
 #include <strings.h>
 
-#define COMPLAINTS 10u /* that are told in full */
+#include "tools/lib/keel/cleanup.h"
+
+#define COMPLAINTS 10u        /* that are told in full */
+#define NOTES_MAX (64u << 10) /* bytes */
 
 const struct transfer_flag transfer_flags[5] = {
 	{ 'D', STORE_DRAFT }, { 'F', STORE_FLAGGED }, { 'R', STORE_ANSWERED },
 	{ 'S', STORE_SEEN },  { 'T', STORE_DELETED },
 };
 
+static void text_append(struct keel_buffer *out, const char *format, va_list ap)
+{
+	size_t at = out->len;
+
+	keel_buffer_vprintf(out, format, ap);
+	/* Names of files are whatever somebody made them, and this goes to a terminal. */
+	for (; at < out->len; at++)
+		if (out->data[at] < ' ' || out->data[at] == 0x7f)
+			out->data[at] = '?';
+}
+
 static void tell(struct transfer *t, const char *format, va_list ap)
 {
-	size_t at;
-
 	if (t->error->len)
 		keel_buffer_puts(t->error, "; ");
-	at = t->error->len;
-	keel_buffer_vprintf(t->error, format, ap);
-	/* Names of files are whatever somebody made them, and this goes to a terminal. */
-	for (; at < t->error->len; at++)
-		if (t->error->data[at] < ' ' || t->error->data[at] == 0x7f)
-			t->error->data[at] = '?';
+	text_append(t->error, format, ap);
+}
+
+void transfer_note(struct transfer *t, const char *format, ...)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer line = { 0 };
+	struct keel_buffer *notes = t->how->report ? &t->how->report->notes : NULL;
+	va_list ap;
+
+	if (!notes)
+		return;
+	va_start(ap, format);
+	if (notes->len < NOTES_MAX)
+		text_append(&line, format, ap);
+	else
+		keel_buffer_puts(&line, "further notes were omitted");
+	va_end(ap);
+	if (!keel_buffer_putc(&line, '\n') && (!notes->len || !memmem(notes->data, notes->len, line.data, line.len)))
+		keel_buffer_append(notes, line.data, line.len);
 }
 
 void transfer_complain(struct transfer *t, int r, const char *format, ...)
@@ -57,15 +82,18 @@ int transfer_progress(const struct transfer *t, uint64_t done, uint64_t total)
 
 const char *transfer_reason(int r)
 {
-	return r == -ECANCELED     ? "cancelled"
-	       : r == -EFBIG       ? "larger than this node takes"
-	       : r == -EIDRM       ? "the mailbox or the account was removed meanwhile"
-	       : r == -ELOOP       ? "a symbolic link is on the way to it"
-	       : r == -EMLINK      ? "the account has too many mailboxes"
-	       : r == -ESPIPE      ? "not a regular file"
-	       : r == -ENOSPC      ? "no space left"
-	       : r == -EMEDIUMTYPE ? "compressed: unpack it first"
-				   : strerror(-r);
+	return r == -ECANCELED   ? "cancelled"
+	       : r == -EFBIG     ? "larger than this node takes"
+	       : r == -EIDRM     ? "the mailbox or the account was removed meanwhile"
+	       : r == -ELOOP     ? "a symbolic link is on the way to it"
+	       : r == -EMLINK    ? "the account has too many mailboxes"
+	       : r == -ESPIPE    ? "not a regular file"
+	       : r == -ENOSPC    ? "no space left"
+	       : r == -EILSEQ    ? "the compressed data is damaged"
+	       : r == -ENOKEY    ? "encrypted by Dovecot: decrypt it first"
+	       : r == -ETIMEDOUT ? "the last changes could not be confirmed: repeat the import"
+	       : r == -EAGAIN    ? "the cluster has no majority: repeat the import"
+				 : strerror(-r);
 }
 
 const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1])

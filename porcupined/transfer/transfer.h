@@ -10,6 +10,19 @@
 #include "tools/lib/keel/files.h"
 
 enum store_format { STORE_MAILDIR, STORE_MBOX };
+/* Which messages an import adds. */
+enum store_add {
+	STORE_ADD_NEW,     /* those that the mailbox lacks, unless an earlier import has added them */
+	STORE_ADD_MISSING, /* those that the mailbox lacks */
+	STORE_ADD_ALL,
+};
+
+struct store_import_report {
+	uint64_t skipped; /* messages that were not new */
+	struct keel_buffer
+		notes; /* one line for each thing that was dropped or renamed on purpose; the caller frees it */
+};
+
 struct store_transfer {
 	enum store_format format;
 	const char *path;
@@ -19,6 +32,10 @@ struct store_transfer {
 	const char *mailbox;
 	store_progress_fn progress; /* may be NULL */
 	void *arg;
+	/* Only for an import. */
+	enum store_add add;
+	const char *uidl_format;            /* of the old server, see uidlist.h; NULL selects Dovecot's default */
+	struct store_import_report *report; /* may be NULL */
 };
 /*
  * Writes mail to a new directory or file; reads some in, to what the account has. What is wrong with one message or folder (export: damaged;
@@ -56,7 +73,9 @@ struct transfer {
 
 /* Appends to error, up to a number: the rest is counted. */
 void transfer_complain(struct transfer *t, int r, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* The same for what ends it all: returns r. */
+/* Adds a line to the report, unless it has that line. A note is no failure. */
+void transfer_note(struct transfer *t, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Appends to error what ends it all: returns r. */
 int transfer_refuse(struct transfer *t, int r, const char *format, ...) __attribute__((format(printf, 3, 4)));
 /* 0, or -ECANCELED. */
 int transfer_progress(const struct transfer *t, uint64_t done, uint64_t total);
@@ -75,47 +94,5 @@ int export_message(const struct transfer *t, const struct store_message *message
 int export_counted(struct transfer *t, int r, const char *mailbox, const struct store_message *message);
 /* export_maildir.c */
 int export_maildir(struct transfer *t);
-
-/* import.c: one message after the other into a mailbox. */
-#define IMPORT_TOP 2048 /* octets: the two fields that an export of ours writes are shorter */
-struct importing {
-	struct transfer *t;
-	struct store_id mailbox;
-	struct store_body *body; /* NULL: between messages, or the message is left out */
-	bool cr;
-	bool at_top; /* the first octets of a message: kept in top until it is known what they are */
-	char top[IMPORT_TOP + 1];
-	size_t top_len;
-	char return_path[IMPORT_TOP], delivered_to[IMPORT_TOP];
-};
-int import_begin(struct importing *im);
-/* -EFBIG: the message is too large, the others may not be. */
-int import_octets(struct importing *im, const char *data, size_t n);
-/* All flags and keywords of a message. */
-struct import_marks {
-	uint32_t flags;
-	struct store_keyword_set keywords;
-};
-/* date: Unix seconds. marks: NULL = none. */
-int import_end(struct importing *im, int64_t date, const struct import_marks *marks);
-/* The mailbox of that name; it is made if it is not there. [blocks] */
-int import_mailbox(const struct transfer *t, const char *name, struct store_id *out);
-/* Opens a regular file of the tree that has at most so many octets; NULL with errno, ELOOP for a symbolic link. */
-FILE *import_open_text(const struct transfer *t, const char *name, int64_t most);
-/* import_flags.c: zero is a good beginning. */
-#define IMPORT_KEYWORD 256 /* octets of one in a list, and its NUL: longer than those that the store takes */
-struct import_flags {
-	struct keel_buffer known;                       /* keywords that were met */
-	struct keel_buffer labelled;                    /* what Courier says of the folder's messages */
-	size_t labelled_octets;                         /* with their texts */
-	char letters[TRANSFER_LETTERS][IMPORT_KEYWORD]; /* of the folder */
-};
-/* From now on it is about this folder. 0, or -errno of the file in it that *file names: what could be read counts. */
-int import_flags_open(const struct transfer *t, struct import_flags *f, const char *folder, const char **file);
-void import_flags_free(struct import_flags *f);
-/* The flags of a file in it. 0 or -errno of the store. [blocks] */
-int import_flags_of(struct transfer *t, struct import_flags *f, const char *file, struct import_marks *out);
-/* import_maildir.c */
-int import_maildir(struct transfer *t);
 
 #endif

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 COMMA := ,
-store_KEEL := $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c descriptor.c files.c files_request.c log.c metric.c)
-store_MESSAGE := $(addprefix porcupined/message/,date.c header.c trace.c utf7.c utf8.c)
+store_KEEL := $(addprefix tools/lib/keel/,base64.c buffer.c cleanup.c cursor.c descriptor.c files.c files_request.c log.c metric.c)
+store_MESSAGE := $(addprefix porcupined/message/,charset.c date.c header.c trace.c transfer.c utf7.c utf8.c word.c)
 
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
-store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libsystemd,$(3)))
+store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libsystemd,$(TRANSFER_LIBS) $(3)))
 
 $(call store_unit,store,store.c image.c)
 $(call store_unit,account,account.c)

@@ -23,6 +23,10 @@ static const struct keel_option user_add_rows[] = {
 	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: bytes, 500M, 2G or default." },
 };
 static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
+static const struct keel_option user_import_rows[] = {
+	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain of user names without one." },
+	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME", "Scheme of passwords without one (default: CRYPT)." },
+};
 static const struct keel_option force_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also remove its accounts, aliases and mail." },
 };
@@ -48,9 +52,14 @@ static const struct keel_option trace_rows[] = {
 static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Give up the other nodes." },
 };
-static const struct keel_option transfer_rows[] = {
-	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },
-	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." },
+#define ROW_TRANSFER                                                                                                   \
+	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },         \
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." }
+static const struct keel_option transfer_rows[] = { ROW_TRANSFER };
+static const struct keel_option import_rows[] = {
+	ROW_TRANSFER,
+	{ "add", 0, KEEL_OPTION_STRING, AT(add), "new|missing|all", "Messages to add (default: new)." },
+	{ "uidl-format", 0, KEEL_OPTION_STRING, AT(uidl_format), "FORMAT", "Dovecot's pop3_uidl_format." },
 };
 
 static const struct keel_option global_rows[] = {
@@ -201,6 +210,21 @@ static int fill_backup(const struct given *given, char **operands, int n, json_t
 	return set_path(request, operands[0], error);
 }
 
+static int set_optional(json_t *request, const char *name, const char *text, struct keel_buffer *error)
+{
+	return text && json_object_set_new(request, name, json_string(text)) ? bad_utf8(error, text) : 0;
+}
+
+static int fill_user_import(const struct given *given, char **operands, int n, json_t *request,
+			    struct keel_buffer *error)
+{
+	int ret = set_path(request, operands[0], error);
+
+	if (!ret)
+		ret = set_optional(request, "domain", given->domain, error);
+	return ret ? ret : set_optional(request, "scheme", given->scheme, error);
+}
+
 static int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
 	int ret = fill_address(given, operands, n, request, error);
@@ -209,11 +233,12 @@ static int fill_transfer(const struct given *given, char **operands, int n, json
 		ret = set_path(request, operands[1], error);
 	if (ret)
 		return ret;
-	if (json_object_set_new(request, "format", json_string(given->format ? given->format : "maildir")))
-		return bad_utf8(error, given->format);
-	if (given->mailbox && json_object_set_new(request, "mailbox", json_string(given->mailbox)))
-		return bad_utf8(error, given->mailbox);
-	return 0;
+	ret = set_optional(request, "format", given->format ? given->format : "maildir", error);
+	if (!ret)
+		ret = set_optional(request, "mailbox", given->mailbox, error);
+	if (!ret)
+		ret = set_optional(request, "add", given->add, error);
+	return ret ? ret : set_optional(request, "uidl_format", given->uidl_format, error);
 }
 
 static int fill_level(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
@@ -225,6 +250,7 @@ static int fill_level(const struct given *given, char **operands, int n, json_t 
 static const struct command rows[] = {
 	{ { "status", "", "Show the state of the node.", NULL, 0, 0, 0 }, "status", NULL, show_status, false },
 	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1 }, "user.add", fill_user_add, show_added, true },
+	{ { "user import", "FILE", "Create accounts from Dovecot.", user_import_rows, KEEL_COUNT(user_import_rows), 1, 1 }, "user.import", fill_user_import, show_user_import, true },
 	{ { "user list", "[DOMAIN]", "List accounts.", NULL, 0, 0, 1 }, "user.list", fill_domain, show_users, true },
 	{ { "user remove", "ADDRESS", "Remove an account and its mail.", NULL, 0, 1, 1 }, "user.remove", fill_address, show_removed, true },
 	{ { "user passwd", "ADDRESS", "Set an account's password.", user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1 }, "user.passwd", fill_passwd, NULL, true },
@@ -249,7 +275,7 @@ static const struct command rows[] = {
 	{ { "restore", "DIR", "Replace the store with a backup.", restore_rows, KEEL_COUNT(restore_rows), 1, 1 }, "restore", fill_backup, show_restore, true },
 	{ { "accept-loss", "", "Give up missing segments.", NULL, 0, 0, 0 }, "accept_loss", NULL, show_loss, true },
 	{ { "export", "ADDRESS PATH", "Export an account's mail.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
-	{ { "import", "ADDRESS PATH", "Import mail into an account.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
+	{ { "import", "ADDRESS PATH", "Import mail into an account.", import_rows, KEEL_COUNT(import_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
 	{ { "cluster init", "", "Make this node a cluster of one.", NULL, 0, 0, 0 }, "cluster.init", NULL, cluster_show_status, false, true },
 	{ { "cluster token", "", "Create a token for joining.", token_rows, KEEL_COUNT(token_rows), 0, 0 }, "cluster.token", cluster_fill_token, cluster_show_token, false },
 	{ { "cluster join", "ADDRESS TOKEN", "Join a cluster.", NULL, 0, 2, 2 }, "cluster.join", cluster_fill_join, cluster_show_status, false, true },

@@ -34,6 +34,9 @@ struct given {
 	const char *format;
 	const char *mailbox;
 	const char *domain;
+	const char *scheme;
+	const char *add;
+	const char *uidl_format;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -70,6 +73,7 @@ int show_loss(json_t *answer, FILE *out);
 int show_backup(json_t *answer, FILE *out);
 int show_restore(json_t *answer, FILE *out);
 int show_compact(json_t *answer, FILE *out);
+int show_user_import(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);

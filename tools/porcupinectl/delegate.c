@@ -18,9 +18,8 @@ static const struct {
 	enum keel_files_mode mode;
 	const char *const *names;
 } modes[] = {
-	{ "backup", KEEL_FILES_UPDATE, backup_names },
-	{ "restore", KEEL_FILES_READ, backup_names },
-	{ "export", KEEL_FILES_CREATE, NULL },
+	{ "backup", KEEL_FILES_UPDATE, backup_names }, { "restore", KEEL_FILES_READ, backup_names },
+	{ "user.import", KEEL_FILES_READ, NULL },      { "export", KEEL_FILES_CREATE, NULL },
 	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL },
 };
 

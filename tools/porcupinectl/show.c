@@ -286,9 +286,28 @@ int show_compact(json_t *answer, FILE *out)
 	return 0;
 }
 
+static void show_notes(json_t *answer, FILE *out)
+{
+	json_t *note;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "notes"), i, note)
+		fprintf(out, "%s\n", json_string_value(note));
+}
+
+int show_user_import(json_t *answer, FILE *out)
+{
+	fprintf(out, "%llu users, %s\n", N("users"), text_of(answer, "path"));
+	show_notes(answer, out);
+	return 0;
+}
+
 int show_transfer(json_t *answer, FILE *out)
 {
 	fprintf(out, "%s: %llu messages, %s\n", text_of(answer, "address"), N("messages"), text_of(answer, "path"));
+	if (N("skipped"))
+		fprintf(out, "%llu messages were not new, and were skipped\n", N("skipped"));
+	show_notes(answer, out);
 	return 0;
 }
 

@@ -102,6 +102,7 @@ static const struct sample samples[] = {
 	{ "Subject: bare CR\r\n\r\na\rb\r\nc\r\n", "a@b.c" },
 	{ "Return-Path: <forged@example.org>\r\nDelivered-To: forged@example.org\r\nSubject: looks like ours\r\n\r\nx\r\n",
 	  "true@example.org" },
+	{ "Status: RO\r\nX-Mozilla-Status: 0008\r\nContent-Length: 1\r\n\r\nits own fields\r\n", "a@b.c" },
 	{ "Return-Path: <half@example.org>\r\nSubject: half of it\r\n\r\nx\r\n", "" },
 	{ "Subject: octets\r\n\r\n\xff\xfe\x80 \xc3\xa4 caf\xc3\xa9\r\n", "\xc3\xa4@example.org" },
 	{ "Subject: no line end\r\n\r\nends in From", "a@b.c" },
@@ -233,20 +234,20 @@ START_TEST(foreign_mbox)
 	import(&a, STORE_MBOX, place("lf"), &count, NULL);
 	ck_assert_uint_eq(count, 2);
 	import(&a, STORE_MBOX, place("crlf"), &count, NULL);
-	ck_assert_uint_eq(count, 2);
+	ck_assert_uint_eq(count, 0); /* the same messages */
 	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
-	ck_assert_uint_eq(n, 4);
+	ck_assert_uint_eq(n, 2);
 	for (size_t i = 0; i < n; i++) {
-		check_message(&list[i], want[i % 2], strlen(want[i % 2]), "", "", false);
-		ck_assert_uint_eq(list[i].size, strlen(want[i % 2]));
-		ck_assert_uint_eq(list[i].date, i % 2 ? 1000000000 : 100);
+		check_message(&list[i], want[i], strlen(want[i]), "", "", false);
+		ck_assert_uint_eq(list[i].size, strlen(want[i]));
+		ck_assert_uint_eq(list[i].date, i ? 1000000000 : 100);
 	}
 }
 END_TEST
 
 START_TEST(separators)
 {
-	static const char dated[] = "From 1@xxx Sun Sep 09 03:46:00 +0200 2001\n1\n\nFrom what I hear\n\n"
+	static const char dated[] = "From 1@xxx Sun Sep 09 03:46:00 +0200 2001\n1\n\nFrom what I hear\nis: this\n\n"
 				    "From a Sun Sep  9 00:46:00 2001 -0100\n\n"
 				    "From \"a b\"@c  Sun Sep  9 01:46:00 GMT 2001\n\n"
 				    "From a Sun Sep  9 01:46 2001\n\n"
@@ -254,7 +255,7 @@ START_TEST(separators)
 				    "From a Sun Sep  9 03:46 +0200 2001\n\n"
 				    "From a Sun Sep  9 01:46 GMT 2001\n\n"
 				    "From - Sun, 9 Sep 2001 01:46:00 +0000\n";
-	static const char undated[] = "From \n1\n\nFrom \n2\n", first[] = "1\r\n\r\nFrom what I hear\r\n";
+	static const char undated[] = "From \n1\n\nFrom \n2\n", first[] = "1\r\n\r\nFrom what I hear\r\nis: this\r\n";
 	struct store_account a = fixture_account(&f, "a@example.org");
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	uint64_t count;
@@ -297,7 +298,7 @@ START_TEST(one_too_large)
 	check_message(&list[0], "1\r\n", 3, "", "", false);
 	check_message(&list[1], "3\r\n", 3, "", "", false);
 	ck_assert_uint_eq(list[0].date, 5);
-	ck_assert_uint_eq(list[1].date, 1);
+	ck_assert_int_eq((int64_t)list[1].date, -631151993);
 }
 END_TEST
 
@@ -312,7 +313,7 @@ START_TEST(what_an_mbox_looks_like)
 
 	ck_assert_str_eq(
 		text,
-		"From MAILER-DAEMON Sun Sep  9 01:46:40 2001\nReturn-Path: <s@example.org>\nDelivered-To: a@example.org\n"
+		"From MAILER-DAEMON Sun Sep  9 01:46:40 2001\nStatus: O\nReturn-Path: <s@example.org>\nDelivered-To: a@example.org\n"
 		"Subject: x\n\n>From me\n\n");
 }
 END_TEST
@@ -333,7 +334,6 @@ START_TEST(complaints)
 	ck_assert_str_eq(still, "Subject: no mbox\n\nx\n");
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("text"), &count, "does not begin with a From line"), -EBADMSG);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("nothing"), &count, "No such file"), -ENOENT);
-	ck_assert_int_eq(import(&a, STORE_MBOX, f.path, &count, "directory"), -EISDIR);
 	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("text"), &count, "no Maildir"), -ENOTDIR);
 	ck_assert_int_eq(import(&a, STORE_MAILDIR, f.path, &count, "no Maildir"), -ENOENT);
 	ck_assert(!symlink(".", place("link")) && !mkfifo(place("fifo"), 0600) && !truncate(place("text"), 0) &&

@@ -213,6 +213,7 @@ START_TEST(maildir_letters_are_assigned_by_folder)
 	how.path = path;
 	ck_assert_int_eq(store_export(f.store, &anna, &how, &error, &count), _i ? -ENOSPC : 0);
 	ck_assert(!_i || strstr(keel_buffer_text(&error), "keyword k65 of INBOX was left out"));
+	how.add = STORE_ADD_ALL;
 	ck_assert_int_eq(store_import(f.store, &anna, &how, &error, &count), 0);
 	ck_assert_int_eq(store_mailbox_list(f.store, &anna.id, &list, &n), 0);
 	ck_assert(n == 2 && list[1].flags == list[0].flags);

@@ -104,8 +104,7 @@ START_TEST(any_name)
 
 			if (random() % 4 == 0)
 				point = (uint32_t) ".&-/+,A~"[random() % 8];
-			if (point < ' ' || point == 0x7f || point == '%' || point == '*' ||
-			    (point >= 0xd800 && point < 0xe000))
+			if (point < ' ' || point == 0x7f || (point >= 0xd800 && point < 0xe000))
 				point = 'x';
 			if (point == '/' && (at == name || at[-1] == '/' || i == 1))
 				point = '.';
@@ -134,7 +133,7 @@ START_TEST(foreign)
 		{ "\xed\xa0\x80", "\u00ed\u00a0\xc2\x80" },
 		{ "2023&AC8-24", "2023\u221524" },
 		{ "a..b.", "a/b" },
-		{ "100%*", "100__" },
+		{ "100%*", "100%*" },
 		{ "a\tb&AAo-", "a_b_" },
 		{ "inbox", "INBOX" },
 		{ "Inbox.Sent", "INBOX/Sent" },

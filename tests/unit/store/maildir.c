@@ -25,10 +25,12 @@ static const char *place(const char *name)
 	return path[i];
 }
 
+static enum store_add add;
+
 static int run(bool out, const struct store_account *who, const char *path, const char *mailbox, uint64_t want,
 	       const char *complaint)
 {
-	const struct store_transfer how = { .format = STORE_MAILDIR, .path = path, .mailbox = mailbox };
+	const struct store_transfer how = { .format = STORE_MAILDIR, .path = path, .mailbox = mailbox, .add = add };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	uint64_t n = UINT64_MAX;
 	const int r = (out ? store_export : store_import)(f.store, who, &how, &error, &n);
@@ -220,9 +222,12 @@ START_TEST(a_whole_account)
 		strstr(was, "1 85 1 $Forwarded $label1 <s@example.org> a+x@example.org\nSubject: keywords"));
 	ck_assert_str_eq(was, is);
 	ck_assert_int_eq(run(true, &b, place("out"), NULL, UINT64_MAX, "out: File exists"), -EEXIST);
-	/* a second time: all is there twice, nothing went */
+	run(false, &b, place("out"), NULL, 0, NULL);
+	/* on request all is there twice */
+	add = STORE_ADD_ALL;
 	run(false, &b, place("out"), NULL, 18, NULL);
 	ck_assert_uint_eq(fixture_count(&f, &b), 16);
+	add = STORE_ADD_NEW;
 	/* the keywords' places are others now */
 	txn = begin();
 	ck_assert_int_eq(store_txn_account_remove(txn, &a), 0);
@@ -253,10 +258,11 @@ START_TEST(one_mailbox)
 
 	ck_assert_str_eq(is,
 			 "mailbox Else/Where: 1\n5 82 1 <s@example.org> a+x@example.org\nSubject: Linux\r\n\r\nx\r\n\n"
-			 "mailbox INBOX: 1\n5 82 1 <s@example.org> a+x@example.org\nSubject: Linux\r\n\r\nx\r\n\n");
+			 "mailbox INBOX: 1\n5 82 1 <s@example.org> a+x@example.org\nSubject: Linux\r\n\r\nx\r\n\n"
+			 "subscribed Else/Where\n");
 	ck_assert_int_eq(run(true, &a, place("none"), "Lists", UINT64_MAX, "no mailbox Lists"), -ENOENT);
 	ck_assert_int_ne(access(place("none"), F_OK), 0);
-	ck_assert_int_eq(run(false, &b, place("one"), "a*b", 0, "no mailbox can have the name a*b"), -EINVAL);
+	ck_assert_int_eq(run(false, &b, place("one"), "a//b", 0, "no mailbox can have the name a//b"), -EINVAL);
 	/* with all the others it would need a folder, whose name has an end */
 	memset(name, 'x', 300);
 	name[300] = '\0';
@@ -319,7 +325,7 @@ START_TEST(dovecot)
 
 	ck_assert_str_eq(is, "mailbox Entw\u00fcrfe/2: 0\n\nmailbox Entw\u00fcrfe: 0\n\n"
 			     "mailbox INBOX: 4\n77 3 0 <> \na\r\n77 3 0 <> \nb\r\n77 3 5 <> \nc\r\n77 3 0 <> \nd\r\n\n"
-			     "mailbox Junk: 1\n77 3 8 NonJunk work <> \ne\r\n\n"
+			     "mailbox Junk: 1\n77 3 8 $Forwarded NonJunk work <> \ne\r\n\n"
 			     "subscribed Entw\u00fcrfe/2\nsubscribed Junk\n");
 }
 END_TEST
@@ -332,7 +338,7 @@ START_TEST(courier)
 	put_text("m/.Sent/maildirfolder", "");
 	put_text("m/.Sent.v1&AC4-0/maildirfolder", "");
 	put_text("m/courierimapsubscribed", "INBOX\nINBOX.Sent\nINBOX.Sent.v1&AC4-0\n");
-	put_text("m/courierimapuiddb", "1 2 3\n");
+	put_text("m/courierimapuiddb", "1 2 1\n");
 	put_text("m/courierimapkeywords/:list", "$label1\nWork\nHome\n\n0.M1:0\n1300000000.M1P1V2I3_0.host,S=3:0 2 99\n"
 						"1300000001.x:0\n1300000001.y:1\n1300000001.xy:2\nbroken\n");
 	put_text("m/courierimapkeywords/.9.1300000001.x", "no\n");
@@ -361,6 +367,7 @@ START_TEST(what_is_left_out)
 	KEEL_AUTO_FREE char *text = malloc(large);
 	char names[1024] = "", name[64];
 
+	add = STORE_ADD_ALL;
 	memset(text, 'x', large);
 	put_file("m/cur/1", text, large, 5);
 	put_file("m/cur/2", "\x1f\x8b\x08", 3, 5);
@@ -372,13 +379,13 @@ START_TEST(what_is_left_out)
 	ck_assert_int_eq(symlink("../secret/cur/1", place("m/log")), 0); /* none of our business */
 	put_text("m/..../cur/5", "x\n");
 	ck_assert_int_eq(run(false, &a, place("m"), NULL, 1, "m/cur/1: larger than this node takes; "), -EFBIG);
-	run(false, &a, place("m"), NULL, 1, "m/cur/2: compressed: unpack it first; ");
+	run(false, &a, place("m"), NULL, 1, "m/cur/2: the compressed data is damaged; ");
 	run(false, &a, place("m"), NULL, 1, "m/cur/3: a symbolic link is on the way to it; ");
 	run(false, &a, place("m"), NULL, 1, "m/....: no mailbox can have such a name; ");
 	run(false, &a, place("m"), NULL, 1, "m/.link: a symbolic link is on the way to it; ");
 	run(false, &a, place("m"), NULL, 1,
 	    "m/other: a folder, but not one of Maildir++: import it by itself; 1 messages were taken in");
-	ck_assert_uint_eq(message_at(&a.id, 0, 6).date, 1);
+	ck_assert_int_eq((int64_t)message_at(&a.id, 0, 6).date, -5);
 	put_text("sub/cur", NULL);
 	put_text("sub/subscriptions", "..\n");
 	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to ..: no mailbox can have such a name; 0 messages");
@@ -409,13 +416,13 @@ START_TEST(what_is_left_out)
 		snprintf(name, sizeof(name), "ten/cur/%d%s", i, i == 9 ? "\x1b[1m\x7f" : "");
 		put_text(name, "\x1f\x8b");
 	}
-	run(false, &a, place("ten"), NULL, 0, "ten/cur/9?[1m?: compressed: unpack it first; 0 messages");
+	run(false, &a, place("ten"), NULL, 0, "ten/cur/9?[1m?: the compressed data is damaged; 0 messages");
 	/* more than anybody reads */
 	for (int i = 0; i < 15; i++) {
 		snprintf(name, sizeof(name), "s/cur/%d", i);
 		put_text(name, "\x1f\x8b");
 	}
-	run(false, &a, place("s"), NULL, 0, "s/cur/9: compressed: unpack it first; and 5 more; 0 messages");
+	run(false, &a, place("s"), NULL, 0, "s/cur/9: the compressed data is damaged; and 5 more; 0 messages");
 }
 END_TEST
 
@@ -429,6 +436,7 @@ START_TEST(what_is_out_of_reach)
 					    "m/.b/courierimapkeywords: larger than",
 					    "m/subscriptions: larger than" };
 
+	add = STORE_ADD_ALL;
 	put_text("m/cur/1", "x\n");
 	put_text("m/Lists/Linux/netdev/cur/1", "x\n");
 	put_text("m/courierimapkeywords", NULL);
@@ -453,7 +461,7 @@ START_TEST(no_room)
 	fixture_close(&f);
 	f.config.reserve = UINT64_MAX / 2;
 	fixture_open(&f);
-	ck_assert_int_eq(run(false, &a, place("m"), NULL, 0, "m/cur/1: no space left"), -ENOSPC);
+	ck_assert_int_eq(run(false, &a, place("m"), NULL, 0, "m: no space left"), -ENOSPC);
 	ck_assert_uint_eq(fixture_count(&f, &a), 0);
 }
 END_TEST
@@ -479,6 +487,7 @@ START_TEST(progress)
 	ck_assert_int_eq(store_import(f.store, &a, &how, &error, &n), -ECANCELED);
 	ck_assert_uint_eq(n, 2);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "m: cancelled; 2 messages were taken in before that"));
+	add = STORE_ADD_ALL;
 	run(false, &a, place("m"), NULL, 4, NULL);
 	told = 0;
 	how.path = out;

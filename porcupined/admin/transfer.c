@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Import and export of an account's mail. */
+#include <errno.h>
+#include <string.h>
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/transfer/transfer.h"
+#include "tools/lib/keel/cleanup.h"
+
+static int text_optional(json_t *request, const char *name, const char **out, struct keel_buffer *error)
+{
+	return json_object_get(request, name) ? admin_text(request, name, out, error) : 0;
+}
+
+static int transfer_parse(const struct admin *admin, json_t *request, struct store_account *account,
+			  struct store_transfer *how, struct keel_buffer *error)
+{
+	char address[STORE_ADDRESS_MAX];
+	const char *format = "";
+	int ret = admin_address(request, address, error);
+
+	*how = (struct store_transfer){ .channel = admin->channel, .progress = admin->progress, .arg = admin->arg };
+	if (!ret)
+		ret = admin_path(request, &how->path, error);
+	if (!ret)
+		ret = admin_text(request, "format", &format, error);
+	how->format = strcmp(format, "mbox") ? STORE_MAILDIR : STORE_MBOX;
+	if (!ret && how->format == STORE_MAILDIR && strcmp(format, "maildir") != 0)
+		ret = admin_say(error, -EINVAL, "format: maildir or mbox, not %s", format);
+	if (!ret)
+		ret = text_optional(request, "mailbox", &how->mailbox, error);
+	return ret ? ret : admin_account(admin, address, account, error);
+}
+
+static json_t *transfer_result(const struct store_account *account, const struct store_transfer *how, uint64_t messages)
+{
+	return json_pack("{s:s, s:s, s:I}", "address", account->address, "path", how->path, "messages",
+			 (json_int_t)messages);
+}
+
+ADMIN_RUN(admin_export)
+{
+	struct store_account account;
+	struct store_transfer how;
+	uint64_t messages = 0;
+	size_t missing;
+	int ret = transfer_parse(admin, request, &account, &how, error);
+
+	if (!ret)
+		ret = store_export(admin->store, &account, &how, error, &messages);
+	if (ret)
+		return ret;
+	store_missing_segments(admin->store, &missing);
+	if (missing)
+		return admin_say(error, -ENODATA, "wrote %llu messages to %s, but the export may be incomplete",
+				 (unsigned long long)messages, how.path);
+	*result = transfer_result(&account, &how, messages);
+	return 0;
+}
+
+static int import_parse(json_t *request, struct store_transfer *how, struct keel_buffer *error)
+{
+	static const char *const names[] = {
+		[STORE_ADD_NEW] = "new", [STORE_ADD_MISSING] = "missing", [STORE_ADD_ALL] = "all"
+	};
+	const char *add = names[STORE_ADD_NEW];
+	const int ret = text_optional(request, "add", &add, error);
+
+	if (ret)
+		return ret;
+	for (how->add = 0; how->add < KEEL_COUNT(names); how->add++)
+		if (!strcmp(add, names[how->add]))
+			return text_optional(request, "uidl_format", &how->uidl_format, error);
+	return admin_say(error, -EINVAL, "add: new, missing or all, not %s", add);
+}
+
+static void quota_note(const struct admin *admin, const struct store_account *account, struct keel_buffer *notes)
+{
+	const uint64_t quota = account->quota ? account->quota : admin->default_quota;
+	struct store_usage usage;
+
+	if (quota && !store_usage(admin->store, &account->id, &usage) && usage.octets >= quota)
+		keel_buffer_puts(notes,
+				 "the account is over its quota, and takes no new mail: see porcupinectl quota set\n");
+}
+
+ADMIN_RUN(admin_import)
+{
+	struct store_import_report report = { 0 };
+	struct mail_call sync = { 0 };
+	struct store_account account;
+	struct store_transfer how;
+	uint64_t messages = 0;
+	int ret = transfer_parse(admin, request, &account, &how, error);
+
+	if (!ret)
+		ret = import_parse(request, &how, error);
+	if (ret)
+		return ret;
+	if (store_writable(admin->store) == -EROFS)
+		return admin_change_failed(admin, -EROFS, "cannot import", error);
+	/* An earlier import may have run on another node. */
+	if (mail_sync(admin->mail, &sync) != MAIL_DONE)
+		return admin_change_failed(admin, sync.error, "cannot import", error);
+	how.report = &report;
+	ret = store_import(admin->store, &account, &how, error, &messages);
+	quota_note(admin, &account, &report.notes);
+	if (ret && report.notes.len)
+		keel_buffer_printf(error, "\n%.*s", (int)report.notes.len - 1, (const char *)report.notes.data);
+	if (!ret) {
+		*result = transfer_result(&account, &how, messages);
+		json_object_set_new(*result, "skipped", json_integer((json_int_t)report.skipped));
+		json_object_set_new(*result, "notes", admin_findings(&report.notes));
+	}
+	keel_buffer_free(&report.notes);
+	return ret;
+}

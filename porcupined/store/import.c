@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What only an import needs: bulk commits, counters of another server, and receipts. */
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/store/state.h"
+#include "tools/lib/keel/cleanup.h"
+
+void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
+		      void *arg)
+{
+	if (store->proposer) {
+		for (size_t i = 0; i < n; i++)
+			store_commit(store, &txns[i], done, arg);
+		return;
+	}
+	pthread_mutex_lock(&store->lock_commit);
+	for (size_t i = 0; i < n; i++) {
+		struct store_txn *txn = keel_take(txns[i]);
+
+		txn->done = done;
+		txn->arg = arg;
+		txn->origin = store->origin;
+		txn->clock = store_hlc(store);
+		txn->began = store_monotonic();
+		*store->queue_end = txn;
+		store->queue_end = &txn->next;
+	}
+	pthread_cond_signal(&store->wake_commit);
+	pthread_mutex_unlock(&store->lock_commit);
+}
+
+int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			    uint32_t uidnext)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	struct txn_record row = {
+		.record = { .type = RECORD_COUNTER,
+			    .bucket = account->bucket,
+			    .account = account->id,
+			    .object = *mailbox },
+		.guard = TXN_GUARD_PLACE,
+	};
+	const int ret = uidnext > STORE_IMPORTED_MAX
+				? -EINVAL
+				: record_put_counter(&payload, &(struct record_counter){ .uidnext = uidnext });
+
+	row.record.length = (uint32_t)payload.len;
+	return ret ? ret : txn_record_append(txn, &row, payload.data);
+}
+
+int store_txn_mailbox_renew(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox)
+{
+	const uint32_t now = (uint32_t)time(NULL);
+	struct store_mailbox renewed;
+	int ret = store_mailbox_status(txn->store, &account->id, mailbox, &renewed);
+
+	if (ret)
+		return ret;
+	renewed.uidvalidity = now > renewed.uidvalidity ? now : renewed.uidvalidity + 1;
+	ret = txn_mailbox_put(txn, account, &renewed);
+	/* Its guard keeps the record above from reviving a removed mailbox. */
+	return ret ? ret : store_txn_mailbox_raise(txn, account, mailbox, 1);
+}
+
+int store_txn_receipts(struct store_txn *txn, const struct store_account *account, const char *text)
+{
+	char name[STORE_NAME_MAX] = { RECORD_RECEIPTS };
+
+	if (strlen(text) > STORE_RECEIPTS_MAX)
+		return -EINVAL;
+	strcpy(name + 1, text);
+	txn->extended = true; /* 0.1.0 would show it to clients */
+	return store_txn_subscribe(txn, account, name, true);
+}

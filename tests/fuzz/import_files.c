@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Each input as a UID list, a UIDL format, a compressed message, and a passwd-file with its hashes. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/admin/passwd_file.h"
+#include "porcupined/auth/password.h"
+#include "porcupined/transfer/decompress.h"
+#include "porcupined/transfer/uidlist.h"
+#include "tools/lib/keel/cleanup.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void require(bool holds)
+{
+	if (!holds)
+		abort();
+}
+
+static void uidlist_check(const uint8_t *data, size_t size)
+{
+	KEEL_CLEANUP(uidlist_free) struct uidlist list = { 0 };
+	const struct uidlist_row *rows;
+
+	keel_buffer_append(&list.text, data, size);
+	if (uidlist_parse(&list))
+		require(!list.rows.len && !list.uidvalidity);
+	rows = (const void *)list.rows.data;
+	for (size_t i = 0; i < list.rows.len / sizeof(*rows); i++) {
+		const struct uidlist_row *found = uidlist_find(&list, rows[i].file);
+
+		require(found && found->uid >= rows[i].uid && found->uid < list.uidnext);
+	}
+	require(list.uidnext <= STORE_IMPORTED_MAX);
+}
+
+static int bytes_count(void *arg, const char *data, size_t n)
+{
+	size_t *total = arg;
+
+	*total += n;
+	return *total > 1u << 20 ? -EFBIG : 0;
+}
+
+static void decompress_check(const uint8_t *data, size_t size)
+{
+	FILE *from = fmemopen((void *)data, size, "r");
+	size_t total = 0;
+	int ret;
+
+	require(from);
+	ret = decompress_file(from, bytes_count, &total);
+	require(decompress_is_needed(data, size) || ret == -EFBIG || (!ret && total == size));
+	fclose(from);
+}
+
+static void line_check(char *text)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer dropped = { 0 };
+	char uidl[STORE_UIDL_MAX], stored[PASSWORD_HASH_MAX], again[PASSWORD_HASH_MAX];
+	struct passwd_line line;
+
+	require(uidl_format(text, 1, 2, "file", uidl) || store_uidl_is_valid(uidl));
+	/* These would be hashed, at a cost of the input's choice. */
+	if (strstr(text, "y$") || strstr(text, "$7$") || strcasestr(text, "{PLAIN}") || strcasestr(text, "{CLEAR"))
+		return;
+	if (!passwd_line_parse(text, &line, &dropped) && line.password && !password_import(line.password, 1, stored))
+		require(!password_import(stored, 1, again) && !strcmp(stored, again));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char *text = strndup((const char *)data, size);
+
+	uidlist_check(data, size);
+	if (size)
+		decompress_check(data, size);
+	for (char *rest = text; rest;)
+		line_check(strsep(&rest, "\n"));
+	free(text);
+	return 0;
+}
