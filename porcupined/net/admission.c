@@ -77,8 +77,10 @@ enum admission admission_continue(struct connection *c)
 		break;
 	}
 	keel_buffer_free(&c->input);
-	if (header.client.any.sa_family == AF_UNSPEC)
+	if (header.client.any.sa_family == AF_UNSPEC) {
+		c->address = in6addr_any; /* an unnamed client must not inherit the balancer's right to relay */
 		return ADMISSION_GRANTED;
+	}
 	limits_leave(c->loop->node->limits, c->slot);
 	client_identify(c, &header.client.any, c->local);
 	return client_count(c, c->rules->connections_per_address);
