@@ -9,6 +9,7 @@
 #include "porcupined/imap/thread.h"
 
 /* A slice is measured in bytes read; other work counts as the bytes that take as long. */
+#define SEARCH_SLICE (IMAP_SLICE_READ / 4) /* decoding and matching cost more than copying */
 #define KEY_COST 16
 #define MATCH_COST 64
 #define TREE_STEP_COST 4
@@ -252,7 +253,7 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q)
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (q->content.read = 0; s->next < n && q->content.read < IMAP_SLICE_READ; s->next++) {
+	for (q->content.read = 0; s->next < n && q->content.read < SEARCH_SLICE; s->next++) {
 		if (q->has_sets)
 			s->next = candidate_find(s, q, 0, s->next);
 		if (s->next >= n)
