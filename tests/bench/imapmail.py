@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What tests/bench/imap sends and says: a mailbox as people have them, and a client that costs little and treats all servers alike."""
 import base64
+import concurrent.futures
 import email.utils
+import itertools
 import math
 import random
 import select
@@ -61,6 +63,25 @@ def message(number, many):
 		f"{words(dice, left // 3)}{rare}\r\n--=_{number}\r\n{second}--=_{number}--\r\n").encode()
 
 
+def conversations(many):
+	"""Yields short messages of a mailing list: two in three answer one of the last 200, and one in twenty is missing."""
+	dice, recent, number = random.Random(1), [], 0
+	while many:
+		number += 1
+		subject, references = words(dice, 1).strip()[:dice.randint(10, 60)], []
+		if recent and dice.random() < 2 / 3:
+			subject, references = dice.choice(recent[-200:])
+		own, who = f"<{number}.{dice.getrandbits(64):x}@client.example>", f"person{dice.randrange(500)}"
+		recent.append((subject, [*references[-9:], own]))
+		if number % 20 == 0:
+			continue
+		many -= 1
+		links = f"In-Reply-To: {references[-1]}\r\nReferences: " + "\r\n\t".join(references) + "\r\n" if references else ""
+		yield (f"From: \"Some {who}\" <{who}@client.example>\r\nTo: list@{DOMAIN}\r\nSubject: {'Re: ' * bool(references)}[list] {subject}\r\n"
+		       f"Date: {email.utils.formatdate(1.6e9 + 600 * number + dice.randrange(7200))}\r\nMessage-ID: {own}\r\n{links}"
+		       f"Content-Type: text/plain; charset=utf-8\r\n\r\n{words(dice, dice.randint(100, 600))}").encode()
+
+
 def deliver(server, many, user="u0"):
 	"""One after the other, so that all have them in the same order."""
 	with smtplib.LMTP(server.lmtp.removeprefix("unix:"), local_hostname="bench.example") as lmtp:
@@ -115,6 +136,12 @@ class Session:
 		self.conn.sendall(text + b"\r\n")
 		self.end()
 
+	def append_all(self, mailbox, texts):
+		"""By MULTIAPPEND, so that filling a mailbox takes few commits."""
+		while batch := list(itertools.islice(texts, 500)):
+			self.begin(f"APPEND {mailbox}" + "".join(f" {{{len(text)}+}}\r\n{text.decode()}" for text in batch))
+			self.end()
+
 	def idle(self):
 		self.begin("IDLE")
 		self.end(b"+")
@@ -122,6 +149,20 @@ class Session:
 	def close(self):
 		self.ask("LOGOUT")
 		self.conn.close()
+
+
+def fill(server, mailbox, texts, lanes=10):
+	"""Appends in several sessions at once, so that their syncs overlap, and then moves the messages together in order."""
+	share = -(-len(texts) // lanes)
+	sessions = [Session(server) for _ in range(lanes)]
+	for lane, session in enumerate(sessions):
+		session.ask(f"CREATE Lane{lane}")
+	with concurrent.futures.ThreadPoolExecutor(lanes) as pool:
+		list(pool.map(lambda lane: sessions[lane].append_all(f"Lane{lane}", iter(texts[lane * share:(lane + 1) * share])), range(lanes)))
+	for lane, session in enumerate(sessions):
+		for command in (f"SELECT Lane{lane}", f"MOVE 1:* {mailbox}", "CLOSE", f"DELETE Lane{lane}"):
+			session.ask(command)
+		session.close()
 
 
 def together(sessions, commands):

@@ -138,9 +138,7 @@ class Node:
 		with open(os.path.join(folder, "config"), "w", encoding="ascii") as file:
 			file.write(CONFIG.format(folder=folder, **self.ports))
 		self.log = os.path.join(folder, "log")
-		with open(self.log, "wb") as log:
-			self.process = subprocess.Popen([os.path.join(BIN, "porcupined"), "--config", os.path.join(folder, "config")],
-							stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.group.enter)
+		self.start()
 		try:
 			self.ready()
 			self.ask("domain.add", domain=DOMAIN)
@@ -149,6 +147,17 @@ class Node:
 		except BaseException:
 			self.end()
 			raise
+
+	def start(self):
+		with open(self.log, "ab") as log:
+			self.process = subprocess.Popen([os.path.join(BIN, "porcupined"), "--config", os.path.join(self.folder, "config")],
+							stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.group.enter)
+
+	def restart(self):
+		self.process.terminate()
+		self.process.wait(60)
+		self.start()
+		self.ready()
 
 	def ready(self):
 		for _ in range(600):
