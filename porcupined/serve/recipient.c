@@ -41,18 +41,38 @@ static bool is_postmaster(const char *canonical)
 	return !strncmp(canonical, "postmaster@", 11);
 }
 
+static bool address_ask(struct recipient *r, const char *domain)
+{
+	r->domain = domain;
+	if (address_lookup_key(r->resolve.local_part, domain, r->resolve.address))
+		return recipient_end(r, SMTP_REASON_STORAGE);
+	r->resolve.check_quota = !is_postmaster(r->resolve.address);
+	return recipient_ask(r);
+}
+
+/* As fetchmail and system daemons name this host. */
+static bool is_localhost(const char *domain)
+{
+	return !strcasecmp(domain, "localhost") || !strcasecmp(domain, "localhost.localdomain");
+}
+
 bool recipient_resume(struct recipient *r)
 {
 	const struct mail_resolve *found = &r->resolve;
+	const struct rules *rules = r->rules;
+	const bool address = r->asked == RECIPIENT_ADDRESS;
+	const bool root = address && r->from_program && r->domain == rules->origin &&
+			  !strcmp(found->local_part, "root");
 
 	if (found->call.error)
 		return recipient_end(r, trouble(found->address, found->call.error));
-	if (!found->local && r->asked == RECIPIENT_ADDRESS &&
-	    !(r->local_root && !strcmp(r->rules->origin, r->rules->hostname)))
+	if (address && !found->local && r->domain != rules->origin && is_localhost(r->domain))
+		return address_ask(r, rules->origin);
+	if (address && !found->local && !(root && !strcmp(rules->origin, rules->hostname)))
 		return recipient_end(r, SMTP_REASON_NOT_LOCAL);
 	if (found->n)
 		return recipient_end(r, found->full ? SMTP_REASON_OVER_QUOTA : SMTP_REASON_NONE);
-	if (r->asked == RECIPIENT_ADDRESS && (r->local_root || is_postmaster(found->address)))
+	if (address && (root || is_postmaster(found->address)))
 		return postmaster(r, false);
 	/* RFC 5321 4.5.1: also while the setting names nobody */
 	if (r->asked == RECIPIENT_POSTMASTER)
@@ -62,17 +82,13 @@ bool recipient_resume(struct recipient *r)
 
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size)
 {
-	const char *domain = *path->domain ? path->domain : r->rules->origin;
-
 	r->resolve.targets = &r->targets;
+	r->domain = *path->domain ? path->domain : r->rules->origin;
 	if (!*path->domain && !strcasecmp(path->local, "postmaster"))
 		return postmaster(r, false);
-	if (address_lookup_key(path->local, domain, r->resolve.address))
-		return recipient_end(r, SMTP_REASON_STORAGE);
 	r->asked = RECIPIENT_ADDRESS;
 	r->resolve.local_part = path->local;
-	r->resolve.check_quota = !is_postmaster(r->resolve.address);
 	r->resolve.size = size;
 	r->resolve.default_quota = r->rules->quota;
-	return recipient_ask(r);
+	return address_ask(r, r->domain);
 }

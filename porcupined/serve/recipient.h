@@ -10,7 +10,8 @@
 struct recipient {
 	struct mail_resolve resolve;
 	struct mail_targets targets; /* behind the address; the caller frees them */
-	bool local_root;             /* "root" from a program on this host: the postmaster stands in for it */
+	const char *domain;          /* of the path, or smtp.origin in its place */
+	bool from_program;           /* on this host: the postmaster stands in for "root" */
 	enum smtp_reason reason;
 	struct mail *mail;
 	const struct rules *rules;

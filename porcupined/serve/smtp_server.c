@@ -173,7 +173,7 @@ static enum smtp_reason take_recipient(struct smtp_server *s, const struct recip
 	if (!*path->domain && *rules->postmaster && !strcasecmp(path->local, "postmaster"))
 		keel_buffer_puts(&address, rules->postmaster);
 	else
-		keel_buffer_printf(&address, "%s@%s", path->local, *path->domain ? path->domain : rules->origin);
+		keel_buffer_printf(&address, "%s@%s", path->local, found->domain);
 	ret = keel_buffer_putc(&address, '\0');
 	if (!ret)
 		ret = envelope_add(&s->incoming->envelope, (const char *)address.data, relay ? NULL : &found->targets,
@@ -212,7 +212,7 @@ static bool recipient_start(struct smtp_server *s, struct keel_buffer *out)
 		s->incoming = incoming_new(&s->c, s->session, s->submission, server_user(s));
 	lookup = s->incoming ? lookup_new(s, path, (const char *)s->incoming->sender.data, recipient_done) : NULL;
 	if (lookup)
-		lookup->found.local_root = *s->user && !*path->domain && !strcmp(path->local, "root");
+		lookup->found.from_program = *s->user;
 	if (lookup && recipient_find(&lookup->found, &lookup->path, smtp_session_declared_size(s->session))) {
 		connection_hold(&s->c);
 		return true;
