@@ -6,3 +6,10 @@ bench-imap: $(B)/bin/porcupined $(B)/bin/benchtable
 	$(Q)tests/bench/imap
 
 .PHONY: bench-imap
+
+BENCHES += bench-imap-growth
+
+bench-imap-growth: $(B)/bin/porcupined
+	$(Q)tests/bench/imap-growth
+
+.PHONY: bench-imap-growth
