@@ -115,6 +115,10 @@ int import_target_raise(struct import *im, struct import_target *target)
 		ret = store_txn_new(im->t->store, &change.txn);
 	if (!ret)
 		ret = store_txn_mailbox_raise(change.txn, im->t->account, &target->id, target->uidnext);
+	/* The old server's clients have seen these messages, so they are not \Recent. */
+	if (!ret && target->first_uid == 1)
+		ret = store_txn_attribute(change.txn, im->t->account, &target->id, STORE_ATTRIBUTE_FIRST_RECENT,
+					  target->uidnext);
 	if (!ret)
 		return import_batch_add(im, &change);
 	store_txn_free(&change.txn);
