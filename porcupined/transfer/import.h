@@ -73,6 +73,8 @@ struct import_message {
 	size_t n_targets;
 };
 
+enum { IMPORT_DOTTED = 1 /* Maildir++ */, IMPORT_NESTED = 2 /* a directory for each level */ };
+
 struct import {
 	struct transfer *t;
 	struct import_body body;
@@ -82,6 +84,7 @@ struct import {
 	struct keel_buffer receipts;  /* of earlier imports, sorted */
 	struct keel_buffer unwritten; /* struct import_digest: receipts for messages that are in the store */
 	uint64_t done, total;         /* progress */
+	unsigned layouts;             /* of the Maildir's folders */
 	uint64_t skipped;
 	uint64_t gone; /* of those: imported earlier, and no longer in the mailbox */
 };

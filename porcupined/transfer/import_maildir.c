@@ -15,7 +15,7 @@
 
 #define SUBSCRIPTIONS_MOST (1u << 20) /* octets of their file */
 #define UIDLIST_MOST (1u << 30)
-#define LEVELS_MOST 8 /* of directories that are searched for folders of another layout */
+#define LEVELS_MOST 32 /* of directories that are searched for folders */
 
 struct folder {
 	const char *name; /* of its directory; "" = the top */
@@ -272,38 +272,19 @@ static void count(struct import *im, const char *dir)
 	}
 }
 
-/* What is in the top besides cur, new and tmp: a folder, or none of our business. counting: only that. */
-static int import_entry(struct import *im, const char *name, bool counting)
+static int folder_enter(struct import *im, const char *name, bool counting)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
-	const struct folder f = { .name = name };
+	const bool dotted = name[0] == '.';
 	struct transfer *t = im->t;
 	char mailbox[STORE_NAME_MAX];
 	bool renamed;
-	int r = directory_check(t, name);
+	const int r = folder_path_read(name + dotted, dotted ? '.' : '/', mailbox, &renamed);
 
-	if (!r && !counting)
-		r = keel_files_list(t->files, name, &names); /* is it readable? */
-	if (r) {
-		if (!counting && r != -ENOTDIR)
-			leave_out(t, r, &f, "");
-		return 0;
-	}
-	if (!counting && holds_folders(t, name, LEVELS_MOST))
-		transfer_complain(t, -ENOTSUP, "%s/%s: holds folders, unlike Maildir++: import each by itself",
-				  t->how->path, name);
-	if (!is_folder(t, name))
-		return 0;
+	im->layouts |= dotted ? IMPORT_DOTTED : IMPORT_NESTED;
 	if (counting) {
 		count(im, name);
 		return 0;
 	}
-	if (name[0] != '.') {
-		transfer_complain(t, -ENOTSUP, "%s/%s: a folder, but not one of Maildir++: import it by itself",
-				  t->how->path, name);
-		return 0;
-	}
-	r = folder_path_read(name + 1, '.', mailbox, &renamed);
 	if (r) {
 		transfer_complain(t, r, "%s/%s: no mailbox can have such a name", t->how->path, name);
 		return 0;
@@ -313,18 +294,50 @@ static int import_entry(struct import *im, const char *name, bool counting)
 	return import_folder(im, name, mailbox);
 }
 
+/*
+ * An entry of dir: a folder of Maildir++, a directory of Dovecot's LAYOUT=fs, or none of our business. With counting,
+ * it only adds up the messages.
+ */
+static int import_entry(struct import *im, const char *dir, const char *entry, unsigned level, bool counting)
+{
+	KEEL_CLEANUP(import_listing_free) struct import_listing below = { 0 };
+	const char *name = TRANSFER_JOIN(dir, entry);
+	struct transfer *t = im->t;
+	int r;
+
+	if ((!strcmp(entry, "cur") || !strcmp(entry, "new") || !strcmp(entry, "tmp")) && !is_folder(t, name))
+		return 0;
+	r = directory_check(t, name);
+	if (!r)
+		r = level > LEVELS_MOST ? -ENAMETOOLONG : import_list(t, name, true, &below);
+	if (r) {
+		if (!counting && r != -ENOTDIR)
+			leave_out(t, r, &(struct folder){ .name = name }, "");
+		return 0;
+	}
+	if (is_folder(t, name))
+		r = folder_enter(im, name, counting);
+	if (name[0] == '.' && !counting && holds_folders(t, name, LEVELS_MOST))
+		transfer_complain(t, -ENOTSUP, "%s/%s: holds folders, unlike Maildir++: import each by itself",
+				  t->how->path, name);
+	for (size_t i = 0; !r && name[0] != '.' && i < below.n; i++)
+		r = import_entry(im, name, below.entries[i], level + 1, counting);
+	return r;
+}
+
 /* ---- subscriptions ------------------------------------------------------------------------------------------ */
 
 /* Dovecot's second version divides levels by tabs, Courier's names begin with INBOX. */
-static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool courier, size_t *n)
+static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool courier, char separator, size_t *n)
 {
 	char mailbox[STORE_NAME_MAX];
 	int r;
 
 	for (char *at = line; *at; at++)
 		if (*at == '\t')
-			*at = '.';
-	r = folder_name_read(courier && !strncmp(line, "INBOX.", 6) ? line + 6 : line, mailbox);
+			*at = separator;
+	r = folder_path_read(courier && !strncmp(line, "INBOX.", 6) ? line + 6 : line, separator, mailbox,
+			     &(bool){ false });
 	if (!r && *n == STORE_MAILBOXES)
 		r = -EMLINK;
 	if (r) {
@@ -336,7 +349,7 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 	return store_txn_subscribe(txn, t->account, mailbox, true);
 }
 
-static int import_subscriptions(struct transfer *t, const char *file, bool courier)
+static int import_subscriptions(struct transfer *t, const char *file, bool courier, char separator)
 {
 	FILE *from = import_open_text(t, file, SUBSCRIPTIONS_MOST);
 	KEEL_AUTO_FREE char *line = NULL;
@@ -353,7 +366,7 @@ static int import_subscriptions(struct transfer *t, const char *file, bool couri
 	while (!r && getline(&line, &cap, from) > 0) {
 		line[strcspn(line, "\r\n")] = '\0';
 		if (*line && strcmp(line, "V\t2") != 0)
-			r = subscribe(t, txn, line, courier, &n);
+			r = subscribe(t, txn, line, courier, separator, &n);
 	}
 	fclose(from);
 	if (!r && n)
@@ -377,13 +390,14 @@ int import_maildir(struct import *im)
 		entries.n = 0;
 	count(im, "");
 	for (size_t i = 0; i < entries.n; i++)
-		import_entry(im, entries.entries[i], true);
+		import_entry(im, "", entries.entries[i], 1, true);
 	r = import_folder(im, "", t->how->mailbox ? t->how->mailbox : "INBOX");
 	for (size_t i = 0; !r && i < entries.n; i++)
-		r = import_entry(im, entries.entries[i], false);
+		r = import_entry(im, "", entries.entries[i], 1, false);
 	if (r || t->how->mailbox)
 		return r;
 	/* What is left of Courier's after a move to Dovecot is old. */
-	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, TRANSFER_SUBSCRIPTIONS, false)
-						  : import_subscriptions(t, "courierimapsubscribed", true);
+	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, TRANSFER_SUBSCRIPTIONS, false,
+									 im->layouts == IMPORT_NESTED ? '/' : '.')
+						  : import_subscriptions(t, "courierimapsubscribed", true, '.');
 }

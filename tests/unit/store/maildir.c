@@ -373,7 +373,6 @@ START_TEST(what_is_left_out)
 	put_file("m/cur/2", "\x1f\x8b\x08", 3, 5);
 	ck_assert_int_eq(symlink("nowhere", place("m/cur/3")), 0);
 	put_file("m/cur/4", "taken\n", 6, -5);
-	put_text("m/other/cur", NULL);
 	put_text("secret/cur/1", "of somebody else\n");
 	ck_assert_int_eq(symlink("../secret", place("m/.link")), 0);
 	ck_assert_int_eq(symlink("../secret/cur/1", place("m/log")), 0); /* none of our business */
@@ -383,8 +382,7 @@ START_TEST(what_is_left_out)
 	run(false, &a, place("m"), NULL, 1, "m/cur/3: a symbolic link is on the way to it; ");
 	run(false, &a, place("m"), NULL, 1, "m/....: no mailbox can have such a name; ");
 	run(false, &a, place("m"), NULL, 1, "m/.link: a symbolic link is on the way to it; ");
-	run(false, &a, place("m"), NULL, 1,
-	    "m/other: a folder, but not one of Maildir++: import it by itself; 1 messages were taken in");
+	run(false, &a, place("m"), NULL, 1, "; 1 messages were taken in");
 	ck_assert_int_eq((int64_t)message_at(&a.id, 0, 6).date, -5);
 	put_text("sub/cur", NULL);
 	put_text("sub/subscriptions", "..\n");
@@ -428,7 +426,7 @@ END_TEST
 
 START_TEST(what_is_out_of_reach)
 {
-	static const char *const told[] = { "m/Lists: holds folders",
+	static const char *const told[] = { "m/.Lists: holds folders",
 					    "m/.gone: a symbolic link",
 					    "m/.a/cur: a symbolic link",
 					    "m/courierimapkeywords: a symbolic link",
@@ -438,7 +436,7 @@ START_TEST(what_is_out_of_reach)
 
 	add = STORE_ADD_ALL;
 	put_text("m/cur/1", "x\n");
-	put_text("m/Lists/Linux/netdev/cur/1", "x\n");
+	put_text("m/.Lists/Linux/netdev/cur/1", "x\n");
 	put_text("m/courierimapkeywords", NULL);
 	put_text("m/.a/dovecot-keywords", NULL);
 	put_text("m/.b/cur", NULL);
