@@ -355,6 +355,45 @@ START_TEST(complaints)
 }
 END_TEST
 
+static int stop_at_once(uint64_t done, uint64_t total, void *arg)
+{
+	return 1;
+}
+
+/* With _i, other mail takes a UID of the source before the import is repeated. */
+START_TEST(interrupted)
+{
+	static const char uidlist[] = "3 V77 N9\n1 :a\n2 :b\n";
+	struct store_account a = fixture_account(&f, "a@example.org");
+	KEEL_AUTO_FREE char *in = strdup(place("m"));
+	const struct store_transfer how = { .path = in, .progress = stop_at_once };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	KEEL_AUTO_FREE struct store_message *list = NULL;
+	struct store_mailbox inbox;
+	uint64_t count;
+	size_t n;
+
+	ck_assert(!mkdir(in, 0700) && !mkdir(place("m/cur"), 0700));
+	put_file(place("m/dovecot-uidlist"), uidlist, strlen(uidlist));
+	put_file(place("m/cur/a"), "a\n", 2);
+	put_file(place("m/cur/b"), "b\n", 2);
+	ck_assert_int_eq(store_import(f.store, &a, &how, &error, &count), -ECANCELED);
+	if (_i)
+		deliver(&a, "other\r\n", 7, "", 5);
+	import(&a, STORE_MAILDIR, in, &count, NULL);
+	ck_assert_uint_eq(count, 1);
+	fixture_close(&f);
+	fixture_open(&f);
+	import(&a, STORE_MAILDIR, in, &count, NULL);
+	ck_assert_uint_eq(count, 0);
+	ck_assert_int_eq(store_mailbox_status(f.store, &a.id, &a.id, &inbox), 0);
+	ck_assert_int_eq(inbox.uidvalidity != 77, _i);
+	ck_assert_uint_eq(inbox.uidnext, 9);
+	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
+	ck_assert(n == 2u + _i && list[n - 1].uid == n);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store export");
@@ -372,6 +411,7 @@ int main(void)
 	tcase_add_test(t, one_too_large);
 	tcase_add_test(t, what_an_mbox_looks_like);
 	tcase_add_test(t, complaints);
+	tcase_add_loop_test(t, interrupted, 0, 2);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
