@@ -15,12 +15,20 @@
 #include "tools/lib/keel/text.h"
 
 #define FILE_MAX (64u << 20)
-#define COMMIT_ACCOUNTS_MAX 5000 /* with their default mailboxes, they fit one transaction */
+#define COMMIT_ACCOUNTS_MAX 5000
+#define COMMIT_MAILBOXES_MAX 30000 /* of those accounts: two records each must fit one transaction */
 
 struct user {
 	unsigned line;
 	struct store_account account;
 };
+
+static size_t step_size(const struct admin *admin)
+{
+	const size_t fitting = COMMIT_MAILBOXES_MAX / (1 + (admin->mailboxes ? admin->mailboxes->n : 0));
+
+	return fitting < COMMIT_ACCOUNTS_MAX ? fitting : COMMIT_ACCOUNTS_MAX;
+}
 
 struct user_import {
 	const struct admin *admin;
@@ -220,7 +228,7 @@ static int users_commit(struct user_import *import, size_t *done)
 			      : user_edit_add(import, &users[i]);
 	n = import->edits.len / sizeof(struct mail_edit);
 	while (!ret && *done < n) {
-		const size_t part = n - *done < COMMIT_ACCOUNTS_MAX ? n - *done : COMMIT_ACCOUNTS_MAX;
+		const size_t step = step_size(import->admin), part = n - *done < step ? n - *done : step;
 
 		ret = admin_commit(import->admin, (struct mail_edit *)(void *)import->edits.data + *done, part,
 				   import->error);
