@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rest of the world for a node under test: a DNS server, and mail servers that behave as they are told. All on loopback."""
+import contextlib
 import socket
 import ssl
 import struct
@@ -96,9 +97,14 @@ class Remote:
 		self.sock.bind((address, port))
 		self.sock.listen(100)
 		self.port = self.sock.getsockname()[1]
-		threading.Thread(target=self.accept, daemon=True).start()
+		self.acceptor = threading.Thread(target=self.accept, daemon=True)
+		self.acceptor.start()
 
 	def close(self):
+		"""Ends the waiting accept() first: the kernel may restart it, on a later socket with the same descriptor."""
+		with contextlib.suppress(OSError):
+			self.sock.shutdown(socket.SHUT_RDWR)
+		self.acceptor.join()
 		self.sock.close()
 
 	def accept(self):
