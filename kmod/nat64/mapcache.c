@@ -126,7 +126,9 @@ enum nat64_verdict nat64_mapcache_46(const struct nat64_entry *entry, const stru
 		take_ports(flow, map);
 		return NAT64_OK;
 	}
-	verdict = nat64_map_46(&rules->core, flow, 0, map);
+	/* Packets of later instances come by here, and must not pay for a mapping that is then discarded. */
+	verdict = rules->embed_destinations ? nat64_map_46(&rules->core, flow, 0, map)
+					    : nat64_map_explicit_46(&rules->core, flow, map);
 	if (verdict == NAT64_OK)
 		*kept = (struct kept46){ .source = from,
 					 .destination = to,

@@ -18,7 +18,10 @@ struct nat64_mapcache;
 struct nat64_mapcache __percpu *nat64_mapcache_new(void);
 void nat64_mapcache_free(struct nat64_mapcache __percpu *caches);
 
-/* As nat64_map_64() and nat64_map_46() with the rules of the entry, whose instance is stateless. */
+/*
+ * As nat64_map_64() and nat64_map_46() with the rules of the entry, whose instance is stateless.
+ * Without embed-destinations, an IPv4 destination outside the EAMT may yield NAT64_NOT_OURS instead of map->embedded.
+ */
 enum nat64_verdict nat64_mapcache_64(const struct nat64_entry *entry, const struct nat64_flow *flow,
 				     struct nat64_map *map);
 enum nat64_verdict nat64_mapcache_46(const struct nat64_entry *entry, const struct nat64_flow *flow,

@@ -105,8 +105,9 @@ static __always_inline enum nat64_verdict ask(const struct nat64_snapshot *snaps
 			   : nat64_mapping_46(pass->entry, skb, &pass->flow, &pass->map);
 }
 
-enum nat64_verdict nat64_path_find(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
-				   struct sk_buff *skb, u8 family, struct nat64_pass *pass)
+static __always_inline enum nat64_verdict nat64_path_find(const struct nat64_snapshot *snapshot,
+							  const struct nat64_span *span, struct sk_buff *skb, u8 family,
+							  struct nat64_pass *pass)
 {
 	const enum nat64_verdict parsed = nat64_skb_parse(skb, family, &pass->packet, &pass->flow);
 	const struct nat64_entry *entry = &snapshot->entry[span->first], *end = entry + span->count, *catch_all = NULL;
@@ -125,8 +126,9 @@ enum nat64_verdict nat64_path_find(const struct nat64_snapshot *snapshot, const 
 			return verdict;
 		if (entry->rules->mode == OSNC_NAT64_STATEFUL) {
 			/* it may not have been parsed */
-			if (!pass->device && nat64_path_is_hosts(pass->net, pass->in, entry->rules, &pass->flow,
-								 ip_hdr(skb)->daddr, verdict))
+			if (verdict != NAT64_OK && !pass->device &&
+			    nat64_path_is_hosts(pass->net, pass->in, entry->rules, &pass->flow, ip_hdr(skb)->daddr,
+						verdict))
 				continue;
 			return verdict;
 		}
@@ -142,6 +144,18 @@ enum nat64_verdict nat64_path_find(const struct nat64_snapshot *snapshot, const 
 		return caught;
 	pass->entry = catch_all;
 	return ask(snapshot, span, skb, family, parsed, pass);
+}
+
+enum nat64_verdict nat64_path_find6(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+				    struct sk_buff *skb, struct nat64_pass *pass)
+{
+	return nat64_path_find(snapshot, span, skb, 6, pass);
+}
+
+enum nat64_verdict nat64_path_find4(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+				    struct sk_buff *skb, struct nat64_pass *pass)
+{
+	return nat64_path_find(snapshot, span, skb, 4, pass);
 }
 
 unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 family, enum nat64_verdict verdict)

@@ -47,8 +47,10 @@ static inline void nat64_pass_begin(struct nat64_pass *pass, struct net *net, st
 }
 
 /* The first entry of the span that has a word to say about the packet, in pass->entry: its verdict. NAT64_NOT_OURS: none has. */
-enum nat64_verdict nat64_path_find(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
-				   struct sk_buff *skb, u8 family, struct nat64_pass *pass);
+enum nat64_verdict nat64_path_find6(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+				    struct sk_buff *skb, struct nat64_pass *pass);
+enum nat64_verdict nat64_path_find4(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+				    struct sk_buff *skb, struct nat64_pass *pass);
 /* Whether the rules cover the packet's destination. */
 bool nat64_path_covers(const struct nat64_rules *rules, const struct sk_buff *skb, u8 family);
 /*

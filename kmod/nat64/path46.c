@@ -143,7 +143,7 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	dst_input(skb);
 }
 
-static unsigned int enter_in_pieces(struct nat64_pass *pass, struct sk_buff *skb, const struct exit *exit)
+static noinline unsigned int enter_in_pieces(struct nat64_pass *pass, struct sk_buff *skb, const struct exit *exit)
 {
 	struct sk_buff_head pieces;
 	struct sk_buff *piece;
@@ -216,8 +216,8 @@ static unsigned int go(const struct nat64_snapshot *snapshot, const struct nat64
 	return nat64_path_refuse(pass, skb, 4, verdict);
 }
 
-unsigned int nat64_path46(const struct nat64_snapshot *snapshot, const struct nat64_span *span, struct sk_buff *skb,
-			  const struct nf_hook_state *state)
+NAT64_FAST_PATH unsigned int nat64_path46(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+					  struct sk_buff *skb, const struct nf_hook_state *state)
 {
 	struct nat64_pass pass __uninitialized;
 	enum nat64_verdict verdict;
@@ -225,7 +225,7 @@ unsigned int nat64_path46(const struct nat64_snapshot *snapshot, const struct na
 	if (unlikely(skb->pkt_type != PACKET_HOST))
 		return NF_ACCEPT;
 	nat64_pass_begin(&pass, state->net, state->in);
-	verdict = nat64_path_find(snapshot, span, skb, 4, &pass);
+	verdict = nat64_path_find4(snapshot, span, skb, &pass);
 	if (verdict == NAT64_NOT_OURS)
 		return NF_ACCEPT;
 	return go(snapshot, span, skb, &pass, verdict);
@@ -237,7 +237,7 @@ unsigned int nat64_path46_device(const struct nat64_snapshot *snapshot, const st
 	struct nat64_pass pass = {
 		.net = state->net, .in = state->in, .device = true, .entry = &snapshot->entry[span->first]
 	};
-	const enum nat64_verdict verdict = nat64_path_find(snapshot, span, skb, 4, &pass);
+	const enum nat64_verdict verdict = nat64_path_find4(snapshot, span, skb, &pass);
 
 	/* it was routed here: there is nobody else to leave it to */
 	return go(snapshot, span, skb, &pass, verdict == NAT64_NOT_OURS ? NAT64_DESTINATION_UNMAPPED : verdict);

@@ -129,7 +129,7 @@ static bool confirm(struct sk_buff *skb)
 }
 
 /* What the core cannot know: segments short enough to be fragmented on their way, and pieces that conntrack had put together. */
-static void may_fragment(struct sk_buff *skb, unsigned int wire_length, unsigned int frag_max_size)
+static noinline void may_fragment(struct sk_buff *skb, unsigned int wire_length, unsigned int frag_max_size)
 {
 	struct iphdr *header = ip_hdr(skb);
 	const __be16 old_off = header->frag_off, old_id = header->id;
@@ -213,7 +213,7 @@ static void nat64_hairpin_deliver(struct nat64_pass *pass, struct sk_buff *skb)
 	}
 }
 
-static unsigned int turn_back(struct nat64_pass *pass, struct sk_buff *skb)
+static noinline unsigned int turn_back(struct nat64_pass *pass, struct sk_buff *skb)
 {
 	/* it comes in from now on: as from a device */
 	if (pass->local)
@@ -315,7 +315,7 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 	return 0;
 }
 
-static unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *route)
+static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *route)
 {
 	struct net_device *out = route ? route->dst.dev : pass->in;
 	/* of a VRF: IPv6 has let it come by that since PREROUTING */
@@ -333,8 +333,8 @@ static unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb, struct 
 	return NF_STOLEN;
 }
 
-unsigned int nat64_path64(const struct nat64_snapshot *snapshot, const struct nat64_span *span, struct sk_buff *skb,
-			  const struct nf_hook_state *state)
+NAT64_FAST_PATH unsigned int nat64_path64(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+					  struct sk_buff *skb, const struct nf_hook_state *state)
 {
 	struct nat64_pass pass __uninitialized;
 	enum nat64_verdict verdict;
@@ -346,7 +346,7 @@ unsigned int nat64_path64(const struct nat64_snapshot *snapshot, const struct na
 	if (unlikely(state->in->flags & IFF_LOOPBACK))
 		return NF_ACCEPT;
 	nat64_pass_begin(&pass, state->net, state->in);
-	verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
+	verdict = nat64_path_find6(snapshot, span, skb, &pass);
 	if (verdict == NAT64_NOT_OURS)
 		return NF_ACCEPT;
 	if (unlikely(nat64_native_possible6(&pass, skb, verdict)) && nat64_native_input6(&pass, skb, verdict))
@@ -368,7 +368,7 @@ unsigned int nat64_path64_device(const struct nat64_snapshot *snapshot, const st
 	struct nat64_pass pass = {
 		.net = state->net, .in = state->in, .device = true, .entry = &snapshot->entry[span->first]
 	};
-	enum nat64_verdict verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
+	enum nat64_verdict verdict = nat64_path_find6(snapshot, span, skb, &pass);
 	struct rtable *route;
 
 	/* it was routed here: there is nobody else to leave it to */
@@ -405,7 +405,7 @@ unsigned int nat64_path64_local(const struct nat64_snapshot *snapshot, const str
 	/* IPv6 would cut it behind us, to pieces that are no longer than this */
 	if (skb->len > mtu && skb->ignore_df && !skb_is_gso(skb))
 		IP6CB(skb)->frag_max_size = mtu;
-	verdict = nat64_path_find(snapshot, span, skb, 6, &pass);
+	verdict = nat64_path_find6(snapshot, span, skb, &pass);
 	/* what is held may be gone by now */
 	if (verdict == NAT64_NOT_OURS || (verdict != NAT64_FRAGMENT_HELD &&
 					  (!within_pool6(&pass, skb) || nat64_native_output6(&pass, skb, verdict)))) {

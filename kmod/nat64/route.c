@@ -11,13 +11,6 @@
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/namespace.h"
 
-bool nat64_route_forwards(const struct net *net, const struct net_device *in)
-{
-	struct in_device *device = __in_dev_get_rcu(in);
-
-	return device && IN_DEV_FORWARD(device) && READ_ONCE(net->ipv6.devconf_all->forwarding);
-}
-
 /* Rules that name the device a packet came by mean the real one, which an output lookup does not know: they choose the device to leave by first. */
 static int device_by_rules(struct net *net, const struct flowi4 *wanted, const struct net_device *in)
 {
@@ -35,11 +28,11 @@ static int device_by_rules(struct net *net, const struct flowi4 *wanted, const s
 	return 0;
 }
 
-static struct flowi4 wanted4(const struct sk_buff *skb, const struct net_device *in, const struct nat64_flow *flow,
-			     const struct nat64_map *map)
+static __always_inline struct flowi4 wanted4(const struct sk_buff *skb, const struct net_device *in,
+					     const struct nat64_flow *flow, const struct nat64_map *map)
 {
 	return (struct flowi4){
-		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(in),
+		.flowi4_l3mdev = netif_is_l3_slave(in) || netif_is_l3_master(in) ? l3mdev_master_ifindex_rcu(in) : 0,
 		.flowi4_mark = skb->mark,
 		COMPAT_FLOWI4_INIT_TOS(RT_TOS(flow->outer.tos)),
 		.flowi4_proto = flow->outer.protocol,
@@ -70,7 +63,7 @@ static bool nat64_route4_is_plain(const struct net *net, const struct flowi4 *wa
  * The route that the stack caches per CPU in the next hop, with a reference, or NULL if the full output lookup must
  * decide. All destinations of a next hop share it, so the cost does not grow with their number.
  */
-static struct rtable *nat64_route4_next_hop(struct net *net, struct flowi4 *wanted)
+static __always_inline struct rtable *nat64_route4_next_hop(struct net *net, struct flowi4 *wanted)
 {
 	struct fib_result result __uninitialized;
 	struct rtable *route;
@@ -85,24 +78,28 @@ static struct rtable *nat64_route4_next_hop(struct net *net, struct flowi4 *want
 	return dst_hold_safe(&route->dst) ? route : NULL;
 }
 
+static noinline struct rtable *nat64_route4_output(struct net *net, const struct net_device *in, struct flowi4 *wanted)
+{
+	struct rtable *route;
+	struct flowi4 asked;
+
+	wanted->flowi4_oif = device_by_rules(net, wanted, in);
+	route = nat64_dstcache_get4(nat64_net(net), wanted);
+	if (likely(route))
+		return route;
+	asked = *wanted; /* the lookup fills in what was left open */
+	route = ip_route_output_key(net, &asked);
+	if (!IS_ERR(route))
+		nat64_dstcache_put4(nat64_net(net), wanted, route);
+	return route;
+}
+
 struct rtable *nat64_route4(struct net *net, const struct sk_buff *skb, const struct net_device *in,
 			    const struct nat64_flow *flow, const struct nat64_map *map)
 {
-	struct flowi4 wanted = wanted4(skb, in, flow, map), asked;
-	struct rtable *route;
+	struct flowi4 wanted = wanted4(skb, in, flow, map);
 
-	route = nat64_route4_next_hop(net, &wanted);
-	if (likely(route))
-		return route;
-	wanted.flowi4_oif = device_by_rules(net, &wanted, in);
-	route = nat64_dstcache_get4(nat64_net(net), &wanted);
-	if (likely(route))
-		return route;
-	asked = wanted; /* the lookup fills in what was left open */
-	route = ip_route_output_key(net, &asked);
-	if (!IS_ERR(route))
-		nat64_dstcache_put4(nat64_net(net), &wanted, route);
-	return route;
+	return nat64_route4_next_hop(net, &wanted) ?: nat64_route4_output(net, in, &wanted);
 }
 
 struct rtable *nat64_route4_local(struct net *net, const struct sk_buff *skb, const struct net_device *in,

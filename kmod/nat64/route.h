@@ -3,6 +3,7 @@
 #ifndef OSNC_NAT64_ROUTE_H
 #define OSNC_NAT64_ROUTE_H
 
+#include <linux/inetdevice.h>
 #include <linux/skbuff.h>
 #include <net/ip6_route.h>
 #include <net/route.h>
@@ -10,7 +11,12 @@
 #include "kmod/nat64/core/core.h"
 
 /* Whether the namespace and the device forward both families. */
-bool nat64_route_forwards(const struct net *net, const struct net_device *in);
+static inline bool nat64_route_forwards(const struct net *net, const struct net_device *in)
+{
+	struct in_device *device = __in_dev_get_rcu(in);
+
+	return device && IN_DEV_FORWARD(device) && READ_ONCE(net->ipv6.devconf_all->forwarding);
+}
 
 /*
  * IPv4's route for an IPv6 packet that becomes the one in map: a reference, or -errno. The source is not looked at: it may be an address of our own.

@@ -10,9 +10,6 @@
 
 #include "kmod/compat/gso.h"
 
-/* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
-#define KEPT (SKB_GSO_TCPV4 | SKB_GSO_TCPV6 | SKB_GSO_UDP_L4 | SKB_GSO_TCP_ECN | SKB_GSO_TCP_FIXEDID | SKB_GSO_DODGY)
-
 static_assert(sizeof(struct nat64_cb) <= 32, "GSO and NFQUEUE own the rest of skb->cb");
 
 /* ---- reading --------------------------------------------------------------------------------------------------- */
@@ -25,14 +22,9 @@ static bool pull(struct sk_buff *skb, unsigned int len, struct nat64_packet *pac
 	return true;
 }
 
-enum nat64_verdict nat64_skb_parse(struct sk_buff *skb, u8 family, struct nat64_packet *packet, struct nat64_flow *flow)
+enum nat64_verdict nat64_skb_parse_nonlinear(struct sk_buff *skb, u8 family, struct nat64_packet *packet,
+					     struct nat64_flow *flow, enum nat64_verdict verdict)
 {
-	enum nat64_verdict verdict;
-
-	nat64_skb_packet(skb, packet);
-	verdict = nat64_parse(packet, family, flow);
-	if (likely(packet->linear == packet->len))
-		return verdict;
 	if (verdict == NAT64_TRUNCATED && packet->linear < NAT64_PULL) {
 		if (!pull(skb, NAT64_PULL, packet))
 			return NAT64_NO_MEMORY;
@@ -46,23 +38,7 @@ enum nat64_verdict nat64_skb_parse(struct sk_buff *skb, u8 family, struct nat64_
 	return verdict;
 }
 
-unsigned int nat64_skb_wire_length(const struct sk_buff *skb, const struct nat64_flow *flow, unsigned int header)
-{
-	unsigned int upper = sizeof(struct udphdr);
-
-	if (likely(!skb_is_gso(skb)))
-		return header + skb->len - flow->outer.l4;
-	if (flow->outer.upper == NAT64_TCP)
-		upper = 4 * ((const struct tcphdr *)(skb->data + flow->outer.l4))->doff;
-	return header + upper + skb_shinfo(skb)->gso_size;
-}
-
 /* ---- segments -------------------------------------------------------------------------------------------------- */
-
-bool nat64_skb_must_segment(const struct sk_buff *skb, int growth)
-{
-	return skb_is_gso(skb) && ((skb_shinfo(skb)->gso_type & ~KEPT) || (int)skb->len + growth > 0xffff);
-}
 
 struct sk_buff *nat64_skb_segment(struct sk_buff *skb)
 {
@@ -98,9 +74,9 @@ static unsigned int written(const struct sk_buff *skb, const struct nat64_flow *
 	}
 }
 
-bool nat64_skb_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsigned int growth, unsigned int reserve)
+bool nat64_skb_make_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsigned int need)
 {
-	const unsigned int room = skb_headroom(skb), need = growth + reserve;
+	const unsigned int room = skb_headroom(skb);
 
 	/* what a tunnel leaves to the device is the sum of the packet inside: its own is whole, and the core must see it so */
 	if (skb->ip_summed == CHECKSUM_PARTIAL && unlikely(skb_checksum_start_offset(skb) != flow->outer.l4) &&

@@ -6,6 +6,8 @@
 #include <linux/ip.h>
 #include <linux/ipv6.h>
 #include <linux/skbuff.h>
+#include <linux/tcp.h>
+#include <linux/udp.h>
 #include <net/ip.h>
 
 #include "kmod/nat64/core/core.h"
@@ -33,6 +35,10 @@ struct nat64_cb {
 /* There, and in IPCB(skb)->flags (up to 1 << 9): it was routed into a device of ours. */
 #define NAT64_CB_DEVICE (1 << 14)
 
+/* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
+#define NAT64_GSO_KEPT \
+	(SKB_GSO_TCPV4 | SKB_GSO_TCPV6 | SKB_GSO_UDP_L4 | SKB_GSO_TCP_ECN | SKB_GSO_TCP_FIXEDID | SKB_GSO_DODGY)
+
 /* The skb as the core sees it. */
 static inline void nat64_skb_packet(struct sk_buff *skb, struct nat64_packet *packet)
 {
@@ -43,23 +49,57 @@ static inline void nat64_skb_packet(struct sk_buff *skb, struct nat64_packet *pa
 	packet->sum = skb->ip_summed == CHECKSUM_PARTIAL ? NAT64_SUM_PARTIAL : NAT64_SUM_FULL;
 }
 
+/* The slow path of nat64_skb_parse(). verdict is the result for the linear part. */
+enum nat64_verdict nat64_skb_parse_nonlinear(struct sk_buff *skb, u8 family, struct nat64_packet *packet,
+					     struct nat64_flow *flow, enum nat64_verdict verdict);
+
 /* nat64_parse(), with what the core must see pulled into the linear part. */
-enum nat64_verdict nat64_skb_parse(struct sk_buff *skb, u8 family, struct nat64_packet *packet,
-				   struct nat64_flow *flow);
+static __always_inline enum nat64_verdict nat64_skb_parse(struct sk_buff *skb, u8 family, struct nat64_packet *packet,
+							  struct nat64_flow *flow)
+{
+	enum nat64_verdict verdict;
+
+	nat64_skb_packet(skb, packet);
+	verdict = nat64_parse(packet, family, flow);
+	return skb_is_nonlinear(skb) ? nat64_skb_parse_nonlinear(skb, family, packet, flow, verdict) : verdict;
+}
 
 /*
  * Whether only its segments can be translated: too long for the other family's length field, or segments of a kind that carry headers of their own.
  * growth is what the IP header gains (negative: loses).
  */
-bool nat64_skb_must_segment(const struct sk_buff *skb, int growth);
+static __always_inline bool nat64_skb_must_segment(const struct sk_buff *skb, int growth)
+{
+	return skb_is_gso(skb) && ((skb_shinfo(skb)->gso_type & ~NAT64_GSO_KEPT) || (int)skb->len + growth > 0xffff);
+}
+
 /* The segments as a list; skb is gone. ERR_PTR: it was freed. */
 struct sk_buff *nat64_skb_segment(struct sk_buff *skb);
 
 /* Octets of the packet, or of one segment of a GSO packet, once header octets stand in place of what is in front of the upper layer. */
-unsigned int nat64_skb_wire_length(const struct sk_buff *skb, const struct nat64_flow *flow, unsigned int header);
+static __always_inline unsigned int nat64_skb_wire_length(const struct sk_buff *skb, const struct nat64_flow *flow,
+							  unsigned int header)
+{
+	unsigned int upper = sizeof(struct udphdr);
+
+	if (likely(!skb_is_gso(skb)))
+		return header + skb->len - flow->outer.l4;
+	if (flow->outer.upper == NAT64_TCP)
+		upper = 4 * ((const struct tcphdr *)(skb->data + flow->outer.l4))->doff;
+	return header + upper + skb_shinfo(skb)->gso_size;
+}
+
+/* The slow path of nat64_skb_writable(). need is the headroom. */
+bool nat64_skb_make_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsigned int need);
 
 /* Makes what the core rewrites ours alone, with growth octets in front of it and reserve more for what the device puts there. False: no memory. */
-bool nat64_skb_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsigned int growth, unsigned int reserve);
+static __always_inline bool nat64_skb_writable(struct sk_buff *skb, const struct nat64_flow *flow, unsigned int growth,
+					       unsigned int reserve)
+{
+	if (likely(skb->ip_summed != CHECKSUM_PARTIAL && !skb_cloned(skb) && skb_headroom(skb) >= growth + reserve))
+		return true;
+	return nat64_skb_make_writable(skb, flow, growth + reserve);
+}
 
 /* Takes over what the core made of the packet. protocol is the new one; the MAC header is gone. */
 void nat64_skb_apply(struct sk_buff *skb, const struct nat64_packet *packet, __be16 protocol);

@@ -385,34 +385,37 @@ void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff 
 	visit->tcp_flags = flow->outer.upper == NAT64_TCP ? tcp_flags(skb, flow) : 0;
 }
 
-enum nat64_verdict nat64_stateful_64(const struct nat64_entry *entry, struct sk_buff *skb,
-				     const struct nat64_flow *flow, struct nat64_map *map)
+static __always_inline enum nat64_verdict nat64_stateful_map(const struct nat64_entry *entry, struct sk_buff *skb,
+							     u8 family, const struct nat64_flow *flow,
+							     struct nat64_map *map)
 {
+	const struct nat64_stateful *stateful = entry->instance->stateful;
+	/* Received packets arrive with bottom halves disabled. */
+	const bool disable = !in_softirq();
 	struct nat64_visit visit __uninitialized;
 	enum nat64_verdict verdict;
 
-	if (unlikely(!entry->instance->stateful))
+	if (unlikely(!stateful))
 		return NAT64_NOT_OURS;
 	nat64_stateful_visit(entry, skb, flow, &visit);
-	local_bh_disable();
-	verdict = nat64_table_64(entry->instance->stateful->table, &visit, flow, map);
-	local_bh_enable();
+	if (unlikely(disable))
+		local_bh_disable();
+	verdict = (family == 6 ? nat64_table_64 : nat64_table_46)(stateful->table, &visit, flow, map);
+	if (unlikely(disable))
+		local_bh_enable();
 	return verdict;
 }
 
-enum nat64_verdict nat64_stateful_46(const struct nat64_entry *entry, struct sk_buff *skb,
-				     const struct nat64_flow *flow, struct nat64_map *map)
+NAT64_FAST_PATH enum nat64_verdict nat64_stateful_64(const struct nat64_entry *entry, struct sk_buff *skb,
+						     const struct nat64_flow *flow, struct nat64_map *map)
 {
-	struct nat64_visit visit __uninitialized;
-	enum nat64_verdict verdict;
+	return nat64_stateful_map(entry, skb, 6, flow, map);
+}
 
-	if (unlikely(!entry->instance->stateful))
-		return NAT64_NOT_OURS;
-	nat64_stateful_visit(entry, skb, flow, &visit);
-	local_bh_disable();
-	verdict = nat64_table_46(entry->instance->stateful->table, &visit, flow, map);
-	local_bh_enable();
-	return verdict;
+NAT64_FAST_PATH enum nat64_verdict nat64_stateful_46(const struct nat64_entry *entry, struct sk_buff *skb,
+						     const struct nat64_flow *flow, struct nat64_map *map)
+{
+	return nat64_stateful_map(entry, skb, 4, flow, map);
 }
 
 enum nat64_verdict nat64_stateful_piece(const struct nat64_entry *entry, struct sk_buff *skb,

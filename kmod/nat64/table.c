@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A packet's way through the table: find the session, let it step, fill the map. What has no session goes to binding.c. */
+#include "kmod/nat64/core/address.h"
 #include "kmod/nat64/state.h"
 
 /* ---- finding ---------------------------------------------------------------------------------- */
@@ -135,7 +136,7 @@ static int well_known(const struct nat64_prefix6 *prefix)
 /* The remote IPv4 address in a pool6 one. */
 static enum nat64_verdict extract(const struct nat64_config *config, const struct nat64_in6 *v6, __be32 *v4)
 {
-	enum nat64_verdict verdict = nat64_extract(&config->pool6, v6, v4);
+	enum nat64_verdict verdict = nat64_take(&config->pool6, v6, v4);
 
 	if (verdict == NAT64_OK && !config->wkp_non_global && well_known(&config->pool6) && nat64_non_global4(*v4))
 		return NAT64_WKP_NON_GLOBAL;
@@ -167,8 +168,8 @@ static void set_ports(struct nat64_map_half *half, int l4, __be16 source, __be16
 
 /* ---- ICMP errors: found by their inner packet, never make or refresh anything (RFC 6146 3.5, RFC 5508 REQ-4 to REQ-6) ---------------- */
 
-static enum nat64_verdict error_64(struct nat64_table *table, const struct nat64_visit *visit,
-				   const struct nat64_flow *flow, struct nat64_map *map)
+NAT64_RARE enum nat64_verdict error_64(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_flow *flow, struct nat64_map *map)
 {
 	const struct nat64_half *inner = &flow->inner;
 	int l4 = l4_of(inner);
@@ -202,8 +203,8 @@ static enum nat64_verdict error_64(struct nat64_table *table, const struct nat64
 	return NAT64_OK;
 }
 
-static enum nat64_verdict error_46(struct nat64_table *table, const struct nat64_visit *visit,
-				   const struct nat64_flow *flow, struct nat64_map *map)
+NAT64_RARE enum nat64_verdict error_46(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_flow *flow, struct nat64_map *map)
 {
 	const struct nat64_half *inner = &flow->inner;
 	struct nat64_request request = { .pool = inner->source.v4, .pool_port = inner->source_port };
@@ -352,21 +353,21 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 			return verdict;
 		map->outer.destination.v6 = request.key.host;
 	}
-	nat64_embed(&visit->config->pool6, half->source.v4, &map->outer.source.v6);
+	nat64_put(&visit->config->pool6, half->source.v4, &map->outer.source.v6);
 	map->outer.source_port = l4 == NAT64_L4_ICMP ? request.key.port : half->source_port;
 	map->outer.destination_port = request.key.port;
 	map->hairpin = 0;
 	return NAT64_OK;
 }
 
-enum nat64_verdict nat64_table_64(struct nat64_table *table, const struct nat64_visit *visit,
-				  const struct nat64_flow *flow, struct nat64_map *map)
+NAT64_FAST_PATH enum nat64_verdict nat64_table_64(struct nat64_table *table, const struct nat64_visit *visit,
+						  const struct nat64_flow *flow, struct nat64_map *map)
 {
 	return pass_64(table, visit, flow, map, NULL);
 }
 
-enum nat64_verdict nat64_table_46(struct nat64_table *table, const struct nat64_visit *visit,
-				  const struct nat64_flow *flow, struct nat64_map *map)
+NAT64_FAST_PATH enum nat64_verdict nat64_table_46(struct nat64_table *table, const struct nat64_visit *visit,
+						  const struct nat64_flow *flow, struct nat64_map *map)
 {
 	return pass_46(table, visit, flow, map, NULL);
 }

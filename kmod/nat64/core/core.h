@@ -19,6 +19,9 @@
 
 #include "kmod/nat64/core/verdict.h"
 
+/* For a function that every packet runs: inlines the steps that it shares with rarer callers in its file. */
+#define NAT64_FAST_PATH __attribute__((__flatten__))
+
 /* Layout of struct in6_addr; big endian words. */
 struct nat64_in6 {
 	__be32 word[4];
@@ -204,6 +207,10 @@ enum nat64_verdict nat64_map_46(const struct nat64_config *config, const struct 
 				struct nat64_map *map);
 enum nat64_verdict nat64_map_64(const struct nat64_config *config, const struct nat64_flow *flow, __u32 error_hash,
 				struct nat64_map *map);
+
+/* nat64_map_46() of a flow that is no ICMP error, but NAT64_NOT_OURS for a destination outside the EAMT. */
+enum nat64_verdict nat64_map_explicit_46(const struct nat64_config *config, const struct nat64_flow *flow,
+					 struct nat64_map *map);
 
 /* ---- rewriting -------------------------------------------------------------------------------- */
 

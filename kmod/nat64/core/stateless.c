@@ -96,7 +96,7 @@ static NAT64_INLINE enum nat64_verdict source_46(const struct nat64_config *conf
 
 /* error: the flow is an ICMP error. Compiled for both, so that most packets do without what only errors need. */
 static NAT64_INLINE enum nat64_verdict map_46(const struct nat64_config *config, const struct nat64_flow *flow,
-					      int error, struct nat64_map *map)
+					      int error, int explicit_only, struct nat64_map *map)
 {
 	/* RFC 7757 4.2: what comes back from a hairpin was an EAM's source; it must be seen as the one its peer talks to. */
 	const int hairpin = config->hairpin == NAT64_HAIRPIN_SIMPLE || flow->hairpin;
@@ -107,6 +107,8 @@ static NAT64_INLINE enum nat64_verdict map_46(const struct nat64_config *config,
 	if (nat64_scoped4(flow->outer.destination.v4))
 		return NAT64_NOT_OURS;
 	verdict = to6(config, flow->outer.destination.v4, 1, &map->outer.destination.v6, &map->embedded);
+	if (explicit_only && map->embedded)
+		return NAT64_NOT_OURS;
 	if (verdict != NAT64_OK)
 		return verdict;
 	if (!error || !config->error_from_destination) {
@@ -130,14 +132,20 @@ static NAT64_INLINE enum nat64_verdict map_46(const struct nat64_config *config,
 NAT64_RARE enum nat64_verdict map_error_46(const struct nat64_config *config, const struct nat64_flow *flow,
 					   struct nat64_map *map)
 {
-	return map_46(config, flow, 1, map);
+	return map_46(config, flow, 1, 0, map);
 }
 
 enum nat64_verdict nat64_map_46(const struct nat64_config *config, const struct nat64_flow *flow, __u32 error_hash,
 				struct nat64_map *map)
 {
 	(void)error_hash; /* one IPv6 address is enough */
-	return flow->outer.upper == NAT64_ERROR ? map_error_46(config, flow, map) : map_46(config, flow, 0, map);
+	return flow->outer.upper == NAT64_ERROR ? map_error_46(config, flow, map) : map_46(config, flow, 0, 0, map);
+}
+
+enum nat64_verdict nat64_map_explicit_46(const struct nat64_config *config, const struct nat64_flow *flow,
+					 struct nat64_map *map)
+{
+	return map_46(config, flow, 0, 1, map);
 }
 
 /* ---- IPv6 -> IPv4 ----------------------------------------------------------------------------- */

@@ -91,6 +91,23 @@ START_TEST(covers)
 }
 END_TEST
 
+START_TEST(explicit_destinations)
+{
+	const struct nat64_in6 source = frame_v6("2001:db8:64::203.0.113.9"), destination = frame_v6("2001:db8:b::7");
+	struct nat64_flow flow;
+	struct nat64_map map;
+
+	between(&frame, "203.0.113.9", "198.51.100.7");
+	ck_assert_int_eq(nat64_parse_4(&frame.packet, &flow), NAT64_OK);
+	ck_assert_int_eq(nat64_map_explicit_46(&config, &flow, &map), NAT64_OK);
+	ck_assert_mem_eq(&map.outer.source.v6, &source, sizeof(source));
+	ck_assert_mem_eq(&map.outer.destination.v6, &destination, sizeof(destination));
+	flow.outer.destination.v4 = frame_v4("192.0.2.3");
+	ck_assert_int_eq(nat64_map_46(&config, &flow, 0, &map), NAT64_OK);
+	ck_assert_int_eq(nat64_map_explicit_46(&config, &flow, &map), NAT64_NOT_OURS);
+}
+END_TEST
+
 /* ---- hairpins --------------------------------------------------------------------------------- */
 
 /* a::1 talks to a::2 by the latter's IPv4 address; both have EAMs. */
@@ -309,6 +326,7 @@ int main(void)
 
 	tcase_add_checked_fixture(cases, setup, teardown);
 	tcase_add_test(cases, covers);
+	tcase_add_test(cases, explicit_destinations);
 	tcase_add_test(cases, hairpin_off);
 	tcase_add_test(cases, hairpin_simple);
 	tcase_add_test(cases, hairpin_intrinsic);
