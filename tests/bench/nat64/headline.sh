@@ -3,11 +3,7 @@
 # The headline rows: 4000 IPv4 peers in random order, with and without session synchronization. Sourced by `scenario`.
 set -euo pipefail
 
-many=4000
-many64=(6 2001:db8:1::9 2001:db8:64::198.18.0.0)
-many46=(4 198.18.0.0 192.0.2.8)
 single64=("${nat64[@]}") single46=("${nat46[@]}")
-many_nat64=(6 2001:db8:5::9 2001:db8:46::198.18.0.0) many_nat46=(4 198.18.0.0 192.0.2.64)
 nat64=("${many_nat64[@]}") nat46=("${many_nat46[@]}")
 r ip route add 198.18.0.0/15 via 198.51.100.2
 
@@ -21,19 +17,19 @@ background() {
 	local busy begin round
 	busy=$(task_nanoseconds) begin=$EPOCHREALTIME
 	for round in 1 2 3 4; do
-		r "$writer" in0 "$mac" "${nat64[@]}" 64 $many $many each=64 peers=$many order=sweep rounds=1 >/dev/null
+		r "$writer" in0 "$mac" "${nat64[@]}" 64 "$many" "$many" each=64 "peers=$many" order=sweep rounds=1 >/dev/null
 		sleep 16
 	done
 	echo "background_$1 $(awk "BEGIN { print ($(task_nanoseconds) - $busy) / 1e9 / ($EPOCHREALTIME - $begin) }")"
 }
 
 extra=("peers=$many")
-way forward4_peers 4 198.18.0.0 198.51.100.2 64 $many
-way forward6_peers 6 2001:db8:1::9 2001:db8:5::1:0 64 $many
+way forward4_peers "${many4[@]}" 64 "$many"
+way forward6_peers "${many6[@]}" 64 "$many"
 load configuration
-translated siit64_peers lab 64 "${many64[@]}" 64 $many
-translated siit46_peers lab 46 "${many46[@]}" 64 $many
-stateful @_peers 64 $many peers=$many
+translated siit64_peers lab 64 "${many64[@]}" 64 "$many"
+translated siit46_peers lab 46 "${many46[@]}" 64 "$many"
+stateful @_peers 64 "$many" "peers=$many"
 background peers
 unload
 
@@ -52,7 +48,7 @@ for name in router standby; do
 	daemons+=($!)
 done
 until r "$nat64ctl" sync --socket /run/router.sock --status nat >/dev/null 2>&1; do sleep 1; done
-stateful @_synced 64 $many peers=$many
+stateful @_synced 64 "$many" "peers=$many"
 background synced
 r "$nat64ctl" sync --socket /run/router.sock --status nat >&2 || true
 replicas=$(ip netns exec standby "$nat64ctl" session list nat | wc -l)
@@ -81,19 +77,19 @@ headline_jool() {
 	jool_run jool_siit eamt add 192.0.2.8/32 2001:db8:2::2/128
 	jool_run jool_siit eamt add 192.0.2.9/32 2001:db8:1::9/128
 	sleep 30
-	way jool_siit64_peers "${many64[@]}" 64 $many
-	way jool_siit46_peers "${many46[@]}" 64 $many
+	way jool_siit64_peers "${many64[@]}" 64 "$many"
+	way jool_siit46_peers "${many46[@]}" 64 "$many"
 	jool_run jool_siit instance flush
 	rmmod jool_siit
 	insmod "$peers/jool.ko"
 	jool_run jool instance add --netfilter --pool6 2001:db8:46::/96
 	jool_run jool pool4 add --udp 192.0.2.64/32 1024-65535
 	sleep 30
-	r "$writer" in0 "$mac" "${nat64[@]}" 64 $many 0 each=64 peers=$many learn=/run/flows out=out0
+	r "$writer" in0 "$mac" "${nat64[@]}" 64 "$many" 0 each=64 "peers=$many" learn=/run/flows out=out0
 	extra=(each=64 "peers=$many")
-	way jool_stateful64_peers "${nat64[@]}" 64 $many
+	way jool_stateful64_peers "${nat64[@]}" 64 "$many"
 	extra=(back=/run/flows "peers=$many")
-	way jool_stateful46_peers "${nat46[@]}" 64 $many
+	way jool_stateful46_peers "${nat46[@]}" 64 "$many"
 	jool_run jool instance flush
 	rmmod jool jool_common
 }

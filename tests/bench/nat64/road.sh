@@ -8,6 +8,7 @@
 #	v4, v6           what `writer` sends for plain forwarding: family, source, destination
 #	siit64, siit46   for `lab`
 #	nat64, nat46     for `nat`: hosts behind 2001:db8:5::/48, and their peer
+#	many*            the same with $many IPv4 peers in 198.18.0.0/15, for which the caller adds a route
 set -euo pipefail
 
 export module=$1 nat64ctl=$2 writer=$3
@@ -47,6 +48,13 @@ r "$writer" in0 $strange 4 203.0.113.9 198.51.100.2 64 1 1 rounds=1 >/dev/null
 	siit46=(4 203.0.113.9 192.0.2.8)
 	nat64=(6 2001:db8:5::9 2001:db8:46::c633:6402)
 	nat46=(4 198.51.100.2 192.0.2.64)
+	many=4000
+	many4=(4 198.18.0.0 198.51.100.2)
+	many6=(6 2001:db8:1::9 2001:db8:5::1:0)
+	many64=(6 2001:db8:1::9 2001:db8:64::198.18.0.0)
+	many46=(4 198.18.0.0 192.0.2.8)
+	many_nat64=(6 2001:db8:5::9 2001:db8:46::198.18.0.0)
+	many_nat46=(4 198.18.0.0 192.0.2.64)
 }
 
 # configuration [SETTING=VALUE...]: settings of `nat`. Its sessions live longer than is usual: while the machine waits for its host its clock runs fast.
