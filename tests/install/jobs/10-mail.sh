@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# Mail with the shipped configuration.
+# Mail with the shipped configuration: a lone node, which then founds a cluster.
 
 # mail_send TEXT
 mail_send() {
@@ -14,6 +14,28 @@ mail_check() {
 	grep -q "^$2" "$TMPDIR/message" || fail "$1 lacks '$2': $(cat "$TMPDIR/message")"
 }
 
+# A copy of the shipped unit, with other directories and ports.
+second_node_start() {
+	local protocol
+	mkdir /etc/second
+	{
+		printf '%s\n' 'hostname = "second.example.org"; cluster: { listen = "127.0.0.1:7026"; };' \
+			'store: { path = "/var/lib/second/store"; }; control: { path = "/run/second/control"; };' \
+			'tls: { certificate = "/var/lib/second/tls.crt"; key = "/var/lib/second/tls.key"; };' \
+			'imaps: { listen = "127.0.0.1:1993"; }; metrics: { listen = ""; };'
+		for protocol in smtp lmtp submission submissions pop3 pop3s imap; do
+			echo "$protocol: { listen = []; };"
+		done
+	} >/etc/second/porcupined.conf
+	sed 's/Directory=porcupine$/Directory=second/; s|sbin/porcupined|& --config /etc/second/porcupined.conf|' \
+		/lib/systemd/system/porcupined.service >/etc/systemd/system/second.service
+	systemctl enable --now second
+}
+
+cluster_wait() {
+	wait_for 300 sh -c 'porcupinectl cluster status 2>&1 | grep -q "2 of 2 nodes up"' || fail "$(porcupinectl cluster status)"
+}
+
 job_first_boot() {
 	porcupinectl domain add example.org
 	echo secret-word | porcupinectl user add anna@example.org
@@ -22,12 +44,21 @@ job_first_boot() {
 	echo secret-word | porcupinectl user add ben@example.org
 	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.org
 	curl -sSk -u ben@example.org:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
+
+	echo "== cluster (after $SECONDS s)"
+	porcupinectl cluster init
+	second_node_start
+	porcupinectl --socket /run/second/control cluster join mail.example.org:7025 "$(porcupinectl cluster token)"
+	cluster_wait
+	mail_check 'imaps://127.0.0.1:1993/INBOX;UID=1' 'before the reboot'
 }
 
 job_after_reboot() {
+	cluster_wait
 	mail_send 'after the reboot'
 	mail_check 'imaps://127.0.0.1/INBOX;UID=1' 'before the reboot'
 	mail_check pop3s://127.0.0.1/2 'after the reboot'
+	mail_check 'imaps://127.0.0.1:1993/INBOX;UID=2' 'after the reboot'
 
 	echo "== upgrade, purge and reinstall (after $SECONDS s)"
 	echo '# edited' >>/etc/porcupine/porcupined.conf
@@ -36,5 +67,6 @@ job_after_reboot() {
 	dpkg --purge porcupined-mta porcupined
 	! systemctl -q is-active porcupined || fail 'porcupined outlives its package'
 	dpkg --install porcupined_*.deb
+	cluster_wait
 	mail_check pop3s://127.0.0.1/2 'after the reboot'
 }
