@@ -33,7 +33,7 @@ second_node_start() {
 }
 
 cluster_wait() {
-	wait_for 300 sh -c 'porcupinectl cluster status 2>&1 | grep -q "2 of 2 nodes up"' || fail "$(porcupinectl cluster status)"
+	wait_for 300 sh -c 'porcupinectl cluster status 2>&1 | grep "2 of 2 nodes up"' || fail "$(porcupinectl cluster status)"
 }
 
 job_first_boot() {
@@ -64,8 +64,10 @@ job_after_reboot() {
 	echo '# edited' >>/etc/porcupine/porcupined.conf
 	dpkg --install porcupined_*.deb
 	grep -qx '# edited' /etc/porcupine/porcupined.conf || fail 'an upgrade replaces the configuration'
+	systemctl stop porcupined
+	systemctl start porcupined-smtp.socket porcupined
 	dpkg --purge porcupined-mta porcupined
-	! systemctl -q is-active porcupined || fail 'porcupined outlives its package'
+	! systemctl -q is-active porcupined porcupined-smtp.socket || fail 'a unit outlives its package'
 	dpkg --install porcupined_*.deb
 	cluster_wait
 	mail_check pop3s://127.0.0.1/2 'after the reboot'
