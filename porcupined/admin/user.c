@@ -155,6 +155,17 @@ ADMIN_RUN(admin_user_list)
 	return 0;
 }
 
+/* An alias of the same name forwards the account's mail, and must not outlive it. */
+static int account_remove(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
+{
+	struct mail_edit edits[] = { { MAIL_EDIT_ACCOUNT_REMOVE, *account },
+				     admin_edit(MAIL_EDIT_ALIAS_REMOVE, account->address) };
+	struct mail_resolve found;
+
+	admin_resolve(admin->mail, account->address, &found);
+	return admin_commit(admin, edits, found.alias ? 2 : 1, error);
+}
+
 ADMIN_RUN(admin_user_remove)
 {
 	struct store_account account;
@@ -175,7 +186,7 @@ ADMIN_RUN(admin_user_remove)
 	if (!ret)
 		admin_usage(admin->mail, &account, &usage);
 	if (!ret)
-		ret = admin_commit(admin, &(struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, account }, 1, error);
+		ret = account_remove(admin, &account, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));

@@ -7,7 +7,7 @@
 
 /* Limits of one command with several messages, which the store holds in memory while it commits them. */
 #define APPEND_MESSAGES_MAX 16384u
-#define APPEND_TOTAL_MAX (256u << 20)
+#define APPEND_TOTAL_MAX (64u << 20) /* one transaction: in memory, and ahead of all others in a cluster */
 #define APPEND_FLAGS_MAX (1u << 20)
 
 struct append_head {

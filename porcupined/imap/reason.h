@@ -48,7 +48,7 @@
 	X(CHARSET,         "NO",  "BADCHARSET (US-ASCII UTF-8)", "Unknown character set",            "charset",           "SEARCH, SORT or THREAD in a character set other than US-ASCII and UTF-8") \
 	X(UNKNOWN_CTE,     "NO",  "UNKNOWN-CTE",         "Unknown transfer encoding",                "unknown_cte",       "FETCH BINARY of a part with an unknown transfer encoding") \
 	X(TOO_BIG,         "NO",  "TOOBIG",              "Message too large",                        "too_big",           "APPEND of a message over smtp.message_size") \
-	X(APPEND_LIMIT,    "NO",  "LIMIT",               "At most 16384 messages and 256 MiB at once", "append_limit",      "one APPEND of several messages with over 16384 messages, 256 MiB or 1 MiB of flags") \
+	X(APPEND_LIMIT,    "NO",  "LIMIT",               "At most 16384 messages and 64 MiB at once", "append_limit",      "one APPEND of several messages with over 16384 messages, 64 MiB or 1 MiB of flags") \
 	X(EMPTY,           "NO",  "CANNOT",              "A message has at least one octet",         "empty",             "APPEND of an empty message") \
 	X(QUOTA,           "NO",  "OVERQUOTA",           "The account is full",                      "quota",             "APPEND, COPY or MOVE over the account's quota") \
 	X(NO_SPACE,        "NO",  "UNAVAILABLE",         "No space left for mail, try again later",  "no_space",          "the disk is full or the store is read-only") \

@@ -56,8 +56,8 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	dsn->item = item;
 	dsn->delay = delay;
 	dsn->n_failures = n;
-	/* Any client can provoke a loop notice, and must not get a body sent to a forged sender that way. */
-	dsn->whole = queue_flags_notice(item->message.flags) != QUEUE_NOTICE_LOOP && !delay && !failures->action &&
+	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
+	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && !delay && !failures->action &&
 		     queue_flags_ret(item->message.flags) == SMTP_RET_FULL && item->message.size <= RETURN_MAX;
 	keel_buffer_init(&dsn->header, 0);
 	for (size_t i = 0; i < n; i++) {

@@ -173,10 +173,16 @@ bool envelope_is_loop(const struct envelope *e)
 
 /* ---- deliveries ---- */
 
+static int target_class(const struct envelope_target *target)
+{
+	return target->kind == ENVELOPE_FORWARD ? ENVELOPE_REMOTE : (int)target->kind;
+}
+
 /* Orders targets that get the same result next to each other. */
 static int target_compare(const struct envelope *e, const struct envelope_target *a, const struct envelope_target *b)
 {
-	const int order = a->kind != b->kind ? (int)a->kind - (int)b->kind : (int)a->notice - (int)b->notice;
+	const int order = target_class(a) != target_class(b) ? target_class(a) - target_class(b)
+							     : (int)a->notice - (int)b->notice;
 
 	return order ? order : strcmp(envelope_text(e, a->address), envelope_text(e, b->address));
 }

@@ -213,6 +213,8 @@ enum smtp_reason smtp_path_parse(struct keel_cursor *c, enum smtp_path_kind kind
 		*c = rest;
 		return SMTP_REASON_NONE;
 	}
+	if (local_len > SMTP_PATH_LOCAL)
+		return SMTP_REASON_PATH_TOO_LONG;
 	p = (struct parse){ .at = store->data, .end = store->data + local_len };
 	if (!local_part(&p))
 		return p.reason ? p.reason : bad;

@@ -13,6 +13,7 @@ enum smtp_path_kind {
 
 /* Octets of a domain (RFC 5321 4.5.3.1.2). Only the command line limits a local-part. */
 #define SMTP_PATH_DOMAIN 255
+#define SMTP_PATH_LOCAL 640 /* with a domain, it fits a header line (RFC 5322 2.1.1) */
 
 /*
  * Reads a path at c, in the forms of smtp_mailbox_scan(), and leaves c behind it. The parts are written to store and

@@ -40,7 +40,7 @@
 	X(MIXED_BDAT,          503, "5.5.1", "The message was begun with BDAT",                     "mixed_bdat",          0, "RCPT or DATA between the first BDAT and BDAT LAST (RFC 3030 2)") \
 	X(BAD_SENDER,          501, "5.1.7", "Bad sender address syntax",                           "bad_sender",          0, "invalid reverse-path in MAIL") \
 	X(BAD_RECIPIENT,       501, "5.1.3", "Bad recipient address syntax",                        "bad_recipient",       0, "invalid forward-path in RCPT") \
-	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a domain over 255 octets") \
+	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a local-part over 640 octets or a domain over 255") \
 	X(NOT_UTF8,            553, "5.6.7", "Address is not well-formed UTF-8",                    "not_utf8",            0, "an address is not valid UTF-8") \
 	X(NEED_SMTPUTF8,       553, "5.6.7", "Non-ASCII address needs SMTPUTF8",                    "need_smtputf8",       0, "an internationalised domain in a transaction without SMTPUTF8 (RFC 6531 3.2)") \
 	X(PARAMETER_UNKNOWN,   555, "5.5.4", "Parameter not recognised or not implemented",         "parameter_unknown",   0, "a MAIL or RCPT parameter that was not advertised") \

@@ -84,7 +84,8 @@ static const struct dialogue dialogues[] = {
 	EHLO MAIL "C: RCPT TO:<@x.example,@y.example:\"a \\\"b\"@d.example>\nE: RCPT a \"b d.example\nS: 250 2.1.5 Recipient OK\n"
 	"C: RCPT TO:<u@[127.0.0.1]>\nE: RCPT u [127.0.0.1]\nS: 250 2.1.5 Recipient OK\n" },
 { "5321-4.5.3.1 lengths of local-part, domain and path",
-	EHLO "R: MAIL FROM:<\\*2000a@b.example>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
+	EHLO "R: MAIL FROM:<\\*640a@b.example>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
+	"R: MAIL FROM:<\\*641a@b.example>\\r\\n\nS: 501 5.1.0 Address too long\n"
 	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*63b>\\r\\n\nS: 250 2.1.0 Sender OK\nC: RSET\nS: 250 2.0.0 OK\n"
 	"R: MAIL FROM:<a@\\*63b.\\*63b.\\*63b.\\*62b.c>\\r\\n\nS: 501 5.1.0 Address too long\n"
 	"R: MAIL FROM:<a@\\*64b>\\r\\n\nS: 501 5.1.7 Bad sender address syntax\n" },
