@@ -44,7 +44,12 @@ struct inode {
 	__u32 i_ctime_nsec;
 };
 
+struct qstr {
+	const unsigned char *name;
+};
+
 struct dentry {
+	struct qstr d_name;
 	struct inode *d_inode;
 };
 
@@ -53,6 +58,8 @@ struct vfsmount {
 };
 
 struct mount {
+	struct mount *mnt_parent;
+	int mnt_group_id;
 	struct vfsmount mnt;
 	struct mnt_namespace *mnt_ns;
 };
@@ -86,11 +93,23 @@ struct nsproxy {
 	struct mnt_namespace *mnt_ns;
 };
 
+typedef struct {
+	__u32 val;
+} kuid_t;
+
 struct task_struct {
+	unsigned int flags;
+	struct task_struct *real_parent;
+	kuid_t loginuid;
 	struct mm_struct *mm;
 	int tgid;
 	struct fs_struct *fs;
 	struct nsproxy *nsproxy;
+};
+
+struct module {
+	char name[56];
+	bool sig_ok;
 };
 
 struct sock {

@@ -14,6 +14,7 @@
 #include "bpf/lsm/decision.h"
 #include "bpf/lsm/inspection.h"
 #include "bpf/lsm/netlink.h"
+#include "bpf/lsm/waiting.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 char LICENSE[] SEC("license") = "GPL";
@@ -76,45 +77,12 @@ int BPF_PROG(on_fork, struct task_struct *task, unsigned long flags)
 	if (child) {
 		child->identity = parent->identity;
 		child->sid = parent->sid;
+		child->reserved = parent->reserved;
 	}
 	return 0;
 }
 
 /* ---- what ------------------------------------------------------------------------------------------------ */
-
-/*
- * Whom nobody has asked about is asked about now, and the answer takes a fraction of this if another processor has time for the daemon. That is for hooks that must not sleep, and for
- * machines without osnc_wait.ko; see await_label().
- */
-#define PATIENCE 2000000 /* ns */
-#define LOOKS (1 << 20)
-
-struct waiting {
-	struct osnc_access_subject *subject;
-	__u64 until;
-};
-
-static long look_again(__u32 i, struct waiting *w)
-{
-	struct osnc_access_identity identity = w->subject->identity;
-	const __u32 *sid = bpf_map_lookup_elem(&identities, &identity);
-
-	if (sid)
-		w->subject->sid = *sid;
-	return sid || bpf_ktime_get_ns() > w->until;
-}
-
-static struct osnc_access_subject *patient_subject(const struct osnc_access_state *s)
-{
-	struct osnc_access_subject *subject = current_subject();
-
-	if (subject && !subject->sid && bpf_ktime_get_ns() - s->beat < OSNC_ACCESS_BEAT_LATE) {
-		struct waiting waiting = { subject, bpf_ktime_get_ns() + PATIENCE };
-
-		bpf_loop(LOOKS, look_again, &waiting, 0);
-	}
-	return subject;
-}
 
 SEC("lsm/bpf")
 int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
@@ -140,14 +108,6 @@ int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 	return 0;
 }
 
-/* Of osnc_wait.ko. */
-extern int osnc_wait(__u32 microseconds) __ksym __weak;
-
-#define SECOND 1000000000ull
-#define NAPS 64
-#define NAP_SHORTEST 100 /* microseconds; each is twice the one before */
-#define NAP_LONGEST 20000
-
 /*
  * Gives the daemon a second to say who has called bpf(2). Decides nothing, as that must be done by on_bpf(), for whose end a swap waits. What is attached last runs
  * first: this has to come behind it.
@@ -156,29 +116,9 @@ SEC("?lsm.s/bpf")
 int BPF_PROG(await_label, int command, union bpf_attr *attr, unsigned int size)
 {
 	const struct osnc_access_state *s = get_state();
-	const __u64 until = bpf_ktime_get_ns() + SECOND;
-	struct osnc_access_subject *subject;
-	__u32 nap = NAP_SHORTEST;
 
-	if (!s)
-		return 0;
-	subject = current_subject();
-	if (!subject || subject->sid)
-		return 0;
-	for (int i = 0; i < NAPS && bpf_ktime_get_ns() < until && bpf_ktime_get_ns() - s->beat < OSNC_ACCESS_BEAT_LATE;
-	     i++) {
-		struct osnc_access_identity identity = subject->identity;
-		const __u32 *sid;
-
-		if (osnc_wait(nap))
-			return 0;
-		sid = bpf_map_lookup_elem(&identities, &identity);
-		if (sid) {
-			subject->sid = *sid;
-			return 0;
-		}
-		nap = nap < NAP_LONGEST / 2 ? 2 * nap : NAP_LONGEST;
-	}
+	if (s)
+		label_await(s);
 	return 0;
 }
 
@@ -390,12 +330,21 @@ int BPF_PROG(on_rename, struct inode *from, struct dentry *entry, struct inode *
 	return 0;
 }
 
+/* Service managers and container runtimes unmount in namespaces of their own, from which nothing propagates. */
+static bool mount_is_foreign(const struct vfsmount *vfsmount)
+{
+	const struct mount *mount = (void *)vfsmount - bpf_core_field_offset(struct mount, mnt);
+
+	return view_root && (__u64)BPF_CORE_READ(mount, mnt_ns) != view_mounts &&
+	       !BPF_CORE_READ(mount, mnt_parent, mnt_group_id);
+}
+
 SEC("lsm/sb_umount")
 int BPF_PROG(on_unmount, struct vfsmount *mount, int flags)
 {
 	const struct osnc_access_state *s = get_state();
 
-	if (!s || BPF_CORE_READ(mount, mnt_sb, s_dev) != s->pins_device)
+	if (!s || BPF_CORE_READ(mount, mnt_sb, s_dev) != s->pins_device || mount_is_foreign(mount))
 		return 0;
 	return guard_pins(s);
 }

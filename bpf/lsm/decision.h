@@ -45,6 +45,23 @@ struct {
 	__type(value, __u32);
 } linkers SEC(".maps");
 
+/* What functions are called, as the kernel prints their symbols, and their SIDs. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(max_entries, OSNC_ACCESS_SIDS);
+	__type(key, char[OSNC_ACCESS_FUNCTION]);
+	__type(value, __u32);
+} functions SEC(".maps");
+
+/* See enum osnc_module_key_kind. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 2 * OSNC_MODULE_ENTRIES_MAX);
+	__type(key, struct osnc_module_key);
+	__type(value, __u32);
+} modules SEC(".maps");
+
 #define REFUSALS_TOLD 1000 /* of one subject in a period of 2^30 ns */
 
 static struct refusals {
@@ -62,15 +79,33 @@ static bool is_flood(__u32 source)
 	return ++r->count > REFUSALS_TOLD;
 }
 
+/* The last eighth of the ring is for label requests. */
+static __always_inline bool record_is_admitted(const struct osnc_access_subject *subject, __u32 verdict)
+{
+	return (verdict != OSNC_ACCESS_REFUSED || !is_flood(subject ? subject->sid : 0)) &&
+	       bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7;
+}
+
+static __always_inline void record_fill_decision(struct osnc_access_record *record, const struct osnc_access_state *s,
+						 const struct osnc_access_subject *subject, __u32 target,
+						 __u32 operation, __u32 verdict)
+{
+	record->source = subject ? subject->sid : 0;
+	record->target = target;
+	record->operation = operation;
+	record->verdict = verdict;
+	record->generation = s->generation;
+	if (subject)
+		record->identity = subject->identity;
+}
+
 /* function: of OSNC_ACCESS_FUNCTION octets; NULL: it is not about one. */
-static void tell(const struct osnc_access_state *s, const struct osnc_access_subject *subject, __u32 target,
-		 __u32 operation, __u32 verdict, const char *function)
+static __always_inline void tell(const struct osnc_access_state *s, const struct osnc_access_subject *subject,
+				 __u32 target, __u32 operation, __u32 verdict, const char *function)
 {
 	struct osnc_access_naming *naming = NULL;
 
-	/* the last eighth is for those who wait for a label */
-	if ((verdict != OSNC_ACCESS_REFUSED || !is_flood(subject ? subject->sid : 0)) &&
-	    bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7)
+	if (record_is_admitted(subject, verdict))
 		naming = bpf_ringbuf_reserve(&records, sizeof(*naming), 0);
 	if (!naming) {
 		count(OSNC_ACCESS_COUNT_LOST);
@@ -78,34 +113,28 @@ static void tell(const struct osnc_access_state *s, const struct osnc_access_sub
 	}
 	__builtin_memset(naming, 0, sizeof(*naming));
 	fill_record(&naming->record, OSNC_ACCESS_DECISION);
-	naming->record.source = subject ? subject->sid : 0;
-	naming->record.target = target;
-	naming->record.operation = operation;
-	naming->record.verdict = verdict;
-	naming->record.generation = s->generation;
-	if (subject)
-		naming->record.identity = subject->identity;
+	record_fill_decision(&naming->record, s, subject, target, operation, verdict);
 	if (function)
 		bpf_probe_read_kernel_str(naming->function, sizeof(naming->function), function);
 	bpf_ringbuf_submit(naming, 0);
 }
 
-/* The verdict on one operation. function: see tell(). */
-static __u32 decide_function(const struct osnc_access_state *s, const struct osnc_access_subject *subject, __u32 target,
-			     __u32 operation, const char *function)
+/* Looks up and counts the verdict on one operation. *recorded tells whether it needs a record. */
+static __always_inline __u32 verdict_get(const struct osnc_access_state *s, const struct osnc_access_subject *subject,
+					 __u32 target, __u32 operation, bool *recorded)
 {
 	const struct osnc_access_vector *vector = NULL;
 	const __u32 source = subject ? subject->sid : 0, bit = 1u << (operation & 31);
 	__u32 index = (s->copy * s->sids + source) * s->sids + target, verdict;
 
+	*recorded = false;
 	if (source == OSNC_SID_INIT || source == OSNC_SID_MANAGER)
 		return OSNC_ACCESS_ALLOWED;
 	if (source && source < s->sids && target < s->sids)
 		vector = bpf_map_lookup_elem(&vectors, &index);
 	if (vector && vector->allow & bit) {
 		count(OSNC_ACCESS_COUNT_ALLOWED);
-		if (vector->audit & bit)
-			tell(s, subject, target, operation, OSNC_ACCESS_ALLOWED, function);
+		*recorded = vector->audit & bit;
 		return OSNC_ACCESS_ALLOWED;
 	}
 	if (s->permissive || (vector && vector->audit & bit))
@@ -115,7 +144,19 @@ static __u32 decide_function(const struct osnc_access_state *s, const struct osn
 	else
 		verdict = OSNC_ACCESS_REFUSED;
 	count(verdict);
-	tell(s, subject, target, operation, verdict, function);
+	*recorded = true;
+	return verdict;
+}
+
+/* The verdict on one operation. function: see tell(). */
+static __u32 decide_function(const struct osnc_access_state *s, const struct osnc_access_subject *subject, __u32 target,
+			     __u32 operation, const char *function)
+{
+	bool recorded;
+	const __u32 verdict = verdict_get(s, subject, target, operation, &recorded);
+
+	if (recorded)
+		tell(s, subject, target, operation, verdict, function);
 	return verdict;
 }
 
@@ -126,13 +167,13 @@ static __u32 decide(const struct osnc_access_state *s, const struct osnc_access_
 }
 
 /* The verifier wants to see each number that is returned. */
-#define ANSWER(verdict)                                                                            \
-	do {                                                                                       \
-		const __u32 verdict_ = (verdict);                                                  \
-		if (verdict_ == OSNC_ACCESS_REFUSED)                                               \
-			return -EPERM;                                                             \
-		if (verdict_ == OSNC_ACCESS_PENDING)                                               \
-			return -EAGAIN;                                                            \
+#define ANSWER(verdict) \
+	do { \
+		const __u32 verdict_ = (verdict); \
+		if (verdict_ == OSNC_ACCESS_REFUSED) \
+			return -EPERM; \
+		if (verdict_ == OSNC_ACCESS_PENDING) \
+			return -EAGAIN; \
 	} while (0)
 
 static const struct osnc_access_state *get_state(void)

@@ -7,14 +7,6 @@
 
 #include "bpf/lsm/decision.h"
 
-/* What functions are called, as the kernel prints their symbols, and their SIDs. */
-struct {
-	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(max_entries, OSNC_ACCESS_SIDS);
-	__type(key, char[OSNC_ACCESS_FUNCTION]);
-	__type(value, __u32);
-} functions SEC(".maps");
-
 #define AT_ONCE 8        /* instructions that are read together */
 #define TEXT_MOST 524288 /* times that: the verifier takes no longer texts by far */
 #define CALL 0x85

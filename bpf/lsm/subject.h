@@ -38,6 +38,14 @@ struct {
 	__type(value, struct osnc_access_subject);
 } subjects SEC(".maps");
 
+/* By SID: the daemon counts up before it gives the SID another tuple, which voids the copies that tasks hold. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, OSNC_ACCESS_SIDS);
+	__type(key, __u32);
+	__type(value, __u32);
+} incarnations SEC(".maps");
+
 const volatile char manager_path[OSNC_ACCESS_TEXT];
 
 /* The daemon's mounts and root folder: a path means the same to both only there. Known from its first call on. */
@@ -78,17 +86,43 @@ static void fill_record(struct osnc_access_record *record, __u32 event)
 	bpf_get_current_comm(record->command, sizeof(record->command));
 }
 
+static bool label_is_current(const struct osnc_access_subject *subject)
+{
+	const __u32 sid = subject->sid, *incarnation;
+
+	if (sid < OSNC_SID_FIRST_FREE)
+		return sid != 0;
+	incarnation = bpf_map_lookup_elem(&incarnations, &sid);
+	return incarnation && *incarnation == subject->reserved;
+}
+
+/* Copies the label of the subject's identity, if there is one. */
+static bool label_take(struct osnc_access_subject *subject)
+{
+	struct osnc_access_identity identity = subject->identity;
+	const __u32 *found = bpf_map_lookup_elem(&identities, &identity), *incarnation;
+	__u32 sid;
+
+	if (!found)
+		return false;
+	sid = *found;
+	incarnation = bpf_map_lookup_elem(&incarnations, &sid);
+	subject->reserved = incarnation ? *incarnation : 0;
+	/* the daemon does not wait for sleepable programs, so it may have reused the SID in between */
+	found = bpf_map_lookup_elem(&identities, &identity);
+	if (!found || *found != sid)
+		return false;
+	subject->sid = sid;
+	return true;
+}
+
 /* Looks the label up; asks for one if there is none. path: of OSNC_ACCESS_TEXT octets; NULL: it is needed now. */
 static void find_label(struct osnc_access_subject *subject, const char *path)
 {
-	struct osnc_access_identity identity = subject->identity;
 	struct osnc_access_meeting *meeting;
-	__u32 *sid = bpf_map_lookup_elem(&identities, &identity);
 
-	if (sid) {
-		subject->sid = *sid;
+	if (label_take(subject))
 		return;
-	}
 	meeting = bpf_ringbuf_reserve(&records, sizeof(*meeting), 0);
 	if (!meeting) {
 		count(OSNC_ACCESS_COUNT_LOST);
@@ -96,7 +130,7 @@ static void find_label(struct osnc_access_subject *subject, const char *path)
 	}
 	__builtin_memset(meeting, 0, sizeof(meeting->record));
 	fill_record(&meeting->record, OSNC_ACCESS_IDENTITY);
-	meeting->record.identity = identity;
+	meeting->record.identity = subject->identity;
 	meeting->record.verdict = path ? OSNC_ACCESS_ALLOWED : OSNC_ACCESS_PENDING;
 	meeting->path[0] = '\0';
 	if (path)
@@ -118,8 +152,9 @@ static struct osnc_access_subject *current_subject(void)
 		view_mounts = (__u64)BPF_CORE_READ(task, nsproxy, mnt_ns);
 		view_root = (__u64)BPF_CORE_READ(task, fs, root.dentry);
 	}
-	if (subject->sid)
+	if (label_is_current(subject))
 		return subject;
+	subject->sid = 0;
 	/* it ran before there was a policy */
 	if (!subject->identity.inode) {
 		struct file *file = BPF_CORE_READ(task, mm, exe_file);

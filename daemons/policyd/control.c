@@ -26,15 +26,15 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		OSNC_ACCESS_COUNTERS(X)
 #undef X
 	}
-	keel_control_ok(call,
-			json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o}", "version", OSNC_VERSION,
-				  "pid", (int)getpid(), "enforcing",
-				  m->enforcement && enforcement_generation(m->enforcement), "permissive",
-				  m->enforcement && enforcement_permissive(m->enforcement), "extensions",
-				  m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "",
-				  "generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
-				  "identifiers", (int)m->labels.count, "identifiers_most", (int)m->labels.limit,
-				  "records", (json_int_t)(m->audit ? audit_records(m->audit) : 0), "kernel", kernel));
+	keel_control_ok(call, json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o}", "version",
+					OSNC_VERSION, "pid", (int)getpid(), "enforcing",
+					m->enforcement && enforcement_generation(m->enforcement), "permissive",
+					m->enforcement && enforcement_permissive(m->enforcement), "extensions",
+					m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "",
+					"generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
+					"identifiers", (int)access_labels_used(&m->labels), "identifiers_most",
+					(int)m->labels.limit, "records",
+					(json_int_t)(m->audit ? audit_records(m->audit) : 0), "kernel", kernel));
 }
 
 static void run_load(struct keel_control_call *call, json_t *request, void *arg)
@@ -68,6 +68,39 @@ static void run_revoke(struct keel_control_call *call, json_t *request, void *ar
 		keel_control_fail(call, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
 	else
 		keel_control_ok(call, json_pack("{s:i}", "generation", (int)enforcement_generation(m->enforcement)));
+}
+
+static void run_explain(struct keel_control_call *call, json_t *request, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	const char *subject, *object, *operation;
+	const struct manager *m = arg;
+	struct access_request parsed;
+	struct access_answer answer;
+	struct access_probe probe;
+	int ret;
+
+	if (json_unpack(request, "{s:s, s:s, s:s}", "subject", &subject, "object", &object, "operation", &operation)) {
+		keel_control_fail(call, "explain needs subject, object and operation");
+		return;
+	}
+	if (!m->book) {
+		keel_control_fail(call, "policyd has no valid policy; load one with policyctl load");
+		return;
+	}
+	ret = access_request_parse(subject, object, operation, &arena, &parsed, &error);
+	if (!ret)
+		ret = access_probe_init(&probe, &m->book->engine, &arena);
+	if (!ret)
+		ret = access_probe_explain(&probe, &parsed, &answer);
+	if (ret)
+		keel_control_fail(call, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
+	else
+		keel_control_ok(call, json_pack("{s:s, s:s, s:s, s:i}", "policy", m->book->path, "verdict",
+						access_verdict_word(answer.verdict), "reason",
+						access_reason_word(answer.reason), "line",
+						answer.rule ? (int)answer.rule->place.line : 0));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)
@@ -115,6 +148,7 @@ static const struct keel_control_verb verbs[] = {
 	{ "status", run_status, "What is in force, and what was decided." },
 	{ "load", run_load, "Put a policy into force: path, or the one of the settings." },
 	{ "revoke", run_revoke, "Take back operation from subject on object." },
+	{ "explain", run_explain, "Decide operation by subject on object, with the revocations." },
 	{ "follow", run_follow, "Every audit record from now on." },
 	{ "metrics", run_metrics, "All counters as Prometheus text." },
 };

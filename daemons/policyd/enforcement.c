@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemons/policyd/enforcement.h"
+#include "daemons/policyd/enforcement_private.h"
 
 #include <bpf/bpf.h>
 #include <bpf/btf.h>
@@ -22,20 +22,9 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
+#define LIBBPF_TEXT_MAX 700
 #define RECORDS_AT_ONCE \
 	32 /* whoever is refused faster than records are written must not keep the daemon from all else */
-
-struct enforcement {
-	int folder; /* of the pins, locked */
-	struct access *programs;
-	struct ring_buffer *ring;
-	struct osnc_access_state *state;    /* mapped */
-	struct osnc_access_vector *vectors; /* mapped */
-	size_t size;                        /* of them, in octets */
-	unsigned remembered;                /* SIDs whose facts are kept */
-	unsigned taken;                     /* records since enforcement_read() began */
-	struct enforcement_face face;
-};
 
 static int fail(struct keel_buffer *error, const char *what, int ret)
 {
@@ -55,6 +44,9 @@ static int on_record(void *arg, void *data, size_t size)
 		e->face.record(record, size < sizeof(struct osnc_access_naming) ? "" : naming->function, e->face.arg);
 	else if (record->event == OSNC_ACCESS_IDENTITY && size >= sizeof(struct osnc_access_meeting))
 		e->face.meeting(data, e->face.arg);
+	else if ((record->event == OSNC_ACCESS_MODULE || record->event == OSNC_ACCESS_UNLOADED) &&
+		 size >= sizeof(struct osnc_module_record))
+		e->face.module(data, e->face.arg);
 	return ++e->taken < RECORDS_AT_ONCE ? 0 : -EINTR;
 }
 
@@ -62,12 +54,18 @@ static int on_record(void *arg, void *data, size_t size)
 
 static int quiet(enum libbpf_print_level level, const char *format, va_list ap)
 {
-	char text[1024];
+	char *text;
+	int length;
 
 	if (level == LIBBPF_DEBUG || !keel_log_on(KEEL_LOG_DEBUG))
 		return 0;
-	vsnprintf(text, sizeof(text), format, ap);
-	keel_log(KEEL_LOG_DEBUG, "libbpf", "text", text, NULL);
+	length = vasprintf(&text, format, ap);
+	if (length < 0)
+		return 0;
+	/* the verifier states its reason at the end of a long log */
+	keel_log(KEEL_LOG_DEBUG, "libbpf", "text", text + (length > LIBBPF_TEXT_MAX ? length - LIBBPF_TEXT_MAX : 0),
+		 NULL);
+	free(text);
 	return 0;
 }
 
@@ -89,6 +87,11 @@ static unsigned pinned_sids(const char *pins, unsigned sids)
 	return sids;
 }
 
+bool enforcement_can_sleep(void)
+{
+	return !access("/sys/kernel/btf/osnc_wait", F_OK);
+}
+
 /* Those of the hooks with two names that this kernel has, and the one that waits if there is a way to. */
 static void choose(struct access *programs)
 {
@@ -100,7 +103,7 @@ static void choose(struct access *programs)
 					      programs->progs.on_map_free_6_1, programs->progs.on_program_free_6_1 };
 
 	btf__free(btf);
-	bpf_program__set_autoload(programs->progs.await_label, !access("/sys/kernel/btf/osnc_wait", F_OK));
+	bpf_program__set_autoload(programs->progs.await_label, enforcement_can_sleep());
 	for (unsigned i = 0; i < KEEL_COUNT(newer); i++) {
 		bpf_program__set_autoload(newer[i], renamed);
 		bpf_program__set_autoload(older[i], !renamed);
@@ -117,6 +120,7 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	e->programs = access__open();
 	if (!e->programs)
 		return fail(error, "the enforcement manager does not open", -errno);
+	e->object = e->programs->obj;
 	n = readlink("/proc/self/exe", (char *)e->programs->rodata->manager_path, OSNC_ACCESS_TEXT - 1);
 	if (n < 0)
 		return fail(error, "/proc/self/exe", -errno);
@@ -125,6 +129,7 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	bpf_map__set_max_entries(e->programs->maps.vectors, 2 * sids * sids);
 	bpf_map__set_max_entries(e->programs->maps.facts, sids);
 	bpf_map__set_max_entries(e->programs->maps.functions, sids);
+	bpf_map__set_max_entries(e->programs->maps.incarnations, sids);
 	bpf_object__for_each_map(map, e->programs->obj)
 	{
 		if (bpf_map__is_internal(map))
@@ -151,12 +156,12 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 }
 
 /* New programs are attached before the old ones go: nothing passes in between. */
-static int attach(struct enforcement *e, const char *pins, struct keel_buffer *error)
+int enforcement_attach(const struct enforcement *e, const struct bpf_object *object, struct keel_buffer *error)
 {
 	struct bpf_program *program;
 	char path[256];
 
-	bpf_object__for_each_program(program, e->programs->obj)
+	bpf_object__for_each_program(program, object)
 	{
 		struct bpf_link *link;
 		int ret;
@@ -166,7 +171,7 @@ static int attach(struct enforcement *e, const char *pins, struct keel_buffer *e
 		link = bpf_program__attach(program);
 		if (!link)
 			return fail(error, bpf_program__name(program), -errno);
-		snprintf(path, sizeof(path), "%s/link_%s", pins, bpf_program__name(program));
+		snprintf(path, sizeof(path), "%s/link_%s", e->pins, bpf_program__name(program));
 		unlink(path);
 		ret = bpf_link__pin(link, path);
 		if (!ret)
@@ -202,19 +207,11 @@ static int introduce(const struct enforcement *e, struct keel_buffer *error)
 	return 0;
 }
 
-/* What the manager takes first is its own, and nobody else's from then on. */
-static void claim(const struct enforcement *e)
+static void object_claim_maps(const struct bpf_object *object)
 {
-	struct bpf_prog_info door = { 0 };
-	__u32 room = sizeof(door);
 	struct bpf_map *map;
-	int program = -1;
 
-	if (!bpf_obj_get_info_by_fd(bpf_program__fd(e->programs->progs.door), &door, &room))
-		program = bpf_prog_get_fd_by_id(door.id);
-	keel_close_at(&program);
-
-	bpf_object__for_each_map(map, e->programs->obj)
+	bpf_object__for_each_map(map, object)
 	{
 		struct bpf_map_info info = { 0 };
 		__u32 size = sizeof(info);
@@ -224,6 +221,22 @@ static void claim(const struct enforcement *e)
 			fd = bpf_map_get_fd_by_id(info.id);
 		keel_close_at(&fd);
 	}
+}
+
+/* What the manager takes first is its own, and nobody else's from then on. */
+static void claim(const struct enforcement *e)
+{
+	struct bpf_prog_info door = { 0 };
+	__u32 room = sizeof(door);
+	int program = -1;
+
+	if (!bpf_obj_get_info_by_fd(bpf_program__fd(e->programs->progs.door), &door, &room))
+		program = bpf_prog_get_fd_by_id(door.id);
+	keel_close_at(&program);
+
+	object_claim_maps(e->object);
+	if (e->module_object)
+		object_claim_maps(e->module_object);
 }
 
 /* Whoever starts the machine can have a policy that refuses nothing, and mend what would lock everybody out. */
@@ -254,7 +267,6 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 		     struct keel_buffer *error)
 {
 	struct enforcement *e = calloc(1, sizeof(*e));
-	char text[OSNC_ACCESS_TEXT];
 	struct stat st;
 	int ret;
 
@@ -264,7 +276,9 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	e->state = MAP_FAILED;
 	e->vectors = MAP_FAILED;
 	libbpf_set_print(quiet);
-	ret = take_folder(e, pins, &st, error);
+	e->folder = -1;
+	e->pins = strdup(pins);
+	ret = e->pins ? take_folder(e, pins, &st, error) : -ENOMEM;
 	if (!ret)
 		ret = load(e, pins, sids, error);
 	if (!ret) {
@@ -276,7 +290,7 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 		ret = introduce(e, error);
 	}
 	if (!ret)
-		ret = attach(e, pins, error);
+		ret = enforcement_attach(e, e->object, error);
 	if (!ret)
 		ret = open_door(e, pins, error);
 	if (!ret) {
@@ -290,9 +304,6 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	}
 	if (e->state->generation)
 		claim(e);
-	e->remembered = OSNC_SID_FIRST_FREE;
-	while (e->remembered < e->state->sids && enforcement_remembers(e, e->remembered, text))
-		e->remembered++;
 	*out = e;
 	return 0;
 }
@@ -308,69 +319,15 @@ void enforcement_close(struct enforcement **enforcement)
 		munmap(e->state, sizeof(*e->state));
 	if (e->vectors != MAP_FAILED)
 		munmap(e->vectors, e->size);
+	enforcement_modules_close(e);
 	if (e->programs)
 		access__destroy(e->programs);
 	keel_close_at(&e->folder);
+	free(e->pins);
 	free(e);
 }
 
-/* ---- labels ---------------------------------------------------------------------------------------------- */
-
-unsigned enforcement_sids(const struct enforcement *e)
-{
-	return e->state->sids;
-}
-
-bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[OSNC_ACCESS_TEXT])
-{
-	return !bpf_map_lookup_elem(bpf_map__fd(e->programs->maps.facts), &sid, text) && *text;
-}
-
-/* Has the programs know a function by its symbol. */
-static int name_function(const struct enforcement *e, const struct access_labels *labels)
-{
-	const struct policy_object *o = &labels->objects[e->remembered];
-	const char *module = o->facts[ACCESS_FUNCTION_MODULE];
-	char symbol[2 * OSNC_ACCESS_FUNCTION] = "";
-
-	if (o->class != ACCESS_FUNCTION)
-		return 0;
-	snprintf(symbol, sizeof(symbol), module ? "%s [%s]" : "%s", o->facts[ACCESS_FUNCTION_NAME], module);
-	if (strlen(symbol) >= OSNC_ACCESS_FUNCTION)
-		return -ENAMETOOLONG;
-	return bpf_map_update_elem(bpf_map__fd(e->programs->maps.functions), symbol, &e->remembered, BPF_ANY) ? -errno
-													      : 0;
-}
-
-unsigned enforcement_function(const struct enforcement *e, const char *symbol)
-{
-	char padded[OSNC_ACCESS_FUNCTION] = "";
-	unsigned sid;
-
-	snprintf(padded, sizeof(padded), "%s", symbol);
-	return bpf_map_lookup_elem(bpf_map__fd(e->programs->maps.functions), padded, &sid) ? OSNC_SID_FUNCTION : sid;
-}
-
-int enforcement_remember(struct enforcement *e, const struct access_labels *labels)
-{
-	const int fd = bpf_map__fd(e->programs->maps.facts);
-
-	for (; e->remembered < labels->count; e->remembered++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-		char padded[OSNC_ACCESS_TEXT] = "";
-		int ret = policy_object_write(&access_vocabulary, &labels->objects[e->remembered], &text);
-
-		if (!ret && text.len >= sizeof(padded))
-			ret = -ENAMETOOLONG;
-		if (ret)
-			return ret;
-		memcpy(padded, text.data, text.len);
-		ret = bpf_map_update_elem(fd, &e->remembered, padded, BPF_ANY) ? -errno : name_function(e, labels);
-		if (ret)
-			return ret;
-	}
-	return 0;
-}
+/* ---- revocations ----------------------------------------------------------------------------------------- */
 
 bool enforcement_revoked(const struct enforcement *e, unsigned number, struct osnc_access_revocation *out)
 {
@@ -402,19 +359,15 @@ void enforcement_forgive(struct enforcement *e)
 		bpf_map_update_elem(bpf_map__fd(e->programs->maps.revocations), &number, &none, BPF_ANY);
 }
 
-int enforcement_label(struct enforcement *e, const struct osnc_access_identity *identity, unsigned sid)
-{
-	return bpf_map_update_elem(bpf_map__fd(e->programs->maps.identities), identity, &sid, BPF_ANY);
-}
-
 /* ---- the matrix ------------------------------------------------------------------------------------------ */
 
-static void fill(const struct enforcement *e, unsigned copy, const struct access_engine *engine, unsigned first)
+static void fill(struct enforcement *e, unsigned copy, const struct access_engine *engine, uint64_t since)
 {
 	const unsigned sids = e->state->sids;
 
-	access_matrix(engine, first, e->state->generation + (copy != e->state->copy), sids,
+	access_matrix(engine, since, e->state->generation + (copy != e->state->copy), sids,
 		      e->vectors + (size_t)copy * sids * sids);
+	e->computed = engine->serial;
 }
 
 void enforcement_swap(struct enforcement *e, const struct access_engine *engine)
@@ -434,9 +387,10 @@ void enforcement_settle(void)
 	syscall(SYS_membarrier, MEMBARRIER_CMD_GLOBAL, 0, 0);
 }
 
-void enforcement_extend(struct enforcement *e, const struct access_engine *engine, unsigned first)
+void enforcement_extend(struct enforcement *e, const struct access_engine *engine)
 {
-	fill(e, e->state->copy, engine, first);
+	if (engine->serial != e->computed)
+		fill(e, e->state->copy, engine, e->computed);
 }
 
 /* ---- records --------------------------------------------------------------------------------------------- */
@@ -460,6 +414,18 @@ void enforcement_read(struct enforcement *e)
 {
 	e->taken = 0;
 	ring_buffer__consume(e->ring);
+}
+
+void enforcement_drain(struct enforcement *e)
+{
+	/* a full ring's worth, so that a flood cannot keep the daemon here */
+	size_t rounds =
+		bpf_map__max_entries(e->programs->maps.records) / sizeof(struct osnc_access_record) / RECORDS_AT_ONCE +
+		1;
+
+	do
+		enforcement_read(e);
+	while (e->taken == RECORDS_AT_ONCE && rounds--);
 }
 
 void enforcement_beat(struct enforcement *e)

@@ -15,6 +15,7 @@ struct enforcement_face {
 	void (*record)(const struct osnc_access_record *record, const char *function, void *arg);
 	/* Somebody runs who has no SID: enforcement_label() answers. */
 	void (*meeting)(const struct osnc_access_meeting *meeting, void *arg);
+	void (*module)(const struct osnc_module_record *record, void *arg);
 	void *arg;
 };
 
@@ -34,12 +35,14 @@ bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[
 int enforcement_remember(struct enforcement *e, const struct access_labels *labels);
 /* The SID of a function by its symbol; OSNC_SID_FUNCTION if no policy has named it. */
 unsigned enforcement_function(const struct enforcement *e, const char *symbol);
+/* Writes the module table for the next swap, which must not happen without it. Returns 0, or -errno with error. */
+int enforcement_prepare(struct enforcement *e, const struct access_module_table *table, struct keel_buffer *error);
 /* Every decision that begins from the return on is made by the engine's matrix. */
 void enforcement_swap(struct enforcement *e, const struct access_engine *engine);
 /* Waits for those that had begun before; so does everything else that waits for RCU. */
 void enforcement_settle(void);
-/* Adds the rows and columns of SIDs from `first` on to the matrix in force. */
-void enforcement_extend(struct enforcement *e, const struct access_engine *engine, unsigned first);
+/* Brings the rows and columns of new and reused SIDs up to date in the active matrix. */
+void enforcement_extend(struct enforcement *e, const struct access_engine *engine);
 /* What was taken back, by number from 0 on: false when there are no more. It outlives the daemon. */
 bool enforcement_revoked(const struct enforcement *e, unsigned number, struct osnc_access_revocation *out);
 /* Keeps one more. 0, -ENOSPC or another -errno. */
@@ -49,6 +52,13 @@ void enforcement_forgive(struct enforcement *e);
 
 /* 0 or -errno. */
 int enforcement_label(struct enforcement *e, const struct osnc_access_identity *identity, unsigned sid);
+/* OSNC_SID_UNLABELLED if the identity has no label. */
+unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_access_identity *identity);
+/*
+ * Keeps each retired SID that a process or BPF object carries, and removes all references to the others, reading the
+ * pending records on the way. Returns 0, or -errno if the retired SIDs must not be released.
+ */
+int enforcement_withdraw(struct enforcement *e, struct access_labels *labels);
 
 /* Descriptors of the maps "state" and "vectors", borrowed. */
 int enforcement_state_fd(const struct enforcement *e);
@@ -58,6 +68,8 @@ int enforcement_vectors_fd(const struct enforcement *e);
 int enforcement_fd(const struct enforcement *e);
 /* Some of them; the descriptor stays readable if there are more. */
 void enforcement_read(struct enforcement *e);
+/* Reads every record that is in the ring now. */
+void enforcement_drain(struct enforcement *e);
 /* At least once a second: without it the kernel refuses at once what nobody has labelled. */
 void enforcement_beat(struct enforcement *e);
 /* Whether the machine was started with osnc.permissive: nothing is refused until the next boot. */

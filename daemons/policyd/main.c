@@ -89,7 +89,7 @@ int main(int argc, char **argv)
 {
 	struct keel_service_face face = {
 		.name = "policyd",
-		.summary = "Enforce an access policy on BPF programs and SPINE extensions.",
+		.summary = "Enforce an access policy on BPF, SPINE extensions and kernel modules.",
 		.default_config = OSNC_SYSCONFDIR "/osnc/policyd.conf",
 		.offset_level = offsetof(struct policyd_settings, log_level),
 		.check = on_check,

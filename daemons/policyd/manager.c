@@ -114,6 +114,17 @@ static void book_log_warnings(const struct book *book)
 		keel_log(KEEL_LOG_WARNING, "policy warning", "text", json_string_value(warning), NULL);
 }
 
+int book_compile_modules(struct book *book, struct keel_buffer *error)
+{
+	const int ret = access_modules_compile(&book->engine, &book->arena, &book->modules);
+
+	access_engine_update(&book->engine);
+	if (ret)
+		keel_buffer_printf(error, "%s: %s", book->path,
+				   ret == -ENOSPC ? ACCESS_MODULES_EXCEEDED : strerror(-ret));
+	return ret;
+}
+
 static int open_book(struct manager *m, const char *path, enum manager_occasion occasion, struct book **out,
 		     struct keel_buffer *error)
 {
@@ -133,6 +144,8 @@ static int open_book(struct manager *m, const char *path, enum manager_occasion 
 	path = book->path;
 	ret = policy_parse(&access_vocabulary, path, book->text, book->length, &book->arena, &book->policy, error);
 	if (!ret)
+		ret = access_modules_check(book->policy, path, error);
+	if (!ret)
 		ret = access_label_functions(&m->labels, book->policy, path, error);
 	if (ret == -EINVAL || ret == -ENOMEM)
 		return ret;
@@ -144,11 +157,32 @@ static int open_book(struct manager *m, const char *path, enum manager_occasion 
 						  : strerror(-ret));
 	else if (occasion != MANAGER_COMMAND)
 		ret = revocation_apply(m, book, error);
+	if (!ret)
+		ret = book_compile_modules(book, error);
 	if (ret)
 		return ret;
 	book->warnings = lint_policy(book->policy, &m->labels, path);
 	*out = keel_take(book);
 	return 0;
+}
+
+int manager_publish_labels(struct manager *m)
+{
+	if (m->book) {
+		access_engine_update(&m->book->engine);
+		enforcement_extend(m->enforcement, &m->book->engine);
+	}
+	return enforcement_remember(m->enforcement, &m->labels);
+}
+
+int manager_prepare_swap(struct manager *m, const struct book *book, struct keel_buffer *error)
+{
+	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
+	const int ret = manager_publish_labels(m);
+
+	if (ret)
+		keel_buffer_printf(error, "identifiers cannot be kept: %s", strerror(-ret));
+	return ret ? ret : enforcement_prepare(m->enforcement, &book->modules, error);
 }
 
 int manager_swap(struct manager *m, const struct access_engine *engine)
@@ -164,20 +198,16 @@ int manager_swap(struct manager *m, const struct access_engine *engine)
 
 int manager_load(struct manager *m, const char *path, enum manager_occasion occasion, struct keel_buffer *error)
 {
-	const unsigned first = m->labels.count;
 	struct book *book = NULL;
-	int ret = open_book(m, path, occasion, &book, error);
+	int ret;
 
-	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
-	if (m->enforcement && m->book) {
-		access_engine_update(&m->book->engine);
-		enforcement_extend(m->enforcement, &m->book->engine, first);
-	}
-	if (!ret && m->enforcement) {
-		ret = enforcement_remember(m->enforcement, &m->labels);
-		if (ret)
-			keel_buffer_printf(error, "identifiers cannot be kept: %s", strerror(-ret));
-	}
+	m->requests++;
+	reclaim_if_scarce(m, true);
+	ret = open_book(m, path, occasion, &book, error);
+	if (m->enforcement && ret)
+		manager_publish_labels(m);
+	else if (m->enforcement)
+		ret = manager_prepare_swap(m, book, error);
 	if (!ret && occasion != MANAGER_START)
 		ret = book_persist(book, m->settings, occasion, error);
 	keel_count(ret ? &manager_metric.bad : &manager_metric.loaded);
@@ -212,6 +242,11 @@ static void on_decision(const struct osnc_access_record *record, const char *fun
 		record_decision(arg, record, function);
 }
 
+static void on_module(const struct osnc_module_record *record, void *arg)
+{
+	record_module(arg, record);
+}
+
 static unsigned on_function(const char *symbol, void *arg)
 {
 	const struct manager *m = arg;
@@ -243,6 +278,7 @@ static void on_records(evutil_socket_t fd, short what, void *arg)
 	struct manager *m = arg;
 
 	enforcement_read(m->enforcement);
+	reclaim_if_scarce(m, false);
 }
 
 static void on_questions(evutil_socket_t fd, short what, void *arg)
@@ -258,6 +294,7 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 
 	if (m->enforcement)
 		enforcement_beat(m->enforcement);
+	reclaim_if_scarce(m, true);
 	if (m->spine)
 		spine_beat(m->spine);
 	if (m->audit && ++m->since >= m->settings->audit_seconds) {
@@ -283,7 +320,7 @@ int manager_check_policy(const struct policyd_settings *settings, struct keel_bu
 int manager_start(struct manager *m, struct keel_buffer *error)
 {
 	const struct policyd_settings *s = m->settings;
-	const struct enforcement_face face = { on_decision, meeting_process, m };
+	const struct enforcement_face face = { on_decision, meeting_process, on_module, m };
 	const struct spine_face modules = { meeting_extension, on_function, on_decision, m };
 	const struct timeval second = { .tv_sec = 1 };
 	struct event_base *base = keel_service_base(m->service);
@@ -372,7 +409,7 @@ static const struct keel_metric kernel_rows[] = {
 
 int manager_metrics_write(struct manager *m, struct keel_buffer *out)
 {
-	keel_gauge_set(&manager_metric.identifiers, m->labels.count);
+	keel_gauge_set(&manager_metric.identifiers, access_labels_used(&m->labels));
 	keel_gauge_set(&manager_metric.unlet, spine_refused());
 	keel_gauge_set(&manager_metric.unsent, m->spine ? spine_lost(m->spine) : 0);
 	if (m->enforcement) {

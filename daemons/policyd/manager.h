@@ -18,6 +18,7 @@ struct book {
 	struct keel_arena arena;
 	const struct policy *policy;
 	struct access_engine engine;
+	struct access_module_table modules;
 	char *path;
 	const char *text; /* in the arena */
 	size_t length;
@@ -44,7 +45,8 @@ struct manager {
 	struct follower *followers;
 	struct spine *spine; /* NULL: as enforcement */
 	struct event *records, *beat, *questions;
-	unsigned since; /* seconds since the last checkpoint */
+	unsigned requests; /* for labels, and policy loads, since SIDs were last reclaimed */
+	unsigned since;    /* seconds since the last checkpoint */
 };
 
 /* clang-format off */
@@ -53,6 +55,7 @@ struct manager {
 	X(COUNTER, bad,         "policyd_policies_total", "result=\"refused\"", "Attempts to load a policy, by result.") \
 	X(COUNTER, unrecorded,  "policyd_audit_failures_total", NULL, "Audit records that could not be written.") \
 	X(COUNTER, exhausted,   "policyd_exhausted_total", NULL, "Label requests that failed because all identifiers were in use.") \
+	X(COUNTER, reclaimed,   "policyd_reclaimed_total", NULL, "Identifiers that were freed for reuse.") \
 	X(GAUGE,   unsent,      "policyd_extension_records_lost", NULL, "Records that spine.ko could not send or rate-limited.") \
 	X(GAUGE,   unlet,       "policyd_extensions_refused", NULL, "Extensions that spine.ko refused because of the policy.") \
 	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Security identifiers in use.") \
@@ -74,6 +77,12 @@ extern struct manager_metrics manager_metric;
 /* Opens what the settings name, and loads the policy. 0 or -errno with error; manager_end() in any case. */
 int manager_start(struct manager *m, struct keel_buffer *error);
 void manager_end(struct manager *m);
+/* Builds the book's module table for its policy and revocations. Returns 0, or -errno with error. */
+int book_compile_modules(struct book *book, struct keel_buffer *error);
+/* Makes new SIDs known to the kernel, under the active policy. Returns 0, or -errno if they must not be used. */
+int manager_publish_labels(struct manager *m);
+/* The steps before manager_swap() that can fail. Returns 0, or -errno with error. */
+int manager_prepare_swap(struct manager *m, const struct book *book, struct keel_buffer *error);
 /* Puts the engine's decisions in force: none is made by older ones from the return on. -EIO: spine.ko did not say so. */
 int manager_swap(struct manager *m, const struct access_engine *engine);
 /*
@@ -89,6 +98,7 @@ int manager_metrics_write(struct manager *m, struct keel_buffer *out);
 void record_write(struct manager *m, json_t *event);
 /* function: see enforcement.h. */
 void record_decision(struct manager *m, const struct osnc_access_record *record, const char *function);
+void record_module(struct manager *m, const struct osnc_module_record *record);
 /* The first time that the policy has an extension act as another domain. */
 void record_transfer(struct manager *m, const struct osnc_access_record *record);
 
@@ -102,6 +112,12 @@ int revocation_apply(struct manager *m, struct book *book, struct keel_buffer *e
 /* meeting.c: labels for whom the kernel meets. What is new has its row and column in the matrix before anybody has the label. */
 void meeting_process(const struct osnc_access_meeting *meeting, void *arg);
 unsigned meeting_extension(bool extension, const char *name, unsigned owner, void *arg);
+
+/* reclaim.c */
+/* The first SID of the last quarter, which is kept for subjects that attempt a mediated operation. */
+unsigned reclaim_reserve(const struct access_labels *labels);
+/* Frees unused SIDs if few are left: after enough label requests to pay for the pause or, if eager, after any. */
+void reclaim_if_scarce(struct manager *m, bool eager);
 
 /* control.c */
 int control_start(struct manager *m);

@@ -36,20 +36,15 @@ static void find_path(const struct osnc_access_record *record, char path[OSNC_AC
 		*path = '\0';
 }
 
-/* The SID of an object; a new one is in the matrix when this returns. One that nobody has if there is none left: refused at once, and for good. */
+/* The SID of an object; a new one is in the matrix when this returns. One that nobody has if there is none left: refused at once, until SIDs are reclaimed. */
 static unsigned label(struct manager *m, const struct policy_object *object)
 {
-	const unsigned first = m->labels.count;
 	unsigned sid;
 	int ret = access_label(&m->labels, object, &sid);
 
-	if (!ret && m->labels.count > first) {
-		ret = enforcement_remember(m->enforcement, &m->labels);
-		if (m->book) {
-			access_engine_update(&m->book->engine);
-			enforcement_extend(m->enforcement, &m->book->engine, first);
-		}
-	}
+	m->requests++;
+	if (!ret)
+		ret = manager_publish_labels(m);
 	if (!ret)
 		return sid;
 	keel_count(&manager_metric.exhausted);
@@ -81,21 +76,26 @@ static bool is_too_many(const struct manager *m, const struct policy_object *obj
 			continue;
 		if (!strcmp(o->facts[name], object->facts[name]))
 			return false;
-		n += i >= first;
+		n += i >= first && m->labels.slots[i].state != ACCESS_SLOT_FREE;
 	}
-	return n >= NAMES_MOST;
+	return n >= NAMES_MOST && access_label_next(&m->labels) >= first;
 }
 
 void meeting_process(const struct osnc_access_meeting *meeting, void *arg)
 {
 	struct manager *m = arg;
-	const unsigned reserve = m->labels.limit - (m->labels.limit - OSNC_SID_FIRST_FREE) / 4;
+	const unsigned reserve = reclaim_reserve(&m->labels);
 	struct policy_object process = { ACCESS_PROCESS, { NULL } };
 	char path[OSNC_ACCESS_TEXT], uid[12];
 	int ret;
 
 	/* labelled ahead of need, but the last quarter is for those who ask */
-	if (meeting->record.verdict != OSNC_ACCESS_PENDING && m->labels.count > reserve)
+	if (meeting->record.verdict != OSNC_ACCESS_PENDING && access_label_next(&m->labels) > reserve) {
+		m->requests++;
+		return;
+	}
+	/* the request at exec, which had the path, was answered in the meantime */
+	if (!*meeting->path && enforcement_label_get(m->enforcement, &meeting->record.identity))
 		return;
 	memcpy(path, meeting->path, sizeof(path));
 	path[sizeof(path) - 1] = '\0';

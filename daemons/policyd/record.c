@@ -11,13 +11,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-static const char *const verdicts[] = {
-	[OSNC_ACCESS_REFUSED] = "refused",
-	[OSNC_ACCESS_ALLOWED] = "allowed",
-	[OSNC_ACCESS_PERMITTED] = "permitted",
-	[OSNC_ACCESS_PENDING] = "pending",
-};
-
 static void send_journal(const json_t *event)
 {
 	char *text = json_dumps(event, JSON_COMPACT | JSON_PRESERVE_ORDER);
@@ -89,29 +82,93 @@ void record_transfer(struct manager *m, const struct osnc_access_record *r)
 				  (int)r->generation));
 }
 
+/* Takes the reference to object. */
+static json_t *decision_pack(const struct manager *m, const struct osnc_access_record *r, const char *operation,
+			     json_t *object)
+{
+	return json_pack("{s:s, s:s, s:o, s:s, s:o, s:i, s:o, s:i}", "event", "decision", "verdict",
+			 access_verdict_word(r->verdict), "subject", object_text(m, r->source), "operation", operation,
+			 "object", object, "process", (int)r->process, "command", command_text(r), "generation",
+			 (int)r->generation);
+}
+
+static void decision_add_reason(const struct manager *m, const struct osnc_access_record *r, json_t *event)
+{
+	struct access_answer answer;
+	const char *domain;
+
+	/* a record of an older matrix has no reason any more: its policy is gone */
+	if (!event || !m->book || r->verdict == OSNC_ACCESS_PENDING ||
+	    r->generation != enforcement_generation(m->enforcement))
+		return;
+	domain = access_group_name(&m->book->engine, r->source);
+	access_explain(&m->book->engine, r->source, r->target, r->operation, &answer);
+	json_object_set_new(event, "reason", json_string(access_reason_word(answer.reason)));
+	if (domain)
+		json_object_set_new(event, "domain", json_string(domain));
+	if (answer.rule)
+		json_object_set_new(event, "line", json_integer(answer.rule->place.line));
+}
+
+/* A module's author chooses its name and those of its imports, which must not cost the record or forge its text. */
+static void name_sanitize(char *out, const char *name, size_t size)
+{
+	size_t n = 0;
+
+	for (; n + 1 < size && name[n]; n++)
+		out[n] = name[n] >= ' ' && name[n] <= '~' ? name[n] : '?';
+	out[n] = '\0';
+}
+
 void record_decision(struct manager *m, const struct osnc_access_record *r, const char *function)
 {
-	json_t *event = json_pack("{s:s, s:s, s:o, s:s, s:o, s:i, s:o, s:i}", "event", "decision", "verdict",
-				  r->verdict < KEEL_COUNT(verdicts) ? verdicts[r->verdict] : "unknown", "subject",
-				  object_text(m, r->source), "operation", operation_word(m, r), "object",
-				  object_text(m, r->target), "process", (int)r->process, "command", command_text(r),
-				  "generation", (int)r->generation);
-	struct access_answer answer;
+	json_t *event = decision_pack(m, r, operation_word(m, r), object_text(m, r->target));
+	char symbol[OSNC_ACCESS_FUNCTION];
 
+	name_sanitize(symbol, function, sizeof(symbol));
 	/* also of one that no policy names */
-	if (event && *function)
-		json_object_set_new(event, "function", json_string(function));
-	/* a record of an older matrix has no reason any more: its policy is gone */
-	if (event && m->book && r->verdict != OSNC_ACCESS_PENDING &&
-	    r->generation == enforcement_generation(m->enforcement)) {
-		const char *domain = access_group_name(&m->book->engine, r->source);
+	if (event && *symbol)
+		json_object_set_new(event, "function", json_string(symbol));
+	decision_add_reason(m, r, event);
+	record_write(m, event);
+}
 
-		access_explain(&m->book->engine, r->source, r->target, r->operation, &answer);
-		json_object_set_new(event, "reason", json_string(access_reason_word(answer.reason)));
-		if (domain)
-			json_object_set_new(event, "domain", json_string(domain));
-		if (answer.rule)
-			json_object_set_new(event, "line", json_integer(answer.rule->place.line));
+/* From the record's own facts: its SID is shared by all modules that the policy treats alike. */
+static json_t *module_text(const struct osnc_module_record *r)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char name[OSNC_MODULE_NAME_SIZE], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
+	struct policy_object module = { .class = ACCESS_MODULE };
+
+	name_sanitize(name, r->facts.name, sizeof(name));
+	for (size_t i = 0; i < OSNC_MODULE_DIGEST_SIZE; i++)
+		snprintf(digest + 2 * i, 3, "%02x", r->facts.digest[i]);
+	if (*name)
+		module.facts[ACCESS_MODULE_NAME] = name;
+	if (r->facts.has_digest)
+		module.facts[ACCESS_MODULE_DIGEST] = digest;
+	if (r->record.operation != OSNC_OP_UNLOAD_MODULE)
+		module.facts[ACCESS_MODULE_SIGNED] = r->facts.is_signed ? "yes" : "no";
+	policy_object_write(&access_vocabulary, &module, &text);
+	return json_string(keel_buffer_text(&text));
+}
+
+void record_module(struct manager *m, const struct osnc_module_record *r)
+{
+	const struct policy_class *class = &access_vocabulary.classes[ACCESS_MODULE];
+	json_t *event;
+
+	if (r->record.operation >= class->n_operations)
+		return;
+	if (r->record.event == OSNC_ACCESS_UNLOADED) {
+		event = json_pack("{s:s, s:o, s:o, s:i, s:o}", "event", "unloaded", "subject",
+				  object_text(m, r->record.source), "object", module_text(r), "process",
+				  (int)r->record.process, "command", command_text(&r->record));
+	} else {
+		event = decision_pack(m, &r->record, class->operations[r->record.operation], module_text(r));
+		decision_add_reason(m, &r->record, event);
 	}
+	if (event && r->login_uid != UINT32_MAX)
+		json_object_set_new(event, "login_uid", json_integer(r->login_uid));
 	record_write(m, event);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/policyd/manager.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 int revocation_apply(struct manager *m, struct book *book, struct keel_buffer *error)
@@ -32,10 +33,22 @@ static int fill(struct osnc_access_revocation *r, const char *subject, const cha
 		       : 0;
 }
 
+/* The SIDs that the revocation added may have been published with it, so the matrix is computed again. */
+static void revocation_undo(struct manager *m, const struct access_module_table *modules)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+
+	access_restore(&m->book->engine);
+	m->book->modules = *modules;
+	if (!manager_prepare_swap(m, m->book, &ignored))
+		manager_swap(m, &m->book->engine);
+}
+
 int manager_revoke(struct manager *m, const char *subject, const char *object, const char *operation,
 		   struct keel_buffer *error)
 {
 	struct osnc_access_revocation r = { 0 };
+	struct access_module_table modules;
 	int ret = fill(&r, subject, object, operation);
 
 	if (!m->book || !m->enforcement) {
@@ -47,11 +60,21 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 		return ret;
 	}
 	ret = access_revoke(&m->book->engine, subject, object, operation, &m->book->arena, error);
+	if (ret == -ENOSPC)
+		keel_buffer_puts(error, "no identifier is left for the function");
 	if (ret)
 		return ret;
+	modules = m->book->modules;
+	ret = book_compile_modules(m->book, error);
+	if (!ret)
+		ret = manager_prepare_swap(m, m->book, error);
+	if (ret) {
+		revocation_undo(m, &modules);
+		return ret;
+	}
 	ret = enforcement_revoke(m->enforcement, &r);
 	if (ret) {
-		access_restore(&m->book->engine);
+		revocation_undo(m, &modules);
 		keel_buffer_puts(error, ret == -ENOSPC
 						? "no more can be revoked: write it into the policy, and load that"
 						: strerror(-ret));

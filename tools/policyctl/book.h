@@ -13,8 +13,7 @@ struct book {
 	const struct policy *policy;
 	struct access_labels labels;
 	struct access_engine engine;
-	unsigned named;          /* the SIDs below it are fixed or come from the policy */
-	unsigned source, target; /* of the last request that learn.c decided */
+	struct access_probe probe;
 };
 
 /* The caller closes the book, also after a failure. */

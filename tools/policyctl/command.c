@@ -13,6 +13,12 @@ static const struct keel_option socket_rows[] = {
 	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Control socket (default: " DEFAULT_SOCKET ")." },
 };
 
+static const struct keel_option inspect_rows[] = {
+	{ "policy", 'p', KEEL_OPTION_STRING, AT(policy), "FILE", "Decide by this file, not by the active policy." },
+	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Control socket (default: " DEFAULT_SOCKET ")." },
+	{ "subject", 0, KEEL_OPTION_STRING, AT(subject), "SUBJECT", "The loading process (default: your user)." },
+};
+
 static const struct keel_option key_rows[] = {
 	{ "key", 'k', KEEL_OPTION_STRING, AT(key), "FILE", "Public key (default: " DEFAULT_KEY ")." },
 };
@@ -28,6 +34,7 @@ static const struct command rows[] = {
 	    policy_rows, 1, 3, 3 }, run_explain },
 	{ { "who-can", "OPERATION OBJECT", "List the allowed subjects.", policy_rows, 1, 2, 2 }, run_who_can },
 	{ { "diff", "OLD NEW", "Compare two policies' decisions.", NULL, 0, 2, 2 }, run_diff },
+	{ { "inspect", "FILE", "Examine a module or BPF object.", inspect_rows, 3, 1, 1 }, run_inspect },
 	{ { "learn", "[AUDIT]", "Learn from a permissive run.", policy_rows, 1, 0, 1 }, run_learn },
 	{ { "status", "", "Show the enforcement status.", socket_rows, 1, 0, 0 }, run_status },
 	{ { "load", "[FILE]", "Activate a policy.", socket_rows, 1, 0, 1 }, run_load },

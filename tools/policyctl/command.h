@@ -22,6 +22,7 @@ struct given {
 	const char *policy;
 	const char *socket;
 	const char *key;
+	const char *subject;
 };
 
 struct command {
@@ -40,7 +41,8 @@ int run_explain(const struct given *given, char **operands, int n, json_t *answe
 int run_who_can(const struct given *given, char **operands, int n, json_t *answer);
 int run_diff(const struct given *given, char **operands, int n, json_t *answer);
 
-/* learn.c */
+/* inspect.c, learn.c */
+int run_inspect(const struct given *given, char **operands, int n, json_t *answer);
 int run_learn(const struct given *given, char **operands, int n, json_t *answer);
 
 /* daemon.c: what policyd does */

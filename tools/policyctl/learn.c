@@ -9,11 +9,6 @@
 #include "tools/lib/keel/control.h"
 #include "tools/policyctl/learn_text.h"
 
-struct access_request {
-	struct policy_object subject, object;
-	unsigned operation;
-};
-
 /* A distinct operation that was let through. */
 struct need {
 	struct access_request request; /* as the kernel decided it */
@@ -29,6 +24,7 @@ struct learner {
 	struct need *needs;
 	json_t *records;     /* the last permitted one of each need */
 	json_t *revocations; /* their records */
+	json_t *untrusted;   /* digests that were decided as unsigned */
 	json_t *answer;
 	size_t refusals;
 };
@@ -101,20 +97,6 @@ static void need_name_function(struct need *need, const char *symbol, struct kee
 	need->named = (struct policy_object){ ACCESS_FUNCTION, { name, module } };
 }
 
-static bool request_parse(const json_t *record, struct keel_arena *arena, struct access_request *out)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	const char *word = member_text(record, "operation");
-	int operation;
-
-	if (policy_object_parse(&access_vocabulary, member_text(record, "subject"), arena, &out->subject, &error) ||
-	    policy_object_parse(&access_vocabulary, member_text(record, "object"), arena, &out->object, &error))
-		return false;
-	operation = policy_operation_find(&access_vocabulary.classes[out->object.class], word, strlen(word));
-	out->operation = (unsigned)operation;
-	return operation >= 0;
-}
-
 static void learner_parse_needs(struct learner *learner)
 {
 	struct need **last = &learner->needs;
@@ -122,10 +104,13 @@ static void learner_parse_needs(struct learner *learner)
 	json_t *record;
 
 	json_object_foreach(learner->records, key, record) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 		struct need *need = keel_arena_zeroed(&learner->arena, 1, sizeof(*need));
 		const size_t line = (size_t)json_integer_value(json_object_get(record, "position"));
 
-		if (!need || !request_parse(record, &learner->arena, &need->request)) {
+		if (!need ||
+		    access_request_parse(member_text(record, "subject"), member_text(record, "object"),
+					 member_text(record, "operation"), &learner->arena, &need->request, &error)) {
 			learner_warn(learner,
 				     json_sprintf("line %zu is skipped: it has no known subject, object and operation",
 						  line));
@@ -136,6 +121,9 @@ static void learner_parse_needs(struct learner *learner)
 		need->named = need->request.object;
 		if (need->named.class == ACCESS_FUNCTION)
 			need_name_function(need, member_text(record, "function"), &learner->arena);
+		if (need->named.class == ACCESS_MODULE && need->named.facts[ACCESS_MODULE_SIGNED] &&
+		    strcmp(need->named.facts[ACCESS_MODULE_SIGNED], "yes") != 0)
+			json_object_set_new(learner->untrusted, need->named.facts[ACCESS_MODULE_DIGEST], json_true());
 		*last = need;
 		last = &need->next;
 	}
@@ -143,39 +131,24 @@ static void learner_parse_needs(struct learner *learner)
 
 /* ---- what is missing ------------------------------------------------------------------------------------- */
 
-/* The first named group of the last request's subject or object. */
+/* The probe's last source or target. */
 static const struct policy_group *book_group(const struct book *book, bool source)
 {
-	for (const struct policy_group *group = book->policy->groups; group; group = group->next)
-		if (group->name && access_is_in(&book->engine, source ? book->source : book->target, group))
-			return group;
-	return NULL;
+	return access_group_first(&book->probe.engine, source ? book->probe.source : book->probe.target);
 }
 
-/* A failure is left in book->error. */
 static struct access_answer book_decide(struct book *book, const struct access_request *request)
 {
 	struct access_answer answer = { .reason = ACCESS_REASON_OBJECT };
 
-	if (access_label(&book->labels, &request->subject, &book->source) ||
-	    access_label(&book->labels, &request->object, &book->target)) {
-		book->source = book->target = OSNC_SID_UNLABELLED;
-		if (!book->error.len)
-			keel_buffer_puts(&book->error,
-					 "too many distinct subjects and objects; learn from a part of the records");
-		return answer;
-	}
-	/* the kernel distinguishes only the functions that the policy names */
-	if (request->object.class == ACCESS_FUNCTION && book->target >= book->named)
-		book->target = OSNC_SID_FUNCTION;
-	access_engine_update(&book->engine);
-	access_explain(&book->engine, book->source, book->target, request->operation, &answer);
+	access_probe_explain(&book->probe, request, &answer);
 	return answer;
 }
 
 /* A learned rule covers the whole domain, so the revocation counts if any member of the domain is subject to it. */
-static bool need_is_revoked(struct book *book, const struct need *need, const struct policy_object *selector)
+static bool need_is_revoked(struct book *book, const struct need *need)
 {
+	const struct policy_object *selector = access_revocation_subject(book->engine.revocations);
 	struct access_request request = { need->request.subject, need->named, need->request.operation };
 	const struct policy_group *domain;
 
@@ -196,8 +169,6 @@ static void learner_apply_revocation(struct learner *learner, const json_t *reco
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const size_t line = (size_t)json_integer_value(json_object_get(record, "position"));
 	struct book *book = &learner->book;
-	struct policy_object selector;
-	bool by_facts;
 
 	if (access_revoke(&book->engine, member_text(record, "subject"), member_text(record, "object"),
 			  member_text(record, "operation"), &book->arena, &error)) {
@@ -205,11 +176,9 @@ static void learner_apply_revocation(struct learner *learner, const json_t *reco
 						   keel_buffer_text(&error)));
 		return;
 	}
-	by_facts = !policy_object_parse(&access_vocabulary, member_text(record, "subject"), &learner->arena, &selector,
-					&error);
 	for (struct need *need = learner->needs; need; need = need->next)
 		if (need->line < line || book_decide(book, &need->request).reason != ACCESS_REASON_REVOKED)
-			need->revoked |= need_is_revoked(book, need, by_facts ? &selector : NULL);
+			need->revoked |= need_is_revoked(book, need);
 	access_restore(&book->engine);
 }
 
@@ -249,18 +218,36 @@ static int learner_add_domains(struct learner *learner)
 	return status;
 }
 
-/* Writes a matcher that the returned value completes; NULL: it is complete. */
-static const char *need_put_matcher(const struct need *need, struct keel_buffer *out)
+static bool group_tests_digests(const struct policy_group *group)
 {
-	const struct policy_object *object = &need->named;
-	const struct policy_class *class = &access_vocabulary.classes[object->class];
+	for (const struct policy_matcher *m = group ? group->matchers : NULL; m; m = m->next)
+		for (const struct policy_test *test = m->tests; test; test = test->next)
+			if (m->class == ACCESS_MODULE && test->fact == ACCESS_MODULE_DIGEST)
+				return true;
+	return false;
+}
 
-	object_put_exact(out, object, 0);
-	if (object->facts[0])
-		keel_buffer_printf(out, " %s=", class->facts[0]);
-	else if (class->n_facts && object->class != ACCESS_FUNCTION)
-		keel_buffer_printf(out, " %s!=\"*\"", class->facts[0]);
-	return object->facts[0];
+/* Writes a matcher that the returned value completes; NULL: it is complete. Only a trusted module goes by name. */
+static const char *need_put_matcher(const struct learner *learner, const struct need *need,
+				    const struct policy_group *group, struct keel_buffer *out)
+{
+	struct policy_object object = need->named;
+	const struct policy_class *class = &access_vocabulary.classes[object.class];
+	unsigned listed = 0;
+
+	if (object.class == ACCESS_MODULE) {
+		const char *digest = object.facts[ACCESS_MODULE_DIGEST];
+
+		if (digest && (json_object_get(learner->untrusted, digest) || group_tests_digests(group)))
+			listed = ACCESS_MODULE_DIGEST;
+		object.facts[listed ? ACCESS_MODULE_NAME : ACCESS_MODULE_DIGEST] = NULL;
+	}
+	object_put_exact(out, &object, listed);
+	if (object.facts[listed])
+		keel_buffer_printf(out, " %s=", class->facts[listed]);
+	else if (class->n_facts && object.class != ACCESS_MODULE && object.class != ACCESS_FUNCTION)
+		keel_buffer_printf(out, " %s!=\"*\"", class->facts[listed]);
+	return object.facts[listed];
 }
 
 static void learner_grant(struct learner *learner, const struct need *need, json_t *grants)
@@ -268,9 +255,10 @@ static void learner_grant(struct learner *learner, const struct need *need, json
 	const struct policy_group *domain = book_group(&learner->book, true),
 				  *group = book_group(&learner->book, false);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer matcher = { 0 };
-	const char *value = need_put_matcher(need, &matcher);
+	const char *value = need_put_matcher(learner, need, group, &matcher);
 	const bool whole = group && learner->book.policy->kind == POLICY_DTE &&
-			   (group->subject || (need->named.class == ACCESS_FUNCTION && !value));
+			   (group->subject || access_is_any_module(&need->named) ||
+			    (need->named.class == ACCESS_FUNCTION && !value));
 	json_auto_t *key = whole ? json_sprintf("%s %u", group->name, need->named.class)
 				 : json_sprintf("%s\n%s", keel_buffer_text(&matcher), value ? value : "");
 	json_t *domains;
@@ -294,9 +282,13 @@ static int learner_extend(struct learner *learner)
 
 	for (struct need *need = learner->needs; need; need = need->next) {
 		const struct access_answer answer = book_decide(&learner->book, &need->request);
+		const bool load = need->named.class == ACCESS_MODULE &&
+				  need->request.operation != OSNC_OP_UNLOAD_MODULE;
 
 		need->missing = answer.verdict != OSNC_ACCESS_ALLOWED;
-		if (need->missing && !need->revoked && answer.reason != ACCESS_REASON_DENIED)
+		/* a module that was too large to hash could be granted only by a name that it chose itself */
+		if (need->missing && !need->revoked && answer.reason != ACCESS_REASON_DENIED &&
+		    (!load || need->named.facts[ACCESS_MODULE_DIGEST]))
 			learner_grant(learner, need, grants);
 	}
 	text_add_grants(&learner->book, grants);
@@ -360,12 +352,17 @@ static int learner_report(struct learner *learner, const struct given *given)
 static int learner_run(struct learner *learner, const struct given *given, const char *audit)
 {
 	struct book *book = &learner->book;
+	const bool modules = book->engine.mediates_modules, imports = book->engine.mediates_imports;
 	json_t *record;
 	size_t i;
 
 	text_remove_permissive(book);
 	if (book_compile(book, learner->answer) || learner_read(learner, audit))
 		return REFUSED;
+	if (modules != book->engine.mediates_modules || imports != book->engine.mediates_imports)
+		return complain(learner->answer,
+				"only permissive rules mention modules or imports, so the learned policy "
+				"would not check them; add a rule that allows or denies one");
 	learner_parse_needs(learner);
 	if (!learner->needs)
 		learner_warn(learner, json_string("no operation was recorded as permitted; load a policy with a "
@@ -393,8 +390,10 @@ static void learner_check_losses(const struct learner *learner)
 
 int run_learn(const struct given *given, char **operands, int n, json_t *answer)
 {
-	json_auto_t *records = json_object(), *revocations = json_array();
-	struct learner learner = { .records = records, .revocations = revocations, .answer = answer };
+	json_auto_t *records = json_object(), *revocations = json_array(), *untrusted = json_object();
+	struct learner learner = {
+		.records = records, .revocations = revocations, .untrusted = untrusted, .answer = answer
+	};
 	int status = open_book(&learner.book, given->policy ? given->policy : DEFAULT_POLICY, answer);
 
 	json_object_update_new(answer, json_pack("{s:[], s:[]}", "changes", "warnings"));

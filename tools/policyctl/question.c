@@ -28,16 +28,25 @@ int complain(json_t *answer, const char *what)
 
 int book_compile(struct book *book, json_t *answer)
 {
+	struct access_module_table modules;
 	int ret = policy_parse(&access_vocabulary, book->path, (const char *)book->text.data, book->text.len,
 			       &book->arena, &book->policy, &book->error);
 
+	if (!ret)
+		ret = access_modules_check(book->policy, book->path, &book->error);
 	if (!ret)
 		ret = access_labels_init(&book->labels, &book->arena, SIDS);
 	if (!ret)
 		ret = access_label_functions(&book->labels, book->policy, book->path, &book->error);
 	if (!ret)
 		ret = access_engine_init(&book->engine, book->policy, &book->labels, &book->arena);
-	book->named = book->labels.count;
+	if (!ret) {
+		ret = access_modules_compile(&book->engine, &book->arena, &modules);
+		if (ret == -ENOSPC)
+			keel_buffer_printf(&book->error, "%s: %s", book->path, ACCESS_MODULES_EXCEEDED);
+	}
+	if (!ret)
+		ret = access_probe_init(&book->probe, &book->engine, &book->arena);
 	return ret ? complain(answer, book->error.len ? keel_buffer_text(&book->error) : strerror(-ret)) : DONE;
 }
 
@@ -139,9 +148,14 @@ static int find_operation(const struct book *book, unsigned target, const char *
 	return complain(answer, words);
 }
 
-static const char *verdict_word(enum osnc_access_verdict verdict)
+/* Modules and imports have no SID of their own, and may not be mediated at all. */
+static void book_explain(struct book *book, unsigned source, const struct policy_object *object, unsigned operation,
+			 struct access_answer *out)
 {
-	return verdict == OSNC_ACCESS_ALLOWED ? "allowed" : verdict == OSNC_ACCESS_PERMITTED ? "permitted" : "refused";
+	const struct access_request request = { book->labels.objects[source], *object, operation };
+
+	if (access_probe_explain(&book->probe, &request, out))
+		*out = (struct access_answer){ .reason = ACCESS_REASON_OBJECT };
 }
 
 static int explain(struct book *book, const struct given *given, char **operands, json_t *answer)
@@ -152,14 +166,14 @@ static int explain(struct book *book, const struct given *given, char **operands
 	if (label(book, operands[0], &source, answer) || label(book, operands[1], &target, answer) ||
 	    find_operation(book, target, operands[2], &operation, answer))
 		return USAGE;
-	access_explain(&book->engine, source, target, operation, &found);
-	json_object_set_new(answer, "verdict", json_string(verdict_word(found.verdict)));
+	book_explain(book, source, &book->labels.objects[target], operation, &found);
+	json_object_set_new(answer, "verdict", json_string(access_verdict_word(found.verdict)));
 	json_object_set_new(answer, "reason", json_string(access_reason_word(found.reason)));
 	json_object_set_new(answer, "recorded", json_boolean(found.recorded));
 	if (found.rule)
 		json_object_set_new(answer, "line", json_integer(found.rule->place.line));
 	if (!given->json) {
-		printf("%s: %s", verdict_word(found.verdict), access_reason_text(found.reason));
+		printf("%s: %s", access_verdict_word(found.verdict), access_reason_text(found.reason));
 		if (found.rule)
 			printf(" (%s:%u)", book->path, found.rule->place.line);
 		printf("%s\n", found.recorded ? "; recorded" : "");
@@ -196,16 +210,16 @@ static int who_can(struct book *book, const struct given *given, char **operands
 	if (label(book, operands[1], &target, answer) || find_operation(book, target, operands[0], &operation, answer))
 		return USAGE;
 	for (const struct policy_group *g = book->policy->groups; g; g = g->next) {
-		struct osnc_access_vector vector;
+		struct access_answer found;
 
 		if (!g->subject || label_group(book, g, &source))
 			continue;
-		access_vector(&book->engine, source, target, &vector);
-		if (!((vector.allow | vector.audit) >> operation & 1))
+		book_explain(book, source, &book->labels.objects[target], operation, &found);
+		if (found.verdict == OSNC_ACCESS_REFUSED)
 			continue;
 		json_array_append_new(names, json_string(g->name));
 		if (!given->json)
-			printf("%s%s\n", g->name, vector.allow >> operation & 1 ? "" : " (permissive)");
+			printf("%s%s\n", g->name, found.verdict == OSNC_ACCESS_ALLOWED ? "" : " (permissive)");
 	}
 	return json_array_size(names) ? DONE : REFUSED;
 }
@@ -223,16 +237,28 @@ int run_who_can(const struct given *given, char **operands, int n, json_t *answe
 
 /* ---- differences ----------------------------------------------------------------------------------------- */
 
-static enum osnc_access_verdict verdict_of(const struct book *book, unsigned source, unsigned target,
+static enum osnc_access_verdict verdict_of(struct book *book, unsigned source, const struct policy_object *object,
 					   unsigned operation)
 {
 	struct access_answer found;
 
-	access_explain(&book->engine, source, target, operation, &found);
+	book_explain(book, source, object, operation, &found);
 	return found.verdict;
 }
 
-/* Everything that has a number on every machine, for one domain. */
+/* The objects that have a number on every machine, then a module of each kind that either policy distinguishes. */
+static const struct policy_object *compared_object(const struct book *old, const struct book *new, unsigned index)
+{
+	const bool of_old = index >= new->labels.count;
+	const unsigned sid = of_old ? index - new->labels.count : index;
+	const struct policy_object *object = &(of_old ? old : new)->labels.objects[sid];
+
+	if (sid < OSNC_SID_FIRST_FREE)
+		return of_old ? NULL : object;
+	return object->class == ACCESS_MODULE && !(of_old && access_label_find(&new->labels, object)) ? object : NULL;
+}
+
+/* For one domain. */
 static void compare(struct book *old, struct book *new, const char *name, const struct given *given, json_t *changes)
 {
 	const struct policy_object domain = { ACCESS_DOMAIN, { name } };
@@ -243,25 +269,27 @@ static void compare(struct book *old, struct book *new, const char *name, const 
 		return;
 	access_engine_update(&old->engine);
 	access_engine_update(&new->engine);
-	for (unsigned t = OSNC_SID_DEVICE; t < OSNC_SID_FIRST_FREE; t++) {
-		const struct policy_object *object = &new->labels.objects[t];
+	for (unsigned t = OSNC_SID_DEVICE; t < new->labels.count + old->labels.count; t++) {
+		const struct policy_object *object = compared_object(old, new, t);
 		const struct policy_class *class =
-			object->class < ACCESS_CLASSES ? &access_vocabulary.classes[object->class] : NULL;
+			object && object->class < ACCESS_CLASSES ? &access_vocabulary.classes[object->class] : NULL;
 
 		for (unsigned i = 0; class && i < class->n_operations; i++) {
-			const enum osnc_access_verdict was = verdict_of(old, a, t, i), is = verdict_of(new, b, t, i);
+			const enum osnc_access_verdict was = verdict_of(old, a, object, i),
+						       is = verdict_of(new, b, object, i);
 
-			if (was == is)
+			if (was == is || (object->class == ACCESS_MODULE &&
+					  access_is_any_module(object) != (i == OSNC_OP_UNLOAD_MODULE)))
 				continue;
 			keel_buffer_clear(&text);
 			policy_object_write(&access_vocabulary, object, &text);
 			json_array_append_new(changes,
 					      json_pack("{s:s, s:s, s:s, s:s, s:s}", "subject", name, "operation",
 							class->operations[i], "object", keel_buffer_text(&text), "old",
-							verdict_word(was), "new", verdict_word(is)));
+							access_verdict_word(was), "new", access_verdict_word(is)));
 			if (!given->json)
 				printf("%s %s %s: %s, was %s\n", name, class->operations[i], keel_buffer_text(&text),
-				       verdict_word(is), verdict_word(was));
+				       access_verdict_word(is), access_verdict_word(was));
 		}
 	}
 }

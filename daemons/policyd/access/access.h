@@ -24,6 +24,7 @@ enum access_class {
 	ACCESS_ENDPOINT,
 	ACCESS_REMOTE,
 	ACCESS_FUNCTION,
+	ACCESS_MODULE,
 	ACCESS_CLASSES
 };
 
@@ -44,26 +45,73 @@ enum access_function_fact {
 	ACCESS_FUNCTION_MODULE,
 };
 
+/* A module without any fact stands for all of them: unload-module is decided on it. */
+enum access_module_fact {
+	ACCESS_MODULE_NAME,
+	ACCESS_MODULE_DIGEST,
+	ACCESS_MODULE_SIGNED,
+};
+
+static inline bool access_is_any_module(const struct policy_object *object)
+{
+	return object->class == ACCESS_MODULE && !object->facts[ACCESS_MODULE_NAME] &&
+	       !object->facts[ACCESS_MODULE_DIGEST] && !object->facts[ACCESS_MODULE_SIGNED];
+}
+
 #define ACCESS_TEXT_MOST (4u << 20) /* octets of a policy */
 
 extern const struct policy_vocabulary access_vocabulary;
 
 /* ---- identifiers ---------------------------------------------------------------------------------------- */
 
+enum access_slot_state {
+	ACCESS_SLOT_USED,
+	ACCESS_SLOT_RETIRED, /* will be freed, unless a reference to it turns up */
+	ACCESS_SLOT_FREE,    /* keeps its tuple until another one takes its place */
+};
+
+struct access_slot {
+	enum access_slot_state state;
+	uint64_t serial; /* access_labels.serial when the SID got its tuple */
+	char *text;      /* holds the facts */
+	size_t capacity;
+};
+
 struct access_labels {
 	struct keel_arena *arena;
 	struct policy_object *objects; /* by SID; class ACCESS_CLASSES: none */
 	unsigned count;                /* SIDs from 0 that are taken */
 	unsigned limit;
+	struct access_slot *slots; /* by SID */
+	uint64_t serial;           /* tuples stored so far */
 };
 
 /* Takes the fixed ones. limit: more than OSNC_SID_FIRST_FREE. 0 or -ENOMEM. */
 int access_labels_init(struct access_labels *labels, struct keel_arena *arena, unsigned limit);
 /* The SID of a tuple, which is a new one if nobody had it. 0, -ENOSPC when none is left, or -ENOMEM. */
 int access_label(struct access_labels *labels, const struct policy_object *object, unsigned *sid);
+/* The SID of a tuple; OSNC_SID_UNLABELLED if it has none. */
+unsigned access_label_find(const struct access_labels *labels, const struct policy_object *object);
+/* The SID that the next new tuple gets, which is the lowest free one; labels->limit if there is none. */
+unsigned access_label_next(const struct access_labels *labels);
+/* The number of SIDs that are not free. */
+unsigned access_labels_used(const struct access_labels *labels);
+/* Gives the SID a copy of the tuple, which must not point into the SID's present one. Returns 0 or -ENOMEM. */
+int access_label_put(struct access_labels *labels, unsigned sid, const struct policy_object *object);
+
+/*
+ * Reclaims SIDs by mark and sweep: retire those of all processes and modules, keep each one that is still referred to,
+ * then release the rest. access_label() keeps the SID that it returns. The last function returns the number freed.
+ */
+void access_labels_retire(struct access_labels *labels);
+void access_label_keep(struct access_labels *labels, unsigned sid);
+unsigned access_labels_release(struct access_labels *labels);
+
 /* Takes a SID from an earlier life of the daemon: the next free one. 0, -EEXIST, -ENOSPC or -ENOMEM. */
 int access_label_restore(struct access_labels *labels, unsigned sid, const struct policy_object *object);
 
+/* Whether the kernel's map has room for the symbol of a named function. */
+bool access_function_fits(const struct policy_object *function);
 /*
  * Takes the functions that a policy names: the kernel tells apart no others. 0; -EINVAL with "name:line:column: why" if the policy has no whole name for one;
  * -ENOSPC or -ENOMEM.
@@ -83,25 +131,32 @@ struct access_engine {
 	uint64_t *direct;                            /* by SID: the groups that hold it */
 	uint64_t *held;                              /* and the capabilities that come with them */
 	unsigned known;                              /* SIDs that were looked at */
+	uint64_t serial;                             /* of the labels at that time */
 	unsigned *domains;                           /* by group: the SID that a transfer to it gives */
-	unsigned *alike;                             /* by SID: matrix.c's own */
+	unsigned *alike, *changed;                   /* matrix.c's own */
+	bool mediates_modules;                       /* the policy has a matcher of that class */
+	bool mediates_imports;                       /* and a rule that names the operation import */
 	const struct access_revocation *revocations; /* the newest first */
 };
 
 /* Interns the domains that the policy transfers to. Everything stays borrowed. 0, -ENOSPC or -ENOMEM. */
 int access_engine_init(struct access_engine *engine, const struct policy *policy, struct access_labels *labels,
 		       struct keel_arena *arena);
-/* Looks at SIDs that came since. */
+/* Looks at SIDs that got a tuple since. */
 void access_engine_update(struct access_engine *engine);
 /* The vector of a pair, without its sequence. A SID that nobody has is unlabelled. */
 void access_vector(const struct access_engine *engine, unsigned source, unsigned target,
 		   struct osnc_access_vector *out);
 /*
- * Writes the vectors of all SIDs, where that of a pair is out[source * row + target], but for those pairs of which both are below first: they are there already, by the same
- * engine and with the same sequence.
+ * Writes the vectors of all pairs to out[source * row + target]. With since above 0, out holds the result of a call
+ * with the same engine and sequence at that labels->serial, and only the SIDs that changed afterwards are written.
  */
-void access_matrix(const struct access_engine *engine, unsigned first, uint32_t sequence, unsigned row,
+void access_matrix(const struct access_engine *engine, uint64_t since, uint32_t sequence, unsigned row,
 		   struct osnc_access_vector *out);
+/* Sets the bits of the groups that hold the object; set has engine->words words. */
+void access_groups_find(const struct access_engine *engine, const struct policy_object *object, uint64_t *set);
+/* False for an operation that the kernel does not check under this policy. */
+bool access_is_mediated(const struct access_engine *engine, unsigned class, unsigned operation);
 /* Whether their vectors are the same, with each source and each target. It may say no where they are. */
 bool access_are_alike(const struct access_engine *engine, unsigned one, unsigned other);
 /* True if the policy has a place for it. */
@@ -115,6 +170,14 @@ bool access_is_in(const struct access_engine *engine, unsigned sid, const struct
  */
 int access_revoke(struct access_engine *engine, const char *subject, const char *object, const char *operation,
 		  struct keel_arena *arena, struct keel_buffer *error);
+/* Iterates over the revocations, from engine->revocations on. */
+const struct access_revocation *access_revocation_next(const struct access_revocation *revocation);
+/* The facts by which the revocation selects objects; NULL if it names a group. */
+const struct policy_object *access_revocation_object(const struct access_revocation *revocation);
+/* The same for subjects. */
+const struct policy_object *access_revocation_subject(const struct access_revocation *revocation);
+/* Whether the object has all the facts that are given in selector. */
+bool access_object_is_selected(const struct policy_object *selector, const struct policy_object *object);
 /* Undoes the last one. */
 void access_restore(struct access_engine *engine);
 /* The operations that were taken back between the two. */
@@ -132,7 +195,8 @@ bool access_are_revoked_alike(const struct access_engine *engine, unsigned one, 
 	X(NO_RULE,    "no_rule",    "no rule allows it") \
 	X(REVOKED,    "revoked",    "it was revoked") \
 	X(SUBJECT,    "subject",    "the policy has no domain or manifest for the subject") \
-	X(OBJECT,     "object",     "the policy has no type for the object")
+	X(OBJECT,     "object",     "the policy has no type for the object") \
+	X(UNMEDIATED, "unmediated", "the policy does not mention kernel modules or their imports")
 /* clang-format on */
 
 enum access_reason {
@@ -150,10 +214,62 @@ struct access_answer {
 };
 void access_explain(const struct access_engine *engine, unsigned source, unsigned target, unsigned operation,
 		    struct access_answer *out);
+const char *access_verdict_word(enum osnc_access_verdict verdict);
 const char *access_reason_word(enum access_reason reason);
 const char *access_reason_text(enum access_reason reason);
 
+/* The first group with a name that holds the SID; NULL: none. */
+const struct policy_group *access_group_first(const struct access_engine *engine, unsigned sid);
 /* The name of the domain or manifest (subject), or of the first group with a name, that holds the SID; NULL: none. */
 const char *access_group_name(const struct access_engine *engine, unsigned sid);
+
+/* ---- kernel modules ------------------------------------------------------------------------------------- */
+
+struct access_module_entry {
+	struct osnc_module_key key; /* without its copy */
+	uint32_t value;
+};
+
+/* The contents of the kernel's map "modules", beginning with OSNC_MODULE_KEY_POLICY; empty if none is mediated. */
+struct access_module_table {
+	struct access_module_entry *entries;
+	unsigned count;
+};
+
+#define ACCESS_MODULES_EXCEEDED \
+	"too many kernel modules are named or treated differently; osnc-policy(5) states the limits"
+
+/* Returns NULL if a module can have this value, or else what is expected. */
+const char *access_module_value_check(unsigned fact, const char *value);
+/* Validates the policy's module matchers. Returns 0, or -EINVAL with "name:line:column: why". */
+int access_modules_check(const struct policy *policy, const char *name, struct keel_buffer *error);
+/*
+ * Builds the table for the engine's checked policy and its revocations. Modules that these treat alike share a SID,
+ * which stands for one of them. Returns 0, -ENOSPC or -ENOMEM.
+ */
+int access_modules_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
+
+/* ---- queries -------------------------------------------------------------------------------------------- */
+
+/* Decides any number of requests as the kernel would, without taking SIDs from the origin. */
+struct access_probe {
+	const struct access_engine *origin;
+	struct access_labels labels;
+	struct access_engine engine;
+	unsigned source, target; /* the SIDs, in engine, of the last request */
+};
+
+struct access_request {
+	struct policy_object subject, object;
+	unsigned operation;
+};
+
+/* Reads a request in the syntax of audit records. Returns 0, -EINVAL with error, or -ENOMEM. */
+int access_request_parse(const char *subject, const char *object, const char *operation, struct keel_arena *arena,
+			 struct access_request *out, struct keel_buffer *error);
+
+/* The probe borrows origin and must not be moved. Both functions return 0 or -ENOMEM. */
+int access_probe_init(struct access_probe *probe, const struct access_engine *origin, struct keel_arena *arena);
+int access_probe_explain(struct access_probe *probe, const struct access_request *request, struct access_answer *out);
 
 #endif

@@ -53,22 +53,59 @@ static void add_capabilities(const struct access_engine *engine, uint64_t *held)
 	}
 }
 
+static bool group_has_modules(const struct policy_group *group)
+{
+	for (const struct policy_matcher *m = group->matchers; m; m = m->next)
+		if (m->class == ACCESS_MODULE)
+			return true;
+	return false;
+}
+
+void access_groups_find(const struct access_engine *engine, const struct policy_object *object, uint64_t *set)
+{
+	const bool any_module = access_is_any_module(object);
+
+	memset(set, 0, engine->words * sizeof(*set));
+	for (const struct policy_group *g = engine->policy->groups; g; g = g->next)
+		if (any_module ? group_has_modules(g) : policy_group_fits(engine->policy, g, object)) {
+			add(set, g->index);
+			if (engine->policy->kind == POLICY_DTE && !any_module)
+				break;
+		}
+}
+
 void access_engine_update(struct access_engine *engine)
 {
-	for (; engine->known < engine->labels->count; engine->known++) {
-		uint64_t *direct = engine->direct + (size_t)engine->known * engine->words,
-			 *held = engine->held + (size_t)engine->known * engine->words;
-		const struct policy_object *object = &engine->labels->objects[engine->known];
+	const struct access_labels *labels = engine->labels;
 
-		for (const struct policy_group *g = engine->policy->groups; g; g = g->next)
-			if (policy_group_fits(engine->policy, g, object)) {
-				add(direct, g->index);
-				if (engine->policy->kind == POLICY_DTE)
-					break;
-			}
+	for (unsigned sid = 0; sid < labels->count; sid++) {
+		uint64_t *direct = engine->direct + (size_t)sid * engine->words,
+			 *held = engine->held + (size_t)sid * engine->words;
+
+		if (labels->slots[sid].serial <= engine->serial)
+			continue;
+		access_groups_find(engine, &labels->objects[sid], direct);
 		memcpy(held, direct, engine->words * sizeof(*held));
 		add_capabilities(engine, held);
 	}
+	engine->known = labels->count;
+	engine->serial = labels->serial;
+}
+
+static void engine_find_mediated(struct access_engine *engine)
+{
+	for (const struct policy_group *g = engine->policy->groups; g; g = g->next)
+		engine->mediates_modules |= group_has_modules(g);
+	for (const struct policy_rule *r = engine->policy->rules; r && engine->mediates_modules; r = r->next)
+		if (r->operations && !r->wildcard && r->operations[ACCESS_FUNCTION] >> OSNC_OP_IMPORT & 1)
+			engine->mediates_imports = true;
+}
+
+bool access_is_mediated(const struct access_engine *engine, unsigned class, unsigned operation)
+{
+	if (class == ACCESS_FUNCTION && operation == OSNC_OP_IMPORT)
+		return engine->mediates_imports;
+	return class != ACCESS_MODULE || engine->mediates_modules;
 }
 
 int access_engine_init(struct access_engine *engine, const struct policy *policy, struct access_labels *labels,
@@ -79,8 +116,10 @@ int access_engine_init(struct access_engine *engine, const struct policy *policy
 	engine->held = keel_arena_zeroed(arena, labels->limit, engine->words * sizeof(uint64_t));
 	engine->domains = keel_arena_zeroed(arena, policy->n_groups + 1, sizeof(*engine->domains));
 	engine->alike = keel_arena_zeroed(arena, labels->limit, sizeof(*engine->alike));
-	if (!engine->direct || !engine->held || !engine->domains || !engine->alike)
+	engine->changed = keel_arena_zeroed(arena, labels->limit, sizeof(*engine->changed));
+	if (!engine->direct || !engine->held || !engine->domains || !engine->alike || !engine->changed)
 		return -ENOMEM;
+	engine_find_mediated(engine);
 	for (const struct policy_rule *r = policy->rules; r; r = r->next)
 		if (r->domain) {
 			const struct policy_object domain = { ACCESS_DOMAIN, { r->domain->name } };
@@ -103,12 +142,19 @@ bool access_is_in(const struct access_engine *engine, unsigned sid, const struct
 	return sid < engine->known && has(direct_of(engine, sid), group->index);
 }
 
-const char *access_group_name(const struct access_engine *engine, unsigned sid)
+const struct policy_group *access_group_first(const struct access_engine *engine, unsigned sid)
 {
 	for (const struct policy_group *g = sid < engine->known ? engine->policy->groups : NULL; g; g = g->next)
 		if (g->name && has(direct_of(engine, sid), g->index))
-			return g->name;
+			return g;
 	return NULL;
+}
+
+const char *access_group_name(const struct access_engine *engine, unsigned sid)
+{
+	const struct policy_group *group = access_group_first(engine, sid);
+
+	return group ? group->name : NULL;
 }
 
 /* ---- rules ---------------------------------------------------------------------------------------------- */
@@ -232,6 +278,18 @@ static const char *const words[] = { ACCESS_REASONS(X) };
 #define X(name, word, text) [ACCESS_REASON_##name] = text,
 static const char *const texts[] = { ACCESS_REASONS(X) };
 #undef X
+
+const char *access_verdict_word(enum osnc_access_verdict verdict)
+{
+	static const char *const verdicts[] = {
+		[OSNC_ACCESS_REFUSED] = "refused",
+		[OSNC_ACCESS_ALLOWED] = "allowed",
+		[OSNC_ACCESS_PERMITTED] = "permitted",
+		[OSNC_ACCESS_PENDING] = "pending",
+	};
+
+	return verdict <= OSNC_ACCESS_PENDING ? verdicts[verdict] : "unknown";
+}
 
 const char *access_reason_word(enum access_reason reason)
 {

@@ -31,6 +31,13 @@ static const struct policy_value *values_of(const struct policy_matcher *matcher
 	return NULL;
 }
 
+bool access_function_fits(const struct policy_object *function)
+{
+	const char *name = function->facts[ACCESS_FUNCTION_NAME], *module = function->facts[ACCESS_FUNCTION_MODULE];
+
+	return strlen(name) + (module ? strlen(" []") + strlen(module) : 0) < OSNC_ACCESS_FUNCTION;
+}
+
 /* Each name in each module. */
 static int take(struct access_labels *labels, const struct policy_matcher *matcher)
 {
@@ -47,7 +54,7 @@ static int take(struct access_labels *labels, const struct policy_matcher *match
 
 			if (!read_name(v, name) || (m && !read_name(m, module)))
 				return -EINVAL;
-			if (m && strlen(name) + strlen(" []") + strlen(module) >= OSNC_ACCESS_FUNCTION)
+			if (!access_function_fits(&object))
 				return -EINVAL;
 			ret = access_label(labels, &object, &sid);
 			m = m ? m->next : NULL;

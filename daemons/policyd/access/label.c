@@ -105,14 +105,6 @@ static const char *const maps[] = {
 	"arena",
 };
 
-static const char *keep(struct keel_arena *arena, const char *text)
-{
-	const size_t n = strlen(text) + 1;
-	char *copy = keel_arena_take(arena, n);
-
-	return copy ? memcpy(copy, text, n) : NULL;
-}
-
 static bool same(const struct policy_object *a, const struct policy_object *b)
 {
 	if (a->class != b->class)
@@ -123,16 +115,34 @@ static bool same(const struct policy_object *a, const struct policy_object *b)
 	return true;
 }
 
-static int put(struct access_labels *labels, unsigned sid, const struct policy_object *object)
+int access_label_put(struct access_labels *labels, unsigned sid, const struct policy_object *object)
 {
+	struct access_slot *slot = &labels->slots[sid];
 	struct policy_object copy = { .class = object->class };
+	size_t size = 0;
 
-	for (unsigned i = 0; i < POLICY_FACTS; i++) {
-		copy.facts[i] = object->facts[i] ? keep(labels->arena, object->facts[i]) : NULL;
-		if (object->facts[i] && !copy.facts[i])
+	for (unsigned i = 0; i < POLICY_FACTS; i++)
+		size += object->facts[i] ? strlen(object->facts[i]) + 1 : 0;
+	if (size > slot->capacity) {
+		/* a SID that is reused gets room for any tuple of the daemon, so that the arena stops growing */
+		const size_t capacity = slot->text && size < OSNC_ACCESS_TEXT ? OSNC_ACCESS_TEXT : size;
+		char *text = keel_arena_take(labels->arena, capacity);
+
+		if (!text)
 			return -ENOMEM;
+		slot->text = text;
+		slot->capacity = capacity;
+	}
+	size = 0;
+	for (unsigned i = 0; i < POLICY_FACTS; i++) {
+		if (!object->facts[i])
+			continue;
+		copy.facts[i] = memcpy(slot->text + size, object->facts[i], strlen(object->facts[i]) + 1);
+		size += strlen(object->facts[i]) + 1;
 	}
 	labels->objects[sid] = copy;
+	slot->state = ACCESS_SLOT_USED;
+	slot->serial = ++labels->serial;
 	if (sid >= labels->count)
 		labels->count = sid + 1;
 	return 0;
@@ -146,7 +156,8 @@ static int put_kind(struct access_labels *labels, unsigned first, enum access_cl
 
 	for (unsigned i = 0; !ret && i < room; i++) {
 		snprintf(number, sizeof(number), "%u", i);
-		ret = put(labels, first + i, &(struct policy_object){ class, { i < n ? names[i] : number } });
+		ret = access_label_put(labels, first + i,
+				       &(struct policy_object){ class, { i < n ? names[i] : number } });
 	}
 	return ret;
 }
@@ -157,23 +168,26 @@ int access_labels_init(struct access_labels *labels, struct keel_arena *arena, u
 
 	*labels = (struct access_labels){ .arena = arena, .limit = limit };
 	labels->objects = keel_arena_take(arena, limit * sizeof(*labels->objects));
-	if (!labels->objects)
+	labels->slots = keel_arena_zeroed(arena, limit, sizeof(*labels->slots));
+	if (!labels->objects || !labels->slots)
 		return -ENOMEM;
 	for (unsigned i = 0; i < limit; i++)
 		labels->objects[i] = (struct policy_object){ .class = ACCESS_CLASSES };
-	ret = put(labels, OSNC_SID_INIT, &(struct policy_object){ ACCESS_DOMAIN, { "init" } });
+	ret = access_label_put(labels, OSNC_SID_INIT, &(struct policy_object){ ACCESS_DOMAIN, { "init" } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_MANAGER, &(struct policy_object){ ACCESS_DOMAIN, { "manager" } });
+		ret = access_label_put(labels, OSNC_SID_MANAGER,
+				       &(struct policy_object){ ACCESS_DOMAIN, { "manager" } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_DEVICE, &(struct policy_object){ ACCESS_DEVICE, { NULL } });
+		ret = access_label_put(labels, OSNC_SID_DEVICE, &(struct policy_object){ ACCESS_DEVICE, { NULL } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_EXTENSION, &(struct policy_object){ ACCESS_EXTENSION, { NULL } });
+		ret = access_label_put(labels, OSNC_SID_EXTENSION,
+				       &(struct policy_object){ ACCESS_EXTENSION, { NULL } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_ENDPOINT, &(struct policy_object){ ACCESS_ENDPOINT, { NULL } });
+		ret = access_label_put(labels, OSNC_SID_ENDPOINT, &(struct policy_object){ ACCESS_ENDPOINT, { NULL } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_REMOTE, &(struct policy_object){ ACCESS_REMOTE, { NULL } });
+		ret = access_label_put(labels, OSNC_SID_REMOTE, &(struct policy_object){ ACCESS_REMOTE, { NULL } });
 	if (!ret)
-		ret = put(labels, OSNC_SID_FUNCTION, &(struct policy_object){ ACCESS_FUNCTION, { NULL } });
+		ret = access_label_put(labels, OSNC_SID_FUNCTION, &(struct policy_object){ ACCESS_FUNCTION, { NULL } });
 	if (!ret)
 		ret = put_kind(labels, OSNC_SID_COMMAND, ACCESS_COMMAND, commands, COUNT(commands),
 			       OSNC_SID_PROGRAM - OSNC_SID_COMMAND);
@@ -184,26 +198,79 @@ int access_labels_init(struct access_labels *labels, struct keel_arena *arena, u
 	return ret;
 }
 
+unsigned access_label_find(const struct access_labels *labels, const struct policy_object *object)
+{
+	for (unsigned sid = 0; sid < labels->count; sid++)
+		if (same(&labels->objects[sid], object))
+			return sid;
+	return OSNC_SID_UNLABELLED;
+}
+
+unsigned access_label_next(const struct access_labels *labels)
+{
+	unsigned sid = OSNC_SID_FIRST_FREE;
+
+	while (sid < labels->count && labels->slots[sid].state != ACCESS_SLOT_FREE)
+		sid++;
+	return sid;
+}
+
+unsigned access_labels_used(const struct access_labels *labels)
+{
+	unsigned used = 0;
+
+	for (unsigned sid = 0; sid < labels->count; sid++)
+		used += labels->slots[sid].state != ACCESS_SLOT_FREE;
+	return used;
+}
+
 int access_label(struct access_labels *labels, const struct policy_object *object, unsigned *sid)
 {
-	int ret;
+	unsigned found = access_label_find(labels, object);
 
-	for (unsigned i = 0; i < labels->count; i++)
-		if (same(&labels->objects[i], object)) {
-			*sid = i;
-			return 0;
+	if (!found) {
+		found = access_label_next(labels);
+		if (found == labels->limit)
+			return -ENOSPC;
+		if (access_label_put(labels, found, object))
+			return -ENOMEM;
+	}
+	labels->slots[found].state = ACCESS_SLOT_USED;
+	*sid = found;
+	return 0;
+}
+
+void access_labels_retire(struct access_labels *labels)
+{
+	for (unsigned sid = OSNC_SID_FIRST_FREE; sid < labels->count; sid++) {
+		const unsigned class = labels->objects[sid].class;
+
+		if ((class == ACCESS_PROCESS || class == ACCESS_MODULE) && labels->slots[sid].state == ACCESS_SLOT_USED)
+			labels->slots[sid].state = ACCESS_SLOT_RETIRED;
+	}
+}
+
+void access_label_keep(struct access_labels *labels, unsigned sid)
+{
+	if (sid < labels->count && labels->slots[sid].state == ACCESS_SLOT_RETIRED)
+		labels->slots[sid].state = ACCESS_SLOT_USED;
+}
+
+unsigned access_labels_release(struct access_labels *labels)
+{
+	unsigned freed = 0;
+
+	for (unsigned sid = OSNC_SID_FIRST_FREE; sid < labels->count; sid++)
+		if (labels->slots[sid].state == ACCESS_SLOT_RETIRED) {
+			labels->slots[sid].state = ACCESS_SLOT_FREE;
+			freed++;
 		}
-	if (labels->count == labels->limit)
-		return -ENOSPC;
-	ret = put(labels, labels->count, object);
-	if (!ret)
-		*sid = labels->count - 1;
-	return ret;
+	return freed;
 }
 
 int access_label_restore(struct access_labels *labels, unsigned sid, const struct policy_object *object)
 {
 	if (sid >= labels->limit)
 		return -ENOSPC;
-	return sid == labels->count ? put(labels, sid, object) : -EEXIST;
+	return sid == labels->count ? access_label_put(labels, sid, object) : -EEXIST;
 }

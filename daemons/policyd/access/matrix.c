@@ -22,26 +22,33 @@ static void find_alike(const struct access_engine *engine, unsigned *alike)
 	}
 }
 
-void access_matrix(const struct access_engine *engine, unsigned first, uint32_t sequence, unsigned row,
+/* In row-major order, so that the first of the SIDs that are alike is complete before it is copied. */
+void access_matrix(const struct access_engine *engine, uint64_t since, uint32_t sequence, unsigned row,
 		   struct osnc_access_vector *out)
 {
+	const struct access_slot *slots = engine->labels->slots;
 	const unsigned n = engine->known;
-	unsigned *alike = engine->alike;
+	unsigned *alike = engine->alike, n_changed = 0;
 
 	find_alike(engine, alike);
+	for (unsigned sid = 0; sid < n; sid++)
+		if (slots[sid].serial > since)
+			engine->changed[n_changed++] = sid;
 	for (unsigned source = 0; source < n; source++) {
+		const struct osnc_access_vector *model = out + (size_t)alike[source] * row;
 		struct osnc_access_vector *vectors = out + (size_t)source * row;
-		const unsigned from = source < first ? first : 0;
+		const bool whole_row = !since || slots[source].serial > since;
 
-		if (alike[source] != source) {
-			memcpy(vectors + from, out + (size_t)alike[source] * row + from, (n - from) * sizeof(*vectors));
+		if (whole_row && alike[source] != source) {
+			memcpy(vectors, model, n * sizeof(*vectors));
 			continue;
 		}
-		for (unsigned target = from; target < n; target++) {
+		for (unsigned i = 0; i < (whole_row ? n : n_changed); i++) {
+			const unsigned target = whole_row ? i : engine->changed[i];
 			struct osnc_access_vector vector;
 
-			if (alike[target] >= from && alike[target] != target) {
-				vectors[target] = vectors[alike[target]];
+			if (alike[source] != source || alike[target] != target) {
+				vectors[target] = model[alike[target]];
 				continue;
 			}
 			access_vector(engine, source, target, &vector);

@@ -17,19 +17,37 @@ struct access_revocation {
 	const struct access_revocation *next;
 };
 
-static bool is_of(const struct access_engine *engine, const struct side *side, unsigned sid)
+bool access_object_is_selected(const struct policy_object *selector, const struct policy_object *object)
 {
-	const struct policy_object *object = &engine->labels->objects[sid];
-
-	if (side->group)
-		return access_is_in(engine, sid, side->group);
-	if (object->class != side->object.class)
+	if (object->class != selector->class)
 		return false;
+	if (access_is_any_module(object))
+		return true;
 	for (unsigned i = 0; i < POLICY_FACTS; i++)
-		if (side->object.facts[i] &&
-		    (!object->facts[i] || strcmp(side->object.facts[i], object->facts[i]) != 0))
+		if (selector->facts[i] && (!object->facts[i] || strcmp(selector->facts[i], object->facts[i]) != 0))
 			return false;
 	return true;
+}
+
+static bool is_of(const struct access_engine *engine, const struct side *side, unsigned sid)
+{
+	return side->group ? access_is_in(engine, sid, side->group)
+			   : access_object_is_selected(&side->object, &engine->labels->objects[sid]);
+}
+
+const struct access_revocation *access_revocation_next(const struct access_revocation *revocation)
+{
+	return revocation->next;
+}
+
+const struct policy_object *access_revocation_object(const struct access_revocation *revocation)
+{
+	return revocation->object.group ? NULL : &revocation->object.object;
+}
+
+const struct policy_object *access_revocation_subject(const struct access_revocation *revocation)
+{
+	return revocation->subject.group ? NULL : &revocation->subject.object;
 }
 
 uint32_t access_revoked(const struct access_engine *engine, unsigned source, unsigned target)
@@ -93,6 +111,42 @@ static bool find_operation(struct access_revocation *r, const char *word)
 	return found;
 }
 
+/* Refuses a revocation that the kernel could not enforce, and labels a function that only it names. */
+static int revocation_prepare(struct access_engine *engine, const struct access_revocation *r,
+			      struct keel_buffer *error)
+{
+	const struct policy_object *object = access_revocation_object(r);
+	unsigned sid;
+	int ret;
+
+	if (r->operations[ACCESS_MODULE] && !engine->mediates_modules) {
+		keel_buffer_puts(error,
+				 "the policy does not mediate kernel modules; load one with a module type first");
+		return -EINVAL;
+	}
+	if (r->operations[ACCESS_FUNCTION] == 1u << OSNC_OP_IMPORT && !engine->mediates_imports) {
+		keel_buffer_puts(error, "the policy does not check imports; load one with an import rule first");
+		return -EINVAL;
+	}
+	for (unsigned i = 0; object && object->class == ACCESS_MODULE && i < POLICY_FACTS; i++) {
+		const char *expected = object->facts[i] ? access_module_value_check(i, object->facts[i]) : NULL;
+
+		if (expected) {
+			keel_buffer_printf(error, "\"%s\": expected %s", object->facts[i], expected);
+			return -EINVAL;
+		}
+	}
+	if (!object || object->class != ACCESS_FUNCTION || !object->facts[ACCESS_FUNCTION_NAME])
+		return 0;
+	if (!access_function_fits(object)) {
+		keel_buffer_printf(error, "the function's symbol is longer than %d bytes", OSNC_ACCESS_FUNCTION - 1);
+		return -EINVAL;
+	}
+	ret = access_label(engine->labels, object, &sid);
+	access_engine_update(engine);
+	return ret;
+}
+
 int access_revoke(struct access_engine *engine, const char *subject, const char *object, const char *operation,
 		  struct keel_arena *arena, struct keel_buffer *error)
 {
@@ -111,6 +165,8 @@ int access_revoke(struct access_engine *engine, const char *subject, const char 
 		keel_buffer_printf(error, "\"%s\" has no operation \"%s\"", object, operation);
 		ret = -EINVAL;
 	}
+	if (!ret)
+		ret = revocation_prepare(engine, r, error);
 	if (ret)
 		return ret;
 	r->next = engine->revocations;

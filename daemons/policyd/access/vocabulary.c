@@ -14,6 +14,7 @@ static const char *const extension_operations[] = { OSNC_EXTENSION_OPERATIONS(X)
 static const char *const endpoint_operations[] = { OSNC_ENDPOINT_OPERATIONS(X) };
 static const char *const remote_operations[] = { OSNC_REMOTE_OPERATIONS(X) };
 static const char *const function_operations[] = { OSNC_FUNCTION_OPERATIONS(X) };
+static const char *const module_operations[] = { OSNC_MODULE_OPERATIONS(X) };
 #undef X
 
 static const char *const name_fact[] = { "name" };
@@ -21,8 +22,9 @@ static const char *const type_fact[] = { "type" };
 static const char *const process_facts[] = { "exe", "uid" };
 static const char *const extension_facts[] = { "name", "owner" };
 static const char *const function_facts[] = { "name", "module" };
+static const char *const module_facts[] = { "name", "digest", "signed" };
 
-#define NAMED(operations_, facts_)                                                                 \
+#define NAMED(operations_, facts_) \
 	.operations = operations_, .n_operations = COUNT(operations_), .facts = facts_, .n_facts = COUNT(facts_)
 
 static const struct policy_class classes[ACCESS_CLASSES] = {
@@ -41,6 +43,9 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 			    .operations = remote_operations,
 			    .n_operations = COUNT(remote_operations) },
 	[ACCESS_FUNCTION] = { .name = "function", NAMED(function_operations, function_facts) },
+	[ACCESS_MODULE] = { .name = "module",
+			    NAMED(module_operations, module_facts),
+			    .caseless = 1u << ACCESS_MODULE_DIGEST | 1u << ACCESS_MODULE_SIGNED },
 };
 
 const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN };

@@ -194,12 +194,53 @@ static void lint_matcher(struct lint *lint, const struct policy_matcher *matcher
 		lint_shadowing(lint, matcher);
 }
 
+static bool matcher_requires(const struct policy_matcher *matcher, unsigned fact, const char *only)
+{
+	for (const struct policy_test *test = matcher->tests; test; test = test->next) {
+		const struct policy_value *value = test->values;
+
+		if (test->fact != fact)
+			continue;
+		if (!only ? !test->differs : !value->next && test->differs == (strcmp(value->text, only) != 0))
+			return true;
+	}
+	return false;
+}
+
+static bool group_may_be_loaded(const struct policy *policy, const struct policy_group *group)
+{
+	for (const struct policy_rule *rule = policy->rules; rule; rule = rule->next) {
+		const struct policy_list *target = rule->targets;
+
+		if (rule->effect != POLICY_ALLOW || rule->self ||
+		    !(rule->operations[ACCESS_MODULE] & (1u << OSNC_OP_LOAD_MODULE | 1u << OSNC_OP_AUTOLOAD)))
+			continue;
+		while (target && target->group != group)
+			target = target->next;
+		if (target || !rule->targets)
+			return true;
+	}
+	return false;
+}
+
+/* An unsigned module chooses its own name, so only a digest or a trusted signature limits what a rule lets in. */
+static void lint_module_grant(struct lint *lint, const struct policy_matcher *matcher)
+{
+	if (!matcher_requires(matcher, ACCESS_MODULE_DIGEST, NULL) &&
+	    !matcher_requires(matcher, ACCESS_MODULE_SIGNED, "yes") && group_may_be_loaded(lint->policy, lint->group))
+		lint_warn(lint, json_string("a rule allows these modules without a digest or signed=yes, which lets in "
+					    "any code: an unsigned module chooses its own name"));
+}
+
 json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name)
 {
 	struct lint lint = { .policy = policy, .labels = labels, .name = name, .warnings = json_array() };
 
 	for (lint.group = policy->groups; lint.group; lint.group = lint.group->next)
-		for (const struct policy_matcher *matcher = lint.group->matchers; matcher; matcher = matcher->next)
+		for (const struct policy_matcher *matcher = lint.group->matchers; matcher; matcher = matcher->next) {
 			lint_matcher(&lint, matcher);
+			if (matcher->class == ACCESS_MODULE)
+				lint_module_grant(&lint, matcher);
+		}
 	return lint.warnings;
 }

@@ -4,12 +4,15 @@
  *
  *	cost call SOURCE TARGET		prints 'NAME N' a line: a call of each kernel function of tests/vm/gauge
  *	cost load OBJECT COUNT		loading the object's first program
+ *	cost module FILE NAME COUNT	loading an uncompressed kernel module; its unloading is not counted
  *	cost ask COUNT			prints the number of commands of bpf(2) a second, each of which the policy has recorded
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -91,6 +94,27 @@ static void measure_loads(const char *path, int count)
 	bpf_object__close(object);
 }
 
+/* The least of the loads: the clock also runs while the kernel waits for RCU or serves a timer. */
+static void measure_module(const char *path, const char *name, int count)
+{
+	double least = 1e18;
+
+	for (int i = 0; i < count; i++) {
+		const int fd = open(path, O_RDONLY | O_CLOEXEC);
+		const double begin = now();
+		double took;
+
+		if (fd < 0 || syscall(SYS_finit_module, fd, "", 0))
+			die(path, errno);
+		took = now() - begin;
+		least = took < least ? took : least;
+		close(fd);
+		if (syscall(SYS_delete_module, name, 0))
+			die(name, errno);
+	}
+	printf("%.0f\n", least);
+}
+
 static void measure_commands(int count)
 {
 	const int map = bpf_map_create(BPF_MAP_TYPE_ARRAY, "cost", 4, 4, 1, NULL);
@@ -112,6 +136,8 @@ int main(int argc, char **argv)
 		measure_calls((unsigned)atoi(argv[2]), (unsigned)atoi(argv[3]));
 	else if (argc == 4 && !strcmp(argv[1], "load"))
 		measure_loads(argv[2], atoi(argv[3]));
+	else if (argc == 5 && !strcmp(argv[1], "module"))
+		measure_module(argv[2], argv[3], atoi(argv[4]));
 	else if (argc == 3 && !strcmp(argv[1], "ask"))
 		measure_commands(atoi(argv[2]));
 	else

@@ -245,7 +245,7 @@ static void write_holder(unsigned i, const char *keyword, struct keel_buffer *ou
 		if (m)
 			keel_buffer_puts(out, ", ");
 		write_fitting(&h->fittings[m],
-			      h->subject ? (m ? ACCESS_EXTENSION : ACCESS_PROCESS) : 1 + any(ACCESS_CLASSES - 1), out);
+			      h->subject ? (m ? ACCESS_EXTENSION : ACCESS_PROCESS) : 1 + any(ACCESS_MODULE - 1), out);
 	}
 }
 
@@ -293,7 +293,7 @@ static void write_dte_rule(struct wish *w, struct keel_buffer *out)
 static void write_entry(unsigned holder, struct keel_buffer *out)
 {
 	struct wish *w = &book.wishes[book.rules++];
-	const unsigned class = 1 + any(ACCESS_CLASSES - 1);
+	const unsigned class = 1 + any(ACCESS_MODULE - 1);
 
 	*w = (struct wish){ .effect = any(POLICY_TRANSFER), .all = !any(3), .self = !any(5) };
 	w->sources[holder] = true;
@@ -365,13 +365,13 @@ static unsigned wrong(const struct access_engine *engine, unsigned source, unsig
 static void compare_matrix(const struct access_engine *engine)
 {
 	static struct osnc_access_vector matrix[SIDS * SIDS];
-	const unsigned n = engine->known, first = any(n);
+	const unsigned n = engine->known, first = OSNC_SID_FIRST_FREE + any(n - OSNC_SID_FIRST_FREE);
 
 	access_matrix(engine, 0, 7, SIDS, matrix);
 	for (unsigned source = 0; source < n; source++)
 		for (unsigned target = source < first ? first : 0; target < n; target++)
 			matrix[source * SIDS + target].allow = ~matrix[source * SIDS + target].allow;
-	access_matrix(engine, first, 7, SIDS, matrix);
+	access_matrix(engine, engine->labels->slots[first].serial - 1, 7, SIDS, matrix);
 	for (unsigned i = 0; i < PAIRS; i++) {
 		const unsigned source = any(n), target = any(n);
 		struct osnc_access_vector vector;

@@ -81,6 +81,7 @@ static int take_rule(struct policy_parser *p, enum policy_effect effect)
 		ret = policy_take_transfer(p, &rule);
 		return ret ? ret : policy_take_symbol(p, ';');
 	}
+	rule.wildcard = policy_is(p, '*');
 	ret = policy_take_operations(p, &operations);
 	if (!ret)
 		ret = policy_operations_of(p, &operations, rule.self ? rule.sources : rule.targets, &rule.operations);

@@ -45,6 +45,7 @@ static int take_entry(struct policy_parser *p, struct policy_group *holder)
 			ret = policy_next(p);
 			break;
 		}
+	rule.wildcard = policy_is(p, '*');
 	if (!ret)
 		ret = policy_take_operations(p, &operations);
 	if (!ret)

@@ -82,6 +82,13 @@ bool policy_group_fits(const struct policy *policy, const struct policy_group *g
 	return false;
 }
 
+void policy_fact_fold(const struct policy_class *class, unsigned fact, char *value)
+{
+	for (; class->caseless >> fact & 1 && *value; value++)
+		if (*value >= 'A' && *value <= 'Z')
+			*value += 'a' - 'A';
+}
+
 static int find(const char *const *names, unsigned n, const char *name, size_t len)
 {
 	for (unsigned i = 0; i < n; i++)

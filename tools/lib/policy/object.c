@@ -35,6 +35,7 @@ static int take_fact(struct policy_lexer *lexer, struct policy_token *token, con
 		value[n++] = token->text[i];
 	}
 	value[n] = '\0';
+	policy_fact_fold(class, (unsigned)fact, value);
 	object->facts[fact] = value;
 	policy_lexer_next(lexer, token);
 	return 0;

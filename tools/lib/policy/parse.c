@@ -205,6 +205,8 @@ static int take_test(struct policy_parser *p, const struct policy_class *class, 
 		ret = policy_next(p);
 		if (!ret)
 			ret = take_value(p, &test->values);
+		if (!ret)
+			policy_fact_fold(class, test->fact, (char *)test->values->text);
 	} while (!ret && policy_is(p, '|'));
 	test->next = *at;
 	*at = test;

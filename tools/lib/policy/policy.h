@@ -24,7 +24,8 @@ struct policy_class {
 	const char *const *operations; /* the index is the bit */
 	const char *const *facts;
 	unsigned n_operations, n_facts;
-	bool subject; /* its objects act */
+	bool subject;      /* its objects act */
+	unsigned caseless; /* a bit for each fact whose values are read as lower case */
 };
 
 struct policy_vocabulary {
@@ -105,6 +106,7 @@ struct policy_rule {
 	const uint32_t *operations;                  /* a mask for each class of the vocabulary */
 	const struct policy_list *sources, *targets; /* NULL: any group */
 	bool self;                         /* the target is in a domain or manifest of the source's; targets is NULL */
+	bool wildcard;                     /* the operations were written as '*' */
 	const struct policy_group *domain; /* of a TRANSFER */
 	struct policy_place place;
 	const struct policy_rule *next;
@@ -146,6 +148,9 @@ int policy_object_parse(const struct policy_vocabulary *vocabulary, const char *
 			struct policy_object *out, struct keel_buffer *error);
 int policy_object_write(const struct policy_vocabulary *vocabulary, const struct policy_object *object,
 			struct keel_buffer *out);
+
+/* Converts a value to lower case if the fact is caseless. */
+void policy_fact_fold(const struct policy_class *class, unsigned fact, char *value);
 
 /* The index of a class, fact or operation by name (len octets), or -1. */
 int policy_class_find(const struct policy_vocabulary *vocabulary, const char *name, size_t len);

@@ -13,7 +13,7 @@
 #define OSNC_ACCESS_SIDS 1024 /* most identifiers, unless the daemon was told another number */
 
 /*
- * An identifier (SID) stands for a tuple of facts, for ever: a new policy gives the same tuple another vector, never another number.
+ * An identifier (SID) stands for a tuple of facts while anything refers to it: a new policy gives the same tuple another vector, never another number.
  * These are the same on every machine; the ones that follow are given out in the order of need.
  */
 enum osnc_access_sid {
@@ -49,7 +49,12 @@ enum osnc_access_sid {
 	X(USE_MAP,     "use-map",     "use a map of this type in a program or an extension")
 #define OSNC_FUNCTION_OPERATIONS(X) \
 	X(USE_FUNCTION, "use-function", "load a program that calls the function") \
-	X(HOOK,        "hook",        "load a program that attaches to the function")
+	X(HOOK,        "hook",        "load a program that attaches to the function") \
+	X(IMPORT,      "import",      "load an unsigned kernel module that imports the symbol")
+#define OSNC_MODULE_OPERATIONS(X) \
+	X(LOAD_MODULE, "load-module", "load the kernel module") \
+	X(AUTOLOAD,    "autoload",    "load the kernel module at the kernel's request") \
+	X(UNLOAD_MODULE, "unload-module", "unload any kernel module")
 #define OSNC_DEVICE_OPERATIONS(X) \
 	X(ATTACH,      "attach",      "attach an XDP program, or replace or remove one's own, by netlink or as a link") \
 	X(INSTALL,     "install",     "be installed and run on the device") \
@@ -70,6 +75,7 @@ enum osnc_command_operation { OSNC_COMMAND_OPERATIONS(X) };
 enum osnc_program_operation { OSNC_PROGRAM_OPERATIONS(X) };
 enum osnc_map_operation { OSNC_MAP_OPERATIONS(X) };
 enum osnc_function_operation { OSNC_FUNCTION_OPERATIONS(X) };
+enum osnc_module_operation { OSNC_MODULE_OPERATIONS(X) };
 enum osnc_device_operation { OSNC_DEVICE_OPERATIONS(X) };
 enum osnc_extension_operation { OSNC_EXTENSION_OPERATIONS(X) };
 enum osnc_endpoint_operation { OSNC_ENDPOINT_OPERATIONS(X) };
@@ -131,9 +137,9 @@ struct osnc_access_state {
 /* What the kernel keeps for each task. */
 struct osnc_access_subject {
 	struct osnc_access_identity identity;
-	__u32 sid; /* 0: not labelled yet */
-	__u32 reserved;
-	__u64 made; /* the map or program that it makes: nobody else has it yet */
+	__u32 sid;      /* 0: not labelled yet */
+	__u32 reserved; /* the SID's entry in the map "incarnations" when the task took the label */
+	__u64 made;     /* the map or program that it makes: nobody else has it yet */
 };
 
 /* What was taken back from the policy in force, in its words: the daemon's own. */
@@ -150,6 +156,8 @@ enum osnc_access_event {
 	OSNC_ACCESS_DECISION,
 	OSNC_ACCESS_IDENTITY, /* somebody runs whom the daemon has not labelled yet */
 	OSNC_ACCESS_TRANSFER, /* source has called target, which acts as another domain meanwhile: for the first time */
+	OSNC_ACCESS_MODULE,   /* a decision about a kernel module */
+	OSNC_ACCESS_UNLOADED, /* the module that a recorded unload-module removed */
 };
 
 /* Of the ring buffer "records". */
@@ -177,6 +185,56 @@ struct osnc_access_meeting {
 struct osnc_access_naming {
 	struct osnc_access_record record;
 	char function[OSNC_ACCESS_FUNCTION];
+};
+
+#define OSNC_MODULE_NAME_SIZE 56          /* with the NUL */
+#define OSNC_MODULE_DIGEST_SIZE 32        /* SHA-256 */
+#define OSNC_MODULE_SIZE_MAX (256u << 20) /* of an image that can be hashed */
+#define OSNC_MODULE_ENTRIES_MAX 65536     /* of the map "modules", for each copy of the matrix */
+#define OSNC_MODULE_ANY_DIGEST 0xffffffffu
+
+/*
+ * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
+ * do digests; a name or digest without an entry has class 0.
+ */
+enum osnc_module_key_kind {
+	OSNC_MODULE_KEY_POLICY, /* present if modules are mediated; the value is 1 if imports are, too */
+	OSNC_MODULE_KEY_NAME,   /* name -> class */
+	OSNC_MODULE_KEY_DIGEST, /* digest -> class */
+	OSNC_MODULE_KEY_LABEL,  /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
+	OSNC_MODULE_KEY_UNLOAD, /* the SID on which unload-module is decided */
+};
+
+struct osnc_module_classes {
+	__u32 name;
+	__u32 digest;
+	__u32 is_signed;
+};
+
+/* Unused bytes are zero. */
+struct osnc_module_key {
+	__u32 copy; /* of the matrix */
+	__u32 kind;
+	union {
+		char name[OSNC_MODULE_NAME_SIZE];
+		__u8 digest[OSNC_MODULE_DIGEST_SIZE];
+		struct osnc_module_classes classes;
+	};
+};
+
+struct osnc_module_facts {
+	char name[OSNC_MODULE_NAME_SIZE]; /* "": not known */
+	__u8 digest[OSNC_MODULE_DIGEST_SIZE];
+	__u32 has_digest;
+	__u32 is_signed;
+};
+
+/* All of an OSNC_ACCESS_MODULE or OSNC_ACCESS_UNLOADED. */
+struct osnc_module_record {
+	struct osnc_access_record record;
+	struct osnc_module_facts facts;
+	__u32 login_uid; /* 0xffffffff: none */
+	__u32 padding;
 };
 
 /* Entries of the map "counters", one for each processor. */

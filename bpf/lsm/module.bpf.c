@@ -1,0 +1,399 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Mediates the loading and unloading of kernel modules. The daemon attaches these programs at the first policy that
+ * mentions modules; they share the maps of access.bpf.c.
+ *
+ * A load is decided on the kernel's copy of the image, before the kernel parses it. The kernel verifies the signature
+ * only afterwards and reports only a failure, so an image with a signature is decided as signed, and again as unsigned
+ * if that report follows.
+ */
+#include "bpf/kernel_types.h"
+#include <bpf/bpf_core_read.h>
+#include <bpf/bpf_helpers.h>
+#include <bpf/bpf_tracing.h>
+
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wunused-function"
+#include "bpf/lsm/decision.h"
+#include "bpf/lsm/waiting.h"
+#pragma clang diagnostic pop
+#include "bpf/lsm/image.h"
+#include "bpf/lsm/sha256.h"
+
+char LICENSE[] SEC("license") = "GPL";
+
+#define ENOSYS 38
+#define CAP_SYS_MODULE 16
+#define PF_KTHREAD 0x00200000
+#define NR_DELETE_MODULE_64 176
+#define NR_DELETE_MODULE_32 129
+#define X32_SYSCALL_BIT 0x40000000u
+#define FILE_NAME_SIZE 72 /* of a module's name with its suffixes */
+
+/* The values are relocated to those of the running kernel. */
+enum kernel_read_file_id { READING_MODULE, READING_MODULE_COMPRESSED };
+enum kernel_load_data_id { LOADING_MODULE };
+enum lockdown_reason { LOCKDOWN_MODULE_SIGNATURE };
+
+struct pt_regs___x86 {
+	unsigned long orig_ax;
+} __attribute__((preserve_access_index));
+
+enum request_stage {
+	REQUEST_NONE,
+	REQUEST_SIGNED,   /* was let through as signed */
+	REQUEST_UNSIGNED, /* needs no second decision */
+	REQUEST_UNLOAD,   /* was let through with a record */
+};
+
+/* A task's current load or unload. */
+struct module_request {
+	struct osnc_access_state state; /* a copy, so that the table and the matrix are of one policy */
+	struct osnc_module_facts facts;
+	struct image image;
+	struct sha256 hash;
+	__u32 stage;
+	__u32 checks_imports;
+	__u32 imports_done, imports_verdict;
+};
+
+struct {
+	__uint(type, BPF_MAP_TYPE_TASK_STORAGE);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__type(key, int);
+	__type(value, struct module_request);
+} module_requests SEC(".maps");
+
+static __always_inline struct module_request *request_get(__u64 flags)
+{
+	return bpf_task_storage_get(&module_requests, bpf_get_current_task_btf(), NULL, flags);
+}
+
+static __noinline const __u32 *table_get(__u32 copy, __u32 kind)
+{
+	const struct osnc_module_key key = { .copy = copy, .kind = kind };
+
+	return bpf_map_lookup_elem(&modules, &key);
+}
+
+/* Returns 0 if nothing is to be decided, -1 without memory, or 1 with the task's request under the active policy. */
+static __always_inline int request_begin(struct module_request **out)
+{
+	const struct osnc_access_state *active = get_state();
+	struct osnc_access_state snapshot;
+	const __u32 *policy;
+
+	if (!active || bpf_get_current_pid_tgid() >> 32 == 1)
+		return 0;
+	snapshot = *active;
+	barrier();
+	policy = table_get(snapshot.copy, OSNC_MODULE_KEY_POLICY);
+	if (!policy)
+		return 0;
+	*out = request_get(BPF_LOCAL_STORAGE_GET_F_CREATE);
+	if (!*out)
+		return -1;
+	(*out)->state = snapshot;
+	(*out)->checks_imports = *policy;
+	return 1;
+}
+
+/* Global functions are verified once, not at each call. They find the request by themselves. */
+__noinline int request_hash(void)
+{
+	struct module_request *request = request_get(0);
+
+	if (!request)
+		return 0;
+	if (!request->facts.has_digest && request->image.size && request->image.size <= OSNC_MODULE_SIZE_MAX)
+		request->facts.has_digest = sha256_digest(&request->hash, request->image.address, request->image.size,
+							  (__u32 *)request->facts.digest);
+	return request->facts.has_digest;
+}
+
+/* The module's SID; OSNC_SID_UNLABELLED if it depends on a digest that cannot be computed. */
+__noinline __u32 request_label(void)
+{
+	const struct module_request *request = request_get(0);
+	struct osnc_module_key key = { .kind = OSNC_MODULE_KEY_NAME };
+	struct osnc_module_classes classes = { .digest = OSNC_MODULE_ANY_DIGEST };
+	const __u32 *found;
+
+	if (!request)
+		return OSNC_SID_UNLABELLED;
+	key.copy = request->state.copy;
+	__builtin_memcpy(key.name, request->facts.name, sizeof(key.name));
+	found = bpf_map_lookup_elem(&modules, &key);
+	classes.name = found ? *found : 0;
+	classes.is_signed = request->facts.is_signed;
+
+	__builtin_memset(key.name, 0, sizeof(key.name));
+	key.kind = OSNC_MODULE_KEY_LABEL;
+	key.classes = classes;
+	found = bpf_map_lookup_elem(&modules, &key);
+	if (found)
+		return *found;
+	if (!request_hash())
+		return OSNC_SID_UNLABELLED;
+
+	key.kind = OSNC_MODULE_KEY_DIGEST;
+	__builtin_memcpy(key.digest, request->facts.digest, sizeof(key.digest));
+	found = bpf_map_lookup_elem(&modules, &key);
+	classes.digest = found ? *found : 0;
+
+	__builtin_memset(key.name, 0, sizeof(key.name));
+	key.kind = OSNC_MODULE_KEY_LABEL;
+	key.classes = classes;
+	found = bpf_map_lookup_elem(&modules, &key);
+	return found ? *found : OSNC_SID_UNLABELLED;
+}
+
+__noinline int request_record(__u32 event, __u32 target, __u32 operation, __u32 verdict)
+{
+	const struct osnc_access_subject *subject = current_subject();
+	const struct task_struct *task = bpf_get_current_task_btf();
+	const struct module_request *request = request_get(0);
+	struct osnc_module_record *out = NULL;
+
+	if (request && record_is_admitted(subject, verdict))
+		out = bpf_ringbuf_reserve(&records, sizeof(*out), 0);
+	if (!out) {
+		count(OSNC_ACCESS_COUNT_LOST);
+		return 0;
+	}
+	__builtin_memset(out, 0, sizeof(*out));
+	fill_record(&out->record, event);
+	record_fill_decision(&out->record, &request->state, subject, target, operation, verdict);
+	out->facts = request->facts;
+	out->login_uid = bpf_core_field_exists(task->loginuid) ? BPF_CORE_READ(task, loginuid.val) : -1u;
+	bpf_ringbuf_submit(out, 0);
+	return 0;
+}
+
+__noinline __u32 request_decide(__u32 target, __u32 operation)
+{
+	struct module_request *request = request_get(0);
+	bool recorded;
+	__u32 verdict;
+
+	if (!request)
+		return OSNC_ACCESS_REFUSED;
+	verdict = verdict_get(&request->state, patient_subject(&request->state), target, operation, &recorded);
+	if (!recorded)
+		return verdict;
+	if (operation == OSNC_OP_UNLOAD_MODULE)
+		request->stage = REQUEST_UNLOAD;
+	else
+		request_hash();
+	request_record(OSNC_ACCESS_MODULE, target, operation, verdict);
+	return verdict;
+}
+
+__noinline __u32 import_decide(__u32 index)
+{
+	const struct module_request *request = request_get(0);
+	char name[OSNC_ACCESS_FUNCTION] = "";
+	const __u32 *sid;
+	int found;
+
+	if (!request)
+		return OSNC_ACCESS_REFUSED;
+	found = image_read_import(&request->image, index, name);
+	if (found <= 0)
+		return found ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED;
+	sid = bpf_map_lookup_elem(&functions, name);
+	return decide_function(&request->state, current_subject(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT,
+			       name);
+}
+
+static __always_inline bool verdict_refuses(__u32 verdict)
+{
+	return verdict == OSNC_ACCESS_REFUSED || verdict == OSNC_ACCESS_PENDING;
+}
+
+static long import_visit(__u32 index, struct module_request **context)
+{
+	struct module_request *request = *context;
+	const __u32 verdict = import_decide(index);
+
+	if (verdict_refuses(verdict)) {
+		request->imports_verdict = verdict;
+		return 1;
+	}
+	request->imports_done++;
+	return 0;
+}
+
+/* Decides the load of a parsed image. */
+__noinline __u32 load_decide(__u32 is_signed)
+{
+	const struct task_struct *task = bpf_get_current_task_btf();
+	const bool autoload = BPF_CORE_READ(task, real_parent, flags) & PF_KTHREAD;
+	struct module_request *request = request_get(0);
+	__u32 verdict;
+
+	if (!request)
+		return OSNC_ACCESS_REFUSED;
+	request->facts.is_signed = is_signed;
+	request->stage = is_signed ? REQUEST_SIGNED : REQUEST_UNSIGNED;
+	verdict = request_decide(request->facts.name[0] ? request_label() : OSNC_SID_UNLABELLED,
+				 autoload ? OSNC_OP_AUTOLOAD : OSNC_OP_LOAD_MODULE);
+	if (verdict_refuses(verdict) || is_signed || !request->checks_imports)
+		return verdict;
+	request->imports_done = 0;
+	request->imports_verdict = OSNC_ACCESS_REFUSED;
+	bpf_loop(request->image.n_symbols, import_visit, &(struct module_request *){ request }, 0);
+	return request->imports_done == request->image.n_symbols ? verdict : request->imports_verdict;
+}
+
+/* Returns whether the image is to be decided as signed. One that cannot be parsed is left without a name. */
+__noinline int request_set_image(__u64 address, __u64 size)
+{
+	struct module_request *request = request_get(0);
+
+	if (!request)
+		return 0;
+	__builtin_memset(&request->facts, 0, sizeof(request->facts));
+	request->image = (struct image){ .address = address, .size = size };
+	if (!image_parse(&request->image, request->facts.name))
+		request->facts.name[0] = '\0';
+	/* a kernel without CONFIG_MODULE_SIG verifies nothing */
+	return bpf_core_field_exists(((struct module *)0)->sig_ok) && image_has_signature(&request->image);
+}
+
+#define BEGIN_OR_RETURN(request) \
+	do { \
+		const int begun_ = request_begin(&(request)); \
+		if (!begun_) \
+			return 0; \
+		if (begun_ < 0) \
+			return -EPERM; \
+	} while (0)
+
+/* finit_module(2) */
+SEC("lsm/kernel_post_read_file")
+int BPF_PROG(on_module_file, struct file *file, char *data, __s64 size, enum kernel_read_file_id id)
+{
+	const bool compressed = bpf_core_enum_value_exists(enum kernel_read_file_id, READING_MODULE_COMPRESSED) &&
+				id == bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE_COMPRESSED);
+	const struct image image = { .address = (__u64)data, .size = size };
+	struct module_request *request;
+
+	if (!compressed && id != bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE))
+		return 0;
+	BEGIN_OR_RETURN(request);
+	/* no hook follows the kernel's decompression; kmod then decompresses the file itself and calls init_module(2) */
+	if (!image_is_elf(&image))
+		return -ENOSYS;
+	ANSWER(load_decide(request_set_image(image.address, image.size)));
+	return 0;
+}
+
+/* init_module(2) */
+SEC("lsm/kernel_post_load_data")
+int BPF_PROG(on_module_data, char *data, __s64 size, enum kernel_load_data_id id)
+{
+	struct module_request *request;
+
+	if (id != bpf_core_enum_value(enum kernel_load_data_id, LOADING_MODULE))
+		return 0;
+	BEGIN_OR_RETURN(request);
+	ANSWER(load_decide(request_set_image((__u64)data, size)));
+	return 0;
+}
+
+/* The image has no signature that the kernel trusts, or its load is forced. */
+SEC("lsm/locked_down")
+int BPF_PROG(on_module_untrusted, enum lockdown_reason reason)
+{
+	struct module_request *request;
+
+	if (reason != bpf_core_enum_value(enum lockdown_reason, LOCKDOWN_MODULE_SIGNATURE))
+		return 0;
+	BEGIN_OR_RETURN(request);
+	if (request->stage == REQUEST_UNSIGNED)
+		return 0;
+	/* the load began before this policy */
+	if (request->stage != REQUEST_SIGNED)
+		request_set_image(0, 0);
+	ANSWER(load_decide(false));
+	return 0;
+}
+
+/* In either ABI, the other one's number is a system call that does not ask for CAP_SYS_MODULE. */
+static __always_inline bool task_is_unloading(void)
+{
+	const struct pt_regs___x86 *registers = (void *)bpf_task_pt_regs(bpf_get_current_task_btf());
+	__u32 number;
+
+	if (!bpf_core_field_exists(registers->orig_ax))
+		return false;
+	number = BPF_CORE_READ(registers, orig_ax) & ~X32_SYSCALL_BIT;
+	return number == NR_DELETE_MODULE_64 || number == NR_DELETE_MODULE_32;
+}
+
+/* The first hook of every load and unload, and the only one that can refuse delete_module(2). */
+SEC("lsm/capable")
+int BPF_PROG(on_module_capable, void *credentials, void *namespace, int capability)
+{
+	struct module_request *request;
+	const __u32 *sid;
+
+	if (capability != CAP_SYS_MODULE)
+		return 0;
+	request = request_get(0);
+	if (request)
+		request->stage = REQUEST_NONE;
+	if (!task_is_unloading())
+		return 0;
+	BEGIN_OR_RETURN(request);
+	__builtin_memset(&request->facts, 0, sizeof(request->facts));
+	sid = table_get(request->state.copy, OSNC_MODULE_KEY_UNLOAD);
+	ANSWER(request_decide(sid ? *sid : OSNC_SID_UNLABELLED, OSNC_OP_UNLOAD_MODULE));
+	return 0;
+}
+
+/* The decision to unload has no name: that is in user memory, where it can change. */
+SEC("raw_tp/module_free")
+int BPF_PROG(on_module_free, struct module *module)
+{
+	struct module_request *request = request_get(0);
+
+	if (!request || request->stage != REQUEST_UNLOAD)
+		return 0;
+	request->stage = REQUEST_NONE;
+	bpf_core_read_str(request->facts.name, sizeof(request->facts.name), &module->name);
+	request_record(OSNC_ACCESS_UNLOADED, OSNC_SID_UNLABELLED, OSNC_OP_UNLOAD_MODULE, OSNC_ACCESS_ALLOWED);
+	return 0;
+}
+
+/* kmod opens NAME.ko, NAME.ko.xz or the like before a load, and /sys/module/NAME/initstate before an unload. */
+__noinline int file_name_announces_request(__u64 address)
+{
+	static const char unload[] = "initstate";
+	char name[FILE_NAME_SIZE];
+	const long size = bpf_probe_read_kernel_str(name, sizeof(name), (void *)address);
+
+	if (size < (long)sizeof(".ko"))
+		return false;
+	for (long i = 0; i + 2 < FILE_NAME_SIZE && i + 3 < size; i++)
+		if (!((name[i] ^ '.') | (name[i + 1] ^ 'k') | (name[i + 2] ^ 'o')))
+			return true;
+	return !bpf_strncmp(name, sizeof(unload), unload);
+}
+
+/* The deciding hooks cannot sleep, so a loader waits for its label here. This program decides nothing. */
+SEC("?lsm.s/file_open")
+int BPF_PROG(await_module_label, struct file *file)
+{
+	struct task_struct *task = bpf_get_current_task_btf();
+	const struct osnc_access_subject *subject = bpf_task_storage_get(&subjects, task, NULL, 0);
+	const struct osnc_access_state *s = get_state();
+
+	if (!s || (subject && label_is_current(subject)) || !BPF_CORE_READ(task, mm))
+		return 0;
+	if (file_name_announces_request((__u64)BPF_CORE_READ(file, f_path.dentry, d_name.name)) &&
+	    table_get(s->copy, OSNC_MODULE_KEY_POLICY))
+		label_await(s);
+	return 0;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Shared by the enforcement*.c files only. */
+#ifndef POLICYD_ENFORCEMENT_PRIVATE_H
+#define POLICYD_ENFORCEMENT_PRIVATE_H
+
+#include <bpf/libbpf.h>
+
+#include "daemons/policyd/enforcement.h"
+
+struct enforcement {
+	char *pins;
+	int folder; /* of the pins, locked */
+	struct access *programs;
+	struct bpf_object *object;        /* of programs */
+	struct bpf_object *module_object; /* NULL until a policy mentions kernel modules */
+	struct ring_buffer *ring;
+	struct osnc_access_state *state;    /* mapped */
+	struct osnc_access_vector *vectors; /* mapped */
+	size_t size;                        /* of them, in bytes */
+	uint64_t remembered;                /* the labels' serial up to which their facts are kept */
+	uint64_t computed;                  /* the labels' serial up to which the active matrix is complete */
+	unsigned taken;                     /* records since enforcement_read() began */
+	struct enforcement_face face;
+};
+
+/* All entries of a hash map. */
+struct map_dump {
+	void *keys, *values;
+	__u32 count;
+};
+
+/* Misses no entry that exists throughout the call. Returns 0 or -errno; map_dump_free() in either case. */
+int map_dump_read(struct map_dump *dump, const struct enforcement *e, const char *name);
+void map_dump_free(struct map_dump *dump);
+
+static inline int enforcement_map_fd(const struct enforcement *e, const char *name)
+{
+	return bpf_object__find_map_fd_by_name(e->object, name);
+}
+
+/* Attaches and pins the object's programs in place of their predecessors. Returns 0, or -errno with error. */
+int enforcement_attach(const struct enforcement *e, const struct bpf_object *object, struct keel_buffer *error);
+/* Whether osnc_wait.ko is loaded. */
+bool enforcement_can_sleep(void);
+/* Unloads the programs of enforcement_module.c; pinned links keep them attached. */
+void enforcement_modules_close(struct enforcement *e);
+
+#endif

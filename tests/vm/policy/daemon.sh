@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# For scenarios that run an installed policyd in the VM.
+# shellcheck source=tests/lib/test.sh
+. tests/lib/test.sh
+
+audit=/var/log/osnc/audit
+mkdir -p /etc/osnc
+install -t /usr/bin build/default/bin/policyctl
+
+# policyd_start BINARY [ARGUMENT...]: installs it as an upgrade would, and sets $daemon
+policyd_start() {
+	install "$1" /usr/sbin/policyd.new
+	mv /usr/sbin/policyd.new /usr/sbin/policyd
+	rm -f /run/osnc/policyd
+	policyd --set log_level=debug "${@:2}" 2>>/run/policyd.log &
+	daemon=$!
+	until [[ -S /run/osnc/policyd ]]; do
+		[[ -d /proc/$daemon ]] || fail "policyd ended: $(tail -n 20 /run/policyd.log)"
+		sleep 0.3
+	done
+}
+
+# policyd_stop: the policy must allow control on the manager
+policyd_stop() {
+	wait_for 200 kill "$daemon"
+	wait "$daemon"
+}
+
+# recorded PATTERN: waits for an audit record; quotes and backslashes are left out of the comparison
+recorded() {
+	wait_for 200 audit_has "$1" || fail "no record matches '$1': $(tail -n 8 $audit)"
+}
+
+audit_has() {
+	local line
+	while read -r line; do
+		# shellcheck disable=SC2053 # a pattern
+		[[ $line != *$1* ]] || return 0
+	done < <(tr -d '\\"' <$audit)
+	return 1
+}
