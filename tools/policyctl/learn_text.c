@@ -55,6 +55,10 @@ void text_remove_permissive(struct book *book)
 	struct keel_buffer out = { .limit = ACCESS_TEXT_MOST };
 	size_t copied = 0;
 
+	/* a lone CR ends a line, too, but the functions of this file look only for LF */
+	for (size_t i = 0; i < book->text.len; i++)
+		if (text[i] == '\r' && text[i + 1] != '\n')
+			book->text.data[i] = '\n';
 	for (const struct policy_rule *rule = book->policy->rules; rule; rule = rule->next) {
 		size_t start, end, indent;
 

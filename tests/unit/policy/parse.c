@@ -156,6 +156,12 @@ static const struct {
 } refused[] = {
 	{ "", "p:1:1: expected \"policy dte;\" or \"policy manifest;\", not the end of the text" },
 	{ "policy\n  x;", "p:2:3: expected \"dte\" or \"manifest\", not \"x\"" },
+	{ "policy dte; # one\r# two\r\n\r@", "p:4:1: an octet that means nothing here" },
+	{ "\xff\xfep", "p:1:1: the text is UTF-16; save it as UTF-8" },
+	{ "policy\xc2\xa0", "p:1:7: a no-break space; replace it with a plain one" },
+	{ "policy dte; \xe2\x80\x9c",
+	  "p:1:13: a character outside ASCII, which must stand between plain double quotes" },
+	{ "policy dte; \033", "p:1:13: a control character" },
 	{ "policy dte; @", "p:1:13: an octet that means nothing here" },
 	{ "policy dte; domain a = class name=\"x",
 	  "p:1:35: a string that does not end on its line, or holds a control character" },

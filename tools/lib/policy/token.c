@@ -23,7 +23,9 @@ static uint8_t peek(const struct policy_lexer *lexer, size_t ahead)
 
 static void step(struct policy_lexer *lexer)
 {
-	if (keel_cursor_u8(&lexer->in) == '\n') {
+	const uint8_t c = keel_cursor_u8(&lexer->in);
+
+	if (c == '\n' || (c == '\r' && peek(lexer, 0) != '\n')) {
 		lexer->place.line++;
 		lexer->place.column = 1;
 	} else {
@@ -45,7 +47,7 @@ static void skip_blank(struct policy_lexer *lexer)
 		const uint8_t c = peek(lexer, 0);
 
 		if (c == '#')
-			while (keel_cursor_left(&lexer->in) && peek(lexer, 0) != '\n')
+			while (keel_cursor_left(&lexer->in) && peek(lexer, 0) != '\n' && peek(lexer, 0) != '\r')
 				step(lexer);
 		else if (c == ' ' || c == '\t' || c == '\n' || c == '\r')
 			step(lexer);
@@ -86,6 +88,20 @@ static void take_string(struct policy_lexer *lexer, struct policy_token *token)
 	step(lexer);
 }
 
+/* An editor may not show the byte that is in the way. */
+static const char *lexer_describe_stray(const struct policy_lexer *lexer)
+{
+	const uint8_t c = peek(lexer, 0), next = peek(lexer, 1);
+
+	if ((c == 0xff && next == 0xfe) || (c == 0xfe && next == 0xff))
+		return "the text is UTF-16; save it as UTF-8";
+	if (c == 0xc2 && next == 0xa0)
+		return "a no-break space; replace it with a plain one";
+	if (c >= 0x80)
+		return "a character outside ASCII, which must stand between plain double quotes";
+	return c < ' ' || c == 0x7f ? "a control character" : "an octet that means nothing here";
+}
+
 void policy_lexer_next(struct policy_lexer *lexer, struct policy_token *token)
 {
 	uint8_t c;
@@ -114,6 +130,6 @@ void policy_lexer_next(struct policy_lexer *lexer, struct policy_token *token)
 		token->len = 1;
 		step(lexer);
 	} else {
-		bad(token, "an octet that means nothing here");
+		bad(token, lexer_describe_stray(lexer));
 	}
 }
