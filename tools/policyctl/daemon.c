@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/policyd/audit/audit.h"
+#include "daemons/policyd/lint/lint.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/policyctl/command.h"
@@ -79,9 +80,13 @@ int run_revoke(const struct given *given, char **operands, int n, json_t *answer
 					 operands[1], "operation", operands[2]),
 			       NULL, answer);
 
-	if (!status && !given->json)
+	if (status)
+		return status;
+	json_object_set_new(answer, "warnings", lint_revocation(operands[0], operands[1], operands[2]));
+	warnings_print(json_object_get(answer, "warnings"));
+	if (!given->json)
 		printf("%s may not %s %s any more\n", operands[0], operands[2], operands[1]);
-	return status;
+	return DONE;
 }
 
 static void print_record(json_t *value, void *arg)

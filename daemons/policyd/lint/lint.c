@@ -11,11 +11,12 @@
 
 #include "tools/lib/keel/cleanup.h"
 
+#define UNLOAD_WARNING "also stops the unloading of all other modules; name load-module and autoload instead"
 #define WARNINGS_MAX 100
 #define COMPARISONS_MAX 4000000 /* of values and matchers: the search for shadowed matchers is quadratic */
 
 struct lint {
-	const struct policy *policy;
+	const struct policy *policy; /* NULL for a revocation */
 	const struct access_labels *labels;
 	const char *name;
 	const struct policy_group *group; /* being checked */
@@ -26,7 +27,9 @@ struct lint {
 /* Takes the reference to text. */
 static void lint_warn(struct lint *lint, json_t *text)
 {
-	if (text && json_array_size(lint->warnings) < WARNINGS_MAX)
+	if (!lint->policy)
+		json_array_append(lint->warnings, text);
+	else if (text && json_array_size(lint->warnings) < WARNINGS_MAX)
 		json_array_append_new(lint->warnings, json_sprintf("%s:%u: %s", lint->name, lint->group->place.line,
 								   json_string_value(text)));
 	json_decref(text);
@@ -232,6 +235,26 @@ static void lint_module_grant(struct lint *lint, const struct policy_matcher *ma
 					    "any code: an unsigned module chooses its own name"));
 }
 
+static void lint_module_denial(struct lint *lint)
+{
+	for (const struct policy_rule *rule = lint->policy->rules; rule; rule = rule->next)
+		for (const struct policy_list *target = rule->targets; target; target = target->next)
+			if (rule->effect == POLICY_DENY && rule->wildcard && target->group == lint->group) {
+				lint_warn(lint, json_sprintf("denying * on line %u " UNLOAD_WARNING, rule->place.line));
+				return;
+			}
+}
+
+/* The kernel knows the module only of a function that has a name in the policy. */
+static void lint_function_module(struct lint *lint)
+{
+	for (unsigned sid = OSNC_SID_FIRST_FREE; sid < lint->labels->count; sid++)
+		if (lint->labels->objects[sid].class == ACCESS_FUNCTION &&
+		    policy_group_fits(lint->policy, lint->group, &lint->labels->objects[sid]))
+			return;
+	lint_warn(lint, json_string("a function's module without its name never matches: list the names"));
+}
+
 json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name)
 {
 	struct lint lint = { .policy = policy, .labels = labels, .name = name, .warnings = json_array() };
@@ -241,6 +264,79 @@ json_t *lint_policy(const struct policy *policy, const struct access_labels *lab
 			lint_matcher(&lint, matcher);
 			if (matcher->class == ACCESS_MODULE)
 				lint_module_grant(&lint, matcher);
+			if (matcher->class == ACCESS_MODULE && matcher->tests && matcher == lint.group->matchers)
+				lint_module_denial(&lint);
+			if (matcher->class == ACCESS_FUNCTION &&
+			    matcher_requires(matcher, ACCESS_FUNCTION_MODULE, NULL) &&
+			    !matcher_requires(matcher, ACCESS_FUNCTION_NAME, NULL))
+				lint_function_module(&lint);
 		}
+	return lint.warnings;
+}
+
+/* ---- revocations ----------------------------------------------------------------------------------------- */
+
+/* A line of /proc/kallsyms is "ADDRESS TYPE NAME", with "\t[MODULE]" unless the symbol is the kernel's own. */
+static void lint_symbol(struct lint *lint, const char *name, const char *module)
+{
+	FILE *file = fopen("/proc/kallsyms", "re");
+	char line[1024], symbol[512], owner[64], elsewhere[64] = "";
+	bool found = false;
+
+	if (!file)
+		return;
+	while (!found && fgets(line, sizeof(line), file)) {
+		*owner = '\0';
+		if (!strstr(line, name) || sscanf(line, "%*s %*c %511s [%63[^]]", symbol, owner) < 1 ||
+		    strcmp(symbol, name) != 0)
+			continue;
+		found = !strcmp(owner, module ? module : "");
+		memcpy(elsewhere, owner, sizeof(owner));
+	}
+	fclose(file);
+	if (!found && *elsewhere)
+		lint_warn(lint, json_sprintf("%s is in a module: use module=%s", name, elsewhere));
+	else if (!found)
+		lint_warn(lint, json_sprintf("%s has no symbol %s", module ? module : "the kernel", name));
+}
+
+static void lint_selector(struct lint *lint, const struct policy_object *object, const char *operation)
+{
+	const char *const *facts = object->facts;
+
+	for (unsigned i = 0; i < POLICY_FACTS; i++) {
+		if (facts[i] && strpbrk(facts[i], "*?"))
+			lint_warn(lint,
+				  json_sprintf("\"%s\" is taken literally: a revocation has no wildcards", facts[i]));
+		else if (facts[i])
+			lint_value(lint, object->class, i,
+				   &(struct policy_value){ .text = facts[i], .len = strlen(facts[i]) });
+	}
+	if (object->class == ACCESS_MODULE && !access_is_any_module(object) && !strcmp(operation, "*"))
+		lint_warn(lint, json_string("revoking * " UNLOAD_WARNING));
+	if (object->class != ACCESS_FUNCTION || !strcmp(operation, "import"))
+		return;
+	if (facts[ACCESS_FUNCTION_NAME])
+		lint_symbol(lint, facts[ACCESS_FUNCTION_NAME], facts[ACCESS_FUNCTION_MODULE]);
+	else if (facts[ACCESS_FUNCTION_MODULE])
+		lint_warn(lint,
+			  json_string("a module without a name matches only the functions that the policy names"));
+}
+
+json_t *lint_revocation(const char *subject, const char *object, const char *operation)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	const char *const sides[] = { subject, object };
+	struct access_labels labels;
+	struct lint lint = { .labels = &labels, .warnings = json_array() };
+	struct policy_object selector;
+
+	if (access_labels_init(&labels, &arena, OSNC_SID_FIRST_FREE + 1))
+		return lint.warnings;
+	/* a side that does not parse names a group */
+	for (unsigned i = 0; i < KEEL_COUNT(sides); i++)
+		if (!policy_object_parse(&access_vocabulary, sides[i], &arena, &selector, &ignored))
+			lint_selector(&lint, &selector, operation);
 	return lint.warnings;
 }

@@ -12,5 +12,7 @@
  * commands and of the program and map types. Looks up the policy's executable paths in the file system.
  */
 json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name);
+/* The same for the operands of policyctl revoke, without the prefix. Looks functions up in the running kernel. */
+json_t *lint_revocation(const char *subject, const char *object, const char *operation);
 
 #endif
