@@ -3,6 +3,7 @@
 #include <bpf/bpf.h>
 #include <dirent.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -81,6 +82,18 @@ unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_ac
 	unsigned sid;
 
 	return bpf_map_lookup_elem(enforcement_map_fd(e, "identities"), identity, &sid) ? OSNC_SID_UNLABELLED : sid;
+}
+
+bool enforcement_process_is_gone(const struct enforcement *e, const struct osnc_access_record *record)
+{
+	KEEL_AUTO_CLOSE int fd = (int)syscall(SYS_pidfd_open, record->process, 0);
+	struct osnc_access_subject subject;
+
+	/* a pidfd is readable once the process has ended, even before it is reaped */
+	if (fd < 0 ? errno == ESRCH : poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 0) > 0)
+		return true;
+	return !bpf_map_lookup_elem(enforcement_map_fd(e, "subjects"), &fd, &subject) && subject.identity.inode &&
+	       (subject.identity.inode != record->identity.inode || subject.identity.device != record->identity.device);
 }
 
 /* ---- reuse ----------------------------------------------------------------------------------------------- */

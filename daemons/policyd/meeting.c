@@ -101,6 +101,9 @@ void meeting_process(const struct osnc_access_meeting *meeting, void *arg)
 	path[sizeof(path) - 1] = '\0';
 	if (!*path)
 		find_path(&meeting->record, path);
+	/* a label without a path would stick to the file, and no process waits for it */
+	if (!*path && enforcement_process_is_gone(m->enforcement, &meeting->record))
+		return;
 	snprintf(uid, sizeof(uid), "%u", meeting->record.identity.uid);
 	process.facts[ACCESS_PROCESS_EXE] = path;
 	process.facts[ACCESS_PROCESS_UID] = uid;
