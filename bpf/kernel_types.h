@@ -93,6 +93,15 @@ struct nsproxy {
 	struct mnt_namespace *mnt_ns;
 };
 
+struct fdtable {
+	unsigned int max_fds;
+	struct file **fd;
+};
+
+struct files_struct {
+	struct fdtable *fdt;
+};
+
 typedef struct {
 	__u32 val;
 } kuid_t;
@@ -104,6 +113,7 @@ struct task_struct {
 	struct mm_struct *mm;
 	int tgid;
 	struct fs_struct *fs;
+	struct files_struct *files;
 	struct nsproxy *nsproxy;
 };
 

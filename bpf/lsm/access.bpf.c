@@ -4,7 +4,7 @@
  * they mean is the policy daemon's, which may be dead: what it last said stays in force.
  *
  * Decisions are made on kernel objects and on the kernel's copy of the arguments, never on the number of a descriptor, which another
- * thread can give to another file in between.
+ * thread can give to another file in between. guard.h makes the one exception, for an additional check.
  */
 #include "bpf/kernel_types.h"
 #include <bpf/bpf_core_read.h>
@@ -12,6 +12,7 @@
 #include <bpf/bpf_tracing.h>
 
 #include "bpf/lsm/decision.h"
+#include "bpf/lsm/guard.h"
 #include "bpf/lsm/inspection.h"
 #include "bpf/lsm/netlink.h"
 #include "bpf/lsm/waiting.h"
@@ -88,6 +89,7 @@ SEC("lsm/bpf")
 int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 {
 	const struct osnc_access_state *s = get_state();
+	const __u32 changed = command_changed_map(command, attr);
 	struct osnc_access_subject *subject;
 
 	if (!s)
@@ -105,6 +107,8 @@ int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 		ANSWER(decide(s, subject, OSNC_SID_DEVICE, OSNC_OP_ATTACH));
 	else if (command == BPF_LINK_GET_FD_BY_ID)
 		ANSWER(decide(s, subject, maker_of_link(attr->link_id), OSNC_OP_USE_LINK));
+	else if (changed != -1u && descriptor_is_managers(changed))
+		ANSWER(decide(s, subject, OSNC_SID_MANAGER, OSNC_OP_CONTROL));
 	return 0;
 }
 

@@ -131,6 +131,8 @@ static long read_map(__u32 round, struct inspection *i)
 	maker = maker_of(subject, (__u64)map);
 	if (subject && maker != subject->sid)
 		judge(i, s, maker, OSNC_OP_WRITE_MAP, NULL);
+	if (maker == OSNC_SID_MANAGER)
+		judge(i, s, maker, OSNC_OP_CONTROL, NULL);
 	i->maps += sizeof(map);
 	return i->verdict != OSNC_ACCESS_ALLOWED;
 }

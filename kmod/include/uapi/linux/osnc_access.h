@@ -37,7 +37,7 @@ enum osnc_access_sid {
 	X(USE_PROGRAM, "use-program", "open, replace or trace a program that the process loaded") \
 	X(READ_MAP,    "read-map",    "open a map that the process created, for reading") \
 	X(WRITE_MAP,   "write-map",   "open a map that the process created, for writing, or use it in a program") \
-	X(CONTROL,     "control",     "trace, stop or kill the process; checked only for policyd") \
+	X(CONTROL,     "control",     "trace, stop or kill the process, or change its maps; checked only for policyd") \
 	X(USE_LINK,    "use-link",    "open a link that the process created, to update or detach it")
 #define OSNC_COMMAND_OPERATIONS(X) \
 	X(ISSUE,       "issue",       "call bpf(2) with this command")
