@@ -5,3 +5,4 @@ $(eval $(call unit,access_property,tests/unit/access/property.c $(ACCESS_PARTS),
 $(eval $(call unit,access_audit,tests/unit/access/audit.c $(patsubst %,daemons/policyd/audit/%.c,chain verify writer) \
 	$(patsubst %,tools/lib/keel/%.c,buffer cleanup),jansson libcrypto,))
 $(eval $(call unit,access_reuse,tests/unit/access/reuse.c $(ACCESS_PARTS),,))
+$(eval $(call unit,access_modules,tests/unit/access/modules.c $(ACCESS_PARTS),,))

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 #include <zstd.h>
 
 #include "kmod/include/uapi/linux/osnc_access.h"
@@ -17,6 +18,7 @@
 
 #define MODULE_NAME_OFFSET 24 /* in struct module of a 64-bit kernel */
 #define SIGNATURE_MARKER "~Module signature appended~\n"
+#define DAMAGED "the compressed data is damaged"
 #define TOO_LARGE "larger than 256 MiB, the limit for hashing"
 
 struct image {
@@ -48,24 +50,27 @@ static const char *image_decompress(struct image *image)
 	free(image->data);
 	image->data = plain;
 	image->size = failed ? 0 : size;
-	return failed ? "the compressed data is damaged, or " TOO_LARGE : NULL;
+	return failed ? DAMAGED ", or " TOO_LARGE : NULL;
 }
 
+/* zlib reads a file that is not in gzip format as it is. */
 static const char *image_load(struct image *image, const char *path)
 {
-	FILE *file = fopen(path, "re");
-	int error = 0;
+	gzFile file = gzopen(path, "re");
+	int size, saved, status;
 
 	if (!file)
 		return strerror(errno);
 	image->data = malloc(OSNC_MODULE_SIZE_MAX + 1);
-	if (image->data)
-		image->size = fread(image->data, 1, OSNC_MODULE_SIZE_MAX + 1, file);
-	if (!image->data || ferror(file))
-		error = errno;
-	fclose(file);
-	if (error)
-		return strerror(error);
+	size = image->data ? gzread(file, image->data, OSNC_MODULE_SIZE_MAX + 1) : -1;
+	saved = errno;
+	gzerror(file, &status);
+	gzclose(file);
+	if (status != Z_OK && status != Z_ERRNO)
+		return DAMAGED;
+	if (size < 0)
+		return strerror(saved);
+	image->size = (size_t)size;
 	return image->size > OSNC_MODULE_SIZE_MAX ? TOO_LARGE : image_decompress(image);
 }
 
@@ -162,7 +167,7 @@ static const char *image_parse(struct image *image, json_t *facts)
 
 	if (!image_read(image, 0, &image->header, sizeof(image->header)) ||
 	    memcmp(image->header.e_ident, ELFMAG, SELFMAG) != 0 || image->header.e_ident[EI_CLASS] != ELFCLASS64)
-		return "not a 64-bit ELF file, plain or compressed with xz or zstd";
+		return "not a 64-bit ELF file, plain or compressed with gzip, xz or zstd";
 	bpf = image->header.e_machine == EM_BPF;
 	SHA256(image->data, image->size, digest);
 	for (size_t i = 0; i < sizeof(digest); i++)

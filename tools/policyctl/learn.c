@@ -250,10 +250,20 @@ static const char *need_put_matcher(const struct learner *learner, const struct 
 	return object.facts[listed];
 }
 
+/* Every module type would do for unload-module, but the last is the most general, and the first often a ban. */
+static const struct policy_group *need_group(const struct book *book, const struct need *need)
+{
+	const struct policy_group *found = book_group(book, false);
+
+	for (const struct policy_group *g = found; g && access_is_any_module(&need->named); g = g->next)
+		if (access_is_in(&book->probe.engine, book->probe.target, g))
+			found = g;
+	return found;
+}
+
 static void learner_grant(struct learner *learner, const struct need *need, json_t *grants)
 {
-	const struct policy_group *domain = book_group(&learner->book, true),
-				  *group = book_group(&learner->book, false);
+	const struct policy_group *domain = book_group(&learner->book, true), *group = need_group(&learner->book, need);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer matcher = { 0 };
 	const char *value = need_put_matcher(learner, need, group, &matcher);
 	const bool whole = group && learner->book.policy->kind == POLICY_DTE &&

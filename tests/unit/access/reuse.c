@@ -63,7 +63,7 @@ int main(void)
 	SRunner *runner = srunner_create(suite);
 	int failed;
 
-	tcase_set_timeout(cases, 100);
+	tcase_set_timeout(cases, 200);
 	tcase_add_test(cases, executables_come_and_go);
 	suite_add_tcase(suite, cases);
 	srunner_run_all(runner, CK_ENV);

@@ -23,7 +23,7 @@ policyd_start() {
 
 # policyd_stop: the policy must allow control on the manager
 policyd_stop() {
-	wait_for 200 kill "$daemon"
+	wait_for 200 kill "$daemon" 2>/dev/null
 	wait "$daemon"
 }
 
