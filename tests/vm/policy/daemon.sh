@@ -15,7 +15,7 @@ policyd_start() {
 	rm -f /run/osnc/policyd
 	policyd --set log_level=debug "${@:2}" 2>>/run/policyd.log &
 	daemon=$!
-	until [[ -S /run/osnc/policyd ]]; do
+	until [[ -S /run/osnc/policyd ]] && policyctl status >/dev/null; do
 		[[ -d /proc/$daemon ]] || fail "policyd ended: $(tail -n 20 /run/policyd.log)"
 		sleep 0.3
 	done
