@@ -54,7 +54,7 @@ void enforcement_forgive(struct enforcement *e);
 int enforcement_label(struct enforcement *e, const struct osnc_access_identity *identity, unsigned sid);
 /* OSNC_SID_UNLABELLED if the identity has no label. */
 unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_access_identity *identity);
-/* Whether the process of the record has ended or executed another file since. */
+/* True if the process of the record is known to have ended or executed another file since. */
 bool enforcement_process_is_gone(const struct enforcement *e, const struct osnc_access_record *record);
 /*
  * Keeps each retired SID that a process or BPF object carries, and removes all references to the others, reading the

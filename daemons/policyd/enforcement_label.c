@@ -7,11 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "daemons/policyd/enforcement_private.h"
 #include "tools/lib/keel/cleanup.h"
+
+#define INITIAL_PID_NAMESPACE 0xeffffffcu /* its inode: PROC_PID_INIT_INO */
 
 unsigned enforcement_sids(const struct enforcement *e)
 {
@@ -88,7 +91,11 @@ bool enforcement_process_is_gone(const struct enforcement *e, const struct osnc_
 {
 	KEEL_AUTO_CLOSE int fd = (int)syscall(SYS_pidfd_open, record->process, 0);
 	struct osnc_access_subject subject;
+	struct stat namespace;
 
+	/* records have the process IDs of the initial namespace */
+	if (stat("/proc/self/ns/pid", &namespace) || namespace.st_ino != INITIAL_PID_NAMESPACE)
+		return false;
 	/* a pidfd is readable once the process has ended, even before it is reaped */
 	if (fd < 0 ? errno == ESRCH : poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 0) > 0)
 		return true;
