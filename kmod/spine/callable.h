@@ -57,6 +57,7 @@
 	X(dev_hash_map_redirect,             REDIRECT, 0, FIXED) \
 	X(cpu_map_redirect,                  REDIRECT, 0, FIXED) \
 	X(xsk_map_redirect,                  REDIRECT, 0, FIXED) \
+	X(arch_bpf_timed_may_goto,           LOOP, 0, FIXED) \
 	X(bpf_loop,                          CALLBACK, 0, FIXED) \
 	X(bpf_for_each_map_elem,             CALLBACK, 0, FIXED) \
 	X(bpf_for_each_array_elem,           CALLBACK, 0, FIXED) \

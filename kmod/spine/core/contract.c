@@ -210,6 +210,16 @@ static enum spine_refusal judge_place(const struct spine_text *text, __u32 at, _
 	return SPINE_REFUSAL_NONE;
 }
 
+/*
+ * Linux 7 inlines bpf_get_current_task() as the load of a pointer from a per-CPU address. Of the allowed helpers that
+ * the kernel inlines, the CPU number is a 32-bit load, and a per-CPU map's lookup does not read its result.
+ */
+static int insn_reads_current_task(const struct bpf_insn *insn)
+{
+	return insn->code == (BPF_ALU64 | BPF_MOV | BPF_X) && insn->off == PER_CPU &&
+	       insn[1].code == (BPF_LDX | BPF_MEM | BPF_DW) && insn[1].src_reg == insn->dst_reg;
+}
+
 static int walk_down(const struct spine_text *text, __u32 *cost, struct spine_finding *finding)
 {
 	__u32 function = 0, at;
@@ -225,6 +235,8 @@ static int walk_down(const struct spine_text *text, __u32 *cost, struct spine_fi
 										: judge(text, insn);
 		if (!refusal)
 			refusal = judge_place(text, at, text->start[function], end_of(text, function));
+		if (!refusal && insn_reads_current_task(insn))
+			refusal = SPINE_REFUSAL_HELPER;
 		if (refusal)
 			return refuse(finding, refusal, at);
 		if (insn->code == WIDE)

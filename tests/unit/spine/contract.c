@@ -35,6 +35,7 @@ static struct spine_finding scan(const struct bpf_insn *insn, uint32_t count, co
 }
 
 #define TEXT_MAX 12
+#define PER_CPU_LOAD(size) INSN(BPF_ALU64 | BPF_MOV | BPF_X, 0, 0, -1, 0), INSN(BPF_LDX | BPF_MEM | (size), 0, 0, 0, 0)
 
 /* refusal, at, cost if there is none */
 static const struct {
@@ -53,6 +54,9 @@ static const struct {
 	  0,
 	  1 + 21 + 51 + 1 },
 	{ { GO_FAR(1), MOVE(0, 1), END }, 3, { 0 }, 1, SPINE_REFUSAL_NONE, 0, 2 },
+	/* inlined by the kernel: the CPU number, the current task */
+	{ { PER_CPU_LOAD(BPF_W), END }, 3, { 0 }, 1, SPINE_REFUSAL_NONE, 0, 3 },
+	{ { PER_CPU_LOAD(BPF_DW), END }, 3, { 0 }, 1, SPINE_REFUSAL_HELPER, 0, 0 },
 	{ { INSN(BPF_STX | BPF_ATOMIC | BPF_DW, 1, 2, 0, BPF_ADD), END },
 	  2,
 	  { 0 },
