@@ -47,10 +47,13 @@ bool cds_find(struct central *central, const char *key, struct cached *out)
 	return !cache_find(central->cache, cache_key, out);
 }
 
-/* Keeps class names, lambdas and resolved constants. A line with "source:" would make java read a file of the broker. */
+/*
+ * Keeps class names, resolved constants and the JDK's lambdas. Linking a JAR's lambda would run the initializers of its
+ * interfaces here, and a line with "source:" would make java read a file of the broker.
+ */
 static void class_line_filter(const char *line, struct keel_buffer *out)
 {
-	static const char *const tags[] = { "@lambda-proxy ", "@lambda-form-invoker ", "@cp " };
+	static const char *const tags[] = { "@lambda-proxy java/", "@lambda-form-invoker ", "@cp " };
 
 	for (size_t i = 0; i < KEEL_COUNT(tags); i++)
 		if (!strncmp(line, tags[i], strlen(tags[i])))

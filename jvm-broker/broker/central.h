@@ -32,6 +32,7 @@ struct central {
 	STAILQ_HEAD(, poll) polls; /* oldest first */
 	struct event *timer;
 	unsigned poll_seconds;
+	size_t launch_files; /* of the launches that are not answered yet */
 
 	bool archives;        /* central.archives */
 	bool archive_busy;    /* one archive is built at a time */

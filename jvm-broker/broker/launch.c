@@ -8,6 +8,8 @@
 #include "jvm-broker/wire/disk.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define LAUNCH_FILES_MAX 100000 /* of all launches in flight */
+
 struct launch_file {
 	struct launch *launch;
 	json_t *description; /* path; later sha256, upstream_sha256 and size */
@@ -98,6 +100,7 @@ static void launch_put(struct launch *launch)
 		launch_reply(launch);
 	for (size_t i = 0; launch->objects && i < launch->class_path_n; i++)
 		cached_close(&launch->objects[i]);
+	launch->central->launch_files -= json_array_size(json_object_get(launch->body, "files"));
 	json_decref(launch->body);
 	json_decref(launch->jdk);
 	json_decref(launch->descriptions);
@@ -240,6 +243,10 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 			*wanted ? " named " : "", wanted, central->state.directory, *wanted ? wanted : "NAME");
 		return;
 	}
+	if (central->launch_files + json_array_size(names) > LAUNCH_FILES_MAX) {
+		central_reply_text(request, HTTP_SERVUNAVAIL, "too many files are being prepared; try again");
+		return;
+	}
 	launch = malloc(sizeof(*launch));
 	if (!launch) {
 		central_reply_text(request, HTTP_INTERNAL, "out of memory");
@@ -253,6 +260,7 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 				   .class_path_n = class_path_n,
 				   .pending = 1,
 				   .attest = central->site->attest };
+	central->launch_files += json_array_size(names);
 	launch_order(launch, names);
 	launch_put(launch);
 }

@@ -77,6 +77,11 @@ const char *roster_status(const json_t *client)
 	return time(NULL) - wire_number(client, "seen") > ROSTER_SILENCE_SECONDS ? "unreachable" : "running";
 }
 
+static size_t client_jar_count(const json_t *client)
+{
+	return json_array_size(json_object_get(client, "jars"));
+}
+
 /* Drops the oldest client that does not run, or else the oldest. */
 static void clients_evict(struct roster *roster)
 {
@@ -92,6 +97,7 @@ static void clients_evict(struct roster *roster)
 		if (!running)
 			break;
 	}
+	roster->jars -= client_jar_count(json_object_get(roster->clients, victim));
 	json_object_del(roster->clients, victim);
 }
 
@@ -113,6 +119,7 @@ int roster_register(struct roster *roster, const json_t *description, const char
 	const json_t *exit_status = json_object_get(description, "exit_status");
 	const char *id = wire_text(description, "id");
 	const json_t *known = json_object_get(roster->clients, id);
+	const size_t jars_before = client_jar_count(known);
 	json_t *client;
 
 	if (!wire_is_hex(id, WIRE_RANDOM_SIZE))
@@ -130,7 +137,12 @@ int roster_register(struct roster *roster, const json_t *description, const char
 	texts_copy(client, description, client_keys, ROSTER_NAME_MAX);
 	if (exit_status)
 		json_object_set_new(client, "exit_status", json_integer(json_integer_value(exit_status)));
-	return json_object_set_new(roster->clients, id, client) ? -ENOMEM : 0;
+	if (json_object_set_new(roster->clients, id, client))
+		return -ENOMEM;
+	roster->jars = roster->jars - jars_before + client_jar_count(client);
+	while (roster->jars > ROSTER_JARS_MAX)
+		clients_evict(roster);
+	return 0;
 }
 
 bool roster_touch(struct roster *roster, const char *id, json_int_t serial)

@@ -10,6 +10,7 @@
 #include "tools/lib/keel/buffer.h"
 
 #define ROSTER_CLIENTS_MAX 10000
+#define ROSTER_JARS_MAX 500000  /* of all clients together */
 #define ROSTER_RECORDS_MAX 1000 /* in memory */
 
 struct roster {
@@ -17,6 +18,7 @@ struct roster {
 	json_t *records; /* oldest first */
 	char *path;      /* of the audit file */
 	uint64_t size_max;
+	size_t jars;
 };
 
 /* Reads the newest records of directory's audit file. Returns 0 or -ENOMEM. */

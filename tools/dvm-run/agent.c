@@ -207,6 +207,17 @@ static void jar_add(struct agent *agent, const char *path, const char *sha256)
 	pthread_mutex_unlock(&agent->mutex);
 }
 
+static bool jar_is_served(const struct agent *agent, const char *sha256)
+{
+	json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(agent->options.launch, "files"), i, file)
+		if (!strcmp(wire_text(file, "sha256"), sha256))
+			return true;
+	return false;
+}
+
 void agent_record(struct agent *agent, const struct security_record *record)
 {
 	const char *const texts[][2] = { { "verdict", security_verdict_name(record->verdict) },
@@ -220,7 +231,8 @@ void agent_record(struct agent *agent, const struct security_record *record)
 	WIRE_AUTO_JSON json_t *line = NULL;
 
 	if (record->verdict == SECURITY_CODE) {
-		jar_add(agent, record->jar, record->sha256);
+		if (!jar_is_served(agent, record->sha256))
+			jar_add(agent, record->jar, record->sha256);
 		return;
 	}
 	line = json_deep_copy(agent->identity);
@@ -273,8 +285,9 @@ struct agent *agent_start(struct event_base *base, const struct agent_options *o
 	wire_random(agent->id);
 	agent->identity = identity_build(agent);
 	spool_init(&agent->spool, options->cache->path);
+	/* A rewritten JAR's own digest changes with the broker's settings, so a revocation of it would lapse. */
 	json_array_foreach(json_object_get(options->launch, "files"), i, file)
-		jar_add(agent, wire_text(file, "path"), wire_text(file, "sha256"));
+		jar_add(agent, wire_text(file, "path"), wire_text(file, "upstream_sha256"));
 	agent->changed = false;
 	agent->event = event_new(base, agent->arrived, EV_READ | EV_PERSIST, state_deliver, agent);
 	if (agent->identity && agent->stop >= 0 && agent->arrived >= 0 && agent->event &&

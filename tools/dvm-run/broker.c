@@ -90,6 +90,15 @@ static bool launch_answers(const json_t *launch, const char *digest)
 	return !strcmp(wire_text(launch, "request"), digest);
 }
 
+/* A broker that refuses a launch may know of a revocation, which must also hold for later starts from the cache. */
+static void state_refresh(struct run *run)
+{
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "state", NULL, LAUNCH_SECONDS };
+
+	if (link_run(&run->link, &request))
+		json_decref(cache_state_update(&run->cache, &request.response));
+}
+
 /* Asks the broker; if it is down, takes the answer of the last start. A refusal is final. */
 static int launch_obtain(struct run *run)
 {
@@ -110,6 +119,8 @@ static int launch_obtain(struct run *run)
 						    : "it is not signed with the certificate in the site file");
 		return keel_buffer_append(&run->sealed_launch, request.response.data, request.response.len);
 	}
+	if (request.status && cached)
+		state_refresh(run);
 	if (request.status / 100 == 4 && request.status != 429)
 		return run_fail(run, "%s: %s", run->site.url, link_request_cause(&request));
 	if (!launch_answers(cached, digest))

@@ -37,26 +37,29 @@ static bool list_has(const char *const *list, const char *word)
 
 void java_command_parse(struct java_command *command, char *const *arguments)
 {
+	bool jar = false;
+
 	*command = (struct java_command){ .arguments = arguments, .application = "" };
 	for (size_t i = 0; arguments[i] && !*command->application; i++) {
 		const char *word = arguments[i];
-		const bool jar = !strcmp(word, "-jar");
 
+		jar |= !strcmp(word, "-jar");
 		for (size_t k = 0; k < KEEL_COUNT(archive_prefixes); k++)
 			command->own_archive |= !strncmp(word, archive_prefixes[k], strlen(archive_prefixes[k]));
 		if (!strncmp(word, CLASS_PATH_JOINED, strlen(CLASS_PATH_JOINED))) {
 			command->class_path = word + strlen(CLASS_PATH_JOINED);
 			command->class_path_at = i;
-		} else if (arguments[i + 1] && (jar || list_has(class_path_options, word))) {
+		} else if (arguments[i + 1] && list_has(class_path_options, word)) {
 			command->class_path = arguments[++i];
 			command->class_path_at = i;
-			command->application = jar ? arguments[i] : "";
 		} else if (arguments[i + 1] && list_has(operand_options, word)) {
 			i++;
 		} else if (!strncmp(word, "--module=", 9)) {
 			command->application = word + 9;
 		} else if (*word != '-' && *word != '@') {
 			command->application = word;
+			command->class_path = jar ? word : command->class_path;
+			command->class_path_at = jar ? i : command->class_path_at;
 		}
 	}
 }
