@@ -105,8 +105,10 @@ void nat64_skb_apply(struct sk_buff *skb, const struct nat64_packet *packet, __b
 	if (skb_is_gso(skb)) {
 		struct skb_shared_info *info = skb_shinfo(skb);
 
+		/* Both can be set: a single segment keeps its sender's type through a translation, and GRO adds the other. */
 		if (info->gso_type & (SKB_GSO_TCPV4 | SKB_GSO_TCPV6))
-			info->gso_type ^= SKB_GSO_TCPV4 | SKB_GSO_TCPV6;
+			info->gso_type = (info->gso_type & ~(SKB_GSO_TCPV4 | SKB_GSO_TCPV6)) |
+					 (protocol == htons(ETH_P_IP) ? SKB_GSO_TCPV4 : SKB_GSO_TCPV6);
 		/* IPv4's identification is gone, or new */
 		info->gso_type &= ~SKB_GSO_TCP_FIXEDID;
 	}
