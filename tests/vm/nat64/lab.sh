@@ -71,8 +71,11 @@ python_in() {
 	elif [[ $BASHPID != "$$" ]]; then
 		in_ns "$namespace" /usr/bin/python3 "$@"
 	else
-		echo "$namespace$IFS/proc/$$/fd/1$IFS/proc/$$/fd/2$IFS$*" >&8
-		read -r status <&9 # as long as the machine's own limit allows
+		# Not descriptor 1: the interpreter may open it while echo still has it redirected to the requests.
+		{
+			echo "$namespace$IFS/proc/$$/fd/17$IFS/proc/$$/fd/2$IFS$*" >&8
+			read -r status <&9 # as long as the machine's own limit allows
+		} 17>&1
 		return "$status"
 	fi
 }
