@@ -94,7 +94,7 @@ lab_down() {
 	stopped=$(for ((n = count; n >= 1; n--)); do node_signal "$n" TERM stopped || exit; done)
 	say "${stopped:-no node runs}"
 	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
-	rm -rf "${lab:?}"/{node[2-9],store,tls,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
+	rm -rf "${lab:?}"/{node[2-9],store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
 		"$lab"/{{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
 	rmdir "$lab" 2>/dev/null || true
 	say "removed $lab"
