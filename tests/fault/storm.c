@@ -195,6 +195,8 @@ static void expunge(const struct store_account *account, const char *session, co
 	say("bye", "\"account\":\"%s\",\"session\":\"%s\",\"ok\":%s", account->address, session, r ? "false" : "true");
 }
 
+static _Atomic unsigned long expunges;
+
 /* One session. all: read everything, delete nothing. Otherwise every message in the first part of the mailbox is read, then deleted. */
 static void visit(unsigned which, bool all, bool final, unsigned *seed)
 {
@@ -224,8 +226,10 @@ static void visit(unsigned which, bool all, bool final, unsigned *seed)
 		hex(messages[i].id.octet, 16, uidl);
 		fetch(account, session, &messages[i], uidl);
 	}
-	if (!all && chosen)
+	if (!all && chosen) {
 		expunge(account, session, messages, chosen);
+		expunges++;
+	}
 	pthread_mutex_unlock(&visits[which]);
 }
 
@@ -291,6 +295,8 @@ static void weather(double seconds)
 {
 	pthread_t threads[DELIVERERS + READERS];
 	time_t end = time(NULL) + (time_t)seconds;
+	/* On a slow machine the seconds can pass without a single deletion. */
+	const unsigned long wanted = strtoul(getenv("STORM_EXPUNGES") ?: "0", NULL, 10);
 	uint64_t freed;
 	size_t n = 0;
 
@@ -300,7 +306,7 @@ static void weather(double seconds)
 	for (uintptr_t i = 0; i < READERS; i++)
 		if (pthread_create(&threads[n++], NULL, reader, (void *)i))
 			die("thread", EAGAIN);
-	while (time(NULL) < end) {
+	while (time(NULL) < end || expunges < wanted) {
 		int r = store_compact(store, 20, NULL, NULL, &freed);
 
 		if (r && r != -ENOSPC && r != -EIO && r != -EROFS)
