@@ -215,8 +215,14 @@ class Operators:
 		if pop.stat()[0] != 1:
 			raise server.Failure(f"{name} has {pop.stat()[0]} messages, not 1")
 		ask("user", "remove", name)
-		pop.dele(1)
-		pop.quit()
+		# The removal ends the session within a second; until then its commands race with that.
+		try:
+			pop.dele(1)
+			pop.quit()
+		except poplib.error_proto as error:
+			if b"Account has changed" not in error.args[0]:
+				raise
+			pop.close()
 		ask("alias", "remove", f"alias{self.turn % 7}@{server.DOMAIN}")
 		if self.turn % 5 == 0:
 			ask("domain", "add", f"d{self.turn}.example")
