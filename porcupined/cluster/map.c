@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/map.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <strings.h>
 
 const char *cluster_result_text(enum cluster_result result)
@@ -14,11 +16,108 @@ const char *cluster_result_text(enum cluster_result result)
 	return texts[result];
 }
 
+/* ---- memory ---- */
+
+int cluster_map_imply(struct cluster_map *map)
+{
+	if (!map->shards)
+		map->shards = malloc(sizeof(*map->shards));
+	if (!map->shards)
+		return -ENOMEM;
+	map->root = (struct cluster_shard){ .group = CLUSTER_ROOT_GROUP, .count = map->node_count };
+	for (unsigned i = 0; i < map->node_count; i++)
+		map->root.replicas[i] = (struct cluster_replica){ map->nodes[i].id, map->nodes[i].leaving
+											    ? CLUSTER_REPLICA_LEAVING
+											    : CLUSTER_REPLICA_JOINING };
+	map->shards[0] = map->root;
+	map->shards[0].group = CLUSTER_FIRST_GROUP;
+	map->shards[0].last = CLUSTER_BUCKETS - 1;
+	map->shard_count = 1;
+	map->next_group = CLUSTER_FIRST_GROUP + 1;
+	return 0;
+}
+
+int cluster_map_found(struct cluster_map *map, uint64_t index, const struct cluster_node *founder)
+{
+	*map = (struct cluster_map){ .index = index, .node_count = 1, .nodes = malloc(sizeof(*map->nodes)) };
+	if (map->nodes)
+		map->nodes[0] = *founder;
+	if (!map->nodes || cluster_map_imply(map)) {
+		cluster_map_free(map);
+		return -ENOMEM;
+	}
+	map->placed = founder->zone[0] != '\0';
+	return 0;
+}
+
+int cluster_map_copy(struct cluster_map *copy, const struct cluster_map *map)
+{
+	*copy = *map;
+	copy->nodes = malloc(map->node_count * sizeof(*map->nodes));
+	copy->shards = malloc(map->shard_count * sizeof(*map->shards));
+	if (!copy->nodes || !copy->shards) {
+		cluster_map_free(copy);
+		return -ENOMEM;
+	}
+	memcpy(copy->nodes, map->nodes, map->node_count * sizeof(*map->nodes));
+	memcpy(copy->shards, map->shards, map->shard_count * sizeof(*map->shards));
+	return 0;
+}
+
+void cluster_map_free(struct cluster_map *map)
+{
+	free(map->nodes);
+	free(map->shards);
+	*map = (struct cluster_map){ 0 };
+}
+
+/* ---- look-ups ---- */
+
 const struct cluster_node *cluster_map_find(const struct cluster_map *map, uint64_t id)
 {
-	for (unsigned i = 0; i < map->node_count; i++)
-		if (map->nodes[i].id == id)
-			return &map->nodes[i];
+	for (unsigned low = 0, high = map->node_count; low < high;) {
+		const unsigned middle = (low + high) / 2;
+
+		if (map->nodes[middle].id == id)
+			return &map->nodes[middle];
+		if (map->nodes[middle].id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
+}
+
+const struct cluster_shard *cluster_map_find_bucket(const struct cluster_map *map, uint16_t bucket)
+{
+	unsigned low = 0, high = map->shard_count - 1;
+
+	while (low < high) {
+		const unsigned middle = (low + high) / 2;
+
+		if (map->shards[middle].last < bucket)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return &map->shards[low];
+}
+
+const struct cluster_shard *cluster_map_find_group(const struct cluster_map *map, uint64_t group)
+{
+	if (group == CLUSTER_ROOT_GROUP)
+		return &map->root;
+	for (unsigned i = 0; i < map->shard_count; i++)
+		if (map->shards[i].group == group)
+			return &map->shards[i];
+	return NULL;
+}
+
+const struct cluster_replica *cluster_shard_find_node(const struct cluster_shard *shard, uint64_t node)
+{
+	for (unsigned i = 0; i < shard->count; i++)
+		if (cluster_replica_node(shard->replicas[i].id) == node)
+			return &shard->replicas[i];
 	return NULL;
 }
 
@@ -55,8 +154,11 @@ static bool word_valid(const char *word)
 
 bool cluster_node_valid(const struct cluster_node *node)
 {
-	return word_valid(node->name) && word_valid(node->host) && word_valid(node->address);
+	return word_valid(node->name) && word_valid(node->host) && word_valid(node->address) &&
+	       (!node->zone[0] || word_valid(node->zone));
 }
+
+/* ---- commands ---- */
 
 static enum cluster_result token_add(struct cluster_map *map, const struct cluster_command *command)
 {
@@ -75,6 +177,7 @@ static enum cluster_result token_add(struct cluster_map *map, const struct clust
 static enum cluster_result node_join(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
 {
 	const struct cluster_node *node = &command->node;
+	struct cluster_node *nodes;
 	unsigned at = 0;
 
 	while (at < map->token_count && memcmp(map->tokens[at].digest, command->token.digest, CLUSTER_DIGEST_SIZE) != 0)
@@ -90,22 +193,30 @@ static enum cluster_result node_join(struct cluster_map *map, uint64_t index, co
 			return CLUSTER_ADDRESS_TAKEN;
 	if (map->node_count == CLUSTER_NODES_MAX)
 		return CLUSTER_NODES;
+	if (!map->placed && map->node_count == CLUSTER_REPLICAS_MAX)
+		return CLUSTER_UPGRADING;
 	if (node->version < cluster_map_version(map))
 		return CLUSTER_OLD_VERSION;
+	nodes = realloc(map->nodes, (map->node_count + 1) * sizeof(*nodes));
+	if (!nodes)
+		return CLUSTER_NO_MEMORY;
 	map->tokens[at] = map->tokens[--map->token_count];
-	map->nodes[map->node_count] = *node;
-	map->nodes[map->node_count].id = index;
-	map->nodes[map->node_count++].leaving = false;
+	map->nodes = nodes;
+	nodes += map->node_count++;
+	*nodes = *node;
+	nodes->id = index;
+	nodes->leaving = nodes->draining = nodes->replaced = false;
 	return CLUSTER_OK;
 }
 
 static enum cluster_result node_update(struct cluster_node *node, const struct cluster_node *update)
 {
-	if (!word_valid(update->host) || !word_valid(update->address))
+	if (!word_valid(update->host) || !word_valid(update->address) || (update->zone[0] && !word_valid(update->zone)))
 		return CLUSTER_BAD_NODE;
 	node->version = update->version;
 	memcpy(node->host, update->host, sizeof(node->host));
 	memcpy(node->address, update->address, sizeof(node->address));
+	memcpy(node->zone, update->zone, sizeof(node->zone));
 	return CLUSTER_OK;
 }
 
@@ -122,31 +233,65 @@ static enum cluster_result node_leave(struct cluster_map *map, struct cluster_no
 
 static enum cluster_result node_edit(struct cluster_map *map, const struct cluster_command *command)
 {
-	const struct cluster_node *found = cluster_map_find(map, command->node.id);
-	const size_t at = found ? (size_t)(found - map->nodes) : 0;
+	struct cluster_node *node = (struct cluster_node *)cluster_map_find(map, command->node.id);
 
-	if (!found || (command->type == CLUSTER_REMOVE && !found->leaving))
+	if (!node || (command->type == CLUSTER_REMOVE && (!node->leaving || map->placed)))
 		return CLUSTER_NO_NODE;
 	if (command->type == CLUSTER_UPDATE)
-		return node_update(&map->nodes[at], &command->node);
+		return node_update(node, &command->node);
 	if (command->type == CLUSTER_LEAVE)
-		return node_leave(map, &map->nodes[at]);
+		return node_leave(map, node);
+	if (command->type == CLUSTER_DRAIN) {
+		node->draining = command->node.draining;
+		return CLUSTER_OK;
+	}
 	map->node_count--;
-	memmove(&map->nodes[at], &map->nodes[at + 1], (map->node_count - at) * sizeof(*map->nodes));
+	memmove(node, node + 1, (map->node_count - (size_t)(node - map->nodes)) * sizeof(*node));
 	return CLUSTER_OK;
+}
+
+static enum cluster_result steps_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
+{
+	enum cluster_result result = CLUSTER_OK;
+	struct cluster_map next;
+
+	if (command->planned != map->index)
+		return CLUSTER_OUTDATED;
+	if (cluster_map_copy(&next, map))
+		return CLUSTER_NO_MEMORY;
+	for (unsigned i = 0; result == CLUSTER_OK && i < command->step_count; i++)
+		result = cluster_map_step(&next, index, &command->steps[i]);
+	cluster_map_free(result == CLUSTER_OK ? map : &next);
+	if (result == CLUSTER_OK)
+		*map = next;
+	return result;
+}
+
+bool cluster_command_is_placing(const struct cluster_command *command)
+{
+	return command->type >= CLUSTER_DRAIN || command->node.zone[0];
 }
 
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
 {
+	const bool placing = cluster_command_is_placing(command);
 	enum cluster_result result;
 
+	if (placing && cluster_map_version(map) < CLUSTER_VERSION_SHARDS)
+		return CLUSTER_UPGRADING;
 	if (command->type == CLUSTER_TOKEN)
 		result = token_add(map, command);
 	else if (command->type == CLUSTER_JOIN)
 		result = node_join(map, index, command);
+	else if (command->type == CLUSTER_STEPS)
+		result = steps_apply(map, index, command);
 	else
 		result = node_edit(map, command);
-	if (result == CLUSTER_OK)
-		map->index = index;
-	return result;
+	if (result != CLUSTER_OK)
+		return result;
+	map->index = index;
+	if (!map->placed)
+		cluster_map_imply(map); /* it has its shard, so this cannot fail */
+	map->placed |= placing;
+	return CLUSTER_OK;
 }

@@ -38,14 +38,15 @@ static SSL_CTX *context_get(struct member *member)
 /* Requires that the peer is a node of the map. -EIDRM: it has been removed. */
 static int stream_authorize(struct member *member, struct peer_stream *stream, uint64_t *id)
 {
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	const struct cluster_node *node;
 	uint8_t key[PEER_DIGEST_SIZE];
-	struct cluster_map map;
-	const int err = peer_stream_identify(stream, id, key);
+	int err = peer_stream_identify(stream, id, key);
 
+	if (!err)
+		err = member_map_copy(member, &map);
 	if (err)
 		return err;
-	member_map_copy(member, &map);
 	node = cluster_map_find(&map, *id);
 	if (cluster_map_has_removed(&map, *id))
 		return peer_stream_fail(stream, -EIDRM, "node %" PRIu64 " was removed from the cluster", *id);

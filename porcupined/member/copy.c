@@ -87,10 +87,11 @@ static int offer_send(struct member *member, struct peer_stream *stream, struct 
 static int map_send(struct member *member, struct peer_stream *stream)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
-	struct cluster_map map;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 
-	member_map_copy(member, &map);
-	return cluster_map_encode(&map, &data) ? -ENOMEM : peer_stream_send(stream, PEER_MAP, data.data, data.len);
+	return member_map_copy(member, &map) || cluster_map_encode(&map, &data)
+		       ? -ENOMEM
+		       : peer_stream_send(stream, PEER_MAP, data.data, data.len);
 }
 
 static int stream_write(void *stream, void *data, size_t len)
@@ -209,6 +210,7 @@ static void fetch_done(struct member_task *task)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 	KEEL_AUTO_FREE struct fetch_task *work = CONTAINER_OF(task, struct fetch_task, task);
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = work->map;
 	struct member_group *group = work->group;
 	struct member *member = task->member;
 	char path[PATH_MAX];
@@ -221,7 +223,7 @@ static void fetch_done(struct member_task *task)
 				 work->address, "why", work->stream.error, NULL);
 		group->fetch_time = member->now + (work->error == -ENOSPC ? FETCH_PAUSE_FULL_MS : FETCH_PAUSE_MS);
 	} else if (group->which == ROOT) {
-		work->error = member_map_adopt(member, &work->map);
+		work->error = member_map_adopt(member, &map);
 	}
 	if (shard_fetch_end(group->shard, work->error ? NULL : &work->offer.message, work->progress, member->now) ==
 		    -ESTALE &&

@@ -61,11 +61,11 @@ static int welcome_send(struct member *member, struct peer_stream *stream)
 {
 	static const enum peer_pem shared[] = { PEER_PEM_CA, PEER_PEM_CA_KEY };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
-	struct cluster_map map;
-	int err;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	int err = member_map_copy(member, &map);
 
-	member_map_copy(member, &map);
-	err = cluster_map_encode(&map, &data);
+	if (!err)
+		err = cluster_map_encode(&map, &data);
 	if (!err)
 		err = peer_stream_send(stream, PEER_MAP, data.data, data.len);
 	for (size_t i = 0; !err && i < KEEL_COUNT(shared); i++) {
@@ -79,10 +79,9 @@ static int welcome_send(struct member *member, struct peer_stream *stream)
 
 static int join_try(struct member *member, const struct cluster_command *command)
 {
-	struct cluster_map map;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 
-	member_map_copy(member, &map);
-	return (int)cluster_map_apply(&map, map.index + 1, command);
+	return member_map_copy(member, &map) ? -ENOMEM : (int)cluster_map_apply(&map, map.index + 1, command);
 }
 
 /* The request is a join command, with the secret where the digest belongs. */
@@ -158,7 +157,7 @@ int member_stage_join(const struct member_options *options, const char *address,
 	KEEL_CLEANUP(peer_stream_close) struct peer_stream stream;
 	struct cluster_command command = { .type = CLUSTER_JOIN };
 	const struct cluster_node *self;
-	struct cluster_map map;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	struct token token;
 	int err;
 

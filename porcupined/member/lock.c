@@ -34,7 +34,7 @@ static void lock_start(struct keel_post *post)
 	memcpy(body, &lock->number, sizeof(lock->number));
 	memcpy(body + sizeof(lock->number), &lock->account, sizeof(lock->account));
 	LIST_INSERT_HEAD(&member->locks, lock, link);
-	for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++) {
+	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++) {
 		if (member_peer_is_up(&member->peers[i])) {
 			member_peer_send(&member->peers[i], PEER_LOCK, body, sizeof(body));
 			lock->awaited |= 1u << i;
@@ -99,7 +99,7 @@ void member_locks_review(struct member *member)
 {
 	unsigned up = 0;
 
-	for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++)
+	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++)
 		up |= (unsigned)member_peer_is_up(&member->peers[i]) << i;
 	for (struct member_lock *lock = LIST_FIRST(&member->locks), *next; lock; lock = next) {
 		next = LIST_NEXT(lock, link);

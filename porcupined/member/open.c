@@ -85,6 +85,7 @@ void member_free(struct member **at)
 	keel_close_at(&member->cancel);
 	journal_close(member->journal.journal);
 	journal_directory_close(member->journal.disk);
+	cluster_map_free(&member->map);
 	SSL_CTX_free(member->tls);
 	peer_credentials_free(&member->credentials);
 	pthread_mutex_destroy(&member->applier.lock);
@@ -219,21 +220,22 @@ int member_listen_check(const struct member_options *options, struct keel_buffer
 int member_stage_init(const struct member_options *options, struct store *store, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials credentials = { 0 };
-	struct cluster_map map = { .index = REPLICA_BOOTSTRAP_INDEX, .node_count = 1 };
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	struct cluster_node self;
 	const time_t now = time(NULL);
 	int err = member_listen_check(options, error);
 
 	if (err)
 		return err;
-	member_describe_self(options, &map.nodes[0]);
-	map.nodes[0].id = CLUSTER_FOUNDER_ID;
-	if (!cluster_node_valid(&map.nodes[0])) {
+	member_describe_self(options, &self);
+	self.id = CLUSTER_FOUNDER_ID;
+	if (!cluster_node_valid(&self)) {
 		keel_buffer_puts(error, cluster_result_text(CLUSTER_BAD_NODE));
 		return -EINVAL;
 	}
 	if (peer_credentials_create_key(&credentials) || peer_credentials_create_ca(&credentials, now) ||
 	    peer_credentials_issue(&credentials, CLUSTER_FOUNDER_ID, now) ||
-	    !peer_key_digest(credentials.key, map.nodes[0].key))
+	    !peer_key_digest(credentials.key, self.key) || cluster_map_found(&map, REPLICA_BOOTSTRAP_INDEX, &self))
 		return -ENOMEM;
 	err = store_command_applied(store, &map.store_base);
 	return err ? err : member_identity_stage(options->path, &map, &credentials, error);

@@ -166,7 +166,7 @@ static bool status_receive(struct member_peer *peer, const struct peer_frame *fr
 
 static bool map_receive(struct member *member, const struct peer_frame *frame)
 {
-	struct cluster_map map;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 
 	if (!cluster_map_decode(&map, frame->body, frame->len) || map.store_base != member->map.store_base)
 		return false;

@@ -2,11 +2,14 @@
 /* The root group's machine, the map, and the steps by which the groups follow it. */
 #include "porcupined/member/state.h"
 
-void member_map_copy(struct member *member, struct cluster_map *map)
+int member_map_copy(struct member *member, struct cluster_map *map)
 {
+	int err;
+
 	pthread_mutex_lock(&member->lock);
-	*map = member->map;
+	err = cluster_map_copy(map, &member->map);
 	pthread_mutex_unlock(&member->lock);
+	return err;
 }
 
 static void map_log_changes(const struct cluster_map *from, const struct cluster_map *to, const char *event)
@@ -18,8 +21,9 @@ static void map_log_changes(const struct cluster_map *from, const struct cluster
 }
 
 /* The table of peers follows at the end of the round, when no link is delivering a frame. */
-int member_map_adopt(struct member *member, const struct cluster_map *map)
+int member_map_adopt(struct member *member, struct cluster_map *map)
 {
+	const struct cluster_map old = member->map;
 	int err;
 
 	if (map->index <= member->map.index)
@@ -34,7 +38,8 @@ int member_map_adopt(struct member *member, const struct cluster_map *map)
 	pthread_mutex_lock(&member->lock);
 	member->map = *map;
 	pthread_mutex_unlock(&member->lock);
-	member->version = cluster_map_version(map);
+	*map = old;
+	member->version = cluster_map_version(&member->map);
 	member->tick_time = 0;
 	return 0;
 }
@@ -42,17 +47,18 @@ int member_map_adopt(struct member *member, const struct cluster_map *map)
 int member_root_apply(void *group, uint64_t index, const void *data, size_t len, struct shard_request *own)
 {
 	struct member *member = ((struct member_group *)group)->member;
-	struct cluster_map map = member->map;
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	struct cluster_command command;
 	int result = -ETIMEDOUT; /* if a peer has sent a later map, the result is lost */
 
-	if (index > map.index) {
+	if (index > member->map.index) {
 		int err;
 
 		if (!cluster_command_decode(&command, data, len))
 			return -EPROTONOSUPPORT;
-		result = (int)cluster_map_apply(&map, index, &command);
-		err = member_map_adopt(member, &map);
+		result = cluster_map_copy(&map, &member->map) ? CLUSTER_NO_MEMORY
+							      : (int)cluster_map_apply(&map, index, &command);
+		err = result == CLUSTER_NO_MEMORY ? -ENOMEM : member_map_adopt(member, &map);
 		if (err)
 			return err;
 	}

@@ -205,13 +205,13 @@ int member_applier_drain(struct member *member);
 /* root.c: the root group's machine. */
 int member_root_apply(void *group, uint64_t index, const void *command, size_t len, struct shard_request *request);
 void member_root_end(void *group, struct shard_request *request, int error);
-/* Replaces the map, durably, if this one is newer. Returns 0 or -errno. */
-int member_map_adopt(struct member *member, const struct cluster_map *map);
+/* Replaces the map, durably, if this one is newer. The caller frees *map either way. Returns 0 or -errno. */
+int member_map_adopt(struct member *member, struct cluster_map *map);
 void member_root_tick(struct member *member);
 /* Any other thread. Returns an enum cluster_result or -errno. NULL is a barrier. */
 int member_root_submit(struct member *member, const struct cluster_command *command);
-/* Any thread. */
-void member_map_copy(struct member *member, struct cluster_map *map);
+/* Any thread. Returns 0 or -ENOMEM. */
+int member_map_copy(struct member *member, struct cluster_map *map);
 void member_describe_self(const struct member_options *options, struct cluster_node *node);
 
 /* peers.c */

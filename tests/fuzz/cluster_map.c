@@ -2,20 +2,28 @@
 /* The cluster map and its commands, each preceded by its length. Whatever they do, the map must stay readable. */
 #include <stdlib.h>
 
-#include "porcupined/cluster/map.h"
+#include "porcupined/cluster/report.h"
 #include "tools/lib/keel/cursor.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct cluster_map map = { .index = 2, .node_count = 1 }, again;
+	static const struct cluster_node founder = {
+		.id = CLUSTER_FOUNDER_ID, .version = CLUSTER_VERSION_SHARDS, .name = "a", .host = "a", .address = "a:1"
+	};
+	struct cluster_report report = { 0 };
+	struct cluster_map map, again;
 	struct keel_buffer encoded = { 0 };
 	struct cluster_command command;
 	struct keel_cursor in;
 
-	map.nodes[0] = (struct cluster_node){ .id = CLUSTER_FOUNDER_ID, .name = "a", .host = "a", .address = "a:1" };
+	if (cluster_map_found(&map, 2, &founder))
+		abort();
 	cluster_map_decode(&again, data, size);
+	cluster_map_free(&again);
+	cluster_report_decode(&report, data, size);
+	cluster_report_free(&report);
 	keel_cursor_init(&in, data, size);
 	while (keel_cursor_left(&in)) {
 		const size_t len = keel_cursor_u8(&in);
@@ -31,7 +39,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		keel_buffer_clear(&encoded);
 		if (cluster_map_encode(&map, &encoded) || !cluster_map_decode(&again, encoded.data, encoded.len))
 			abort();
+		cluster_map_free(&again);
 	}
+	cluster_map_free(&map);
 	keel_buffer_free(&encoded);
 	return 0;
 }
