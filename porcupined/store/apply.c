@@ -233,6 +233,10 @@ int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 			       ? -EBADMSG
 			       : apply_named(ix, txn, r, INDEX_APPLIED, INDEX_APPLIED_KEY, sizeof(INDEX_APPLIED_KEY),
 					     false, payload, r->length);
+	case RECORD_RANGE: /* only a rebuild drops the rows of other buckets, and a start answers this error with one */
+		return !ix->any_order ? -EBADMSG
+				      : apply_named(ix, txn, r, INDEX_APPLIED, INDEX_RANGE_KEY, sizeof(INDEX_RANGE_KEY),
+						    false, payload, r->length);
 	default:
 		return 0; /* of a newer version, compatible by the store header's word: carried, not understood */
 	}

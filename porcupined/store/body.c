@@ -15,13 +15,16 @@
 #define BODY_PRESSED (64u << 10) /* memory a body may keep once all of them hold total_memory */
 #define COMPRESS_LEVEL 1
 
+/* One budget for all stores of the process. */
+static _Atomic uint64_t body_bytes;
+
 static void charge(struct store_body *b)
 {
 	uint64_t now = b->memory.cap;
 
 	if (now == b->charged)
 		return;
-	atomic_fetch_add_explicit(&b->store->body_octets, now - b->charged, memory_order_relaxed);
+	atomic_fetch_add_explicit(&body_bytes, now - b->charged, memory_order_relaxed);
 	keel_gauge_add(&store_metric.body_memory, (int64_t)(now - b->charged));
 	b->charged = now;
 }
@@ -121,8 +124,7 @@ int store_body_append(struct store_body *b, const void *data, size_t n)
 		return b->failed;
 	if (n > c->message_size || b->size - b->message_start > c->message_size - n)
 		return b->failed = -EFBIG;
-	if (atomic_load_explicit(&b->store->body_octets, memory_order_relaxed) > c->total_memory &&
-	    limit > BODY_PRESSED)
+	if (atomic_load_explicit(&body_bytes, memory_order_relaxed) > c->total_memory && limit > BODY_PRESSED)
 		limit = BODY_PRESSED;
 	if (b->memory.len - RECORD_HEADER + n > limit && b->memory.len > RECORD_HEADER)
 		b->failed = spill(b);

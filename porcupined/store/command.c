@@ -10,7 +10,7 @@
 bool store_command_is_refusal(int error)
 {
 	return error == -EEXIST || error == -ENOENT || error == -ESTALE || error == -EMLINK || error == -ENOTEMPTY ||
-	       error == -EINVAL || error == -EBADMSG;
+	       error == -EINVAL || error == -EBADMSG || error == -EREMOTE;
 }
 
 int command_applied_read(struct store *store, uint64_t *index)
@@ -67,7 +67,7 @@ static int command_load_counters(struct store *store, const struct store_txn *tx
 
 int command_prepare(struct store *store, struct store_txn *txn)
 {
-	int r = 0;
+	int r;
 
 	if (txn->command <= store->last_command)
 		return -EALREADY;
@@ -76,7 +76,8 @@ int command_prepare(struct store *store, struct store_txn *txn)
 	for (uint64_t hlc = atomic_load(&store->hlc);
 	     hlc < txn->clock && !atomic_compare_exchange_weak(&store->hlc, &hlc, txn->clock);)
 		;
-	if (txn->change)
+	r = range_check(store, txn);
+	if (!r && txn->change)
 		r = flags_evaluate(store, txn);
 	return r ? r : command_load_counters(store, txn);
 }

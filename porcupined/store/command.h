@@ -11,9 +11,10 @@
 
 /*
  * The greatest version that this release applies. Propose a command only if every replica supports its version, which
- * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction.
+ * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction;
+ * version 3 adds what a cluster of several shards needs.
  */
-#define STORE_COMMAND_VERSION 2u
+#define STORE_COMMAND_VERSION 3u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 

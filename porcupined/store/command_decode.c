@@ -183,6 +183,21 @@ static int change_decode(struct keel_cursor *c, size_t n, bool purge, struct sto
 	return applied_append(txn);
 }
 
+static int split_decode(struct keel_cursor *c, size_t note_len, struct store_txn *txn)
+{
+	if (note_len > STORE_SPLIT_NOTE_MAX)
+		return -EPROTO;
+	txn->split = calloc(1, sizeof(*txn->split));
+	if (!txn->split)
+		return -ENOMEM;
+	txn->guarded = true; /* it starts a batch, after a barrier */
+	txn->split->at = keel_cursor_le16(c);
+	txn->split->group = keel_cursor_le64(c);
+	txn->split->note_len = note_len;
+	keel_cursor_copy(c, txn->split->note, note_len);
+	return 0;
+}
+
 static int command_decode(const void *data, size_t n, struct store_txn *txn)
 {
 	struct keel_cursor c;
@@ -205,6 +220,8 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 		r = records_decode(&c, version, count, txn);
 	else if (kind == COMMAND_FLAGS || kind == COMMAND_PURGE)
 		r = change_decode(&c, count, kind == COMMAND_PURGE, txn);
+	else if (kind == COMMAND_SPLIT && version >= 3)
+		r = split_decode(&c, count, txn);
 	else
 		r = -EPROTO;
 	return r ? r : keel_cursor_ok(&c) && !keel_cursor_left(&c) ? 0 : -EPROTO;

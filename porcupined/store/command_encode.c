@@ -60,6 +60,18 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 	return r ? r : out->failed;
 }
 
+int store_command_encode_split(struct store *store, uint16_t at, uint64_t group, const void *note, size_t note_len,
+			       struct keel_buffer *out)
+{
+	if (note_len > STORE_SPLIT_NOTE_MAX)
+		return -E2BIG;
+	header_encode(store, 3, COMMAND_SPLIT, note_len, out);
+	keel_buffer_le16(out, at);
+	keel_buffer_le64(out, group);
+	keel_buffer_append(out, note, note_len);
+	return out->failed;
+}
+
 int store_command_encode_change(struct store *store, const struct store_account *account,
 				const struct store_message *messages, size_t n,
 				const struct store_command_change *change, struct keel_buffer *out)

@@ -208,14 +208,14 @@ static int prepare(struct store *store, struct store_txn *t, uint64_t synced, st
 
 static int segment_begin(struct store *store, uint64_t need, bool small)
 {
-	uint64_t size = small ? SMALL_SEGMENT : store->config.segment_size;
+	uint64_t size = small ? SMALL_SEGMENT : keeper_segment_size(store);
 	struct segment *s = NULL;
 	int r;
 
 	if (size < need + SEGMENT_HEADER)
 		size = need + SEGMENT_HEADER;
-	if (!store->void_last && size == store->config.segment_size)
-		s = keeper_spare(store);
+	if (!store->void_last && !small)
+		s = keeper_spare(store, need + SEGMENT_HEADER);
 	if (!s) {
 		r = small ? segment_create(&store->segments, size, store->void_first, store->void_last, false, &s)
 			  : keeper_create(store, size, store->void_first, store->void_last, &s);
@@ -243,22 +243,29 @@ static void segment_end(struct store *store)
 	keeper_seal(store, keel_take(store->active), &store->draft);
 }
 
+/* Ends the active segment. An empty one is not worth a footer. */
+static void segment_leave(struct store *store)
+{
+	struct segment *s = store->active;
+
+	if (store->active_at > SEGMENT_HEADER) {
+		segment_end(store);
+		return;
+	}
+	store->active = NULL;
+	footer_draft_free(&store->draft);
+	if (!s->void_last) /* one that states voided LSNs stays until the next start */
+		segment_retire(&store->segments, s->id);
+	segment_unpin(&store->segments, s);
+}
+
 /* Makes sure that the active segment takes need octets. */
 static int segment_ready(struct store *store, uint64_t need, bool body)
 {
 	int r;
 
-	if (store->active && store->active_at > SEGMENT_HEADER && store->active->size - store->active_at < need)
-		segment_end(store);
-	else if (store->active && store->active->size - store->active_at < need) {
-		/* Empty and too small: it is not worth a footer. */
-		struct segment *s = keel_take(store->active);
-
-		footer_draft_free(&store->draft);
-		if (!s->void_last) /* one that states voided LSNs stays until the next start */
-			segment_retire(&store->segments, s->id);
-		segment_unpin(&store->segments, s);
-	}
+	if (store->active && store->active->size - store->active_at < need)
+		segment_leave(store);
 	if (store->active)
 		return 0;
 	if (store->proposer && store_writable(store) == -EROFS)
@@ -412,6 +419,7 @@ static void commit_batch(struct store *store, struct batch *batch)
 		keel_histogram_observe(&store_metric.commit, now - t->began);
 	/* Promised before anybody hears of it: a barrier that follows the acknowledgement waits for it. */
 	indexer_promise(store, batch->first, store->next_lsn - 1);
+	keeper_wake(store);
 	for (struct store_txn *t = batch->first; t; t = t->next) {
 		if (t->removes)
 			note_removals(store, t);
@@ -427,7 +435,7 @@ static void commit_batch(struct store *store, struct batch *batch)
 /* What must hold before t is written. */
 static int check(struct store *store, struct store_txn *t)
 {
-	int r = t->command ? command_prepare(store, t) : 0;
+	int r = t->command ? command_prepare(store, t) : range_check(store, t);
 
 	if (!r && t->guarded)
 		r = guard(store, t);
@@ -454,7 +462,11 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		if (!r)
 			r = check(store, t);
 		refused = r == -EALREADY || store_command_is_refusal(r);
-		if (!r && !batch->n) {
+		if (!r && t->split) {
+			if (store->active)
+				segment_leave(store);
+			r = split_apply(store, t);
+		} else if (!r && !batch->n) {
 			r = segment_ready(store, t->space, refusable);
 			if (r && r != -ENOSPC && r != -EROFS)
 				keel_log(KEEL_LOG_ERROR, "store: no new segment", "error", strerror(-r), NULL);
@@ -464,7 +476,7 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			command_stop(store, r);
 			r = store_command_is_refusal(r) ? -EIO : r;
 		}
-		if (r) {
+		if (r || t->split) { /* a split has written its own segment */
 			t->next = NULL;
 			fail_all(t, r);
 			continue;
@@ -499,17 +511,8 @@ static void *commit_main(void *arg)
 				commit_batch(store, &batch);
 		}
 	}
-	if (store->active && store->active_at > SEGMENT_HEADER) {
-		segment_end(store);
-	} else if (store->active) {
-		struct segment *s = keel_take(store->active);
-
-		footer_draft_free(&store->draft);
-		/* One that states voided LSNs must stay, empty as it is. */
-		if (!s->void_last)
-			segment_retire(&store->segments, s->id);
-		segment_unpin(&store->segments, s);
-	}
+	if (store->active)
+		segment_leave(store);
 	return NULL;
 }
 
@@ -519,7 +522,7 @@ int commit_start(struct store *store)
 
 	store->queue_end = &store->queue;
 	store->log_clock = atomic_load(&store->hlc);
-	return r ? r : -pthread_create(&store->committer, NULL, commit_main, store);
+	return r ? r : store_thread_start(store, &store->committer, commit_main);
 }
 
 void commit_stop(struct store *store)

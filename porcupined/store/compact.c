@@ -268,6 +268,7 @@ static int candidates(struct store *store, unsigned min_dead, struct keel_buffer
 	/* Of a segment that has records the rows do not cover yet, nothing is known to be dead. */
 	uint64_t covered = __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
 	MDB_txn *txn = index_read(&store->index);
+	const uint64_t usual = keeper_segment_size(store);
 	bool abandoned = any_abandoned(&store->segments);
 	uint64_t *ids;
 	size_t n;
@@ -295,7 +296,7 @@ static int candidates(struct store *store, unsigned min_dead, struct keel_buffer
 		index_get(&store->index, txn, INDEX_SEGMENT, &ids[i], sizeof(ids[i]), &row, sizeof(row), NULL, NULL);
 		c = (struct candidate){ .id = ids[i],
 					.live = row.total > row.dead ? row.total - row.dead : 0,
-					.small = s->size < store->config.segment_size / 4 };
+					.small = s->size < usual / 4 };
 		footer = s->size - s->trailer.data_end;
 		c.need = c.live + (c.live < footer ? c.live : footer);
 		/* Of a segment with damage the octets are kept for whoever can make sense of them. */
@@ -365,8 +366,11 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 		keel_buffer_init(&run.payloads, 0);
 		keel_buffer_init(&run.counted, 0);
 		r = next_run(store, list, &at, &run);
-		if (!r)
+		if (!r) {
+			layout_lock(store);
 			r = compact_run(&run, freed);
+			layout_unlock(store);
+		}
 		done = run.done;
 		run_free(&run);
 		/* A damaged segment stays out of the next runs; the others of this one get their turn then. */

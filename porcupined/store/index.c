@@ -16,6 +16,7 @@
 #include "tools/lib/keel/log.h"
 
 #define INDEX_MAP (256ull << 30) /* address space; the file grows as needed */
+#define INDEX_MAP_SMALL (32ull << 30)
 #define INDEX_MAP_MIN (16ull << 20)
 
 int index_error(int code)
@@ -98,18 +99,19 @@ static int index_map(struct index *ix, const char *path, uint64_t size)
 	return index_error(code);
 }
 
-/* The map is the index's size limit. Under RLIMIT_AS it takes a quarter of the address space, or less if it must. */
+/* The map is the index's size limit. Under RLIMIT_AS it takes a quarter of the address space, a small one 1/256, or less if it must. */
 static int open_env(struct index *ix, const char *path)
 {
-	uint64_t size = INDEX_MAP;
+	const uint64_t wanted = ix->small ? INDEX_MAP_SMALL : INDEX_MAP;
+	uint64_t size = wanted;
 	struct rlimit limit;
 	int r;
 
-	while (!getrlimit(RLIMIT_AS, &limit) && size > limit.rlim_cur / 4 && size > INDEX_MAP_MIN)
+	while (!getrlimit(RLIMIT_AS, &limit) && size > limit.rlim_cur / (ix->small ? 256 : 4) && size > INDEX_MAP_MIN)
 		size /= 2;
 	while ((r = index_map(ix, path, size)) == -ENOMEM && size > INDEX_MAP_MIN)
 		size /= 2;
-	if (!r && size < INDEX_MAP)
+	if (!r && size < wanted)
 		keel_log(KEEL_LOG_NOTICE, "store: the address space limit (RLIMIT_AS) restricts the size of the index",
 			 "bytes", KEEL_N(size), NULL);
 	return r;
@@ -123,7 +125,8 @@ static void remove_files(int dir)
 		unlinkat(dir, files[i], 0);
 }
 
-int index_open(struct index *ix, const char *path, const struct store_id *uuid, struct keel_buffer *error, bool *fresh)
+int index_open(struct index *ix, const char *path, const struct store_id *uuid, bool small, struct keel_buffer *error,
+	       bool *fresh)
 {
 	MDB_txn *txn;
 	int dir, r = 0;
@@ -131,6 +134,7 @@ int index_open(struct index *ix, const char *path, const struct store_id *uuid, 
 	memset(ix, 0, sizeof(*ix));
 	pthread_mutex_init(&ix->lock, NULL);
 	ix->uuid = *uuid;
+	ix->small = small;
 	ix->dir = -1;
 	if ((mkdir(path, 0700) && errno != EEXIST) || !(ix->path = strdup(path)) ||
 	    (dir = ix->dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
@@ -187,21 +191,14 @@ void index_close(struct index *ix, bool clean)
 	free(keel_take(ix->path));
 }
 
-int index_clear(struct index *ix)
+int index_clear(struct index *ix, MDB_txn *txn)
 {
-	MDB_txn *txn;
-	int r = index_begin(ix, &txn);
+	int r = 0;
 
-	if (r)
-		return r;
 	for (int i = 0; !r && i < INDEX_TABLE_COUNT; i++)
 		if (i != INDEX_META)
 			r = index_error(mdb_drop(txn, ix->dbi[i], 0));
-	if (r) {
-		index_abort(&txn);
-		return r;
-	}
-	return index_commit(ix, &txn, 0);
+	return r;
 }
 
 int index_begin(struct index *ix, MDB_txn **txn)
@@ -374,21 +371,15 @@ struct store_message index_message(const struct store_id *mailbox, uint64_t lsn,
 				       .keyword_digest = row->keyword_digest };
 }
 
-int index_drop_orphans(struct index *ix, uint64_t *dropped)
+int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped)
 {
 	MDB_cursor *cursor;
-	MDB_txn *txn;
 	MDB_val k, v;
-	int code, r = index_begin(ix, &txn);
+	int code = mdb_cursor_open(txn, ix->dbi[INDEX_BODY], &cursor);
 
 	*dropped = 0;
-	if (r)
-		return r;
-	code = mdb_cursor_open(txn, ix->dbi[INDEX_BODY], &cursor);
-	if (code) {
-		index_abort(&txn);
+	if (code)
 		return index_error(code);
-	}
 	for (code = mdb_cursor_get(cursor, &k, &v, MDB_FIRST); !code; code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_body row;
 		struct index_segment seg;
@@ -408,9 +399,5 @@ int index_drop_orphans(struct index *ix, uint64_t *dropped)
 		}
 	}
 	mdb_cursor_close(cursor);
-	if (code != MDB_NOTFOUND) {
-		index_abort(&txn);
-		return index_error(code);
-	}
-	return index_commit(ix, &txn, ix->covered);
+	return code == MDB_NOTFOUND ? 0 : index_error(code);
 }

@@ -29,10 +29,11 @@
 	X(EXPUNGED, "expunged", 0)        /* mailbox id, MODSEQ (big-endian) -> UID */                                 \
 	X(ENTRY, "entry", 0)              /* mailbox id, LSN (big-endian) -> index_entry and strings */                \
 	X(BODY, "body", 0)                /* body id -> index_body */                                                  \
-	X(APPLIED, "applied", 0)          /* INDEX_APPLIED_KEY -> LSN and the index of the last command */             \
+	X(APPLIED, "applied", 0)          /* INDEX_APPLIED_KEY -> LSN and last command; INDEX_RANGE_KEY likewise */    \
 	X(SEGMENT, "segment", MDB_INTEGERKEY) /* segment id -> index_segment */
 
 #define INDEX_APPLIED_KEY "command"
+#define INDEX_RANGE_KEY "range"
 
 enum index_table {
 #define X(name, text, flags) INDEX_##name,
@@ -48,8 +49,9 @@ struct index {
 	int dir;                 /* fd of path; valid while path is set */
 	_Atomic bool distrusted; /* the next start must rebuild the rows */
 	MDB_dbi dbi[INDEX_TABLE_COUNT];
-	uint64_t covered; /* LSN; all up to it is in the rows */
-	bool any_order;   /* records are applied as footers have them, not by LSN */
+	uint64_t covered;       /* LSN; all up to it is in the rows */
+	bool small;             /* one of many in the process: it maps less address space */
+	_Atomic bool any_order; /* records are applied as footers have them, not by LSN */
 	/* Hears what each record did to the rows, before they are committed; NULL = nobody. */
 	void (*tell)(void *arg, enum store_event event, const struct store_message *message);
 	void *tell_arg;
@@ -105,14 +107,15 @@ struct index_segment {
 /* LMDB's code as -errno. */
 int index_error(int code);
 /* Opens path (a directory, made if missing). An index of another store, format or unclean boot is removed. *fresh: it is
- * empty, all must be applied. 0 or -errno with error. */
-int index_open(struct index *ix, const char *path, const struct store_id *uuid, struct keel_buffer *error, bool *fresh);
+ * empty, all must be applied. small: see struct index. 0 or -errno with error. */
+int index_open(struct index *ix, const char *path, const struct store_id *uuid, bool small, struct keel_buffer *error,
+	       bool *fresh);
 /* clean: everything durable is in the rows; they are synced and marked. */
 void index_close(struct index *ix, bool clean);
 /* Makes the next start rebuild the index, however this process ends. Thread-safe. */
 void index_distrust(struct index *ix);
 /* Empties every table. */
-int index_clear(struct index *ix);
+int index_clear(struct index *ix, MDB_txn *txn);
 
 /* One writer at a time. Every function below that takes a txn reads or writes in it. */
 int index_begin(struct index *ix, MDB_txn **txn);
@@ -135,7 +138,7 @@ int index_move_body(struct index *ix, MDB_txn *txn, const struct store_id *body,
 /* The same for the record that an entry has its flags from. */
 int index_move_flags(struct index *ix, MDB_txn *txn, const struct record_flags *flags, uint64_t lsn, uint64_t to);
 /* Bodies that no entry refers to. */
-int index_drop_orphans(struct index *ix, uint64_t *dropped);
+int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped);
 
 /* Read transactions; give them back soon. NULL: out of memory or readers. */
 MDB_txn *index_read(struct index *ix);

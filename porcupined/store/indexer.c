@@ -341,7 +341,7 @@ int indexer_start(struct store *store)
 {
 	store->pending_end = &store->pending;
 	store->promised_lsn = store->queued_lsn = store->indexed_lsn = store->index.covered;
-	return -pthread_create(&store->indexer, NULL, index_main, store);
+	return store_thread_start(store, &store->indexer, index_main);
 }
 
 void indexer_stop(struct store *store)

@@ -47,7 +47,7 @@ int directory_remove(const char *path)
 	return r >= 0 ? -r : errno == ENOENT ? 0 : -errno;
 }
 
-static int subdirectory_remove(const char *store_path, const char *name)
+int subdirectory_remove(const char *store_path, const char *name)
 {
 	char path[PATH_MAX];
 
@@ -198,10 +198,18 @@ int store_install_begin(struct store *store, const char *path, const struct stor
 
 	if (!install)
 		return -ENOMEM;
-	*install = (struct store_install){
-		.store = store, .path = store ? store->path : path, .snapshot = snapshot, .lock = -1, .staging = -1
-	};
-	r = install_lock(install, error);
+	*install = (struct store_install){ .store = store,
+					   .path = store ? store->path : path,
+					   .snapshot = snapshot,
+					   .dir = -1,
+					   .lock = -1,
+					   .staging = -1 };
+	if (snapshot->incompat & FEATURE_RANGE) {
+		keel_buffer_puts(error, "cannot restore: the backup holds only one shard of a cluster's mail");
+		r = -EREMOTE;
+	} else {
+		r = install_lock(install, error);
+	}
 	if (!r)
 		r = install_prepare(install, error);
 	if (r && !error->len)
@@ -267,6 +275,14 @@ int store_install_commit(struct store_install *install, bool renew)
 	return fsync(install->dir) ? -errno : 0;
 }
 
+int parent_sync(int dir)
+{
+	KEEL_AUTO_CLOSE int parent = openat(dir, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	/* A parent that the process cannot read is the operator's, and so is the directory's name in it. */
+	return parent < 0 ? (errno == EACCES ? 0 : -errno) : fsync(parent) ? -errno : 0;
+}
+
 static int received_commit(int dir, const char *directory)
 {
 	KEEL_AUTO_CLOSE int received = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -291,10 +307,36 @@ int store_snapshot_adopt(const char *path, const char *directory, struct keel_bu
 	if (!r)
 		r = install_complete(dir, path, error);
 	if (!r)
+		r = parent_sync(dir); /* the directory may be new */
+	if (!r)
 		r = received_commit(dir, directory);
 	if (r && !error->len)
 		keel_buffer_printf(error, "cannot install the snapshot %s in %s: %s", directory, path, strerror(-r));
 	return r;
+}
+
+int store_erase(const char *path)
+{
+	static const char *const names[] = { STAGING,        "log",       "index",          "quarantine", MANIFEST_FILE,
+					     "MANIFEST.tmp", "STORE.tmp", STORE_SPLIT_FILE, "lock" };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	KEEL_AUTO_CLOSE int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), lock = -1;
+	int r;
+
+	if (dir < 0)
+		return errno == ENOENT ? 0 : -errno;
+	r = store_lock_take(dir, path, &lock, &error);
+	if (!r)
+		r = subdirectory_remove(path, STAGING);
+	if (r)
+		return r;
+	/* From here on no start takes the remains for a store. */
+	if ((unlinkat(dir, "STORE", 0) && errno != ENOENT) || fsync(dir) ||
+	    (renameat(dir, COMMITTED, dir, STAGING) && errno != ENOENT) || fsync(dir))
+		return -errno;
+	for (size_t i = 0; !r && i < KEEL_COUNT(names); i++)
+		r = subdirectory_remove(path, names[i]);
+	return r ? r : fsync(dir) ? -errno : 0;
 }
 
 void store_install_free(struct store_install **at)

@@ -12,6 +12,7 @@
 
 #define COMPACT_EVERY 60u     /* seconds between looks for something to compact */
 #define ENOUGH_BEHIND 100000u /* transactions the index may lag before mail is refused */
+#define SEGMENT_FIRST (2u << 20)
 
 void keeper_seal(struct store *store, struct segment *segment, struct footer_draft *draft)
 {
@@ -28,26 +29,53 @@ void keeper_seal(struct store *store, struct segment *segment, struct footer_dra
 	pthread_mutex_lock(&store->lock_keeper);
 	*store->seals_end = job;
 	store->seals_end = &job->next;
+	store->filled = true;
 	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
 }
 
-struct segment *keeper_spare(struct store *store)
+struct segment *keeper_spare(struct store *store, uint64_t size)
 {
-	struct segment *s;
+	struct segment *s = NULL;
 
 	pthread_mutex_lock(&store->lock_keeper);
-	s = keel_take(store->spare);
+	if (store->spare && store->spare->size >= size)
+		s = keel_take(store->spare);
 	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
 	return s;
 }
 
-void keeper_drain(struct store *store)
+/* A node has many stores with a range, so their preallocation grows with their content. */
+uint64_t keeper_segment_size(struct store *store)
 {
+	uint64_t size = store->incompat & FEATURE_RANGE ? store_bytes(store) / 4 & ~4095ull : UINT64_MAX;
+
+	if (size < SEGMENT_FIRST)
+		size = SEGMENT_FIRST;
+	return size < store->config.segment_size ? size : store->config.segment_size;
+}
+
+void keeper_shrink(struct store *store)
+{
+	struct segment *s;
+
 	pthread_mutex_lock(&store->lock_keeper);
-	while (store->seals || store->sealing)
-		pthread_cond_wait(&store->sealed, &store->lock_keeper);
+	s = keel_take(store->spare);
+	store->filled = false;
+	pthread_mutex_unlock(&store->lock_keeper);
+	if (s) {
+		segment_retire(&store->segments, s->id);
+		segment_unpin(&store->segments, s);
+	}
+}
+
+void keeper_wake(struct store *store)
+{
+	if (!store->dozing)
+		return;
+	pthread_mutex_lock(&store->lock_keeper);
+	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
 }
 
@@ -66,6 +94,34 @@ static void seal(struct store *store, struct seal_job *job)
 	footer_draft_free(&job->draft);
 	segment_unpin(&store->segments, job->segment);
 	free(job);
+}
+
+/* The caller holds the keeper's lock. Returns false if no segment is waiting. */
+static bool keeper_seal_next(struct store *store)
+{
+	struct seal_job *job = store->seals;
+
+	if (!job)
+		return false;
+	store->seals = job->next;
+	if (!store->seals)
+		store->seals_end = &store->seals;
+	store->sealing++;
+	pthread_mutex_unlock(&store->lock_keeper);
+	seal(store, job);
+	pthread_mutex_lock(&store->lock_keeper);
+	store->sealing--;
+	pthread_cond_broadcast(&store->sealed);
+	return true;
+}
+
+void keeper_drain(struct store *store)
+{
+	pthread_mutex_lock(&store->lock_keeper);
+	while (store->seals || store->sealing)
+		if (!keeper_seal_next(store))
+			pthread_cond_wait(&store->sealed, &store->lock_keeper);
+	pthread_mutex_unlock(&store->lock_keeper);
 }
 
 uint64_t keeper_room(const struct store *store)
@@ -112,53 +168,70 @@ static void prepare_spare(struct store *store)
 {
 	struct segment *s;
 
-	if (atomic_load(&store->writable) || keeper_create(store, store->config.segment_size, 0, 0, &s))
+	if (atomic_load(&store->writable) || keeper_create(store, keeper_segment_size(store), 0, 0, &s))
 		return;
 	pthread_mutex_lock(&store->lock_keeper);
 	store->spare = s;
 	pthread_mutex_unlock(&store->lock_keeper);
 }
 
+/* True for one of a node's many stores if it is healthy and its last LSN is still *seen. */
+static bool keeper_is_idle(struct store *store, uint64_t *seen)
+{
+	const uint64_t before = *seen;
+
+	pthread_mutex_lock(&store->lock_index);
+	*seen = store->promised_lsn;
+	pthread_mutex_unlock(&store->lock_index);
+	return *seen == before && store->incompat & FEATURE_RANGE && !store_writable(store);
+}
+
+/* Waits for a signal or the next tick. Returns the seconds to count; a signal counts as a tick only when idle. */
+static unsigned keeper_wait(struct store *store, bool idle)
+{
+	const unsigned seconds = idle ? COMPACT_EVERY : 1;
+	struct timespec until;
+	int r;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += seconds;
+	store->dozing = idle;
+	r = pthread_cond_timedwait(&store->wake_keeper, &store->lock_keeper, &until);
+	store->dozing = false;
+	return r == ETIMEDOUT ? seconds : idle;
+}
+
 static void *keeper_main(void *arg)
 {
 	struct store *store = arg;
-	unsigned ticks = 0;
+	unsigned ticks = 0, waited;
+	uint64_t seen = 0;
+	bool idle = false;
 
 	pthread_mutex_lock(&store->lock_keeper);
 	for (;;) {
-		struct seal_job *job = store->seals;
-		struct timespec until;
-
-		if (job) {
-			store->seals = job->next;
-			if (!store->seals)
-				store->seals_end = &store->seals;
-			store->sealing = true;
-			pthread_mutex_unlock(&store->lock_keeper);
-			seal(store, job);
-			pthread_mutex_lock(&store->lock_keeper);
-			store->sealing = false;
-			pthread_cond_broadcast(&store->sealed);
+		if (keeper_seal_next(store))
 			continue;
-		}
 		if (store->keeper_ending)
 			break;
-		if (!store->spare) {
+		if (!store->spare && (store->filled || !(store->incompat & FEATURE_RANGE))) {
 			pthread_mutex_unlock(&store->lock_keeper);
 			prepare_spare(store);
 			pthread_mutex_lock(&store->lock_keeper);
 			if (store->seals || store->keeper_ending)
 				continue;
 		}
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec++;
-		if (pthread_cond_timedwait(&store->wake_keeper, &store->lock_keeper, &until) != ETIMEDOUT)
+		waited = keeper_wait(store, idle);
+		if (!waited || store->keeper_ending)
 			continue;
 		pthread_mutex_unlock(&store->lock_keeper);
 		watch_space(store);
-		manifest_flush(store);
-		if (++ticks % COMPACT_EVERY == 0 && store->config.background_compaction)
+		idle = !manifest_flush(store) && keeper_is_idle(store, &seen);
+		ticks += waited;
+		if (ticks >= COMPACT_EVERY && store->config.background_compaction) {
+			ticks = 0;
 			compact_in_background(store);
+		}
 		pthread_mutex_lock(&store->lock_keeper);
 	}
 	pthread_mutex_unlock(&store->lock_keeper);
@@ -168,7 +241,7 @@ static void *keeper_main(void *arg)
 int keeper_start(struct store *store)
 {
 	store->seals_end = &store->seals;
-	return -pthread_create(&store->keeper, NULL, keeper_main, store);
+	return store_thread_start(store, &store->keeper, keeper_main);
 }
 
 void keeper_stop(struct store *store)
@@ -178,10 +251,5 @@ void keeper_stop(struct store *store)
 	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
 	pthread_join(store->keeper, NULL);
-	if (store->spare) {
-		struct segment *s = keel_take(store->spare);
-
-		segment_retire(&store->segments, s->id);
-		segment_unpin(&store->segments, s);
-	}
+	keeper_shrink(store);
 }

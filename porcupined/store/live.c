@@ -132,6 +132,8 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 	struct record_text text;
 	int error;
 
+	if (range_excludes(store_range(run->store), r))
+		return 0;
 	switch (r->type) {
 	case RECORD_BODY:
 		error = index_get(ix, txn, INDEX_BODY, &r->object, sizeof(r->object), &body, sizeof(body), NULL, NULL);
@@ -182,6 +184,8 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 		return is_row(run, txn, INDEX_ALIAS, alias.alias.at, alias.alias.len, r->lsn);
 	case RECORD_APPLIED:
 		return is_row(run, txn, INDEX_APPLIED, INDEX_APPLIED_KEY, sizeof(INDEX_APPLIED_KEY), r->lsn);
+	case RECORD_RANGE:
+		return is_row(run, txn, INDEX_APPLIED, INDEX_RANGE_KEY, sizeof(INDEX_RANGE_KEY), r->lsn);
 	default:
 		return 1; /* not understood: carried */
 	}

@@ -329,7 +329,7 @@ int store_accept_loss(struct store *store)
 	const uint64_t *ids = ids_of(&manifest->missing, &n);
 	int r = 0;
 
-	if (replica_is_member(store->dir))
+	if (replica_is_member(store->dir) || store->incompat & FEATURE_RANGE)
 		return -EPERM;
 	if (!n)
 		return 0;

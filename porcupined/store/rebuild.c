@@ -20,6 +20,8 @@ struct rebuild {
 	struct store *store;
 	MDB_txn *txn;
 	unsigned rows;
+	struct store_range range;    /* known after the first pass */
+	uint64_t excluded;           /* bytes of other buckets' records in the current section */
 	bool changes;                /* there is something for PASS_CHANGES */
 	struct store_id owner;       /* the account that rebuild_rescue_owner() checked last */
 	struct keel_buffer expunged; /* 64-bit LSNs of entries, sorted after the first pass */
@@ -59,6 +61,7 @@ static bool in_pass(enum pass pass, uint8_t type)
 	case RECORD_DOMAIN:
 	case RECORD_ALIAS:
 	case RECORD_APPLIED:
+	case RECORD_RANGE:
 		return pass == PASS_OBJECTS;
 	case RECORD_COUNTER:
 	case RECORD_EXPUNGE: /* its entry is not there: only MODSEQ rises */
@@ -81,10 +84,36 @@ static bool in_pass(enum pass pass, uint8_t type)
 	}
 }
 
+/* A range only narrows, so the latest is the intersection of all. */
+static int rebuild_narrow(struct rebuild *b, const struct footer_row *row)
+{
+	struct store_range range;
+	const int r = range_decode(row->payload, row->record.length, &range);
+
+	if (!r && range.first > b->range.first)
+		b->range.first = range.first;
+	if (!r && range.last < b->range.last)
+		b->range.last = range.last;
+	return r;
+}
+
+/* Bounds the memory of a start. An open store has readers, which must not see a part of the rows. */
+static int rebuild_checkpoint(struct rebuild *b)
+{
+	int r;
+
+	if (b->store->started)
+		return 0;
+	r = index_commit(&b->store->index, &b->txn, 0);
+	return r ? r : index_begin(&b->store->index, &b->txn);
+}
+
 static int note_removal(struct rebuild *b, const struct footer_row *row)
 {
 	struct record_expunge e;
 
+	if (row->record.type == RECORD_RANGE)
+		return rebuild_narrow(b, row);
 	b->changes |= in_pass(PASS_CHANGES, row->record.type);
 	if (row->record.type == RECORD_ACCOUNT_REMOVED || row->record.type == RECORD_MAILBOX_REMOVED)
 		return keel_buffer_append(&b->removed, &row->record.object, sizeof(row->record.object));
@@ -158,6 +187,11 @@ static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const stru
 
 	if (pass == PASS_REMOVALS)
 		return note_removal(b, row);
+	if (range_excludes(b->range, &row->record)) {
+		if (pass == PASS_OBJECTS || pass == PASS_ENTRIES)
+			b->excluded += record_space(row->record.length);
+		return 0;
+	}
 	if (!in_pass(pass, row->record.type))
 		return 0;
 	/* A shared body carries its first recipient's account, but lives on for the others. */
@@ -166,9 +200,7 @@ static int apply(struct rebuild *b, enum pass pass, uint64_t segment, const stru
 	if (in_removed_mailbox(b, row))
 		return rebuild_note_removed(b, row);
 	if (++b->rows % ROWS_PER_COMMIT == 0) {
-		r = index_commit(ix, &b->txn, 0);
-		if (!r)
-			r = index_begin(ix, &b->txn);
+		r = rebuild_checkpoint(b);
 		if (r)
 			return r;
 	}
@@ -197,6 +229,9 @@ static int run_section(struct rebuild *b, enum pass pass, struct segment *s, enu
 		if (!r)
 			r = apply(b, pass, s->id, &row);
 	}
+	if (!r && b->excluded)
+		r = index_count_segment(&b->store->index, b->txn, s->id, 0, b->excluded);
+	b->excluded = 0;
 	return r;
 }
 
@@ -211,6 +246,10 @@ static int run_pass(struct rebuild *b, enum pass pass, const uint64_t *ids, size
 
 		if (!s)
 			return -errno;
+		if (!s->sealed) { /* the spare of an open store */
+			segment_unpin(&b->store->segments, s);
+			continue;
+		}
 		r = run_section(b, pass, s, section_of[pass]);
 		if (!r && pass == PASS_BODIES)
 			r = index_count_segment(&b->store->index, b->txn, s->id, s->trailer.data_end - SEGMENT_HEADER,
@@ -224,7 +263,7 @@ static int run_pass(struct rebuild *b, enum pass pass, const uint64_t *ids, size
 
 int recover_index(struct store *store)
 {
-	struct rebuild b = { .store = store };
+	struct rebuild b = { .store = store, .range = RANGE_WHOLE };
 	uint64_t *ids, orphans = 0, began = store_monotonic();
 	size_t n;
 	int r = segment_ids(&store->segments, &ids, &n);
@@ -234,9 +273,11 @@ int recover_index(struct store *store)
 	keel_buffer_init(&b.expunged, 0);
 	keel_buffer_init(&b.removed, 0);
 	store->index.any_order = true;
-	r = index_clear(&store->index);
+	r = index_begin(&store->index, &b.txn);
 	if (!r)
-		r = index_begin(&store->index, &b.txn);
+		r = index_clear(&store->index, b.txn);
+	if (!r)
+		r = rebuild_checkpoint(&b);
 	for (enum pass pass = 0; !r && pass < PASSES; pass++) {
 		if (pass == PASS_CHANGES && !b.changes)
 			break;
@@ -248,15 +289,12 @@ int recover_index(struct store *store)
 			      compare_id);
 	}
 	if (!r)
-		r = index_commit(&store->index, &b.txn, 0);
-	else
-		index_abort(&b.txn);
+		r = rebuild_checkpoint(&b);
 	if (!r)
-		r = index_drop_orphans(&store->index, &orphans);
-	if (!r)
-		r = index_begin(&store->index, &b.txn);
+		r = index_drop_orphans(&store->index, b.txn, &orphans);
 	if (!r)
 		r = index_commit(&store->index, &b.txn, store->next_lsn - 1);
+	index_abort(&b.txn);
 	store->index.any_order = false;
 	keel_buffer_free(&b.expunged);
 	keel_buffer_free(&b.removed);

@@ -37,7 +37,8 @@
 	X(SUBSCRIPTION_REMOVED, 15, "subscription-removed")                                                            \
 	X(KEYWORD, 16, "keyword")                                                                                      \
 	X(APPLIED, 17, "applied")                                                                                      \
-	X(ATTRIBUTE, 18, "attribute")
+	X(ATTRIBUTE, 18, "attribute")                                                                                  \
+	X(RANGE, 19, "range")
 
 enum record_type {
 #define X(name, number, text) RECORD_##name = number,

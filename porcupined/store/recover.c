@@ -72,6 +72,9 @@ static int load(struct store *store, uint64_t id, struct unsealed *u)
 	if (!u->data)
 		return -ENOMEM;
 	r = read_extents(store, u);
+	/* It was sealed, and shared by a split, before its trailer was damaged. */
+	if (!r && st.st_nlink > 1)
+		r = segment_unshare(&store->segments, u->segment, u->data, u->n);
 	if (!r)
 		r = scan_segment(&u->scan, u->data, u->n, SEGMENT_HEADER, u->segment->salt, 0);
 	return r;

@@ -58,6 +58,7 @@ int store_replica_leave(const char *path, bool renew, struct keel_buffer *error)
 
 	store_config_defaults(&config);
 	config.create = config.background_compaction = false;
+	config.partial = true;
 	config.reserve = UINT64_MAX / 2; /* no spare segment */
 	r = store_open(path, &config, error, &store);
 	if (r)

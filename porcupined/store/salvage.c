@@ -57,7 +57,7 @@ int salvage_rows(struct store *store, struct segment *s, enum footer_section sec
 	r = segment_read(&store->segments, s, 0, data, n);
 	if (!r)
 		r = rows_of(s, data, n, section, out, &gaps);
-	if (!r && gaps && !store->started)
+	if (!r && gaps && (!store->started || store->index.any_order))
 		r = replica_diverge(store);
 	keel_log(KEEL_LOG_ERROR, "store: damaged footer, read from the records themselves", "segment", KEEL_N(s->id),
 		 "section", KEEL_N(section), "damaged-ranges", KEEL_N(gaps), "error", r ? strerror(-r) : "", NULL);

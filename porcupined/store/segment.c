@@ -19,6 +19,8 @@
 
 #define OPEN_MAX_IDLE 512 /* fds kept of segments nobody reads */
 
+static _Atomic size_t open_count; /* of all stores of the process */
+
 static void segment_name(char out[32], uint64_t id, bool tmp)
 {
 	snprintf(out, 32, "%016" PRIx64 ".%s", id, tmp ? "tmp" : "seg");
@@ -129,7 +131,7 @@ static int segment_reopen(struct segment_table *t, struct segment *s)
 	s->fd = openat(t->dir, name, O_RDWR | O_CLOEXEC);
 	if (s->fd < 0)
 		return -errno;
-	t->open++;
+	open_count++;
 	return 0;
 }
 
@@ -138,7 +140,7 @@ static void segment_close(struct segment_table *t, struct segment *s)
 	if (s->fd >= 0) {
 		close(s->fd);
 		s->fd = -1;
-		t->open--;
+		open_count--;
 	}
 }
 
@@ -207,7 +209,7 @@ static int table_load(struct segment_table *t, uint64_t id, struct keel_buffer *
 	}
 	if (id >= t->next_id)
 		t->next_id = id + 1;
-	if (t->open > OPEN_MAX_IDLE)
+	if (open_count > OPEN_MAX_IDLE)
 		segment_close(t, s);
 	return 0;
 }
@@ -372,7 +374,7 @@ int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, 
 		pthread_mutex_lock(&t->lock);
 		r = table_insert(t, s);
 		if (!r)
-			t->open++;
+			open_count++;
 		pthread_mutex_unlock(&t->lock);
 	}
 	if (r) {
@@ -383,6 +385,33 @@ int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, 
 	}
 	*out = s;
 	return 0;
+}
+
+int segment_unshare(struct segment_table *t, struct segment *s, const uint8_t *data, size_t n)
+{
+	struct segment copy = { .id = s->id };
+	char name[32];
+	int r;
+
+	segment_name(name, s->id, true);
+	copy.fd = openat(t->dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (copy.fd < 0)
+		return -errno;
+	r = segment_write(&copy, data, n, 0);
+	if (!r)
+		r = fdatasync(copy.fd) ? -errno : segment_publish(t, &copy);
+	close(r ? copy.fd : s->fd);
+	if (!r)
+		s->fd = copy.fd;
+	return r;
+}
+
+int segment_link(const struct segment_table *t, uint64_t id, int dir)
+{
+	char name[32];
+
+	segment_name(name, id, false);
+	return linkat(t->dir, name, dir, name, 0) ? -errno : 0;
 }
 
 int segment_publish(struct segment_table *t, struct segment *s)
@@ -421,7 +450,7 @@ void segment_unpin(struct segment_table *t, struct segment *s)
 		if (s->retired) {
 			segment_close(t, s);
 			free(s);
-		} else if (t->open > OPEN_MAX_IDLE) {
+		} else if (open_count > OPEN_MAX_IDLE) {
 			segment_close(t, s);
 		}
 	}

@@ -38,7 +38,6 @@ struct segment_table {
 	pthread_mutex_t lock;
 	struct segment **rows; /* by id */
 	size_t n, cap;
-	size_t open; /* fds held */
 	uint64_t next_id;
 	uint64_t octets_read; /* by segment_read and segment_load: what opening a store cost */
 };
@@ -54,6 +53,10 @@ void segment_table_close(struct segment_table *t);
  * segment_publish() makes real. The row enters the table pinned once, with its fd open. 0 or -errno. */
 int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, uint64_t void_last, bool tmp,
 		   struct segment **out);
+/* Replaces a pinned segment's file by a new one with the n bytes, so that changes do not reach its other hard links. */
+int segment_unshare(struct segment_table *t, struct segment *s, const uint8_t *data, size_t n);
+/* Makes a hard link to a sealed segment in the directory dir. */
+int segment_link(const struct segment_table *t, uint64_t id, int dir);
 /* Renames a .tmp to its name, durably. */
 int segment_publish(struct segment_table *t, struct segment *s);
 /* A pinned row with its fd open; NULL and errno if there is none. */

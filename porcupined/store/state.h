@@ -13,6 +13,7 @@
 #include "porcupined/store/index.h"
 #include "porcupined/store/manifest.h"
 #include "porcupined/store/segment.h"
+#include "porcupined/store/split.h"
 
 /* ---- a body under construction ------------------------------------------------------------------ */
 
@@ -22,7 +23,7 @@ struct store_body {
 	struct keel_buffer memory;
 	uint64_t size;          /* octets of the body */
 	uint64_t message_start; /* see store_body_next() */
-	uint64_t charged;       /* of store->body_octets */
+	uint64_t charged;       /* of the process's budget */
 	int spill;              /* fd of an unnamed file, or -1 */
 	uint64_t spilled;       /* octets in it */
 	uint32_t crc;           /* of those */
@@ -57,7 +58,7 @@ struct txn_record {
 	uint64_t offset; /* in the segment, once written */
 };
 
-enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE };
+enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT };
 #define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
 
 /* A command whose records the commit thread derives from the index: see struct store_command_change. */
@@ -77,6 +78,13 @@ struct txn_change {
 	} targets[];
 };
 
+struct txn_split {
+	uint16_t at;
+	uint64_t group;
+	size_t note_len;
+	uint8_t note[STORE_SPLIT_NOTE_MAX];
+};
+
 struct store_txn {
 	struct store_txn *next;
 	struct store *store;
@@ -93,6 +101,7 @@ struct store_txn {
 	uint64_t origin, clock;     /* of the node that proposed or committed it */
 	uint64_t command;           /* index of the command that it is, or 0 */
 	struct txn_change *change;  /* owned; may be NULL */
+	struct txn_split *split;    /* owned; may be NULL */
 	struct store_message *report;
 	size_t report_room;
 	uint64_t segment; /* id, once written */
@@ -141,7 +150,7 @@ struct log_position {
 
 struct store {
 	struct store_config config;
-	char *path;
+	char *path, *split_path;
 	int dir, lock;
 	struct store_id uuid;
 	uint64_t node;
@@ -153,8 +162,8 @@ struct store {
 	struct manifest manifest;
 	struct index index;
 	_Atomic uint64_t hlc;
-	_Atomic uint64_t body_octets;
-	_Atomic int writable; /* 0, -ENOSPC, -EROFS */
+	_Atomic uint32_t range; /* see range_set() */
+	_Atomic int writable;   /* 0, -ENOSPC, -EROFS */
 	uint64_t open_octets;
 	uint64_t quarantined;
 
@@ -208,12 +217,16 @@ struct store {
 	pthread_mutex_t lock_keeper;
 	pthread_cond_t wake_keeper, sealed;
 	struct seal_job *seals, **seals_end;
-	bool sealing;
+	unsigned sealing;
 	struct segment *spare;
+	bool filled;         /* a segment has been filled since the start */
+	_Atomic bool dozing; /* the store is idle, and the keeper sleeps until keeper_wake() */
 	bool keeper_ending;
 	pthread_t keeper;
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
 	pthread_mutex_t lock_compact;
+	/* Excludes a split and a run of compaction. lock_turn is held while waiting, so that runs cannot starve a split. */
+	pthread_mutex_t lock_layout, lock_turn;
 	bool compaction_stopped; /* replaced segments are still there: only a start sorts that out; under lock_compact */
 	_Atomic unsigned snapshots; /* held ones, which pause compaction; rises under lock_compact */
 	bool started;
@@ -226,8 +239,9 @@ struct store {
 #define FEATURE_EXTENSIONS 2u /* enum record_extension; keywords from STORE_FLAG_KEYWORDS on */
 #define FEATURE_REPLICA 4u    /* changed by commands only, and its log may end in records that were never synced */
 #define FEATURE_DIVERGED 8u   /* a replica that has lost records */
+#define FEATURE_RANGE 16u     /* a record limits it to a range of the buckets */
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
-#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER)
+#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -304,6 +318,27 @@ int txn_flags_put(struct store_txn *t, const struct store_account *account, cons
 int txn_mailbox_put(struct store_txn *t, const struct store_account *account, const struct store_mailbox *mailbox);
 /* renew.c: gives every mailbox a new UIDVALIDITY and clears the manifest's request. No other writer may be active. */
 int uidvalidity_renew(struct store *store);
+/* range.c */
+#define RANGE_WHOLE ((struct store_range){ 0, STORE_BUCKETS - 1 })
+void range_set(struct store *store, struct store_range range);
+/* Parses the payload of a RECORD_RANGE. 0 or -EBADMSG. */
+int range_decode(const void *payload, size_t n, struct store_range *range);
+/* True if the record is no part of a store with that range. A body is part of every store that refers to it. */
+bool range_excludes(struct store_range range, const struct record *record);
+/* Reads the range from the index, for store_open(). 0, or -errno with error. */
+int range_load(struct store *store, struct keel_buffer *error);
+/* 0, or -EREMOTE if the transaction needs a bucket that the store lacks. */
+int range_check(const struct store *store, const struct store_txn *txn);
+/* split.c, on the commit thread, without an active segment. Every failure is a local error. */
+int split_apply(struct store *store, const struct store_txn *txn);
+void layout_lock(struct store *store);
+void layout_unlock(struct store *store);
+/* store.c */
+int store_thread_start(struct store *store, pthread_t *thread, void *(*run)(void *store));
+/* install.c: directory_remove() for an entry of the directory path. */
+int subdirectory_remove(const char *path, const char *name);
+/* install.c: makes the name of the directory dir durable. */
+int parent_sync(int dir);
 /* commit.c */
 int commit_start(struct store *store);
 void commit_stop(struct store *store);
@@ -331,19 +366,25 @@ int keeper_start(struct store *store);
 void keeper_stop(struct store *store);
 /* Hands a full segment over to be sealed; takes the pin and the draft's memory. */
 void keeper_seal(struct store *store, struct segment *segment, struct footer_draft *draft);
-/* The prepared segment, pinned, or NULL. */
-struct segment *keeper_spare(struct store *store);
+/* The prepared segment, pinned, or NULL if there is none of at least that size. */
+struct segment *keeper_spare(struct store *store, uint64_t size);
+/* The size for the next segment. */
+uint64_t keeper_segment_size(struct store *store);
+/* Removes the prepared segment. A store with a range prepares none until it has filled another. */
+void keeper_shrink(struct store *store);
+/* Ends the long sleep of an idle store's keeper. */
+void keeper_wake(struct store *store);
 /* segment_create() for mail: -ENOSPC unless the reserve is left then, whoever else makes one meanwhile. */
 int keeper_create(struct store *store, uint64_t size, uint64_t void_first, uint64_t void_last, struct segment **out);
 /* Octets that the file system would give us. */
 uint64_t keeper_room(const struct store *store);
-/* Waits until nothing is left to seal. */
+/* Seals the waiting segments, since the keeper may be compacting. Returns when nothing is left to seal. */
 void keeper_drain(struct store *store);
 /* compact.c: one run if it is worth it. */
 void compact_in_background(struct store *store);
 /* recover.c: brings segments and index to one state; called before the threads start. */
 int recover(struct store *store, bool fresh_index, struct keel_buffer *error);
-/* Applies all of the log to an empty index. */
+/* Builds the index from the sealed segments. In an open store, readers see the old rows until the new ones are whole. */
 int recover_index(struct store *store);
 /* salvage.c: rows of a section (STATE, BODIES or ENTRIES) of a sealed segment, appended to out. If that part of the footer is damaged, they are
  * made from the records themselves; a record that is damaged, too, has no row. 0 or -errno. */

@@ -22,6 +22,7 @@
 #include "tools/lib/keel/log.h"
 
 #define STORE_VERSION 1
+#define THREAD_STACK (1u << 20)
 /* Feature bits this version knows. Unknown compat bits are ignored; unknown ro-compat or incompat bits refuse the store. */
 #define KNOWN_RO_COMPAT 0u
 #define KNOWN_INCOMPAT FEATURES_KNOWN
@@ -270,6 +271,8 @@ static void init_locks(struct store *store)
 	pthread_cond_init(&store->wake_keeper, &monotonic);
 	pthread_cond_init(&store->sealed, NULL);
 	pthread_mutex_init(&store->lock_compact, NULL);
+	pthread_mutex_init(&store->lock_layout, NULL);
+	pthread_mutex_init(&store->lock_turn, NULL);
 	pthread_mutex_init(&store->lock_watch, NULL);
 	pthread_mutex_init(&store->manifest.lock, NULL);
 	for (size_t i = 0; i < FLAG_LOCKS; i++)
@@ -280,6 +283,19 @@ static void init_locks(struct store *store)
 static int join(const char *path, const char *name, char **out)
 {
 	return asprintf(out, "%s/%s", path, name) < 0 ? -ENOMEM : 0;
+}
+
+int store_thread_start(struct store *store, pthread_t *thread, void *(*run)(void *store))
+{
+	pthread_attr_t attributes;
+	int r;
+
+	pthread_attr_init(&attributes);
+	if (store->incompat & FEATURE_RANGE)
+		pthread_attr_setstacksize(&attributes, THREAD_STACK);
+	r = -pthread_create(thread, &attributes, run, store);
+	pthread_attr_destroy(&attributes);
+	return r;
 }
 
 static int start(struct store *store)
@@ -316,6 +332,8 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 	init_locks(store);
 	store->path = strdup(path);
 	r = !store->path || join(path, "log", &log) || join(path, "index", &index) ? -ENOMEM : 0;
+	if (config->split_path && !(store->split_path = strdup(config->split_path)))
+		r = -ENOMEM;
 	if (!r)
 		r = open_dir(store, error);
 	store->origin = config->proposer ? config->origin : store->node;
@@ -324,9 +342,11 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 	if (!r)
 		r = manifest_load(store, error);
 	if (!r)
-		r = index_open(&store->index, index, &store->uuid, error, &fresh);
+		r = index_open(&store->index, index, &store->uuid, store->incompat & FEATURE_RANGE, error, &fresh);
 	if (!r)
 		r = recover(store, fresh, error);
+	if (!r)
+		r = range_load(store, error);
 	store->open_octets = store->segments.octets_read;
 	if (!r) {
 		r = start(store);
@@ -373,8 +393,26 @@ void store_close(struct store **at)
 		segment_table_close(&store->segments);
 	keel_close_at(&store->lock);
 	keel_close_at(&store->dir);
+	free(store->split_path);
 	free(store->path);
 	free(store);
+}
+
+uint64_t store_bytes(struct store *store)
+{
+	uint64_t bytes = 0;
+
+	pthread_mutex_lock(&store->segments.lock);
+	for (size_t i = 0; i < store->segments.n; i++) {
+		const struct segment *s = store->segments.rows[i];
+
+		if (s->sealed)
+			bytes += s->size;
+		else
+			bytes += s->id == store->written.segment ? store->written.end : s->durable_end;
+	}
+	pthread_mutex_unlock(&store->segments.lock);
+	return bytes;
 }
 
 int store_get_status(struct store *store, struct store_status *out)

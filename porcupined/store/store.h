@@ -25,14 +25,16 @@ struct store_proposer;
 struct store_config {
 	uint64_t segment_size; /* octets; a segment is sealed when the next transaction would pass it */
 	uint64_t body_memory;  /* octets one body under construction keeps in memory before it spills to a file */
-	uint64_t total_memory; /* octets all of them keep; above, every body spills from 64 KiB on */
+	uint64_t total_memory; /* octets all of them keep, in all stores; above, every body spills from 64 KiB on */
 	uint64_t message_size; /* largest body, octets */
 	uint64_t reserve;      /* octets of the file system to leave free: below, the store takes no new mail */
 	bool compress;         /* zstd for bodies that shrink */
 	bool background_compaction;
 	bool create;                     /* make the store if the directory holds none */
 	struct store_proposer *proposer; /* not NULL: the store is a replica, see command.h */
-	uint64_t origin; /* with proposer: the node in new ids, since all replicas share the file STORE */
+	uint64_t origin;        /* with proposer: the node in new ids, since all replicas share the file STORE */
+	const char *split_path; /* directory for the stores that splits create, see split.h; copied */
+	bool partial;           /* without proposer: also open a store that has only a range of the buckets */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */
@@ -41,7 +43,7 @@ struct store_config {
 void store_config_defaults(struct store_config *config);
 /* Opens (or makes) the store in the directory path: lock, recovery, index, threads. On failure error says why and what
  * to do; -EBUSY: another process has it (its pid is named); -ENOENT: no store there; -EBADMSG: damaged header; -EPROTONOSUPPORT:
- * written by a newer version. [blocks] */
+ * written by a newer version; -EREMOTE: it has only a range of the buckets. [blocks] */
 int store_open(const char *path, const struct store_config *config, struct keel_buffer *error, struct store **out);
 /* Finishes what was committed, seals the index as clean, frees. No call may be under way. [blocks] */
 void store_close(struct store **store);
@@ -278,6 +280,8 @@ struct store_status {
 	int writable;              /* see store_writable */
 };
 int store_get_status(struct store *store, struct store_status *out);
+/* Bytes of the segments, without preallocated space. Makes no system call. */
+uint64_t store_bytes(struct store *store);
 
 /* Rows for the daemon's metric table; static. */
 const struct keel_metric *store_metrics(size_t *n);

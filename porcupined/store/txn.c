@@ -35,6 +35,7 @@ void store_txn_free(struct store_txn **txn)
 	keel_buffer_free(&t->records);
 	keel_buffer_free(&t->small);
 	free(t->change);
+	free(t->split);
 	free(t);
 }
 

@@ -24,7 +24,7 @@ static void setup(void)
 	keel_buffer_init(&error, 0);
 	strcpy(path, "/tmp/osnc-apply-XXXXXX");
 	ck_assert_ptr_nonnull(mkdtemp(path));
-	ck_assert_int_eq(index_open(&ix, path, &uuid, &error, &fresh), 0);
+	ck_assert_int_eq(index_open(&ix, path, &uuid, false, &error, &fresh), 0);
 	ck_assert(fresh);
 	ck_assert_int_eq(index_begin(&ix, &txn), 0);
 }
