@@ -14,6 +14,7 @@
 #define ALPHABET "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define SHA_SETTING "^(rounds=[1-9][0-9]{3,8}[$])?[^$:]{0,16}[$]$"
 #define YESCRYPT_SETTING "^[./0-9A-Za-z]+[$][./0-9A-Za-z]*[$]$"
+#define YESCRYPT_CHEAPEST "j/." /* N = 4, r = 1 */
 
 /* A string is the prefix, the rest of the setting, and tail characters of ALPHABET. The first matching prefix counts. */
 static const struct crypt_method {
@@ -92,6 +93,27 @@ static int crypt_setting_check(const struct crypt_method *method, const char *ha
 	return ret;
 }
 
+/*
+ * Only a trial validates the encoded parameters and salt, and it costs as much as a login. The hashes of an import
+ * mostly share their parameters, so a repeated yescrypt setting has only its salt tried, at the lowest cost.
+ */
+static int crypt_trial_run(const struct crypt_method *method, const char *hash)
+{
+	static _Thread_local char tried[PASSWORD_HASH_MAX];
+	const char *salt = strchr(hash + strlen(method->prefix), '$');
+	const int length = (int)(salt + 1 - hash);
+	char cheap[2 * PASSWORD_HASH_MAX];
+
+	if (!strcmp(method->setting, YESCRYPT_SETTING) && !strncmp(hash, tried, (size_t)length)) {
+		snprintf(cheap, sizeof(cheap), "%s" YESCRYPT_CHEAPEST "%s", method->prefix, salt);
+		return crypt_hash_verify(cheap, "") == -ENOMEM ? -EINVAL : 0;
+	}
+	if (crypt_hash_verify(hash, "") == -ENOMEM)
+		return -EINVAL;
+	snprintf(tried, sizeof(tried), "%.*s", length, hash);
+	return 0;
+}
+
 int crypt_hash_check(const char *hash)
 {
 	const struct crypt_method *method = crypt_method_find(hash);
@@ -102,8 +124,5 @@ int crypt_hash_check(const char *hash)
 	if (!crypt_tail_is_valid(method, hash) || crypt_checksalt(hash) == CRYPT_SALT_INVALID)
 		return -EINVAL;
 	ret = crypt_setting_check(method, hash);
-	/* Only a trial validates their encoded parameters. */
-	if (!ret && method->memory_hard && crypt_hash_verify(hash, "") == -ENOMEM)
-		ret = -EINVAL;
-	return ret;
+	return !ret && method->memory_hard ? crypt_trial_run(method, hash) : ret;
 }

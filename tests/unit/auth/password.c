@@ -140,6 +140,8 @@ START_TEST(truncated_hash_is_refused)
 }
 END_TEST
 
+#define YESCRYPT_TAIL "D3Yi8vqQJhXWtPWrW8zSNGwUoe8G7dTKEuHVzrmc1R4"
+
 START_TEST(special_hashes)
 {
 	static const char *const damaged[] = {
@@ -155,6 +157,12 @@ START_TEST(special_hashes)
 
 	for (size_t i = 0; i < KEEL_COUNT(damaged); i++)
 		ck_assert_msg(password_import(damaged[i], 1, stored) == -EINVAL, "%s", damaged[i]);
+	/* The second round has parameters that were tried before. */
+	for (int round = 0; round < 2; round++) {
+		ck_assert_int_eq(password_import("$y$j75$XeEvfXbQoxI9cnUsBJNIxz$" YESCRYPT_TAIL, 1, stored), -EINVAL);
+		ck_assert_int_eq(password_import("$y$j75$XeEvfXbQoxI9cnUsBJNIx1$" YESCRYPT_TAIL, 1, stored), 0);
+	}
+	ck_assert_int_eq(password_import("$y$j75z$XeEvfXbQoxI9cnUsBJNIx1$" YESCRYPT_TAIL, 1, stored), -EINVAL);
 	ck_assert_int_eq(password_import("{DIGEST-MD5}793c79039da20b51c3fbc283e2f5882a", 1, stored), -ENOTSUP);
 	ck_assert_int_eq(password_import("{PLAIN.B64}ZXhhbXBsZQ==", 1, stored), -ENOTSUP);
 	ck_assert_int_eq(password_import("{plain}example", 1, stored), 0);
