@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <event2/buffer.h>
-#include <event2/bufferevent_ssl.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <openssl/err.h>
@@ -21,6 +20,7 @@
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/key_pair.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/web.h"
 
 #define SOCKETS_MOST 64
 #define SMALL 65536 /* octets: what is smaller is read, not mapped */
@@ -352,16 +352,8 @@ static void on_console_request(struct evhttp_request *request, void *arg)
 static struct bufferevent *on_secure(struct event_base *base, void *arg)
 {
 	const struct server *server = arg;
-	SSL *ssl = SSL_new(server->tls);
-	struct bufferevent *stream =
-		ssl ? bufferevent_openssl_socket_new(base, -1, ssl, BUFFEREVENT_SSL_ACCEPTING, BEV_OPT_CLOSE_ON_FREE)
-		    : NULL;
 
-	if (stream)
-		bufferevent_openssl_set_allow_dirty_shutdown(stream, 1);
-	else
-		SSL_free(ssl);
-	return keel_http_bound(stream);
+	return keel_web_stream_alloc(base, SSL_new(server->tls));
 }
 
 static struct evhttp *new_http(struct server *server, uint64_t timeout)

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/lib/keel/web.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent_ssl.h>
+#include <event2/http.h>
+#include <jansson.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
+#include <openssl/ssl.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/html.h"
+#include "tools/lib/keel/http.h"
+
+#define SESSION_SECONDS (12 * 3600)
+#define SESSIONS_MAX 1000
+#define HTTP_SEE_OTHER 303
+
+struct keel_web {
+	char cookie_prefix[64]; /* NAME= */
+	bool tls;
+	char secret[KEEL_WEB_COOKIE_SIZE]; /* derives a form token from a cookie */
+	json_t *sessions;                  /* by cookie, oldest first: user, credential, expires */
+};
+
+static void hex_write(const unsigned char *bytes, size_t n, char *out)
+{
+	for (size_t i = 0; i < n; i++)
+		snprintf(out + 2 * i, 3, "%02x", bytes[i]);
+}
+
+static void secret_generate(char out[KEEL_WEB_COOKIE_SIZE])
+{
+	unsigned char bytes[KEEL_WEB_COOKIE_SIZE / 2];
+
+	if (getentropy(bytes, sizeof(bytes)))
+		abort();
+	hex_write(bytes, sizeof(bytes), out);
+}
+
+struct keel_web *keel_web_alloc(const char *cookie_name, bool tls)
+{
+	struct keel_web *web = malloc(sizeof(*web));
+
+	if (!web)
+		return NULL;
+	*web = (struct keel_web){ .tls = tls, .sessions = json_object() };
+	snprintf(web->cookie_prefix, sizeof(web->cookie_prefix), "%s=", cookie_name);
+	secret_generate(web->secret);
+	return web;
+}
+
+void keel_web_free(struct keel_web **web)
+{
+	if (*web)
+		json_decref((*web)->sessions);
+	free(keel_take(*web));
+}
+
+struct bufferevent *keel_web_stream_alloc(struct event_base *base, SSL *ssl)
+{
+	struct bufferevent *stream =
+		ssl ? bufferevent_openssl_socket_new(base, -1, ssl, BUFFEREVENT_SSL_ACCEPTING, BEV_OPT_CLOSE_ON_FREE)
+		    : NULL;
+
+	if (stream)
+		bufferevent_openssl_set_allow_dirty_shutdown(stream, 1);
+	else
+		SSL_free(ssl);
+	return keel_http_bound(stream);
+}
+
+static const char *header_get(const struct keel_web_visit *visit, const char *name)
+{
+	return evhttp_find_header(evhttp_request_get_input_headers(visit->request), name);
+}
+
+static void header_add(struct keel_web_visit *visit, const char *name, const char *value)
+{
+	evhttp_add_header(evhttp_request_get_output_headers(visit->request), name, value);
+}
+
+static void cookie_renew(struct keel_web_visit *visit)
+{
+	char field[192];
+
+	secret_generate(visit->cookie);
+	snprintf(field, sizeof(field), "%s%s; Path=/; HttpOnly; SameSite=Strict%s", visit->web->cookie_prefix,
+		 visit->cookie, visit->web->tls ? "; Secure" : "");
+	header_add(visit, "Set-Cookie", field);
+}
+
+static void cookie_read(struct keel_web_visit *visit)
+{
+	const char *prefix = visit->web->cookie_prefix;
+
+	for (const char *at = header_get(visit, "Cookie"); at; at = strchr(at, ';')) {
+		at += strspn(at, "; ");
+		if (!strncmp(at, prefix, strlen(prefix)))
+			snprintf(visit->cookie, sizeof(visit->cookie), "%s", at + strlen(prefix));
+	}
+}
+
+/* Every visitor gets a cookie, so that the login form has a token too. */
+static void visit_identify(struct keel_web_visit *visit)
+{
+	const struct keel_web *web = visit->web;
+	unsigned char mac[EVP_MAX_MD_SIZE];
+	const json_t *session;
+
+	cookie_read(visit);
+	if (strspn(visit->cookie, "0123456789abcdef") != KEEL_WEB_COOKIE_SIZE - 1)
+		cookie_renew(visit);
+	if (!HMAC(EVP_sha256(), web->secret, sizeof(web->secret), (const unsigned char *)visit->cookie,
+		  sizeof(visit->cookie), mac, NULL))
+		abort();
+	hex_write(mac, KEEL_WEB_DIGEST_SIZE / 2, visit->token);
+	session = json_object_get(web->sessions, visit->cookie);
+	if (json_integer_value(json_object_get(session, "expires")) <= time(NULL))
+		return;
+	visit->user = json_string_value(json_object_get(session, "user"));
+	visit->credential = json_string_value(json_object_get(session, "credential"));
+}
+
+void keel_web_visit_init(struct keel_web_visit *visit, struct keel_web *web, struct evhttp_request *request)
+{
+	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
+	struct evbuffer *input = evhttp_request_get_input_buffer(request);
+	const char *fields = evhttp_uri_get_query(uri);
+
+	*visit = (struct keel_web_visit){ .web = web,
+					  .request = request,
+					  .path = evhttp_uri_get_path(uri) ?: "",
+					  .post = evhttp_request_get_command(request) == EVHTTP_REQ_POST };
+	header_add(visit, "Content-Security-Policy",
+		   "default-src 'none'; style-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'");
+	header_add(visit, "X-Content-Type-Options", "nosniff");
+	header_add(visit, "Cache-Control", "no-store");
+	if (visit->post)
+		fields = evbuffer_add(input, "", 1) ? NULL : (const char *)evbuffer_pullup(input, -1);
+	/* a malformed form has no fields, and so no token */
+	evhttp_parse_query_str(fields ?: "", &visit->fields);
+	visit_identify(visit);
+}
+
+void keel_web_visit_exit(struct keel_web_visit *visit)
+{
+	evhttp_clear_headers(&visit->fields);
+}
+
+const char *keel_web_field(const struct keel_web_visit *visit, const char *name)
+{
+	return evhttp_find_header(&visit->fields, name) ?: "";
+}
+
+/* The token alone would do, but another port of this host can plant a cookie whose token it knows. */
+bool keel_web_form_is_own(const struct keel_web_visit *visit)
+{
+	const char *site = header_get(visit, "Sec-Fetch-Site"), *token = keel_web_field(visit, "token");
+
+	return (!site || !strcmp(site, "same-origin")) && strlen(token) == strlen(visit->token) &&
+	       !CRYPTO_memcmp(token, visit->token, strlen(token));
+}
+
+void keel_web_password_hash(const char *password, char hash[KEEL_WEB_DIGEST_SIZE])
+{
+	unsigned char digest[SHA256_DIGEST_LENGTH];
+
+	password += strspn(password, " \t");
+	if (!SHA256((const unsigned char *)password, strcspn(password, " \t\r\n"), digest))
+		abort();
+	hex_write(digest, sizeof(digest), hash);
+}
+
+void keel_web_login(struct keel_web_visit *visit, const char *user, const char *credential)
+{
+	json_t *sessions = visit->web->sessions;
+
+	keel_web_logout(visit);
+	if (json_object_size(sessions) >= SESSIONS_MAX)
+		json_object_del(sessions, json_object_iter_key(json_object_iter(sessions)));
+	cookie_renew(visit);
+	json_object_set_new(sessions, visit->cookie,
+			    json_pack("{s:s, s:s, s:I}", "user", user, "credential", credential, "expires",
+				      (json_int_t)time(NULL) + SESSION_SECONDS));
+}
+
+void keel_web_logout(struct keel_web_visit *visit)
+{
+	visit->user = visit->credential = NULL;
+	json_object_del(visit->web->sessions, visit->cookie);
+}
+
+void keel_web_reply(struct evhttp_request *request, int status, const struct keel_buffer *html)
+{
+	keel_http_reply(request, html->failed ? HTTP_INTERNAL : status, "text/html; charset=utf-8", html->data,
+			html->len);
+}
+
+void keel_web_reply_style(struct evhttp_request *request, const char *rules)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_printf(&text, "%s%s", keel_html_style, rules);
+	keel_http_reply(request, text.failed ? HTTP_INTERNAL : HTTP_OK, "text/css", text.data, text.len);
+}
+
+void keel_web_redirect(struct keel_web_visit *visit, const char *location)
+{
+	header_add(visit, "Location", location);
+	keel_http_reply(visit->request, HTTP_SEE_OTHER, "text/plain", "", 0);
+}
