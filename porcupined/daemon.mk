@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control discovery main review services trace) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard discovery main review sampler services trace) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server incoming login mailstore pop3_server recipient smtp_server smtp_trace submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
-NODE_PARTS := trace member transport shard cluster peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
+NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin mail transfer queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
@@ -15,4 +15,5 @@ $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
+	dashboard.listen=127.0.0.1:9727 \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace))

@@ -225,24 +225,32 @@ const struct cluster_verb *cluster_verb_find(const char *name)
 	return NULL;
 }
 
-void cluster_status_run(struct keel_control_call *call, json_t *request, void *arg)
+json_t *cluster_status_json(struct node *node)
 {
 	struct cluster_health health = { .summary = "single: this node is in no cluster; survives 0 more failures" };
-	const struct node *node = arg;
 	json_t *nodes = json_array(), *leader = NULL, *row;
 	size_t i;
 
 	if (node->member && !member_health(node->member, &health, nodes)) {
 		json_decref(nodes);
-		keel_control_fail(call, "the node is stopping");
-		return;
+		return NULL;
 	}
 	json_array_foreach(nodes, i, row)
 		if (!strcmp(json_string_value(json_object_get(row, "role")), "leader"))
 			leader = json_object_get(row, "name");
-	keel_control_ok(call, json_pack("{s:s, s:b, s:i, s:s, s:s, s:O?, s:o}", "state",
-					node->member ? cluster_state_name(health.state) : "single", "healthy",
-					node->member ? health.state == CLUSTER_HEALTHY : !store_writable(node->store),
-					"survives", (int)health.survives, "summary", health.summary, "name",
-					node->member_options->name, "leader", leader, "nodes", nodes));
+	return json_pack("{s:s, s:b, s:i, s:s, s:s, s:O?, s:o}", "state",
+			 node->member ? cluster_state_name(health.state) : "single", "healthy",
+			 node->member ? health.state == CLUSTER_HEALTHY : !store_writable(node->store), "survives",
+			 (int)health.survives, "summary", health.summary, "name", node->member_options->name, "leader",
+			 leader, "nodes", nodes);
+}
+
+void cluster_status_run(struct keel_control_call *call, json_t *request, void *node)
+{
+	json_t *status = cluster_status_json(node);
+
+	if (status)
+		keel_control_ok(call, status);
+	else
+		keel_control_fail(call, "the node is stopping");
 }

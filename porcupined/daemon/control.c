@@ -13,6 +13,7 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/daemon/cluster.h"
+#include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/net/loop.h"
@@ -279,6 +280,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(ports, "metrics", json_integer(node->metrics_port));
 	if (node->autoconfig_port)
 		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
+	if (dashboard_port(node))
+		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
 	keel_control_ok(call,
 			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o}", "version", OSNC_VERSION,
 				  "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
@@ -333,6 +336,7 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 static const struct keel_control_verb own[] = {
 	{ "status", run_status, "what the node is doing" },
 	{ "cluster.status", cluster_status_run, "the health of the cluster and its nodes" },
+	{ "dashboard.password", dashboard_password_run, "replace the dashboard's password with a generated one" },
 	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
 	{ "metrics", run_metrics, "everything that is counted, as Prometheus text" },
 	{ "reload", run_reload, "read the settings and the certificate again" },

@@ -14,6 +14,7 @@
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
@@ -120,6 +121,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 		ret = keel_endpoint_listen(node->settings->autoconfig_listen, &node->autoconfig_fd, &error);
 	if (ret)
 		return services_fail("cannot serve autoconfig.listen", ret, &error);
+	ret = dashboard_bind(node, &error);
+	if (ret)
+		return services_fail("cannot serve dashboard.listen", ret, &error);
 	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
 	if (node->metrics_fd >= 0)
 		node->metrics_fd = dup(node->metrics_fd);
@@ -208,6 +212,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 		return ret;
 	ret = discovery_start(node);
 	if (!ret)
+		ret = dashboard_start(node);
+	if (!ret)
 		ret = control_start(node, &error);
 	if (ret)
 		return services_fail("cannot start", ret, &error);
@@ -295,6 +301,7 @@ static void on_end(struct keel_service *service, void *state)
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
 	discovery_stop(node);
+	dashboard_free(node);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);

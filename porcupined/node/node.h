@@ -15,6 +15,7 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
+struct dashboard;
 struct event;
 struct evhttp;
 struct limits;
@@ -66,6 +67,7 @@ struct node {
 	int autoconfig_fd; /* like metrics_fd */
 	unsigned autoconfig_port;
 	struct evhttp *autoconfig;
+	struct dashboard *dashboard;
 	struct care *care;     /* long work under way */
 	uint64_t started;      /* Unix seconds */
 	uint64_t message_size; /* what the store was opened with: it stays until a restart */

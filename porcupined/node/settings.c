@@ -196,6 +196,10 @@ static const struct keel_setting rows[] = {
 	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
 	{ "autoconfig.host", KEEL_SETTING_STRING, AT(autoconfig_host), "",
 	  .help = "Host name to which mail clients connect, in the autoconfiguration file and porcupinectl domain dns; empty = hostname." },
+	{ "dashboard.listen", KEEL_SETTING_STRING, AT(dashboard_listen), "", .restart = true,
+	  .help = "HTTPS listen address of the dashboard, which uses tls.certificate; empty = disabled." },
+	{ "dashboard.password_file", KEEL_SETTING_STRING, AT(dashboard_password_file), "/var/lib/porcupine/dashboard-password",
+	  .help = "File with the hash of the dashboard's password, which porcupinectl dashboard password writes." },
 	{ "trace.path", KEEL_SETTING_STRING, AT(trace_path), "", .restart = true,
 	  .help = "Directory of the mail events that porcupinectl trace searches; created if missing; empty = events are only logged." },
 	{ "trace.size", KEEL_SETTING_SIZE, AT(trace_size), "512M", 1u << 16, 1ull << 36, .restart = true,
@@ -336,6 +340,24 @@ static int clients_check(const struct node_settings *s, struct keel_buffer *erro
 	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
 }
 
+static int dashboard_check(const struct node_settings *s, struct keel_buffer *error)
+{
+	char *const listen[] = { s->dashboard_listen, NULL };
+	const char *why = NULL;
+
+	if (!*s->dashboard_listen)
+		return 0;
+	if (!strncmp(s->dashboard_listen, "unix:", 5))
+		why = "dashboard.listen: HTTPS is not served on a local socket";
+	else if (!*s->tls_certificate)
+		why = "dashboard.listen: needs tls.certificate and tls.key (or set dashboard.listen = \"\")";
+	else if (!*s->dashboard_password_file)
+		why = "dashboard.password_file: must not be empty";
+	if (why)
+		keel_buffer_puts(error, why);
+	return why ? -EINVAL : check_endpoints("dashboard.listen", listen, error);
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -388,7 +410,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
-	    check_servers(s->queue_dns, error))
+	    check_servers(s->queue_dns, error) || dashboard_check(s, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: both or none");

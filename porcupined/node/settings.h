@@ -18,6 +18,7 @@ struct node_settings {
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
 	char *autoconfig_listen, *autoconfig_host;
+	char *dashboard_listen, *dashboard_password_file;
 	char *trace_path;
 	uint64_t trace_size;
 	char *control_path, *control_group;

@@ -68,7 +68,7 @@ SSL *tls_session(struct tls *tls, int fd)
 {
 	SSL *ssl = SSL_new(tls->context);
 
-	if (ssl && SSL_set_fd(ssl, fd) != 1) {
+	if (ssl && fd >= 0 && SSL_set_fd(ssl, fd) != 1) {
 		SSL_free(ssl);
 		ssl = NULL;
 	}

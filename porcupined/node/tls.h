@@ -17,7 +17,7 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 struct tls *tls_get(struct tls *tls);
 /* Drops a reference. */
 void tls_free(struct tls **tls);
-/* A server session on fd (non-blocking, stays the caller's). NULL if out of memory. */
+/* A server session on fd (non-blocking, stays the caller's), or with -1 on none yet. NULL if out of memory. */
 SSL *tls_session(struct tls *tls, int fd);
 /* Version and cipher for the trace: "TLS1.3 TLS_AES_256_GCM_SHA384". */
 void tls_describe(SSL *ssl, char *out, size_t n);

@@ -5,6 +5,8 @@
 
 #include "tools/porcupinectl/command.h"
 
+#define SHARD_LINES_MAX 5
+
 int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error)
 {
 	if (!json_object_set_new(request, name, json_string(text)))
@@ -32,31 +34,128 @@ int cluster_fill_remove(const struct given *given, char **operands, int n, json_
 	return operand_set(request, "name", operands[0], error);
 }
 
+int cluster_fill_drain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	json_object_set_new(request, "cancel", json_boolean(given->cancel));
+	return operand_set(request, "name", operands[0], error);
+}
+
 int cluster_show_token(json_t *answer, FILE *out)
 {
 	fprintf(out, "%s\n", text_of(answer, "token"));
 	return 0;
 }
 
+static long long integer_get(json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+static int column_width(json_t *rows, const char *key, const char *heading)
+{
+	size_t i, width = strlen(heading);
+	json_t *row;
+
+	json_array_foreach(rows, i, row)
+		if (strlen(text_of(row, key)) > width)
+			width = strlen(text_of(row, key));
+	return (int)width;
+}
+
+static void node_show(json_t *node, int width, int address_width, FILE *out)
+{
+	const char *state = json_is_true(json_object_get(node, "full")) ? "full" : "up";
+	char size[24];
+
+	fprintf(out, "%-*s  %-5s  %-7s  %8lld  %-*s  %8lld  %5lld  %7s", width, text_of(node, "name"),
+		json_is_true(json_object_get(node, "up")) ? state : "down", text_of(node, "role"),
+		integer_get(node, "lag"), address_width, text_of(node, "address"), integer_get(node, "replicas"),
+		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size));
+	if (*text_of(node, "zone"))
+		fprintf(out, "  zone %s", text_of(node, "zone"));
+	state = text_of(node, "state");
+	if (*state && strcmp(state, "active") != 0)
+		fprintf(out, "  %s", !strcmp(state, "draining") && !integer_get(node, "replicas") ? "drained" : state);
+	fputc('\n', out);
+}
+
+static void shard_show(json_t *shard, FILE *out)
+{
+	json_t *replica;
+	size_t i;
+
+	fprintf(out, "  shard %lld (buckets %lld-%lld) is %s:", integer_get(shard, "id"), integer_get(shard, "first"),
+		integer_get(shard, "last"), text_of(shard, "state"));
+	json_array_foreach(json_object_get(shard, "replicas"), i, replica)
+		fprintf(out, "%s %s %s", i ? "," : "", text_of(replica, "node"),
+			json_is_true(json_object_get(replica, "up")) ? text_of(replica, "state") : "down");
+	fputc('\n', out);
+}
+
+/* Lists the shards in a state while *room lasts, and returns their number. */
+static size_t shards_list(json_t *shards, const char *state, size_t *room, FILE *out)
+{
+	size_t i, count = 0;
+	json_t *shard;
+
+	json_array_foreach(shards, i, shard) {
+		if (strcmp(text_of(shard, "state"), state) != 0)
+			continue;
+		count++;
+		if (room && *room) {
+			--*room;
+			shard_show(shard, out);
+		}
+	}
+	return count;
+}
+
+static void shards_show(json_t *answer, FILE *out)
+{
+	json_t *shards = json_object_get(answer, "shards");
+	const size_t unavailable = shards_list(shards, "unavailable", NULL, out);
+	const size_t degraded = shards_list(shards, "degraded", NULL, out);
+	size_t room = SHARD_LINES_MAX;
+
+	if (!json_array_size(shards))
+		return;
+	fprintf(out, "shards: %zu healthy, %zu degraded, %zu unavailable; %s\n",
+		json_array_size(shards) - degraded - unavailable, degraded, unavailable,
+		json_is_true(json_object_get(answer, "balanced")) ? "balanced" : "not balanced yet");
+	shards_list(shards, "unavailable", &room, out);
+	shards_list(shards, "degraded", &room, out);
+	if (unavailable + degraded > SHARD_LINES_MAX)
+		fprintf(out, "  and %zu more, which --json lists\n", unavailable + degraded - SHARD_LINES_MAX);
+}
+
+static void repair_show(json_t *repair, FILE *out)
+{
+	const long long copied = integer_get(repair, "copied_bytes"), total = integer_get(repair, "total_bytes");
+	char sizes[2][24];
+
+	fprintf(out, "repair: shard %lld to %s, %s of %s", integer_get(repair, "shard"), text_of(repair, "node"),
+		size_show((uint64_t)copied, sizes[0]), size_show((uint64_t)total, sizes[1]));
+	if (total > 0)
+		fprintf(out, " (%lld%%)", copied < total ? copied * 100 / total : 100);
+	fputc('\n', out);
+}
+
 int cluster_show_status(json_t *answer, FILE *out)
 {
-	json_t *nodes = json_object_get(answer, "nodes"), *node;
-	int width = (int)strlen("NODE");
+	json_t *nodes = json_object_get(answer, "nodes"), *row;
+	const int width = column_width(nodes, "name", "NODE"),
+		  address_width = column_width(nodes, "address", "ADDRESS");
 	size_t i;
 
 	fprintf(out, "%s\n", text_of(answer, "summary"));
-	json_array_foreach(nodes, i, node)
-		if ((int)strlen(text_of(node, "name")) > width)
-			width = (int)strlen(text_of(node, "name"));
 	if (json_array_size(nodes))
-		fprintf(out, "%-*s  %-5s  %-7s  %8s  %s\n", width, "NODE", "STATE", "ROLE", "LAG", "ADDRESS");
-	json_array_foreach(nodes, i, node) {
-		const char *state = json_is_true(json_object_get(node, "full")) ? "full" : "up";
-
-		fprintf(out, "%-*s  %-5s  %-7s  %8lld  %s\n", width, text_of(node, "name"),
-			json_is_true(json_object_get(node, "up")) ? state : "down", text_of(node, "role"),
-			(long long)json_integer_value(json_object_get(node, "lag")), text_of(node, "address"));
-	}
+		fprintf(out, "%-*s  %-5s  %-7s  %8s  %-*s  %8s  %5s  %7s\n", width, "NODE", "STATE", "ROLE", "LAG",
+			address_width, "ADDRESS", "REPLICAS", "LEADS", "STORED");
+	json_array_foreach(nodes, i, row)
+		node_show(row, width, address_width, out);
+	shards_show(answer, out);
+	json_array_foreach(json_object_get(answer, "repairs"), i, row)
+		repair_show(row, out);
 	return 0;
 }
 

@@ -49,6 +49,9 @@ static const struct keel_option token_rows[] = {
 static const struct keel_option trace_rows[] = {
 	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
 };
+static const struct keel_option drain_rows[] = {
+	{ "cancel", 0, KEEL_OPTION_FLAG, AT(cancel), NULL, "Let the node take its share again." },
+};
 static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Give up the other nodes." },
 };
@@ -280,8 +283,10 @@ static const struct command rows[] = {
 	{ { "cluster token", "", "Create a token for joining.", token_rows, KEEL_COUNT(token_rows), 0, 0 }, "cluster.token", cluster_fill_token, cluster_show_token, false },
 	{ { "cluster join", "ADDRESS TOKEN", "Join a cluster.", NULL, 0, 2, 2 }, "cluster.join", cluster_fill_join, cluster_show_status, false, true },
 	{ { "cluster status", "", "Show the health of the cluster.", NULL, 0, 0, 0 }, "cluster.status", NULL, cluster_show_status, false },
+	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1 }, "cluster.drain", cluster_fill_drain, NULL, false },
 	{ { "cluster remove", "NODE", "Remove a node from the cluster.", NULL, 0, 1, 1 }, "cluster.remove", cluster_fill_remove, NULL, false },
 	{ { "cluster recover", "", "Continue without a majority.", recover_rows, KEEL_COUNT(recover_rows), 0, 0 }, "cluster.recover", fill_domain, cluster_show_status, false, true },
+	{ { "dashboard password", "", "Set a new dashboard password.", NULL, 0, 0, 0 }, "dashboard.password", NULL, show_password, false },
 	{ { "metrics", "", "Print Prometheus metrics.", NULL, 0, 0, 0 }, "metrics", NULL, show_metrics, false },
 	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1 }, "log_level", fill_level, show_level, false },
 	{ { "reload", "", "Reload settings and certificate.", NULL, 0, 0, 0 }, "reload", NULL, NULL, false },

@@ -30,6 +30,7 @@ struct given {
 	const char *hash;
 	const char *quota;
 	bool force;
+	bool cancel;
 	bool verify;
 	const char *format;
 	const char *mailbox;
@@ -77,6 +78,7 @@ int show_user_import(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
+int show_password(json_t *answer, FILE *out);
 
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
@@ -93,6 +95,7 @@ int operand_set(json_t *request, const char *name, const char *text, struct keel
 int cluster_fill_token(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_remove(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int cluster_fill_drain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_show_token(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
 /* Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there. */

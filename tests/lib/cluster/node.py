@@ -170,6 +170,12 @@ class Node(Endpoint):
 			**(settings or {})}
 		os.makedirs(self.store, mode=0o700, exist_ok=True)
 
+	def dashboard_enable(self):
+		self.ports["dashboard"] = port_allocate()
+		self.settings["dashboard.listen"] = f"127.0.0.1:{self.ports['dashboard']}"
+		for key in ("tls.certificate", "tls.key", "dashboard.password_file"):
+			self.settings[key] = os.path.join(self.directory, key)
+
 	def launch(self):
 		with open(self.config, "w", encoding="utf-8") as file:
 			file.write(settings_format(self.settings))

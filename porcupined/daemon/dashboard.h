@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The dashboard's HTTPS server and its password. Main thread only. */
+#ifndef PORCUPINED_DAEMON_DASHBOARD_H
+#define PORCUPINED_DAEMON_DASHBOARD_H
+
+#include "porcupined/node/node.h"
+
+/* Opens dashboard.listen, if it is set. Returns 0, or -errno with error. */
+int dashboard_bind(struct node *node, struct keel_buffer *error);
+/* Returns 0 or -ENOMEM. */
+int dashboard_start(struct node *node);
+/* Follows services_halt(), which completes the pending requests. */
+void dashboard_free(struct node *node);
+/* Returns 0 if there is no dashboard. */
+unsigned dashboard_port(const struct node *node);
+void dashboard_password_run(struct keel_control_call *call, json_t *request, void *node);
+
+#endif

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Prometheus alert rules for porcupined. Scrape every node's metrics.listen in a job whose name begins with
+# "porcupine", one job for each cluster. Every node reports on the whole cluster, so those alerts are by job.
+groups:
+  - name: porcupine
+    rules:
+      - alert: PorcupineNodeDown
+        expr: up{job=~"porcupine.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+      - alert: PorcupineAllNodesDown
+        expr: max by (job) (up{job=~"porcupine.*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ $labels.job }} answers."
+      - alert: PorcupineNodeCannotServe
+        expr: porcupined_cluster_available == 0 and porcupined_cluster_nodes > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve all mail; see porcupinectl cluster status."
+      - alert: PorcupineShardsUnavailable
+        expr: max by (job) (porcupined_cluster_shards_unavailable) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards have no majority; their users get temporary failures."
+      - alert: PorcupineShardsDegraded
+        expr: max by (job) (porcupined_cluster_shards_degraded) > 0 unless max by (job) (porcupined_cluster_repairs) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards lack a replica and no repair runs; add a node or free disk space."
+      - alert: PorcupineRepairSlow
+        expr: max by (job) (porcupined_cluster_shards_degraded) > 0 and max by (job) (porcupined_cluster_repairs) > 0
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards still lack a replica after 6 hours; check cluster.copy_rate."
+      - alert: PorcupineClusterUnhealthy
+        expr: max by (job) (porcupined_cluster_healthy and porcupined_cluster_nodes > 0) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node of {{ $labels.job }} is down, full or behind; see porcupinectl cluster status."
+      - alert: PorcupineStoreDamaged
+        expr: increase(porcupined_store_damaged_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged records; run porcupinectl scrub."
+      - alert: PorcupineStoreWritesFail
+        expr: increase(porcupined_store_failures_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its disk."
+      - alert: PorcupineQueueLarge
+        expr: sum by (job) (porcupined_queue_recipients) > 1000
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+      - alert: PorcupineDeliverySlow
+        expr: rate(porcupined_accept_seconds_sum[5m]) / rate(porcupined_accept_seconds_count[5m]) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} takes more than a second to acknowledge a message."
