@@ -5,6 +5,7 @@ store_SRCS := $(addprefix porcupined/store/,address.c apply.c apply_mailbox.c ap
 	segment.c snapshot.c store.c stream.c txn.c watch.c)
 store_SRCS += $(addprefix porcupined/store/,attribute.c bodies.c expunged.c)
 store_SRCS += $(addprefix porcupined/store/,range.c split.c)
+store_SRCS += $(addprefix porcupined/store/,handover.c hidden.c)
 store_PKGS := lmdb libzstd libcrypto
 
 $(eval $(call library,store,$(store_SRCS)))

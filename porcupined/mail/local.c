@@ -14,6 +14,7 @@
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/resolve.h"
+#include "porcupined/store/handover.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -88,6 +89,11 @@ static int local_list(struct store *store, struct mail_list *request, bool may_b
 	if (request->kind == MAIL_LIST_EXTRAS)
 		return store_message_extras(store, &request->messages->mailbox, request->messages->lsn,
 					    request->extras);
+	if (request->kind == MAIL_LIST_BETWEEN)
+		return store_mailbox_count_between(store, &request->mailbox, request->since, request->until,
+						   &request->n);
+	if (request->kind == MAIL_LIST_SHARERS)
+		return store_body_sharers(store, &request->mailbox, &request->n);
 	if (request->kind == MAIL_LIST_MESSAGE) {
 		const struct store_id mailbox = request->messages->mailbox;
 
@@ -105,6 +111,7 @@ static int local_read_open(struct store *store, struct mail_read *request)
 	if (ret)
 		return ret;
 	request->reader = reader;
+	request->body = *store_reader_body(reader);
 	request->return_path = store_reader_return_path(reader);
 	request->delivered_to = store_reader_delivered_to(reader);
 	return 0;

@@ -7,6 +7,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/quota.h"
+#include "porcupined/store/handover.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define COPY_BATCH 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
@@ -48,7 +49,8 @@ static int txn_finish(struct store *store, struct store_txn **txn, int error)
 
 bool local_command_is_direct(const struct mail_submit *request)
 {
-	return request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE || request->command == MAIL_MARK;
+	return request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE || request->command == MAIL_MARK ||
+	       request->command == MAIL_HANDOVER;
 }
 
 /* Starts from the stored flags, which may be newer than the caller's. */
@@ -73,7 +75,11 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 	if (!ret && request->body) {
 		struct store_body *body = keel_take(request->body->spool);
 
-		ret = store_txn_deliver(*txn, &body, request->deliveries, request->n_deliveries);
+		if (request->command == MAIL_HANDOVER)
+			ret = store_txn_handover(*txn, &body, request->source, request->deliveries,
+						 request->n_deliveries);
+		else
+			ret = store_txn_deliver(*txn, &body, request->deliveries, request->n_deliveries);
 		if (request->reports)
 			store_txn_report(*txn, request->reports, request->n_deliveries);
 	}
@@ -332,6 +338,7 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_DELIVER:
 	case MAIL_EXPUNGE:
 	case MAIL_MARK:
+	case MAIL_HANDOVER:
 		return txn_finish(store, &txn, local_command_build(store, request, &txn));
 	case MAIL_APPEND:
 		return messages_append(store, request);

@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "porcupined/store/hidden.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
@@ -217,6 +218,7 @@ enum mail_command {
 	MAIL_UNSUBSCRIBE,    /* name */
 	MAIL_KEYWORD,        /* finds or allocates name; sets keyword. -ENOSPC */
 	MAIL_DIRECTORY,      /* applies edits, in order. -EEXIST, -ENOENT, -ESTALE */
+	MAIL_HANDOVER,       /* body to deliveries from the outbox of source, without repeats. -EEXIST: try again */
 };
 
 /* The directory is the set of domains, accounts and aliases. */
@@ -263,6 +265,8 @@ struct mail_submit {
 
 	struct mail_edit *edits;
 	size_t n_edits;
+
+	uint16_t source; /* bucket */
 };
 
 /*
@@ -286,6 +290,9 @@ enum mail_list_kind {
 	MAIL_LIST_DOMAINS,  /* calls each_name() */
 	MAIL_LIST_ACCOUNTS, /* calls each_account() */
 	MAIL_LIST_ALIASES,  /* calls each_alias(), with the targets separated by commas */
+	/* For hand-overs. */
+	MAIL_LIST_BETWEEN, /* sets n to the number of messages of mailbox with LSNs since to until. -EBUSY: not there yet */
+	MAIL_LIST_SHARERS, /* sets n to the number of entries that have the body whose id is in mailbox */
 };
 
 struct mail_list {
@@ -298,6 +305,7 @@ struct mail_list {
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
 	struct store_message_extras *extras;
 	uint64_t since;
+	uint64_t until;
 	struct keel_buffer *uids;  /* of uint32_t */
 	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */
 
@@ -323,6 +331,7 @@ struct mail_read {
 	const char *return_path, *delivered_to; /* valid while open */
 	const uint8_t *data;                    /* valid until the next call */
 	size_t len;                             /* 0: end of the body, whose checksum was correct */
+	struct store_id body;                   /* set by the open */
 };
 
 /* Opens a message and sets its envelope. Errors: -ENOENT, -EBADMSG (damaged). The read stays closed unless done. */

@@ -10,8 +10,12 @@ int mailbox_get(struct index *ix, MDB_txn *txn, const struct store_id *account, 
 		struct index_mailbox *row)
 {
 	struct index_mailbox_key key = { *account, *mailbox };
+	const int r = index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), row, sizeof(*row), NULL, NULL);
 
-	return index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), row, sizeof(*row), NULL, NULL);
+	if (r != -ENOENT || !store_id_is_hidden(account) || memcmp(account, mailbox, sizeof(*mailbox)) != 0)
+		return r;
+	*row = (struct index_mailbox){ .uidvalidity = 1, .uidnext = 1, .modseq = 1 };
+	return 0;
 }
 
 int mailbox_put(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
@@ -149,7 +153,7 @@ int apply_counter(struct index *ix, MDB_txn *txn, const struct record *r, const 
 		row.modseq = c.modseq;
 	error = mailbox_put(ix, txn, &r->account, &r->object, &row);
 	/* That of INBOX stands for all that are gone. It may be INBOX' own, which does no harm. */
-	if (!error && !memcmp(&r->account, &r->object, sizeof(r->object)))
+	if (!error && !memcmp(&r->account, &r->object, sizeof(r->object)) && !store_id_is_hidden(&r->account))
 		error = mailbox_gone(ix, txn, &r->account, c.uidvalidity);
 	return error;
 }

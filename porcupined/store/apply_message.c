@@ -102,7 +102,7 @@ static int pass_over(struct index *ix, MDB_txn *txn, const struct record *r, con
 	struct index_body row;
 	int error;
 
-	if (ix->any_order || !(r->flags & RECORD_TXN_END))
+	if (ix->any_order || !(r->flags & (RECORD_TXN_END | RECORD_BODY_END)))
 		return 0;
 	error = index_get(ix, txn, INDEX_BODY, body, sizeof(*body), &row, sizeof(row), NULL, NULL);
 	if (error)
@@ -214,7 +214,7 @@ int apply_expunge(struct index *ix, MDB_txn *txn, const struct record *r, const 
 			error = flags_dead(ix, txn, row.flags_segment);
 		if (!error)
 			error = body_release(ix, txn, &row.body);
-		if (!error)
+		if (!error && !store_id_is_hidden(&e.mailbox))
 			error = expunged_add(ix, txn, &e.mailbox, e.modseq, row.uid);
 		row.modseq = e.modseq;
 		tell(ix, STORE_EXPUNGED, &e.mailbox, e.target, &row);

@@ -20,7 +20,7 @@ static const unsigned guards_allowed[] = {
 	[RECORD_ACCOUNT] = GUARD(NEW) | GUARD(SAME),
 	[RECORD_ACCOUNT_REMOVED] = GUARD(THERE),
 	[RECORD_MAILBOX] = GUARD(NONE) | GUARD(NAME) | GUARD(UNUSED),
-	[RECORD_COUNTER] = GUARD(NONE) | GUARD(PLACE),
+	[RECORD_COUNTER] = GUARD(NONE) | GUARD(PLACE) | GUARD(MARK),
 	[RECORD_DOMAIN] = GUARD(NONE),
 	[RECORD_DOMAIN_REMOVED] = GUARD(NONE),
 	[RECORD_ALIAS] = GUARD(NONE),
@@ -59,6 +59,9 @@ static int row_decode(struct keel_cursor *c, struct txn_record *row)
 	record->length = keel_cursor_le32(c);
 	if (!keel_cursor_ok(c) || record->bucket >= STORE_BUCKETS || record->type >= KEEL_COUNT(guards_allowed) ||
 	    guard >= 32 || !(guards_allowed[record->type] >> guard & 1))
+		return -EPROTO;
+	if (guard == TXN_GUARD_MARK && (!store_id_has_kind(&record->account, STORE_MARK) ||
+					memcmp(&record->account, &record->object, sizeof(record->object)) != 0))
 		return -EPROTO;
 	row->guard = guard;
 	return 0;

@@ -54,7 +54,7 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 	int r = n > COMMAND_RECORDS_MAX ? -E2BIG : 0;
 
 	if (!r)
-		header_encode(txn->store, txn_version(rows, n), COMMAND_TXN, n, out);
+		header_encode(txn->store, txn->hidden ? 3 : txn_version(rows, n), COMMAND_TXN, n, out);
 	for (size_t i = 0; !r && i < n; i++)
 		r = row_encode(txn, &rows[i], !i, out);
 	return r ? r : out->failed;
@@ -80,7 +80,8 @@ int store_command_encode_change(struct store *store, const struct store_account 
 
 	if (n > STORE_COMMAND_MESSAGES_MAX)
 		return -E2BIG;
-	header_encode(store, 1, change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n, out);
+	header_encode(store, store_id_is_hidden(&account->id) ? 3 : 1, change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n,
+		      out);
 	keel_buffer_append(out, &account->id, sizeof(account->id));
 	keel_buffer_le16(out, account->bucket);
 	keel_buffer_putc(out, (uint8_t)change->how);

@@ -443,7 +443,9 @@ static int check(struct store *store, struct store_txn *t)
 		r = guard_places(store, t);
 	if (!r && t->extended)
 		r = store_need(store, FEATURE_EXTENSIONS);
-	return !r && t->modern ? store_need(store, FEATURE_MAILBOXES) : r;
+	if (!r && t->modern)
+		r = store_need(store, FEATURE_MAILBOXES);
+	return !r && t->hidden ? hidden_check(store, t) : r;
 }
 
 /* Takes from *queue what fits in one batch; what the store cannot take is failed at once. */

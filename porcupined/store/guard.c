@@ -170,6 +170,7 @@ int guard(struct store *store, struct store_txn *t)
 			named = true;
 			break;
 		case TXN_GUARD_PLACE: /* guard_places() */
+		case TXN_GUARD_MARK:  /* hidden_check() */
 		case TXN_GUARD_NONE:
 			break;
 		}

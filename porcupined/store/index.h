@@ -9,6 +9,7 @@
 #include <lmdb.h>
 #include <pthread.h>
 
+#include "porcupined/store/hidden.h"
 #include "porcupined/store/record.h"
 
 #define INDEX_READERS 64 /* read transactions kept for reuse */

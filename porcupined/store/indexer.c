@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/store/apply.h"
 #include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -18,10 +19,10 @@
 
 static struct uid_row *uid_place(struct uid_row *rows, size_t cap, const struct store_id *mailbox)
 {
-	uint64_t h;
+	uint64_t half[2];
 
-	memcpy(&h, mailbox->octet, sizeof(h)); /* ids are random */
-	for (size_t i = h & (cap - 1);; i = (i + 1) & (cap - 1))
+	memcpy(half, mailbox->octet, sizeof(half)); /* the ids of hidden accounts are not random */
+	for (size_t i = (half[0] ^ half[1]) * 0x9e3779b97f4a7c15u >> 32 & (cap - 1);; i = (i + 1) & (cap - 1))
 		if (!rows[i].used || !memcmp(&rows[i].mailbox, mailbox, sizeof(*mailbox)))
 			return &rows[i];
 }
@@ -65,13 +66,12 @@ static int uid_find(struct store *store, const struct store_id *account, const s
 	if (!row->gone)
 		row = uid_place(store->uids.rows, store->uids.cap, mailbox);
 	if (!row->used) {
-		struct index_mailbox_key key = { *account, *mailbox };
 		struct index_mailbox box;
 		MDB_txn *txn = index_read(&store->index);
 
 		if (!txn)
 			return -ENOMEM;
-		r = index_get(&store->index, txn, INDEX_MAILBOX, &key, sizeof(key), &box, sizeof(box), NULL, NULL);
+		r = mailbox_get(&store->index, txn, account, mailbox, &box);
 		index_read_end(&store->index, &txn);
 		if (r)
 			return r;
@@ -115,6 +115,16 @@ int uid_raise(struct store *store, const struct store_id *account, const struct 
 		row->modseq = modseq;
 	row->last_lsn = lsn;
 	return 0;
+}
+
+int uid_modseq(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t *modseq)
+{
+	struct uid_row *row;
+	const int r = uid_find(store, account, mailbox, &row);
+
+	if (!r)
+		*modseq = row->modseq;
+	return r;
 }
 
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox)
@@ -188,7 +198,9 @@ void indexer_push(struct store *store, struct store_txn *first, struct store_txn
 	bool wake;
 
 	pthread_mutex_lock(&store->lock_index);
-	wake = !store->pending || store->waiters || store->n_pending + n >= ENOUGH;
+	for (const struct store_txn *t = first; t; t = t->next)
+		store->pending_urgent |= t->urgent;
+	wake = !store->pending || store->waiters || store->pending_urgent || store->n_pending + n >= ENOUGH;
 	*store->pending_end = first;
 	store->pending_end = end;
 	store->n_pending += n;
@@ -263,7 +275,7 @@ static void wait_for_work(struct store *store)
 		until.tv_nsec -= 1000000000l;
 		until.tv_sec++;
 	}
-	while (!store->waiters && store->n_pending < ENOUGH && !store->index_ending)
+	while (!store->waiters && !store->pending_urgent && store->n_pending < ENOUGH && !store->index_ending)
 		if (pthread_cond_timedwait(&store->wake_index, &store->lock_index, &until) == ETIMEDOUT)
 			break;
 }
@@ -284,6 +296,7 @@ static void *index_main(void *arg)
 			store->pending = NULL;
 			store->pending_end = &store->pending;
 			store->n_pending = 0;
+			store->pending_urgent = false;
 			lsn = store->queued_lsn;
 			pthread_mutex_unlock(&store->lock_index);
 			if (!first)

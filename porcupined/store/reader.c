@@ -99,6 +99,11 @@ void store_reader_free(struct store_reader **reader)
 	free(r);
 }
 
+const struct store_id *store_reader_body(const struct store_reader *r)
+{
+	return &r->id;
+}
+
 const char *store_reader_return_path(const struct store_reader *r)
 {
 	return r->strings;
@@ -169,6 +174,8 @@ ssize_t store_reader_next(struct store_reader *r, bool may_block, const uint8_t 
 
 	if (r->ended)
 		return 0;
+	if (store_body_is_reference(&r->id))
+		return -ENOLINK;
 	/* A last chunk that held nothing but the digest would be given as no octets, which means the end: take it along. */
 	if (!whole && left - want < RECORD_DIGEST && left > want)
 		want = left - RECORD_DIGEST;

@@ -154,7 +154,7 @@ static int rebuild_rescue_owner(struct rebuild *b, const struct footer_row *row)
 	struct record_entry entry;
 	int r;
 
-	if (!memcmp(&b->owner, &record->account, sizeof(b->owner)))
+	if (!memcmp(&b->owner, &record->account, sizeof(b->owner)) || store_id_is_hidden(&record->account))
 		return 0;
 	if (record->type == RECORD_ENTRY) {
 		if (record_get_entry(row->payload, record->length, &entry) || !entry.uid || is_expunged(b, record->lsn))

@@ -49,8 +49,9 @@ enum record_type {
 #define RECORD_RECEIPTS 1 /* first byte of a subscription's name that holds an import's receipts instead */
 
 enum record_flag {
-	RECORD_TXN_END = 1 << 0, /* last record of its transaction */
-	RECORD_ZSTD = 1 << 1,    /* the stored payload is compressed; raw is its length before */
+	RECORD_TXN_END = 1 << 0,  /* last record of its transaction */
+	RECORD_ZSTD = 1 << 1,     /* the stored payload is compressed; raw is its length before */
+	RECORD_BODY_END = 1 << 2, /* an entry before the end of its transaction; no later one there has its body */
 };
 
 struct record {

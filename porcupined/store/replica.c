@@ -108,6 +108,8 @@ void replica_propose(struct store_txn *txn)
 	struct keel_buffer command = { 0 };
 	int r = writable == -EROFS || txn->body ? writable : 0;
 
+	if (r == -ENOSPC && txn_may_use_reserve(txn))
+		r = 0;
 	if (!r)
 		r = store_command_encode_txn(txn, &command);
 	store_txn_free(&txn);

@@ -46,6 +46,7 @@ enum txn_guard {
 	TXN_GUARD_UNUSED,  /* a mailbox has assigned no UID, and is as the record `expected` left it */
 	/* Without a barrier, so that it shares a batch: */
 	TXN_GUARD_PLACE, /* an entry or a counter: its mailbox is there */
+	TXN_GUARD_MARK,  /* a counter: the MODSEQ of its hidden account is below `expected` */
 };
 
 struct txn_record {
@@ -94,6 +95,9 @@ struct store_txn {
 	uint64_t space;             /* octets in the log */
 	bool guarded;               /* a record has a guard that needs all before it in the index */
 	bool placed;                /* one has TXN_GUARD_PLACE */
+	bool marked;                /* one has TXN_GUARD_MARK */
+	bool hidden;                /* one belongs to a hidden account */
+	bool urgent;                /* one belongs to an outbox: an SMTP client waits for its watchers */
 	bool removes;               /* a mailbox or an account: what follows in the log must know */
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
 	bool extended;              /* needs FEATURE_EXTENSIONS */
@@ -195,6 +199,7 @@ struct store {
 	pthread_cond_t wake_index, indexed;
 	struct store_txn *pending, **pending_end;
 	size_t n_pending;
+	bool pending_urgent;
 	uint64_t promised_lsn; /* last LSN acknowledged: barriers wait for it */
 	uint64_t queued_lsn;   /* last LSN handed to the index thread */
 	uint64_t indexed_lsn;  /* last LSN in committed rows */
@@ -277,6 +282,14 @@ int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_
 /* bodies.c: adds a finished body record behind the transaction's own. */
 int txn_body_append(struct store_txn *txn, const struct txn_record *row, const void *payload);
 
+/* txn.c: store_txn_deliver() with the body's id given, unless that is NULL. */
+int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct store_id *id,
+		   const struct store_delivery *deliveries, size_t n);
+/* handover.c: whether the transaction is a hand-over that may use the reserve; its mail has been acknowledged. */
+bool txn_may_use_reserve(const struct store_txn *txn);
+/* handover.c, on the commit thread: the last check of a transaction with hidden records. It raises the marks. */
+int hidden_check(struct store *store, struct store_txn *txn);
+
 /* guard.c, on the commit thread: may t be committed now? 0; -EEXIST, -ENOENT, -ESTALE: an account, a mailbox or a message is not as t takes
  * it to be; or the index' error. Waits for the index. Mailboxes get their UIDVALIDITY. */
 int guard(struct store *store, struct store_txn *t);
@@ -353,6 +366,8 @@ int uid_next(struct store *store, const struct store_id *account, const struct s
 /* Makes the mailbox' next UID at least uidnext, as of the record lsn. 0, or -ENOENT: no such mailbox. */
 int uid_raise(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
 	      uint32_t uidnext, uint64_t modseq);
+/* The mailbox's highest MODSEQ. 0, or -ENOENT. */
+int uid_modseq(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t *modseq);
 /* 0, or -ENOENT: no such mailbox, or one that uid_gone() was told of. */
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox);
 /* The mailbox is removed by a durable record that the index may not have yet. */

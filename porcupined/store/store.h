@@ -202,6 +202,8 @@ int store_keywords(struct store *store, const struct store_id *account, char nam
 
 /* Opens a message for reading: finds it and pins its segment. return_path and delivered_to are owned by the reader. */
 int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out);
+/* If it is a reference (hidden.h), another shard has the bytes, and store_reader_next() returns -ENOLINK. */
+const struct store_id *store_reader_body(const struct store_reader *reader);
 const char *store_reader_return_path(const struct store_reader *reader);
 const char *store_reader_delivered_to(const struct store_reader *reader);
 /* The next octets of the body, borrowed until the next call. > 0; 0 = end, and the checksum was right; -EBADMSG: it was not (up to

@@ -109,6 +109,8 @@ static void take_for_granted(struct store_txn *t, enum txn_guard guard, uint64_t
 	rows[n - 1].expected = expected;
 	if (guard == TXN_GUARD_PLACE)
 		t->placed = true;
+	else if (guard == TXN_GUARD_MARK)
+		t->marked = true;
 	else
 		t->guarded = true;
 }
@@ -137,6 +139,8 @@ static int end(struct store_txn *t, size_t at, uint8_t type, uint16_t bucket, co
 	keel_buffer_append(&t->records, &row, sizeof(row));
 	t->space += record_space(row.record.length);
 	t->modern |= type >= RECORD_MAILBOX_REMOVED;
+	t->hidden |= store_id_is_hidden(&row.record.account);
+	t->urgent |= store_id_has_kind(&row.record.account, STORE_OUTBOX);
 	return t->small.failed ? t->small.failed : t->records.failed;
 }
 
@@ -170,6 +174,12 @@ static struct record_text text_of(const char *text)
 
 int store_txn_deliver(struct store_txn *t, struct store_body **body, const struct store_delivery *deliveries, size_t n)
 {
+	return txn_deliver_as(t, body, NULL, deliveries, n);
+}
+
+int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct store_id *id,
+		   const struct store_delivery *deliveries, size_t n)
+{
 	struct store_body *b = keel_take(*body);
 	struct txn_record row = { .record = { .type = RECORD_BODY } };
 	size_t rows;
@@ -182,7 +192,7 @@ int store_txn_deliver(struct store_txn *t, struct store_body **body, const struc
 	t->body = b;
 	row.record.bucket = deliveries[0].bucket;
 	row.record.account = deliveries[0].account;
-	row.record.object = store_new_id(t->store);
+	row.record.object = id ? *id : store_new_id(t->store);
 	error = body_finish(b, &row.record);
 	if (error)
 		return error;

@@ -60,6 +60,13 @@ struct store_usage {
 	uint64_t octets;
 };
 
+/* Where a hand-over comes from: see store_txn_handover(). */
+struct store_origin {
+	uint64_t lsn;              /* of its entry in the outbox */
+	uint64_t start, length;    /* of its message in the body; adjacent deliveries may share one */
+	struct store_id reference; /* if it is a store_reference_id(), the message stays with its holder */
+};
+
 /* One recipient of a body. Strings are copied. */
 struct store_delivery {
 	struct store_id account;
@@ -74,8 +81,10 @@ struct store_delivery {
 	const struct store_id *mailbox;
 	const struct store_keyword_set *keywords; /* NULL = none */
 	/* Identifiers that imported mail had on another server. */
-	uint32_t uid;     /* kept unless the mailbox has passed it; 0 = none */
-	const char *uidl; /* NULL = none */
+	uint32_t uid;               /* kept unless the mailbox has passed it; 0 = none */
+	const char *uidl;           /* NULL = none */
+	struct store_origin origin; /* of a hand-over */
+	bool queued;                /* account is the outbound queue, for which a shard's own may stand in */
 };
 
 struct store_message {
