@@ -63,6 +63,12 @@
 	SPINE_NOTE(CALLEE, handle, 0, name) /* another extension's handler, for spine_call() */
 /* An endpoint of its own: messages to this number run the handlers "spine/am/...". */
 #define SPINE_OWN(handle, name, endpoint) SPINE_NOTE(OWN, handle, endpoint, name)
+/* As SPINE_REMOTE, but the installer may leave it unbound; see spine_is_bound(). */
+#define SPINE_MAYBE_REMOTE(handle, name) SPINE_NOTE(MAYBE_REMOTE, handle, 0, name)
+/* A region of the extension's owner: that of the same name, unless the installer binds another. */
+#define SPINE_REGION(handle, name, rights) SPINE_NOTE(REGION, handle, rights, name)
+#define SPINE_READ OSNC_SPINE_RIGHT_READ
+#define SPINE_WRITE OSNC_SPINE_RIGHT_WRITE
 
 /* ---- what it may call ------------------------------------------------------------------------------------------ */
 
@@ -77,6 +83,25 @@ extern int spine_deliver(struct xdp_md *packet, __u32 endpoint) __ksym;
 extern int spine_send(struct xdp_md *message, __u32 endpoint, __u32 handler) __ksym;
 /* Runs another extension's handler on the same packet or message. Its verdict, or -errno. */
 extern int spine_call(struct xdp_md *packet, __u32 callee) __ksym;
+/* 1 if the installer has bound the handle, else 0. */
+extern int spine_is_bound(struct xdp_md *packet, __u32 handle) __ksym;
+
+/* A position in a region's window. In a region without a window, the position is the byte offset. */
+#define SPINE_AT(row, column) ((__u64)(row) << 32 | (__u32)(column))
+/*
+ * Copy from the packet to a region, and from a region into the packet. The copy is clipped to one row of the window.
+ * They return the number of bytes copied, or -errno: -ENOENT while the region does not exist.
+ */
+extern int spine_region_write(struct xdp_md *packet, __u32 region, __u64 position, __u32 packet_offset,
+			      __u32 length) __ksym;
+extern int spine_region_read(struct xdp_md *packet, __u32 region, __u64 position, __u32 packet_offset,
+			     __u32 length) __ksym;
+/* An aligned 32-bit word of an application buffer, ordered after earlier reads and before later accesses; or -errno. */
+extern __s64 spine_region_load(struct xdp_md *packet, __u32 region, __u64 position) __ksym;
+/* Writes such a word after all earlier accesses. 0 or -errno. */
+extern int spine_region_store(struct xdp_md *packet, __u32 region, __u64 position, __u32 value) __ksym;
+/* Makes the region's descriptor readable. 0 or -errno. */
+extern int spine_region_notify(struct xdp_md *packet, __u32 region) __ksym;
 
 /* ---- what is in a packet --------------------------------------------------------------------------------------- */
 

@@ -102,7 +102,7 @@ int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 	if (command == BPF_PROG_LOAD)
 		ANSWER(decide(s, subject, numbered(OSNC_SID_PROGRAM, KINDS, attr->prog_type), OSNC_OP_LOAD));
 	else if (command == BPF_MAP_CREATE)
-		ANSWER(decide(s, subject, numbered(OSNC_SID_MAP, KINDS, attr->map_type), OSNC_OP_CREATE));
+		ANSWER(decide(s, subject, numbered(OSNC_SID_MAP, MAP_KINDS, attr->map_type), OSNC_OP_CREATE));
 	else if (command == BPF_LINK_CREATE && attr->link_create.attach_type == BPF_XDP)
 		ANSWER(decide(s, subject, OSNC_SID_DEVICE, OSNC_OP_ATTACH));
 	else if (command == BPF_LINK_GET_FD_BY_ID)

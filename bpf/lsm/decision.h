@@ -7,7 +7,8 @@
 
 #define EPERM 1
 #define EAGAIN 11
-#define KINDS 64    /* types of programs, and of maps */
+#define KINDS 64 /* types of programs */
+#define MAP_KINDS (OSNC_SID_REGION_MEMORY - OSNC_SID_MAP)
 #define SLOTS 32768 /* of maps and programs that somebody made */
 
 struct {

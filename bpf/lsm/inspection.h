@@ -126,7 +126,7 @@ static long read_map(__u32 round, struct inspection *i)
 		i->verdict = OSNC_ACCESS_REFUSED;
 		return 1;
 	}
-	judge(i, s, numbered(OSNC_SID_MAP, KINDS, BPF_CORE_READ(map, map_type)), OSNC_OP_USE_MAP, NULL);
+	judge(i, s, numbered(OSNC_SID_MAP, MAP_KINDS, BPF_CORE_READ(map, map_type)), OSNC_OP_USE_MAP, NULL);
 	/* its descriptor may have been inherited: nobody was asked then */
 	maker = maker_of(subject, (__u64)map);
 	if (subject && maker != subject->sid)

@@ -131,6 +131,16 @@ static bool read_callee(struct words *words, struct binding *out)
 	return true;
 }
 
+static bool read_region(const char *text, struct binding *out)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+
+	if (!*text || strlen(text) >= sizeof(out->name) || text[strspn(text, allowed)])
+		return false;
+	strcpy(out->name, text);
+	return true;
+}
+
 static bool read_local(struct words *words, struct binding *out)
 {
 	const char *device = cut(words, ':');
@@ -150,6 +160,8 @@ int binding_read(const struct manifest_import *import, const char *text, struct 
 	out->endpoint = import->endpoint;
 	if (!text && own)
 		return 0;
+	if (!text && import->object == OSNC_SPINE_OBJECT_REGION)
+		text = import->name;
 	words.at = words.text;
 	if (text && strlen(text) < sizeof(words.text)) {
 		strcpy(words.text, text);
@@ -169,6 +181,10 @@ int binding_read(const struct manifest_import *import, const char *text, struct 
 	case OSNC_SPINE_OBJECT_CALLEE:
 		form = "[DEVICE:]EXTENSION[/NUMBER]";
 		good = good && read_callee(&words, out);
+		break;
+	case OSNC_SPINE_OBJECT_REGION:
+		form = "REGION, a name of 1 to 15 letters, digits, '-', '_' and '.'";
+		good = good && read_region(words.at, out);
 		break;
 	default:
 		form = own ? "[ENDPOINT][/KEY]" : "[DEVICE:]ENDPOINT[/KEY]";

@@ -17,7 +17,7 @@ struct binding {
 	uint8_t hardware[6];
 	uint8_t address[16]; /* 4 or 16 octets of it */
 	uint16_t port;
-	char name[OSNC_SPINE_NAME_MAX]; /* of another extension */
+	char name[OSNC_SPINE_NAME_MAX]; /* of another extension, or of a region */
 	uint32_t number;                /* of its handler */
 };
 
@@ -27,6 +27,7 @@ struct binding {
  *	an endpoint	[DEVICE:]ENDPOINT[/KEY]
  *	a remote one	HARDWARE/ENDPOINT[/KEY] or IPV4[:PORT]/... or [IPV6][:PORT]/...
  *	a callee	[DEVICE:]EXTENSION[/NUMBER]
+ *	a region	NAME, or nothing: the name of the import
  *	its own		[ENDPOINT][/KEY], or nothing (text may be NULL)
  * 0, or -EINVAL with error.
  */

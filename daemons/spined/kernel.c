@@ -93,6 +93,8 @@ static bool put_target(struct nl_msg *message, const struct binding *binding)
 	case OSNC_SPINE_OBJECT_CALLEE:
 		return !nla_put_string(message, OSNC_SPINE_BINDING_NAME, binding->name) &&
 		       !nla_put_u32(message, OSNC_SPINE_BINDING_NUMBER, binding->number);
+	case OSNC_SPINE_OBJECT_REGION:
+		return !nla_put_string(message, OSNC_SPINE_BINDING_NAME, binding->name);
 	default:
 		return true;
 	}
@@ -277,7 +279,11 @@ static json_t *handle_json(struct nlattr *nest)
 	set_device(object, attrs[OSNC_SPINE_BINDING_DEVICE]);
 	set_number(object, "endpoint", attrs, OSNC_SPINE_BINDING_ENDPOINT);
 	if (attrs[OSNC_SPINE_BINDING_NAME])
-		json_object_set_new(object, "extension", json_string(nla_get_string(attrs[OSNC_SPINE_BINDING_NAME])));
+		json_object_set_new(object, kind == OSNC_SPINE_OBJECT_REGION ? "region" : "extension",
+				    json_string(nla_get_string(attrs[OSNC_SPINE_BINDING_NAME])));
+	if (attrs[OSNC_SPINE_BINDING_SIZE])
+		json_object_set_new(object, "bytes",
+				    json_integer((json_int_t)nla_get_u64(attrs[OSNC_SPINE_BINDING_SIZE])));
 	set_number(object, "number", attrs, OSNC_SPINE_BINDING_NUMBER);
 	if (attrs[OSNC_SPINE_BINDING_USES])
 		json_object_set_new(object, "uses",

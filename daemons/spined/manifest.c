@@ -21,6 +21,8 @@ static const struct {
 	[SPINE_NOTE_REMOTE] = { OSNC_SPINE_OBJECT_REMOTE, OSNC_SPINE_RIGHT_SEND },
 	[SPINE_NOTE_CALLEE] = { OSNC_SPINE_OBJECT_CALLEE, OSNC_SPINE_RIGHT_CALL },
 	[SPINE_NOTE_OWN] = { OSNC_SPINE_OBJECT_ENDPOINT, OSNC_SPINE_RIGHT_OWN },
+	[SPINE_NOTE_REGION] = { OSNC_SPINE_OBJECT_REGION, OSNC_SPINE_RIGHT_READ | OSNC_SPINE_RIGHT_WRITE },
+	[SPINE_NOTE_MAYBE_REMOTE] = { OSNC_SPINE_OBJECT_REMOTE, OSNC_SPINE_RIGHT_SEND },
 };
 
 static int say(struct keel_buffer *error, const char *what, const struct spine_note *note)
@@ -41,6 +43,8 @@ static int take_import(const struct spine_note *note, struct manifest *out, stru
 		return say(error, "a handle is 0 to 255", note);
 	if (note->value > UINT32_MAX)
 		return say(error, "an endpoint's number has 32 bits", note);
+	if (note->kind == SPINE_NOTE_REGION && (!note->value || note->value & ~imports[note->kind].rights))
+		return say(error, "the rights of a region are SPINE_READ, SPINE_WRITE or both", note);
 	for (size_t i = 0; i < out->imports; i++) {
 		if (out->import[i].handle == note->number)
 			return say(error, "a handle is there twice", note);
@@ -52,6 +56,10 @@ static int take_import(const struct spine_note *note, struct manifest *out, stru
 	import->handle = note->number;
 	if (note->kind == SPINE_NOTE_PEER)
 		import->optional = note->value;
+	else if (note->kind == SPINE_NOTE_MAYBE_REMOTE)
+		import->optional = true;
+	else if (note->kind == SPINE_NOTE_REGION)
+		import->rights = (uint32_t)note->value;
 	else
 		import->endpoint = (uint32_t)note->value;
 	memcpy(import->name, note->name, sizeof(import->name));
@@ -108,6 +116,8 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 	case SPINE_NOTE_REMOTE:
 	case SPINE_NOTE_CALLEE:
 	case SPINE_NOTE_OWN:
+	case SPINE_NOTE_REGION:
+	case SPINE_NOTE_MAYBE_REMOTE:
 		return take_import(note, out, error);
 	default:
 		return say(error, "a record of a kind that is not known here: was it built for a newer one?", note);

@@ -73,7 +73,13 @@
 	X(spine_forward, 50) \
 	X(spine_call,    150) \
 	X(spine_send,    1500) \
-	X(spine_deliver, 500)
+	X(spine_deliver, 500) \
+	X(spine_is_bound, 20) \
+	X(spine_region_write,  120) \
+	X(spine_region_read,   120) \
+	X(spine_region_load,   80) \
+	X(spine_region_store,  80) \
+	X(spine_region_notify, 500)
 /* clang-format on */
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/outbox.h"
+#include "kmod/spine/region.h"
 
 static int make_endpoint(struct file *file, void __user *argument)
 {
@@ -51,6 +52,8 @@ static long control(struct file *file, unsigned int command, unsigned long argum
 
 	if (command == OSNC_SPINE_IOC_ENDPOINT)
 		return endpoint ? -EBUSY : make_endpoint(file, (void __user *)argument);
+	if (command == OSNC_SPINE_IOC_REGION)
+		return spine_region_create((void __user *)argument);
 	if (!endpoint)
 		return -ENOTCONN;
 	switch (command) {

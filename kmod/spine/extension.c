@@ -89,7 +89,7 @@ static int add_maps(struct spine_extension *extension, struct bpf_prog *prog)
 		memmove(&grown[at + 1], &grown[at], (extension->maps++ - at) * sizeof(*grown));
 		grown[at] = (struct spine_map){
 			.map = map,
-			.sid = map->map_type < OSNC_SID_FIRST_FREE - OSNC_SID_MAP ? OSNC_SID_MAP + map->map_type : 0,
+			.sid = map->map_type < OSNC_SID_REGION_MEMORY - OSNC_SID_MAP ? OSNC_SID_MAP + map->map_type : 0,
 		};
 	}
 	mutex_unlock(&prog->aux->used_maps_mutex);

@@ -8,6 +8,7 @@
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/policy.h"
+#include "kmod/spine/region.h"
 
 const struct nla_policy spine_binding_policy[OSNC_SPINE_BINDING_MAX + 1] = {
 	[OSNC_SPINE_BINDING_HANDLE] = NLA_POLICY_MAX(NLA_U32, OSNC_SPINE_HANDLES_MAX - 1),
@@ -231,6 +232,27 @@ static int put_remote(struct sk_buff *message, const struct spine_handle *handle
 		       ?: put_endpoint(message, handle);
 }
 
+static int bind_region(const struct binding *binding, struct spine_handle *handle)
+{
+	const struct nlattr *name = binding->attr[OSNC_SPINE_BINDING_NAME];
+
+	if (!name) {
+		NL_SET_ERR_MSG(binding->extack, "bindings: a region needs a name");
+		return -EINVAL;
+	}
+	nla_strscpy(handle->region_name, name, sizeof(handle->region_name));
+	handle->region = spine_region_find(binding->extension->device, binding->extension->owner, handle->region_name);
+	handle->sid = spine_region_sid(handle->region);
+	return 0;
+}
+
+static int put_region(struct sk_buff *message, const struct spine_handle *handle)
+{
+	return nla_put_string(message, OSNC_SPINE_BINDING_NAME, handle->region_name)
+		       ?: nla_put_u64_64bit(message, OSNC_SPINE_BINDING_SIZE,
+					    handle->region ? handle->region->backing.size : 0, OSNC_SPINE_BINDING_PAD);
+}
+
 static const struct {
 	u32 rights; /* that there are */
 	int (*bind)(const struct binding *binding, struct spine_handle *handle);
@@ -241,6 +263,7 @@ static const struct {
 					 bind_endpoint, put_endpoint },
 	[OSNC_SPINE_OBJECT_REMOTE] = { OSNC_SPINE_RIGHT_SEND, bind_remote, put_remote },
 	[OSNC_SPINE_OBJECT_CALLEE] = { OSNC_SPINE_RIGHT_CALL, bind_callee, put_callee },
+	[OSNC_SPINE_OBJECT_REGION] = { OSNC_SPINE_RIGHT_READ | OSNC_SPINE_RIGHT_WRITE, bind_region, put_region },
 };
 
 /* ---- the access policy ----------------------------------------------------------------------------------------- */
@@ -256,6 +279,8 @@ static const struct {
 	{ OSNC_SPINE_OBJECT_ENDPOINT, OSNC_SPINE_RIGHT_SEND, OSNC_OP_SEND },
 	{ OSNC_SPINE_OBJECT_REMOTE, OSNC_SPINE_RIGHT_SEND, OSNC_OP_SEND_AWAY },
 	{ OSNC_SPINE_OBJECT_CALLEE, OSNC_SPINE_RIGHT_CALL, OSNC_OP_CALL },
+	{ OSNC_SPINE_OBJECT_REGION, OSNC_SPINE_RIGHT_READ, OSNC_OP_READ_REGION },
+	{ OSNC_SPINE_OBJECT_REGION, OSNC_SPINE_RIGHT_WRITE, OSNC_OP_WRITE_REGION },
 };
 
 /* Whether the extension may have all rights of the handle; what is refused is recorded. */
@@ -264,6 +289,9 @@ static bool ask_policy(const struct spine_extension *extension, const struct spi
 	bool allowed = true;
 	u32 i;
 
+	/* its type is not known yet; each use is checked */
+	if (handle->object == OSNC_SPINE_OBJECT_REGION && !handle->region)
+		return true;
 	for (i = 0; i < ARRAY_SIZE(questions); i++)
 		if (questions[i].object == handle->object && questions[i].right & handle->rights)
 			allowed &= spine_access(extension->sid, handle->sid, questions[i].operation);
@@ -478,6 +506,29 @@ void spine_handle_forget(const struct spine_device *device)
 	struct change change = { .visit = forget, .device = device };
 
 	spine_device_each(visit_device, &change);
+	spine_region_forget(device);
+}
+
+void spine_handle_set_region(const struct spine_region *region, struct spine_region *target)
+{
+	const struct spine_set *set = spine_device_current(region->device);
+	u32 i, j;
+
+	for (i = 0; set && i < set->count; i++) {
+		const struct spine_extension *extension = set->extension[i];
+
+		for (j = 0; extension->owner == region->owner && j < extension->handles; j++) {
+			struct spine_handle *handle = &extension->handle[j];
+
+			if (handle->object != OSNC_SPINE_OBJECT_REGION || strcmp(handle->region_name, region->name))
+				continue;
+			if (target) {
+				WRITE_ONCE(handle->sid, spine_region_sid(target));
+				renew(extension, handle);
+			}
+			smp_store_release(&handle->region, target);
+		}
+	}
 }
 
 static void follow(struct spine_handle *handle, const struct spine_extension *extension, const struct change *change)

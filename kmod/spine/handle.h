@@ -12,6 +12,8 @@
 #include "kmod/spine/extension.h"
 #include "kmod/spine/letter.h"
 
+struct spine_region;
+
 struct spine_handle {
 	u32 object; /* enum osnc_spine_object; 0: this number is not bound */
 	/* enum osnc_spine_right: those that need no question, as the access policy simply allows them to the extension. So its use costs what it would without a policy. */
@@ -26,6 +28,10 @@ struct spine_handle {
 		const struct spine_handler *callee; /* the same */
 		struct spine_endpoint *own;         /* the same: an endpoint of the extension */
 		struct spine_target target;         /* another one's, or on another machine */
+		struct {
+			struct spine_region *region; /* read by packets; NULL: none has that name now */
+			char region_name[OSNC_SPINE_NAME_MAX];
+		};
 	};
 };
 
@@ -59,6 +65,9 @@ void spine_handle_forget(const struct spine_device *device);
  * held.
  */
 void spine_handle_follow(struct spine_extension *gone, const struct spine_extension *come);
+
+/* Points the handles that name @region at @target: the region itself, or NULL. With spine_lock held. */
+void spine_handle_set_region(const struct spine_region *region, struct spine_region *target);
 
 /* The handle @number, if it is one of @object that gives @right; else NULL. */
 static inline struct spine_handle *spine_handle_find(const struct spine_extension *extension, u32 number,

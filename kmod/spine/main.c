@@ -9,6 +9,7 @@
 #include "kmod/spine/facts.h"
 #include "kmod/spine/netlink.h"
 #include "kmod/spine/policy.h"
+#include "kmod/spine/region.h"
 
 static int __init begin(void)
 {
@@ -27,10 +28,15 @@ static int __init begin(void)
 	ret = spine_netlink_register();
 	if (ret)
 		goto device;
-	ret = spine_door_register();
+	ret = spine_region_init();
 	if (ret)
 		goto netlink;
+	ret = spine_door_register();
+	if (ret)
+		goto region;
 	return 0;
+region:
+	spine_region_exit();
 netlink:
 	spine_netlink_unregister();
 device:
@@ -44,6 +50,7 @@ policy:
 static void __exit end(void)
 {
 	spine_door_unregister();
+	spine_region_exit();
 	spine_netlink_unregister();
 	spine_device_unregister();
 	spine_policy_unregister();

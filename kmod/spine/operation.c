@@ -159,4 +159,13 @@ __bpf_kfunc int spine_deliver(struct xdp_md *context, __u32 endpoint)
 				   packet->data_end - packet->data);
 }
 
+__bpf_kfunc int spine_is_bound(struct xdp_md *context, __u32 handle)
+{
+	const struct spine_frame *frame = this_cpu_read(spine_frame_top);
+
+	if (!frame || handle >= frame->extension->handles)
+		return 0;
+	return !!frame->extension->handle[array_index_nospec(handle, frame->extension->handles)].object;
+}
+
 __bpf_kfunc_end_defs();

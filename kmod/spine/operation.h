@@ -9,6 +9,8 @@
 #include <linux/bpf.h>
 #include <linux/types.h>
 
+#include "kmod/spine/transfer.h"
+
 /*
  * Has the packet leave by the device below the peer @peer: the extension returns what this returns. FORWARD; or PASS, if the peer is gone, or, which is
  * a fault, if @peer is no handle of one.
@@ -34,5 +36,8 @@ int spine_send(struct xdp_md *context, __u32 endpoint, __u32 handler);
  * to; -ENOENT: there is none; -EACCES: it has another key; -ENOSPC: its ring is full.
  */
 int spine_deliver(struct xdp_md *context, __u32 endpoint);
+
+/* Returns 1 if the installer has bound @handle, else 0. Never a fault. */
+int spine_is_bound(struct xdp_md *context, __u32 handle);
 
 #endif

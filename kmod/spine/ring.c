@@ -1,33 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/spine/ring.h"
 
-#include <linux/capability.h>
-#include <linux/cred.h>
 #include <linux/log2.h>
-#include <linux/sched/signal.h>
-#include <linux/sched/user.h>
 #include <linux/vmalloc.h>
 
 #include "kmod/compat/event.h"
 #include "kmod/compat/mapping.h"
+#include "kmod/spine/memlock.h"
 
 /* ---- memory ---------------------------------------------------------------------------------------------------- */
-
-/* The pages cannot be swapped out, so they count as locked by the user, whatever becomes of the process. */
-static int charge(struct spine_ring *ring)
-{
-	const long pages = ring->size >> PAGE_SHIFT;
-	const long most = rlimit(RLIMIT_MEMLOCK) >> PAGE_SHIFT;
-	struct user_struct *user = current_user();
-
-	if (atomic_long_add_return(pages, &user->locked_vm) > most && !capable(CAP_IPC_LOCK)) {
-		atomic_long_sub(pages, &user->locked_vm);
-		return -ENOBUFS;
-	}
-	/* The credentials pin the user: early releases of Linux 6.1 do not export free_uid(). */
-	ring->cred = get_current_cred();
-	return 0;
-}
 
 static bool is_length(u32 slots)
 {
@@ -45,9 +26,9 @@ int spine_ring_make(struct spine_ring *ring, struct osnc_spine_new_endpoint *wis
 	wish->send_at = wish->receive_at + wish->receive * sizeof(struct osnc_spine_slot);
 	wish->size = PAGE_ALIGN(wish->send_at + wish->send * sizeof(struct osnc_spine_slot));
 	ring->size = wish->size;
-	ret = charge(ring);
-	if (ret)
-		return ret;
+	ring->cred = spine_memlock_charge(ring->size >> PAGE_SHIFT);
+	if (!ring->cred)
+		return -ENOBUFS;
 	ring->shared = vmalloc_user(ring->size);
 	if (!ring->shared) {
 		ret = -ENOMEM;
@@ -76,10 +57,8 @@ void spine_ring_free(struct spine_ring *ring)
 	if (ring->event)
 		eventfd_ctx_put(ring->event);
 	vfree(ring->shared);
-	if (ring->cred) {
-		atomic_long_sub(ring->size >> PAGE_SHIFT, &ring->cred->user->locked_vm);
-		put_cred(ring->cred);
-	}
+	if (ring->cred)
+		spine_memlock_uncharge(ring->cred, ring->size >> PAGE_SHIFT);
 	memset(ring, 0, sizeof(*ring));
 }
 

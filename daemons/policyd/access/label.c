@@ -105,6 +105,8 @@ static const char *const maps[] = {
 	"arena",
 };
 
+static const char *const regions[] = { "memory", "pci" };
+
 static bool same(const struct policy_object *a, const struct policy_object *b)
 {
 	if (a->class != b->class)
@@ -194,7 +196,10 @@ int access_labels_init(struct access_labels *labels, struct keel_arena *arena, u
 	if (!ret)
 		ret = put_kind(labels, OSNC_SID_PROGRAM, ACCESS_PROGRAM, programs, COUNT(programs), KINDS);
 	if (!ret)
-		ret = put_kind(labels, OSNC_SID_MAP, ACCESS_MAP, maps, COUNT(maps), KINDS);
+		ret = put_kind(labels, OSNC_SID_MAP, ACCESS_MAP, maps, COUNT(maps),
+			       OSNC_SID_REGION_MEMORY - OSNC_SID_MAP);
+	if (!ret)
+		ret = put_kind(labels, OSNC_SID_REGION_MEMORY, ACCESS_REGION, regions, COUNT(regions), COUNT(regions));
 	return ret;
 }
 

@@ -15,6 +15,7 @@ static const char *const endpoint_operations[] = { OSNC_ENDPOINT_OPERATIONS(X) }
 static const char *const remote_operations[] = { OSNC_REMOTE_OPERATIONS(X) };
 static const char *const function_operations[] = { OSNC_FUNCTION_OPERATIONS(X) };
 static const char *const module_operations[] = { OSNC_MODULE_OPERATIONS(X) };
+static const char *const region_operations[] = { OSNC_REGION_OPERATIONS(X) };
 #undef X
 
 static const char *const name_fact[] = { "name" };
@@ -46,6 +47,7 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 	[ACCESS_MODULE] = { .name = "module",
 			    NAMED(module_operations, module_facts),
 			    .caseless = 1u << ACCESS_MODULE_DIGEST | 1u << ACCESS_MODULE_SIGNED },
+	[ACCESS_REGION] = { .name = "region", NAMED(region_operations, type_fact) },
 };
 
 const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN };

@@ -74,6 +74,7 @@ static const char *const values[ACCESS_CLASSES][6] = {
 	[ACCESS_COMMAND] = { "map_*", "prog_load", "*_fd_*", "link_?etach", "5", "*" },
 	[ACCESS_PROGRAM] = { "xdp", "*", "sched_*", "lsm", "*t*", "40" },
 	[ACCESS_MAP] = { "hash", "*hash", "array", "*_*", "?????", "lpm_trie" },
+	[ACCESS_REGION] = { "memory", "pci", "*", "p*", "*y", "hash" },
 	[ACCESS_DEVICE] = { "spine0", "spine?", "*1", "eth*", "*", "e" },
 	[ACCESS_EXTENSION] = { "counter", "*er", "0", "5..20", "1000", "?0" },
 	[ACCESS_FUNCTION] = { "bpf_loop", "bpf_*", "spine", "*_send", "*", "?" },

@@ -83,6 +83,15 @@ START_TEST(on_another_machine)
 }
 END_TEST
 
+START_TEST(a_region_has_the_name_of_the_import_by_default)
+{
+	ck_assert_int_eq(bind_as(OSNC_SPINE_OBJECT_REGION, NULL), 0);
+	ck_assert_str_eq(binding.name, "it");
+	ck_assert_int_eq(bind_as(OSNC_SPINE_OBJECT_REGION, "screen.1"), 0);
+	ck_assert_str_eq(binding.name, "screen.1");
+}
+END_TEST
+
 #define LONG "0123456789012345678901234567890123456789012345678901234567890123"
 
 static const struct {
@@ -114,6 +123,9 @@ static const struct {
 	{ OSNC_SPINE_OBJECT_REMOTE, "02:00:ab:cd:00/7" },
 	{ OSNC_SPINE_OBJECT_REMOTE, "02:00:ab:cd:00:01:02/7" },
 	{ OSNC_SPINE_OBJECT_REMOTE, "02:00:ab:cd:00:-1/7" },
+	{ OSNC_SPINE_OBJECT_REGION, "" },
+	{ OSNC_SPINE_OBJECT_REGION, "a b" },
+	{ OSNC_SPINE_OBJECT_REGION, "a-name-of-16-oct" },
 	{ OWN, "x" },
 	{ OWN, "7/" },
 };
@@ -135,6 +147,7 @@ int main(void)
 
 	tcase_add_test(tcase, on_this_machine);
 	tcase_add_test(tcase, its_own);
+	tcase_add_test(tcase, a_region_has_the_name_of_the_import_by_default);
 	tcase_add_test(tcase, on_another_machine);
 	tcase_add_loop_test(tcase, anything_else_is_refused, 0, KEEL_COUNT(wrong));
 	suite_add_tcase(suite, tcase);

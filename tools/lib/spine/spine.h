@@ -105,6 +105,50 @@ int spine_descriptor(const struct spine_endpoint *endpoint);
 /* What a reason means, in a word; "unknown" beyond the list. */
 const char *spine_reason(unsigned int reason);
 
+/* ---- regions: memory that the caller's extensions read and write ---- */
+
+struct spine_region;
+
+/* The part of a region that extensions reach. All but rows are in bytes. */
+struct spine_window {
+	uint64_t origin; /* offset of the first row in the region */
+	uint32_t stride; /* from the start of one row to that of the next */
+	uint32_t width;
+	uint32_t rows;
+};
+
+struct spine_region_settings {
+	const char *device; /* a spine device in the caller's network namespace */
+	const char *name;   /* 1 to 15 letters, digits, '-', '_' and '.' */
+	uint64_t size;      /* bytes of zeroed memory to allocate; ignored with pci */
+	const char *pci;    /* instead: a display device without a driver, such as "0000:00:02.0"; root only */
+	uint32_t bar;       /* that holds its frame buffer */
+	const struct spine_window *window; /* NULL: the whole region as one row */
+	const uint32_t *owner;             /* root only: the user whose extensions reach it; NULL: the caller */
+};
+
+/* Creates a region, to be released by spine_region_close(). -EADDRINUSE: the name is taken. See spine_region(3). */
+int spine_region_open(struct spine_region **region, const struct spine_region_settings *settings);
+
+/* Removes the region and makes the pointer NULL; one to NULL is fine. */
+void spine_region_close(struct spine_region **region);
+
+/* The caller's mapping of the whole region, and its size in bytes. */
+void *spine_region_memory(const struct spine_region *region);
+uint64_t spine_region_size(const struct spine_region *region);
+
+/* Returns when no extension uses the old window any more. -EINVAL: it is not inside the region. */
+int spine_region_set_window(struct spine_region *region, const struct spine_window *window);
+
+/*
+ * Waits up to @timeout milliseconds (negative: without limit) for spine_region_notify(), and clears the notification:
+ * read the region afterwards. -EAGAIN: none came; -ENODEV: the spine device or the PCI device is gone.
+ */
+int spine_region_wait(struct spine_region *region, int timeout);
+
+/* For poll(2): ready when spine_region_wait() would not wait. */
+int spine_region_descriptor(const struct spine_region *region);
+
 #pragma GCC visibility pop
 #ifdef __cplusplus
 }

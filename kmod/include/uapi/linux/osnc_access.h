@@ -17,17 +17,19 @@
  * These are the same on every machine; the ones that follow are given out in the order of need.
  */
 enum osnc_access_sid {
-	OSNC_SID_UNLABELLED,   /* nobody knows what this is: it may do nothing */
-	OSNC_SID_INIT,         /* process 1, never refused */
-	OSNC_SID_MANAGER,      /* the policy daemon, never refused */
-	OSNC_SID_DEVICE,       /* a network device whose name nobody has asked for */
-	OSNC_SID_EXTENSION,    /* an extension that came before the policy, or by `ip link set ... xdp` */
-	OSNC_SID_ENDPOINT,     /* any endpoint of this machine */
-	OSNC_SID_REMOTE,       /* any endpoint of another one */
-	OSNC_SID_FUNCTION,     /* a function of the kernel that no policy has named */
-	OSNC_SID_COMMAND = 8,  /* + number of a command of bpf(2), up to 55 */
-	OSNC_SID_PROGRAM = 64, /* + type of a program, up to 63 */
-	OSNC_SID_MAP = 128,    /* + type of a map, up to 63 */
+	OSNC_SID_UNLABELLED,          /* nobody knows what this is: it may do nothing */
+	OSNC_SID_INIT,                /* process 1, never refused */
+	OSNC_SID_MANAGER,             /* the policy daemon, never refused */
+	OSNC_SID_DEVICE,              /* a network device whose name nobody has asked for */
+	OSNC_SID_EXTENSION,           /* an extension that came before the policy, or by `ip link set ... xdp` */
+	OSNC_SID_ENDPOINT,            /* any endpoint of this machine */
+	OSNC_SID_REMOTE,              /* any endpoint of another one */
+	OSNC_SID_FUNCTION,            /* a function of the kernel that no policy has named */
+	OSNC_SID_COMMAND = 8,         /* + number of a command of bpf(2), up to 55 */
+	OSNC_SID_PROGRAM = 64,        /* + type of a program, up to 63 */
+	OSNC_SID_MAP = 128,           /* + type of a map, up to 61 */
+	OSNC_SID_REGION_MEMORY = 190, /* any application buffer */
+	OSNC_SID_REGION_PCI,          /* any frame buffer */
 	OSNC_SID_FIRST_FREE = 192,
 };
 
@@ -67,6 +69,9 @@ enum osnc_access_sid {
 	X(SEND,        "send",        "send requests to the endpoint")
 #define OSNC_REMOTE_OPERATIONS(X) \
 	X(SEND_AWAY,   "send",        "send requests to the endpoint")
+#define OSNC_REGION_OPERATIONS(X) \
+	X(READ_REGION, "read",        "read from the region") \
+	X(WRITE_REGION, "write",      "write to the region and notify its host program")
 /* clang-format on */
 
 #define X(name, word, text) OSNC_OP_##name,
@@ -80,6 +85,7 @@ enum osnc_device_operation { OSNC_DEVICE_OPERATIONS(X) };
 enum osnc_extension_operation { OSNC_EXTENSION_OPERATIONS(X) };
 enum osnc_endpoint_operation { OSNC_ENDPOINT_OPERATIONS(X) };
 enum osnc_remote_operation { OSNC_REMOTE_OPERATIONS(X) };
+enum osnc_region_operation { OSNC_REGION_OPERATIONS(X) };
 #undef X
 
 /*

@@ -105,7 +105,7 @@ enum osnc_spine_object {
 	OSNC_SPINE_OBJECT_ENDPOINT, /* DEVICE (its own, if not given), ENDPOINT, KEY: an endpoint on this machine */
 	OSNC_SPINE_OBJECT_REMOTE,   /* HARDWARE or ADDRESS and PORT, ENDPOINT, KEY: an endpoint of another machine */
 	OSNC_SPINE_OBJECT_CALLEE, /* DEVICE (its own, if not given), NAME, NUMBER: another extension's ON_AM handler */
-	OSNC_SPINE_OBJECT_REGION, /* reserved */
+	OSNC_SPINE_OBJECT_REGION, /* NAME: a region of the extension's owner on its device */
 	__OSNC_SPINE_OBJECT_END,
 };
 
@@ -117,6 +117,8 @@ enum osnc_spine_right {
 	OSNC_SPINE_RIGHT_CALL = 1 << 3,    /* CALLEE */
 	OSNC_SPINE_RIGHT_OWN =
 		1 << 4, /* ENDPOINT: made with the extension and its own: messages to it run ON_AM handlers */
+	OSNC_SPINE_RIGHT_READ = 1 << 5,  /* REGION */
+	OSNC_SPINE_RIGHT_WRITE = 1 << 6, /* REGION: also to notify its host program */
 };
 
 /* One handle: its number and what it is bound to. */
@@ -132,10 +134,11 @@ enum osnc_spine_binding_attribute {
 	OSNC_SPINE_BINDING_HARDWARE, /* 6 octets: on the LAN of the extension's device */
 	OSNC_SPINE_BINDING_ADDRESS,  /* 4 or 16 octets: IPv4 or IPv6 */
 	OSNC_SPINE_BINDING_PORT,     /* u16: UDP, in host order */
-	OSNC_SPINE_BINDING_NAME,     /* string: an extension */
+	OSNC_SPINE_BINDING_NAME,     /* string: an extension or a region */
 	OSNC_SPINE_BINDING_NUMBER,   /* u32: of its ON_AM handler */
 	OSNC_SPINE_BINDING_SID,      /* u32: security identifier of the object; only read */
 	OSNC_SPINE_BINDING_USES,     /* u64: how often the extension was let use it; only read */
+	OSNC_SPINE_BINDING_SIZE,     /* u64, read-only: bytes of a region; 0 while it does not exist */
 	__OSNC_SPINE_BINDING_END,
 };
 #define OSNC_SPINE_BINDING_MAX (__OSNC_SPINE_BINDING_END - 1)
@@ -377,5 +380,42 @@ struct osnc_spine_new_remote {
 #define OSNC_SPINE_IOC_ENDPOINT _IOWR(0xb5, 1, struct osnc_spine_new_endpoint)
 #define OSNC_SPINE_IOC_REMOTE _IOWR(0xb5, 2, struct osnc_spine_new_remote)
 #define OSNC_SPINE_IOC_SEND _IO(0xb5, 3) /* sends what is queued; returns how many slots that was */
+
+/* ---- regions --------------------------------------------------------------------------------------------------- */
+
+#define OSNC_SPINE_REGION_MAX (1u << 30) /* bytes of an application buffer */
+
+/* The part of a region that extensions reach. All but rows are in bytes. */
+struct osnc_spine_window {
+	__u64 origin; /* offset of the first row in the region */
+	__u32 stride; /* from the start of one row to that of the next */
+	__u32 width;
+	__u32 rows;
+	__u32 reserved; /* 0 */
+};
+
+enum osnc_spine_region_flag {
+	OSNC_SPINE_REGION_PCI = 1 << 0,    /* a BAR instead of the caller's memory; needs CAP_SYS_RAWIO */
+	OSNC_SPINE_REGION_WINDOW = 1 << 1, /* window is valid; otherwise the whole region is one row */
+	OSNC_SPINE_REGION_OWNER = 1 << 2,  /* owner is valid; otherwise the caller. Needs CAP_NET_ADMIN */
+};
+
+struct osnc_spine_new_region {
+	__u32 device; /* interface index of a spine device in the caller's network namespace */
+	__u32 flags;  /* enum osnc_spine_region_flag */
+	char name[OSNC_SPINE_NAME_MAX];
+	__u64 address, size; /* of the caller's memory: multiples of the page size */
+	__u32 pci_domain;
+	__u8 pci_bus, pci_devfn, pci_bar;
+	__u8 reserved; /* 0 */
+	struct osnc_spine_window window;
+	__u32 owner;   /* user ID whose extensions reach the region */
+	__u32 padding; /* 0 */
+};
+
+#define OSNC_SPINE_IOC_REGION _IOW(0xb5, 4, struct osnc_spine_new_region) /* returns the region's descriptor */
+/* On a region's descriptor: */
+#define OSNC_SPINE_IOC_WINDOW _IOW(0xb5, 5, struct osnc_spine_window)
+#define OSNC_SPINE_IOC_REARM _IO(0xb5, 6) /* clears the notification; returns 1 if there was one */
 
 #endif
