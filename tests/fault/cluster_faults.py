@@ -9,14 +9,25 @@ from cluster_load import LARGE, Imap, Pop3
 
 JOURNAL_SIZE = 4 << 20
 SNAPSHOTS = "porcupined_cluster_snapshots_received_total"
-KINDS = ("kill", "pause", "partition", "deaf", "mute", "link", "split", "lag", "full", "wipe", "power", "blackout")
 
 
 class Faults:
+	KINDS = ("kill", "pause", "partition", "deaf", "mute", "link", "split", "lag", "full", "wipe", "power", "blackout")
+	SIZE, ACCOUNTS = 3, 3
+	ROUND = 60  # faults that one cluster suffers
+	SETTINGS = {}
+
 	def __init__(self, cluster, disks, load, rng):
 		self.cluster, self.disks, self.load, self.rng = cluster, disks, load, rng
 		self.count = collections.Counter()
 		self.account = load.accounts[0]
+
+	def prepare(self, kind, remaining):
+		"""May start a change of the cluster for the fault to disturb; returns its description."""
+		return ""
+
+	def finish(self):
+		"""Ends those changes."""
 
 	def inject(self, kind, victim):
 		self.account = self.rng.choice(self.load.accounts)
@@ -93,7 +104,7 @@ class Faults:
 		self.packets_drop(victim, incoming=False, outgoing=True)
 
 	def link(self, victim):
-		"""Two nodes lose each other, and both still reach the third."""
+		"""Two nodes lose each other, and both still reach the rest."""
 		other = self.rng.choice(self.cluster.others(victim))
 		with self.stale_read_invited(victim):
 			self.cluster.drop([victim], [other])
@@ -104,8 +115,7 @@ class Faults:
 
 	def split(self, victim):
 		"""No two nodes reach each other."""
-		for node in self.cluster.nodes:
-			self.cluster.isolate(node)
+		self.cluster.drop(self.cluster.nodes, self.cluster.nodes)
 		self.refusal_require(victim)
 		self.cluster.heal()
 
@@ -114,6 +124,7 @@ class Faults:
 		victim.kill()
 		for _ in range(3 * JOURNAL_SIZE // LARGE):
 			node = self.rng.choice(self.cluster.others(victim))
+			self.account = self.rng.choice(self.load.accounts)
 			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, LARGE))
 		if self.rng.random() < 0.5:
 			self.disks[victim].order(kill_in=self.rng.randrange(1, 300))

@@ -6,7 +6,8 @@ usage: python3 cluster_history.py FILE
 A history has one JSON object per operation, with its kind in "op", its "node", and the times "begin" and "end" of one
 monotonic clock. A message has a unique "id"; a "key" is its UIDL or UID, as "protocol" says.
 
-  send    id sha outcomes          outcomes: {account: "ok" | "refused" | "unknown"}
+  send    id sha outcomes          outcomes: {account: "ok" | "refused" | "unknown"}; with "late", an acknowledged
+                                   message need not be listed before the read-back
   list    account protocol keys    the whole mailbox; "final" marks the read-back after the load
           IMAP adds states, a [MODSEQ, flags] for each key; after a SELECT also uidvalidity, uidnext and highestmodseq
   read    account protocol rows    rows: [key, id], or for a whole message [key, id, sha, digest with trace fields]
@@ -115,11 +116,12 @@ class Mailbox:
 				self.blame("WRONG", error["text"], error)
 
 	def writes_collect(self):
+		before_finals = min((each["begin"] for each in self.listings if each.get("final")), default=0) - 1e-6
 		for send in self.events["send"]:
 			message = self.messages[send["id"]]
 			message.send = send
 			if send["outcomes"][self.account] == "ok":
-				message.present = send["end"]
+				message.present = max(send["end"], before_finals) if send.get("late") else send["end"]
 		for delete in self.events["delete"]:
 			for ident in delete["ids"]:
 				message = self.messages[ident]

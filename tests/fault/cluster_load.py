@@ -12,12 +12,13 @@ import time
 
 import record
 import wire
-from cluster import PASSWORD, wait_for
+from cluster import PASSWORD, Failure, wait_for
 
 SENDER = "sender@client.example"
 FLAGS = ("\\Flagged", "\\Answered", "red", "green", "blue")
 KEPT = 12  # clients delete from a mailbox that has more messages
 LARGE = 1200 << 10
+HANDOVER_WAIT = 0.99  # seconds after which 250 may precede the arrival in another shard
 LIMIT = 20  # seconds until a client gives up
 ID_FETCH = "(UID BODY.PEEK[HEADER.FIELDS (X-Attempt)])"
 TEMPORARY = re.compile(r"\[(SYS/TEMP|IN-USE|UNAVAILABLE|EXPUNGEISSUED)\]|socket error")
@@ -107,11 +108,13 @@ class Smtp(Session):
 			for account in accounts:
 				self.require(self.client.rcpt(account))
 			send["outcomes"] = dict.fromkeys(accounts, "unknown")
+			begin = time.monotonic()
 			try:
 				reply = self.client.data(message)
 			except smtplib.SMTPDataError as error:
 				send["outcomes"] = dict.fromkeys(accounts, "refused")
 				self.require((error.smtp_code, error.smtp_error))
+			send["late"] = self.load.sharded and time.monotonic() - begin > HANDOVER_WAIT
 			# 451 and 421 are how a node reports an unknown outcome; every other refusal must have no effect.
 			if reply[0] == 250 or (reply[0] >= 400 and reply[0] not in (421, 451)):
 				send["outcomes"] = dict.fromkeys(accounts, "ok" if reply[0] == 250 else "refused")
@@ -233,8 +236,8 @@ class Imap(Session):
 class Load:
 	"""Runs the clients while it is entered. The first account is an archive: none of its mail is deleted."""
 
-	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15):
-		self.nodes, self.password, self.pause = nodes, password, pause
+	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15, sharded=False):
+		self.nodes, self.password, self.pause, self.sharded = nodes, password, pause, sharded
 		self.archive, *self.accounts = accounts
 		self.path, self.seed = path, seed
 		self.events, self.crashes, self.threads = [], [], []
@@ -298,7 +301,8 @@ class Load:
 		with Smtp(self, node) as session:
 			session.open()
 			for _ in range(rng.randint(1, 3)):
-				session.send(rng, rng.sample(self.accounts, rng.choice((1, 1, 2))) + [self.archive] * (rng.random() < 0.2))
+				accounts = rng.sample(self.accounts, rng.choice((1, 2, 3, 4) if self.sharded else (1, 1, 2)))
+				session.send(rng, accounts + [self.archive] * (rng.random() < 0.2))
 
 	def pop3_run(self, rng, node):
 		with Pop3(self, node, rng.choice(self.accounts)) as session:
@@ -342,11 +346,28 @@ class Load:
 			return complete
 		return False
 
+	def handovers_arrived(self):
+		"""Whether every message that was acknowledged, or that one recipient has, was seen by all its recipients."""
+		seen = {(event["account"], row[1]) for event in self.events if event["op"] == "read" for row in event["rows"]}
+		awaited = set()
+		for send in (event for event in self.events if event["op"] == "send"):
+			missing = {account for account in send["outcomes"] if (account, send["id"]) not in seen}
+			if "ok" in send["outcomes"].values() or len(missing) < len(send["outcomes"]):
+				awaited |= missing
+		for account in awaited:
+			self.mailbox_read(Imap, self.nodes[0], account)
+		return not awaited
+
 	def read_back(self):
-		"""Reads everything from every node. In the second round, any difference between nodes is a step backwards."""
+		"""Lists every mailbox on every node and reads it whole on three. Then any difference is a step backwards."""
 		try:
-			for whole, node, kind in itertools.product((True, False), self.nodes, (Pop3, Imap)):
-				for account in (self.archive, *self.accounts):
+			if self.sharded:
+				with contextlib.suppress(Failure):  # the checker names the messages
+					wait_for("the hand-overs", self.handovers_arrived, interval=0.5)
+			for whole, kind, (number, account) in itertools.product((True, False), (Pop3, Imap),
+										enumerate((self.archive, *self.accounts))):
+				nodes = [self.nodes[(number + i) % len(self.nodes)] for i in range(3)] if whole else self.nodes
+				for node in nodes:
 					wait_for(f"{node} to serve {account} by {kind.protocol}",
 						 lambda: self.mailbox_read(kind, node, account, whole, final=True), interval=0.5)
 		finally:

@@ -5,7 +5,7 @@
  * both what a power cut would leave. On order it also fails calls, lies, or kills the process at the n-th step. Orders and
  * counts stand in a file that is mapped shared: see struct orders.
  *
- *   LIAR_DIR      the directory, absolute; below it, what starts with LIAR_SKIP (relative) is left alone
+ *   LIAR_DIR      the directory, absolute; at any depth below it, names that start with LIAR_SKIP are left alone
  *   LIAR_SHADOW   the folder of the shadow: ino.N (contents), dir.NAME (directory listings), boot_id, orders;
  *                 tree.N (listings by inode, with subdirectories), moved.N (inode N has changed its directory)
  */
@@ -78,7 +78,7 @@ __attribute__((constructor)) static void begin(void)
 	if (!realpath(dir, dir_path) || !realpath(shadow, shadow_path))
 		die("LIAR_DIR, LIAR_SHADOW");
 	if (skip)
-		snprintf(skip_path, sizeof(skip_path), "%s", skip);
+		snprintf(skip_path, sizeof(skip_path), "/%s", skip);
 	snprintf(path, sizeof(path), "%s/orders", shadow_path);
 	fd = real_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
@@ -151,7 +151,7 @@ static void track(int fd, bool created)
 	path[len] = 0;
 	if (strncmp(path, dir_path, n) || (path[n] && path[n] != '/'))
 		return;
-	if (skip_path[0] && path[n] && !strncmp(path + n + 1, skip_path, strlen(skip_path)))
+	if (skip_path[0] && strstr(path + n, skip_path))
 		return;
 	if (fstat(fd, &st) || !st.st_nlink || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)))
 		return;

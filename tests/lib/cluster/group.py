@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A set of nodes, and the operator's steps that make a cluster of them."""
+import json
 import os
+import re
 import sys
 
 from .network import Network
-from .node import DOMAIN, LIMIT, PASSWORD, Failure, Node, wait_for
+from .node import DOMAIN, LIMIT, PASSWORD, Failure, Node, Refused, wait_for
+
+TRANSIENT = re.compile("majority|no leader|not be confirmed")
 
 
 class Cluster:
@@ -23,7 +27,10 @@ class Cluster:
 	def __exit__(self, kind, error, trace):
 		if kind and issubclass(kind, Exception):
 			for node in self.nodes:
-				print(f"--- {node.name}: {node.status().get('summary', 'no status')}\n{node.tail()}", file=sys.stderr)
+				status = node.status()
+				with open(os.path.join(node.directory, "status.json"), "w", encoding="ascii") as file:
+					json.dump(status, file)
+				print(f"--- {node.name}: {status.get('summary', 'no status')}\n{node.tail()}", file=sys.stderr)
 		self.close()
 
 	def close(self):
@@ -53,15 +60,29 @@ class Cluster:
 		self.wait_healthy()
 		return self
 
-	@staticmethod
-	def join(node, member):
-		node.ctl("cluster", "join", member.address, member.ctl("cluster", "token").stdout.strip())
+	def command(self, node, *words):
+		"""Repeats a cluster command while the root group elects a leader; returns its output."""
+		def attempt():
+			done = node.ctl("cluster", *words, check=False)
+			if done.returncode and not TRANSIENT.search(done.stderr):
+				raise Refused(f"{node}: porcupinectl cluster {' '.join(words)}: {done.stderr}")
+			return not done.returncode and done
+
+		return self.wait(f"cluster {words[0]} on {node}", attempt).stdout.strip()
+
+	def join(self, node, member):
+		node.ctl("cluster", "join", member.address, self.command(member, "token"))
 
 	def replace(self, node):
 		"""Wipes a node, removes it from the cluster and joins it again under the same name."""
 		node.wipe()
 		member = self.leader(self.others(node))
-		member.ctl("cluster", "remove", node.name)
+
+		def removed():
+			member.ctl("cluster", "remove", node.name, check=False)
+			return node.name not in (row["name"] for row in member.status().get("nodes", [{"name": node.name}]))
+
+		self.wait(f"the removal of {node}", removed)
 		node.start()
 		self.join(node, member)
 
@@ -101,13 +122,27 @@ class Cluster:
 
 		self.wait("a healthy cluster", lambda: all(healthy(node.status()) for node in nodes), limit)
 
+	def wait_balanced(self, limit=LIMIT):
+		"""Waits until no move or split is due, checks that every node has its share, and returns that status."""
+		def balanced():
+			status = self.nodes[0].status()
+			return status.get("healthy") and status["balanced"] and len(status["nodes"]) == len(self.nodes) and status
+
+		status = self.wait("a balanced cluster", balanced, limit)
+		shares = [row["replicas"] for row in status["nodes"] if row["state"] == "active"]
+		if min(shares) < max(1, sum(shares) / len(shares) * 0.75 - 1):
+			raise Failure(f"the cluster calls itself balanced with these numbers of replicas: {shares}")
+		return status
+
+	def row(self, node, observer=None):
+		"""Returns the node's part of the observer's status, or {}."""
+		return next((row for row in (observer or node).status().get("nodes", []) if row["name"] == node.name), {})
+
 	def drop(self, sources, destinations):
 		"""Drops the packets in one direction. Clients still reach every node."""
 		if not self.network:
 			raise Failure("partitions need Cluster(namespaces=True)")
-		for source in sources:
-			for destination in destinations:
-				self.network.drop(source.host, destination.host)
+		self.network.drop((one.host, other.host) for one in sources for other in destinations if one is not other)
 
 	def isolate(self, *nodes):
 		self.drop(nodes, self.others(*nodes))

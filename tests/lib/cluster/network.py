@@ -82,12 +82,11 @@ class Network:
 		self.hosts.append(host)
 		return host
 
-	def drop(self, source, destination):
-		"""Silently drops the packets from one address to another."""
-		rule = f"from {source} to {destination} blackhole"
-		if rule not in self.rules:
-			self.router.ip("rule add " + rule)
-			self.rules.append(rule)
+	def drop(self, pairs):
+		"""Silently drops the packets of each (source, destination) pair of addresses."""
+		rules = {f"from {source} to {destination} blackhole" for source, destination in pairs} - set(self.rules)
+		self.router.ip(*("rule add " + rule for rule in rules))
+		self.rules += rules
 
 	def heal(self):
 		self.router.ip(*("rule delete " + rule for rule in self.rules))

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs a cluster in network namespaces through a plan of faults; cluster_history.py judges what the clients saw.
+
+usage: TEST [SEED [FAULTS [KIND...]]]
+
+A long plan gets a new cluster for each round. The seed fixes the order of the faults, but not their timing.
+"""
+import collections
+import contextlib
+import os
+import random
+import shutil
+import signal
+import sys
+import time
+
+import trial
+from cluster import BIN, Cluster, Failure, network
+from cluster_disk import SHIM, Disk
+from cluster_faults import JOURNAL_SIZE
+from cluster_history import history_check
+from cluster_load import Load
+
+SETTINGS = {"cluster.timeout": "2s", "cluster.journal_size": JOURNAL_SIZE, "store.segment_size": "2M",
+	    "store.reserve": "8M", "loops": 1}
+
+
+def faults_run(faults, plan):
+	for number, (kind, hits_leader) in enumerate(plan):
+		begin = time.monotonic()
+		print(f"{time.strftime('%T', time.gmtime())} ({begin:.3f})", end="", flush=True)
+		try:
+			print(faults.prepare(kind, len(plan) - number), end="", flush=True)
+			leader = faults.cluster.leader()
+			victim = leader if hits_leader else faults.rng.choice(faults.cluster.others(leader))
+			print(f" {kind} {victim}, leader {leader}", end="", flush=True)
+			faults.inject(kind, victim)
+		finally:
+			print(f": {time.monotonic() - begin:.1f} s", flush=True)
+
+
+def round_run(directory, seed, plan, faults_class):
+	with contextlib.ExitStack() as stack:
+		cluster = Cluster(directory, 3, {**SETTINGS, **faults_class.SETTINGS}, namespaces=True)
+		disks = {node: Disk(node) for node in cluster.nodes}
+		stack.callback(lambda: [disk.unmount() for disk in disks.values()])
+		stack.enter_context(cluster).form()
+		accounts = cluster.accounts_add("archive", *(f"user{number}" for number in range(faults_class.ACCOUNTS)))
+		load = Load(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed, sharded=faults_class.SIZE > 3)
+		faults = faults_class(cluster, disks, load, random.Random(seed))
+		with load:
+			faults_run(faults, plan)
+			faults.finish()
+		load.read_back()
+		result = history_check(load.events)
+		print(result, flush=True)
+		if result.violations:
+			raise Failure("the history has violations")
+		for node in cluster.nodes:
+			node.ctl("scrub")
+		for node in cluster.nodes:
+			node.stop()
+	shutil.rmtree(directory)
+	return faults.count + collections.Counter(acknowledged=result.count["ok"])
+
+
+def plan_run(directory, seed, faults_class, long_total, short_kinds):
+	kinds = sys.argv[3:] or (faults_class.KINDS if trial.LONG or len(sys.argv) > 2 else short_kinds)
+	total = int(sys.argv[2]) if len(sys.argv) > 2 else long_total if trial.LONG else len(kinds)
+	plan, count, rng = [], collections.Counter(), random.Random(seed)
+	while len(plan) < total:
+		plan += [(kind, rng.random() < 1.8 / faults_class.SIZE) for kind in rng.sample(kinds, len(kinds))]
+	del plan[total:]
+	try:
+		for first in range(0, total, faults_class.ROUND):
+			count += round_run(os.path.join(directory, str(first)), f"{seed} {first}",
+					   plan[first:first + faults_class.ROUND], faults_class)
+	except Failure as failure:
+		raise trial.Failure(failure) from failure
+	if not count["snapshots"] and sum(kind == "lag" for kind, _ in plan) >= 10:
+		raise trial.Failure("no node received a snapshot")
+	return f"{total} faults; " + ", ".join(f"{name}: {number}" for name, number in sorted(count.items()))
+
+
+def run(name, faults_class, long_total, short_kinds):
+	"""Exits with the test's status. The plain run has each of short_kinds once."""
+	if not network.namespaces_available():
+		print("needs root for network and mount namespaces")
+		sys.exit(77)
+	network.mounts_unshare()
+	signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
+	sys.exit(trial.run(name, lambda directory, seed: plan_run(directory, seed, faults_class, long_total, short_kinds),
+			   (os.path.join(BIN, "porcupined"), SHIM), trial.memory()))
