@@ -180,8 +180,8 @@ int store_txn_handover(struct store_txn *txn, struct store_body **body, uint16_t
 {
 	KEEL_CLEANUP(store_body_free) struct store_body *spool = keel_take(*body);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fresh = { 0 };
-	KEEL_AUTO_FREE struct bucket_span *spans = NULL;
 	uint16_t low = UINT16_MAX, high = 0;
+	struct bucket_span *spans;
 	int r;
 
 	for (size_t i = 0; i < n; i++) {
@@ -199,6 +199,7 @@ int store_txn_handover(struct store_txn *txn, struct store_body **body, uint16_t
 	for (uint16_t bucket = low; !r && bucket <= high; bucket++)
 		if (spans[bucket - low].first)
 			r = mark_append(txn, source, bucket, &spans[bucket - low]);
+	free(spans);
 	return r;
 }
 

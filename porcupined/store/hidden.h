@@ -38,6 +38,11 @@ static inline struct store_account store_hidden_account(enum store_hidden kind, 
 	return (struct store_account){ .id = store_hidden_id(kind, bucket), .bucket = bucket };
 }
 
+static inline bool store_id_is_zero(const struct store_id *id)
+{
+	return !memcmp(id, &(struct store_id){ { 0 } }, sizeof(*id));
+}
+
 static inline bool store_id_is_hidden(const struct store_id *id)
 {
 	return !memcmp(id->octet, STORE_HIDDEN_MAGIC, STORE_HIDDEN_MAGIC_SIZE);
