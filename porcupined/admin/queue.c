@@ -19,10 +19,19 @@ struct selection {
 };
 
 struct entries {
-	struct store_account account;
-	struct store_message *messages; /* that were meant */
+	struct store_account account;   /* QUEUE_ADDRESS */
+	struct store_message *messages; /* that were meant; those of one queue are adjacent */
 	size_t n;
+	size_t unreadable; /* queues of a cluster */
 };
+
+static struct store_account entry_account(const struct entries *e, size_t index)
+{
+	const struct store_id *mailbox = &e->messages[index].mailbox;
+
+	return store_id_is_hidden(mailbox) ? store_hidden_account(STORE_QUEUE, store_hidden_bucket(mailbox))
+					   : e->account;
+}
 
 static void free_entries(struct entries *e)
 {
@@ -47,10 +56,12 @@ static int take_selection(json_t *request, bool harmless, struct selection *out,
 	return 0;
 }
 
-/* Returns the error of the call. */
-static int entry_open(const struct admin *admin, const struct entries *e, size_t index, struct mail_read *read)
+/* Returns the error of the call. *account must outlive the read. */
+static int entry_open(const struct admin *admin, const struct entries *e, size_t index, struct store_account *account,
+		      struct mail_read *read)
 {
-	*read = (struct mail_read){ .account = &e->account, .mailbox = e->account.id, .lsn = e->messages[index].lsn };
+	*account = entry_account(e, index);
+	*read = (struct mail_read){ .account = account, .mailbox = account->id, .lsn = e->messages[index].lsn };
 	mail_read_open(admin->mail, read);
 	return read->call.error;
 }
@@ -59,14 +70,15 @@ static int is_meant(const struct admin *admin, const struct entries *e, size_t i
 		    bool *meant)
 {
 	KEEL_AUTO_FREE char *recipient = NULL;
+	struct store_account account;
 	struct mail_read read;
 	const char *at;
 	int ret;
 
-	*meant = !s->entry || s->entry == e->messages[index].lsn;
+	*meant = !s->entry || s->entry == mail_queue_number(&e->messages[index]);
 	if (!*meant || !*s->domain)
 		return 0;
-	ret = entry_open(admin, e, index, &read);
+	ret = entry_open(admin, e, index, &account, &read);
 	if (!ret)
 		recipient = strndup(read.delivered_to, strcspn(read.delivered_to, "\t"));
 	at = recipient ? strrchr(recipient, '@') : NULL;
@@ -76,25 +88,59 @@ static int is_meant(const struct admin *admin, const struct entries *e, size_t i
 	return read.call.outcome == MAIL_UNKNOWN ? ret : 0;
 }
 
-static int find_entries(const struct admin *admin, const struct selection *s, struct entries *out,
-			struct keel_buffer *error)
+/* Adds the entries of one queue that are meant. */
+static int entries_add(const struct admin *admin, const struct selection *s, const struct store_account *queue,
+		       struct entries *out)
 {
-	int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &out->account);
-	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .account = &out->account, .mailbox = out->account.id };
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .account = queue, .mailbox = queue->id };
+	int ret = admin_list(admin->mail, &list);
+	struct store_message *grown = ret ? NULL : reallocarray(out->messages, out->n + list.n + 1, sizeof(*grown));
 
-	*out = (struct entries){ .account = out->account };
-	/* a store that no node has had since there is a queue */
-	if (ret == -ENOENT)
-		return s->entry ? admin_say(error, ret, "no such entry") : 0;
-	if (!ret)
-		ret = admin_list(admin->mail, &list);
-	out->messages = list.messages;
+	if (grown)
+		out->messages = grown;
+	else if (!ret)
+		ret = -ENOMEM;
 	for (size_t i = 0; i < list.n && !ret; i++) {
 		bool meant;
 
-		ret = is_meant(admin, out, i, s, &meant);
-		if (meant)
-			out->messages[out->n++] = out->messages[i];
+		out->messages[out->n] = list.messages[i];
+		ret = is_meant(admin, out, out->n, s, &meant);
+		out->n += meant;
+	}
+	free(list.messages);
+	return ret;
+}
+
+static int entries_add_account(const struct admin *admin, const struct selection *s, struct entries *out)
+{
+	const int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &out->account);
+
+	/* a store that no node has had since there is a queue */
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return entries_add(admin, s, &out->account, out);
+}
+
+static int entries_add_shard(const struct admin *admin, const struct selection *s, uint64_t first, struct entries *out)
+{
+	const struct store_account queue = store_hidden_account(STORE_QUEUE, (uint16_t)first);
+
+	return first < STORE_BUCKETS ? entries_add(admin, s, &queue, out) : 0;
+}
+
+static int find_entries(const struct admin *admin, const struct selection *s, struct entries *out,
+			struct keel_buffer *error)
+{
+	const uint64_t queue = s->entry >> MAIL_QUEUE_SHIFT;
+	int ret = queue ? entries_add_shard(admin, s, queue - 1, out) : entries_add_account(admin, s, out);
+
+	/* A shard that is down must not hide the others. */
+	if (!s->entry && mail_shard_last(admin->mail, 0) < STORE_BUCKETS - 1) {
+		out->unreadable = ret != 0;
+		for (unsigned first = 0; first < STORE_BUCKETS;
+		     first = mail_shard_last(admin->mail, (uint16_t)first) + 1u)
+			out->unreadable += entries_add_shard(admin, s, first, out) != 0;
+		return 0;
 	}
 	if (ret)
 		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
@@ -110,7 +156,7 @@ static int ask(const struct admin *admin, const struct entries *e, size_t n, boo
 	if (!rows)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		rows[i].entry = e->messages[i].lsn;
+		rows[i].entry = mail_queue_number(&e->messages[i]);
 	if (admin->queue && n)
 		admin->queue->ask(admin->queue->arg, rows, n, retry);
 	*out = rows;
@@ -122,16 +168,17 @@ static int show_entry(const struct admin *admin, const struct entries *e, size_t
 		      json_t **out)
 {
 	const struct store_message *m = &e->messages[index];
+	struct store_account account;
 	struct mail_read read;
 	json_t *entry;
 
 	*out = NULL;
-	if (entry_open(admin, e, index, &read))
+	if (entry_open(admin, e, index, &account, &read))
 		return read.call.outcome == MAIL_UNKNOWN ? read.call.error : 0;
-	entry = json_pack("{s:I, s:s, s:s%, s:I, s:I, s:b, s:b}", "entry", (json_int_t)m->lsn, "from", read.return_path,
-			  "to", read.delivered_to, strcspn(read.delivered_to, "\t"), "size", (json_int_t)m->size,
-			  "arrived", (json_int_t)m->date, "held", (m->flags & QUEUE_HELD) != 0, "warned",
-			  (m->flags & QUEUE_WARNED) != 0);
+	entry = json_pack("{s:I, s:s, s:s%, s:I, s:I, s:b, s:b}", "entry", (json_int_t)mail_queue_number(m), "from",
+			  read.return_path, "to", read.delivered_to, strcspn(read.delivered_to, "\t"), "size",
+			  (json_int_t)m->size, "arrived", (json_int_t)m->date, "held", (m->flags & QUEUE_HELD) != 0,
+			  "warned", (m->flags & QUEUE_WARNED) != 0);
 	mail_read_close(&read);
 	*out = entry;
 	if (entry && admin->queue && mail_replicated(admin->mail))
@@ -146,6 +193,14 @@ static int show_entry(const struct admin *admin, const struct entries *e, size_t
 	return 0;
 }
 
+static int entry_compare(const void *left, const void *right)
+{
+	const struct store_message *a = left, *b = right;
+	const uint64_t x = mail_queue_number(a), y = mail_queue_number(b);
+
+	return a->date != b->date ? (a->date < b->date ? -1 : 1) : x < y ? -1 : x > y;
+}
+
 ADMIN_RUN(admin_queue_list)
 {
 	KEEL_CLEANUP(free_entries) struct entries e = { .n = 0 };
@@ -157,6 +212,9 @@ ADMIN_RUN(admin_queue_list)
 
 	if (!ret)
 		ret = find_entries(admin, &s, &e, error);
+	/* the oldest of all queues first */
+	if (e.n && store_id_is_hidden(&e.messages[e.n - 1].mailbox))
+		qsort(e.messages, e.n, sizeof(*e.messages), entry_compare);
 	n = e.n < LIST_MOST ? e.n : LIST_MOST;
 	if (!ret)
 		ret = ask(admin, &e, n, false, &rows);
@@ -175,6 +233,8 @@ ADMIN_RUN(admin_queue_list)
 			json_array_append_new(list, entry);
 	}
 	*result = json_pack("{s:o, s:I}", "entries", list, "total", (json_int_t)e.n);
+	if (e.unreadable)
+		json_object_set_new(*result, "unreadable_queues", json_integer((json_int_t)e.unreadable));
 	return 0;
 }
 
@@ -182,11 +242,12 @@ ADMIN_RUN(admin_queue_list)
 static void add_header(const struct admin *admin, const struct entries *e, json_t *entry)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
+	struct store_account account;
 	struct mail_read read;
 	const char *end;
 
 	keel_buffer_init(&text, 0);
-	if (entry_open(admin, e, 0, &read))
+	if (entry_open(admin, e, 0, &account, &read))
 		return;
 	while (text.len < HEADER_MOST && mail_read_next(&read) == MAIL_DONE && read.len)
 		keel_buffer_append(&text, read.data, read.len);
@@ -225,30 +286,42 @@ ADMIN_RUN(admin_queue_show)
 
 /* ---- changing ------------------------------------------------------------------------------------------------- */
 
+/* Runs the command for the entries of each queue. */
+static int entries_submit(const struct admin *admin, const struct entries *e, const struct mail_submit *command)
+{
+	int ret = 0;
+
+	for (size_t first = 0, end = 1; !ret && first < e->n; first = end++) {
+		const struct store_account account = entry_account(e, first);
+		struct mail_submit submit = *command;
+
+		while (end < e->n && !memcmp(&e->messages[end].mailbox, &account.id, sizeof(account.id)))
+			end++;
+		submit.account = &account;
+		submit.messages = e->messages + first;
+		submit.n_messages = end - first;
+		ret = admin_submit(admin->mail, &submit);
+	}
+	return ret;
+}
+
 static int flags_change(const struct admin *admin, struct entries *e, enum store_change how, uint32_t flags)
 {
 	KEEL_AUTO_FREE uint8_t *outcomes = malloc(e->n + 1);
 
 	if (!outcomes)
 		return -ENOMEM;
-	return e->n ? admin_submit(admin->mail, &(struct mail_submit){ .command = MAIL_FLAGS,
-								       .account = &e->account,
-								       .messages = e->messages,
-								       .n_messages = e->n,
-								       .how = how,
-								       .flags = flags,
-								       .unchanged_since = UINT64_MAX,
-								       .outcomes = outcomes })
-		    : 0;
+	return entries_submit(admin, e,
+			      &(struct mail_submit){ .command = MAIL_FLAGS,
+						     .how = how,
+						     .flags = flags,
+						     .unchanged_since = UINT64_MAX,
+						     .outcomes = outcomes });
 }
 
 static int remove_all(const struct admin *admin, const struct entries *e)
 {
-	return e->n ? admin_submit(admin->mail, &(struct mail_submit){ .command = MAIL_PURGE,
-								       .account = &e->account,
-								       .messages = e->messages,
-								       .n_messages = e->n })
-		    : 0;
+	return entries_submit(admin, e, &(struct mail_submit){ .command = MAIL_PURGE });
 }
 
 static int retry_all(const struct admin *admin, struct entries *e)
@@ -284,6 +357,11 @@ static int change(const struct admin *admin, json_t *request, enum change what, 
 			      : flags_change(admin, &e, STORE_ADD, QUEUE_HELD);
 	if (ret)
 		return admin_change_failed(admin, ret, "not changed", error);
+	if (e.unreadable)
+		return admin_say(error, -EAGAIN,
+				 "changed %zu entries, but %zu of the shards' queues cannot be read; "
+				 "see porcupinectl cluster status",
+				 e.n, e.unreadable);
 	*result = json_pack("{s:I}", "entries", (json_int_t)e.n);
 	return 0;
 }

@@ -29,6 +29,8 @@ struct mail_backend {
 	void (*unlock)(struct mail *mail, struct mail_lock *request);
 	void (*stop)(struct mail *mail);
 	void (*free)(struct mail *mail);
+	uint16_t (*shard_last)(struct mail *mail, uint16_t bucket); /* this and the next may be NULL */
+	size_t (*shard_queues)(struct mail *mail, uint16_t firsts[STORE_BUCKETS]);
 };
 
 /* The first member of a backend's state. */

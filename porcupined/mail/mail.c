@@ -209,6 +209,16 @@ bool mail_has_node(struct mail *mail, const char *host)
 	return mail->cluster && mail->cluster->has_node(mail->cluster, host);
 }
 
+uint16_t mail_shard_last(struct mail *mail, uint16_t bucket)
+{
+	return mail->backend->shard_last ? mail->backend->shard_last(mail, bucket) : STORE_BUCKETS - 1;
+}
+
+size_t mail_shard_queues(struct mail *mail, uint16_t firsts[STORE_BUCKETS])
+{
+	return mail->backend->shard_queues ? mail->backend->shard_queues(mail, firsts) : 0;
+}
+
 void mail_stop(struct mail *mail)
 {
 	if (mail)

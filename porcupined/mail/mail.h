@@ -244,7 +244,7 @@ struct mail_submit {
 	const struct store_account *account; /* not needed by MAIL_DELIVER and MAIL_DIRECTORY */
 
 	struct mail_body *body;
-	const struct store_delivery *deliveries;
+	const struct store_delivery *deliveries; /* on a member, one that is queued may have a zero account */
 	size_t n_deliveries;
 
 	struct store_message *messages; /* identified by mailbox and lsn */
@@ -380,6 +380,24 @@ void mail_unlock(struct mail_lock *request);
 bool mail_replicated(struct mail *mail);
 /* Whether this node should send the outbound queue. In a cluster this is a hint: two nodes may briefly think so. */
 bool mail_owns_queue(struct mail *mail);
+/*
+ * In a cluster of several shards, each has a further queue: STORE_QUEUE of its first bucket. Returns the last bucket of
+ * the shard that has this one, as far as this node knows.
+ */
+uint16_t mail_shard_last(struct mail *mail, uint16_t bucket);
+/* Fills firsts with the shards whose own queue this node should send, and returns their number. Also a hint. */
+size_t mail_shard_queues(struct mail *mail, uint16_t firsts[STORE_BUCKETS]);
+
+#define MAIL_QUEUE_SHIFT 40
+
+/* The number by which operators know an entry of any queue. It stays below 2^53, for JSON. */
+static inline uint64_t mail_queue_number(const struct store_message *entry)
+{
+	const uint64_t queue = store_id_is_hidden(&entry->mailbox) ? store_hidden_bucket(&entry->mailbox) + 1u : 0;
+
+	return queue << MAIL_QUEUE_SHIFT | entry->lsn;
+}
+
 /* Whether host is the host name of another node of the cluster. */
 bool mail_has_node(struct mail *mail, const char *host);
 /* The backend's rows for the metrics page. */

@@ -23,7 +23,7 @@ struct claim {
 
 static void claim_record(const struct claim *claim, size_t i)
 {
-	struct item *item = dispatch_find(claim->outbound, claim->messages[i].lsn);
+	struct item *item = dispatch_find(claim->outbound, mail_queue_number(&claim->messages[i]));
 	const bool ended = !claim->submit.call.error;
 
 	if (!item)
@@ -52,7 +52,7 @@ static void claim_finish(struct claim *claim)
 
 	if (error && error != -ECANCELED)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot change the claim on a queue entry", "entry",
-				 KEEL_N(claim->messages[0].lsn), "why", strerror(-error), NULL);
+				 KEEL_N(mail_queue_number(claim->messages)), "why", strerror(-error), NULL);
 	for (size_t i = 0; i < claim->submit.n_messages; i++)
 		claim_record(claim, i);
 	o->settling--;
@@ -80,7 +80,6 @@ static struct claim *claim_new(struct outbound *o, enum store_change how, size_t
 	claim->outbound = o;
 	claim->submit = (struct mail_submit){ .call = { .box = o->box, .done = claim_submitted },
 					      .command = MAIL_FLAGS,
-					      .account = &o->node->queue,
 					      .messages = claim->messages,
 					      .how = how,
 					      .flags = QUEUE_CLAIMED,
@@ -90,6 +89,7 @@ static struct claim *claim_new(struct outbound *o, enum store_change how, size_t
 
 static void claim_add(struct claim *claim, const struct item *item)
 {
+	claim->submit.account = &item->queue->account;
 	claim->messages[claim->submit.n_messages++] = item->message;
 	if (item->message.modseq > claim->submit.unchanged_since)
 		claim->submit.unchanged_since = item->message.modseq;

@@ -22,7 +22,7 @@ static inline bool claim_allows(const struct outbound *o, const struct item *ite
 }
 
 /*
- * Tries to claim up to SMTP_CLIENT_RECIPIENTS busy items; claim_allows() then tells the result for each. Returns true
+ * Tries to claim up to SMTP_CLIENT_RECIPIENTS busy items of one queue; claim_allows() then tells the result for each. Returns true
  * if done() follows, false if the attempt has ended. The items may be released or removed meanwhile.
  */
 bool claim_take(struct outbound *o, struct item *const *items, size_t n, void (*done)(void *arg), void *arg);

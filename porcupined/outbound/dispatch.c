@@ -29,9 +29,9 @@ static int by_domain(const void *a, const void *b)
 	return strcmp(((const struct destination *)a)->domain, ((const struct destination *)b)->domain);
 }
 
-static int by_lsn(const void *a, const void *b)
+static int by_number(const void *a, const void *b)
 {
-	const uint64_t x = ((const struct item *)a)->message.lsn, y = ((const struct item *)b)->message.lsn;
+	const uint64_t x = ((const struct item *)a)->number, y = ((const struct item *)b)->number;
 
 	return x < y ? -1 : x > y;
 }
@@ -89,9 +89,16 @@ static bool item_is_claimed(const struct item *item)
 	return (item->message.flags & QUEUE_CLAIMED || claim_is_own(item)) && !item->gone && !item->over;
 }
 
+static bool item_is_parked(const struct item *item)
+{
+	return item->queue->parked && !item->gone && !item->over && !claim_is_own(item);
+}
+
 /* When an item that waits is next looked at. */
 static uint64_t item_wake_time(const struct item *item)
 {
+	if (item_is_parked(item))
+		return UINT64_MAX;
 	return item_is_claimed(item) ? item->clear_due : is_held(item) ? UINT64_MAX : item->due;
 }
 
@@ -100,7 +107,8 @@ static void enlist(struct item *item, uint64_t now)
 {
 	struct destination *d = item->to;
 
-	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item) && !item_is_claimed(item);
+	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item) && !item_is_claimed(item) &&
+		       !item_is_parked(item);
 	if (item->listed) {
 		TAILQ_INSERT_TAIL(&d->due, item, link);
 		d->due_n++;
@@ -120,7 +128,8 @@ static void unlist(struct item *item)
 	item->listed = false;
 }
 
-int dispatch_add(struct outbound *o, const struct store_message *message, char *sender, char *recipient)
+int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct store_message *message, char *sender,
+		 char *recipient)
 {
 	struct item *item = calloc(1, sizeof(*item)), **found;
 	struct queue_entry entry;
@@ -131,12 +140,14 @@ int dispatch_add(struct outbound *o, const struct store_message *message, char *
 	d = item ? destination_of(o, recipient, message->flags) : NULL;
 	if (d) {
 		*item = (struct item){ .message = *message,
+				       .number = mail_queue_number(message),
+				       .queue = queue,
 				       .sender = sender,
 				       .recipient = recipient,
 				       .entry = entry,
 				       .to = d,
 				       .busy = true };
-		found = tsearch(item, &o->items, by_lsn);
+		found = tsearch(item, &o->items, by_number);
 		ret = !found ? -ENOMEM : *found != item ? -EEXIST : 0;
 	}
 	if (ret) {
@@ -146,8 +157,8 @@ int dispatch_add(struct outbound *o, const struct store_message *message, char *
 	}
 	d->items_n++;
 	o->items_n++;
-	if (message->lsn > o->newest)
-		o->newest = message->lsn;
+	if (message->lsn > queue->newest)
+		queue->newest = message->lsn;
 	keel_gauge_add(&node_metric.queued, 1);
 	item->message.flags = 0;
 	claim_observe(o, item, message);
@@ -155,10 +166,10 @@ int dispatch_add(struct outbound *o, const struct store_message *message, char *
 	return 0;
 }
 
-struct item *dispatch_find(struct outbound *o, uint64_t lsn)
+struct item *dispatch_find(struct outbound *o, uint64_t number)
 {
-	const struct item key = { .message.lsn = lsn };
-	struct item **found = tfind(&key, &o->items, by_lsn);
+	const struct item key = { .number = number };
+	struct item **found = tfind(&key, &o->items, by_number);
 
 	return found ? *found : NULL;
 }
@@ -167,7 +178,7 @@ void dispatch_remove(struct outbound *o, struct item *item)
 {
 	if (!item->busy)
 		unlist(item);
-	tdelete(item, &o->items, by_lsn);
+	tdelete(item, &o->items, by_number);
 	item->to->items_n--;
 	o->items_n--;
 	keel_gauge_add(&node_metric.queued, -1);
@@ -183,6 +194,58 @@ void dispatch_release(struct item *item, uint64_t due)
 	enlist(item, dispatch_now());
 }
 
+struct selection {
+	const struct outbound_queue *queue;
+	struct keel_buffer items; /* pointers, by rising LSN */
+};
+
+static void item_select(const void *node, VISIT visit, void *arg)
+{
+	struct selection *selection = arg;
+
+	if ((visit == postorder || visit == leaf) && (*(struct item *const *)node)->queue == selection->queue)
+		keel_buffer_append(&selection->items, node, sizeof(void *));
+}
+
+/* Returns the items of a queue, to free(); false if out of memory. */
+static bool queue_items(struct outbound *o, const struct outbound_queue *queue, struct item ***items, size_t *n)
+{
+	struct selection selection = { queue };
+
+	twalk_r(o->items, item_select, &selection);
+	*items = (struct item **)(void *)selection.items.data;
+	*n = selection.items.len / sizeof(void *);
+	return !selection.items.failed;
+}
+
+void dispatch_park(struct outbound *o, struct outbound_queue *queue, bool parked)
+{
+	KEEL_AUTO_FREE struct item **items = NULL;
+	size_t n;
+
+	if (queue->parked == parked || !queue_items(o, queue, &items, &n))
+		return;
+	queue->parked = parked;
+	for (size_t i = 0; i < n; i++)
+		if (!items[i]->busy)
+			dispatch_release(items[i], items[i]->due);
+}
+
+bool dispatch_forget(struct outbound *o, struct outbound_queue *queue)
+{
+	KEEL_AUTO_FREE struct item **items = NULL;
+	size_t n;
+
+	if (!queue_items(o, queue, &items, &n))
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (items[i]->busy || !(items[i]->gone || item_is_parked(items[i])))
+			return false;
+	for (size_t i = 0; i < n; i++)
+		dispatch_remove(o, items[i]);
+	return true;
+}
+
 /* ---- what is next ------------------------------------------------------------------------------------------------- */
 
 /* A read-only store records no result, so its mail would be sent again at every start. Its queue may be outdated too. */
@@ -191,9 +254,9 @@ static bool dispatch_is_suspended(const struct outbound *o)
 	return mail_writable(o->node->mail) == -EROFS;
 }
 
-static bool dispatch_owns_queue(const struct outbound *o)
+bool dispatch_owns_queue(const struct outbound *o)
 {
-	return !o->replicated || mail_owns_queue(o->node->mail);
+	return !o->replicated || o->sharded || mail_owns_queue(o->node->mail);
 }
 
 static bool text_equal(const char *a, const char *b)
@@ -204,7 +267,7 @@ static bool text_equal(const char *a, const char *b)
 /* Forwarded copies have the sender and the Delivered-To field of their alias. */
 static bool item_shares_transaction(const struct item *a, const struct item *b)
 {
-	return !memcmp(&a->message.body, &b->message.body, sizeof(a->message.body)) &&
+	return a->queue == b->queue && !memcmp(&a->message.body, &b->message.body, sizeof(a->message.body)) &&
 	       text_equal(a->entry.alias, b->entry.alias) && text_equal(a->entry.srs_sender, b->entry.srs_sender);
 }
 
@@ -216,7 +279,7 @@ size_t dispatch_take(struct outbound *o, struct destination *d, struct item **it
 	if (dispatch_is_suspended(o) || !dispatch_owns_queue(o))
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
-	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= o->ready &&
+	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= item->queue->ready &&
 	       (!n || item_shares_transaction(item, items[0]))) {
 		unlist(item);
 		item->busy = true;
@@ -259,7 +322,7 @@ static void wake(struct outbound *o, struct destination *d, uint64_t now)
 		} else if (!claim_is_own(item) && !dispatch_owns_queue(o)) {
 			if (now + 1 < d->soonest)
 				d->soonest = now + 1;
-		} else if (n < SMTP_CLIENT_RECIPIENTS) {
+		} else if (n < SMTP_CLIENT_RECIPIENTS && (!n || item->queue == claimed[0]->queue)) {
 			unlist(item);
 			item->busy = true;
 			claimed[n++] = item;
@@ -276,8 +339,8 @@ static bool wants_relay(const struct outbound *o, const struct destination *d)
 {
 	const struct item *item = TAILQ_FIRST(&d->due);
 
-	return item && item->message.lsn <= o->ready && d->due_n > d->relays * BEHIND_ONE && d->relays < d->most &&
-	       d->relays < o->rules->queue.connections_per_domain;
+	return item && item->message.lsn <= item->queue->ready && d->due_n > d->relays * BEHIND_ONE &&
+	       d->relays < d->most && d->relays < o->rules->queue.connections_per_domain;
 }
 
 static void notices_run(struct outbound *o, struct destination *d)

@@ -24,9 +24,21 @@ struct attempt {
 	char server[256]; /* "" = none was asked */
 };
 
+/* The queue's account, or the queue of one shard. It lasts as long as the outbound, for calls point to its account. */
+struct outbound_queue {
+	struct outbound_queue *next;
+	struct store_account account;
+	struct intake *intake;
+	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
+	bool listing;           /* intake is working through a list of the queue, which may be out of date */
+	bool parked;            /* another node leads its shard: only results and own claims are attended to */
+};
+
 /* An entry: one recipient of one message. */
 struct item {
 	struct store_message message;
+	uint64_t number; /* mail_queue_number() */
+	struct outbound_queue *queue;
 	char *sender, *recipient; /* one allocation, the sender's */
 	struct queue_entry entry; /* points there too */
 	struct destination *to;
@@ -68,10 +80,12 @@ struct outbound {
 	struct event *tick, *soon; /* each second; when something has changed */
 	struct resolver *resolver;
 	SSL_CTX *tls, *tls_verified;
-	char *smarthost;        /* or NULL */
-	struct event *gathered; /* a moment after a new entry */
-	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
-	void *items;            /* tsearch(3) tree of struct item, by LSN */
+	char *smarthost;             /* or NULL */
+	struct event *gathered;      /* a moment after a new entry */
+	struct outbound_queue queue; /* that of the account; the shards' follow it */
+	uint64_t reviewed;           /* monotonic seconds: see queues_review() */
+	bool sharded;
+	void *items; /* tsearch(3) tree of struct item, by number */
 	size_t items_n;
 	void *domains; /* the same of struct destination, by domain */
 	struct destination_list destinations;
@@ -79,8 +93,6 @@ struct outbound {
 	size_t relays_n;
 	size_t settling; /* transactions that are being stored */
 	uint64_t serial;
-	struct intake *intake;
-	bool listing; /* intake is working through a list of the queue, which may be out of date */
 	bool replicated;
 	bool draining, drained, halted;
 	bool started;
@@ -91,8 +103,15 @@ struct outbound {
 /* dispatch.c. An outbound without items, before all else. */
 void dispatch_init(struct outbound *o);
 /* Takes over sender (one allocation with recipient behind it). 0 or -errno; -EEXIST: it is there already. */
-int dispatch_add(struct outbound *o, const struct store_message *message, char *sender, char *recipient);
-struct item *dispatch_find(struct outbound *o, uint64_t lsn);
+int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct store_message *message, char *sender,
+		 char *recipient);
+struct item *dispatch_find(struct outbound *o, uint64_t number);
+/* Stops or resumes sending a queue's items. */
+void dispatch_park(struct outbound *o, struct outbound_queue *queue, bool parked);
+/* Forgets the items of a parked queue, unless one is busy or has a result or a claim to be stored. Returns whether it did. */
+bool dispatch_forget(struct outbound *o, struct outbound_queue *queue);
+/* Whether this node makes the attempts for the queues that are not parked. */
+bool dispatch_owns_queue(const struct outbound *o);
 /* Forgets it; busy: its user does so. */
 void dispatch_remove(struct outbound *o, struct item *item);
 /* Not busy any more, and due then. */

@@ -132,7 +132,7 @@ static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
 		failures[i].orcpt = xtext_decode(&texts, failures[i].orcpt);
 	}
 	snprintf(dsn->id, sizeof(dsn->id), "%llx.%llx.%llx", (unsigned long long)report.now,
-		 (unsigned long long)message->lsn, (unsigned long long)++dsn->outbound->serial);
+		 (unsigned long long)dsn->item->number, (unsigned long long)++dsn->outbound->serial);
 	return queue_report_append(out, &report);
 }
 
@@ -223,7 +223,7 @@ static void header_read(struct mail_call *call)
 static void dsn_drop(struct dsn *dsn)
 {
 	keel_log(KEEL_LOG_WARNING, "nobody to report to", "sender", dsn->item->sender, "entry",
-		 KEEL_N(dsn->item->message.lsn), NULL);
+		 KEEL_N(dsn->item->number), NULL);
 	dsn->done(dsn->submit, 0);
 }
 
@@ -231,7 +231,7 @@ static void sender_resolved(struct mail_call *call)
 {
 	struct dsn *dsn = DSN_OF(call, sender);
 	const struct mail_resolve *sender = &dsn->sender;
-	const struct store_account *queue = &dsn->outbound->node->queue;
+	const struct store_account *queue = &dsn->item->queue->account;
 	int ret = call->error;
 
 	/* A retry does not repair an alias that has too many targets. */

@@ -26,6 +26,9 @@ struct change {
 
 struct intake {
 	struct outbound *outbound;
+	struct outbound_queue *queue;
+	bool active, list_failed;
+	struct mail_account find; /* on a node that had no replica of the account at its start */
 	struct mail_watch watch;
 	struct mail_list list;
 	size_t list_next;
@@ -33,7 +36,7 @@ struct intake {
 	struct mail_read read;
 	struct store_message loading;
 	uint64_t complete;      /* the newest item before the first entry of the message that is being loaded */
-	bool pending;           /* one of the three calls */
+	bool pending;           /* one of the calls */
 	atomic_bool incomplete; /* the queue may have entries that are not items; set by any thread */
 	uint64_t listed;        /* monotonic seconds */
 };
@@ -50,7 +53,7 @@ static int entry_add(struct intake *intake)
 		return -ENOMEM;
 	memcpy(sender, read->return_path, sender_size);
 	memcpy(sender + sender_size, read->delivered_to, recipient_size);
-	return dispatch_add(intake->outbound, &intake->loading, sender, sender + sender_size);
+	return dispatch_add(intake->outbound, intake->queue, &intake->loading, sender, sender + sender_size);
 }
 
 static void entry_opened(struct intake *intake)
@@ -62,14 +65,14 @@ static void entry_opened(struct intake *intake)
 	if (!ret || ret == -ENOENT || ret == -ECANCELED)
 		return;
 	intake->incomplete = true;
-	keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry", KEEL_N(intake->loading.lsn), "why",
-		 strerror(-ret), NULL);
+	keel_log(KEEL_LOG_ERROR, "cannot read an entry of the queue", "entry",
+		 KEEL_N(mail_queue_number(&intake->loading)), "why", strerror(-ret), NULL);
 }
 
 static void entry_load(struct intake *intake, const struct store_message *message)
 {
 	struct outbound *outbound = intake->outbound;
-	struct item *item = dispatch_find(outbound, message->lsn);
+	struct item *item = dispatch_find(outbound, mail_queue_number(message));
 
 	/* A repeated list makes up for changes that the watch has dropped. */
 	if (item && message->modseq > item->message.modseq) {
@@ -80,7 +83,7 @@ static void entry_load(struct intake *intake, const struct store_message *messag
 	if (item)
 		return;
 	if (memcmp(&message->body, &intake->loading.body, sizeof(message->body)) != 0)
-		intake->complete = outbound->newest;
+		intake->complete = intake->queue->newest;
 	intake->loading = *message;
 	intake->read.lsn = message->lsn;
 	intake->pending = mail_read_open(outbound->node->mail, &intake->read) == MAIL_PENDING;
@@ -96,7 +99,7 @@ static void change_apply(struct intake *intake, const struct change *change)
 		entry_load(intake, &change->message);
 		return;
 	}
-	item = dispatch_find(intake->outbound, change->message.lsn);
+	item = dispatch_find(intake->outbound, mail_queue_number(&change->message));
 	if (!item)
 		return;
 	if (change->event == STORE_FLAGS)
@@ -110,10 +113,8 @@ static void change_apply(struct intake *intake, const struct change *change)
 
 static void list_finish(struct intake *intake)
 {
-	struct outbound *outbound = intake->outbound;
-
-	outbound->listing = false;
-	outbound->ready = outbound->newest;
+	intake->queue->listing = false;
+	intake->queue->ready = intake->queue->newest;
 	if (intake->list.n)
 		keel_log(KEEL_LOG_NOTICE, "mail waits for other servers", "recipients", KEEL_N(intake->list.n), NULL);
 	free(keel_take(intake->list.messages));
@@ -128,11 +129,12 @@ static void intake_run(struct intake *intake)
 
 		if (intake->list_next < intake->list.n) {
 			entry_load(intake, &intake->list.messages[intake->list_next++]);
-		} else if (intake->outbound->listing) {
+		} else if (intake->queue->listing) {
 			list_finish(intake);
 		} else if (change) {
 			STAILQ_REMOVE_HEAD(&intake->changes, link);
-			change_apply(intake, change);
+			if (intake->active)
+				change_apply(intake, change);
 			free(change);
 		} else {
 			break;
@@ -174,10 +176,13 @@ static void watch_notify(struct mail_watch *watch, enum store_event event, const
 
 static void list_end(struct intake *intake, int error)
 {
+	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
+
 	intake->pending = false;
+	intake->list_failed = error != 0;
 	if (error && error != -ECANCELED) {
 		intake->incomplete = true;
-		keel_log(KEEL_LOG_ERROR, "cannot read the queue", "why", strerror(-error), NULL);
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot read the queue", "why", strerror(-error), NULL);
 	}
 	intake_run(intake);
 }
@@ -193,17 +198,34 @@ static void watch_done(struct mail_call *call)
 
 	if (call->error)
 		list_end(intake, call->error);
-	else if (mail_list(call->mail, &intake->list) != MAIL_PENDING)
+	else if (mail_list(intake->outbound->node->mail, &intake->list) != MAIL_PENDING)
 		list_done(&intake->list.call);
 }
 
-void intake_start(struct intake *intake)
+static void find_done(struct mail_call *call)
 {
+	struct intake *intake = INTAKE_OF(call, find);
+
+	intake->watch.mailbox = intake->list.mailbox = intake->read.mailbox = intake->queue->account.id;
+	if (call->error)
+		list_end(intake, call->error);
+	else if (mail_watch(intake->outbound->node->mail, &intake->watch) != MAIL_PENDING)
+		watch_done(&intake->watch.call);
+}
+
+static void intake_start(struct intake *intake)
+{
+	const struct outbound *outbound = intake->outbound;
+
 	intake->listed = dispatch_now();
 	intake->incomplete = false;
-	intake->pending = intake->outbound->listing = true;
-	if (intake->watch.subscription || mail_watch(intake->outbound->node->mail, &intake->watch) != MAIL_PENDING)
+	intake->active = true;
+	intake->pending = intake->queue->listing = true;
+	if (intake->watch.subscription)
 		watch_done(&intake->watch.call);
+	else if (!outbound->replicated || !store_id_is_zero(&intake->queue->account.id) ||
+		 mail_account(outbound->node->mail, &intake->find) != MAIL_PENDING)
+		find_done(&intake->find.call);
 }
 
 void intake_stop(struct intake *intake)
@@ -211,37 +233,49 @@ void intake_stop(struct intake *intake)
 	mail_unwatch(&intake->watch);
 }
 
-void intake_retry(struct intake *intake)
+void intake_review(struct intake *intake)
 {
-	if (intake->incomplete && !intake->pending &&
-	    dispatch_now() > intake->listed + intake->outbound->rules->queue.retry_first)
-		intake_start(intake);
+	struct outbound *outbound = intake->outbound;
+	/* Calls to a shard fail whenever it is without a leader. */
+	const uint64_t pause = outbound->replicated && intake->list_failed ? 0 : outbound->rules->queue.retry_first;
+
+	if (intake->pending)
+		return;
+	if (!intake->queue->parked) {
+		if (!intake->active || (intake->incomplete && dispatch_now() > intake->listed + pause))
+			intake_start(intake);
+	} else if (intake->active && dispatch_forget(outbound, intake->queue)) {
+		intake->active = false;
+		intake_stop(intake);
+	}
 }
 
 uint64_t intake_complete(const struct intake *intake)
 {
-	const struct outbound *outbound = intake->outbound;
+	const struct outbound_queue *queue = intake->queue;
 
 	if (!intake->pending)
-		return outbound->newest;
-	return intake->complete > outbound->ready ? intake->complete : outbound->ready;
+		return queue->newest;
+	return intake->complete > queue->ready ? intake->complete : queue->ready;
 }
 
-int intake_new(struct outbound *outbound, struct intake **out)
+int intake_new(struct outbound *outbound, struct outbound_queue *queue, struct intake **out)
 {
-	const struct store_account *queue = &outbound->node->queue;
+	const struct store_account *account = &queue->account;
 	struct intake *intake = malloc(sizeof(*intake));
 
 	if (!intake)
 		return -ENOMEM;
 	*intake = (struct intake){
 		.outbound = outbound,
-		.watch = { { .box = outbound->box, .done = watch_done }, queue, queue->id, watch_notify },
+		.queue = queue,
+		.find = { { .box = outbound->box, .done = find_done }, QUEUE_ADDRESS, &queue->account },
+		.watch = { { .box = outbound->box, .done = watch_done }, account, account->id, watch_notify },
 		.list = { { .box = outbound->box, .done = list_done, .synced = true },
 			  MAIL_LIST_MESSAGES,
-			  queue,
-			  queue->id },
-		.read = { { .box = outbound->box, .done = read_done }, queue, queue->id },
+			  account,
+			  account->id },
+		.read = { { .box = outbound->box, .done = read_done }, account, account->id },
 	};
 	STAILQ_INIT(&intake->changes);
 	*out = intake;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the outbound thread's items in step with the queue's mailbox. */
+/* Keeps the outbound thread's items in step with the mailbox of one queue. */
 #ifndef PORCUPINED_OUTBOUND_INTAKE_H
 #define PORCUPINED_OUTBOUND_INTAKE_H
 
@@ -7,19 +7,21 @@
 
 struct intake;
 struct outbound;
+struct outbound_queue;
 
 /* Returns 0 or -ENOMEM. Requires outbound->box. */
-int intake_new(struct outbound *outbound, struct intake **out);
+int intake_new(struct outbound *outbound, struct outbound_queue *queue, struct intake **out);
 /* After the post box has run for the last time. */
 void intake_free(struct intake **intake);
 
-/* On the outbound thread: watches the queue and loads its entries. */
-void intake_start(struct intake *intake);
+/*
+ * On the outbound thread: watches the queue and loads its entries, and again if some were missed. For a parked queue it
+ * ends the watch instead, as soon as the items can be forgotten.
+ */
+void intake_review(struct intake *intake);
 /* After the outbound thread has ended and its post box has run. */
 void intake_stop(struct intake *intake);
 
-/* Lists the queue again if entries were missed and queue.retry_first has passed. */
-void intake_retry(struct intake *intake);
 /* Returns the LSN up to which no item belongs to a message that is only partly loaded. */
 uint64_t intake_complete(const struct intake *intake);
 

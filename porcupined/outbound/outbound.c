@@ -10,6 +10,7 @@
 
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/intake.h"
+#include "porcupined/outbound/queues.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -23,6 +24,13 @@ int outbound_account(struct node *node)
 	struct mail_account find = { .call.synced = true, .address = QUEUE_ADDRESS, .account = &node->queue };
 	struct mail_submit create = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 
+	/* A member may have no replica of the account, and must start without its peers. */
+	if (mail_replicated(node->mail)) {
+		find.call.nowait = true;
+		if (mail_account(node->mail, &find) != MAIL_DONE)
+			node->queue = (struct store_account){ .bucket = find.call.bucket };
+		return 0;
+	}
 	mail_account(node->mail, &find);
 	/* An incomplete store may have lost the account. It accepts no mail, so an empty queue will do. */
 	if (find.call.error != -ENOENT)
@@ -39,7 +47,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
-	intake_retry(o->intake);
+	if (dispatch_now() != o->reviewed)
+		queues_review(o);
 	resolver_refresh(o->resolver);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
@@ -52,7 +61,8 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
-	o->ready = intake_complete(o->intake);
+	for (struct outbound_queue *queue = &o->queue; queue; queue = queue->next)
+		queue->ready = intake_complete(queue->intake);
 	resolver_refresh(o->resolver);
 	dispatch_run(o);
 }
@@ -62,7 +72,7 @@ static void *run(void *arg)
 	struct outbound *o = arg;
 
 	pthread_setname_np(pthread_self(), "outbound");
-	intake_start(o->intake);
+	queues_review(o);
 	event_base_dispatch(o->base);
 	return NULL;
 }
@@ -157,7 +167,7 @@ static int set_up(struct outbound *o)
 		return -ENOMEM;
 	ret = keel_post_box_new(o->base, &o->box);
 	if (!ret)
-		ret = intake_new(o, &o->intake);
+		ret = queues_init(o);
 	if (!ret)
 		ret = resolver_new(o->base, s->queue_dns, o->smarthost != NULL, &o->resolver);
 	if (ret == -EINVAL)
@@ -201,7 +211,7 @@ void outbound_halt(struct outbound *o)
 	o->halted = true;
 	/* Calls that have ended release their readers while the store is still open. */
 	keel_post_box_run(o->box);
-	intake_stop(o->intake);
+	queues_stop(o);
 }
 
 void outbound_free(struct outbound **at)
@@ -211,9 +221,9 @@ void outbound_free(struct outbound **at)
 	if (!o)
 		return;
 	keel_post_box_free(&o->box);
-	intake_free(&o->intake);
 	resolver_free(&o->resolver);
 	dispatch_free(o);
+	queues_exit(o);
 	if (o->tick)
 		event_free(o->tick);
 	if (o->soon)
@@ -246,13 +256,13 @@ static void run_ask(struct keel_post *post)
 	struct ask *a = (struct ask *)(void *)post;
 	const uint64_t now = dispatch_now();
 	/* Only the queue's owner makes attempts. */
-	const size_t n = mail_owns_queue(a->o->node->mail) ? a->n : 0;
+	const size_t n = dispatch_owns_queue(a->o) ? a->n : 0;
 
 	for (size_t i = 0; i < n; i++) {
 		struct admin_attempt *row = &a->rows[i];
 		struct item *item = dispatch_find(a->o, row->entry);
 
-		if (!item)
+		if (!item || item->queue->parked)
 			continue;
 		if (a->retry && !item->busy)
 			dispatch_release(item, now);

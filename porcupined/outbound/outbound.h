@@ -8,7 +8,10 @@
 
 struct outbound;
 
-/* Makes the queue's account if there is none yet, and fills node->queue. Before the loops start. 0 or -errno. [blocks] */
+/*
+ * Makes the queue's account if there is none yet, and fills node->queue; on a member its id may stay zero. Before the loops
+ * start. 0 or -errno. [blocks]
+ */
 int outbound_account(struct node *node);
 /* After node->rules. 0 or -errno. */
 int outbound_start(struct node *node, struct outbound **out);

@@ -56,8 +56,8 @@ static struct relay_reader *reader_open(struct relay *r)
 	if (!reader)
 		return NULL;
 	*reader = (struct relay_reader){ .read = { .call = { .box = r->o->box, .done = reader_done },
-						   .account = &node->queue,
-						   .mailbox = node->queue.id,
+						   .account = &r->items[0]->queue->account,
+						   .mailbox = r->items[0]->message.mailbox,
 						   .lsn = r->items[0]->message.lsn },
 					 .relay = r };
 	reader->pending = mail_read_open(node->mail, &reader->read) == MAIL_PENDING;
@@ -82,7 +82,7 @@ static void put_back(struct relay *r, int error)
 		{ .fate = SMTP_FATE_LATER, .status = "4.3.0", .text = "the message cannot be read here" }
 	};
 
-	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->message.lsn), "why",
+	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->number), "why",
 		 strerror(-error), NULL);
 	for (size_t i = 1; i < r->n; i++)
 		outcomes[i] = outcomes[0];

@@ -38,14 +38,14 @@ static void finish(struct settlement *s)
 
 	if (s->error && !o->halted)
 		keel_log(KEEL_LOG_ERROR, "cannot write down what became of a message", "entry",
-			 KEEL_N(s->items[0]->message.lsn), "why", strerror(-s->error), NULL);
+			 KEEL_N(s->items[0]->number), "why", strerror(-s->error), NULL);
 	if (!s->error && s->dsn)
 		dsn_trace(s->dsn);
 	for (size_t i = 0; i < s->n; i++) {
 		struct item *item = s->items[i];
 
 		/* A list in progress would bring the entry back: it stays, without being sent, until the watch removes it. */
-		if (!s->error && !s->delay && o->listing) {
+		if (!s->error && !s->delay && item->queue->listing) {
 			item->over = true;
 			dispatch_release(item, again);
 			continue;
@@ -110,7 +110,7 @@ static void commit(struct settlement *s)
 	/* MAIL_MARK keeps other flags: an operator may have held the entry, and this thread not have heard of it yet. */
 	s->submit = (struct mail_submit){ .call = { .box = o->box, .done = settlement_submitted },
 					  .command = s->delay ? MAIL_MARK : MAIL_EXPUNGE,
-					  .account = &o->node->queue,
+					  .account = &s->items[0]->queue->account,
 					  .messages = messages,
 					  .n_messages = s->n,
 					  .flags = QUEUE_WARNED };
@@ -157,7 +157,7 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 
 	snprintf(answer, sizeof(answer), "%s %s", outcome->status, outcome->text);
 	keel_log(outcome->fate == SMTP_FATE_REFUSED ? KEEL_LOG_WARNING : KEEL_LOG_INFO, what, "entry",
-		 KEEL_N(item->message.lsn), "from", sender, "to", item->recipient, "server", server, "code",
+		 KEEL_N(item->number), "from", sender, "to", item->recipient, "server", server, "code",
 		 KEEL_N(outcome->code), "answer", answer, NULL);
 	snprintf(reason, sizeof(reason), "%s%s%s", server, *server ? ": " : "", answer);
 	trace_event(o->node->trace,

@@ -241,6 +241,7 @@ static void delivery_queue(struct envelope *e, const struct envelope_target *tar
 	keel_buffer_putc(&e->entries, '\0');
 	delivery->account = message->queue->id;
 	delivery->bucket = message->queue->bucket;
+	delivery->queued = true;
 	delivery->delivered_to = NULL;
 	delivery->flags = message->queue_flags | (uint32_t)target->notify << QUEUE_NOTIFY_SHIFT |
 			  (uint32_t)message->ret << QUEUE_RET_SHIFT | (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;

@@ -180,6 +180,9 @@ int show_queue(json_t *answer, FILE *out)
 	}
 	if (N("total") > json_array_size(entries))
 		fprintf(out, "and %llu more\n", N("total") - (unsigned long long)json_array_size(entries));
+	if (N("unreadable_queues"))
+		fprintf(out, "%llu of the shards' queues cannot be read; see porcupinectl cluster status\n",
+			N("unreadable_queues"));
 	return 0;
 }
 

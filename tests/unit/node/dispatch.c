@@ -99,14 +99,14 @@ static void end(void)
 static void add(const char *domain, size_t n, uint32_t flags)
 {
 	for (size_t i = 0; i < n; i++) {
-		struct store_message m = { .lsn = o.newest + 1, .flags = flags };
+		struct store_message m = { .lsn = o.queue.newest + 1, .flags = flags };
 		char *sender = malloc(64);
 
 		memcpy(m.body.octet, &m.lsn, sizeof(m.lsn));
 		snprintf(sender, 64, "a%cx@%s", 0, domain);
-		ck_assert_int_eq(dispatch_add(&o, &m, sender, sender + 2), 0);
+		ck_assert_int_eq(dispatch_add(&o, &o.queue, &m, sender, sender + 2), 0);
 	}
-	o.ready = o.newest;
+	o.queue.ready = o.queue.newest;
 }
 
 static void nobody_answers(const char *domain)
@@ -210,10 +210,10 @@ START_TEST(recipients_of_a_message_together)
 	struct destination *d;
 
 	for (m.lsn = 1; m.lsn <= 150; m.lsn++)
-		ck_assert_int_eq(dispatch_add(&o, &m, strdup("x@a.example"), "x@a.example"), 0);
+		ck_assert_int_eq(dispatch_add(&o, &o.queue, &m, strdup("x@a.example"), "x@a.example"), 0);
 	d = dispatch_find(&o, 1)->to;
 	ck_assert_uint_eq(dispatch_take(&o, d, items), 0); /* not all may have come yet */
-	o.ready = o.newest;
+	o.queue.ready = o.queue.newest;
 	add("a.example", 1, 0);
 	ck_assert_uint_eq(dispatch_take(&o, d, items), 100);
 	ck_assert_uint_eq(dispatch_take(&o, d, items), 50);
@@ -321,6 +321,32 @@ START_TEST(only_the_owner_sends)
 }
 END_TEST
 
+/* LSNs repeat from shard to shard, and a parked queue must not block a domain for the others. */
+START_TEST(only_led_shards_send)
+{
+	struct outbound_queue shard = { .account = store_hidden_account(STORE_QUEUE, 2048) };
+	const struct store_message entry = { .mailbox = shard.account.id, .lsn = 1 };
+	struct item *first = cluster_entry_add(0), *taken[SMTP_CLIENT_RECIPIENTS];
+
+	o.sharded = true;
+	ck_assert_int_eq(dispatch_add(&o, &shard, &entry, strdup("x@a.example"), "x@a.example"), 0);
+	shard.ready = shard.newest;
+	dispatch_park(&o, &o.queue, true);
+	ck_assert_uint_eq(dispatch_take(&o, first->to, taken), 1);
+	ck_assert_ptr_eq(taken[0], dispatch_find(&o, mail_queue_number(&entry)));
+	ck_assert_uint_eq(dispatch_take(&o, first->to, taken + 1), 0);
+	dispatch_park(&o, &o.queue, false);
+	ck_assert(dispatch_take(&o, first->to, taken + 1) == 1 && taken[1] == first);
+	dispatch_park(&o, &shard, true);
+	ck_assert(!dispatch_forget(&o, &shard));
+	taken[0]->over = true;
+	dispatch_release(taken[0], now);
+	ck_assert(!dispatch_forget(&o, &shard));
+	dispatch_run(&o);
+	ck_assert(over == 1 && dispatch_forget(&o, &shard) && o.items_n == 1);
+}
+END_TEST
+
 START_TEST(a_successor_waits_for_a_claim)
 {
 	cluster_entry_add(QUEUE_CLAIMED);
@@ -412,6 +438,7 @@ int main(void)
 	tcase_add_test(tc, what_is_not_sent);
 	tcase_add_test(tc, looks_are_rare);
 	tcase_add_test(tc, only_the_owner_sends);
+	tcase_add_test(tc, only_led_shards_send);
 	tcase_add_test(tc, a_successor_waits_for_a_claim);
 	tcase_add_test(tc, a_deposed_owner_clears_its_claim);
 	tcase_add_test(tc, a_claim_is_lost);
