@@ -27,6 +27,8 @@ struct mail_backend {
 	void (*read_close)(struct mail *mail, struct mail_read *request);
 	void (*unwatch)(struct mail *mail, struct mail_watch *request);
 	void (*unlock)(struct mail *mail, struct mail_lock *request);
+	bool (*owns_queue)(struct mail *mail); /* this and the next are set in a cluster */
+	bool (*has_node)(struct mail *mail, const char *host);
 	void (*stop)(struct mail *mail);
 	void (*free)(struct mail *mail);
 	uint16_t (*shard_last)(struct mail *mail, uint16_t bucket); /* this and the next may be NULL */
@@ -44,6 +46,8 @@ static inline bool mail_call_blocks(const struct mail_call *call)
 	return !call->box && !call->nowait;
 }
 
+/* Starts a call whose op, bucket and deadline are set, in any of the three modes. */
+enum mail_outcome mail_call_run(struct mail *mail, struct mail_call *call);
 /* Ends a started call, from any thread. error is as for start(). The backend must not touch the request afterwards. */
 void mail_call_end(struct mail_call *call, int error);
 /* The same on the thread of call->box, outside start(): runs done() before it returns. */

@@ -9,9 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/mail/facts.h"
 #include "porcupined/mail/local_command.h"
 #include "porcupined/mail/local_state.h"
 #include "porcupined/mail/maildrop.h"
+#include "porcupined/mail/mirror.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/resolve.h"
 #include "porcupined/store/handover.h"
@@ -57,12 +59,21 @@ static int local_account_visit(const struct store_account *account, void *arg)
 	return request->each_account(account, &usage, request->arg);
 }
 
+static int local_list_messages(struct store *store, struct mail_list *request)
+{
+	const int ret = store_maildrop_list(store, &request->mailbox, &request->messages, &request->n, request->uidls);
+
+	if (!ret && request->sets)
+		mirror_sets_read(store, request->messages, request->n, request->sets);
+	return ret;
+}
+
 /* The kinds that wait for the index to catch up, or may walk many of its rows. */
 static int local_list_blocking(struct store *store, struct mail_list *request)
 {
 	switch (request->kind) {
 	case MAIL_LIST_MESSAGES:
-		return store_maildrop_list(store, &request->mailbox, &request->messages, &request->n, request->uidls);
+		return local_list_messages(store, request);
 	case MAIL_LIST_MAILBOXES:
 		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
 	case MAIL_LIST_SUBSCRIPTIONS:
@@ -94,7 +105,7 @@ static int local_list(struct store *store, struct mail_list *request, bool may_b
 						   &request->n);
 	if (request->kind == MAIL_LIST_SHARERS)
 		return store_body_sharers(store, &request->mailbox, &request->n);
-	if (request->kind == MAIL_LIST_MESSAGE) {
+	if (request->kind == MAIL_LIST_MESSAGE || request->kind == MAIL_LIST_SIZE) {
 		const struct store_id mailbox = request->messages->mailbox;
 
 		return store_message_find(store, &mailbox, request->messages->lsn, request->messages);
@@ -181,7 +192,7 @@ int local_perform(struct local *local, struct mail_call *call, bool may_block)
 
 	switch (call->op) {
 	case MAIL_OP_RESOLVE:
-		return resolve_run(store, request);
+		return resolve_at_store(store, request);
 	case MAIL_OP_ACCOUNT: {
 		const struct mail_account *find = request;
 		size_t missing;
@@ -207,6 +218,10 @@ int local_perform(struct local *local, struct mail_call *call, bool may_block)
 		return local_lock(local, request);
 	case MAIL_OP_SYNC:
 		return 0;
+	case MAIL_OP_FACTS:
+		return facts_gather(store, request);
+	case MAIL_OP_PART:
+		break;
 	}
 	return -EINVAL;
 }
@@ -218,9 +233,22 @@ static bool call_is_direct(const struct mail_call *call)
 	return call->op == MAIL_OP_SUBMIT && local_command_is_direct((const void *)call);
 }
 
-static void local_committed(void *call, int error)
+static int local_job_queue(struct local *local, struct mail_call *call, void (*run)(struct keel_worker_job *job));
+
+static void local_job_settle(struct keel_worker_job *job)
 {
-	mail_call_end(call, error);
+	struct mail_call *call = call_of_job(job);
+
+	call->error = store_barrier(local_of(call->mail)->store) ? -ETIMEDOUT : 0;
+	call->state = NULL;
+}
+
+static void local_committed(void *arg, int error)
+{
+	struct mail_call *call = arg;
+
+	if (error || !call->visible || local_job_queue(local_of(call->mail), call, local_job_settle) != MAIL_STARTED)
+		mail_call_end(call, error);
 }
 
 static void local_job_run(struct keel_worker_job *job)
@@ -250,17 +278,22 @@ static void local_job_done(struct keel_worker_job *job)
 		mail_call_end_here(call, call->error);
 }
 
-int local_job_submit(struct local *local, struct mail_call *call)
+static int local_job_queue(struct local *local, struct mail_call *call, void (*run)(struct keel_worker_job *job))
 {
 	bool stopped;
 
-	call->job = (struct keel_worker_job){ .run = local_job_run, .done = local_job_done, .back = call->box };
+	call->job = (struct keel_worker_job){ .run = run, .done = local_job_done, .back = call->box };
 	pthread_mutex_lock(&local->workers_lock);
 	stopped = local->stopped;
 	if (!stopped)
-		keel_worker_submit(local->workers, KEEL_WORKER_QUICK, &call->job);
+		keel_worker_submit(call->workers ? call->workers : local->workers, KEEL_WORKER_QUICK, &call->job);
 	pthread_mutex_unlock(&local->workers_lock);
 	return stopped ? -ECANCELED : MAIL_STARTED;
+}
+
+int local_job_submit(struct local *local, struct mail_call *call)
+{
+	return local_job_queue(local, call, local_job_run);
 }
 
 static int local_commit_start(struct local *local, struct mail_submit *request)

@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/quota.h"
+#include "porcupined/mail/spool.h"
 #include "porcupined/store/handover.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -45,6 +47,36 @@ static int txn_finish(struct store *store, struct store_txn **txn, int error)
 	return store_barrier(store) ? -ETIMEDOUT : 0;
 }
 
+static int body_piece_append(void *body, const void *data, size_t n)
+{
+	return store_body_append(body, data, n);
+}
+
+/* A routed body is copied, so that the command can be tried again at another replica. */
+static int body_take(struct store *store, struct mail_submit *request, struct store_body **out)
+{
+	const size_t n = request->command == MAIL_APPEND ? request->n_deliveries : 1;
+	uint64_t at = 0;
+	int ret;
+
+	if (!request->call.routed) {
+		*out = keel_take(request->body->spool);
+		return 0;
+	}
+	*out = NULL;
+	ret = store_body_new(store, out);
+	for (size_t i = 0; !ret && i < n; i++) {
+		const uint64_t len = i + 1 < n ? request->deliveries[i].size : request->body->size - at;
+
+		store_body_next(*out);
+		ret = spool_each(request->body->spool, at, len, body_piece_append, *out);
+		at += len;
+	}
+	if (ret)
+		store_body_free(out);
+	return ret;
+}
+
 /* ---- direct commands ---- */
 
 bool local_command_is_direct(const struct mail_submit *request)
@@ -68,13 +100,14 @@ static int message_mark(struct store *store, struct store_txn *txn, const struct
 int local_command_build(struct store *store, struct mail_submit *request, struct store_txn **txn)
 {
 	int ret = request->n_messages > MAIL_MESSAGES_MAX ? -E2BIG : 0;
+	struct store_body *body = NULL;
 
 	*txn = NULL;
 	if (!ret)
 		ret = store_txn_new(store, txn);
+	if (!ret && request->body)
+		ret = body_take(store, request, &body);
 	if (!ret && request->body) {
-		struct store_body *body = keel_take(request->body->spool);
-
 		if (request->command == MAIL_HANDOVER)
 			ret = store_txn_handover(*txn, &body, request->source, request->deliveries,
 						 request->n_deliveries);
@@ -99,8 +132,9 @@ static int messages_append(struct store *store, struct mail_submit *request)
 
 	if (ret)
 		return ret;
-	body = keel_take(request->body->spool);
-	ret = store_txn_deliver_each(txn, &body, request->deliveries, request->n_deliveries);
+	ret = body_take(store, request, &body);
+	if (!ret)
+		ret = store_txn_deliver_each(txn, &body, request->deliveries, request->n_deliveries);
 	if (request->reports)
 		store_txn_report(txn, request->reports, request->n_deliveries);
 	return txn_finish(store, &txn, ret);
@@ -320,14 +354,22 @@ static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 	return -EINVAL;
 }
 
+/* A refusal leaves the edits as they were, so that they can be submitted again. */
 static int directory_edit(struct store *store, const struct mail_submit *request)
 {
+	KEEL_AUTO_FREE struct store_id *ids = calloc(request->n_edits + 1, sizeof(*ids));
 	struct store_txn *txn = NULL;
-	int ret = store_txn_new(store, &txn);
+	int ret = ids ? store_txn_new(store, &txn) : -ENOMEM;
+	size_t n = 0;
 
-	for (size_t i = 0; !ret && i < request->n_edits; i++)
-		ret = edit_add(txn, &request->edits[i]);
-	return txn_finish(store, &txn, ret);
+	for (; !ret && n < request->n_edits; n++) {
+		ids[n] = request->edits[n].account.id;
+		ret = edit_add(txn, &request->edits[n]);
+	}
+	ret = txn_finish(store, &txn, ret);
+	for (size_t i = 0; ret && i < n; i++)
+		request->edits[i].account.id = ids[i];
+	return ret;
 }
 
 int local_command_run(struct store *store, struct mail_submit *request)

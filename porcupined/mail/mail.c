@@ -57,28 +57,42 @@ static enum mail_outcome mail_call_wait(struct mail_call *call)
 	sem_init(&waiter, 0, 0);
 	call->waiter = &waiter;
 	ret = call->mail->backend->start(call->mail, call);
-	if (ret != MAIL_STARTED)
+	if (ret == MAIL_STARTED) {
+		keel_worker_wait_begin();
+		while (sem_wait(&waiter) && errno == EINTR)
+			;
+		keel_worker_wait_end();
+	} else {
 		mail_call_set_result(call, ret);
-	while (ret == MAIL_STARTED && sem_wait(&waiter) && errno == EINTR)
-		;
+	}
 	call->waiter = NULL;
 	sem_destroy(&waiter);
 	return call->outcome;
 }
 
-static enum mail_outcome mail_call_start(struct mail *mail, struct mail_call *call, enum mail_op op, uint16_t bucket)
+enum mail_outcome mail_call_run(struct mail *mail, struct mail_call *call)
 {
 	int ret;
 
 	call->mail = mail;
-	call->op = op;
-	call->bucket = bucket;
-	call->deadline = mail_now() + (call->timeout_ms ? call->timeout_ms : MAIL_TIMEOUT_MS);
 	call->outcome = MAIL_PENDING;
 	if (mail_call_blocks(call))
 		return mail_call_wait(call);
 	ret = mail->backend->start(mail, call);
 	return ret == MAIL_STARTED ? MAIL_PENDING : mail_call_set_result(call, ret);
+}
+
+static enum mail_outcome mail_call_start(struct mail *mail, struct mail_call *call, enum mail_op op, uint16_t bucket)
+{
+	call->op = op;
+	call->bucket = bucket;
+	call->deadline = mail_now() + (call->timeout_ms ? call->timeout_ms : MAIL_TIMEOUT_MS);
+	return mail_call_run(mail, call);
+}
+
+enum mail_outcome mail_sync_bucket(struct mail *mail, struct mail_call *call, uint16_t bucket)
+{
+	return mail_call_start(mail, call, MAIL_OP_SYNC, bucket);
 }
 
 enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call)
@@ -196,16 +210,20 @@ void mail_unlock(struct mail_lock *request)
 
 bool mail_replicated(struct mail *mail)
 {
-	return mail->cluster != NULL;
+	return mail->cluster || mail->backend->has_node;
 }
 
 bool mail_owns_queue(struct mail *mail)
 {
+	if (mail->backend->owns_queue)
+		return mail->backend->owns_queue(mail);
 	return !mail->cluster || mail->cluster->leads(mail->cluster);
 }
 
 bool mail_has_node(struct mail *mail, const char *host)
 {
+	if (mail->backend->has_node)
+		return mail->backend->has_node(mail, host);
 	return mail->cluster && mail->cluster->has_node(mail->cluster, host);
 }
 

@@ -47,6 +47,8 @@ enum mail_op {
 	MAIL_OP_WATCH,
 	MAIL_OP_LOCK,
 	MAIL_OP_SYNC,
+	MAIL_OP_FACTS, /* this and the next are private to the router */
+	MAIL_OP_PART,
 };
 
 struct mail_call {
@@ -74,6 +76,10 @@ struct mail_call {
 	int error;
 
 	/* Private to the interface and its backend. */
+	bool routed;  /* from the router to a replica: the bucket must be in its range, and a body is a struct spool */
+	bool visible; /* a command with a callback ends as late as a blocking one */
+	bool kept;    /* the node that serves an account reports its next change */
+	struct keel_worker_pool *workers; /* NULL: the backend's */
 	sem_t *waiter;
 	struct keel_post post;
 	struct keel_worker_job job;
@@ -84,9 +90,12 @@ struct mail_call {
 uint64_t mail_now(void);
 
 /*
- * Ends when this node shows every change that was done on any node before the call, and has notified its watches.
- * Other reads do the same first, unless they are marked as synced. On a lone node it ends at once.
+ * Ends when this node's calls for the bucket show every change that was done on any node before the call, and its
+ * watches have been notified. Other reads do the same first, unless they are marked as synced. On a lone node it ends at
+ * once. If it is marked as synced itself, it waits only for the changes that the replica has applied.
  */
+enum mail_outcome mail_sync_bucket(struct mail *mail, struct mail_call *call, uint16_t bucket);
+/* The same for all buckets of which this node has a replica. */
 enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 
 /* ---- resolve ---- */
@@ -265,6 +274,7 @@ struct mail_submit {
 
 	struct mail_edit *edits;
 	size_t n_edits;
+	bool skips_lease; /* private: the router waits for the leases itself, once for all shards */
 
 	uint16_t source; /* bucket */
 };
@@ -280,6 +290,7 @@ enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request);
 enum mail_list_kind {
 	MAIL_LIST_MESSAGES,      /* of mailbox, in order of arrival: sets messages, to free(), and n */
 	MAIL_LIST_MESSAGE,       /* completes *messages from its mailbox and lsn. -ENOENT */
+	MAIL_LIST_SIZE,          /* the same, but may set only date and size. Ends at once while that is watched */
 	MAIL_LIST_MAILBOXES,     /* calls each_mailbox() */
 	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
 	MAIL_LIST_EXTRAS,   /* fills extras for *messages, by its mailbox and lsn. Ends at once while that is watched */
@@ -315,6 +326,11 @@ struct mail_list {
 	int (*each_account)(const struct store_account *account, const struct store_usage *usage, void *arg);
 	int (*each_alias)(const char *alias, const char *targets, void *arg);
 	void *arg;
+
+	/* Private to the router. */
+	struct keel_buffer *rows; /* see rows_collect() */
+	struct keel_buffer *sets; /* optional for MAIL_LIST_MESSAGES: gets each distinct struct store_keyword_set */
+	uint16_t first, last;     /* the buckets of the replica that has answered */
 };
 
 enum mail_outcome mail_list(struct mail *mail, struct mail_list *request);
@@ -353,10 +369,15 @@ struct mail_watch {
 	 */
 	void (*notify)(struct mail_watch *watch, enum store_event event, const struct store_message *message);
 
-	void *subscription; /* NULL: not watching */
+	void *subscription;           /* NULL: not watching */
+	struct keel_buffer *keywords; /* private to the router: see mirror_names_read() */
 };
 
-/* Starts watching a mailbox. Watch first, then list: a change in between may be both notified and listed. */
+/*
+ * Starts watching a mailbox. Watch first, then list the messages with the same account pointer: a change in between may be
+ * both notified and listed. When the watch moves to another replica, the changes since that list and the last notification
+ * are merged into one for each message. Such an expunge has only mailbox, lsn and a lower bound of its modseq.
+ */
 enum mail_outcome mail_watch(struct mail *mail, struct mail_watch *request);
 /* Idempotent; waits only for a running notify(). No call may be pending on the request. */
 void mail_unwatch(struct mail_watch *request);

@@ -7,7 +7,8 @@
 
 #include "porcupined/mail/local_state.h"
 #include "porcupined/mail/maildrop.h"
-#include "porcupined/store/store.h"
+#include "porcupined/store/split.h"
+#include "tools/lib/keel/cleanup.h"
 
 /* Covers the lease on a node whose clock runs slow. */
 #define LEASE_WAIT_MS (MAIL_LEASE_MS + MAIL_LEASE_MS / 10)
@@ -38,57 +39,104 @@ static bool call_reads_state(const struct mail_call *call)
 	case MAIL_OP_RESOLVE:
 	case MAIL_OP_ACCOUNT:
 	case MAIL_OP_SYNC:
+	case MAIL_OP_FACTS:
 		return true;
 	case MAIL_OP_USAGE:
 		return !call->nowait;
 	case MAIL_OP_LIST:
-		return !call->nowait && list->kind != MAIL_LIST_MESSAGE && list->kind != MAIL_LIST_EXTRAS;
+		return !call->nowait && list->kind != MAIL_LIST_MESSAGE && list->kind != MAIL_LIST_SIZE &&
+		       list->kind != MAIL_LIST_EXTRAS;
 	default:
 		return false;
 	}
 }
 
-/* Whether a directory command can invalidate an answer that another node gives under its lease. */
-static bool call_revokes(const struct mail_call *call)
+bool mail_edits_revoke(const struct mail_edit *edits, size_t n)
 {
 	static const struct store_id none;
-	const struct mail_submit *request = (const void *)call;
 
-	if (call->op != MAIL_OP_SUBMIT || request->command != MAIL_DIRECTORY)
-		return false;
-	for (size_t i = 0; i < request->n_edits; i++) {
-		const struct mail_edit *edit = &request->edits[i];
-
+	for (const struct mail_edit *edit = edits; edit < edits + n; edit++)
 		if (edit->kind != MAIL_EDIT_DOMAIN &&
 		    (edit->kind != MAIL_EDIT_ACCOUNT || memcmp(&edit->account.id, &none, sizeof(none)) != 0))
 			return true;
-	}
 	return false;
+}
+
+void mail_leases_wait(void)
+{
+	struct timespec left = { .tv_nsec = LEASE_WAIT_MS * 1000000L };
+
+	while (nanosleep(&left, &left) && errno == EINTR)
+		;
+}
+
+static int command_run(struct local *local, struct mail_submit *request)
+{
+	const bool revokes = request->command == MAIL_DIRECTORY && !request->skips_lease &&
+			     mail_edits_revoke(request->edits, request->n_edits);
+	int ret;
+
+	keel_worker_wait_begin();
+	ret = local_perform(local, &request->call, true);
+	if (!ret && revokes)
+		mail_leases_wait();
+	keel_worker_wait_end();
+	return ret;
+}
+
+/* Whether the result may come from rows that a split was removing. */
+static bool result_needs_range(const struct mail_call *call, int error)
+{
+	switch (call->op) {
+	case MAIL_OP_SUBMIT:
+	case MAIL_OP_READ_OPEN:
+		return error && error != -ETIMEDOUT;
+	case MAIL_OP_READ_NEXT:
+	case MAIL_OP_WATCH:
+	case MAIL_OP_LOCK:
+		return false;
+	default:
+		return true;
+	}
+}
+
+static int range_perform(struct local *local, struct mail_call *call, bool may_block)
+{
+	const struct store_range range = store_range(local->store);
+	struct mail_list *list = call->op == MAIL_OP_LIST ? (void *)call : NULL;
+	int ret;
+
+	if (call->routed && call->op != MAIL_OP_READ_NEXT && (call->bucket < range.first || call->bucket > range.last))
+		return -EREMOTE;
+	ret = call->op == MAIL_OP_SUBMIT && may_block ? command_run(local, (void *)call)
+						      : local_perform(local, call, may_block);
+	if (list) {
+		list->first = range.first;
+		list->last = range.last;
+	}
+	if (!call->routed || !result_needs_range(call, ret) || store_range(local->store).last == range.last)
+		return ret;
+	if (!ret && list && list->kind == MAIL_LIST_MESSAGES)
+		free(keel_take(list->messages));
+	return -EREMOTE;
 }
 
 static int replicated_perform(struct local *local, struct mail_call *call, bool may_block)
 {
 	struct replicated *replicated = replicated_of(&local->mail);
-	const bool revokes = call_revokes(call);
-	int ret;
 
+	if (!may_block && call->op == MAIL_OP_SYNC)
+		return LOCAL_WOULD_BLOCK;
 	if (may_block && call_reads_state(call)) {
 		const uint64_t version = replicated->cluster->directory_version(replicated->cluster);
+		const int ret = store_barrier(local->store);
 
-		ret = store_barrier(local->store);
 		if (ret)
 			return ret;
 		if (version)
 			replicated->indexed_version = version;
 	}
-	ret = local_perform(local, call, may_block);
-	if (!ret && revokes) {
-		struct timespec left = { .tv_nsec = LEASE_WAIT_MS * 1000000L };
-
-		while (nanosleep(&left, &left) && errno == EINTR)
-			;
-	}
-	return ret;
+	return range_perform(local, call, may_block);
 }
 
 /*
@@ -106,7 +154,7 @@ static bool lease_confirms(struct replicated *replicated, struct mail_call *call
 	version = replicated->cluster->directory_version(replicated->cluster);
 	if (!version || version != replicated->indexed_version ||
 	    (call->op == MAIL_OP_RESOLVE && store_account_find(replicated->local.store, resolve->address, &account)) ||
-	    local_perform(&replicated->local, call, false))
+	    range_perform(&replicated->local, call, false))
 		return false;
 	if (call->op == MAIL_OP_ACCOUNT || (resolve->local && resolve->n && !resolve->alias && !resolve->full))
 		return true;
@@ -140,8 +188,10 @@ static int cluster_wait(struct mail_call *call)
 
 	sem_init(&waiter.ended, 0, 0);
 	cluster_ask(call, waiter_wake, &waiter);
+	keel_worker_wait_begin();
 	while (sem_wait(&waiter.ended) && errno == EINTR)
 		;
+	keel_worker_wait_end();
 	sem_destroy(&waiter.ended);
 	return waiter.error;
 }

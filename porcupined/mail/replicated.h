@@ -34,6 +34,10 @@ struct mail_cluster {
 /* As mail_local_new(). The cluster is borrowed, and must end its pending requests before the workers are freed. */
 int mail_replicated_new(struct store *store, struct keel_worker_pool *workers, struct mail_cluster *cluster,
 			struct mail **out);
+/* Whether a directory command can invalidate an answer that another node gives under its lease. */
+bool mail_edits_revoke(const struct mail_edit *edits, size_t n);
+/* Waits until the leases that began before the call have ended. [blocks] */
+void mail_leases_wait(void);
 /* Whether a session on this node holds, or is taking, the account's POP3 lock. */
 bool mail_replicated_holds(struct mail *mail, const struct store_id *account);
 

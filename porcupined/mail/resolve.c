@@ -12,13 +12,13 @@
 #include "porcupined/auth/srs.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/queue/queue.h"
-#include "porcupined/store/store.h"
+#include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define DOMAIN_HOPS_MAX 8 /* of catch-alls that name another domain */
 
 struct expansion {
-	struct store *store;
+	struct resolve_source *source;
 	struct mail_resolve *request;
 	struct keel_buffer pending; /* stored targets, each with a NUL */
 	void *seen;                 /* tsearch(3) tree of names */
@@ -70,9 +70,7 @@ static int expansion_add_account(struct expansion *e, const struct store_account
 	const struct mail_resolve *request = e->request;
 	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
 
-	target.full = request->check_quota &&
-		      quota_full(e->store, &account->id, account->quota ? account->quota : request->default_quota,
-				 request->size);
+	target.full = request->check_quota && e->source->is_full(e->source, account, request);
 	return expansion_add(e, target, account->address);
 }
 
@@ -89,12 +87,12 @@ static int expansion_visit_name(struct expansion *e, const char *name)
 {
 	const size_t start = e->pending.len;
 	struct store_account account;
-	const int absent = store_account_find(e->store, name, &account);
+	const int absent = e->source->account(e->source, name, &account);
 	int ret;
 
 	if (absent && absent != -ENOENT && absent != -ENODATA)
 		return absent;
-	ret = store_alias_find(e->store, name, &e->pending);
+	ret = e->source->alias(e->source, name, &e->pending);
 	if (absent || (ret && ret != -ENOENT && ret != -ENODATA))
 		return ret;
 	if (ret || strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE) != 0)
@@ -108,7 +106,7 @@ static int expansion_visit_name(struct expansion *e, const char *name)
 static int expansion_visit_forward(struct expansion *e, const char *address)
 {
 	char name[ADDRESS_MAX];
-	int ret = address_domain(strrchr(address, '@') + 1, name) ? -ENOENT : store_domain_find(e->store, name);
+	int ret = address_domain(strrchr(address, '@') + 1, name) ? -ENOENT : e->source->domain(e->source, name);
 
 	if (ret == -ENOENT)
 		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD }, address);
@@ -159,15 +157,15 @@ static int expansion_run(struct expansion *e, const char *name)
 	if (!ret)
 		ret = expansion_drain(e);
 	/* An account keeps its mail when its alias leads nowhere. */
-	if (!ret && !e->request->n && !store_account_find(e->store, name, &account))
+	if (!ret && !e->request->n && !e->source->account(e->source, name, &account))
 		ret = expansion_add_account(e, &account);
 	return ret;
 }
 
 /* Fills queue->hash. Returns -ENOENT if no alias has ever forwarded mail. */
-static int secret_find(struct store *store, struct store_account *queue)
+static int secret_find(struct resolve_source *source, struct store_account *queue)
 {
-	const int ret = store_account_find(store, QUEUE_ADDRESS, queue);
+	const int ret = source->account(source, QUEUE_ADDRESS, queue);
 
 	return ret || *queue->hash ? ret : -ENOENT;
 }
@@ -175,7 +173,7 @@ static int secret_find(struct store *store, struct store_account *queue)
 static int expansion_run_srs(struct expansion *e)
 {
 	struct store_account queue;
-	int ret = secret_find(e->store, &queue);
+	int ret = secret_find(e->source, &queue);
 
 	if (ret)
 		return ret;
@@ -196,7 +194,7 @@ static int expansion_run_catch_all(struct expansion *e, const char *at, const ch
 
 	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", domain);
 	for (unsigned hop = 0; hop < DOMAIN_HOPS_MAX; hop++) {
-		int ret = store_alias_find(e->store, any, &e->pending);
+		int ret = e->source->alias(e->source, any, &e->pending);
 		const char *first = (const char *)e->pending.data;
 
 		if (ret)
@@ -213,7 +211,7 @@ static int expansion_run_catch_all(struct expansion *e, const char *at, const ch
 	return -ENOENT;
 }
 
-static int sender_rewrite(struct store *store, const struct mail_resolve *request, const char *domain)
+static int sender_rewrite(struct resolve_source *source, const struct mail_resolve *request, const char *domain)
 {
 	const char *at = strrchr(request->sender, '@');
 	struct mail_targets *targets = request->targets;
@@ -223,10 +221,10 @@ static int sender_rewrite(struct store *store, const struct mail_resolve *reques
 
 	if (!at)
 		return 0;
-	ret = address_domain(at + 1, origin) ? -ENOENT : store_domain_find(store, origin);
+	ret = address_domain(at + 1, origin) ? -ENOENT : source->domain(source, origin);
 	if (ret != -ENOENT)
 		return ret;
-	ret = secret_find(store, &queue);
+	ret = secret_find(source, &queue);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
 	targets->srs_sender = targets->texts.len;
@@ -234,13 +232,14 @@ static int sender_rewrite(struct store *store, const struct mail_resolve *reques
 	return ret ? ret : keel_buffer_putc(&targets->texts, '\0');
 }
 
-int resolve_run(struct store *store, struct mail_resolve *request)
+int resolve_run(struct resolve_source *source, struct mail_resolve *request)
 {
-	KEEL_CLEANUP(expansion_exit) struct expansion e = { .store = store, .request = request };
+	KEEL_CLEANUP(expansion_exit) struct expansion e = { .source = source, .request = request };
 	const char *at = strrchr(request->address, '@'), *domain = at ? at + 1 : request->address;
-	int ret = store_domain_find(store, domain);
+	int ret = source->domain(source, domain);
+	const bool elsewhere = ret == -EXDEV;
 
-	if (ret && ret != -ENOENT)
+	if (ret && ret != -ENOENT && !elsewhere)
 		return ret;
 	request->local = !ret;
 	request->alias = false;
@@ -251,6 +250,10 @@ int resolve_run(struct store *store, struct mail_resolve *request)
 		request->targets->srs_sender = 0;
 	}
 	ret = at ? expansion_run(&e, request->address) : -ENOENT;
+	/* A domain is added before its accounts and removed after them, so an account proves that it is local. */
+	if (elsewhere && (ret || request->alias || !strcmp(request->address, QUEUE_ADDRESS)))
+		return -EXDEV;
+	request->local |= elsewhere;
 	if (ret == -ENOENT && request->local && request->local_part) {
 		request->alias = true;
 		if (srs_is_rewritten(request->local_part))
@@ -259,9 +262,66 @@ int resolve_run(struct store *store, struct mail_resolve *request)
 			ret = expansion_run_catch_all(&e, at, domain);
 	}
 	if (!ret && e.forwards && request->sender && request->targets)
-		ret = sender_rewrite(store, request, domain);
+		ret = sender_rewrite(source, request, domain);
 	request->full = request->n && e.full == request->n;
 	if (ret)
 		request->n = 0;
 	return ret == -ENOENT ? 0 : ret;
+}
+
+/* ---- a store as the source ---- */
+
+struct store_source {
+	struct resolve_source source;
+	struct store *store;
+	struct store_range range;
+};
+
+/* Returns NULL if the name belongs to another shard. */
+static struct store *source_store(struct resolve_source *source, const char *name)
+{
+	const struct store_source *own = (void *)source;
+	uint16_t bucket;
+
+	if (!own->range.first && own->range.last == STORE_BUCKETS - 1)
+		return own->store;
+	bucket = address_bucket(name);
+	return bucket >= own->range.first && bucket <= own->range.last ? own->store : NULL;
+}
+
+static int source_account(struct resolve_source *source, const char *name, struct store_account *out)
+{
+	struct store *store = source_store(source, name);
+
+	return store ? store_account_find(store, name, out) : -EXDEV;
+}
+
+static int source_alias(struct resolve_source *source, const char *name, struct keel_buffer *targets)
+{
+	struct store *store = source_store(source, name);
+
+	return store ? store_alias_find(store, name, targets) : -EXDEV;
+}
+
+static int source_domain(struct resolve_source *source, const char *name)
+{
+	struct store *store = source_store(source, name);
+
+	return store ? store_domain_find(store, name) : -EXDEV;
+}
+
+static bool source_is_full(struct resolve_source *source, const struct store_account *account,
+			   const struct mail_resolve *request)
+{
+	return quota_full(((struct store_source *)(void *)source)->store, &account->id,
+			  account->quota ? account->quota : request->default_quota, request->size);
+}
+
+int resolve_at_store(struct store *store, struct mail_resolve *request)
+{
+	struct store_source own = { { source_account, source_alias, source_domain, source_is_full },
+				    store,
+				    store_range(store) };
+
+	return resolve_run(&own.source, request);
 }

@@ -6,7 +6,17 @@
 
 struct store;
 
-/* Answers mail_resolve() from the store's index, without blocking. Returns 0 or -errno. */
-int resolve_run(struct store *store, struct mail_resolve *request);
+/* The directory, with the results of the store's look-ups, or -EXDEV for a name of another shard. */
+struct resolve_source {
+	int (*account)(struct resolve_source *source, const char *name, struct store_account *out);
+	int (*alias)(struct resolve_source *source, const char *name, struct keel_buffer *targets);
+	int (*domain)(struct resolve_source *source, const char *name);
+	bool (*is_full)(struct resolve_source *source, const struct store_account *account,
+			const struct mail_resolve *request);
+};
+
+/* Answers mail_resolve() without blocking. Returns 0 or -errno; -EXDEV if the answer needs another shard. */
+int resolve_run(struct resolve_source *source, struct mail_resolve *request);
+int resolve_at_store(struct store *store, struct mail_resolve *request);
 
 #endif

@@ -262,7 +262,7 @@ static bool sync_start(struct imap_server *p, size_t input, struct keel_buffer *
 		return false;
 	}
 	*sync = (struct imap_sync){ { .box = p->c.loop->box, .done = sync_done }, p };
-	if (mail_sync(mail, &sync->call) != MAIL_PENDING) {
+	if (mail_sync_bucket(mail, &sync->call, p->mail.account.bucket) != MAIL_PENDING) {
 		sync_end(sync, out);
 		return false;
 	}

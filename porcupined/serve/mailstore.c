@@ -265,7 +265,7 @@ static int message(void *arg, struct imap_message *message)
 {
 	struct mailstore *m = arg;
 	struct store_message found = { .mailbox = m->watch.mailbox, .lsn = message->key };
-	const int ret = mailstore_list(m, &(struct mail_list){ .kind = MAIL_LIST_MESSAGE, .messages = &found });
+	const int ret = mailstore_list(m, &(struct mail_list){ .kind = MAIL_LIST_SIZE, .messages = &found });
 
 	if (ret)
 		return ret;

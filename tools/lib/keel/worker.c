@@ -18,13 +18,19 @@ struct keel_worker_pool {
 	struct queue queues[KEEL_WORKER_KINDS];
 	size_t waiting, slow; /* slow: threads that run such a job */
 	bool ending;
-	size_t n;
+	size_t n;       /* jobs that may run at once */
+	size_t running; /* jobs, without those between keel_worker_wait_begin() and its end */
+	size_t away;    /* jobs between the two */
+	size_t started; /* threads */
 	pthread_t threads[];
 };
 
+static _Thread_local struct keel_worker_pool *own_pool;
+static _Thread_local unsigned wait_depth;
+
 static struct keel_worker_job *take(struct keel_worker_pool *pool)
 {
-	for (int kind = 0; kind < KEEL_WORKER_KINDS; kind++) {
+	for (int kind = 0; kind < KEEL_WORKER_KINDS && pool->running < pool->n; kind++) {
 		struct queue *q = &pool->queues[kind];
 		struct keel_worker_job *job = q->first;
 
@@ -34,6 +40,7 @@ static struct keel_worker_job *take(struct keel_worker_pool *pool)
 		if (!q->first)
 			q->end = &q->first;
 		pool->waiting--;
+		pool->running++;
 		if (kind == KEEL_WORKER_SLOW)
 			pool->slow++;
 		return job;
@@ -53,6 +60,7 @@ static void *work(void *arg)
 {
 	struct keel_worker_pool *pool = arg;
 
+	own_pool = pool;
 	pthread_mutex_lock(&pool->lock);
 	for (;;) {
 		const size_t slow = pool->slow;
@@ -70,6 +78,7 @@ static void *work(void *arg)
 		job->post.run = ran;
 		keel_post_send(job->back, &job->post);
 		pthread_mutex_lock(&pool->lock);
+		pool->running--;
 		if (was_slow) {
 			pool->slow--;
 			/* another one may have been held back */
@@ -82,6 +91,43 @@ static void *work(void *arg)
 	return NULL;
 }
 
+/* Finds a thread for a queued job. The caller holds the lock. */
+static void pool_wake(struct keel_worker_pool *pool)
+{
+	const size_t wanted = pool->running + pool->waiting < pool->n ? pool->running + pool->waiting : pool->n;
+
+	if (pool->started < pool->away + wanted && pool->started < pool->n + KEEL_WORKER_SPARES_MAX && !pool->ending &&
+	    !pthread_create(&pool->threads[pool->started], NULL, work, pool))
+		pool->started++;
+	else if (pool->waiting)
+		pthread_cond_signal(&pool->wake);
+}
+
+void keel_worker_wait_begin(void)
+{
+	struct keel_worker_pool *pool = own_pool;
+
+	if (!pool || wait_depth++)
+		return;
+	pthread_mutex_lock(&pool->lock);
+	pool->running--;
+	pool->away++;
+	pool_wake(pool);
+	pthread_mutex_unlock(&pool->lock);
+}
+
+void keel_worker_wait_end(void)
+{
+	struct keel_worker_pool *pool = own_pool;
+
+	if (!pool || --wait_depth)
+		return;
+	pthread_mutex_lock(&pool->lock);
+	pool->running++;
+	pool->away--;
+	pthread_mutex_unlock(&pool->lock);
+}
+
 size_t keel_worker_pool_size(uint64_t setting, long cores)
 {
 	if (setting)
@@ -91,7 +137,8 @@ size_t keel_worker_pool_size(uint64_t setting, long cores)
 
 int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out)
 {
-	struct keel_worker_pool *pool = calloc(1, sizeof(*pool) + threads * sizeof(pthread_t));
+	struct keel_worker_pool *pool =
+		calloc(1, sizeof(*pool) + (threads + KEEL_WORKER_SPARES_MAX) * sizeof(pthread_t));
 
 	if (!pool)
 		return -ENOMEM;
@@ -100,15 +147,16 @@ int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out)
 	for (int kind = 0; kind < KEEL_WORKER_KINDS; kind++)
 		pool->queues[kind].end = &pool->queues[kind].first;
 	pthread_mutex_lock(&pool->lock);
-	while (pool->n < threads) {
-		const int ret = pthread_create(&pool->threads[pool->n], NULL, work, pool);
+	pool->n = threads;
+	while (pool->started < threads) {
+		const int ret = pthread_create(&pool->threads[pool->started], NULL, work, pool);
 
 		if (ret) {
 			pthread_mutex_unlock(&pool->lock);
 			keel_worker_pool_free(&pool);
 			return -ret;
 		}
-		pool->n++;
+		pool->started++;
 	}
 	pthread_mutex_unlock(&pool->lock);
 	*out = pool;
@@ -125,7 +173,7 @@ void keel_worker_pool_free(struct keel_worker_pool **at)
 	pool->ending = true;
 	pthread_cond_broadcast(&pool->wake);
 	pthread_mutex_unlock(&pool->lock);
-	for (size_t i = 0; i < pool->n; i++)
+	for (size_t i = 0; i < pool->started; i++)
 		pthread_join(pool->threads[i], NULL);
 	pthread_cond_destroy(&pool->wake);
 	pthread_mutex_destroy(&pool->lock);
@@ -141,7 +189,7 @@ void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kin
 	*q->end = job;
 	q->end = &job->next;
 	pool->waiting++;
-	pthread_cond_signal(&pool->wake);
+	pool_wake(pool);
 	pthread_mutex_unlock(&pool->lock);
 }
 

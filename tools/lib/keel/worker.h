@@ -32,6 +32,13 @@ int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out);
 /* Finishes every job that was submitted, then ends the threads. */
 void keel_worker_pool_free(struct keel_worker_pool **pool);
 void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kind, struct keel_worker_job *job);
+/*
+ * Enclose a wait for another node. Meanwhile a spare thread takes the worker's place, up to KEEL_WORKER_SPARES_MAX of them.
+ * They may nest, and have no effect on a thread that is not a worker.
+ */
+#define KEEL_WORKER_SPARES_MAX 256
+void keel_worker_wait_begin(void);
+void keel_worker_wait_end(void);
 /* Jobs that wait for a thread. */
 size_t keel_worker_waiting(struct keel_worker_pool *pool);
 

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/mail/facts.h"
+
+#include <errno.h>
+#include <search.h>
+#include <stdio.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/mail/codec.h"
+#include "porcupined/mail/quota.h"
+#include "porcupined/queue/queue.h"
+#include "porcupined/store/split.h"
+#include "tools/lib/keel/cleanup.h"
+
+struct fact {
+	const char *name;
+	int account_error, alias_error, domain_error;
+	struct store_id id;
+	uint16_t bucket;
+	bool full;
+	const char *secret; /* the hash of the queue's account; password hashes stay at home */
+	const uint8_t *targets;
+	size_t targets_len;
+};
+
+static void fact_code(struct codec *c, struct fact *fact)
+{
+	codec_text(c, &fact->name);
+	codec_error(c, &fact->account_error);
+	codec_error(c, &fact->alias_error);
+	codec_error(c, &fact->domain_error);
+	codec_id(c, &fact->id);
+	codec_bucket(c, &fact->bucket);
+	codec_bool(c, &fact->full);
+	codec_text(c, &fact->secret);
+	codec_slice(c, &fact->targets, &fact->targets_len);
+	codec_require(c, fact->alias_error || (fact->targets_len && !fact->targets[fact->targets_len - 1]));
+}
+
+static void fact_gather(struct store *store, const struct mail_facts *request, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	struct codec c = codec_writer(request->rows);
+	struct store_account account;
+	struct fact fact = { name, store_account_find(store, name, &account), store_alias_find(store, name, &targets),
+			     store_domain_find(store, name) };
+
+	fact.targets = targets.data;
+	fact.targets_len = targets.len;
+	if (!fact.account_error) {
+		fact.id = account.id;
+		fact.bucket = account.bucket;
+		fact.full = request->check_quota &&
+			    quota_full(store, &account.id, account.quota ? account.quota : request->default_quota,
+				       request->size);
+		fact.secret = strcmp(name, QUEUE_ADDRESS) ? "" : account.hash;
+	}
+	fact_code(&c, &fact);
+}
+
+int facts_gather(struct store *store, struct mail_facts *request)
+{
+	const struct store_range range = store_range(store);
+
+	for (size_t at = 0; at < request->names_len; at += strlen((const char *)request->names + at) + 1) {
+		const char *name = (const char *)request->names + at;
+		const uint16_t bucket = address_bucket(name);
+
+		if (bucket >= range.first && bucket <= range.last)
+			fact_gather(store, request, name);
+	}
+	return request->rows->failed;
+}
+
+/* ---- facts as a source ---- */
+
+static int fact_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct fact *)a)->name, ((const struct fact *)b)->name);
+}
+
+static const struct fact *fact_find(struct resolve_source *source, const char *name)
+{
+	static const struct fact absent = { "", -ENOENT, -ENOENT, -ENOENT };
+	struct facts *facts = (void *)source;
+	const struct fact **found = (const struct fact **)tfind(&(struct fact){ name }, &facts->tree, fact_compare);
+
+	if (found)
+		return *found;
+	if (*name && strlen(name) < STORE_ADDRESS_MAX)
+		keel_buffer_append(&facts->wanted, name, strlen(name) + 1);
+	return &absent;
+}
+
+static int facts_account(struct resolve_source *source, const char *name, struct store_account *out)
+{
+	const struct fact *fact = fact_find(source, name);
+
+	if (fact->account_error)
+		return fact->account_error;
+	*out = (struct store_account){ .id = fact->id, .bucket = fact->bucket };
+	snprintf(out->address, sizeof(out->address), "%s", name);
+	snprintf(out->hash, sizeof(out->hash), "%s", fact->secret);
+	return 0;
+}
+
+static int facts_alias(struct resolve_source *source, const char *name, struct keel_buffer *targets)
+{
+	const struct fact *fact = fact_find(source, name);
+
+	return fact->alias_error ? fact->alias_error : keel_buffer_append(targets, fact->targets, fact->targets_len);
+}
+
+static int facts_domain(struct resolve_source *source, const char *name)
+{
+	return fact_find(source, name)->domain_error;
+}
+
+static bool facts_is_full(struct resolve_source *source, const struct store_account *account,
+			  const struct mail_resolve *request)
+{
+	return fact_find(source, account->address)->full;
+}
+
+void facts_init(struct facts *facts)
+{
+	*facts = (struct facts){ { facts_account, facts_alias, facts_domain, facts_is_full } };
+}
+
+static void fact_keep(void *fact)
+{
+	/* The arena owns it. */
+}
+
+void facts_exit(struct facts *facts)
+{
+	tdestroy(facts->tree, fact_keep);
+	keel_arena_free(&facts->arena);
+	keel_buffer_free(&facts->wanted);
+}
+
+void facts_want(struct facts *facts, const char *name)
+{
+	fact_find(&facts->source, name);
+}
+
+int facts_add(struct facts *facts, const struct keel_buffer *rows)
+{
+	void *copy = rows->len ? keel_arena_take(&facts->arena, rows->len) : NULL;
+	struct codec c;
+
+	if (!copy)
+		return rows->len ? -ENOMEM : 0;
+	c = codec_reader(memcpy(copy, rows->data, rows->len), rows->len, NULL);
+	while (codec_more(&c)) {
+		struct fact *fact = keel_arena_zeroed(&facts->arena, 1, sizeof(*fact));
+
+		if (fact)
+			fact_code(&c, fact);
+		if (!fact || (codec_ok(&c) && !tsearch(fact, &facts->tree, fact_compare)))
+			return -ENOMEM;
+	}
+	return codec_finish(&c);
+}
