@@ -90,6 +90,22 @@ static int append_result_receive(struct replica *replica, const struct replica_m
 	return replica_deliver(replica, message->from, &out, NULL);
 }
 
+/*
+ * A founder that has not got the founders' state is a voter without a configuration, which the library does not let
+ * vote. If half of them are such, the others could never elect the leader that would give them a copy.
+ */
+static int vote_deliver_empty(struct replica *replica, uint64_t from, struct raft_message *request)
+{
+	const struct raft_configuration none = replica->raft.configuration;
+	struct raft_server self = { replica->raft.id, replica->raft.address, RAFT_VOTER };
+	int err;
+
+	replica->raft.configuration = (struct raft_configuration){ &self, 1 };
+	err = replica_deliver(replica, from, request, NULL);
+	replica->raft.configuration = none;
+	return err;
+}
+
 static int vote_receive(struct replica *replica, const struct replica_message *message)
 {
 	struct raft_message out = { .type = RAFT_REQUEST_VOTE };
@@ -106,6 +122,8 @@ static int vote_receive(struct replica *replica, const struct replica_message *m
 		.pre_vote = message->vote.pre_vote,
 	};
 	standby = replica_rule_standby_vote(&replica->raft, &out.request_vote, replica->now - replica->leader_time);
+	if (!replica->raft.configuration.n)
+		return vote_deliver_empty(replica, message->from, &out);
 	err = replica_deliver(replica, message->from, &out, NULL);
 	if (standby)
 		standby->role = RAFT_STANDBY;
