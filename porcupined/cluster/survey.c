@@ -78,7 +78,6 @@ static void group_survey_leader(const struct survey *survey, struct survey_group
 		if (!row || !(row->flags & CLUSTER_ROW_LEADER) || row->term < term)
 			continue;
 		group->leader = node;
-		group->rate = value_cap(row->rate, RATE_MAX);
 		group->settled = (row->flags & CLUSTER_ROW_SETTLED) && node->report->map_index == survey->map->index;
 		for (unsigned k = 0; k < group->count; k++) {
 			group->replicas[k].member = row->members >> k & 1;
@@ -110,7 +109,7 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		row = row_find(group, replica);
 		if (!row)
 			continue;
-		if (row->term > term)
+		if ((row->flags & CLUSTER_ROW_LEADER) && row->term > term)
 			term = row->term;
 		replica->damaged = row->flags & CLUSTER_ROW_DAMAGED;
 		if (row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED))
@@ -119,6 +118,9 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		group->split_applied |= shard->split_group && row->last < shard->split_at;
 		if (replica->good && value_cap(row->bytes, BYTES_MAX) > group->bytes)
 			group->bytes = value_cap(row->bytes, BYTES_MAX);
+		/* The average of a new replica starts at 0. */
+		if (replica->good && value_cap(row->rate, RATE_MAX) > group->rate)
+			group->rate = value_cap(row->rate, RATE_MAX);
 	}
 	group_survey_leader(survey, group, term);
 	if (group->root)
