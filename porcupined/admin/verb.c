@@ -167,6 +167,8 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 
 	if (ret == -ETIMEDOUT)
 		return admin_say(error, ret, "the change could not be confirmed: check whether it took effect");
+	if (!admin->store)
+		return admin_say(error, ret, "%s: %s", what, strerror(-ret));
 	store_missing_segments(admin->store, &missing);
 	return admin_say(error, ret, "%s: %s", what, missing ? ADMIN_INCOMPLETE : store_strerror(admin->store, ret));
 }

@@ -148,6 +148,12 @@ static inline uint64_t cluster_replica_node(uint64_t replica)
 	return replica & UINT32_MAX;
 }
 
+/* Whether the node is to have replicas. */
+static inline bool cluster_node_is_usable(const struct cluster_node *node)
+{
+	return !node->leaving && !node->draining && !node->replaced;
+}
+
 /* The map of a new cluster: one node with the root group and one shard. Both return 0 or -ENOMEM. */
 int cluster_map_found(struct cluster_map *map, uint64_t index, const struct cluster_node *founder);
 int cluster_map_copy(struct cluster_map *copy, const struct cluster_map *map);

@@ -9,9 +9,12 @@ enum { CLUSTER_NODE_FULL = 1, CLUSTER_NODE_FAILED = 2 /* a local error has stopp
 
 enum {
 	CLUSTER_ROW_LEADER = 1,
-	CLUSTER_ROW_EMPTY = 2,   /* needs a copy of the state */
-	CLUSTER_ROW_DAMAGED = 4, /* is to be replaced */
-	CLUSTER_ROW_SETTLED = 8, /* a leader whose configuration is committed; only then 'members' is filled */
+	CLUSTER_ROW_EMPTY = 2,     /* needs a copy of the state */
+	CLUSTER_ROW_DAMAGED = 4,   /* is to be replaced */
+	CLUSTER_ROW_SETTLED = 8,   /* a leader whose configuration is committed; only then 'members' is filled */
+	CLUSTER_ROW_VOTER = 16,    /* in its own configuration */
+	CLUSTER_ROW_BEHIND = 32,   /* lacks commands that other replicas had seconds ago */
+	CLUSTER_ROW_RELEASED = 64, /* is leaving, and no request depends on it any more */
 };
 
 struct cluster_row {

@@ -11,6 +11,7 @@
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define COPIES_PER_NODE 4
 #define TOKEN_LIFETIME_DEFAULT 3600
 #define TOKEN_LIFETIME_MAX 2592000
 
@@ -55,6 +56,12 @@ int cluster_options_init(struct node *node)
 		.election_ms = (unsigned)s->cluster_election_timeout,
 		.journal_size = s->cluster_journal_size,
 		.reserve = s->store_reserve,
+		.policy = { .replicas = (unsigned)s->cluster_replicas,
+			    .shards_per_node = (unsigned)s->cluster_shards_per_node,
+			    .copies_per_node = COPIES_PER_NODE,
+			    .replace_after_ms = s->cluster_replace_after * 1000 },
+		.spread = (unsigned)s->cluster_spread,
+		.copy_rate = s->cluster_copy_rate,
 		.restart = member_wants_restart,
 		.directory_changed = member_changed_directory,
 		.answer = trace_verb_answer,
@@ -65,6 +72,7 @@ int cluster_options_init(struct node *node)
 	else
 		gethostname(options->host, sizeof(options->host) - 1);
 	snprintf(options->name, sizeof(options->name), "%s", *s->cluster_name ? s->cluster_name : options->host);
+	snprintf(options->zone, sizeof(options->zone), "%s", s->cluster_zone);
 	address_derive(options, s);
 	node->member_options = options;
 	return options->path && options->listen ? 0 : -ENOMEM;
@@ -187,6 +195,15 @@ static int remove_run(const struct admin *admin, json_t *request, json_t **resul
 	return ret ? ret : member_remove(node->member, name, error);
 }
 
+static int drain_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *name = json_string_value(json_object_get(request, "name"));
+	const struct node *node = admin->node;
+	const int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
+
+	return ret ? ret : member_drain(node->member, name, !json_is_true(json_object_get(request, "cancel")), error);
+}
+
 static int recover_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
@@ -206,11 +223,20 @@ static int recover_commit(struct node *node, struct keel_buffer *error)
 	return 0; /* member_open() finds the request */
 }
 
+static int status_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	*result = cluster_status_json(admin->node);
+	return *result ? 0 : refuse(error, "the node is stopping");
+}
+
 const struct cluster_verb cluster_verbs[] = {
+	{ { "cluster.status", status_run, true, false, "the health of the cluster and its nodes" } },
 	{ { "cluster.init", init_run, true, false, "make this node, with its mail, a cluster of one" }, init_commit },
 	{ { "cluster.token", token_run, true, false, "create a one-time token for joining: lifetime in seconds" } },
 	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token" }, join_commit },
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
+	{ { "cluster.drain", drain_run, true, false,
+	    "move all replicas off a node, or let it have some again: name, cancel" } },
 	{ { "cluster.recover", recover_run, true, false, "found a new cluster from this node alone: force" },
 	  recover_commit },
 	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },
@@ -227,30 +253,13 @@ const struct cluster_verb *cluster_verb_find(const char *name)
 
 json_t *cluster_status_json(struct node *node)
 {
-	struct cluster_health health = { .summary = "single: this node is in no cluster; survives 0 more failures" };
-	json_t *nodes = json_array(), *leader = NULL, *row;
-	size_t i;
+	json_t *status = node->member
+				 ? member_describe(node->member)
+				 : json_pack("{s:s, s:b, s:i, s:s, s:n, s:b, s:[], s:i, s:[], s:[]}", "state", "single",
+					     "healthy", !store_writable(node->store), "survives", 0, "summary",
+					     "single: this node is in no cluster; survives 0 more failures", "leader",
+					     "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
-	if (node->member && !member_health(node->member, &health, nodes)) {
-		json_decref(nodes);
-		return NULL;
-	}
-	json_array_foreach(nodes, i, row)
-		if (!strcmp(json_string_value(json_object_get(row, "role")), "leader"))
-			leader = json_object_get(row, "name");
-	return json_pack("{s:s, s:b, s:i, s:s, s:s, s:O?, s:o}", "state",
-			 node->member ? cluster_state_name(health.state) : "single", "healthy",
-			 node->member ? health.state == CLUSTER_HEALTHY : !store_writable(node->store), "survives",
-			 (int)health.survives, "summary", health.summary, "name", node->member_options->name, "leader",
-			 leader, "nodes", nodes);
-}
-
-void cluster_status_run(struct keel_control_call *call, json_t *request, void *node)
-{
-	json_t *status = cluster_status_json(node);
-
-	if (status)
-		keel_control_ok(call, status);
-	else
-		keel_control_fail(call, "the node is stopping");
+	json_object_set_new(status, "name", json_string(node->member_options->name));
+	return status;
 }

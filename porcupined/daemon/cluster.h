@@ -24,8 +24,7 @@ const struct cluster_verb *cluster_verb_find(const char *name);
 /* Sets node->member_options, which keep their values until the daemon ends. Returns 0 or -ENOMEM. */
 int cluster_options_init(struct node *node);
 void cluster_options_free(struct node *node);
-/* The answer to cluster.status, or NULL if the node is stopping. It blocks; any thread may call it. */
+/* The answer to cluster.status, or NULL if the node is stopping. May wait for another node. */
 json_t *cluster_status_json(struct node *node);
-void cluster_status_run(struct keel_control_call *call, json_t *request, void *node);
 
 #endif

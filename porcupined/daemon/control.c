@@ -19,11 +19,12 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
-#include "porcupined/store/store.h"
+#include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define LONG_AT_ONCE 4
+#define THREADS_MAX 32 /* with the status requests, which must not be crowded out by long work */
 #define PROGRESS_MS 250
 
 /* A request under way. */
@@ -91,12 +92,26 @@ static int on_progress(uint64_t done, uint64_t total, void *arg)
 	return 0;
 }
 
+static bool verb_needs_store(const struct admin_verb *verb)
+{
+	static const char *const names[] = {
+		"scrub", "compact", "accept_loss", "backup", "restore", "export", "import"
+	};
+
+	for (size_t i = 0; i < KEEL_COUNT(names); i++)
+		if (!strcmp(verb->name, names[i]))
+			return true;
+	return false;
+}
+
 static void run_order(struct order *o)
 {
+	const bool borrows = o->node->member && verb_needs_store(o->verb);
+	struct mail_replica *replica = borrows ? member_replica_get(o->node->member, 0) : NULL;
 	const struct admin_queue queue = outbound_admin(o->node->outbound);
 	const struct admin admin = {
 		.mail = o->node->mail,
-		.store = o->node->store,
+		.store = replica ? replica->store : o->node->store,
 		.queue = &queue,
 		.node = o->node,
 		.cost = o->cost,
@@ -107,7 +122,13 @@ static void run_order(struct order *o)
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 
-	o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	if (borrows && (!replica || !store_range_is_whole(store_range(replica->store)))) {
+		keel_buffer_printf(&o->error, "%s needs a node that holds all mail", o->verb->name);
+		o->ret = -EOPNOTSUPP;
+	} else {
+		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	}
+	member_replica_put(o->node->member, replica);
 }
 
 /* Main thread: answers and frees. */
@@ -187,6 +208,20 @@ static bool order_conflicts(const struct order *order)
 	return order->node->restart_commit != NULL;
 }
 
+static bool order_is_status(const struct order *order)
+{
+	return !strcmp(order->verb->name, "cluster.status");
+}
+
+static bool order_is_surplus(const struct order *order)
+{
+	unsigned long_ones = 0;
+
+	for (const struct order *other = order->node->care->first; other; other = other->next)
+		long_ones += !order_is_status(other);
+	return order->node->care->n >= THREADS_MAX || (!order_is_status(order) && long_ones >= LONG_AT_ONCE);
+}
+
 static void run_admin(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct node *node = arg;
@@ -208,7 +243,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
-	if (node->stopping || (o->verb->is_long && node->care->n >= LONG_AT_ONCE) || order_conflicts(o)) {
+	if (node->stopping || (o->verb->is_long && order_is_surplus(o)) || order_conflicts(o)) {
 		keel_buffer_puts(&o->error,
 				 node->stopping ? "the node is stopping" : "enough of this is running already");
 		o->ret = -EBUSY;
@@ -261,10 +296,13 @@ static json_t *store_part(const struct store_status *s)
 static void run_status(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct node *node = arg;
-	struct store_status s;
+	struct mail_replica *replica = node->member ? member_replica_get(node->member, 0) : NULL;
+	struct store *store = replica ? replica->store : node->store;
+	struct store_status s = { 0 };
 	json_t *ports = json_object();
-	const int ret = store_get_status(node->store, &s);
+	const int ret = store ? store_get_status(store, &s) : 0;
 
+	member_replica_put(node->member, replica);
 	if (ret) {
 		json_decref(ports);
 		keel_control_fail(call, "store: %s", strerror(-ret));
@@ -335,7 +373,6 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 
 static const struct keel_control_verb own[] = {
 	{ "status", run_status, "what the node is doing" },
-	{ "cluster.status", cluster_status_run, "the health of the cluster and its nodes" },
 	{ "dashboard.password", dashboard_password_run, "replace the dashboard's password with a generated one" },
 	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
 	{ "metrics", run_metrics, "everything that is counted, as Prometheus text" },

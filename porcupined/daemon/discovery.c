@@ -82,7 +82,7 @@ static json_t *exchangers_list(const struct node *node)
 	if (!node->member || !member_health(node->member, &health, nodes))
 		exchanger_add(exchangers, node->rules->hostname);
 	json_array_foreach(nodes, i, row)
-		exchanger_add(exchangers, json_string_value(json_object_get(row, "host")));
+		exchanger_add(exchangers, json_string_value(row));
 	json_decref(nodes);
 	return exchangers;
 }

@@ -21,6 +21,8 @@
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
 
+#define TRACE_ROOM 65536 /* for the trace field in front of the largest message */
+
 int services_fail(const char *what, int ret, struct keel_buffer *error)
 {
 	const char *why = error->len ? keel_buffer_text(error) : NULL;
@@ -38,8 +40,7 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	config.segment_size = s->store_segment_size;
 	config.body_memory = s->store_body_memory;
 	config.total_memory = s->store_total_memory;
-	/* room for the trace in front of the largest message */
-	config.message_size = s->message_size + 65536;
+	config.message_size = s->message_size + TRACE_ROOM;
 	config.reserve = s->store_reserve;
 	config.compress = s->store_compress;
 	config.background_compaction = s->store_compaction;
@@ -218,6 +219,19 @@ static int first_domain(struct node *node, struct keel_buffer *error)
 	return ret;
 }
 
+static int router_start(struct node *node, struct keel_buffer *error)
+{
+	const struct node_settings *s = node->settings;
+	const struct mail_router_options options = { .workers = node->workers,
+						     .spool_path = node->member_options->path,
+						     .message_size = s->message_size + TRACE_ROOM,
+						     .body_memory = s->store_body_memory,
+						     .total_memory = s->store_total_memory };
+	const int ret = mail_router_new(member_host(node->member), &options, &node->mail);
+
+	return ret ? ret : member_start(node->member, node->mail, node->workers, error);
+}
+
 int services_start(struct node *node, struct keel_buffer *error)
 {
 	int ret = open_store(node, error);
@@ -226,11 +240,10 @@ int services_start(struct node *node, struct keel_buffer *error)
 		return services_fail("cannot open the store", ret, error);
 	ret = start_workers(node);
 	if (!ret)
-		ret = node->member ? mail_replicated_new(node->store, node->workers, member_cluster(node->member),
-							 &node->mail)
+		ret = node->member ? router_start(node, error)
 				   : mail_local_new(node->store, node->workers, &node->mail);
-	if (!ret)
-		ret = node->member ? member_start(node->member, node->mail, error) : first_domain(node, error);
+	if (!ret && !node->member)
+		ret = first_domain(node, error);
 	if (!ret)
 		ret = services_rules_new(node, node->settings, &node->rules, error);
 	if (!ret)
@@ -260,6 +273,7 @@ void services_halt(struct node *node)
 void services_free(struct node *node)
 {
 	store_close(&node->store);
+	member_close(node->member);
 	outbound_free(&node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
 		loop_free(&node->loops[i]);

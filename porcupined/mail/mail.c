@@ -215,16 +215,12 @@ bool mail_replicated(struct mail *mail)
 
 bool mail_owns_queue(struct mail *mail)
 {
-	if (mail->backend->owns_queue)
-		return mail->backend->owns_queue(mail);
-	return !mail->cluster || mail->cluster->leads(mail->cluster);
+	return !mail->backend->owns_queue || mail->backend->owns_queue(mail);
 }
 
 bool mail_has_node(struct mail *mail, const char *host)
 {
-	if (mail->backend->has_node)
-		return mail->backend->has_node(mail, host);
-	return mail->cluster && mail->cluster->has_node(mail->cluster, host);
+	return mail->backend->has_node && mail->backend->has_node(mail, host);
 }
 
 uint16_t mail_shard_last(struct mail *mail, uint16_t bucket)

@@ -27,8 +27,6 @@ struct mail_cluster {
 	uint64_t (*directory_version)(struct mail_cluster *cluster);
 	/* 0, or -ENOSPC if no majority has room for new mail. */
 	int (*writable)(struct mail_cluster *cluster);
-	bool (*leads)(struct mail_cluster *cluster);
-	bool (*has_node)(struct mail_cluster *cluster, const char *host);
 };
 
 /* As mail_local_new(). The cluster is borrowed, and must end its pending requests before the workers are freed. */

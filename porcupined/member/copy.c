@@ -4,6 +4,7 @@
  * its offer, the progress of the copy, and the map or the store's snapshot.
  */
 #include <inttypes.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "porcupined/member/state.h"
@@ -14,8 +15,10 @@
 #define FETCH_PAUSE_FULL_MS 15000
 #define OFFER_ATTEMPTS 100
 #define OFFER_PAUSE_US 20000
-/* After its copy a node rebuilds the index, before it asks for entries. */
-#define COPY_GRACE_MS 3600000
+#define COPY_PLAIN (UINT64_C(1) << 63) /* in the request: only the store, from any replica */
+#define PACE_BURST_US 100000
+
+enum { RECEIVING, SENDING };
 
 static int number_send(struct peer_stream *stream, uint64_t number)
 {
@@ -38,34 +41,97 @@ static int number_receive(struct peer_stream *stream, uint64_t *number)
 	return 0;
 }
 
+/* All copies in one direction share cluster.copy_rate. Its clock is the time at which their bytes so far are paid for. */
+static int copy_pace(struct member *member, unsigned direction, size_t len)
+{
+	const uint64_t rate = member->options.copy_rate, now = member_clock_us();
+	uint64_t clock = member->copy_clocks[direction], paid;
+
+	if (!rate)
+		return 0;
+	do {
+		paid = (clock > now ? clock : now) + len * UINT64_C(1000000) / rate;
+	} while (!atomic_compare_exchange_weak(&member->copy_clocks[direction], &clock, paid));
+	if (paid > now + PACE_BURST_US &&
+	    poll(&(struct pollfd){ member->cancel, POLLIN }, 1, (int)((paid - now - PACE_BURST_US) / 1000)) > 0)
+		return -ECANCELED;
+	return 0;
+}
+
+struct transfer {
+	struct member *member;
+	struct member_group *group; /* NULL for a plain copy that is received */
+	struct peer_stream *stream;
+};
+
+static int transfer_write(void *arg, void *data, size_t len)
+{
+	const struct transfer *transfer = arg;
+	const int err = transfer->group->cancelled ? -ECANCELED : copy_pace(transfer->member, SENDING, len);
+
+	return err ? err : peer_stream_write(transfer->stream, data, len);
+}
+
+static int transfer_read(void *arg, void *data, size_t len)
+{
+	const struct transfer *transfer = arg;
+	int err = transfer->group && transfer->group->cancelled ? -ECANCELED
+								: peer_stream_read(transfer->stream, data, len);
+
+	if (!err && transfer->group)
+		transfer->group->fetched += len;
+	return err ? err : copy_pace(transfer->member, RECEIVING, len);
+}
+
 /* ---- the leader ---- */
 
 struct offer_call {
-	uint64_t group, peer;
+	uint64_t id, peer;
+	bool plain;
+	struct member_group *group; /* held once the offer is made */
 	struct replica_message offer;
 	int error;
 };
 
+/* A node's replica may be in the configuration beside the one that it replaces. */
+static uint64_t replica_of_node(struct shard *shard, uint64_t node)
+{
+	struct replica_status status;
+	uint64_t id = 0;
+
+	shard_status(shard, &status);
+	for (unsigned i = 0; i < status.configuration.count; i++)
+		if (cluster_replica_node(status.configuration.members[i].id) == node &&
+		    status.configuration.members[i].id > id)
+			id = status.configuration.members[i].id;
+	return id;
+}
+
 static void offer_make(struct member *member, void *arg)
 {
 	struct offer_call *call = arg;
-	struct shard *shard = member_shard(member, call->group);
-	struct member_peer *peer = member_peer_find(member, call->peer);
+	struct member_group *group = member_group_running(member, call->id);
+	const uint64_t to = group ? replica_of_node(group->shard, call->peer) : 0;
 
-	call->error = shard && peer ? shard_offer(shard, call->peer, &call->offer) : -EPERM;
-	if (!call->error && call->group == GROUP_ID(MAIL)) {
-		peer->copy_index = call->offer.snapshot.index;
-		peer->copy_deadline = UINT64_MAX;
-	}
+	if (!group || group->damaged || (call->plain ? !group->store || !group->store->serving : !to))
+		call->error = -EPERM;
+	else
+		call->error = call->plain ? 0 : shard_offer(group->shard, to, &call->offer);
+	if (call->error)
+		return;
+	call->group = group;
+	group->tasks++;
+	group->copies++;
 }
 
 static void offer_end(struct member *member, void *arg)
 {
 	const struct offer_call *call = arg;
-	struct member_peer *peer = member_peer_find(member, call->peer);
 
-	if (peer)
-		peer->copy_deadline = call->error ? 0 : member->now + COPY_GRACE_MS;
+	call->group->tasks--;
+	call->group->copies--;
+	if (!call->error && !call->plain)
+		call->group->copy_time = member->now;
 }
 
 static int offer_send(struct member *member, struct peer_stream *stream, struct offer_call *call)
@@ -79,9 +145,9 @@ static int offer_send(struct member *member, struct peer_stream *stream, struct 
 		if (!member_call(member, offer_make, call))
 			return -ECANCELED;
 	}
-	if (call->error || peer_frame_encode(&frame, &call->offer))
+	if (call->error || (!call->plain && peer_frame_encode(&frame, &call->offer)))
 		return peer_stream_fail(stream, -EAGAIN, "this node cannot offer a copy now");
-	return peer_stream_write(stream, frame.data, frame.len);
+	return call->plain ? 0 : peer_stream_write(stream, frame.data, frame.len);
 }
 
 static int map_send(struct member *member, struct peer_stream *stream)
@@ -94,43 +160,42 @@ static int map_send(struct member *member, struct peer_stream *stream)
 		       : peer_stream_send(stream, PEER_MAP, data.data, data.len);
 }
 
-static int stream_write(void *stream, void *data, size_t len)
-{
-	return peer_stream_write(stream, data, len);
-}
-
-static int store_send(struct member *member, struct peer_stream *stream)
+static int store_send(struct member_group *group, struct peer_stream *stream)
 {
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
+	struct store *store = group->store->replica.store;
 	uint64_t progress = 0;
-	int err = member_applier_drain(member);
+	int err = member_applier_drain(group->store);
 
 	if (!err)
-		err = store_command_applied(member->store, &progress);
+		err = store_command_applied(store, &progress);
 	if (!err)
-		err = store_snapshot_take(member->store, &snapshot);
+		err = store_snapshot_take(store, &snapshot);
 	if (!err)
 		err = number_send(stream, progress);
 	if (!err)
-		err = store_snapshot_send(&snapshot, stream_write, stream);
+		err = store_snapshot_send(&snapshot, transfer_write,
+					  &(struct transfer){ group->member, group, stream });
 	if (!err)
-		keel_log(KEEL_LOG_NOTICE, "cluster: sent a copy of the store", "address", stream->address, "bytes",
-			 KEEL_N(snapshot.size), NULL);
+		keel_log(KEEL_LOG_NOTICE, "cluster: sent a copy of the store", "address", stream->address, "group",
+			 KEEL_N(group->id), "bytes", KEEL_N(snapshot.size), NULL);
 	return err;
 }
 
 int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_t peer)
 {
 	struct offer_call call = { .peer = peer };
-	int err = number_receive(stream, &call.group);
+	int err = number_receive(stream, &call.id);
 
+	call.plain = (call.id & COPY_PLAIN) != 0;
+	call.id &= ~COPY_PLAIN;
 	stream->timeout_ms = COPY_TIMEOUT_MS;
 	if (!err)
 		err = offer_send(member, stream, &call);
 	if (!err)
-		err = call.group == GROUP_ID(ROOT) ? map_send(member, stream) : store_send(member, stream);
+		err = call.id == CLUSTER_ROOT_GROUP ? map_send(member, stream) : store_send(call.group, stream);
 	call.error = err;
-	if (call.group == GROUP_ID(MAIL))
+	if (call.group)
 		member_call(member, offer_end, &call);
 	if (err && !*stream->error)
 		peer_stream_fail(stream, err, "cannot send a copy: %s", strerror(-err));
@@ -151,27 +216,25 @@ struct fetch_task {
 	int error;
 };
 
-static int stream_read(void *stream, void *data, size_t len)
-{
-	return peer_stream_read(stream, data, len);
-}
-
 /* The index is written last: a crash leaves no copy that the next start could take for another. */
 static int store_receive(struct fetch_task *work)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const char *store = work->task.member->options.path;
-	char path[PATH_MAX], index[24];
+	struct member_paths paths;
+	char index[24];
 	int err = number_receive(&work->stream, &work->progress);
 
+	member_paths_init(&paths, store, work->group->id);
 	if (!err)
-		err = member_file_write(store, MEMBER_DIRECTORY, MEMBER_INCOMING_INDEX, "", 0);
+		err = member_file_write(store, MEMBER_DIRECTORY, paths.index, "", 0);
 	if (!err)
-		err = store_snapshot_receive(member_path(path, store, MEMBER_DIRECTORY, MEMBER_INCOMING), stream_read,
-					     &work->stream, &error);
+		err = store_snapshot_receive(paths.incoming, transfer_read,
+					     &(struct transfer){ work->task.member, work->group, &work->stream },
+					     &error);
 	snprintf(index, sizeof(index), "%" PRIu64 "\n", work->offer.message.snapshot.index);
 	if (!err)
-		err = member_file_write(store, MEMBER_DIRECTORY, MEMBER_INCOMING_INDEX, index, strlen(index));
+		err = member_file_write(store, MEMBER_DIRECTORY, paths.index, index, strlen(index));
 	if (err && !*work->stream.error)
 		peer_stream_fail(&work->stream, err, "%s", error.len ? keel_buffer_text(&error) : strerror(-err));
 	return err;
@@ -193,14 +256,14 @@ static void fetch_run(struct member_task *task)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	int err = member_connect(task->member, &work->stream, work->leader, work->address, PEER_SERVICE_COPY);
 
-	work->stream.timeout_ms = work->group->which == ROOT ? HANDSHAKE_MS : COPY_TIMEOUT_MS;
+	work->stream.timeout_ms = work->group->id == CLUSTER_ROOT_GROUP ? HANDSHAKE_MS : COPY_TIMEOUT_MS;
 	if (!err)
-		err = number_send(&work->stream, GROUP_ID(work->group->which));
+		err = number_send(&work->stream, work->group->id);
 	if (!err)
 		err = peer_stream_receive(&work->stream, REPLICA_SNAPSHOT, &frame);
 	if (!err) {
 		peer_frame_decode(&work->offer, frame.data, frame.len);
-		err = work->group->which == ROOT ? map_receive(work, &frame) : store_receive(work);
+		err = work->group->id == CLUSTER_ROOT_GROUP ? map_receive(work, &frame) : store_receive(work);
 	}
 	peer_stream_close(&work->stream);
 	work->error = err;
@@ -213,22 +276,24 @@ static void fetch_done(struct member_task *task)
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = work->map;
 	struct member_group *group = work->group;
 	struct member *member = task->member;
-	char path[PATH_MAX];
+	struct member_paths paths;
 
+	group->tasks--;
 	if (!group->shard)
 		return;
+	group->dirty = true;
 	snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", work->error ? work->stream.error : "");
 	if (work->error) {
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot copy from the leader", "address",
 				 work->address, "why", work->stream.error, NULL);
 		group->fetch_time = member->now + (work->error == -ENOSPC ? FETCH_PAUSE_FULL_MS : FETCH_PAUSE_MS);
-	} else if (group->which == ROOT) {
+	} else if (group->id == CLUSTER_ROOT_GROUP) {
 		work->error = member_map_adopt(member, &map);
 	}
+	member_paths_init(&paths, member->options.path, group->id);
 	if (shard_fetch_end(group->shard, work->error ? NULL : &work->offer.message, work->progress, member->now) ==
-		    -ESTALE &&
-	    group->which == MAIL)
-		store_snapshot_discard(member_path(path, member->options.path, MEMBER_DIRECTORY, MEMBER_INCOMING));
+	    -ESTALE)
+		store_snapshot_discard(paths.incoming);
 }
 
 void member_fetch(void *group, uint64_t leader)
@@ -239,13 +304,13 @@ void member_fetch(void *group, uint64_t leader)
 void member_fetch_start(struct member_group *group)
 {
 	struct member *member = group->member;
-	const struct member_peer *peer = member_peer_find(member, group->fetch_from);
-	const bool possible = group->shard && peer && !member->full && member->now >= group->fetch_time;
+	const struct member_peer *peer = member_peer_find(member, cluster_replica_node(group->fetch_from));
+	const bool possible = peer && (!member->full || group->id == CLUSTER_ROOT_GROUP) &&
+			      member->now >= group->fetch_time;
 	struct fetch_task *work = possible ? calloc(1, sizeof(*work)) : NULL;
 
 	group->fetch_from = 0;
-	if (group->shard)
-		group->stuck_index = shard_boundary(group->shard);
+	group->stuck_index = shard_boundary(group->shard);
 	if (member->full)
 		snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", strerror(ENOSPC));
 	if (work) {
@@ -254,25 +319,54 @@ void member_fetch_start(struct member_group *group)
 		work->leader = peer->id;
 		snprintf(work->address, sizeof(work->address), "%s", member_peer_address(peer));
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
-		if (member_task_start(member, &work->task))
+		group->fetched = 0;
+		if (member_task_start(member, &work->task)) {
+			group->tasks++;
 			return;
+		}
 	}
 	free(work);
-	if (group->shard)
-		shard_fetch_end(group->shard, NULL, 0, member->now);
+	shard_fetch_end(group->shard, NULL, 0, member->now);
 }
 
-/* The map is replaced already. The store is replaced while it is closed, by the next member_open(). */
+/* The map is replaced already. A store is replaced while it is closed, by the next member_store_open(). */
 int member_install(void *context, uint64_t index)
 {
 	struct member_group *group = context;
 
-	if (group->which == ROOT)
+	if (group->id == CLUSTER_ROOT_GROUP)
 		return 0;
-	if (!group->member->restarting) {
+	if (!group->reopening) {
 		keel_count(&node_metric.cluster_snapshots);
-		keel_log(KEEL_LOG_NOTICE, "cluster: received a copy of the store", "index", KEEL_N(index), NULL);
+		keel_log(KEEL_LOG_NOTICE, "cluster: received a copy of the store", "group", KEEL_N(group->id), "index",
+			 KEEL_N(index), NULL);
 	}
-	member_restart(group->member);
+	group->reopening = true;
 	return -EAGAIN;
+}
+
+int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
+			  struct keel_buffer *error)
+{
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	KEEL_CLEANUP(peer_stream_close) struct peer_stream stream;
+	const struct cluster_node *listed;
+	uint64_t progress;
+	int err = member_map_copy(member, &map);
+
+	peer_stream_init(&stream, member->cancel, HANDSHAKE_MS);
+	listed = err ? NULL : cluster_map_find(&map, node);
+	if (!err)
+		err = listed ? member_connect(member, &stream, node, listed->address, PEER_SERVICE_COPY) : -ENOENT;
+	stream.timeout_ms = COPY_TIMEOUT_MS;
+	if (!err)
+		err = number_send(&stream, group | COPY_PLAIN);
+	if (!err)
+		err = number_receive(&stream, &progress);
+	if (!err)
+		return store_snapshot_receive(directory, transfer_read, &(struct transfer){ member, NULL, &stream },
+					      error);
+	keel_buffer_printf(error, "cannot copy shard %" PRIu64 " from %s: %s", group, listed ? listed->name : "a node",
+			   *stream.error ? stream.error : strerror(-err));
+	return err;
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fcntl.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <openssl/rand.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/member/state.h"
 
-#define FILE_MAX 65536
+#define FILE_MAX PEER_BODY_MAX
 
 static const char *const pem_names[] = {
 	[PEER_PEM_CA_KEY] = "ca.key",
@@ -23,6 +24,24 @@ const char *member_path(char path[PATH_MAX], const char *store, const char *dire
 	return path;
 }
 
+/* The first shard is the store that the node had before it was a member. */
+void member_paths_init(struct member_paths *paths, const char *store, uint64_t group)
+{
+	char name[40];
+
+	snprintf(name, sizeof(name), MEMBER_SHARDS "/%016" PRIx64 ".new", group);
+	member_path(paths->split, store, MEMBER_DIRECTORY, name);
+	*strrchr(name, '.') = '\0';
+	member_path(paths->store, store, MEMBER_DIRECTORY, name);
+	snprintf(name, sizeof(name), "incoming.%016" PRIx64, group);
+	if (group == CLUSTER_FIRST_GROUP) {
+		snprintf(paths->store, sizeof(paths->store), "%s", store);
+		*strrchr(name, '.') = '\0';
+	}
+	member_path(paths->incoming, store, MEMBER_DIRECTORY, name);
+	snprintf(paths->index, sizeof(paths->index), "%s.index", name);
+}
+
 /* Only a name that is known to be absent counts as such: a member must never start as a lone node. */
 bool member_file_exists(const char *store, const char *directory, const char *name)
 {
@@ -31,7 +50,7 @@ bool member_file_exists(const char *store, const char *directory, const char *na
 	return !access(member_path(path, store, directory, name), F_OK) || errno == EIO || errno == ENOMEM;
 }
 
-static int directory_sync(const char *path)
+int member_directory_sync(const char *path)
 {
 	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -51,7 +70,7 @@ int member_file_write(const char *store, const char *directory, const char *name
 		return -ENOSPC;
 	if (written < 0 || fsync(fd) || rename(temporary, member_path(path, store, directory, name)))
 		return -errno;
-	return directory_sync(member_path(path, store, directory, ""));
+	return member_directory_sync(member_path(path, store, directory, ""));
 }
 
 int member_file_read(const char *store, const char *name, struct keel_buffer *out)
@@ -78,7 +97,7 @@ int member_directory_rename(const char *store, const char *from, const char *to)
 
 	if (rename(member_path(old_path, store, from, ""), member_path(new_path, store, to, "")))
 		return -errno;
-	return directory_sync(store);
+	return member_directory_sync(store);
 }
 
 static int entry_remove(const char *path, const struct stat *st, int type, struct FTW *walk)
@@ -93,7 +112,7 @@ int member_directory_remove(const char *store, const char *directory)
 
 	if (err < 0)
 		return errno == ENOENT ? 0 : -errno;
-	return err ? -err : directory_sync(store);
+	return err ? -err : member_directory_sync(store);
 }
 
 int member_map_save(const char *store, const char *directory, const struct cluster_map *map)
@@ -149,8 +168,11 @@ static int journal_stage(const char *store, uint64_t id)
 	err = journal_directory_open(&options.disk, path);
 	if (!err)
 		err = journal_open(&journal, &options, why);
-	for (unsigned which = 0; !err && which < GROUPS; which++)
-		err = shard_create(journal, GROUP_ID(which), id, id == CLUSTER_FOUNDER_ID);
+	for (uint64_t group = CLUSTER_ROOT_GROUP; !err && id == CLUSTER_FOUNDER_ID && group <= CLUSTER_FIRST_GROUP;
+	     group++)
+		err = shard_create(journal, group, id, true);
+	if (!err)
+		err = journal_confirm(journal);
 	if (!err)
 		err = journal_commit(journal);
 	journal_close(journal);

@@ -17,8 +17,19 @@
 #define MEMBER_JOURNAL "journal"
 #define MEMBER_MAP "map"
 #define MEMBER_RECOVER "recover" /* requests a forced recovery */
-#define MEMBER_INCOMING "incoming"
-#define MEMBER_INCOMING_INDEX "incoming.index"
+#define MEMBER_SHARDS "shards"
+
+/* Where the files of one shard are. */
+struct member_paths {
+	char store[PATH_MAX];
+	char split[PATH_MAX];    /* the store as a split has created it */
+	char incoming[PATH_MAX]; /* a received copy */
+	char index[48];          /* name of the file in MEMBER_DIRECTORY with the index of that copy */
+};
+
+void member_paths_init(struct member_paths *paths, const char *store, uint64_t group);
+/* Makes the entries of a directory durable. */
+int member_directory_sync(const char *path);
 
 /* Returns 'path'; 'name' may be "". A path that is too long becomes "", which no call accepts. */
 const char *member_path(char path[PATH_MAX], const char *store, const char *directory, const char *name);
@@ -35,7 +46,7 @@ int member_pem_save(const char *store, const char *directory, const struct peer_
 /* These two add a message to 'error'. */
 int member_identity_load(const char *store, struct cluster_map *map, struct peer_credentials *credentials,
 			 struct keel_buffer *error);
-/* Creates MEMBER_STAGED with the map, the credentials and a journal with the node's groups. */
+/* Creates MEMBER_STAGED with the map, the credentials and a journal, which has the groups of a founder. */
 int member_identity_stage(const char *store, const struct cluster_map *map, const struct peer_credentials *credentials,
 			  struct keel_buffer *error);
 

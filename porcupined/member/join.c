@@ -104,7 +104,7 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	 */
 	result = join_try(member, &command);
 	if (result != CLUSTER_OK) {
-		nanosleep(&(struct timespec){ .tv_sec = 1, .tv_nsec = TICK_MS * 1000000L }, NULL);
+		nanosleep(&(struct timespec){ .tv_sec = 1, .tv_nsec = SLOW_TICK_MS * 1000000L }, NULL);
 		result = join_try(member, &command);
 	}
 	if (result == CLUSTER_OK)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * POP3 locks. A lock lives on the node of its session; taking one asks every reachable peer whether it has it. There is
- * no state to hand over when a node fails.
+ * POP3 locks. A lock lives beside one replica; taking one asks the shard's other reachable replicas whether
+ * they have it. There is no state to hand over when a node fails.
  */
 #include "porcupined/member/state.h"
 
@@ -10,8 +10,8 @@ struct member_lock {
 	struct member *member;
 	LIST_ENTRY(member_lock) link;
 	struct store_id account;
-	uint64_t number, deadline;
-	unsigned awaited; /* bit i: member->peers[i] */
+	uint64_t group, number, deadline;
+	uint64_t awaited[CLUSTER_REPLICAS_MAX]; /* nodes; 0 once they have answered */
 	mail_cluster_done_fn done;
 	void *arg;
 };
@@ -23,10 +23,28 @@ static void lock_end(struct member_lock *lock, int error)
 	free(lock);
 }
 
+/* Ends the request if no node that is up has still to answer. */
+static void lock_review(struct member_lock *lock)
+{
+	bool waits = false;
+
+	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++) {
+		const struct member_peer *peer = member_peer_find(lock->member, lock->awaited[i]);
+
+		if (peer && member_peer_is_up(peer))
+			waits = true;
+		else
+			lock->awaited[i] = 0;
+	}
+	if (!waits || lock->member->now >= lock->deadline)
+		lock_end(lock, waits ? -EAGAIN : 0);
+}
+
 static void lock_start(struct keel_post *post)
 {
 	struct member_lock *lock = CONTAINER_OF(post, struct member_lock, post);
 	struct member *member = lock->member;
+	const struct cluster_shard *placement = member_placement(member, lock->group);
 	uint8_t body[sizeof(uint64_t) + sizeof(lock->account)];
 
 	lock->number = ++member->lock_number; /* opaque to the peer */
@@ -34,23 +52,26 @@ static void lock_start(struct keel_post *post)
 	memcpy(body, &lock->number, sizeof(lock->number));
 	memcpy(body + sizeof(lock->number), &lock->account, sizeof(lock->account));
 	LIST_INSERT_HEAD(&member->locks, lock, link);
-	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++) {
-		if (member_peer_is_up(&member->peers[i])) {
-			member_peer_send(&member->peers[i], PEER_LOCK, body, sizeof(body));
-			lock->awaited |= 1u << i;
+	for (unsigned i = 0; placement && i < placement->count; i++) {
+		struct member_peer *peer = member_peer_find(member, cluster_replica_node(placement->replicas[i].id));
+
+		if (peer && member_peer_is_up(peer)) {
+			member_peer_send(peer, PEER_LOCK, body, sizeof(body));
+			lock->awaited[i] = peer->id;
 		}
 	}
-	if (!lock->awaited)
-		lock_end(lock, 0);
+	lock_review(lock);
 }
 
 void member_lock_ask(struct mail_cluster *cluster, const struct store_id *account, mail_cluster_done_fn done, void *arg)
 {
+	const struct member_store *store = CONTAINER_OF(cluster, struct member_store, cluster);
 	struct member_lock *lock = malloc(sizeof(*lock));
 
 	if (lock)
 		*lock = (struct member_lock){ .post.run = lock_start,
-					      .member = member_of(cluster),
+					      .member = store->member,
+					      .group = store->replica.group,
 					      .account = *account,
 					      .done = done,
 					      .arg = arg };
@@ -68,11 +89,26 @@ static void result_receive(struct member_peer *peer, uint64_t number, bool held)
 	{
 		if (lock->number != number)
 			continue;
-		lock->awaited &= ~(1u << (peer - peer->member->peers));
-		if (held || !lock->awaited)
-			lock_end(lock, held ? -EBUSY : 0);
+		for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++)
+			if (lock->awaited[i] == peer->id)
+				lock->awaited[i] = 0;
+		if (held)
+			lock_end(lock, -EBUSY);
+		else
+			lock_review(lock);
 		return;
 	}
+}
+
+static bool lock_is_held(const struct member *member, const struct store_id *account)
+{
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_store *store = member->groups[i]->store;
+
+		if (store && store->serving && mail_replicated_holds(store->replica.mail, account))
+			return true;
+	}
+	return false;
 }
 
 bool member_lock_receive(struct member_peer *peer, const struct peer_frame *frame)
@@ -90,21 +126,15 @@ bool member_lock_receive(struct member_peer *peer, const struct peer_frame *fram
 		return false;
 	memcpy(result, frame->body, sizeof(number));
 	memcpy(&account, frame->body + sizeof(number), sizeof(account));
-	result[sizeof(number)] = mail_replicated_holds(peer->member->mail, &account);
+	result[sizeof(number)] = lock_is_held(peer->member, &account);
 	member_peer_send(peer, PEER_LOCK_RESULT, result, sizeof(result));
 	return true;
 }
 
 void member_locks_review(struct member *member)
 {
-	unsigned up = 0;
-
-	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++)
-		up |= (unsigned)member_peer_is_up(&member->peers[i]) << i;
 	for (struct member_lock *lock = LIST_FIRST(&member->locks), *next; lock; lock = next) {
 		next = LIST_NEXT(lock, link);
-		lock->awaited &= up;
-		if (!lock->awaited || member->now >= lock->deadline)
-			lock_end(lock, lock->awaited ? -EAGAIN : 0);
+		lock_review(lock);
 	}
 }

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The member's thread. Each round takes the events that are ready, and then does the work for all of them at once. */
-#include <openssl/rand.h>
 #include <sys/eventfd.h>
 
 #include "porcupined/member/state.h"
 
-#define HEARTBEATS_PER_ELECTION 6
-/* Mail flows without the root group, so it trades a slower election for fewer heartbeats. */
-#define ROOT_SLOWDOWN 3
+#define BEATS_PER_ELECTION 6
 #define RENEWAL_CHECK_MS 3600000
 
 /* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
-uint64_t member_clock(void)
+uint64_t member_clock_us(void)
 {
 	struct timespec now;
 
 	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+uint64_t member_clock(void)
+{
+	return member_clock_us() / 1000;
 }
 
 void member_fail(struct member *member, const char *format, ...)
@@ -32,64 +34,18 @@ void member_fail(struct member *member, const char *format, ...)
 	member->tick_time = 0;
 }
 
-void member_restart(struct member *member)
+static void member_slow_tick(struct member *member)
 {
-	if (!member->restarting)
-		member->options.restart(member->options.arg, member->error[0] != '\0');
-	member->restarting = true;
-}
+	const uint64_t directory_count = member->directory_count;
 
-struct shard *member_shard(struct member *member, uint64_t id)
-{
-	return id >= GROUP_ID(0) && id < GROUP_ID(GROUPS) ? member->groups[id - GROUP_ID(0)].shard : NULL;
-}
-
-int member_group_start(struct member *member, unsigned which, struct keel_buffer *error)
-{
-	static const struct shard_ops ops[] = {
-		[ROOT] = { member_root_apply, member_root_end, member_fetch, member_install, member_send_raft,
-			   member_send_forward },
-		[MAIL] = { member_mail_apply, member_mail_end, member_fetch, member_install, member_send_raft,
-			   member_send_forward },
-	};
-	struct member_group *group = &member->groups[which];
-	struct shard_options options = {
-		.journal = member->journal.journal,
-		.group = GROUP_ID(which),
-		.ops = &ops[which],
-		.context = group,
-		.progress = which == ROOT ? member->map.index : member->applier.skip,
-		.election_ms = member->options.election_ms * (which == ROOT ? ROOT_SLOWDOWN : 1),
-	};
-	char why[REPLICA_ERROR_SIZE];
-	int err;
-
-	*group = (struct member_group){ .member = member, .which = which };
-	options.heartbeat_ms = options.election_ms / HEARTBEATS_PER_ELECTION;
-	if (RAND_bytes((unsigned char *)&options.seed, sizeof(options.seed)) != 1)
-		options.seed = (uint32_t)member->id;
-	err = shard_start(&group->shard, &options, member_clock(), why);
-	if (err)
-		keel_buffer_printf(error, "cannot start the replica in %s: %s", member->options.path, why);
-	return err;
-}
-
-static void groups_stop(struct member *member)
-{
-	member->leads = false;
-	for (unsigned which = 0; which < GROUPS; which++)
-		shard_stop(keel_take(member->groups[which].shard));
-}
-
-static void member_tick(struct member *member)
-{
-	member->tick_time = member->now + TICK_MS;
-	member_peers_update(member);
-	member_status_tick(member);
-	member_peers_tick(member);
-	member_locks_review(member);
-	member_queries_review(member);
-	member_root_tick(member);
+	member->slow_time = member->now + SLOW_TICK_MS - TICK_MS / 2;
+	member->spread_index[0] = member->spread_index[1];
+	member->spread_index[1] = member->map.index;
+	member->plan_due = true;
+	member_load_measure(member);
+	if (directory_count != member->directory_reported)
+		member->options.directory_changed(member->options.arg);
+	member->directory_reported = directory_count;
 	if (member->listener)
 		event_add(member->listener, NULL); /* it pauses when descriptors run out */
 	if (member->now >= member->renewal_time) {
@@ -100,8 +56,59 @@ static void member_tick(struct member *member)
 			keel_log(KEEL_LOG_ERROR, "cluster: certificate not renewed", "why", keel_buffer_text(&error),
 				 NULL);
 	}
-	if (member->error[0] && !member->full && member->now >= member->failed_time + member->options.retry_ms)
-		member_restart(member);
+	if (member->error[0] && !member->full && !member->restarting &&
+	    member->now >= member->failed_time + member->options.retry_ms) {
+		member->restarting = true;
+		member->options.restart(member->options.arg, true);
+	}
+}
+
+static void member_tick(struct member *member)
+{
+	const bool slow = member->now >= member->slow_time;
+	bool changed;
+
+	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
+	if ((member->map_changed || member->removed) && member_peers_update(member))
+		member_fail(member, "cannot follow the cluster map: out of memory");
+	if (slow)
+		member_slow_tick(member);
+	member_groups_follow(member);
+	changed = member_report_update(member);
+	member_stores_review(member);
+	member_loads_publish(member);
+	if (slow || changed)
+		member_health_publish(member);
+	member_peers_tick(member);
+	member_status_tick(member, changed);
+	member_locks_review(member);
+	member_queries_review(member);
+	member->plan_due |= changed;
+	member_root_tick(member);
+	member_checkpoints_start(member);
+	if (member->routes_changed)
+		mail_router_review(member->router);
+	member->routes_changed = false;
+}
+
+/* The heartbeats of all groups leave on a common beat, so that they share wake-ups and packets. */
+static void group_poll(struct member_group *group)
+{
+	struct member *member = group->member;
+	const unsigned beat = member->options.election_ms / BEATS_PER_ELECTION;
+	const struct journal *journal = member->journal.journal;
+
+	group->dirty = false;
+	if (shard_poll(group->shard, member->now))
+		member_fail(member, "%s", shard_error(group->shard));
+	group->deadline = shard_deadline(group->shard);
+	if (group->store && group->store->leads && group->deadline > member->now && group->deadline != UINT64_MAX)
+		group->deadline += (beat - group->deadline % beat) % beat;
+	group->journaling = journal_ticket(journal) > journal_durable(journal);
+	if (group->fetch_from)
+		member_fetch_start(group);
+	if (group->reopening)
+		member->tick_time = 0;
 }
 
 /* Returns the time of the next round. */
@@ -112,23 +119,34 @@ static uint64_t member_round(struct member *member)
 	member->now = member_clock();
 	if (member->now >= member->tick_time)
 		member_tick(member);
-	for (unsigned which = 0; which < GROUPS; which++) {
-		struct member_group *group = &member->groups[which];
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
 
-		if (group->shard && shard_poll(group->shard, member->now))
-			member_fail(member, "%s", shard_error(group->shard));
-		if (group->fetch_from)
-			member_fetch_start(group);
+		if (group->shard && (group->dirty || member->now >= group->deadline))
+			group_poll(group);
+		if (group->shard && group->deadline < deadline)
+			deadline = group->deadline;
 	}
 	if (member->error[0] || member->removed)
-		groups_stop(member);
-	member_checkpoint(member);
+		member_groups_stop(member);
 	member_journal_flush(member);
 	member_peers_flush(member);
-	for (unsigned which = 0; which < GROUPS; which++)
-		if (member->groups[which].shard && shard_deadline(member->groups[which].shard) < deadline)
-			deadline = shard_deadline(member->groups[which].shard);
 	return deadline < member->tick_time ? deadline : member->tick_time;
+}
+
+/* Refuses further posts, and ends all requests and calls. */
+static void member_wind_down(struct member *member)
+{
+	member->stopping = true;
+	pthread_mutex_lock(&member->lock);
+	member->closed = true;
+	pthread_mutex_unlock(&member->lock);
+	if (member->box)
+		keel_post_box_run(member->box);
+	member_groups_stop(member);
+	member_peers_close(member);
+	if (member->router)
+		mail_router_halt(keel_take(member->router));
 }
 
 static void *member_main(void *arg)
@@ -146,8 +164,7 @@ static void *member_main(void *arg)
 	}
 	eventfd_write(member->cancel, 1);
 	event_del(member->listener);
-	groups_stop(member);
-	member_peers_close(member);
+	member_wind_down(member);
 	while (member->tasks || member->journal.writing)
 		event_base_loop(member->base, EVLOOP_ONCE);
 	return NULL;
@@ -158,20 +175,36 @@ static void timer_expired(evutil_socket_t fd, short what, void *arg)
 	/* Ending the wait is all that it is for. */
 }
 
-int member_start(struct member *member, struct mail *mail, struct keel_buffer *error)
+int member_start(struct member *member, struct mail *router, struct keel_worker_pool *workers,
+		 struct keel_buffer *error)
 {
 	int err = member_credentials_refresh(member, error);
 
-	member->mail = mail;
-	member->now = member->serving_time = member_clock();
-	member_peers_update(member);
+	member->router = router;
+	member->workers = workers;
+	member->now = member_clock();
+	member->spread_index[0] = member->spread_index[1] = member->map.index;
 	member->timer = evtimer_new(member->base, timer_expired, NULL);
 	if (!err)
-		err = member->timer ? member_listen(member, error) : -ENOMEM;
-	for (unsigned which = 0; !err && which < GROUPS; which++)
-		err = member_group_start(member, which, error);
+		err = member->timer && !member_peers_update(member) ? member_listen(member, error) : -ENOMEM;
 	if (!err)
+		member_splits_adopt(member, true);
+	for (unsigned i = 0; !err && i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+
+		if (group->store)
+			err = member_store_attach(group->store);
+		if (!err && group->phase == GROUP_STARTING)
+			err = member_group_start(group, error);
+	}
+	if (!err) {
+		member->splits_due = true;
+		member_load_measure(member);
+		member_report_update(member);
+		member_stores_review(member);
+		member_loads_publish(member);
 		err = member_journal_start(member);
+	}
 	if (!err)
 		err = -pthread_create(&member->thread, NULL, member_main, member);
 	member->started = !err;
@@ -192,12 +225,9 @@ void member_halt(struct member *member)
 		pthread_join(member->thread, NULL);
 	}
 	member->started = false;
-	member->stopping = true;
-	groups_stop(member);
-	pthread_mutex_lock(&member->lock);
-	member->closed = true;
-	pthread_mutex_unlock(&member->lock);
-	if (member->box)
-		keel_post_box_run(member->box);
+	member_wind_down(member);
+	for (unsigned i = 0; i < member->group_count; i++)
+		if (member->groups[i]->store)
+			mail_stop(member->groups[i]->store->replica.mail);
 	member_journal_stop(member);
 }

@@ -1,44 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Opening a node's store and membership, and founding a cluster, also by forced recovery. */
-#include <inttypes.h>
-#include <strings.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/member/state.h"
-#include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/endpoint.h"
 
 #define REJOIN "; remove this node from the cluster, empty its store.path and join again"
-
-/* ---- the mail backend's questions ---- */
-
-static int cluster_writable(struct mail_cluster *cluster)
-{
-	return member_of(cluster)->writable;
-}
-
-static bool cluster_leads(struct mail_cluster *cluster)
-{
-	return member_of(cluster)->leads;
-}
-
-static bool cluster_has_node(struct mail_cluster *cluster, const char *host)
-{
-	struct member *member = member_of(cluster);
-	bool found = false;
-
-	pthread_mutex_lock(&member->lock);
-	for (unsigned i = 0; i < member->map.node_count; i++)
-		found |= member->map.nodes[i].id != member->id && !strcasecmp(member->map.nodes[i].host, host);
-	pthread_mutex_unlock(&member->lock);
-	return found;
-}
-
-struct mail_cluster *member_cluster(struct member *member)
-{
-	return &member->cluster;
-}
 
 /* ---- a member's memory and files ---- */
 
@@ -68,13 +37,37 @@ int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 	return 0;
 }
 
+void member_close(struct member *member)
+{
+	for (unsigned i = 0; member && i < member->group_count; i++) {
+		struct member_store *store = member->groups[i]->store;
+
+		pthread_mutex_lock(&member->lock);
+		if (store)
+			store->serving = store->leads = false;
+		pthread_mutex_unlock(&member->lock);
+		if (store)
+			store_close(&store->replica.store);
+	}
+}
+
 void member_free(struct member **at)
 {
 	struct member *member = keel_take(*at);
 
 	if (!member)
 		return;
+	member_close(member);
 	keel_post_box_free(&member->box);
+	for (unsigned i = 0; i < member->group_count; i++) {
+		member_store_free(&member->groups[i]->store);
+		free(member->groups[i]);
+	}
+	free((void *)member->groups);
+	member_peers_free(member);
+	member_view_free(member);
+	cluster_report_free(&member->report);
+	free((void *)member->store_config.split_path);
 	if (member->timer)
 		event_free(member->timer);
 	if (member->listener)
@@ -88,7 +81,6 @@ void member_free(struct member **at)
 	cluster_map_free(&member->map);
 	SSL_CTX_free(member->tls);
 	peer_credentials_free(&member->credentials);
-	pthread_mutex_destroy(&member->applier.lock);
 	pthread_mutex_destroy(&member->lock);
 	free((void *)member->options.path);
 	free((void *)member->options.listen);
@@ -104,15 +96,10 @@ static struct member *member_alloc(const struct member_options *options)
 		member->options = *options;
 		member->options.path = strdup(options->path);
 		member->options.listen = strdup(options->listen);
-		member->cluster = (struct mail_cluster){ .lock = member_lock_ask,
-							 .writable = cluster_writable,
-							 .leads = cluster_leads,
-							 .has_node = cluster_has_node };
 		member->listen_fd = -1;
 		member->cancel = eventfd(0, EFD_CLOEXEC);
-		member->logged_state = CLUSTER_UNAVAILABLE;
+		member->health.state = CLUSTER_UNAVAILABLE;
 		pthread_mutex_init(&member->lock, NULL);
-		member_applier_init(member);
 		event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
 		member->base = event_base_new_with_config(config);
 	}
@@ -144,63 +131,60 @@ static int journal_load(struct member *member, struct keel_buffer *error)
 	return err;
 }
 
-/* A copy that the journal has adopted replaces the store. Any other is left from an interrupted transfer. */
-static int incoming_settle(struct member *member, struct keel_buffer *error)
+static int shards_prepare(struct member *member, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const char *store = member->options.path;
 	char path[PATH_MAX];
-	int err;
+	int err = 0;
 
-	if (!member_file_exists(store, MEMBER_DIRECTORY, MEMBER_INCOMING))
-		return 0;
-	member_path(path, store, MEMBER_DIRECTORY, MEMBER_INCOMING);
-	err = member_file_read(store, MEMBER_INCOMING_INDEX, &text);
-	if (!err && text.len &&
-	    strtoull(keel_buffer_text(&text), NULL, 10) ==
-		    shard_snapshot_index(member->journal.journal, GROUP_ID(MAIL)))
-		return store_snapshot_adopt(store, path, error);
-	if (!err || err == -ENOENT)
-		err = store_snapshot_discard(path);
+	member->store_config.split_path =
+		strdup(member_path(path, member->options.path, MEMBER_DIRECTORY, MEMBER_SHARDS));
+	if (!member->store_config.split_path)
+		return -ENOMEM;
+	if (!mkdir(path, 0700))
+		err = member_directory_sync(member_path(path, member->options.path, MEMBER_DIRECTORY, ""));
+	else if (errno != EEXIST)
+		err = -errno;
+	/* A node that has joined still has the store of a lone node. */
+	if (!err && !journal_group_find(member->journal.journal, CLUSTER_FIRST_GROUP))
+		err = member_store_erase(member, CLUSTER_FIRST_GROUP);
 	if (err)
-		keel_buffer_printf(error, "cannot use or remove %s: %s", path, strerror(-err));
+		keel_buffer_printf(error, "cannot prepare %s: %s", path, strerror(-err));
 	return err;
 }
 
-static int member_load(struct member *member, struct store_config config, struct keel_buffer *error)
+static int member_load(struct member *member, const struct store_config *config, struct keel_buffer *error)
 {
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	uint8_t key[PEER_DIGEST_SIZE];
-	int err = member_identity_load(member->options.path, &member->map, &member->credentials, error);
+	int err = member_identity_load(member->options.path, &map, &member->credentials, error);
 
 	if (!err)
 		err = journal_load(member, error);
-	if (!err)
-		err = incoming_settle(member, error);
-	if (!err && !peer_key_digest(member->credentials.key, key))
+	if (!err && (!peer_key_digest(member->credentials.key, key) || member_view_switch(member, &map)))
 		err = -ENOMEM;
 	if (err)
 		return err;
 	member->id = peer_certificate_id(member->credentials.certificate);
-	member->version = cluster_map_version(&member->map);
-	config.proposer = &member->proposer;
-	config.create = false;
-	memcpy(&config.origin, key, sizeof(config.origin));
-	err = store_open(member->options.path, &config, error, &member->store);
-	return err ? err : store_command_applied(member->store, &member->applier.skip);
+	member->store_base = member->map.store_base;
+	member->store_config = *config;
+	member->store_config.create = false;
+	memcpy(&member->store_config.origin, key, sizeof(member->store_config.origin));
+	memcpy(&member->random, key, sizeof(member->random));
+	member_host_init(member);
+	err = shards_prepare(member, error);
+	return err ? err : member_groups_load(member, error);
 }
 
 static int member_new(const struct member_options *options, const struct store_config *config, struct member **result,
 		      struct keel_buffer *error)
 {
 	struct member *member = member_alloc(options);
-	const int err = member ? member_load(member, *config, error) : -ENOMEM;
+	const int err = member ? member_load(member, config, error) : -ENOMEM;
 
 	if (err == -EBADMSG || err == -ENODATA || err == -ENOENT)
 		keel_buffer_puts(error, REJOIN);
-	if (err && member) {
-		store_close(&member->store);
+	if (err)
 		member_free(&member);
-	}
 	*result = member;
 	return err;
 }
@@ -245,20 +229,21 @@ int member_stage_init(const struct member_options *options, struct store *store,
 static int recovery_salvage(const struct member_options *options, const struct store_config *config,
 			    struct keel_buffer *error)
 {
+	struct member_group *group;
 	struct member *member;
 	int err = member_new(options, config, &member, error);
 
 	if (err)
 		return err;
-	err = member_group_start(member, MAIL, error);
+	group = member_group_find(member, CLUSTER_FIRST_GROUP);
+	err = group && group->store ? member_group_start(group, error) : -ENODATA;
 	for (int more = -EAGAIN; !err && more;) {
-		more = shard_salvage(member->groups[MAIL].shard);
-		err = more && more != -EAGAIN ? more : member_applier_drain(member);
+		more = shard_salvage(group->shard);
+		err = more && more != -EAGAIN ? more : member_applier_drain(group->store);
 	}
 	if (!err)
-		err = store_sync(member->store);
+		err = store_sync(group->store->replica.store);
 	member_halt(member);
-	store_close(&member->store);
 	member_free(&member);
 	return err ? err : member_directory_rename(options->path, MEMBER_DIRECTORY, MEMBER_ABANDONED);
 }
@@ -307,12 +292,10 @@ int member_open(const struct member_options *options, const struct store_config 
 	int err = recovery_continue(options, config, error);
 
 	*member = NULL;
+	*store = NULL;
 	if (err)
 		return err;
 	if (!member_file_exists(options->path, MEMBER_DIRECTORY, ""))
 		return store_open(options->path, config, error, store);
-	err = member_new(options, config, member, error);
-	if (!err)
-		*store = (*member)->store;
-	return err;
+	return member_new(options, config, member, error);
 }

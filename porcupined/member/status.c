@@ -1,159 +1,161 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* What this node knows of the cluster's state: for peers, the mail backend, metrics and operators. */
-#include <sys/statvfs.h>
-
+/*
+ * Status frames. A node sends them often only to the nodes with which it shares a group and to the root group, so its
+ * traffic does not grow with the cluster.
+ */
 #include "porcupined/member/state.h"
-#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/cursor.h"
 
-static void group_status(struct member *member, unsigned which, struct replica_status *status)
+#define INTERVAL_SHARED_MS 500
+#define INTERVAL_ROOT_MS 1000
+#define INTERVAL_OTHER_MS 30000
+#define PING_AFTER_MS 700 /* of owing a frame */
+#define MAP_PAUSE_MS 1000
+
+/* Of the first shard, for nodes before CLUSTER_VERSION_SHARDS, which ignore the rest of the frame. */
+enum { FIRST_FULL = 1, FIRST_FAILED = 2, FIRST_EMPTY = 4 };
+enum { STATUS_PING = 1, STATUS_VERDICT = 2 };
+
+static bool node_is_root(const struct member *member, uint64_t node)
 {
-	*status = (struct replica_status){ 0 };
-	if (member->groups[which].shard)
-		shard_status(member->groups[which].shard, status);
+	return cluster_shard_find_node(&member->map.root, node) != NULL;
 }
 
-/* Without a leader there is nothing to copy, and the node is unavailable like any other. */
-static bool group_is_stuck(const struct member_group *group, const struct replica_status *status)
+static void shard_mark_peers(struct member *member, const struct cluster_shard *shard)
 {
-	return status->leader && group->stuck_index == shard_boundary(group->shard);
-}
+	for (unsigned i = 0; cluster_shard_find_node(shard, member->id) && i < shard->count; i++) {
+		struct member_peer *peer = member_peer_find(member, cluster_replica_node(shard->replicas[i].id));
 
-unsigned member_status_flags(struct member *member, uint64_t *applied)
-{
-	struct replica_status status;
-
-	group_status(member, MAIL, &status);
-	*applied = status.applied;
-	return (member->full ? STATUS_FULL : 0) | (member->error[0] ? STATUS_FAILED : 0) |
-	       (!status.applied || status.applied < status.snapshot_index ||
-				group_is_stuck(&member->groups[MAIL], &status)
-			? STATUS_JOINING
-			: 0);
-}
-
-static bool group_is_promoting(const struct replica_status *status, uint64_t id)
-{
-	const struct replica_member *listed = replica_configuration_find(&status->configuration, id);
-
-	return !listed || (!listed->voter && replica_configuration_voters(&status->configuration) < SHARD_VOTERS_MAX);
-}
-
-void member_view(struct member *member, struct cluster_view *view)
-{
-	struct replica_status root, mail;
-	uint64_t own_applied;
-	const unsigned own_flags = member_status_flags(member, &own_applied);
-
-	group_status(member, ROOT, &root);
-	group_status(member, MAIL, &mail);
-	*view = (struct cluster_view){ .count = member->map.node_count,
-				       .removed = member->removed,
-				       .joining = (own_flags & STATUS_JOINING) != 0,
-				       .copy_error = member->groups[MAIL].fetch_error,
-				       .error = member->error[0] ? member->error : NULL };
-	for (unsigned i = 0; i < view->count; i++) {
-		const uint64_t id = member->map.nodes[i].id;
-		const struct member_peer *peer = member_peer_find(member, id);
-		const struct replica_member *listed = replica_configuration_find(&mail.configuration, id);
-		const unsigned flags = peer ? peer->status : own_flags;
-		struct cluster_node_view *node = &view->nodes[i];
-
-		node->node = &member->map.nodes[i];
-		node->up = (peer ? member_peer_is_up(peer) : id == member->id) && !(flags & STATUS_FAILED);
-		node->full = (flags & STATUS_FULL) != 0;
-		node->applied = peer ? peer->applied : own_applied;
-		node->current = !(flags & STATUS_JOINING) && node->applied && node->applied >= member->commits[0];
-		node->voter = listed && listed->voter;
-		node->promoting = mail.id && (group_is_promoting(&mail, id) || group_is_promoting(&root, id));
-		node->leader = id == mail.leader;
+		if (peer)
+			peer->status_interval = INTERVAL_SHARED_MS;
 	}
 }
 
-/* The journal needs room between two checkpoints, and a replica cannot refuse a committed command. */
-static bool disk_is_full(const struct member *member)
+void member_status_plan(struct member *member)
 {
-	struct statvfs fs;
+	const bool root = node_is_root(member, member->id);
 
-	return !statvfs(member->options.path, &fs) &&
-	       (uint64_t)fs.f_bavail * fs.f_frsize < member->options.reserve + JOURNAL_SEGMENT_DEFAULT / 4;
+	for (unsigned i = 0; i < member->peer_count; i++)
+		member->peers[i]->status_interval =
+			root || node_is_root(member, member->peers[i]->id) ? INTERVAL_ROOT_MS : INTERVAL_OTHER_MS;
+	shard_mark_peers(member, &member->map.root);
+	for (unsigned i = 0; i < member->map.shard_count; i++)
+		shard_mark_peers(member, &member->map.shards[i]);
 }
 
-static void health_publish(struct member *member, const struct cluster_health *health)
+static bool row_is_shared(const struct cluster_row *row, void *arg)
 {
-	keel_gauge_set(&node_metric.cluster_healthy, health->state == CLUSTER_HEALTHY);
-	keel_gauge_set(&node_metric.cluster_available, cluster_state_serves(health->state));
-	keel_gauge_set(&node_metric.cluster_nodes, member->map.node_count);
-	keel_gauge_set(&node_metric.cluster_nodes_up, health->up);
-	keel_gauge_set(&node_metric.cluster_survivable, health->survives);
-	keel_gauge_set(&node_metric.cluster_leader, member->leads);
-	if (health->state != member->logged_state)
-		keel_log(health->state == CLUSTER_FAILED    ? KEEL_LOG_ERROR
-			 : health->state == CLUSTER_HEALTHY ? KEEL_LOG_NOTICE
-							    : KEEL_LOG_WARNING,
-			 "cluster: state changed", "state", health->summary, NULL);
-	member->logged_state = health->state;
+	const struct member_peer *peer = arg;
+	const struct cluster_shard *placement = member_placement(peer->member, row->group);
+
+	return placement && cluster_shard_find_node(placement, peer->id);
 }
 
-void member_status_tick(struct member *member)
+void member_status_send(struct member_peer *peer, bool ping)
 {
-	const uint64_t version = member->applier.directory_version;
-	struct cluster_health health;
-	struct replica_status mail;
-	struct cluster_view view;
-	uint64_t newest;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+	struct member *member = peer->member;
+	const struct cluster_row *first = cluster_report_find(&member->report, CLUSTER_FIRST_GROUP);
+	const bool to_root = node_is_root(member, peer->id);
+	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
 
-	group_status(member, MAIL, &mail);
-	newest = mail.commit;
-	for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++)
-		if (member->peers[i].applied > newest)
-			newest = member->peers[i].applied;
-	memmove(member->commits, member->commits + 1, sizeof(member->commits) - sizeof(*member->commits));
-	member->commits[COMMIT_HISTORY - 1] = newest;
-	member->full = disk_is_full(member);
-	member_view(member, &view);
-	cluster_health_assess(&health, &view);
-	member->writable = member->full || !health.room ? -ENOSPC : 0;
-	member->leads = mail.role == REPLICA_LEADER;
-	if (mail.leader)
-		member->serving_time = member->now;
-	health_publish(member, &health);
-	if (version != member->applier.reported_version)
-		member->options.directory_changed(member->options.arg);
-	member->applier.reported_version = version;
+	keel_buffer_le64(&body, member->map.index);
+	keel_buffer_le64(&body, first ? first->applied : 0);
+	keel_buffer_le64(&body, (member->full ? FIRST_FULL : 0) | (member->error[0] ? FIRST_FAILED : 0) |
+					(!first || (first->flags & CLUSTER_ROW_EMPTY) ? FIRST_EMPTY : 0));
+	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
+	if (verdict)
+		cluster_health_encode(&member->health, &body);
+	if (!cluster_report_encode(&member->report, to_root ? NULL : row_is_shared, peer, &body))
+		member_peer_send(peer, PEER_STATUS, body.data, body.len);
+	peer->status_time = member->now;
 }
 
-struct health_call {
-	struct cluster_health *health;
-	json_t *nodes;
-};
-
-static void health_report(struct member *member, void *arg)
+void member_status_tick(struct member *member, bool urgent)
 {
-	const struct health_call *call = arg;
-	struct cluster_view view;
-	uint64_t newest = 0;
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		struct member_peer *peer = member->peers[i];
+		const unsigned usual = peer->status_interval == INTERVAL_OTHER_MS ? 0 : peer->status_interval;
+		const bool overdue = peer->expect_time && member->now >= peer->expect_time + PING_AFTER_MS &&
+				     member->now >= peer->heard_time + usual + TICK_MS;
+		const unsigned interval = overdue ? INTERVAL_SHARED_MS : peer->status_interval;
+		const bool follows = peer->status_interval == INTERVAL_SHARED_MS || node_is_root(member, peer->id);
 
-	member->now = member_clock();
-	member_view(member, &view);
-	cluster_health_assess(call->health, &view);
-	health_publish(member, call->health);
-	for (unsigned i = 0; i < view.count; i++)
-		if (view.nodes[i].applied > newest)
-			newest = view.nodes[i].applied;
-	for (unsigned i = 0; call->nodes && i < view.count; i++) {
-		const struct cluster_node_view *node = &view.nodes[i];
-
-		json_array_append_new(call->nodes,
-				      json_pack("{s:s, s:s, s:I, s:s, s:b, s:b, s:s, s:I, s:I, s:b}", "host",
-						node->node->host, "name", node->node->name, "id",
-						(json_int_t)node->node->id, "address", node->node->address, "self",
-						node->node->id == member->id, "up", node->up, "role",
-						cluster_role_name(node), "applied", (json_int_t)node->applied, "lag",
-						(json_int_t)(newest - node->applied), "full", node->full));
+		if (!peer->link || (member->now + TICK_MS / 2 < peer->status_time + interval && !(urgent && follows)))
+			continue;
+		member_status_send(peer, overdue);
+		member_peer_expect(peer);
 	}
 }
 
-bool member_health(struct member *member, struct cluster_health *health, json_t *nodes)
+/* An older node reports only on the first shard; this node's replica knows its role there. */
+static bool report_derive(struct member_peer *peer, uint64_t map_index, uint64_t applied, uint64_t flags)
 {
-	return member_call(member, health_report, &(struct health_call){ health, nodes });
+	const struct member_group *group = member_group_running(peer->member, CLUSTER_FIRST_GROUP);
+	struct cluster_row *row = malloc(sizeof(*row));
+	const struct replica_member *listed;
+	struct replica_status status = { 0 };
+
+	if (!row)
+		return true;
+	if (group)
+		shard_status(group->shard, &status);
+	listed = replica_configuration_find(&status.configuration, peer->id);
+	*row = (struct cluster_row){ .group = CLUSTER_FIRST_GROUP,
+				     .replica = peer->id,
+				     .flags = (flags & FIRST_EMPTY ? CLUSTER_ROW_EMPTY : 0) |
+					      (listed && listed->voter ? CLUSTER_ROW_VOTER : 0) |
+					      (status.leader == peer->id ? CLUSTER_ROW_LEADER : 0),
+				     .last = CLUSTER_BUCKETS - 1,
+				     .term = status.term,
+				     .applied = applied };
+	cluster_report_free(&peer->report);
+	peer->report = (struct cluster_report){ .map_index = map_index,
+						.flags = (flags & FIRST_FULL ? CLUSTER_NODE_FULL : 0) |
+							 (flags & FIRST_FAILED ? CLUSTER_NODE_FAILED : 0),
+						.free_bytes = flags & FIRST_FULL ? 0 : UINT32_MAX,
+						.count = 1,
+						.rows = row };
+	return true;
+}
+
+/* The root group's leader sends each change. A node that has missed one gets the whole map from any peer. */
+static void map_offer(struct member_peer *peer, uint64_t known)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer map = { 0 };
+	struct member *member = peer->member;
+
+	if (known >= (member->map.placed ? member->spread_index[0] : member->map.index) ||
+	    (peer->map_time && member->now < peer->map_time + MAP_PAUSE_MS))
+		return;
+	peer->map_time = member->now;
+	if (!cluster_map_encode(&member->map, &map))
+		member_peer_send(peer, PEER_MAP, map.data, map.len);
+}
+
+bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame)
+{
+	uint64_t map_index, applied, first;
+	struct keel_cursor in;
+	unsigned flags;
+	size_t left;
+
+	keel_cursor_init(&in, frame->body, frame->len);
+	map_index = keel_cursor_le64(&in);
+	applied = keel_cursor_le64(&in);
+	first = keel_cursor_le64(&in);
+	if (!keel_cursor_ok(&in))
+		return false;
+	map_offer(peer, map_index);
+	if (!keel_cursor_left(&in))
+		return report_derive(peer, map_index, applied, first);
+	flags = keel_cursor_u8(&in);
+	peer->has_verdict = (flags & STATUS_VERDICT) != 0;
+	if (peer->has_verdict && !cluster_health_decode(&peer->verdict, &in))
+		return false;
+	if (flags & STATUS_PING)
+		member_status_send(peer, false);
+	peer->member->plan_due = true;
+	left = keel_cursor_left(&in);
+	return cluster_report_decode(&peer->report, keel_cursor_take(&in, left), left);
 }

@@ -101,6 +101,9 @@ bool member_task_start(struct member *member, struct member_task *task)
 
 void member_request_end(struct member_request *request, int error)
 {
+	/* Before done(), after which the caller's reference no longer keeps the store. */
+	if (request->store && request->call.done)
+		request->store->waiting--;
 	if (request->call.done)
 		request->call.done(request->call.arg, error);
 	keel_buffer_free(&request->command);
@@ -111,16 +114,20 @@ static void request_arrive(struct keel_post *post)
 {
 	struct member_request *request = CONTAINER_OF(post, struct member_request, post);
 	struct member *member = request->member;
-	struct shard *shard = member->groups[request->group].shard;
+	struct member_group *group = request->store ? request->store->group
+						    : member_group_find(member, CLUSTER_ROOT_GROUP);
 	const uint64_t now = member_clock();
-	struct replica_status status = { 0 };
+	struct replica_status status = { .leader = 1 };
 
+	if (!group || !group->shard) {
+		/* Another replica may take it. */
+		member_request_end(request, request->store && !member->stopping ? -EREMOTE : -EAGAIN);
+		return;
+	}
 	/* After an outage of a whole timeout, waiting for another only ties up clients. */
-	if (shard && now > member->serving_time + member->options.timeout_ms)
-		shard_status(shard, &status);
-	else
-		status.leader = 1;
-	if (!shard || !status.leader) {
+	if (now > group->serving_time + member->options.timeout_ms)
+		shard_status(group->shard, &status);
+	if (!status.leader) {
 		member_request_end(request, -EAGAIN);
 		return;
 	}
@@ -128,10 +135,11 @@ static void request_arrive(struct keel_post *post)
 						   .len = request->command.len,
 						   .deadline = now + member->options.timeout_ms };
 	request->started = now;
-	shard_submit(shard, &request->request);
+	group->dirty = true;
+	shard_submit(group->shard, &request->request);
 }
 
-void member_submit(struct member *member, unsigned group, struct keel_buffer *command,
+void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
 		   const struct store_command_call *call)
 {
 	struct member_request *request = calloc(1, sizeof(*request));
@@ -144,8 +152,10 @@ void member_submit(struct member *member, unsigned group, struct keel_buffer *co
 	}
 	request->post.run = request_arrive;
 	request->member = member;
-	request->group = group;
+	request->store = store;
 	request->call = *call;
+	if (store)
+		store->waiting++;
 	if (command) {
 		request->command = *command;
 		keel_buffer_init(command, 0);

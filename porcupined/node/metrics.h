@@ -47,6 +47,13 @@
 	X(GAUGE,     cluster_leader,   "porcupined_cluster_leader", NULL, "1 if this node is the leader.") \
 	X(COUNTER,   cluster_refused,  "porcupined_cluster_refused_connections_total", NULL, "Connections refused on the peer port.") \
 	X(COUNTER,   cluster_snapshots, "porcupined_cluster_snapshots_received_total", NULL, "Copies of the store received from the leader.") \
+	X(GAUGE,     cluster_shards, "porcupined_cluster_shards", NULL, "Shards of the cluster.") \
+	X(GAUGE,     cluster_shards_degraded, "porcupined_cluster_shards_degraded", NULL, "Shards that serve with too few current replicas.") \
+	X(GAUGE,     cluster_shards_unavailable, "porcupined_cluster_shards_unavailable", NULL, "Shards without a leader or a majority.") \
+	X(GAUGE,     cluster_repairs, "porcupined_cluster_repairs", NULL, "Replicas that the cluster is adding, to repair or to balance.") \
+	X(GAUGE,     cluster_replicas, "porcupined_cluster_replicas", NULL, "Replicas of shards on this node.") \
+	X(COUNTER,   cluster_sent_frames, "porcupined_cluster_sent_frames_total", NULL, "Frames sent on the links to other nodes.") \
+	X(COUNTER,   cluster_sent_bytes, "porcupined_cluster_sent_bytes_total", NULL, "Bytes of those frames, without TLS.") \
 	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "Time from the end of a message to its acknowledgement.") \
 	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "Time from a login request to its reply.")
 /* clang-format on */

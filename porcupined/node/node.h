@@ -34,7 +34,7 @@ struct node {
 	const struct node_settings *settings; /* main thread only */
 	struct event_base *base;              /* of the main thread */
 	struct keel_post_box *box;            /* to the main thread */
-	struct store *store;                  /* for daemon/ only: all others use mail */
+	struct store *store;                  /* of a lone node, for daemon/ only: all others use mail */
 	struct mail *mail;
 	struct member *member; /* NULL on a lone node; for daemon/ only */
 	struct member_options *member_options;

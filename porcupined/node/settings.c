@@ -182,6 +182,18 @@ static const struct keel_setting rows[] = {
 	  .help = "Silence of the leader, in milliseconds, after which the nodes elect another; must exceed a disk sync and a round trip." },
 	{ "cluster.journal_size", KEEL_SETTING_SIZE, AT(cluster_journal_size), "256M", 1u << 20, 1ull << 36, .restart = true,
 	  .help = "Bytes of changes kept for a node that is down; a node that is further behind copies the whole store." },
+	{ "cluster.zone", KEEL_SETTING_STRING, AT(cluster_zone), "", .restart = true,
+	  .help = "Rack or site of the node; the replicas of a shard avoid sharing one. Empty = a zone of its own." },
+	{ "cluster.replicas", KEEL_SETTING_NUMBER, AT(cluster_replicas), "3", 1, 5, .restart = true,
+	  .help = "Nodes that hold each shard; keep it alike on all nodes." },
+	{ "cluster.shards_per_node", KEEL_SETTING_NUMBER, AT(cluster_shards_per_node), "8", 0, 64, .restart = true,
+	  .help = "Shards to split into for each node, once there are more nodes than cluster.replicas; 0 = never split." },
+	{ "cluster.spread", KEEL_SETTING_NUMBER, AT(cluster_spread), "4", 1, 16, .restart = true,
+	  .help = "Shards among which the least loaded stores an account's new mail; 1 = always the account's own." },
+	{ "cluster.replace_after", KEEL_SETTING_SECONDS, AT(cluster_replace_after), "10m", 1, 31536000, .restart = true,
+	  .help = "Silence of a node after which other nodes take over its replicas." },
+	{ "cluster.copy_rate", KEEL_SETTING_SIZE, AT(cluster_copy_rate), "64M", 0, 1ull << 40, .restart = true,
+	  .help = "Bytes a second at which the node sends copies of shards, and at which it receives them; 0 = unlimited." },
 
 	{ "auth.default_domain", KEEL_SETTING_STRING, AT(default_domain), "",
 	  .help = "Domain of login names that have none; empty = hostname." },
@@ -299,6 +311,13 @@ static bool needs_tls(const char *name, char *const *list, struct keel_buffer *e
 	return true;
 }
 
+static bool text_is_word(const char *text)
+{
+	while (*text > ' ' && *text <= '~')
+		text++;
+	return !*text;
+}
+
 static int check_cluster(const struct node_settings *s, struct keel_buffer *error)
 {
 	char *const listen[] = { s->cluster_listen, NULL };
@@ -314,6 +333,10 @@ static int check_cluster(const struct node_settings *s, struct keel_buffer *erro
 		why = "cluster.address: not HOST:PORT";
 	else if (strlen(s->cluster_name) > 253)
 		why = "cluster.name: longer than 253 bytes";
+	else if (strlen(s->cluster_zone) > 63 || !text_is_word(s->cluster_zone))
+		why = "cluster.zone: must have at most 63 ASCII characters, and no space";
+	else if (s->cluster_copy_rate && s->cluster_copy_rate < 256u << 10)
+		why = "cluster.copy_rate: must be 0 or at least 256K";
 	if (why)
 		keel_buffer_puts(error, why);
 	return why ? -EINVAL : 0;

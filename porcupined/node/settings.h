@@ -52,8 +52,9 @@ struct node_settings {
 	uint64_t queue_timeout, queue_retry_first, queue_retry_most, queue_warn_after, queue_give_up_after;
 	uint64_t queue_claim_timeout;
 
-	char *cluster_listen, *cluster_address, *cluster_name;
+	char *cluster_listen, *cluster_address, *cluster_name, *cluster_zone;
 	uint64_t cluster_timeout, cluster_election_timeout, cluster_journal_size;
+	uint64_t cluster_replicas, cluster_shards_per_node, cluster_spread, cluster_replace_after, cluster_copy_rate;
 
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;

@@ -24,6 +24,24 @@ static void leadership_follow(struct shard *shard, const struct replica_status *
 		replica_transfer(shard->replica, member->id, now);
 }
 
+/* A removal may run seconds after it was planned, and a configuration without a live majority can never be undone. */
+static bool removal_is_safe(const struct replica_status *status, const struct cluster_shard *placement, unsigned fit,
+			    uint64_t id)
+{
+	const struct replica_member *leaving = replica_configuration_find(&status->configuration, id);
+	unsigned alive = 0;
+
+	if (!leaving || !leaving->voter)
+		return true;
+	for (unsigned i = 0; i < placement->count; i++) {
+		const uint64_t other = placement->replicas[i].id;
+		const struct replica_member *member = replica_configuration_find(&status->configuration, other);
+
+		alive += other != id && member && member->voter && (other == status->id || (fit >> i & 1));
+	}
+	return alive > (replica_configuration_voters(&status->configuration) - 1) / 2;
+}
+
 int shard_follow(struct shard *shard, const struct cluster_map *map, const struct cluster_shard *placement,
 		 unsigned fit, uint64_t now)
 {
@@ -41,13 +59,15 @@ int shard_follow(struct shard *shard, const struct cluster_map *map, const struc
 		/* An earlier leader had a newer map, whose changes this one would undo. */
 		if (!map_knows(map, id))
 			return 0;
-		if (!listed || listed->id != id)
+		if ((!listed || listed->id != id) && removal_is_safe(&status, placement, fit, id))
 			nodes[count++] = (struct shard_node){ id, .leaving = true };
 	}
 	for (unsigned i = 0; i < placement->count; i++)
-		nodes[count++] = (struct shard_node){ placement->replicas[i].id,
-						      placement->replicas[i].state == CLUSTER_REPLICA_LEAVING,
-						      (fit >> i & 1) != 0 };
+		if (placement->replicas[i].state != CLUSTER_REPLICA_LEAVING ||
+		    removal_is_safe(&status, placement, fit, placement->replicas[i].id))
+			nodes[count++] = (struct shard_node){ placement->replicas[i].id,
+							      placement->replicas[i].state == CLUSTER_REPLICA_LEAVING,
+							      (fit >> i & 1) != 0 };
 	if (shard_reconcile(shard, nodes, count, now))
 		return -ESHUTDOWN;
 	shard_status(shard, &status);
@@ -58,6 +78,7 @@ int shard_follow(struct shard *shard, const struct cluster_map *map, const struc
 
 void shard_row_fill(struct shard *shard, const struct cluster_shard *placement, struct cluster_row *row)
 {
+	const struct replica_member *self;
 	struct replica_status status;
 
 	shard_status(shard, &status);
@@ -65,6 +86,9 @@ void shard_row_fill(struct shard *shard, const struct cluster_shard *placement, 
 	row->term = status.term;
 	row->applied = status.applied;
 	row->members = row->voters = 0;
+	self = replica_configuration_find(&status.configuration, status.id);
+	if (self && self->voter)
+		row->flags |= CLUSTER_ROW_VOTER;
 	if (status.role != REPLICA_LEADER)
 		return;
 	row->flags |= CLUSTER_ROW_LEADER;

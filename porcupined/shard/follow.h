@@ -12,7 +12,7 @@
  */
 int shard_follow(struct shard *shard, const struct cluster_map *map, const struct cluster_shard *placement,
 		 unsigned fit, uint64_t now);
-/* Fills the row's replica, term, applied, members and voters, and its flags LEADER and SETTLED. 'placement' may be NULL. */
+/* Fills the row's replica, term, applied, members and voters, and its flags LEADER, SETTLED and VOTER. 'placement' may be NULL. */
 void shard_row_fill(struct shard *shard, const struct cluster_shard *placement, struct cluster_row *row);
 
 #endif

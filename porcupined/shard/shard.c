@@ -152,6 +152,24 @@ int shard_create(struct journal *journal, uint64_t group, uint64_t id, bool foun
 	return replica_create(journal, group, id, founder ? &founders : NULL);
 }
 
+int shard_remove(struct journal *journal, uint64_t group)
+{
+	struct journal_group *log = journal_group_find(journal, group);
+	struct journal_group *record = journal_group_find(journal, RECORD_GROUP(group));
+	const int err = record ? journal_group_remove(record) : 0;
+
+	return err || !log ? err : journal_group_remove(log);
+}
+
+struct journal_group *shard_journal_next(const struct journal *journal, const struct journal_group *group)
+{
+	struct journal_group *next = journal_group_next(journal, group);
+
+	while (next && journal_group_id(next) == RECORD_GROUP(journal_group_id(next)))
+		next = journal_group_next(journal, next);
+	return next;
+}
+
 uint64_t shard_snapshot_index(const struct journal *journal, uint64_t group)
 {
 	const struct journal_group *log = journal_group_find(journal, group);

@@ -65,6 +65,10 @@ struct shard_options {
 
 /* Adds member 'id' to the journal, as the only founder of the group or as a later member. The caller commits. */
 int shard_create(struct journal *journal, uint64_t group, uint64_t id, bool founder);
+/* Drops a stopped group from the journal. */
+int shard_remove(struct journal *journal, uint64_t group);
+/* The journal's group after 'group', as journal_group_next(), without the shards' own records. */
+struct journal_group *shard_journal_next(const struct journal *journal, const struct journal_group *group);
 /* The index of the group's last checkpoint or received copy. A staged copy of that index must be installed first. */
 uint64_t shard_snapshot_index(const struct journal *journal, uint64_t group);
 /* The machine must include everything up to shard_snapshot_index(); later commands are applied again. */

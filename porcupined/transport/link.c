@@ -118,9 +118,14 @@ static void link_on_writable(evutil_socket_t fd, short what, void *arg)
 	peer_link_flush(link);
 }
 
+size_t peer_link_backlog(const struct peer_link *link)
+{
+	return link->output.len - link->written;
+}
+
 struct keel_buffer *peer_link_output(struct peer_link *link)
 {
-	return link && link->output.len - link->written < OUTPUT_MAX ? &link->output : NULL;
+	return link && peer_link_backlog(link) < OUTPUT_MAX ? &link->output : NULL;
 }
 
 struct peer_link *peer_link_new(struct event_base *base, struct peer_stream *stream, const struct peer_link_ops *ops,

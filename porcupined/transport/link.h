@@ -22,6 +22,8 @@ struct peer_link *peer_link_new(struct event_base *base, struct peer_stream *str
 void peer_link_free(struct peer_link *link);
 /* The buffer to which frames are appended; NULL if the link is NULL or congested, and the frame must be dropped. */
 struct keel_buffer *peer_link_output(struct peer_link *link);
+/* Bytes that were appended and are not sent yet. */
+size_t peer_link_backlog(const struct peer_link *link);
 /* Sends what was appended. May call close(). */
 void peer_link_flush(struct peer_link *link);
 

@@ -322,7 +322,7 @@ int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_b
 	enum peer_result result = PEER_INCOMPLETE;
 
 	keel_buffer_clear(frame);
-	while (result == PEER_INCOMPLETE && decoded.size <= STREAM_FRAME_MAX) {
+	while (result == PEER_INCOMPLETE && decoded.size <= (type == PEER_MAP ? PEER_BODY_MAX : STREAM_FRAME_MAX)) {
 		const int err = keel_buffer_reserve(frame, decoded.size)
 					? stream_fail_errno(stream, -ENOMEM)
 					: peer_stream_read(stream, frame->data + frame->len, decoded.size - frame->len);

@@ -53,7 +53,7 @@ int peer_stream_write(struct peer_stream *stream, const void *data, size_t len);
 int peer_stream_read(struct peer_stream *stream, void *data, size_t len);
 int peer_stream_send(struct peer_stream *stream, enum peer_type type, const void *body, size_t len);
 /*
- * Replaces 'frame' with the next frame, which must be of this type and at most 64 KiB. A refusal gives -EACCES with the
+ * Replaces 'frame' with the next frame, which must be of this type and, but for a map, at most 64 KiB. A refusal gives -EACCES with the
  * peer's text, or -EIDRM if the peer says that this node was removed.
  */
 int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_buffer *frame);
