@@ -13,6 +13,7 @@
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/buffer.h"
 
+struct backup_source;
 struct node;
 struct store;
 struct store_mailbox_names;
@@ -20,6 +21,7 @@ struct store_mailbox_names;
 struct admin {
 	struct mail *mail;                                         /* for users, aliases, domains and the queue */
 	struct store *store;                                       /* for the verbs that work on this node's files */
+	struct backup_source *shards;                              /* for backup, in place of store */
 	const struct admin_queue *queue;                           /* NULL = no node is running */
 	unsigned cost;                                             /* of new password hashes: see password_hash() */
 	const struct store_mailbox_names *mailboxes;               /* of new accounts; may be NULL */

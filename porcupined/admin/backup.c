@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/queue/queue.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -30,7 +31,7 @@ ADMIN_RUN(admin_backup)
 	if (ret)
 		return ret;
 	keel_files_init(&files, path, KEEL_FILES_UPDATE, admin->channel ? *admin->channel : -1);
-	ret = backup_write(admin->store, &job, error);
+	ret = admin->shards ? backup_write_shards(admin->shards, &job, error) : backup_write(admin->store, &job, error);
 	if (ret == -ENODATA && !error->len)
 		return admin_say(error, ret, "cannot back up");
 	if (ret)
@@ -63,6 +64,7 @@ ADMIN_RUN(admin_restore)
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
 	struct backup_job job = { .files = &files,
+				  .queue_address = QUEUE_ADDRESS,
 				  .force = json_is_true(json_object_get(request, "force")),
 				  .progress = admin->progress,
 				  .arg = admin->arg };

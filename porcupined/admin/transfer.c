@@ -19,7 +19,9 @@ static int transfer_parse(const struct admin *admin, json_t *request, struct sto
 	const char *format = "";
 	int ret = admin_address(request, address, error);
 
-	*how = (struct store_transfer){ .channel = admin->channel, .progress = admin->progress, .arg = admin->arg };
+	*how = (struct store_transfer){
+		.channel = admin->channel, .progress = admin->progress, .arg = admin->arg, .mail = admin->mail
+	};
 	if (!ret)
 		ret = admin_path(request, &how->path, error);
 	if (!ret)
@@ -43,14 +45,15 @@ ADMIN_RUN(admin_export)
 	struct store_account account;
 	struct store_transfer how;
 	uint64_t messages = 0;
-	size_t missing;
+	size_t missing = 0;
 	int ret = transfer_parse(admin, request, &account, &how, error);
 
 	if (!ret)
 		ret = store_export(admin->store, &account, &how, error, &messages);
 	if (ret)
 		return ret;
-	store_missing_segments(admin->store, &missing);
+	if (admin->store)
+		store_missing_segments(admin->store, &missing);
 	if (missing)
 		return admin_say(error, -ENODATA, "wrote %llu messages to %s, but the export may be incomplete",
 				 (unsigned long long)messages, how.path);

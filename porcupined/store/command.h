@@ -89,5 +89,14 @@ int store_replica_leave(const char *path, bool renew, struct keel_buffer *error)
 
 /* SHA-256 of the logical state, which is independent of segments, compaction and index rebuilds. [blocks] */
 int store_digest(struct store *store, uint8_t digest[STORE_DIGEST_SIZE]);
+/*
+ * Appends a command that changes nothing. Each replica hashes its state as of that command in the background, and
+ * remembers the latest results under their tokens, which must not be 0.
+ */
+int store_command_encode_digest(struct store *store, uint64_t token, struct keel_buffer *out);
+/* Proposes that command on a replica, and waits until it is applied. [blocks] */
+int store_digest_propose(struct store *store, uint64_t token);
+/* -EINPROGRESS: it is being computed; -ENOENT: the store has not applied that command since it was opened. */
+int store_digest_find(struct store *store, uint64_t token, uint8_t digest[STORE_DIGEST_SIZE]);
 
 #endif

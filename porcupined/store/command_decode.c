@@ -201,6 +201,13 @@ static int split_decode(struct keel_cursor *c, size_t note_len, struct store_txn
 	return 0;
 }
 
+static int digest_decode(struct keel_cursor *c, struct store_txn *txn)
+{
+	txn->guarded = true;
+	txn->digest = keel_cursor_le64(c);
+	return txn->digest ? 0 : -EPROTO;
+}
+
 static int command_decode(const void *data, size_t n, struct store_txn *txn)
 {
 	struct keel_cursor c;
@@ -225,6 +232,8 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 		r = change_decode(&c, count, kind == COMMAND_PURGE, txn);
 	else if (kind == COMMAND_SPLIT && version >= 3)
 		r = split_decode(&c, count, txn);
+	else if (kind == COMMAND_DIGEST && version >= 3 && !count)
+		r = digest_decode(&c, txn);
 	else
 		r = -EPROTO;
 	return r ? r : keel_cursor_ok(&c) && !keel_cursor_left(&c) ? 0 : -EPROTO;

@@ -72,6 +72,12 @@ int store_command_encode_split(struct store *store, uint16_t at, uint64_t group,
 	return out->failed;
 }
 
+int store_command_encode_digest(struct store *store, uint64_t token, struct keel_buffer *out)
+{
+	header_encode(store, 3, COMMAND_DIGEST, 0, out);
+	return keel_buffer_le64(out, token);
+}
+
 int store_command_encode_change(struct store *store, const struct store_account *account,
 				const struct store_message *messages, size_t n,
 				const struct store_command_change *change, struct keel_buffer *out)

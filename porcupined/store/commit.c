@@ -468,6 +468,8 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			if (store->active)
 				segment_leave(store);
 			r = split_apply(store, t);
+		} else if (!r && t->digest) {
+			digest_capture(store, t->digest);
 		} else if (!r && !batch->n) {
 			r = segment_ready(store, t->space, refusable);
 			if (r && r != -ENOSPC && r != -EROFS)
@@ -478,7 +480,7 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			command_stop(store, r);
 			r = store_command_is_refusal(r) ? -EIO : r;
 		}
-		if (r || t->split) { /* a split has written its own segment */
+		if (r || t->split || t->digest) { /* those two have no records for a batch */
 			t->next = NULL;
 			fail_all(t, r);
 			continue;

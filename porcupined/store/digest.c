@@ -57,21 +57,72 @@ static int table_hash(struct index *ix, MDB_txn *txn, enum index_table table, EV
 	return r != -ENOENT ? r : EVP_DigestUpdate(hash, &(uint32_t){ 0 }, sizeof(uint32_t)) ? 0 : -EIO;
 }
 
-int store_digest(struct store *store, uint8_t digest[STORE_DIGEST_SIZE])
+/* Ends the transaction, which may be NULL. */
+static int rows_hash(struct index *ix, MDB_txn *txn, uint8_t digest[STORE_DIGEST_SIZE])
 {
-	int r = store_barrier(store);
-	MDB_txn *txn = r ? NULL : index_read(&store->index);
 	EVP_MD_CTX *hash;
+	int r;
 
 	if (!txn)
-		return r ? r : -EAGAIN;
+		return -EAGAIN;
 	hash = EVP_MD_CTX_new();
 	r = hash && EVP_DigestInit_ex(hash, EVP_sha256(), NULL) ? 0 : -ENOMEM;
 	for (size_t i = 0; !r && i < KEEL_COUNT(tables); i++)
-		r = table_hash(&store->index, txn, tables[i], hash);
+		r = table_hash(ix, txn, tables[i], hash);
 	if (!r && !EVP_DigestFinal_ex(hash, digest, NULL))
 		r = -EIO;
 	EVP_MD_CTX_free(hash);
-	index_read_end(&store->index, &txn);
+	index_read_end(ix, &txn);
+	return r;
+}
+
+int store_digest(struct store *store, uint8_t digest[STORE_DIGEST_SIZE])
+{
+	const int r = store_barrier(store);
+
+	return r ? r : rows_hash(&store->index, index_read(&store->index), digest);
+}
+
+/* ---- digests at one place in the log of commands ---- */
+
+void digest_capture(struct store *store, uint64_t token)
+{
+	pthread_mutex_lock(&store->lock_keeper);
+	if (store->digests_taken - store->digests_done < DIGESTS)
+		store->digests[store->digests_taken++ % DIGESTS] = (struct digest_slot){
+			.token = token, .rows = index_read(&store->index), .error = -EINPROGRESS
+		};
+	pthread_cond_signal(&store->wake_keeper);
+	pthread_mutex_unlock(&store->lock_keeper);
+}
+
+bool digest_compute_next(struct store *store)
+{
+	struct digest_slot *slot = &store->digests[store->digests_done % DIGESTS];
+	int r;
+
+	if (store->digests_done == store->digests_taken)
+		return false;
+	pthread_mutex_unlock(&store->lock_keeper);
+	r = rows_hash(&store->index, keel_take(slot->rows), slot->value);
+	pthread_mutex_lock(&store->lock_keeper);
+	slot->error = r;
+	store->digests_done++;
+	return true;
+}
+
+int store_digest_find(struct store *store, uint64_t token, uint8_t digest[STORE_DIGEST_SIZE])
+{
+	int r = -ENOENT;
+
+	pthread_mutex_lock(&store->lock_keeper);
+	for (size_t i = 0; token && i < DIGESTS; i++) {
+		if (store->digests[i].token != token)
+			continue;
+		r = store->digests[i].error;
+		if (!r)
+			memcpy(digest, store->digests[i].value, STORE_DIGEST_SIZE);
+	}
+	pthread_mutex_unlock(&store->lock_keeper);
 	return r;
 }

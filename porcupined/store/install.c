@@ -247,6 +247,18 @@ int store_install_add(struct store_install *install, const struct store_snapshot
 	return r ? r : keel_buffer_append(&install->listed, &entry, sizeof(entry));
 }
 
+int store_install_merge(struct store_install *install, const struct store_merge *merge)
+{
+	struct segment_table table = { .dir = directory_make(install->staging, "log"),
+				       .uuid = install->snapshot->uuid,
+				       .lock = PTHREAD_MUTEX_INITIALIZER,
+				       .next_id = 1 };
+	const int r = table.dir < 0 ? table.dir : merge_run(merge, &table, &install->listed);
+
+	segment_table_close(&table);
+	return r;
+}
+
 int staging_finish(int staging, const struct store_snapshot *snapshot, const struct keel_buffer *listed,
 		   unsigned incompat, bool renew)
 {

@@ -210,7 +210,7 @@ static void *keeper_main(void *arg)
 
 	pthread_mutex_lock(&store->lock_keeper);
 	for (;;) {
-		if (keeper_seal_next(store))
+		if (keeper_seal_next(store) || digest_compute_next(store))
 			continue;
 		if (store->keeper_ending)
 			break;
@@ -218,7 +218,7 @@ static void *keeper_main(void *arg)
 			pthread_mutex_unlock(&store->lock_keeper);
 			prepare_spare(store);
 			pthread_mutex_lock(&store->lock_keeper);
-			if (store->seals || store->keeper_ending)
+			if (store->seals || store->keeper_ending || store->digests_done != store->digests_taken)
 				continue;
 		}
 		waited = keeper_wait(store, idle);

@@ -134,6 +134,30 @@ static void proposal_ended(void *arg, int error)
 	sem_post(&waiter->ended);
 }
 
+static int proposal_wait(struct store *store, struct keel_buffer *command, const struct store_command_call *call,
+			 struct proposal_waiter *waiter)
+{
+	sem_init(&waiter->ended, 0, 0);
+	store->proposer->propose(store->proposer, command, 0, call);
+	while (sem_wait(&waiter->ended) && errno == EINTR)
+		;
+	sem_destroy(&waiter->ended);
+	return waiter->error;
+}
+
+int store_digest_propose(struct store *store, uint64_t token)
+{
+	struct proposal_waiter waiter;
+	const struct store_command_call call = { .done = proposal_ended, .arg = &waiter };
+	struct keel_buffer command = { 0 };
+	const int r = store_command_encode_digest(store, token, &command);
+
+	if (!r)
+		return proposal_wait(store, &command, &call, &waiter);
+	keel_buffer_free(&command);
+	return r;
+}
+
 int replica_propose_change(struct store *store, const struct store_account *account,
 			   const struct store_message *messages, size_t n, const struct store_command_change *change,
 			   struct store_message *reports, uint8_t *outcomes)
@@ -153,11 +177,7 @@ int replica_propose_change(struct store *store, const struct store_account *acco
 		keel_buffer_free(&command);
 		return r;
 	}
-	sem_init(&waiter.ended, 0, 0);
-	store->proposer->propose(store->proposer, &command, 0, &call);
-	while (sem_wait(&waiter.ended) && errno == EINTR)
-		;
-	sem_destroy(&waiter.ended);
+	proposal_wait(store, &command, &call, &waiter);
 	/* A change that is applied but not visible is neither done nor refused. */
 	return waiter.error ? waiter.error : store_barrier(store) ? -ETIMEDOUT : 0;
 }

@@ -44,6 +44,11 @@ int store_snapshot_take(struct store *store, struct store_snapshot *snapshot)
 	if (r)
 		return r;
 	pthread_mutex_lock(&store->lock_compact);
+	/* Some records exist twice. A start would sort them out, but a merge of shards would not. */
+	if (store->compaction_stopped && store->incompat & FEATURE_RANGE) {
+		pthread_mutex_unlock(&store->lock_compact);
+		return -ESTALE;
+	}
 	/* Durable ends advance under the table's lock, a whole batch at a time: this is a prefix of the log. */
 	pthread_mutex_lock(&table->lock);
 	for (size_t i = 0; i < table->n; i++) {
@@ -59,6 +64,7 @@ int store_snapshot_take(struct store *store, struct store_snapshot *snapshot)
 	pthread_mutex_unlock(&table->lock);
 	/* Read last: a feature bit is set before the first record that needs it is written. */
 	snapshot->incompat = atomic_load(&store->incompat);
+	snapshot->range = store_range(store); /* it may be narrower than the segments say, but never wider */
 	r = snapshot_set_segments(snapshot, &rows);
 	if (!r) {
 		snapshot->store = store;
@@ -177,7 +183,7 @@ int store_snapshot_decode(struct keel_buffer *text, struct store_snapshot *snaps
 	uint64_t version, uuid[2], features[2], value[5], last = 0;
 	const char *at = (const char *)text->data;
 
-	*snapshot = (struct store_snapshot){ 0 };
+	*snapshot = (struct store_snapshot){ .range = RANGE_WHOLE };
 	if (document_verify(text) || !document_line_parse(&at, "osnc-snapshot", &version, 1))
 		return -EBADMSG;
 	if (version != SNAPSHOT_VERSION)

@@ -8,7 +8,7 @@
 #ifndef PORCUPINED_STORE_SNAPSHOT_H
 #define PORCUPINED_STORE_SNAPSHOT_H
 
-#include "porcupined/store/store.h"
+#include "porcupined/store/split.h"
 
 /* Two segments with the same id, salt and size have the same content. */
 struct store_snapshot_segment {
@@ -23,6 +23,7 @@ struct store_snapshot {
 	struct store_id uuid;
 	uint64_t node;
 	unsigned compat, incompat;
+	struct store_range range;                /* all buckets in a decoded one, unless it is part of a set */
 	uint64_t time;                           /* Unix seconds */
 	uint64_t size;                           /* of all segments */
 	struct store_snapshot_segment *segments; /* sorted by id */
@@ -52,6 +53,23 @@ int store_snapshot_verify(const struct store_snapshot_segment *segment, int fd,
 int store_snapshot_encode(const struct store_snapshot *snapshot, struct keel_buffer *text);
 /* Parses, and modifies, such a text. -EBADMSG: damaged; -EPROTONOSUPPORT: written by a newer release. */
 int store_snapshot_decode(struct keel_buffer *text, struct store_snapshot *snapshot);
+
+/* Snapshots of a cluster's shards, in order. Their ranges cover all buckets, each once. A zeroed set is empty. */
+struct store_snapshot_set {
+	struct store_snapshot *parts;
+	size_t n;
+};
+
+/* Moves a snapshot into the set and releases its store. -ERANGE: it does not begin where the set ends. */
+int store_snapshot_set_add(struct store_snapshot_set *set, struct store_snapshot *snapshot);
+/* The first bucket that the set lacks, or STORE_BUCKETS. */
+unsigned store_snapshot_set_end(const struct store_snapshot_set *set);
+/* True if it is one store that never split. Its description is then that of a snapshot. */
+bool store_snapshot_set_is_plain(const struct store_snapshot_set *set);
+/* As for one snapshot. */
+int store_snapshot_set_encode(const struct store_snapshot_set *set, struct keel_buffer *text);
+int store_snapshot_set_decode(struct keel_buffer *text, struct store_snapshot_set *set);
+void store_snapshot_set_free(struct store_snapshot_set *set);
 
 /* Transfers exactly n bytes, at most 1 MiB, and returns 0, or returns -errno. */
 typedef int (*store_stream_fn)(void *arg, void *data, size_t n);
@@ -83,6 +101,24 @@ int store_install_begin(struct store *store, const char *path, const struct stor
  */
 int store_install_add(struct store_install *install, const struct store_snapshot_segment *segment, int fd,
 		      struct store_snapshot_progress *progress);
+
+struct store_merge {
+	const struct store_snapshot_set *set;
+	const char *queue_address; /* of the account that gets the shards' outbound mail */
+	/* Returns a descriptor of the segment's file, or -errno. */
+	int (*open)(const struct store_snapshot_segment *segment, void *arg);
+	/* The file is absent (-ENOENT) or damaged (-EBADMSG). Returns 0 to continue with its intact records. */
+	int (*damaged)(const struct store_snapshot_segment *segment, int error, void *arg);
+	void *arg;
+	bool force;                               /* damaged() returns 0 */
+	struct store_snapshot_progress *progress; /* every part's segments are read twice */
+};
+
+/* Describes the one store that a set merges into, for store_install_begin(). size is that of its distinct files. */
+struct store_snapshot store_merge_identity(const struct store_snapshot_set *set, uint64_t size);
+/* Stages that store. Commit it with renew. */
+int store_install_merge(struct store_install *install, const struct store_merge *merge);
+
 /*
  * Commits the staged snapshot atomically; an open store becomes read-only. The next store_open() moves the previous
  * files to a directory replaced-TIME and, if renew is set, gives every mailbox a new UIDVALIDITY.

@@ -59,7 +59,7 @@ struct txn_record {
 	uint64_t offset; /* in the segment, once written */
 };
 
-enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT };
+enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST };
 #define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
 
 /* A command whose records the commit thread derives from the index: see struct store_command_change. */
@@ -106,6 +106,7 @@ struct store_txn {
 	uint64_t command;           /* index of the command that it is, or 0 */
 	struct txn_change *change;  /* owned; may be NULL */
 	struct txn_split *split;    /* owned; may be NULL */
+	uint64_t digest;            /* the token of a digest command, or 0 */
 	struct store_message *report;
 	size_t report_room;
 	uint64_t segment; /* id, once written */
@@ -145,6 +146,15 @@ struct seal_job {
 	struct seal_job *next;
 	struct segment *segment; /* pinned */
 	struct footer_draft draft;
+};
+
+#define DIGESTS 16 /* that a store remembers */
+
+struct digest_slot {
+	uint64_t token;
+	MDB_txn *rows; /* until they are hashed */
+	int error;
+	uint8_t value[32];
 };
 
 /* A replica's commit thread writes without syncing; any thread may sync what it has written. */
@@ -226,6 +236,8 @@ struct store {
 	struct segment *spare;
 	bool filled;         /* a segment has been filled since the start */
 	_Atomic bool dozing; /* the store is idle, and the keeper sleeps until keeper_wake() */
+	struct digest_slot digests[DIGESTS];
+	unsigned digests_taken, digests_done;
 	bool keeper_ending;
 	pthread_t keeper;
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
@@ -346,6 +358,13 @@ int range_check(const struct store *store, const struct store_txn *txn);
 int split_apply(struct store *store, const struct store_txn *txn);
 void layout_lock(struct store *store);
 void layout_unlock(struct store *store);
+/* merge.c: writes the merged segments into table, and appends their struct manifest_entry to listed. */
+struct store_merge;
+int merge_run(const struct store_merge *merge, struct segment_table *table, struct keel_buffer *listed);
+/* digest.c, on the commit thread after a barrier: keeps the rows as they are for the keeper, which hashes them. */
+void digest_capture(struct store *store, uint64_t token);
+/* On the keeper, with its lock held. Returns false if no digest is waiting. */
+bool digest_compute_next(struct store *store);
 /* store.c */
 int store_thread_start(struct store *store, pthread_t *thread, void *(*run)(void *store));
 /* install.c: directory_remove() for an entry of the directory path. */

@@ -242,7 +242,8 @@ static int open_dir(struct store *store, struct keel_buffer *error)
 		return -EBADMSG;
 	}
 	if (!store->config.create) {
-		keel_buffer_printf(error, "%s: no store here", store->path);
+		keel_buffer_printf(error, "%s: no store here%s", store->path,
+				   replica_is_member(store->dir) ? "; use a running node of the cluster" : "");
 		return -ENOENT;
 	}
 	r = identity_make(store);

@@ -71,24 +71,23 @@ static int put_octets(struct writer *w, const uint8_t *data, size_t n)
 }
 
 /* Opens a message; -ENODATA: somebody removed it since it was listed. */
-static int open_message(const struct transfer *t, const struct store_message *m, struct store_reader **out)
+static int open_message(const struct transfer *t, const struct store_message *m, struct mail_read *out)
 {
-	const int r = store_reader_open(t->store, m, out);
+	const int r = transfer_read_open(t, &m->mailbox, m->lsn, out);
 
 	return r == -ENOENT ? -ENODATA : r;
 }
 
-static int write_message(struct store_reader *reader, struct writer *w)
+static int write_message(struct mail_read *reader, struct writer *w)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fields = { 0 };
-	const uint8_t *data;
 	ssize_t n;
-	int r = message_front_append(&fields, store_reader_return_path(reader), store_reader_delivered_to(reader));
+	int r = message_front_append(&fields, reader->return_path, reader->delivered_to);
 
 	if (!r)
 		r = put_octets(w, fields.data, fields.len);
-	while (!r && (n = store_reader_next(reader, true, &data)) != 0)
-		r = n < 0 ? (int)n : put_octets(w, data, (size_t)n);
+	while (!r && (n = transfer_read_next(reader)) != 0)
+		r = n < 0 ? (int)n : put_octets(w, reader->data, (size_t)n);
 	if (!r && w->cr)
 		r = put(w, '\r');
 	return r ? r : flush_matched(w);
@@ -97,13 +96,13 @@ static int write_message(struct store_reader *reader, struct writer *w)
 int export_message(const struct transfer *t, const struct store_message *m, FILE *to)
 {
 	struct writer w = { .to = to, .line_start = true };
-	struct store_reader *reader;
+	struct mail_read reader;
 	int r = open_message(t, m, &reader);
 
 	if (r)
 		return r;
-	r = write_message(reader, &w);
-	store_reader_free(&reader);
+	r = write_message(&reader, &w);
+	mail_read_close(&reader);
 	return r;
 }
 
@@ -122,12 +121,12 @@ static int state_append(const struct transfer *t, const struct store_message *m,
 	struct store_message_extras extras = { 0 };
 	const uint32_t first = (m->flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
 	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
-	int r = m->keyword_digest ? store_message_extras(t->store, &m->mailbox, m->lsn, &extras) : 0;
+	int r = m->keyword_digest ? transfer_extras(t, m, &extras) : 0;
 
 	if (!r && !first && !m->keyword_digest)
 		return mbox_flags_append(out, m->flags);
 	if (!r)
-		r = store_keywords(t->store, &t->account->id, names);
+		r = transfer_keywords(t, names);
 	if (r)
 		return r == -ENOENT ? -ENODATA : r;
 	keel_buffer_puts(out, "X-Keywords:");
@@ -144,7 +143,7 @@ static int export_separated(const struct transfer *t, const struct store_message
 	struct writer w = { .to = to, .mbox = true, .line_start = true };
 	off_t before = ftello(to);
 	time_t date = (time_t)m->date;
-	struct store_reader *reader;
+	struct mail_read reader;
 	char text[64];
 	struct tm tm;
 	int r = state_append(t, m, &state);
@@ -159,10 +158,10 @@ static int export_separated(const struct transfer *t, const struct store_message
 	if (!r)
 		r = write_out(to, state.data, state.len);
 	if (!r)
-		r = write_message(reader, &w);
+		r = write_message(&reader, &w);
 	if (!r && !w.line_start)
 		r = write_out(to, "\n", 1);
-	store_reader_free(&reader);
+	mail_read_close(&reader);
 	/* Of a large message damage shows at its end: what was written of it goes again. */
 	if (r == -EBADMSG && (fflush(to) || ftruncate(fileno(to), before) || fseeko(to, before, SEEK_SET)))
 		r = -errno;
@@ -181,7 +180,7 @@ static int export_mbox(struct transfer *t)
 	if (r == -ENOENT)
 		transfer_refuse(t, r, "no mailbox %s", name);
 	if (!r)
-		r = store_mailbox_list(t->store, &mailbox, &list, &n);
+		r = transfer_messages(t, &mailbox, &list, &n);
 	if (r)
 		return r;
 	fd = keel_files_create(t->files, "");
@@ -210,12 +209,15 @@ int store_export(struct store *store, const struct store_account *account, const
 		 struct keel_buffer *error, uint64_t *messages)
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	KEEL_CLEANUP(mail_free) struct mail *own = NULL;
 	struct transfer t = { .store = store, .account = account, .how = how, .error = error };
 	int r;
 
 	keel_files_init(&files, how->path, KEEL_FILES_CREATE, how->channel ? *how->channel : -1);
 	t.files = &files;
-	r = how->format == STORE_MAILDIR ? export_maildir(&t) : export_mbox(&t);
+	r = transfer_source_init(&t, &own);
+	if (!r)
+		r = how->format == STORE_MAILDIR ? export_maildir(&t) : export_mbox(&t);
 	if (!r)
 		*messages = t.messages;
 	return transfer_end(&t, r, "written");

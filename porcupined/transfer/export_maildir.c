@@ -90,7 +90,7 @@ static int letters_of(const struct transfer *t, struct letters *letters, const s
 	*out = (m->flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
 	if (!m->keyword_digest)
 		return 0;
-	r = store_message_extras(t->store, &m->mailbox, m->lsn, &extras);
+	r = transfer_extras(t, m, &extras);
 	for (unsigned i = STORE_FLAG_KEYWORDS; !r && i < STORE_KEYWORDS; i++)
 		if (extras.keywords.bits[i / 8] >> i % 8 & 1)
 			*out |= letters_assign(letters, i);
@@ -138,7 +138,7 @@ static int put_keywords(struct transfer *t, const char *dir, const char *mailbox
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
-	const int r = store_keywords(t->store, &t->account->id, names);
+	const int r = transfer_keywords(t, names);
 
 	for (unsigned i = 0; !r && i < TRANSFER_LETTERS; i++)
 		if (*names[letters->keyword[i]])
@@ -159,7 +159,7 @@ static int add_subscription(const char *name, void *arg)
 static int put_subscriptions(const struct transfer *t)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const int r = store_each_subscription(t->store, &t->account->id, add_subscription, &text);
+	const int r = transfer_each_subscription(t, add_subscription, &text);
 
 	/* Even if it is empty: without the file, an import subscribes every folder. */
 	return r ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
@@ -211,7 +211,7 @@ static int is_another(const struct store_mailbox *box, void *arg)
 {
 	const struct store_mailbox *one = arg;
 
-	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0;
+	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0 ? -EEXIST : 0;
 }
 
 static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, const char *dir)
@@ -220,7 +220,7 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, c
 	struct letters letters;
 	uint64_t missing = box->usage.messages;
 	size_t n = 0;
-	int r = store_mailbox_list(o->t->store, &box->id, &list, &n);
+	int r = transfer_messages(o->t, &box->id, &list, &n);
 
 	letters_init(&letters, list, n);
 	for (size_t i = 0; !r && i < n; i++) {
@@ -241,8 +241,7 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, c
 	if (!r)
 		r = put_keywords(o->t, dir, box->name, &letters);
 	/* They may have gone to a mailbox that was written before, or is new. */
-	if (!r && missing && !o->t->how->mailbox &&
-	    store_each_mailbox(o->t->store, &o->t->account->id, is_another, (void *)box))
+	if (!r && missing && !o->t->how->mailbox && transfer_each_mailbox(o->t, is_another, (void *)box))
 		transfer_complain(o->t, -ESTALE,
 				  "%llu messages of %s were moved or removed meanwhile, and may be missing",
 				  (unsigned long long)missing, box->name);
@@ -270,21 +269,18 @@ static int choose(struct outgoing *o, size_t *n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
 	struct transfer *t = o->t;
-	struct store_id id;
 	int r;
 
 	if (t->how->mailbox) {
 		struct store_mailbox box;
 
-		r = transfer_find(t, t->how->mailbox, &id);
-		if (!r)
-			r = store_mailbox_status(t->store, &t->account->id, &id, &box);
+		r = transfer_status(t, t->how->mailbox, &box);
 		if (r == -ENOENT)
 			transfer_refuse(t, r, "no mailbox %s", t->how->mailbox);
 		if (!r)
 			r = add_mailbox(&box, o);
 	} else {
-		r = store_each_mailbox(t->store, &t->account->id, add_mailbox, o);
+		r = transfer_each_mailbox(t, add_mailbox, o);
 	}
 	*n = o->boxes.len / sizeof(struct store_mailbox);
 	if (!r && *n)

@@ -129,6 +129,7 @@ int store_import(struct store *store, const struct store_account *account, const
 		 struct keel_buffer *error, uint64_t *messages)
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	KEEL_CLEANUP(mail_free) struct mail *own = NULL;
 	struct store_transfer to = *how;
 	struct transfer t = { .store = store, .account = account, .how = &to, .error = error };
 	KEEL_CLEANUP(import_exit) struct import im = { .t = &t };
@@ -144,6 +145,8 @@ int store_import(struct store *store, const struct store_account *account, const
 		to.uidl_format = UIDL_FORMAT_DEFAULT;
 	if (!r)
 		r = uidl_format_check(&t, to.uidl_format);
+	if (!r)
+		r = transfer_source_init(&t, &own);
 	if (!r)
 		r = import_run(&im);
 	*messages = t.messages;

@@ -165,25 +165,23 @@ int import_present_load(struct import *im, struct import_target *target)
 	return 0;
 }
 
-static int present_read(struct store *store, const struct store_id *mailbox, struct import_present *present)
+static int present_read(const struct transfer *t, const struct store_id *mailbox, struct import_present *present)
 {
-	KEEL_CLEANUP(store_reader_free) struct store_reader *reader = NULL;
+	KEEL_CLEANUP(mail_read_close) struct mail_read reader = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
 	KEEL_CLEANUP(context_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
-	const uint8_t *data;
 	ssize_t n;
-	int ret =
-		store_reader_open(store, &(struct store_message){ .mailbox = *mailbox, .lsn = present->lsn }, &reader);
+	int ret = transfer_read_open(t, mailbox, present->lsn, &reader);
 
 	if (!ret)
-		ret = message_front_append(&front, store_reader_return_path(reader), store_reader_delivered_to(reader));
+		ret = message_front_append(&front, reader.return_path, reader.delivered_to);
 	if (ret)
 		return ret;
 	if (!context || !EVP_DigestInit_ex(context, EVP_sha256(), NULL) ||
 	    !EVP_DigestUpdate(context, front.data, front.len))
 		return -ENOMEM;
-	while ((n = store_reader_next(reader, true, &data)) > 0)
-		if (!EVP_DigestUpdate(context, data, (size_t)n))
+	while ((n = transfer_read_next(&reader)) > 0)
+		if (!EVP_DigestUpdate(context, reader.data, (size_t)n))
 			return -ENOMEM;
 	return n ? (int)n : import_digest_end(context, &present->known.digest);
 }
@@ -201,7 +199,7 @@ int import_present_take(struct import *im, struct import_target *target, uint64_
 	rows += first;
 	if (!rows->read) {
 		for (size_t i = 0; i < n; i++) {
-			const int ret = present_read(im->t->store, &target->id, &rows[i]);
+			const int ret = present_read(im->t, &target->id, &rows[i]);
 
 			/* A removed or damaged message matches nothing. */
 			if (ret && ret != -ENOENT && ret != -EBADMSG)

@@ -91,8 +91,9 @@ const char *transfer_reason(int r)
 	       : r == -ENOSPC    ? "no space left"
 	       : r == -EILSEQ    ? "the compressed data is damaged"
 	       : r == -ENOKEY    ? "encrypted by Dovecot: decrypt it first"
-	       : r == -ETIMEDOUT ? "the last changes could not be confirmed: repeat the import"
-	       : r == -EAGAIN    ? "the cluster has no majority: repeat the import"
+	       : r == -ETIMEDOUT ? "the cluster did not confirm the last step: repeat the command"
+	       : r == -EAGAIN    ? "the cluster has no majority: repeat the command"
+	       : r == -EREMOTE   ? "the account has moved to another shard: repeat the command"
 				 : strerror(-r);
 }
 
@@ -116,27 +117,35 @@ int transfer_end(struct transfer *t, int r, const char *became)
 
 struct finding {
 	const char *name;
-	struct store_id *out;
+	struct store_mailbox *out;
+	bool found;
 };
 
 static int compare(const struct store_mailbox *mailbox, void *arg)
 {
-	const struct finding *f = arg;
+	struct finding *f = arg;
 
-	if (strcmp(mailbox->name, f->name) != 0)
-		return 0;
-	*f->out = mailbox->id;
-	return 1;
+	if (!strcmp(mailbox->name, f->name)) {
+		*f->out = *mailbox;
+		f->found = true;
+	}
+	return 0;
+}
+
+int transfer_status(const struct transfer *t, const char *name, struct store_mailbox *out)
+{
+	struct finding f = { strcasecmp(name, "INBOX") ? name : "INBOX", out, false };
+	const int r = transfer_each_mailbox(t, compare, &f);
+
+	return r ? r : f.found ? 0 : -ENOENT;
 }
 
 int transfer_find(const struct transfer *t, const char *name, struct store_id *out)
 {
-	int r;
+	struct store_mailbox mailbox = { .id = t->account->id };
+	const int r = strcasecmp(name, "INBOX") ? transfer_status(t, name, &mailbox) : 0;
 
-	if (!strcasecmp(name, "INBOX")) {
-		*out = t->account->id;
-		return 0;
-	}
-	r = store_each_mailbox(t->store, &t->account->id, compare, &(struct finding){ name, out });
-	return r < 0 ? r : r ? 0 : -ENOENT;
+	if (!r)
+		*out = mailbox.id;
+	return r;
 }

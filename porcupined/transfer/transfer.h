@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "porcupined/mail/mail.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/files.h"
 
@@ -32,6 +33,7 @@ struct store_transfer {
 	const char *mailbox;
 	store_progress_fn progress; /* may be NULL */
 	void *arg;
+	struct mail *mail; /* reads the messages; NULL reads them from the store. With it, an export needs no store. */
 	/* Only for an import. */
 	enum store_add add;
 	const char *uidl_format;            /* of the old server, see uidlist.h; NULL selects Dovecot's default */
@@ -61,6 +63,7 @@ extern const struct transfer_flag {
 
 struct transfer {
 	struct store *store;
+	struct mail *mail;
 	const struct store_account *account;
 	const struct store_transfer *how;
 	struct keel_files *files; /* at how->path */
@@ -83,10 +86,25 @@ int transfer_progress(const struct transfer *t, uint64_t done, uint64_t total);
 int transfer_end(struct transfer *t, int r, const char *became);
 /* The mailbox of that name. 0, -ENOENT. [blocks] */
 int transfer_find(const struct transfer *t, const char *name, struct store_id *out);
+/* The same, for all that is known of it, and with INBOX in any case. */
+int transfer_status(const struct transfer *t, const char *name, struct store_mailbox *out);
 const char *transfer_reason(int r);
 /* "dir/name", or name if dir is "", in out. A result that is cut short is still longer than a name may be. */
 const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1]);
 #define TRANSFER_JOIN(dir, name) transfer_join(dir, name, (char[PATH_MAX + 1]){ 0 })
+
+/* source.c. Sets t->mail; *own is NULL or to be freed with mail_free(). The others block, and are named after the store's. */
+int transfer_source_init(struct transfer *t, struct mail **own);
+int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),
+			  void *arg);
+int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg);
+int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n);
+int transfer_extras(const struct transfer *t, const struct store_message *message, struct store_message_extras *out);
+int transfer_keywords(const struct transfer *t, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX]);
+/* Close it with mail_read_close(). */
+int transfer_read_open(const struct transfer *t, const struct store_id *mailbox, uint64_t lsn, struct mail_read *read);
+/* Returns the length of read->data, 0 at the end, or -errno. */
+ssize_t transfer_read_next(struct mail_read *read);
 
 /* export.c: a message as a file has it, with LF line ends. 0; -ENODATA: it is gone; -EBADMSG: damaged; -errno. */
 int export_message(const struct transfer *t, const struct store_message *message, FILE *to);

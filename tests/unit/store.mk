@@ -3,8 +3,11 @@ COMMA := ,
 store_KEEL := $(addprefix tools/lib/keel/,base64.c buffer.c cleanup.c cursor.c descriptor.c files.c files_request.c log.c metric.c)
 store_MESSAGE := $(addprefix porcupined/message/,charset.c date.c header.c trace.c transfer.c utf7.c utf8.c word.c)
 
+store_ARCHIVES := $(patsubst %,$(B)/lib/lib%.a,mail auth keel)
+
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
-store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libsystemd,$(TRANSFER_LIBS) $(3)))
+store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) libevent libidn2 libsystemd,$(TRANSFER_LIBS) -lunistring $(3))) \
+	$(eval $(B)/unit/store_$(1): $(store_ARCHIVES))
 
 $(call store_unit,store,store.c image.c)
 $(call store_unit,account,account.c)
@@ -20,6 +23,7 @@ $(call store_unit,errors,errors.c model.c verdict.c disk.c image.c,$(store_DISK)
 $(call store_unit,snapshot,snapshot.c disk.c,$(store_DISK))
 $(call store_unit,command,command.c proposer.c disk.c image.c power.c,$(store_DISK))
 $(call store_unit,replica,replica.c disk.c image.c,$(store_DISK))
+$(call store_unit,merge,merge.c proposer.c)
 $(call store_unit,split,split.c proposer.c disk.c image.c,$(store_DISK))
 $(call store_unit,handover,handover.c image.c)
 $(call store_unit,export,export.c)

@@ -110,6 +110,29 @@ START_TEST(one_large_batch)
 }
 END_TEST
 
+/* The result is that of the command's place in the log, although later commands are applied meanwhile. */
+START_TEST(digest_at_one_index)
+{
+	uint8_t want[STORE_DIGEST_SIZE], got[STORE_DIGEST_SIZE];
+	int r;
+
+	log_make(0);
+	keel_buffer_clear(&commands[COMMANDS / 2].bytes);
+	ck_assert_int_eq(store_command_encode_digest(leader.store, 7, &commands[COMMANDS / 2].bytes), 0);
+	fixture_remove(&leader);
+	fixture_make(&leader);
+	fixture_open(&leader);
+	commands_apply(&leader, commands, 0, COMMANDS / 2, results);
+	ck_assert(!store_digest(leader.store, want) && store_digest_find(leader.store, 7, got) == -ENOENT);
+	fixture_open(&replica);
+	commands_apply(&replica, commands, 0, COMMANDS, results);
+	while ((r = store_digest_find(replica.store, 7, got)) == -EINPROGRESS)
+		usleep(1000);
+	ck_assert(!r && !results[COMMANDS / 2].error && !replica_agrees());
+	ck_assert_mem_eq(got, want, sizeof(got));
+}
+END_TEST
+
 START_TEST(compacted_and_rebuilt)
 {
 	log_make(_i);
@@ -376,6 +399,7 @@ int main(void)
 	tcase_set_timeout(t, 300);
 	tcase_add_loop_test(t, one_large_batch, 0, seeds);
 	tcase_add_loop_test(t, compacted_and_rebuilt, 0, seeds);
+	tcase_add_test(t, digest_at_one_index);
 	tcase_add_loop_test(t, killed_and_replayed, 0, seeds);
 	tcase_add_loop_test(t, power_cut_and_replayed, 0, seeds);
 	tcase_add_loop_test(t, failed_and_replayed, 0, seeds);

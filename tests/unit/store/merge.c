@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A backup of two shards, with hand-overs, references and outbound mail between them, restores as one lone store. */
+#include <check.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "porcupined/store/handover.h"
+#include "porcupined/store/split.h"
+#include "porcupined/transfer/backup.h"
+#include "tests/unit/store/proposer.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define AT 700
+#define QUEUE "queue@a-name-in-the-high-half"
+#define SENDER "from@example.org"
+
+static struct fixture low, high, restored;
+static struct store_account anna, bert, queue; /* in low; in high; in high */
+static struct keel_buffer error;
+static struct backup_job job;
+static char directory[PATH_MAX];
+
+static int shard_get(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *why)
+{
+	*store = bucket < AT ? low.store : high.store;
+	return 0;
+}
+
+static int backup(void)
+{
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+
+	keel_files_init(&files, directory, KEEL_FILES_UPDATE, -1);
+	job = (struct backup_job){ .files = &files, .findings = &error };
+	return high.store ? backup_write_shards(&(struct backup_source){ shard_get }, &job, &error)
+			  : backup_write(low.store, &job, &error);
+}
+
+static int restore(bool force)
+{
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	int r;
+
+	fixture_close(&restored);
+	keel_files_init(&files, directory, KEEL_FILES_READ, -1);
+	job = (struct backup_job){ .files = &files, .force = force, .queue_address = QUEUE };
+	r = backup_restore(NULL, restored.path, &job, &error);
+	fixture_open(&restored);
+	return r;
+}
+
+static void setup(void)
+{
+	struct logged_command split = { 0 };
+
+	fixture_make(&low);
+	fixture_make(&restored);
+	snprintf(directory, sizeof(directory), "%s/backup", low.path);
+	low.config.split_path = low.path;
+	low.config.partial = true;
+	high = low;
+	strcat(high.path, "/0000000000000003.new");
+	fixture_open(&low);
+	anna = fixture_account(&low, "a@example.org");
+	bert = fixture_account(&low, "a-longer-name-b@example.org");
+	queue = fixture_account(&low, QUEUE);
+	ck_assert_int_eq(fixture_deliver(&low, (struct store_account[]){ anna, bert }, 2, "shared", 6), 0);
+	ck_assert_int_eq(backup(), 0);
+	ck_assert_int_eq(store_command_encode_split(low.store, AT, 3, "", 0, &split.bytes), 0);
+	commands_apply(&low, &split, 0, 1, &split.result);
+	keel_buffer_free(&split.bytes);
+	fixture_open(&high);
+}
+
+static void teardown(void)
+{
+	fixture_close(&high);
+	fixture_remove(&low);
+	fixture_remove(&restored);
+	keel_buffer_free(&error);
+}
+
+/* Stores text in a hidden account of the low shard, for bert. Returns the entry's LSN. */
+static uint64_t hidden_add(enum store_hidden kind, const char *text)
+{
+	struct store_account hidden = store_hidden_account(kind, 0);
+	struct store_status status;
+	size_t n = 0;
+
+	for (size_t i = 0; kind != STORE_QUEUE && i < sizeof(bert.id); i++)
+		n += (size_t)sprintf(hidden.address + n, "%02x", bert.id.octet[i]);
+	if (kind == STORE_QUEUE)
+		strcpy(hidden.address, QUEUE);
+	else
+		sprintf(hidden.address + n, "%04xffff%.99s", bert.bucket, bert.address);
+	ck_assert(!fixture_deliver(&low, &hidden, 1, text, strlen(text)) && !store_get_status(low.store, &status));
+	return status.next_lsn - 1;
+}
+
+/* Bert gets a copy of text, or a reference to the hold. */
+static void hand_over(uint64_t lsn, const char *text, uint64_t hold)
+{
+	struct store_delivery delivery = { .account = bert.id,
+					   .bucket = bert.bucket,
+					   .return_path = SENDER,
+					   .delivered_to = bert.address,
+					   .origin = { .lsn = lsn, .length = strlen(text) } };
+	struct store_body *body;
+	struct store_txn *txn;
+
+	if (hold)
+		delivery.origin.reference = store_reference_id((struct store_reference){ 0, hold });
+	ck_assert(!store_body_new(high.store, &body) && !store_body_append(body, text, strlen(text)));
+	ck_assert(!store_txn_new(high.store, &txn) && !store_txn_handover(txn, &body, 0, &delivery, 1));
+	ck_assert_int_eq(store_commit_wait(high.store, &txn), 0);
+}
+
+static void flag(struct fixture *f, const struct store_account *account, size_t i)
+{
+	struct store_message *list;
+	uint8_t outcome;
+	size_t n;
+
+	ck_assert(!store_mailbox_list(f->store, &account->id, &list, &n) && i < n);
+	ck_assert(!store_change_flags(f->store, account, list + i, 1, STORE_ADD, STORE_FLAGGED, UINT64_MAX, &outcome));
+	free(list);
+}
+
+/* The texts in order, with a * for each that is flagged. */
+static void assert_mail(const struct store_account *account, const char *want)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer got = { 0 };
+	struct store_message *list;
+	size_t n, len;
+
+	ck_assert_int_eq(store_mailbox_list(restored.store, &account->id, &list, &n), 0);
+	for (size_t i = 0; i < n; i++) {
+		char *text = fixture_read(&restored, account, i, &len, NULL);
+
+		keel_buffer_printf(&got, "%s%s%s", i ? " " : "", text, list[i].flags & STORE_FLAGGED ? "*" : "");
+		ck_assert(!i || list[i].uid > list[i - 1].uid);
+		free(text);
+	}
+	free(list);
+	ck_assert_str_eq(keel_buffer_text(&got), want);
+}
+
+START_TEST(shards_merge)
+{
+	const struct store_account outbound = store_hidden_account(STORE_QUEUE, 0);
+	const struct store_account holds = store_hidden_account(STORE_HOLDS, 0);
+	struct store_scrub found;
+	struct store_usage usage;
+	uint64_t lsn, freed;
+
+	ck_assert(!fixture_deliver(&low, &anna, 1, "low", 3) && !fixture_deliver(&high, &bert, 1, "removed", 7));
+	fixture_expunge(&high, &bert, 1);
+	hand_over(hidden_add(STORE_OUTBOX, "unconfirmed"), "unconfirmed", 0);
+	lsn = hidden_add(STORE_HOLDS, "held");
+	hand_over(lsn, "", lsn);
+	flag(&high, &bert, 2);
+	lsn = hidden_add(STORE_HOLDS, "released");
+	hand_over(lsn, "", lsn);
+	fixture_expunge(&low, &holds, 1);
+	hidden_add(STORE_OUTBOX, "waiting");
+	hidden_add(STORE_QUEUE, "sent");
+	hidden_add(STORE_QUEUE, "outbound");
+	flag(&low, &outbound, 1);
+	fixture_expunge(&low, &outbound, 0);
+	if (_i) {
+		fixture_close(&low);
+		fixture_open(&low);
+		ck_assert_int_eq(store_compact(low.store, 0, NULL, NULL, &freed), 0);
+	}
+	ck_assert(!backup() && job.copied_segments && !backup() && !job.copied_segments);
+	ck_assert_int_eq(restore(false), 0);
+	for (int round = 0; round < 2; round++) {
+		assert_mail(&anna, "shared low");
+		assert_mail(&bert, "shared unconfirmed held* waiting");
+		assert_mail(&queue, "outbound*");
+		ck_assert(!store_scrub(restored.store, NULL, NULL, &error, &found) && !error.len);
+		ck_assert_int_eq(store_compact(restored.store, 0, NULL, NULL, &freed), 0);
+		fixture_close(&restored);
+		fixture_open(&restored);
+	}
+	for (enum store_hidden kind = STORE_OUTBOX; kind <= STORE_REFERENCES; kind++)
+		ck_assert(!store_hidden_usage(restored.store, kind, &usage) && !usage.messages);
+	ck_assert(!store_domain_find(restored.store, "example.org") && !fixture_deliver(&restored, &bert, 1, "new", 3));
+	assert_mail(&bert, "shared unconfirmed held* waiting new");
+}
+END_TEST
+
+START_TEST(damage_needs_force)
+{
+	char pattern[PATH_MAX + 16];
+	glob_t found;
+
+	ck_assert(!fixture_deliver(&low, &anna, 1, "low", 3) && !backup());
+	snprintf(pattern, sizeof(pattern), "%s/segments/*", directory);
+	ck_assert(!glob(pattern, 0, NULL, &found) && found.gl_pathc == job.segments);
+	ck_assert_int_eq(_i ? unlink(found.gl_pathv[found.gl_pathc - 1])
+			    : truncate(found.gl_pathv[found.gl_pathc - 1], 4200),
+			 0);
+	globfree(&found);
+	ck_assert(restore(false) == (_i ? -ENOENT : -EBADMSG) && strstr(keel_buffer_text(&error), "--force"));
+	ck_assert_uint_eq(fixture_count(&restored, &bert), 0);
+	ck_assert(!restore(true) && job.damaged_segments == 1);
+	assert_mail(&anna, "shared");
+	assert_mail(&bert, "shared");
+}
+END_TEST
+
+START_TEST(one_shard_is_no_backup)
+{
+	fixture_close(&high);
+	ck_assert_int_eq(backup(), -EREMOTE);
+}
+END_TEST
+
+int main(void)
+{
+	Suite *s = suite_create("store merge");
+	TCase *t = tcase_create("merge");
+	SRunner *r;
+	int failed;
+
+	if (!getenv("OSNC_VERBOSE"))
+		keel_log_to_fd(open("/dev/null", O_WRONLY | O_CLOEXEC));
+	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_set_timeout(t, 300);
+	tcase_add_loop_test(t, shards_merge, 0, 2);
+	tcase_add_loop_test(t, damage_needs_force, 0, 2);
+	tcase_add_test(t, one_shard_is_no_backup);
+	suite_add_tcase(s, t);
+	r = srunner_create(s);
+	srunner_run_all(r, CK_ENV);
+	failed = srunner_ntests_failed(r);
+	srunner_free(r);
+	return failed != 0;
+}
