@@ -113,7 +113,7 @@ static void offer_make(struct member *member, void *arg)
 	struct member_group *group = member_group_running(member, call->id);
 	const uint64_t to = group ? replica_of_node(group->shard, call->peer) : 0;
 
-	if (!group || group->damaged || (call->plain ? !group->store || !group->store->serving : !to))
+	if (!group || (call->plain ? !group->store || !group->store->serving : !to || group->yielding))
 		call->error = -EPERM;
 	else
 		call->error = call->plain ? 0 : shard_offer(group->shard, to, &call->offer);

@@ -83,6 +83,7 @@ struct member_group {
 	uint64_t deadline;
 	bool reopening; /* a copy is to replace the store */
 	bool checkpointing, damaged;
+	bool yielding;         /* it leads, is damaged, and has a successor */
 	uint64_t serving_time; /* when it last had a leader */
 	uint64_t checkpoint_bytes, checkpoint_time;
 

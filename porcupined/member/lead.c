@@ -41,13 +41,16 @@ void member_group_lead(struct member_group *group)
 		return;
 	view = member_view(member);
 	placement = *listed;
+	group->yielding = false;
 	for (unsigned i = 0; i < placement.count; i++) {
 		struct cluster_replica *replica = &placement.replicas[i];
 
 		fit |= (unsigned)replica_is_fit(&view, listed, replica) << i;
-		/* Copies come from the leader. */
-		if (group->damaged && replica->state == CLUSTER_REPLICA_READY && (fit >> i & 1))
+		/* Copies come from the leader. Without a successor, a damaged one is better than none. */
+		if (group->damaged && replica->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
 			placement.leader = cluster_replica_node(replica->id);
+			group->yielding = true;
+		}
 		if (replica->state == CLUSTER_REPLICA_LEAVING && replica_is_in_use(&view, listed, replica, &status))
 			replica->state = CLUSTER_REPLICA_READY;
 	}

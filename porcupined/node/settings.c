@@ -336,7 +336,7 @@ static int check_cluster(const struct node_settings *s, struct keel_buffer *erro
 	else if (strlen(s->cluster_zone) > 63 || !text_is_word(s->cluster_zone))
 		why = "cluster.zone: must have at most 63 ASCII characters, and no space";
 	else if (s->cluster_copy_rate && s->cluster_copy_rate < 256u << 10)
-		why = "cluster.copy_rate: must be 0 or at least 256K";
+		why = "cluster.copy_rate: must be 0 or at least 256k";
 	if (why)
 		keel_buffer_puts(error, why);
 	return why ? -EINVAL : 0;
