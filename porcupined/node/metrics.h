@@ -54,6 +54,18 @@
 	X(GAUGE,     cluster_replicas, "porcupined_cluster_replicas", NULL, "Replicas of shards on this node.") \
 	X(COUNTER,   cluster_sent_frames, "porcupined_cluster_sent_frames_total", NULL, "Frames sent on the links to other nodes.") \
 	X(COUNTER,   cluster_sent_bytes, "porcupined_cluster_sent_bytes_total", NULL, "Bytes of those frames, without TLS.") \
+	X(COUNTER,   handover_copies,  "porcupined_handovers_total", "kind=\"copy\"", "Recipients handed over to their shard, with a copy of the body or a reference to it.") \
+	X(COUNTER,   handover_references, "porcupined_handovers_total", "kind=\"reference\"", "Recipients handed over to their shard, with a copy of the body or a reference to it.") \
+	X(COUNTER,   handover_failures, "porcupined_handover_failures_total", NULL, "Batches of hand-overs that had to be sent again.") \
+	X(COUNTER,   handover_late,    "porcupined_handover_late_total", NULL, "Messages acknowledged before all their hand-overs were confirmed.") \
+	X(GAUGE,     handover_waiting, "porcupined_handovers_waiting", NULL, "Hand-overs waiting in the shards that this node leads.") \
+	X(GAUGE,     handover_age,     "porcupined_handover_oldest_seconds", NULL, "Age of the oldest waiting hand-over in the shards that this node leads.") \
+	X(GAUGE,     holds,            "porcupined_holds", NULL, "Bodies held for accounts of other shards, in the shards that this node leads.") \
+	X(GAUGE,     held_bytes,       "porcupined_held_bytes", NULL, "Size of the messages held for accounts of other shards.") \
+	X(GAUGE,     references,       "porcupined_references", NULL, "References to bodies in other shards, in the shards that this node leads.") \
+	X(COUNTER,   released,         "porcupined_holds_released_total", NULL, "Holds released because their messages were expunged.") \
+	X(COUNTER,   leaked,           "porcupined_leaked_holds_total", NULL, "Holds without a reference that scrub has found.") \
+	X(COUNTER,   dangling,         "porcupined_dangling_references_total", NULL, "References without a hold that scrub has found.") \
 	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "Time from the end of a message to its acknowledgement.") \
 	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "Time from a login request to its reply.")
 /* clang-format on */
