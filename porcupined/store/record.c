@@ -408,3 +408,45 @@ int record_get_alias(const void *payload, size_t n, struct record_alias *a)
 	*a = got;
 	return 0;
 }
+
+bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n)
+{
+	struct record_account account;
+	struct record_alias alias;
+	struct record_counter counter;
+	struct record_expunge expunge;
+	struct record_flags flags;
+	struct record_keyword keyword;
+	struct record_mailbox mailbox;
+	struct record_text text;
+	uint32_t uidvalidity;
+
+	switch (type) {
+	case RECORD_ACCOUNT:
+		return !record_get_account(payload, n, &account);
+	case RECORD_ALIAS:
+		return !record_get_alias(payload, n, &alias);
+	case RECORD_ACCOUNT_REMOVED:
+	case RECORD_DOMAIN:
+	case RECORD_DOMAIN_REMOVED:
+	case RECORD_ALIAS_REMOVED:
+		return !record_get_text(payload, n, &text);
+	case RECORD_MAILBOX:
+		return !record_get_mailbox(payload, n, &mailbox);
+	case RECORD_SUBSCRIPTION:
+	case RECORD_SUBSCRIPTION_REMOVED:
+		return !record_get_name(payload, n, &text);
+	case RECORD_KEYWORD:
+		return !record_get_keyword(payload, n, &keyword);
+	case RECORD_COUNTER:
+		return !record_get_counter(payload, n, &counter);
+	case RECORD_EXPUNGE:
+		return !record_get_expunge(payload, n, &expunge);
+	case RECORD_FLAGS:
+		return !record_get_flags(payload, n, &flags);
+	case RECORD_MAILBOX_REMOVED:
+		return !record_get_mailbox_removed(payload, n, &uidvalidity);
+	default:
+		return true;
+	}
+}

@@ -188,5 +188,7 @@ int record_get_name(const void *payload, size_t n, struct record_text *t);
 int record_get_keyword(const void *payload, size_t n, struct record_keyword *k);
 int record_get_attribute(const void *payload, size_t n, struct record_attribute *a);
 int record_get_alias(const void *payload, size_t n, struct record_alias *a);
+/* Whether the payload is well-formed for a record of that type, other than a body or an entry. */
+bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n);
 
 #endif

@@ -57,48 +57,6 @@ static size_t begin(struct store_txn *t)
 	return at;
 }
 
-static bool readable(uint8_t type, const uint8_t *payload, size_t n)
-{
-	struct record_account account;
-	struct record_alias alias;
-	struct record_counter counter;
-	struct record_expunge expunge;
-	struct record_flags flags;
-	struct record_keyword keyword;
-	struct record_mailbox mailbox;
-	struct record_text text;
-	uint32_t uidvalidity;
-
-	switch (type) {
-	case RECORD_ACCOUNT:
-		return !record_get_account(payload, n, &account);
-	case RECORD_ALIAS:
-		return !record_get_alias(payload, n, &alias);
-	case RECORD_ACCOUNT_REMOVED:
-	case RECORD_DOMAIN:
-	case RECORD_DOMAIN_REMOVED:
-	case RECORD_ALIAS_REMOVED:
-		return !record_get_text(payload, n, &text);
-	case RECORD_MAILBOX:
-		return !record_get_mailbox(payload, n, &mailbox);
-	case RECORD_SUBSCRIPTION:
-	case RECORD_SUBSCRIPTION_REMOVED:
-		return !record_get_name(payload, n, &text);
-	case RECORD_KEYWORD:
-		return !record_get_keyword(payload, n, &keyword);
-	case RECORD_COUNTER:
-		return !record_get_counter(payload, n, &counter);
-	case RECORD_EXPUNGE:
-		return !record_get_expunge(payload, n, &expunge);
-	case RECORD_FLAGS:
-		return !record_get_flags(payload, n, &flags);
-	case RECORD_MAILBOX_REMOVED:
-		return !record_get_mailbox_removed(payload, n, &uidvalidity);
-	default:
-		return true;
-	}
-}
-
 /* Lays down what the record added last takes for granted. */
 static void take_for_granted(struct store_txn *t, enum txn_guard guard, uint64_t expected)
 {
@@ -125,7 +83,7 @@ static int end(struct store_txn *t, size_t at, uint8_t type, uint16_t bucket, co
 		return t->small.failed;
 	/* A record knows its place in 16 bits; one that cannot be read back would stop every start from here on. */
 	if (t->records.len / sizeof(row) > UINT16_MAX ||
-	    !readable(type, t->small.data + at + RECORD_HEADER, t->small.len - at - RECORD_HEADER)) {
+	    !record_is_readable(type, t->small.data + at + RECORD_HEADER, t->small.len - at - RECORD_HEADER)) {
 		t->small.len = at;
 		return t->records.len / sizeof(row) > UINT16_MAX ? -E2BIG : -EINVAL;
 	}
