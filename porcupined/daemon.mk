@@ -5,7 +5,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard disco
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
-NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin transfer mail queue auth smtp pop3 imap message store keel
+NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin transfer handover mail queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))

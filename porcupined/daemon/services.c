@@ -9,6 +9,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/handover/handover.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -227,9 +228,11 @@ static int router_start(struct node *node, struct keel_buffer *error)
 						     .message_size = s->message_size + TRACE_ROOM,
 						     .body_memory = s->store_body_memory,
 						     .total_memory = s->store_total_memory };
-	const int ret = mail_router_new(member_host(node->member), &options, &node->mail);
+	int ret = mail_router_new(member_host(node->member), &options, &node->router);
 
-	return ret ? ret : member_start(node->member, node->mail, node->workers, error);
+	if (!ret)
+		ret = handover_new(member_host(node->member), node->router, options.message_size, &node->mail);
+	return ret ? ret : member_start(node->member, node->router, node->workers, error);
 }
 
 int services_start(struct node *node, struct keel_buffer *error)
@@ -283,6 +286,7 @@ void services_free(struct node *node)
 	login_cache_free(&node->logins);
 	parse_cache_free(&node->parsed);
 	mail_free(&node->mail);
+	mail_free(&node->router);
 	member_free(&node->member);
 	limits_free(&node->limits);
 }

@@ -37,6 +37,7 @@ struct node {
 	struct store *store;                  /* of a lone node, for daemon/ only: all others use mail */
 	struct mail *mail;
 	struct member *member; /* NULL on a lone node; for daemon/ only */
+	struct mail *router;   /* of a member: the backend behind mail */
 	struct member_options *member_options;
 	/* Events of the main thread, which any thread may activate. */
 	struct event *restart; /* closes all sessions, and opens the store and the member again */
