@@ -18,6 +18,22 @@ static int64_t value_cap(uint64_t value, int64_t limit)
 	return value < (uint64_t)limit ? (int64_t)value : limit;
 }
 
+/* The upper one of an even number; 0 of none. */
+static int64_t values_median(const int64_t *values, unsigned count)
+{
+	int64_t median = 0;
+
+	for (unsigned i = 0; i < count; i++) {
+		unsigned below = 0;
+
+		for (unsigned k = 0; k < count; k++)
+			below += values[k] < values[i];
+		if (below <= count / 2 && values[i] > median)
+			median = values[i];
+	}
+	return median;
+}
+
 static unsigned zone_find(const struct cluster_map *map, unsigned at)
 {
 	const char *zone = map->nodes[at].zone;
@@ -88,6 +104,8 @@ static void group_survey_leader(const struct survey *survey, struct survey_group
 
 static void group_survey(const struct survey *survey, struct survey_group *group, const struct cluster_shard *shard)
 {
+	int64_t rates[CLUSTER_REPLICAS_MAX];
+	unsigned rate_count = 0;
 	uint64_t term = 0;
 
 	group->shard = shard;
@@ -118,10 +136,11 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		group->split_applied |= shard->split_group && row->last < shard->split_at;
 		if (replica->good && value_cap(row->bytes, BYTES_MAX) > group->bytes)
 			group->bytes = value_cap(row->bytes, BYTES_MAX);
-		/* The average of a new replica starts at 0. */
-		if (replica->good && value_cap(row->rate, RATE_MAX) > group->rate)
-			group->rate = value_cap(row->rate, RATE_MAX);
+		if (replica->good && replica->state != CLUSTER_REPLICA_JOINING)
+			rates[rate_count++] = value_cap(row->rate, RATE_MAX);
 	}
+	/* The average of a new replica starts at 0, and that of one that catches up is too high. */
+	group->rate = values_median(rates, rate_count);
 	group_survey_leader(survey, group, term);
 	if (group->root)
 		group->bytes = group->rate = 0;
