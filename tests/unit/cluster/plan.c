@@ -7,7 +7,7 @@
 
 #include "porcupined/cluster/spread.h"
 #include "tests/sim/random.h"
-#include "tests/unit/cluster/model.h"
+#include "tests/sim/cluster/model.h"
 
 #define MIB (1ull << 20)
 

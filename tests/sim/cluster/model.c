@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tests/unit/cluster/model.h"
+#include "tests/sim/cluster/model.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/sim/random.h"
 
-/* ck_assert() writes to a file even when it passes. */
-#define MODEL_CHECK(condition) ((condition) ? (void)0 : (void)ck_abort_msg("%s", #condition))
+#define MODEL_CHECK(condition) ((condition) ? (void)0 : model_fail(#condition))
+
+__attribute__((noreturn)) static void model_fail(const char *condition)
+{
+	fprintf(stderr, "cluster model: expected %s\n", condition);
+	abort();
+}
 
 static struct model_node *node_of(struct model *model, uint64_t replica)
 {
@@ -35,7 +39,7 @@ static struct model_replica *member_find(struct model_group *group, uint64_t id)
 
 static void command_apply(struct model *model, const struct cluster_command *command)
 {
-	ck_assert_int_eq(cluster_map_apply(&model->map, model->map.index + 1, command), CLUSTER_OK);
+	MODEL_CHECK(cluster_map_apply(&model->map, model->map.index + 1, command) == CLUSTER_OK);
 }
 
 static struct model_node *node_add(struct model *model, struct cluster_node *node, const char *zone)
@@ -67,11 +71,11 @@ struct model *model_alloc(unsigned nodes, unsigned zones)
 	struct model *model = calloc(1, sizeof(*model));
 	struct cluster_node founder;
 
-	ck_assert_ptr_nonnull(model);
+	MODEL_CHECK(model);
 	model->policy = (struct cluster_policy){ 3, 8, 4, 10ull * MODEL_ROUND_MS };
 	node_add(model, &founder, zones ? "z0" : "")->id = CLUSTER_FOUNDER_ID;
 	founder.id = CLUSTER_FOUNDER_ID;
-	ck_assert_int_eq(cluster_map_found(&model->map, 2, &founder), 0);
+	MODEL_CHECK(!cluster_map_found(&model->map, 2, &founder));
 	for (unsigned i = CLUSTER_ROOT_GROUP; i <= CLUSTER_FIRST_GROUP; i++)
 		model->groups[i] = (struct model_group){ founder.id, 1, { { founder.id, .voter = true } } };
 	for (unsigned i = 1; i < nodes; i++) {
@@ -322,8 +326,7 @@ unsigned model_settle(struct model *model, unsigned limit)
 		    cluster_plan_is_balanced(&model->map, model->sightings, &model->policy))
 			return rounds;
 	}
-	ck_abort_msg("not balanced after %u rounds", limit);
-	return 0;
+	model_fail("balance within the limit of rounds");
 }
 
 unsigned model_count_replicas(const struct model *model, unsigned node)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A cluster that obeys the planner in rounds, without Raft. Every round checks that the plan is valid and safe. */
-#ifndef TESTS_UNIT_CLUSTER_MODEL_H
-#define TESTS_UNIT_CLUSTER_MODEL_H
+#ifndef TESTS_SIM_CLUSTER_MODEL_H
+#define TESTS_SIM_CLUSTER_MODEL_H
 
 #include "porcupined/cluster/plan.h"
 
