@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard discovery main review sampler services trace) \
+NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard discovery main postmaster review sampler services trace) \
 	$(patsubst %,porcupined/serve/%.c,envelope imap_server incoming login mailstore pop3_server recipient smtp_server smtp_trace submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \

@@ -48,8 +48,8 @@ extern const struct admin_verb admin_verbs[];
 extern const size_t admin_verbs_n;
 
 /* The address that stands in for the postmaster: postmaster@hostname, or else of the first local domain; "" if there is none. 0 or
- * -errno. */
-int admin_postmaster(struct mail *mail, const char *hostname, char out[STORE_ADDRESS_MAX]);
+ * -errno. An earlier answer in out is kept in place of the first domain's while it is valid. timeout_ms is for each call. */
+int admin_postmaster(struct mail *mail, const char *hostname, uint32_t timeout_ms, char out[STORE_ADDRESS_MAX]);
 /* A store without any domain gets hostname as its first one, with its postmaster. *added says so. 0, or -errno with error. */
 int admin_first_domain(const struct admin *admin, const char *hostname, bool *added, struct keel_buffer *error);
 

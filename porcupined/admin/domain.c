@@ -29,6 +29,9 @@ static int add(const struct admin *admin, const char *domain, struct keel_buffer
 
 	snprintf(postmaster, STORE_ADDRESS_MAX, "postmaster@%s", domain);
 	ret = admin_resolve(admin->mail, postmaster, &found);
+	/* In a cluster, an earlier try may have stored only the domain. */
+	if (!ret && found.local && !found.n && mail_replicated(admin->mail))
+		return admin_commit(admin, edits + 1, 1, error);
 	if (found.local)
 		return admin_say(error, -EEXIST, "domain %s is local already", domain);
 	if (ret)
@@ -151,15 +154,15 @@ ADMIN_RUN(admin_domain_remove)
 
 /* ---- the node's own questions ------------------------------------------------------------------------ */
 
-/* Sets out if the domain has a postmaster. Returns 0, or the error of an unknown outcome. */
-static int first_postmaster(struct mail *mail, const char *domain, char out[STORE_ADDRESS_MAX])
+/* Sets out if the domain has a postmaster. Returns 0, or the error of a call that found no answer. */
+static int first_postmaster(struct mail *mail, struct mail_call mode, const char *domain, char out[STORE_ADDRESS_MAX])
 {
-	struct mail_resolve found = { .call.synced = true }; /* a node starts without a majority */
+	struct mail_resolve found = { mode };
 
 	snprintf(found.address, sizeof(found.address), "postmaster@%s", domain);
 	if (mail_resolve(mail, &found) == MAIL_DONE && found.n)
 		strcpy(out, found.address);
-	return found.call.outcome == MAIL_UNKNOWN ? found.call.error : 0;
+	return found.call.outcome == MAIL_UNKNOWN || found.call.error == -EAGAIN ? found.call.error : 0;
 }
 
 static int domain_collect(const char *domain, void *names)
@@ -167,22 +170,25 @@ static int domain_collect(const char *domain, void *names)
 	return keel_buffer_append(names, domain, strlen(domain) + 1);
 }
 
-int admin_postmaster(struct mail *mail, const char *hostname, char out[STORE_ADDRESS_MAX])
+int admin_postmaster(struct mail *mail, const char *hostname, uint32_t timeout_ms, char out[STORE_ADDRESS_MAX])
 {
+	const struct mail_call mode = { .synced = true,
+					.timeout_ms = timeout_ms }; /* a node starts without a majority */
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names;
-	char domain[256];
+	char domain[256], earlier[256];
 	int ret;
 
 	keel_buffer_init(&names, 0);
+	snprintf(earlier, sizeof(earlier), "%s", *out ? strrchr(out, '@') + 1 : "");
 	*out = '\0';
-	ret = address_domain(hostname, domain) ? 0 : first_postmaster(mail, domain, out);
+	ret = address_domain(hostname, domain) ? 0 : first_postmaster(mail, mode, domain, out);
+	if (!ret && !*out && *earlier)
+		ret = first_postmaster(mail, mode, earlier, out);
 	if (!ret && !*out)
-		ret = admin_list(mail, &(struct mail_list){ .call.synced = true,
-							    .kind = MAIL_LIST_DOMAINS,
-							    .each_name = domain_collect,
+		ret = admin_list(mail, &(struct mail_list){ mode, MAIL_LIST_DOMAINS, .each_name = domain_collect,
 							    .arg = &names });
 	for (size_t at = 0; !ret && !*out && at < names.len; at += strlen((const char *)names.data + at) + 1)
-		ret = first_postmaster(mail, (const char *)names.data + at, out);
+		ret = first_postmaster(mail, mode, (const char *)names.data + at, out);
 	return ret;
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <event2/http.h>
+#include <stdlib.h>
 #include <strings.h>
 
 #include "porcupined/auth/address.h"
@@ -87,28 +88,52 @@ static json_t *exchangers_list(const struct node *node)
 	return exchangers;
 }
 
+struct dns_question {
+	struct mail_resolve domain;
+	struct keel_control_call *call;
+	const struct node *node;
+};
+
+static void dns_answer(struct mail_call *resolved)
+{
+	KEEL_AUTO_FREE struct dns_question *question = (void *)resolved;
+	const char *domain = question->domain.address;
+	struct site site;
+	json_t *exchangers;
+
+	if (resolved->error || question->node->stopping) {
+		keel_control_fail(question->call, "domain %s: %s", domain,
+				  strerror(resolved->error ? -resolved->error : ECANCELED));
+		return;
+	}
+	if (!question->domain.local) {
+		keel_control_fail(question->call, "domain %s is not local: add it first (porcupinectl domain add %s)",
+				  domain, domain);
+		return;
+	}
+	site = site_of(question->node);
+	exchangers = exchangers_list(question->node);
+	keel_control_ok(question->call, site_records(&site, domain, exchangers));
+	json_decref(exchangers);
+}
+
 void discovery_dns_run(struct keel_control_call *call, json_t *request, void *arg)
 {
 	const char *text = json_string_value(json_object_get(request, "domain"));
-	struct mail_resolve domain = { .call.synced = true };
 	const struct node *node = arg;
-	const struct site site = site_of(node);
-	json_t *exchangers;
+	struct mail_resolve domain = { { .box = node->box, .done = dns_answer, .synced = true } };
+	struct dns_question *question;
 
 	if (!text || address_domain(text, domain.address)) {
 		keel_control_fail(call, "%s is not a domain", text ? text : "an empty name");
 		return;
 	}
-	if (mail_resolve(node->mail, &domain) != MAIL_DONE) {
-		keel_control_fail(call, "domain %s: %s", domain.address, strerror(-domain.call.error));
+	question = malloc(sizeof(*question));
+	if (!question) {
+		keel_control_fail(call, "domain %s: %s", domain.address, strerror(ENOMEM));
 		return;
 	}
-	if (!domain.local) {
-		keel_control_fail(call, "domain %s is not local: add it first (porcupinectl domain add %s)",
-				  domain.address, domain.address);
-		return;
-	}
-	exchangers = exchangers_list(node);
-	keel_control_ok(call, site_records(&site, domain.address, exchangers));
-	json_decref(exchangers);
+	*question = (struct dns_question){ domain, call, node };
+	if (mail_resolve(node->mail, &question->domain) != MAIL_PENDING)
+		dns_answer(&question->domain.call);
 }

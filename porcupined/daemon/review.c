@@ -34,7 +34,7 @@ void review_start(struct node *node)
 		return;
 	review.running = true;
 	review.node = node;
-	review.sync = (struct mail_call){ .box = node->box, .done = review_resume };
+	review.sync = (struct mail_call){ .box = node->box, .done = review_resume, .synced = true };
 	if (mail_sync(node->mail, &review.sync) != MAIL_PENDING)
 		review_synced(&review.sync);
 }

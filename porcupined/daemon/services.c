@@ -9,6 +9,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/postmaster.h"
 #include "porcupined/handover/handover.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
@@ -71,15 +72,6 @@ static int load_tls(const struct node_settings *s, struct tls **out, struct keel
 	return ret ? ret : tls_new(s->tls_certificate, s->tls_key, out, error);
 }
 
-static int find_postmaster(struct node *node, struct rules *rules)
-{
-	const int ret = admin_postmaster(node->mail, rules->hostname, rules->own_postmaster);
-
-	if (!ret && !*rules->postmaster)
-		strcpy(rules->postmaster, rules->own_postmaster);
-	return ret;
-}
-
 int services_rules_new(struct node *node, const struct node_settings *s, struct rules **out, struct keel_buffer *error)
 {
 	struct rules *rules;
@@ -93,7 +85,7 @@ int services_rules_new(struct node *node, const struct node_settings *s, struct 
 		tls_free(&tls);
 		return ret;
 	}
-	ret = find_postmaster(node, rules);
+	ret = postmaster_fill(node, rules);
 	if (ret)
 		rules_put(&rules);
 	else
@@ -116,7 +108,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 	return 0;
 }
 
-int node_refresh(struct node *node)
+static int rules_renew(struct node *node)
 {
 	struct tls *tls = tls_get(node->rules->tls);
 	struct rules *rules = NULL;
@@ -125,7 +117,7 @@ int node_refresh(struct node *node)
 	if (ret)
 		tls_free(&tls);
 	else
-		ret = find_postmaster(node, rules);
+		ret = postmaster_fill(node, rules);
 	if (!ret)
 		ret = services_rules_set(node, rules);
 	if (ret) {
@@ -133,6 +125,14 @@ int node_refresh(struct node *node)
 		keel_log(KEEL_LOG_ERROR, "cannot refresh the rules", "why", strerror(-ret), NULL);
 	}
 	return ret;
+}
+
+int node_refresh(struct node *node)
+{
+	if (!node->member)
+		return rules_renew(node);
+	postmaster_review(node, rules_renew);
+	return 0;
 }
 
 static int start_loops(struct node *node)

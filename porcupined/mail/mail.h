@@ -165,6 +165,8 @@ struct mail_account {
 	const char *address; /* canonical */
 	struct store_account *account;
 	bool current; /* refuse an account whose latest changes may be missing */
+
+	bool cached; /* with nowait and synced: the account is on another node, and the answer may lag by seconds */
 };
 
 /* Fills *account. Errors: -ENOENT; -ENODATA if the store is incomplete and the answer could be wrong. */

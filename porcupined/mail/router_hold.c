@@ -220,6 +220,7 @@ static int account_answer(struct router *router, struct mail_account *request)
 	struct router_hold *hold;
 	int ret = -EAGAIN;
 
+	request->cached = true;
 	snprintf(blank.address, sizeof(blank.address), "%s", request->address);
 	pthread_mutex_lock(&router->lock);
 	hold = account_find(router, request);

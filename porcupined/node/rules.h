@@ -26,6 +26,7 @@ struct rules {
 	char origin[256];         /* the domain of addresses that have none */
 	char postmaster[320];     /* canonical, or "" */
 	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
+	bool postmaster_pending;  /* own_postmaster is not known yet */
 	struct smtp_config smtp, lmtp, submission, sendmail;
 	struct networks relay_networks;
 	struct pop3_config pop3;

@@ -29,6 +29,8 @@ static bool recipient_ask(struct recipient *r)
 
 static bool postmaster(struct recipient *r, bool own)
 {
+	if (r->rules->postmaster_pending && (own || !*r->rules->postmaster))
+		return recipient_end(r, trouble("postmaster", -EAGAIN));
 	r->asked = own ? RECIPIENT_OWN_POSTMASTER : RECIPIENT_POSTMASTER;
 	r->resolve.check_quota = false;
 	r->resolve.local_part = NULL;

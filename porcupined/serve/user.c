@@ -46,8 +46,14 @@ static bool user_matches(const struct connection *c, const struct connection_use
 				     .address = user->address,
 				     .account = &account };
 
+	mail_account(c->loop->node->mail, &find);
+	/* Nothing announces a change on another node, so the question is repeated at the next tick. */
+	if (find.cached) {
+		c->loop->is_valid = user_is_valid;
+		c->loop->review_due = true;
+	}
 	/* A store that cannot answer is no reason to end every session. */
-	if (mail_account(c->loop->node->mail, &find) != MAIL_DONE)
+	if (find.call.error)
 		return find.call.error != -ENOENT;
 	return !(account.flags & STORE_ACCOUNT_DISABLED) && !memcmp(&account.id, &user->account, sizeof(account.id)) &&
 	       user_key(account.hash, 0) == user->password;

@@ -8,11 +8,13 @@ import signal
 import socket
 import ssl
 import subprocess
+import sys
 import time
 
 BUILD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
 DOMAIN = "interop.example"
 SCALE = float(os.environ.get("OSNC_TIME_SCALE", "1"))  # of the limits that tell a timer from a hang
+REMOTE = os.environ.get("OSNC_REMOTE") == "1"  # the server is a cluster's member without any replica: see remote.test
 
 CONFIG = """
 user = "";
@@ -79,6 +81,10 @@ class Server:
 		self.process = None
 		config = os.path.join(folder, "config")
 		template = CONFIG
+		if REMOTE:
+			template += 'cluster = {{ listen = "127.0.0.1:{cluster}"; name = "front"; replicas = 1; shards_per_node = 2; timeout = "60s"; }};\n'
+			self.ports.update(free_ports(("cluster",)))
+		self.backs = None
 		for old, new in change:
 			template = template.replace(old, new)
 		with open(config, "w", encoding="ascii") as file:
@@ -86,12 +92,32 @@ class Server:
 						 timeout=timeout, more=more, **self.ports))
 		self.start()
 		try:
+			if REMOTE:
+				self.drain(message_size)
 			self.ask("domain", "add", domain)
 			for address, password in self.passwords.items():
 				self.ask("user", "add", address, text=password + "\n")
 		except BaseException:
 			self.kill()
+			if self.backs:
+				self.backs.close()
 			raise
+
+	def drain(self, message_size):
+		"""Founds a cluster, and moves all its shards to another node."""
+		sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+		from cluster import Cluster
+		from cluster.node import Endpoint
+
+		self.backs = Cluster(self.folder, 1, {"cluster.replicas": 1, "cluster.shards_per_node": 2, "cluster.timeout": "60s", "loops": 1,
+						      "smtp.message_size": message_size, "store.reserve": "1M"})
+		back, front = self.backs.nodes[0], Endpoint("front", self.ports, os.path.join(self.folder, "control"))
+		back.start()
+		self.ask("cluster", "init")
+		back.ctl("cluster", "join", f"127.0.0.1:{self.ports['cluster']}", self.ask("cluster", "token").strip())
+		self.backs.wait("two nodes", lambda: len(front.status().get("nodes", [])) == 2 and front.status()["healthy"])
+		self.ask("cluster", "drain", "front")
+		self.backs.wait("the drain", lambda: self.backs.row(front).get("replicas") == 0 and front.status()["balanced"])
 
 	def start(self):
 		with open(os.path.join(self.folder, "log"), "ab") as log:
@@ -161,6 +187,14 @@ class Server:
 		return found
 
 	def end(self):
+		try:
+			self.stop()
+		finally:
+			if self.backs:
+				self.backs.check_alive()
+				self.backs.close()
+
+	def stop(self):
 		if self.process and self.process.poll() is None:
 			self.process.send_signal(signal.SIGTERM)
 			try:

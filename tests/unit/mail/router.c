@@ -93,13 +93,12 @@ START_TEST(commands_give_their_results)
 	struct mail_submit keyword = { .command = MAIL_KEYWORD, .name = "Later" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uids = { 0 };
 	struct mail_usage usage = { .account = &anna, .quota = 5 };
-	struct mail_list expunged = {
-		.kind = MAIL_LIST_EXPUNGED, .account = &anna, .mailbox = anna.id, .since = 2, .uids = &uids
-	};
+	struct mail_list expunged = { .kind = MAIL_LIST_EXPUNGED, .account = &anna, .mailbox = anna.id, .uids = &uids };
 
 	message_check(_i, &anna, &messages[1]);
 	message_flag(_i, &anna, &messages[0], STORE_SEEN, NULL);
 	ck_assert(messages[0].flags == STORE_SEEN && messages[0].modseq > messages[1].modseq);
+	expunged.since = messages[0].modseq;
 	command_run(_i, &anna, &create);
 	command_run(_i, &anna,
 		    &(struct mail_submit){ .command = MAIL_MOVE,
