@@ -96,6 +96,18 @@ int store_hidden_usage(struct store *store, enum store_hidden kind, struct store
 	return r;
 }
 
+uint64_t hidden_count_bookkeeping(struct store *store, uint64_t max)
+{
+	struct store_usage outbox = { 0 }, holds = { 0 }, references = { 0 };
+	uint64_t sum;
+
+	store_hidden_usage(store, STORE_OUTBOX, &outbox);
+	store_hidden_usage(store, STORE_HOLDS, &holds);
+	store_hidden_usage(store, STORE_REFERENCES, &references);
+	sum = outbox.messages + holds.messages + references.messages;
+	return sum < max ? sum : max;
+}
+
 uint64_t store_visible_lsn(struct store *store)
 {
 	return __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);

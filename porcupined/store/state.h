@@ -302,6 +302,9 @@ bool txn_may_use_reserve(const struct store_txn *txn);
 /* handover.c, on the commit thread: the last check of a transaction with hidden records. It raises the marks. */
 int hidden_check(struct store *store, struct store_txn *txn);
 
+/* hidden.c: the number of entries that are no messages, but at most max. */
+uint64_t hidden_count_bookkeeping(struct store *store, uint64_t max);
+
 /* guard.c, on the commit thread: may t be committed now? 0; -EEXIST, -ENOENT, -ESTALE: an account, a mailbox or a message is not as t takes
  * it to be; or the index' error. Waits for the index. Mailboxes get their UIDVALIDITY. */
 int guard(struct store *store, struct store_txn *t);

@@ -457,6 +457,7 @@ int store_get_status(struct store *store, struct store_status *out)
 		mdb_cursor_close(cursor);
 	}
 	index_read_end(&store->index, &txn);
+	got.messages -= hidden_count_bookkeeping(store, got.messages);
 	*out = got;
 	return index_error(code);
 }

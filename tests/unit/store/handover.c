@@ -198,6 +198,7 @@ START_TEST(a_reference_outlives_its_messages)
 	const struct store_id id = batch->origin.reference;
 	KEEL_CLEANUP(store_reader_free) struct store_reader *reader = NULL;
 	struct store_message entry;
+	struct store_status status;
 	struct store_usage usage;
 	struct store_txn *txn;
 	const uint8_t *data;
@@ -218,6 +219,7 @@ START_TEST(a_reference_outlives_its_messages)
 	restart(_i);
 	ck_assert_uint_eq(sharers(id), 1);
 	ck_assert(!store_hidden_usage(f.store, STORE_REFERENCES, &usage) && usage.messages == 1);
+	ck_assert(!store_get_status(f.store, &status) && status.messages == 1);
 	assert_text(&bert, 0, "first");
 }
 END_TEST
