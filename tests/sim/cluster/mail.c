@@ -10,10 +10,10 @@
 #define RETRY_US (20 * MS)
 
 /* The sizes of the router's frames, headers included. A delivery adds the mail. */
-#define RESOLVE_CALL_SIZE 90
-#define RESOLVE_REPLY_SIZE 120
-#define DELIVER_CALL_SIZE 40
-#define DELIVER_REPLY_SIZE 40
+#define RESOLVE_CALL_SIZE 121
+#define RESOLVE_REPLY_SIZE 100
+#define DELIVER_CALL_SIZE 100
+#define DELIVER_REPLY_SIZE 54
 
 enum call_phase { CALL_FREE, CALL_RESOLVE, CALL_DELIVER };
 
