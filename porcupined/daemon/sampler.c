@@ -45,8 +45,8 @@ void sampler_tick(struct sampler *sampler)
 		[HISTORY_POP3] = (double)metric->pop3_sessions,
 		[HISTORY_CPU] = growth_ratio(now.cpu_ns - then->cpu_ns, ms) / 1e4,
 		[HISTORY_NODES_DOWN] = (double)(metric->cluster_nodes - metric->cluster_nodes_up),
-		[HISTORY_DEGRADED] = NAN,
-		[HISTORY_UNAVAILABLE] = NAN,
+		[HISTORY_DEGRADED] = (double)metric->cluster_shards_degraded,
+		[HISTORY_UNAVAILABLE] = (double)metric->cluster_shards_unavailable,
 	};
 
 	history_add(&sampler->history, now.ms / 1000, values);

@@ -199,13 +199,15 @@ static void shard_table_append(struct dashboard_page *page, const json_t *shards
 	page_append(page, "</table>");
 	if (count > SHARD_ROWS_MAX)
 		page_append(page,
-			    "<p>These are the first %d; <code>porcupinectl cluster status --json</code> has all.</p>",
+			    "<p>These are the first %d; <code>porcupinectl cluster status --json</code> has more.</p>",
 			    (json_int_t)SHARD_ROWS_MAX);
 	page_append(page, "</details>");
 }
 
-static void shards_append(struct dashboard_page *page, const json_t *shards, bool balanced)
+static void shards_append(struct dashboard_page *page, const json_t *status)
 {
+	const json_t *shards = json_object_get(status, "shards");
+	const json_int_t total = integer_get(status, "shard_count"), listed = (json_int_t)json_array_size(shards);
 	const json_t *shard;
 	size_t i;
 
@@ -213,7 +215,7 @@ static void shards_append(struct dashboard_page *page, const json_t *shards, boo
 		page,
 		"<h2>Shards<small>%d, %s</small></h2><svg class=buckets viewBox='0 0 4096 1' preserveAspectRatio=none "
 		"role=img aria-label='Shards by bucket'>",
-		(json_int_t)json_array_size(shards), balanced ? "balanced" : "not balanced yet");
+		total, flag_get(status, "balanced") ? "balanced" : "not balanced yet");
 	json_array_foreach(shards, i, shard) {
 		const json_int_t first = integer_get(shard, "first"), width = integer_get(shard, "last") - first + 1;
 
@@ -222,6 +224,8 @@ static void shards_append(struct dashboard_page *page, const json_t *shards, boo
 			    text_get(shard, "state"));
 	}
 	page_append(page, "</svg>");
+	if (listed < total)
+		page_append(page, "<p>Only %d shards are shown; those in trouble come first.</p>", listed);
 	shard_table_append(page, shards, "unavailable");
 	shard_table_append(page, shards, "degraded");
 	shard_table_append(page, shards, "healthy");
@@ -260,7 +264,7 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 		repairs_append(page, repairs);
 	history_append(page, history, now, json_array_size(nodes));
 	if (json_array_size(shards))
-		shards_append(page, shards, flag_get(status, "balanced"));
+		shards_append(page, status);
 	page_append(page, "<p><small>As of %t UTC. The page reloads every 10 seconds.</small></p></main></html>\n",
 		    (json_int_t)now);
 }

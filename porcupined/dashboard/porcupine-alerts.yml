@@ -46,6 +46,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A node of {{ $labels.job }} is down, full or behind; see porcupinectl cluster status."
+      - alert: PorcupineHandoverLate
+        expr: max by (job) (porcupined_handover_oldest_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Accepted mail has waited {{ $value }} seconds for its recipient's shard."
+      - alert: PorcupineBodyMissing
+        expr: increase(porcupined_dangling_references_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not find a message's body in another shard; run porcupinectl scrub."
       - alert: PorcupineStoreDamaged
         expr: increase(porcupined_store_damaged_total[1h]) > 0
         labels: {severity: critical}

@@ -115,17 +115,19 @@ static void shards_show(json_t *answer, FILE *out)
 	json_t *shards = json_object_get(answer, "shards");
 	const size_t unavailable = shards_list(shards, "unavailable", NULL, out);
 	const size_t degraded = shards_list(shards, "degraded", NULL, out);
+	const size_t total = (size_t)integer_get(answer, "shard_count"), listed = json_array_size(shards);
 	size_t room = SHARD_LINES_MAX;
 
-	if (!json_array_size(shards))
+	if (!listed)
 		return;
-	fprintf(out, "shards: %zu healthy, %zu degraded, %zu unavailable; %s\n",
-		json_array_size(shards) - degraded - unavailable, degraded, unavailable,
+	fprintf(out, "shards: %zu, of which %s%zu unavailable and %zu degraded; %s\n", total,
+		listed < total && unavailable + degraded == listed ? "at least " : "", unavailable, degraded,
 		json_is_true(json_object_get(answer, "balanced")) ? "balanced" : "not balanced yet");
 	shards_list(shards, "unavailable", &room, out);
 	shards_list(shards, "degraded", &room, out);
 	if (unavailable + degraded > SHARD_LINES_MAX)
-		fprintf(out, "  and %zu more, which --json lists\n", unavailable + degraded - SHARD_LINES_MAX);
+		fprintf(out, "  and %zu more; --json lists up to 512 shards\n",
+			unavailable + degraded - SHARD_LINES_MAX);
 }
 
 static void repair_show(json_t *repair, FILE *out)
