@@ -25,8 +25,8 @@ programs_install() {
 failover_show() {
 	step 'node 1 dies'
 	node_signal 1 KILL killed
-	retry 'node 2 to notice' cluster_is 2 degraded
 	retry 'node 3 to notice' cluster_is 3 degraded
+	retry 'new leaders' cluster_is 2 'degraded: [0-9] of [0-9] nodes up; [^;]*; node1 is down'
 	node_ctl 2 cluster status
 	message_read 2 3
 	step 'mail arrives without node 1'
@@ -36,6 +36,13 @@ failover_show() {
 	retry 'node 1 to catch up' cluster_is 1 healthy
 	node_ctl 1 cluster status
 	message_read 1 1
+}
+
+# dashboard_share COUNT: gives all nodes one password
+dashboard_share() {
+	local n
+	[[ -s $lab/dashboard-password ]] || (umask 077 && node_ctl 1 dashboard password >"$lab/dashboard-password")
+	for ((n = 2; n <= $1; n++)); do cp -p "$lab/tls/dashboard" "$(node_directory "$n")/tls/"; done
 }
 
 # hints_print COUNT
@@ -51,9 +58,11 @@ hints_print() {
 	            curl --insecure -u $recipient:$password 'imaps://127.0.0.1:$(node_port "$1" imaps)/INBOX;MAILINDEX=1'
 	  submit    swaks -s 127.0.0.1:$(node_port 1 submission) -tls -au $recipient -ap $password -f $recipient -t $sender
 	  look      tools/lab status; tools/lab logs -f; curl -s http://127.0.0.1:$(node_port 1 metrics)/metrics
+	  dashboard https://127.0.0.1:$(node_port 1 dashboard)/ with the password $(cat "$lab/dashboard-password")
 	  manage    $prefix/usr/bin/porcupinectl --socket $lab/run/control --help
 	END
 	(($1 < 3)) || say '  break     tools/lab kill 2; tools/lab start 2; tools/lab chaos'
+	(($1 < 3)) || say '  grow      tools/lab add'
 	say '  stop      tools/lab down            (mail stays; --purge removes it)'
 }
 
@@ -81,10 +90,28 @@ lab_up() {
 	fi
 	step 'accounts'
 	accounts_create
+	dashboard_share "$count"
 	step 'a message'
 	message_send 1 'The first message, with an attachment'
 	if ((count >= 3)); then failover_show; else message_read "$count" 1; fi
 	hints_print "$count"
+}
+
+lab_add() {
+	local count n
+	(($# == 0)) || die 'usage: tools/lab add'
+	node_require 1
+	count=$(node_count)
+	((count >= 2)) || die 'a lone node is no cluster yet' 'tools/lab up --nodes 3 makes it one'
+	((count < 9)) || die 'the lab has 9 nodes, which is its limit'
+	for ((n = 1; n <= count; n++)); do
+		node_pid "$n" >/dev/null || die "node $n is down" "tools/lab start $n starts it"
+	done
+	node_prepare "$n" "$n"
+	node_start "$n"
+	[[ ! -e $lab/dashboard-password ]] || dashboard_share "$n"
+	"$top/tests/fault/lab-join"
+	node_ctl "$n" cluster status
 }
 
 lab_down() {
@@ -95,7 +122,7 @@ lab_down() {
 	say "${stopped:-no node runs}"
 	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
 	rm -rf "${lab:?}"/{node[2-9],store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
-		"$lab"/{{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
+		"$lab"/{dashboard-password,{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
 	rmdir "$lab" 2>/dev/null || true
 	say "removed $lab"
 }

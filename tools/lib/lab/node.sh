@@ -70,6 +70,7 @@ settings_print() {
 	store = { path = "$directory/store"; };
 	tls = { certificate = "$directory/tls/certificate.pem"; key = "$directory/tls/key.pem"; };
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
+	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; };
 	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
@@ -88,7 +89,7 @@ settings_print() {
 
 # node_prepare N COUNT: also stops a node that runs with other settings
 node_prepare() {
-	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions autoconfig)
+	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions autoconfig dashboard)
 	directory=$(node_directory "$1")
 	mkdir -p "$directory"/{run,tls,store,trace} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
 	chmod 755 "$directory" "$directory/run"
@@ -171,8 +172,9 @@ retry() {
 	done
 }
 
-# cluster_is N STATE: the state as node N sees it
-cluster_is() { node_ctl "$1" --json cluster status 2>/dev/null | grep -E "\"state\": ?\"($2)\"" >/dev/null; }
+# cluster_is N PATTERN: the start of the summary as node N sees it
+cluster_is() { node_ctl "$1" cluster status 2>/dev/null | grep -E "^($2)" >/dev/null; }
+cluster_is_balanced() { node_ctl "$1" --json cluster status 2>/dev/null | grep -E '"balanced": ?true' >/dev/null; }
 cluster_serves() { cluster_is "$1" 'healthy|degraded'; }
 
 # cluster_form COUNT: joins the nodes that are not members yet
@@ -185,6 +187,8 @@ cluster_form() {
 			node_ctl "$n" cluster join "127.0.0.1:$(node_port 1 cluster)" "$(node_ctl 1 cluster token)" |
 			sed -n "1s/^/node $n joins: /p"
 	done
+	(($1 <= 3)) || say 'the shards split and spread'
+	retry 'a balanced cluster' cluster_is_balanced 1
 	retry 'a healthy cluster' cluster_is 1 healthy
 	node_ctl 1 cluster status
 }
