@@ -134,6 +134,8 @@ static void request_arrive(struct keel_post *post)
 	request->request = (struct shard_request){ .command = request->command.data,
 						   .len = request->command.len,
 						   .deadline = now + member->options.timeout_ms };
+	request->request.announce = request->store && request->command.len &&
+				    (request->command.data[request->command.len - 1] & STORE_PROPOSAL_AWAITED);
 	request->started = now;
 	group->dirty = true;
 	shard_submit(group->shard, &request->request);

@@ -158,6 +158,27 @@ static void inbox_announce(struct shard *shard, struct shard_inbox *inbox, const
 	shard->options.ops->send(shard->options.context, &heartbeat);
 }
 
+void shard_intake_announce(struct shard *shard, uint64_t index)
+{
+	struct shard_inbox *inboxes = shard->intake.inboxes;
+	bool current = false; /* the entry has this term, as an announcement claims */
+
+	/* The leader's own inbox is never announced, and so keeps its first index of the term. */
+	for (unsigned i = 0; i < REPLICA_MEMBERS_MAX; i++)
+		if (inboxes[i].origin == shard->id)
+			current = inboxes[i].unannounced_first && index >= inboxes[i].unannounced_first;
+	for (unsigned i = 0; current && i < REPLICA_MEMBERS_MAX; i++) {
+		struct shard_inbox *inbox = &inboxes[i];
+
+		if (!inbox->origin || inbox->origin == shard->id)
+			continue;
+		if (!inbox->unannounced_first || inbox->unannounced_first > index)
+			inbox->unannounced_first = index;
+		if (inbox->unannounced_last < index)
+			inbox->unannounced_last = index;
+	}
+}
+
 int shard_intake_flush(struct shard *shard, uint64_t now)
 {
 	struct shard_intake *intake = &shard->intake;

@@ -107,6 +107,8 @@ int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard
 	if (!own || !request || request->number != command->number)
 		return shard->options.ops->apply(shard->options.context, index, command->data, command->len, NULL);
 	next = request->next;
+	if (request->announce)
+		shard_intake_announce(shard, index);
 	err = shard->options.ops->apply(shard->options.context, index, command->data, command->len, request);
 	if (err)
 		return err;

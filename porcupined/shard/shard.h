@@ -24,6 +24,7 @@ struct shard_request {
 	const void *command;
 	size_t len;        /* 0: a barrier */
 	uint64_t deadline; /* must not fall from one request to the next */
+	bool announce;     /* on the leader: members that forward requests learn of its commit at once */
 	/* Private. */
 	struct shard_request *next;
 	uint64_t number;

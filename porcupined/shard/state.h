@@ -118,6 +118,8 @@ int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard
 bool shard_intake_receive(struct shard *shard, const struct replica_status *status, const struct shard_message *message,
 			  uint64_t *received);
 int shard_intake_flush(struct shard *shard, uint64_t now);
+/* Has the next flush tell the other origins that this entry, of a request of the leader's own, is committed. */
+void shard_intake_announce(struct shard *shard, uint64_t index);
 void shard_intake_reset(struct shard_intake *intake, uint64_t term);
 
 #endif

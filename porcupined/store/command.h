@@ -67,7 +67,10 @@ int store_command_applied(struct store *store, uint64_t *index);
 /* Makes every command durable whose done() has run. A failure is a local error. [blocks] */
 int store_sync(struct store *store);
 
-enum { STORE_PROPOSAL_DIRECTORY = 1 /* changes accounts, aliases or domains */ };
+enum {
+	STORE_PROPOSAL_DIRECTORY = 1, /* changes accounts, aliases or domains */
+	STORE_PROPOSAL_AWAITED = 2,   /* confirms hand-overs, for which other replicas' clients wait */
+};
 
 /*
  * A store that is opened with a proposer is a replica: store_commit() and the changes of flags encode a command and

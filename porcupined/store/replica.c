@@ -94,7 +94,7 @@ static unsigned proposal_flags(const struct store_txn *txn)
 	for (size_t i = 0; i < n; i++)
 		if (directory >> rows[i].record.type & 1)
 			return STORE_PROPOSAL_DIRECTORY;
-	return 0;
+	return txn->urgent && !txn->body ? STORE_PROPOSAL_AWAITED : 0;
 }
 
 void replica_propose(struct store_txn *txn)
