@@ -93,6 +93,7 @@ void ledger_submit(struct sim_replica *member, size_t len)
 	};
 	if (len)
 		request->request.command = command_create(request->number, len);
+	request->request.announce = request->number % 3 == 0;
 	list_add(&sim->requests, request);
 	sim->open_requests++;
 	sim_trace(sim, "group %u member %" PRIu64 " submits request %" PRIu64 " of %zu bytes", member->group->number,
