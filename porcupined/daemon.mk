@@ -4,6 +4,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard disco
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
+NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin transfer handover mail queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib

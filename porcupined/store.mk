@@ -4,7 +4,7 @@ store_SRCS := $(addprefix porcupined/store/,address.c apply.c apply_mailbox.c ap
 	mailbox.c manifest.c metrics.c names.c reader.c rebuild.c record.c recover.c renew.c replica.c salvage.c scan.c scrub.c \
 	segment.c snapshot.c store.c stream.c txn.c watch.c)
 store_SRCS += $(addprefix porcupined/store/,attribute.c bodies.c expunged.c)
-store_SRCS += $(addprefix porcupined/store/,merge.c merge_survey.c range.c snapshot_set.c split.c)
+store_SRCS += $(addprefix porcupined/store/,merge.c merge_survey.c range.c segment_share.c snapshot_set.c split.c)
 store_SRCS += $(addprefix porcupined/store/,commit_wait.c handover.c hidden.c)
 store_PKGS := lmdb libzstd libcrypto
 

@@ -30,7 +30,7 @@ struct admin {
 	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
 	struct node *node;      /* for the daemon's own verbs; NULL offline */
 	uint64_t default_quota; /* bytes; 0 is unlimited */
-	const char *store_path; /* for restore, the only verb that works with store == NULL */
+	const char *store_path; /* for restore, which also works with store == NULL */
 };
 
 struct admin_verb {

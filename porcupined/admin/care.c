@@ -69,7 +69,7 @@ ADMIN_RUN(admin_compact)
 
 ADMIN_RUN(admin_accept_loss)
 {
-	const int ret = store_accept_loss(admin->store);
+	const int ret = admin->store ? store_accept_loss(admin->store) : -EPERM;
 	size_t n;
 
 	if (ret == -EPERM)

@@ -103,7 +103,7 @@ ADMIN_RUN(admin_import)
 	if (store_writable(admin->store) == -EROFS)
 		return admin_change_failed(admin, -EROFS, "cannot import", error);
 	/* An earlier import may have run on another node. */
-	if (mail_sync(admin->mail, &sync) != MAIL_DONE)
+	if (mail_sync_bucket(admin->mail, &sync, account.bucket) != MAIL_DONE)
 		return admin_change_failed(admin, sync.error, "cannot import", error);
 	how.report = &report;
 	ret = store_import(admin->store, &account, &how, error, &messages);

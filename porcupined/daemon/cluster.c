@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/daemon/replicas.h"
 #include "porcupined/daemon/trace.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -28,6 +29,12 @@ static void member_wants_restart(void *arg, bool failed)
 static void member_changed_directory(void *arg)
 {
 	event_active(((struct node *)arg)->refresh, 0, 0);
+}
+
+static void member_answer(void *node, const char *question, struct keel_buffer *answer)
+{
+	if (!replica_answer(node, question, answer))
+		trace_verb_answer(node, question, answer);
 }
 
 static void address_derive(struct member_options *options, const struct node_settings *s)
@@ -64,7 +71,7 @@ int cluster_options_init(struct node *node)
 		.copy_rate = s->cluster_copy_rate,
 		.restart = member_wants_restart,
 		.directory_changed = member_changed_directory,
-		.answer = trace_verb_answer,
+		.answer = member_answer,
 		.arg = node,
 	};
 	if (*s->hostname)

@@ -15,11 +15,12 @@
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/replicas.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -92,26 +93,12 @@ static int on_progress(uint64_t done, uint64_t total, void *arg)
 	return 0;
 }
 
-static bool verb_needs_store(const struct admin_verb *verb)
-{
-	static const char *const names[] = {
-		"scrub", "compact", "accept_loss", "backup", "restore", "export", "import"
-	};
-
-	for (size_t i = 0; i < KEEL_COUNT(names); i++)
-		if (!strcmp(verb->name, names[i]))
-			return true;
-	return false;
-}
-
 static void run_order(struct order *o)
 {
-	const bool borrows = o->node->member && verb_needs_store(o->verb);
-	struct mail_replica *replica = borrows ? member_replica_get(o->node->member, 0) : NULL;
 	const struct admin_queue queue = outbound_admin(o->node->outbound);
 	const struct admin admin = {
 		.mail = o->node->mail,
-		.store = replica ? replica->store : o->node->store,
+		.store = o->node->store,
 		.queue = &queue,
 		.node = o->node,
 		.cost = o->cost,
@@ -122,13 +109,10 @@ static void run_order(struct order *o)
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 
-	if (borrows && (!replica || !store_range_is_whole(store_range(replica->store)))) {
-		keel_buffer_printf(&o->error, "%s needs a node that holds all mail", o->verb->name);
-		o->ret = -EOPNOTSUPP;
-	} else {
+	if (o->node->member)
+		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
+	else
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
-	}
-	member_replica_put(o->node->member, replica);
 }
 
 /* Main thread: answers and frees. */
@@ -296,13 +280,11 @@ static json_t *store_part(const struct store_status *s)
 static void run_status(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct node *node = arg;
-	struct mail_replica *replica = node->member ? member_replica_get(node->member, 0) : NULL;
-	struct store *store = replica ? replica->store : node->store;
-	struct store_status s = { 0 };
-	json_t *ports = json_object();
-	const int ret = store ? store_get_status(store, &s) : 0;
+	struct store_status s;
+	unsigned replicas = 0;
+	json_t *ports = json_object(), *store;
+	const int ret = node->member ? replicas_status(node->member, &s, &replicas) : store_get_status(node->store, &s);
 
-	member_replica_put(node->member, replica);
 	if (ret) {
 		json_decref(ports);
 		keel_control_fail(call, "store: %s", strerror(-ret));
@@ -320,13 +302,16 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
+	store = store_part(&s);
+	if (node->member)
+		json_object_set_new(store, "replicas", json_integer(replicas));
 	keel_control_ok(call,
 			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o}", "version", OSNC_VERSION,
 				  "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
 				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
 				  (json_int_t)limits_sessions(node->limits), "received",
 				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
-				  "loops", (int)node->n_loops, "ports", ports, "store", store_part(&s)));
+				  "loops", (int)node->n_loops, "ports", ports, "store", store));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)

@@ -42,6 +42,7 @@ struct segment_table {
 	uint64_t octets_read; /* by segment_read and segment_load: what opening a store cost */
 };
 
+void segment_name(char out[32], uint64_t id, bool tmp);
 /* Opens the directory (made if create) and reads every segment's header and trailer. Files that are no segment are left alone; a
  * header that does not fit the uuid, or is damaged, fails with error. Unfinished compaction output (.tmp) and segments that a
  * sealed one replaces are removed. 0 or -errno. */

@@ -17,7 +17,6 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/log.h"
 
 #define SPLIT_RECORDS 2 /* the command's index and the range */
 
@@ -225,7 +224,5 @@ int split_apply(struct store *store, const struct store_txn *txn)
 	if (!r)
 		r = parent_narrow(&split);
 	layout_unlock(store);
-	if (!r)
-		keel_log(KEEL_LOG_INFO, "store: split", "path", store->path, "bucket", KEEL_N(txn->split->at), NULL);
 	return r;
 }

@@ -40,6 +40,9 @@ int show_status(json_t *answer, FILE *out)
 		text_of(store, "state"), (unsigned long long)number_of(store, "messages"),
 		(unsigned long long)number_of(store, "accounts"), (unsigned long long)number_of(store, "segments"),
 		size_show(octets, a), size_show(live, b));
+	if (json_object_get(store, "replicas"))
+		fprintf(out, "replicas   %llu on this node; the figures of store and log are their sums\n",
+			(unsigned long long)number_of(store, "replicas"));
 	fprintf(out, "log        next LSN %llu, durable to %llu, indexed to %llu\n",
 		(unsigned long long)number_of(store, "next_lsn"), (unsigned long long)number_of(store, "synced_lsn"),
 		(unsigned long long)number_of(store, "indexed_lsn"));
@@ -209,10 +212,22 @@ int show_changed(json_t *answer, FILE *out)
 	return 0;
 }
 
+static void show_notes(json_t *answer, FILE *out)
+{
+	json_t *note;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "notes"), i, note)
+		fprintf(out, "%s\n", json_string_value(note));
+}
+
 int show_scrub(json_t *answer, FILE *out)
 {
 	const uint64_t bad = number_of(answer, "bad_records") + number_of(answer, "missing") +
-			     number_of(answer, "index_errors") + number_of(answer, "missing_segments");
+			     number_of(answer, "index_errors") + number_of(answer, "missing_segments") +
+			     number_of(answer, "diverged") + number_of(answer, "leaked") +
+			     number_of(answer, "dangling");
+	const bool member = json_object_get(answer, "replicas");
 	json_t *finding;
 	size_t i;
 	char a[24];
@@ -223,7 +238,12 @@ int show_scrub(json_t *answer, FILE *out)
 		"%llu segments, %llu records, %s octets: %llu bad records, %llu missing bodies, %llu index errors\n",
 		N("segments"), N("records"), size_show(number_of(answer, "octets"), a), N("bad_records"), N("missing"),
 		N("index_errors"));
-	if (N("missing_segments"))
+	if (member)
+		fprintf(out,
+			"%llu replicas on this node, %llu compared with others: %llu diverged, %llu being repaired\n",
+			N("replicas"), N("compared"), N("diverged"), N("repairs"));
+	show_notes(answer, out);
+	if (N("missing_segments") && !member)
 		fprintf(out, "%llu missing segments: put them back, restore a backup or run porcupinectl accept-loss\n",
 			N("missing_segments"));
 	return bad ? EXIT_DAMAGE : 0;
@@ -268,6 +288,7 @@ int show_backup(json_t *answer, FILE *out)
 	if (N("damaged_source_segments"))
 		fprintf(out, "%llu segments of the store are damaged and were copied as they are; keep older backups\n",
 			N("damaged_source_segments"));
+	show_notes(answer, out);
 	return N("damaged_source_segments") ? EXIT_DAMAGE : 0;
 }
 
@@ -293,15 +314,6 @@ int show_compact(json_t *answer, FILE *out)
 
 	fprintf(out, "%s octets given back\n", size_show(number_of(answer, "freed"), a));
 	return 0;
-}
-
-static void show_notes(json_t *answer, FILE *out)
-{
-	json_t *note;
-	size_t i;
-
-	json_array_foreach(json_object_get(answer, "notes"), i, note)
-		fprintf(out, "%s\n", json_string_value(note));
 }
 
 int show_user_import(json_t *answer, FILE *out)
