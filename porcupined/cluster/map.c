@@ -290,7 +290,7 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 	if (result != CLUSTER_OK)
 		return result;
 	map->index = index;
-	if (!map->placed)
+	if (!map->placed && command->type != CLUSTER_STEPS)
 		cluster_map_imply(map); /* it has its shard, so this cannot fail */
 	map->placed |= placing;
 	return CLUSTER_OK;

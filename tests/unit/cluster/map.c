@@ -104,7 +104,8 @@ START_TEST(placements_wait_for_the_last_old_node)
 	ck_assert_int_eq(step(CLUSTER_STEP_READY, CLUSTER_FIRST_GROUP, 0, 0), CLUSTER_UPGRADING);
 	ck_assert_int_eq(apply((struct cluster_command){ .type = CLUSTER_DRAIN, .node.id = 1 }), CLUSTER_UPGRADING);
 	ck_assert_uint_eq(map_round_trip(), 1);
-	update.node = node_make(CLUSTER_VERSION_SHARDS);
+	update.node = map.nodes[0];
+	update.node.version = CLUSTER_VERSION_SHARDS;
 	ck_assert_int_eq(apply(update), CLUSTER_OK);
 	ck_assert_int_eq(step(CLUSTER_STEP_READY, CLUSTER_FIRST_GROUP, 0, 0), CLUSTER_OK);
 	ck_assert_uint_eq(map_round_trip(), 2);
