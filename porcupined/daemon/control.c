@@ -115,6 +115,11 @@ static void run_order(struct order *o)
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
 }
 
+static bool order_is_status(const struct order *order)
+{
+	return !strcmp(order->verb->name, "cluster.status");
+}
+
 /* Main thread: answers and frees. */
 static void end_order(struct order *o)
 {
@@ -123,7 +128,8 @@ static void end_order(struct order *o)
 	keel_close_at(&o->channel);
 	if (!o->ret && o->verb->domains && !o->node->stopping)
 		node_refresh(o->node);
-	review_start(o->node);
+	if (!order_is_status(o))
+		review_start(o->node);
 	if (!o->ret && o->cluster && o->cluster->commit) {
 		o->node->restart_commit = o->cluster->commit;
 		event_active(o->node->restart, 0, 0);
@@ -190,11 +196,6 @@ static bool order_conflicts(const struct order *order)
 		if (other->cluster && other->cluster->commit)
 			return true;
 	return order->node->restart_commit != NULL;
-}
-
-static bool order_is_status(const struct order *order)
-{
-	return !strcmp(order->verb->name, "cluster.status");
 }
 
 static bool order_is_surplus(const struct order *order)

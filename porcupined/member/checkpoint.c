@@ -28,7 +28,7 @@ static uint64_t segment_bytes(const struct member *member)
 static void checkpoint_retain(struct member_group *group, struct shard_checkpoint *checkpoint)
 {
 	struct member *member = group->member;
-	const struct cluster_shard *placement = cluster_map_find_group(&member->map, group->id);
+	const struct cluster_shard *placement = member_group_placement(group);
 	const struct cluster_view view = member_view(member);
 	const uint64_t used = journal_segment_count(member->journal.journal) * segment_bytes(member);
 	bool copying = group->copies > 0;

@@ -95,14 +95,30 @@ static void group_set_store(struct member_group *group, struct member_store *sto
 	pthread_mutex_unlock(&group->member->lock);
 }
 
+/* The search takes time in proportion to the cluster, so a local group keeps its result. */
 const struct cluster_shard *member_placement(const struct member *member, uint64_t group)
 {
-	const struct cluster_shard *shard = cluster_map_find_group(&member->map, group);
+	struct member_group *local = member_group_find(member, group);
+	const struct cluster_shard *shard;
 
+	if (local && local->placement_index == member->map.index)
+		return local->placement;
+	shard = cluster_map_find_group(&member->map, group);
 	for (unsigned i = 0; !shard && i < member->map.shard_count; i++)
 		if (member->map.shards[i].split_group == group)
 			shard = &member->map.shards[i];
+	if (local) {
+		local->placement = shard;
+		local->placement_index = member->map.index;
+	}
 	return shard;
+}
+
+const struct cluster_shard *member_group_placement(const struct member_group *group)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+
+	return placement && placement->group == group->id ? placement : NULL;
 }
 
 bool member_replica_is_listed(const struct member *member, uint64_t group, uint64_t replica)

@@ -75,6 +75,8 @@ struct member_group {
 	struct member *member;
 	uint64_t id, replica;
 	enum group_phase phase;
+	const struct cluster_shard *placement; /* see member_placement(); valid for the map of placement_index */
+	uint64_t placement_index;
 	struct shard *shard;        /* NULL unless running */
 	struct member_store *store; /* NULL for the root group, and until the first copy; set under the member's lock */
 	unsigned tasks;             /* that refer to the group */

@@ -30,7 +30,7 @@ static bool replica_is_in_use(const struct cluster_view *view, const struct clus
 void member_group_lead(struct member_group *group)
 {
 	struct member *member = group->member;
-	const struct cluster_shard *listed = cluster_map_find_group(&member->map, group->id);
+	const struct cluster_shard *listed = member_group_placement(group);
 	struct cluster_shard placement;
 	struct replica_status status;
 	struct cluster_view view;

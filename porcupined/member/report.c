@@ -107,7 +107,7 @@ static unsigned progress_flags(struct member_group *group)
 static struct cluster_row row_build(struct member_group *group)
 {
 	const struct member *member = group->member;
-	const struct cluster_shard *placement = cluster_map_find_group(&member->map, group->id);
+	const struct cluster_shard *placement = member_group_placement(group);
 	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, member->id) : NULL;
 	struct cluster_row row = { .group = group->id,
 				   .replica = group->replica,

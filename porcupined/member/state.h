@@ -140,6 +140,8 @@ struct member_group *member_group_find(const struct member *member, uint64_t id)
 struct member_group *member_group_running(const struct member *member, uint64_t id);
 /* For a shard that is being split off, that of its parent. NULL if the map is too old to know the group. */
 const struct cluster_shard *member_placement(const struct member *member, uint64_t group);
+/* The same, but NULL until the split has ended. */
+const struct cluster_shard *member_group_placement(const struct member_group *group);
 /* Also true if the map is too old to know the group. */
 bool member_replica_is_listed(const struct member *member, uint64_t group, uint64_t replica);
 /* Adds a replica to the journal; 'founders' as for replica_create(). Returns 0 or -errno. */
