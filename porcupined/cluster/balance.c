@@ -8,6 +8,7 @@
 
 /* A node tries this many destinations, and as many again in its own zone. */
 #define DESTINATIONS_MAX 8
+#define OVERLAP_SHARDS_MAX 48 /* of a node, that are compared with one that may move */
 
 enum move_reason { MOVE_SPACE, MOVE_PRESSURE, MOVE_WEIGHT };
 
@@ -20,6 +21,12 @@ static bool node_is_open(const struct survey *survey, const struct survey_node *
 static bool node_stays_roomy(const struct survey_node *node, int64_t bytes)
 {
 	return node->room - bytes >= (node->bytes + bytes) / 5;
+}
+
+/* A copy from a leader that is about to hand over would be in vain. */
+static bool group_can_move(const struct survey_group *group, unsigned replicas)
+{
+	return cluster_survey_is_calm(group, replicas) && (!group->preferred || group->preferred == group->leader);
 }
 
 static bool move_start(struct survey *survey, struct survey_group *group, struct survey_node *from,
@@ -74,7 +81,7 @@ static void zones_separate(struct survey *survey)
 		struct survey_node *best = NULL;
 		unsigned crowd;
 
-		if (!cluster_survey_is_calm(group, target))
+		if (!group_can_move(group, target))
 			continue;
 		crowd = group_crowd(survey, group);
 		if (crowd < (target + zones - 1) / zones)
@@ -94,6 +101,22 @@ static void zones_separate(struct survey *survey)
 
 /* ---- Space, pressure and weight ---- */
 
+/* How often the node's other shards meet the group's replicas, except that on 'from'. */
+static int64_t move_overlap(const struct survey *survey, const struct survey_group *group,
+			    const struct survey_node *node, const struct survey_node *from)
+{
+	int64_t overlap = 0;
+
+	for (unsigned i = 0; i < node->shard_count && i < OVERLAP_SHARDS_MAX; i++) {
+		const struct survey_group *other = &survey->groups[node->shards[i]];
+
+		for (unsigned k = 0; other != group && k < group->count; k++)
+			overlap += group->replicas[k].node != from &&
+				   cluster_survey_find(other, group->replicas[k].node);
+	}
+	return overlap;
+}
+
 /* The gain of the move, or 0 if it is not to be made. */
 static int64_t move_gain(const struct survey *survey, enum move_reason reason, const struct survey_group *group,
 			 const struct survey_node *from, const struct survey_node *to)
@@ -109,7 +132,9 @@ static int64_t move_gain(const struct survey *survey, enum move_reason reason, c
 	/* The margin keeps shards in place while their sizes drift. */
 	if (gap < group->weight + group->weight / 2 || !survey_node_stays_cool(survey, to, work))
 		return 0;
-	return group->weight * (gap - group->weight);
+	/* The halves of a split start on the same nodes. Parting them lets more nodes share a repair. */
+	return group->weight * (gap - group->weight) * (1 + move_overlap(survey, group, from, from)) /
+	       (1 + move_overlap(survey, group, to, from));
 }
 
 static uint32_t move_hash(const struct survey_group *group, const struct survey_node *to)
@@ -127,9 +152,9 @@ static struct survey_group *move_choose(struct survey *survey, enum move_reason 
 		struct survey_group *group = &survey->groups[from->shards[i]];
 		const int64_t gain = move_gain(survey, reason, group, from, to);
 
-		/* Ties fall by a hash, so that nodes share their shards with many others, which then share a repair. */
+		/* Ties fall by a hash, or all nodes would give the same shards. */
 		if (!gain || gain < best_gain || (gain == best_gain && move_hash(group, to) < move_hash(best, to)) ||
-		    !cluster_survey_is_calm(group, survey->policy->replicas) || cluster_survey_find(group, to) ||
+		    !group_can_move(group, survey->policy->replicas) || cluster_survey_find(group, to) ||
 		    cluster_repair_victim(survey, group, to)->node != from ||
 		    cluster_repair_zone_count(survey, group, to) - (to->zone == from->zone) >
 			    cluster_repair_zone_count(survey, group, from))

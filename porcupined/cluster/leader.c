@@ -18,11 +18,17 @@ static bool group_is_copying(const struct survey_group *group)
 	return false;
 }
 
+/* Leaders send the copies, so the shards of a silent node spread their leaders before it is replaced. */
+static unsigned leader_count(const struct survey_group *group, const struct survey_node *node)
+{
+	return group->exposed ? node->exposed : node->leaders;
+}
+
 static uint64_t leader_rank(const struct survey *survey, const struct survey_group *group,
 			    const struct survey_node *node)
 {
-	return (uint64_t)!survey_node_stays_cool(survey, node, group->rate * WORK_LEADER) << 32 | node->leaders << 1 |
-	       (node != group->leader);
+	return (uint64_t)!survey_node_stays_cool(survey, node, group->rate * WORK_LEADER) << 48 |
+	       (uint64_t)leader_count(group, node) << 32 | node->leaders << 1 | (node != group->leader);
 }
 
 static struct survey_node *leader_choose(const struct survey *survey, const struct survey_group *group)
@@ -65,12 +71,13 @@ static struct survey_node *leader_revise(const struct survey *survey, const stru
 		return NULL;
 	if (!replica_can_lead(survey, group, cluster_survey_find(group, preferred)))
 		return leader_choose(survey, group);
-	if (survey->doubtful || group->splitting)
+	if (survey->doubtful || survey->repairing || group->splitting)
 		return NULL;
 	if (survey_node_is_hot(survey, preferred))
 		return preferred == group->leader && !preferred->moving ? leader_relieve(survey, group) : NULL;
 	best = leader_choose(survey, group);
-	if (best->leaders + 2 > preferred->leaders || !survey_node_stays_cool(survey, best, group->rate * WORK_LEADER))
+	if (leader_count(group, best) + 2 > leader_count(group, preferred) ||
+	    !survey_node_stays_cool(survey, best, group->rate * WORK_LEADER))
 		return NULL;
 	return best;
 }

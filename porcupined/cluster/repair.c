@@ -190,6 +190,7 @@ static bool group_retire(struct survey *survey, struct survey_group *group, stru
 	victim->state = CLUSTER_REPLICA_LEAVING;
 	if (group->preferred == victim->node && !group->root) {
 		victim->node->leaders--;
+		victim->node->exposed -= group->exposed;
 		group->preferred = NULL;
 	}
 	return true;

@@ -122,6 +122,7 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		if (!replica->node)
 			return; /* No valid map has this. Without a leader, the group is left alone. */
 		group->count++;
+		group->exposed |= !replica->node->up && replica->state == CLUSTER_REPLICA_READY;
 		replica->node->listed++;
 		replica->node->shard_count += !group->root;
 		row = row_find(group, replica);
@@ -155,8 +156,10 @@ static void shard_charge_present(struct survey *survey, unsigned at, int64_t mea
 	survey->rate += group->rate;
 	if (group->leader)
 		group->leader->work += group->rate * WORK_LEADER;
-	if (group->preferred)
+	if (group->preferred) {
 		group->preferred->leaders++;
+		group->preferred->exposed += group->exposed;
+	}
 	for (unsigned i = 0; i < group->count; i++) {
 		const struct survey_replica *replica = &group->replicas[i];
 		struct survey_node *node = replica->node;
@@ -303,10 +306,12 @@ bool cluster_survey_lead(struct survey *survey, struct survey_group *group, stru
 		return false;
 	if (old) {
 		old->leaders--;
+		old->exposed -= group->exposed;
 		old->work -= group->rate * WORK_LEADER;
 		old->pressure -= survey_node_strain(old, group->rate * WORK_LEADER);
 	}
 	node->leaders++;
+	node->exposed += group->exposed;
 	node->work += group->rate * WORK_LEADER;
 	node->pressure += survey_node_strain(node, group->rate * WORK_LEADER);
 	group->preferred = node;

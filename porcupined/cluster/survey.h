@@ -30,6 +30,7 @@ struct survey_node {
 	unsigned listed;   /* replicas in any state and group */
 	unsigned copies;   /* joining replicas of shards */
 	unsigned leaders;  /* shards that it is to lead */
+	unsigned exposed;  /* of those, the ones that have a replica on a silent node */
 	int64_t weight;    /* of the replicas that are to stay */
 	int64_t bytes;     /* of those */
 	int64_t room;      /* free bytes, less those still to arrive */
@@ -54,6 +55,7 @@ struct survey_group {
 	bool root;
 	bool settled;                  /* its leader has reported a committed configuration for this very map */
 	bool split_applied;            /* by some replica */
+	bool exposed;                  /* has a replica on a silent node, so its leader may have to send a copy */
 	bool splitting;                /* has a split that is due, running or ends in this round */
 	struct survey_node *leader;    /* by the reports; NULL if there is none */
 	struct survey_node *preferred; /* by the map */

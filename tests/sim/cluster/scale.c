@@ -50,34 +50,68 @@ static const struct keel_options table = {
 	.n = KEEL_COUNT(rows),
 };
 
+/* For each dead node, the times of the decision to replace it and of the end of its repair; 0: not yet. */
 static struct {
-	uint64_t decided, restored; /* times; 0: not yet */
-	unsigned lost;              /* shards without a majority */
-} repair;
+	uint64_t decided, restored;
+} repairs[CLUSTER_NODES_MAX];
 
-static void repair_observe(struct world *world)
+static unsigned shard_count_alive(const struct world *world, const struct cluster_shard *shard)
 {
-	const struct cluster_map *map = &world->latest->map;
-	bool whole = true;
+	unsigned alive = 0;
 
-	for (unsigned i = 0; !repair.decided && i < map->node_count; i++)
-		if (map->nodes[i].replaced)
-			repair.decided = world->now;
-	if (!repair.decided || repair.restored)
-		return;
-	repair.lost = 0;
-	for (const struct cluster_shard *shard = map->shards; shard < map->shards + map->shard_count; shard++) {
-		unsigned alive = 0;
+	for (unsigned i = 0; i < shard->count; i++)
+		alive += shard->replicas[i].state == CLUSTER_REPLICA_READY &&
+			 !world_node(world, shard->replicas[i].id)->gone;
+	return alive;
+}
 
-		for (unsigned i = 0; i < shard->count; i++)
-			alive += shard->replicas[i].state == CLUSTER_REPLICA_READY &&
-				 !world_node(world, shard->replicas[i].id)->gone;
-		if (2 * alive <= world->settings.policy.replicas)
-			repair.lost++;
-		else
-			whole &= alive >= world->settings.policy.replicas;
+static bool shard_is_lost(const struct world *world, const struct cluster_shard *shard)
+{
+	return 2 * shard_count_alive(world, shard) <= world->settings.policy.replicas;
+}
+
+static void repairs_observe(struct world *world)
+{
+	const struct world_map *version = world->latest;
+
+	for (unsigned n = 0; n < world->node_count; n++) {
+		bool whole = true;
+
+		if (!version->map.nodes[n].replaced || repairs[n].restored)
+			continue;
+		if (!repairs[n].decided)
+			repairs[n].decided = world->now;
+		for (unsigned i = version->starts[n]; i < version->starts[n + 1]; i++) {
+			const struct cluster_shard *shard = &version->map.shards[version->shards[i]];
+
+			whole &= shard_is_lost(world, shard) ||
+				 shard_count_alive(world, shard) >= world->settings.policy.replicas;
+		}
+		repairs[n].restored = whole ? world->now : 0;
 	}
-	repair.restored = whole ? world->now : 0;
+}
+
+/* Prints nothing unless all dead nodes are repaired. */
+static void repairs_print(const struct world *world, uint64_t start)
+{
+	uint64_t longest = 0, decided = 0;
+	unsigned lost = 0;
+
+	for (unsigned n = 0; n < world->node_count; n++) {
+		if (!world->nodes[n].gone)
+			continue;
+		if (!repairs[n].restored)
+			return;
+		if (repairs[n].restored - repairs[n].decided >= longest) {
+			longest = repairs[n].restored - repairs[n].decided;
+			decided = repairs[n].decided;
+		}
+	}
+	for (unsigned i = 0; i < world->latest->map.shard_count; i++)
+		lost += shard_is_lost(world, &world->latest->map.shards[i]);
+	if (decided)
+		printf("\n\"decided_seconds\": %.3f, \"repair_seconds\": %.3f, \"lost_shards\": %u,",
+		       (double)(decided - start) / SECOND, (double)longest / SECOND, lost);
 }
 
 static struct world *cluster_build(const struct scale_options *o)
@@ -97,15 +131,20 @@ static struct world *cluster_build(const struct scale_options *o)
 						 .apply_us = o->apply_us,
 						 .session_us = o->session_us };
 	struct world *world = world_alloc(&settings, o->seed);
-	struct model *model = model_alloc(o->nodes, 0);
+	struct model *model = model_alloc(1, 0);
 
 	world->tracing = o->trace;
-	world->on_map = repair_observe;
+	world->on_map = repairs_observe;
 	world_populate(world, o->nodes * o->accounts);
 	model->random = o->seed;
 	for (unsigned i = 0; i < CLUSTER_BUCKETS; i++)
 		model->bytes[i] = (world->accounts[i + 1] - world->accounts[i]) * o->account_bytes;
-	model_settle(model, 5000);
+	/* The cluster grows by a fifth at a time. */
+	do {
+		for (unsigned n = model->node_count / 5 + 1; n && model->node_count < o->nodes; n--)
+			model_join(model, "");
+		model_settle(model, 5000);
+	} while (model->node_count < o->nodes);
 	world_found(world, &model->map);
 	world->settings.skew_buckets = model->map.shards[0].last + 1u;
 	world->nodes[o->nodes - 1].slowness = o->slowness;
@@ -205,10 +244,7 @@ static void cluster_measure(struct world *world, const struct scale_options *o)
 #define X(name) printf("\"" #name "\": %" PRIu64 ", ", world->counters.name);
 	WORLD_COUNTERS(X)
 #undef X
-	if (repair.restored && repair.decided >= start)
-		printf("\n\"decided_seconds\": %.3f, \"repair_seconds\": %.3f, \"lost_shards\": %u,",
-		       (double)(repair.decided - start) / SECOND, (double)(repair.restored - repair.decided) / SECOND,
-		       repair.lost);
+	repairs_print(world, start);
 	printf("\n\"sample_seconds\": %.3f, \"rates\": [%s],\n", (double)SAMPLE_US / SECOND,
 	       keel_buffer_text(&samples));
 	nodes_print(world);

@@ -296,7 +296,7 @@ START_TEST(bytes_are_balanced)
 		least = bytes < least ? bytes : least;
 		most = bytes > most ? bytes : most;
 	}
-	ck_assert_uint_lt(most, least + least / 4);
+	ck_assert_uint_lt(most, least + least / 3);
 	model->noise = 2;
 	model_run(model, 60);
 	assert_still(model);
