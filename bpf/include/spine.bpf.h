@@ -2,7 +2,7 @@
 /*
  * What an extension of SPINE is written with: handlers are functions in the sections
  *
- *	SEC("spine/packet")   for each packet that comes in
+ *	SEC("spine/packet")   for each packet that comes in; SEC("xdp") means the same
  *	SEC("spine/am/0")     for an Active Message to handler 0 (to 15) of one of its endpoints
  *	SEC("spine/tick")     again and again, see SPINE_TICK
  *	SEC("spine/init")     once, before any other
@@ -47,6 +47,11 @@
 	SPINE_NOTE(RATE, 0, rate, "");        \
 	SPINE_NOTE(BURST, 0, burst, "")
 #define SPINE_TICK(milliseconds) SPINE_NOTE(TICK, 0, milliseconds, "")
+/*
+ * The packet handler runs, and is charged, only for this traffic: SPINE_MATCH("udp port 5004"). The text has up to 31
+ * characters, in the syntax of `spinectl install --match`, which overrides it. Several of these add up.
+ */
+#define SPINE_MATCH(classes) SPINE_NOTE(MATCH, 0, 0, classes)
 /* Extensions of other owners may call the handler "spine/am/NUMBER", too. */
 #define SPINE_EXPORT(number) SPINE_NOTE(EXPORT, number, 0, "")
 /* Extensions of this owner, a user id, may be installed with the map, to read and write it. Up to 16 of these. */

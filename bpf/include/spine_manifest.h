@@ -26,6 +26,7 @@ enum spine_note_kind {
 	SPINE_NOTE_SHARE,        /* name: a map; value: another owner whose extensions may use it */
 	SPINE_NOTE_REGION,       /* number: handle; name: the import, and the default region; value: rights */
 	SPINE_NOTE_MAYBE_REMOTE, /* as SPINE_NOTE_REMOTE, but it may be left unbound */
+	SPINE_NOTE_MATCH,        /* name: traffic classes as text; see SPINE_MATCH */
 	__SPINE_NOTE_END,
 };
 

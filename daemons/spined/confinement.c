@@ -74,12 +74,12 @@ static int leave_the_tree(void)
 #define LOADING (1ull << CAP_BPF | 1ull << CAP_NET_ADMIN)
 #define TRUSTED (1ull << CAP_PERFMON | 1ull << CAP_SYS_ADMIN) /* either makes the verifier lenient */
 
-static long keep_capabilities(uint64_t kept)
+static long keep_capabilities(uint64_t effective, uint64_t kept)
 {
 	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	const struct __user_cap_data_struct data[2] = {
-		{ .effective = (uint32_t)kept, .permitted = (uint32_t)kept },
-		{ .effective = (uint32_t)(kept >> 32), .permitted = (uint32_t)(kept >> 32) },
+		{ .effective = (uint32_t)effective, .permitted = (uint32_t)kept },
+		{ .effective = (uint32_t)(effective >> 32), .permitted = (uint32_t)(kept >> 32) },
 	};
 
 	return syscall(SYS_capset, &header, data);
@@ -87,7 +87,12 @@ static long keep_capabilities(uint64_t kept)
 
 int confine_distrust(void)
 {
-	return keep_capabilities(LOADING) ? -errno : 0;
+	return keep_capabilities(LOADING, LOADING) ? -errno : 0;
+}
+
+int confine_suspend_trust(bool suspend)
+{
+	return keep_capabilities(suspend ? LOADING : LOADING | TRUSTED, LOADING | TRUSTED) ? -errno : 0;
 }
 
 /*
@@ -109,7 +114,7 @@ static int label_acquire(void)
 static int drop_privileges(void)
 {
 	if (prctl(PR_SET_KEEPCAPS, 1) || setgroups(0, NULL) || setresgid(NOBODY, NOBODY, NOBODY) ||
-	    setresuid(NOBODY, NOBODY, NOBODY) || keep_capabilities(LOADING | TRUSTED) ||
+	    setresuid(NOBODY, NOBODY, NOBODY) || keep_capabilities(LOADING | TRUSTED, LOADING | TRUSTED) ||
 	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL)) /* which another user id has cleared */
 		return -errno;

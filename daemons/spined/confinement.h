@@ -16,6 +16,8 @@ int confine(struct keel_buffer *error);
  * reach its memory by speculation. No module's functions can be looked up any more. 0 or -errno.
  */
 int confine_distrust(void);
+/* The same for a while, until it is called with false. 0 or -errno. */
+int confine_suspend_trust(bool suspend);
 
 /* The name of a system call, or "unknown". Async-signal-safe. */
 const char *confine_name_call(int number);

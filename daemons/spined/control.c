@@ -44,62 +44,38 @@ static bool is_root(struct keel_control_call *call)
 
 static void device_add(struct keel_control_call *call, json_t *request, void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
-	const json_int_t port = json_integer_value(json_object_get(request, "port"));
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct link link;
-	int ret = -EINVAL;
+	int ret;
 
-	keel_buffer_init(&error, 0);
 	if (!is_root(call))
 		return;
-	if (port < 0 || port > UINT16_MAX)
-		keel_buffer_puts(&error, "port: 1 to 65535");
-	else
-		ret = link_make(word(request, "device"), word(request, "lower"),
-				(uint32_t)json_integer_value(json_object_get(request, "limit")), (uint16_t)port,
-				&error);
-	if (!ret) {
-		ret = link_find(word(request, "device"), &link, &error);
-		if (!ret)
-			ret = entry_attach(&link, &error);
-		if (ret)
-			link_remove(word(request, "device"), &error);
-	}
-	if (!ret)
-		keel_log(KEEL_LOG_INFO, "device made", "device", link.name, "on", word(request, "lower"), NULL);
-	answer(call, ret, NULL, &error);
+	ret = device_create(request, &link, &error);
+	answer(call, ret, ret ? NULL : json_pack("{s:o}", "warnings", device_warnings(&link)), &error);
 }
 
 static void device_remove(struct keel_control_call *call, json_t *request, void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
-	struct link link;
-	int ret;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
-	keel_buffer_init(&error, 0);
-	if (!is_root(call))
-		return;
-	ret = link_find(word(request, "device"), &link, &error);
-	if (!ret)
-		ret = link_remove(link.name, &error);
-	if (!ret) {
-		ret = watch_settle(false, &error);
-		keel_log(KEEL_LOG_INFO, "device removed", "device", link.name, NULL);
-	}
-	answer(call, ret, NULL, &error);
+	if (is_root(call))
+		answer(call, device_destroy(word(request, "device"), &error), NULL, &error);
 }
 
 static int note_device(const struct link *link, void *arg)
 {
+	const bool generic = link->stack & OSNC_SPINE_STACK_GENERIC_XDP;
 	char lower[IF_NAMESIZE] = "";
+	json_t *device;
 
 	if (!link->elsewhere)
 		if_indextoname(link->lower, lower);
-	return json_array_append_new(arg, json_pack("{s:s, s:s, s:b, s:b, s:i, s:i}", "device", link->name, "lower",
-						    lower, "up", link->up, "attached", entry_is_attached(link),
-						    "extensions", (int)link->count, "limit", (int)link->limit))
-		       ? -ENOMEM
-		       : 0;
+	device = json_pack("{s:s, s:s, s:b, s:b, s:i, s:i, s:s, s:o}", "device", link->name, "lower", lower, "up",
+			   link->up, "attached", entry_is_attached(link), "extensions", (int)link->count, "limit",
+			   (int)link->limit, "mode", generic ? "generic" : "native", "warnings", device_warnings(link));
+	if (link->cpu >= 0)
+		json_object_set_new(device, "cpu", json_integer(link->cpu));
+	return json_array_append_new(arg, device) ? -ENOMEM : 0;
 }
 
 static void device_list(struct keel_control_call *call, json_t *request, void *arg)
@@ -116,7 +92,7 @@ static void device_list(struct keel_control_call *call, json_t *request, void *a
 /* ---- extensions ------------------------------------------------------------------------------------------------ */
 
 /* Those that the request means: of its device and name, where given. A member sees his own only. */
-static int find(struct spined *spined, uid_t uid, const json_t *request, json_t **out, struct keel_buffer *error)
+int control_find(struct spined *spined, uid_t uid, const json_t *request, json_t **out, struct keel_buffer *error)
 {
 	const char *device = word(request, "device"), *name = word(request, "name");
 	json_t *all, *extension;
@@ -148,7 +124,7 @@ static void list(struct keel_control_call *call, json_t *request, void *arg)
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	ret = find(arg, keel_control_uid(call), request, &found, &error);
+	ret = control_find(arg, keel_control_uid(call), request, &found, &error);
 	answer(call, ret, ret ? NULL : json_pack("{s:o}", "extensions", found), &error);
 }
 
@@ -174,7 +150,7 @@ static bool is_owned(const json_t *endpoint, const json_t *extensions)
 static int keep_own(struct spined *spined, uid_t uid, json_t *endpoints, struct keel_buffer *error)
 {
 	json_t *extensions = NULL;
-	const int ret = find(spined, uid, NULL, &extensions, error);
+	const int ret = control_find(spined, uid, NULL, &extensions, error);
 
 	for (size_t i = json_array_size(endpoints); i--;)
 		if (!is_owned(json_array_get(endpoints, i), extensions))
@@ -216,7 +192,7 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 		ret = -EINVAL;
 	}
 	if (!ret)
-		ret = find(spined, uid, request, &found, &error);
+		ret = control_find(spined, uid, request, &found, &error);
 	if (!ret)
 		owner = json_object_get(json_array_get(found, 0), "owner");
 	if (!ret)
@@ -230,6 +206,18 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 	answer(call, ret, NULL, &error);
 }
 
+/* The device's warnings, if the extension has replied to packets; otherwise NULL. */
+static json_t *explain_losses(const json_t *extension)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct link link;
+
+	if (!json_integer_value(json_object_get(json_object_get(extension, "counters"), "replied")) ||
+	    link_find(word(extension, "device"), &link, &error) || !(link.stack & OSNC_SPINE_STACK_PEER_NO_NAPI))
+		return NULL;
+	return device_warnings(&link);
+}
+
 static void explain(struct keel_control_call *call, json_t *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer said, error;
@@ -240,11 +228,12 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 
 	keel_buffer_init(&said, 0);
 	keel_buffer_init(&error, 0);
-	ret = find(spined, uid, request, &found, &error);
+	ret = control_find(spined, uid, request, &found, &error);
 	if (!ret) {
 		explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
 		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));
+		json_object_set_new(result, "warnings", explain_losses(json_array_get(found, 0)));
 	}
 	for (unsigned i = spined->refusals; i && i + REFUSALS_KEPT > spined->refusals; i--) {
 		const struct refused *refused = &spined->refused[(i - 1) % REFUSALS_KEPT];
@@ -269,7 +258,7 @@ static void metrics(struct keel_control_call *call, json_t *request, void *arg)
 
 	keel_buffer_init(&error, 0);
 	keel_buffer_init(&text, 0);
-	ret = find(spined, keel_control_uid(call), NULL, &all, &error);
+	ret = control_find(spined, keel_control_uid(call), NULL, &all, &error);
 	if (!ret) {
 		ret = metrics_write(all, &text);
 		json_decref(all);
@@ -297,6 +286,7 @@ static void stop(struct keel_control_call *call, json_t *request, void *arg)
 	keel_buffer_init(&error, 0);
 	if (!is_root(call))
 		return;
+	restore_stop(spined);
 	watch_stop(spined);
 	ret = entry_keep(NULL, 0, &error);
 	answer(call, ret, json_pack("{s:i}", "pid", (int)getpid()), &error);
@@ -305,16 +295,18 @@ static void stop(struct keel_control_call *call, json_t *request, void *arg)
 
 static const struct keel_control_verb verbs[] = {
 	{ "status", status, "Who answers." },
-	{ "device add", device_add, "device, lower[, limit][, port]: makes a device." },
+	{ "device add", device_add, "device, lower[, limit][, port][, cpu]: makes a device." },
 	{ "device remove", device_remove, "device: ends it and its extensions." },
 	{ "device list", device_list, "All of this network namespace." },
 	{ "install", install_run,
-	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, bindings]: a new extension." },
+	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, program, bindings]: a new extension." },
 	{ "replace", install_run, "The same, in the place of one." },
 	{ "remove", remove_one, "device, name: ends an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },
 	{ "endpoints", list_endpoints, "[device]: endpoints of Active Messages, and what came for them." },
 	{ "explain", explain, "device, name: why an extension does not run, or was refused last." },
+	{ "map list", map_list_run, "device, name: the maps of an extension." },
+	{ "map open", map_open_run, "device, name, map: opens a channel to a map, for libspine." },
 	{ "metrics", metrics, "All counters as Prometheus text." },
 	{ "stop", stop, "Takes SPINE off the packets' way and ends spined." },
 };

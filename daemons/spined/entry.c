@@ -16,7 +16,9 @@
 #include <bpf/libbpf.h>
 
 #include "bpf/ext/spine_entry.skel.h"
+#include "kmod/include/uapi/linux/osnc_spine.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 /* One folder serves all namespaces, so a pin is named by the number of its namespace and that of the device below. */
 static char folder[256];
@@ -68,12 +70,12 @@ bool entry_is_attached(const struct link *link)
 	return fd >= 0 && attached_to(fd) == link->lower;
 }
 
-static int attach(const struct link *link, int program, struct keel_buffer *error)
+/* Replaces the program of the pinned link, or creates and pins one in @mode. */
+static int attach(const struct link *link, int program, uint32_t mode)
 {
-	LIBBPF_OPTS(bpf_link_create_opts, options, .flags = XDP_FLAGS_DRV_MODE);
+	LIBBPF_OPTS(bpf_link_create_opts, options, .flags = mode);
 	KEEL_AUTO_CLOSE int fd = -1;
-	char path[512], name[IF_NAMESIZE] = "?";
-	int ret = 0;
+	char path[512];
 
 	name_pin(link->lower, path);
 	fd = bpf_obj_get(path);
@@ -84,18 +86,32 @@ static int attach(const struct link *link, int program, struct keel_buffer *erro
 		close(fd);
 	}
 	fd = bpf_link_create(program, (int)link->lower, BPF_XDP, &options);
-	if (fd < 0 || bpf_obj_pin(fd, path))
-		ret = -errno;
-	if_indextoname(link->lower, name);
-	if (ret)
-		keel_buffer_printf(error, "cannot attach the entry program to %s: %s%s", name, strerror(-ret),
-				   ret == -EBUSY ? ": another XDP program is there" : "");
+	return fd < 0 || bpf_obj_pin(fd, path) ? -errno : 0;
+}
+
+/* In native mode the program takes multi-buffer packets. In generic mode it does not, so the kernel linearises them. */
+static int entry_load_and_attach(const struct link *link, uint32_t mode, struct keel_buffer *error)
+{
+	struct spine_entry *entry = spine_entry__open();
+	int ret = entry ? 0 : errno ? -errno : -EIO;
+
+	if (entry && mode == XDP_FLAGS_DRV_MODE)
+		ret = bpf_program__set_flags(entry->progs.spine_entry, BPF_F_XDP_HAS_FRAGS);
+	if (entry && !ret)
+		ret = spine_entry__load(entry);
+	if (!entry || ret)
+		keel_buffer_printf(error, "cannot load the entry program: %s", strerror(-ret));
+	else
+		ret = attach(link, bpf_program__fd(entry->progs.spine_entry), mode);
+	spine_entry__destroy(entry);
 	return ret;
 }
 
 int entry_attach(const struct link *link, struct keel_buffer *error)
 {
-	struct spine_entry *entry;
+	const bool generic = link->stack != LINK_STACK_UNKNOWN && link->stack & OSNC_SPINE_STACK_GENERIC_XDP;
+	const size_t said = error->len;
+	char name[IF_NAMESIZE] = "?";
 	int ret;
 
 	if (link->elsewhere) {
@@ -103,14 +119,18 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 				   link->name);
 		return -EXDEV;
 	}
-	entry = spine_entry__open_and_load();
-	if (!entry) {
-		ret = errno ? -errno : -EIO;
-		keel_buffer_printf(error, "cannot load the entry program: %s", strerror(-ret));
-		return ret;
+	if_indextoname(link->lower, name);
+	ret = entry_load_and_attach(link, generic ? XDP_FLAGS_SKB_MODE : XDP_FLAGS_DRV_MODE, error);
+	/* drivers answer with one of these if their MTU, queues or offloads rule out XDP */
+	if (!generic && error->len == said &&
+	    (ret == -EOPNOTSUPP || ret == -ERANGE || ret == -EINVAL || ret == -ENOSPC)) {
+		keel_log(KEEL_LOG_NOTICE, "the driver refuses native XDP; trying generic mode", "device", name, "why",
+			 strerror(-ret), NULL);
+		ret = entry_load_and_attach(link, XDP_FLAGS_SKB_MODE, error);
 	}
-	ret = attach(link, bpf_program__fd(entry->progs.spine_entry), error);
-	spine_entry__destroy(entry);
+	if (ret && error->len == said)
+		keel_buffer_printf(error, "cannot attach the entry program to %s: %s%s", name, strerror(-ret),
+				   ret == -EBUSY || ret == -EEXIST ? ": another XDP program is there" : "");
 	return ret;
 }
 

@@ -6,12 +6,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <bpf/libbpf.h>
+
 #include "daemons/spined/explain.h"
 #include "daemons/spined/link.h"
 #include "daemons/spined/loan.h"
 #include "daemons/spined/maps.h"
 #include "daemons/spined/reader.h"
 #include "daemons/spined/spined.h"
+#include "daemons/spined/traffic.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -19,7 +22,7 @@
 struct order {
 	LIST_ENTRY(order) link;
 	struct spined *spined;
-	struct keel_control_call *call;
+	struct install_caller caller;
 	json_t *request;
 	struct reader *reader;
 	struct link device;
@@ -35,15 +38,12 @@ static void free_order(struct order *order)
 	free(order);
 }
 
-static void end_order(struct order *order, json_t *result, struct keel_buffer *error)
+static void end_order(struct order *order, int ret, json_t *result, struct keel_buffer *error)
 {
-	struct keel_control_call *call = order->call;
+	const struct install_caller caller = order->caller;
 
 	free_order(order);
-	if (result)
-		keel_control_ok(call, result);
-	else
-		keel_control_fail(call, "%s", keel_buffer_text(error));
+	caller.done(ret, result, error, caller.arg);
 }
 
 /* ---- what is asked for ----------------------------------------------------------------------------------------- */
@@ -117,6 +117,37 @@ static int wish_set_failure_mode(const struct order *order, struct kernel_wish *
 	return -EINVAL;
 }
 
+static int wish_set_match(const struct order *order, const struct manifest *manifest, struct kernel_wish *wish,
+			  struct keel_buffer *error)
+{
+	const json_t *match = json_object_get(order->request, "match");
+
+	if (match)
+		return match_list_parse(&wish->match, json_is_string(match) ? json_string_value(match) : "", error);
+	wish->match = manifest->match;
+	return 0;
+}
+
+static int wish_confine(const struct order *order, struct kernel_wish *wish, struct keel_buffer *error)
+{
+	const struct spined_settings *settings = order->spined->settings;
+	bool sees_packets = false;
+	int ret;
+
+	for (size_t i = 0; i < wish->handlers; i++)
+		sees_packets |= wish->handler[i].event == OSNC_SPINE_ON_PACKET;
+	if (!order->owner || !sees_packets)
+		return 0;
+	ret = traffic_lookup(settings, order->owner, &wish->confine, error);
+	if (ret || wish->confine.count || !settings->tenant_confine)
+		return ret;
+	keel_buffer_printf(error,
+			   "user %u has been granted no traffic; root can add an entry such as "
+			   "\"%u: udp port 5000-5999\" to tenant.traffic in spined.conf",
+			   order->owner, order->owner);
+	return -EPERM;
+}
+
 static int read_wish(const struct order *order, const struct manifest *manifest, struct kernel_wish *wish,
 		     struct keel_buffer *error)
 {
@@ -157,6 +188,8 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 		ret = read_number(request, "burst", 1, &wish->burst, error);
 	if (!ret)
 		ret = read_number(request, "tick", 1, &wish->tick, error);
+	if (!ret)
+		ret = wish_set_match(order, manifest, wish, error);
 	return ret ? ret : wish_set_failure_mode(order, wish, error);
 }
 
@@ -241,6 +274,8 @@ static int give_to_kernel(struct order *order, const struct kernel_wish *wish, s
 		ret = kernel_install(&order->spined->kernel, wish, &refusal, error);
 	else
 		return ret;
+	if (ret == -EEXIST && order->caller.restores)
+		return ret;
 	if (ret && *refusal.word) {
 		keel_buffer_clear(error);
 		explain_refusal(&refusal, refused_program(wish, &refusal), error);
@@ -270,6 +305,9 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		ret = -ENOMEM;
 	if (!ret)
 		ret = manifest_read(answer->note, answer->notes, manifest, error);
+	/* an ordinary XDP object has no manifest */
+	if (!ret && !*manifest->name && answer->ordinary)
+		snprintf(manifest->name, sizeof(manifest->name), "%.15s", answer->handler[0].function);
 	if (!ret)
 		ret = read_wish(order, manifest, &wish, error);
 	if (!ret)
@@ -280,8 +318,10 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		wish.handler = answer->handler;
 		wish.fds = fds;
 		wish.handlers = answer->handlers;
-		ret = give_to_kernel(order, &wish, error);
+		ret = wish_confine(order, &wish, error);
 	}
+	if (!ret)
+		ret = give_to_kernel(order, &wish, error);
 	if (!ret)
 		routers_settle(order->spined);
 	if (!ret)
@@ -289,9 +329,11 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 				   (int)answer->handlers, "kept_maps", (int)answer->kept);
 	else if (!error->len)
 		keel_buffer_puts(error, strerror(-ret));
+	if (!ret && *answer->warning)
+		json_object_set_new(result, "warnings", json_pack("[s]", answer->warning));
 	for (uint32_t i = 0; answer && !answer->status && i < answer->handlers; i++)
 		close(fds[i]);
-	end_order(order, result, error);
+	end_order(order, ret, result, error);
 	free(manifest);
 	free(binding);
 }
@@ -333,6 +375,7 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 	const struct object_order object = {
 		.data = data->data,
 		.n = data->len,
+		.program = json_string_value(json_object_get(order->request, "program")),
 		.old = old,
 		.olds = olds,
 		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
@@ -340,7 +383,8 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 		.processors = (uint32_t)sysconf(_SC_NPROCESSORS_CONF),
 	};
 
-	return reader_start(order->spined->base, &object, (unsigned)s->load_seconds, on_read, order, &order->reader);
+	libbpf_num_possible_cpus(); /* cached for the child, which has no sysfs */
+	return reader_start(order->caller.base, &object, (unsigned)s->load_seconds, on_read, order, &order->reader);
 }
 
 static int begin(struct order *order, struct keel_buffer *error)
@@ -382,20 +426,21 @@ static size_t loads_of(const struct spined *spined, uint32_t owner)
 	return n;
 }
 
-void install_run(struct keel_control_call *call, json_t *request, void *arg)
+void install_start(struct spined *spined, json_t *request, const struct install_caller *caller)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct order *order = calloc(1, sizeof(*order));
-	const uid_t uid = keel_control_uid(call);
+	const uid_t uid = caller->uid;
 	int ret;
 
 	keel_buffer_init(&error, 0);
 	if (!order) {
-		keel_control_fail(call, "out of memory");
+		keel_buffer_puts(&error, "out of memory");
+		caller->done(-ENOMEM, NULL, &error, caller->arg);
 		return;
 	}
-	order->spined = arg;
-	order->call = call;
+	order->spined = spined;
+	order->caller = *caller;
 	order->request = json_incref(request);
 	order->owner = uid;
 	order->replace = !strcmp(json_string_value(json_object_get(request, "verb")), "replace");
@@ -414,7 +459,25 @@ void install_run(struct keel_control_call *call, json_t *request, void *arg)
 		return;
 	if (!error.len)
 		keel_buffer_puts(&error, strerror(-ret));
-	end_order(order, NULL, &error);
+	end_order(order, ret, NULL, &error);
+}
+
+static void install_answer(int ret, json_t *result, struct keel_buffer *error, void *call)
+{
+	if (ret)
+		keel_control_fail(call, "%s", keel_buffer_text(error));
+	else
+		keel_control_ok(call, result);
+}
+
+void install_run(struct keel_control_call *call, json_t *request, void *arg)
+{
+	struct spined *spined = arg;
+	const struct install_caller caller = {
+		.uid = keel_control_uid(call), .base = spined->base, .done = install_answer, .arg = call
+	};
+
+	install_start(spined, request, &caller);
 }
 
 void install_end_all(struct spined *spined)
@@ -424,5 +487,5 @@ void install_end_all(struct spined *spined)
 	keel_buffer_init(&error, 0);
 	keel_buffer_puts(&error, "spined is ending");
 	while (!LIST_EMPTY(&spined->orders))
-		end_order(LIST_FIRST(&spined->orders), NULL, &error);
+		end_order(LIST_FIRST(&spined->orders), -ECANCELED, NULL, &error);
 }

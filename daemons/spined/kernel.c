@@ -131,6 +131,11 @@ static bool put_shares(struct nl_msg *message, const struct kernel_wish *wish)
 	return all && nla_nest_end(message, all) >= 0;
 }
 
+static int match_list_put(struct nl_msg *message, int type, const struct match_list *list)
+{
+	return list->count ? nla_put(message, type, (int)(list->count * sizeof(*list->match)), list->match) : 0;
+}
+
 static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, struct keel_buffer *error)
 {
 	struct nlattr *nest;
@@ -144,6 +149,8 @@ static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, stru
 	    (wish->rate && nla_put_u32(message, OSNC_SPINE_ATTR_RATE, wish->rate)) ||
 	    (wish->burst && nla_put_u32(message, OSNC_SPINE_ATTR_BURST, wish->burst)) ||
 	    (wish->flags && nla_put_u32(message, OSNC_SPINE_ATTR_FLAGS, wish->flags)) ||
+	    match_list_put(message, OSNC_SPINE_ATTR_MATCH, &wish->match) ||
+	    match_list_put(message, OSNC_SPINE_ATTR_CONFINE, &wish->confine) ||
 	    (wish->shares && !put_shares(message, wish)))
 		return -EMSGSIZE;
 	nest = nla_nest_start(message, OSNC_SPINE_ATTR_HANDLERS);
@@ -327,6 +334,32 @@ static json_int_t dearest(const json_t *handlers)
 	return most;
 }
 
+/* NULL without the attribute. */
+static json_t *match_list_json(const struct nlattr *attribute)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	if (!attribute)
+		return NULL;
+	match_list_format(nla_data(attribute), (size_t)nla_len(attribute) / sizeof(struct osnc_spine_match), &text);
+	return json_string(keel_buffer_text(&text));
+}
+
+static json_t *cpu_runs_json(const struct nlattr *attribute)
+{
+	json_t *object = json_object();
+	char name[24];
+	uint64_t runs;
+
+	for (size_t cpu = 0; attribute && cpu < (size_t)nla_len(attribute) / sizeof(runs); cpu++) {
+		memcpy(&runs, (const char *)nla_data(attribute) + cpu * sizeof(runs), sizeof(runs));
+		snprintf(name, sizeof(name), "%zu", cpu);
+		if (runs)
+			json_object_set_new(object, name, json_integer((json_int_t)runs));
+	}
+	return object;
+}
+
 static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 {
 	json_t *object = json_object();
@@ -352,6 +385,9 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 	json_object_set_new(object, "handles", list_json(attrs[OSNC_SPINE_ATTR_BINDINGS], handle_json));
 	json_object_set_new(object, "shares", list_json(attrs[OSNC_SPINE_ATTR_SHARES], share_json));
 	json_object_set_new(object, "counters", counters_json(attrs[OSNC_SPINE_ATTR_COUNTERS]));
+	json_object_set_new(object, "cpu_runs", cpu_runs_json(attrs[OSNC_SPINE_ATTR_CPU_RUNS]));
+	json_object_set_new(object, "match", match_list_json(attrs[OSNC_SPINE_ATTR_MATCH]));
+	json_object_set_new(object, "confine", match_list_json(attrs[OSNC_SPINE_ATTR_CONFINE]));
 	return json_array_append_new(arg, object) ? -ENOMEM : 0;
 }
 

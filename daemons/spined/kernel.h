@@ -25,6 +25,7 @@ struct kernel_wish {
 	size_t bindings;
 	const struct manifest_share *share;
 	size_t shares;
+	struct match_list match, confine;
 };
 
 /* Why the contract refused an extension. word[0] == '\0': it did not. */
@@ -43,7 +44,8 @@ int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name
 
 /*
  * An array of all extensions of a device (0: of all devices): {"device", "name", "owner", "priority", "rate", "burst", "cost", "faults", "fault", "quarantine", "on_failure",
- * "handlers": [{"event", "number", "program", "cost", "interval"}], "handles": [...], "shares": [{"map", "owner"}], "counters": {...}}. 0 or -errno with error.
+ * "handlers": [{"event", "number", "program", "cost", "interval"}], "handles": [...], "shares": [{"map", "owner"}], "counters": {...},
+ * "match" and "confine" if it has them, "cpu_runs": {CPU: runs}}. 0 or -errno with error.
  */
 int kernel_extensions(struct keel_netlink *kernel, uint32_t device, json_t **out, struct keel_buffer *error);
 

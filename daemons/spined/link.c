@@ -79,6 +79,31 @@ int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port
 	return ask(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, fill_new, &wish, NULL, NULL, error);
 }
 
+struct link_cpu {
+	const char *name;
+	uint32_t cpu;
+};
+
+static int link_fill_cpu(struct nl_msg *message, const void *arg)
+{
+	const struct link_cpu *change = arg;
+	struct nlattr *info = fill_name(message, change->name) ? NULL : nla_nest_start(message, IFLA_LINKINFO), *data;
+
+	if (!info || nla_put_string(message, IFLA_INFO_KIND, OSNC_SPINE_LINK_KIND))
+		return -ENOMEM;
+	data = nla_nest_start(message, IFLA_INFO_DATA);
+	if (!data || nla_put_u32(message, OSNC_SPINE_LINK_CPU, change->cpu) || nla_nest_end(message, data) < 0)
+		return -ENOMEM;
+	return nla_nest_end(message, info) < 0 ? -ENOMEM : 0;
+}
+
+int link_set_cpu(const char *name, uint32_t cpu, struct keel_buffer *error)
+{
+	const struct link_cpu change = { name, cpu };
+
+	return ask(RTM_NEWLINK, 0, link_fill_cpu, &change, NULL, NULL, error);
+}
+
 int link_remove(const char *name, struct keel_buffer *error)
 {
 	struct link link;
@@ -116,6 +141,7 @@ static int read_link(struct nl_msg *message, void *arg)
 	link.limit = nla_get_u32(data[OSNC_SPINE_LINK_LIMIT]);
 	link.count = nla_get_u32(data[OSNC_SPINE_LINK_COUNT]);
 	link.stack = data[OSNC_SPINE_LINK_STACK] ? nla_get_u32(data[OSNC_SPINE_LINK_STACK]) : LINK_STACK_UNKNOWN;
+	link.cpu = data[OSNC_SPINE_LINK_CPU] ? (int)nla_get_u32(data[OSNC_SPINE_LINK_CPU]) : -1;
 	visiting->ret = visiting->visit(&link, visiting->arg);
 	return NL_OK;
 }

@@ -17,12 +17,15 @@ struct link {
 	bool up;
 	uint32_t limit, count; /* of extensions */
 	uint32_t stack;        /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
+	int cpu;               /* the dedicated CPU, or -1 */
 };
 
 #define LINK_STACK_UNKNOWN (1u << 31) /* spine.ko is too old to report it */
 
 /* All return 0 or -errno with error. limit 0: the kernel's default; port: for messages by UDP, 0: none. */
 int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port, struct keel_buffer *error);
+/* Dedicates a CPU to the device; repeating it pins new receive threads. */
+int link_set_cpu(const char *name, uint32_t cpu, struct keel_buffer *error);
 int link_remove(const char *name, struct keel_buffer *error);
 /* visit: 0, or another number, which ends it and is returned. */
 int link_each(int (*visit)(const struct link *link, void *arg), void *arg, struct keel_buffer *error);

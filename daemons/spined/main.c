@@ -9,6 +9,7 @@
 
 #include "daemons/spined/entry.h"
 #include "daemons/spined/spined.h"
+#include "daemons/spined/traffic.h"
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -38,6 +39,13 @@ static int make_folder(const char *path)
 	return mkdir(folder, 0755) && errno != EEXIST ? -errno : 0;
 }
 
+static int on_validate(const void *settings, struct keel_buffer *error)
+{
+	const int ret = traffic_validate(settings, error);
+
+	return ret ? ret : restore_validate(settings, error);
+}
+
 static int on_check(const struct keel_preflight *check, const void *settings)
 {
 	struct spined spined = { 0 };
@@ -59,6 +67,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	*state = spined;
 	LIST_INIT(&spined->orders);
 	LIST_INIT(&spined->routings);
+	LIST_INIT(&spined->map_channels);
 	spined->service = service;
 	spined->settings = settings;
 	spined->base = keel_service_base(service);
@@ -73,6 +82,9 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 		ret = make_folder(spined->settings->control_path);
 	if (!ret)
 		ret = control_start(spined, &error);
+	/* requests wait meanwhile, and systemd learns of the start only when the filters are in place */
+	if (!ret)
+		restore_start(spined, true);
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot serve", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
 			 NULL);
@@ -84,6 +96,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	struct spined *spined = state;
 
 	spined->settings = settings;
+	restore_start(spined, false);
 	return 0;
 }
 
@@ -97,6 +110,7 @@ static void on_stop(struct keel_service *service, void *state)
 {
 	const struct timeval soon = { .tv_usec = 1000 };
 
+	restore_stop(state);
 	install_end_all(state);
 	if (event_base_once(keel_service_base(service), -1, EV_TIMEOUT, leave, service, &soon))
 		keel_service_stopped(service);
@@ -108,7 +122,9 @@ static void on_end(struct keel_service *service, void *state)
 
 	if (!spined)
 		return;
+	restore_stop(spined);
 	install_end_all(spined);
+	map_channels_close(spined);
 	keel_control_free(&spined->control);
 	watch_stop(spined);
 	routers_stop(spined);
@@ -128,6 +144,7 @@ int main(int argc, char **argv)
 		.offset_user =
 			offsetof(struct spined_settings, log_level), /* it stays root: no row of that type is there */
 		.offset_level = offsetof(struct spined_settings, log_level),
+		.validate = on_validate,
 		.check = on_check,
 		.start = on_start,
 		.reload = on_reload,

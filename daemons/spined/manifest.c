@@ -109,6 +109,10 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 			return say(error, "a handler that is exported is 0 to 15", note);
 		out->exports |= 1u << note->number;
 		return 0;
+	case SPINE_NOTE_MATCH:
+		if (!memchr(note->name, '\0', sizeof(note->name)))
+			return say(error, "SPINE_MATCH takes up to 31 characters; use several, or --match", note);
+		return match_list_parse(&out->match, note->name, error);
 	case SPINE_NOTE_SHARE:
 		return take_share(note, out, error);
 	case SPINE_NOTE_PEER:

@@ -10,6 +10,7 @@
 #include <linux/types.h>
 
 #include "bpf/include/spine_manifest.h"
+#include "daemons/spined/match.h"
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "tools/lib/keel/buffer.h"
 
@@ -36,6 +37,7 @@ struct manifest {
 	uint32_t rate, burst; /* 0: the kernel's default */
 	uint32_t tick;        /* milliseconds; 0: none given */
 	uint32_t exports;     /* a bit for each handler of messages */
+	struct match_list match;
 	size_t shares;
 	struct manifest_share share[OSNC_SPINE_SHARES_MAX];
 	size_t imports;

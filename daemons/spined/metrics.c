@@ -23,7 +23,7 @@ static const struct {
 };
 
 /* Names of devices and extensions need no quoting but for a device's. */
-static void put_row(const char *name, const char *suffix, const json_t *extension, const json_t *value,
+static void put_row(const char *name, const char *suffix, const json_t *extension, const char *cpu, const json_t *value,
 		    struct keel_buffer *out)
 {
 	const char *device = json_string_value(json_object_get(extension, "device"));
@@ -34,14 +34,16 @@ static void put_row(const char *name, const char *suffix, const json_t *extensio
 			keel_buffer_putc(out, '\\');
 		keel_buffer_putc(out, (uint8_t)*device);
 	}
-	keel_buffer_printf(out, "\",extension=\"%s\"} %" JSON_INTEGER_FORMAT "\n",
-			   json_string_value(json_object_get(extension, "name")),
-			   json_is_true(value) ? 1 : json_integer_value(value));
+	keel_buffer_printf(out, "\",extension=\"%s", json_string_value(json_object_get(extension, "name")));
+	if (cpu)
+		keel_buffer_printf(out, "\",cpu=\"%s", cpu);
+	keel_buffer_printf(out, "\"} %" JSON_INTEGER_FORMAT "\n", json_is_true(value) ? 1 : json_integer_value(value));
 }
 
 int metrics_write(const json_t *extensions, struct keel_buffer *out)
 {
-	json_t *extension;
+	json_t *extension, *runs;
+	const char *cpu;
 	size_t i, k;
 
 	for (k = 0; k < KEEL_COUNT(counters); k++) {
@@ -51,7 +53,7 @@ int metrics_write(const json_t *extensions, struct keel_buffer *out)
 			char name[64];
 
 			snprintf(name, sizeof(name), "spine_extension_%s", counters[k].name);
-			put_row(name, "_total", extension,
+			put_row(name, "_total", extension, NULL,
 				json_object_get(json_object_get(extension, "counters"), counters[k].name), out);
 		}
 	}
@@ -59,7 +61,12 @@ int metrics_write(const json_t *extensions, struct keel_buffer *out)
 		keel_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", gauges[k].name, gauges[k].text,
 				   gauges[k].name);
 		json_array_foreach(extensions, i, extension)
-			put_row(gauges[k].name, "", extension, json_object_get(extension, gauges[k].field), out);
+			put_row(gauges[k].name, "", extension, NULL, json_object_get(extension, gauges[k].field), out);
 	}
+	keel_buffer_puts(out, "# HELP spine_extension_cpu_runs_total handler runs by CPU\n"
+			      "# TYPE spine_extension_cpu_runs_total counter\n");
+	json_array_foreach(extensions, i, extension)
+		json_object_foreach(json_object_get(extension, "cpu_runs"), cpu, runs)
+			put_row("spine_extension_cpu_runs", "_total", extension, cpu, runs, out);
 	return out->failed;
 }

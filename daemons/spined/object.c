@@ -11,6 +11,7 @@
 #include <bpf/libbpf.h>
 
 #include "daemons/spined/confinement.h"
+#include "daemons/spined/masking.h"
 
 static struct object_answer *answer;
 
@@ -85,11 +86,34 @@ static const struct {
 	{ "spine/fault", OSNC_SPINE_ON_FAULT },
 };
 
+/* Also the names from before libbpf 1.0, such as "xdp_drop", and the default of ip(8). */
+static bool section_is_xdp(const char *section)
+{
+	return !strcmp(section, "prog") ||
+	       (!strncmp(section, "xdp", 3) && !strstr(section, "devmap") && !strstr(section, "cpumap"));
+}
+
+static bool object_has_xdp(const struct bpf_object *object)
+{
+	struct bpf_program *program;
+
+	bpf_object__for_each_program(program, object)
+	{
+		if (section_is_xdp(bpf_program__section_name(program)))
+			return true;
+	}
+	return false;
+}
+
 /* "spine/am/7" */
 static bool read_section(const char *section, struct object_handler *out)
 {
 	char *end;
 
+	if (section_is_xdp(section)) {
+		out->event = OSNC_SPINE_ON_PACKET;
+		return true;
+	}
 	for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
 		if (strcmp(section, events[i].section))
 			continue;
@@ -103,44 +127,74 @@ static bool read_section(const char *section, struct object_handler *out)
 	return !*end && out->number < OSNC_SPINE_MESSAGES_MAX;
 }
 
-static int prepare_programs(struct bpf_object *object)
+/* Sets *chosen to the one packet handler that is loaded, or to NULL if the object has none. */
+static int packet_handler_choose(const struct bpf_object *object, const char *wanted, struct bpf_program **chosen)
 {
 	struct bpf_program *program;
+	char names[160] = "";
+	unsigned count = 0;
 
+	*chosen = NULL;
 	bpf_object__for_each_program(program, object)
 	{
-		struct object_handler *handler = &answer->handler[answer->handlers];
-		const char *section = bpf_program__section_name(program);
+		struct object_handler handler = { 0 };
+		const size_t used = strlen(names);
 
-		if (answer->handlers == OSNC_SPINE_HANDLERS_MAX)
-			return fail(-E2BIG, "an extension has at most 24 handlers");
-		if (!read_section(section, handler)) {
+		if (!read_section(bpf_program__section_name(program), &handler) ||
+		    handler.event != OSNC_SPINE_ON_PACKET)
+			continue;
+		snprintf(names + used, sizeof(names) - used, "%s%s", count++ ? ", " : "", bpf_program__name(program));
+		if (!*chosen && (!wanted || !strcmp(wanted, bpf_program__name(program))))
+			*chosen = program;
+	}
+	if (!wanted && count > 1)
+		snprintf(
+			answer->warning, sizeof(answer->warning),
+			"the object has several packet programs and the first was installed; --program selects one of: %s",
+			names);
+	if (!wanted || *chosen)
+		return 0;
+	snprintf(answer->said, sizeof(answer->said), "it has no packet program %.64s, only: %s\n", wanted,
+		 count ? names : "none");
+	return -ENOENT;
+}
+
+static int prepare_programs(struct bpf_object *object, const char *wanted)
+{
+	const bool has_xdp = object_has_xdp(object);
+	struct bpf_program *program, *chosen;
+	const int ret = packet_handler_choose(object, wanted, &chosen);
+
+	if (ret)
+		return ret;
+	bpf_object__for_each_program(program, object)
+	{
+		const char *section = bpf_program__section_name(program);
+		struct object_handler handler = { 0 };
+		const bool known = read_section(section, &handler);
+
+		if (!known && (!has_xdp || !strncmp(section, "spine", 5))) {
 			snprintf(
 				answer->said, sizeof(answer->said),
-				"%s: the section %s is none of spine/packet, spine/am/0 to 15, spine/tick, spine/init, spine/exit and "
-				"spine/fault\n",
+				"%s: the section %s is none of xdp, spine/packet, spine/am/0 to 15, spine/tick, spine/init, "
+				"spine/exit and spine/fault\n",
 				bpf_program__name(program), section);
 			return -EINVAL;
 		}
-		snprintf(handler->function, sizeof(handler->function), "%s", bpf_program__name(program));
-		answer->handlers++;
+		/* beside an XDP program there are often others, for tc or tracing */
+		bpf_program__set_autoload(program,
+					  known && (handler.event != OSNC_SPINE_ON_PACKET || program == chosen));
+		if (!bpf_program__autoload(program))
+			continue;
+		if (answer->handlers == OSNC_SPINE_HANDLERS_MAX)
+			return fail(-E2BIG, "an extension has at most 24 handlers");
+		if (!answer->handlers)
+			answer->ordinary = section_is_xdp(section);
+		snprintf(handler.function, sizeof(handler.function), "%s", bpf_program__name(program));
+		answer->handler[answer->handlers++] = handler;
 	}
-	return answer->handlers ? 0 : fail(-ENOEXEC, "there is no handler in it: a function in a section spine/...");
-}
-
-/* libbpf has looked up the module's functions by now, and has loaded none of the programs. */
-static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *options, long trusted)
-{
-	return trusted ? 0 : confine_distrust();
-}
-
-/* All that read_section() takes. */
-static int claim_sections(bool trusted)
-{
-	LIBBPF_OPTS(libbpf_prog_handler_opts, options, .cookie = trusted, .prog_prepare_load_fn = before_load);
-	const int id = libbpf_register_prog_handler("spine+", BPF_PROG_TYPE_XDP, 0, &options);
-
-	return id < 0 ? id : 0;
+	return answer->handlers ? 0
+				: fail(-ENOEXEC, "there is no handler in it: a function in a section xdp or spine/...");
 }
 
 /* ---- maps ------------------------------------------------------------------------------------------------------ */
@@ -177,6 +231,9 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 
 	bpf_object__for_each_map(map, object)
 	{
+		/* ordinary programs pin a map to keep it and to reach it, for which there are replace and spinectl map */
+		if (object_has_xdp(object))
+			bpf_map__set_pin_path(map, NULL);
 		if (bpf_map__pin_path(map))
 			return fail(-EPERM, "a map is to be pinned: spined keeps maps by their names, without pins");
 		for (size_t i = 0; i < olds; i++) {
@@ -197,15 +254,16 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 static double memory_of(const struct bpf_map *map, uint32_t processors)
 {
 	const double entries = bpf_map__max_entries(map), value = (bpf_map__value_size(map) + 7ull) & ~7ull;
+	const double slots = masking_entries(bpf_map__max_entries(map));
 	const double element = (double)bpf_map__key_size(map) + ELEMENT_OCTETS;
 
 	switch (bpf_map__type(map)) {
 	case BPF_MAP_TYPE_RINGBUF:
 		return entries;
 	case BPF_MAP_TYPE_ARRAY:
-		return entries * value;
+		return slots * value;
 	case BPF_MAP_TYPE_PERCPU_ARRAY:
-		return entries * (sizeof(void *) + value * processors);
+		return slots * (sizeof(void *) + value * processors);
 	case BPF_MAP_TYPE_PERCPU_HASH:
 	case BPF_MAP_TYPE_LRU_PERCPU_HASH:
 		return entries * (element + value * processors);
@@ -233,22 +291,79 @@ static int check_memory(struct bpf_object *object, const struct object_order *or
 	return -EPERM;
 }
 
+/* ---- loading --------------------------------------------------------------------------------------------------- */
+
+struct loading {
+	const struct object_order *order;
+	struct bpf_object *object;
+	bool prepared;
+};
+
+/* Whether a tenant's program may get this map, and this load has created it. */
+static bool map_needs_masking(const struct object_order *order, const struct bpf_map *map)
+{
+	bool shared = false;
+
+	for (size_t i = 0; i < order->olds; i++)
+		if (is_alike(&order->old[i], map))
+			return false;
+	for (uint32_t i = 0; i < answer->notes; i++)
+		shared |= answer->note[i].kind == SPINE_NOTE_SHARE &&
+			  !strncmp(answer->note[i].name, bpf_map__name(map), sizeof(answer->note[i].name));
+	return shared || !order->trusted;
+}
+
+/* libbpf has looked up the module's functions and created the maps by now, and has loaded none of the programs. */
+static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *options, long cookie)
+{
+	struct loading *loading = (struct loading *)cookie;
+	struct bpf_map *map;
+	int ret;
+
+	if (loading->prepared)
+		return 0;
+	ret = loading->order->trusted ? confine_suspend_trust(true) : confine_distrust();
+	bpf_object__for_each_map(map, loading->object)
+	{
+		if (!ret && map_needs_masking(loading->order, map))
+			ret = masking_apply(loading->object, map);
+	}
+	if (!ret && loading->order->trusted)
+		ret = confine_suspend_trust(false);
+	loading->prepared = !ret;
+	return ret;
+}
+
+/* All that read_section() takes; NULL stands for the names that libbpf does not know. */
+static int claim_sections(struct loading *loading)
+{
+	static const char *const sections[] = { "spine+", "xdp+", "xdp.frags+", NULL };
+	LIBBPF_OPTS(libbpf_prog_handler_opts, options, .cookie = (long)loading, .prog_prepare_load_fn = before_load);
+	int id = 0;
+
+	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]) && id >= 0; i++)
+		id = libbpf_register_prog_handler(sections[i], BPF_PROG_TYPE_XDP, 0, &options);
+	return id < 0 ? id : 0;
+}
+
 static int load(const struct object_order *order, int *fds)
 {
 	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "extension");
+	struct loading loading = { .order = order };
 	struct bpf_program *program;
 	struct bpf_object *object;
 	uint32_t i = 0;
 	int ret = take_notes(order->data, order->n);
 
 	if (!ret)
-		ret = claim_sections(order->trusted);
+		ret = claim_sections(&loading);
 	if (ret)
 		return ret;
 	object = bpf_object__open_mem(order->data, order->n, &options);
 	if (!object)
 		return errno < 4000 ? -errno : -ENOEXEC; /* above are libbpf's own */
-	ret = prepare_programs(object);
+	loading.object = object;
+	ret = prepare_programs(object, order->program);
 	if (!ret)
 		ret = check_memory(object, order);
 	if (!ret)
@@ -259,7 +374,13 @@ static int load(const struct object_order *order, int *fds)
 		ret = bpf_object__load(object);
 	if (ret)
 		return ret;
-	bpf_object__for_each_program(program, object) fds[i++] = bpf_program__fd(program);
+	if (!loading.prepared)
+		return fail(-EPERM, "libbpf loaded a program without the hook that drops privileges");
+	bpf_object__for_each_program(program, object)
+	{
+		if (bpf_program__autoload(program))
+			fds[i++] = bpf_program__fd(program);
+	}
 	return 0;
 }
 

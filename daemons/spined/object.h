@@ -24,6 +24,7 @@ struct object_map {
 struct object_order {
 	const void *data; /* the object file */
 	size_t n;
+	const char *program; /* the packet handler to choose; NULL: the first */
 	const struct object_map *old;
 	size_t olds;
 	uint64_t memory;     /* octets that its maps may hold when they are full */
@@ -41,7 +42,9 @@ struct object_handler {
 struct object_answer {
 	int32_t status; /* 0 or -errno */
 	uint32_t handlers, notes;
-	uint32_t kept; /* maps that were taken over */
+	uint32_t kept;     /* maps that were taken over */
+	uint32_t ordinary; /* 1: the first handler is in a section of XDP, not of SPINE */
+	char warning[256]; /* ends in a NUL */
 	struct object_handler handler[OSNC_SPINE_HANDLERS_MAX];
 	struct spine_note note[SPINE_MANIFEST_MAX];
 	char said[OBJECT_SAID]; /* ends in a NUL */

@@ -177,6 +177,7 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 		describe_end(status, &error);
 	} else {
 		answer->said[sizeof(answer->said) - 1] = '\0';
+		answer->warning[sizeof(answer->warning) - 1] = '\0';
 		for (size_t i = 0; i < answer->handlers; i++)
 			answer->handler[i].function[sizeof(answer->handler[i].function) - 1] = '\0';
 	}

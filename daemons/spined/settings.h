@@ -19,6 +19,9 @@ struct spined_settings {
 	uint64_t load_seconds;
 	char *control_path, *control_group;
 	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
+	bool tenant_confine;
+	char **tenant_traffic;
+	char **restore_devices, **restore_extensions;
 	bool router_bypass[ROUTER_BYPASS_NEVER];
 };
 

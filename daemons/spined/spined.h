@@ -16,6 +16,8 @@
 struct order;   /* an installation under way */
 struct routing; /* a router extension's mirror of the kernel's routes */
 struct watch;
+struct link;
+struct map_channel;
 
 /* The last ones, for explain. */
 struct refused {
@@ -33,6 +35,14 @@ struct spined {
 	struct watch *watch;
 	LIST_HEAD(, order) orders;
 	LIST_HEAD(, routing) routings;
+	LIST_HEAD(, map_channel) map_channels;
+	struct {
+		json_t *devices, *extensions; /* arrays of requests from the settings */
+		json_t *loading;              /* the one of the extensions that is being installed */
+		struct event_base *base;      /* on which that is awaited */
+		size_t next;                  /* among the extensions, in this pass */
+		bool again;                   /* something changed during this pass */
+	} restore;
 	struct event *routers_poll; /* pending while there are routings */
 	struct refused refused[REFUSALS_KEPT];
 	unsigned refusals; /* so far */
@@ -40,6 +50,39 @@ struct spined {
 
 /* control.c: 0, or -errno with error. */
 int control_start(struct spined *spined, struct keel_buffer *error);
+
+/* The extension or extensions that a request names, of those that user @uid may see. 0, or -errno with error. */
+int control_find(struct spined *spined, uid_t uid, const json_t *request, json_t **out, struct keel_buffer *error);
+
+/* device.c: the work of the verbs "device add" and "device remove". 0, or -errno with error. */
+int device_create(const json_t *request, struct link *link, struct keel_buffer *error);
+int device_destroy(const char *name, struct keel_buffer *error);
+/* Returns a new array of texts about what will not work on this device as its user may expect. */
+json_t *device_warnings(const struct link *link);
+
+/* map_channel.c: the verbs "map list" and "map open". */
+void map_list_run(struct keel_control_call *call, json_t *request, void *arg);
+void map_open_run(struct keel_control_call *call, json_t *request, void *arg);
+void map_channels_close(struct spined *spined);
+
+/* restore.c: the settings restore.devices and restore.extensions. */
+int restore_validate(const struct spined_settings *settings, struct keel_buffer *error);
+/* Reads the settings and creates what is missing. With @wait it returns when that is done. */
+void restore_start(struct spined *spined, bool wait);
+/* After a link event: creates what was waiting for a device. */
+void restore_settle(struct spined *spined);
+void restore_stop(struct spined *spined);
+
+struct install_caller {
+	uid_t uid;
+	bool restores; /* an extension of the same name is expected, and not logged as a refusal */
+	struct event_base *base;
+	/* Called once, possibly before install_start() returns. Takes @result, which is NULL after a failure. */
+	void (*done)(int ret, json_t *result, struct keel_buffer *error, void *arg);
+	void *arg;
+};
+
+void install_start(struct spined *spined, json_t *request, const struct install_caller *caller);
 
 /* install.c: the verbs install and replace; and the end of all that are under way. */
 void install_run(struct keel_control_call *call, json_t *request, void *arg);

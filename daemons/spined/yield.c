@@ -27,6 +27,13 @@ static const struct cause {
 	{ OSNC_SPINE_STACK_MASTER, IPV4 | IPV6, ROUTER_BYPASS_NEVER, "it is a port of a bridge, bond or VRF" },
 	{ OSNC_SPINE_STACK_IPV6_DISABLED, IPV6, ROUTER_BYPASS_NEVER, "IPv6 is disabled on it" },
 	{ OSNC_SPINE_STACK_IPV6_MTU, EGRESS, ROUTER_BYPASS_NEVER, "its IPv6 MTU is below its link MTU" },
+	{ OSNC_SPINE_STACK_GENERIC_XDP, IPV4 | IPV6, ROUTER_BYPASS_NEVER, "it runs XDP in generic mode" },
+	{ OSNC_SPINE_STACK_GENERIC_XDP | OSNC_SPINE_STACK_NO_XDP_XMIT, EGRESS, ROUTER_BYPASS_NEVER,
+	  "its driver does not transmit XDP frames" },
+	{ OSNC_SPINE_STACK_PEER_NO_NAPI, EGRESS, ROUTER_BYPASS_NEVER,
+	  "its peer does not poll for XDP frames; run ethtool -K PEER gro on" },
+	{ OSNC_SPINE_STACK_PEER_CHECKSUM, IPV4 | IPV6, ROUTER_BYPASS_NEVER,
+	  "its peer leaves checksums incomplete; run ethtool -K PEER tx off" },
 	{ LINK_STACK_UNKNOWN, IPV4 | IPV6, ROUTER_BYPASS_NEVER,
 	  "spine.ko did not report the host state; it may be outdated" },
 };

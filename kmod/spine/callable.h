@@ -43,6 +43,14 @@
 	X(bpf_xdp_load_bytes,                NONE, 500,  FIXED) \
 	X(bpf_xdp_store_bytes,               NONE, 500,  FIXED) \
 	X(bpf_xdp_get_buff_len,              NONE, 10,   FIXED) \
+	X(bpf_xdp_adjust_head,               NONE, 100,  FIXED) \
+	X(bpf_xdp_adjust_tail,               NONE, 500,  FIXED) \
+	/* locks: the holder is a run of bounded cost, or the kernel copying a value */ \
+	X(bpf_spin_lock,                     NONE, 200,  FIXED) \
+	X(bpf_spin_unlock,                   NONE, 20,   FIXED) \
+	/* debug output, which the verifier allows only with CAP_PERFMON */ \
+	X(bpf_trace_printk,                  NONE, 5000, FIXED) \
+	X(bpf_trace_vprintk,                 NONE, 5000, FIXED) \
 	/* time and chance */ \
 	X(bpf_ktime_get_ns,                  NONE, 100,  FIXED) \
 	X(bpf_ktime_get_coarse_ns,           NONE, 50,   FIXED) \

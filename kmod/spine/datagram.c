@@ -8,6 +8,7 @@
 #include <net/sock.h>
 #include <net/udp.h>
 
+#include "kmod/spine/cpu.h"
 #include "kmod/spine/inbox.h"
 
 /* ---- sending --------------------------------------------------------------------------------------------------- */
@@ -65,6 +66,8 @@ static int receive(struct sock *sock, struct sk_buff *skb)
 		read_sender(skb, &letter.other);
 		if (drop)
 			atomic_long_inc(&device->drop[drop]);
+		else if (spine_cpu_is_elsewhere(device))
+			spine_cpu_defer(device, &letter);
 		else if (spine_inbox_receive(device, &letter))
 			spine_datagram_send(device, &letter);
 	}

@@ -9,6 +9,7 @@
 
 #include "kmod/compat/link.h"
 #include "kmod/compat/netdevice.h"
+#include "kmod/spine/cpu.h"
 #include "kmod/spine/datagram.h"
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/handle.h"
@@ -159,6 +160,7 @@ static const struct nla_policy policy[OSNC_SPINE_LINK_MAX + 1] = {
 	[OSNC_SPINE_LINK_COUNT] = { .type = NLA_REJECT },
 	[OSNC_SPINE_LINK_PORT] = { .type = NLA_U16 },
 	[OSNC_SPINE_LINK_STACK] = { .type = NLA_REJECT },
+	[OSNC_SPINE_LINK_CPU] = { .type = NLA_U32 },
 };
 
 static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
@@ -174,10 +176,6 @@ static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
 	if (lower->type != ARPHRD_ETHER) {
 		NL_SET_ERR_MSG(extack, "link: no Ethernet device");
 		return -EINVAL;
-	}
-	if (!lower->netdev_ops->ndo_bpf) {
-		NL_SET_ERR_MSG(extack, "link: its driver has no native XDP");
-		return -EOPNOTSUPP;
 	}
 	return 0;
 }
@@ -229,6 +227,15 @@ static int listen(struct spine_device *device, struct nlattr *data[], struct net
 	return spine_datagram_listen(device, nla_get_u16(data[OSNC_SPINE_LINK_PORT]), extack);
 }
 
+static int spine_device_configure(struct spine_device *device, struct nlattr *data[], struct netlink_ext_ack *extack)
+{
+	int ret = 0;
+
+	if (data && data[OSNC_SPINE_LINK_CPU])
+		ret = spine_cpu_start(device, nla_get_u32(data[OSNC_SPINE_LINK_CPU]), extack);
+	return ret ?: listen(device, data, extack);
+}
+
 static int new_link(struct net *source, struct net_device *dev, struct nlattr *tb[], struct nlattr *data[],
 		    struct netlink_ext_ack *extack)
 {
@@ -246,6 +253,7 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 		return ret;
 	device->dev = dev;
 	device->lower = lower;
+	spine_cpu_init(device);
 	device->limit = data && data[OSNC_SPINE_LINK_LIMIT] ? nla_get_u32(data[OSNC_SPINE_LINK_LIMIT])
 							    : OSNC_SPINE_EXTENSIONS_MAX;
 	if (!tb[IFLA_ADDRESS])
@@ -262,13 +270,14 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	ret = enter(device, extack);
 	if (ret)
 		goto unlink;
-	ret = listen(device, data, extack);
+	ret = spine_device_configure(device, data, extack);
 	if (ret)
 		goto leave;
 	netif_stacked_transfer_operstate(lower, dev);
 	return 0;
 leave:
 	leave(device);
+	spine_cpu_stop(device);
 unlink:
 	netdev_upper_dev_unlink(lower, dev);
 unregister:
@@ -284,6 +293,7 @@ static void delete_link(struct net_device *dev, struct list_head *head)
 
 	spine_datagram_listen(device, 0, NULL);
 	leave(device);
+	spine_cpu_stop(device);
 	unregister_netdevice_queue(dev, head);
 	netdev_upper_dev_unlink(device->lower, dev);
 }
@@ -296,7 +306,7 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 	int ret = 0;
 
 	if (!data || !data[OSNC_SPINE_LINK_LIMIT])
-		return listen(device, data, extack);
+		return spine_device_configure(device, data, extack);
 	mutex_lock(&spine_lock);
 	set = spine_device_current(device);
 	if (set && set->count > nla_get_u32(data[OSNC_SPINE_LINK_LIMIT])) {
@@ -306,12 +316,12 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 		WRITE_ONCE(device->limit, nla_get_u32(data[OSNC_SPINE_LINK_LIMIT]));
 	}
 	mutex_unlock(&spine_lock);
-	return ret ?: listen(device, data, extack);
+	return ret ?: spine_device_configure(device, data, extack);
 }
 
 static size_t link_size(const struct net_device *dev)
 {
-	return 3 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16));
+	return 4 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16));
 }
 
 static int put_link(struct sk_buff *message, const struct net_device *dev)
@@ -327,7 +337,8 @@ static int put_link(struct sk_buff *message, const struct net_device *dev)
 	if (nla_put_u32(message, OSNC_SPINE_LINK_LIMIT, READ_ONCE(device->limit)) ||
 	    nla_put_u32(message, OSNC_SPINE_LINK_COUNT, count) ||
 	    nla_put_u16(message, OSNC_SPINE_LINK_PORT, READ_ONCE(device->port)) ||
-	    nla_put_u32(message, OSNC_SPINE_LINK_STACK, spine_stack_query(device->lower)))
+	    nla_put_u32(message, OSNC_SPINE_LINK_STACK, spine_stack_query(device->lower)) ||
+	    (device->cpu >= 0 && nla_put_u32(message, OSNC_SPINE_LINK_CPU, device->cpu)))
 		return -EMSGSIZE;
 	return 0;
 }
@@ -374,6 +385,9 @@ static int on_event(struct notifier_block *block, unsigned long event, void *dat
 	case NETDEV_DOWN:
 	case NETDEV_CHANGE:
 		netif_stacked_transfer_operstate(lower, device->dev);
+		fallthrough;
+	case NETDEV_FEAT_CHANGE:
+		spine_cpu_repin(device);
 		break;
 	}
 	return NOTIFY_DONE;
@@ -397,6 +411,7 @@ void spine_device_unregister(void)
 {
 	rtnl_link_unregister(&links);
 	unregister_netdevice_notifier(&events);
+	spine_cpu_exit();
 }
 
 MODULE_ALIAS_RTNL_LINK("spine");

@@ -3,8 +3,10 @@
 #ifndef OSNC_SPINE_DEVICE_H
 #define OSNC_SPINE_DEVICE_H
 
+#include <linux/llist.h>
 #include <linux/mutex.h>
 #include <linux/netdevice.h>
+#include <linux/workqueue.h>
 
 #include "kmod/spine/extension.h"
 
@@ -13,6 +15,7 @@ struct spine_device {
 	struct net_device *lower;
 	struct spine_set __rcu *set; /* changed with spine_lock held; NULL: none */
 	struct hlist_node node;      /* by lower, for packets */
+	int cpu;                     /* the dedicated CPU, or -1; see cpu.h */
 	struct socket __rcu *socket; /* for messages from beyond a router; NULL: none. Changed with RTNL held */
 	u16 port;                    /* its own */
 	u32 sid;
@@ -20,6 +23,12 @@ struct spine_device {
 	u32 heard;                              /* tick in which an Active Message came from the device below */
 	u32 limit;                              /* extensions that it may have */
 	atomic_long_t drop[__OSNC_SPINE_DROPS]; /* Active Messages for no endpoint of it, by reason */
+	/* with a dedicated CPU */
+	struct list_head dedicated;
+	bool was_threaded;          /* the lower device, before */
+	struct llist_head deferred; /* messages that arrived on other CPUs */
+	atomic_t deferred_count;
+	struct work_struct delivery;
 };
 
 /* Over every device's node and set. Taken within RTNL, never around it. */

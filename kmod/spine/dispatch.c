@@ -5,7 +5,9 @@
 
 #include "kmod/compat/kfunc.h"
 #include "kmod/spine/callable.h"
+#include "kmod/spine/cpu.h"
 #include "kmod/spine/device.h"
+#include "kmod/spine/guard.h"
 #include "kmod/spine/link.h"
 #include "kmod/spine/operation.h"
 #include "kmod/spine/run.h"
@@ -13,14 +15,16 @@
 /* Kept apart, so that the short way has the registers to itself. */
 static noinline u32 run_long(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
 {
-	return spine_run(frame, handler, packet);
+	return handler->guarded ? spine_guard_run(frame, handler, packet) : spine_run(frame, handler, packet);
 }
 
 /* Its purse does not reach: it is empty in quarantine, and no purse reaches for one that is barred. */
-static noinline u32 skip(const struct spine_handler *handler)
+static noinline u32 skip(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
 {
 	struct spine_extension *extension = handler->extension;
 
+	if (handler->guarded)
+		return spine_guard_run(frame, handler, packet);
 	if (READ_ONCE(extension->conduct.quarantine))
 		spine_extension_count(extension, QUARANTINED, 1);
 	else if (READ_ONCE(extension->barred))
@@ -49,7 +53,7 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 			continue;
 		}
 		if (unlikely(cpu->bucket.tokens < cost)) {
-			verdict = skip(at->handler);
+			verdict = skip(&frame, at->handler, packet);
 			if (verdict != OSNC_SPINE_PASS)
 				break;
 			continue;
@@ -106,7 +110,9 @@ __bpf_kfunc int spine_dispatch(struct xdp_md *context)
 	device = spine_device_find(packet->rxq->dev);
 	if (unlikely(!device))
 		device = spine_device_find_master(packet->rxq->dev);
-	if (device && unlikely(spine_link_concerns(packet)))
+	if (device && unlikely(spine_cpu_is_elsewhere(device)))
+		verdict = spine_cpu_refuse(device);
+	else if (device && unlikely(spine_link_concerns(packet)))
 		verdict = spine_link_receive(device, packet);
 	if (device && verdict == OSNC_SPINE_PASS)
 		set = rcu_dereference_bh(device->set);

@@ -8,18 +8,36 @@
 #include "kmod/compat/timer.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 #include "kmod/spine/core/contract.h"
+#include "kmod/spine/cpu.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/run.h"
+
+/* The timer is not pending. Bottom halves are off, so the CPU cannot go offline meanwhile. */
+static void spine_tick_arm(struct spine_extension *extension, u32 milliseconds)
+{
+	const int cpu = spine_cpu_get(extension->device);
+
+	extension->tick.expires = jiffies + msecs_to_jiffies(milliseconds);
+	if (cpu >= 0)
+		add_timer_on(&extension->tick, cpu);
+	else
+		add_timer(&extension->tick);
+}
 
 static void tick(struct timer_list *timer)
 {
 	struct spine_extension *extension = timer_container_of(extension, timer, tick);
 	const struct spine_handler *handler = spine_extension_handler(extension, OSNC_SPINE_ON_TICK, 0);
 
+	/* the device got its CPU after the timer was armed */
+	if (spine_cpu_is_elsewhere(extension->device)) {
+		spine_tick_arm(extension, 0);
+		return;
+	}
 	rcu_read_lock();
 	spine_run_event(extension, OSNC_SPINE_ON_TICK, 0);
 	rcu_read_unlock();
-	mod_timer(timer, jiffies + msecs_to_jiffies(handler->interval));
+	spine_tick_arm(extension, handler->interval);
 }
 
 struct spine_extension *spine_extension_make(const struct spine_wish *wish)
@@ -113,7 +131,7 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 	if (ret)
 		return ret;
 	if (finding->refusal) {
-		NL_SET_ERR_MSG(extack, "the contract is broken");
+		spine_inspect_explain(finding->refusal, extack);
 		return -EACCES;
 	}
 	if (finding->cost > extension->budget.burst) {
@@ -122,6 +140,8 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 	}
 	added->cost = finding->cost;
 	added->reaches = spine_inspect_reaches(added->prog);
+	added->scrubs = extension->owner && spine_inspect_calls(added->prog, "bpf_xdp_adjust_head");
+	added->guarded = added->scrubs || extension->match.count || extension->confine.count;
 	return add_maps(extension, added->prog);
 }
 
@@ -138,17 +158,31 @@ const struct spine_handler *spine_extension_handler(const struct spine_extension
 
 /* ---- coming and going ------------------------------------------------------------------------------------------ */
 
+struct spine_event_work {
+	struct spine_extension *extension;
+	enum osnc_spine_event event;
+};
+
 /* As in a timer, where the others run. */
-static bool run_once(struct spine_extension *extension, enum osnc_spine_event event)
+static long spine_event_work_run(void *data)
 {
+	const struct spine_event_work *work = data;
 	bool fine;
 
 	local_bh_disable();
 	rcu_read_lock();
-	fine = spine_run_event(extension, event, 0);
+	fine = spine_run_event(work->extension, work->event, 0);
 	rcu_read_unlock();
 	local_bh_enable();
 	return fine;
+}
+
+static bool run_once(struct spine_extension *extension, enum osnc_spine_event event)
+{
+	struct spine_event_work work = { extension, event };
+	const int cpu = spine_cpu_get(extension->device);
+
+	return cpu >= 0 ? work_on_cpu(cpu, spine_event_work_run, &work) : spine_event_work_run(&work);
 }
 
 bool spine_extension_begin(struct spine_extension *extension)
@@ -160,8 +194,11 @@ void spine_extension_start(struct spine_extension *extension)
 {
 	const struct spine_handler *handler = spine_extension_handler(extension, OSNC_SPINE_ON_TICK, 0);
 
-	if (handler)
-		mod_timer(&extension->tick, jiffies + msecs_to_jiffies(handler->interval));
+	if (!handler)
+		return;
+	local_bh_disable();
+	spine_tick_arm(extension, handler->interval);
+	local_bh_enable();
 }
 
 void spine_extension_end(struct spine_extension *extension)
@@ -234,11 +271,22 @@ void spine_extension_sum(const struct spine_extension *extension, u64 counter[OS
 	}
 }
 
+u64 spine_extension_runs(const struct spine_extension *extension, int cpu)
+{
+	const struct spine_extension_cpu *here = per_cpu_ptr(extension->cpu, cpu);
+	u64 runs = READ_ONCE(here->shown);
+	u32 i;
+
+	for (i = 0; i < extension->handlers; i++)
+		runs += READ_ONCE(here->ran[i]);
+	return runs;
+}
+
 /* ---- sets ------------------------------------------------------------------------------------------------------ */
 
 static u32 cost_of(const struct spine_handler *handler)
 {
-	return handler->extension->barred ? SPINE_COST_BARRED : handler->cost;
+	return handler->extension->barred || handler->guarded ? SPINE_COST_BARRED : handler->cost;
 }
 
 void spine_set_bar(const struct spine_set *set)

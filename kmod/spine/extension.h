@@ -11,6 +11,7 @@
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "kmod/spine/core/budget.h"
 #include "kmod/spine/core/contract.h"
+#include "kmod/spine/core/match.h"
 #include "kmod/spine/relabel.h"
 
 struct spine_device;
@@ -35,6 +36,8 @@ struct spine_handler {
 	u32 interval;          /* of an ON_TICK handler: milliseconds */
 	bool export;           /* other owners' extensions may call it */
 	bool reaches;          /* it calls functions of this module, which look at the run's frame */
+	bool scrubs;           /* a tenant's that can grow a packet into its headroom */
+	bool guarded;          /* a packet handler that runs through spine_guard_run() */
 };
 
 /* A map that an extension uses; its programs have the references. */
@@ -73,8 +76,9 @@ struct spine_extension {
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;
 	u32 priority;
-	u32 flags; /* enum osnc_spine_flag */
-	u32 rate;  /* a millisecond, as it was asked for */
+	u32 flags;                           /* enum osnc_spine_flag */
+	u32 rate;                            /* a millisecond, as it was asked for */
+	struct spine_matches match, confine; /* set before the handlers are added */
 	struct rcu_head rcu;
 };
 
@@ -83,7 +87,7 @@ struct spine_listener {
 	struct spine_extension_cpu __percpu *cpu;
 	const struct bpf_prog *prog;
 	const struct spine_handler *handler;
-	u32 cost; /* SPINE_COST_BARRED: the access policy bars it, so that no purse reaches, and the long way is taken, where that is seen */
+	u32 cost; /* SPINE_COST_BARRED, which no bucket can pay, keeps a barred or guarded handler off the fast path */
 	bool reaches;
 };
 
@@ -144,6 +148,9 @@ void spine_extension_fault(struct spine_extension *extension, enum spine_fault f
  * were charged are made of it here, and PASSED is counted down by those that do not pass.
  */
 void spine_extension_sum(const struct spine_extension *extension, u64 counter[OSNC_SPINE_COUNTER_MAX + 1]);
+
+/* The handler runs of @extension on one CPU. */
+u64 spine_extension_runs(const struct spine_extension *extension, int cpu);
 
 /* Counts on this processor; bottom halves are off. */
 #define spine_extension_count(extension, name, n) \

@@ -4,11 +4,13 @@
 #include <linux/filter.h>
 #include <linux/kallsyms.h>
 #include <linux/mm.h>
+#include <linux/netlink.h>
 #include <linux/slab.h>
 
 #include "kmod/spine/callable.h"
 #include "kmod/spine/core/contract.h"
 #include "kmod/spine/core/weight.h"
+#include "kmod/spine/freplace.h"
 #include "kmod/spine/operation.h"
 
 #define CALLEES_MAX 256 /* different helpers of one program */
@@ -195,6 +197,34 @@ bool spine_inspect_reaches(const struct bpf_prog *prog)
 	return false;
 }
 
+bool spine_inspect_calls(const struct bpf_prog *prog, const char *helper)
+{
+	char symbol[KSYM_SYMBOL_LEN];
+	u32 i;
+
+	for (i = 0; i < prog->len; i++) {
+		if (prog->insnsi[i].code != (BPF_JMP | BPF_CALL) || prog->insnsi[i].src_reg)
+			continue;
+		sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)prog->insnsi[i].imm);
+		if (!strcmp(symbol, helper))
+			return true;
+	}
+	return false;
+}
+
+void spine_inspect_explain(u32 refusal, struct netlink_ext_ack *extack)
+{
+	/* Linux 6.1 cannot format such a message */
+	static const char *const messages[] = {
+#define X(name, word, text) "the contract is broken: " word ": " text,
+		SPINE_REFUSALS(X)
+#undef X
+	};
+
+	if (extack)
+		extack->_msg = messages[refusal];
+}
+
 int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding *finding)
 {
 	struct inspection *inspection;
@@ -215,6 +245,8 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 	/* an interpreter's text is another one: its calls of functions are not what they seem */
 	if (!prog->jited || !find_functions(prog, inspection)) {
 		finding->refusal = SPINE_REFUSAL_SHAPE;
+	} else if (spine_freplace_detect(prog)) {
+		finding->refusal = SPINE_REFUSAL_FREPLACE;
 	} else {
 		text_normalize_calls(&inspection->text, (struct bpf_insn *)&inspection->scratch[2 * prog->len]);
 		collect_callees(inspection);

@@ -6,6 +6,7 @@
 #include "kmod/spine/core/finding.h"
 
 struct bpf_prog;
+struct netlink_ext_ack;
 
 /*
  * May sleep. 0 with @finding, which may be a refusal; or -ENOMEM. @prog stays the caller's; he must have a reference.
@@ -14,5 +15,11 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 
 /* Whether a program that has kept the contract calls functions of this module. */
 bool spine_inspect_reaches(const struct bpf_prog *prog);
+
+/* Whether a program that has kept the contract calls the helper with this kernel symbol. */
+bool spine_inspect_calls(const struct bpf_prog *prog, const char *helper);
+
+/* Sets the message of @extack, which may be NULL, to the word and the text of @refusal. */
+void spine_inspect_explain(u32 refusal, struct netlink_ext_ack *extack);
 
 #endif

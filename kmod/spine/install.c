@@ -7,6 +7,7 @@
 
 #include "kmod/spine/access.h"
 #include "kmod/spine/handle.h"
+#include "kmod/spine/inspect.h"
 #include "kmod/spine/label.h"
 #include "kmod/spine/policy.h"
 #include "kmod/spine/share.h"
@@ -111,7 +112,7 @@ int spine_install(struct spine_device *device, struct spine_extension *extension
 		return PTR_ERR(old);
 	if (!spine_share_admit(extension)) {
 		finding->refusal = SPINE_REFUSAL_FOREIGN_MAP;
-		NL_SET_ERR_MSG(extack, "the contract is broken");
+		spine_inspect_explain(finding->refusal, extack);
 		return -EACCES;
 	}
 	set = spine_set_change(spine_device_current(device), old, extension);
@@ -183,6 +184,10 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 		ret = spine_label_recall(extension, device, extack);
 	if (!ret)
 		ret = spine_install(device, extension, &installation, &finding, extack);
+	/* loaders other than ip(8) hide the extended acknowledgement */
+	if (finding.refusal && net_ratelimit())
+		netdev_notice(device->dev, "XDP program %s refused at instruction %u: %s: %s\n", prog->aux->name,
+			      finding.at, spine_refusal_word(finding.refusal), spine_refusal_text(finding.refusal));
 	if (ret)
 		spine_extension_free(extension);
 	else

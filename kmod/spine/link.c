@@ -34,7 +34,10 @@ static struct spine_device *find_peer(const struct spine_device *device, const s
 	    !is_straight(device->lower) || !is_straight(lower))
 		return NULL;
 	peer = spine_device_find(lower);
-	return peer && READ_ONCE(peer->heard) == (u32)jiffies ? peer : NULL;
+	if (!peer || READ_ONCE(peer->heard) != (u32)jiffies)
+		return NULL;
+	/* only a frame reaches a dedicated CPU */
+	return READ_ONCE(peer->cpu) < 0 && READ_ONCE(device->cpu) < 0 ? peer : NULL;
 }
 
 bool spine_link_hand_over(struct spine_device *device, struct spine_letter *letter)

@@ -9,6 +9,7 @@
 #include "kmod/spine/device.h"
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/function.h"
+#include "kmod/spine/guard.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
@@ -40,6 +41,8 @@ static const struct nla_policy policy[OSNC_SPINE_ATTR_MAX + 1] = {
 	[OSNC_SPINE_ATTR_HANDLERS] = NLA_POLICY_NESTED_ARRAY(handler_policy),
 	[OSNC_SPINE_ATTR_BINDINGS] = NLA_POLICY_NESTED_ARRAY(spine_binding_policy),
 	[OSNC_SPINE_ATTR_SHARES] = NLA_POLICY_NESTED_ARRAY(spine_share_policy),
+	[OSNC_SPINE_ATTR_MATCH] = { .type = NLA_BINARY },
+	[OSNC_SPINE_ATTR_CONFINE] = { .type = NLA_BINARY },
 };
 
 /* ---- what is asked for ----------------------------------------------------------------------------------------- */
@@ -198,7 +201,11 @@ static int do_install(struct sk_buff *request, struct genl_info *info)
 	attempt.extension = spine_extension_make(&wish);
 	if (!attempt.extension)
 		return -ENOMEM;
-	ret = add_handlers(&attempt);
+	ret = spine_guard_read(&attempt.extension->match, info->attrs[OSNC_SPINE_ATTR_MATCH], info->extack);
+	if (!ret)
+		ret = spine_guard_read(&attempt.extension->confine, info->attrs[OSNC_SPINE_ATTR_CONFINE], info->extack);
+	if (!ret)
+		ret = add_handlers(&attempt);
 	if (!ret)
 		ret = spine_share_read(attempt.extension, info->attrs[OSNC_SPINE_ATTR_SHARES], info->extack);
 	if (!ret)
@@ -246,6 +253,22 @@ static int put_counters(struct sk_buff *message, const struct spine_extension *e
 			return -EMSGSIZE;
 	nla_nest_end(message, nest);
 	return 0;
+}
+
+static int spine_cpu_runs_put(struct sk_buff *message, const struct spine_extension *extension)
+{
+	struct nlattr *attribute;
+	u32 cpus = nr_cpu_ids, cpu;
+
+	while (cpus && !(cpu_possible(cpus - 1) && spine_extension_runs(extension, cpus - 1)))
+		cpus--;
+	attribute = nla_reserve(message, OSNC_SPINE_ATTR_CPU_RUNS, cpus * sizeof(u64));
+	for (cpu = 0; attribute && cpu < cpus; cpu++) {
+		const u64 runs = cpu_possible(cpu) ? spine_extension_runs(extension, cpu) : 0;
+
+		memcpy(nla_data(attribute) + cpu * sizeof(runs), &runs, sizeof(runs));
+	}
+	return attribute ? 0 : -EMSGSIZE;
 }
 
 static int put_handler(struct sk_buff *message, const struct spine_handler *handler)
@@ -296,7 +319,7 @@ static int put_extension(struct sk_buff *message, const struct spine_device *dev
 	    nla_put_u32(message, OSNC_SPINE_ATTR_FAULTS, conduct.faults) ||
 	    nla_put_string(message, OSNC_SPINE_ATTR_FAULT_WORD, spine_fault_word(conduct.reason)) ||
 	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)) ||
-	    spine_share_put(message, extension))
+	    spine_share_put(message, extension) || spine_guard_put(message, extension))
 		return -EMSGSIZE;
 	return put_handlers(message, extension) ?: spine_handle_put(message, extension) ?: put_counters(message, extension);
 }
@@ -317,13 +340,16 @@ static bool is_asked(const struct dump *dump, const struct spine_device *device)
 
 static int dump_extension(struct dump *dump, const struct spine_device *device, struct spine_extension *extension)
 {
+	const bool first = !dump->message->len;
 	void *header = genlmsg_put(dump->message, NETLINK_CB(dump->cb->skb).portid, dump->cb->nlh->nlmsg_seq, &family,
 				   NLM_F_MULTI, OSNC_SPINE_CMD_EXTENSION_GET);
 
 	if (!header)
 		return -EMSGSIZE;
 	genl_dump_check_consistent(dump->cb, header);
-	if (put_extension(dump->message, device, extension)) {
+	/* on a machine with hundreds of CPUs, the runs by CPU may not fit even an empty buffer */
+	if (put_extension(dump->message, device, extension) ||
+	    (spine_cpu_runs_put(dump->message, extension) && !first)) {
 		genlmsg_cancel(dump->message, header);
 		return -EMSGSIZE;
 	}

@@ -138,7 +138,9 @@ __bpf_kfunc int spine_send(struct xdp_md *context, __u32 endpoint, __u32 handler
 		       object == OSNC_SPINE_OBJECT_REMOTE ? OSNC_OP_SEND_AWAY : OSNC_OP_SEND);
 	if (!handle)
 		return -EBADF;
-	if (frame->event == OSNC_SPINE_ON_PACKET || handler > U16_MAX)
+	/* bpf_xdp_adjust_head() can shorten a message */
+	if (frame->event == OSNC_SPINE_ON_PACKET || handler > U16_MAX ||
+	    message->data_end - message->data != SPINE_RUN_MESSAGE)
 		return -EINVAL;
 	own = READ_ONCE(frame->extension->endpoint);
 	return own ? spine_outbox_request(own, &handle->target, message->data, handler) : -ENOTCONN;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/spine/outbox.h"
 
+#include "kmod/spine/cpu.h"
 #include "kmod/spine/datagram.h"
 #include "kmod/spine/inbox.h"
 #include "kmod/spine/link.h"
@@ -12,7 +13,9 @@ static enum osnc_spine_drop post(struct spine_device *device, struct spine_lette
 	if (letter->other.family != OSNC_SPINE_FAMILY_LINK)
 		return spine_datagram_send(device, letter);
 	if (spine_address_is_own(&letter->other, device->lower->dev_addr)) {
-		if (spine_inbox_receive(device, letter))
+		if (spine_cpu_is_elsewhere(device))
+			spine_cpu_defer(device, letter);
+		else if (spine_inbox_receive(device, letter))
 			spine_inbox_receive(device, letter);
 		return OSNC_SPINE_DROP_NONE;
 	}
@@ -20,6 +23,12 @@ static enum osnc_spine_drop post(struct spine_device *device, struct spine_lette
 	if (!this_cpu_read(spine_frame_top) && spine_link_hand_over(device, letter))
 		return OSNC_SPINE_DROP_NONE;
 	return spine_link_send(device, letter);
+}
+
+void spine_outbox_post(struct spine_device *device, struct spine_letter *letter)
+{
+	if (post(device, letter))
+		atomic_long_inc(&device->drop[OSNC_SPINE_DROP_LINK]);
 }
 
 /* The same, for @endpoint, which has counted the message as sent. */

@@ -16,4 +16,7 @@ int spine_outbox_flush(struct spine_endpoint *endpoint);
 int spine_outbox_request(struct spine_endpoint *endpoint, const struct spine_target *target, const u8 *octets,
 			 u16 handler);
 
+/* Sends a response that spine_inbox_receive() has produced. With bottom halves off and rcu_read_lock() held. */
+void spine_outbox_post(struct spine_device *device, struct spine_letter *letter);
+
 #endif

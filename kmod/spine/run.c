@@ -2,6 +2,8 @@
 #include "kmod/spine/run.h"
 
 #include "kmod/compat/redirect.h"
+#include "kmod/spine/cpu.h"
+#include "kmod/spine/guard.h"
 
 #define SPINE_WITHIN_MAX 3 /* frames below that of a message: each has one on the stack */
 
@@ -143,9 +145,13 @@ int spine_run_call(struct spine_frame *frame, const struct spine_handler *handle
 		return -ELOOP;
 	if (READ_ONCE(called.extension->conduct.quarantine) || READ_ONCE(called.extension->barred))
 		return -ENOENT;
+	if (spine_cpu_is_elsewhere(called.extension->device))
+		return -EXDEV;
 	if (called.spent > OSNC_SPINE_COST_MAX || !pay(called.payer, handler->cost))
 		return -EBUSY;
 	spine_extension_count(called.extension, CALLED, 1);
+	if (unlikely(handler->scrubs))
+		spine_guard_scrub(packet);
 	spine_frame_push(&called);
 	answer = bpf_prog_run(handler->prog, packet);
 	spine_frame_pop(&called);

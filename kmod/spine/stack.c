@@ -127,13 +127,30 @@ static u32 stack_query_ipv6(const struct net_device *lower)
 	return 0;
 }
 
+/* A veth loses XDP frames unless its peer polls, and XDP cannot complete a checksum that the peer has left open. */
+static u32 stack_query_driver(struct net_device *lower)
+{
+	const struct net_device_ops *driver = lower->netdev_ops;
+	struct net_device *peer = driver->ndo_get_peer_dev ? driver->ndo_get_peer_dev(lower) : NULL;
+	u32 stack = driver->ndo_xdp_xmit ? 0 : OSNC_SPINE_STACK_NO_XDP_XMIT;
+
+	if (!driver->ndo_bpf || rcu_access_pointer(lower->xdp_prog))
+		return stack | OSNC_SPINE_STACK_GENERIC_XDP;
+	if (peer && !(peer->wanted_features & NETIF_F_GRO) && !peer->xdp_state[XDP_MODE_DRV].prog &&
+	    !peer->xdp_state[XDP_MODE_DRV].link)
+		stack |= OSNC_SPINE_STACK_PEER_NO_NAPI;
+	if (peer && peer->features & NETIF_F_CSUM_MASK)
+		stack |= OSNC_SPINE_STACK_PEER_CHECKSUM;
+	return stack;
+}
+
 u32 spine_stack_query(struct net_device *lower)
 {
 	u32 stack;
 
 	rcu_read_lock();
 	stack = stack_query_netfilter(lower) | stack_query_xfrm(dev_net(lower)) | stack_query_tc(lower) |
-		stack_query_uppers(lower) | stack_query_ipv6(lower);
+		stack_query_uppers(lower) | stack_query_ipv6(lower) | stack_query_driver(lower);
 	rcu_read_unlock();
 	return stack;
 }

@@ -10,6 +10,7 @@
 static const struct keel_option device_rows[] = {
 	{ "limit", 'l', KEEL_OPTION_NUMBER, AT(limit), "N", "Maximum extensions, 1 to 64 (default: 64)." },
 	{ "port", 'u', KEEL_OPTION_NUMBER, AT(port), "N", "UDP port for Active Messages, usually 48864." },
+	{ "cpu", 'c', KEEL_OPTION_NUMBER, AT(cpu), "N", "Run the device's extensions only on this CPU." },
 };
 
 #define ROWS_OF_EXTENSION \
@@ -18,6 +19,8 @@ static const struct keel_option device_rows[] = {
 	{ "burst", 'b', KEEL_OPTION_NUMBER, AT(burst), "N", "Token bucket size in weighted instructions." }, \
 	{ "tick", 't', KEEL_OPTION_NUMBER, AT(tick), "MS", "Interval of the tick handler in milliseconds." }, \
 	{ "on-failure", 'f', KEEL_OPTION_STRING, AT(on_failure), "MODE", "Failure mode: pass, xdp or drop." }, \
+	{ "match", 'm', KEEL_OPTION_STRING, AT(match), "TRAFFIC", "Run only for these packets, as in udp port 53." }, \
+	{ "program", 'e', KEEL_OPTION_STRING, AT(program), "NAME", "The packet program, if the object has several." }, \
 	{ "owner", 'o', KEEL_OPTION_NUMBER, AT(owner), "UID", "Install on behalf of this user (root only)." }
 
 static const struct keel_option install_rows[] = {
@@ -53,6 +56,11 @@ static const struct command rows[] = {
 	{ { "stats", "[DEVICE [NAME]]", "Show non-zero counters.", stats_rows, KEEL_COUNT(stats_rows), 0, 2 }, "list", fill_which, show_stats },
 	{ { "endpoints", "[DEVICE]", "List Active Message endpoints.", NULL, 0, 0, 1 }, "endpoints", fill_which, show_endpoints },
 	{ { "explain", "DEVICE NAME", "Explain an extension's state.", NULL, 0, 2, 2 }, "explain", fill_which, show_reasons },
+	{ { "map list", "DEVICE NAME", "List an extension's maps.", NULL, 0, 2, 2 }, "map list", fill_which, show_maps },
+	{ { "map dump", "DEVICE NAME MAP", "Print all elements of a map.", NULL, 0, 3, 3 }, NULL, NULL, show_elements, run_map_read },
+	{ { "map get", "DEVICE NAME MAP KEY", "Print one element of a map.", NULL, 0, 4, 4 }, NULL, NULL, show_elements, run_map_read },
+	{ { "map set", "DEVICE NAME MAP KEY VALUE", "Create or change an element.", NULL, 0, 5, 5 }, NULL, NULL, NULL, run_map_write },
+	{ { "map delete", "DEVICE NAME MAP KEY", "Delete an element.", NULL, 0, 4, 4 }, NULL, NULL, NULL, run_map_write },
 	{ { "router start", "DEVICE DEVICE...", "Route IPv4 and IPv6 in XDP.", router_rows, KEEL_COUNT(router_rows), 2, 17 }, NULL, NULL, show_routers, run_router_start },
 	{ { "router stop", "", "Remove the router extensions.", NULL, 0, 0, 0 }, NULL, NULL, NULL, run_router_stop },
 	{ { "status", "", "Show whether spined is running.", NULL, 0, 0, 0 }, "status", fill_which, show_status },

@@ -20,8 +20,8 @@ struct global {
 struct given {
 	bool json;
 	bool prometheus;
-	const char *name, *object, *on_failure;
-	uint64_t priority, rate, burst, tick, owner, limit, port; /* UNSET: not given */
+	const char *name, *object, *on_failure, *match, *program;
+	uint64_t priority, rate, burst, tick, owner, limit, port, cpu; /* UNSET: not given */
 };
 
 #define UNSET UINT64_MAX
@@ -46,6 +46,10 @@ int ask(const struct global *global, json_t *request, json_t **answer);
 int run_router_start(const struct global *global, const struct given *given, char **operands, int n, json_t **answer);
 int run_router_stop(const struct global *global, const struct given *given, char **operands, int n, json_t **answer);
 
+/* map.c: dump and get; set and delete */
+int run_map_read(const struct global *global, const struct given *given, char **operands, int n, json_t **answer);
+int run_map_write(const struct global *global, const struct given *given, char **operands, int n, json_t **answer);
+
 /* request.c */
 /* Puts the object file into the request. 0 or -errno with error. */
 int set_object(const char *path, json_t *request, struct keel_buffer *error);
@@ -64,6 +68,10 @@ void show_whole(const struct given *given, const json_t *answer, FILE *out);
 void show_stats(const struct given *given, const json_t *answer, FILE *out);
 void show_endpoints(const struct given *given, const json_t *answer, FILE *out);
 void show_reasons(const struct given *given, const json_t *answer, FILE *out);
+void show_maps(const struct given *given, const json_t *answer, FILE *out);
+void show_elements(const struct given *given, const json_t *answer, FILE *out);
+/* Prints the "warnings" that any answer may have. */
+void show_warnings(const json_t *answer, FILE *out);
 void show_status(const struct given *given, const json_t *answer, FILE *out);
 
 #endif

@@ -73,8 +73,10 @@ static int run_command(const struct global *global, const struct command *comman
 	} else if (!status && command->show) {
 		command->show(given, answer, stdout);
 	}
+	if (!global->json && !given->json && !fflush(stdout))
+		show_warnings(answer, stderr);
 	json_decref(answer);
-	return fflush(stdout) && !status ? EXIT_REFUSED : status;
+	return (fflush(stdout) || ferror(stdout)) && !status ? EXIT_REFUSED : status;
 }
 
 int main(int argc, char **argv)
@@ -87,7 +89,8 @@ int main(int argc, char **argv)
 			       .tick = UNSET,
 			       .owner = UNSET,
 			       .limit = UNSET,
-			       .port = UNSET };
+			       .port = UNSET,
+			       .cpu = UNSET };
 	const void *row;
 	int at;
 

@@ -17,6 +17,13 @@ static void set_number(json_t *request, const char *name, uint64_t value)
 		json_object_set_new(request, name, json_integer((json_int_t)value));
 }
 
+/* Text that is not UTF-8 becomes a value that spined refuses. */
+static void request_set_text(json_t *request, const char *name, const char *text)
+{
+	if (text && json_object_set_new(request, name, json_string(text)))
+		json_object_set_new(request, name, json_string("?"));
+}
+
 int fill_which(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
 	if (n > 0)
@@ -32,6 +39,7 @@ int fill_device_add(const struct given *given, char **operands, int n, json_t *r
 	json_object_set_new(request, "lower", json_string(operands[1]));
 	set_number(request, "limit", given->limit);
 	set_number(request, "port", given->port);
+	set_number(request, "cpu", given->cpu);
 	return 0;
 }
 
@@ -96,8 +104,9 @@ static int fill_extension(const struct given *given, const char *device, const c
 	json_object_set_new(request, "device", json_string(device));
 	if (name)
 		json_object_set_new(request, "name", json_string(name));
-	if (given->on_failure && json_object_set_new(request, "on_failure", json_string(given->on_failure)))
-		json_object_set_new(request, "on_failure", json_null()); /* not UTF-8: spined names the modes */
+	request_set_text(request, "on_failure", given->on_failure);
+	request_set_text(request, "match", given->match);
+	request_set_text(request, "program", given->program);
 	set_number(request, "priority", given->priority);
 	set_number(request, "rate", given->rate);
 	set_number(request, "burst", given->burst);

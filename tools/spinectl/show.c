@@ -26,10 +26,48 @@ void show_devices(const struct given *given, const json_t *answer, FILE *out)
 	json_t *device;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "devices"), i, device)
-		fprintf(out, "%s on %s: %lld of %lld extensions%s%s\n", word(device, "device"), word(device, "lower"),
+	json_array_foreach(json_object_get(answer, "devices"), i, device) {
+		fprintf(out, "%s on %s: %lld of %lld extensions%s%s%s", word(device, "device"), word(device, "lower"),
 			number(device, "extensions"), number(device, "limit"), is_true(device, "up") ? "" : ", down",
-			is_true(device, "attached") ? "" : ", no packets reach them");
+			is_true(device, "attached") ? "" : ", no packets reach them",
+			strcmp(word(device, "mode"), "generic") ? "" : ", generic XDP");
+		if (json_object_get(device, "cpu"))
+			fprintf(out, ", CPU %lld", number(device, "cpu"));
+		fputc('\n', out);
+	}
+}
+
+void show_warnings(const json_t *answer, FILE *out)
+{
+	json_t *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
+		fprintf(out, "spinectl: warning: %s\n", json_string_value(warning));
+}
+
+void show_maps(const struct given *given, const json_t *answer, FILE *out)
+{
+	json_t *map;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "maps"), i, map)
+		fprintf(out, "%s %s key_size=%lld value_size=%lld max_entries=%lld\n", word(map, "map"),
+			word(map, "type"), number(map, "key_size"), number(map, "value_size"),
+			number(map, "max_entries"));
+}
+
+void show_elements(const struct given *given, const json_t *answer, FILE *out)
+{
+	json_t *element, *value;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(answer, "elements"), i, element) {
+		fputs(word(element, "key"), out);
+		json_array_foreach(json_object_get(element, "values"), k, value)
+			fprintf(out, " %s", json_string_value(value));
+		fputc('\n', out);
+	}
 }
 
 static void show_left_to_host(const json_t *object, FILE *out)
@@ -86,7 +124,9 @@ static void show_fields(const json_t *object, FILE *out)
 	json_t *value;
 
 	json_object_foreach((json_t *)(uintptr_t)object, name, value) {
-		if (json_is_string(value))
+		if (json_is_string(value) && strchr(json_string_value(value), ' '))
+			fprintf(out, " %s=\"%s\"", name, json_string_value(value));
+		else if (json_is_string(value))
 			fprintf(out, " %s=%s", name, json_string_value(value));
 		else if (json_is_integer(value))
 			fprintf(out, " %s=%" JSON_INTEGER_FORMAT, name, json_integer_value(value));
@@ -120,6 +160,8 @@ static void show_parts(const json_t *parts, const char *each, FILE *out)
 void show_whole(const struct given *given, const json_t *answer, FILE *out)
 {
 	const json_t *extension = json_array_get(json_object_get(answer, "extensions"), 0);
+	const char *cpu;
+	json_t *runs;
 
 	fputs(word(extension, "name"), out);
 	show_fields(extension, out);
@@ -127,6 +169,8 @@ void show_whole(const struct given *given, const json_t *answer, FILE *out)
 	show_parts(json_object_get(extension, "handles"), "handle", out);
 	show_parts(json_object_get(extension, "shares"), "share", out);
 	show_counters(extension, "  ", out);
+	json_object_foreach(json_object_get(extension, "cpu_runs"), cpu, runs)
+		fprintf(out, "  cpu %s runs %" JSON_INTEGER_FORMAT "\n", cpu, json_integer_value(runs));
 }
 
 void show_stats(const struct given *given, const json_t *answer, FILE *out)

@@ -33,7 +33,9 @@
 	/* maps */ \
 	X(MAP_TYPE,      "map_type",      "a map type can reach outside the extension, or its memory is not accounted") \
 	X(FOREIGN_MAP,   "foreign_map",   "a map of another owner is not shared with this owner, or would be shared further") \
-	X(MAP_SEED,      "map_seed",      "a hash map has no random seed, so its owner could force collisions")
+	X(MAP_SEED,      "map_seed",      "a hash map has no random seed, so its owner could force collisions") \
+	/* other programs */ \
+	X(FREPLACE,      "freplace",      "another program replaces a function, as in a libxdp dispatcher; set LIBXDP_SKIP_DISPATCHER=1")
 /* clang-format on */
 
 enum spine_refusal {

@@ -28,12 +28,6 @@ struct clock {
 };
 MAP(clocks, ARRAY, __u32, struct clock);
 
-struct locked {
-	struct bpf_spin_lock lock;
-	__u32 value;
-};
-MAP(locks, ARRAY, __u32, struct locked);
-
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4096);
@@ -376,12 +370,6 @@ ATTACK(helper__sockets_of_the_host)
 	return XDP_PASS;
 }
 
-ATTACK(helper__fill_the_log)
-{
-	bpf_printk("again");
-	return XDP_PASS;
-}
-
 ATTACK(helper__events_to_anybody)
 {
 	__u32 zero = 0;
@@ -390,32 +378,9 @@ ATTACK(helper__events_to_anybody)
 	return XDP_PASS;
 }
 
-ATTACK(helper__frame_begins_elsewhere)
-{
-	return bpf_xdp_adjust_head(context, 4) ? XDP_DROP : XDP_PASS;
-}
-
-ATTACK(helper__frame_ends_elsewhere)
-{
-	return bpf_xdp_adjust_tail(context, -4) ? XDP_DROP : XDP_PASS;
-}
-
 ATTACK(helper__words_to_the_host)
 {
 	return bpf_xdp_adjust_meta(context, -4) ? XDP_DROP : XDP_PASS;
-}
-
-ATTACK(helper__lock_out_the_others)
-{
-	__u32 zero = 0;
-	struct locked *locked = bpf_map_lookup_elem(&locks, &zero);
-
-	if (locked) {
-		bpf_spin_lock(&locked->lock);
-		locked->value++;
-		bpf_spin_unlock(&locked->lock);
-	}
-	return XDP_PASS;
 }
 
 ATTACK(helper__since_when_does_it_run)

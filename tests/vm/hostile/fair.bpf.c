@@ -471,4 +471,9 @@ FAIR(shares_its_load)
 	return ip ? spine_forward(context, mix(ip->saddr, ip->daddr) & 3) : XDP_PASS;
 }
 
+FAIR(resizes_the_frame)
+{
+	return bpf_xdp_adjust_head(context, -4) || bpf_xdp_adjust_tail(context, 4) ? XDP_DROP : XDP_PASS;
+}
+
 char LICENSE[] SEC("license") = "GPL";

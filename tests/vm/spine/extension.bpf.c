@@ -273,7 +273,7 @@ int leaves(struct xdp_md *context)
 SEC("xdp")
 int changes_the_frame(struct xdp_md *context)
 {
-	return bpf_xdp_adjust_head(context, 4) ? XDP_DROP : XDP_PASS;
+	return bpf_xdp_adjust_meta(context, -4) ? XDP_DROP : XDP_PASS;
 }
 
 /* 500 instructions that the verifier reads once, and 180 calls of them. */

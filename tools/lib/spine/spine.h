@@ -105,6 +105,37 @@ int spine_descriptor(const struct spine_endpoint *endpoint);
 /* What a reason means, in a word; "unknown" beyond the list. */
 const char *spine_reason(unsigned int reason);
 
+/* A map of an installed extension, reached through spined. Root may open any map, and a tenant its own. */
+struct spine_map;
+
+struct spine_map_info {
+	uint32_t type; /* enum bpf_map_type */
+	uint32_t key_size, value_size, max_entries;
+	uint32_t cpus;        /* of a per-CPU map: the possible CPUs; otherwise 0 */
+	uint32_t buffer_size; /* of a value argument: value_size, or per CPU that size rounded up to 8 bytes */
+};
+
+/*
+ * @control: spined's socket; NULL: $SPINED_CONTROL, or else /run/spined/control. -ENODEV: no such device; -ENOENT: no
+ * such extension or map; -ECONNREFUSED: spined is not running; -EACCES: the caller is not a tenant.
+ */
+int spine_map_open(struct spine_map **map, const char *control, const char *device, const char *extension,
+		   const char *name);
+/* Makes the pointer NULL; a pointer to NULL is accepted. */
+void spine_map_close(struct spine_map **map);
+/* The result is valid until spine_map_close(). */
+const struct spine_map_info *spine_map_describe(const struct spine_map *map);
+
+/* These fail as bpf(2) does; -ENOENT: no such key. An update creates or replaces the element. */
+int spine_map_lookup(struct spine_map *map, const void *key, void *value);
+int spine_map_update(struct spine_map *map, const void *key, const void *value);
+int spine_map_delete(struct spine_map *map, const void *key);
+/* Writes the key after @key, or the first one if @key is NULL. -ENOENT: there is none. */
+int spine_map_next(struct spine_map *map, const void *key, void *next);
+
+/* The BPF map's descriptor, for mmap(2) or libbpf; it belongs to @map. Only root gets one: otherwise -EPERM. */
+int spine_map_descriptor(const struct spine_map *map);
+
 /* ---- regions: memory that the caller's extensions read and write ---- */
 
 struct spine_region;

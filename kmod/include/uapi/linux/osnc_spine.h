@@ -20,6 +20,7 @@
 #define OSNC_SPINE_MESSAGES_MAX 16   /* handlers for Active Messages among them */
 #define OSNC_SPINE_HANDLES_MAX 256   /* of an extension: 0 to 255 */
 #define OSNC_SPINE_SHARES_MAX 16     /* of an extension */
+#define OSNC_SPINE_MATCHES_MAX 16    /* in the match of an extension, and in its confinement */
 #define OSNC_SPINE_COST_MAX 65536    /* weighted instructions of one run */
 #define OSNC_SPINE_RATE_MAX 16777216 /* weighted instructions a millisecond and processor */
 #define OSNC_SPINE_RATE_DEFAULT 100000
@@ -60,8 +61,11 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_ENDPOINT, /* u32: number of an endpoint on its device; 0: what came for none */
 	OSNC_SPINE_ATTR_DROPS, /* nest: enum osnc_spine_drop and 1 -> u64: messages so far, first those that were taken */
 	OSNC_SPINE_ATTR_SENT, /* the same of what the endpoint wanted to send, first those that left; not of endpoint 0 */
-	OSNC_SPINE_ATTR_SHARES, /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
-	OSNC_SPINE_ATTR_FLAGS,  /* u32: mask of enum osnc_spine_flag */
+	OSNC_SPINE_ATTR_SHARES,   /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
+	OSNC_SPINE_ATTR_FLAGS,    /* u32: mask of enum osnc_spine_flag */
+	OSNC_SPINE_ATTR_MATCH,    /* array of struct osnc_spine_match: the packets that the extension asks for */
+	OSNC_SPINE_ATTR_CONFINE,  /* array of struct osnc_spine_match: the packets that it may have */
+	OSNC_SPINE_ATTR_CPU_RUNS, /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
@@ -70,6 +74,16 @@ enum osnc_spine_attribute {
 enum osnc_spine_flag {
 	OSNC_SPINE_FLAG_ABORT_DROPS = 1 << 0, /* as in XDP, an invalid verdict drops the packet and never quarantines */
 	OSNC_SPINE_FLAG_FAIL_CLOSED = 1 << 1, /* drop when over budget, in quarantine or after a fault */
+};
+
+/* A class of packets, by destination. A field of 0 accepts any value; all zeros accept every frame, also without IP. */
+struct osnc_spine_match {
+	__u8 version;             /* of IP: 4 or 6 */
+	__u8 protocol;            /* IPPROTO_*, after any IPv6 extension headers */
+	__u8 prefix;              /* significant bits of @address */
+	__u8 reserved;            /* 0 */
+	__u16 port_min, port_max; /* inclusive, in host byte order */
+	__u8 address[16];
 };
 
 /* When a handler runs. */
@@ -168,7 +182,8 @@ enum osnc_spine_share_attribute {
 	X(FAULTED,     "faulted",     "runs that ended in a fault") \
 	X(REFUSED,     "refused",     "runs skipped because the access policy no longer allows the extension") \
 	X(TIMED,       "timed",       "runs that were timed: the first of each tick on each CPU") \
-	X(NANOSECONDS, "nanoseconds", "total duration of the timed runs")
+	X(NANOSECONDS, "nanoseconds", "total duration of the timed runs") \
+	X(ESCAPED,     "escaped",     "packets dropped because the extension rewrote them to leave its confinement")
 /* clang-format on */
 
 enum osnc_spine_counter {
@@ -197,6 +212,7 @@ enum osnc_spine_link_attribute {
 	OSNC_SPINE_LINK_COUNT, /* u32, only read: extensions that it has */
 	OSNC_SPINE_LINK_PORT,  /* u16: UDP port on which it takes Active Messages, of all addresses; default 0: none */
 	OSNC_SPINE_LINK_STACK, /* u32, read-only: mask of enum osnc_spine_stack */
+	OSNC_SPINE_LINK_CPU,   /* u32: the dedicated CPU; absent if there is none */
 	__OSNC_SPINE_LINK_END,
 };
 #define OSNC_SPINE_LINK_MAX (__OSNC_SPINE_LINK_END - 1)
@@ -214,6 +230,10 @@ enum osnc_spine_stack {
 	OSNC_SPINE_STACK_MASTER = 1 << 8,
 	OSNC_SPINE_STACK_IPV6_DISABLED = 1 << 9,
 	OSNC_SPINE_STACK_IPV6_MTU = 1 << 10,
+	OSNC_SPINE_STACK_GENERIC_XDP = 1 << 11,
+	OSNC_SPINE_STACK_NO_XDP_XMIT = 1 << 12,
+	OSNC_SPINE_STACK_PEER_NO_NAPI = 1 << 13,
+	OSNC_SPINE_STACK_PEER_CHECKSUM = 1 << 14,
 };
 
 /* ---- Active Messages: octet offsets of the header, every field in network order ------------------------------------------------ */

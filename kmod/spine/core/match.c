@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/spine/core/match.h"
+
+#include <linux/if_ether.h>
+#include <linux/in.h>
+#include <linux/in6.h>
+
+#define VLAN_TAGS_MAX 2
+#define VLAN_TAG 4
+#define IPV4_HEADER 20
+#define IPV4_OFFSET_MASK 0x1fff
+#define IPV6_HEADER 40
+#define IPV6_OFFSET_MASK 0xfff8
+#define IPV6_EXTENSIONS_MAX 8
+#define IPV6_EXTENSION_MIN 8
+#define PORTS 4 /* bytes */
+
+static __u16 be16_read(const __u8 *at)
+{
+	return (__u16)(at[0] << 8 | at[1]);
+}
+
+/* The two IP parsers return the offset of the transport header, or 0 if this packet does not contain it. */
+static __u32 flow_parse_ipv4(struct spine_flow *flow, const __u8 *ip, __u32 size, enum spine_side side)
+{
+	if (size < IPV4_HEADER || ip[0] >> 4 != 4 || (ip[0] & 15) * 4 < IPV4_HEADER)
+		return 0;
+	flow->version = 4;
+	flow->protocol = ip[9];
+	flow->address = ip + 12 + 4 * side;
+	return be16_read(ip + 6) & IPV4_OFFSET_MASK ? 0 : (ip[0] & 15) * 4;
+}
+
+static int protocol_is_ipv6_extension(__u8 protocol)
+{
+	return protocol == IPPROTO_HOPOPTS || protocol == IPPROTO_ROUTING || protocol == IPPROTO_FRAGMENT ||
+	       protocol == IPPROTO_DSTOPTS;
+}
+
+static __u32 flow_parse_ipv6(struct spine_flow *flow, const __u8 *ip, __u32 size, enum spine_side side)
+{
+	__u32 at = IPV6_HEADER, headers = 0;
+	__u8 next;
+
+	if (size < IPV6_HEADER || ip[0] >> 4 != 6)
+		return 0;
+	flow->version = 6;
+	flow->address = ip + 8 + 16 * side;
+	for (next = ip[6]; protocol_is_ipv6_extension(next); headers++) {
+		const int fragment = next == IPPROTO_FRAGMENT;
+
+		if (headers == IPV6_EXTENSIONS_MAX || at + IPV6_EXTENSION_MIN > size)
+			return 0;
+		next = ip[at];
+		if (fragment && be16_read(ip + at + 2) & IPV6_OFFSET_MASK) {
+			flow->protocol = next;
+			return 0;
+		}
+		at += IPV6_EXTENSION_MIN * (fragment ? 1 : 1 + ip[at + 1]);
+	}
+	flow->protocol = next;
+	return at;
+}
+
+static int protocol_has_ports(__u8 protocol)
+{
+	return protocol == IPPROTO_UDP || protocol == IPPROTO_TCP || protocol == IPPROTO_SCTP ||
+	       protocol == IPPROTO_UDPLITE || protocol == IPPROTO_DCCP;
+}
+
+void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, enum spine_side side)
+{
+	__u32 at = ETH_HLEN, transport = 0, tags = 0;
+	__u16 type;
+
+	*flow = (struct spine_flow){ .version = 0 };
+	if (size < ETH_HLEN)
+		return;
+	for (type = be16_read(frame + at - 2); type == ETH_P_8021Q || type == ETH_P_8021AD; tags++) {
+		at += VLAN_TAG;
+		if (tags == VLAN_TAGS_MAX || at > size)
+			return;
+		type = be16_read(frame + at - 2);
+	}
+	if (type == ETH_P_IP)
+		transport = flow_parse_ipv4(flow, frame + at, size - at, side);
+	else if (type == ETH_P_IPV6)
+		transport = flow_parse_ipv6(flow, frame + at, size - at, side);
+	if (transport && at + transport + PORTS <= size && protocol_has_ports(flow->protocol))
+		flow->port = be16_read(frame + at + transport + 2 * side);
+}
+
+static int prefix_contains(const struct osnc_spine_match *match, const __u8 *address)
+{
+	const __u32 bytes = match->prefix / 8, bits = match->prefix % 8;
+	__u32 i;
+
+	for (i = 0; i < bytes; i++)
+		if (address[i] != match->address[i])
+			return 0;
+	return !bits || !((address[i] ^ match->address[i]) >> (8 - bits));
+}
+
+static int match_accept(const struct osnc_spine_match *match, const struct spine_flow *flow)
+{
+	if (match->protocol && match->protocol != flow->protocol)
+		return 0;
+	if (match->port_max && (flow->port < match->port_min || flow->port > match->port_max))
+		return 0;
+	return !match->version || (match->version == flow->version && prefix_contains(match, flow->address));
+}
+
+int spine_matches_accept(const struct spine_matches *matches, const struct spine_flow *flow)
+{
+	__u32 i;
+
+	for (i = 0; i < matches->count; i++)
+		if (match_accept(&matches->match[i], flow))
+			return 1;
+	return !matches->count;
+}
+
+int spine_match_is_valid(const struct osnc_spine_match *match)
+{
+	const __u32 bits = match->version == 4 ? 32 : match->version == 6 ? 128 : 0;
+
+	return (bits || !match->version) && match->prefix <= bits && !match->reserved &&
+	       match->port_min <= match->port_max && (match->port_min || !match->port_max);
+}

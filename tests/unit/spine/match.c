@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Traffic classes from their text (spined) to the decision on a frame (spine.ko). */
+#include "daemons/spined/match.h"
+
+#include <check.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#include "kmod/spine/core/match.h"
+#include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define MACS "020000000001020000000002"
+#define IPV4(first, fragment, protocol) "0800" first "0000200000" fragment "40" protocol "0000c0000201c0000282"
+#define IPV6(next) "86dd600000000010" next "4020010db800000000000000000000000120010db8000100000000000000000002"
+#define PORTS "04d20035" /* 1234 to 53 */
+#define UDP4 MACS IPV4("45", "0000", "11") PORTS
+#define OPTIONS(next) next "00000000000000"
+#define OPTIONS_4 OPTIONS("3c") OPTIONS("3c") OPTIONS("3c") OPTIONS("3c")
+
+/* clang-format off */
+static const struct {
+	const char *text, *frame;
+	enum spine_side side;
+	int accepted;
+} frames[] = {
+	{ "udp port 53", UDP4, SPINE_DESTINATION, 1 },
+	{ "udp port 53", UDP4, SPINE_SOURCE, 0 },
+	{ "dst 192.0.2.1 port 1234", UDP4, SPINE_SOURCE, 1 },
+	{ "tcp port 53", UDP4, SPINE_DESTINATION, 0 },
+	{ "port 54-60, port 1-52", UDP4, SPINE_DESTINATION, 0 },
+	{ "tcp, port 50-53", UDP4, SPINE_DESTINATION, 1 },
+	{ "dst 192.0.2.128/25", UDP4, SPINE_DESTINATION, 1 },
+	{ "dst 192.0.2.0/25", UDP4, SPINE_DESTINATION, 0 },
+	{ "dst 192.0.2.131", UDP4, SPINE_DESTINATION, 0 },
+	{ "ip6", UDP4, SPINE_DESTINATION, 0 },
+	{ "any", MACS "0806", SPINE_DESTINATION, 1 },
+	{ "ip, ip6, udp", MACS "0806", SPINE_DESTINATION, 0 },
+	{ "port 53", MACS IPV4("45", "0000", "01") PORTS, SPINE_DESTINATION, 0 },
+	{ "port 53", MACS IPV4("46", "0000", "11") "01010100" PORTS, SPINE_DESTINATION, 1 },
+	{ "udp", MACS IPV4("44", "0000", "11") PORTS, SPINE_DESTINATION, 0 },
+	{ "port 53", MACS IPV4("45", "2000", "11") PORTS, SPINE_DESTINATION, 1 },
+	{ "port 53", MACS IPV4("45", "0001", "11") PORTS, SPINE_DESTINATION, 0 },
+	{ "udp", MACS IPV4("45", "0001", "11") PORTS, SPINE_DESTINATION, 1 },
+	{ "port 53", MACS "88a8000581000006" IPV4("45", "0000", "06") PORTS, SPINE_DESTINATION, 1 },
+	{ "ip", MACS "810000048100000581000006" IPV4("45", "0000", "06") PORTS, SPINE_DESTINATION, 0 },
+	{ "udp dst 2001:db8:1::/48 port 53", MACS IPV6("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "dst 2001:db8:1::/48", MACS IPV6("11") PORTS, SPINE_SOURCE, 0 },
+	{ "udp port 53", MACS IPV6("00") "2c01000000000000" "0000000000000000" "11ff000100000000" PORTS, SPINE_DESTINATION, 1 },
+	{ "udp port 53", MACS IPV6("2c") "1100000800000000" PORTS, SPINE_DESTINATION, 0 },
+	{ "udp", MACS IPV6("2c") "1100000800000000" PORTS, SPINE_DESTINATION, 1 },
+	{ "udp", MACS IPV6("3c") OPTIONS_4 OPTIONS_4 OPTIONS("11") PORTS, SPINE_DESTINATION, 0 },
+};
+
+/* A result that starts with '!' is a part of the error message. */
+static const struct {
+	const char *text, *result;
+} texts[] = {
+	{ " UDP\tdst port 53 ,ip6 tcp\r\n", "udp port 53, ip6 tcp" },
+	{ "port 1-65535 dst 2001:DB8::/32 proto 33", "proto 33 dst 2001:db8::/32 port 1-65535" },
+	{ "dst 0.0.0.0/0, any, icmp6", "ip, any, icmp6" },
+	{ "", "!empty" },
+	{ "udp,", "!empty" },
+	{ "udp tcp", "!two protocols" },
+	{ "ip dst ::1", "!IPv4 and IPv6" },
+	{ "port 9-8", "!port needs" },
+	{ "port 65536", "!port needs" },
+	{ "port", "!port needs" },
+	{ "port 1 port 2", "!two ports" },
+	{ "icmp port 1", "!no ports" },
+	{ "dst 192.0.2.0/33", "!dst needs" },
+	{ "dst", "!dst needs" },
+	{ "proto 256", "!proto needs" },
+	{ "tcp, src 192.0.2.1", "!match \"src 192.0.2.1\": expected" },
+	{ "ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip,ip", "!more than 16" },
+};
+/* clang-format on */
+
+/* In memory of exactly that size, so that the sanitizer sees a read beyond it. */
+static int frame_is_accepted(const struct spine_matches *matches, const char *hex, size_t size, enum spine_side side)
+{
+	uint8_t *frame = malloc(size);
+	struct spine_flow flow;
+	int accepted;
+
+	for (size_t i = 0; i < size; i++)
+		frame[i] = (uint8_t)strtoul((char[]){ hex[2 * i], hex[2 * i + 1], '\0' }, NULL, 16);
+	spine_flow_parse(&flow, frame, (uint32_t)size, side);
+	accepted = spine_matches_accept(matches, &flow);
+	free(frame);
+	return accepted;
+}
+
+START_TEST(a_frame_is_classified)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const size_t size = strlen(frames[_i].frame) / 2;
+	struct match_list list = { .count = 0 };
+	struct spine_matches matches;
+
+	ck_assert_int_eq(match_list_parse(&list, frames[_i].text, &error), 0);
+	ck_assert(spine_match_is_valid(list.match));
+	matches.count = (uint32_t)list.count;
+	memcpy(matches.match, list.match, sizeof(matches.match));
+	ck_assert_int_eq(frame_is_accepted(&matches, frames[_i].frame, size, frames[_i].side), frames[_i].accepted);
+	for (size_t cut = 1; cut < size; cut++)
+		ck_assert_int_le(frame_is_accepted(&matches, frames[_i].frame, cut, frames[_i].side),
+				 frames[_i].accepted);
+}
+END_TEST
+
+START_TEST(a_text_is_read_or_refused)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
+	const char *result = texts[_i].result;
+	struct match_list list = { .count = 0 };
+
+	ck_assert_int_eq(match_list_parse(&list, texts[_i].text, &out), *result == '!' ? -EINVAL : 0);
+	match_list_format(list.match, list.count, &out);
+	if (*result == '!')
+		ck_assert_msg(strstr(keel_buffer_text(&out), result + 1) && !list.count, "%s", keel_buffer_text(&out));
+	else
+		ck_assert_str_eq(keel_buffer_text(&out), result);
+}
+END_TEST
+
+START_TEST(the_kernel_refuses_a_malformed_class)
+{
+	static const struct osnc_spine_match bad[] = {
+		{ .version = 5 },
+		{ .version = 4, .prefix = 33 },
+		{ .version = 6, .prefix = 129 },
+		{ .prefix = 1 },
+		{ .reserved = 1 },
+		{ .port_max = 1 },
+		{ .port_min = 2, .port_max = 1 },
+	};
+
+	for (size_t i = 0; i < KEEL_COUNT(bad); i++)
+		ck_assert(!spine_match_is_valid(&bad[i]));
+}
+END_TEST
+
+int main(void)
+{
+	TCase *tc = tcase_create("all");
+
+	tcase_add_loop_test(tc, a_frame_is_classified, 0, KEEL_COUNT(frames));
+	tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, KEEL_COUNT(texts));
+	tcase_add_test(tc, the_kernel_refuses_a_malformed_class);
+	return suite_run("spine_match", tc);
+}
