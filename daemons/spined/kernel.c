@@ -216,6 +216,21 @@ int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name
 	return keel_netlink_ask(kernel, message, OSNC_SPINE_ATTR_MAX, NULL, NULL, error);
 }
 
+int kernel_confine(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
+		   const struct match_list *traffic, struct keel_buffer *error)
+{
+	struct nl_msg *message = keel_netlink_message(kernel, OSNC_SPINE_CMD_CONFINE, 0);
+
+	if (!message || nla_put_u32(message, OSNC_SPINE_ATTR_DEVICE, device) ||
+	    nla_put_string(message, OSNC_SPINE_ATTR_NAME, name) || nla_put_u32(message, OSNC_SPINE_ATTR_OWNER, owner) ||
+	    nla_put(message, OSNC_SPINE_ATTR_CONFINE, (int)(traffic->count * sizeof(*traffic->match)),
+		    traffic->match)) {
+		nlmsg_free(message);
+		return -ENOMEM;
+	}
+	return keel_netlink_ask(kernel, message, OSNC_SPINE_ATTR_MAX, NULL, NULL, error);
+}
+
 /* ---- looking --------------------------------------------------------------------------------------------------- */
 
 static void set_number(json_t *object, const char *name, struct nlattr **attrs, int which)
@@ -342,7 +357,7 @@ static json_t *match_list_json(const struct nlattr *attribute)
 	if (!attribute)
 		return NULL;
 	match_list_format(nla_data(attribute), (size_t)nla_len(attribute) / sizeof(struct osnc_spine_match), &text);
-	return json_string(keel_buffer_text(&text));
+	return json_string(text.len ? keel_buffer_text(&text) : "none");
 }
 
 static json_t *cpu_runs_json(const struct nlattr *attribute)

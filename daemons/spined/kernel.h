@@ -42,6 +42,10 @@ int kernel_install(struct keel_netlink *kernel, const struct kernel_wish *wish, 
 int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
 		  struct keel_buffer *error);
 
+/* Confines an installed extension to @traffic; an empty list leaves it no packets. 0 or -errno with error. */
+int kernel_confine(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
+		   const struct match_list *traffic, struct keel_buffer *error);
+
 /*
  * An array of all extensions of a device (0: of all devices): {"device", "name", "owner", "priority", "rate", "burst", "cost", "faults", "fault", "quarantine", "on_failure",
  * "handlers": [{"event", "number", "program", "cost", "interval"}], "handles": [...], "shares": [{"map", "owner"}], "counters": {...},

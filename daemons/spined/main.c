@@ -79,6 +79,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		routers_settle(spined);
 	if (!ret)
+		traffic_enforce(settings, &spined->kernel);
+	if (!ret)
 		ret = make_folder(spined->settings->control_path);
 	if (!ret)
 		ret = control_start(spined, &error);
@@ -96,6 +98,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	struct spined *spined = state;
 
 	spined->settings = settings;
+	traffic_enforce(settings, &spined->kernel);
 	restore_start(spined, false);
 	return 0;
 }

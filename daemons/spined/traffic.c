@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
 #define SPACE " \t"
 
 /* Splits "USER: CLASS, ..." and returns the classes, or NULL. */
@@ -64,4 +67,61 @@ int traffic_lookup(const struct spined_settings *settings, uint32_t owner, struc
 			return -EINVAL;
 	}
 	return 0;
+}
+
+static bool extension_sees_packets(const json_t *extension)
+{
+	json_t *handler;
+	size_t i;
+
+	json_array_foreach(json_object_get(extension, "handlers"), i, handler)
+		if (!strcmp(json_string_value(json_object_get(handler, "event")),
+			    kernel_event_word(OSNC_SPINE_ON_PACKET)))
+			return true;
+	return false;
+}
+
+static void extension_confine(const json_t *extension, const struct spined_settings *settings,
+			      struct keel_netlink *kernel)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const uint32_t owner = (uint32_t)json_integer_value(json_object_get(extension, "owner"));
+	const char *device = json_string_value(json_object_get(extension, "device"));
+	const char *name = json_string_value(json_object_get(extension, "name"));
+	const char *before = json_string_value(json_object_get(extension, "confine"));
+	struct match_list list;
+	int ret;
+
+	if (!owner || !device || !extension_sees_packets(extension))
+		return;
+	ret = traffic_lookup(settings, owner, &list, &error);
+	if (!ret && !list.count && !settings->tenant_confine)
+		return;
+	match_list_format(list.match, list.count, &text);
+	keel_buffer_puts(&text, list.count ? "" : "none");
+	if (!ret && before && !strcmp(before, keel_buffer_text(&text)))
+		return;
+	if (!ret)
+		ret = kernel_confine(kernel, if_nametoindex(device), name, owner, &list, &error);
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot confine an extension", "device", device, "name", name, "why",
+			 error.len ? keel_buffer_text(&error) : strerror(-ret), NULL);
+	else
+		keel_log(KEEL_LOG_NOTICE, "extension confined", "device", device, "name", name, "traffic",
+			 keel_buffer_text(&text), NULL);
+}
+
+void traffic_enforce(const struct spined_settings *settings, struct keel_netlink *kernel)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_auto_t *all = NULL;
+	json_t *extension;
+	size_t i;
+
+	if (kernel_extensions(kernel, 0, &all, &error))
+		keel_log(KEEL_LOG_ERROR, "cannot list the extensions to confine", "why", keel_buffer_text(&error),
+			 NULL);
+	json_array_foreach(all, i, extension)
+		extension_confine(extension, settings, kernel);
 }

@@ -3,6 +3,7 @@
 #ifndef SPINED_TRAFFIC_H
 #define SPINED_TRAFFIC_H
 
+#include "daemons/spined/kernel.h"
 #include "daemons/spined/match.h"
 #include "daemons/spined/settings.h"
 
@@ -12,5 +13,11 @@ int traffic_validate(const struct spined_settings *settings, struct keel_buffer 
 /* Collects the classes of @owner; none if no entry names that user. Returns 0, or -EINVAL with @error. */
 int traffic_lookup(const struct spined_settings *settings, uint32_t owner, struct match_list *list,
 		   struct keel_buffer *error);
+
+/*
+ * Brings the installed extensions in line with the settings, and logs each change. An extension whose owner has no entry
+ * loses its traffic under tenant.confine, and otherwise stays as it is: an unresolvable name must not lift a confinement.
+ */
+void traffic_enforce(const struct spined_settings *settings, struct keel_netlink *kernel);
 
 #endif

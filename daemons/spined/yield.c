@@ -24,6 +24,8 @@ static const struct cause {
 	{ OSNC_SPINE_STACK_TC_EGRESS, EGRESS, ROUTER_BYPASS_TC, "it has a configured qdisc or a tc egress hook" },
 	{ OSNC_SPINE_STACK_VLAN, IPV4 | IPV6, ROUTER_BYPASS_VLAN,
 	  "it has VLAN devices, and XDP cannot see stripped tags" },
+	{ OSNC_SPINE_STACK_STRIPS_TAGS, IPV4 | IPV6, ROUTER_BYPASS_VLAN,
+	  "VLAN offload hides tags from XDP; turn off rxvlan, or txvlan of a veth's peer, with ethtool -K" },
 	{ OSNC_SPINE_STACK_MASTER, IPV4 | IPV6, ROUTER_BYPASS_NEVER, "it is a port of a bridge, bond or VRF" },
 	{ OSNC_SPINE_STACK_IPV6_DISABLED, IPV6, ROUTER_BYPASS_NEVER, "IPv6 is disabled on it" },
 	{ OSNC_SPINE_STACK_IPV6_MTU, EGRESS, ROUTER_BYPASS_NEVER, "its IPv6 MTU is below its link MTU" },

@@ -15,7 +15,9 @@
 /* Kept apart, so that the short way has the registers to itself. */
 static noinline u32 run_long(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
 {
-	return handler->guarded ? spine_guard_run(frame, handler, packet) : spine_run(frame, handler, packet);
+	if (READ_ONCE(handler->guarded))
+		return spine_guard_run(frame, handler, packet);
+	return spine_run(frame, handler, packet);
 }
 
 /* Its purse does not reach: it is empty in quarantine, and no purse reaches for one that is barred. */
@@ -23,7 +25,7 @@ static noinline u32 skip(struct spine_frame *frame, const struct spine_handler *
 {
 	struct spine_extension *extension = handler->extension;
 
-	if (handler->guarded)
+	if (READ_ONCE(handler->guarded))
 		return spine_guard_run(frame, handler, packet);
 	if (READ_ONCE(extension->conduct.quarantine))
 		spine_extension_count(extension, QUARANTINED, 1);

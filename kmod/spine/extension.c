@@ -141,7 +141,7 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 	added->cost = finding->cost;
 	added->reaches = spine_inspect_reaches(added->prog);
 	added->scrubs = extension->owner && spine_inspect_calls(added->prog, "bpf_xdp_adjust_head");
-	added->guarded = added->scrubs || extension->match.count || extension->confine.count;
+	added->guarded = added->scrubs || extension->match || rcu_access_pointer(extension->confine);
 	return add_maps(extension, added->prog);
 }
 
@@ -218,6 +218,8 @@ static void free_now(struct rcu_head *head)
 
 	for (i = 0; i < extension->handlers; i++)
 		bpf_prog_put(extension->handler[i].prog);
+	kfree(extension->match);
+	kfree(rcu_dereference_protected(extension->confine, true));
 	kfree(extension->map);
 	kfree(extension->handle);
 	free_percpu(extension->uses);

@@ -5,10 +5,14 @@
 
 #include "kmod/spine/run.h"
 
-/* Reads OSNC_SPINE_ATTR_MATCH or OSNC_SPINE_ATTR_CONFINE, which may be NULL. Returns 0 or -EINVAL. */
-int spine_guard_read(struct spine_matches *matches, const struct nlattr *attribute, struct netlink_ext_ack *extack);
+/* Gives a new extension the attributes MATCH and CONFINE among @attrs. Returns 0, -EINVAL or -ENOMEM. */
+int spine_guard_init(struct spine_extension *extension, struct nlattr **attrs, struct netlink_ext_ack *extack);
 
-/* Adds both attributes to a dump. Returns 0 or -EMSGSIZE. */
+/* Changes the confinement of an installed extension, for all packets after the return. With spine_lock held. */
+int spine_guard_confine(struct spine_extension *extension, const struct nlattr *attribute,
+			struct netlink_ext_ack *extack);
+
+/* Adds both attributes to a dump, with spine_lock held. Returns 0 or -EMSGSIZE. */
 int spine_guard_put(struct sk_buff *message, const struct spine_extension *extension);
 
 /* Zeroes the headroom that bpf_xdp_adjust_head() can expose: it holds parts of earlier packets. */

@@ -201,9 +201,7 @@ static int do_install(struct sk_buff *request, struct genl_info *info)
 	attempt.extension = spine_extension_make(&wish);
 	if (!attempt.extension)
 		return -ENOMEM;
-	ret = spine_guard_read(&attempt.extension->match, info->attrs[OSNC_SPINE_ATTR_MATCH], info->extack);
-	if (!ret)
-		ret = spine_guard_read(&attempt.extension->confine, info->attrs[OSNC_SPINE_ATTR_CONFINE], info->extack);
+	ret = spine_guard_init(attempt.extension, info->attrs, info->extack);
 	if (!ret)
 		ret = add_handlers(&attempt);
 	if (!ret)
@@ -233,6 +231,31 @@ static int do_remove(struct sk_buff *request, struct genl_info *info)
 	mutex_lock(&spine_lock);
 	device = spine_device_get(genl_info_net(info), number(info, OSNC_SPINE_ATTR_DEVICE, 0), info->extack);
 	ret = device ? spine_remove(device, wish.name, wish.owner, info->extack) : -ENODEV;
+	mutex_unlock(&spine_lock);
+	return ret;
+}
+
+static int spine_netlink_confine(struct sk_buff *request, struct genl_info *info)
+{
+	struct spine_extension *extension = NULL;
+	struct spine_device *device;
+	struct spine_wish wish;
+	int ret = read_wish(info, &wish);
+
+	if (ret)
+		return ret;
+	mutex_lock(&spine_lock);
+	device = spine_device_get(genl_info_net(info), number(info, OSNC_SPINE_ATTR_DEVICE, 0), info->extack);
+	if (device)
+		extension = spine_install_find(device, wish.name);
+	if (extension && extension->owner == wish.owner) {
+		ret = spine_guard_confine(extension, info->attrs[OSNC_SPINE_ATTR_CONFINE], info->extack);
+	} else if (device) {
+		NL_SET_ERR_MSG(info->extack, "this owner has no extension of this name");
+		ret = -ENOENT;
+	} else {
+		ret = -ENODEV;
+	}
 	mutex_unlock(&spine_lock);
 	return ret;
 }
@@ -485,6 +508,7 @@ static const struct genl_ops commands[] = {
 	{ .cmd = OSNC_SPINE_CMD_REMOVE, .flags = GENL_ADMIN_PERM, .doit = do_remove },
 	{ .cmd = OSNC_SPINE_CMD_EXTENSION_GET, .flags = GENL_ADMIN_PERM, .dumpit = get_extensions },
 	{ .cmd = OSNC_SPINE_CMD_ENDPOINT_GET, .flags = GENL_ADMIN_PERM, .dumpit = get_endpoints },
+	{ .cmd = OSNC_SPINE_CMD_CONFINE, .flags = GENL_ADMIN_PERM, .doit = spine_netlink_confine },
 };
 
 static struct genl_family family __ro_after_init = {

@@ -127,6 +127,15 @@ static u32 stack_query_ipv6(const struct net_device *lower)
 	return 0;
 }
 
+/* Whether a packet can arrive with a tag that XDP does not see, even if the host has no VLAN device. */
+static bool lower_strips_tags(const struct net_device *lower, struct net_device *peer)
+{
+	if (peer)
+		return peer->features & (NETIF_F_HW_VLAN_CTAG_TX | NETIF_F_HW_VLAN_STAG_TX) && stack_query_uppers(peer);
+	return lower->features & (NETIF_F_HW_VLAN_CTAG_RX | NETIF_F_HW_VLAN_STAG_RX) &&
+	       (!(lower->features & NETIF_F_HW_VLAN_CTAG_FILTER) || lower->flags & IFF_PROMISC);
+}
+
 /* A veth loses XDP frames unless its peer polls, and XDP cannot complete a checksum that the peer has left open. */
 static u32 stack_query_driver(struct net_device *lower)
 {
@@ -139,6 +148,8 @@ static u32 stack_query_driver(struct net_device *lower)
 	if (peer && !(peer->wanted_features & NETIF_F_GRO) && !peer->xdp_state[XDP_MODE_DRV].prog &&
 	    !peer->xdp_state[XDP_MODE_DRV].link)
 		stack |= OSNC_SPINE_STACK_PEER_NO_NAPI;
+	if (lower_strips_tags(lower, peer))
+		stack |= OSNC_SPINE_STACK_STRIPS_TAGS;
 	if (peer && peer->features & NETIF_F_CSUM_MASK)
 		stack |= OSNC_SPINE_STACK_PEER_CHECKSUM;
 	return stack;

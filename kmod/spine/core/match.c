@@ -117,7 +117,7 @@ int spine_matches_accept(const struct spine_matches *matches, const struct spine
 	for (i = 0; i < matches->count; i++)
 		if (match_accept(&matches->match[i], flow))
 			return 1;
-	return !matches->count;
+	return 0;
 }
 
 int spine_match_is_valid(const struct osnc_spine_match *match)

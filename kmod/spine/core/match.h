@@ -7,7 +7,7 @@
 
 #include "kmod/include/uapi/linux/osnc_spine.h"
 
-/* A frame matches if it is in any of the classes, or if there are none. */
+/* A frame matches if it is in any of the classes. */
 struct spine_matches {
 	__u32 count;
 	struct osnc_spine_match match[OSNC_SPINE_MATCHES_MAX];

@@ -33,6 +33,7 @@ enum osnc_spine_command {
 	OSNC_SPINE_CMD_REMOVE,        /* DEVICE, NAME, OWNER */
 	OSNC_SPINE_CMD_EXTENSION_GET, /* dump: DEVICE, or all of the namespace */
 	OSNC_SPINE_CMD_ENDPOINT_GET,  /* dump: DEVICE, or all of the namespace */
+	OSNC_SPINE_CMD_CONFINE,       /* DEVICE, NAME, OWNER, CONFINE */
 	__OSNC_SPINE_CMD_END,
 };
 
@@ -234,6 +235,7 @@ enum osnc_spine_stack {
 	OSNC_SPINE_STACK_NO_XDP_XMIT = 1 << 12,
 	OSNC_SPINE_STACK_PEER_NO_NAPI = 1 << 13,
 	OSNC_SPINE_STACK_PEER_CHECKSUM = 1 << 14,
+	OSNC_SPINE_STACK_STRIPS_TAGS = 1 << 15,
 };
 
 /* ---- Active Messages: octet offsets of the header, every field in network order ------------------------------------------------ */
