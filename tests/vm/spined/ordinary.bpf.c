@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* An object as it is written for plain XDP: several programs, no manifest, and none of SPINE's headers. */
+#define BPF_NO_PRESERVE_ACCESS_INDEX /* CO-RE adds registers to packet pointers, which a tenant may not */
 #include "vmlinux.h"
 #include <bpf/bpf_endian.h>
 #include <bpf/bpf_helpers.h>
