@@ -229,7 +229,9 @@ def main():
 		spinectl("router", "start", "in0", "out0", "--object", sys.argv[1])
 		probes = probes_build()
 		for state in STATES:
-			state_compare(kernel, extension, state, probes)
+			# the debug kernel has neither VLANs nor the netdev family
+			if "-osnc-debug-" not in os.uname().release or not state[0].startswith(("VLAN", "egress")):
+				state_compare(kernel, extension, state, probes)
 		spinectl("stop")
 	except BaseException:
 		spined.kill()

@@ -92,6 +92,12 @@ class Author:
 			out += attribute(BINDING["NAME"], self.dice.choice(NAMES)) + u32(BINDING, "NUMBER", self.dice.randrange(3))
 		return out
 
+	def classes(self, name):
+		count = self.dice.choice((0, 1, 1, 1, 2, 16, 17))
+		version, prefix = self.dice.choice(((0, 0), (4, 24), (4, 32), (6, 64), (6, 128), (4, 33)))
+		one = struct.pack("=BBBxHH16s", version, self.dice.choice((0, 17)), prefix, 1, 65535, self.dice.randbytes(16))
+		return attribute(ATTRIBUTES[name], one * count)
+
 	def body(self, command):
 		if command.endswith("_GET"):
 			return u32(ATTRIBUTES, "DEVICE", self.device()) if self.dice.random() < 0.5 else b""
@@ -100,6 +106,12 @@ class Author:
 			out += u32(ATTRIBUTES, "OWNER", self.dice.randrange(2))
 		if command == "REMOVE":
 			return out
+		if self.dice.random() < (0.8 if command == "CONFINE" else 0.1):
+			out += self.classes("CONFINE")
+		if command == "CONFINE":
+			return out
+		if self.dice.random() < 0.1:
+			out += self.classes("MATCH")
 		if self.dice.random() < 0.3:
 			out += u32(ATTRIBUTES, "PRIORITY", self.dice.randrange(1 << 32))
 		if self.dice.random() < 0.3:
