@@ -28,7 +28,8 @@ char LICENSE[] SEC("license") = "GPL";
 #define NR_DELETE_MODULE_64 176
 #define NR_DELETE_MODULE_32 129
 #define X32_SYSCALL_BIT 0x40000000u
-#define FILE_NAME_SIZE 72 /* of a module's name with its suffixes */
+#define HELPER_DEPTH_MAX 8 /* processes from a loader up to a kernel thread */
+#define FILE_NAME_SIZE 72  /* of a module's name with its suffixes */
 
 /* The values are relocated to those of the running kernel. */
 enum kernel_read_file_id { READING_MODULE, READING_MODULE_COMPRESSED };
@@ -224,11 +225,26 @@ static long import_visit(__u32 index, struct module_request **context)
 	return 0;
 }
 
+/* The kernel starts modprobe, and an install command of modprobe.d(5) puts a shell and another modprobe below that. */
+__noinline int task_is_autoloading(void)
+{
+	const struct task_struct *task = bpf_get_current_task_btf();
+
+	for (int depth = 0; depth < HELPER_DEPTH_MAX; depth++) {
+		task = BPF_CORE_READ(task, real_parent);
+		/* the parent of process 1 is a kernel thread, too */
+		if (BPF_CORE_READ(task, tgid) == 1)
+			return false;
+		if (BPF_CORE_READ(task, flags) & PF_KTHREAD)
+			return true;
+	}
+	return false;
+}
+
 /* Decides the load of a parsed image. */
 __noinline __u32 load_decide(__u32 is_signed)
 {
-	const struct task_struct *task = bpf_get_current_task_btf();
-	const bool autoload = BPF_CORE_READ(task, real_parent, flags) & PF_KTHREAD;
+	const bool autoload = task_is_autoloading();
 	struct module_request *request = request_get(0);
 	__u32 verdict;
 

@@ -130,30 +130,44 @@ static void rule_show(const struct inspection *inspection, json_t *rule)
 		printf("rule: %s\n", json_string_value(rule));
 }
 
-/* Only the kernel knows whether it trusts a signature, so the status of a signed module assumes that it does. */
-static int module_inspect(struct inspection *inspection)
+/* Sets inspection->refused. Returns false after an error. */
+static bool module_show_unsigned(struct inspection *inspection, const char *title, struct policy_object module)
 {
-	const json_t *facts = inspection->answer, *import;
-	struct policy_object module = { ACCESS_MODULE,
-					{ member_text(facts, "name"), member_text(facts, "digest"), "no" } };
-	const bool has_signature = json_is_true(json_object_get(facts, "signature"));
+	const json_t *import;
 	size_t i;
 
-	rule_show(inspection, json_sprintf("type approved = module digest=%s; allow DOMAIN approved : load-module;",
-					   module.facts[ACCESS_MODULE_DIGEST]));
-	if (!decision_show(inspection, has_signature ? "if the signature is not trusted" : "as unsigned", &module,
-			   "load-module", false))
-		return REFUSED;
-	json_array_foreach(json_object_get(facts, "imports"), i, import) {
+	module.facts[ACCESS_MODULE_SIGNED] = "no";
+	if (!decision_show(inspection, title, &module, "load-module", false))
+		return false;
+	json_array_foreach(json_object_get(inspection->answer, "imports"), i, import) {
 		const struct policy_object function = { ACCESS_FUNCTION, { json_string_value(import) } };
 
 		if (!inspection->refused && !decision_show(inspection, function.facts[0], &function, "import", true))
-			return REFUSED;
+			return false;
 	}
-	module.facts[ACCESS_MODULE_SIGNED] = "yes";
-	if (has_signature && !decision_show(inspection, "if the signature is trusted", &module, "load-module", false))
+	return true;
+}
+
+/*
+ * A module with a signature is first decided as signed, whatever the key. Only the kernel knows whether it trusts the
+ * key, so the status assumes that it does.
+ */
+static int module_inspect(struct inspection *inspection)
+{
+	const json_t *facts = inspection->answer;
+	const struct policy_object module = { ACCESS_MODULE,
+					      { member_text(facts, "name"), member_text(facts, "digest"), "yes" } };
+
+	rule_show(inspection, json_sprintf("type approved = module digest=%s; allow DOMAIN approved : load-module;",
+					   module.facts[ACCESS_MODULE_DIGEST]));
+	if (!json_is_true(json_object_get(facts, "signature")))
+		return module_show_unsigned(inspection, "as unsigned", module) && !inspection->refused ? DONE : REFUSED;
+	if (!decision_show(inspection, "with any signature", &module, "load-module", true) || inspection->refused)
 		return REFUSED;
-	return inspection->refused ? REFUSED : DONE;
+	if (!module_show_unsigned(inspection, "if the signature is not trusted", module) ||
+	    !decision_show(inspection, "if the signature is trusted", &module, "load-module", false))
+		return REFUSED;
+	return DONE;
 }
 
 static int programs_inspect(struct inspection *inspection)

@@ -128,6 +128,10 @@ static int revocation_prepare(struct access_engine *engine, const struct access_
 		keel_buffer_puts(error, "the policy does not check imports; load one with an import rule first");
 		return -EINVAL;
 	}
+	if (r->operations[ACCESS_FUNCTION] == 1u << OSNC_OP_IMPORT && object && object->facts[ACCESS_FUNCTION_MODULE]) {
+		keel_buffer_puts(error, "an import has no module attribute; give the function's name alone");
+		return -EINVAL;
+	}
 	for (unsigned i = 0; object && object->class == ACCESS_MODULE && i < POLICY_FACTS; i++) {
 		const char *expected = object->facts[i] ? access_module_value_check(i, object->facts[i]) : NULL;
 

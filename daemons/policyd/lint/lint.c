@@ -12,6 +12,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define UNLOAD_WARNING "also stops the unloading of all other modules; name load-module and autoload instead"
+#define AUTOLOAD_WARNING "autoload never matches: the kernel runs modprobe as user 0, whichever user needs the module"
 #define WARNINGS_MAX 100
 #define COMPARISONS_MAX 4000000 /* of values and matchers: the search for shadowed matchers is quadratic */
 
@@ -20,6 +21,7 @@ struct lint {
 	const struct access_labels *labels;
 	const char *name;
 	const struct policy_group *group; /* being checked */
+	unsigned line;                    /* of that group, or of the rule being checked */
 	json_t *warnings;
 	unsigned long comparisons;
 };
@@ -30,8 +32,8 @@ static void lint_warn(struct lint *lint, json_t *text)
 	if (!lint->policy)
 		json_array_append(lint->warnings, text);
 	else if (text && json_array_size(lint->warnings) < WARNINGS_MAX)
-		json_array_append_new(lint->warnings, json_sprintf("%s:%u: %s", lint->name, lint->group->place.line,
-								   json_string_value(text)));
+		json_array_append_new(lint->warnings,
+				      json_sprintf("%s:%u: %s", lint->name, lint->line, json_string_value(text)));
 	json_decref(text);
 }
 
@@ -255,12 +257,56 @@ static void lint_function_module(struct lint *lint)
 	lint_warn(lint, json_string("a function's module without its name never matches: list the names"));
 }
 
+/* ---- operations that the named groups can never meet ----------------------------------------------------- */
+
+static bool matcher_excludes_root(const struct policy_matcher *matcher)
+{
+	for (const struct policy_test *test = matcher->tests; test; test = test->next)
+		if (test->fact == ACCESS_PROCESS_UID && !policy_test_passes(test, "0"))
+			return true;
+	return matcher->class != ACCESS_PROCESS;
+}
+
+static bool matcher_excludes_imports(const struct policy_matcher *matcher)
+{
+	return matcher->class != ACCESS_FUNCTION || matcher_requires(matcher, ACCESS_FUNCTION_MODULE, NULL);
+}
+
+/* False for "any", and for a capability, which has no matchers. */
+static bool groups_exclude(const struct policy_list *groups, bool (*excludes)(const struct policy_matcher *))
+{
+	for (const struct policy_list *item = groups; item; item = item->next) {
+		const struct policy_matcher *matcher = item->group->matchers;
+
+		while (matcher && excludes(matcher))
+			matcher = matcher->next;
+		if (matcher || !item->group->matchers)
+			return false;
+	}
+	return groups;
+}
+
+static void lint_rule(struct lint *lint, const struct policy_rule *rule)
+{
+	/* an audited manifest entry is two rules */
+	if (!rule->operations || rule->wildcard || rule->effect == POLICY_AUDIT)
+		return;
+	lint->line = rule->place.line;
+	if (rule->operations[ACCESS_MODULE] >> OSNC_OP_AUTOLOAD & 1 &&
+	    groups_exclude(rule->sources, matcher_excludes_root))
+		lint_warn(lint, json_string(AUTOLOAD_WARNING));
+	if (rule->operations[ACCESS_FUNCTION] >> OSNC_OP_IMPORT & 1 &&
+	    groups_exclude(rule->targets, matcher_excludes_imports))
+		lint_warn(lint, json_string("import never matches a function with module=: give its name alone"));
+}
+
 json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name)
 {
 	struct lint lint = { .policy = policy, .labels = labels, .name = name, .warnings = json_array() };
 
 	for (lint.group = policy->groups; lint.group; lint.group = lint.group->next)
 		for (const struct policy_matcher *matcher = lint.group->matchers; matcher; matcher = matcher->next) {
+			lint.line = lint.group->place.line;
 			lint_matcher(&lint, matcher);
 			if (matcher->class == ACCESS_MODULE)
 				lint_module_grant(&lint, matcher);
@@ -271,6 +317,8 @@ json_t *lint_policy(const struct policy *policy, const struct access_labels *lab
 			    !matcher_requires(matcher, ACCESS_FUNCTION_NAME, NULL))
 				lint_function_module(&lint);
 		}
+	for (const struct policy_rule *rule = policy->rules; rule; rule = rule->next)
+		lint_rule(&lint, rule);
 	return lint.warnings;
 }
 
@@ -314,6 +362,9 @@ static void lint_selector(struct lint *lint, const struct policy_object *object,
 	}
 	if (object->class == ACCESS_MODULE && !access_is_any_module(object) && !strcmp(operation, "*"))
 		lint_warn(lint, json_string("revoking * " UNLOAD_WARNING));
+	if (object->class == ACCESS_PROCESS && !strcmp(operation, "autoload") && facts[ACCESS_PROCESS_UID] &&
+	    strcmp(facts[ACCESS_PROCESS_UID], "0") != 0)
+		lint_warn(lint, json_string(AUTOLOAD_WARNING));
 	if (object->class != ACCESS_FUNCTION || !strcmp(operation, "import"))
 		return;
 	if (facts[ACCESS_FUNCTION_NAME])

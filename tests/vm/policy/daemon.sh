@@ -32,11 +32,8 @@ recorded() {
 	wait_for 200 audit_has "$1" || fail "no record matches '$1': $(tail -n 8 $audit)"
 }
 
+# audit_has PATTERN: only * is special in it
 audit_has() {
-	local line
-	while read -r line; do
-		# shellcheck disable=SC2053 # a pattern
-		[[ $line != *$1* ]] || return 0
-	done < <(tr -d '\\"' <$audit)
-	return 1
+	local literal=${1//./\\.}
+	grep -q -e "${literal//\*/.*}" < <(tr -d '\\"' <$audit)
 }

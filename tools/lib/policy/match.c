@@ -53,7 +53,7 @@ bool policy_value_matches(const struct policy_value *value, const char *fact)
 	return value->range ? in_range(value, fact) : fits_pattern(value->text, value->len, fact);
 }
 
-static bool passes(const struct policy_test *test, const char *fact)
+bool policy_test_passes(const struct policy_test *test, const char *fact)
 {
 	for (const struct policy_value *v = test->values; fact && v; v = v->next)
 		if (policy_value_matches(v, fact))
@@ -66,7 +66,7 @@ static bool fits(const struct policy_matcher *matcher, const struct policy_objec
 	if (matcher->class != object->class)
 		return false;
 	for (const struct policy_test *test = matcher->tests; test; test = test->next)
-		if (!passes(test, object->facts[test->fact]))
+		if (!policy_test_passes(test, object->facts[test->fact]))
 			return false;
 	return true;
 }

@@ -136,6 +136,9 @@ int policy_parse(const struct policy_vocabulary *vocabulary, const char *name, c
 /* Whether the pattern or range matches a known attribute. */
 bool policy_value_matches(const struct policy_value *value, const char *fact);
 
+/* Whether an attribute passes the test; fact is NULL if the attribute is unknown. */
+bool policy_test_passes(const struct policy_test *test, const char *fact);
+
 /* Whether the group itself holds the object, other groups apart. */
 bool policy_group_fits(const struct policy *policy, const struct policy_group *group,
 		       const struct policy_object *object);
