@@ -402,7 +402,12 @@ int store_compact(struct store *store, unsigned min_dead, store_progress_fn prog
 	return r;
 }
 
-void compact_in_background(struct store *store)
+static int background_progress(uint64_t done, uint64_t total, void *store)
+{
+	return ((const struct store *)store)->keeper_ending;
+}
+
+static void compact_if_worthwhile(struct store *store)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
 	const struct candidate *c;
@@ -411,7 +416,7 @@ void compact_in_background(struct store *store)
 	int r;
 
 	keel_buffer_init(&list, 0);
-	if (store->manifest.missing.len || pthread_mutex_trylock(&store->lock_compact))
+	if (store->manifest.missing.len)
 		return;
 	r = store_barrier(store);
 	if (!r)
@@ -422,10 +427,24 @@ void compact_in_background(struct store *store)
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
 	if (!r && n && !store->snapshots && (n > small || small >= SMALL_MERGE))
-		r = compact_list(store, &list, NULL, NULL, &freed);
-	pthread_mutex_unlock(&store->lock_compact);
-	if (r)
+		r = compact_list(store, &list, background_progress, store, &freed);
+	if (r && r != -ECANCELED)
 		keel_log(KEEL_LOG_WARNING, "store: background compaction", "error", strerror(-r), NULL);
 	else if (freed)
 		keel_log(KEEL_LOG_INFO, "store: compacted", "freed", KEEL_N(freed), NULL);
+}
+
+void compact_in_background(struct store *store)
+{
+	if (pthread_mutex_trylock(&store->lock_compact))
+		return;
+	store->compaction_due = false;
+	compact_if_worthwhile(store);
+	pthread_mutex_unlock(&store->lock_compact);
+}
+
+void compact_if_due(struct store *store)
+{
+	if (atomic_exchange(&store->compaction_due, false))
+		compact_if_worthwhile(store);
 }

@@ -70,6 +70,16 @@ void keeper_shrink(struct store *store)
 	}
 }
 
+void keeper_request_compaction(struct store *store)
+{
+	if (!(store->incompat & FEATURE_RANGE) || !store->config.background_compaction)
+		return;
+	pthread_mutex_lock(&store->lock_keeper);
+	store->compaction_due = true;
+	pthread_cond_signal(&store->wake_keeper);
+	pthread_mutex_unlock(&store->lock_keeper);
+}
+
 void keeper_wake(struct store *store)
 {
 	if (!store->dozing)
@@ -221,14 +231,14 @@ static void *keeper_main(void *arg)
 			if (store->seals || store->keeper_ending || store->digests_done != store->digests_taken)
 				continue;
 		}
-		waited = keeper_wait(store, idle);
+		waited = keeper_wait(store, idle && !store->compaction_due);
 		if (!waited || store->keeper_ending)
 			continue;
 		pthread_mutex_unlock(&store->lock_keeper);
 		watch_space(store);
 		idle = !manifest_flush(store) && keeper_is_idle(store, &seen);
 		ticks += waited;
-		if (ticks >= COMPACT_EVERY && store->config.background_compaction) {
+		if (store->compaction_due || (ticks >= COMPACT_EVERY && store->config.background_compaction)) {
 			ticks = 0;
 			compact_in_background(store);
 		}

@@ -224,5 +224,7 @@ int split_apply(struct store *store, const struct store_txn *txn)
 	if (!r)
 		r = parent_narrow(&split);
 	layout_unlock(store);
+	if (!r)
+		keeper_request_compaction(store);
 	return r;
 }

@@ -238,7 +238,8 @@ struct store {
 	_Atomic bool dozing; /* the store is idle, and the keeper sleeps until keeper_wake() */
 	struct digest_slot digests[DIGESTS];
 	unsigned digests_taken, digests_done;
-	bool keeper_ending;
+	_Atomic bool keeper_ending;
+	_Atomic bool compaction_due; /* a split may have left most of the segments dead */
 	pthread_t keeper;
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
 	pthread_mutex_t lock_compact;
@@ -419,6 +420,10 @@ uint64_t keeper_room(const struct store *store);
 void keeper_drain(struct store *store);
 /* compact.c: one run if it is worth it. */
 void compact_in_background(struct store *store);
+/* The same if it is due after a split. The caller holds lock_compact. */
+void compact_if_due(struct store *store);
+/* keeper.c: makes it due, in a store with a range. */
+void keeper_request_compaction(struct store *store);
 /* recover.c: brings segments and index to one state; called before the threads start. */
 int recover(struct store *store, bool fresh_index, struct keel_buffer *error);
 /* Builds the index from the sealed segments. In an open store, readers see the old rows until the new ones are whole. */

@@ -366,6 +366,7 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 		store_close(&store);
 		return r;
 	}
+	keeper_request_compaction(store);
 	*out = store;
 	return 0;
 }

@@ -250,6 +250,25 @@ START_TEST(shared_segments_are_not_written)
 }
 END_TEST
 
+START_TEST(copies_leave_the_other_half_out)
+{
+	static const char big[BIG];
+	struct fixture *const halves[] = { &leader.parent, &leader.child };
+	struct store_account accounts[2];
+	struct store_snapshot snapshot;
+
+	leader.parent.config.background_compaction = leader.child.config.background_compaction = true;
+	reopen(&leader.parent, false);
+	mail_make(accounts);
+	for (int i = 0; i < 8; i++)
+		ck_assert_int_eq(fixture_deliver(&leader.parent, &accounts[!_i], 1, big, BIG), 0);
+	ck_assert_int_eq(split(&leader.parent, 0, 700), 0);
+	fixture_open(&leader.child);
+	ck_assert(!store_snapshot_take(halves[_i]->store, &snapshot) && snapshot.size / BIG == 1);
+	store_snapshot_free(&snapshot);
+}
+END_TEST
+
 START_TEST(idle_halves_are_small)
 {
 	struct store_account accounts[2];
@@ -390,6 +409,7 @@ int main(void)
 	tcase_set_timeout(t, 300);
 	tcase_add_test(t, halves_keep_their_own_mail);
 	tcase_add_test(t, shared_segments_are_not_written);
+	tcase_add_loop_test(t, copies_leave_the_other_half_out, 0, 2);
 	tcase_add_test(t, idle_halves_are_small);
 	tcase_add_loop_test(t, replicas_agree, 0, getenv("OSNC_LONG") ? 100 : 4);
 	tcase_add_loop_test(t, split_survives_kills, 0, 2);
