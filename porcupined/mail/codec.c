@@ -288,3 +288,19 @@ void codec_mailbox(struct codec *c, struct store_mailbox *mailbox)
 	codec_u64(c, &mailbox->uses_lsn);
 	codec_chars(c, mailbox->name, sizeof(mailbox->name));
 }
+
+void codec_owner(struct codec *c, const struct store_account **pointer)
+{
+	struct store_account *account = codec_allocate(c, (void *)pointer, 1, sizeof(*account));
+
+	if (!account)
+		return;
+	codec_id(c, &account->id);
+	codec_bucket(c, &account->bucket);
+}
+
+void codec_messages(struct codec *c, struct store_message *messages, size_t n)
+{
+	for (size_t i = 0; messages && i < n; i++)
+		codec_message(c, &messages[i]);
+}

@@ -88,6 +88,10 @@ void codec_id(struct codec *c, struct store_id *id);
 void codec_account(struct codec *c, struct store_account *account);
 void codec_usage(struct codec *c, struct store_usage *usage);
 void codec_message(struct codec *c, struct store_message *message);
+/* messages may be NULL. */
+void codec_messages(struct codec *c, struct store_message *messages, size_t n);
+/* The account whose mail a call concerns: only its id and bucket. A reader allocates it. */
+void codec_owner(struct codec *c, const struct store_account **pointer);
 void codec_mailbox(struct codec *c, struct store_mailbox *mailbox);
 
 #endif

@@ -124,7 +124,7 @@ static bool facts_is_full(struct resolve_source *source, const struct store_acco
 
 void facts_init(struct facts *facts)
 {
-	*facts = (struct facts){ { facts_account, facts_alias, facts_domain, facts_is_full } };
+	*facts = (struct facts){ { facts_account, facts_alias, facts_domain, facts_is_full, true } };
 }
 
 static void fact_keep(void *fact)
@@ -137,6 +137,15 @@ void facts_exit(struct facts *facts)
 	tdestroy(facts->tree, fact_keep);
 	keel_arena_free(&facts->arena);
 	keel_buffer_free(&facts->wanted);
+}
+
+int facts_add_absent(struct facts *facts, const char *name)
+{
+	struct fact *fact = keel_arena_take(&facts->arena, sizeof(*fact));
+
+	if (fact)
+		*fact = (struct fact){ name, -ENOENT, -ENOENT, -ENOENT };
+	return fact && tsearch(fact, &facts->tree, fact_compare) ? 0 : -ENOMEM;
 }
 
 void facts_want(struct facts *facts, const char *name)

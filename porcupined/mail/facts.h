@@ -32,6 +32,8 @@ void facts_init(struct facts *facts);
 void facts_exit(struct facts *facts);
 /* Notes the name as wanted unless its fact is known. */
 void facts_want(struct facts *facts, const char *name);
+/* Records that an address, which is borrowed, is neither an account nor an alias. Returns 0 or -ENOMEM. */
+int facts_add_absent(struct facts *facts, const char *name);
 /* Adds the rows of a request. Returns 0, -ENOMEM or -EPROTO. */
 int facts_add(struct facts *facts, const struct keel_buffer *rows);
 

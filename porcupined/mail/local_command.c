@@ -10,6 +10,7 @@
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/spool.h"
 #include "porcupined/store/handover.h"
+#include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define COPY_BATCH 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
@@ -119,6 +120,9 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 	for (size_t i = 0; !ret && i < request->n_messages; i++)
 		ret = request->command == MAIL_MARK ? message_mark(store, *txn, request, &request->messages[i])
 						    : store_txn_expunge(*txn, request->account, &request->messages[i]);
+	/* A split may have hidden the messages that were to be marked. */
+	if (!ret && request->call.routed && !store_range_has(store_range(store), request->call.bucket))
+		ret = -EREMOTE;
 	if (ret)
 		store_txn_free(txn);
 	return ret;
@@ -357,7 +361,7 @@ static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 /* A refusal leaves the edits as they were, so that they can be submitted again. */
 static int directory_edit(struct store *store, const struct mail_submit *request)
 {
-	KEEL_AUTO_FREE struct store_id *ids = calloc(request->n_edits + 1, sizeof(*ids));
+	struct store_id *ids = calloc(request->n_edits + 1, sizeof(*ids));
 	struct store_txn *txn = NULL;
 	int ret = ids ? store_txn_new(store, &txn) : -ENOMEM;
 	size_t n = 0;
@@ -369,6 +373,7 @@ static int directory_edit(struct store *store, const struct mail_submit *request
 	ret = txn_finish(store, &txn, ret);
 	for (size_t i = 0; ret && i < n; i++)
 		request->edits[i].account.id = ids[i];
+	free(ids);
 	return ret;
 }
 

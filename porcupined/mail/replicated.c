@@ -106,7 +106,7 @@ static int range_perform(struct local *local, struct mail_call *call, bool may_b
 	struct mail_list *list = call->op == MAIL_OP_LIST ? (void *)call : NULL;
 	int ret;
 
-	if (call->routed && call->op != MAIL_OP_READ_NEXT && (call->bucket < range.first || call->bucket > range.last))
+	if (call->routed && call->op != MAIL_OP_READ_NEXT && !store_range_has(range, call->bucket))
 		return -EREMOTE;
 	ret = call->op == MAIL_OP_SUBMIT && may_block ? command_run(local, (void *)call)
 						      : local_perform(local, call, may_block);

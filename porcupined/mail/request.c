@@ -7,36 +7,7 @@
 #include "porcupined/mail/rows.h"
 #include "tools/lib/keel/cleanup.h"
 
-/* Lower bounds of the encodings, which limit the memory that a count can claim. */
-#define DELIVERY_BYTES 48
-#define EDIT_BYTES 56
-#define TARGET_BYTES 24
-#define TEXT_BYTES 5
-
-/* Calls for an account's mail need only its id and bucket. */
-static void owner_code(struct codec *c, const struct store_account **pointer)
-{
-	struct store_account *account = codec_allocate(c, (void *)pointer, 1, sizeof(*account));
-
-	if (!account)
-		return;
-	codec_id(c, &account->id);
-	codec_bucket(c, &account->bucket);
-}
-
-static void set_code(struct codec *c, const struct store_keyword_set **pointer)
-{
-	struct store_keyword_set *set = codec_optional(c, (void *)pointer, 1, sizeof(*set));
-
-	if (set)
-		codec_bytes(c, set->bits, sizeof(set->bits));
-}
-
-static void messages_code(struct codec *c, struct store_message *messages, size_t n)
-{
-	for (size_t i = 0; messages && i < n; i++)
-		codec_message(c, &messages[i]);
-}
+#define TARGET_BYTES 24 /* a lower bound of the encoding */
 
 static bool texts_are_closed(const struct keel_buffer *texts)
 {
@@ -131,7 +102,7 @@ static void account_code_result(struct codec *c, union mail_request *request)
 
 static void usage_code(struct codec *c, union mail_request *request)
 {
-	owner_code(c, &request->usage.account);
+	codec_owner(c, &request->usage.account);
 	codec_u64(c, &request->usage.quota);
 	codec_usage(c, &request->usage.more);
 }
@@ -160,129 +131,6 @@ static void facts_code_result(struct codec *c, union mail_request *request)
 	codec_buffer(c, request->facts.rows);
 }
 
-/* ---- submit ---- */
-
-static void delivery_code(struct codec *c, struct store_delivery *delivery)
-{
-	struct store_id *mailbox;
-
-	codec_id(c, &delivery->account);
-	codec_bucket(c, &delivery->bucket);
-	codec_u64(c, &delivery->date);
-	codec_bool(c, &delivery->dated);
-	codec_u64(c, &delivery->size);
-	codec_u32(c, &delivery->flags);
-	codec_text(c, &delivery->return_path);
-	codec_text(c, &delivery->delivered_to);
-	mailbox = codec_optional(c, (void *)&delivery->mailbox, 1, sizeof(*mailbox));
-	if (mailbox)
-		codec_id(c, mailbox);
-	set_code(c, &delivery->keywords);
-	codec_u32(c, &delivery->uid);
-	codec_optional_text(c, &delivery->uidl);
-	codec_u64(c, &delivery->origin.lsn);
-	codec_u64(c, &delivery->origin.start);
-	codec_u64(c, &delivery->origin.length);
-	codec_id(c, &delivery->origin.reference);
-}
-
-static void edit_code(struct codec *c, struct mail_edit *edit)
-{
-	struct store_mailbox_names *names;
-	const char **targets;
-	size_t n = 0;
-
-	CODEC_NUMBER(c, edit->kind, MAIL_EDIT_DOMAIN_REMOVE);
-	codec_account(c, &edit->account);
-	while (edit->targets && edit->targets[n])
-		n++;
-	if (codec_flag(c, edit->targets)) {
-		n = codec_count(c, n, TEXT_BYTES);
-		targets = (const char **)codec_allocate(c, (void *)&edit->targets, n + 1, sizeof(*targets));
-		for (size_t i = 0; targets && i < n; i++)
-			codec_text(c, &targets[i]);
-	}
-	if (edit->kind != MAIL_EDIT_ACCOUNT)
-		return;
-	names = codec_optional(c, (void *)&edit->mailboxes, 1, sizeof(*names));
-	if (names)
-		CODEC_NUMBER(c, names->n, KEEL_COUNT(names->name));
-	for (size_t i = 0; names && i < names->n; i++)
-		codec_chars(c, names->name[i], sizeof(names->name[i]));
-}
-
-static void submit_code_arrays(struct codec *c, struct mail_submit *r)
-{
-	struct store_delivery *deliveries;
-
-	r->n_deliveries = codec_count(c, r->n_deliveries, DELIVERY_BYTES);
-	deliveries = codec_allocate(c, (void *)&r->deliveries, r->n_deliveries, sizeof(*deliveries));
-	for (size_t i = 0; deliveries && i < r->n_deliveries; i++)
-		delivery_code(c, &deliveries[i]);
-	r->n_messages = codec_count(c, r->n_messages, CODEC_MESSAGE_BYTES);
-	messages_code(c, codec_allocate(c, (void *)&r->messages, r->n_messages, sizeof(*r->messages)), r->n_messages);
-	r->n_edits = codec_count(c, r->n_edits, EDIT_BYTES);
-	codec_allocate(c, (void *)&r->edits, r->n_edits, sizeof(*r->edits));
-	for (size_t i = 0; r->edits && i < r->n_edits; i++)
-		edit_code(c, &r->edits[i]);
-}
-
-static size_t submit_count_reports(const struct mail_submit *r)
-{
-	return r->command == MAIL_COPY || r->command == MAIL_MOVE ? r->n_messages : r->n_deliveries;
-}
-
-static void submit_code(struct codec *c, union mail_request *request)
-{
-	struct mail_submit *r = &request->submit;
-	bool delivers;
-
-	CODEC_NUMBER(c, r->command, MAIL_HANDOVER);
-	delivers = r->command == MAIL_DELIVER || r->command == MAIL_APPEND || r->command == MAIL_HANDOVER;
-	if (codec_flag(c, r->account))
-		owner_code(c, &r->account);
-	if (codec_optional(c, (void *)&r->body, 1, sizeof(*r->body)))
-		codec_u64(c, &r->body->size);
-	submit_code_arrays(c, r);
-	codec_optional(c, (void *)&r->reports, submit_count_reports(r), sizeof(*r->reports));
-	codec_optional(c, (void *)&r->outcomes, r->n_messages, sizeof(*r->outcomes));
-	CODEC_NUMBER(c, r->how, STORE_TAKE);
-	codec_u32(c, &r->flags);
-	set_code(c, &r->keywords);
-	codec_u64(c, &r->unchanged_since);
-	codec_id(c, &r->mailbox);
-	codec_text(c, &r->name);
-	codec_text(c, &r->new_name);
-	codec_u64(c, &r->quota);
-	codec_u32(c, &r->uses);
-	codec_u32(c, &r->uid);
-	codec_bool(c, &r->skips_lease);
-	codec_bucket(c, &r->source);
-	codec_require(c, r->account || r->command == MAIL_DIRECTORY || (delivers && !r->n_messages));
-	codec_require(c, r->body || !delivers);
-	codec_require(c, r->outcomes || r->command != MAIL_FLAGS);
-}
-
-static void submit_code_result(struct codec *c, union mail_request *request)
-{
-	struct mail_submit *r = &request->submit;
-
-	messages_code(c, r->reports, submit_count_reports(r));
-	if (r->command == MAIL_FLAGS) {
-		messages_code(c, r->messages, r->n_messages);
-		codec_bytes(c, r->outcomes, r->n_messages);
-		for (size_t i = 0; i < r->n_messages; i++)
-			codec_require(c, r->outcomes[i] <= STORE_GONE);
-	}
-	codec_id(c, &r->mailbox);
-	CODEC_NUMBER(c, r->keyword, STORE_KEYWORDS - 1);
-	for (size_t i = 0; i < r->n_edits; i++) {
-		codec_id(c, &r->edits[i].account.id);
-		codec_bucket(c, &r->edits[i].account.bucket);
-		codec_u64(c, &r->edits[i].account.created);
-	}
-}
-
 /* ---- list ---- */
 
 static bool list_names_message(const struct mail_list *r)
@@ -296,7 +144,7 @@ static void list_code(struct codec *c, union mail_request *request)
 
 	CODEC_NUMBER(c, r->kind, MAIL_LIST_SHARERS);
 	if (codec_flag(c, r->account))
-		owner_code(c, &r->account);
+		codec_owner(c, &r->account);
 	codec_id(c, &r->mailbox);
 	codec_u64(c, &r->since);
 	codec_u64(c, &r->until);
@@ -333,7 +181,7 @@ static void list_code_messages(struct codec *c, struct mail_list *r)
 		r->messages = r->n ? malloc(r->n * sizeof(*r->messages)) : NULL;
 		c->exhausted = r->n && !r->messages;
 	}
-	messages_code(c, r->messages, r->n);
+	codec_messages(c, r->messages, r->n);
 	if (r->uidls) {
 		codec_buffer(c, r->uidls);
 		codec_require(c, c->out || texts_count(r->uidls) >= r->n);
@@ -400,7 +248,7 @@ static void part_code(struct codec *c, union mail_request *request)
 {
 	struct mail_part *r = &request->part;
 
-	owner_code(c, &r->read.account);
+	codec_owner(c, &r->read.account);
 	codec_id(c, &r->read.mailbox);
 	codec_u64(c, &r->read.lsn);
 	codec_u64(c, &r->offset);
@@ -430,7 +278,7 @@ static void part_code_result(struct codec *c, union mail_request *request)
 
 static void watch_code(struct codec *c, union mail_request *request)
 {
-	owner_code(c, &request->watch.account);
+	codec_owner(c, &request->watch.account);
 	codec_id(c, &request->watch.mailbox);
 	codec_optional_buffer(c, &request->watch.keywords);
 	codec_require(c, request->watch.keywords);
@@ -443,7 +291,7 @@ static void watch_code_result(struct codec *c, union mail_request *request)
 
 static void lock_code(struct codec *c, union mail_request *request)
 {
-	owner_code(c, &request->lock.account);
+	codec_owner(c, &request->lock.account);
 }
 
 static void nothing_code(struct codec *c, union mail_request *request)
@@ -460,7 +308,7 @@ static const struct {
 	[MAIL_OP_RESOLVE] = { sizeof(struct mail_resolve), resolve_code, resolve_code_result },
 	[MAIL_OP_ACCOUNT] = { sizeof(struct mail_account), account_code, account_code_result },
 	[MAIL_OP_USAGE] = { sizeof(struct mail_usage), usage_code, usage_code_result },
-	[MAIL_OP_SUBMIT] = { sizeof(struct mail_submit), submit_code, submit_code_result },
+	[MAIL_OP_SUBMIT] = { sizeof(struct mail_submit), request_code_submit, request_code_submit_result },
 	[MAIL_OP_LIST] = { sizeof(struct mail_list), list_code, list_code_result },
 	[MAIL_OP_READ_OPEN] = { sizeof(struct mail_read) },
 	[MAIL_OP_READ_NEXT] = { sizeof(struct mail_read) },

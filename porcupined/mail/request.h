@@ -6,7 +6,7 @@
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/facts.h"
 
-#define REQUEST_VERSION 1
+#define REQUEST_VERSION 1 /* rises with any new field, command or kind of listing */
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */
@@ -47,6 +47,9 @@ size_t request_size(enum mail_op op);
 int request_code(struct codec *c, union mail_request *request);
 /* The results of a request that was done. A reader's texts point into its input. Returns as codec_finish(). */
 int request_code_result(struct codec *c, union mail_request *request);
+/* The parts of those two for MAIL_OP_SUBMIT. */
+void request_code_submit(struct codec *c, union mail_request *request);
+void request_code_submit_result(struct codec *c, union mail_request *request);
 /* A whole message: its LSN, envelope, data and len. */
 void request_code_whole(struct codec *c, struct mail_read *read);
 /* The first n names of an account's keywords. A reader replaces the buffer's content. See mirror_names_read(). */

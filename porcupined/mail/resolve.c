@@ -232,28 +232,38 @@ static int sender_rewrite(struct resolve_source *source, const struct mail_resol
 	return ret ? ret : keel_buffer_putc(&targets->texts, '\0');
 }
 
+static void request_clear(struct mail_resolve *request)
+{
+	request->alias = false;
+	request->n = 0;
+	if (!request->targets)
+		return;
+	keel_buffer_clear(&request->targets->rows);
+	keel_buffer_clear(&request->targets->texts);
+	request->targets->srs_sender = 0;
+}
+
 int resolve_run(struct resolve_source *source, struct mail_resolve *request)
 {
 	KEEL_CLEANUP(expansion_exit) struct expansion e = { .source = source, .request = request };
 	const char *at = strrchr(request->address, '@'), *domain = at ? at + 1 : request->address;
-	int ret = source->domain(source, domain);
-	const bool elsewhere = ret == -EXDEV;
+	int ret = source->partial ? -ENOENT : source->domain(source, domain);
+	bool unknown;
 
-	if (ret && ret != -ENOENT && !elsewhere)
+	if (ret && ret != -ENOENT)
 		return ret;
 	request->local = !ret;
-	request->alias = false;
-	request->n = 0;
-	if (request->targets) {
-		keel_buffer_clear(&request->targets->rows);
-		keel_buffer_clear(&request->targets->texts);
-		request->targets->srs_sender = 0;
-	}
+	request_clear(request);
 	ret = at ? expansion_run(&e, request->address) : -ENOENT;
-	/* A domain is added before its accounts and removed after them, so an account proves that it is local. */
-	if (elsewhere && (ret || request->alias || !strcmp(request->address, QUEUE_ADDRESS)))
-		return -EXDEV;
-	request->local |= elsewhere;
+	unknown = ret == -ENOENT;
+	/* A domain is added before its addresses and removed after them, so an address proves that it is local. */
+	if (source->partial && !unknown) {
+		request->local = strcmp(request->address, QUEUE_ADDRESS) != 0;
+	} else if (source->partial) {
+		ret = source->domain(source, domain);
+		request->local = !ret;
+		ret = ret ? ret : -ENOENT;
+	}
 	if (ret == -ENOENT && request->local && request->local_part) {
 		request->alias = true;
 		if (srs_is_rewritten(request->local_part))
@@ -266,7 +276,7 @@ int resolve_run(struct resolve_source *source, struct mail_resolve *request)
 	request->full = request->n && e.full == request->n;
 	if (ret)
 		request->n = 0;
-	return ret == -ENOENT ? 0 : ret;
+	return ret == -ENOENT ? 0 : ret == -EXDEV && unknown ? -ENXIO : ret;
 }
 
 /* ---- a store as the source ---- */
@@ -281,12 +291,8 @@ struct store_source {
 static struct store *source_store(struct resolve_source *source, const char *name)
 {
 	const struct store_source *own = (void *)source;
-	uint16_t bucket;
 
-	if (!own->range.first && own->range.last == STORE_BUCKETS - 1)
-		return own->store;
-	bucket = address_bucket(name);
-	return bucket >= own->range.first && bucket <= own->range.last ? own->store : NULL;
+	return !source->partial || store_range_has(own->range, address_bucket(name)) ? own->store : NULL;
 }
 
 static int source_account(struct resolve_source *source, const char *name, struct store_account *out)
@@ -323,5 +329,6 @@ int resolve_at_store(struct store *store, struct mail_resolve *request)
 				    store,
 				    store_range(store) };
 
+	own.source.partial = !store_range_is_whole(own.range);
 	return resolve_run(&own.source, request);
 }

@@ -13,9 +13,13 @@ struct resolve_source {
 	int (*domain)(struct resolve_source *source, const char *name);
 	bool (*is_full)(struct resolve_source *source, const struct store_account *account,
 			const struct mail_resolve *request);
+	bool partial; /* names may be in other shards, so each look-up has a cost */
 };
 
-/* Answers mail_resolve() without blocking. Returns 0 or -errno; -EXDEV if the answer needs another shard. */
+/*
+ * Answers mail_resolve() without blocking. Returns 0 or -errno. If the answer needs another shard, the error is -EXDEV for
+ * an address that exists, else -ENXIO.
+ */
 int resolve_run(struct resolve_source *source, struct mail_resolve *request);
 int resolve_at_store(struct store *store, struct mail_resolve *request);
 

@@ -297,6 +297,14 @@ void mail_router_review(struct mail *mail)
 	router_bindings_review(router);
 }
 
+bool mail_router_drain(struct mail *mail)
+{
+	struct router *router = router_of(mail);
+
+	router->draining = true;
+	return !router_serve_is_busy(router) && router_links_are_idle(router);
+}
+
 void mail_router_halt(struct mail *mail)
 {
 	struct router *router = router_of(mail);

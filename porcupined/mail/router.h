@@ -38,7 +38,7 @@ struct mail_host {
 	struct mail_replica *(*replica_get)(struct mail_host *host, uint16_t bucket);
 	void (*replica_put)(struct mail_host *host, struct mail_replica *replica);
 	void (*route)(struct mail_host *host, uint16_t bucket, struct mail_route *route);
-	/* Fills groups with up to n shards that this node leads, each named by its first bucket. Returns how many it leads. */
+	/* Fills firsts with up to n shards that this node leads, each named by its first bucket. Returns how many it leads. */
 	size_t (*led)(struct mail_host *host, uint16_t *firsts, size_t n);
 	/* The bucket that is to hold a body for an account of bucket home, or -ENOSPC. */
 	int (*holder)(struct mail_host *host, uint16_t home, uint64_t size);
@@ -74,6 +74,11 @@ void mail_router_disconnect(struct mail *router, uint64_t node);
  * of other nodes, must leave a replica that replica_get() no longer returns for their bucket.
  */
 void mail_router_review(struct mail *router);
+/*
+ * The node is about to stop: from now on the calls of other nodes are refused, and go to other replicas. Returns true once
+ * no command's reply is outstanding, so that stopping leaves no outcome unknown.
+ */
+bool mail_router_drain(struct mail *router);
 /*
  * The thread is about to end, and the replicas refuse requests: ends all calls on the thread, for which it may run the
  * base, and frees all events. Also required, from any thread, if the host's thread has never run.

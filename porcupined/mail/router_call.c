@@ -15,74 +15,6 @@
 
 static void call_expired(evutil_socket_t fd, short what, void *arg);
 
-/* ---- properties of requests ---- */
-
-static bool call_changes(const struct router_call *call)
-{
-	return call->request.call.op == MAIL_OP_SUBMIT;
-}
-
-/* Whether the call has a barrier of its own, or neither reads the replica's state nor promises notifications. */
-static bool request_is_unordered(const union mail_request *request)
-{
-	switch (request->call.op) {
-	case MAIL_OP_RESOLVE:
-	case MAIL_OP_ACCOUNT:
-	case MAIL_OP_FACTS:
-		return !request->call.synced;
-	case MAIL_OP_LIST:
-		return !request->call.synced && !request->list.account;
-	case MAIL_OP_SUBMIT:
-		return request->submit.command == MAIL_DIRECTORY || request->submit.command == MAIL_HANDOVER ||
-		       (request->submit.command == MAIL_DELIVER && !request->call.visible);
-	default:
-		return false;
-	}
-}
-
-/* Whether all buckets of a command are in the shard, as far as the map knows. */
-static bool call_fits(const struct router_call *call)
-{
-	const struct mail_submit *submit = &call->request.submit;
-	struct mail_route route;
-	bool fits = true;
-
-	if (!call_changes(call) || (!submit->n_deliveries && !submit->n_edits))
-		return true;
-	call->router->host->route(call->router->host, submit->call.bucket, &route);
-	for (size_t i = 0; i < submit->n_deliveries; i++)
-		fits &= submit->deliveries[i].bucket >= route.first && submit->deliveries[i].bucket <= route.last;
-	for (size_t i = 0; i < submit->n_edits; i++)
-		fits &= submit->edits[i].account.bucket >= route.first && submit->edits[i].account.bucket <= route.last;
-	return fits;
-}
-
-static void buffer_rewind(struct keel_buffer *buffer, size_t len)
-{
-	if (buffer) {
-		buffer->len = len;
-		buffer->failed = 0;
-	}
-}
-
-/* Removes what an earlier try has appended. */
-static void call_rewind(struct router_call *call)
-{
-	union mail_request *request = &call->request;
-
-	if (request->call.op == MAIL_OP_LIST) {
-		buffer_rewind(request->list.uids, call->lengths[0]);
-		buffer_rewind(request->list.uidls, call->lengths[1]);
-		buffer_rewind(request->list.rows, 0);
-		buffer_rewind(request->list.sets, 0);
-	} else if (request->call.op == MAIL_OP_FACTS) {
-		buffer_rewind(request->facts.rows, 0);
-	} else if (request->call.op == MAIL_OP_PART) {
-		buffer_rewind(request->part.data, 0);
-		buffer_rewind(request->part.others, 0);
-	}
-}
-
 /* ---- lifetime ---- */
 
 struct router_call *router_call_new(struct router *router, enum mail_op op, uint16_t bucket,
@@ -110,7 +42,7 @@ struct router_call *router_call_wrap(struct router *router, struct mail_call *ou
 	memcpy(&call->request, outer, request_size(outer->op));
 	call->outer = outer;
 	call->request.call.visible = outer->visible || mail_call_blocks(outer);
-	call->unordered = request_is_unordered(&call->request);
+	call->unordered = router_request_is_unordered(&call->request);
 	if (outer->op != MAIL_OP_LIST)
 		return call;
 	list = &call->request.list;
@@ -187,7 +119,7 @@ static int call_accept(struct router_call *call)
 
 	if (ret)
 		return ret == -EREMOTE ? CALL_AGAIN : ret;
-	if (call->unordered || (request->op != MAIL_OP_SYNC && !(call_changes(call) && request->visible)) ||
+	if (call->unordered || (request->op != MAIL_OP_SYNC && !(router_call_changes(call) && request->visible)) ||
 	    router_binding_is_current(call->router, request->bucket, call->generation))
 		return 0;
 	return request->op == MAIL_OP_SYNC ? CALL_AGAIN : call_trail(call);
@@ -203,7 +135,8 @@ static bool error_is_transient(struct router_call *call, int error)
 		return true;
 	if (error == -EBUSY)
 		return request->op == MAIL_OP_LOCK && call->outer && call->tries < BUSY_TRIES;
-	if (error != -EAGAIN && (call_changes(call) || (error != -ETIMEDOUT && error != -EIO && error != -EBADMSG)))
+	if (error != -EAGAIN &&
+	    (router_call_changes(call) || (error != -ETIMEDOUT && error != -EIO && error != -EBADMSG)))
 		return false;
 	if (call->replica)
 		return !router_replica_serves(call->router, call->replica, request->bucket);
@@ -252,6 +185,15 @@ static void call_continue(struct router_call *call, int error)
 		call_end(call, error == CALL_AGAIN ? -ECANCELED : error);
 	else
 		call_defer(call, delay < DELAY_MAX_MS ? delay : DELAY_MAX_MS);
+}
+
+void router_call_tried(struct router_call *call, int error)
+{
+	error = try_end(call, error);
+	if (call->unclaimed)
+		router_send(call->router, call->entry.node, ROUTER_RELEASE, call->entry.id, NULL, NULL, NULL);
+	call->unclaimed = false;
+	call_continue(call, error);
 }
 
 /* ---- tries at a local replica ---- */
@@ -342,80 +284,6 @@ void router_call_queue(struct router_call *call)
 	call_defer(call, 0);
 }
 
-/* ---- tries at another node ---- */
-
-static int try_remote(struct router_call *call, uint64_t node)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer head = { .limit = ROUTER_HEAD_MAX };
-	struct router *router = call->router;
-	union mail_request *request = &call->request;
-	struct codec c = codec_writer(&head);
-	const uint64_t now = mail_now();
-	int ret;
-
-	request->call.timeout_ms = request->call.deadline > now ? (uint32_t)(request->call.deadline - now) : 1;
-	ret = request_code(&c, request);
-	if (!ret)
-		ret = router_send(router, node, ROUTER_REQUEST, ++router->last_id, &head,
-				  call_changes(call) ? request->submit.body : NULL, &call->message);
-	if (ret)
-		return ret;
-	call->state = CALL_REMOTE;
-	router_table_add(&router->call_table, &call->entry, node, router->last_id);
-	return MAIL_STARTED;
-}
-
-/* Returns error if the try has had no effect, else -ETIMEDOUT. */
-static int try_abandon(struct router_call *call, int error, bool connected)
-{
-	const bool sent = !call->message;
-
-	if (call->message)
-		router_message_cancel(call->message);
-	router_table_remove(&call->entry);
-	if (connected)
-		router_send(call->router, call->entry.node, ROUTER_RELEASE, call->entry.id, NULL, NULL, NULL);
-	return sent && call_changes(call) ? -ETIMEDOUT : error;
-}
-
-bool router_call_reply(struct router *router, uint64_t node, uint64_t id, struct keel_buffer *reply)
-{
-	struct router_entry *entry = router_table_find(&router->call_table, node, id);
-	struct router_call *call = entry ? ROUTER_OF(entry, struct router_call, entry) : NULL;
-	struct codec c = codec_reader(reply->data, reply->len, NULL);
-	bool kept;
-	int error, ret;
-
-	if (!call)
-		return true;
-	if (call->message)
-		return false;
-	keel_buffer_free(&call->reply);
-	call->reply = *reply;
-	*reply = (struct keel_buffer){ 0 };
-	codec_error(&c, &error);
-	kept = codec_flag(&c, false);
-	ret = error ? codec_finish(&c) : request_code_result(&c, &call->request);
-	if (ret == -EPROTO)
-		return false;
-	router_table_remove(entry);
-	call->kept = false;
-	error = try_end(call, !ret ? error : call_changes(call) ? -ETIMEDOUT : ret);
-	if (kept && !call->kept)
-		router_send(router, node, ROUTER_RELEASE, id, NULL, NULL, NULL);
-	call_continue(call, error);
-	return true;
-}
-
-void router_calls_disconnect(struct router *router, uint64_t node)
-{
-	for (struct router_call *call = LIST_FIRST(&router->calls), *next; call; call = next) {
-		next = LIST_NEXT(call, link);
-		if (call->state == CALL_REMOTE && call->entry.node == node)
-			call_continue(call, try_end(call, try_abandon(call, -ENOTCONN, false)));
-	}
-}
-
 /* ---- waiting ---- */
 
 /* Whether a dead shard should release the caller's thread, for the sake of the other shards. */
@@ -445,10 +313,10 @@ static int try_start(struct router_call *call, struct router_binding *binding)
 {
 	struct mail_call *request = &call->request.call;
 
-	call_rewind(call);
+	router_call_rewind(call);
 	call->generation = binding->generation;
 	if (!call->replica)
-		return try_remote(call, binding->node);
+		return router_try_remote(call, binding->node);
 	request->workers = router_workers(call->router);
 	return request->workers ? try_local(call) : -ENOMEM;
 }
@@ -461,7 +329,7 @@ static void call_dispatch(struct router_call *call)
 	struct mail_route route = { .first = bucket };
 	struct mail_replica *replica = router_binding_update(router, bucket, &route);
 	const bool reachable = replica || binding->node;
-	int ret = !call_fits(call) ? -EREMOTE : call_gives_up(call, &route, reachable, mail_now()) ? -EAGAIN : 0;
+	int ret = !router_call_fits(call) ? -EREMOTE : call_gives_up(call, &route, reachable, mail_now()) ? -EAGAIN : 0;
 
 	if (call->recheck)
 		router_binding_unsettle(router, bucket);
@@ -470,7 +338,7 @@ static void call_dispatch(struct router_call *call)
 		call->replica = replica;
 		ret = try_start(call, binding);
 		if (ret != MAIL_STARTED)
-			call_continue(call, try_end(call, ret));
+			router_call_tried(call, ret);
 		else if (call->state == CALL_LOCAL)
 			router->active++;
 		return;
@@ -501,7 +369,7 @@ static void call_cancel(struct router_call *call, int error)
 {
 	if (call->state == CALL_WAITING)
 		LIST_REMOVE(call, waiting);
-	call_end(call, call->state == CALL_REMOTE ? try_abandon(call, error, true) : error);
+	call_end(call, call->state == CALL_REMOTE ? router_try_abandon(call, error, true) : error);
 }
 
 /* The map reports a node as down before its link closes. */
@@ -513,7 +381,7 @@ static bool call_is_astray(const struct router_call *call)
 	for (unsigned i = 0; i < route.count; i++)
 		if (route.nodes[i] == call->entry.node)
 			return false;
-	return route.count && (!call_changes(call) || call->message);
+	return route.count && (!router_call_changes(call) || call->message);
 }
 
 static void call_expired(evutil_socket_t fd, short what, void *arg)
@@ -524,7 +392,7 @@ static void call_expired(evutil_socket_t fd, short what, void *arg)
 	if (call->state == CALL_LOCAL)
 		return;
 	if (call->error || now >= deadline ||
-	    (!(call->state == CALL_REMOTE && call_changes(call)) && call_yields(call, now))) {
+	    (!(call->state == CALL_REMOTE && router_call_changes(call)) && call_yields(call, now))) {
 		call_cancel(call, call->error ? call->error : -EAGAIN);
 		return;
 	}
@@ -532,7 +400,7 @@ static void call_expired(evutil_socket_t fd, short what, void *arg)
 	if (call->state == CALL_DUE)
 		call_dispatch(call);
 	else if (call->state == CALL_REMOTE && call_is_astray(call))
-		call_continue(call, try_end(call, try_abandon(call, -ENOTCONN, true)));
+		router_call_tried(call, router_try_abandon(call, -ENOTCONN, true));
 }
 
 void router_calls_halt(struct router *router)

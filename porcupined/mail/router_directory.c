@@ -144,20 +144,21 @@ static int batches_run(struct edit_run *run)
 int router_directory_edit(struct mail_call *call)
 {
 	struct mail_submit *request = (void *)call;
-	KEEL_AUTO_FREE uint8_t *phases = malloc(request->n_edits + 1);
-	KEEL_AUTO_FREE struct mail_edit *batch = calloc(request->n_edits + 1, sizeof(*batch));
-	KEEL_AUTO_FREE size_t *indexes = calloc(request->n_edits + 1, sizeof(*indexes));
-	const bool revokes = mail_edits_revoke(request->edits, request->n_edits);
-	struct edit_run run = { request, phases, batch, indexes };
-	int ret;
+	const size_t n = request->n_edits;
+	const bool revokes = mail_edits_revoke(request->edits, n);
+	struct edit_run run = { request, malloc(n + 1), calloc(n + 1, sizeof(*run.batch)),
+				calloc(n + 1, sizeof(*run.indexes)) };
+	int ret = run.phases && run.batch && run.indexes ? 0 : -ENOMEM;
 
-	if (!phases || !batch || !indexes)
-		return -ENOMEM;
-	for (size_t i = 0; i < request->n_edits; i++) {
+	for (size_t i = 0; !ret && i < n; i++) {
 		request->edits[i].account.bucket = address_bucket(request->edits[i].account.address);
-		phases[i] = (uint8_t)edit_phase(&request->edits[i]);
+		run.phases[i] = (uint8_t)edit_phase(&request->edits[i]);
 	}
-	ret = batches_run(&run);
+	if (!ret)
+		ret = batches_run(&run);
+	free(run.phases);
+	free(run.batch);
+	free(run.indexes);
 	if (run.changed && revokes) {
 		keel_worker_wait_begin();
 		mail_leases_wait();

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Holds in general, and the two simple kinds: POP3 locks and cached accounts. */
-#include <stdio.h>
-
+/* Holds in general, and the simplest kind: POP3 locks. */
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/mail/router_state.h"
 
@@ -90,11 +88,11 @@ int router_hold_attach(struct router_hold *hold, struct router_call *call)
 		hold_leave_replica(hold);
 	else if (remote)
 		router_table_add(&router->hold_table, &hold->entry, call->entry.node, call->entry.id);
-	call->kept = !ret;
+	call->unclaimed &= ret != 0;
 	return ret;
 }
 
-/* Puts the binding's reference, which is the only lasting one of a cached account. */
+/* The caller gets the binding's reference, which is the only lasting one of a cached account. */
 static void hold_unlink(struct router_hold *hold)
 {
 	pthread_mutex_lock(&hold->router->lock);
@@ -103,15 +101,16 @@ static void hold_unlink(struct router_hold *hold)
 	hold->closed = true;
 	pthread_mutex_unlock(&hold->router->lock);
 	router_hold_detach(hold);
-	router_hold_put(hold);
 }
 
 static void hold_closed(struct keel_post *post)
 {
 	struct router_hold *hold = ROUTER_OF(post, struct router_hold, post);
 
-	if (hold->linked)
+	if (hold->linked) {
 		hold_unlink(hold);
+		hold->references--;
+	}
 	router_hold_put(hold);
 }
 
@@ -188,151 +187,34 @@ void router_unlock(struct mail *mail, struct mail_lock *request)
 	router_hold_close(request->call.state);
 }
 
-/* ---- cached accounts ---- */
-
-/* The caller holds the router's lock. */
-static struct router_hold *account_find(struct router *router, const struct mail_account *request)
-{
-	struct router_hold *hold = LIST_FIRST(&router->bindings[request->call.bucket].holds);
-
-	while (hold && (hold->op != MAIL_OP_ACCOUNT || strcmp(hold->account.address, request->address) != 0))
-		hold = LIST_NEXT(hold, link);
-	return hold;
-}
-
-/* Address and bucket stay, since they are read without the hold's lock. */
-static void account_update(struct router_hold *hold, const struct store_account *account)
-{
-	if (account->lsn < hold->account.lsn)
-		return;
-	hold->account.id = account->id;
-	hold->account.flags = account->flags;
-	hold->account.quota = account->quota;
-	hold->account.created = account->created;
-	hold->account.lsn = account->lsn;
-	memcpy(hold->account.hash, account->hash, sizeof(account->hash));
-}
-
-/* Answers from the cache. A miss makes an entry, which is filled if the question comes again. */
-static int account_answer(struct router *router, struct mail_account *request)
-{
-	struct store_account blank = { .bucket = request->call.bucket };
-	struct router_hold *hold;
-	int ret = -EAGAIN;
-
-	request->cached = true;
-	snprintf(blank.address, sizeof(blank.address), "%s", request->address);
-	pthread_mutex_lock(&router->lock);
-	hold = account_find(router, request);
-	if (!hold && !router->halted && (hold = router_hold_new(router, MAIL_OP_ACCOUNT, &blank))) {
-		hold->account_error = -EAGAIN;
-		hold->linked = true;
-		LIST_INSERT_HEAD(&router->bindings[blank.bucket].holds, hold, link);
-	}
-	if (hold) {
-		pthread_mutex_lock(&hold->lock);
-		hold->asked = mail_now();
-		hold->wanted = hold->questioned;
-		hold->questioned = true;
-		ret = hold->account_error;
-		if (!ret)
-			*request->account = hold->account;
-		pthread_mutex_unlock(&hold->lock);
-	}
-	pthread_mutex_unlock(&router->lock);
-	return ret;
-}
-
-/* The cache must not contradict a login that has just read the account. */
-static int account_accept(struct router_call *call)
-{
-	struct router_hold *hold;
-
-	pthread_mutex_lock(&call->router->lock);
-	hold = call->replica ? NULL : account_find(call->router, &call->request.account);
-	if (hold) {
-		pthread_mutex_lock(&hold->lock);
-		account_update(hold, call->request.account.account);
-		if (hold->account_error)
-			hold->account_error = -EAGAIN;
-		pthread_mutex_unlock(&hold->lock);
-	}
-	pthread_mutex_unlock(&call->router->lock);
-	return 0;
-}
-
-int router_account_start(struct router *router, struct mail_account *request)
-{
-	static const struct router_call_ops ops = { .accept = account_accept };
-	struct router_call *call = router_call_wrap(router, &request->call, &ops);
-	const bool cached = request->call.nowait && request->call.synced;
-	const int ret = call ? router_call_start(call) : -ENOMEM;
-
-	return ret == -EAGAIN && cached ? account_answer(router, request) : ret;
-}
-
-static int account_fetched(struct router_call *call)
-{
-	struct router_hold *hold = call->arg;
-	/* A local replica answers for itself, and would not report a change. */
-	const bool local = call->replica;
-	const int ret = local ? 0 : router_hold_attach(hold, call);
-
-	if (ret || local)
-		return ret;
-	pthread_mutex_lock(&hold->lock);
-	account_update(hold, &hold->local.account);
-	hold->account_error = 0;
-	pthread_mutex_unlock(&hold->lock);
-	return 0;
-}
-
 /* ---- restoring ---- */
 
-static void hold_restored(struct router_call *call, int error)
+static void lock_restored(struct router_call *call, int error)
 {
-	struct router_hold *hold = call->arg;
-
-	hold->restoring = false;
-	if (error == -ENOENT) {
-		pthread_mutex_lock(&hold->lock);
-		hold->account_error = error;
-		pthread_mutex_unlock(&hold->lock);
-	}
-	router_hold_put(hold);
+	((struct router_hold *)call->arg)->restoring = false;
+	router_hold_put(call->arg);
 }
 
-static bool account_is_wanted(struct router_hold *hold)
+static struct router_call *lock_call(struct router_hold *hold)
 {
-	bool wanted;
+	static const struct router_call_ops ops = { .accept = lock_accept, .done = lock_restored };
+	struct router_call *call = router_hold_call(hold, MAIL_OP_LOCK, &ops);
 
-	pthread_mutex_lock(&hold->lock);
-	wanted = hold->wanted;
-	pthread_mutex_unlock(&hold->lock);
-	return wanted;
+	if (call)
+		call->request.lock.account = &hold->account;
+	return call;
 }
 
 void router_hold_restore(struct router_hold *hold)
 {
-	static const struct router_call_ops lock_ops = { .accept = lock_accept, .done = hold_restored };
-	static const struct router_call_ops account_ops = { .accept = account_fetched, .done = hold_restored };
-	const bool lock = hold->op == MAIL_OP_LOCK;
 	struct router_call *call;
 
-	if (hold->generation || hold->restoring || hold->watch || (!lock && !account_is_wanted(hold)))
+	if (hold->generation || hold->restoring || hold->watch)
 		return;
-	call = router_hold_call(hold, hold->op, lock ? &lock_ops : &account_ops);
-	if (!call)
-		return;
-	hold->restoring = true;
-	if (lock) {
-		call->request.lock.account = &hold->account;
-	} else {
-		call->request.call.kept = true;
-		call->request.account.address = hold->account.address;
-		call->request.account.account = &hold->local.account;
-	}
-	router_call_queue(call);
+	call = hold->op == MAIL_OP_LOCK ? lock_call(hold) : router_account_call(hold);
+	hold->restoring = call;
+	if (call)
+		router_call_queue(call);
 }
 
 /* Returns whether the hold is a cached account that is no longer needed. */
@@ -358,6 +240,7 @@ static void bucket_tick(struct router *router, uint16_t bucket, struct router_ho
 		next = LIST_NEXT(hold, link);
 		if (hold_expire(hold, now)) {
 			hold_unlink(hold);
+			router_hold_put(hold);
 			continue;
 		}
 		detached |= hold->watch && !hold->generation;
@@ -394,6 +277,11 @@ void router_holds_halt(struct router *router)
 {
 	struct router_hold *hold;
 
-	for (uint16_t bucket = 0; (bucket = holds_seek(router, bucket, &hold)) < STORE_BUCKETS;)
-		hold_unlink(hold);
+	for (uint16_t bucket = 0; (bucket = holds_seek(router, bucket, &hold)) < STORE_BUCKETS; bucket++) {
+		for (struct router_hold *next; hold; hold = next) {
+			next = LIST_NEXT(hold, link);
+			hold_unlink(hold);
+			router_hold_put(hold);
+		}
+	}
 }

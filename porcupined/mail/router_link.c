@@ -38,7 +38,7 @@ struct router_peer {
 	struct event flush;
 	TAILQ_HEAD(, router_message) queue;
 	LIST_HEAD(, arrival) arrivals;
-	size_t backlog;              /* bytes of the heads in the queue */
+	size_t queued, backlog;      /* messages in the queue, and the bytes of their heads */
 	uint64_t in_flight, unacked; /* bytes that the peer has not acknowledged, and that this node has not */
 };
 
@@ -134,6 +134,7 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 	message->size = message->head.len + (body ? body->size : 0);
 	if (handle)
 		*handle = message;
+	peer->queued++;
 	peer->backlog += message->head.len;
 	TAILQ_INSERT_TAIL(&peer->queue, message, link);
 	router_timer_set(&peer->flush, 0);
@@ -144,6 +145,7 @@ void router_message_cancel(struct router_message *message)
 {
 	if (message->handle)
 		*message->handle = NULL;
+	message->peer->queued--;
 	message->peer->backlog -= message->head.len;
 	TAILQ_REMOVE(&message->peer->queue, message, link);
 	keel_buffer_free(&message->head);
@@ -199,36 +201,51 @@ static int peer_acknowledge(struct router_peer *peer)
 	return ret;
 }
 
+/* Sends the next part of the first message. A part that cannot be read waits behind the others, until its call gives up. */
+static int peer_send_part(struct router_peer *peer, struct keel_buffer *frame)
+{
+	struct router_message *message = TAILQ_FIRST(&peer->queue);
+	struct mail_host *host = peer->router->host;
+	size_t n;
+	const int ret = part_write(message, frame, &n) ? -EIO
+						       : host->send(host, peer->entry.node, frame->data, frame->len);
+
+	if (!ret) {
+		peer->in_flight += frame->len;
+		message->sent += n;
+	}
+	if (!ret && message->sent == message->size) {
+		router_message_cancel(message);
+	} else if (!ret || (ret == -EIO && message->body)) {
+		TAILQ_REMOVE(&peer->queue, message, link);
+		TAILQ_INSERT_TAIL(&peer->queue, message, link);
+	}
+	return ret;
+}
+
 static void peer_flush(evutil_socket_t fd, short what, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	struct router_peer *peer = arg;
-	struct mail_host *host = peer->router->host;
-	struct router_message *message;
 	int ret = peer->unacked >= ACKNOWLEDGE_BYTES ? peer_acknowledge(peer) : 0;
 
-	while (!ret && peer->in_flight < WINDOW_BYTES && (message = TAILQ_FIRST(&peer->queue))) {
-		size_t n;
-
+	while (!ret && peer->in_flight < WINDOW_BYTES && peer->queued) {
 		keel_buffer_clear(&frame);
-		/* A part that cannot be read waits behind the others, until its call gives up. */
-		ret = part_write(message, &frame, &n) ? -EIO
-						      : host->send(host, peer->entry.node, frame.data, frame.len);
-		if (!ret) {
-			peer->in_flight += frame.len;
-			message->sent += n;
-		}
-		if (!ret && message->sent == message->size) {
-			router_message_cancel(message);
-		} else if (!ret || (ret == -EIO && message->body)) {
-			TAILQ_REMOVE(&peer->queue, message, link);
-			TAILQ_INSERT_TAIL(&peer->queue, message, link);
-		}
+		ret = peer_send_part(peer, &frame);
 	}
 	if (ret == -ENOTCONN)
 		mail_router_disconnect(&peer->router->mail, peer->entry.node);
 	else if (ret)
 		router_timer_set(&peer->flush, BLOCKED_MS);
+}
+
+bool router_links_are_idle(struct router *router)
+{
+	const struct router_peer *peer = LIST_FIRST(&router->peers);
+
+	while (peer && !peer->queued)
+		peer = LIST_NEXT(peer, link);
+	return !peer;
 }
 
 /* ---- receiving ---- */

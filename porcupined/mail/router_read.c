@@ -154,9 +154,9 @@ static int part_accept(struct router_call *call)
 	/* The same node has passed the stream on to this call. */
 	if (call->replica || call->entry.node != read->node)
 		read_release_stream(read);
-	call->kept = !call->replica && !part->last;
 	read->node = call->entry.node;
-	read->stream = call->kept ? call->entry.id : 0;
+	read->stream = call->unclaimed ? call->entry.id : 0;
+	call->unclaimed = false;
 	read->offset += read->fetched.len;
 	if (!part->last)
 		read->crc = crc32c(read->crc, read->fetched.data, read->fetched.len);

@@ -146,21 +146,26 @@ static int rounds_run(struct resolution *r)
 	return r->error;
 }
 
-/* Asks for the catch-all with the first round, since most addresses that get here are unknown. */
+/* The first round has the names that are certain to be needed, and the catch-all, which saves a round. */
 static int home_end(struct resolution *r)
 {
 	const size_t start = sizeof(struct mail_call);
-	const char *at = strrchr(r->request->address, '@');
+	const char *address = r->request->address, *at = strrchr(address, '@');
+	const int error = r->home.call.error;
 	char any[STORE_ADDRESS_MAX + sizeof(MAIL_ALIAS_ANY)];
 
-	if (r->home.call.error != -EXDEV) {
+	if (error != -EXDEV && error != -ENXIO) {
 		memcpy((char *)r->request + start, (char *)&r->home + start, sizeof(r->home) - start);
-		return r->home.call.error;
+		return error;
 	}
-	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", at ? at + 1 : r->request->address);
-	if (r->request->local_part)
+	if (error == -ENXIO && at)
+		r->error = facts_add_absent(&r->facts, address);
+	facts_want(&r->facts, error == -ENXIO && at ? at + 1 : address);
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", at ? at + 1 : address);
+	if (error == -ENXIO && r->request->local_part)
 		facts_want(&r->facts, any);
-	return rounds_run(r);
+	round_fetch(r);
+	return r->pending ? MAIL_STARTED : rounds_run(r);
 }
 
 static int resolution_end(struct resolution *r, int ret)

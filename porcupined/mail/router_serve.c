@@ -316,7 +316,7 @@ bool router_serve(struct router *router, uint64_t node, uint64_t id, struct keel
 		return false;
 	}
 	if (!ret)
-		ret = served_start(served);
+		ret = router->draining ? -ECANCELED : served_start(served);
 	served->running = ret == MAIL_STARTED;
 	if (served->running)
 		router->active++;
@@ -340,6 +340,15 @@ void router_serve_disconnect(struct router *router, uint64_t node)
 		if (!node || served->entry.node == node)
 			served_release(served);
 	}
+}
+
+bool router_serve_is_busy(struct router *router)
+{
+	const struct router_served *served = TAILQ_FIRST(&router->served);
+
+	while (served && served->request.call.op != MAIL_OP_SUBMIT)
+		served = TAILQ_NEXT(served, link);
+	return served;
 }
 
 void router_serve_review(struct router *router)

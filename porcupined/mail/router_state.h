@@ -66,6 +66,7 @@ struct router {
 	atomic_bool stopped, halted; /* set under the lock */
 	struct router_binding bindings[STORE_BUCKETS];
 
+	bool draining; /* refuses the calls of other nodes */
 	uint64_t last_id;
 	size_t active;  /* calls and jobs at local replicas that end on the host's thread */
 	size_t stalled; /* threads that have been blocked for long */
@@ -119,7 +120,7 @@ struct router_call {
 	const struct router_call_ops *ops;
 	void *arg;
 	bool unordered; /* need not wait for the binding to settle */
-	bool kept;      /* set by accept(): the other node's object outlives the call */
+	bool unclaimed; /* the other node has kept an object, which is released unless accept() clears this */
 
 	/* The current try. */
 	struct mail_replica *replica; /* a reference */
@@ -156,10 +157,33 @@ void router_call_queue(struct router_call *call);
 void router_call_returned(struct router_call *call, int error);
 /* The wait for a binding is over; error is that of its settling. */
 void router_call_wake(struct router_call *call, int error);
+/* Ends a try on the host's thread, and then ends or repeats the call. */
+void router_call_tried(struct router_call *call, int error);
+void router_calls_halt(struct router *router);
+
+/* ---- router_request.c ---- */
+
+static inline bool router_call_changes(const struct router_call *call)
+{
+	return call->request.call.op == MAIL_OP_SUBMIT;
+}
+
+/* Whether the call has a barrier of its own, or neither reads the replica's state nor promises notifications. */
+bool router_request_is_unordered(const union mail_request *request);
+/* Whether all buckets of a command are in the shard, as far as the map knows. */
+bool router_call_fits(const struct router_call *call);
+/* Removes what an earlier try has appended to the request's buffers. */
+void router_call_rewind(struct router_call *call);
+
+/* ---- router_remote.c ---- */
+
+/* Returns MAIL_STARTED or an error. */
+int router_try_remote(struct router_call *call, uint64_t node);
+/* Returns error if the try has had no effect, else -ETIMEDOUT. */
+int router_try_abandon(struct router_call *call, int error, bool connected);
 /* Takes the reply's memory. Returns false if it is malformed. */
 bool router_call_reply(struct router *router, uint64_t node, uint64_t id, struct keel_buffer *reply);
 void router_calls_disconnect(struct router *router, uint64_t node);
-void router_calls_halt(struct router *router);
 
 /* ---- router_binding.c ---- */
 
@@ -225,7 +249,12 @@ void router_holds_tick(struct router *router);
 void router_holds_halt(struct router *router);
 int router_lock_start(struct router *router, struct mail_lock *request);
 void router_unlock(struct mail *mail, struct mail_lock *request);
+
+/* ---- router_account.c ---- */
+
 int router_account_start(struct router *router, struct mail_account *request);
+/* The call that fills a cached account, or NULL if none is due. */
+struct router_call *router_account_call(struct router_hold *hold);
 
 /* ---- router_watch.c ---- */
 
@@ -274,7 +303,9 @@ bool router_watch_receive(struct router *router, uint64_t node, uint64_t id, str
 struct router_hold *router_watch_get(struct router *router, const struct store_account *owner,
 				     const struct store_id *mailbox);
 void router_watch_put(struct router_hold *hold);
-/* These two are the calls for an account that use or feed its watch. */
+
+/* ---- router_list.c ---- */
+
 int router_watch_list(struct router *router, struct mail_list *request);
 int router_watch_keyword(struct router *router, struct mail_submit *request);
 
@@ -329,6 +360,7 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 void router_message_cancel(struct router_message *message);
 /* The bytes that wait for the node. */
 size_t router_link_backlog(struct router *router, uint64_t node);
+bool router_links_are_idle(struct router *router);
 void router_links_halt(struct router *router);
 
 /* ---- router_serve.c ---- */
@@ -339,6 +371,8 @@ bool router_serve(struct router *router, uint64_t node, uint64_t id, struct keel
 void router_serve_release(struct router *router, uint64_t node, uint64_t id);
 /* Releases all that the node has here; 0 stands for all nodes. */
 void router_serve_disconnect(struct router *router, uint64_t node);
+/* Whether a command of another node is running. */
+bool router_serve_is_busy(struct router *router);
 void router_serve_review(struct router *router);
 void router_serve_tick(struct router *router);
 

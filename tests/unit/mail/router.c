@@ -206,6 +206,16 @@ START_TEST(a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read)
 }
 END_TEST
 
+START_TEST(a_node_that_is_stopping_refuses_commands_without_effect)
+{
+	site_lag(1, true);
+	site_retire(1);
+	message_deliver(0, &anna, 10);
+	ck_assert_uint_eq(messages_count(1, &anna, true), 0);
+	ck_assert_uint_eq(messages_count(2, &anna, false), 1);
+}
+END_TEST
+
 START_TEST(a_synced_read_never_goes_back)
 {
 	site_lag(2, true);
@@ -422,6 +432,7 @@ int main(void)
 	tcase_add_test(tc, a_large_read_continues_at_other_replicas);
 	tcase_add_test(tc, reads_in_order_share_requests);
 	tcase_add_test(tc, a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read);
+	tcase_add_test(tc, a_node_that_is_stopping_refuses_commands_without_effect);
 	tcase_add_test(tc, a_synced_read_never_goes_back);
 	tcase_add_test(tc, a_message_known_from_elsewhere_is_found_at_a_replica_that_lags);
 	tcase_add_loop_test(tc, a_delivery_to_two_shards_is_returned_with_its_body, 0, 2);

@@ -415,6 +415,17 @@ void site_drain(void)
 			errand_wait(i, 0, node_check_idle);
 }
 
+static void node_drain(struct errand *errand)
+{
+	errand->node->idle = mail_router_drain(errand->node->router);
+}
+
+void site_retire(unsigned node)
+{
+	for (site.nodes[node].idle = false; !site.nodes[node].idle; usleep(1000))
+		errand_wait(node, 0, node_drain);
+}
+
 unsigned site_requests(unsigned node)
 {
 	return site.nodes[node].requests;

@@ -31,6 +31,8 @@ void site_cut(unsigned a, unsigned b);
 void site_connect(unsigned a, unsigned b);
 /* Waits until no router has a call running at a replica. */
 void site_drain(void);
+/* Returns when the node may stop. */
+void site_retire(unsigned node);
 
 /* Since the start: the requests that the node has sent, and the size of the largest message of any node. */
 unsigned site_requests(unsigned node);
