@@ -3,6 +3,8 @@
  * Messages between routers. A long request or reply travels in parts, and goes to the end of the queue after each, so it
  * delays no other. First parts keep their order. A window limits the bytes on the link, which Raft shares.
  */
+#include <assert.h>
+
 #include "porcupined/mail/router_state.h"
 
 #define WINDOW_BYTES (1u << 20)
@@ -141,15 +143,20 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 	return 0;
 }
 
-void router_message_cancel(struct router_message *message)
+static void message_free(struct router_peer *peer, struct router_message *message)
 {
 	if (message->handle)
 		*message->handle = NULL;
-	message->peer->queued--;
-	message->peer->backlog -= message->head.len;
-	TAILQ_REMOVE(&message->peer->queue, message, link);
+	peer->queued--;
+	peer->backlog -= message->head.len;
 	keel_buffer_free(&message->head);
 	free(message);
+}
+
+void router_message_cancel(struct router_message *message)
+{
+	TAILQ_REMOVE(&message->peer->queue, message, link);
+	message_free(message->peer, message);
 }
 
 size_t router_link_backlog(struct router *router, uint64_t node)
@@ -214,12 +221,14 @@ static int peer_send_part(struct router_peer *peer, struct keel_buffer *frame)
 		peer->in_flight += frame->len;
 		message->sent += n;
 	}
-	if (!ret && message->sent == message->size) {
-		router_message_cancel(message);
-	} else if (!ret || (ret == -EIO && message->body)) {
-		TAILQ_REMOVE(&peer->queue, message, link);
+	if (ret && (ret != -EIO || !message->body))
+		return ret;
+	assert(message->link.tqe_prev == &peer->queue.tqh_first);
+	TAILQ_REMOVE(&peer->queue, message, link);
+	if (!ret && message->sent == message->size)
+		message_free(peer, message);
+	else
 		TAILQ_INSERT_TAIL(&peer->queue, message, link);
-	}
 	return ret;
 }
 
