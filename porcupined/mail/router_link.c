@@ -3,8 +3,6 @@
  * Messages between routers. A long request or reply travels in parts, and goes to the end of the queue after each, so it
  * delays no other. First parts keep their order. A window limits the bytes on the link, which Raft shares.
  */
-#include <assert.h>
-
 #include "porcupined/mail/router_state.h"
 
 #define WINDOW_BYTES (1u << 20)
@@ -40,7 +38,7 @@ struct router_peer {
 	struct event flush;
 	TAILQ_HEAD(, router_message) queue;
 	LIST_HEAD(, arrival) arrivals;
-	size_t queued, backlog;      /* messages in the queue, and the bytes of their heads */
+	size_t backlog;              /* bytes of the heads in the queue */
 	uint64_t in_flight, unacked; /* bytes that the peer has not acknowledged, and that this node has not */
 };
 
@@ -136,27 +134,20 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 	message->size = message->head.len + (body ? body->size : 0);
 	if (handle)
 		*handle = message;
-	peer->queued++;
 	peer->backlog += message->head.len;
 	TAILQ_INSERT_TAIL(&peer->queue, message, link);
 	router_timer_set(&peer->flush, 0);
 	return 0;
 }
 
-static void message_free(struct router_peer *peer, struct router_message *message)
+void router_message_cancel(struct router_message *message)
 {
 	if (message->handle)
 		*message->handle = NULL;
-	peer->queued--;
-	peer->backlog -= message->head.len;
+	message->peer->backlog -= message->head.len;
+	TAILQ_REMOVE(&message->peer->queue, message, link);
 	keel_buffer_free(&message->head);
 	free(message);
-}
-
-void router_message_cancel(struct router_message *message)
-{
-	TAILQ_REMOVE(&message->peer->queue, message, link);
-	message_free(message->peer, message);
 }
 
 size_t router_link_backlog(struct router *router, uint64_t node)
@@ -208,39 +199,39 @@ static int peer_acknowledge(struct router_peer *peer)
 	return ret;
 }
 
-/* Sends the next part of the first message. A part that cannot be read waits behind the others, until its call gives up. */
-static int peer_send_part(struct router_peer *peer, struct keel_buffer *frame)
+static int peer_send_part(struct router_peer *peer, struct router_message *message, struct keel_buffer *frame)
 {
-	struct router_message *message = TAILQ_FIRST(&peer->queue);
 	struct mail_host *host = peer->router->host;
 	size_t n;
-	const int ret = part_write(message, frame, &n) ? -EIO
-						       : host->send(host, peer->entry.node, frame->data, frame->len);
+	int ret;
 
-	if (!ret) {
-		peer->in_flight += frame->len;
-		message->sent += n;
-	}
-	if (ret && (ret != -EIO || !message->body))
+	keel_buffer_clear(frame);
+	ret = part_write(message, frame, &n) ? -EIO : host->send(host, peer->entry.node, frame->data, frame->len);
+	if (ret)
 		return ret;
-	assert(message->link.tqe_prev == &peer->queue.tqh_first);
-	TAILQ_REMOVE(&peer->queue, message, link);
-	if (!ret && message->sent == message->size)
-		message_free(peer, message);
-	else
-		TAILQ_INSERT_TAIL(&peer->queue, message, link);
-	return ret;
+	peer->in_flight += frame->len;
+	message->sent += n;
+	return 0;
 }
 
 static void peer_flush(evutil_socket_t fd, short what, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	struct router_peer *peer = arg;
+	struct router_message *message = TAILQ_FIRST(&peer->queue), *next;
 	int ret = peer->unacked >= ACKNOWLEDGE_BYTES ? peer_acknowledge(peer) : 0;
 
-	while (!ret && peer->in_flight < WINDOW_BYTES && peer->queued) {
-		keel_buffer_clear(&frame);
-		ret = peer_send_part(peer, &frame);
+	for (; !ret && message && peer->in_flight < WINDOW_BYTES; message = next) {
+		next = TAILQ_NEXT(message, link);
+		ret = peer_send_part(peer, message, &frame);
+		if (!ret && message->sent == message->size) {
+			router_message_cancel(message);
+		} else if (!ret || (ret == -EIO && message->body)) {
+			/* A body that cannot be read waits behind the others too, until its call gives up. */
+			TAILQ_REMOVE(&peer->queue, message, link);
+			TAILQ_INSERT_TAIL(&peer->queue, message, link);
+			next = next ? next : message;
+		}
 	}
 	if (ret == -ENOTCONN)
 		mail_router_disconnect(&peer->router->mail, peer->entry.node);
@@ -252,7 +243,7 @@ bool router_links_are_idle(struct router *router)
 {
 	const struct router_peer *peer = LIST_FIRST(&router->peers);
 
-	while (peer && !peer->queued)
+	while (peer && TAILQ_EMPTY(&peer->queue))
 		peer = LIST_NEXT(peer, link);
 	return !peer;
 }
