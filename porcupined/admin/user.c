@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
@@ -45,13 +46,16 @@ static int take_quota(json_t *request, uint64_t *out, struct keel_buffer *error)
 	return 0;
 }
 
-int admin_address_check_free(const struct admin *admin, const char *address, struct keel_buffer *error)
+int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error)
 {
 	struct store_account account;
-	struct mail_resolve found;
+	struct mail_resolve found = { .call.synced = synced };
 	const char *domain = strrchr(address, '@') + 1;
-	int ret = admin_resolve(admin->mail, address, &found);
+	int ret;
 
+	snprintf(found.address, sizeof(found.address), "%s", address);
+	mail_resolve(admin->mail, &found);
+	ret = found.call.error;
 	if (!ret && !found.local)
 		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
 				 domain, domain);
@@ -80,13 +84,13 @@ ADMIN_RUN(admin_user_add)
 	if (!ret)
 		ret = take_quota(request, &account.quota, error);
 	if (!ret)
-		ret = admin_address_check_free(admin, account.address, error);
+		ret = admin_address_check_free(admin, account.address, false, error);
 	if (!ret)
 		ret = take_hash(admin, request, account.hash, error);
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&admin_lock);
-	ret = admin_address_check_free(admin, account.address, error);
+	ret = admin_address_check_free(admin, account.address, false, error);
 	if (!ret)
 		ret = put(admin, &account, error);
 	pthread_mutex_unlock(&admin_lock);

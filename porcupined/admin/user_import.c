@@ -193,7 +193,8 @@ static int user_edit_add(struct user_import *import, const struct user *user)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	struct mail_edit edit = { .kind = MAIL_EDIT_ACCOUNT };
 	const char *address = user->account.address;
-	int ret = admin_account_find(import->admin->mail, address, &edit.account);
+	struct mail_account find = { .call.synced = true, .address = address, .account = &edit.account };
+	int ret = mail_account(import->admin->mail, &find) == MAIL_DONE ? 0 : find.call.error;
 
 	if (!ret && (!admin_is_postmaster(address) || *edit.account.hash || !*user->account.hash)) {
 		line_note(import, user, "exists, and was left unchanged");
@@ -204,7 +205,7 @@ static int user_edit_add(struct user_import *import, const struct user *user)
 		edit.account.quota = user->account.quota ? user->account.quota : edit.account.quota;
 	} else if (ret == -ENOENT) {
 		edit.account = user->account;
-		ret = admin_address_check_free(import->admin, address, &cause);
+		ret = admin_address_check_free(import->admin, address, true, &cause);
 	}
 	if (ret)
 		return line_refuse(import, user->line, ret, "%s",
@@ -212,12 +213,18 @@ static int user_edit_add(struct user_import *import, const struct user *user)
 	return keel_buffer_append(&import->edits, &edit, sizeof(edit));
 }
 
+static int domain_skip(const char *domain, void *arg)
+{
+	return 0;
+}
+
 /* Sets *done to the number of accounts that were stored. */
 static int users_commit(struct user_import *import, size_t *done)
 {
 	struct user *users = (void *)import->users.data;
 	size_t n = import->users.len / sizeof(*users);
-	int ret = 0;
+	/* This brings every shard up to date, so the look-ups for each user need no barrier. */
+	int ret = admin_list(import->admin->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = domain_skip });
 
 	if (n)
 		qsort(users, n, sizeof(*users), user_compare);

@@ -30,7 +30,7 @@ int admin_path(json_t *request, const char **out, struct keel_buffer *error);
 /* The member "address", canonical. */
 int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
 /* Fails unless the address is in a local domain, and is neither an account nor an alias. */
-int admin_address_check_free(const struct admin *admin, const char *address, struct keel_buffer *error);
+int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error);
 /* The account of that address, or error. */
 int admin_account(const struct admin *admin, const char *address, struct store_account *out, struct keel_buffer *error);
 /* Blocking calls of the mail interface; each returns the call's error. */
