@@ -224,7 +224,8 @@ static int users_commit(struct user_import *import, size_t *done)
 	struct user *users = (void *)import->users.data;
 	size_t n = import->users.len / sizeof(*users);
 	/* This brings every shard up to date, so the look-ups for each user need no barrier. */
-	int ret = admin_list(import->admin->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = domain_skip });
+	int ret = admin_list(import->admin->mail,
+			     &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = domain_skip });
 
 	if (n)
 		qsort(users, n, sizeof(*users), user_compare);

@@ -5,6 +5,7 @@
 #include <event2/event.h>
 #include <event2/thread.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <unistd.h>
@@ -176,6 +177,47 @@ START_TEST(ending_finishes_the_work)
 }
 END_TEST
 
+static sem_t released;
+
+static void run_waiting(struct keel_worker_job *job)
+{
+	keel_worker_wait_begin();
+	sem_wait(&released);
+	keel_worker_wait_end();
+}
+
+static void run_releasing(struct keel_worker_job *job)
+{
+	for (int i = 0; i < 5; i++)
+		sem_post(&released);
+}
+
+static int ended;
+
+static void count_ended(struct keel_worker_job *job)
+{
+	ended++;
+}
+
+START_TEST(waiting_jobs_leave_their_threads_to_others)
+{
+	struct keel_worker_job jobs[6];
+	struct keel_worker_pool *pool;
+
+	sem_init(&released, 0, 0);
+	ck_assert_int_eq(keel_worker_pool_new(2, &pool), 0);
+	for (int i = 0; i < 6; i++) {
+		jobs[i] = (struct keel_worker_job){ .run = i < 5 ? run_waiting : run_releasing,
+						    .done = count_ended,
+						    .back = box };
+		keel_worker_submit(pool, KEEL_WORKER_QUICK, &jobs[i]);
+	}
+	while (ended < 6)
+		event_base_loop(base, EVLOOP_ONCE);
+	keel_worker_pool_free(&pool);
+}
+END_TEST
+
 START_TEST(sizes)
 {
 	static const struct {
@@ -199,6 +241,7 @@ int main(void)
 	tcase_add_test(tc, posts_arrive_once_and_in_order);
 	tcase_add_test(tc, freeing_the_box_runs_the_rest);
 	tcase_add_test(tc, slow_jobs_leave_a_thread_for_quick_ones);
+	tcase_add_test(tc, waiting_jobs_leave_their_threads_to_others);
 	tcase_add_test(tc, ending_finishes_the_work);
 	return suite_run("worker", tc);
 }
