@@ -253,6 +253,10 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
 
 	if (!(what & (BEV_EVENT_EOF | BEV_EVENT_ERROR | BEV_EVENT_TIMEOUT)))
 		return;
+	/* The timeout also expires while the daemon's own thread is busy, as with reopening a large store. */
+	if ((what & BEV_EVENT_TIMEOUT) && poll(&(struct pollfd){ both.fd, POLLOUT }, 1, 0) == 1 &&
+	    !bufferevent_enable(bev, EV_WRITE))
+		return;
 	/* POLLHUP: both ways are shut; otherwise the peer said all it had to and waits for answers */
 	if (!(what & BEV_EVENT_EOF) || (poll(&both, 1, 0) == 1 && (both.revents & (POLLHUP | POLLERR)))) {
 		drop(c);
