@@ -135,7 +135,7 @@ def settle(path, shadow_path, rng, done):
 			durable.close()
 		if size != old_size:
 			low, high = sorted((size, old_size))
-			size = rng.choice((size, old_size, rng.randrange(low, high + 1) // SECTOR * SECTOR))
+			size = rng.choice((size, old_size, max(low, rng.randrange(low, high + 1) // SECTOR * SECTOR)))
 			done["resized"] += 1
 		file.truncate(size)
 
