@@ -5,6 +5,7 @@
 #include "porcupined/member/state.h"
 
 #define BEATS_PER_ELECTION 6
+#define DRAIN_MS 2000
 #define RENEWAL_CHECK_MS 3600000
 
 /* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
@@ -154,10 +155,15 @@ static void *member_main(void *arg)
 	struct member *member = arg;
 
 	pthread_setname_np(pthread_self(), "cluster");
-	while (!member->stopping) {
+	for (;;) {
+		/* The last round sends the last replies. */
+		const bool last = member->drain_end &&
+				  (mail_router_drain(member->router) || member->now >= member->drain_end);
 		const uint64_t deadline = member_round(member),
 			       wait = deadline > member->now ? deadline - member->now : 0;
 
+		if (last)
+			break;
 		evtimer_add(member->timer,
 			    (&(struct timeval){ (time_t)(wait / 1000), (suseconds_t)(wait % 1000 * 1000) }));
 		event_base_loop(member->base, EVLOOP_ONCE);
@@ -211,9 +217,10 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 	return err;
 }
 
+/* Commands that this node performs for others end first, or their clients would send them twice. */
 static void member_stop(struct member *member, void *arg)
 {
-	member->stopping = true;
+	member->drain_end = member_clock() + DRAIN_MS;
 }
 
 void member_halt(struct member *member)

@@ -54,7 +54,7 @@ struct mail_host *member_host(struct member *member);
 /* 'router' is from mail_router_new() on member_host(). The workers are borrowed until member_halt(). */
 int member_start(struct member *member, struct mail *router, struct keel_worker_pool *workers,
 		 struct keel_buffer *error);
-/* Stops the thread. Requests end, but for those that the store is applying; later ones are refused. Accepts NULL. */
+/* Stops the thread, within 2 s. Requests end, but for those that the store is applying; later ones are refused. Accepts NULL. */
 void member_halt(struct member *member);
 /* Closes the stores, whatever references are left; those can still be put. Accepts NULL. */
 void member_close(struct member *member);

@@ -124,6 +124,7 @@ struct member {
 	uint64_t commit_us, commit_count; /* of the journal, since the last slow tick */
 	uint64_t renewal_time;
 	bool full, removed, stopping, restarting;
+	uint64_t drain_end; /* not 0: the thread ends by then */
 	uint64_t failed_time;
 	char error[REPLICA_ERROR_SIZE]; /* the local error that stopped the replicas */
 };
