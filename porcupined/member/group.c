@@ -143,6 +143,22 @@ int member_group_create(struct member *member, uint64_t id, uint64_t replica,
 	return err;
 }
 
+/* A store that has lost records is left to the planner, if the shard's other replicas can form a majority. */
+static int group_load(struct member_group *group, uint64_t index, struct keel_buffer *error)
+{
+	const struct cluster_shard *placement = member_group_placement(group);
+	const int err = member_store_open(group, index, &group->store, error);
+
+	if ((err != -EBADMSG && err != -ENODATA) || !group->member->map.placed || !placement || placement->count < 3)
+		return err;
+	keel_log(KEEL_LOG_WARNING, "cluster: replica is damaged and will be replaced", "group", KEEL_N(group->id),
+		 "why", err == -ENODATA ? "segments are missing" : "the store has lost records", NULL);
+	keel_buffer_clear(error);
+	group->damaged = true;
+	group->phase = GROUP_BROKEN;
+	return 0;
+}
+
 int member_groups_load(struct member *member, struct keel_buffer *error)
 {
 	const struct journal *journal = member->journal.journal;
@@ -160,7 +176,7 @@ int member_groups_load(struct member *member, struct keel_buffer *error)
 			continue;
 		group->phase = GROUP_STARTING;
 		if (group->id != CLUSTER_ROOT_GROUP && state->snapshot_index)
-			err = member_store_open(group, state->snapshot_index, &group->store, error);
+			err = group_load(group, state->snapshot_index, error);
 	}
 	return err;
 }
@@ -324,7 +340,7 @@ void member_group_advance(struct member_group *group)
 	const bool durable = journal_group_ticket(journal_group_find(journal, group->id)) <= journal_durable(journal);
 
 	if ((group->phase == GROUP_RUNNING && (!listed || group->reopening)) ||
-	    (group->phase == GROUP_STARTING && !listed)) {
+	    ((group->phase == GROUP_STARTING || group->phase == GROUP_BROKEN) && !listed)) {
 		group_stop(group);
 		member_stores_review(member);
 	}

@@ -68,6 +68,7 @@ enum group_phase {
 	GROUP_STARTING, /* waits for a journal commit */
 	GROUP_RUNNING,
 	GROUP_CLOSING, /* waits for tasks and references */
+	GROUP_BROKEN,  /* its store cannot be opened; waits to be replaced */
 };
 
 /* The local replica of the root group or of a shard. */
