@@ -15,6 +15,7 @@ class Faults:
 	KINDS = ("kill", "pause", "partition", "deaf", "mute", "link", "split", "lag", "full", "wipe", "power", "blackout")
 	SIZE, ACCOUNTS = 3, 3
 	ROUND = 60  # faults that one cluster suffers
+	PAUSE = 0.15  # mean seconds between the sessions of a client
 	SETTINGS = {}
 
 	def __init__(self, cluster, disks, load, rng):
@@ -28,6 +29,9 @@ class Faults:
 
 	def finish(self):
 		"""Ends those changes."""
+
+	def rest_check(self):
+		"""Checks the cluster after the clients have stopped."""
 
 	def inject(self, kind, victim):
 		self.account = self.rng.choice(self.load.accounts)

@@ -7,6 +7,7 @@ A long plan gets a new cluster for each round. The seed fixes the order of the f
 """
 import collections
 import contextlib
+import json
 import os
 import random
 import shutil
@@ -46,7 +47,8 @@ def round_run(directory, seed, plan, faults_class):
 		stack.callback(lambda: [disk.unmount() for disk in disks.values()])
 		stack.enter_context(cluster).form()
 		accounts = cluster.accounts_add("archive", *(f"user{number}" for number in range(faults_class.ACCOUNTS)))
-		load = Load(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed, sharded=faults_class.SIZE > 3)
+		load = Load(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed, pause=faults_class.PAUSE,
+			    sharded=faults_class.SIZE > 3)
 		faults = faults_class(cluster, disks, load, random.Random(seed))
 		with load:
 			faults_run(faults, plan)
@@ -56,8 +58,11 @@ def round_run(directory, seed, plan, faults_class):
 		print(result, flush=True)
 		if result.violations:
 			raise Failure("the history has violations")
+		faults.rest_check()
 		for node in cluster.nodes:
-			node.ctl("scrub")
+			scrub = json.loads(node.ctl("--json", "scrub", check=False).stdout or "{}")
+			if scrub.get("findings", True) or scrub["notes"]:
+				raise Failure(f"scrub on {node}: {scrub}")
 		for node in cluster.nodes:
 			node.stop()
 	shutil.rmtree(directory)

@@ -101,7 +101,7 @@ class Cluster:
 
 	def wait(self, what, condition, limit=LIMIT):
 		"""Like wait_for(), but fails at once if a node crashes."""
-		return wait_for(what, lambda: self.check_alive() or condition(), limit)
+		return wait_for(what, lambda: self.check_alive() or condition(), limit, 0.05 if len(self.nodes) < 4 else 0.2)
 
 	def leader(self, among=None):
 		"""Waits until the given nodes (default: those running) agree that one of them leads, and returns it."""
