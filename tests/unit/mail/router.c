@@ -412,6 +412,34 @@ START_TEST(a_dead_shard_leaves_workers_for_the_others)
 }
 END_TEST
 
+static size_t jobs_count(const struct job *jobs, size_t n, int error)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		count += jobs[i].error == error;
+	return count;
+}
+
+START_TEST(a_dead_shard_keeps_only_half_of_the_spare_threads)
+{
+	static struct job jobs[KEEL_WORKER_SPARES_MAX / 2 + 10];
+	const size_t n = KEEL_COUNT(jobs);
+
+	site_serve(0, 0);
+	for (size_t i = 0; i < n; i++) {
+		jobs[i] = (struct job){ { .run = job_run, .done = job_done, .back = box }, &anna, 1 };
+		keel_worker_submit(site_workers(0), KEEL_WORKER_QUICK, &jobs[i].job);
+	}
+	AWAIT(jobs_count(jobs, n, -EAGAIN) >= 10);
+	site_serve(0, BOTH);
+	for (size_t i = 0; i < n; i++)
+		while (jobs[i].job.done)
+			event_base_loop(base, EVLOOP_ONCE);
+	ck_assert_uint_eq(jobs_count(jobs, n, 0), n - 10);
+}
+END_TEST
+
 START_TEST(a_call_without_a_replica_is_refused_after_the_timeout)
 {
 	struct store_message entry;
@@ -440,6 +468,7 @@ int main(void)
 	tcase_add_test(tc, a_listing_is_whole_and_sorted_although_the_map_is_behind);
 	tcase_add_loop_test(tc, edits_that_fail_in_a_later_shard_are_unknown, 0, 2);
 	tcase_add_test(tc, a_dead_shard_leaves_workers_for_the_others);
+	tcase_add_test(tc, a_dead_shard_keeps_only_half_of_the_spare_threads);
 	tcase_add_test(tc, a_call_without_a_replica_is_refused_after_the_timeout);
 	return suite_run("mail_router", tc);
 }
