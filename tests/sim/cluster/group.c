@@ -289,7 +289,7 @@ static void replica_lead(struct world_replica *replica)
 		fit |= (unsigned)!(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED)) << i;
 		if (replica->damaged && other->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
 			placement.leader = cluster_replica_node(other->id);
-			replica->yielding = true;
+			replica->yielding = status.configuration.index <= status.commit;
 		}
 		if (other->state == CLUSTER_REPLICA_LEAVING && node->map->map.placed && member && member->voter &&
 		    !(row->flags & CLUSTER_ROW_RELEASED))
