@@ -49,7 +49,7 @@ void member_group_lead(struct member_group *group)
 		/* Copies come from the leader. Without a successor, a damaged one is better than none. */
 		if (group->damaged && replica->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
 			placement.leader = cluster_replica_node(replica->id);
-			group->yielding = true;
+			group->yielding = status.configuration.index <= status.commit; /* that may need a copy, too */
 		}
 		if (replica->state == CLUSTER_REPLICA_LEAVING && replica_is_in_use(&view, listed, replica, &status))
 			replica->state = CLUSTER_REPLICA_READY;
