@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Faults in a cluster of many shards. Most strike while a join or a drain is splitting shards and moving replicas."""
+import random
+
 from cluster import Failure
 from cluster_disk import Disk
 from cluster_faults import Faults
 
 STORM_FAULTS = 12
+SLOW_MESSAGES = 25
+SPREAD_SIZE = 20 << 10  # bytes; a smaller body stays at home
 
 
 class ChangingFaults(Faults):
-	KINDS = (*Faults.KINDS, "halves", "pair", "loss", "storm")
+	KINDS = (*Faults.KINDS, "halves", "pair", "loss", "storm", "slow", "restart")
 	SIZE, ACCOUNTS, ROUND, PAUSE = 5, 9, 30, 0.5
 	# Many faults last longer than replace_after, so their victims return in the middle of their replacement.
 	SETTINGS = {"cluster.shards_per_node": 2, "cluster.replace_after": "4s"}
@@ -89,6 +93,26 @@ class ChangingFaults(Faults):
 		self.dwell(3)
 		self.power_restore([victim])
 		self.service_require(self.cluster.others(second))
+		self.power_restore([second])
+
+	def restart(self, victim):
+		victim.stop()
+		self.service_require(self.cluster.others(victim))
+		victim.start()
+
+	def slow(self, victim):
+		"""A slow disk sends bodies to other shards, and a node loses power while their references are in flight."""
+		others = self.cluster.others(victim)
+		self.disks[victim].syncs_delay(120)
+		for _ in range(SLOW_MESSAGES):
+			accounts = [*self.rng.sample(self.load.accounts, 2), self.load.archive]
+			self.rng.shuffle(accounts)
+			self.load.spawn(self.load.deliver, random.Random(self.rng.random()), self.rng.choice(others), accounts,
+					SPREAD_SIZE)
+			self.dwell(0.4)
+		second = self.rng.choice(others)
+		second.kill()
+		self.disks[victim].syncs_delay(0)
 		self.power_restore([second])
 
 	def storm(self, victim):
