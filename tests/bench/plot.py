@@ -41,9 +41,9 @@ def draw(path, x_label, y_label, series, marks=None):
 		parts += [line([place(0, y), place(x_ticks[-1], y)], 'stroke="#ddd"'),
 			  text(LEFT - 6, place(0, y)[1] + 4, f"{y:,}", "end")]
 	parts += [text(place(x, 0)[0], bottom + 18, f"{x:,}") for x in x_ticks]
-	for name, x in (marks or {}).items():
+	for i, (name, x) in enumerate((marks or {}).items()):
 		parts += [line([place(x, 0), place(x, y_ticks[-1])], 'stroke="#777" stroke-dasharray="2 3"'),
-			  text(place(x, 0)[0] + 8, bottom - 8, name, "start")]
+			  text(place(x, 0)[0] + 8, bottom - 98 + 18 * i, name, "start")]
 	for i, (name, points) in enumerate(series.items()):
 		style, left = STYLES[i] + ' stroke-width="2"', LEFT + 200 * i
 		parts += [line([place(*point) for point in points], style), line([(left, 18), (left + 30, 18)], style),
