@@ -14,6 +14,7 @@ static struct {
 
 static void setup(void)
 {
+	memset(model, 0, sizeof(model));
 	ck_assert_int_eq(handover_schedule_init(&schedule), 0);
 }
 

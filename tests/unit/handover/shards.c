@@ -342,6 +342,7 @@ START_TEST(a_dead_destination_delays_no_other)
 	for (size_t i = 0; i < 30; i++)
 		message_submit(message_new(0, first_of(0), BIT(first_of(1)) | BIT(first_of(2))));
 	await(!pending[0] && inbox_count(first_of(2)) == 30 && hidden_count(STORE_OUTBOX) == 30);
+	site.leads[1] = UINT32_MAX; /* both nodes set the one gauge */
 	await(node_metric.handover_waiting == 30);
 	ck_assert(!messages->submit.call.error && !inbox_count(first_of(1)));
 	site_verify();
