@@ -138,8 +138,10 @@ static bool accept_submit(struct accept *accept)
 
 static void accept_free(struct accept *accept)
 {
-	if (accept->timer)
+	if (accept->timer) {
 		event_free(accept->timer);
+		handover_put(accept->handover);
+	}
 	handover_plan_free(&accept->plan);
 	free(accept->submit.reports);
 	free(accept);
@@ -250,6 +252,7 @@ static void accept_posted(struct keel_post *post)
 	struct accept *accept = HANDOVER_OF(post, struct accept, post);
 
 	accept->timer = evtimer_new(accept->handover->base, accept_timer_expired, accept);
+	accept->handover->users += accept->timer != NULL;
 	accept_continue(accept);
 }
 

@@ -28,6 +28,12 @@ bool handover_post(struct handover *handover, struct keel_post *post)
 	return open;
 }
 
+void handover_put(struct handover *handover)
+{
+	if (!--handover->users)
+		event_base_loopbreak(handover->base);
+}
+
 struct mail_call handover_call(struct handover *handover, void (*done)(struct mail_call *call))
 {
 	return (struct mail_call){ .box = handover->box, .done = done };
@@ -140,7 +146,7 @@ static void handover_stop(struct mail *mail)
 
 static void handover_end_here(struct keel_post *post)
 {
-	event_base_loopbreak(HANDOVER_OF(post, struct handover, end_post)->base);
+	handover_put(HANDOVER_OF(post, struct handover, end_post));
 }
 
 static void handover_destroy(struct handover *handover)
@@ -173,6 +179,7 @@ static void queue_found(struct mail_call *call)
 
 	handover->finding = false;
 	handover->queue_known = !call->error;
+	handover_put(handover);
 }
 
 static void queue_find(struct handover *handover)
@@ -181,6 +188,7 @@ static void queue_find(struct handover *handover)
 		return;
 	handover->find = (struct mail_account){ handover_call(handover, queue_found), QUEUE_ADDRESS, &handover->queue };
 	handover->find.call.synced = handover->finding = true;
+	handover->users++;
 	if (mail_account(handover->router, &handover->find) != MAIL_PENDING)
 		queue_found(&handover->find.call);
 }
@@ -223,6 +231,7 @@ int handover_new(struct mail_host *host, struct mail *router, uint64_t message_s
 		return -ENOMEM;
 	*handover = (struct handover){ .mail = *router,
 				       .backend = *router->backend,
+				       .users = 1,
 				       .host = host,
 				       .router = router,
 				       .batch_size = message_size < BATCH_SIZE_MAX ? message_size : BATCH_SIZE_MAX,

@@ -12,7 +12,8 @@
 
 /*
  * Starts a thread. The host and the router are borrowed. mail_stop() gives up all replicas and stops the router too;
- * mail_free() must precede the router's. message_size is the router's. Returns 0 or -errno.
+ * mail_free() waits for the backend's own calls, and must precede the router's.
+ * message_size is the router's. Returns 0 or -errno.
  */
 int handover_new(struct mail_host *host, struct mail *router, uint64_t message_size, struct mail **out);
 

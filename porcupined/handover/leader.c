@@ -15,6 +15,7 @@ void leader_put(struct leader *leader)
 	handover_schedule_exit(&leader->schedule);
 	keel_buffer_free(&leader->sent);
 	keel_buffer_free(&leader->confirming);
+	handover_put(leader->handover);
 	free(leader);
 }
 
@@ -51,6 +52,7 @@ static void leader_add(struct handover *handover, uint16_t first, struct mail_re
 	leader->handover = handover;
 	leader->replica = replica;
 	leader->users = 1;
+	handover->users++;
 	leader->outbox = store_hidden_account(STORE_OUTBOX, first);
 	leader->watch = (struct store_watch){ .mailbox = leader->outbox.id, .tell = leader_notify };
 	store_watch(replica->store, &leader->watch);

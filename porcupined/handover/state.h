@@ -63,6 +63,7 @@ struct handover {
 	pthread_mutex_t lock; /* orders posts and the stop */
 	bool stopping;        /* under the lock */
 	bool stopped;
+	unsigned users; /* the owner, and each object that may have a call pending; the last one ends the thread */
 	struct keel_post wake_post, stop_post, end_post;
 	atomic_bool woken; /* wake_post is on its way */
 	sem_t stop_done;
@@ -79,6 +80,7 @@ struct handover {
 
 /* handover.c, on any thread. Returns false after mail_stop(). */
 bool handover_post(struct handover *handover, struct keel_post *post);
+void handover_put(struct handover *handover);
 /* A call to the router that ends on this backend's thread. */
 struct mail_call handover_call(struct handover *handover, void (*done)(struct mail_call *call));
 /* Gives a call to the router the mode and the remaining time of the caller's. */
