@@ -3,8 +3,8 @@
 #include "porcupined/cluster/survey.h"
 
 #define VOTERS_MAX 5
-/* A copy to a node that is silent for this long starts again elsewhere. */
-#define JOINING_SILENCE_MS 10000
+/* A node that is silent for this long is not just restarting. */
+#define RESTART_MS 10000
 
 static unsigned number_min(unsigned a, unsigned b)
 {
@@ -21,7 +21,7 @@ bool cluster_repair_keeps(const struct survey *survey, const struct survey_repli
 	const struct survey_node *node = replica->node;
 
 	if (replica->state == CLUSTER_REPLICA_JOINING && !replica->good && !survey->doubtful &&
-	    (node->silent_ms >= JOINING_SILENCE_MS || (node->up && node->full)))
+	    (node->silent_ms >= RESTART_MS || (node->up && node->full)))
 		return false;
 	return replica->state != CLUSTER_REPLICA_LEAVING && node->eligible && !replica->damaged;
 }
@@ -170,8 +170,9 @@ static unsigned group_floor(const struct survey *survey, const struct survey_gro
 
 	if (victim->state == CLUSTER_REPLICA_JOINING)
 		return 0;
+	/* Another voter may have died unnoticed, so one that may be back soon is replaced before it goes. */
 	if (victim->node->node->leaving)
-		return victim->good ? possible : 0;
+		return victim->good || (!victim->node->up && victim->node->silent_ms < RESTART_MS) ? possible : 0;
 	/* It can only be rebuilt in its place. */
 	if (victim->damaged && victim->node->up && group_tally(survey, group).good == group->count - 1 &&
 	    !group_has_destination(survey, group))
