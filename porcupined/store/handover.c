@@ -105,9 +105,9 @@ static int reference_append(struct store_txn *txn, const struct store_delivery *
 	return r ? r : message_append(txn, &empty, &delivery->origin.reference, both, KEEL_COUNT(both));
 }
 
-/* The deliveries share one message of *spool, which is taken if that is all of it. */
+/* The deliveries share one message of *spool. The last message takes the spool if it is all of it. */
 static int copy_append(struct store_txn *txn, struct store_body **spool, const struct store_delivery *deliveries,
-		       size_t n)
+		       size_t n, bool last)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chunk = { 0 };
 	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
@@ -116,7 +116,7 @@ static int copy_append(struct store_txn *txn, struct store_body **spool, const s
 
 	if (!*spool || origin->start > (*spool)->size || origin->length > (*spool)->size - origin->start)
 		return -EINVAL;
-	if (origin->length && origin->length == (*spool)->size)
+	if (last && origin->length == (*spool)->size)
 		return message_append(txn, spool, NULL, deliveries, n);
 	r = store_body_new(txn->store, &body);
 	for (uint64_t done = 0; !r && done < origin->length; done += chunk.len) {
@@ -147,7 +147,7 @@ static int deliveries_append(struct store_txn *txn, struct store_body **spool, c
 		}
 		while (end < n && origins_share_message(&deliveries[first].origin, &deliveries[end].origin))
 			end++;
-		r = copy_append(txn, spool, &deliveries[first], end - first);
+		r = copy_append(txn, spool, &deliveries[first], end - first, end == n);
 	}
 	return r;
 }

@@ -251,6 +251,18 @@ START_TEST(a_full_store_takes_only_hand_overs)
 }
 END_TEST
 
+START_TEST(an_empty_message_follows_one_that_fills_the_body)
+{
+	struct store_delivery batch[] = { copy(&anna, 10, 0), copy(&anna, 11, strlen(TEXTS)) };
+
+	batch[0].origin.length = strlen(TEXTS);
+	batch[1].origin.length = 0;
+	ck_assert_int_eq(hand_over(SOURCE, batch, 2), 0);
+	ck_assert_uint_eq(fixture_count(&f, &anna), 2);
+	assert_text(&anna, 0, TEXTS);
+}
+END_TEST
+
 START_TEST(malformed_batches_are_refused)
 {
 	const struct store_delivery falling[] = { copy(&anna, 10, 0), copy(&anna, 10, 5) };
@@ -275,6 +287,7 @@ int main(void)
 	tcase_add_loop_test(tc, a_reference_outlives_its_messages, 0, 4);
 	tcase_add_loop_test(tc, mail_for_a_removed_account_leaves_no_body, 0, 4);
 	tcase_add_test(tc, a_full_store_takes_only_hand_overs);
+	tcase_add_test(tc, an_empty_message_follows_one_that_fills_the_body);
 	tcase_add_test(tc, malformed_batches_are_refused);
 	return suite_run("store_handover", tc);
 }
