@@ -52,7 +52,7 @@ build/bpf/%.skel.h: build/bpf/%.bpf.o
 # What an extension is written with, and those that ship.
 $(eval $(call install,bpf/include/spine.bpf.h bpf/include/spine_manifest.h,$(INCLUDEDIR)/spine,644))
 ifneq ($(HAVE_BPF),)
-EXTENSIONS := $(patsubst %,build/bpf/bpf/ext/%.bpf.o,counter echo router)
+EXTENSIONS := $(patsubst %,build/bpf/bpf/ext/%.bpf.o,cache counter echo lrp multicast router video)
 PROGRAMS += $(EXTENSIONS)
 $(eval $(call install,$(EXTENSIONS),$(SPINEDIR),644))
 else

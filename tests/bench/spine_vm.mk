@@ -16,6 +16,14 @@ $(B)/tests/bench/spine/slots:
 	$(say) LD $@
 	$(link)
 
+OBJS += $(B)/tests/bench/spine/load.o
+$(eval $(call skeletons,$(B)/tests/bench/spine/load.o,bpf/ext/spine_entry tests/bench/spine/replay))
+$(B)/tests/bench/spine/load: $(B)/tests/bench/spine/load.o
+$(B)/tests/bench/spine/load: PKGS := libbpf
+$(B)/tests/bench/spine/load:
+	$(say) LD $@
+	$(link)
+
 OBJS += $(B)/tests/bench/spine/trip.o
 $(B)/tests/bench/spine/trip: $(B)/tests/bench/spine/trip.o $(B)/lib/libspine.a
 	$(say) LD $@

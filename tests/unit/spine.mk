@@ -7,3 +7,4 @@ $(eval $(call unit,spine_route,tests/unit/spine/route.c tests/fuzz/spine_route.c
 $(eval $(call unit,spine_route_message,tests/unit/spine/route_message.c $(SPINED_ROUTE) tools/lib/keel/arena.c,,))
 $(eval $(call unit,spine_match,tests/unit/spine/match.c kmod/spine/core/match.c daemons/spined/match.c tools/lib/keel/buffer.c,,))
 $(eval $(call unit,spine_clip,tests/unit/spine/clip.c,,))
+$(eval $(call unit,spine_rfc4175,tests/unit/spine/rfc4175.c tools/spine-app/rfc4175.c,,))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What runs inside the test machines. Not part of `make`: it needs the test kernels' files. `make vm-programs`
 
-VM_PROGRAMS := $(addprefix $(B)/tests/vm/,kfunc/attach policy/attempt policy/swap policy/corpus policy/bypass policy/revoke spine/hand spine/routed hostile/siege)
+VM_PROGRAMS := $(addprefix $(B)/tests/vm/,kfunc/attach policy/attempt policy/swap policy/corpus policy/bypass policy/revoke spine/hand spine/regions spine/routed hostile/siege)
 
 OBJS += $(B)/tests/vm/kfunc/attach.o
 $(eval $(call skeletons,$(B)/tests/vm/kfunc/attach.o,tests/vm/kfunc/count))
@@ -28,6 +28,9 @@ OBJS += $(B)/tests/vm/spine/hand.o
 $(eval $(call skeletons,$(B)/tests/vm/spine/hand.o,bpf/ext/spine_entry tests/vm/spine/extension tests/vm/spine/caller tests/vm/spine/judge tests/vm/spine/speaker))
 $(B)/tests/vm/spine/hand: $(B)/tests/vm/spine/hand.o $(B)/lib/libkeel.a
 $(B)/tests/vm/spine/hand: PKGS := libbpf libnl-genl-3.0
+
+OBJS += $(B)/tests/vm/spine/regions.o
+$(B)/tests/vm/spine/regions: $(B)/tests/vm/spine/regions.o $(B)/lib/libspine.a | build/bpf/tests/vm/spine/probe.bpf.o
 
 OBJS += $(B)/tests/vm/spine/routed.o $(call objs,daemons/spined/router.c)
 $(B)/tests/vm/spine/routed: $(B)/tests/vm/spine/routed.o $(call objs,daemons/spined/router.c $(SPINED_ROUTE)) $(B)/lib/libkeel.a

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * How long a message of 64 octets is away until its answer is here: prints nanoseconds.
+ * How long a message of 64 octets is away until its answer is here: prints nanoseconds, the lowest of SAMPLES samples of COUNT.
  *
  *	trip message DEVICE HARDWARE ENDPOINT COUNT	asks handler 0 of an endpoint whose key is its number, by libspine
  *	trip socket ADDRESS PORT COUNT			the same by a UDP socket
@@ -18,6 +18,7 @@
 
 #define SIZE 64
 #define WARM 256
+#define SAMPLES 5
 
 /* tests/bench/profile looks for its calls. */
 static __attribute__((noinline)) int64_t now(void)
@@ -26,6 +27,16 @@ static __attribute__((noinline)) int64_t now(void)
 
 	clock_gettime(CLOCK_MONOTONIC, &time);
 	return time.tv_sec * 1000000000ll + time.tv_nsec;
+}
+
+/* Keeps the shortest of the intervals between its calls. */
+static void sample_end(int64_t *start, int64_t *lowest)
+{
+	const int64_t end = now();
+
+	if (*start && end - *start < *lowest)
+		*lowest = end - *start;
+	*start = end;
 }
 
 static int open_socket(const char *address, const char *port, struct sockaddr_in *at)
@@ -59,18 +70,17 @@ static int64_t by_socket(const char *address, const char *port, int count)
 	struct sockaddr_in at;
 	const int udp = open_socket(address, port, &at);
 	char octets[SIZE] = "";
-	int64_t from = 0;
-	int i;
+	int64_t start = 0, lowest = INT64_MAX;
 
 	if (connect(udp, (struct sockaddr *)&at, sizeof(at)))
 		err(1, "connect");
-	for (i = -WARM; i < count; i++) {
-		if (!i)
-			from = now();
-		if (send(udp, octets, SIZE, 0) != SIZE || recv(udp, octets, SIZE, 0) != SIZE)
-			err(1, "udp");
+	for (int sample = 0; sample <= SAMPLES; sample++) {
+		for (int i = sample ? count : WARM; i; i--)
+			if (send(udp, octets, SIZE, 0) != SIZE || recv(udp, octets, SIZE, 0) != SIZE)
+				err(1, "udp");
+		sample_end(&start, &lowest);
 	}
-	return now() - from;
+	return lowest;
 }
 
 static int64_t by_message(const char *device, const char *hardware, const char *number, int count)
@@ -79,8 +89,8 @@ static int64_t by_message(const char *device, const char *hardware, const char *
 	struct spine_address address = { .number = (uint32_t)atoi(number), .key = (uint64_t)atoi(number) };
 	struct spine_message request = { .length = SIZE, .payload = (char[SIZE]){ "" } }, answer;
 	struct spine_endpoint *endpoint;
-	int64_t from = 0;
-	int i, status;
+	int64_t start = 0, lowest = INT64_MAX;
+	int status;
 	uint8_t *a = address.hardware;
 
 	if (sscanf(hardware, "%hhx:%hhx:%hhx:%hhx:%hhx:%hhx", a, a + 1, a + 2, a + 3, a + 4, a + 5) != 6)
@@ -88,14 +98,14 @@ static int64_t by_message(const char *device, const char *hardware, const char *
 	status = spine_open(&endpoint, &settings);
 	if (!status)
 		status = spine_connect(endpoint, &address, &request.remote);
-	for (i = -WARM; i < count && !status; i++) {
-		if (!i)
-			from = now();
-		status = spine_call(endpoint, &request, &answer, 10000);
+	for (int sample = 0; sample <= SAMPLES; sample++) {
+		for (int i = sample ? count : WARM; i && !status; i--)
+			status = spine_call(endpoint, &request, &answer, 10000);
+		sample_end(&start, &lowest);
 	}
 	if (status)
 		errx(1, "message: %s", strerror(-status));
-	return now() - from;
+	return lowest;
 }
 
 int main(int argc, char **argv)

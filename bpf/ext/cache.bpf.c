@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* cache: answers memcached's UDP "get" from the region "cache". Misses and all other requests go to the host. */
+#include "bpf/include/udp.bpf.h"
+
+#define CACHE 0
+
+SPINE_EXTENSION("cache");
+SPINE_REGION(CACHE, "cache", SPINE_READ);
+
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct app_address);
+} service SEC(".maps");
+
+/* Entries whose slots were reused fail the version check and age out, so the host never has to delete any. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 4 * CACHE_SLOTS);
+	__type(key, struct cache_key);
+	__type(value, struct cache_entry);
+} entries SEC(".maps");
+
+struct hardware {
+	__u16 destination[3], source[3], type;
+};
+
+struct headers {
+	struct ip_udp ip;
+	__u16 request_id, sequence, datagrams, reserved; /* memcached's UDP frame header */
+};
+
+struct request {
+	struct headers headers;
+	__be32 command;
+};
+
+#define COMMAND_GET bpf_htonl(0x67657420) /* "get " */
+#define REPLY_OFFSET (ETH_HLEN + sizeof(struct headers))
+#define KEY_OFFSET (ETH_HLEN + sizeof(struct request))
+
+struct hit {
+	__u64 place, sum;
+};
+
+static __always_inline __u16 checksum_fold(__u64 sum)
+{
+	sum = (sum & 0xffffffff) + (sum >> 32);
+	sum = (sum & 0xffff) + (sum >> 16);
+	sum = (sum & 0xffff) + (sum >> 16);
+	return ~((sum & 0xffff) + (sum >> 16));
+}
+
+static __always_inline bool cache_lookup(struct xdp_md *packet, __u64 key_length, struct hit *hit)
+{
+	const volatile struct cache_entry *entry;
+	struct cache_key key = { 0 };
+	__u64 differs = 0;
+
+	/* in this form, so that the verifier sees both bounds on one register */
+	key_length--;
+	asm volatile("" : "+r"(key_length));
+	if (key_length >= sizeof(key) || bpf_xdp_load_bytes(packet, KEY_OFFSET, &key, key_length + 1))
+		return false;
+	entry = bpf_map_lookup_elem(&entries, &key);
+	if (!entry || entry->expires <= bpf_ktime_get_coarse_ns())
+		return false;
+	hit->place = entry->place;
+	hit->sum = entry->sum;
+#pragma unroll
+	for (int i = 0; i < CACHE_KEY_WORDS; i++)
+		differs |= entry->key.word[i] ^ key.word[i];
+	return !differs;
+}
+
+/* Appends the reply, so that the request is still whole for the host if the slot turns out to have been reused. */
+static __always_inline bool cache_append(struct xdp_md *packet, __u32 packet_length, __u64 place)
+{
+	const __u64 slot = (place >> 16 & 0xffff) * sizeof(struct cache_slot);
+	const int length = place & 0xffff;
+
+	if (bpf_xdp_adjust_tail(packet, length))
+		return false;
+	if (spine_region_read(packet, CACHE, slot + offsetof(struct cache_slot, reply), packet_length, length) ==
+		    length &&
+	    spine_region_load(packet, CACHE, slot) == (__s64)(place >> 32))
+		return true;
+	bpf_xdp_adjust_tail(packet, -length);
+	return false;
+}
+
+static __always_inline void headers_reverse(struct headers *out, const struct headers *in, const struct hit *hit)
+{
+	const __u16 length = sizeof(*out) + (hit->place & 0xffff);
+	const __u64 addresses = (__u64)in->ip.source + in->ip.destination;
+	__u16 checksum;
+
+	*out = (struct headers){
+		.ip = { .version_length = 0x45,
+			.total_length = bpf_htons(length),
+			.fragment = bpf_htons(0x4000), /* don't fragment */
+			.ttl = 64,
+			.protocol = IPPROTO_UDP,
+			.source = in->ip.destination,
+			.destination = in->ip.source,
+			.source_port = in->ip.destination_port,
+			.destination_port = in->ip.source_port,
+			.udp_length = bpf_htons(length - IP_HEADER) },
+		.request_id = in->request_id,
+		.datagrams = bpf_htons(1),
+	};
+	out->ip.ip_checksum = checksum_fold(addresses + bpf_htons(0x4500) + out->ip.total_length + out->ip.fragment +
+					    bpf_htons(64 << 8 | IPPROTO_UDP));
+	checksum = checksum_fold(addresses + bpf_htons(IPPROTO_UDP) + 2 * out->ip.udp_length + out->ip.source_port +
+				 out->ip.destination_port + out->request_id + out->datagrams + hit->sum);
+	out->ip.udp_checksum = checksum ?: 0xffff;
+}
+
+SEC("spine/packet")
+int cache_answer(struct xdp_md *packet)
+{
+	struct hardware *frame = spine_data(packet), addresses;
+	const struct request *request = (const void *)(frame + 1);
+	const struct app_address *address;
+	struct headers headers, *reply;
+	__u32 zero = 0, packet_length;
+	struct datagram datagram;
+	struct hit hit;
+
+	address = bpf_map_lookup_elem(&service, &zero);
+	if (!address || !datagram_parse(packet, &datagram) || !address_equal(&datagram.destination, address))
+		return SPINE_PASS;
+	if (!spine_has(packet, request) || request->command != COMMAND_GET ||
+	    request->headers.datagrams != bpf_htons(1))
+		return SPINE_PASS;
+	addresses = *frame;
+	headers = request->headers;
+	packet_length = bpf_xdp_get_buff_len(packet);
+	if (!cache_lookup(packet, (__u64)datagram.length + UDP_PAYLOAD - KEY_OFFSET, &hit) ||
+	    !cache_append(packet, packet_length, hit.place))
+		return SPINE_PASS;
+	if (bpf_xdp_adjust_head(packet, (int)(packet_length - REPLY_OFFSET)))
+		return SPINE_CONSUME;
+	frame = spine_data(packet);
+	reply = (void *)(frame + 1);
+	if (!spine_has(packet, reply))
+		return SPINE_CONSUME;
+	__builtin_memcpy(frame->destination, addresses.source, ETH_ALEN);
+	__builtin_memcpy(frame->source, addresses.destination, ETH_ALEN);
+	frame->type = addresses.type;
+	headers_reverse(reply, &headers, &hit);
+	return SPINE_REPLY;
+}
+
+char LICENSE[] SEC("license") = "GPL";
