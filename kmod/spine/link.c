@@ -6,7 +6,7 @@
 
 #include "kmod/spine/inbox.h"
 
-static void address_frame(struct ethhdr *frame, const u8 *to, const u8 *from)
+static __always_inline void address_frame(struct ethhdr *frame, const u8 *to, const u8 *from)
 {
 	memcpy(frame->h_dest, to, ETH_ALEN);
 	memcpy(frame->h_source, from, ETH_ALEN);
@@ -14,7 +14,7 @@ static void address_frame(struct ethhdr *frame, const u8 *to, const u8 *from)
 }
 
 /* Whether nobody wants to queue, delay or drop what leaves by it: then a frame may go straight to the driver, without an skb. */
-static bool is_straight(const struct net_device *lower)
+static __always_inline bool is_straight(const struct net_device *lower)
 {
 	return lower->netdev_ops->ndo_xdp_xmit && netif_running(lower) &&
 	       !rcu_dereference_bh(netdev_get_tx_queue(lower, 0)->qdisc)->enqueue;
@@ -31,7 +31,7 @@ static struct spine_device *find_peer(const struct spine_device *device, const s
 	struct spine_device *peer;
 
 	if (!lower || READ_ONCE(device->heard) != (u32)jiffies || !ether_addr_equal(address->octets, lower->dev_addr) ||
-	    !is_straight(device->lower) || !is_straight(lower))
+	    !is_straight(lower) || !is_straight(device->lower))
 		return NULL;
 	peer = spine_device_find(lower);
 	if (!peer || READ_ONCE(peer->heard) != (u32)jiffies)

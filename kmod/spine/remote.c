@@ -25,6 +25,7 @@ static void forget(struct spine_remotes *remotes, struct spine_remote *remote)
 {
 	u32 i;
 
+	remotes->last = NULL;
 	hlist_del(&remote->node);
 	xa_erase(&remotes->number, remote->number);
 	for (i = 0; i < OSNC_SPINE_WINDOW; i++)
@@ -41,11 +42,6 @@ void spine_remotes_free(struct spine_remotes *remotes)
 	xa_destroy(&remotes->number);
 }
 
-struct spine_remote *spine_remote_get(struct spine_remotes *remotes, u32 number)
-{
-	return xa_load(&remotes->number, number);
-}
-
 /* Whoever wants to fill one bucket can, as with any hash without a secret; there are few remotes. */
 static u32 bucket(const struct spine_address *address, u32 endpoint)
 {
@@ -56,15 +52,32 @@ static u32 bucket(const struct spine_address *address, u32 endpoint)
 		       SPINE_REMOTE_BITS);
 }
 
-struct spine_remote *spine_remote_find(const struct spine_remotes *remotes, const struct spine_address *address,
-				       u32 endpoint)
+static __always_inline bool remote_matches(const struct spine_remote *remote, const struct spine_address *address,
+					   u32 endpoint)
+{
+	return remote->endpoint == endpoint && !memcmp(&remote->address, address, sizeof(*address));
+}
+
+static noinline struct spine_remote *remote_search(struct spine_remotes *remotes, const struct spine_address *address,
+						   u32 endpoint)
 {
 	struct spine_remote *remote;
 
-	hlist_for_each_entry(remote, &remotes->address[bucket(address, endpoint)],
-			     node) if (remote->endpoint == endpoint &&
-				       !memcmp(&remote->address, address, sizeof(*address))) return remote;
+	hlist_for_each_entry(remote, &remotes->address[bucket(address, endpoint)], node)
+	{
+		if (remote_matches(remote, address, endpoint)) {
+			remotes->last = remote;
+			return remote;
+		}
+	}
 	return NULL;
+}
+
+struct spine_remote *spine_remote_find(struct spine_remotes *remotes, const struct spine_address *address, u32 endpoint)
+{
+	if (likely(remotes->last && remote_matches(remotes->last, address, endpoint)))
+		return remotes->last;
+	return remote_search(remotes, address, endpoint);
 }
 
 /* Who asked last, and long ago, can be forgotten: nothing of what it said will come again. */

@@ -12,7 +12,8 @@
 #define SPINE_REMOTE_BITS 5
 
 struct spine_remotes {
-	struct xarray number; /* all, from 0 on */
+	struct spine_remote *last; /* found last, and tried first: messages come in conversations. NULL: none */
+	struct xarray number;      /* all, from 0 on */
 	struct hlist_head address[1 << SPINE_REMOTE_BITS];
 };
 
@@ -43,10 +44,13 @@ void spine_remotes_begin(struct spine_remotes *remotes);
 void spine_remotes_free(struct spine_remotes *remotes);
 
 /* That with this number; NULL: there is none. */
-struct spine_remote *spine_remote_get(struct spine_remotes *remotes, u32 number);
+static inline struct spine_remote *spine_remote_get(struct spine_remotes *remotes, u32 number)
+{
+	return remotes->last && remotes->last->number == number ? remotes->last : xa_load(&remotes->number, number);
+}
 
 /* That endpoint of this address; NULL: there is none. */
-struct spine_remote *spine_remote_find(const struct spine_remotes *remotes, const struct spine_address *address,
+struct spine_remote *spine_remote_find(struct spine_remotes *remotes, const struct spine_address *address,
 				       u32 endpoint);
 
 /* The same, made if there is none. One that has not been heard of for long gives way. NULL: there are as many as there may be, or no memory. */

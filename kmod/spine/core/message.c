@@ -7,38 +7,31 @@
 #define NULL ((void *)0)
 #endif
 
-static __u16 get16(const __u8 *at)
-{
-	return (__u16)(at[0] << 8 | at[1]);
-}
+/* One unaligned access and one byte swap for each field. */
+#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#define BIG_ENDIAN_SWAP(bits, value) __builtin_bswap##bits(value)
+#else
+#define BIG_ENDIAN_SWAP(bits, value) (value)
+#endif
 
-static __u32 get32(const __u8 *at)
-{
-	return (__u32)get16(at) << 16 | get16(at + 2);
-}
+#define FIELD_ACCESSORS(bits)                                  \
+	static inline __u##bits get##bits(const __u8 *at)      \
+	{                                                      \
+		__u##bits value;                               \
+                                                               \
+		__builtin_memcpy(&value, at, sizeof(value));   \
+		return BIG_ENDIAN_SWAP(bits, value);           \
+	}                                                      \
+                                                               \
+	static inline void put##bits(__u8 *at, __u##bits value) \
+	{                                                      \
+		value = BIG_ENDIAN_SWAP(bits, value);          \
+		__builtin_memcpy(at, &value, sizeof(value));   \
+	}
 
-static __u64 get64(const __u8 *at)
-{
-	return (__u64)get32(at) << 32 | get32(at + 4);
-}
-
-static void put16(__u8 *at, __u16 value)
-{
-	at[0] = (__u8)(value >> 8);
-	at[1] = (__u8)value;
-}
-
-static void put32(__u8 *at, __u32 value)
-{
-	put16(at, (__u16)(value >> 16));
-	put16(at + 2, (__u16)value);
-}
-
-static void put64(__u8 *at, __u64 value)
-{
-	put32(at, (__u32)(value >> 32));
-	put32(at + 4, (__u32)value);
-}
+FIELD_ACCESSORS(16)
+FIELD_ACCESSORS(32)
+FIELD_ACCESSORS(64)
 
 static enum osnc_spine_drop judge(__u8 type, __u16 flags, __u16 length, __u16 reason)
 {
@@ -55,7 +48,7 @@ static enum osnc_spine_drop judge(__u8 type, __u16 flags, __u16 length, __u16 re
 	return OSNC_SPINE_DROP_NONE;
 }
 
-static void get_arguments(const __u8 *octets, __u32 argument[4])
+static inline void get_arguments(const __u8 *octets, __u32 argument[4])
 {
 	argument[0] = get32(octets + OSNC_SPINE_AM_OFF_ARGUMENT);
 	argument[1] = get32(octets + OSNC_SPINE_AM_OFF_ARGUMENT + 4);

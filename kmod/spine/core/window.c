@@ -46,7 +46,7 @@ static void mark(struct spine_receiver *receiver, __u32 sequence)
 		receiver->whole++;
 }
 
-enum osnc_spine_drop spine_receiver_take(struct spine_receiver *receiver, __u32 incarnation, __u32 sequence)
+static enum osnc_spine_drop take_any(struct spine_receiver *receiver, __u32 incarnation, __u32 sequence)
 {
 	const int later = !receiver->incarnation || distance(incarnation, receiver->incarnation) > 0;
 	const __u32 whole = later ? 0 : receiver->whole;
@@ -63,6 +63,17 @@ enum osnc_spine_drop spine_receiver_take(struct spine_receiver *receiver, __u32 
 	if (later)
 		restart(receiver, incarnation);
 	mark(receiver, sequence);
+	return OSNC_SPINE_DROP_NONE;
+}
+
+enum osnc_spine_drop spine_receiver_take(struct spine_receiver *receiver, __u32 incarnation, __u32 sequence)
+{
+	/* the usual case: the next request, with no gap before it */
+	if (sequence != receiver->whole + 1 || receiver->highest != receiver->whole || !incarnation ||
+	    incarnation != receiver->incarnation || !receiver->credits)
+		return take_any(receiver, incarnation, sequence);
+	receiver->seen = receiver->seen << 1 | 1;
+	receiver->highest = receiver->whole = sequence;
 	return OSNC_SPINE_DROP_NONE;
 }
 
