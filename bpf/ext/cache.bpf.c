@@ -74,20 +74,22 @@ static __always_inline bool cache_lookup(struct xdp_md *packet, __u64 key_length
 	return !differs;
 }
 
-/* Appends the reply, so that the request is still whole for the host if the slot turns out to have been reused. */
-static __always_inline bool cache_append(struct xdp_md *packet, __u32 packet_length, __u64 place)
+static __always_inline __u64 slot_get_offset(const struct hit *hit)
 {
-	const __u64 slot = (place >> 16 & 0xffff) * sizeof(struct cache_slot);
-	const int length = place & 0xffff;
+	return (hit->place >> 16 & 0xffff) * sizeof(struct cache_slot);
+}
 
-	if (bpf_xdp_adjust_tail(packet, length))
-		return false;
-	if (spine_region_read(packet, CACHE, slot + offsetof(struct cache_slot, reply), packet_length, length) ==
-		    length &&
-	    spine_region_load(packet, CACHE, slot) == (__s64)(place >> 32))
-		return true;
-	bpf_xdp_adjust_tail(packet, -length);
-	return false;
+static __always_inline bool slot_is_current(struct xdp_md *packet, const struct hit *hit)
+{
+	return spine_region_load(packet, CACHE, slot_get_offset(hit)) == (__s64)(hit->place >> 32);
+}
+
+/* Network cards leave room for a full frame after a request. A veth may leave none, but always some before it. */
+static __always_inline bool packet_resize(struct xdp_md *packet, int length)
+{
+	const int growth = length - (int)bpf_xdp_get_buff_len(packet);
+
+	return !bpf_xdp_adjust_tail(packet, growth) || !bpf_xdp_adjust_head(packet, -growth);
 }
 
 static __always_inline void headers_reverse(struct headers *out, const struct headers *in, const struct hit *hit)
@@ -124,9 +126,10 @@ int cache_answer(struct xdp_md *packet)
 	const struct request *request = (const void *)(frame + 1);
 	const struct app_address *address;
 	struct headers headers, *reply;
-	__u32 zero = 0, packet_length;
+	__u32 zero = 0;
 	struct datagram datagram;
 	struct hit hit;
+	int length;
 
 	address = bpf_map_lookup_elem(&service, &zero);
 	if (!address || !datagram_parse(packet, &datagram) || !address_equal(&datagram.destination, address))
@@ -136,11 +139,15 @@ int cache_answer(struct xdp_md *packet)
 		return SPINE_PASS;
 	addresses = *frame;
 	headers = request->headers;
-	packet_length = bpf_xdp_get_buff_len(packet);
-	if (!cache_lookup(packet, (__u64)datagram.length + UDP_PAYLOAD - KEY_OFFSET, &hit) ||
-	    !cache_append(packet, packet_length, hit.place))
+	if (!cache_lookup(packet, (__u64)datagram.length + UDP_PAYLOAD - KEY_OFFSET, &hit))
 		return SPINE_PASS;
-	if (bpf_xdp_adjust_head(packet, (int)(packet_length - REPLY_OFFSET)))
+	length = hit.place & 0xffff;
+	if (!slot_is_current(packet, &hit) || !packet_resize(packet, REPLY_OFFSET + length))
+		return SPINE_PASS;
+	/* The request is gone now. If the host reuses the slot during this very copy, the client has to ask again. */
+	if (spine_region_read(packet, CACHE, slot_get_offset(&hit) + offsetof(struct cache_slot, reply), REPLY_OFFSET,
+			      length) != length ||
+	    !slot_is_current(packet, &hit))
 		return SPINE_CONSUME;
 	frame = spine_data(packet);
 	reply = (void *)(frame + 1);

@@ -112,7 +112,7 @@ int video_play(const struct options *options, char **operands, int count)
 	player_run(&player, fd);
 	if (map && !spine_map_lookup(map, &zero, &stream))
 		player.frames += stream.frames;
-	printf("%llu frames\n", player.frames);
+	printf("%llu frame%s\n", player.frames, player.frames == 1 ? "" : "s");
 	warnx("the host received %llu packets, %llu of them malformed", player.host_packets, player.malformed);
 	return EXIT_SUCCESS;
 }

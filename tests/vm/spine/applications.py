@@ -27,11 +27,12 @@ def run(*command, **options):
 	return subprocess.run(command, check=True, stdout=subprocess.PIPE, **options).stdout
 
 
-def friend_socket():
+def friend_socket(*arguments):
 	libc = ctypes.CDLL(None)
 	with open("/proc/self/ns/net") as home, open("/run/netns/friend") as friend:
 		assert not libc.setns(friend.fileno(), 0)
-		made = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+		made = socket.socket(*arguments)
+		made.bind(("wire1", 0) if made.family == socket.AF_PACKET else ("192.0.2.2", 4000))
 		assert not libc.setns(home.fileno(), 0)
 	return made
 
@@ -65,10 +66,23 @@ class App:
 		assert b"the device has been removed" in self.log, self.log
 
 
-def ask(port, line):
+def send_padded(port, payload):
+	"""In a frame of full size, so that its buffer has room for any reply, as on a network card."""
+	addresses = socket.inet_aton("192.0.2.2") + socket.inet_aton(HOST)
+	ip = struct.pack("!HHIBBH", 0x4500, 28 + len(payload), 0, 64, socket.IPPROTO_UDP, 0) + addresses
+	ip = ip[:10] + struct.pack("!H", -int.from_bytes(ip, "big") % 0xffff) + addresses
+	hardware = bytes.fromhex(read("/sys/class/net/wire0/address").decode().replace(":", "")) + raw.getsockname()[4]
+	raw.send((hardware + b"\x08\0" + ip + struct.pack("!4H", 4000, port, 8 + len(payload), 0) + payload).ljust(1514))
+
+
+def ask(port, line, padded=False):
 	"""The whole reply. The client's kernel verifies its checksums."""
 	request = os.urandom(2)
-	client.sendto(request + b"\0\0\0\1\0\0" + line, (HOST, port))
+	payload = request + b"\0\0\0\1\0\0" + line
+	if padded:
+		send_padded(port, payload)
+	else:
+		client.sendto(payload, (HOST, port))
 	parts, total = {}, 1
 	while len(parts) < total:
 		datagram, source = client.recvfrom(2000)
@@ -100,9 +114,15 @@ def check_memcached():
 	source = ("--memcached", f"{HOST}:11300", "--ttl", "86400")
 	ours, plain = App("cache", *SPINE, *source, f"{HOST}:11211"), App("cache", *SOCKET, *source, f"{HOST}:11212")
 	for line in hits + misses:
-		wanted = ask(11300, line)
+		if len(line.split()) > 2:  # by UDP, memcached sends each item as a reply of its own
+			store.sendall(line)
+			wanted = b""
+			while not wanted.endswith(b"END\r\n"):
+				wanted += store.recv(2000)
+		else:
+			wanted = ask(11300, line)
 		for port in (11211, 11211, 11211, 11212):
-			assert ask(port, line) == wanted, (port, line)
+			assert ask(port, line, b"full" in line) == wanted, (port, line)
 	ours.end()
 	plain.end()
 	assert b"answered %d requests" % (len(hits) + 3 * len(misses)) in ours.log, ours.log
@@ -131,7 +151,7 @@ def check_files():
 	app = App("cache", *SPINE, "--directory", "export", "--ttl", "86400", f"{HOST}:11211")
 	for block in (0, 1, 2) * 2:
 		key, data = b"sub/file:%d" % block, content[1024 * block:][:1024]
-		assert ask(11211, b"get %s\r\n" % key) == b"VALUE %s 0 %d\r\n%s\r\nEND\r\n" % (key, len(data), data)
+		assert ask(11211, b"get %s\r\n" % key, True) == b"VALUE %s 0 %d\r\n%s\r\nEND\r\n" % (key, len(data), data)
 	absent = b"sub/file:3 sub/file sub/file:-1 sub/file:99999999999999999999 sub:0 link:0 fifo:0"
 	absent += b" ../export/sub/file:0 /etc/passwd:0"
 	assert ask(11211, b"get %s\r\n" % absent) == b"END\r\n"
@@ -228,7 +248,7 @@ def check_video():
 	# without a region the extension passes everything
 	app = App("video", "play", *SOCKET, *player)
 	screen_await(video_send(160), 160, 7, 9)
-	assert app.end() == b"1 frames\n", app.out
+	assert app.end() == b"1 frame\n", app.out
 
 	# the host draws what the extension leaves: here, packets with more than eight lines
 	app = App("video", "play", *SPINE, *player)
@@ -240,7 +260,8 @@ def check_video():
 	settle()
 
 
-client, screen = friend_socket(), Screen()
+client, raw = friend_socket(socket.AF_INET, socket.SOCK_DGRAM), friend_socket(socket.AF_PACKET, socket.SOCK_RAW)
+screen = Screen()
 for check in (check_memcached, check_files, check_lrp, check_multicast, check_device_removal, check_video):
 	began = time.monotonic()
 	check()
