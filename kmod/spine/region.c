@@ -2,6 +2,7 @@
 #include "kmod/spine/region.h"
 
 #include <linux/anon_inodes.h>
+#include <linux/file.h>
 #include <linux/module.h>
 #include <linux/nsproxy.h>
 #include <linux/pci.h>
@@ -9,6 +10,7 @@
 #include <linux/security.h>
 #include <linux/slab.h>
 
+#include "kmod/compat/mapping.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 #include "kmod/spine/core/clip.h"
 #include "kmod/spine/device.h"
@@ -39,7 +41,10 @@ static void region_revoke(struct spine_region *region)
 		return;
 	list_del(&region->node);
 	spine_handle_set_region(region, NULL);
+	mutex_lock(&region->fault_lock);
 	WRITE_ONCE(region->device, NULL);
+	mutex_unlock(&region->fault_lock);
+	unmap_mapping_range(&region->mapping, 0, 0, 1);
 	synchronize_net();
 	spine_backing_release(&region->backing);
 	wake_up_interruptible_all(&region->wait);
@@ -110,6 +115,35 @@ static __poll_t region_poll(struct file *file, poll_table *table)
 	return READ_ONCE(region->notified) ? EPOLLIN : 0;
 }
 
+static vm_fault_t region_fault(struct vm_fault *fault)
+{
+	struct spine_region *region = fault->vma->vm_file->private_data;
+	const struct spine_backing *backing = &region->backing;
+	vm_fault_t ret = VM_FAULT_SIGBUS;
+
+	mutex_lock(&region->fault_lock);
+	if (region->device && backing->io && fault->pgoff < PHYS_PFN(backing->size))
+		ret = vmf_insert_pfn(fault->vma, fault->address,
+				     PHYS_PFN(pci_resource_start(backing->pci, backing->bar)) + fault->pgoff);
+	mutex_unlock(&region->fault_lock);
+	return ret;
+}
+
+static const struct vm_operations_struct region_vm_operations = { .fault = region_fault };
+
+/* Claiming a BAR revokes its mappings through sysfs, so the host program maps a frame buffer here. */
+static int region_mmap(struct file *file, struct vm_area_struct *vma)
+{
+	const struct spine_region *region = file->private_data;
+
+	if (!READ_ONCE(region->backing.io) || !(vma->vm_flags & VM_SHARED))
+		return -EINVAL;
+	compat_mapping_flags(vma, VM_IO | VM_PFNMAP | VM_DONTEXPAND | VM_DONTDUMP);
+	vma->vm_page_prot = pgprot_writecombine(vma->vm_page_prot);
+	vma->vm_ops = &region_vm_operations;
+	return 0;
+}
+
 static int region_release(struct inode *inode, struct file *file)
 {
 	region_free(file->private_data);
@@ -120,6 +154,7 @@ static const struct file_operations region_operations = {
 	.owner = THIS_MODULE,
 	.release = region_release,
 	.poll = region_poll,
+	.mmap = region_mmap,
 	.unlocked_ioctl = region_ioctl,
 	.compat_ioctl = compat_ptr_ioctl,
 };
@@ -176,6 +211,26 @@ static int region_publish_pci(struct spine_region *region, const struct osnc_spi
 	return ret;
 }
 
+static int region_open(struct spine_region *region)
+{
+	const int fd = get_unused_fd_flags(O_CLOEXEC);
+	struct file *file;
+
+	if (fd < 0)
+		return fd;
+	file = anon_inode_getfile("[spine-region]", &region_operations, region, O_RDWR);
+	if (IS_ERR(file)) {
+		put_unused_fd(fd);
+		return PTR_ERR(file);
+	}
+	/* all anonymous files share one address space, and revocation must unmap only this region */
+	region->mapping.host = file_inode(file);
+	region->mapping.a_ops = file->f_mapping->a_ops;
+	file->f_mapping = &region->mapping;
+	fd_install(fd, file);
+	return fd;
+}
+
 static bool region_name_is_valid(const char *name)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
@@ -201,6 +256,8 @@ int spine_region_create(struct osnc_spine_new_region __user *argument)
 	if (!region)
 		return -ENOMEM;
 	init_waitqueue_head(&region->wait);
+	address_space_init_once(&region->mapping);
+	mutex_init(&region->fault_lock);
 	strscpy(region->name, request.name, sizeof(region->name));
 	region->owner = request.flags & OSNC_SPINE_REGION_OWNER ? request.owner
 								: from_kuid(&init_user_ns, current_euid());
@@ -210,7 +267,7 @@ int spine_region_create(struct osnc_spine_new_region __user *argument)
 		ret = spine_backing_pin(&region->backing, request.address, request.size)
 			      ?: region_publish(region, &request);
 	if (!ret)
-		ret = anon_inode_getfd("[spine-region]", &region_operations, region, O_RDWR | O_CLOEXEC);
+		ret = region_open(region);
 	if (ret < 0)
 		region_free(region);
 	return ret;

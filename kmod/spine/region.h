@@ -6,7 +6,9 @@
 #ifndef OSNC_SPINE_REGION_H
 #define OSNC_SPINE_REGION_H
 
+#include <linux/fs.h>
 #include <linux/list.h>
+#include <linux/mutex.h>
 #include <linux/wait.h>
 
 #include "kmod/include/uapi/linux/osnc_spine.h"
@@ -19,6 +21,8 @@ struct spine_region {
 	struct spine_backing backing;
 	u32 notified;
 	wait_queue_head_t wait;
+	struct address_space mapping; /* the host program's mappings of a frame buffer */
+	struct mutex fault_lock;      /* orders their page faults with revocation */
 
 	/* With spine_lock held. Device, owner and name identify the region. */
 	struct list_head node;

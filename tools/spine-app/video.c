@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "tools/spine-app/rfc4175.h"
 #include "tools/spine-app/screen.h"
@@ -58,6 +59,15 @@ static void player_obey(struct player *player)
 	}
 }
 
+/* The frame buffer can go away between two polls. */
+static void player_on_revoked(int number)
+{
+	static const char text[] = "spine-app: the device has been removed\n";
+
+	(void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+	_exit(EXIT_FAILURE);
+}
+
 static void player_run(struct player *player, int fd)
 {
 	struct pollfd fds[] = {
@@ -108,6 +118,7 @@ int video_play(const struct options *options, char **operands, int count)
 	if (map)
 		app_update_map(map, &zero, &stream);
 	screen_place_window(&player.screen, position, player.size);
+	signal(SIGBUS, player_on_revoked);
 	app_start();
 	player_run(&player, fd);
 	if (map && !spine_map_lookup(map, &zero, &stream))

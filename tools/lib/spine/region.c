@@ -56,14 +56,12 @@ static int pci_parse_field(const char **text, char end, unsigned long max, unsig
 	return 0;
 }
 
-/* Before the kernel claims the BAR: with CONFIG_IO_STRICT_DEVMEM, sysfs refuses to map it afterwards. */
-static int region_map_pci(struct spine_region *region, const char *text, uint32_t bar,
+static int region_find_pci(struct spine_region *region, const char *text, uint32_t bar,
 			  struct osnc_spine_new_region *request)
 {
 	unsigned long domain, bus, slot, function;
 	struct stat status;
 	char path[96];
-	int fd, ret;
 
 	if (pci_parse_field(&text, ':', UINT32_MAX, &domain) || pci_parse_field(&text, ':', 0xff, &bus) ||
 	    pci_parse_field(&text, '.', 0x1f, &slot) || pci_parse_field(&text, '\0', 7, &function) || bar > 5)
@@ -75,16 +73,10 @@ static int region_map_pci(struct spine_region *region, const char *text, uint32_
 	request->pci_bar = (uint8_t)bar;
 	snprintf(path, sizeof(path), "/sys/bus/pci/devices/%04lx:%02lx:%02lx.%lx/resource%u_wc", domain, bus, slot,
 		 function, bar);
-	fd = open(path, O_RDWR | O_CLOEXEC);
-	if (fd < 0)
+	if (stat(path, &status))
 		return errno == ENOENT ? -ENXIO : -errno;
-	if (!fstat(fd, &status)) {
-		region->size = (uint64_t)status.st_size;
-		region->memory = mmap(NULL, region->size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	}
-	ret = region->memory != MAP_FAILED ? 0 : errno == EINVAL ? -EBUSY : -errno;
-	close(fd);
-	return ret;
+	region->size = (uint64_t)status.st_size;
+	return 0;
 }
 
 static int region_register(struct spine_region *region, const struct osnc_spine_new_region *request)
@@ -123,10 +115,14 @@ int spine_region_open(struct spine_region **out, const struct spine_region_setti
 	if (!region)
 		return -ENOMEM;
 	*region = (struct spine_region){ .fd = -1, .memory = MAP_FAILED };
-	ret = settings->pci ? region_map_pci(region, settings->pci, settings->bar, &request)
+	ret = settings->pci ? region_find_pci(region, settings->pci, settings->bar, &request)
 			    : region_map_memory(region, settings->size, &request);
 	if (!ret)
 		ret = region_register(region, &request);
+	if (!ret && settings->pci) {
+		region->memory = mmap(NULL, region->size, PROT_READ | PROT_WRITE, MAP_SHARED, region->fd, 0);
+		ret = region->memory == MAP_FAILED ? -errno : 0;
+	}
 	if (ret)
 		spine_region_close(&region);
 	else
@@ -138,10 +134,10 @@ void spine_region_close(struct spine_region **region)
 {
 	if (!*region)
 		return;
-	if ((*region)->fd >= 0)
-		close((*region)->fd);
 	if ((*region)->memory != MAP_FAILED)
 		munmap((*region)->memory, (*region)->size);
+	if ((*region)->fd >= 0)
+		close((*region)->fd);
 	free(*region);
 	*region = NULL;
 }
