@@ -10,13 +10,15 @@ import subprocess
 import sys
 
 END = "-- the block has ended --"
+EXIT = "-- the shell has ended --"
 
 
 def main():
 	with open(sys.argv[1], encoding="utf-8") as file:
 		blocks = re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", file.read(), re.M | re.S)
 	shell = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-	shell.stdin.write("set -euo pipefail\n")
+	# daemons in the background keep the pipe open when the shell fails
+	shell.stdin.write(f"set -euo pipefail; trap 'echo {EXIT}' EXIT\n")
 	printed, compared = [], 0
 	for kind, name, text in blocks:
 		if kind == "c":
@@ -26,7 +28,9 @@ def main():
 			shell.stdin.write(f"{text}\necho '{END}'\n")
 			shell.stdin.flush()
 			printed = []
-			for line in shell.stdout:
+			for line in iter(shell.stdout.readline, EXIT + "\n"):
+				if not line:
+					sys.exit(f"the shell was killed in:\n{text}")
 				if line.rstrip("\n") == END:
 					break
 				printed.append(line.rstrip("\n"))
