@@ -45,7 +45,7 @@ app_start() {
 	app=$!
 	until grep -qs ready "$app.log"; do
 		kill -0 "$app" 2>/dev/null || fail "spine-app $*: $(<"$app.log")"
-		sleep 0.1
+		sleep 0.05
 	done
 }
 
