@@ -58,7 +58,7 @@ int spine_backing_claim(struct spine_backing *backing, struct pci_dev *pci, u32 
 	if (pci->class >> 16 != PCI_BASE_CLASS_DISPLAY || bar >= PCI_STD_NUM_BARS ||
 	    (pci_resource_flags(pci, bar) & wanted) != wanted)
 		return -EINVAL;
-	if (pci->dev.driver)
+	if (pci->dev.driver || pci->resource[bar].child)
 		return -EBUSY;
 	ret = pci_request_region(pci, bar, KBUILD_MODNAME);
 	if (ret)

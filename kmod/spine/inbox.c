@@ -143,7 +143,8 @@ static enum osnc_spine_drop take_answer(struct spine_endpoint *endpoint, struct 
 		return drop;
 	if (endpoint->ring.shared)
 		return fill(endpoint, remote, letter) ? OSNC_SPINE_DROP_NONE : OSNC_SPINE_DROP_FULL;
-	if (message->reason == OSNC_SPINE_DROP_AHEAD) /* an extension repeats nothing: after a loss it begins anew */
+	/* an extension repeats nothing: it begins anew after a loss, and for the next endpoint of that number */
+	if (message->reason == OSNC_SPINE_DROP_AHEAD || message->reason == OSNC_SPINE_DROP_ENDPOINT)
 		spine_remote_renew(remote);
 	return has_handler(endpoint, message->handler) ? OSNC_SPINE_DROP_NONE : OSNC_SPINE_DROP_HANDLER;
 }
