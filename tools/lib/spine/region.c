@@ -57,7 +57,7 @@ static int pci_parse_field(const char **text, char end, unsigned long max, unsig
 }
 
 static int region_find_pci(struct spine_region *region, const char *text, uint32_t bar,
-			  struct osnc_spine_new_region *request)
+			   struct osnc_spine_new_region *request)
 {
 	unsigned long domain, bus, slot, function;
 	struct stat status;
