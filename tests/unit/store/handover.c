@@ -187,6 +187,7 @@ START_TEST(a_racing_batch_is_refused_whole)
 		sem_wait(&ended);
 	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
 		ck_assert_int_eq(results[i], i ? -EEXIST : 0);
+	ck_assert_int_eq(store_barrier(f.store), 0); /* a refusal within the winner's batch cannot wait for it */
 	ck_assert_int_eq(hand_over(SOURCE, batch, 2), 0);
 	ck_assert(fixture_count(&f, &anna) == 1 && fixture_count(&f, &bert) == 1);
 }
