@@ -32,10 +32,10 @@ struct cluster_row {
 /* A zeroed one is empty. */
 struct cluster_report {
 	uint64_t map_index;
-	unsigned flags;
 	uint64_t free_bytes; /* above the reserve */
-	uint32_t busy;       /* CPU time of the process, in thousandths of its CPUs, smoothed */
-	uint32_t delay_us;   /* of a journal commit plus that of applying a command, queueing included, smoothed */
+	unsigned flags;
+	uint32_t busy;     /* CPU time of the process, in thousandths of its CPUs, smoothed */
+	uint32_t delay_us; /* of a journal commit plus that of applying a command, queueing included, smoothed */
 	unsigned count;
 	struct cluster_row *rows; /* by rising group */
 };

@@ -67,6 +67,7 @@ struct member_journal {
 	struct keel_post written;
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): there is one, and its fields are grouped by their lock */
 struct member {
 	struct mail_host host;
 	struct member_options options;
