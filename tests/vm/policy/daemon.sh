@@ -17,7 +17,7 @@ policyd_start() {
 	daemon=$!
 	until [[ -S /run/osnc/policyd ]] && policyctl status >/dev/null; do
 		[[ -d /proc/$daemon ]] || fail "policyd ended: $(tail -n 20 /run/policyd.log)"
-		sleep 0.3
+		read -r -t 0.3 <>/run/osnc/wait || true # starting sleep(1) would take the emulated CPU from policyd
 	done
 }
 
