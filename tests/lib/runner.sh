@@ -50,8 +50,14 @@ report() {
 
 # stated FILE KEY: the value of a line '# test: KEY VALUE' near the top of FILE
 stated() {
+	local line lines pattern="^[^[:alnum:]]*test: $2[[:space:]]*(.*)\$"
 	[[ -f $1 ]] || return 0
-	head -n 20 -- "$1" | tr -d '\0' | sed -n "s/^[^[:alnum:]]*test: $2[[:space:]]*\(.*\)\$/\1 /p" | head -n 1
+	mapfile -t -n 20 lines <"$1"
+	for line in "${lines[@]}"; do
+		[[ $line =~ $pattern ]] || continue
+		echo "${BASH_REMATCH[1]} "
+		return
+	done
 }
 
 # children_cpu_read: sets cpu to the whole CPU seconds of this shell's finished children
@@ -184,8 +190,9 @@ summary_print() {
 	printf '\n'
 	((skipped == 0)) || printf 'skipped: %s\n' "${skips[@]}"
 	printf 'slowest tests:\n'
-	printf '%s\n' "${timings[@]}" | LC_ALL=C sort -rn |
-		awk 'NF && NR <= 10 { printf "  %-44s %8s s, %4d s of CPU\n", $3, $1, $2 }'
+	mkdir -p "$LOGS"
+	printf '%s\n' "${timings[@]}" | LC_ALL=C sort -rn >"$LOGS/timings"
+	awk 'NF && NR <= 10 { printf "  %-44s %8s s, %4d s of CPU\n", $3, $1, $2 }' "$LOGS/timings"
 	for red in "${reds[@]}"; do
 		printf 'failed: %s\n' "$red"
 		[[ ! -f $LOGS/${red%%: *}.log ]] ||
