@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """In the machine: sends every conformance case through nat64.ko and compares what comes out, octet by octet.
 
-usage: replay.py MODULE NAT64CTL CASES      CASES: what tests/conform/nat64/conform bundle wrote
+usage: replay.py MODULE NAT64CTL CASES STRIDE
+CASES: what tests/conform/nat64/conform bundle wrote. Of those that also run on the core, one in STRIDE is sent.
 
 Three namespaces: six -- nat -- four. A case's packet is sent by a packet socket on the far end of its side, what comes out is caught on both. What the
 case cannot know is taken from the way: the MTUs are those of the links, and the Identification of an IPv4 header that has none to
@@ -25,7 +26,7 @@ import oracle  # noqa: E402
 from oracle_config import Config  # noqa: E402
 from wire import octets  # noqa: E402
 
-MODULE, NAT64CTL, CASES = sys.argv[1:4]
+MODULE, NAT64CTL, CASES, STRIDE = sys.argv[1:5]
 MTU = 65535
 NEWNET = 0x40000000
 libc = ctypes.CDLL(None, use_errno=True)
@@ -218,7 +219,7 @@ def runs(case):
 def main():
 	with open(CASES, encoding="utf-8") as file:
 		cases = [types.SimpleNamespace(**{**case, "packet": bytes.fromhex(case["packet"])}) for case in json.load(file)]
-	todo = [case for case in cases if runs(case)]
+	todo = [case for number, case in enumerate(cases) if runs(case) and (case.module_only or number % int(STRIDE) == 0)]
 	bench = Bench()
 	failed, began = 0, time.monotonic()
 	for case in todo:
