@@ -129,7 +129,8 @@ static const char *after(enum smtp_fate first, enum smtp_fate second, const char
 
 	free(a.said);
 	free(b.said);
-	a = b = (struct item){ .message.date = (uint64_t)time(NULL) - age,
+	a = b = (struct item){ .queue = &o.queue,
+			       .message.date = (uint64_t)time(NULL) - age,
 			       .message.flags = flags,
 			       .sender = (char *)sender,
 			       .recipient = "x@far.example" };
@@ -172,10 +173,10 @@ END_TEST
 START_TEST(an_entry_outlasts_a_list_in_progress)
 {
 	resolved = domain = committed = 0;
-	o.listing = true;
+	o.queue.listing = true;
 	ck_assert_str_eq(after(SMTP_FATE_TAKEN, SMTP_FATE_TAKEN, "anna@here.example"),
 			 "expunge 1, expunge 2, again in 60, again in 60");
-	o.listing = false;
+	o.queue.listing = false;
 }
 END_TEST
 
