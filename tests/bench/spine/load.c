@@ -31,6 +31,11 @@
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 
+#ifdef __clang_analyzer__
+/* It assumes that no function of a system header frees memory, and would report a leak in the skeletons. */
+#define bpf_object__destroy_skeleton free
+#endif
+
 #include "bpf/ext/spine_entry.skel.h"
 #include "tests/bench/spine/replay.h"
 #include "tests/bench/spine/replay.skel.h"
