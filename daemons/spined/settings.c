@@ -37,7 +37,7 @@ static const struct keel_setting rows[] = {
 	{ "restore.devices", KEEL_SETTING_STRINGS, AT(restore_devices), "",
 	  .help = "Devices to create, each as the arguments of spinectl device add, such as 'spine0 eth0 --cpu 1'." },
 	{ "restore.extensions", KEEL_SETTING_STRINGS, AT(restore_extensions), "",
-	  .help = "Extensions to install, each as the arguments of spinectl install, such as 'spine0 /etc/osnc/filter.o'." },
+	  .help = "Extensions to install, each as the arguments of spinectl install, such as 'spine0 /srv/filter.o'." },
 	{ "router.bypass_netfilter", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_NETFILTER]), "false",
 	  .help = "Let the router forward packets past firewall rules, NAT and connection tracking." },
 	{ "router.bypass_ipsec", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_IPSEC]), "false",
