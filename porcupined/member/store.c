@@ -141,6 +141,9 @@ void member_stores_review(struct member *member)
 			group->quiet_time = 0;
 		else if (!group->quiet_time)
 			group->quiet_time = member->now;
+		/* No request comes back to a replica that needs a copy, and its callers can use another. */
+		if (group->shard && group->store && !group->store->serving && row && (row->flags & CLUSTER_ROW_EMPTY))
+			shard_abandon(group->shard);
 		if (!group->store || (serving == group->store->serving && leads == group->store->leads))
 			continue;
 		member->routes_changed |= serving != group->store->serving;

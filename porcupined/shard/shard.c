@@ -253,6 +253,11 @@ void shard_status(struct shard *shard, struct replica_status *status)
 
 /* ---- events ---- */
 
+void shard_abandon(struct shard *shard)
+{
+	shard_proposer_expire(shard, UINT64_MAX);
+}
+
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now)
 {
 	return shard_error(shard) ? -ESHUTDOWN : replica_receive(shard->replica, message, now);

@@ -83,6 +83,8 @@ void shard_status(struct shard *shard, struct replica_status *status);
 /* ---- Events. Each must be followed by shard_poll(), which does the work for all of them together. ---- */
 
 void shard_submit(struct shard *shard, struct shard_request *request);
+/* Ends all requests now, as their deadlines would. */
+void shard_abandon(struct shard *shard);
 /* Both return -EBADMSG, and change nothing, for a message that is invalid or meant for another member. */
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now);
 int shard_receive_forward(struct shard *shard, const struct shard_message *message, uint64_t now);
