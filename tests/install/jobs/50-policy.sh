@@ -17,6 +17,8 @@ policy_check() {
 
 job_first_boot() {
 	! systemctl -q is-active policyd || fail 'the package starts enforcement by itself'
+	sed -i 's|^\tconfine = true;|& traffic = [ "999: udp port 5000", "1000: udp port 5001" ];|' /etc/osnc/spined.conf
+	systemctl restart spined
 	extension_install unchecked 999
 	spinectl remove spine0 unchecked
 	cp /usr/share/osnc/policies/dte.policy /etc/osnc/access.policy
