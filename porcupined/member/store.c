@@ -65,6 +65,8 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 	member_applier_init(store);
 	member_paths_init(&paths, member->options.path, group->id);
 	config.proposer = &store->proposer;
+	/* Each store has a clock of its own, and ids must differ between shards: a restore merges them. */
+	config.origin += group->id - CLUSTER_FIRST_GROUP;
 	err = incoming_settle(member->options.path, &paths, index, error);
 	if (!err && index == REPLICA_BOOTSTRAP_INDEX)
 		err = split_settle(config.split_path, &paths, error);

@@ -12,6 +12,7 @@
 
 #include "porcupined/store/handover.h"
 #include "porcupined/store/split.h"
+#include "porcupined/store/state.h"
 #include "porcupined/transfer/backup.h"
 #include "tests/unit/store/proposer.h"
 #include "tools/lib/keel/cleanup.h"
@@ -77,6 +78,7 @@ static void setup(void)
 	commands_apply(&low, &split, 0, 1, &split.result);
 	keel_buffer_free(&split.bytes);
 	fixture_open(&high);
+	high.store->origin++; /* as on a member, or both could make the same id in one millisecond */
 }
 
 static void teardown(void)
