@@ -365,12 +365,17 @@ START_TEST(split_survives_kills)
 
 	short_log_make();
 	for (call = 1; call == 1 || WEXITSTATUS(status) == DISK_KILLED; call++) {
+		/* A thread of these stores could hold a lock, which the new process would never get. */
+		fixture_close(&leader.parent);
+		fixture_close(&leader.child);
 		if (!fork()) {
 			replica_prepare();
 			disk_kill_at(call, _i);
 			_exit(command_run(&replica.parent, BEFORE / 4) ? 1 : 0);
 		}
 		ck_assert(wait(&status) > 0 && WIFEXITED(status));
+		fixture_open(&leader.parent);
+		fixture_open(&leader.child);
 		assert_split_completes();
 	}
 	ck_assert(WEXITSTATUS(status) == 0 && call > 30);
