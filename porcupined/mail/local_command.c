@@ -414,6 +414,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 		return keyword_add(store, request);
 	case MAIL_DIRECTORY:
 		return directory_edit(store, request);
+	case MAIL_UPDATE:
+		return -EOPNOTSUPP;
 	}
 	return -EINVAL;
 }

@@ -115,8 +115,10 @@ struct mail_target {
 	enum mail_target_kind kind;
 	struct store_id account;
 	uint16_t bucket;
-	bool full;      /* with check_quota: the account has no room */
-	size_t address; /* offset in texts; the local-part is not quoted */
+	uint32_t flags;    /* enum store_account_flag */
+	uint64_t revision; /* the account's lsn */
+	bool full;         /* with check_quota: the account has no room */
+	size_t address;    /* offset in texts; the local-part is not quoted */
 };
 
 /* A zeroed one is empty. */
@@ -200,6 +202,8 @@ int mail_writable(struct mail *mail);
 int mail_body_open(struct mail *mail, struct mail_body *body);
 /* Returns 0, -EFBIG, -ENOSPC, -ENOMEM or -EIO. After an error the body can only be closed. */
 int mail_body_append(struct mail_body *body, const void *data, size_t n);
+/* Copies n bytes of a body that has not been submitted. Returns 0, -EINVAL beyond its end, or -EIO. */
+int mail_body_read(const struct mail_body *body, uint64_t offset, void *out, size_t n);
 /* Starts a further message in the body, for MAIL_APPEND. */
 void mail_body_next(struct mail_body *body);
 /* Idempotent. Also required after the body was submitted. */
@@ -230,6 +234,11 @@ enum mail_command {
 	MAIL_KEYWORD,        /* finds or allocates name; sets keyword. -ENOSPC */
 	MAIL_DIRECTORY,      /* applies edits, in order. -EEXIST, -ENOENT, -ESTALE */
 	MAIL_HANDOVER,       /* body to deliveries from the outbox of source, without repeats. -EEXIST: try again */
+	/*
+	 * All or nothing, in the shard of account: edits its properties, expunges messages of it, and delivers body, if
+	 * there is one, to any accounts. -ENOENT: one of the messages, or the account, is gone. -EEXIST, -ESTALE.
+	 */
+	MAIL_UPDATE,
 };
 
 /* The directory is the set of domains, accounts and aliases. */
@@ -279,6 +288,10 @@ struct mail_submit {
 	bool skips_lease; /* private: the router waits for the leases itself, once for all shards */
 
 	uint16_t source; /* bucket */
+
+	/* For MAIL_UPDATE; also for MAIL_DIRECTORY with one edit, of an account, to which they then belong. */
+	const struct store_property_edit *properties;
+	size_t n_properties;
 };
 
 /*
@@ -306,6 +319,10 @@ enum mail_list_kind {
 	/* For hand-overs. */
 	MAIL_LIST_BETWEEN, /* sets n to the number of messages of mailbox with LSNs since to until. -EBUSY: not there yet */
 	MAIL_LIST_SHARERS, /* sets n to the number of entries that have the body whose id is in mailbox */
+	/* Properties that have not expired. These call each_property(). */
+	MAIL_LIST_PROPERTY,   /* the one with key. -ENOENT */
+	MAIL_LIST_PROPERTIES, /* those whose keys begin with key, in order of keys */
+	MAIL_LIST_KEYS,       /* the same with value NULL; len is set */
 };
 
 struct mail_list {
@@ -319,6 +336,7 @@ struct mail_list {
 	struct store_message_extras *extras;
 	uint64_t since;
 	uint64_t until;
+	const char *key;
 	struct keel_buffer *uids;  /* of uint32_t */
 	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */
 
@@ -327,6 +345,7 @@ struct mail_list {
 	int (*each_name)(const char *name, void *arg);
 	int (*each_account)(const struct store_account *account, const struct store_usage *usage, void *arg);
 	int (*each_alias)(const char *alias, const char *targets, void *arg);
+	int (*each_property)(const struct store_property *property, void *arg);
 	void *arg;
 
 	/* Private to the router. */

@@ -3,9 +3,11 @@
 
 /* The stored order. New fields go last. */
 static const size_t offsets[] = {
-	offsetof(struct queue_entry, id),    offsetof(struct queue_entry, message_id),
-	offsetof(struct queue_entry, alias), offsetof(struct queue_entry, srs_sender),
-	offsetof(struct queue_entry, envid), offsetof(struct queue_entry, orcpt),
+	offsetof(struct queue_entry, id),       offsetof(struct queue_entry, message_id),
+	offsetof(struct queue_entry, alias),    offsetof(struct queue_entry, srs_sender),
+	offsetof(struct queue_entry, envid),    offsetof(struct queue_entry, orcpt),
+	offsetof(struct queue_entry, signer),   offsetof(struct queue_entry, fields),
+	offsetof(struct queue_entry, argument),
 };
 
 #define FIELD_COUNT (sizeof(offsets) / sizeof(offsets[0]))
@@ -19,7 +21,11 @@ int queue_entry_append(struct keel_buffer *out, const struct queue_entry *entry)
 
 		keel_buffer_putc(out, '\t');
 		for (; text && *text; text++) {
-			keel_buffer_putc(out, (uint8_t)*text < ' ' || *text == 0x7f ? '?' : (uint8_t)*text);
+			const bool control = (uint8_t)*text < ' ' || *text == 0x7f;
+			const bool separator = *text == QUEUE_FIELD_SEPARATOR &&
+					       offsets[i] == offsetof(struct queue_entry, fields);
+
+			keel_buffer_putc(out, control && !separator ? '?' : (uint8_t)*text);
 			used = out->len;
 		}
 	}

@@ -24,12 +24,28 @@ enum queue_flag {
 	QUEUE_RETRY = 1 << 4,     /* in a cluster: clearing it makes the entry due on every node (STORE_DRAFT) */
 	QUEUE_EIGHT_BIT = 1 << 5, /* the message has octets above 127 */
 	QUEUE_UTF8 = 1 << 6,      /* its header has (RFC 6532) */
+	QUEUE_BULK = 1 << 19,     /* a list's copy: other mail goes first */
+	QUEUE_SPAM = 1 << 20,     /* a filter has marked the message */
 };
 
 /* Fields in the flags above those. */
 #define QUEUE_NOTIFY_SHIFT 7  /* 4 bits: enum smtp_notify */
 #define QUEUE_RET_SHIFT 11    /* 2 bits: enum smtp_ret */
 #define QUEUE_NOTICE_SHIFT 13 /* 3 bits: enum queue_notice */
+#define QUEUE_JOB_SHIFT 16    /* 3 bits: enum queue_job */
+
+/* An entry with a job is not sent: a worker performs the job, whose last command expunges the entry. */
+enum queue_job {
+	QUEUE_JOB_NONE,
+	QUEUE_JOB_ROUTE, /* deliver to the recipient as if the message had just arrived */
+	QUEUE_JOB_ONCE,  /* the same, unless an account has the key that the argument names */
+	QUEUE_JOB_LIST,  /* a post, command or bounce for the list that the argument names */
+};
+
+static inline enum queue_job queue_flags_job(uint32_t flags)
+{
+	return (enum queue_job)(flags >> QUEUE_JOB_SHIFT & 7);
+}
 
 /* An entry with a notice is not sent: it stands for a DSN about a local delivery, and lends that the message. */
 enum queue_notice {
@@ -55,15 +71,20 @@ static inline enum queue_notice queue_flags_notice(uint32_t flags)
 	return (enum queue_notice)(flags >> QUEUE_NOTICE_SHIFT & 7);
 }
 
+#define QUEUE_FIELD_SEPARATOR '\x1e' /* ASCII's record separator */
+
 /* An entry's delivered-to text is the recipient and these fields, each after a tab. Absent ones are NULL. */
 struct queue_entry {
 	const char *id, *message_id; /* for the trace */
 	const char *alias;           /* through which the message is forwarded */
 	const char *srs_sender;      /* replaces the sender towards the next server */
 	const char *envid, *orcpt;   /* RFC 3461 */
+	const char *signer;          /* the domain whose DKIM keys sign the message */
+	const char *fields;          /* to put in front of it: unfolded, separated by QUEUE_FIELD_SEPARATOR */
+	const char *argument;        /* of a job */
 };
 
-/* Appends the fields to the recipient in out. Control characters become '?'. Returns 0 or -errno. */
+/* Appends the fields to the recipient in out. Other control characters become '?'. Returns 0 or -errno. */
 int queue_entry_append(struct keel_buffer *out, const struct queue_entry *entry);
 /* Cuts text behind the recipient, and points entry at its fields. */
 void queue_entry_split(char *text, struct queue_entry *entry);

@@ -42,6 +42,8 @@ struct store_keyword_set {
 
 enum store_account_flag {
 	STORE_ACCOUNT_DISABLED = 1 << 0, /* no login; mail is still taken */
+	STORE_ACCOUNT_SCRIPTED = 1 << 1, /* has an active Sieve script, whose revision is the account's lsn */
+	STORE_ACCOUNT_LIST = 1 << 2,     /* a mailing list */
 };
 
 struct store_account {
@@ -58,6 +60,39 @@ struct store_account {
 struct store_usage {
 	uint64_t messages;
 	uint64_t octets;
+};
+
+#define STORE_PROPERTY_KEY_MAX 448          /* a key and its NUL */
+#define STORE_PROPERTY_VALUE_MAX (1u << 19) /* bytes */
+#define STORE_PROPERTIES_EXPIRING 10000u    /* of an account; a further one replaces the next to expire */
+
+/* A named value of an account, such as a script or a list's member. It is removed with its account. */
+struct store_property {
+	const char *key;
+	const void *value;
+	size_t len;
+	uint64_t expires; /* Unix seconds, from which on it counts as absent; 0 = never */
+	uint64_t lsn;     /* of its record */
+};
+
+enum store_condition {
+	STORE_IF_ANY,
+	STORE_IF_ABSENT, /* else -EEXIST */
+	STORE_IF_SAME,   /* it exists and has that lsn; else -ESTALE */
+};
+
+struct store_property_edit {
+	struct store_property property;
+	enum store_condition condition;
+	bool remove;
+};
+
+/* A place in an account, by names, which the account's home resolves. Without such a mailbox it is INBOX. */
+struct store_filing {
+	const char *mailbox;  /* UTF-8; NULL = INBOX */
+	const char *keywords; /* separated by spaces; NULL = none. Those beyond the account's limit are dropped */
+	uint32_t uses;        /* a mailbox with this special use comes before the named one; a created one gets it */
+	bool create;          /* and subscribe to the mailbox, if it is missing */
 };
 
 /* Where a hand-over comes from: see store_txn_handover(). */
@@ -81,10 +116,14 @@ struct store_delivery {
 	const struct store_id *mailbox;
 	const struct store_keyword_set *keywords; /* NULL = none */
 	/* Identifiers that imported mail had on another server. */
-	uint32_t uid;               /* kept unless the mailbox has passed it; 0 = none */
-	const char *uidl;           /* NULL = none */
-	struct store_origin origin; /* of a hand-over */
-	bool queued;                /* account is the outbound queue, for which a shard's own may stand in */
+	uint32_t uid;                      /* kept unless the mailbox has passed it; 0 = none */
+	const char *uidl;                  /* NULL = none */
+	struct store_origin origin;        /* of a hand-over */
+	bool queued;                       /* account is the outbound queue, for which a shard's own may stand in */
+	const struct store_filing *filing; /* instead of mailbox and keywords; NULL = none */
+	/* With queued: a small message, such as a reply, that this entry gets instead of the command's body. */
+	const void *message;
+	size_t message_len;
 };
 
 struct store_message {
