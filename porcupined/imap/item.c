@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
-#include "porcupined/imap/address.h"
 #include "porcupined/imap/bodystructure.h"
 #include "porcupined/imap/part.h"
 #include "porcupined/imap/section.h"
+#include "porcupined/message/address.h"
 #include "porcupined/message/subject.h"
 
 #define HASH_START UINT64_C(0xcbf29ce484222325) /* FNV-1a */
@@ -106,7 +106,7 @@ struct address_key {
 };
 
 /* Returns 1, which ends the visit after the first address, or -errno. */
-static int address_key_append(const struct imap_address *address, void *arg)
+static int address_key_append(const struct message_address *address, void *arg)
 {
 	const struct address_key *key = arg;
 	const size_t start = key->out->len;
@@ -129,8 +129,9 @@ static int text_key_append(const struct imap_content *c, enum imap_item item, st
 	struct address_key key = { out, item >= IMAP_ITEM_DISPLAYFROM };
 	const size_t start = out->len;
 	bool reply;
-	const int ret = item == IMAP_ITEM_SUBJECT ? subject_append(c, out, &reply)
-						  : imap_addresses_each(field_find(c, field), address_key_append, &key);
+	const int ret = item == IMAP_ITEM_SUBJECT
+				? subject_append(c, out, &reply)
+				: message_addresses_each(field_find(c, field), address_key_append, &key);
 
 	if (out->len - start > IMAP_SORT_TEXT_MAX)
 		out->len = start + IMAP_SORT_TEXT_MAX;

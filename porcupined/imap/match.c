@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <strings.h>
 
-#include "porcupined/imap/address.h"
 #include "porcupined/imap/part.h"
+#include "porcupined/message/address.h"
 #include "porcupined/message/finder.h"
 #include "porcupined/message/text.h"
 #include "porcupined/message/word.h"
@@ -62,7 +62,7 @@ static bool feed(struct imap_content *c, struct message_finder *finder, struct m
 	return message_finder_found(finder);
 }
 
-static int address_feed(const struct imap_address *address, void *finder)
+static int address_feed(const struct message_address *address, void *finder)
 {
 	if (!address->domain.len)
 		return 0;
@@ -81,7 +81,7 @@ static bool addresses_match(struct imap_content *c, struct message_finder *finde
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (message_text_is(field->name, names[i]))
-			ret = imap_addresses_each(field->value, address_feed, finder);
+			ret = message_addresses_each(field->value, address_feed, finder);
 	failed(c, ret < 0 ? ret : 0);
 	return ret > 0;
 }
