@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard discovery main postmaster review sampler services trace) \
-	$(patsubst %,porcupined/serve/%.c,envelope imap_server incoming login mailstore pop3_server recipient smtp_server smtp_trace submission user) \
+	$(patsubst %,porcupined/serve/%.c,imap_server incoming login mailstore pop3_server smtp_server smtp_trace submission user) \
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message resolver settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
 NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
+NODE += $(patsubst %,porcupined/delivery/%.c,envelope recipient)
 NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin transfer handover mail queue auth smtp pop3 imap message store keel
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)

@@ -10,7 +10,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/serve/envelope.h"
+#include "porcupined/delivery/envelope.h"
 #include "porcupined/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -67,6 +67,9 @@ void incoming_free(struct incoming **at)
 	envelope_free(&in->envelope);
 	keel_buffer_free(&in->sender);
 	keel_buffer_free(&in->fields);
+	free(in->envid);
+	free(in->reply);
+	free(in->signer);
 	free(in);
 }
 
@@ -192,71 +195,129 @@ void incoming_read_fields(struct incoming *in)
 		snprintf(in->message_id, sizeof(in->message_id), "<%s@%.228s>", in->id, in->c->rules->hostname);
 }
 
-/* ---- storing ---- */
+/* ---- stages ---- */
 
-static void incoming_answer(struct incoming *in, enum smtp_reason reason, struct keel_buffer *out)
+static bool stage_fail(struct incoming *in, int error)
 {
-	const size_t n = in->envelope.recipients;
-	enum smtp_reason *many = n > 1 ? calloc(n, sizeof(*many)) : NULL;
-
-	if (reason == SMTP_REASON_NONE) {
-		keel_count(&node_metric.received);
-		keel_count_by(&node_metric.received_octets, in->size);
-		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
-		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
-	}
-	smtp_trace_message(in, reason);
-	for (size_t i = 0; many && i < n; i++)
-		many[i] = reason;
-	/* Without memory for the list, LMTP says 451 to the other recipients: the client sends it again. */
-	smtp_session_commit(in->session, many ? many : &reason, many ? n : 1, in->id, out);
-	free(many);
+	in->refusal = reason_of(error);
+	return false;
 }
 
-/* An unknown outcome is a temporary failure, like other errors. */
-void incoming_finish(struct incoming *in, struct keel_buffer *out)
-{
-	incoming_answer(in, reason_of(in->submit.call.error), out);
-}
-
-static int deliveries_prepare(struct incoming *in)
+static bool stage_complete(struct incoming *in)
 {
 	const struct smtp_dsn *dsn = smtp_session_dsn(in->session);
-	const struct envelope_message message = {
+	int ret = in->body.spool ? in->fields.failed : -EIO;
+
+	in->ret = dsn->ret;
+	in->envid = dsn->envid ? strdup(dsn->envid) : NULL;
+	if (!ret && dsn->envid && !in->envid)
+		ret = -ENOMEM;
+	/* a message that is all header */
+	if (!ret && in->submission && !in->header.ended)
+		ret = body_write(in, NULL, 0, true);
+	return stage_fail(in, ret);
+}
+
+static bool stage_check_loops(struct incoming *in)
+{
+	incoming_read_fields(in);
+	if (in->header.received > MESSAGE_HOPS_MAX || envelope_is_loop(&in->envelope))
+		in->refusal = SMTP_REASON_LOOP;
+	return false;
+}
+
+static struct envelope_message incoming_message(const struct incoming *in)
+{
+	return (struct envelope_message){
 		.queue = &in->c->loop->node->queue,
 		.sender = (const char *)in->sender.data,
 		.size = in->body.size,
 		.flags = in->header_utf8 ? NODE_FLAG_UTF8 : 0,
 		.queue_flags = (in->eight_bit ? QUEUE_EIGHT_BIT : 0) | (in->header_utf8 ? QUEUE_UTF8 : 0),
-		.ret = dsn->ret,
-		.entry = { .id = in->id, .message_id = in->message_id, .envid = dsn->envid },
+		.ret = in->ret,
+		.entry = { .id = in->id, .message_id = in->message_id, .envid = in->envid, .signer = in->signer },
+		.spam = in->spam,
+		.held = in->held,
 	};
-
-	return envelope_deliveries(&in->envelope, &message, &in->submit);
 }
 
-bool incoming_commit(struct incoming *in, void (*done)(struct mail_call *call), struct keel_buffer *out)
+/* An unknown outcome is a temporary failure, like other errors. */
+static void submit_done(struct mail_call *call)
 {
-	int ret = in->body.spool ? in->fields.failed : -EIO;
+	struct incoming *in = (struct incoming *)(void *)call;
 
-	in->began = monotonic_ns();
-	/* a message that is all header */
-	if (!ret && in->submission && !in->header.ended)
-		ret = body_write(in, NULL, 0, true);
-	incoming_read_fields(in);
-	if (in->header.received > MESSAGE_HOPS_MAX || envelope_is_loop(&in->envelope)) {
-		incoming_answer(in, SMTP_REASON_LOOP, out);
-		return false;
-	}
-	in->submit = (struct mail_submit){ .call = { .box = in->c->loop->box, .done = done },
+	stage_fail(in, call->error);
+	incoming_resume(in);
+}
+
+static bool stage_submit(struct incoming *in)
+{
+	const struct envelope_message message = incoming_message(in);
+	int ret;
+
+	in->submit = (struct mail_submit){ .call = { .box = in->c->loop->box, .done = submit_done },
 					   .command = MAIL_DELIVER,
 					   .body = &in->body };
-	if (!ret)
-		ret = deliveries_prepare(in);
-	if (ret)
-		in->submit.call.error = ret;
-	else if (in->submit.n_deliveries && mail_submit(in->c->loop->node->mail, &in->submit) == MAIL_PENDING)
-		return true;
-	incoming_finish(in, out);
+	ret = envelope_deliveries(&in->envelope, &message, &in->submit);
+	if (ret || !in->submit.n_deliveries)
+		return stage_fail(in, ret);
+	return mail_submit(in->c->loop->node->mail, &in->submit) == MAIL_PENDING ||
+	       stage_fail(in, in->submit.call.error);
+}
+
+/* A stage returns true if it calls incoming_resume() later. */
+static bool (*const stages[])(struct incoming *in) = {
+	stage_complete,
+	/* Milters may replace the message and its envelope. */
+	stage_check_loops,
+	/* The signer depends on the final header. */
+	stage_submit,
+};
+
+static bool stages_run(struct incoming *in)
+{
+	while (in->refusal == SMTP_REASON_NONE && in->stage < sizeof(stages) / sizeof(*stages))
+		if (stages[in->stage++](in))
+			return true;
 	return false;
+}
+
+bool incoming_commit(struct incoming *in, void (*done)(struct incoming *in))
+{
+	in->began = monotonic_ns();
+	in->done = done;
+	return stages_run(in);
+}
+
+void incoming_resume(struct incoming *in)
+{
+	if (!stages_run(in))
+		in->done(in);
+}
+
+/* ---- the answer ---- */
+
+void incoming_finish(struct incoming *in, struct keel_buffer *out)
+{
+	const size_t n = in->envelope.recipients;
+	const char *reply = in->reply;
+	KEEL_AUTO_FREE enum smtp_reason *reasons = n > 1 ? calloc(n, sizeof(*reasons)) : NULL;
+	KEEL_AUTO_FREE const char **replies = reasons ? calloc(n, sizeof(*replies)) : NULL;
+
+	if (in->refusal == SMTP_REASON_NONE) {
+		keel_count(&node_metric.received);
+		keel_count_by(&node_metric.received_octets, in->size);
+		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
+		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
+	}
+	smtp_trace_message(in, in->refusal);
+	for (size_t i = 0; replies && i < n; i++) {
+		reasons[i] = in->refusal;
+		replies[i] = reply;
+	}
+	/* Without memory for the lists, LMTP says 451 to the other recipients: the client sends it again. */
+	if (replies)
+		smtp_session_commit_replies(in->session, reasons, replies, n, in->id, out);
+	else
+		smtp_session_commit_replies(in->session, &in->refusal, &reply, 1, in->id, out);
 }

@@ -5,7 +5,7 @@
 
 #include "porcupined/message/message.h"
 #include "porcupined/net/connection.h"
-#include "porcupined/serve/envelope.h"
+#include "porcupined/delivery/envelope.h"
 #include "porcupined/serve/submission.h"
 #include "porcupined/smtp/smtp.h"
 
@@ -30,6 +30,18 @@ struct incoming {
 	uint64_t began;            /* monotonic ns: the message was whole */
 	char id[24];
 	char message_id[INCOMING_MESSAGE_ID_MAX];
+
+	/* From the final dot on. The session may end while a stage waits, so later stages use these copies. */
+	void (*done)(struct incoming *in);
+	unsigned stage; /* the next one */
+	uint8_t ret;
+	char *envid;
+	/* Set by the stages. */
+	enum smtp_reason refusal; /* of the whole message: no further stage runs */
+	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */
+	char *signer;             /* allocated, optional: the domain that signs copies for other servers */
+	bool spam;                /* Junk is the default mailbox, and nothing is answered */
+	bool held;                /* all copies wait in the queue for an operator */
 };
 
 /* Takes the session's sender. Returns NULL if out of memory. */
@@ -41,10 +53,12 @@ void incoming_free(struct incoming **at);
 enum smtp_reason incoming_begin(struct incoming *in);
 void incoming_write(struct incoming *in);
 /*
- * For SMTP_EVENT_COMMIT. Returns true if done() follows with &in->submit.call, and must call incoming_finish(); false
- * if the session has its answer.
+ * For SMTP_EVENT_COMMIT: runs the stages that end with the stored message. Returns true if done() follows. Then, or at
+ * once, the caller answers the client with incoming_finish().
  */
-bool incoming_commit(struct incoming *in, void (*done)(struct mail_call *call), struct keel_buffer *out);
+bool incoming_commit(struct incoming *in, void (*done)(struct incoming *in));
+/* On the connection's loop: a stage that has returned true has ended. in may be freed by this call. */
+void incoming_resume(struct incoming *in);
 void incoming_finish(struct incoming *in, struct keel_buffer *out);
 /* Sets message_id from as much of the header as has come. */
 void incoming_read_fields(struct incoming *in);

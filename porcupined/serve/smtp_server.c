@@ -12,7 +12,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/plaintext.h"
-#include "porcupined/serve/recipient.h"
+#include "porcupined/delivery/recipient.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "porcupined/serve/submission.h"
 #include "porcupined/smtp/smtp.h"
@@ -77,25 +77,29 @@ static enum smtp_reason message_begin(struct smtp_server *s)
 	return incoming_begin(s->incoming);
 }
 
-static void message_stored(struct mail_call *call)
+static void message_answer(struct smtp_server *s, struct keel_buffer *out)
 {
-	struct incoming *in = (struct incoming *)(void *)call;
+	incoming_finish(s->incoming, out);
+	incoming_free(&s->incoming);
+}
+
+static void message_stored(struct incoming *in)
+{
 	struct smtp_server *s = SERVER_OF(in->c, c);
 
-	incoming_finish(in, connection_answer(&s->c));
-	incoming_free(&s->incoming);
+	message_answer(s, connection_answer(&s->c));
 	server_resume(s);
 }
 
 /* True: the answer will come. */
 static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 {
-	const bool pending = incoming_commit(s->incoming, message_stored, out);
+	const bool pending = incoming_commit(s->incoming, message_stored);
 
 	if (pending)
 		connection_hold(&s->c);
 	else
-		incoming_free(&s->incoming);
+		message_answer(s, out);
 	return pending;
 }
 

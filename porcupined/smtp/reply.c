@@ -76,6 +76,14 @@ void smtp_refuse(struct smtp_session *s, enum smtp_reason reason, struct keel_bu
 	smtp_reply(out, r->text);
 }
 
+void smtp_refuse_verbatim(struct smtp_session *s, enum smtp_reason reason, const char *reply, struct keel_buffer *out)
+{
+	refusal_report(s, reason);
+	keel_buffer_puts(out, reply);
+	if (!strncmp(reply, "421", 3))
+		s->mode = SMTP_MODE_CLOSE;
+}
+
 void smtp_error(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out)
 {
 	if (s->config->errors && s->errors >= s->config->errors) {

@@ -257,18 +257,26 @@ void smtp_session_begin(struct smtp_session *s, enum smtp_reason refuse, struct 
 void smtp_session_commit(struct smtp_session *s, const enum smtp_reason *reasons, size_t n, const char *id,
 			 struct keel_buffer *out)
 {
-	const unsigned replies = s->config->protocol == SMTP_PROTOCOL_LMTP ? s->accepted : 1;
+	smtp_session_commit_replies(s, reasons, NULL, n, id, out);
+}
+
+void smtp_session_commit_replies(struct smtp_session *s, const enum smtp_reason *reasons, const char *const *replies,
+				 size_t n, const char *id, struct keel_buffer *out)
+{
+	const unsigned count = s->config->protocol == SMTP_PROTOCOL_LMTP ? s->accepted : 1;
 	bool stored = false;
 
 	if (s->mode != SMTP_MODE_COMMIT)
 		return;
 	s->mode = SMTP_MODE_COMMAND;
-	for (unsigned i = 0; i < replies; i++) {
+	for (unsigned i = 0; i < count; i++) {
 		/* no word about a recipient is no promise to it */
 		const enum smtp_reason reason = i < n ? reasons[i] : SMTP_REASON_STORAGE;
 
 		if (reason == SMTP_REASON_NONE)
 			smtp_reply_committed(id, out);
+		else if (replies && i < n && replies[i])
+			smtp_refuse_verbatim(s, reason, replies[i], out);
 		else
 			smtp_refuse(s, reason, out);
 		stored |= reason == SMTP_REASON_NONE;

@@ -95,6 +95,7 @@ static inline void smtp_skip_blanks(struct keel_cursor *c)
 void smtp_reply(struct keel_buffer *out, const char *text);
 /* A reply with the text and codes of a reason, counted as a refusal; a 421 ends the session. */
 void smtp_refuse(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out);
+void smtp_refuse_verbatim(struct smtp_session *s, enum smtp_reason reason, const char *reply, struct keel_buffer *out);
 /* The same for an error of the client, which may be one too many. */
 void smtp_error(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out);
 /* The 220 greeting; the reply to EHLO or LHLO; the 221 of QUIT; 250 with an id. */

@@ -119,6 +119,9 @@ void smtp_session_begin(struct smtp_session *s, enum smtp_reason refuse, struct 
 /* SMTP: reasons[0] speaks for all; LMTP: one reason per accepted recipient, in order. id: shown in the 250 text, may be NULL. */
 void smtp_session_commit(struct smtp_session *s, const enum smtp_reason *reasons, size_t n, const char *id,
 			 struct keel_buffer *out);
+/* The same. A reply that is not NULL is sent for that refusal: whole lines with CRLF, of a 4xx or 5xx code. */
+void smtp_session_commit_replies(struct smtp_session *s, const enum smtp_reason *reasons, const char *const *replies,
+				 size_t n, const char *id, struct keel_buffer *out);
 /* During SMTP_EVENT_BODY: the message cannot be taken after all (no memory, no disk); the rest is swallowed and the refusal is
  * sent at its end (no COMMIT comes; ABORT does). */
 void smtp_session_fail_body(struct smtp_session *s, enum smtp_reason refuse);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who gets the mail for an address. */
-#ifndef PORCUPINED_SERVE_RECIPIENT_H
-#define PORCUPINED_SERVE_RECIPIENT_H
+#ifndef PORCUPINED_DELIVERY_RECIPIENT_H
+#define PORCUPINED_DELIVERY_RECIPIENT_H
 
 #include "porcupined/mail/mail.h"
 #include "porcupined/node/rules.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/serve/recipient.h"
+#include "porcupined/delivery/recipient.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/serve/envelope.h"
+#include "porcupined/delivery/envelope.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -139,6 +139,19 @@ int envelope_add(struct envelope *e, const char *recipient, const struct mail_ta
 	return 0;
 }
 
+void envelope_remove(struct envelope *e, const char *recipient)
+{
+	size_t n;
+	struct envelope_target *rows = envelope_rows(e, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (recipient && strcasecmp(envelope_text(e, rows[i].recipient), recipient) != 0)
+			continue;
+		rows[i].kind = ENVELOPE_DISCARD;
+		rows[i].notice = QUEUE_NOTICE_NONE;
+	}
+}
+
 /* ---- loops ---- */
 
 void envelope_break_loop(struct envelope *e, const char *delivered_to)
@@ -243,8 +256,9 @@ static void delivery_queue(struct envelope *e, const struct envelope_target *tar
 	delivery->bucket = message->queue->bucket;
 	delivery->queued = true;
 	delivery->delivered_to = NULL;
-	delivery->flags = message->queue_flags | (uint32_t)target->notify << QUEUE_NOTIFY_SHIFT |
-			  (uint32_t)message->ret << QUEUE_RET_SHIFT | (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
+	delivery->flags = message->queue_flags | (message->spam ? QUEUE_SPAM : 0) | (message->held ? QUEUE_HELD : 0) |
+			  (uint32_t)target->notify << QUEUE_NOTIFY_SHIFT | (uint32_t)message->ret << QUEUE_RET_SHIFT |
+			  (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
 }
 
 int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit)

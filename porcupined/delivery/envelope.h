@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The targets of a message, and the store entries that they become. Addresses come in as "local@domain", unquoted. */
-#ifndef PORCUPINED_SERVE_ENVELOPE_H
-#define PORCUPINED_SERVE_ENVELOPE_H
+#ifndef PORCUPINED_DELIVERY_ENVELOPE_H
+#define PORCUPINED_DELIVERY_ENVELOPE_H
 
 #include "porcupined/mail/mail.h"
 #include "porcupined/queue/queue.h"
@@ -52,6 +52,8 @@ const char *envelope_text(const struct envelope *e, size_t offset);
  */
 int envelope_add(struct envelope *e, const char *recipient, const struct mail_targets *targets,
 		 const struct smtp_dsn *dsn);
+/* Discards the message for a recipient as accepted (quoted, in any case), or for all if that is NULL. */
+void envelope_remove(struct envelope *e, const char *recipient);
 /* The message has been delivered to that quoted address before: a recipient that forwards it would close a loop. */
 void envelope_break_loop(struct envelope *e, const char *delivered_to);
 /* Whether loops were all that the message had for recipients. */
@@ -63,7 +65,8 @@ struct envelope_message {
 	uint64_t size;
 	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
 	uint8_t ret;
-	struct queue_entry entry; /* id, message_id and envid count */
+	struct queue_entry entry; /* id, message_id, envid and signer count */
+	bool spam, held;
 };
 
 /* Sets the deliveries of submit, which the envelope owns; there may be none. Returns 0 or -ENOMEM. */

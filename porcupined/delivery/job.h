@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The jobs of the queue (enum queue_job). They run on workers and may block. A job is repeated until its entry is gone, and two
+ * nodes may run it at once, so each of its commands needs a condition: the entry's presence, or a property.
+ */
+#ifndef PORCUPINED_DELIVERY_JOB_H
+#define PORCUPINED_DELIVERY_JOB_H
+
+#include "porcupined/delivery/posting.h"
+
+struct job {
+	struct node *node;
+	const struct rules *rules;
+	const struct store_account *queue;
+	struct store_message message;   /* the entry */
+	const char *sender, *recipient; /* not quoted; the recipient as accepted, with its detail */
+	struct queue_entry entry;
+};
+
+/* Appends the entry's message. Returns 0 or -errno; -ENOENT: the job is done. */
+int job_read(const struct job *job, struct keel_buffer *out);
+/* The command that expunges the entry, for posting_commit() or mail_submit(). -ENOENT from it: the job was done before. */
+struct mail_submit job_update(struct job *job);
+/* Returns 0 if the entry is gone; after an error the job is due again later. */
+int job_run(struct job *job);
+
+#endif

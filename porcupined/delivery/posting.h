@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A message that the node sends on by itself: for a job of the queue, a list or an operator. Its recipients are resolved,
+ * their scripts run, and one command stores the result. All functions block.
+ */
+#ifndef PORCUPINED_DELIVERY_POSTING_H
+#define PORCUPINED_DELIVERY_POSTING_H
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/queue/queue.h"
+
+struct node;
+struct posting;
+struct rules;
+
+/* Strings are copied. Addresses are not quoted. */
+struct posting_recipient {
+	const char *address;
+	const char *sender; /* the return path; "" is null */
+	const char *fields; /* this recipient's own, as in struct queue_entry; may be NULL */
+};
+
+struct posting_message {
+	const void *text; /* with CRLF */
+	size_t len;
+	const char *id, *message_id; /* for the trace; may be NULL */
+	const char *signer;          /* may be NULL */
+	uint32_t queue_flags;        /* QUEUE_BULK, QUEUE_SPAM, QUEUE_HELD; those for 8-bit text are added */
+};
+
+int posting_new(struct node *node, const struct rules *rules, struct posting **out);
+void posting_free(struct posting **posting);
+/*
+ * Returns 0; -ENOENT for an unknown local address or -EDQUOT for a full one, which leave the posting usable; -E2BIG; or the
+ * error of a look-up.
+ */
+int posting_add(struct posting *posting, const struct posting_recipient *recipient);
+/*
+ * Submits update as a MAIL_UPDATE that also delivers the message. The caller sets its account, and the messages and properties
+ * that make it happen once. Returns the call's error.
+ */
+int posting_commit(struct posting *posting, const struct posting_message *message, struct mail_submit *update);
+
+#endif
