@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard discovery main postmaster review sampler services trace) \
 	$(patsubst %,porcupined/serve/%.c,imap_server incoming login mailstore pop3_server smtp_server smtp_trace submission user) \
-	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message resolver settle) \
-	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy) \
+	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message settle) \
+	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy resolver) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
 NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)

@@ -15,7 +15,7 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/post.h"
-#include "porcupined/outbound/resolver.h"
+#include "porcupined/net/resolver.h"
 #include "porcupined/smtp/client.h"
 
 /* What came of a try. */

@@ -6,7 +6,7 @@
 #ifndef PORCUPINED_OUTBOUND_HOSTS_H
 #define PORCUPINED_OUTBOUND_HOSTS_H
 
-#include "porcupined/outbound/resolver.h"
+#include "porcupined/net/resolver.h"
 #include "porcupined/smtp/client.h"
 
 #define HOSTS_EXCHANGES 10 /* that are tried */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names to servers and addresses, by c-ares on an event base. On its thread; an answer may come before the question has returned. */
-#ifndef PORCUPINED_OUTBOUND_RESOLVER_H
-#define PORCUPINED_OUTBOUND_RESOLVER_H
+#ifndef PORCUPINED_NET_RESOLVER_H
+#define PORCUPINED_NET_RESOLVER_H
 
 #include <netinet/in.h>
 #include <stddef.h>

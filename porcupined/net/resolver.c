@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/outbound/resolver.h"
+#include "porcupined/net/resolver.h"
 
 #define CARES_NO_DEPRECATED /* the replacements of ares_query() and its parsers are missing in Debian 12 */
 #include <ares.h>
