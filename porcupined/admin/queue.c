@@ -167,7 +167,11 @@ static int ask(const struct admin *admin, const struct entries *e, size_t n, boo
 static int show_entry(const struct admin *admin, const struct entries *e, size_t index, const struct admin_attempt *row,
 		      json_t **out)
 {
+	static const char *const jobs[] = {
+		[QUEUE_JOB_ROUTE] = "local", [QUEUE_JOB_ONCE] = "vacation", [QUEUE_JOB_LIST] = "list"
+	};
 	const struct store_message *m = &e->messages[index];
+	const enum queue_job job = queue_flags_job(m->flags);
 	struct store_account account;
 	struct mail_read read;
 	json_t *entry;
@@ -181,6 +185,8 @@ static int show_entry(const struct admin *admin, const struct entries *e, size_t
 			  "warned", (m->flags & QUEUE_WARNED) != 0);
 	mail_read_close(&read);
 	*out = entry;
+	if (entry && job && job < sizeof(jobs) / sizeof(*jobs))
+		json_object_set_new(entry, "job", json_string(jobs[job]));
 	if (entry && admin->queue && mail_replicated(admin->mail))
 		json_object_set_new(entry, "under_way", json_boolean(row->busy || m->flags & QUEUE_CLAIMED));
 	else if (entry && row->known)

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/message/field.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -14,46 +15,50 @@ void envelope_free(struct envelope *e)
 	keel_buffer_free(&e->targets);
 	keel_buffer_free(&e->texts);
 	keel_buffer_free(&e->deliveries);
-	keel_buffer_free(&e->entries);
+	keel_arena_free(&e->memory);
 	*e = (struct envelope){ 0 };
 }
 
-static struct envelope_target *envelope_rows(const struct envelope *e, size_t *n)
-{
-	*n = e->targets.len / sizeof(struct envelope_target);
-	return (struct envelope_target *)(void *)e->targets.data;
-}
+/* ---- addresses ---- */
 
-const struct envelope_target *envelope_targets(const struct envelope *e, size_t *n)
-{
-	return envelope_rows(e, n);
-}
-
-const char *envelope_text(const struct envelope *e, size_t offset)
-{
-	return offset ? (const char *)e->texts.data + offset : "";
-}
-
-/* ---- recipients ---- */
-
-/* Keeps an address in the form of a path. ascii: with its domain as A-labels (RFC 5890), if it has that form. */
-static size_t address_keep(struct envelope *e, const char *address, bool ascii)
+int envelope_address_quote(struct keel_buffer *out, const char *address, bool ascii)
 {
 	const char *at = strrchr(address, '@');
 	KEEL_AUTO_FREE char *local = strndup(address, at ? (size_t)(at - address) : strlen(address));
-	const size_t offset = e->texts.len;
 	char domain[256];
 
 	if (!local)
-		e->texts.failed = -ENOMEM;
+		out->failed = -ENOMEM;
 	else
-		message_address_append(&e->texts, local,
+		message_address_append(out, local,
 				       !at                                        ? ""
 				       : ascii && !address_domain(at + 1, domain) ? domain
 										  : at + 1);
-	keel_buffer_putc(&e->texts, '\0');
+	return keel_buffer_putc(out, '\0');
+}
+
+int envelope_address_unquote(struct keel_buffer *out, const char *path)
+{
+	const char *at = strrchr(path, '@'), *end = at ? at : path + strlen(path);
+
+	for (; path < end; path++) {
+		if (*path == '"')
+			continue;
+		path += *path == '\\' && path + 1 < end;
+		keel_buffer_putc(out, (uint8_t)*path);
+	}
+	return keel_buffer_append(out, end, strlen(end) + 1);
+}
+
+static size_t address_keep(struct envelope *e, const char *address, bool ascii)
+{
+	const size_t offset = e->texts.len;
+
+	envelope_address_quote(&e->texts, address, ascii);
 	return offset;
 }
+
+/* ---- recipients ---- */
 
 /* Without an ORCPT from the client, a report about the target of an alias would not name the recipient. */
 static size_t orcpt_keep(struct envelope *e, const char *orcpt, size_t recipient)
@@ -72,6 +77,15 @@ static size_t orcpt_keep(struct envelope *e, const char *orcpt, size_t recipient
 	return orcpt && !keel_buffer_append(&e->texts, orcpt, strlen(orcpt) + 1) ? offset : 0;
 }
 
+static enum envelope_kind target_kind(const struct mail_target *target)
+{
+	if (target->kind != MAIL_TARGET_ACCOUNT)
+		return target->kind == MAIL_TARGET_FORWARD ? ENVELOPE_FORWARD : ENVELOPE_DISCARD;
+	if (target->flags & STORE_ACCOUNT_LIST)
+		return ENVELOPE_LIST;
+	return target->full ? ENVELOPE_NOTICE : ENVELOPE_ACCOUNT;
+}
+
 /* RFC 3461 5.2.7: a sole forwarding target inherits the request for a success report; otherwise we answer it. */
 static void targets_add(struct envelope *e, struct envelope_target base, const struct mail_targets *targets)
 {
@@ -87,17 +101,18 @@ static void targets_add(struct envelope *e, struct envelope_target base, const s
 		row.account = found[i].account;
 		row.bucket = found[i].bucket;
 		row.address = address_keep(e, texts + found[i].address, found[i].kind == MAIL_TARGET_FORWARD);
-		row.kind = found[i].kind == MAIL_TARGET_FORWARD   ? ENVELOPE_FORWARD
-			   : found[i].kind == MAIL_TARGET_DISCARD ? ENVELOPE_DISCARD
-			   : found[i].full                        ? ENVELOPE_NOTICE
-								  : ENVELOPE_ACCOUNT;
-		row.notice = found[i].full ? QUEUE_NOTICE_FULL : QUEUE_NOTICE_NONE;
+		row.kind = target_kind(&found[i]);
+		row.scripted = row.kind == ENVELOPE_ACCOUNT && found[i].flags & STORE_ACCOUNT_SCRIPTED;
+		row.revision = found[i].revision;
+		row.notice = row.kind == ENVELOPE_NOTICE ? QUEUE_NOTICE_FULL : QUEUE_NOTICE_NONE;
 		if (n > 1 && row.notify & SMTP_NOTIFY_SUCCESS)
 			row.notify = row.notify == SMTP_NOTIFY_SUCCESS ? SMTP_NOTIFY_NEVER
 								       : row.notify & (uint8_t)~SMTP_NOTIFY_SUCCESS;
 		if (!row.orcpt && (row.kind == ENVELOPE_FORWARD || row.notice))
 			row.orcpt = base.orcpt = orcpt_keep(e, NULL, base.recipient);
-		full += found[i].full;
+		e->scripted += row.scripted;
+		e->queued |= row.scripted || row.kind == ENVELOPE_LIST;
+		full += row.kind == ENVELOPE_NOTICE;
 		forwards += row.kind == ENVELOPE_FORWARD;
 		keel_buffer_append(&e->targets, &row, sizeof(row));
 	}
@@ -113,7 +128,8 @@ int envelope_add(struct envelope *e, const char *recipient, const struct mail_ta
 		 const struct smtp_dsn *dsn)
 {
 	const size_t texts = e->texts.len, rows = e->targets.len;
-	struct envelope_target base = { .kind = ENVELOPE_REMOTE, .notify = dsn->notify };
+	struct envelope_target base = { .kind = ENVELOPE_REMOTE, .notify = dsn->notify, .index = e->recipients };
+	const unsigned scripted = e->scripted;
 	int ret;
 
 	if (!texts)
@@ -131,6 +147,7 @@ int envelope_add(struct envelope *e, const char *recipient, const struct mail_ta
 	if (ret) {
 		e->texts.len = texts;
 		e->targets.len = rows;
+		e->scripted = scripted;
 		e->texts.failed = e->targets.failed = 0;
 		return ret;
 	}
@@ -139,10 +156,27 @@ int envelope_add(struct envelope *e, const char *recipient, const struct mail_ta
 	return 0;
 }
 
+int envelope_personalize(struct envelope *e, const char *sender, const char *fields)
+{
+	const size_t path = address_keep(e, sender, false), text = fields && *fields ? e->texts.len : 0;
+	size_t n;
+	struct envelope_target *rows = envelope_targets(e, &n);
+
+	if (text)
+		keel_buffer_append(&e->texts, fields, strlen(fields) + 1);
+	if (e->texts.failed)
+		return -ENOMEM;
+	for (; n && rows[n - 1].index + 1 == e->recipients; n--) {
+		rows[n - 1].sender = path;
+		rows[n - 1].fields = text;
+	}
+	return 0;
+}
+
 void envelope_remove(struct envelope *e, const char *recipient)
 {
 	size_t n;
-	struct envelope_target *rows = envelope_rows(e, &n);
+	struct envelope_target *rows = envelope_targets(e, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		if (recipient && strcasecmp(envelope_text(e, rows[i].recipient), recipient) != 0)
@@ -154,10 +188,10 @@ void envelope_remove(struct envelope *e, const char *recipient)
 
 /* ---- loops ---- */
 
-void envelope_break_loop(struct envelope *e, const char *delivered_to)
+static void loop_break(struct envelope *e, const char *delivered_to)
 {
 	size_t n;
-	struct envelope_target *rows = envelope_rows(e, &n);
+	struct envelope_target *rows = envelope_targets(e, &n);
 
 	for (size_t first = 0, end; first < n; first = end) {
 		bool forwards = false;
@@ -174,17 +208,35 @@ void envelope_break_loop(struct envelope *e, const char *delivered_to)
 	}
 }
 
+void envelope_break_loops(struct envelope *e, const void *header, size_t len)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	unsigned hops = e->forwarded ? MESSAGE_HOPS_MAX : 0;
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	keel_cursor_init(&cursor, header, len);
+	while (hops && message_field_next(&cursor, &field)) {
+		if (!message_text_is(field.name, "Delivered-To"))
+			continue;
+		hops--;
+		keel_buffer_clear(&value);
+		if (!message_field_unfold(&value, field.value) && keel_buffer_text(&value))
+			loop_break(e, keel_buffer_text(&value));
+	}
+}
+
 bool envelope_is_loop(const struct envelope *e)
 {
 	size_t n;
-	const struct envelope_target *rows = envelope_rows(e, &n);
+	const struct envelope_target *rows = envelope_targets(e, &n);
 
 	while (n && rows[n - 1].notice == QUEUE_NOTICE_LOOP)
 		n--;
 	return !n;
 }
 
-/* ---- deliveries ---- */
+/* ---- repeats ---- */
 
 static int target_class(const struct envelope_target *target)
 {
@@ -204,7 +256,7 @@ static int index_compare(const void *a, const void *b, void *e)
 {
 	const size_t x = *(const size_t *)a, y = *(const size_t *)b;
 	size_t n;
-	const struct envelope_target *rows = envelope_rows(e, &n);
+	const struct envelope_target *rows = envelope_targets(e, &n);
 	const int order = target_compare(e, &rows[x], &rows[y]);
 
 	return order ? order : x < y ? -1 : x > y;
@@ -214,7 +266,7 @@ static int index_compare(const void *a, const void *b, void *e)
 static int repeats_mark(struct envelope *e)
 {
 	size_t n;
-	struct envelope_target *rows = envelope_rows(e, &n);
+	struct envelope_target *rows = envelope_targets(e, &n);
 	KEEL_AUTO_FREE size_t *order = n > 1 ? calloc(n, sizeof(*order)) : NULL;
 
 	if (!order)
@@ -227,80 +279,17 @@ static int repeats_mark(struct envelope *e)
 	return 0;
 }
 
-static bool target_has_entry(const struct envelope_target *target, const char *sender)
+int envelope_seal(struct envelope *e, const struct envelope_message *message)
 {
-	if (target->repeated || target->kind == ENVELOPE_DISCARD)
-		return false;
-	if (target->kind != ENVELOPE_NOTICE)
-		return true;
-	if (target->notice == QUEUE_NOTICE_DELIVERED || target->notice == QUEUE_NOTICE_EXPANDED)
-		return *sender;
-	return *sender && (!target->notify || target->notify & SMTP_NOTIFY_FAILURE);
-}
+	size_t sender;
 
-/* Appends the entry's text to e->entries. */
-static void delivery_queue(struct envelope *e, const struct envelope_target *target,
-			   const struct envelope_message *message, struct store_delivery *delivery)
-{
-	struct queue_entry entry = message->entry;
-
-	entry.orcpt = envelope_text(e, target->orcpt);
-	if (target->kind == ENVELOPE_FORWARD) {
-		entry.alias = envelope_text(e, target->recipient);
-		entry.srs_sender = envelope_text(e, target->srs_sender);
-	}
-	keel_buffer_puts(&e->entries, envelope_text(e, target->address));
-	queue_entry_append(&e->entries, &entry);
-	keel_buffer_putc(&e->entries, '\0');
-	delivery->account = message->queue->id;
-	delivery->bucket = message->queue->bucket;
-	delivery->queued = true;
-	delivery->delivered_to = NULL;
-	delivery->flags = message->queue_flags | (message->spam ? QUEUE_SPAM : 0) | (message->held ? QUEUE_HELD : 0) |
-			  (uint32_t)target->notify << QUEUE_NOTIFY_SHIFT | (uint32_t)message->ret << QUEUE_RET_SHIFT |
-			  (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
-}
-
-int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
-	const size_t sender = address_keep(e, message->sender, false);
-	struct store_delivery *deliveries;
-	size_t n;
-	const struct envelope_target *rows = envelope_rows(e, &n);
-
+	if (e->sender)
+		return 0;
+	if (!e->texts.len)
+		keel_buffer_putc(&e->texts, '\0');
+	sender = address_keep(e, message->sender, false);
 	if (e->texts.failed || repeats_mark(e))
 		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		const bool local = rows[i].kind == ENVELOPE_ACCOUNT;
-		struct store_delivery delivery = {
-			.account = rows[i].account,
-			.bucket = rows[i].bucket,
-			.flags = message->flags,
-			.return_path = envelope_text(e, sender),
-			.delivered_to = envelope_text(e, local ? rows[i].recipient : rows[i].address),
-		};
-
-		if (!target_has_entry(&rows[i], message->sender))
-			continue;
-		/* An entry's size includes the fields that a reader puts in front of the body. */
-		front.len = 0;
-		message_front_append(&front, delivery.return_path, delivery.delivered_to);
-		delivery.size = message->size + front.len;
-		if (!local)
-			delivery_queue(e, &rows[i], message, &delivery);
-		keel_buffer_append(&e->deliveries, &delivery, sizeof(delivery));
-	}
-	if (front.failed || e->entries.failed || e->deliveries.failed)
-		return -ENOMEM;
-	submit->deliveries = deliveries = (struct store_delivery *)(void *)e->deliveries.data;
-	submit->n_deliveries = e->deliveries.len / sizeof(*deliveries);
-	/* Only now has the memory of the texts stopped moving. */
-	for (size_t i = 0, at = 0; i < submit->n_deliveries; i++) {
-		if (deliveries[i].delivered_to)
-			continue;
-		deliveries[i].delivered_to = (const char *)e->entries.data + at;
-		at += strlen(deliveries[i].delivered_to) + 1;
-	}
+	e->sender = sender;
 	return 0;
 }

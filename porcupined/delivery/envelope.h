@@ -6,8 +6,11 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/queue/queue.h"
 #include "porcupined/smtp/dsn.h"
+#include "porcupined/trace/event.h"
+#include "tools/lib/keel/arena.h"
 
 #define ENVELOPE_TARGETS_MAX 65000u /* a transaction of the store has 65535 records */
+#define ENVELOPE_JUNK "Junk"
 
 enum envelope_kind {
 	ENVELOPE_ACCOUNT,
@@ -15,6 +18,7 @@ enum envelope_kind {
 	ENVELOPE_FORWARD, /* a target of an alias in another domain */
 	ENVELOPE_DISCARD,
 	ENVELOPE_NOTICE, /* a result that the sender may have to be told */
+	ENVELOPE_LIST,
 };
 
 /* Texts are offsets for envelope_text(); 0 is the empty text. */
@@ -24,27 +28,50 @@ struct envelope_target {
 	struct store_id account;
 	uint16_t bucket;
 	uint8_t notify;
-	bool repeated;    /* an earlier target gets the message in its place */
-	size_t recipient; /* as accepted */
-	size_t address;   /* to which that leads */
+	bool scripted;
+	uint64_t revision; /* of the script */
+	unsigned index;    /* of the recipient */
+	bool repeated;     /* an earlier target gets the message in its place */
+	size_t recipient;  /* as accepted */
+	size_t address;    /* to which that leads */
 	size_t srs_sender, orcpt;
+	size_t sender, fields; /* the recipient's own */
+	/* Set if a script has made this target's entries: the kind and reason of its trace event. */
+	const char *outcome, *summary;
 };
 
 /* A zeroed one is empty. */
 struct envelope {
 	struct keel_buffer targets; /* struct envelope_target */
 	struct keel_buffer texts;
-	struct keel_buffer deliveries, entries; /* of envelope_deliveries() */
-	unsigned recipients;                    /* accepted */
-	bool queued;                            /* a target is in another domain */
+	struct keel_buffer deliveries; /* struct store_delivery */
+	struct keel_arena memory;      /* to which they point */
+	size_t sender;                 /* offset; set by envelope_seal() */
+	unsigned recipients;           /* accepted */
+	unsigned scripted;             /* targets */
+	bool queued;                   /* the message may go to another domain */
 	bool forwarded;
+	bool complete; /* deliveries is */
 };
 
 /* Leaves it empty. */
 void envelope_free(struct envelope *e);
 
-const struct envelope_target *envelope_targets(const struct envelope *e, size_t *n);
-const char *envelope_text(const struct envelope *e, size_t offset);
+static inline struct envelope_target *envelope_targets(const struct envelope *e, size_t *n)
+{
+	*n = e->targets.len / sizeof(struct envelope_target);
+	return (struct envelope_target *)(void *)e->targets.data;
+}
+
+static inline const char *envelope_text(const struct envelope *e, size_t offset)
+{
+	return offset ? (const char *)e->texts.data + offset : "";
+}
+
+/* Appends an address in the form of a path, and a NUL. ascii: with its domain as A-labels (RFC 5890), if it has any. */
+int envelope_address_quote(struct keel_buffer *out, const char *address, bool ascii);
+/* The inverse. */
+int envelope_address_unquote(struct keel_buffer *out, const char *path);
 
 /*
  * Adds a recipient with its targets, or without if it is in another domain. Uses notify and orcpt of dsn. Returns 0, or
@@ -52,10 +79,12 @@ const char *envelope_text(const struct envelope *e, size_t offset);
  */
 int envelope_add(struct envelope *e, const char *recipient, const struct mail_targets *targets,
 		 const struct smtp_dsn *dsn);
+/* Gives the last recipient a sender and fields (may be NULL) of its own. Returns 0 or -ENOMEM. */
+int envelope_personalize(struct envelope *e, const char *sender, const char *fields);
 /* Discards the message for a recipient as accepted (quoted, in any case), or for all if that is NULL. */
 void envelope_remove(struct envelope *e, const char *recipient);
-/* The message has been delivered to that quoted address before: a recipient that forwards it would close a loop. */
-void envelope_break_loop(struct envelope *e, const char *delivered_to);
+/* A recipient that forwards the message, and that a Delivered-To field of its header names, would close a loop. */
+void envelope_break_loops(struct envelope *e, const void *header, size_t len);
 /* Whether loops were all that the message had for recipients. */
 bool envelope_is_loop(const struct envelope *e);
 
@@ -66,10 +95,51 @@ struct envelope_message {
 	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
 	uint8_t ret;
 	struct queue_entry entry; /* id, message_id, envid and signer count */
-	bool spam, held;
+	bool spam;                /* Junk is the default mailbox */
+	bool held;                /* all copies wait in the queue */
+	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
 };
 
-/* Sets the deliveries of submit, which the envelope owns; there may be none. Returns 0 or -ENOMEM. */
+/* Ends the adding of recipients, and marks repeated targets. Idempotent. Returns 0 or -ENOMEM. */
+int envelope_seal(struct envelope *e, const struct envelope_message *message);
+
+/* After envelope_seal(): the quoted return path of a target's copy. */
+static inline const char *envelope_sender(const struct envelope *e, const struct envelope_target *target)
+{
+	return envelope_text(e, target->sender ? target->sender : e->sender);
+}
+
+/* ---- entries: after envelope_seal(). Errors are sticky, and envelope_deliveries() returns them. ---- */
+
+/* A queue entry. Addresses are quoted; everything is copied. */
+struct envelope_queued {
+	const char *sender, *recipient;
+	uint32_t flags;
+	struct queue_entry entry;
+	const struct keel_buffer *text; /* instead of the message; may be NULL */
+};
+
+/* Returns a copy that lasts as long as the envelope, or NULL. */
+void *envelope_keep(struct envelope *e, const void *data, size_t n);
+const char *envelope_keep_text(struct envelope *e, const char *text);
+/* The delivered-to text of an account's copy. */
+const char *envelope_delivered_to(struct envelope *e, const struct envelope_target *target);
+/* Adds a copy for an account. A filing without a mailbox selects the default one. */
+void envelope_file(struct envelope *e, const struct envelope_message *message, const struct envelope_target *target,
+		   uint32_t flags, struct store_filing filing);
+/* The entry that would send the message to the target's address. */
+struct envelope_queued envelope_queued_init(const struct envelope *e, const struct envelope_message *message,
+					    const struct envelope_target *target);
+void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued);
+
+/*
+ * Adds the entries of the targets without an outcome, and sets the deliveries of submit, which the envelope owns; there
+ * may be none. Idempotent. Returns 0 or -ENOMEM.
+ */
 int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit);
+
+/* Traces each target of a stored message. event has the members that all share. */
+void envelope_trace(const struct envelope *e, const struct envelope_message *message, struct trace *trace,
+		    struct trace_event event);
 
 #endif

@@ -15,13 +15,20 @@ struct job {
 	struct store_message message;   /* the entry */
 	const char *sender, *recipient; /* not quoted; the recipient as accepted, with its detail */
 	struct queue_entry entry;
+	/* If a job that fails sets these, its entry bounces at once. */
+	const char *status, *cause; /* RFC 3463; printable ASCII. Both are static */
 };
 
 /* Appends the entry's message. Returns 0 or -errno; -ENOENT: the job is done. */
 int job_read(const struct job *job, struct keel_buffer *out);
 /* The command that expunges the entry, for posting_commit() or mail_submit(). -ENOENT from it: the job was done before. */
 struct mail_submit job_update(struct job *job);
-/* Returns 0 if the entry is gone; after an error the job is due again later. */
-int job_run(struct job *job);
+/* Submits job_update(). Returns 0 if the entry is gone. */
+int job_finish(struct job *job);
+
+/* A job's function returns 0 if the entry is gone; after an error the job is due again later. */
+int job_route(struct job *job);
+/* The argument is "SECONDS KEY ACCOUNT": the key is set in the account for so long. */
+int job_once(struct job *job);
 
 #endif

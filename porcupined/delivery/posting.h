@@ -8,6 +8,7 @@
 
 #include "porcupined/mail/mail.h"
 #include "porcupined/queue/queue.h"
+#include "porcupined/smtp/dsn.h"
 
 struct node;
 struct posting;
@@ -16,8 +17,9 @@ struct rules;
 /* Strings are copied. Addresses are not quoted. */
 struct posting_recipient {
 	const char *address;
-	const char *sender; /* the return path; "" is null */
-	const char *fields; /* this recipient's own, as in struct queue_entry; may be NULL */
+	const char *sender;  /* the return path; "" is null */
+	const char *fields;  /* this recipient's own, as in struct queue_entry; may be NULL */
+	struct smtp_dsn dsn; /* ret and envid of the first recipient count for all */
 };
 
 struct posting_message {
@@ -25,19 +27,21 @@ struct posting_message {
 	size_t len;
 	const char *id, *message_id; /* for the trace; may be NULL */
 	const char *signer;          /* may be NULL */
-	uint32_t queue_flags;        /* QUEUE_BULK, QUEUE_SPAM, QUEUE_HELD; those for 8-bit text are added */
+	uint32_t queue_flags;        /* QUEUE_BULK, QUEUE_SPAM, QUEUE_HELD, QUEUE_UTF8; QUEUE_EIGHT_BIT is added */
 };
 
 int posting_new(struct node *node, const struct rules *rules, struct posting **out);
 void posting_free(struct posting **posting);
 /*
  * Returns 0; -ENOENT for an unknown local address or -EDQUOT for a full one, which leave the posting usable; -E2BIG; or the
- * error of a look-up.
+ * error of a look-up. Mail with the null sender is stored over quota.
  */
 int posting_add(struct posting *posting, const struct posting_recipient *recipient);
+/* The same with overlapping look-ups. results (optional) gets 0, -ENOENT or -EDQUOT for each; other errors are returned. */
+int posting_add_many(struct posting *posting, const struct posting_recipient *recipients, size_t n, int *results);
 /*
  * Submits update as a MAIL_UPDATE that also delivers the message. The caller sets its account, and the messages and properties
- * that make it happen once. Returns the call's error.
+ * that make it happen once. Returns the call's error. After an error it may be repeated with the same message.
  */
 int posting_commit(struct posting *posting, const struct posting_message *message, struct mail_submit *update);
 

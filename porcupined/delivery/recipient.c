@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/auth/address.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 static enum smtp_reason trouble(const char *what, int error)
@@ -48,7 +49,7 @@ static bool address_ask(struct recipient *r, const char *domain)
 	r->domain = domain;
 	if (address_lookup_key(r->resolve.local_part, domain, r->resolve.address))
 		return recipient_end(r, SMTP_REASON_STORAGE);
-	r->resolve.check_quota = !is_postmaster(r->resolve.address);
+	r->resolve.check_quota = !r->ignores_quota && !is_postmaster(r->resolve.address);
 	return recipient_ask(r);
 }
 
@@ -93,4 +94,23 @@ bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t 
 	r->resolve.size = size;
 	r->resolve.default_quota = r->rules->quota;
 	return address_ask(r, r->domain);
+}
+
+enum smtp_reason recipient_take(const struct recipient *r, const struct smtp_path *path, bool relay,
+				const struct smtp_dsn *dsn, struct envelope *envelope)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
+	const bool remote = relay && r->reason == SMTP_REASON_NOT_LOCAL;
+	int ret;
+
+	if (r->reason != SMTP_REASON_NONE && !remote)
+		return r->reason;
+	if (!*path->domain && *r->rules->postmaster && !strcasecmp(path->local, "postmaster"))
+		keel_buffer_puts(&address, r->rules->postmaster);
+	else
+		keel_buffer_printf(&address, "%s@%s", path->local, r->domain);
+	ret = keel_buffer_putc(&address, '\0');
+	if (!ret)
+		ret = envelope_add(envelope, (const char *)address.data, remote ? NULL : &r->targets, dsn);
+	return !ret ? SMTP_REASON_NONE : ret == -E2BIG ? SMTP_REASON_TOO_MANY_RECIPIENTS : SMTP_REASON_STORAGE;
 }

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_DELIVERY_RECIPIENT_H
 #define PORCUPINED_DELIVERY_RECIPIENT_H
 
-#include "porcupined/mail/mail.h"
+#include "porcupined/delivery/envelope.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/smtp/smtp.h"
 
@@ -12,6 +12,7 @@ struct recipient {
 	struct mail_targets targets; /* behind the address; the caller frees them */
 	const char *domain;          /* of the path, or smtp.origin in its place */
 	bool from_program;           /* on this host: the postmaster stands in for "root" */
+	bool ignores_quota;
 	enum smtp_reason reason;
 	struct mail *mail;
 	const struct rules *rules;
@@ -30,5 +31,8 @@ struct recipient {
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size);
 /* Returns as recipient_find(). */
 bool recipient_resume(struct recipient *r);
+/* Adds the path that was looked up to the envelope, or returns why not. relay: it may be in another domain. */
+enum smtp_reason recipient_take(const struct recipient *r, const struct smtp_path *path, bool relay,
+				const struct smtp_dsn *dsn, struct envelope *envelope);
 
 #endif

@@ -32,7 +32,11 @@ int message_trace_append(struct keel_buffer *out, const struct message_trace *tr
 int message_return_path_append(struct keel_buffer *out, const char *address);
 /* "Delivered-To: address" (RFC 9228). */
 int message_delivered_to_append(struct keel_buffer *out, const char *address);
-/* What stands in front of a message that a delivery brought: both fields; nothing if delivered_to is "": no delivery did. */
+/*
+ * What stands in front of a message that a delivery brought: both fields; nothing if delivered_to is "": no delivery did.
+ * The address in delivered_to may be followed by further fields, unfolded, each after MESSAGE_FRONT_SEPARATOR.
+ */
+#define MESSAGE_FRONT_SEPARATOR '\x1e'
 int message_front_append(struct keel_buffer *out, const char *return_path, const char *delivered_to);
 /* local@domain with the local-part quoted where it must be (RFC 5321 4.1.2); local alone without a domain; nothing if both are "". */
 int message_address_append(struct keel_buffer *out, const char *local, const char *domain);
@@ -44,6 +48,15 @@ int message_date_append(struct keel_buffer *out, uint64_t time);
 /* The value of a Date field (RFC 5322 3.3), with the forms of old (4.3), comments and no zone. *time: Unix seconds; *zone_minutes: the writer's,
  * east of Greenwich: the day he wrote is that of *time + 60 * *zone_minutes. -EINVAL: no date. */
 int message_date_parse(const char *text, size_t n, int64_t *time, int *zone_minutes);
+
+static inline bool message_has_eight_bit(const void *data, size_t n)
+{
+	uint8_t all = 0;
+
+	for (size_t i = 0; i < n; i++)
+		all |= ((const uint8_t *)data)[i];
+	return all > 127;
+}
 
 /* More Received fields than this: the message goes in circles (RFC 5321 6.3). */
 #define MESSAGE_HOPS_MAX 100

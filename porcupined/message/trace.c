@@ -84,10 +84,21 @@ int message_delivered_to_append(struct keel_buffer *out, const char *address)
 
 int message_front_append(struct keel_buffer *out, const char *return_path, const char *delivered_to)
 {
+	const char *end = strchr(delivered_to, MESSAGE_FRONT_SEPARATOR);
+
 	if (!*delivered_to)
 		return 0;
 	message_return_path_append(out, return_path);
-	return message_delivered_to_append(out, delivered_to);
+	if (!end)
+		return message_delivered_to_append(out, delivered_to);
+	keel_buffer_puts(out, "Delivered-To: ");
+	for (const char *at = delivered_to; *at; at++) {
+		if (*at != MESSAGE_FRONT_SEPARATOR)
+			keel_buffer_putc(out, (uint8_t)*at < ' ' || *at == 0x7f ? '?' : (uint8_t)*at);
+		else if (at[1] && at[1] != MESSAGE_FRONT_SEPARATOR) /* an empty line would end the header */
+			keel_buffer_puts(out, "\r\n");
+	}
+	return keel_buffer_puts(out, "\r\n");
 }
 
 /* RFC 5321 4.1.2 Dot-string, with UTF-8 as an atom's letter (RFC 6531 3.3). */

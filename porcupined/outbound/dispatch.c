@@ -14,6 +14,8 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define NOTICES "!"        /* the domain of entries with a notice */
+#define JOBS '@'           /* begins the domain of entries with a job; a list's address may follow */
+#define BULK_SHARE 4       /* bulk mail leaves one in so many connections to other mail */
 #define BEHIND_ONE 8       /* messages that wait behind a connection before another one is made */
 #define SETTLING_MOST 1000 /* transactions at one time: each holds a report in memory */
 
@@ -37,23 +39,34 @@ static int by_number(const void *a, const void *b)
 }
 
 /* Of a recipient; a smarthost takes the mail of all domains alike. */
-static struct destination *destination_of(struct outbound *o, const char *recipient, uint32_t flags)
+static const char *entry_domain(const struct outbound *o, const char *recipient, const struct queue_entry *entry,
+				uint32_t flags)
 {
 	const char *at = strrchr(recipient, '@');
-	const char *domain = queue_flags_notice(flags) ? NOTICES : o->smarthost || !at ? "" : at + 1;
-	const size_t n = strlen(domain);
-	struct destination *d = calloc(1, sizeof(*d) + n + 1), **found;
+
+	if (queue_flags_job(flags))
+		return queue_flags_job(flags) == QUEUE_JOB_LIST && entry->argument ? entry->argument : "";
+	return queue_flags_notice(flags) ? NOTICES : o->smarthost || !at ? "" : at + 1;
+}
+
+static struct destination *destination_of(struct outbound *o, const char *domain, bool jobs)
+{
+	const size_t n = jobs ? strcspn(domain, " ") : strlen(domain);
+	struct destination *d = calloc(1, sizeof(*d) + jobs + n + 1), **found;
 
 	if (!d)
 		return NULL;
+	if (jobs)
+		*d->domain = JOBS;
 	for (size_t i = 0; i < n; i++)
-		d->domain[i] = (char)tolower((unsigned char)domain[i]);
+		d->domain[jobs + i] = (char)tolower((unsigned char)domain[i]);
 	found = tsearch(d, &o->domains, by_domain);
 	if (!found || *found != d) {
 		free(d);
 		return found ? *found : NULL;
 	}
 	TAILQ_INIT(&d->due);
+	TAILQ_INIT(&d->bulk);
 	TAILQ_INIT(&d->waiting);
 	d->soonest = UINT64_MAX;
 	d->most = 1;
@@ -102,6 +115,11 @@ static uint64_t item_wake_time(const struct item *item)
 	return item_is_claimed(item) ? item->clear_due : is_held(item) ? UINT64_MAX : item->due;
 }
 
+static struct item_list *item_due_list(const struct item *item)
+{
+	return item->message.flags & QUEUE_BULK ? &item->to->bulk : &item->to->due;
+}
+
 /* Into the list where it belongs. */
 static void enlist(struct item *item, uint64_t now)
 {
@@ -110,7 +128,7 @@ static void enlist(struct item *item, uint64_t now)
 	item->listed = item->due <= now && !item->gone && !item->over && !is_held(item) && !item_is_claimed(item) &&
 		       !item_is_parked(item);
 	if (item->listed) {
-		TAILQ_INSERT_TAIL(&d->due, item, link);
+		TAILQ_INSERT_TAIL(item_due_list(item), item, link);
 		d->due_n++;
 		return;
 	}
@@ -123,7 +141,7 @@ static void unlist(struct item *item)
 {
 	struct destination *d = item->to;
 
-	TAILQ_REMOVE(item->listed ? &d->due : &d->waiting, item, link);
+	TAILQ_REMOVE(item->listed ? item_due_list(item) : &d->waiting, item, link);
 	d->due_n -= item->listed;
 	item->listed = false;
 }
@@ -137,7 +155,9 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	int ret = -ENOMEM;
 
 	queue_entry_split(recipient, &entry);
-	d = item ? destination_of(o, recipient, message->flags) : NULL;
+	d = item ? destination_of(o, entry_domain(o, recipient, &entry, message->flags),
+				  queue_flags_job(message->flags))
+		 : NULL;
 	if (d) {
 		*item = (struct item){ .message = *message,
 				       .number = mail_queue_number(message),
@@ -264,11 +284,23 @@ static bool text_equal(const char *a, const char *b)
 	return a && b ? !strcmp(a, b) : a == b;
 }
 
-/* Forwarded copies have the sender and the Delivered-To field of their alias. */
+/* Forwarded copies have the sender and the Delivered-To field of their alias; a list's members have their own. */
 static bool item_shares_transaction(const struct item *a, const struct item *b)
 {
 	return a->queue == b->queue && !memcmp(&a->message.body, &b->message.body, sizeof(a->message.body)) &&
-	       text_equal(a->entry.alias, b->entry.alias) && text_equal(a->entry.srs_sender, b->entry.srs_sender);
+	       text_equal(a->entry.alias, b->entry.alias) && text_equal(a->entry.srs_sender, b->entry.srs_sender) &&
+	       !strcmp(a->sender, b->sender) && text_equal(a->entry.signer, b->entry.signer) &&
+	       text_equal(a->entry.fields, b->entry.fields) && !queue_flags_job(a->message.flags);
+}
+
+/* Returns the item to send next, or NULL. */
+static struct item *destination_next(const struct destination *d)
+{
+	struct item *item = TAILQ_FIRST(&d->due);
+
+	if (!item || item->message.lsn > item->queue->ready)
+		item = TAILQ_FIRST(&d->bulk);
+	return item && item->message.lsn <= item->queue->ready ? item : NULL;
 }
 
 size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
@@ -279,7 +311,7 @@ size_t dispatch_take(struct outbound *o, struct destination *d, struct item **it
 	if (dispatch_is_suspended(o) || !dispatch_owns_queue(o))
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
-	while (n < SMTP_CLIENT_RECIPIENTS && (item = TAILQ_FIRST(&d->due)) && item->message.lsn <= item->queue->ready &&
+	while (n < SMTP_CLIENT_RECIPIENTS && (item = destination_next(d)) &&
 	       (!n || item_shares_transaction(item, items[0]))) {
 		unlist(item);
 		item->busy = true;
@@ -337,10 +369,13 @@ static void wake(struct outbound *o, struct destination *d, uint64_t now)
 /* Is there enough for one more connection? */
 static bool wants_relay(const struct outbound *o, const struct destination *d)
 {
-	const struct item *item = TAILQ_FIRST(&d->due);
+	const struct item *item = destination_next(d);
+	const unsigned connections = o->rules->queue.connections;
 
-	return item && item->message.lsn <= item->queue->ready && d->due_n > d->relays * BEHIND_ONE &&
-	       d->relays < d->most && d->relays < o->rules->queue.connections_per_domain;
+	if (item && item->message.flags & QUEUE_BULK && o->relays_n >= connections - connections / BULK_SHARE)
+		return false;
+	return item && d->due_n > d->relays * BEHIND_ONE && d->relays < d->most &&
+	       d->relays < o->rules->queue.connections_per_domain;
 }
 
 static void notices_run(struct outbound *o, struct destination *d)
@@ -350,6 +385,23 @@ static void notices_run(struct outbound *o, struct destination *d)
 
 	while (o->settling < SETTLING_MOST && (n = dispatch_take(o, d, items)))
 		settle(o, items, NULL, n, "");
+}
+
+/* The jobs of one list run in order. */
+static bool destination_wants_job(const struct outbound *o, const struct destination *d)
+{
+	return d->domain[1] ? !d->relays && o->list_jobs_n < DISPATCH_LIST_JOBS_MAX : d->relays < DISPATCH_JOBS_MAX;
+}
+
+/* Returns whether it has started any. */
+static bool jobs_run(struct outbound *o, struct destination *d)
+{
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+	bool started = false;
+
+	for (; destination_wants_job(o, d) && dispatch_take(o, d, items); started = true)
+		job_start(o, items[0]);
+	return started;
 }
 
 void dispatch_run(struct outbound *o)
@@ -372,13 +424,16 @@ void dispatch_run(struct outbound *o)
 			notices_run(o, d);
 			continue;
 		}
-		if (!sends || o->relays_n >= o->rules->queue.connections || o->settling >= SETTLING_MOST ||
-		    !wants_relay(o, d))
+		if (!sends || o->settling >= SETTLING_MOST)
+			continue;
+		if (*d->domain == JOBS ? !jobs_run(o, d)
+				       : o->relays_n >= o->rules->queue.connections || !wants_relay(o, d))
 			continue;
 		/* the others come first the next time */
 		TAILQ_REMOVE(&o->destinations, d, link);
 		TAILQ_INSERT_TAIL(&o->destinations, d, link);
-		relay_start(o, d);
+		if (*d->domain != JOBS)
+			relay_start(o, d);
 	}
 }
 

@@ -18,6 +18,9 @@
 #include "porcupined/net/resolver.h"
 #include "porcupined/smtp/client.h"
 
+#define DISPATCH_JOBS_MAX 8      /* that run at once, without those of lists */
+#define DISPATCH_LIST_JOBS_MAX 4 /* each of another list */
+
 /* What came of a try. */
 struct attempt {
 	struct smtp_outcome outcome;
@@ -61,13 +64,14 @@ TAILQ_HEAD(item_list, item);
 struct destination {
 	TAILQ_ENTRY(destination) link;
 	struct item_list due;     /* can be sent, oldest first; the recipients of a message side by side */
+	struct item_list bulk;    /* the same with QUEUE_BULK, which follow those */
 	struct item_list waiting; /* for their time, or an operator */
 	size_t items_n, due_n;
 	uint64_t soonest; /* nothing that waits is due before */
-	unsigned relays;
-	unsigned most;   /* connections that make sense: see dispatch_served() */
-	unsigned broken; /* messages in a row at which all servers went away */
-	char domain[];   /* lower case */
+	unsigned relays;  /* or running jobs */
+	unsigned most;    /* connections that make sense: see dispatch_served() */
+	unsigned broken;  /* messages in a row at which all servers went away */
+	char domain[];    /* lower case */
 };
 
 TAILQ_HEAD(destination_list, destination);
@@ -91,7 +95,9 @@ struct outbound {
 	struct destination_list destinations;
 	struct relay *relays;
 	size_t relays_n;
-	size_t settling; /* transactions that are being stored */
+	struct keel_worker_pool *workers; /* of jobs; NULL before the first */
+	size_t jobs_n, list_jobs_n;       /* running: all, and those of lists */
+	size_t settling;                  /* transactions that are being stored */
 	uint64_t serial;
 	bool replicated;
 	bool draining, drained, halted;
@@ -137,9 +143,14 @@ void relay_start(struct outbound *o, struct destination *d);
 /* What has no message under way ends; all: everything does. */
 void relay_end_idle(struct outbound *o, bool all);
 
+/* jobs.c: runs the job of a busy item. */
+void job_start(struct outbound *o, struct item *item);
+
 /* settle.c: what came of a message for these recipients, which are busy, goes to the store: who was served or refused is expunged, in one
  * transaction with the report to the sender. outcomes is NULL for entries with a notice. */
 void settle(struct outbound *o, struct item **items, const struct smtp_outcome *outcomes, size_t n, const char *server);
+/* The entry of a busy item has been expunged. */
+void settle_gone(struct outbound *o, struct item *item);
 /* Expunges what only that is missing for. */
 void settle_over(struct outbound *o, struct item *item);
 

@@ -136,23 +136,15 @@ static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
 	return queue_report_append(out, &report);
 }
 
-static bool text_has_eight_bit(const struct keel_buffer *text)
-{
-	for (size_t i = 0; i < text->len; i++)
-		if (text->data[i] > 127)
-			return true;
-	return false;
-}
-
 static int dsn_spool(struct dsn *dsn)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct node *node = dsn->outbound->node;
-	struct envelope_message message = { .queue = &node->queue, .sender = "" };
+	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn->envelope.scripted };
 	int ret = dsn_format(dsn, &text);
 
 	message.size = text.len;
-	message.queue_flags = text_has_eight_bit(&text) ? QUEUE_EIGHT_BIT : 0;
+	message.queue_flags = message_has_eight_bit(text.data, text.len) ? QUEUE_EIGHT_BIT : 0;
 	/* With the Message-ID of the original, the trace of that shows the way of its report. */
 	message.entry = (struct queue_entry){ .id = dsn->id, .message_id = dsn->item->entry.message_id };
 	if (!ret)
@@ -171,9 +163,11 @@ static int dsn_spool(struct dsn *dsn)
 
 void dsn_trace(const struct dsn *dsn)
 {
+	const bool delivered = dsn->sender.local && !dsn->envelope.scripted;
+
 	if (dsn->submit->body)
 		trace_event(dsn->outbound->node->trace,
-			    &(struct trace_event){ .kind = dsn->sender.local ? "delivered" : "queued",
+			    &(struct trace_event){ .kind = delivered ? "delivered" : "queued",
 						   .id = dsn->id,
 						   .sender = "<>",
 						   .recipient = dsn->item->sender,
@@ -255,16 +249,9 @@ static void sender_resolved(struct mail_call *call)
 		header_read(&dsn->read.call);
 }
 
-/* Undoes the quoting of message_address_append(). Returns 0 or -ENOMEM. */
 static int sender_parse(struct dsn *dsn, const char *at)
 {
-	for (const char *octet = dsn->item->sender; octet < at; octet++) {
-		if (*octet == '"')
-			continue;
-		octet += *octet == '\\';
-		keel_buffer_putc(&dsn->address, (uint8_t)*octet);
-	}
-	if (keel_buffer_append(&dsn->address, at, strlen(at) + 1))
+	if (envelope_address_unquote(&dsn->address, dsn->item->sender))
 		return -ENOMEM;
 	dsn->local_part = strndup((const char *)dsn->address.data, dsn->address.len - strlen(at) - 1);
 	return dsn->local_part ? address_lookup_key(dsn->local_part, at + 1, dsn->sender.address) : -ENOMEM;

@@ -51,7 +51,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 		queues_review(o);
 	resolver_refresh(o->resolver);
 	dispatch_run(o);
-	if (o->draining && !o->drained && !o->relays && !o->settling) {
+	if (o->draining && !o->drained && !o->relays && !o->settling && !o->jobs_n) {
 		o->drained = true;
 		keel_post_send(o->node->box, &o->ended_post);
 	}
@@ -209,6 +209,7 @@ void outbound_halt(struct outbound *o)
 	pthread_join(o->thread, NULL);
 	o->started = false;
 	o->halted = true;
+	keel_worker_pool_free(&o->workers);
 	/* Calls that have ended release their readers while the store is still open. */
 	keel_post_box_run(o->box);
 	queues_stop(o);

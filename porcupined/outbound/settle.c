@@ -31,6 +31,17 @@ struct settlement {
 
 /* ---- the transaction ------------------------------------------------------------------------------------------ */
 
+void settle_gone(struct outbound *o, struct item *item)
+{
+	if (!item->queue->listing) {
+		dispatch_remove(o, item);
+		return;
+	}
+	/* A list in progress would bring the entry back: it stays, without being sent, until the watch removes it. */
+	item->over = true;
+	dispatch_release(item, dispatch_now() + STORE_AGAIN);
+}
+
 static void finish(struct settlement *s)
 {
 	const uint64_t again = dispatch_now() + STORE_AGAIN;
@@ -44,14 +55,8 @@ static void finish(struct settlement *s)
 	for (size_t i = 0; i < s->n; i++) {
 		struct item *item = s->items[i];
 
-		/* A list in progress would bring the entry back: it stays, without being sent, until the watch removes it. */
-		if (!s->error && !s->delay && item->queue->listing) {
-			item->over = true;
-			dispatch_release(item, again);
-			continue;
-		}
 		if (!s->error && !s->delay) {
-			dispatch_remove(o, item);
+			settle_gone(o, item);
 			continue;
 		}
 		if (s->delay && !s->error)
@@ -198,7 +203,11 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 	if (item->gone)
 		return FORGET;
 	keep_attempt(item, outcome, server);
-	item->due = dispatch_now() + queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance);
+	/* A job waits only for the cluster's own shards, which are back in seconds. */
+	item->due =
+		dispatch_now() + (queue_flags_job(item->message.flags)
+					  ? queue_pause(item->attempts, 1, rules->retry_first, chance)
+					  : queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance));
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
 		log_outcome(o, item, outcome, server,

@@ -123,15 +123,6 @@ enum smtp_reason incoming_begin(struct incoming *in)
 	return reason_of(ret);
 }
 
-static bool has_eight_bit(const uint8_t *data, size_t n)
-{
-	uint8_t all = 0;
-
-	for (size_t i = 0; i < n; i++)
-		all |= data[i];
-	return all > 127;
-}
-
 static void header_take(struct incoming *in, const uint8_t *data, size_t n)
 {
 	const uint64_t before = in->header.length;
@@ -139,7 +130,7 @@ static void header_take(struct incoming *in, const uint8_t *data, size_t n)
 
 	message_header_feed(&in->header, data, n);
 	n = (size_t)(in->header.length - before);
-	in->header_utf8 |= in->utf8 && has_eight_bit(data, n);
+	in->header_utf8 |= in->utf8 && message_has_eight_bit(data, n);
 	keel_buffer_append(&in->fields, data, n < room ? n : room);
 }
 
@@ -161,7 +152,7 @@ void incoming_write(struct incoming *in)
 	if (!in->header.ended)
 		header_take(in, data, n);
 	in->size += n;
-	in->eight_bit = in->eight_bit || (in->envelope.queued && has_eight_bit(data, n));
+	in->eight_bit = in->eight_bit || (in->envelope.queued && message_has_eight_bit(data, n));
 	ret = body_write(in, data, n, in->header.ended);
 	if (ret) {
 		smtp_session_fail_body(in->session, reason_of(ret));
@@ -172,23 +163,15 @@ void incoming_write(struct incoming *in)
 void incoming_read_fields(struct incoming *in)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	unsigned hops = in->envelope.forwarded ? MESSAGE_HOPS_MAX : 0;
 	struct message_field field;
 	struct keel_cursor c;
 
 	keel_cursor_init(&c, in->fields.data, in->fields.len);
-	while ((hops || !*in->message_id) && message_field_next(&c, &field)) {
-		const bool hop = hops && message_text_is(field.name, "Delivered-To");
-
-		if (!hop && (*in->message_id || !message_text_is(field.name, "Message-ID")))
+	while (!*in->message_id && message_field_next(&c, &field)) {
+		if (!message_text_is(field.name, "Message-ID"))
 			continue;
 		keel_buffer_clear(&value);
-		if (message_field_unfold(&value, field.value) || !keel_buffer_text(&value))
-			continue;
-		hops -= hop;
-		if (hop)
-			envelope_break_loop(&in->envelope, keel_buffer_text(&value));
-		else
+		if (!message_field_unfold(&value, field.value) && keel_buffer_text(&value))
 			snprintf(in->message_id, sizeof(in->message_id), "%s", keel_buffer_text(&value));
 	}
 	if (!*in->message_id && in->submission && in->submission->headed)
@@ -221,14 +204,15 @@ static bool stage_complete(struct incoming *in)
 static bool stage_check_loops(struct incoming *in)
 {
 	incoming_read_fields(in);
+	envelope_break_loops(&in->envelope, in->fields.data, in->fields.len);
 	if (in->header.received > MESSAGE_HOPS_MAX || envelope_is_loop(&in->envelope))
 		in->refusal = SMTP_REASON_LOOP;
 	return false;
 }
 
-static struct envelope_message incoming_message(const struct incoming *in)
+static bool stage_seal(struct incoming *in)
 {
-	return (struct envelope_message){
+	in->message = (struct envelope_message){
 		.queue = &in->c->loop->node->queue,
 		.sender = (const char *)in->sender.data,
 		.size = in->body.size,
@@ -239,6 +223,7 @@ static struct envelope_message incoming_message(const struct incoming *in)
 		.spam = in->spam,
 		.held = in->held,
 	};
+	return stage_fail(in, envelope_seal(&in->envelope, &in->message));
 }
 
 /* An unknown outcome is a temporary failure, like other errors. */
@@ -252,13 +237,12 @@ static void submit_done(struct mail_call *call)
 
 static bool stage_submit(struct incoming *in)
 {
-	const struct envelope_message message = incoming_message(in);
 	int ret;
 
 	in->submit = (struct mail_submit){ .call = { .box = in->c->loop->box, .done = submit_done },
 					   .command = MAIL_DELIVER,
 					   .body = &in->body };
-	ret = envelope_deliveries(&in->envelope, &message, &in->submit);
+	ret = envelope_deliveries(&in->envelope, &in->message, &in->submit);
 	if (ret || !in->submit.n_deliveries)
 		return stage_fail(in, ret);
 	return mail_submit(in->c->loop->node->mail, &in->submit) == MAIL_PENDING ||
@@ -271,6 +255,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	/* Milters may replace the message and its envelope. */
 	stage_check_loops,
 	/* The signer depends on the final header. */
+	stage_seal,
 	stage_submit,
 };
 

@@ -36,6 +36,7 @@ struct incoming {
 	unsigned stage; /* the next one */
 	uint8_t ret;
 	char *envid;
+	struct envelope_message message; /* as the earlier stages have left it */
 	/* Set by the stages. */
 	enum smtp_reason refusal; /* of the whole message: no further stage runs */
 	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */

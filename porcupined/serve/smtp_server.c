@@ -19,6 +19,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
+#define SCRIPTED_MAX 256 /* accounts with a script, after which a message takes no further one */
+
 struct smtp_server {
 	struct connection c;
 	struct smtp_session *session;
@@ -163,26 +165,26 @@ static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 	return false;
 }
 
+static bool targets_have_script(const struct mail_targets *targets)
+{
+	size_t n;
+	const struct mail_target *rows = mail_targets_get(targets, &n);
+
+	while (n && !(rows[n - 1].flags & STORE_ACCOUNT_SCRIPTED))
+		n--;
+	return n;
+}
+
 static enum smtp_reason take_recipient(struct smtp_server *s, const struct recipient *found)
 {
-	const struct smtp_path *path = smtp_session_recipient(s->session);
-	const struct rules *rules = s->c.rules;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
-	/* Other clients reach other domains only through aliases. */
-	const bool relay = found->reason == SMTP_REASON_NOT_LOCAL && (s->trusted || smtp_session_logged_in(s->session));
-	int ret;
+	struct envelope *envelope = &s->incoming->envelope;
 
-	if (found->reason != SMTP_REASON_NONE && !relay)
-		return found->reason;
-	if (!*path->domain && *rules->postmaster && !strcasecmp(path->local, "postmaster"))
-		keel_buffer_puts(&address, rules->postmaster);
-	else
-		keel_buffer_printf(&address, "%s@%s", path->local, found->domain);
-	ret = keel_buffer_putc(&address, '\0');
-	if (!ret)
-		ret = envelope_add(&s->incoming->envelope, (const char *)address.data, relay ? NULL : &found->targets,
-				   smtp_session_dsn(s->session));
-	return !ret ? SMTP_REASON_NONE : ret == -E2BIG ? SMTP_REASON_TOO_MANY_RECIPIENTS : SMTP_REASON_STORAGE;
+	if (envelope->scripted >= SCRIPTED_MAX && found->reason == SMTP_REASON_NONE &&
+	    targets_have_script(&found->targets))
+		return SMTP_REASON_TOO_MANY_RECIPIENTS;
+	/* Other clients reach other domains only through aliases. */
+	return recipient_take(found, smtp_session_recipient(s->session),
+			      s->trusted || smtp_session_logged_in(s->session), smtp_session_dsn(s->session), envelope);
 }
 
 static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)

@@ -84,27 +84,6 @@ void smtp_trace_refusal(const struct connection *c, const char *user, struct inc
 	}
 }
 
-static void target_trace(const struct incoming *in, const struct envelope_target *target, struct trace_event event)
-{
-	static const char *const kinds[] = {
-		[ENVELOPE_ACCOUNT] = "delivered", [ENVELOPE_REMOTE] = "queued",      [ENVELOPE_FORWARD] = "forwarded",
-		[ENVELOPE_DISCARD] = "discarded", [ENVELOPE_NOTICE] = "undelivered",
-	};
-	const char *address = envelope_text(&in->envelope, target->address);
-
-	if (target->notice == QUEUE_NOTICE_DELIVERED || target->notice == QUEUE_NOTICE_EXPANDED ||
-	    (target->repeated && target->notice))
-		return;
-	event.kind = kinds[target->kind];
-	event.recipient = envelope_text(&in->envelope, target->recipient);
-	event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
-	event.reason = target->notice == QUEUE_NOTICE_FULL   ? "over_quota: Mailbox is full"
-		       : target->notice == QUEUE_NOTICE_LOOP ? "loop: Forwarding loop"
-		       : target->repeated                    ? "one copy serves several recipients"
-							     : NULL;
-	trace_event(in->c->loop->node->trace, &event);
-}
-
 void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
 {
 	const struct trace_event event = event_init(NULL, in->c, in->user, in);
@@ -117,6 +96,6 @@ void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
 		 n ? envelope_text(&in->envelope, targets->recipient) : "", "recipients",
 		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), stored ? NULL : "reason",
 		 smtp_reason_name(reason), NULL);
-	for (size_t i = 0; stored && i < n; i++)
-		target_trace(in, &targets[i], event);
+	if (stored)
+		envelope_trace(&in->envelope, &in->message, in->c->loop->node->trace, event);
 }

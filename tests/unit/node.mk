@@ -14,7 +14,7 @@ $(eval $(call unit,node_submission,$(T)/submission.c $(N)/serve/submission.c $(p
 $(eval $(call unit,node_tls,$(T)/tls.c $(N)/node/tls.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c $(KEEL_BASE),libssl libcrypto,))
 $(eval $(call unit,node_dispatch,$(T)/dispatch.c $(N)/outbound/claim.c $(N)/outbound/dispatch.c $(N)/queue/entry.c tools/lib/keel/log.c $(KEEL_BASE),\
 	libevent libssl libcrypto jansson libconfig libsystemd,))
-$(eval $(call unit,node_settle,$(T)/settle.c $(N)/outbound/dsn.c $(N)/outbound/settle.c $(N)/delivery/envelope.c $(N)/smtp/dsn.c $(N)/queue/entry.c \
-	$(N)/auth/address.c $(patsubst %,porcupined/message/%.c,date header trace) porcupined/queue/report.c \
+$(eval $(call unit,node_settle,$(T)/settle.c $(N)/outbound/dsn.c $(N)/outbound/settle.c $(N)/delivery/envelope.c $(N)/delivery/envelope_entry.c tools/lib/keel/arena.c tools/lib/keel/cursor.c $(N)/smtp/dsn.c $(N)/queue/entry.c \
+	$(N)/auth/address.c $(patsubst %,porcupined/message/%.c,date field header trace) porcupined/queue/report.c \
 	porcupined/queue/route.c tools/lib/keel/log.c $(KEEL_BASE),libssl libcrypto jansson libconfig libsystemd libidn2,-lunistring))
 $(eval $(call unit,node_parse_cache,tests/unit/node/parse_cache.c porcupined/node/parse_cache.c tools/lib/keel/buffer.c,,))

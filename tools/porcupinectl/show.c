@@ -148,10 +148,12 @@ static void show_state(json_t *entry, FILE *out)
 {
 	char a[32];
 
+	if (json_object_get(entry, "job"))
+		fprintf(out, "%s job, ", text_of(entry, "job"));
 	if (json_is_true(json_object_get(entry, "held")))
 		fprintf(out, "held");
 	else if (json_is_true(json_object_get(entry, "under_way")))
-		fprintf(out, "being sent");
+		fprintf(out, json_object_get(entry, "job") ? "running" : "being sent");
 	else if (json_object_get(entry, "next_try"))
 		fprintf(out, "next try in %s", show_time(number_of(entry, "next_try") + 59, a));
 	else

@@ -64,6 +64,13 @@ void settle(struct outbound *out, struct item **items, const struct smtp_outcome
 		dispatch_release(items[i], now + 300);
 }
 
+void job_start(struct outbound *out, struct item *item)
+{
+	item->to->relays++;
+	out->jobs_n++;
+	out->list_jobs_n += queue_flags_job(item->message.flags) == QUEUE_JOB_LIST;
+}
+
 void settle_over(struct outbound *out, struct item *item)
 {
 	over++;
@@ -132,6 +139,37 @@ START_TEST(much_mail_for_a_dead_domain)
 	for (int i = 0; i < 1000; i++)
 		dispatch_run(&o);
 	ck_assert_msg((clock() - began) / CLOCKS_PER_SEC < 5, "it took %ld s", (clock() - began) / CLOCKS_PER_SEC);
+}
+END_TEST
+
+START_TEST(bulk_mail_goes_last_and_leaves_connections)
+{
+	struct item *items[SMTP_CLIENT_RECIPIENTS];
+
+	rules.queue.connections = 4;
+	add("a.example", 3, QUEUE_BULK);
+	add("a.example", 1, 0);
+	ck_assert_uint_eq(dispatch_take(&o, dispatch_find(&o, 1)->to, items), 1);
+	ck_assert_uint_eq(items[0]->number, 4);
+	add("b.example", 1, QUEUE_BULK);
+	add("c.example", 1, QUEUE_BULK);
+	add("d.example", 1, QUEUE_BULK);
+	add("e.example", 1, 0);
+	dispatch_run(&o);
+	ck_assert_str_eq(started, "a.example b.example c.example e.example");
+}
+END_TEST
+
+START_TEST(jobs_are_bounded_and_take_no_connection)
+{
+	add("a.example", 50, QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT);
+	add("a.example\t\t\t\t\t\t\t\t\tone@a.example", 3, QUEUE_JOB_LIST << QUEUE_JOB_SHIFT);
+	add("a.example\t\t\t\t\t\t\t\t\ttwo@a.example", 3, QUEUE_JOB_LIST << QUEUE_JOB_SHIFT);
+	dispatch_run(&o);
+	dispatch_run(&o);
+	ck_assert_uint_eq(o.list_jobs_n, 2);
+	ck_assert_uint_eq(o.jobs_n, DISPATCH_JOBS_MAX + 2);
+	ck_assert_str_eq(started, "");
 }
 END_TEST
 
@@ -431,6 +469,8 @@ int main(void)
 
 	tcase_add_checked_fixture(tc, begin, end);
 	tcase_add_test(tc, much_mail_for_a_dead_domain);
+	tcase_add_test(tc, bulk_mail_goes_last_and_leaves_connections);
+	tcase_add_test(tc, jobs_are_bounded_and_take_no_connection);
 	tcase_add_test(tc, a_read_only_store_sends_nothing);
 	tcase_add_test(tc, connections_by_success);
 	tcase_add_test(tc, domains_take_turns);
