@@ -11,9 +11,9 @@ struct preview {
 	struct keel_buffer *out;
 	const uint8_t *at, *end;
 	struct message_utf8 utf8;
-	unsigned count;  /* characters written */
-	unsigned quoted; /* depth of quotation */
-	bool space;      /* a space is due before the next character */
+	size_t count, max; /* characters written, and their limit */
+	unsigned quoted;   /* depth of quotation */
+	bool space;        /* a space is due before the next character */
 	bool with_quotes;
 };
 
@@ -30,7 +30,7 @@ static void character_put(struct preview *p, uint32_t code)
 	    ((p->space || !p->count) && uc_is_property_default_ignorable_code_point(code)))
 		return;
 	p->count += 1 + p->space;
-	if (p->count > MESSAGE_PREVIEW_MAX)
+	if (p->count > p->max)
 		return;
 	if (p->space)
 		keel_buffer_putc(p->out, ' ');
@@ -48,7 +48,7 @@ static void byte_take(struct preview *p)
 
 static void plain_read(struct preview *p)
 {
-	for (bool line_start = true; p->at < p->end && p->count < MESSAGE_PREVIEW_MAX; byte_take(p)) {
+	for (bool line_start = true; p->at < p->end && p->count < p->max; byte_take(p)) {
 		if (line_start)
 			p->quoted = *p->at == '>';
 		line_start = *p->at == '\n';
@@ -189,7 +189,7 @@ static bool tag_take(struct preview *p)
 
 static void html_read(struct preview *p)
 {
-	while (p->at < p->end && p->count < MESSAGE_PREVIEW_MAX)
+	while (p->at < p->end && p->count < p->max)
 		if (!(*p->at == '<' && tag_take(p)) && !(*p->at == '&' && entity_take(p)))
 			byte_take(p);
 }
@@ -197,11 +197,20 @@ static void html_read(struct preview *p)
 int message_preview_append(struct keel_buffer *out, struct message_text text, bool html)
 {
 	for (int with_quotes = 0; with_quotes < 2 && text.len; with_quotes++) {
-		struct preview p = { .out = out, .at = text.at, .end = text.at + text.len, .with_quotes = with_quotes };
+		struct preview p = { out, text.at, text.at + text.len, .max = MESSAGE_PREVIEW_MAX,
+				     .with_quotes = with_quotes };
 
 		(html ? html_read : plain_read)(&p);
 		if (p.count)
 			break;
 	}
+	return out->failed;
+}
+
+int message_html_append(struct keel_buffer *out, struct message_text html)
+{
+	struct preview p = { out, html.at, html.at + html.len, .max = SIZE_MAX, .with_quotes = true };
+
+	html_read(&p);
 	return out->failed;
 }

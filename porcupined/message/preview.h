@@ -12,5 +12,7 @@
  * other. Takes linear time. Returns 0 or the buffer's error.
  */
 int message_preview_append(struct keel_buffer *out, struct message_text text, bool html);
+/* Appends all the text of an HTML document in the same form, quotations included. */
+int message_html_append(struct keel_buffer *out, struct message_text html);
 
 #endif

@@ -41,7 +41,7 @@ enum sieve_need {
 unsigned sieve_script_needs(const struct sieve_script *script);
 
 struct sieve_input {
-	const uint8_t *header; /* with CRLF; the empty line may be missing */
+	const uint8_t *header; /* with CRLF, without this delivery's Delivered-To; the empty line may be missing */
 	size_t header_len;
 	uint64_t size;               /* of the whole message */
 	const char *sender;          /* "" is the null path */
@@ -63,17 +63,17 @@ struct sieve_input {
 enum sieve_action_kind {
 	SIEVE_STORE, /* keep, explicit or implicit, and fileinto: one for each mailbox */
 	SIEVE_REDIRECT,
-	SIEVE_REJECT,
+	SIEVE_REJECT, /* without an address, no report may be sent */
 	SIEVE_EREJECT,
 	SIEVE_VACATION, /* only if RFC 5230 allows a reply; the caller tests the key */
 	SIEVE_NOTIFY,   /* one for each recipient */
 	SIEVE_REMEMBER, /* of a duplicate test: the caller sets the key after the message is stored */
 };
 
-/* Texts are UTF-8 and belong to the plan. */
+/* Texts are UTF-8 and belong to the plan. A NULL from is the recipient. */
 struct sieve_action {
 	enum sieve_action_kind kind;
-	unsigned line;
+	unsigned line;                     /* 0 for the implicit keep */
 	const char *mailbox;               /* NULL: the default one */
 	bool create;                       /* the mailbox */
 	uint32_t flags;                    /* the system flags, as enum store_flag has them */
@@ -81,6 +81,7 @@ struct sieve_action {
 	const char *address;               /* to which the message, reply or notification goes; not quoted */
 	const char *from, *subject, *text; /* of a reply or notification; text is also the reason of a reject */
 	bool mime;
+	uint8_t importance; /* of a notification: 1 (high) to 3; 0 is none */
 	uint8_t key[SIEVE_KEY_SIZE];
 	uint64_t seconds; /* for which the key lasts */
 };
@@ -95,7 +96,7 @@ struct sieve_plan {
 
 /*
  * Replaces the plan. Returns 0, a callback's error, -ENOMEM, or with *error: -EINVAL if the script has failed or exceeded a
- * limit, -ETIME if that limit is input->steps. After an error the plan is empty.
+ * limit, -ETIME if that limit is an input->steps below SIEVE_STEPS_MAX. After an error the plan is empty.
  */
 int sieve_run(const struct sieve_script *script, const struct sieve_input *input, struct sieve_plan *plan,
 	      struct sieve_error *error);

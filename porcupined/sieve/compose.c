@@ -1,0 +1,425 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The messages that actions send. Every text from a script or a sender passes through one of the writers here, which
+ * keep it inside its field or part and within the line limits.
+ */
+#include "porcupined/message/message.h"
+#include "porcupined/sieve/argument.h"
+#include "tools/lib/keel/base64.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define COLUMNS 76
+#define LINE_BYTES 998 /* RFC 5322 2.1.1 */
+#define WORD_BYTES 39  /* of an encoded word that fits after a field name */
+#define ADDRESS_BYTES 320
+#define ID_BYTES 900
+#define REFERENCES_MAX 20
+#define HEADER_BYTES 16384 /* of the original in a report */
+
+struct composer {
+	struct keel_buffer *out;
+	const struct sieve_action *action;
+	const struct sieve_input *input;
+	const struct sieve_origin *origin;
+	struct keel_buffer scratch, name;
+};
+
+static bool text_is_ascii(struct message_text text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.at[i] >= 0x80)
+			return false;
+	return true;
+}
+
+/* Appends text with spaces for its control characters. */
+static void line_append(struct keel_buffer *out, struct message_text text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		keel_buffer_putc(out, sieve_is_control(text.at[i]) ? ' ' : text.at[i]);
+}
+
+/* RFC 2047 */
+static void encoded_words_append(struct keel_buffer *out, struct message_text text)
+{
+	for (bool first = true; text.len; first = false) {
+		const struct message_text word = sieve_text_limit(text, WORD_BYTES);
+
+		keel_buffer_puts(out, first ? " =?utf-8?b?" : "\r\n =?utf-8?b?");
+		keel_base64_write(word.at, word.len, out);
+		keel_buffer_puts(out, "?=");
+		text = sieve_text_slice(text, word.len, text.len);
+	}
+}
+
+static void subject_append(struct composer *c, const char *subject)
+{
+	size_t column = strlen("Subject:");
+	struct message_text text;
+
+	keel_buffer_clear(&c->scratch);
+	line_append(&c->scratch, sieve_text_limit(sieve_text(subject), LINE_BYTES - 2 * column));
+	text = sieve_text_trim(sieve_text_of(&c->scratch));
+	keel_buffer_puts(c->out, "Subject:");
+	if (!text_is_ascii(text)) {
+		encoded_words_append(c->out, text);
+		text.len = 0;
+	}
+	for (bool first = true; text.len; first = false) {
+		const struct message_text word = sieve_text_split(&text, ' ');
+
+		if (!first && word.len && column + 1 + word.len > COLUMNS) {
+			keel_buffer_puts(c->out, "\r\n");
+			column = 0;
+		}
+		keel_buffer_putc(c->out, ' ');
+		keel_buffer_append(c->out, word.at, word.len);
+		column += 1 + word.len;
+	}
+	keel_buffer_puts(c->out, "\r\n");
+}
+
+/* Appends an address, and quotes its local part where needed. */
+static void address_append(struct keel_buffer *out, struct message_text address)
+{
+	char text[ADDRESS_BYTES + 1], *at;
+
+	address = sieve_text_limit(address, ADDRESS_BYTES);
+	for (size_t i = 0; i < address.len; i++)
+		text[i] = (char)(sieve_is_control(address.at[i]) ? '?' : address.at[i]);
+	text[address.len] = '\0';
+	at = strrchr(text, '@');
+	if (at)
+		*at++ = '\0';
+	message_address_append(out, text, at ? at : "");
+}
+
+/* The same for an address that may be quoted already. */
+static void path_append(struct composer *c, const char *path)
+{
+	keel_buffer_clear(&c->scratch);
+	if (*path == '"' && sieve_address_read(sieve_text(path), &c->scratch, NULL))
+		address_append(c->out, sieve_text_of(&c->scratch));
+	else
+		address_append(c->out, sieve_text(path));
+}
+
+static void from_append(struct composer *c, const char *from, const char *standard)
+{
+	struct message_text name;
+
+	keel_buffer_clear(&c->scratch);
+	if (!from || !sieve_address_read(sieve_text(from), &c->scratch, &c->name)) {
+		keel_buffer_puts(c->out, "From: <");
+		path_append(c, standard);
+		keel_buffer_puts(c->out, ">\r\n");
+		return;
+	}
+	name = sieve_text_limit(sieve_text_of(&c->name), ADDRESS_BYTES);
+	keel_buffer_puts(c->out, "From:");
+	if (!text_is_ascii(name) || memchr(name.at, '"', name.len) || memchr(name.at, '\\', name.len))
+		encoded_words_append(c->out, name);
+	else if (name.len)
+		keel_buffer_printf(c->out,
+				   sieve_text_begins(name, "=?") && !strpbrk(keel_buffer_text(&c->name), "()<>[]:;@,")
+					   ? " %.*s"
+					   : " \"%.*s\"",
+				   (int)name.len, name.at);
+	keel_buffer_puts(c->out, name.len > 32 ? "\r\n <" : " <");
+	address_append(c->out, sieve_text_of(&c->scratch));
+	keel_buffer_puts(c->out, ">\r\n");
+}
+
+static struct message_text original_field(const struct composer *c, const char *name)
+{
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	keel_cursor_init(&cursor, c->input->header, c->input->header_len);
+	while (message_field_next(&cursor, &field))
+		if (message_text_is(field.name, name))
+			return field.value;
+	return SIEVE_EMPTY;
+}
+
+/* Removes and returns the next well-formed "<id>" of a value; its len is 0 at the end. */
+static struct message_text id_next(struct message_text *value)
+{
+	const uint8_t *start = NULL;
+
+	for (size_t i = 0; i < value->len; i++) {
+		const uint8_t *at = value->at + i;
+
+		if (*at == '>' && start && at - start > 1 && at - start < ID_BYTES) {
+			*value = sieve_text_slice(*value, i + 1, value->len);
+			return (struct message_text){ start, (size_t)(at - start) + 1 };
+		}
+		if (*at == '<')
+			start = at;
+		else if (*at <= ' ' || *at >= 0x7f || *at == '>')
+			start = NULL;
+	}
+	return SIEVE_EMPTY;
+}
+
+static struct message_text original_id(const struct composer *c)
+{
+	struct message_text value = original_field(c, "Message-ID");
+
+	return id_next(&value);
+}
+
+/* RFC 5322 3.6.4. Of a long thread, the root and the newest messages are kept. */
+static void references_append(struct composer *c)
+{
+	const struct message_text parent = original_id(c), references = original_field(c, "References");
+	struct message_text rest = references, id;
+	size_t n = 0;
+
+	if (!parent.len)
+		return;
+	keel_buffer_printf(c->out, "In-Reply-To: %.*s\r\nReferences:", (int)parent.len, parent.at);
+	while (id_next(&rest).len)
+		n++;
+	rest = references;
+	for (size_t i = 0; (id = id_next(&rest)).len; i++)
+		if (!i || n - i < REFERENCES_MAX - 1)
+			keel_buffer_printf(c->out, " %.*s\r\n", (int)id.len, id.at);
+	keel_buffer_printf(c->out, " %.*s\r\n", (int)parent.len, parent.at);
+}
+
+/* Removes and returns the next line, which ends in CRLF, LF or CR. */
+static struct message_text line_next(struct message_text *text)
+{
+	const struct message_text all = *text;
+	size_t n = 0, end;
+
+	while (n < all.len && all.at[n] != '\r' && all.at[n] != '\n')
+		n++;
+	end = n + (n < all.len);
+	end += end < all.len && all.at[n] == '\r' && all.at[end] == '\n';
+	*text = sieve_text_slice(all, end, all.len);
+	return sieve_text_slice(all, 0, n);
+}
+
+/* A line that could be a boundary needs the encoding too: ours begin with "=_", which it never produces. */
+static bool text_needs_encoding(struct message_text text)
+{
+	while (text.len) {
+		const struct message_text line = line_next(&text);
+
+		if (line.len > LINE_BYTES || sieve_text_begins(line, "--=_") || !text_is_ascii(line))
+			return true;
+		for (size_t i = 0; i < line.len; i++)
+			if (sieve_is_control(line.at[i]) && line.at[i] != '\t')
+				return true;
+	}
+	return false;
+}
+
+/* RFC 2045 6.7 */
+static void quoted_printable_append(struct keel_buffer *out, struct message_text line)
+{
+	for (size_t i = 0, column = 0; i < line.len; i++) {
+		const uint8_t c = line.at[i];
+		const bool literal = c == ' ' || c == '\t' ? i + 1 < line.len : c > ' ' && c < 0x7f && c != '=';
+
+		if (column + (literal ? 1 : 3) >= COLUMNS) {
+			keel_buffer_puts(out, "=\r\n");
+			column = 0;
+		}
+		if (literal)
+			keel_buffer_putc(out, c);
+		else
+			keel_buffer_printf(out, "=%02X", c);
+		column += literal ? 1 : 3;
+	}
+}
+
+/* Ends the header, and appends the text in an encoding that it needs. */
+static void content_append(struct keel_buffer *out, struct message_text text)
+{
+	const bool encoded = text_needs_encoding(text);
+
+	keel_buffer_puts(out, encoded ? "Content-Transfer-Encoding: quoted-printable\r\n\r\n" : "\r\n");
+	while (text.len) {
+		const struct message_text line = line_next(&text);
+
+		if (encoded)
+			quoted_printable_append(out, line);
+		else
+			keel_buffer_append(out, line.at, line.len);
+		keel_buffer_puts(out, "\r\n");
+	}
+}
+
+static void plain_append(struct keel_buffer *out, struct message_text text)
+{
+	keel_buffer_puts(out, "Content-Type: text/plain; charset=utf-8\r\n");
+	content_append(out, text);
+}
+
+/* Copies lines and breaks the overlong ones, whose rest follows the continuation. */
+static void lines_append(struct keel_buffer *out, struct message_text text, const char *continuation)
+{
+	for (bool first = true; text.len; first = false) {
+		struct message_text line = line_next(&text), piece;
+
+		if (*continuation && !sieve_text_trim(line).len)
+			continue;
+		if (*continuation && !first && *line.at != ' ' && *line.at != '\t')
+			keel_buffer_puts(out, continuation);
+		for (;;) {
+			piece = sieve_text_limit(line, LINE_BYTES - 1);
+			keel_buffer_append(out, piece.at, piece.len);
+			keel_buffer_puts(out, "\r\n");
+			line = sieve_text_slice(line, piece.len, line.len);
+			if (!line.len)
+				break;
+			keel_buffer_puts(out, continuation);
+		}
+	}
+}
+
+/* The entity of vacation :mime (RFC 5230 4.4). Only its Content fields reach the header. */
+static void entity_append(struct keel_buffer *out, struct message_text entity)
+{
+	struct message_field field;
+	struct keel_cursor cursor;
+	bool opaque = false;
+	size_t start = 0;
+
+	keel_cursor_init(&cursor, entity.at, entity.len);
+	for (; message_field_next(&cursor, &field) && field.name.len; start += field.lines.len) {
+		if (!sieve_text_begins(field.name, "Content-") || field.name.len > COLUMNS)
+			continue;
+		lines_append(out, field.lines, " ");
+		opaque |= message_text_is(field.name, "Content-Transfer-Encoding") ||
+			  (message_text_is(field.name, "Content-Type") &&
+			   !sieve_text_begins(sieve_text_trim(field.value), "text/"));
+	}
+	entity = sieve_text_slice(entity, start, entity.len);
+	if (entity.len && (*entity.at == '\r' || *entity.at == '\n'))
+		line_next(&entity);
+	if (!start) {
+		plain_append(out, entity);
+	} else if (!opaque) {
+		content_append(out, entity);
+	} else {
+		keel_buffer_puts(out, "\r\n");
+		lines_append(out, entity, "");
+	}
+}
+
+static void recipient_field_append(struct composer *c, bool international)
+{
+	keel_buffer_printf(c->out, "Final-Recipient: %s; ", international ? "utf-8" : "rfc822");
+	path_append(c, c->input->recipient);
+	keel_buffer_puts(c->out, "\r\n");
+}
+
+/* The machine-readable part of an MDN (RFC 8098 3, RFC 5429 2.2.1) or a DSN (RFC 3464 2). */
+static void status_append(struct composer *c, const char *type)
+{
+	const bool international = !text_is_ascii(sieve_text(c->input->recipient));
+	const struct message_text id = original_id(c);
+
+	/* RFC 6533 */
+	keel_buffer_printf(c->out, "Content-Type: message/%s%s\r\n%s\r\n", international ? "global-" : "", type,
+			   international ? "Content-Transfer-Encoding: 8bit\r\n" : "");
+	if (c->action->kind == SIEVE_EREJECT) {
+		keel_buffer_printf(c->out, "Reporting-MTA: dns; %s\r\n\r\n", c->origin->hostname);
+		recipient_field_append(c, international);
+		keel_buffer_puts(c->out, "Action: failed\r\nStatus: 5.7.1\r\n");
+		return;
+	}
+	keel_buffer_printf(c->out, "Reporting-UA: %s; Porcupine\r\n", c->origin->hostname);
+	recipient_field_append(c, international);
+	if (id.len)
+		keel_buffer_printf(c->out, "Original-Message-ID: %.*s\r\n", (int)id.len, id.at);
+	keel_buffer_puts(c->out, "Disposition: automatic-action/MDN-sent-automatically; deleted\r\n");
+}
+
+/* The original's body is left out, so that a forged sender cannot use a report to deliver it. */
+static void report_append(struct composer *c)
+{
+	const char *type = c->action->kind == SIEVE_EREJECT ? "delivery-status" : "disposition-notification";
+	const char *id = c->origin->id;
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	keel_buffer_printf(c->out,
+			   "Content-Type: multipart/report; report-type=%s;\r\n boundary=\"=_%s\"\r\n\r\n--=_%s\r\n",
+			   type, id, id);
+	keel_buffer_clear(&c->scratch);
+	keel_buffer_puts(&c->scratch, "Your message to ");
+	line_append(&c->scratch, sieve_text(c->input->recipient));
+	keel_buffer_printf(&c->scratch, " was refused by the recipient's filter:\r\n\r\n%s", c->action->text);
+	plain_append(c->out, sieve_text_of(&c->scratch));
+	keel_buffer_printf(c->out, "\r\n--=_%s\r\n", id);
+	status_append(c, type);
+
+	keel_buffer_printf(c->out, "\r\n--=_%s\r\nContent-Type: text/rfc822-headers\r\n", id);
+	keel_buffer_clear(&c->scratch);
+	keel_cursor_init(&cursor, c->input->header, c->input->header_len);
+	while (message_field_next(&cursor, &field))
+		if (field.name.len && c->scratch.len + field.lines.len <= HEADER_BYTES)
+			keel_buffer_append(&c->scratch, field.lines.at, field.lines.len);
+	content_append(c->out, sieve_text_of(&c->scratch));
+	keel_buffer_printf(c->out, "\r\n--=_%s--\r\n", id);
+}
+
+/* RFC 5436 2.7.1 */
+static void notification_fields_append(struct composer *c)
+{
+	const char *owner = c->input->account ? c->input->account : c->input->recipient;
+	const struct message_text text = sieve_text_limit(sieve_text(owner), ADDRESS_BYTES);
+
+	keel_buffer_puts(c->out, "Auto-Submitted: auto-notified;\r\n owner-email=\"");
+	for (size_t i = 0; i < text.len; i++)
+		keel_buffer_putc(c->out,
+				 sieve_is_control(text.at[i]) || sieve_is_among(text.at[i], "\"\\") ? '?' : text.at[i]);
+	keel_buffer_puts(c->out, "\"\r\n");
+	if (c->action->importance == 1 || c->action->importance == 3)
+		keel_buffer_printf(c->out, "Importance: %s\r\n", c->action->importance == 1 ? "high" : "low");
+}
+
+int sieve_message_append(struct keel_buffer *out, const struct sieve_action *action, const struct sieve_input *input,
+			 const struct sieve_origin *origin)
+{
+	const bool report = action->kind == SIEVE_REJECT || action->kind == SIEVE_EREJECT;
+	struct composer c = { out, action, input, origin };
+	const size_t before = out->len;
+	int ret;
+
+	keel_buffer_puts(out, "Date: ");
+	message_date_append(out, input->now);
+	keel_buffer_printf(out, "\r\nMessage-ID: <%s@%s>\r\n", origin->id, origin->hostname);
+	from_append(&c, action->from, action->kind == SIEVE_EREJECT ? origin->postmaster : input->recipient);
+	keel_buffer_puts(out, "To: <");
+	if (action->address)
+		address_append(out, sieve_text(action->address));
+	else
+		path_append(&c, input->sender);
+	keel_buffer_puts(out, ">\r\n");
+	subject_append(&c, report ? "Your message was refused" : action->subject);
+	if (action->kind == SIEVE_NOTIFY) {
+		notification_fields_append(&c);
+	} else {
+		references_append(&c);
+		keel_buffer_puts(out, "Auto-Submitted: auto-replied\r\n");
+	}
+	keel_buffer_puts(out, "X-Auto-Response-Suppress: All\r\nMIME-Version: 1.0\r\n");
+	if (report)
+		report_append(&c);
+	else if (action->mime)
+		entity_append(out, sieve_text(action->text));
+	else
+		plain_append(out, sieve_text(action->text));
+	ret = out->failed ? out->failed : c.scratch.failed ? c.scratch.failed : c.name.failed;
+	keel_buffer_free(&c.scratch);
+	keel_buffer_free(&c.name);
+	if (ret)
+		out->len = before;
+	return ret;
+}
