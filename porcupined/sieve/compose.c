@@ -94,16 +94,6 @@ static void address_append(struct keel_buffer *out, struct message_text address)
 	message_address_append(out, text, at ? at : "");
 }
 
-/* The same for an address that may be quoted already. */
-static void path_append(struct composer *c, const char *path)
-{
-	keel_buffer_clear(&c->scratch);
-	if (*path == '"' && sieve_address_read(sieve_text(path), &c->scratch, NULL))
-		address_append(c->out, sieve_text_of(&c->scratch));
-	else
-		address_append(c->out, sieve_text(path));
-}
-
 static void from_append(struct composer *c, const char *from, const char *standard)
 {
 	struct message_text name;
@@ -111,7 +101,7 @@ static void from_append(struct composer *c, const char *from, const char *standa
 	keel_buffer_clear(&c->scratch);
 	if (!from || !sieve_address_read(sieve_text(from), &c->scratch, &c->name)) {
 		keel_buffer_puts(c->out, "From: <");
-		path_append(c, standard);
+		address_append(c->out, sieve_text(standard));
 		keel_buffer_puts(c->out, ">\r\n");
 		return;
 	}
@@ -314,7 +304,7 @@ static void entity_append(struct keel_buffer *out, struct message_text entity)
 static void recipient_field_append(struct composer *c, bool international)
 {
 	keel_buffer_printf(c->out, "Final-Recipient: %s; ", international ? "utf-8" : "rfc822");
-	path_append(c, c->input->recipient);
+	address_append(c->out, sieve_text(c->input->recipient));
 	keel_buffer_puts(c->out, "\r\n");
 }
 
@@ -397,10 +387,7 @@ int sieve_message_append(struct keel_buffer *out, const struct sieve_action *act
 	keel_buffer_printf(out, "\r\nMessage-ID: <%s@%s>\r\n", origin->id, origin->hostname);
 	from_append(&c, action->from, action->kind == SIEVE_EREJECT ? origin->postmaster : input->recipient);
 	keel_buffer_puts(out, "To: <");
-	if (action->address)
-		address_append(out, sieve_text(action->address));
-	else
-		path_append(&c, input->sender);
+	address_append(out, sieve_text(action->address ? action->address : input->sender));
 	keel_buffer_puts(out, ">\r\n");
 	subject_append(&c, report ? "Your message was refused" : action->subject);
 	if (action->kind == SIEVE_NOTIFY) {

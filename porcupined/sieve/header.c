@@ -151,21 +151,11 @@ bool sieve_address_next(struct message_text *packed, struct sieve_address *addre
 	return true;
 }
 
-struct sieve_address sieve_path_split(struct sieve_run *run, const char *path)
+struct sieve_address sieve_path_split(const char *path)
 {
-	struct message_text text = sieve_text(path ? path : "");
-	struct message_token token;
-	struct keel_cursor cursor;
-	const uint8_t *at;
+	const struct message_text text = sieve_text(path ? path : "");
+	const uint8_t *at = memrchr(text.at, '@', text.len);
 
-	keel_cursor_init(&cursor, text.at, text.len);
-	if (*text.at == '"' && message_token_next(&cursor, &token)) {
-		keel_buffer_clear(&run->scratch);
-		message_token_append(&run->scratch, &token);
-		keel_buffer_append(&run->scratch, cursor.at, keel_cursor_left(&cursor));
-		text = sieve_text_take(&run->task, &run->scratch);
-	}
-	at = memrchr(text.at, '@', text.len);
 	return (struct sieve_address){ text, at ? (size_t)(at - text.at) : text.len };
 }
 
@@ -183,6 +173,6 @@ static bool users_equal(struct sieve_address a, struct sieve_address b)
 bool sieve_address_is_own(struct sieve_run *run, struct sieve_address address)
 {
 	sieve_charge(&run->task, 10 + address.all.len);
-	return users_equal(address, sieve_path_split(run, run->input->recipient)) ||
-	       users_equal(address, sieve_path_split(run, run->input->account));
+	return users_equal(address, sieve_path_split(run->input->recipient)) ||
+	       users_equal(address, sieve_path_split(run->input->account));
 }

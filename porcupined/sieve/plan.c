@@ -100,9 +100,10 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 static bool loop_check(struct sieve_run *run)
 {
 	const struct message_text name = sieve_text("Delivered-To");
+	struct sieve_field *field = sieve_field_next(run, name, NULL); /* of this delivery */
 	struct sieve_address address;
 
-	for (struct sieve_field *field = NULL; (field = sieve_field_next(run, name, field));)
+	while (field && (field = sieve_field_next(run, name, field)))
 		for (struct message_text list = sieve_field_addresses(run, field); sieve_address_next(&list, &address);)
 			if (sieve_address_is_own(run, address))
 				return sieve_fail(&run->task,
@@ -132,7 +133,7 @@ void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node)
 
 void sieve_reject_run(struct sieve_run *run, const struct sieve_node *node)
 {
-	const struct sieve_address sender = sieve_path_split(run, run->input->sender);
+	const struct sieve_address sender = sieve_path_split(run->input->sender);
 	struct sieve_action *action;
 
 	run->keep_cancelled = true;

@@ -179,7 +179,7 @@ static void vacation_key(struct sieve_run *run, const struct sieve_node *node, s
 
 void sieve_vacation_run(struct sieve_run *run, const struct sieve_node *node)
 {
-	const struct sieve_address sender = sieve_path_split(run, run->input->sender);
+	const struct sieve_address sender = sieve_path_split(run->input->sender);
 	const struct sieve_string *aliases;
 	struct sieve_action *action;
 

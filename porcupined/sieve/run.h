@@ -83,8 +83,7 @@ struct message_text sieve_header_text(struct sieve_run *run, const char *name);
 /* Returns the field's addresses, packed for sieve_address_next(). */
 struct message_text sieve_field_addresses(struct sieve_run *run, struct sieve_field *field);
 bool sieve_address_next(struct message_text *packed, struct sieve_address *address);
-/* Splits an address of the envelope, whose local part may be quoted. */
-struct sieve_address sieve_path_split(struct sieve_run *run, const char *path);
+struct sieve_address sieve_path_split(const char *path);
 /* Returns whether the address, without its detail, is the recipient or the account. */
 bool sieve_address_is_own(struct sieve_run *run, struct sieve_address address);
 

@@ -41,10 +41,11 @@ enum sieve_need {
 unsigned sieve_script_needs(const struct sieve_script *script);
 
 struct sieve_input {
-	const uint8_t *header; /* with CRLF, without this delivery's Delivered-To; the empty line may be missing */
+	/* As the owner would read it: the first Delivered-To is this delivery's. With CRLF; the empty line may be missing. */
+	const uint8_t *header;
 	size_t header_len;
 	uint64_t size;               /* of the whole message */
-	const char *sender;          /* "" is the null path */
+	const char *sender;          /* "" is the null path; addresses are not quoted */
 	const char *recipient;       /* as accepted, with its detail */
 	const char *account;         /* the owner's address */
 	const char *default_mailbox; /* of keep; NULL is INBOX */

@@ -86,7 +86,7 @@ static void envelope_feed(struct sieve_match *match)
 	for (const struct sieve_string *part = match->node->arguments[0]; part; part = part->next) {
 		const bool from = sieve_envelope_is_from(&run->task, sieve_string_expand(run, part));
 		const struct sieve_address address =
-			sieve_path_split(run, from ? run->input->sender : run->input->recipient);
+			sieve_path_split(from ? run->input->sender : run->input->recipient);
 
 		/* The null path is the empty string for every part (RFC 5228 5.4), but does not count (RFC 5231 4.2). */
 		if (address.all.len)
