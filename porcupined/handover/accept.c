@@ -82,8 +82,10 @@ static int accept_choose_holder(struct accept *accept, struct handover_holder *h
 	int bucket;
 
 	accept->home = request->command == MAIL_DELIVER ? accept_choose_home(accept) : request->account->bucket;
-	*holder = (struct handover_holder){ .bucket = accept->home, .size = request->body->size, .arg = accept };
-	holder->queue = accept->handover->queue_known ? &accept->handover->queue.id : NULL;
+	*holder = (struct handover_holder){ .bucket = accept->home,
+					    .size = request->body ? request->body->size : 0,
+					    .arg = accept };
+	holder->queue = accept->handover->queue_known ? &accept->handover->queue : NULL;
 	holder_locate(host, holder);
 	if (!holder->first && holder->last == STORE_BUCKETS - 1)
 		return 0;
@@ -119,7 +121,7 @@ static int accept_prepare(struct accept *accept)
 		accept->submit.call.box = accept->handover->box;
 	accept->submit.deliveries = plan->deliveries;
 	accept->submit.n_deliveries = plan->n;
-	if (plan->n > plan->local) {
+	if (plan->handovers) {
 		accept->submit.reports = calloc(plan->n, sizeof(*accept->submit.reports));
 		if (!accept->submit.reports)
 			return -ENOMEM;
@@ -195,7 +197,7 @@ static void accept_polled(struct mail_call *call)
 static void accept_poll(struct accept *accept)
 {
 	const struct store_message *first = &accept->submit.reports[accept->plan.local];
-	const struct store_message *last = &accept->submit.reports[accept->plan.n - 1];
+	const struct store_message *last = &accept->submit.reports[accept->plan.local + accept->plan.handovers - 1];
 	const uint64_t now = mail_now();
 
 	if (now >= accept->wait_until || !accept_arm(accept, (accept->wait_until - now) * 1000)) {
@@ -203,7 +205,7 @@ static void accept_poll(struct accept *accept)
 		accept_end(accept);
 		return;
 	}
-	accept->outbox = store_hidden_account(STORE_OUTBOX, accept->plan.deliveries[accept->plan.n - 1].bucket);
+	accept->outbox = store_hidden_account(STORE_OUTBOX, store_hidden_bucket(&last->mailbox));
 	accept->poll = (struct mail_list){ .call = handover_call(accept->handover, accept_polled),
 					   .kind = MAIL_LIST_BETWEEN,
 					   .account = &accept->outbox,
@@ -221,8 +223,8 @@ static void accept_poll(struct accept *accept)
 static bool accept_continues(const struct accept *accept)
 {
 	if (!accept->submit.call.error)
-		return accept->plan.n > accept->plan.local;
-	return accept->submit.call.error == -EREMOTE && accept->request->body->spool &&
+		return accept->plan.handovers;
+	return accept->submit.call.error == -EREMOTE && (!accept->request->body || accept->request->body->spool) &&
 	       mail_now() < accept->replan_until;
 }
 

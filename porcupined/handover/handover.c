@@ -55,10 +55,9 @@ void handover_call_follow(struct mail_call *call, const struct mail_call *outer,
 /* A caller that needs the UIDs, such as APPEND, gets them only from the account's own shard. */
 static bool submit_needs_plan(const struct mail_submit *request)
 {
-	return (request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE ||
-		request->command == MAIL_MARK) &&
-	       request->body && request->n_deliveries && !request->reports && !request->deliveries->mailbox &&
-	       !request->call.nowait;
+	return (request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE || request->command == MAIL_MARK ||
+		request->command == MAIL_UPDATE) &&
+	       request->n_deliveries && !request->reports && !request->deliveries->mailbox && !request->call.nowait;
 }
 
 static int handover_start(struct mail *mail, struct mail_call *call)

@@ -18,6 +18,8 @@ struct batch {
 	struct mail_body body;
 	struct store_id last_body; /* the one that was added last, from last_start on */
 	uint64_t last_start;
+	struct store_id held_body; /* of the last reference, first named by the entry held_lsn */
+	uint64_t held_lsn;
 	struct keel_buffer deliveries, texts;
 };
 
@@ -59,6 +61,18 @@ static int batch_add_body(struct batch *batch, const struct store_message *messa
 	return 0;
 }
 
+/* The hold directly precedes the entry. */
+static void batch_add_reference(struct batch *batch, const struct store_message *message, uint16_t bucket,
+				struct store_origin *origin)
+{
+	if (memcmp(&batch->held_body, &message->body, sizeof(message->body)) != 0) {
+		batch->held_body = message->body;
+		batch->held_lsn = message->lsn;
+	}
+	origin->start = batch->held_lsn;
+	origin->reference = store_reference_id((struct store_reference){ bucket, message->lsn - 1 });
+}
+
 static int batch_add(struct batch *batch, uint64_t lsn)
 {
 	KEEL_CLEANUP(store_reader_free) struct store_reader *reader = NULL;
@@ -80,7 +94,7 @@ static int batch_add(struct batch *batch, uint64_t lsn)
 	if (label.peer == HANDOVER_NO_BUCKET)
 		ret = batch_add_body(batch, &message, reader, &origin);
 	else
-		origin.reference = store_reference_id((struct store_reference){ label.peer, lsn - 1 });
+		batch_add_reference(batch, &message, label.peer, &origin);
 	if (ret)
 		return ret;
 	to += HANDOVER_LABEL_LENGTH;

@@ -6,7 +6,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 /* In the order of their entries. Copies are adjacent, so that a destination stores their body once. */
-enum course { COURSE_LOCAL, COURSE_COPY, COURSE_REFERENCE, COURSES };
+enum course { COURSE_LOCAL, COURSE_COPY, COURSE_REFERENCE, COURSE_OWN, COURSES };
 
 static const char digits[] = "0123456789abcdef";
 
@@ -66,7 +66,7 @@ static enum course delivery_course(const struct handover_holder *holder, const s
 				   size_t n)
 {
 	if (delivery->queued || holder_has(holder, delivery->bucket))
-		return COURSE_LOCAL;
+		return delivery->message ? COURSE_OWN : COURSE_LOCAL;
 	return holder->refers && n <= HANDOVER_REFERENCES_MAX && holder->refers(holder, delivery->bucket)
 		       ? COURSE_REFERENCE
 		       : COURSE_COPY;
@@ -82,6 +82,7 @@ static void plan_add_labelled(struct handover_plan *plan, struct store_delivery 
 	entry.bucket = bucket;
 	entry.delivered_to = NULL;
 	keel_buffer_append(&plan->rows, &entry, sizeof(entry));
+	plan->handovers++;
 }
 
 static void plan_add(struct handover_plan *plan, const struct handover_holder *holder, struct store_delivery delivery,
@@ -89,7 +90,7 @@ static void plan_add(struct handover_plan *plan, const struct handover_holder *h
 {
 	if (course == COURSE_REFERENCE)
 		plan_add_labelled(plan, delivery, STORE_HOLDS, holder->bucket, holder->first);
-	if (course != COURSE_LOCAL) {
+	if (course == COURSE_COPY || course == COURSE_REFERENCE) {
 		plan_add_labelled(plan, delivery, STORE_OUTBOX, holder->first,
 				  course == COURSE_REFERENCE ? holder->bucket : HANDOVER_NO_BUCKET);
 		return;
@@ -98,10 +99,11 @@ static void plan_add(struct handover_plan *plan, const struct handover_holder *h
 		delivery.account = store_hidden_id(STORE_QUEUE, holder->first);
 		delivery.bucket = holder->first;
 	} else if (delivery.queued && holder->queue) {
-		delivery.account = *holder->queue;
+		delivery.account = holder->queue->id;
+		delivery.bucket = holder->queue->bucket;
 	}
 	keel_buffer_append(&plan->rows, &delivery, sizeof(delivery));
-	plan->local++;
+	plan->local += course == COURSE_LOCAL;
 }
 
 static int plan_finish(struct handover_plan *plan)
@@ -114,7 +116,7 @@ static int plan_finish(struct handover_plan *plan)
 	plan->deliveries = rows;
 	plan->n = plan->rows.len / sizeof(*rows);
 	/* Only now has the memory of the texts stopped moving. */
-	for (size_t i = plan->local; text && i < plan->n; i++) {
+	for (size_t i = plan->local; text && i < plan->local + plan->handovers; i++) {
 		rows[i].delivered_to = text;
 		text += strlen(text) + 1;
 	}

@@ -25,8 +25,8 @@ bool handover_label_parse(struct handover_label *label, const char *text, size_t
 struct handover_holder {
 	uint16_t first, last; /* the shard's buckets, inclusive */
 	uint16_t bucket;      /* among them, for the holds */
-	/* The id of the queue's account, for deliveries that lack it; NULL if it is not known. */
-	const struct store_id *queue;
+	/* The queue's account, for deliveries that lack it; NULL if it is not known. */
+	const struct store_account *queue;
 	uint64_t size; /* of the body */
 	/* Whether the accounts of a bucket outside the shard get a reference instead of a copy. NULL: none do. */
 	bool (*refers)(const struct handover_holder *holder, uint16_t bucket);
@@ -37,7 +37,8 @@ struct handover_holder {
 struct handover_plan {
 	const struct store_delivery *deliveries; /* all in the holder shard; may be the caller's own */
 	size_t n;
-	size_t local; /* so many come first, and reach their accounts at once; the last one of the rest is a hand-over */
+	size_t local;     /* so many come first, and reach their accounts at once */
+	size_t handovers; /* so many follow, holds included; the rest have their own messages */
 	struct keel_buffer rows, texts;
 };
 

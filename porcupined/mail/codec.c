@@ -273,6 +273,32 @@ void codec_message(struct codec *c, struct store_message *message)
 	codec_u32(c, &message->previous_digest);
 }
 
+void codec_property(struct codec *c, struct store_property *property)
+{
+	codec_text(c, &property->key);
+	if (codec_flag(c, property->value))
+		codec_slice(c, (const uint8_t **)&property->value, &property->len);
+	else
+		CODEC_NUMBER(c, property->len, STORE_PROPERTY_VALUE_MAX);
+	codec_u64(c, &property->expires);
+	codec_u64(c, &property->lsn);
+}
+
+void codec_standing(struct codec *c, bool *full, uint32_t *flags, uint64_t *revision)
+{
+	uint8_t byte = *full | (*flags ? 2 : 0);
+
+	codec_bytes(c, &byte, 1);
+	codec_require(c, byte <= 3);
+	if (!c->out)
+		*full = byte & 1;
+	if (!(byte & 2))
+		return;
+	codec_u32(c, flags);
+	codec_u64(c, revision);
+	codec_require(c, *flags);
+}
+
 void codec_mailbox(struct codec *c, struct store_mailbox *mailbox)
 {
 	codec_id(c, &mailbox->id);

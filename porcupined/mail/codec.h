@@ -20,6 +20,7 @@ struct codec {
 	struct keel_buffer *out; /* NULL: reading */
 	struct keel_cursor in;
 	struct codec_memory *memory; /* needed to read a request */
+	uint16_t version;            /* of the request; not set for a result */
 	bool exhausted;              /* out of memory while reading */
 };
 
@@ -92,6 +93,10 @@ void codec_message(struct codec *c, struct store_message *message);
 void codec_messages(struct codec *c, struct store_message *messages, size_t n);
 /* The account whose mail a call concerns: only its id and bucket. A reader allocates it. */
 void codec_owner(struct codec *c, const struct store_account **pointer);
+/* A NULL value keeps its length. */
+void codec_property(struct codec *c, struct store_property *property);
+/* A target's or a fact's full, flags and revision. Without flags it is one bool, as in version 1 of requests. */
+void codec_standing(struct codec *c, bool *full, uint32_t *flags, uint64_t *revision);
 void codec_mailbox(struct codec *c, struct store_mailbox *mailbox);
 
 #endif

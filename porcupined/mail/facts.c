@@ -18,6 +18,8 @@ struct fact {
 	struct store_id id;
 	uint16_t bucket;
 	bool full;
+	uint32_t flags;
+	uint64_t revision;
 	const char *secret; /* the hash of the queue's account; password hashes stay at home */
 	const uint8_t *targets;
 	size_t targets_len;
@@ -31,7 +33,7 @@ static void fact_code(struct codec *c, struct fact *fact)
 	codec_error(c, &fact->domain_error);
 	codec_id(c, &fact->id);
 	codec_bucket(c, &fact->bucket);
-	codec_bool(c, &fact->full);
+	codec_standing(c, &fact->full, &fact->flags, &fact->revision);
 	codec_text(c, &fact->secret);
 	codec_slice(c, &fact->targets, &fact->targets_len);
 	codec_require(c, fact->alias_error || (fact->targets_len && !fact->targets[fact->targets_len - 1]));
@@ -50,6 +52,8 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 	if (!fact.account_error) {
 		fact.id = account.id;
 		fact.bucket = account.bucket;
+		fact.flags = account.flags & MAIL_TARGET_FLAGS;
+		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
 			    quota_full(store, &account.id, account.quota ? account.quota : request->default_quota,
 				       request->size);
@@ -98,7 +102,9 @@ static int facts_account(struct resolve_source *source, const char *name, struct
 
 	if (fact->account_error)
 		return fact->account_error;
-	*out = (struct store_account){ .id = fact->id, .bucket = fact->bucket };
+	*out = (struct store_account){
+		.id = fact->id, .bucket = fact->bucket, .flags = fact->flags, .lsn = fact->revision
+	};
 	snprintf(out->address, sizeof(out->address), "%s", name);
 	snprintf(out->hash, sizeof(out->hash), "%s", fact->secret);
 	return 0;

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "porcupined/mail/facts.h"
 #include "porcupined/mail/local_command.h"
@@ -68,6 +69,16 @@ static int local_list_messages(struct store *store, struct mail_list *request)
 	return ret;
 }
 
+static int local_list_properties(struct store *store, const struct mail_list *request)
+{
+	const struct store_property_query query = { .key = request->key ? request->key : "",
+						    .prefix = request->kind != MAIL_LIST_PROPERTY,
+						    .keys_only = request->kind == MAIL_LIST_KEYS,
+						    .now = (uint64_t)time(NULL) };
+
+	return store_each_property(store, &request->account->id, &query, request->each_property, request->arg);
+}
+
 /* The kinds that wait for the index to catch up, or may walk many of its rows. */
 static int local_list_blocking(struct store *store, struct mail_list *request)
 {
@@ -78,6 +89,10 @@ static int local_list_blocking(struct store *store, struct mail_list *request)
 		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
 	case MAIL_LIST_SUBSCRIPTIONS:
 		return store_each_subscription(store, &request->account->id, request->each_name, request->arg);
+	case MAIL_LIST_PROPERTY:
+	case MAIL_LIST_PROPERTIES:
+	case MAIL_LIST_KEYS:
+		return local_list_properties(store, request);
 	case MAIL_LIST_COUNT:
 		return store_mailbox_count_from(store, &request->mailbox, (uint32_t)request->since, &request->n);
 	case MAIL_LIST_EXPUNGED:
@@ -347,6 +362,11 @@ static int local_body_append(void *spool, const void *data, size_t n)
 	return store_body_append(spool, data, n);
 }
 
+static int local_body_read(const void *spool, uint64_t offset, void *out, size_t n)
+{
+	return store_body_read(spool, offset, out, n);
+}
+
 static void local_body_next(void *spool)
 {
 	store_body_next(spool);
@@ -387,6 +407,7 @@ const struct mail_backend local_backend = {
 	.writable = local_writable,
 	.body_open = local_body_open,
 	.body_append = local_body_append,
+	.body_read = local_body_read,
 	.body_next = local_body_next,
 	.body_close = local_body_close,
 	.read_close = local_read_close,

@@ -137,6 +137,11 @@ int mail_body_append(struct mail_body *body, const void *data, size_t n)
 	return ret;
 }
 
+int mail_body_read(const struct mail_body *body, uint64_t offset, void *out, size_t n)
+{
+	return body->spool ? body->mail->backend->body_read(body->spool, offset, out, n) : -EINVAL;
+}
+
 void mail_body_next(struct mail_body *body)
 {
 	body->mail->backend->body_next(body->spool);

@@ -109,14 +109,16 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 /* The alias "*@DOMAIN" is the domain's catch-all. If its only target is "*@OTHER", mail goes to the same name there. */
 #define MAIL_ALIAS_ANY "*@"
 
+#define MAIL_TARGET_FLAGS (STORE_ACCOUNT_SCRIPTED | STORE_ACCOUNT_LIST)
+
 enum mail_target_kind { MAIL_TARGET_ACCOUNT, MAIL_TARGET_FORWARD, MAIL_TARGET_DISCARD };
 
 struct mail_target {
 	enum mail_target_kind kind;
 	struct store_id account;
 	uint16_t bucket;
-	uint32_t flags;    /* enum store_account_flag */
-	uint64_t revision; /* the account's lsn */
+	uint32_t flags;    /* the account's, of MAIL_TARGET_FLAGS */
+	uint64_t revision; /* the account's lsn, if there are flags */
 	bool full;         /* with check_quota: the account has no room */
 	size_t address;    /* offset in texts; the local-part is not quoted */
 };
@@ -264,7 +266,7 @@ struct mail_submit {
 	const struct store_account *account; /* not needed by MAIL_DELIVER and MAIL_DIRECTORY */
 
 	struct mail_body *body;
-	const struct store_delivery *deliveries; /* on a member, one that is queued may have a zero account */
+	const struct store_delivery *deliveries; /* one that is queued may have a zero account */
 	size_t n_deliveries;
 
 	struct store_message *messages; /* identified by mailbox and lsn */

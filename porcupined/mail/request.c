@@ -66,7 +66,7 @@ static void targets_code(struct codec *c, struct mail_targets *targets)
 		CODEC_NUMBER(c, target.kind, MAIL_TARGET_DISCARD);
 		codec_id(c, &target.account);
 		codec_bucket(c, &target.bucket);
-		codec_bool(c, &target.full);
+		codec_standing(c, &target.full, &target.flags, &target.revision);
 		CODEC_NUMBER(c, target.address, UINT32_MAX);
 		if (!c->out)
 			codec_require(c, target.address < targets->texts.len &&
@@ -142,7 +142,9 @@ static void list_code(struct codec *c, union mail_request *request)
 {
 	struct mail_list *r = &request->list;
 
-	CODEC_NUMBER(c, r->kind, MAIL_LIST_SHARERS);
+	CODEC_NUMBER(c, r->kind, c->version < 2 ? MAIL_LIST_SHARERS : MAIL_LIST_KEYS);
+	if (r->kind >= MAIL_LIST_PROPERTY)
+		codec_text(c, &r->key);
 	if (codec_flag(c, r->account))
 		codec_owner(c, &r->account);
 	codec_id(c, &r->mailbox);
@@ -324,13 +326,20 @@ size_t request_size(enum mail_op op)
 	return operations[op].size;
 }
 
+static uint16_t request_version(const union mail_request *request)
+{
+	if (request->call.op == MAIL_OP_SUBMIT)
+		return request_submit_version(&request->submit);
+	return request->call.op == MAIL_OP_LIST && request->list.kind >= MAIL_LIST_PROPERTY ? 2 : 1;
+}
+
 int request_code(struct codec *c, union mail_request *request)
 {
 	struct mail_call *call = &request->call;
-	uint16_t version = REQUEST_VERSION;
 
-	codec_u16(c, &version);
-	if (version != REQUEST_VERSION)
+	c->version = c->out ? request_version(request) : 0;
+	codec_u16(c, &c->version);
+	if (!c->version || c->version > REQUEST_VERSION)
 		return -EOPNOTSUPP;
 	CODEC_NUMBER(c, call->op, KEEL_COUNT(operations) - 1);
 	codec_bucket(c, &call->bucket);
@@ -341,6 +350,7 @@ int request_code(struct codec *c, union mail_request *request)
 	if (!operations[call->op].code)
 		return -EPROTO;
 	operations[call->op].code(c, request);
+	codec_require(c, !codec_ok(c) || c->version == request_version(request));
 	return codec_finish(c);
 }
 

@@ -6,7 +6,8 @@
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/facts.h"
 
-#define REQUEST_VERSION 1 /* rises with any new field, command or kind of listing */
+/* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
+#define REQUEST_VERSION 2
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */
@@ -50,6 +51,7 @@ int request_code_result(struct codec *c, union mail_request *request);
 /* The parts of those two for MAIL_OP_SUBMIT. */
 void request_code_submit(struct codec *c, union mail_request *request);
 void request_code_submit_result(struct codec *c, union mail_request *request);
+uint16_t request_submit_version(const struct mail_submit *request);
 /* A whole message: its LSN, envelope, data and len. */
 void request_code_whole(struct codec *c, struct mail_read *read);
 /* The first n names of an account's keywords. A reader replaces the buffer's content. See mirror_names_read(). */

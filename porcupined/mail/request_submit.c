@@ -5,6 +5,7 @@
 /* Lower bounds of the encodings, which limit the memory that a count can claim. */
 #define DELIVERY_BYTES 48
 #define EDIT_BYTES 56
+#define PROPERTY_BYTES 30
 #define TEXT_BYTES 5
 
 static void set_code(struct codec *c, const struct store_keyword_set **pointer)
@@ -13,6 +14,20 @@ static void set_code(struct codec *c, const struct store_keyword_set **pointer)
 
 	if (set)
 		codec_bytes(c, set->bits, sizeof(set->bits));
+}
+
+static void delivery_code_filtering(struct codec *c, struct store_delivery *delivery)
+{
+	struct store_filing *filing = codec_optional(c, (void *)&delivery->filing, 1, sizeof(*filing));
+
+	if (filing) {
+		codec_optional_text(c, &filing->mailbox);
+		codec_optional_text(c, &filing->keywords);
+		codec_u32(c, &filing->uses);
+		codec_bool(c, &filing->create);
+	}
+	if (codec_flag(c, delivery->message))
+		codec_slice(c, (const uint8_t **)&delivery->message, &delivery->message_len);
 }
 
 static void delivery_code(struct codec *c, struct store_delivery *delivery)
@@ -37,6 +52,8 @@ static void delivery_code(struct codec *c, struct store_delivery *delivery)
 	codec_u64(c, &delivery->origin.start);
 	codec_u64(c, &delivery->origin.length);
 	codec_id(c, &delivery->origin.reference);
+	if (c->version >= 2)
+		delivery_code_filtering(c, delivery);
 }
 
 static void edit_code(struct codec *c, struct mail_edit *edit)
@@ -80,6 +97,30 @@ static void submit_code_arrays(struct codec *c, struct mail_submit *r)
 		edit_code(c, &r->edits[i]);
 }
 
+static void submit_code_properties(struct codec *c, struct mail_submit *r)
+{
+	struct store_property_edit *edits;
+
+	r->n_properties = codec_count(c, r->n_properties, PROPERTY_BYTES);
+	edits = codec_allocate(c, (void *)&r->properties, r->n_properties, sizeof(*edits));
+	for (size_t i = 0; edits && i < r->n_properties; i++) {
+		struct store_property *property = &edits[i].property;
+
+		codec_bool(c, &edits[i].remove);
+		codec_property(c, property);
+		CODEC_NUMBER(c, edits[i].condition, STORE_IF_SAME);
+		codec_require(c, property->value || !property->len || edits[i].remove);
+	}
+}
+
+uint16_t request_submit_version(const struct mail_submit *request)
+{
+	for (size_t i = 0; i < request->n_deliveries; i++)
+		if (request->deliveries[i].filing || request->deliveries[i].message)
+			return 2;
+	return request->command == MAIL_UPDATE || request->n_properties ? 2 : 1;
+}
+
 static size_t submit_count_reports(const struct mail_submit *r)
 {
 	return r->command == MAIL_COPY || r->command == MAIL_MOVE ? r->n_messages : r->n_deliveries;
@@ -90,7 +131,7 @@ void request_code_submit(struct codec *c, union mail_request *request)
 	struct mail_submit *r = &request->submit;
 	bool delivers;
 
-	CODEC_NUMBER(c, r->command, MAIL_HANDOVER);
+	CODEC_NUMBER(c, r->command, MAIL_UPDATE);
 	delivers = r->command == MAIL_DELIVER || r->command == MAIL_APPEND || r->command == MAIL_HANDOVER;
 	if (codec_flag(c, r->account))
 		codec_owner(c, &r->account);
@@ -111,8 +152,10 @@ void request_code_submit(struct codec *c, union mail_request *request)
 	codec_u32(c, &r->uid);
 	codec_bool(c, &r->skips_lease);
 	codec_bucket(c, &r->source);
+	if (c->version >= 2)
+		submit_code_properties(c, r);
 	codec_require(c, r->account || r->command == MAIL_DIRECTORY || (delivers && !r->n_messages));
-	codec_require(c, r->body || !delivers);
+	codec_require(c, r->body || !delivers || (r->command == MAIL_DELIVER && r->n_deliveries));
 	codec_require(c, r->outcomes || r->command != MAIL_FLAGS);
 }
 

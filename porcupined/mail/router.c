@@ -182,6 +182,11 @@ static int router_body_append(void *spool, const void *data, size_t n)
 	return spool_append(spool, data, n);
 }
 
+static int router_body_read(const void *spool, uint64_t offset, void *out, size_t n)
+{
+	return spool_read(spool, offset, out, n);
+}
+
 static void router_body_next(void *spool)
 {
 	spool_next(spool);
@@ -239,6 +244,7 @@ static const struct mail_backend router_backend = {
 	.writable = router_writable,
 	.body_open = router_body_open,
 	.body_append = router_body_append,
+	.body_read = router_body_read,
 	.body_next = router_body_next,
 	.body_close = router_body_close,
 	.read_close = router_read_close,

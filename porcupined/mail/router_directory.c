@@ -119,9 +119,12 @@ static size_t batch_select(struct edit_run *run)
 static int batches_run(struct edit_run *run)
 {
 	for (size_t n; (n = batch_select(run));) {
-		struct mail_submit step = {
-			.command = MAIL_DIRECTORY, .edits = run->batch, .n_edits = n, .skips_lease = true
-		};
+		struct mail_submit step = { .command = MAIL_DIRECTORY,
+					    .edits = run->batch,
+					    .n_edits = n,
+					    .skips_lease = true,
+					    .properties = run->request->properties,
+					    .n_properties = run->request->n_properties };
 		struct mail_call timing = run->request->call;
 		int ret;
 
@@ -150,6 +153,8 @@ int router_directory_edit(struct mail_call *call)
 				calloc(n + 1, sizeof(*run.indexes)) };
 	int ret = run.phases && run.batch && run.indexes ? 0 : -ENOMEM;
 
+	if (request->n_properties && n != 1)
+		ret = -EINVAL;
 	for (size_t i = 0; !ret && i < n; i++) {
 		request->edits[i].account.bucket = address_bucket(request->edits[i].account.address);
 		run.phases[i] = (uint8_t)edit_phase(&request->edits[i]);

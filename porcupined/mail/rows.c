@@ -22,7 +22,8 @@ bool rows_are_directory(enum mail_list_kind kind)
 
 bool rows_are_visited(enum mail_list_kind kind)
 {
-	return kind == MAIL_LIST_MAILBOXES || kind == MAIL_LIST_SUBSCRIPTIONS || rows_are_directory(kind);
+	return kind == MAIL_LIST_MAILBOXES || kind == MAIL_LIST_SUBSCRIPTIONS || kind >= MAIL_LIST_PROPERTY ||
+	       rows_are_directory(kind);
 }
 
 /* Returns the offset at which the rest begins. */
@@ -77,12 +78,22 @@ static int alias_collect(const char *alias, const char *targets, void *rows)
 	return row_end(&c, start);
 }
 
+static int property_collect(const struct store_property *property, void *rows)
+{
+	struct codec c = codec_writer(rows);
+	const size_t start = row_begin(&c, "");
+
+	codec_property(&c, (struct store_property *)property);
+	return row_end(&c, start);
+}
+
 void rows_collect(struct mail_list *request, struct keel_buffer *rows)
 {
 	request->each_mailbox = mailbox_collect;
 	request->each_name = name_collect;
 	request->each_account = account_collect;
 	request->each_alias = alias_collect;
+	request->each_property = property_collect;
 	request->arg = request->rows = rows;
 }
 
@@ -100,6 +111,7 @@ static int row_visit(const struct mail_list *request, const struct row *row)
 	struct codec c = codec_reader(row->rest, row->len, NULL);
 	struct store_mailbox mailbox;
 	struct store_account account;
+	struct store_property property = { 0 };
 	struct store_usage usage;
 	const char *targets;
 
@@ -114,6 +126,12 @@ static int row_visit(const struct mail_list *request, const struct row *row)
 	case MAIL_LIST_ALIASES:
 		codec_text(&c, &targets);
 		return codec_finish(&c) ? -EPROTO : request->each_alias(row->name, targets, request->arg);
+	case MAIL_LIST_PROPERTY:
+	case MAIL_LIST_PROPERTIES:
+	case MAIL_LIST_KEYS:
+		codec_property(&c, &property);
+		codec_require(&c, property.value || request->kind == MAIL_LIST_KEYS);
+		return codec_finish(&c) ? -EPROTO : request->each_property(&property, request->arg);
 	default:
 		return request->each_name(row->name, request->arg);
 	}

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/property.h"
 #include "tools/lib/keel/cleanup.h"
 
 int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64_t total, uint64_t dead)
@@ -116,7 +117,7 @@ static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct re
 	error = index_delete(ix, txn, INDEX_ACCOUNT_ID, &r->object, sizeof(r->object));
 	if (error && error != -ENOENT)
 		return error;
-	error = 0;
+	error = property_drop_all(ix, txn, &r->object);
 	for (size_t i = 0; !error && i < KEEL_COUNT(tables); i++)
 		error = index_drop_prefix(ix, txn, tables[i], &r->object, sizeof(r->object));
 	if (error)
@@ -228,6 +229,9 @@ int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 		return apply_owned(ix, txn, r, payload);
 	case RECORD_ATTRIBUTE:
 		return attribute_apply(ix, txn, r, payload);
+	case RECORD_PROPERTY:
+	case RECORD_PROPERTY_REMOVED:
+		return property_apply(ix, txn, r, segment, payload);
 	case RECORD_APPLIED:
 		return r->length != sizeof(uint64_t)
 			       ? -EBADMSG

@@ -45,6 +45,103 @@ int txn_body_append(struct store_txn *txn, const struct txn_record *row, const v
 	return 0;
 }
 
+int txn_record_copy(struct store_txn *txn, const struct txn_record *row, const void *payload)
+{
+	return (row->record.type == RECORD_BODY ? txn_body_append : txn_record_append)(txn, row, payload);
+}
+
+int txn_records_append(struct store_txn *txn, const struct store_txn *other, size_t first)
+{
+	size_t n;
+	const struct txn_record *rows = txn_records(other, &n);
+	int r = 0;
+
+	for (size_t i = first; !r && i < n; i++)
+		r = txn_record_copy(txn, &rows[i], other->small.data + rows[i].at + RECORD_HEADER);
+	return r;
+}
+
+int txn_message_append(struct store_txn *txn, struct store_body **body, const struct store_id *id,
+		       const struct store_delivery *deliveries, size_t n)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	KEEL_CLEANUP(store_txn_free) struct store_txn *one = NULL;
+	const struct txn_record *rows;
+	int r;
+
+	if (!txn->body)
+		return txn_deliver_as(txn, body, id, deliveries, n);
+	r = store_txn_new(txn->store, &one);
+	if (!r)
+		r = txn_deliver_as(one, body, id, deliveries, n);
+	if (r)
+		return r;
+	rows = txn_records(one, &n);
+	r = body_read(one->body, 0, rows->record.length, &payload);
+	if (!r)
+		r = txn_body_append(txn, rows, payload.data);
+	return r ? r : txn_records_append(txn, one, 1);
+}
+
+void txn_mark_body_ends(struct store_txn *txn)
+{
+	size_t n;
+	struct txn_record *rows = txn_records(txn, &n);
+
+	for (size_t i = 0; i + 1 < n; i++)
+		if (rows[i].record.type == RECORD_ENTRY && rows[i + 1].record.type != RECORD_ENTRY)
+			rows[i].record.flags |= RECORD_BODY_END;
+}
+
+static int own_message_append(struct store_txn *txn, const struct store_delivery *delivery)
+{
+	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
+	int r = store_body_new(txn->store, &body);
+
+	if (!r)
+		r = store_body_append(body, delivery->message, delivery->message_len);
+	return r ? r : txn_message_append(txn, &body, NULL, delivery, 1);
+}
+
+static int bodies_deliver_mixed(struct store_txn *txn, struct store_body **body,
+				const struct store_delivery *deliveries, size_t n)
+{
+	KEEL_CLEANUP(store_body_free) struct store_body *shared = keel_take(*body);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sharers = { 0 };
+	int r = txn->records.len ? -EINVAL : 0;
+
+	for (size_t i = 0; !r && i < n; i++)
+		if (!deliveries[i].message)
+			r = keel_buffer_append(&sharers, &deliveries[i], sizeof(*deliveries));
+	if (!r && sharers.len)
+		r = txn_deliver_as(txn, &shared, NULL, (const void *)sharers.data, sharers.len / sizeof(*deliveries));
+	for (size_t i = 0; !r && i < n; i++)
+		if (deliveries[i].message)
+			r = own_message_append(txn, &deliveries[i]);
+	txn->filtering = true;
+	return r;
+}
+
+int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+		      size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (deliveries[i].message)
+			return bodies_deliver_mixed(txn, body, deliveries, n);
+	return txn_deliver_as(txn, body, NULL, deliveries, n);
+}
+
+int store_body_read(const struct store_body *body, uint64_t offset, void *out, size_t n)
+{
+	struct keel_buffer given = { .data = out, .cap = n, .limit = n };
+
+	if (body->failed)
+		return -EIO;
+	if (offset > body->size || n > body->size - offset)
+		return -EINVAL;
+	return n && body_read(body, offset, n, &given) ? -EIO : 0;
+}
+
 /* Adds the delivery of the message that starts at that offset of the spool to an empty transaction. */
 static int bodies_deliver_one(struct store_txn *txn, const struct store_body *spool, uint64_t at,
 			      const struct store_delivery *delivery)

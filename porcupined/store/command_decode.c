@@ -15,8 +15,8 @@
 /* The guards that a record of each type may have. Types without any are not allowed in commands. */
 static const unsigned guards_allowed[] = {
 	[RECORD_BODY] = GUARD(NONE),
-	[RECORD_ENTRY] = GUARD(NONE) | GUARD(PLACE) | GUARD(COPY),
-	[RECORD_EXPUNGE] = GUARD(NONE),
+	[RECORD_ENTRY] = GUARD(NONE) | GUARD(PLACE) | GUARD(COPY) | GUARD(FILING),
+	[RECORD_EXPUNGE] = GUARD(NONE) | GUARD(PRESENT),
 	[RECORD_ACCOUNT] = GUARD(NEW) | GUARD(SAME),
 	[RECORD_ACCOUNT_REMOVED] = GUARD(THERE),
 	[RECORD_MAILBOX] = GUARD(NONE) | GUARD(NAME) | GUARD(UNUSED),
@@ -31,6 +31,8 @@ static const unsigned guards_allowed[] = {
 	[RECORD_SUBSCRIPTION_REMOVED] = GUARD(NONE),
 	[RECORD_KEYWORD] = GUARD(KEYWORD),
 	[RECORD_ATTRIBUTE] = GUARD(NONE),
+	[RECORD_PROPERTY] = GUARD(OWNER) | GUARD(ABSENT) | GUARD(CURRENT),
+	[RECORD_PROPERTY_REMOVED] = GUARD(OWNER) | GUARD(ABSENT) | GUARD(CURRENT),
 };
 
 unsigned store_command_version(const void *data, size_t n)
@@ -107,7 +109,7 @@ static int payload_decode(struct keel_cursor *c, struct txn_record *row, struct 
 		return -EPROTO;
 	if (record->type == RECORD_ENTRY) {
 		if (record_get_entry(payload, record->length, &entry) || entry.uid > STORE_IMPORTED_MAX ||
-		    (row->guard == TXN_GUARD_NONE &&
+		    ((row->guard == TXN_GUARD_NONE || row->guard == TXN_GUARD_FILING) &&
 		     memcmp(&entry.mailbox, &record->account, sizeof(entry.mailbox)) != 0))
 			return -EPROTO;
 		row->mail = entry.size;
@@ -142,7 +144,8 @@ static int records_decode(struct keel_cursor *c, unsigned version, size_t n, str
 		r = row_decode(c, &row);
 		if (r)
 			break;
-		if (version < 2 && (row.record.type == RECORD_BODY || row.record.type == RECORD_ATTRIBUTE))
+		if ((version < 2 && (row.record.type == RECORD_BODY || row.record.type == RECORD_ATTRIBUTE)) ||
+		    (version < 4 && row.guard >= TXN_GUARD_FILING))
 			r = -EPROTO;
 		else if (row.record.type == RECORD_BODY && txn->body)
 			r = body_decode(c, &row, txn);
@@ -226,6 +229,7 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 	/* A clock near its limit would overflow, and stop rising. */
 	if (!keel_cursor_ok(&c) || !version || txn->clock > INT64_MAX)
 		return -EPROTO;
+	txn->filtering = version >= 4;
 	if (kind == COMMAND_TXN)
 		r = records_decode(&c, version, count, txn);
 	else if (kind == COMMAND_FLAGS || kind == COMMAND_PURGE)

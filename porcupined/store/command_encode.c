@@ -54,7 +54,11 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 	int r = n > COMMAND_RECORDS_MAX ? -E2BIG : 0;
 
 	if (!r)
-		header_encode(txn->store, txn->hidden ? 3 : txn_version(rows, n), COMMAND_TXN, n, out);
+		header_encode(txn->store,
+			      txn->filtering ? 4
+			      : txn->hidden  ? 3
+					     : txn_version(rows, n),
+			      COMMAND_TXN, n, out);
 	for (size_t i = 0; !r && i < n; i++)
 		r = row_encode(txn, &rows[i], !i, out);
 	return r ? r : out->failed;

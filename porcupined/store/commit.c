@@ -445,6 +445,10 @@ static int check(struct store *store, struct store_txn *t)
 		r = store_need(store, FEATURE_EXTENSIONS);
 	if (!r && t->modern)
 		r = store_need(store, FEATURE_MAILBOXES);
+	if (!r && t->filtering && store_need(store, FEATURE_PROPERTIES))
+		r = -EIO; /* never taken for a refusal */
+	if (!r && (t->hidden || t->filtering))
+		txn_mark_body_ends(t);
 	return !r && t->hidden ? hidden_check(store, t) : r;
 }
 
@@ -459,6 +463,8 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		const bool refusable = t->body && !t->command; /* a command is committed elsewhere already */
 		int r = writable == -EROFS || (writable && refusable) ? writable : 0;
 
+		if (!r && t->filed && (r = filing_resolve(store, t, !batch->n)) > 0)
+			return;
 		if (!r && batch->n && (t->guarded || store->active->size - store->active_at < batch->space + t->space))
 			return; /* does not fit behind the others: next batch, next segment; a guard waits for what was before it */
 		if (!r)
@@ -486,6 +492,8 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			continue;
 		}
 		batch_add(batch, t);
+		if (t->renames)
+			store->renamed_lsn = store->next_lsn;
 		if (t->removes)
 			return; /* see note_removals() */
 		if (t->command && t->guarded)

@@ -11,6 +11,7 @@
 #include "porcupined/store/command.h"
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/property.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -119,6 +120,8 @@ static int move_rows(struct run *run, struct segment *to)
 		if (rows[i].record.type == RECORD_BODY)
 			r = index_move_body(ix, txn, &rows[i].record.object, rows[i].segment, rows[i].offset, to->id,
 					    rows[i].to);
+		else if (rows[i].record.type == RECORD_PROPERTY)
+			r = property_move(ix, txn, &rows[i].record, run->payloads.data + rows[i].payload, to->id);
 		else if (rows[i].record.type != RECORD_FLAGS)
 			continue;
 		else if (!(r = record_get_flags(run->payloads.data + rows[i].payload, rows[i].record.length, &f)))

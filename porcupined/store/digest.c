@@ -4,12 +4,13 @@
 #include <stddef.h>
 
 #include "porcupined/store/command.h"
+#include "porcupined/store/property.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
-static const enum index_table tables[] = { INDEX_ACCOUNT, INDEX_DOMAIN,       INDEX_ALIAS,    INDEX_MAILBOX,
-					   INDEX_NAME,    INDEX_SUBSCRIPTION, INDEX_KEYWORD,  INDEX_ENTRY,
-					   INDEX_BODY,    INDEX_APPLIED,      INDEX_ATTRIBUTE };
+static const enum index_table tables[] = { INDEX_ACCOUNT, INDEX_DOMAIN,       INDEX_ALIAS,     INDEX_MAILBOX,
+					   INDEX_NAME,    INDEX_SUBSCRIPTION, INDEX_KEYWORD,   INDEX_ENTRY,
+					   INDEX_BODY,    INDEX_APPLIED,      INDEX_ATTRIBUTE, INDEX_PROPERTY };
 
 _Static_assert(sizeof(struct index_account) == 48 && sizeof(struct index_mailbox) == 56 &&
 		       sizeof(struct index_entry) == 88,
@@ -32,6 +33,8 @@ static bool row_append(enum index_table table, const MDB_val *value, struct keel
 	if (!keel_buffer_append(out, value->mv_data, value->mv_size) && table == INDEX_ENTRY &&
 	    value->mv_size >= sizeof(struct index_entry))
 		memset(out->data + at + offsetof(struct index_entry, flags_segment), 0, sizeof(uint64_t));
+	if (!out->failed && table == INDEX_PROPERTY && value->mv_size >= sizeof(struct property_row))
+		memset(out->data + at + offsetof(struct property_row, segment), 0, sizeof(uint64_t));
 	return true;
 }
 
@@ -53,6 +56,9 @@ static int table_hash(struct index *ix, MDB_txn *txn, enum index_table table, EV
 			r = row.failed ? row.failed : EVP_DigestUpdate(hash, row.data, row.len) ? 0 : -EIO;
 	}
 	mdb_cursor_close(cursor);
+	/* The last table needs no end, so a store without properties has the digest that older replicas compute. */
+	if (r == -ENOENT && table == INDEX_PROPERTY)
+		return 0;
 	/* No key is empty, so a length of 0 ends a table. */
 	return r != -ENOENT ? r : EVP_DigestUpdate(hash, &(uint32_t){ 0 }, sizeof(uint32_t)) ? 0 : -EIO;
 }

@@ -77,6 +77,20 @@ static int guard_unused(struct index *ix, MDB_txn *txn, const struct txn_record 
 	return r ? r : mailbox.uidnext != 1 ? -ENOTEMPTY : mailbox.lsn != row->expected ? -ESTALE : 0;
 }
 
+static int guard_present(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload)
+{
+	struct record_expunge e;
+	struct index_entry_key key;
+	int r;
+
+	if (record_get_expunge(payload, row->record.length, &e))
+		return -EINVAL;
+	key = index_entry_key(&e.mailbox, e.target);
+	r = index_get(ix, txn, INDEX_MAILBOX, &(struct index_mailbox_key){ row->record.account, e.mailbox },
+		      sizeof(struct index_mailbox_key), NULL, 0, NULL, NULL);
+	return r ? r : index_get(ix, txn, INDEX_ENTRY, &key, sizeof(key), NULL, 0, NULL, NULL);
+}
+
 static bool same_word(const struct record_text *a, const char *b, size_t len)
 {
 	return a->len == len && !strncasecmp(a->at, b, len);
@@ -136,7 +150,7 @@ int guard_places(struct store *store, const struct store_txn *t)
 int guard(struct store *store, struct store_txn *t)
 {
 	struct index *ix = &store->index;
-	bool named = false;
+	bool named = false, properties = false;
 	size_t n;
 	const struct txn_record *rows = txn_records(t, &n);
 	int r = store_barrier(store);
@@ -169,14 +183,25 @@ int guard(struct store *store, struct store_txn *t)
 		case TXN_GUARD_GONE:
 			named = true;
 			break;
-		case TXN_GUARD_PLACE: /* guard_places() */
-		case TXN_GUARD_MARK:  /* hidden_check() */
+		case TXN_GUARD_PRESENT:
+			r = guard_present(ix, txn, &rows[i], payload);
+			break;
+		case TXN_GUARD_OWNER:
+		case TXN_GUARD_ABSENT:
+		case TXN_GUARD_CURRENT:
+			properties = true;
+			break;
+		case TXN_GUARD_FILING: /* filing_resolve() */
+		case TXN_GUARD_PLACE:  /* guard_places() */
+		case TXN_GUARD_MARK:   /* hidden_check() */
 		case TXN_GUARD_NONE:
 			break;
 		}
 	}
 	if (!r && named)
 		r = guard_names(store, txn, t);
+	if (!r && properties)
+		r = guard_properties(store, txn, t);
 	index_read_end(ix, &txn);
 	return r;
 }

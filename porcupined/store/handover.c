@@ -60,49 +60,31 @@ static int mark_append(struct store_txn *txn, uint16_t source, uint16_t bucket, 
 	return r ? r : txn_record_append(txn, &row, payload.data);
 }
 
-/* Moves the records of one message, whose first is its body, to the end of txn. */
-static int message_move(struct store_txn *txn, const struct store_txn *one)
+/*
+ * The entry in STORE_REFERENCES outlives the account's, and shows that the hold is to be released. The deliveries are of
+ * one message to one account, and share the first one's hold; the others' are released.
+ */
+static int references_append(struct store_txn *txn, const struct store_delivery *deliveries, size_t n)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
-	size_t n;
-	const struct txn_record *rows = txn_records(one, &n);
-	int r = body_read(one->body, 0, rows->record.length, &payload);
-
-	if (!r)
-		r = txn_body_append(txn, rows, payload.data);
-	for (size_t i = 1; !r && i < n; i++)
-		r = txn_record_append(txn, &rows[i], one->small.data + rows[i].at + RECORD_HEADER);
-	return r;
-}
-
-/* Takes *body. id may be NULL. */
-static int message_append(struct store_txn *txn, struct store_body **body, const struct store_id *id,
-			  const struct store_delivery *deliveries, size_t n)
-{
-	KEEL_CLEANUP(store_txn_free) struct store_txn *one = NULL;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
+	const struct store_delivery kept = { .account = store_hidden_id(STORE_REFERENCES, deliveries->bucket),
+					     .bucket = deliveries->bucket,
+					     .size = deliveries->size,
+					     .return_path = "",
+					     .delivered_to = "" };
 	int r;
 
-	if (!txn->body)
-		return txn_deliver_as(txn, body, id, deliveries, n);
-	r = store_txn_new(txn->store, &one);
-	if (!r)
-		r = txn_deliver_as(one, body, id, deliveries, n);
-	return r ? r : message_move(txn, one);
-}
+	keel_buffer_append(&entries, &kept, sizeof(kept));
+	r = keel_buffer_append(&entries, deliveries, n * sizeof(*deliveries));
+	for (size_t i = 0; !r && i < n; i++) {
+		KEEL_CLEANUP(store_body_free) struct store_body *empty = NULL;
 
-/* The entry in STORE_REFERENCES outlives the account's, and shows that the hold is to be released. */
-static int reference_append(struct store_txn *txn, const struct store_delivery *delivery)
-{
-	KEEL_CLEANUP(store_body_free) struct store_body *empty = NULL;
-	const struct store_delivery both[] = { { .account = store_hidden_id(STORE_REFERENCES, delivery->bucket),
-						 .bucket = delivery->bucket,
-						 .size = delivery->size,
-						 .return_path = "",
-						 .delivered_to = "" },
-					       *delivery };
-	const int r = store_body_new(txn->store, &empty);
-
-	return r ? r : message_append(txn, &empty, &delivery->origin.reference, both, KEEL_COUNT(both));
+		r = store_body_new(txn->store, &empty);
+		if (!r)
+			r = txn_message_append(txn, &empty, &deliveries[i].origin.reference, (const void *)entries.data,
+					       i ? 1 : n + 1);
+	}
+	return r;
 }
 
 /* The deliveries share one message of *spool. The last message takes the spool if it is all of it. */
@@ -117,7 +99,7 @@ static int copy_append(struct store_txn *txn, struct store_body **spool, const s
 	if (!*spool || origin->start > (*spool)->size || origin->length > (*spool)->size - origin->start)
 		return -EINVAL;
 	if (last && origin->length == (*spool)->size)
-		return message_append(txn, spool, NULL, deliveries, n);
+		return txn_message_append(txn, spool, NULL, deliveries, n);
 	r = store_body_new(txn->store, &body);
 	for (uint64_t done = 0; !r && done < origin->length; done += chunk.len) {
 		const uint64_t left = origin->length - done;
@@ -127,12 +109,18 @@ static int copy_append(struct store_txn *txn, struct store_body **spool, const s
 		if (!r)
 			r = store_body_append(body, chunk.data, chunk.len);
 	}
-	return r ? r : message_append(txn, &body, NULL, deliveries, n);
+	return r ? r : txn_message_append(txn, &body, NULL, deliveries, n);
 }
 
 static bool origins_share_message(const struct store_origin *a, const struct store_origin *b)
 {
 	return !store_body_is_reference(&b->reference) && a->start == b->start && a->length == b->length;
+}
+
+static bool deliveries_share_reference(const struct store_delivery *a, const struct store_delivery *b)
+{
+	return store_body_is_reference(&b->origin.reference) && a->origin.start && a->origin.start == b->origin.start &&
+	       !memcmp(&a->account, &b->account, sizeof(a->account));
 }
 
 static int deliveries_append(struct store_txn *txn, struct store_body **spool, const struct store_delivery *deliveries,
@@ -142,7 +130,9 @@ static int deliveries_append(struct store_txn *txn, struct store_body **spool, c
 
 	for (size_t first = 0, end = 1; !r && first < n; first = end++) {
 		if (store_body_is_reference(&deliveries[first].origin.reference)) {
-			r = reference_append(txn, &deliveries[first]);
+			while (end < n && deliveries_share_reference(&deliveries[first], &deliveries[end]))
+				end++;
+			r = references_append(txn, &deliveries[first], end - first);
 			continue;
 		}
 		while (end < n && origins_share_message(&deliveries[first].origin, &deliveries[end].origin))
@@ -243,8 +233,6 @@ int hidden_check(struct store *store, struct store_txn *txn)
 		struct record *record = &rows[i].record;
 		struct record_counter counter;
 
-		if (record->type == RECORD_ENTRY && i + 1 < n && rows[i + 1].record.type != RECORD_ENTRY)
-			record->flags |= RECORD_BODY_END;
 		if (rows[i].guard != TXN_GUARD_MARK)
 			continue;
 		/* At once, for the next transaction of this batch. Numbering the record replaces the LSN. */

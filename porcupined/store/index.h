@@ -31,6 +31,9 @@
 	X(ENTRY, "entry", 0)              /* mailbox id, LSN (big-endian) -> index_entry and strings */                \
 	X(BODY, "body", 0)                /* body id -> index_body */                                                  \
 	X(APPLIED, "applied", 0)          /* INDEX_APPLIED_KEY -> LSN and last command; INDEX_RANGE_KEY likewise */    \
+	X(PROPERTY, "property", 0)        /* account id, key -> property_row and value */                              \
+	X(EXPIRY, "property-expiry", 0)   /* account id, expiry (big-endian), key; account id -> their number */       \
+	X(DUE, "property-due", 0)         /* expiry (big-endian), account id, key */                                   \
 	X(SEGMENT, "segment", MDB_INTEGERKEY) /* segment id -> index_segment */
 
 #define INDEX_APPLIED_KEY "command"

@@ -127,6 +127,30 @@ int uid_modseq(struct store *store, const struct store_id *account, const struct
 	return r;
 }
 
+int uid_peek(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint32_t *uidnext)
+{
+	struct uid_row *row;
+	const int r = uid_find(store, account, mailbox, &row);
+
+	if (!r)
+		*uidnext = row->uidnext;
+	return r;
+}
+
+int uid_create(struct store *store, const struct store_id *account, const struct store_id *mailbox)
+{
+	const int r = uid_grow(store);
+	struct uid_row *row = r ? NULL : uid_place(store->uids.rows, store->uids.cap, mailbox);
+
+	if (row && !row->used) {
+		/* Numbering its first entry replaces the LSN. */
+		*row = (struct uid_row){ *account,     *mailbox,    .modseq = 1, .last_lsn = UINT64_MAX,
+					 .uidnext = 1, .used = true };
+		store->uids.n++;
+	}
+	return r;
+}
+
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox)
 {
 	struct uid_row *row = NULL;

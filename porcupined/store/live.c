@@ -6,6 +6,7 @@
 
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/property.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -125,6 +126,7 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 	struct index_entry entry;
 	struct index_entry_key key;
 	struct index_body body;
+	struct property_found property;
 	struct record_account a;
 	struct record_alias alias;
 	struct record_entry e;
@@ -163,7 +165,11 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 	case RECORD_DOMAIN_REMOVED:
 	case RECORD_ALIAS_REMOVED:
 	case RECORD_SUBSCRIPTION_REMOVED:
+	case RECORD_PROPERTY_REMOVED:
 		return held_elsewhere(run, 0, r->lsn - 1);
+	case RECORD_PROPERTY:
+		error = property_get_written(ix, txn, r, row->payload, &property);
+		return error == -ENOENT ? 0 : error ? error : 1;
 	case RECORD_MAILBOX:
 	case RECORD_MAILBOX_REMOVED:
 	case RECORD_FLAGS:

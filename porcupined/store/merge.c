@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/filing.h"
 #include "porcupined/store/scan.h"
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
@@ -42,10 +43,14 @@ struct merger {
 
 struct store_snapshot store_merge_identity(const struct store_snapshot_set *set, uint64_t size)
 {
+	unsigned incompat = FEATURE_MAILBOXES | FEATURE_EXTENSIONS;
+
+	for (size_t i = 0; i < set->n; i++)
+		incompat |= set->parts[i].incompat & FEATURE_PROPERTIES;
 	return (struct store_snapshot){ .uuid = set->parts[0].uuid,
 					.node = set->parts[0].node,
 					.compat = set->parts[0].compat,
-					.incompat = FEATURE_MAILBOXES | FEATURE_EXTENSIONS,
+					.incompat = incompat,
 					.range = RANGE_WHOLE,
 					.size = size };
 }
@@ -244,6 +249,7 @@ static int waiting_deliver(struct merger *m, struct waiting *waiting, const uint
 	entry.uid = ++recipient->last_uid;
 	entry.delivered_to.at += MERGE_LABEL_LENGTH;
 	entry.delivered_to.len -= MERGE_LABEL_LENGTH;
+	filing_take(&entry.delivered_to); /* names cannot be resolved without an index */
 	record_put_entry(&m->payload, &entry);
 	return output_add_built(m, record);
 }

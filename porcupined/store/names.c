@@ -159,6 +159,29 @@ static int judge(const struct names *names)
 	return 0;
 }
 
+/* By a clock that is never set back, unlike the machine's. */
+static uint32_t uidvalidity_above(const struct store_txn *t, uint32_t top)
+{
+	const uint64_t clock = t->clock > t->store->log_clock ? t->clock : t->store->log_clock;
+	const uint32_t now = (uint32_t)((clock >> 16) / 1000);
+
+	return now > top ? now : top + 1;
+}
+
+int names_uidvalidity(MDB_txn *txn, const struct store_txn *t, const struct store_id *account, uint32_t *uidvalidity)
+{
+	const struct index_mailbox_key key = { *account, *account };
+	struct index *ix = &t->store->index;
+	struct index_mailbox inbox = { 0 };
+	uint32_t top = 0;
+	int r = index_get(ix, txn, INDEX_GONE, account, sizeof(*account), &top, sizeof(top), NULL, NULL);
+
+	if (!r || r == -ENOENT)
+		r = index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), &inbox, sizeof(inbox), NULL, NULL);
+	*uidvalidity = uidvalidity_above(t, top > inbox.uidvalidity ? top : inbox.uidvalidity);
+	return r == -ENOENT ? 0 : r;
+}
+
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer memory = { 0 };
@@ -166,8 +189,7 @@ int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 	const struct named *inbox;
 	size_t n;
 	const struct txn_record *rows = txn_records(t, &n);
-	const uint64_t clock = t->clock > store->log_clock ? t->clock : store->log_clock;
-	uint32_t now = (uint32_t)((clock >> 16) / 1000); /* never set back, unlike the machine's clock */
+	uint32_t now;
 	int r = 0;
 
 	for (size_t i = 0; !r && i < n; i++) {
@@ -185,8 +207,7 @@ int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t)
 	if (!r)
 		r = judge(&names);
 	memory = names.rows;
-	if (now <= names.top)
-		now = names.top + 1;
+	now = uidvalidity_above(t, names.top);
 	for (size_t i = 0; !r && i < n; i++)
 		if (rows[i].guard == TXN_GUARD_NAME)
 			memcpy(t->small.data + rows[i].at + RECORD_HEADER + RECORD_MAILBOX_UIDVALIDITY, &now,

@@ -71,6 +71,7 @@ static bool in_pass(enum pass pass, uint8_t type)
 	case RECORD_SUBSCRIPTION:    /* of an account that is there */
 	case RECORD_KEYWORD:
 	case RECORD_ATTRIBUTE:
+	case RECORD_PROPERTY:
 		return pass == PASS_COUNTERS;
 	case RECORD_BODY:
 		return pass == PASS_BODIES;
@@ -78,6 +79,7 @@ static bool in_pass(enum pass pass, uint8_t type)
 		return pass == PASS_ENTRIES;
 	case RECORD_FLAGS:
 	case RECORD_SUBSCRIPTION_REMOVED:
+	case RECORD_PROPERTY_REMOVED:
 		return pass == PASS_CHANGES;
 	default:
 		return false;

@@ -409,6 +409,30 @@ int record_get_alias(const void *payload, size_t n, struct record_alias *a)
 	return 0;
 }
 
+int record_put_property(struct keel_buffer *b, const struct record_property *p)
+{
+	keel_buffer_le64(b, p->expires);
+	put_text(b, p->key.at, p->key.len);
+	return keel_buffer_append(b, p->value, p->len);
+}
+
+int record_get_property(const void *payload, size_t n, struct record_property *p)
+{
+	struct record_property got;
+	struct keel_cursor c;
+
+	keel_cursor_init(&c, payload, n);
+	got.expires = keel_cursor_le64(&c);
+	got.key = get_text(&c);
+	got.len = keel_cursor_left(&c);
+	got.value = c.at;
+	if (!keel_cursor_ok(&c) || !got.key.len || got.key.len >= STORE_PROPERTY_KEY_MAX ||
+	    got.len > STORE_PROPERTY_VALUE_MAX || memchr(got.key.at, '\0', got.key.len))
+		return -EBADMSG;
+	*p = got;
+	return 0;
+}
+
 bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n)
 {
 	struct record_account account;
@@ -418,6 +442,7 @@ bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n)
 	struct record_flags flags;
 	struct record_keyword keyword;
 	struct record_mailbox mailbox;
+	struct record_property property;
 	struct record_text text;
 	uint32_t uidvalidity;
 
@@ -446,6 +471,9 @@ bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n)
 		return !record_get_flags(payload, n, &flags);
 	case RECORD_MAILBOX_REMOVED:
 		return !record_get_mailbox_removed(payload, n, &uidvalidity);
+	case RECORD_PROPERTY:
+	case RECORD_PROPERTY_REMOVED:
+		return !record_get_property(payload, n, &property);
 	default:
 		return true;
 	}

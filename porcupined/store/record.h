@@ -38,7 +38,9 @@
 	X(KEYWORD, 16, "keyword")                                                                                      \
 	X(APPLIED, 17, "applied")                                                                                      \
 	X(ATTRIBUTE, 18, "attribute")                                                                                  \
-	X(RANGE, 19, "range")
+	X(RANGE, 19, "range")                                                                                          \
+	X(PROPERTY, 20, "property")                                                                                    \
+	X(PROPERTY_REMOVED, 21, "property-removed")
 
 enum record_type {
 #define X(name, number, text) RECORD_##name = number,
@@ -159,6 +161,15 @@ struct record_attribute {
 	uint32_t kind, value;
 };
 
+/* A removal has the same layout, with neither expiry nor value. */
+#define RECORD_PROPERTY_HEAD 10u /* bytes besides key and value */
+struct record_property {
+	uint64_t expires;
+	struct record_text key;
+	const void *value;
+	size_t len;
+};
+
 struct record_alias {
 	struct record_text alias;
 	uint16_t n;
@@ -174,6 +185,7 @@ int record_put_counter(struct keel_buffer *b, const struct record_counter *c);
 int record_put_text(struct keel_buffer *b, const char *text);
 int record_put_keyword(struct keel_buffer *b, const struct record_keyword *k);
 int record_put_alias(struct keel_buffer *b, const char *alias, const char *const *targets);
+int record_put_property(struct keel_buffer *b, const struct record_property *p);
 /* Each: 0 or -EBADMSG, nothing left over. */
 int record_get_entry(const void *payload, size_t n, struct record_entry *e);
 int record_get_expunge(const void *payload, size_t n, struct record_expunge *e);
@@ -188,6 +200,7 @@ int record_get_name(const void *payload, size_t n, struct record_text *t);
 int record_get_keyword(const void *payload, size_t n, struct record_keyword *k);
 int record_get_attribute(const void *payload, size_t n, struct record_attribute *a);
 int record_get_alias(const void *payload, size_t n, struct record_alias *a);
+int record_get_property(const void *payload, size_t n, struct record_property *p);
 /* Whether the payload is well-formed for a record of that type, other than a body or an entry. */
 bool record_is_readable(uint8_t type, const uint8_t *payload, size_t n);
 

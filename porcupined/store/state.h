@@ -47,11 +47,19 @@ enum txn_guard {
 	/* Without a barrier, so that it shares a batch: */
 	TXN_GUARD_PLACE, /* an entry or a counter: its mailbox is there */
 	TXN_GUARD_MARK,  /* a counter: the MODSEQ of its hidden account is below `expected` */
+	/* From version 4 on: */
+	TXN_GUARD_FILING,  /* an entry whose delivered-to text ends with a filing; see filing_resolve() */
+	TXN_GUARD_PRESENT, /* an expunge: its entry is there */
+	/* Of a property. Its account is there, and `source` begins with the Unix time by which properties expire. */
+	TXN_GUARD_OWNER,
+	TXN_GUARD_ABSENT,  /* and the key is free */
+	TXN_GUARD_CURRENT, /* and the key is as the record `expected` left it */
 };
 
 struct txn_record {
 	struct record record;
 	enum txn_guard guard;
+	uint16_t skipped;  /* entries before it that filing_resolve() has dropped */
 	uint64_t expected; /* LSN; in a change of flags, the index of the record's target */
 	struct store_id source;
 	size_t at;       /* of the record in small; unused for the transaction's own body */
@@ -60,6 +68,7 @@ struct txn_record {
 };
 
 enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST };
+#define TXN_RECORDS_MAX 65536u
 #define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
 
 /* A command whose records the commit thread derives from the index: see struct store_command_change. */
@@ -96,6 +105,9 @@ struct store_txn {
 	bool guarded;               /* a record has a guard that needs all before it in the index */
 	bool placed;                /* one has TXN_GUARD_PLACE */
 	bool marked;                /* one has TXN_GUARD_MARK */
+	bool filed;                 /* one has TXN_GUARD_FILING */
+	bool renames;               /* one changes what a filing resolves to */
+	bool filtering;             /* needs FEATURE_PROPERTIES, and version 4 as a command */
 	bool hidden;                /* one belongs to a hidden account */
 	bool urgent;                /* one belongs to an outbox: an SMTP client waits for its watchers */
 	bool removes;               /* a mailbox or an account: what follows in the log must know */
@@ -194,6 +206,7 @@ struct store {
 	uint64_t next_lsn;
 	uint64_t log_clock;             /* of the last record: unlike hlc, it depends on the log alone */
 	uint64_t last_command;          /* index of the last one taken, or 0 */
+	uint64_t renamed_lsn;           /* in the last batch with a transaction that renames */
 	uint64_t void_first, void_last; /* to be stated by the next segment */
 	struct uid_table uids;
 	_Atomic uint64_t synced_lsn;
@@ -254,12 +267,13 @@ struct store {
 #define FEATURE_MAILBOXES \
 	1u /* record types from MAILBOX_REMOVED on; mailboxes besides INBOX; entries that share a body within an account */
 
-#define FEATURE_EXTENSIONS 2u /* enum record_extension; keywords from STORE_FLAG_KEYWORDS on */
-#define FEATURE_REPLICA 4u    /* changed by commands only, and its log may end in records that were never synced */
-#define FEATURE_DIVERGED 8u   /* a replica that has lost records */
-#define FEATURE_RANGE 16u     /* a record limits it to a range of the buckets */
+#define FEATURE_EXTENSIONS 2u  /* enum record_extension; keywords from STORE_FLAG_KEYWORDS on */
+#define FEATURE_REPLICA 4u     /* changed by commands only, and its log may end in records that were never synced */
+#define FEATURE_DIVERGED 8u    /* a replica that has lost records */
+#define FEATURE_RANGE 16u      /* a record limits it to a range of the buckets */
+#define FEATURE_PROPERTIES 32u /* properties; filings in an outbox */
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
-#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE)
+#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -294,6 +308,15 @@ int body_finish(struct store_body *body, struct record *r);
 int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out);
 /* bodies.c: adds a finished body record behind the transaction's own. */
 int txn_body_append(struct store_txn *txn, const struct txn_record *row, const void *payload);
+/* bodies.c: txn_record_append() or txn_body_append(), as the type requires. */
+int txn_record_copy(struct store_txn *txn, const struct txn_record *row, const void *payload);
+/* bodies.c: adds the records of another transaction, from that one on. Its own body is not among them. */
+int txn_records_append(struct store_txn *txn, const struct store_txn *other, size_t first);
+/* bodies.c: txn_deliver_as() for a transaction that may have messages already. */
+int txn_message_append(struct store_txn *txn, struct store_body **body, const struct store_id *id,
+		       const struct store_delivery *deliveries, size_t n);
+/* bodies.c, on the commit thread: sets RECORD_BODY_END. */
+void txn_mark_body_ends(struct store_txn *txn);
 
 /* txn.c: store_txn_deliver() with the body's id given, unless that is NULL. */
 int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct store_id *id,
@@ -313,6 +336,15 @@ int guard(struct store *store, struct store_txn *t);
 int guard_places(struct store *store, const struct store_txn *t);
 /* names.c: the part of guard() about names of mailboxes. */
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t);
+/* names.c: the UIDVALIDITY of a mailbox that t creates. */
+int names_uidvalidity(MDB_txn *txn, const struct store_txn *t, const struct store_id *account, uint32_t *uidvalidity);
+/* property.c: the part of guard() about properties. It appends the removals that are due. */
+int guard_properties(struct store *store, MDB_txn *rows, struct store_txn *txn);
+/*
+ * filing.c, on the commit thread before all checks: gives the entries their mailboxes and keywords. alone: the batch is
+ * empty. Returns 0, -errno, or a positive number if it is to be called again for the next batch.
+ */
+int filing_resolve(struct store *store, struct store_txn *txn, bool alone);
 /* txn.c: fills in what store_txn_report() was asked for. */
 void txn_report(const struct store_txn *t);
 /* txn.c: adds a record other than a body, with its guard. -EINVAL: the payload is malformed. */
@@ -391,6 +423,10 @@ int uid_raise(struct store *store, const struct store_id *account, const struct 
 	      uint32_t uidnext, uint64_t modseq);
 /* The mailbox's highest MODSEQ. 0, or -ENOENT. */
 int uid_modseq(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t *modseq);
+/* The mailbox's next UID. 0, or -ENOENT. */
+int uid_peek(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint32_t *uidnext);
+/* Starts the counters of a mailbox that gets mail in the transaction that creates it. */
+int uid_create(struct store *store, const struct store_id *account, const struct store_id *mailbox);
 /* 0, or -ENOENT: no such mailbox, or one that uid_gone() was told of. */
 int uid_known(struct store *store, const struct store_id *account, const struct store_id *mailbox);
 /* The mailbox is removed by a durable record that the index may not have yet. */

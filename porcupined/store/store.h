@@ -78,6 +78,8 @@ int store_body_new(struct store *store, struct store_body **out);
 int store_body_append(struct store_body *body, const void *data, size_t n);
 /* Starts a further message in the body, with a size limit of its own. See store_txn_deliver_each(). */
 void store_body_next(struct store_body *body);
+/* Copies n bytes. 0, -EINVAL beyond the end, or -EIO. */
+int store_body_read(const struct store_body *body, uint64_t offset, void *out, size_t n);
 uint64_t store_body_size(const struct store_body *body);
 void store_body_free(struct store_body **body);
 
@@ -85,7 +87,8 @@ void store_body_free(struct store_body **body);
  * change of flags and an expunge are one each, so a move is two. */
 int store_txn_new(struct store *store, struct store_txn **out);
 /* Takes *body (it is NULL afterwards, also on failure) for n >= 1 recipients: one body record and n entries. Hashes: call it on the
- * thread that may spend the time. The transaction must be empty. */
+ * thread that may spend the time. The transaction must be empty. The entries of deliveries with their own message come last; if
+ * all have one, *body may be NULL. The report of a filed delivery that is united with another is zero. */
 int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
 		      size_t n);
 /* The same for a body that holds n messages in a row: each delivery gets the next size bytes. Holds them in memory. */
@@ -93,6 +96,16 @@ int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, cons
 			   size_t n);
 /* Removes a message from its mailbox. */
 int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message);
+/* The same, but the commit fails with -ENOENT if the message is gone. */
+int store_txn_expunge_present(struct store_txn *txn, const struct store_account *account,
+			      const struct store_message *message);
+/*
+ * Edits a property; those of one transaction belong to one account. Conditions refer to the state before it, at the Unix time
+ * now, and the last edit of a key wins. -ENAMETOOLONG, -EFBIG, -EINVAL. The commit fails with -EEXIST, -ESTALE, -ENOENT if the
+ * account is gone, or -EMLINK if the transaction alone exceeds STORE_PROPERTIES_EXPIRING.
+ */
+int store_txn_property(struct store_txn *txn, const struct store_account *account,
+		       const struct store_property_edit *edit, uint64_t now);
 /* A new entry in mailbox that refers to the same body, with date, strings and keyword set of the message. -ENOENT, here or from the commit: the message
  * or the mailbox is gone; so a copy never refers to a body that is not there. A move is this and then store_txn_expunge(): -EINVAL if they
  * come the other way round. [blocks] if the index does not have the message yet. */
@@ -199,6 +212,16 @@ int store_each_subscription(struct store *store, const struct store_id *account,
 			    int (*each)(const char *name, void *arg), void *arg);
 /* "" = free. As far as the index has come. */
 int store_keywords(struct store *store, const struct store_id *account, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX]);
+
+struct store_property_query {
+	const char *key;
+	bool prefix; /* all keys that begin with it; otherwise -ENOENT if it is absent */
+	bool keys_only;
+	uint64_t now; /* Unix seconds */
+};
+/* Calls each() after a barrier, in order of keys, until it returns nonzero, which is returned. [blocks] */
+int store_each_property(struct store *store, const struct store_id *account, const struct store_property_query *query,
+			int (*each)(const struct store_property *property, void *arg), void *arg);
 
 /* Opens a message for reading: finds it and pins its segment. return_path and delivered_to are owned by the reader. */
 int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out);

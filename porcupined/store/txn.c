@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/filing.h"
 #include "porcupined/store/keywords.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -65,12 +66,28 @@ static void take_for_granted(struct store_txn *t, enum txn_guard guard, uint64_t
 
 	rows[n - 1].guard = guard;
 	rows[n - 1].expected = expected;
-	if (guard == TXN_GUARD_PLACE)
+	t->filtering |= guard >= TXN_GUARD_FILING;
+	if (guard == TXN_GUARD_FILING)
+		t->filed = t->modern = true;
+	else if (guard == TXN_GUARD_PLACE)
 		t->placed = true;
 	else if (guard == TXN_GUARD_MARK)
 		t->marked = true;
 	else
 		t->guarded = true;
+}
+
+/* Whether a filing may resolve differently after the record. */
+static bool record_renames(uint8_t type, const uint8_t *payload, size_t n)
+{
+	const unsigned types = 1u << RECORD_ACCOUNT | 1u << RECORD_ACCOUNT_REMOVED | 1u << RECORD_MAILBOX |
+			       1u << RECORD_MAILBOX_REMOVED | 1u << RECORD_SUBSCRIPTION |
+			       1u << RECORD_SUBSCRIPTION_REMOVED | 1u << RECORD_KEYWORD;
+	struct record_attribute attribute;
+
+	if (type != RECORD_ATTRIBUTE)
+		return types >> type & 1;
+	return !record_get_attribute(payload, n, &attribute) && attribute.kind == STORE_ATTRIBUTE_USES;
 }
 
 static int end(struct store_txn *t, size_t at, uint8_t type, uint16_t bucket, const struct store_id *account,
@@ -97,6 +114,7 @@ static int end(struct store_txn *t, size_t at, uint8_t type, uint16_t bucket, co
 	keel_buffer_append(&t->records, &row, sizeof(row));
 	t->space += record_space(row.record.length);
 	t->modern |= type >= RECORD_MAILBOX_REMOVED;
+	t->renames |= record_renames(type, t->small.data + at + RECORD_HEADER, row.record.length);
 	t->hidden |= store_id_is_hidden(&row.record.account);
 	t->urgent |= store_id_has_kind(&row.record.account, STORE_OUTBOX);
 	return t->small.failed ? t->small.failed : t->records.failed;
@@ -119,6 +137,7 @@ int txn_record_append(struct store_txn *t, const struct txn_record *row, const v
 	rows = txn_records(t, &n);
 	rows[n - 1].source = row->source;
 	rows[n - 1].mail = row->mail;
+	rows[n - 1].skipped = row->skipped;
 	t->removes |= record->type == RECORD_MAILBOX_REMOVED || record->type == RECORD_ACCOUNT_REMOVED;
 	return 0;
 }
@@ -130,9 +149,19 @@ static struct record_text text_of(const char *text)
 	return (struct record_text){ text, n > UINT16_MAX ? UINT16_MAX : (uint16_t)n };
 }
 
-int store_txn_deliver(struct store_txn *t, struct store_body **body, const struct store_delivery *deliveries, size_t n)
+/* The entry of a hidden account keeps the filing in its text, for the hand-over. */
+static int entry_put_filed(struct store_txn *t, struct record_entry *e, const struct store_delivery *d)
 {
-	return txn_deliver_as(t, body, NULL, deliveries, n);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = UINT16_MAX };
+
+	if (d->mailbox || strchr(d->delivered_to, FILING_SEPARATOR))
+		return -EINVAL;
+	keel_buffer_puts(&text, d->delivered_to);
+	if (filing_append(&text, d->filing))
+		return text.failed;
+	e->delivered_to = (struct record_text){ (const char *)text.data, (uint16_t)text.len };
+	t->filtering = true;
+	return record_put_entry(&t->small, e);
 }
 
 int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct store_id *id,
@@ -143,7 +172,7 @@ int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct s
 	size_t rows;
 	int error;
 
-	if (t->body || t->records.len || !n || n > UINT16_MAX - 1u) {
+	if (!b || t->body || t->records.len || !n || n > UINT16_MAX - 1u) {
 		store_body_free(&b);
 		return -EINVAL;
 	}
@@ -176,14 +205,18 @@ int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct s
 			return -EINVAL;
 		t->extended |= e.keywords.len || e.uidl.len;
 		at = begin(t);
-		record_put_entry(&t->small, &e);
-		error = end(t, at, RECORD_ENTRY, d->bucket, &d->account, NULL);
+		error = d->filing ? entry_put_filed(t, &e, d) : record_put_entry(&t->small, &e);
+		if (!error)
+			error = end(t, at, RECORD_ENTRY, d->bucket, &d->account, NULL);
 		if (error)
 			return error;
 		txn_records(t, &rows)[i + 1].mail = d->size;
 		if (memcmp(&e.mailbox, &d->account, sizeof(e.mailbox))) {
 			take_for_granted(t, TXN_GUARD_PLACE, 0);
 			t->modern = true;
+		} else if ((d->filing || (d->origin.lsn && strchr(d->delivered_to, FILING_SEPARATOR))) &&
+			   !store_id_is_hidden(&d->account)) {
+			take_for_granted(t, TXN_GUARD_FILING, 0);
 		}
 	}
 	return 0;
@@ -198,6 +231,16 @@ int store_txn_expunge(struct store_txn *t, const struct store_account *account, 
 		t->expunged = e.target;
 	record_put_expunge(&t->small, &e);
 	return end(t, at, RECORD_EXPUNGE, account->bucket, &account->id, &message->id);
+}
+
+int store_txn_expunge_present(struct store_txn *t, const struct store_account *account,
+			      const struct store_message *message)
+{
+	const int r = store_txn_expunge(t, account, message);
+
+	if (!r)
+		take_for_granted(t, TXN_GUARD_PRESENT, 0);
+	return r;
 }
 
 /* Does the transaction expunge this message already? Whoever moves some goes through them in order, so it is seldom looked for. */
@@ -322,6 +365,10 @@ void txn_report(const struct store_txn *t)
 		struct record_entry e;
 		struct record_flags f;
 
+		if (rows[i].skipped >= left)
+			return;
+		out += rows[i].skipped;
+		left -= rows[i].skipped;
 		if (t->change) { /* flags_evaluate() has reported the rest */
 			if (r->type == RECORD_FLAGS && rows[i].expected < left &&
 			    !record_get_flags(payload, r->length, &f)) {

@@ -97,9 +97,10 @@ struct store_filing {
 
 /* Where a hand-over comes from: see store_txn_handover(). */
 struct store_origin {
-	uint64_t lsn;              /* of its entry in the outbox */
-	uint64_t start, length;    /* of its message in the body; adjacent deliveries may share one */
-	struct store_id reference; /* if it is a store_reference_id(), the message stays with its holder */
+	uint64_t lsn;           /* of its entry in the outbox */
+	uint64_t start, length; /* of its message in the body; adjacent deliveries may share one */
+	/* If it is a store_reference_id(), the message stays with its holder, and a nonzero start only identifies it. */
+	struct store_id reference;
 };
 
 /* One recipient of a body. Strings are copied. */

@@ -92,15 +92,15 @@ END_TEST
 
 START_TEST(the_only_shard_needs_the_queues_id)
 {
-	const struct store_id id = { { 9 } };
+	const struct store_account queue = { { { 9 } }, 77 };
 	struct handover_holder holder = { 0, 4095 };
 	struct store_delivery delivery = queued();
 
 	delivery.account = (struct store_id){ { 0 } };
 	ck_assert_int_eq(handover_plan_build(&plan, &holder, &delivery, 1), -EREMOTE);
-	holder.queue = &id;
+	holder.queue = &queue;
 	ck_assert_int_eq(handover_plan_build(&plan, &holder, &delivery, 1), 0);
-	ck_assert(plan.local == 1 && plan.deliveries->bucket == 3000 && plan.deliveries->account.octet[0] == 9);
+	ck_assert(plan.local == 1 && plan.deliveries->bucket == 77 && plan.deliveries->account.octet[0] == 9);
 }
 END_TEST
 
