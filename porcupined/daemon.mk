@@ -7,8 +7,9 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard disco
 NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE += $(patsubst %,porcupined/delivery/%.c,envelope envelope_entry job posting recipient) porcupined/outbound/jobs.c
-NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin transfer handover mail queue auth smtp pop3 imap message store keel
-NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib
+NODE += porcupined/serve/managesieve_server.c
+NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin script managesieve sieve transfer handover mail queue auth smtp pop3 imap message store keel
+NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib libpcre2-8
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
@@ -17,5 +18,5 @@ $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
-	dashboard.listen=127.0.0.1:9727 \
+	dashboard.listen=127.0.0.1:9727 'managesieve.listen=*:4190' \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace))

@@ -29,6 +29,7 @@ static struct site site_of(const struct node *node)
 	site.ports[SITE_##listener] = node->rules->tls ? listener_port(node, #listener) : 0;
 	SITE_SERVICES(X)
 #undef X
+	site.managesieve_port = node->rules->tls ? listener_port(node, "managesieve") : 0;
 	return site;
 }
 

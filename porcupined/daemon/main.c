@@ -24,6 +24,7 @@
 #include "porcupined/node/node.h"
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/serve/imap_server.h"
+#include "porcupined/serve/managesieve_server.h"
 #include "porcupined/serve/pop3_server.h"
 #include "porcupined/serve/smtp_server.h"
 #include "porcupined/trace/trace.h"
@@ -49,6 +50,7 @@ static const struct listener_kind kinds[] = {
 	{ "pop3s", &pop3_server_kind, offsetof(struct node_settings, pop3s_listen), true },
 	{ "imap", &imap_server_kind, offsetof(struct node_settings, imap_listen), false },
 	{ "imaps", &imap_server_kind, offsetof(struct node_settings, imaps_listen), true },
+	{ "managesieve", &managesieve_server_kind, offsetof(struct node_settings, managesieve_listen), false },
 };
 
 /* ---- as root ------------------------------------------------------------------------------------- */

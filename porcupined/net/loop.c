@@ -60,6 +60,8 @@ static uint64_t timeout_of(const struct loop *loop, enum loop_list list)
 		return loop->rules->pop3_timeout;
 	case LOOP_IMAP:
 		return loop->rules->imap_timeout;
+	case LOOP_MANAGESIEVE:
+		return loop->rules->managesieve_timeout;
 	default:
 		return loop->rules->tls_timeout;
 	}

@@ -14,7 +14,7 @@
 
 #define LOOP_INPUT (64u << 10)
 
-enum loop_list { LOOP_BRIEF, LOOP_SMTP, LOOP_POP3, LOOP_IMAP, LOOP_LISTS };
+enum loop_list { LOOP_BRIEF, LOOP_SMTP, LOOP_POP3, LOOP_IMAP, LOOP_MANAGESIEVE, LOOP_LISTS };
 
 struct loop_chain {
 	struct connection *first, *last; /* longest idle first */

@@ -55,6 +55,17 @@ static const struct keel_metric imap_rows[] = {
 #undef X
 };
 
+static const struct keel_metric managesieve_rows[] = {
+#define X(name_, response_, code_, text_, counter_, description_) \
+	{ .name = "porcupined_managesieve_refused_total", \
+	  .label = "reason=\"" counter_ "\"", \
+	  .help = "Negative ManageSieve replies.", \
+	  .kind = KEEL_COUNTER, \
+	  .counter = &node_metric.managesieve_refused[MANAGESIEVE_REASON_##name_] },
+	MANAGESIEVE_REASONS(X)
+#undef X
+};
+
 int node_metrics_write(struct keel_buffer *out)
 {
 	const struct keel_metric *store;
@@ -66,6 +77,7 @@ int node_metrics_write(struct keel_buffer *out)
 	keel_metric_write(smtp_rows + 1, KEEL_COUNT(smtp_rows) - 1, out);
 	keel_metric_write(pop3_rows + 1, KEEL_COUNT(pop3_rows) - 1, out);
 	keel_metric_write(imap_rows + 1, KEEL_COUNT(imap_rows) - 1, out);
+	keel_metric_write(managesieve_rows + 1, KEEL_COUNT(managesieve_rows) - 1, out);
 	keel_metric_write(store, n, out);
 	return out->failed;
 }

@@ -4,6 +4,7 @@
 #define PORCUPINED_NODE_METRICS_H
 
 #include "porcupined/imap/imap.h"
+#include "porcupined/managesieve/managesieve.h"
 #include "porcupined/pop3/pop3.h"
 #include "porcupined/smtp/smtp.h"
 #include "tools/lib/keel/metric.h"
@@ -15,11 +16,13 @@
 	X(COUNTER,   submission_connections, "porcupined_connections_total", "protocol=\"submission\"", "Connections accepted, by protocol.") \
 	X(COUNTER,   pop3_connections, "porcupined_connections_total", "protocol=\"pop3\"", "Connections accepted, by protocol.") \
 	X(COUNTER,   imap_connections, "porcupined_connections_total", "protocol=\"imap\"", "Connections accepted, by protocol.") \
+	X(COUNTER,   managesieve_connections, "porcupined_connections_total", "protocol=\"managesieve\"", "Connections accepted, by protocol.") \
 	X(GAUGE,     smtp_sessions,    "porcupined_sessions", "protocol=\"smtp\"", "Open sessions, by protocol.") \
 	X(GAUGE,     lmtp_sessions,    "porcupined_sessions", "protocol=\"lmtp\"", "Open sessions, by protocol.") \
 	X(GAUGE,     submission_sessions, "porcupined_sessions", "protocol=\"submission\"", "Open sessions, by protocol.") \
 	X(GAUGE,     pop3_sessions,    "porcupined_sessions", "protocol=\"pop3\"", "Open sessions, by protocol.") \
 	X(GAUGE,     imap_sessions,    "porcupined_sessions", "protocol=\"imap\"", "Open sessions, by protocol.") \
+	X(GAUGE,     managesieve_sessions, "porcupined_sessions", "protocol=\"managesieve\"", "Open sessions, by protocol.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
@@ -80,6 +83,7 @@ struct node_metrics {
 #undef X
 	_Atomic uint64_t smtp_refused[SMTP_REASON_COUNT];
 	_Atomic uint64_t pop3_refused[POP3_REASON_COUNT];
+	_Atomic uint64_t managesieve_refused[MANAGESIEVE_REASON_COUNT];
 	_Atomic uint64_t imap_refused[IMAP_REASON_COUNT];
 };
 

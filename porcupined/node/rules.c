@@ -110,6 +110,11 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.errors = (unsigned)s->errors,
 		.logins = (unsigned)s->logins,
 	};
+	r->managesieve = (struct managesieve_config){
+		.starttls = tls != NULL,
+		.errors = (unsigned)s->errors,
+		.logins = (unsigned)s->logins,
+	};
 	r->imap = (struct imap_config){
 		.hostname = r->hostname,
 		.starttls = tls != NULL,
@@ -124,6 +129,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->smtp_timeout = s->smtp_timeout;
 	r->pop3_timeout = s->pop3_timeout;
 	r->imap_timeout = s->imap_timeout;
+	r->managesieve_timeout = s->managesieve_timeout;
 	r->tls_timeout = s->tls_timeout;
 	r->connections = s->connections;
 	r->connections_per_address = s->connections_per_address;
@@ -137,6 +143,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->exempt_loopback = s->exempt_loopback;
 	r->pop3_plaintext = s->pop3_plaintext;
 	r->imap_plaintext = s->imap_plaintext;
+	r->managesieve_plaintext = s->managesieve_plaintext;
 	r->submission_plaintext = s->submission_plaintext;
 	*out = r;
 	return 0;

@@ -13,6 +13,7 @@
 #include "porcupined/imap/imap.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/settings.h"
+#include "porcupined/managesieve/managesieve.h"
 #include "porcupined/pop3/pop3.h"
 #include "porcupined/smtp/smtp.h"
 #include "porcupined/store/types.h"
@@ -30,10 +31,11 @@ struct rules {
 	struct smtp_config smtp, lmtp, submission, sendmail;
 	struct networks relay_networks;
 	struct pop3_config pop3;
+	struct managesieve_config managesieve; /* without the limits of Sieve */
 	struct imap_config imap;
 	struct store_mailbox_names default_mailboxes;
 	struct tls *tls; /* NULL = none; a reference */
-	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
+	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	struct networks trusted, proxies;
@@ -41,7 +43,7 @@ struct rules {
 	uint64_t cache_seconds;
 	unsigned auth_cost;
 	bool exempt_loopback;
-	bool pop3_plaintext, imap_plaintext, submission_plaintext;
+	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	struct rules_queue {
 		char smarthost_user[320], smarthost_password[512]; /* "" = nobody logs in */
 		enum queue_tls tls;

@@ -70,6 +70,13 @@ static const struct keel_setting rows[] = {
 	{ "pop3.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(pop3_plaintext), "false",
 	  .help = "Allow POP3 logins without TLS on loopback." },
 
+	{ "managesieve.listen", KEEL_SETTING_STRINGS, AT(managesieve_listen), "", .restart = true,
+	  .help = "Listen addresses for ManageSieve with STARTTLS." },
+	{ "managesieve.timeout", KEEL_SETTING_SECONDS, AT(managesieve_timeout), "30m", 1, 86400,
+	  .help = "Idle timeout of ManageSieve sessions; RFC 5804 requires at least 30 minutes." },
+	{ "managesieve.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(managesieve_plaintext), "false",
+	  .help = "Allow ManageSieve logins without TLS on loopback." },
+
 	{ "imap.listen", KEEL_SETTING_STRINGS, AT(imap_listen), "*:143", .restart = true,
 	  .help = "Listen addresses for IMAP with STARTTLS." },
 	{ "imaps.listen", KEEL_SETTING_STRINGS, AT(imaps_listen), "*:993", .restart = true,
@@ -395,6 +402,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 	    check_endpoints("pop3s.listen", s->pop3s_listen, error) ||
 	    check_endpoints("imap.listen", s->imap_listen, error) ||
 	    check_endpoints("imaps.listen", s->imaps_listen, error) ||
+	    check_endpoints("managesieve.listen", s->managesieve_listen, error) ||
 	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
 		return -EINVAL;
 	if (!strncmp(s->metrics_listen, "unix:", 5)) {

@@ -13,6 +13,7 @@ struct node_settings {
 	uint64_t loops, workers;
 
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
+	char **managesieve_listen;
 	char **imap_default_mailboxes;
 	bool imap_compress;
 	char **submission_listen, **submissions_listen;
@@ -35,9 +36,9 @@ struct node_settings {
 	char *origin;
 	char **relay_networks, **sendmail_listen;
 	uint64_t quota;
-	uint64_t smtp_timeout, pop3_timeout, imap_timeout, tls_timeout;
+	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t imap_cache_size;
-	bool pop3_plaintext, imap_plaintext, submission_plaintext;
+	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t recipients, messages, commands, errors, logins;

@@ -82,6 +82,9 @@ json_t *site_records(const struct site *site, const char *domain, json_t *exchan
 		if (site->ports[i])
 			record_add(records, json_sprintf("_%s._tcp.%s.", services[i].name, domain), "SRV",
 				   json_sprintf("%u 1 %u %s.", 10 * i, site->ports[i], site->host));
+	if (site->managesieve_port) /* RFC 5804 1.8 */
+		record_add(records, json_sprintf("_sieve._tcp.%s.", domain), "SRV",
+			   json_sprintf("0 1 %u %s.", site->managesieve_port, site->host));
 	if (site->autoconfig_port)
 		record_add(records, json_sprintf("autoconfig.%s.", domain), "CNAME", json_sprintf("%s.", site->host));
 	if (site->autoconfig_port && site->autoconfig_port != 80)

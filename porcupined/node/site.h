@@ -27,6 +27,7 @@ enum site_service {
 struct site {
 	const char *host;                   /* to which clients connect */
 	unsigned ports[SITE_SERVICE_COUNT]; /* 0: not offered */
+	unsigned managesieve_port;
 	unsigned autoconfig_port;
 	bool smarthost;
 };

@@ -11,7 +11,7 @@
 
 #define FILE_MAX (16u << 20)
 
-static int file_read(const char *path, struct keel_buffer *text)
+int input_read(const char *path, struct keel_buffer *text)
 {
 	KEEL_AUTO_CLOSE int fd = strcmp(path, "-") != 0 ? open(path, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
 	char chunk[16384];
@@ -50,7 +50,7 @@ int alias_fill_import(const struct given *given, char **operands, int n, json_t 
 		return -ENOMEM;
 	ret = given->domain ? operand_set(request, "domain", given->domain, error) : 0;
 	if (!ret)
-		ret = alias_file_parse(operands[0], file_read, rules, error);
+		ret = alias_file_parse(operands[0], input_read, rules, error);
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
 		return ret;
 	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file",

@@ -34,6 +34,9 @@ static const struct keel_option alias_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect a user's mail." },
 	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain of names that have none." },
 };
+static const struct keel_option script_rows[] = {
+	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also make it the active script." },
+};
 static const struct keel_option compact_rows[] = {
 	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
@@ -188,7 +191,7 @@ static int fill_compact(const struct given *given, char **operands, int n, json_
 	return json_object_set_new(request, "min_dead", json_integer((json_int_t)given->min_dead)) ? -ENOMEM : 0;
 }
 
-static int set_path(json_t *request, const char *given, struct keel_buffer *error)
+int set_path(json_t *request, const char *given, struct keel_buffer *error)
 {
 	char here[PATH_MAX], path[2 * PATH_MAX];
 
@@ -266,6 +269,13 @@ static const struct command rows[] = {
 	{ { "alias import", "FILE", "Import an aliases or virtual file.", alias_rows, KEEL_COUNT(alias_rows), 1, 1 }, "alias.import", alias_fill_import, alias_show, true },
 	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Remove an alias.", NULL, 0, 1, 1 }, "alias.remove", fill_address, show_removed, true },
+	{ { "sieve put", "ADDRESS NAME [FILE]", "Check and store a Sieve script.", script_rows, KEEL_COUNT(script_rows), 2, 3 }, "sieve.put", script_fill_put, NULL, true },
+	{ { "sieve get", "ADDRESS [NAME]", "Print a Sieve script.", NULL, 0, 1, 2 }, "sieve.get", script_fill_name, script_show, true },
+	{ { "sieve list", "ADDRESS", "List an account's scripts.", NULL, 0, 1, 1 }, "sieve.list", script_fill_name, script_show_list, true },
+	{ { "sieve activate", "ADDRESS NAME", "Run a script on new mail.", NULL, 0, 2, 2 }, "sieve.activate", script_fill_name, NULL, true },
+	{ { "sieve deactivate", "ADDRESS", "Run no script on new mail.", NULL, 0, 1, 1 }, "sieve.deactivate", script_fill_name, NULL, true },
+	{ { "sieve remove", "ADDRESS NAME", "Remove an inactive script.", NULL, 0, 2, 2 }, "sieve.remove", script_fill_name, NULL, true },
+	{ { "sieve import", "ADDRESS HOME", "Import Dovecot's scripts.", NULL, 0, 2, 2 }, "sieve.import", script_fill_import, script_show_import, true },
 	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },
 	{ { "queue show", "ENTRY", "Show a queue entry.", NULL, 0, 1, 1 }, "queue.show", fill_entries, show_entry, true },
 	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },

@@ -32,6 +32,7 @@ struct given {
 	bool force;
 	bool cancel;
 	bool verify;
+	bool activate;
 	const char *format;
 	const char *mailbox;
 	const char *domain;
@@ -55,6 +56,8 @@ struct command {
 };
 
 extern const struct keel_subcommands commands; /* of struct command */
+/* Sets the member "path" to an absolute path. Returns 0, or -errno with error. */
+int set_path(json_t *request, const char *given, struct keel_buffer *error);
 
 /* show.c */
 /* A text member of an object, or "". */
@@ -85,9 +88,19 @@ int trace_fill(const struct given *given, char **operands, int n, json_t *reques
 int trace_show(json_t *answer, FILE *out);
 
 /* alias.c */
+/* Appends a file, or for "-" standard input. Returns 0 or -errno; -EFBIG above 16 MiB. */
+int input_read(const char *path, struct keel_buffer *text);
 int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int alias_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int alias_show(json_t *answer, FILE *out);
+
+/* script.c */
+int script_fill_name(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int script_fill_put(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int script_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int script_show(json_t *answer, FILE *out);
+int script_show_list(json_t *answer, FILE *out);
+int script_show_import(json_t *answer, FILE *out);
 
 /* cluster.c */
 /* Sets a text member. Returns 0, or -EINVAL with error. */

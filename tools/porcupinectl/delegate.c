@@ -20,7 +20,7 @@ static const struct {
 } modes[] = {
 	{ "backup", KEEL_FILES_UPDATE, backup_names }, { "restore", KEEL_FILES_READ, backup_names },
 	{ "user.import", KEEL_FILES_READ, NULL },      { "export", KEEL_FILES_CREATE, NULL },
-	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL },
+	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL }, { "sieve.import", KEEL_FILES_READ_UNTRUSTED, NULL },
 };
 
 bool delegate_init(struct delegate *delegate, json_t *request)

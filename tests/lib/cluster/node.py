@@ -176,6 +176,13 @@ class Node(Endpoint):
 		for key in ("tls.certificate", "tls.key", "dashboard.password_file"):
 			self.settings[key] = os.path.join(self.directory, key)
 
+	def managesieve_enable(self, tls=False):
+		self.ports["managesieve"] = port_allocate()
+		self.settings["managesieve.listen"] = [f"127.0.0.1:{self.ports['managesieve']}"]
+		self.settings["managesieve.plaintext_on_loopback"] = not tls
+		for key in ("tls.certificate", "tls.key") if tls else ():
+			self.settings[key] = os.path.join(self.directory, key)
+
 	def launch(self):
 		with open(self.config, "w", encoding="utf-8") as file:
 			file.write(settings_format(self.settings))

@@ -80,7 +80,7 @@ settings_print() {
 	for listener in lmtp pop3s imaps submissions; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; };"
 	done
-	for listener in pop3 imap submission; do
+	for listener in pop3 imap submission managesieve; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; plaintext_on_loopback = true; };"
 	done
 	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
@@ -89,7 +89,7 @@ settings_print() {
 
 # node_prepare N COUNT: also stops a node that runs with other settings
 node_prepare() {
-	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps metrics submission submissions autoconfig dashboard)
+	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps managesieve metrics submission submissions autoconfig dashboard)
 	directory=$(node_directory "$1")
 	mkdir -p "$directory"/{run,tls,store,trace} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
 	chmod 755 "$directory" "$directory/run"

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verbs for Sieve scripts, and the import of a Dovecot user's. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/script/script.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/files.h"
+
+#define DOVECOT_DIRECTORY "sieve"
+#define DOVECOT_ACTIVE ".dovecot.sieve"
+#define DOVECOT_SUFFIX ".sieve"
+#define DOVECOT_PLAIN_NAME "dovecot.orig" /* of an active script that is no link */
+
+/* One script of an account. */
+struct subject {
+	const struct admin *admin;
+	struct store_account account;
+	const char *name;
+	struct sieve_error syntax;
+};
+
+/* With named, the request must have a script's name. */
+static int subject_init(struct subject *subject, const struct admin *admin, json_t *request, bool named,
+			struct keel_buffer *error)
+{
+	char address[STORE_ADDRESS_MAX];
+	int ret = admin_address(request, address, error);
+
+	*subject = (struct subject){ .admin = admin, .name = "" };
+	if (!ret && named)
+		ret = admin_text(request, "name", &subject->name, error);
+	return ret ? ret : admin_account(admin, address, &subject->account, error);
+}
+
+/* Describes a result of script.h, and returns it. */
+static int subject_explain(const struct subject *subject, int ret, struct keel_buffer *error)
+{
+	const char *address = subject->account.address, *name = subject->name;
+
+	switch (ret) {
+	case 0:
+		return 0;
+	case -EBADMSG:
+		if (!*subject->syntax.text)
+			break;
+		return admin_say(error, ret, "script %s: line %u: %s", name, subject->syntax.line,
+				 subject->syntax.text);
+	case -EILSEQ:
+		return admin_say(error, ret, "a script's name is 1 to %zu bytes of UTF-8 without control characters",
+				 SCRIPT_NAME_MAX);
+	case -EFBIG:
+		return admin_say(error, ret, "script %s is larger than %u KiB", name, SIEVE_SCRIPT_MAX >> 10);
+	case -EMLINK:
+		return admin_say(error, ret, "no room for script %s: %s has %d scripts; remove one", name, address,
+				 SCRIPT_COUNT_MAX);
+	case -ENOENT:
+		return admin_say(error, ret, "%s has no script %s (porcupinectl sieve list %s)", address, name,
+				 address);
+	case -ETXTBSY:
+		return admin_say(error, ret,
+				 "script %s is active: deactivate it first (porcupinectl sieve deactivate %s)", name,
+				 address);
+	case -EPERM:
+		return admin_say(error, ret, "%s is a mailing list, which cannot have scripts", address);
+	case -ESRCH:
+		return admin_say(error, ret, "no such user: %s", address);
+	default:
+		break;
+	}
+	return admin_change_failed(subject->admin, ret, address, error);
+}
+
+static int subject_answer(const struct subject *subject, int ret, json_t **result, struct keel_buffer *error)
+{
+	if (!ret)
+		*result = json_pack("{s:s, s:s}", "address", subject->account.address, "name", subject->name);
+	return subject_explain(subject, ret, error);
+}
+
+ADMIN_RUN(admin_script_put)
+{
+	const json_t *source = json_object_get(request, "script");
+	const unsigned flags = json_is_true(json_object_get(request, "activate")) ? SCRIPT_ACTIVATE : 0;
+	struct subject subject;
+	int ret = subject_init(&subject, admin, request, true, error);
+
+	if (ret)
+		return ret;
+	if (!json_is_string(source))
+		return admin_say(error, -EINVAL, "\"script\" is missing");
+	ret = script_put(admin->mail, &subject.account, subject.name, json_string_value(source),
+			 json_string_length(source), flags, &subject.syntax);
+	return subject_answer(&subject, ret, result, error);
+}
+
+ADMIN_RUN(admin_script_get)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
+	const bool named = json_object_get(request, "name");
+	struct script_list list = { 0 };
+	struct subject subject;
+	int ret = subject_init(&subject, admin, request, named, error);
+
+	if (ret)
+		return ret;
+	if (!named)
+		ret = script_list(admin->mail, &subject.account, &list);
+	for (size_t i = 0; i < list.n; i++)
+		if (list.rows[i].active)
+			subject.name = list.rows[i].name;
+	if (!ret && !*subject.name)
+		return admin_say(error, -ENOENT, "%s has no active script", subject.account.address);
+	if (!ret)
+		ret = script_get(admin->mail, &subject.account, subject.name, &source);
+	ret = subject_answer(&subject, ret, result, error);
+	if (!ret && json_object_set_new(*result, "script", json_string(keel_buffer_text(&source)))) {
+		json_decref(keel_take(*result));
+		return admin_say(error, -ENOMEM, "cannot encode script %s", subject.name);
+	}
+	return ret;
+}
+
+ADMIN_RUN(admin_script_list)
+{
+	struct script_list list;
+	struct subject subject;
+	json_t *rows;
+	int ret = subject_init(&subject, admin, request, false, error);
+
+	if (!ret)
+		ret = subject_explain(&subject, script_list(admin->mail, &subject.account, &list), error);
+	if (ret)
+		return ret;
+	rows = json_array();
+	for (size_t i = 0; i < list.n; i++)
+		json_array_append_new(rows, json_pack("{s:s, s:I, s:b}", "name", list.rows[i].name, "size",
+						      (json_int_t)list.rows[i].size, "active", list.rows[i].active));
+	*result = json_pack("{s:s, s:o}", "address", subject.account.address, "scripts", rows);
+	return 0;
+}
+
+static int subject_change(const struct admin *admin, json_t *request, bool named, typeof(script_remove) *change,
+			  json_t **result, struct keel_buffer *error)
+{
+	struct subject subject;
+	const int ret = subject_init(&subject, admin, request, named, error);
+
+	return ret ? ret : subject_answer(&subject, change(admin->mail, &subject.account, subject.name), result, error);
+}
+
+ADMIN_RUN(admin_script_activate)
+{
+	return subject_change(admin, request, true, script_activate, result, error);
+}
+
+ADMIN_RUN(admin_script_deactivate)
+{
+	return subject_change(admin, request, false, script_activate, result, error);
+}
+
+ADMIN_RUN(admin_script_remove)
+{
+	return subject_change(admin, request, true, script_remove, result, error);
+}
+
+struct import {
+	struct subject subject;
+	struct keel_files files;
+	char active[NAME_MAX + 1]; /* the file that the link names */
+	json_t *rows;
+	unsigned failed;
+};
+
+/* Stops after the limit, which is enough for script_put() to refuse the script. */
+static int import_read(struct import *import, const char *file, struct keel_buffer *source)
+{
+	KEEL_AUTO_CLOSE int fd = keel_files_open(&import->files, file);
+	char chunk[16384];
+	ssize_t n = 0;
+
+	if (fd < 0)
+		return fd;
+	while (source->len <= SIEVE_SCRIPT_MAX && (n = read(fd, chunk, sizeof(chunk))) > 0)
+		if (keel_buffer_append(source, chunk, (size_t)n))
+			return source->failed;
+	return n < 0 ? -errno : 0;
+}
+
+/* File names are the user's, and may hold any bytes. */
+static json_t *import_text(const char *text)
+{
+	const bool utf8 = keel_is_utf8((const uint8_t *)text, strlen(text));
+	char copy[1024];
+
+	snprintf(copy, sizeof(copy), "%s", text);
+	for (char *at = copy; *at; at++)
+		if ((uint8_t)*at < ' ' || *at == 0x7f || (!utf8 && (uint8_t)*at > 0x7f))
+			*at = '?';
+	return json_string(copy);
+}
+
+/* cause is NULL unless the script was left out. */
+static void import_report(struct import *import, const char *file, const char *outcome, bool active, const char *cause)
+{
+	json_array_append_new(import->rows,
+			      json_pack("{s:o, s:s, s:b, s:o*}", "file", import_text(file), "outcome", outcome,
+					"active", active, "error", cause ? import_text(cause) : NULL));
+	import->failed += cause != NULL;
+}
+
+static void import_script(struct import *import, const char *file, const char *name, bool active)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	struct subject subject = import->subject;
+	int ret = import_read(import, file, &source);
+
+	if (ret) {
+		import_report(import, file, "failed", active,
+			      ret == -ELOOP ? "symbolic links are not followed" : strerror(-ret));
+		return;
+	}
+	subject.name = name;
+	ret = script_put(subject.admin->mail, &subject.account, name, source.data, source.len,
+			 SCRIPT_EXCLUSIVE | (active ? SCRIPT_ACTIVATE : 0), &subject.syntax);
+	if (ret && ret != -EEXIST) {
+		subject_explain(&subject, ret, &cause);
+		import_report(import, file, "failed", active, keel_buffer_text(&cause) ?: strerror(ENOMEM));
+	} else {
+		import_report(import, file, ret ? "exists" : "imported", active, NULL);
+	}
+}
+
+/* Imports either the active script or the others. names: see keel_files_list(). */
+static void import_directory(struct import *import, const char *prefix, const struct keel_buffer *names, bool active)
+{
+	const size_t suffix = strlen(DOVECOT_SUFFIX);
+
+	for (size_t at = 0, len; at < names->len; at += len + 1) {
+		const char *leaf = (const char *)names->data + at;
+		char file[sizeof(DOVECOT_DIRECTORY "/") + NAME_MAX], name[NAME_MAX + 1];
+
+		len = strlen(leaf);
+		if (len <= suffix || strcmp(leaf + len - suffix, DOVECOT_SUFFIX) != 0 ||
+		    !strcmp(leaf, DOVECOT_ACTIVE) || active != !strcmp(leaf, import->active))
+			continue;
+		snprintf(file, sizeof(file), "%s%s", prefix, leaf);
+		snprintf(name, sizeof(name), "%.*s", (int)(len - suffix), leaf);
+		import_script(import, file, name, active);
+	}
+}
+
+/* The link may be absolute, and name the home directory on the old host. */
+static void import_set_active(struct import *import, const char *link)
+{
+	const char *slash = strrchr(link, '/');
+
+	snprintf(import->active, sizeof(import->active), "%s", slash ? slash + 1 : link);
+}
+
+static int import_home(struct import *import, const char *link)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	const char *prefix = DOVECOT_DIRECTORY "/";
+	struct keel_file_status status;
+	int ret = keel_files_list(&import->files, DOVECOT_DIRECTORY, &names);
+
+	if (ret == -ENOENT) {
+		prefix = "";
+		ret = keel_files_list(&import->files, "", &names);
+	}
+	if (ret)
+		return ret;
+	/* The active script comes first, in case there are too many. */
+	if (link) {
+		import_set_active(import, link);
+		import_directory(import, prefix, &names, true);
+		if (!json_array_size(import->rows))
+			import_report(import, DOVECOT_ACTIVE, "failed", true,
+				      "the link names none of the user's scripts");
+	} else if (keel_files_stat(&import->files, DOVECOT_ACTIVE, &status) != -ENOENT) {
+		import_script(import, DOVECOT_ACTIVE, DOVECOT_PLAIN_NAME, true);
+	}
+	import_directory(import, prefix, &names, false);
+	return 0;
+}
+
+ADMIN_RUN(admin_script_import)
+{
+	struct import import = { 0 };
+	const char *path;
+	int ret = subject_init(&import.subject, admin, request, false, error);
+
+	if (!ret)
+		ret = admin_path(request, &path, error);
+	if (ret)
+		return ret;
+	keel_files_init(&import.files, path, KEEL_FILES_READ_UNTRUSTED, admin->channel ? *admin->channel : -1);
+	import.rows = json_array();
+	ret = import_home(&import, json_string_value(json_object_get(request, "link")));
+	keel_files_exit(&import.files);
+	if (ret) {
+		json_decref(import.rows);
+		return admin_say(error, ret, "cannot read the scripts in %s: %s", path,
+				 ret == -ELOOP ? "symbolic links are not followed; name the real directory"
+					       : strerror(-ret));
+	}
+	*result = json_pack("{s:s, s:s, s:o, s:i}", "address", import.subject.account.address, "path", path, "scripts",
+			    import.rows, "failed", import.failed);
+	return 0;
+}
