@@ -9,6 +9,9 @@ NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE += $(patsubst %,porcupined/delivery/%.c,envelope envelope_entry job posting recipient) porcupined/outbound/jobs.c
 NODE += porcupined/serve/managesieve_server.c
 NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin script managesieve sieve transfer handover mail queue auth smtp pop3 imap message store keel
+NODE += $(patsubst %,porcupined/%.c,daemon/check_milter net/client_name node/milters)
+NODE += $(patsubst %,porcupined/serve/%.c,filter_call filtering filtering_apply)
+NODE_PARTS := milter $(NODE_PARTS)
 NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib libpcre2-8
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))

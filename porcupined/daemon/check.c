@@ -46,5 +46,7 @@ int daemon_check(const struct keel_preflight *check, const void *settings)
 		ret = tls_check(check, s);
 	if (!ret && *s->trace_path)
 		ret = keel_preflight_directory(check, "trace.path", s->trace_path);
-	return ret ? ret : keel_preflight_directory(check, "store.path", s->store_path);
+	if (!ret)
+		ret = keel_preflight_directory(check, "store.path", s->store_path);
+	return ret ? ret : daemon_check_milters(check, s);
 }

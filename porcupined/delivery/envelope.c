@@ -186,6 +186,19 @@ void envelope_remove(struct envelope *e, const char *recipient)
 	}
 }
 
+int envelope_set_srs_sender(struct envelope *e, const struct mail_targets *targets)
+{
+	const size_t sender = targets->srs_sender
+				      ? address_keep(e, (const char *)targets->texts.data + targets->srs_sender, true)
+				      : 0;
+	size_t n;
+	struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n && !e->texts.failed; i++)
+		rows[i].srs_sender = sender;
+	return e->texts.failed;
+}
+
 /* ---- loops ---- */
 
 static void loop_break(struct envelope *e, const char *delivered_to)

@@ -83,6 +83,8 @@ int envelope_add(struct envelope *e, const char *recipient, const struct mail_ta
 int envelope_personalize(struct envelope *e, const char *sender, const char *fields);
 /* Discards the message for a recipient as accepted (quoted, in any case), or for all if that is NULL. */
 void envelope_remove(struct envelope *e, const char *recipient);
+/* The sender has changed: forwarded copies take the SRS address of this new look-up. Returns 0 or -ENOMEM. */
+int envelope_set_srs_sender(struct envelope *e, const struct mail_targets *targets);
 /* A recipient that forwards the message, and that a Delivered-To field of its header names, would close a loop. */
 void envelope_break_loops(struct envelope *e, const void *header, size_t len);
 /* Whether loops were all that the message had for recipients. */

@@ -31,6 +31,7 @@ static void destroy(struct connection *c)
 	keel_buffer_free(&c->output);
 	rules_put(&c->rules);
 	free(c->user);
+	free(c->name);
 	free(c);
 	loop_one_less(loop);
 }

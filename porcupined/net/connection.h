@@ -73,6 +73,7 @@ struct connection {
 	uint64_t key;                       /* for limits */
 	uint64_t slot;                      /* under which the session is counted: key, or its user's */
 	struct connection_user *user;       /* owned; NULL before a login */
+	char *name;                         /* owned; see client_name.h; NULL before a look-up */
 	int fd;
 	unsigned holds; /* jobs that refer to it */
 	uint8_t list;   /* enum loop_list */

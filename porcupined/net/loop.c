@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/net/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 
 uint64_t loop_monotonic_ms(void)
@@ -152,6 +153,25 @@ void loop_one_less(struct loop *loop)
 		event_base_loopbreak(loop->base);
 }
 
+void loop_wait_begin(struct loop *loop, struct loop_wait *wait, void (*cancel)(struct loop_wait *wait))
+{
+	wait->cancel = cancel;
+	LIST_INSERT_HEAD(&loop->waits, wait, link);
+}
+
+void loop_wait_end(struct loop_wait *wait)
+{
+	if (wait->cancel)
+		LIST_REMOVE(wait, link);
+	wait->cancel = NULL;
+}
+
+static void waits_cancel(struct loop *loop)
+{
+	while (!LIST_EMPTY(&loop->waits))
+		LIST_FIRST(&loop->waits)->cancel(LIST_FIRST(&loop->waits));
+}
+
 /* ---- from other threads ---------------------------------------------------------------------------------- */
 
 #define LOOP_OF(post, member) ((struct loop *)(void *)((char *)(post)-offsetof(struct loop, member)))
@@ -163,6 +183,7 @@ static void run_drain(struct keel_post *post)
 
 	loop->draining = true;
 	stop_listening(loop);
+	waits_cancel(loop);
 	event_add(loop->tick, &often);
 	say_goodbye(loop);
 }
@@ -179,6 +200,7 @@ static void run_halt(struct keel_post *post)
 
 	loop->draining = true;
 	stop_listening(loop);
+	waits_cancel(loop);
 	for (int list = 0; list < LOOP_LISTS; list++)
 		while (loop->chains[list].first)
 			connection_close(loop->chains[list].first);
@@ -309,6 +331,8 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 	ret = keel_post_box_new(loop->base, &loop->box);
 	if (!ret)
 		ret = linger_new(loop->base, &loop->linger);
+	if (!ret)
+		ret = resolver_new(loop->base, node->settings->queue_dns, true, &loop->resolver);
 	if (ret)
 		goto fail;
 	ret = -ENOMEM;
@@ -360,6 +384,7 @@ void loop_free(struct loop **at)
 		}
 	free(loop->listening);
 	linger_free(&loop->linger);
+	resolver_free(&loop->resolver);
 	if (loop->tick)
 		event_free(loop->tick);
 	if (loop->base)

@@ -4,6 +4,7 @@
 #define PORCUPINED_NET_LOOP_H
 
 #include <pthread.h>
+#include <sys/queue.h>
 
 #include "porcupined/net/connection.h"
 #include "porcupined/net/limits.h"
@@ -20,12 +21,20 @@ struct loop_chain {
 	struct connection *first, *last; /* longest idle first */
 };
 
+/* A session's wait for another program, which a shutdown does not sit out. cancel() must call loop_wait_end(). */
+struct loop_wait {
+	LIST_ENTRY(loop_wait) link;
+	void (*cancel)(struct loop_wait *wait); /* NULL: not waiting */
+};
+
 struct loop {
 	struct node *node;
 	struct event_base *base;
 	struct keel_post_box *box;
 	struct rules *rules; /* for new connections */
 	struct linger_set *linger;
+	struct resolver *resolver;
+	LIST_HEAD(, loop_wait) waits;
 	struct event *tick;
 	struct event **listening; /* one for each listener */
 	uint8_t *input;           /* LOOP_INPUT octets */
@@ -69,6 +78,10 @@ void loop_touch(struct loop *loop, struct connection *c, enum loop_list list);
 void loop_forget(struct loop *loop, struct connection *c);
 /* Takes no more connections until the next tick. */
 void loop_rest(struct loop *loop);
+/* Not while the loop is draining. */
+void loop_wait_begin(struct loop *loop, struct loop_wait *wait, void (*cancel)(struct loop_wait *wait));
+/* Idempotent. */
+void loop_wait_end(struct loop_wait *wait);
 /* A connection is freed. */
 void loop_one_less(struct loop *loop);
 

@@ -6,6 +6,7 @@
 #include <arpa/nameser.h>
 #include <errno.h>
 #include <event2/event.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #define RESOLV_CONF "/etc/resolv.conf"
 #define EXCHANGES_MOST 32 /* of a domain; others are not looked at */
 #define ADDRESSES_MOST 8  /* of a server */
+#define NAMES_MAX 8       /* of an address */
 
 /* A socket of c-ares that is watched. */
 struct watched {
@@ -39,6 +41,8 @@ struct question {
 	struct resolver *resolver;
 	resolver_exchanges_fn exchanges;
 	resolver_addresses_fn addresses;
+	resolver_names_fn names;
+	struct resolver_address address; /* whose names are asked for */
 	void *arg;
 	unsigned port;
 	int family;
@@ -367,5 +371,50 @@ void resolver_addresses(struct resolver *r, const char *name, unsigned port, res
 	*q = (struct question){ .resolver = r, .addresses = done, .arg = arg, .port = port };
 	strcpy(q->name, name);
 	ask_addresses(q, AF_UNSPEC);
+	arm(r);
+}
+
+static void names_ask(struct question *q);
+
+static void names_take(void *arg, int status, int timeouts, struct hostent *found)
+{
+	struct question *q = arg;
+	const char *names[NAMES_MAX];
+	size_t n = 0;
+
+	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
+		names_ask(q);
+		return;
+	}
+	if (status == ARES_SUCCESS && found->h_name) {
+		names[n++] = found->h_name;
+		for (char **alias = found->h_aliases; alias && *alias && n < NAMES_MAX; alias++)
+			if (strcmp(*alias, found->h_name) != 0)
+				names[n++] = *alias;
+	}
+	q->names(q->arg, status == ARES_SUCCESS && !n ? -ENODATA : result_of(status), names, n);
+	free(q);
+}
+
+static void names_ask(struct question *q)
+{
+	const struct resolver_address *a = &q->address;
+
+	if (a->to.any.sa_family == AF_INET)
+		ares_gethostbyaddr(q->resolver->channel, &a->to.in.sin_addr, 4, AF_INET, names_take, q);
+	else
+		ares_gethostbyaddr(q->resolver->channel, &a->to.in6.sin6_addr, 16, AF_INET6, names_take, q);
+}
+
+void resolver_names(struct resolver *r, const struct resolver_address *address, resolver_names_fn done, void *arg)
+{
+	struct question *q = malloc(sizeof(*q));
+
+	if (!q) {
+		done(arg, -EAGAIN, NULL, 0);
+		return;
+	}
+	*q = (struct question){ .resolver = r, .names = done, .address = *address, .arg = arg };
+	names_ask(q);
 	arm(r);
 }

@@ -32,9 +32,13 @@ void resolver_free(struct resolver **resolver);
 /* result: 0 with n >= 1, or -ENODATA (the name has none), -ENOENT (there is no such name), -EAGAIN (no answer now), -ECANCELED. */
 typedef void (*resolver_exchanges_fn)(void *arg, int result, const struct queue_exchange *list, size_t n);
 typedef void (*resolver_addresses_fn)(void *arg, int result, const struct resolver_address *list, size_t n);
+typedef void (*resolver_names_fn)(void *arg, int result, const char *const *names, size_t n);
 
 /* MX records, in no order. */
 void resolver_exchanges(struct resolver *resolver, const char *domain, resolver_exchanges_fn done, void *arg);
+/* PTR records, unverified. */
+void resolver_names(struct resolver *resolver, const struct resolver_address *address, resolver_names_fn done,
+		    void *arg);
 /* A and AAAA records, in the order to try them (RFC 6724). */
 void resolver_addresses(struct resolver *resolver, const char *name, unsigned port, resolver_addresses_fn done,
 			void *arg);

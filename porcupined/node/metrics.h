@@ -28,6 +28,14 @@
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
 	X(COUNTER,   received_octets,  "porcupined_received_octets_total", NULL, "Bytes of messages acknowledged.") \
 	X(COUNTER,   deliveries,       "porcupined_deliveries_total", NULL, "Mailbox entries created for acknowledged messages.") \
+	X(COUNTER,   milter_accepted, "porcupined_milter_results_total", "result=\"accepted\"", "Messages passed to a milter, by its answer.") \
+	X(COUNTER,   milter_rejected, "porcupined_milter_results_total", "result=\"rejected\"", "Messages passed to a milter, by its answer.") \
+	X(COUNTER,   milter_deferred, "porcupined_milter_results_total", "result=\"deferred\"", "Messages passed to a milter, by its answer.") \
+	X(COUNTER,   milter_discarded, "porcupined_milter_results_total", "result=\"discarded\"", "Messages passed to a milter, by its answer.") \
+	X(COUNTER,   milter_failed, "porcupined_milter_results_total", "result=\"failed\"", "Messages passed to a milter, by its answer.") \
+	X(COUNTER,   milter_junk, "porcupined_milter_spam_total", "action=\"junk\"", "Messages that a milter has marked as spam or quarantined.") \
+	X(COUNTER,   milter_held, "porcupined_milter_spam_total", "action=\"held\"", "Messages that a milter has marked as spam or quarantined.") \
+	X(HISTOGRAM, milter,           "porcupined_milter_seconds", NULL, "Time that one milter takes for one message.") \
 	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages retrieved completely by POP3.") \
 	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Bytes of messages retrieved completely by POP3.") \
 	X(COUNTER,   deleted,          "porcupined_messages_deleted_total", NULL, "Messages deleted by POP3.") \

@@ -52,6 +52,16 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 	return ret;
 }
 
+static int milter_rules_fill(const struct node_settings *s, struct rules_milter *m)
+{
+	m->accepts_on_failure = s->milter_on_failure == MILTER_FAILURE_ACCEPT;
+	m->connect_timeout = s->milter_connect_timeout;
+	m->command_timeout = s->milter_command_timeout;
+	m->message_timeout = s->milter_message_timeout;
+	return milters_parse(s->milter_inbound, &m->inbound, NULL, NULL)
+		       ?: milters_parse(s->milter_submission, &m->submission, NULL, NULL);
+}
+
 int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *tls, struct rules **out)
 {
 	struct rules *r = calloc(1, sizeof(*r));
@@ -69,6 +79,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = address_parse(s->postmaster, false, r->postmaster);
 	if (!ret)
 		ret = take_queue(s, &r->queue);
+	if (!ret)
+		ret = milter_rules_fill(s, &r->milter);
 	if (!ret)
 		ret = networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
 	if (!ret)

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "porcupined/imap/imap.h"
+#include "porcupined/node/milters.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/managesieve/managesieve.h"
@@ -51,6 +52,11 @@ struct rules {
 		unsigned timeout;
 		uint64_t retry_first, retry_most, warn_after, give_up_after, claim_timeout;
 	} queue; /* see the settings */
+	struct rules_milter {
+		struct milters inbound, submission;
+		bool accepts_on_failure;
+		uint64_t connect_timeout, command_timeout, message_timeout; /* seconds */
+	} milter;
 };
 
 /* message_size: the most a session takes, whatever the settings say. tls: a reference that is taken over on success, or NULL. 0 or -errno. */

@@ -9,6 +9,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/imap/imap.h"
+#include "porcupined/node/milters.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/smarthost.h"
 #include "porcupined/store/types.h"
@@ -18,6 +19,7 @@
 #define AT(field) offsetof(struct node_settings, field)
 
 static const char *const tls_ways[] = { "opportunistic", "required", "verified", NULL };
+static const char *const failure_actions[] = { "defer", "accept", NULL };
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
 
 /* clang-format off */
@@ -173,6 +175,19 @@ static const struct keel_setting rows[] = {
 	  .help = "Time in the queue after which an undelivered message bounces." },
 	{ "queue.claim_timeout", KEEL_SETTING_SECONDS, AT(queue_claim_timeout), "10m", 1, 86400,
 	  .help = "In a cluster, time after which a node sends a message that another node has begun to send without recording a result." },
+
+	{ "milter.inbound", KEEL_SETTING_STRINGS, AT(milter_inbound), "",
+	  .help = "Milters for mail from other servers, in order, as HOST:PORT or unix:PATH; at most 8." },
+	{ "milter.submission", KEEL_SETTING_STRINGS, AT(milter_submission), "",
+	  .help = "Milters for mail from users, local programs and smtp.relay_networks." },
+	{ "milter.on_failure", KEEL_SETTING_CHOICE, AT(milter_on_failure), "defer", .choices = failure_actions,
+	  .help = "Action when a milter is unreachable, times out or breaks the protocol: defer (reply 451) or accept (skip that milter)." },
+	{ "milter.connect_timeout", KEEL_SETTING_SECONDS, AT(milter_connect_timeout), "5s", 1, 300,
+	  .help = "Timeout for connecting to a milter, and for looking up the client's name." },
+	{ "milter.command_timeout", KEEL_SETTING_SECONDS, AT(milter_command_timeout), "30s", 1, 600,
+	  .help = "Timeout of a milter's reply to a command before the end of the message." },
+	{ "milter.message_timeout", KEEL_SETTING_SECONDS, AT(milter_message_timeout), "2m", 1, 600,
+	  .help = "Time that one milter may take for one message." },
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it." },
@@ -388,6 +403,14 @@ static int dashboard_check(const struct node_settings *s, struct keel_buffer *er
 	return why ? -EINVAL : check_endpoints("dashboard.listen", listen, error);
 }
 
+static int milters_check(const struct node_settings *s, struct keel_buffer *error)
+{
+	struct milters milters;
+
+	return milters_parse(s->milter_inbound, &milters, "milter.inbound", error) ||
+	       milters_parse(s->milter_submission, &milters, "milter.submission", error);
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -430,7 +453,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);
 		return -EINVAL;
 	}
-	if (check_mailboxes(s->imap_default_mailboxes, error))
+	if (check_mailboxes(s->imap_default_mailboxes, error) || milters_check(s, error))
 		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");

@@ -53,6 +53,10 @@ struct node_settings {
 	uint64_t queue_timeout, queue_retry_first, queue_retry_most, queue_warn_after, queue_give_up_after;
 	uint64_t queue_claim_timeout;
 
+	char **milter_inbound, **milter_submission;
+	int milter_on_failure; /* enum milter_failure */
+	uint64_t milter_connect_timeout, milter_command_timeout, milter_message_timeout;
+
 	char *cluster_listen, *cluster_address, *cluster_name, *cluster_zone;
 	uint64_t cluster_timeout, cluster_election_timeout, cluster_journal_size;
 	uint64_t cluster_replicas, cluster_shards_per_node, cluster_spread, cluster_replace_after, cluster_copy_rate;
@@ -61,6 +65,7 @@ struct node_settings {
 	uint64_t auth_cost, cache_entries, cache_seconds;
 };
 
+enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 enum queue_tls { QUEUE_TLS_MAY, QUEUE_TLS_NEEDED, QUEUE_TLS_VERIFIED };
 
 extern const struct keel_settings node_settings_table;

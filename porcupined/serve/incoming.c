@@ -10,6 +10,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/serve/filtering.h"
 #include "porcupined/serve/flag.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
@@ -134,6 +135,16 @@ static void header_take(struct incoming *in, const uint8_t *data, size_t n)
 	keel_buffer_append(&in->fields, data, n < room ? n : room);
 }
 
+int incoming_replace_header(struct incoming *in, const uint8_t *data, size_t n)
+{
+	message_header_init(&in->header);
+	keel_buffer_clear(&in->fields);
+	in->header_utf8 = false;
+	*in->message_id = '\0';
+	header_take(in, data, n);
+	return in->fields.failed;
+}
+
 static int body_write(struct incoming *in, const uint8_t *data, size_t n, bool ended)
 {
 	return in->submission
@@ -252,7 +263,7 @@ static bool stage_submit(struct incoming *in)
 /* A stage returns true if it calls incoming_resume() later. */
 static bool (*const stages[])(struct incoming *in) = {
 	stage_complete,
-	/* Milters may replace the message and its envelope. */
+	filtering_start,
 	stage_check_loops,
 	/* The signer depends on the final header. */
 	stage_seal,

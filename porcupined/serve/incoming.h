@@ -61,6 +61,8 @@ bool incoming_commit(struct incoming *in, void (*done)(struct incoming *in));
 /* On the connection's loop: a stage that has returned true has ended. in may be freed by this call. */
 void incoming_resume(struct incoming *in);
 void incoming_finish(struct incoming *in, struct keel_buffer *out);
+/* A filter has changed the header, which data holds whole. Returns 0 or -ENOMEM. */
+int incoming_replace_header(struct incoming *in, const uint8_t *data, size_t n);
 /* Sets message_id from as much of the header as has come. */
 void incoming_read_fields(struct incoming *in);
 

@@ -47,14 +47,27 @@ static const char *argument_show(const struct smtp_refusal *refusal, char out[SH
 	return start ? start + 1 : out;
 }
 
+void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason)
+{
+	struct trace_event event = event_init(kind, in->c, in->user, in);
+	size_t n;
+	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
+
+	incoming_read_fields(in);
+	event.reason = reason;
+	for (size_t i = 0; i < n; i++) {
+		event.recipient = envelope_text(&in->envelope, targets[i].recipient);
+		if (!i || targets[i].recipient != targets[i - 1].recipient)
+			trace_event(in->c->loop->node->trace, &event);
+	}
+}
+
 void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
 			const struct smtp_refusal *refusal)
 {
 	struct trace *trace = c->loop->node->trace;
 	struct trace_event event = event_init("refused", c, user, in);
-	char sender[SHOWN_MAX], recipient[SHOWN_MAX], argument[SHOWN_MAX], reason[160];
-	const struct envelope_target *targets;
-	size_t n;
+	char sender[SHOWN_MAX], recipient[SHOWN_MAX], argument[SHOWN_MAX], reason[480];
 
 	snprintf(reason, sizeof(reason), "%s: %s", smtp_reason_name(refusal->reason),
 		 smtp_reason_text(refusal->reason));
@@ -75,13 +88,10 @@ void smtp_trace_refusal(const struct connection *c, const char *user, struct inc
 	if (in->refused)
 		return;
 	in->refused = true;
-	incoming_read_fields(in);
-	targets = envelope_targets(&in->envelope, &n);
-	for (size_t i = 0; i < n; i++) {
-		event.recipient = envelope_text(&in->envelope, targets[i].recipient);
-		if (!i || targets[i].recipient != targets[i - 1].recipient)
-			trace_event(trace, &event);
-	}
+	if (in->reply)
+		snprintf(reason, sizeof(reason), "%s: %.*s", smtp_reason_name(refusal->reason),
+			 (int)strcspn(in->reply, "\r"), in->reply);
+	smtp_trace_recipients(in, "refused", reason);
 }
 
 void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)

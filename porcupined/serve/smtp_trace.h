@@ -5,6 +5,8 @@
 
 #include "porcupined/serve/incoming.h"
 
+/* Gives one event for each recipient. */
+void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason);
 /* user and in may be NULL. The refusal of a message gives one event for each recipient. */
 void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
 			const struct smtp_refusal *refusal);

@@ -55,6 +55,10 @@
 	X(TEXT_LINE_TOO_LONG,  554, "5.6.0", "Message has a line over the length limit",            "text_line_too_long",  0, "a message line exceeds smtp.text_line") \
 	X(CHUNK_SYNTAX,        421, "5.5.4", "BDAT without a size: what follows cannot be told from commands", "chunk_syntax", 0, "BDAT with an invalid size; the session closes") \
 	X(LOOP,                554, "5.4.6", "Too many hops",                                       "loop",                1, "more than 100 Received fields (RFC 5321 6.3), or the message has already been forwarded through each recipient") \
+	X(MILTER_REJECT,       550, "5.7.1", "Message refused by a mail filter",                    "milter_reject",       1, "a milter has rejected the message; it may choose the reply") \
+	X(MILTER_DEFER,        451, "4.7.1", "Message deferred by a mail filter, try again later",  "milter_defer",        1, "a milter has deferred the message; it may choose the reply") \
+	X(MILTER_FAILED,       451, "4.3.0", "Mail filter is unavailable, try again later",         "milter_failed",       1, "a milter was unreachable, timed out, broke the protocol or added an undeliverable recipient") \
+	X(MILTER_HEADER,       552, "5.3.4", "Header exceeds the size limit",                       "milter_header",       1, "with milters, a header has more than 256 KiB or 5000 fields") \
 	X(STORAGE,             451, "4.3.0", "Storage error, try again later",                      "storage",             1, "the message could not be written to disk") \
 	X(NO_SPACE,            452, "4.3.1", "Insufficient system storage",                         "no_space",            1, "the disk is full or the store is read-only") \
 	/* the connection ends */ \

@@ -10,7 +10,7 @@ import server
 from stock import run
 
 QUICK = 'retry_first = "1s"; retry_most = "1s"; '
-TYPES = {"A": 1, "CNAME": 5, "MX": 15, "AAAA": 28}
+TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "AAAA": 28}
 
 
 def packed(name):
@@ -33,6 +33,7 @@ class Names:
 	def record(self, name, row):
 		kind, *value = row
 		data = {"A": lambda: socket.inet_aton(value[0]), "AAAA": lambda: socket.inet_pton(socket.AF_INET6, value[0]),
+			"PTR": lambda: packed(value[0]),
 			"CNAME": lambda: packed(value[0]), "MX": lambda: struct.pack(">H", value[0]) + packed(value[1])}[kind]()
 		return packed(name) + struct.pack(">HHIH", TYPES[kind], 1, 60, len(data)) + data
 

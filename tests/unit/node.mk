@@ -5,7 +5,7 @@ KEEL_BASE := tools/lib/keel/buffer.c tools/lib/keel/cleanup.c
 $(eval $(call unit,node_limits,$(T)/limits.c $(N)/net/limits.c $(KEEL_BASE),,))
 $(eval $(call unit,node_linger,$(T)/linger.c $(N)/net/linger.c,libevent,))
 $(eval $(call unit,node_maildrop,$(T)/maildrop.c $(N)/mail/maildrop.c $(KEEL_BASE),,))
-$(eval $(call unit,node_settings,$(T)/settings.c $(N)/node/settings.c $(N)/node/networks.c $(N)/node/smarthost.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
+$(eval $(call unit,node_settings,$(T)/settings.c $(N)/node/settings.c $(N)/node/milters.c $(N)/node/networks.c $(N)/node/smarthost.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
 	$(N)/imap/name.c $(N)/imap/string.c $(N)/message/utf7.c $(N)/message/utf8.c tools/lib/keel/credential.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c $(KEEL_BASE),libconfig libidn2 libcrypto,-lunistring))
 $(eval $(call unit,node_hosts,$(T)/hosts.c $(N)/outbound/hosts.c $(N)/node/smarthost.c porcupined/queue/route.c,,))

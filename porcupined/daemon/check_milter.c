@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* For --check: negotiates with each milter, which also finds a port that speaks another protocol. */
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "porcupined/daemon/check.h"
+#include "porcupined/milter/milter.h"
+#include "porcupined/node/milters.h"
+#include "porcupined/node/settings.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* Returns a blocking socket whose calls time out, or -errno. */
+static int address_connect(const struct sockaddr *address, socklen_t len, uint64_t seconds)
+{
+	const struct timeval timeout = { .tv_sec = (time_t)seconds };
+	KEEL_AUTO_CLOSE int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) || connect(fd, address, len))
+		return errno == EINPROGRESS || errno == EAGAIN ? -ETIMEDOUT : -errno;
+	return keel_take_fd(fd);
+}
+
+static int filter_connect(const struct milter_socket *filter, uint64_t seconds)
+{
+	struct addrinfo *found;
+	char port[8];
+	int fd = -ENXIO;
+
+	if (!*filter->host)
+		return address_connect(&filter->endpoint.address.any, filter->endpoint.len, seconds);
+	snprintf(port, sizeof(port), "%u", filter->port);
+	if (getaddrinfo(filter->host, port, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found))
+		return fd;
+	for (const struct addrinfo *at = found; at && fd < 0; at = at->ai_next)
+		fd = address_connect(at->ai_addr, at->ai_addrlen, seconds);
+	freeaddrinfo(found);
+	return fd;
+}
+
+static bool filter_negotiates(int fd)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
+	KEEL_CLEANUP(milter_session_exit) struct milter_session session;
+	uint8_t input[1024];
+	ssize_t n = 0;
+
+	milter_session_init(&session, NULL, NULL);
+	do {
+		const uint8_t *at = input;
+		const enum milter_event event = milter_session_step(&session, &at, input + n, &out);
+
+		if ((out.len && send(fd, out.data, out.len, MSG_NOSIGNAL) < 0) || event == MILTER_EVENT_END)
+			break;
+		out.len = 0;
+		n = recv(fd, input, sizeof(input), 0);
+	} while (n > 0);
+	return session.verdict == MILTER_VERDICT_ACCEPT;
+}
+
+static int filter_check(const char *setting, const struct milter_socket *filter, uint64_t seconds,
+			struct keel_buffer *error)
+{
+	KEEL_AUTO_CLOSE int fd = filter_connect(filter, seconds);
+
+	if (fd >= 0 && filter_negotiates(fd))
+		return 0;
+	keel_buffer_printf(error, "%s: ", setting);
+	if (fd >= 0)
+		keel_buffer_printf(error, "%s does not answer in the milter protocol", filter->text);
+	else if (fd == -ENXIO)
+		keel_buffer_printf(error, "cannot look up the host of %s", filter->text);
+	else
+		keel_buffer_printf(error, "cannot connect to %s: %s; %s", filter->text, strerror(-fd),
+				   fd == -EACCES ? "add the daemon's user to the socket's group" : "start the filter");
+	return fd < 0 ? fd : -EPROTO;
+}
+
+static int list_check(const char *setting, char *const *list, uint64_t seconds, struct keel_buffer *error)
+{
+	struct milters milters;
+	int ret = milters_parse(list, &milters, setting, error);
+
+	for (unsigned i = 0; !ret && i < milters.n; i++)
+		ret = filter_check(setting, &milters.sockets[i], seconds, error);
+	return ret;
+}
+
+int daemon_check_milters(const struct keel_preflight *check, const struct node_settings *s)
+{
+	return list_check("milter.inbound", s->milter_inbound, s->milter_connect_timeout, check->error)
+		       ?: list_check("milter.submission", s->milter_submission, s->milter_connect_timeout,
+				     check->error);
+}
