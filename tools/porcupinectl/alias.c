@@ -11,7 +11,7 @@
 
 #define FILE_MAX (16u << 20)
 
-int input_read(const char *path, struct keel_buffer *text)
+int input_read(const char *path, size_t max, struct keel_buffer *text)
 {
 	KEEL_AUTO_CLOSE int fd = strcmp(path, "-") != 0 ? open(path, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
 	char chunk[16384];
@@ -20,9 +20,14 @@ int input_read(const char *path, struct keel_buffer *text)
 	if (fd < 0)
 		return -errno;
 	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		if (keel_buffer_append(text, chunk, (size_t)n) || text->len > FILE_MAX)
+		if (keel_buffer_append(text, chunk, (size_t)n) || text->len > max)
 			return text->failed ? text->failed : -EFBIG;
 	return n < 0 ? -errno : 0;
+}
+
+static int file_read(const char *path, struct keel_buffer *text)
+{
+	return input_read(path, FILE_MAX, text);
 }
 
 int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
@@ -50,7 +55,7 @@ int alias_fill_import(const struct given *given, char **operands, int n, json_t 
 		return -ENOMEM;
 	ret = given->domain ? operand_set(request, "domain", given->domain, error) : 0;
 	if (!ret)
-		ret = alias_file_parse(operands[0], input_read, rules, error);
+		ret = alias_file_parse(operands[0], file_read, rules, error);
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
 		return ret;
 	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file",

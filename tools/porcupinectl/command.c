@@ -49,6 +49,10 @@ static const struct keel_option restore_rows[] = {
 static const struct keel_option token_rows[] = {
 	{ "lifetime", 0, KEEL_OPTION_NUMBER, AT(lifetime), "SECONDS", "Validity of the token (default: 3600)." },
 };
+static const struct keel_option sieve_test_rows[] = {
+	{ "sender", 0, KEEL_OPTION_STRING, AT(sender), "ADDRESS", "Envelope sender; <> is the null path." },
+	{ "recipient", 0, KEEL_OPTION_STRING, AT(recipient), "ADDRESS", "Envelope recipient." },
+};
 static const struct keel_option trace_rows[] = {
 	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
 };
@@ -276,6 +280,7 @@ static const struct command rows[] = {
 	{ { "sieve deactivate", "ADDRESS", "Run no script on new mail.", NULL, 0, 1, 1 }, "sieve.deactivate", script_fill_name, NULL, true },
 	{ { "sieve remove", "ADDRESS NAME", "Remove an inactive script.", NULL, 0, 2, 2 }, "sieve.remove", script_fill_name, NULL, true },
 	{ { "sieve import", "ADDRESS HOME", "Import Dovecot's scripts.", NULL, 0, 2, 2 }, "sieve.import", script_fill_import, script_show_import, true },
+	{ { "sieve test", "SCRIPT MESSAGE", "Show what a script would do.", sieve_test_rows, KEEL_COUNT(sieve_test_rows), 2, 2 }, NULL, sieve_test_fill, sieve_test_show, true },
 	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },
 	{ { "queue show", "ENTRY", "Show a queue entry.", NULL, 0, 1, 1 }, "queue.show", fill_entries, show_entry, true },
 	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },

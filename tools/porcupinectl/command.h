@@ -39,6 +39,7 @@ struct given {
 	const char *scheme;
 	const char *add;
 	const char *uidl_format;
+	const char *sender, *recipient;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -46,7 +47,7 @@ struct given {
 
 struct command {
 	struct keel_subcommand sub;
-	const char *verb; /* of the control socket */
+	const char *verb; /* of the control socket; NULL: fill() produces the answer itself */
 	/* Fills the request. 0 or -errno with error. NULL: operands are not looked at. */
 	int (*fill)(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 	/* Prints a good answer; returns the exit status. NULL: prints nothing. */
@@ -83,13 +84,17 @@ int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
 int show_password(json_t *answer, FILE *out);
 
+/* sieve_test.c */
+int sieve_test_fill(const struct given *given, char **operands, int n, json_t *answer, struct keel_buffer *error);
+int sieve_test_show(json_t *answer, FILE *out);
+
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int trace_show(json_t *answer, FILE *out);
 
 /* alias.c */
-/* Appends a file, or for "-" standard input. Returns 0 or -errno; -EFBIG above 16 MiB. */
-int input_read(const char *path, struct keel_buffer *text);
+/* Appends a file, or for "-" standard input. Returns 0 or -errno; -EFBIG above max bytes. */
+int input_read(const char *path, size_t max, struct keel_buffer *text);
 int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int alias_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int alias_show(json_t *answer, FILE *out);

@@ -233,7 +233,7 @@ static int ask_store(const struct global *global, const struct command *command,
 static int run_command(const struct global *global, const struct command *command, const struct given *given,
 		       char **operands, int n)
 {
-	json_t *request = json_pack("{s:s}", "verb", command->verb), *answer = NULL;
+	json_t *request = json_pack("{s:s*}", "verb", command->verb), *answer = NULL;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	pid_t pid = 0;
 	int status = 0;
@@ -248,7 +248,9 @@ static int run_command(const struct global *global, const struct command *comman
 			return EXIT_USAGE;
 		}
 	}
-	if (!strcmp(command->verb, "stop")) {
+	if (!command->verb) {
+		answer = json_incref(request);
+	} else if (!strcmp(command->verb, "stop")) {
 		json_t *ask = json_pack("{s:s}", "verb", "status");
 
 		status = ask_daemon(global, ask, &answer);
@@ -257,7 +259,7 @@ static int run_command(const struct global *global, const struct command *comman
 		json_decref(answer);
 		answer = NULL;
 	}
-	if (!status)
+	if (!status && command->verb)
 		status = global->store ? ask_store(global, command, request, &answer)
 				       : ask_daemon(global, request, &answer);
 	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")))

@@ -21,7 +21,7 @@ int script_fill_put(const struct given *given, char **operands, int n, json_t *r
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
 	const char *path = n > 2 ? operands[2] : "-", *shown = strcmp(path, "-") != 0 ? path : "standard input";
 	struct sieve_error syntax;
-	int ret = input_read(path, &source);
+	int ret = input_read(path, SIEVE_SCRIPT_MAX, &source);
 
 	if (ret == -EFBIG || (!ret && source.len > SIEVE_SCRIPT_MAX)) {
 		keel_buffer_printf(error, "%s: a script may have at most %u KiB", shown, SIEVE_SCRIPT_MAX >> 10);
