@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/script/script.h"
 #include "porcupined/transfer/folder.h"
 #include "porcupined/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
@@ -165,6 +166,63 @@ static int put_subscriptions(const struct transfer *t)
 	return r ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
 }
 
+/* ---- Sieve scripts ---- */
+
+/* A visitor may run on any thread, so it only collects: the key, the value's length, the value. */
+static int script_collect(const struct store_property *property, void *scripts)
+{
+	keel_buffer_append(scripts, property->key, strlen(property->key) + 1);
+	keel_buffer_append(scripts, &property->len, sizeof(property->len));
+	return keel_buffer_append(scripts, property->value, property->len);
+}
+
+static int script_write(struct transfer *t, const char *key, struct keel_buffer source)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer file = { .limit = NAME_MAX };
+	const char *name = key + strlen(SCRIPT_KEY_PREFIX);
+	int r;
+
+	if (!strcmp(key, SCRIPT_KEY_ACTIVE)) {
+		const size_t skipped = strnlen((const char *)source.data, source.len) + 1;
+
+		source = (struct keel_buffer){ source.data + skipped, source.len > skipped ? source.len - skipped : 0 };
+		return put_file(t, "", TRANSFER_ACTIVE_SCRIPT, &source);
+	}
+	for (const char *at = name; *at; at++)
+		if (*at == '/')
+			keel_buffer_puts(&file, "\u2215");
+		else
+			keel_buffer_putc(&file, (uint8_t)*at);
+	r = keel_buffer_puts(&file, ".sieve") ? -ENAMETOOLONG
+					      : put_file(t, TRANSFER_SCRIPTS, keel_buffer_text(&file), &source);
+	if (r != -ENAMETOOLONG && r != -EEXIST)
+		return r;
+	transfer_complain(t, r, "no file can have the name of the Sieve script %s: use porcupinectl sieve get", name);
+	return 0;
+}
+
+static int scripts_write(struct transfer *t)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer scripts = { 0 };
+	int r = transfer_each_property(t, MAIL_LIST_PROPERTIES, SCRIPT_KEY_PREFIX, script_collect, &scripts);
+
+	/* A cluster that is being upgraded has no scripts yet. */
+	if (r || !scripts.len)
+		return r == -EOPNOTSUPP ? 0 : r;
+	r = transfer_each_property(t, MAIL_LIST_PROPERTY, SCRIPT_KEY_ACTIVE, script_collect, &scripts);
+	if (!r || r == -ENOENT)
+		r = keel_files_mkdir(t->files, TRANSFER_SCRIPTS);
+	for (size_t at = 0, len; !r && at < scripts.len; at += len) {
+		const char *key = (const char *)scripts.data + at;
+
+		at += strlen(key) + 1;
+		memcpy(&len, scripts.data + at, sizeof(len));
+		at += sizeof(len);
+		r = script_write(t, key, (struct keel_buffer){ scripts.data + at, len });
+	}
+	return r;
+}
+
 /* ---- mailboxes ----------------------------------------------------------------------------------------- */
 
 struct outgoing {
@@ -302,6 +360,8 @@ int export_maildir(struct transfer *t)
 		r = export_folder(&o, (struct store_mailbox *)(void *)o.boxes.data + i);
 	if (!r && !t->how->mailbox)
 		r = put_subscriptions(t);
+	if (!r && !t->how->mailbox)
+		r = scripts_write(t);
 	/* Who moves out removes the account next: what is told to be there must last. */
 	if (!r)
 		r = keel_files_sync(t->files);

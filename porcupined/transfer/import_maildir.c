@@ -396,6 +396,9 @@ int import_maildir(struct import *im)
 		r = import_entry(im, "", entries.entries[i], 1, false);
 	if (r || t->how->mailbox)
 		return r;
+	if (has(t, "", TRANSFER_ACTIVE_SCRIPT) || (has(t, "", TRANSFER_SCRIPTS) && !is_folder(t, TRANSFER_SCRIPTS)))
+		transfer_note(t, "Sieve scripts were not imported: run porcupinectl sieve import %s %s",
+			      t->account->address, t->how->path);
 	/* What is left of Courier's after a move to Dovecot is old. */
 	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, TRANSFER_SUBSCRIPTIONS, false,
 									 im->layouts == IMPORT_NESTED ? '/' : '.')

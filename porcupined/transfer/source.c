@@ -29,6 +29,12 @@ int transfer_each_subscription(const struct transfer *t, int (*each)(const char 
 	return source_list(t, &(struct mail_list){ .kind = MAIL_LIST_SUBSCRIPTIONS, .each_name = each, .arg = arg });
 }
 
+int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, const char *key,
+			   int (*each)(const struct store_property *property, void *arg), void *arg)
+{
+	return source_list(t, &(struct mail_list){ .kind = kind, .key = key, .each_property = each, .arg = arg });
+}
+
 int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n)
 {
 	struct mail_list request = { .kind = MAIL_LIST_MESSAGES, .mailbox = *mailbox };

@@ -53,6 +53,8 @@ int store_import(struct store *store, const struct store_account *account, const
 #define TRANSFER_LETTERS 26 /* a to z: the keywords of one folder */
 #define TRANSFER_KEYWORDS "dovecot-keywords"
 #define TRANSFER_SUBSCRIPTIONS "subscriptions"
+#define TRANSFER_SCRIPTS "sieve" /* this and the next as in a Dovecot user's home directory */
+#define TRANSFER_ACTIVE_SCRIPT ".dovecot.sieve"
 #define TRANSFER_FOLDER "maildirfolder" /* an empty file that tells a folder from a Maildir */
 
 /* What a message's letters stand for. In the order in which they are written: that of ASCII, keywords (a to z) behind them. */
@@ -98,6 +100,8 @@ int transfer_source_init(struct transfer *t, struct mail **own);
 int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),
 			  void *arg);
 int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg);
+int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, const char *key,
+			   int (*each)(const struct store_property *property, void *arg), void *arg);
 int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n);
 int transfer_extras(const struct transfer *t, const struct store_message *message, struct store_message_extras *out);
 int transfer_keywords(const struct transfer *t, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX]);
