@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -154,6 +155,20 @@ static void assert_mail(const struct store_account *account, const char *want)
 	ck_assert_str_eq(keel_buffer_text(&got), want);
 }
 
+static int value_match(const struct store_property *property, void *want)
+{
+	return property->len != strlen(want) || memcmp(property->value, want, property->len) != 0;
+}
+
+static void property_set(struct fixture *f, const struct store_account *account, const char *value)
+{
+	const struct store_property_edit edit = { { "key", value, strlen(value), 9 } };
+	struct store_txn *txn;
+
+	ck_assert(!store_txn_new(f->store, &txn) && !store_txn_property(txn, account, &edit, 0));
+	ck_assert_int_eq(store_commit_wait(f->store, &txn), 0);
+}
+
 START_TEST(shards_merge)
 {
 	const struct store_account outbound = store_hidden_account(STORE_QUEUE, 0);
@@ -172,6 +187,8 @@ START_TEST(shards_merge)
 	hand_over(lsn, "", lsn);
 	fixture_expunge(&low, &holds, 1);
 	hidden_add(STORE_OUTBOX, "waiting");
+	property_set(&high, &bert, "old");
+	property_set(&high, &bert, "new");
 	hidden_add(STORE_QUEUE, "sent");
 	hidden_add(STORE_QUEUE, "outbound");
 	flag(&low, &outbound, 1);
@@ -187,6 +204,9 @@ START_TEST(shards_merge)
 		assert_mail(&anna, "shared low");
 		assert_mail(&bert, "shared unconfirmed held* waiting");
 		assert_mail(&queue, "outbound*");
+		ck_assert(!store_each_property(restored.store, &bert.id, &(struct store_property_query){ "key" },
+					       value_match, "new"));
+		ck_assert(restored.store->incompat & FEATURE_PROPERTIES);
 		ck_assert(!store_scrub(restored.store, NULL, NULL, &error, &found) && !error.len);
 		ck_assert_int_eq(store_compact(restored.store, 0, NULL, NULL, &freed), 0);
 		fixture_close(&restored);
@@ -201,15 +221,14 @@ END_TEST
 
 START_TEST(damage_needs_force)
 {
-	char pattern[PATH_MAX + 16];
+	char pattern[PATH_MAX + 32];
 	glob_t found;
 
 	ck_assert(!fixture_deliver(&low, &anna, 1, "low", 3) && !backup());
-	snprintf(pattern, sizeof(pattern), "%s/segments/*", directory);
-	ck_assert(!glob(pattern, 0, NULL, &found) && found.gl_pathc == job.segments);
-	ck_assert_int_eq(_i ? unlink(found.gl_pathv[found.gl_pathc - 1])
-			    : truncate(found.gl_pathv[found.gl_pathc - 1], 4200),
-			 0);
+	/* Not always the greatest id: a spare segment that was being prepared during the split has a lower one. */
+	snprintf(pattern, sizeof(pattern), "%s/segments/*-%016" PRIx64 "-*", directory, low.store->active->salt);
+	ck_assert(!glob(pattern, 0, NULL, &found) && found.gl_pathc == 1);
+	ck_assert_int_eq(_i ? unlink(*found.gl_pathv) : truncate(*found.gl_pathv, 4200), 0);
 	globfree(&found);
 	ck_assert(restore(false) == (_i ? -ENOENT : -EBADMSG) && strstr(keel_buffer_text(&error), "--force"));
 	ck_assert_uint_eq(fixture_count(&restored, &bert), 0);
