@@ -103,6 +103,7 @@ static void read_payloads(const uint8_t *data, size_t n)
 	struct record_mailbox mailbox;
 	struct record_counter counter;
 	struct record_keyword keyword;
+	struct record_property property;
 	struct record_entry entry;
 	struct record_flags flags;
 	struct record_alias alias;
@@ -129,6 +130,9 @@ static void read_payloads(const uint8_t *data, size_t n)
 	if (!record_get_name(copy, n, &text))
 		assert(text.len + 2u == n);
 	record_get_counter(copy, n, &counter);
+	if (!record_get_property(copy, n, &property))
+		assert(RECORD_PROPERTY_HEAD + property.key.len + property.len == n &&
+		       property.key.len < STORE_PROPERTY_KEY_MAX);
 	if (!record_get_text(copy, n, &text))
 		assert(text.len + 2u == n);
 	if (!record_get_alias(copy, n, &alias)) {

@@ -369,6 +369,86 @@ START_TEST(a_dsn_commits_with_its_expunge)
 }
 END_TEST
 
+static int mailbox_note(const struct store_mailbox *mailbox, void *out)
+{
+	if (!strcmp(mailbox->name, "New"))
+		*(struct store_id *)out = mailbox->id;
+	return 0;
+}
+
+/* _i: the home gets copies, or references. */
+START_TEST(filings_are_resolved_at_the_home)
+{
+	const struct store_filing filings[] = { { "New", "word", .create = true }, { "Missing" }, { "New" } };
+	struct store_delivery *deliveries;
+	struct mail_list list = { .kind = MAIL_LIST_MAILBOXES, .each_mailbox = mailbox_note, .arg = &list.mailbox };
+	struct message *message, *reply;
+	size_t far;
+
+	start(0, 2);
+	site.full = _i ? BIT(0) : 0;
+	far = first_of(0);
+	reply = message_new(0, QUEUE, 0);
+	mail_body_close(&reply->body);
+	message = message_new(0, first_of(1), BIT(far));
+	deliveries = message->deliveries;
+	for (size_t i = 0; i < KEEL_COUNT(filings); i++) {
+		deliveries[2 + i] = deliveries[1];
+		deliveries[2 + i].filing = &filings[i];
+	}
+	deliveries[5] = *reply->deliveries;
+	deliveries[5].account = (struct store_id){ { 0 } };
+	deliveries[5].message = "message 0\r\n";
+	deliveries[5].message_len = deliveries[5].size;
+	message->submit.n_deliveries = 6;
+	message_deliver(message);
+	await(!hidden_count(STORE_OUTBOX) && hidden_count(STORE_REFERENCES) == (uint64_t)_i);
+	ck_assert_uint_eq(hidden_count(STORE_HOLDS), (uint64_t)_i);
+	list.account = &accounts[far];
+	ck_assert_int_eq(mail_list(site.mail[1], &list), MAIL_DONE);
+	list.kind = MAIL_LIST_MESSAGES;
+	ck_assert(mail_list(site.mail[1], &list) == MAIL_DONE && list.n == 1);
+	ck_assert(entry_read(list.account, list.messages, far) == message &&
+		  list.messages->flags == 1u << STORE_KEYWORD_SHIFT);
+	entries_change(list.account, MAIL_EXPUNGE, list.messages, 1);
+	free(list.messages);
+	site_verify();
+}
+END_TEST
+
+/* Two nodes perform one job, which sends a message to all accounts and to very many other servers. */
+START_TEST(one_of_two_updates_delivers)
+{
+	const size_t n = getenv("OSNC_LONG") ? MAIL_TARGETS_MAX : 200;
+	const struct store_account queue = store_hidden_account(STORE_QUEUE, 2048);
+	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
+	KEEL_AUTO_FREE struct store_message *job = NULL;
+
+	start(0, 4);
+	message_deliver(message_new(0, first_of(1), BIT(QUEUE)));
+	ck_assert_uint_eq(inbox_list(&queue, &job), 1);
+	for (size_t node = 0; node < SITE_NODES; node++) {
+		struct message *post = message_new(node, 0, BIT(ACCOUNTS + 1) - 1);
+
+		post->deliveries[QUEUE].account = (struct store_id){ { 0 } };
+		for (size_t i = 0; !node && i < n; i++)
+			deliveries[i] = post->deliveries[i % 2 ? QUEUE : i / 2 % ACCOUNTS];
+		post->submit.command = MAIL_UPDATE;
+		post->submit.account = &queue;
+		post->submit.messages = job;
+		post->submit.n_messages = 1;
+		post->submit.deliveries = deliveries;
+		post->submit.n_deliveries = n;
+		message_submit(post);
+	}
+	await(!pending[0] && !pending[1] && !hidden_count(STORE_OUTBOX));
+	ck_assert_int_eq(messages[1].submit.call.error + messages[2].submit.call.error, -ENOENT);
+	ck_assert_uint_eq(hidden_count(STORE_QUEUE), n / 2);
+	for (size_t i = 0; i < ACCOUNTS; i++)
+		ck_assert_uint_eq(inbox_count(i), (n / 2 + ACCOUNTS - 1 - i) / ACCOUNTS + (i == first_of(1)));
+}
+END_TEST
+
 START_TEST(the_check_finds_leaked_and_dangling_bodies)
 {
 	KEEL_AUTO_FREE struct store_message *holds = NULL, *references = NULL, *entries = NULL;
@@ -456,9 +536,14 @@ START_TEST(each_recipient_gets_one_copy_through_faults)
 	site.leads[1] = UINT32_MAX;
 	site.busy = BIT(1);
 	while (sent < MESSAGES) {
-		message_submit(
+		static const struct store_filing filing = { "Missing", "word" };
+		struct message *message =
 			message_new(roll(SITE_NODES), roll(ACCOUNTS + 1),
-				    roll(BIT(ACCOUNTS + 1)) & roll(BIT(ACCOUNTS + 1)) & roll(BIT(ACCOUNTS + 1))));
+				    roll(BIT(ACCOUNTS + 1)) & roll(BIT(ACCOUNTS + 1)) & roll(BIT(ACCOUNTS + 1)));
+		struct store_delivery *filed = &message->deliveries[roll((unsigned)message->submit.n_deliveries)];
+
+		filed->filing = filed->queued ? NULL : &filing;
+		message_submit(message);
 		if (!roll(4))
 			site_publish();
 		if (!roll(2))
@@ -484,6 +569,8 @@ int main(void)
 	tcase_add_test(tc, each_shard_stores_one_copy);
 	tcase_add_test(tc, a_dead_destination_delays_no_other);
 	tcase_add_test(tc, a_dsn_commits_with_its_expunge);
+	tcase_add_loop_test(tc, filings_are_resolved_at_the_home, 0, 2);
+	tcase_add_test(tc, one_of_two_updates_delivers);
 	tcase_add_test(tc, the_check_finds_leaked_and_dangling_bodies);
 	tcase_add_loop_test(tc, each_recipient_gets_one_copy_through_faults, 1, getenv("OSNC_LONG") ? 41 : 3);
 	return suite_run("handover_shards", tc);

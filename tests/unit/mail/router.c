@@ -328,6 +328,101 @@ START_TEST(addresses_resolve_across_shards)
 }
 END_TEST
 
+static int property_append(const struct store_property *property, void *text)
+{
+	ck_assert(property->lsn);
+	return keel_buffer_printf(text, "%s=%.*s/%zu ", property->key, property->value ? (int)property->len : 0,
+				  property->value ? (const char *)property->value : "", property->len);
+}
+
+static void properties_expect(unsigned node, const struct store_account *account, enum mail_list_kind kind,
+			      const char *key, const char *expected)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct mail_list list = { call_async(), kind, account, .key = key, .each_property = property_append,
+				  .arg = &text };
+
+	ck_assert_int_eq(call_await(mail_list(site_mail(node), &list), &list.call), expected ? 0 : -ENOENT);
+	ck_assert_str_eq(keel_buffer_text(&text), expected ? expected : "");
+}
+
+START_TEST(a_new_account_has_its_properties_and_a_revision)
+{
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	const struct store_property_edit properties[] = { { { "s/b", "two", 3 } },
+							  { { "s/a" } },
+							  { { "t", "1", 1, 1 } } };
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_SCRIPTED } }, alias;
+	struct mail_resolve resolve = { .targets = &targets };
+	struct store_account account;
+	size_t n;
+
+	site_split();
+	site_serve(0, 2);
+	site_serve(1, 4);
+	name_in(1, "bert", "@example.org", edit.account.address);
+	command_run(_i, NULL,
+		    &(struct mail_submit){ .command = MAIL_DIRECTORY,
+					   .edits = &edit,
+					   .n_edits = 1,
+					   .properties = properties,
+					   .n_properties = 3 });
+	ck_assert(!mail_account(site_mail(_i),
+				&(struct mail_account){ .address = edit.account.address, .account = &account }));
+	properties_expect(_i, &account, MAIL_LIST_PROPERTIES, "", "s/a=/0 s/b=two/3 ");
+	properties_expect(_i, &account, MAIL_LIST_KEYS, "s/b", "s/b=/3 ");
+	properties_expect(_i, &account, MAIL_LIST_PROPERTY, "s/a", "s/a=/0 ");
+	properties_expect(_i, &account, MAIL_LIST_PROPERTY, "t", NULL);
+	alias = edit_of(MAIL_EDIT_ALIAS, name_in(0, "all", "@example.org", resolve.address),
+			(const char *[]){ account.address, NULL });
+	ck_assert_int_eq(edits_submit(_i, &alias, 1), 0);
+	for (int direct = 0; direct < 2; direct++) {
+		ck_assert(mail_resolve(site_mail(_i), &resolve) == MAIL_DONE && resolve.n == 1);
+		ck_assert_uint_eq(mail_targets_get(&targets, &n)->flags, STORE_ACCOUNT_SCRIPTED);
+		ck_assert_uint_eq(mail_targets_get(&targets, &n)->revision, account.lsn);
+		memcpy(resolve.address, account.address, sizeof(resolve.address));
+	}
+}
+END_TEST
+
+START_TEST(an_update_happens_once)
+{
+	const struct store_property_edit key = { { "k", "v", 1 }, STORE_IF_ABSENT };
+	struct store_message job = message_deliver(_i, &anna, 10);
+	struct store_delivery to[] = { delivery_to(&anna, 100), delivery_to(&anna, 5) };
+	struct mail_body body;
+	struct mail_submit update = { .command = MAIL_UPDATE,
+				      .account = &anna,
+				      .body = &body,
+				      .deliveries = to,
+				      .n_deliveries = 2,
+				      .messages = &job,
+				      .n_messages = 1,
+				      .properties = &key,
+				      .n_properties = 1 };
+	uint8_t byte;
+
+	to[0].filing = &(struct store_filing){ "New", "word", .create = true };
+	to[1].message = "reply";
+	to[1].message_len = 5;
+	body_fill(_i, &body, 100);
+	ck_assert(!mail_body_read(&body, 99, &byte, 1) && byte == body_byte(99, 100));
+	ck_assert_int_eq(mail_body_read(&body, 100, &byte, 1), -EINVAL);
+	ck_assert(mail_submit(site_mail(_i), &update) == MAIL_DONE);
+	ck_assert(mail_submit(site_mail(_i), &update) == MAIL_REFUSED && update.call.error == -ENOENT);
+	update.n_messages = 0;
+	ck_assert(mail_submit(site_mail(_i), &update) == MAIL_REFUSED && update.call.error == -EEXIST);
+	mail_body_close(&body);
+	ck_assert_uint_eq(messages_count(_i, &anna, false), 1);
+	listing_expect(_i, MAIL_LIST_SUBSCRIPTIONS, &anna, "New ");
+	update = (struct mail_submit){ .command = MAIL_UPDATE, .deliveries = &to[1], .n_deliveries = 1 };
+	command_run(_i, &anna, &update);
+	ck_assert_uint_eq(messages_count(_i, &anna, false), 2);
+	ck_assert_int_eq(edits_submit(_i, &(struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, anna }, 1), 0);
+	ck_assert(mail_submit(site_mail(_i), &update) == MAIL_REFUSED && update.call.error == -ENOENT);
+}
+END_TEST
+
 START_TEST(a_listing_is_whole_and_sorted_although_the_map_is_behind)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer expected = { 0 }, text = { 0 };
@@ -465,6 +560,8 @@ int main(void)
 	tcase_add_test(tc, a_message_known_from_elsewhere_is_found_at_a_replica_that_lags);
 	tcase_add_loop_test(tc, a_delivery_to_two_shards_is_returned_with_its_body, 0, 2);
 	tcase_add_loop_test(tc, addresses_resolve_across_shards, 0, 2);
+	tcase_add_loop_test(tc, a_new_account_has_its_properties_and_a_revision, 0, 2);
+	tcase_add_loop_test(tc, an_update_happens_once, 0, 2);
 	tcase_add_test(tc, a_listing_is_whole_and_sorted_although_the_map_is_behind);
 	tcase_add_loop_test(tc, edits_that_fail_in_a_later_shard_are_unknown, 0, 2);
 	tcase_add_test(tc, a_dead_shard_leaves_workers_for_the_others);

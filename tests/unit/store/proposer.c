@@ -13,13 +13,14 @@
 
 #define ACCOUNTS 3
 #define NAMES 3
+#define BOXES_MAX 32
 #define STALE_MAX 4 /* commands that are proposed from one state */
 
 struct proposal {
 	struct store *store;
 	unsigned *seed;
 	struct store_account account;
-	struct store_mailbox boxes[NAMES + 1];
+	struct store_mailbox boxes[BOXES_MAX];
 	size_t n_boxes;
 	struct store_message messages[PROPOSER_MESSAGES];
 	size_t n_messages;
@@ -111,6 +112,58 @@ static int propose_delivery(struct proposal *p, const struct store_id *mailbox, 
 	return store_txn_deliver(p->txn, &body, twice, 1 + dice(p, 2));
 }
 
+/* Two names compete for one special use. */
+static int propose_filing(struct proposal *p)
+{
+	static const char *const names[] = { NULL, "name0", "name1/name2", "Junk", "Spam" };
+	static const char *const keywords[] = { NULL, "name0", "NAME1 name2" };
+	struct store_delivery deliveries[3];
+	struct store_filing filings[3];
+	struct store_body *body;
+
+	for (size_t i = 0; i < KEEL_COUNT(deliveries); i++) {
+		filings[i] = (struct store_filing){ .mailbox = names[dice(p, KEEL_COUNT(names))] };
+		filings[i].keywords = keywords[dice(p, KEEL_COUNT(keywords))];
+		filings[i].uses = dice(p, 3) ? 0 : 4;
+		filings[i].create = !filings[i].uses && !dice(p, 3);
+		deliveries[i] =
+			(struct store_delivery){ p->account.id,     p->account.bucket,    .size = 4,
+						 .return_path = "", .delivered_to = "to", .filing = &filings[i] };
+	}
+	deliveries[1].message = dice(p, 4) ? NULL : "own";
+	deliveries[1].message_len = 3;
+	ck_assert(!store_body_new(p->store, &body) && !store_body_append(body, "text", 4));
+	return store_txn_deliver(p->txn, &body, deliveries, 1 + dice(p, 3));
+}
+
+static int lsn_note(const struct store_property *property, void *lsn)
+{
+	*(uint64_t *)lsn = property->lsn;
+	return 0;
+}
+
+static int propose_update(struct proposal *p)
+{
+	const uint64_t now = p->store->hlc >> 16; /* runs a thousand times too fast */
+	int r = dice(p, 3) ? 0 : propose_filing(p);
+
+	if (!r && p->n_messages && dice(p, 2))
+		r = store_txn_expunge_present(p->txn, &p->account, p->messages);
+	for (unsigned i = dice(p, 3); !r && i < 3; i++) {
+		const char key[] = { 'k', (char)('0' + dice(p, 6)), 0 };
+		struct store_property_edit edit = { { key, &now, sizeof(now) } };
+
+		edit.property.expires = dice(p, 2) ? 0 : now + dice(p, 5000);
+		edit.remove = !dice(p, 4);
+		edit.condition = dice(p, 2) ? STORE_IF_ANY : STORE_IF_SAME;
+		if (store_each_property(p->store, &p->account.id, &(struct store_property_query){ key, .now = now },
+					lsn_note, &edit.property.lsn))
+			edit.condition = STORE_IF_ABSENT;
+		r = store_txn_property(p->txn, &p->account, &edit, now);
+	}
+	return r;
+}
+
 static int propose_copy(struct proposal *p, const struct store_id *mailbox, bool move)
 {
 	int r = 0;
@@ -173,7 +226,7 @@ static int propose_change(struct proposal *p, struct keel_buffer *out)
 static void propose(struct store *store, unsigned *seed, struct keel_buffer *out)
 {
 	struct proposal p = { .store = store, .seed = seed };
-	const unsigned who = dice(&p, ACCOUNTS), kind = dice(&p, 100);
+	const unsigned who = dice(&p, ACCOUNTS), kind = dice(&p, 135);
 	char address[32];
 	int r;
 
@@ -187,7 +240,10 @@ static void propose(struct store *store, unsigned *seed, struct keel_buffer *out
 		r = store_txn_account(p.txn, &p.account);
 	} else {
 		proposal_look(&p);
-		r = kind < 75 ? propose_txn(&p, kind) : propose_change(&p, out);
+		if (kind < 100)
+			r = kind < 75 ? propose_txn(&p, kind) : propose_change(&p, out);
+		else
+			r = kind < 120 ? propose_filing(&p) : propose_update(&p);
 	}
 	ck_assert_int_eq(r, 0);
 	if (!out->len)
