@@ -7,6 +7,7 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard disco
 NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE += $(patsubst %,porcupined/delivery/%.c,envelope envelope_entry job posting recipient) porcupined/outbound/jobs.c
+NODE += $(patsubst %,porcupined/delivery/%.c,filter filter_reject filter_send filter_state script_cache) porcupined/serve/incoming_script.c
 NODE += porcupined/serve/managesieve_server.c
 NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin script managesieve sieve transfer handover mail queue auth smtp pop3 imap message store keel
 NODE += $(patsubst %,porcupined/%.c,daemon/check_milter net/client_name node/milters)

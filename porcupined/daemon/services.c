@@ -10,6 +10,7 @@
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/postmaster.h"
+#include "porcupined/delivery/script_cache.h"
 #include "porcupined/handover/handover.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
@@ -160,8 +161,10 @@ static int start_loops(struct node *node)
 
 static int start_workers(struct node *node)
 {
-	return keel_worker_pool_new(keel_worker_pool_size(node->settings->workers, sysconf(_SC_NPROCESSORS_ONLN)),
-				    &node->workers);
+	const size_t threads = keel_worker_pool_size(node->settings->workers, sysconf(_SC_NPROCESSORS_ONLN));
+	const int ret = keel_worker_pool_new(threads, &node->workers);
+
+	return ret ? ret : keel_worker_pool_new(threads / 2 < 2 ? 2 : threads / 2, &node->script_workers);
 }
 
 static bool healthy(void *arg, struct keel_buffer *text)
@@ -186,6 +189,8 @@ static int start_rest(struct node *node)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
 		ret = parse_cache_new(node->settings->imap_cache_size, &node->parsed);
+	if (!ret)
+		ret = script_cache_new(SCRIPT_CACHE_BYTES, &node->scripts);
 	if (!ret)
 		ret = outbound_account(node);
 	if (!ret)
@@ -265,6 +270,7 @@ void services_halt(struct node *node)
 	member_halt(node->member);
 	control_join(node);
 	mail_stop(node->mail);
+	keel_worker_pool_free(&node->script_workers);
 	keel_worker_pool_free(&node->workers);
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
@@ -285,6 +291,7 @@ void services_free(struct node *node)
 	rules_put(&node->rules);
 	login_cache_free(&node->logins);
 	parse_cache_free(&node->parsed);
+	script_cache_free(&node->scripts);
 	mail_free(&node->mail);
 	mail_free(&node->router);
 	member_free(&node->member);

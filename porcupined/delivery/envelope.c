@@ -287,8 +287,11 @@ static int repeats_mark(struct envelope *e)
 	for (size_t i = 0; i < n; i++)
 		order[i] = i;
 	qsort_r(order, n, sizeof(*order), index_compare, e);
-	for (size_t i = 1; i < n; i++)
-		rows[order[i]].repeated = !target_compare(e, &rows[order[i - 1]], &rows[order[i]]);
+	for (size_t i = 1, first = order[0]; i < n; i++) {
+		rows[order[i]].repeated = !target_compare(e, &rows[first], &rows[order[i]]);
+		first = rows[order[i]].repeated ? first : order[i];
+		rows[order[i]].original = (unsigned)first;
+	}
 	return 0;
 }
 

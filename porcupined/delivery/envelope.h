@@ -21,6 +21,16 @@ enum envelope_kind {
 	ENVELOPE_LIST,
 };
 
+/* What a target's script has done. It has made the target's entries, too. */
+enum envelope_outcome {
+	ENVELOPE_UNFILTERED,
+	ENVELOPE_DELIVERED,
+	ENVELOPE_FORWARDED, /* only */
+	ENVELOPE_DISCARDED,
+	ENVELOPE_REJECTED, /* after the message was accepted */
+	ENVELOPE_REFUSED,  /* by the reply to it */
+};
+
 /* Texts are offsets for envelope_text(); 0 is the empty text. */
 struct envelope_target {
 	enum envelope_kind kind;
@@ -36,8 +46,9 @@ struct envelope_target {
 	size_t address;    /* to which that leads */
 	size_t srs_sender, orcpt;
 	size_t sender, fields; /* the recipient's own */
-	/* Set if a script has made this target's entries: the kind and reason of its trace event. */
-	const char *outcome, *summary;
+	unsigned original;     /* if repeated: the index of that target */
+	enum envelope_outcome outcome;
+	const char *summary; /* of the script's actions, for the trace */
 };
 
 /* A zeroed one is empty. */
@@ -104,6 +115,15 @@ struct envelope_message {
 
 /* Ends the adding of recipients, and marks repeated targets. Idempotent. Returns 0 or -ENOMEM. */
 int envelope_seal(struct envelope *e, const struct envelope_message *message);
+
+/* After envelope_seal(): the target that gets the message for this one. */
+static inline const struct envelope_target *envelope_original(const struct envelope *e,
+							      const struct envelope_target *target)
+{
+	size_t n;
+
+	return target->repeated ? &envelope_targets(e, &n)[target->original] : target;
+}
 
 /* After envelope_seal(): the quoted return path of a target's copy. */
 static inline const char *envelope_sender(const struct envelope *e, const struct envelope_target *target)

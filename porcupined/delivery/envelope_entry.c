@@ -222,16 +222,22 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 		[ENVELOPE_ACCOUNT] = "delivered", [ENVELOPE_REMOTE] = "queued",      [ENVELOPE_FORWARD] = "forwarded",
 		[ENVELOPE_DISCARD] = "discarded", [ENVELOPE_NOTICE] = "undelivered", [ENVELOPE_LIST] = "queued",
 	};
+	static const char *const outcomes[] = {
+		[ENVELOPE_DELIVERED] = "delivered", [ENVELOPE_FORWARDED] = "forwarded",
+		[ENVELOPE_DISCARDED] = "discarded", [ENVELOPE_REJECTED] = "rejected",
+		[ENVELOPE_REFUSED] = "refused",
+	};
 	size_t n;
 	const struct envelope_target *rows = envelope_targets(e, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		const struct envelope_target *target = &rows[i];
 		const char *address = envelope_text(e, target->address);
+		const enum envelope_outcome outcome = envelope_original(e, target)->outcome;
 
 		if (notice_is_success(target->notice) || (target->repeated && target->notice))
 			continue;
-		event.kind = target->outcome ? target->outcome : kinds[target->kind];
+		event.kind = outcome ? outcomes[outcome] : kinds[target->kind];
 		event.recipient = envelope_text(e, target->recipient);
 		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
 		event.reason = target_reason(message, target);

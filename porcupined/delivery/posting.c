@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "porcupined/delivery/filter.h"
 #include "porcupined/delivery/recipient.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
@@ -20,6 +21,7 @@ struct posting {
 	const struct rules *rules;
 	struct envelope envelope;
 	struct envelope_message message;
+	struct filter filter;
 };
 
 struct lookup {
@@ -53,6 +55,7 @@ void posting_free(struct posting **posting)
 
 	if (!taken)
 		return;
+	filter_exit(&taken->filter);
 	envelope_free(&taken->envelope);
 	free(taken);
 }
@@ -187,6 +190,29 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	return envelope_seal(&posting->envelope, sealed);
 }
 
+static int text_read(const void *source, uint64_t offset, void *out, size_t n)
+{
+	const struct posting_message *message = source;
+
+	if (offset > message->len || n > message->len - offset)
+		return -EINVAL;
+	memcpy(out, (const uint8_t *)message->text + offset, n);
+	return 0;
+}
+
+static int posting_filter(struct posting *posting, const struct posting_message *message)
+{
+	struct filter *filter = &posting->filter;
+
+	filter->node = posting->node;
+	filter->rules = posting->rules;
+	filter->envelope = &posting->envelope;
+	filter->message = &posting->message;
+	filter->read = text_read;
+	filter->source = message;
+	return posting->envelope.scripted && !posting->message.held ? filter_run(filter, false) : 0;
+}
+
 static int posting_submit(const struct posting *posting, const struct posting_message *message,
 			  struct mail_submit *update)
 {
@@ -209,11 +235,14 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 	int ret = posting_seal(posting, message);
 
 	if (!ret)
+		ret = posting_filter(posting, message);
+	if (!ret)
 		ret = envelope_deliveries(&posting->envelope, &posting->message, update);
 	if (!ret)
 		ret = posting_submit(posting, message, update);
 	if (ret)
 		return ret;
+	filter_remember(&posting->filter);
 	envelope_trace(&posting->envelope, &posting->message, posting->node->trace,
 		       (struct trace_event){ .id = message->id, .message_id = message->message_id });
 	return 0;

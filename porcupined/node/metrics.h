@@ -36,6 +36,8 @@
 	X(COUNTER,   milter_junk, "porcupined_milter_spam_total", "action=\"junk\"", "Messages that a milter has marked as spam or quarantined.") \
 	X(COUNTER,   milter_held, "porcupined_milter_spam_total", "action=\"held\"", "Messages that a milter has marked as spam or quarantined.") \
 	X(HISTOGRAM, milter,           "porcupined_milter_seconds", NULL, "Time that one milter takes for one message.") \
+	X(COUNTER,   scripts_run,      "porcupined_sieve_runs_total", "result=\"done\"", "Sieve scripts run at delivery, by result.") \
+	X(COUNTER,   scripts_failed,   "porcupined_sieve_runs_total", "result=\"failed\"", "Sieve scripts run at delivery, by result.") \
 	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages retrieved completely by POP3.") \
 	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Bytes of messages retrieved completely by POP3.") \
 	X(COUNTER,   deleted,          "porcupined_messages_deleted_total", NULL, "Messages deleted by POP3.") \

@@ -26,6 +26,7 @@ struct member;
 struct member_options;
 struct outbound;
 struct parse_cache;
+struct script_cache;
 struct store;
 struct trace;
 
@@ -49,6 +50,8 @@ struct node {
 	struct store_account queue; /* whose INBOX holds mail for other domains */
 	struct outbound *outbound;  /* which sends it */
 	struct keel_worker_pool *workers;
+	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
+	struct script_cache *scripts;
 	struct limits *limits;
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;

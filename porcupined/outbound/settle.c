@@ -233,7 +233,7 @@ static struct queue_failure notice_result(const struct item *item)
 					       .action = "delivered" };
 	case QUEUE_NOTICE_EXPANDED:
 		return (struct queue_failure){ .status = "2.0.0",
-					       .text = "passed on by an alias",
+					       .text = "passed on by an alias or a filter",
 					       .action = "expanded" };
 	case QUEUE_NOTICE_FULL:
 		return (struct queue_failure){ .status = "5.2.2", .text = "the mailbox is full" };

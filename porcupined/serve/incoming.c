@@ -65,6 +65,7 @@ void incoming_free(struct incoming **at)
 	if (!in)
 		return;
 	mail_body_close(&in->body);
+	incoming_scripts_free(&in->scripts);
 	envelope_free(&in->envelope);
 	keel_buffer_free(&in->sender);
 	keel_buffer_free(&in->fields);
@@ -202,6 +203,7 @@ static bool stage_complete(struct incoming *in)
 	const struct smtp_dsn *dsn = smtp_session_dsn(in->session);
 	int ret = in->body.spool ? in->fields.failed : -EIO;
 
+	in->accepted = in->envelope.recipients;
 	in->ret = dsn->ret;
 	in->envid = dsn->envid ? strdup(dsn->envid) : NULL;
 	if (!ret && dsn->envid && !in->envid)
@@ -267,7 +269,9 @@ static bool (*const stages[])(struct incoming *in) = {
 	stage_check_loops,
 	/* The signer depends on the final header. */
 	stage_seal,
+	incoming_scripts_run,
 	stage_submit,
+	incoming_scripts_remember,
 };
 
 static bool stages_run(struct incoming *in)
@@ -296,24 +300,29 @@ void incoming_resume(struct incoming *in)
 void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
 	const size_t n = in->envelope.recipients;
-	const char *reply = in->reply;
+	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
+	const char *const *rejections = filter ? filter->replies : NULL;
+	const char *reply = rejections ? rejections[0] : in->reply;
+	const enum smtp_reason reason = rejections && reply ? SMTP_REASON_SIEVE : in->refusal;
+	const enum smtp_reason result = filter && filter->refused ? SMTP_REASON_SIEVE : in->refusal;
 	KEEL_AUTO_FREE enum smtp_reason *reasons = n > 1 ? calloc(n, sizeof(*reasons)) : NULL;
 	KEEL_AUTO_FREE const char **replies = reasons ? calloc(n, sizeof(*replies)) : NULL;
 
-	if (in->refusal == SMTP_REASON_NONE) {
+	if (result == SMTP_REASON_NONE) {
 		keel_count(&node_metric.received);
 		keel_count_by(&node_metric.received_octets, in->size);
 		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
 		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
 	}
-	smtp_trace_message(in, in->refusal);
+	smtp_trace_message(in, result);
+	in->refused |= rejections != NULL;
 	for (size_t i = 0; replies && i < n; i++) {
-		reasons[i] = in->refusal;
-		replies[i] = reply;
+		replies[i] = rejections ? rejections[i] : reply;
+		reasons[i] = rejections && replies[i] ? SMTP_REASON_SIEVE : in->refusal;
 	}
 	/* Without memory for the lists, LMTP says 451 to the other recipients: the client sends it again. */
 	if (replies)
 		smtp_session_commit_replies(in->session, reasons, replies, n, in->id, out);
 	else
-		smtp_session_commit_replies(in->session, &in->refusal, &reply, 1, in->id, out);
+		smtp_session_commit_replies(in->session, &reason, &reply, 1, in->id, out);
 }

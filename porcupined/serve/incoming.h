@@ -6,6 +6,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/net/connection.h"
 #include "porcupined/delivery/envelope.h"
+#include "porcupined/serve/incoming_script.h"
 #include "porcupined/serve/submission.h"
 #include "porcupined/smtp/smtp.h"
 
@@ -33,10 +34,12 @@ struct incoming {
 
 	/* From the final dot on. The session may end while a stage waits, so later stages use these copies. */
 	void (*done)(struct incoming *in);
-	unsigned stage; /* the next one */
+	unsigned stage;    /* the next one */
+	unsigned accepted; /* recipients, without those that a stage adds */
 	uint8_t ret;
 	char *envid;
 	struct envelope_message message; /* as the earlier stages have left it */
+	struct incoming_scripts *scripts;
 	/* Set by the stages. */
 	enum smtp_reason refusal; /* of the whole message: no further stage runs */
 	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */

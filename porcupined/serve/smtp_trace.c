@@ -106,6 +106,6 @@ void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
 		 n ? envelope_text(&in->envelope, targets->recipient) : "", "recipients",
 		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), stored ? NULL : "reason",
 		 smtp_reason_name(reason), NULL);
-	if (stored)
+	if (stored || reason == SMTP_REASON_SIEVE)
 		envelope_trace(&in->envelope, &in->message, in->c->loop->node->trace, event);
 }

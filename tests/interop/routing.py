@@ -45,6 +45,7 @@ class Site(unittest.TestCase):
 			"queue.smarthost": f"[localhost]:{cls.remote.port}", **cls.settings}))
 		for node in cls.cluster.nodes:
 			node.settings["sendmail.listen"] = [f"unix:{node.directory}/sendmail"]
+			node.settings["trace.path"] = f"{node.directory}/trace"
 			node.start()
 		if cls.size > 1:
 			cls.cluster.form()

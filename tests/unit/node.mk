@@ -18,3 +18,4 @@ $(eval $(call unit,node_settle,$(T)/settle.c $(N)/outbound/dsn.c $(N)/outbound/s
 	$(N)/auth/address.c $(patsubst %,porcupined/message/%.c,date field header trace) porcupined/queue/report.c \
 	porcupined/queue/route.c tools/lib/keel/log.c $(KEEL_BASE),libssl libcrypto jansson libconfig libsystemd libidn2,-lunistring))
 $(eval $(call unit,node_parse_cache,tests/unit/node/parse_cache.c porcupined/node/parse_cache.c tools/lib/keel/buffer.c,,))
+$(eval $(call unit,node_script_cache,$(T)/script_cache.c $(N)/delivery/script_cache.c $(SIEVE) $(MESSAGE) $(SIEVE_KEEL) tools/lib/keel/cleanup.c,libpcre2-8 libcrypto,-lunistring))

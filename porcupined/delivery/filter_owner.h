@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the filter's files share: one target's part of a run. Functions return 0 or -errno; FILTER_WOULD_BLOCK; or
+ * OWNER_FAILED after they have set the owner's error.
+ */
+#ifndef PORCUPINED_DELIVERY_FILTER_OWNER_H
+#define PORCUPINED_DELIVERY_FILTER_OWNER_H
+
+#include "porcupined/delivery/filter.h"
+#include "porcupined/delivery/script_cache.h"
+#include "porcupined/node/node.h"
+
+#define OWNER_FAILED 1
+#define OWNER_TIMEOUT_MS 20000 /* of a call to the owner's home */
+#define OWNER_KEY_SIZE (sizeof("sieve/key/") + 2 * (size_t)SIEVE_KEY_SIZE)
+
+/* The account whose script runs. */
+struct owner {
+	struct filter *filter;
+	struct envelope_target *target;
+	struct store_account account; /* id, bucket and address */
+	struct cached_script *script; /* may be NULL */
+	struct keel_buffer texts;     /* of input */
+	struct keel_buffer mailboxes; /* names, once a test has asked */
+	size_t front;                 /* bytes of input's header that precede the message */
+	struct sieve_input input;
+	struct sieve_error error;
+	unsigned generated; /* messages */
+};
+
+/* Whether it is answered or reported depends on the other targets. */
+struct rejection {
+	struct envelope_target *target;
+	struct sieve_action action; /* kind, line and text */
+};
+
+/* filter.c. owner is zeroed before, and needs owner_exit() also after an error. */
+int owner_init(struct owner *owner, struct filter *filter, struct envelope_target *target);
+void owner_exit(struct owner *owner);
+/* The script has failed: reports the error, and files the message in the default mailbox. */
+int owner_keep(struct owner *owner);
+
+/* filter_reject.c: after all scripts. Sets the filter's replies, and reports the other rejections. */
+int filter_rejections_settle(struct filter *filter);
+void filter_notices_correct(struct envelope *envelope);
+
+/* filter_state.c: the owner's properties and mailboxes. */
+int owner_fail(struct owner *owner, unsigned line, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* Sets owner->script, unless none is active any more. */
+int owner_script_load(struct owner *owner);
+void owner_key_name(const uint8_t key[SIEVE_KEY_SIZE], char out[OWNER_KEY_SIZE]);
+/* Callbacks of struct sieve_input. */
+int owner_key_exists(void *arg, const uint8_t key[SIEVE_KEY_SIZE]);
+int owner_mailbox_exists(void *arg, const char *name);
+/* Notes a key for filter_remember(). */
+int owner_remember(struct owner *owner, const struct sieve_action *action);
+/* Counts the generated messages against the hourly limit. */
+int owner_charge(struct owner *owner);
+/* Puts the owner's error in its INBOX, unless this revision has had one within a day. */
+int owner_tell(struct owner *owner);
+
+/* filter_send.c: these add queue entries. */
+int owner_redirect(struct owner *owner, const struct sieve_action *action);
+/* A vacation reply, a notification, or the report of a rejection, if one is due. */
+int owner_send(struct owner *owner, const struct sieve_action *action);
+
+#endif

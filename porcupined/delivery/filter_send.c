@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The mail that a script sends: redirects, replies, notifications and reports. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/auth/srs.h"
+#include "porcupined/delivery/filter_owner.h"
+#include "porcupined/message/address.h"
+#include "porcupined/message/message.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define SECRET_ATTEMPTS_MAX 3
+#define NOTIFY_MASK (15u << QUEUE_NOTIFY_SHIFT)
+
+/* ---- addresses ---- */
+
+/* Returns 1, 0 or -errno. */
+static int domain_is_local(const struct owner *owner, const char *address)
+{
+	const char *at = strrchr(address, '@');
+	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
+
+	if (!at || address_domain(at + 1, resolve.address))
+		return 0;
+	return mail_resolve(owner->filter->node->mail, &resolve) == MAIL_DONE ? resolve.local : resolve.call.error;
+}
+
+/* Addresses from scripts may hold any part of a message. This also refuses address literals. */
+static int address_check(struct owner *owner, const struct sieve_action *action)
+{
+	const char *at = strrchr(action->address, '@');
+	KEEL_AUTO_FREE char *local = strndup(action->address, at ? (size_t)(at - action->address) : 0);
+	char canonical[ADDRESS_MAX];
+
+	if (!local)
+		return -ENOMEM;
+	if (at && !address_canonical(local, at + 1, true, canonical))
+		return 0;
+	return owner_fail(owner, action->line, "the recipient is not a valid mail address");
+}
+
+/* Adds the entry for that address. One in a local domain gets a job, which runs its scripts. */
+static int entry_add(struct owner *owner, struct envelope_queued queued, const char *address)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
+	const int local = queue_flags_job(queued.flags) ? 0 : domain_is_local(owner, address);
+
+	if (local < 0)
+		return local;
+	if (envelope_address_quote(&path, address, true))
+		return -ENOMEM;
+	queued.recipient = (const char *)path.data;
+	queued.flags |= local ? QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT : 0;
+	envelope_queue(owner->filter->envelope, owner->filter->message, &queued);
+	owner->generated++;
+	return 0;
+}
+
+/* ---- redirects ---- */
+
+/* Fills queue->hash, and creates the secret for the first redirect. */
+static int secret_get(struct mail *mail, struct store_account *queue)
+{
+	for (unsigned i = 0; i < SECRET_ATTEMPTS_MAX; i++) {
+		struct mail_edit edit = { MAIL_EDIT_ACCOUNT,
+					  { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
+		struct mail_account find = { .call.timeout_ms = OWNER_TIMEOUT_MS,
+					     .address = QUEUE_ADDRESS,
+					     .account = queue };
+		struct mail_submit create = {
+			.call.timeout_ms = OWNER_TIMEOUT_MS, .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1
+		};
+
+		if (mail_account(mail, &find) == MAIL_DONE)
+			edit.account = *queue;
+		else if (find.call.error != -ENOENT)
+			return find.call.error;
+		if (*edit.account.hash)
+			return 0;
+		if (srs_secret_generate(edit.account.hash))
+			return -EIO;
+		if (mail_submit(mail, &create) != MAIL_DONE && create.call.error != -ESTALE &&
+		    create.call.error != -EEXIST)
+			return create.call.error;
+	}
+	return -EBUSY;
+}
+
+/* Appends the quoted sender of a redirected copy, unless the copy keeps the original one. */
+static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
+	const char *sender = owner->input.sender;
+	struct store_account queue;
+	int ret = strchr(sender, '@') ? domain_is_local(owner, sender) : 1;
+
+	if (ret)
+		return ret < 0 ? ret : 0;
+	ret = secret_get(owner->filter->node->mail, &queue);
+	if (!ret)
+		ret = srs_forward(queue.hash, owner->input.now, sender, strrchr(owner->account.address, '@') + 1,
+				  &rewritten);
+	if (!ret)
+		ret = keel_buffer_putc(&rewritten, '\0');
+	return ret ? ret : envelope_address_quote(out, (const char *)rewritten.data, true);
+}
+
+int owner_redirect(struct owner *owner, const struct sieve_action *action)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 };
+	const struct filter *filter = owner->filter;
+	struct envelope_queued queued = envelope_queued_init(filter->envelope, filter->message, owner->target);
+	uint32_t notify = owner->target->notify & ~(uint32_t)SMTP_NOTIFY_SUCCESS;
+	int ret = filter->nowait ? FILTER_WOULD_BLOCK : address_check(owner, action);
+
+	if (!ret)
+		ret = sender_rewrite(owner, &sender);
+	if (ret)
+		return ret;
+	/* This node reports success. A bounce of spam would go to a forged sender. */
+	if (filter->message->spam || (owner->target->notify && !notify))
+		notify = SMTP_NOTIFY_NEVER;
+	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
+	queued.entry.alias = envelope_text(filter->envelope, owner->target->address);
+	queued.entry.srs_sender = (const char *)sender.data;
+	return entry_add(owner, queued, action->address);
+}
+
+/* ---- generated messages ---- */
+
+/* The addresses of a message's From fields. */
+struct authors {
+	unsigned n;
+	struct keel_buffer local, domain; /* of the last */
+};
+
+static void authors_exit(struct authors *authors)
+{
+	keel_buffer_free(&authors->local);
+	keel_buffer_free(&authors->domain);
+}
+
+static int author_note(const struct message_address *address, void *arg)
+{
+	struct authors *authors = arg;
+
+	authors->n++;
+	keel_buffer_clear(&authors->local);
+	keel_buffer_clear(&authors->domain);
+	keel_buffer_append(&authors->local, address->local.at, address->local.len);
+	keel_buffer_append(&authors->domain, address->domain.at, address->domain.len);
+	return 0;
+}
+
+/* As for submissions: the owner's addresses are those whose mail the owner gets. Returns 1, 0 or -errno. */
+static int owner_receives(const struct owner *owner, struct mail_resolve *resolve)
+{
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	const struct mail_target *rows;
+	size_t n;
+
+	if (!strcmp(resolve->address, owner->account.address))
+		return 1;
+	resolve->targets = &targets;
+	mail_resolve(owner->filter->node->mail, resolve);
+	resolve->targets = NULL;
+	if (resolve->call.error)
+		return resolve->call.error == -E2BIG ? 0 : resolve->call.error;
+	rows = mail_targets_get(&targets, &n);
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].kind == MAIL_TARGET_ACCOUNT &&
+		    !memcmp(&rows[i].account, &owner->account.id, sizeof(owner->account.id)))
+			return 1;
+	return 0;
+}
+
+/*
+ * Sets signer to the domain of the message's only author, if that is the owner or, for a report, the postmaster. Returns
+ * 1 then, else 0 or -errno.
+ */
+static int author_check(const struct owner *owner, const struct keel_buffer *text, bool report, char signer[256])
+{
+	KEEL_CLEANUP(authors_exit) struct authors authors = { 0 };
+	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
+	struct message_field field;
+	struct keel_cursor cursor;
+	int ret;
+
+	keel_cursor_init(&cursor, text->data, text->len);
+	while (message_field_next(&cursor, &field))
+		if (message_text_is(field.name, "From") && message_addresses_each(field.value, author_note, &authors))
+			return -ENOMEM;
+	if (!keel_buffer_text(&authors.local) || !keel_buffer_text(&authors.domain) || authors.local.failed ||
+	    authors.domain.failed)
+		return -ENOMEM;
+	resolve.local_part = keel_buffer_text(&authors.local);
+	if (authors.n != 1 ||
+	    address_canonical(resolve.local_part, keel_buffer_text(&authors.domain), false, resolve.address))
+		return 0;
+	ret = report && !strcmp(resolve.address, owner->filter->rules->postmaster) ? 1
+										   : owner_receives(owner, &resolve);
+	if (ret > 0)
+		snprintf(signer, 256, "%s", strrchr(resolve.address, '@') + 1);
+	return ret;
+}
+
+static bool action_is_report(const struct sieve_action *action)
+{
+	return action->kind == SIEVE_REJECT || action->kind == SIEVE_EREJECT;
+}
+
+/* A script cannot send in another's name: the account's address replaces such a From. */
+static int message_build(struct owner *owner, struct sieve_action action, const char *id, struct keel_buffer *text,
+			 char signer[256])
+{
+	const struct rules *rules = owner->filter->rules;
+	const struct sieve_origin origin = { rules->hostname, *rules->postmaster ? rules->postmaster : "postmaster",
+					     id };
+
+	for (unsigned attempt = 0; attempt < 2; attempt++) {
+		int ret = sieve_message_append(text, &action, &owner->input, &origin);
+
+		if (!ret)
+			ret = author_check(owner, text, action_is_report(&action), signer);
+		if (ret || action_is_report(&action))
+			return ret < 0 ? ret : 0;
+		keel_buffer_clear(text);
+		action.from = envelope_text(owner->filter->envelope, owner->target->address);
+	}
+	return owner_fail(owner, action.line, "the From field of the message must name one of your addresses");
+}
+
+static uint32_t text_queue_flags(const struct keel_buffer *text)
+{
+	struct message_header header = { 0 };
+
+	message_header_feed(&header, text->data, text->len);
+	return (message_has_eight_bit(text->data, text->len) ? QUEUE_EIGHT_BIT : 0) |
+	       (message_has_eight_bit(text->data, header.length) ? QUEUE_UTF8 : 0);
+}
+
+/* Returns 1, 0 or -errno. The job of a reply tests its key again, atomically; this test spares the hourly limit. */
+static int message_is_due(struct owner *owner, const struct sieve_action *action)
+{
+	const uint8_t notify = owner->target->notify;
+	int ret;
+
+	if (owner->filter->message->spam)
+		return 0;
+	if (action->kind == SIEVE_NOTIFY)
+		return 1;
+	if (!strchr(owner->input.sender, '@'))
+		return 0;
+	if (action_is_report(action))
+		return !notify || notify & SMTP_NOTIFY_FAILURE;
+	ret = action->seconds ? owner_key_exists(owner, action->key) : 0;
+	return ret < 0 ? ret : !ret;
+}
+
+int owner_send(struct owner *owner, const struct sieve_action *action)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char id[40], signer[256] = "", key[OWNER_KEY_SIZE], argument[OWNER_KEY_SIZE + STORE_ADDRESS_MAX + 24];
+	/* With the Message-ID of the original, the trace of that shows the way of its reply. */
+	struct envelope_queued queued = {
+		.sender = "",
+		.entry = { .id = id, .message_id = owner->filter->message->entry.message_id, .signer = signer },
+		.text = &text,
+	};
+	uint64_t unique;
+	int ret = message_is_due(owner, action);
+
+	if (ret <= 0)
+		return ret;
+	if (owner->filter->nowait)
+		return FILTER_WOULD_BLOCK;
+	if (getrandom(&unique, sizeof(unique), 0) != sizeof(unique))
+		return -EIO;
+	snprintf(id, sizeof(id), "%" PRIx64 ".%016" PRIx64, owner->input.now, unique);
+	ret = action->kind == SIEVE_NOTIFY ? address_check(owner, action) : 0;
+	if (!ret)
+		ret = message_build(owner, *action, id, &text, signer);
+	if (ret)
+		return ret;
+	queued.flags = text_queue_flags(&text);
+	if (action->kind == SIEVE_VACATION) {
+		owner_key_name(action->key, key);
+		snprintf(argument, sizeof(argument), "%" PRIu64 " %s %s", action->seconds, key, owner->account.address);
+		queued.flags |= QUEUE_JOB_ONCE << QUEUE_JOB_SHIFT;
+		queued.entry.argument = argument;
+	}
+	return entry_add(owner, queued, action->kind == SIEVE_NOTIFY ? action->address : owner->input.sender);
+}
