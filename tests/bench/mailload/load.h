@@ -20,7 +20,7 @@ struct load_config {
 	const char *smtp, *pop3, *pop3s; /* HOST:PORT or unix:PATH; NULL = none */
 	const char *drain, *settle, *history;
 	bool lmtp, starttls, tls, pop3_tls, pipelining, delete, readback, quiet;
-	const char *accounts_format; /* one %u */
+	const char *accounts_format, *fields; /* one %u */
 	const char *password, *json, *distribution;
 	uint64_t accounts, connections, per_connection, recipients, count, duration, seed, corpus, rate, readers, idle,
 		idle_tls, probe;

@@ -31,6 +31,7 @@ static const struct keel_option options[] = {
 	{"pipelining", 0, KEEL_OPTION_FLAG, AT(pipelining), NULL, "send MAIL, RCPT and DATA in one piece (RFC 2920)"},
 	{"accounts", 'a', KEEL_OPTION_NUMBER, AT(accounts), "N", "accounts that get mail (1000)"},
 	{"address", 0, KEEL_OPTION_STRING, AT(accounts_format), "FORMAT", "their address with one %u (u%u@porc.test)"},
+	{"fields", 0, KEEL_OPTION_STRING, AT(fields), "TEXT", "further header fields of every message, with CRLF"},
 	{"password", 0, KEEL_OPTION_STRING, AT(password), "TEXT", "of every account (test)"},
 	{"distribution", 0, KEEL_OPTION_STRING, AT(distribution), "LAW", "uniform, zipf:S or skew:SHARE (uniform)"},
 	{"connections", 'c', KEEL_OPTION_NUMBER, AT(connections), "N", "sending sessions at one time (40)"},

@@ -128,6 +128,8 @@ static void send_text(struct conn *c)
 	uint64_t number = l->config.from + c->message;
 	const struct text *t = &l->corpus.texts[number % l->corpus.n];
 
+	if (l->config.fields)
+		keel_buffer_puts(&c->out, l->config.fields);
 	keel_buffer_puts(&c->out,
 			 "From: sender@mailload.test\r\nTo: recipients@mailload.test\r\nSubject: load\r\nX-Load: ");
 	keel_buffer_decimal(&c->out, number);
