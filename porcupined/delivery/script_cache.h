@@ -7,7 +7,7 @@
 #include <sys/queue.h>
 
 #include "porcupined/sieve/sieve.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/mail.h"
 
 #define SCRIPT_CACHE_BYTES (64u << 20)
 
