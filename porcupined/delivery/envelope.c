@@ -24,7 +24,7 @@ void envelope_free(struct envelope *e)
 int envelope_address_quote(struct keel_buffer *out, const char *address, bool ascii)
 {
 	const char *at = strrchr(address, '@');
-	KEEL_AUTO_FREE char *local = strndup(address, at ? (size_t)(at - address) : strlen(address));
+	char *local = strndup(address, at ? (size_t)(at - address) : strlen(address));
 	char domain[256];
 
 	if (!local)
@@ -34,6 +34,7 @@ int envelope_address_quote(struct keel_buffer *out, const char *address, bool as
 				       !at                                        ? ""
 				       : ascii && !address_domain(at + 1, domain) ? domain
 										  : at + 1);
+	free(local);
 	return keel_buffer_putc(out, '\0');
 }
 

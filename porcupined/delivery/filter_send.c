@@ -33,13 +33,13 @@ static int domain_is_local(const struct owner *owner, const char *address)
 static int address_check(struct owner *owner, const struct sieve_action *action)
 {
 	const char *at = strrchr(action->address, '@');
-	KEEL_AUTO_FREE char *local = strndup(action->address, at ? (size_t)(at - action->address) : 0);
-	char canonical[ADDRESS_MAX];
+	char local[ADDRESS_MAX], canonical[ADDRESS_MAX];
 
-	if (!local)
-		return -ENOMEM;
-	if (at && !address_canonical(local, at + 1, true, canonical))
-		return 0;
+	if (at && at - action->address < ADDRESS_MAX) {
+		snprintf(local, sizeof(local), "%.*s", (int)(at - action->address), action->address);
+		if (!address_canonical(local, at + 1, true, canonical))
+			return 0;
+	}
 	return owner_fail(owner, action->line, "the recipient is not a valid mail address");
 }
 

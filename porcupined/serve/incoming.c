@@ -297,16 +297,30 @@ void incoming_resume(struct incoming *in)
 
 /* ---- the answer ---- */
 
+/* rejections: optional, see struct filter. */
+static void incoming_answer(const struct incoming *in, const char *const *rejections, struct keel_buffer *out)
+{
+	const size_t many = in->accepted > 1 ? in->accepted : 0;
+	enum smtp_reason reason, *reasons = many ? calloc(many, sizeof(*reasons)) : NULL;
+	const char *reply, **replies = reasons ? calloc(many, sizeof(*replies)) : NULL;
+	/* Without memory for the lists, LMTP says 451 to the other recipients: the client sends it again. */
+	const size_t n = replies ? many : 1;
+	enum smtp_reason *const codes = replies ? reasons : &reason;
+	const char **const texts = replies ? replies : &reply;
+
+	for (size_t i = 0; i < n; i++) {
+		texts[i] = rejections ? rejections[i] : in->reply;
+		codes[i] = rejections && texts[i] ? SMTP_REASON_SIEVE : in->refusal;
+	}
+	smtp_session_commit_replies(in->session, codes, texts, n, in->id, out);
+	free(replies);
+	free(reasons);
+}
+
 void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
-	const size_t n = in->envelope.recipients;
 	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
-	const char *const *rejections = filter ? filter->replies : NULL;
-	const char *reply = rejections ? rejections[0] : in->reply;
-	const enum smtp_reason reason = rejections && reply ? SMTP_REASON_SIEVE : in->refusal;
 	const enum smtp_reason result = filter && filter->refused ? SMTP_REASON_SIEVE : in->refusal;
-	KEEL_AUTO_FREE enum smtp_reason *reasons = n > 1 ? calloc(n, sizeof(*reasons)) : NULL;
-	KEEL_AUTO_FREE const char **replies = reasons ? calloc(n, sizeof(*replies)) : NULL;
 
 	if (result == SMTP_REASON_NONE) {
 		keel_count(&node_metric.received);
@@ -315,14 +329,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
 	}
 	smtp_trace_message(in, result);
-	in->refused |= rejections != NULL;
-	for (size_t i = 0; replies && i < n; i++) {
-		replies[i] = rejections ? rejections[i] : reply;
-		reasons[i] = rejections && replies[i] ? SMTP_REASON_SIEVE : in->refusal;
-	}
-	/* Without memory for the lists, LMTP says 451 to the other recipients: the client sends it again. */
-	if (replies)
-		smtp_session_commit_replies(in->session, reasons, replies, n, in->id, out);
-	else
-		smtp_session_commit_replies(in->session, &reason, &reply, 1, in->id, out);
+	/* That has traced the rejections. */
+	in->refused |= filter && filter->replies;
+	incoming_answer(in, filter ? filter->replies : NULL, out);
 }
