@@ -439,6 +439,8 @@ static int check(struct store *store, struct store_txn *t)
 
 	if (!r && t->guarded)
 		r = guard(store, t);
+	if (!r && t->edits)
+		r = properties_check(store, t);
 	if (!r && t->placed)
 		r = guard_places(store, t);
 	if (!r && t->extended)
@@ -465,7 +467,11 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 
 		if (!r && t->filed && (r = filing_resolve(store, t, !batch->n)) > 0)
 			return;
-		if (!r && batch->n && (t->guarded || store->active->size - store->active_at < batch->space + t->space))
+		if (!r && t->edits)
+			properties_prepare(store, t);
+		if (!r && batch->n &&
+		    (t->guarded ||
+		     store->active->size - store->active_at < batch->space + t->space + t->edits * TXN_REMOVAL_SPACE))
 			return; /* does not fit behind the others: next batch, next segment; a guard waits for what was before it */
 		if (!r)
 			r = check(store, t);

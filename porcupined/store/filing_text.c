@@ -8,7 +8,7 @@
 
 #define USES_DIGITS 8
 #define HEAD_LENGTH (USES_DIGITS + 2)
-#define KEYWORDS_BYTES_MAX (16u << 10)
+#define KEYWORDS_BYTES_MAX 2048 /* bounds the work of the commit thread */
 
 /* RFC 9051 9: an atom */
 static bool keyword_is_valid(const char *keyword, size_t len)

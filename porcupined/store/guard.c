@@ -150,7 +150,7 @@ int guard_places(struct store *store, const struct store_txn *t)
 int guard(struct store *store, struct store_txn *t)
 {
 	struct index *ix = &store->index;
-	bool named = false, properties = false;
+	bool named = false;
 	size_t n;
 	const struct txn_record *rows = txn_records(t, &n);
 	int r = store_barrier(store);
@@ -186,11 +186,9 @@ int guard(struct store *store, struct store_txn *t)
 		case TXN_GUARD_PRESENT:
 			r = guard_present(ix, txn, &rows[i], payload);
 			break;
-		case TXN_GUARD_OWNER:
+		case TXN_GUARD_OWNER: /* properties_check() */
 		case TXN_GUARD_ABSENT:
 		case TXN_GUARD_CURRENT:
-			properties = true;
-			break;
 		case TXN_GUARD_FILING: /* filing_resolve() */
 		case TXN_GUARD_PLACE:  /* guard_places() */
 		case TXN_GUARD_MARK:   /* hidden_check() */
@@ -200,8 +198,6 @@ int guard(struct store *store, struct store_txn *t)
 	}
 	if (!r && named)
 		r = guard_names(store, txn, t);
-	if (!r && properties)
-		r = guard_properties(store, txn, t);
 	index_read_end(ix, &txn);
 	return r;
 }

@@ -6,10 +6,14 @@
 #include <stdlib.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/crc32c.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define SWEEP_MAX 64 /* expired properties that a transaction removes, beyond one for each of its edits */
+/* A sweep removes expired properties of all accounts, so it waits for the index. */
+#define SWEEP_EVERY 32 /* transactions */
+#define SWEEP_EDITS 16 /* with so many, a transaction always sweeps */
+#define SWEEP_MAX 128  /* removals, beyond one for each edit */
 
 static int property_append(struct store_txn *txn, struct txn_record row, const struct record_property *property)
 {
@@ -41,6 +45,7 @@ int store_txn_property(struct store_txn *txn, const struct store_account *accoun
 		return -EFBIG;
 	if (!edit->remove)
 		property = (struct record_property){ given->expires, property.key, given->value, given->len };
+	row.record.object = store_new_id(txn->store);
 	row.guard = guards[edit->condition];
 	memcpy(&row.source, &now, sizeof(now));
 	return property_append(txn, row, &property);
@@ -104,26 +109,18 @@ static int edit_check(struct review *review, MDB_txn *rows, const struct store_t
 
 static int edits_check(struct review *review, MDB_txn *rows, const struct store_txn *txn)
 {
-	const struct store_id *created = NULL;
 	struct index_mailbox inbox;
 	size_t n;
 	const struct txn_record *row = txn_records(txn, &n);
-	int r = 0;
+	int r = mailbox_get(&txn->store->index, rows, &review->account, &review->account, &inbox);
 
-	for (; !r && n; row++, n--) {
-		if (row->guard == TXN_GUARD_NEW)
-			created = &row->record.account;
-		if (row->record.type != RECORD_PROPERTY && row->record.type != RECORD_PROPERTY_REMOVED)
-			continue;
-		if (!review->edits.len) {
-			review->account = row->record.account;
-			memcpy(&review->now, &row->source, sizeof(review->now));
-			if (!created || memcmp(created, &review->account, sizeof(*created)) != 0)
-				r = mailbox_get(&txn->store->index, rows, &review->account, &review->account, &inbox);
-		}
-		if (!r)
-			r = edit_check(review, rows, txn, row);
-	}
+	for (size_t i = 0; r == -ENOENT && i < n; i++)
+		if (row[i].guard == TXN_GUARD_NEW &&
+		    !memcmp(&row[i].record.account, &review->account, sizeof(review->account)))
+			r = 0;
+	for (size_t i = 0; !r && i < n; i++)
+		if (row[i].guard >= TXN_GUARD_OWNER)
+			r = edit_check(review, rows, txn, &row[i]);
 	return r;
 }
 
@@ -158,11 +155,11 @@ static int removal_add(const struct property_found *found, void *arg)
 	return property_append(review->removals, row, &(struct record_property){ .key = found->key });
 }
 
-/* Collects the removals that keep the account within its limit, or else some of any account's expired properties. */
-static int removals_collect(struct review *review, MDB_txn *rows, const struct store_txn *txn)
+/* Collects the removals that keep the account within its limit, or else those of some expired properties. */
+static int removals_collect(struct review *review, MDB_txn *rows, const struct store_txn *txn, bool sweeps)
 {
 	const uint64_t room = TXN_RECORDS_MAX - txn->records.len / sizeof(struct txn_record);
-	const uint64_t sweep = SWEEP_MAX + review->edits.len / sizeof(struct edit);
+	const uint64_t quota = txn->edits + (sweeps ? SWEEP_MAX : 0);
 	struct index *ix = &txn->store->index;
 	uint64_t expiring;
 	int r = property_count_expiring(ix, rows, &review->account, &expiring);
@@ -171,24 +168,65 @@ static int removals_collect(struct review *review, MDB_txn *rows, const struct s
 		return r;
 	edits_count(review, &expiring);
 	review->expired_only = expiring <= STORE_PROPERTIES_EXPIRING;
-	review->wanted = !review->expired_only ? expiring - STORE_PROPERTIES_EXPIRING : sweep < room ? sweep : room;
+	review->wanted = !review->expired_only ? expiring - STORE_PROPERTIES_EXPIRING : quota < room ? quota : room;
 	if (review->wanted > room)
 		return -EMLINK;
-	r = property_walk_expiring(ix, rows, review->expired_only ? NULL : &review->account, removal_add, review);
+	r = property_walk_expiring(ix, rows, review->expired_only && sweeps ? NULL : &review->account, removal_add,
+				   review);
 	return r < 0 ? r : review->wanted && !review->expired_only ? -EMLINK : 0;
 }
 
-int guard_properties(struct store *store, MDB_txn *rows, struct store_txn *txn)
+static const struct txn_record *edit_first(const struct store_txn *txn)
 {
-	struct review review = { 0 };
-	int r = store_txn_new(store, &review.removals);
+	const struct txn_record *row = (const void *)txn->records.data;
 
+	while (row->guard < TXN_GUARD_OWNER)
+		row++;
+	return row;
+}
+
+/* By an id that the proposer has chosen, so that replicas agree. */
+static bool txn_sweeps(const struct store_txn *txn)
+{
+	return txn->edits >= SWEEP_EDITS ||
+	       !(crc32c(0, &edit_first(txn)->record.object, sizeof(struct store_id)) % SWEEP_EVERY);
+}
+
+static uint64_t *edited_lsn(struct store *store, const struct store_id *account)
+{
+	return &store->edited_lsn[crc32c(0, account, sizeof(*account)) % EDITORS];
+}
+
+void properties_prepare(struct store *store, struct store_txn *txn)
+{
+	const uint64_t covered = __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
+
+	txn->guarded |= txn_sweeps(txn) || covered < store->renamed_lsn ||
+			covered < *edited_lsn(store, &edit_first(txn)->record.account);
+}
+
+int properties_check(struct store *store, struct store_txn *txn)
+{
+	struct review review = { edit_first(txn)->record.account };
+	MDB_txn *rows = index_read(&store->index);
+	const struct txn_record *removals;
+	size_t n;
+	int r = rows ? store_txn_new(store, &review.removals) : -EAGAIN;
+
+	memcpy(&review.now, &edit_first(txn)->source, sizeof(review.now));
 	if (!r)
 		r = edits_check(&review, rows, txn);
 	if (!r)
-		r = removals_collect(&review, rows, txn);
+		r = removals_collect(&review, rows, txn, txn_sweeps(txn));
 	if (!r)
 		r = txn_records_append(txn, review.removals, 0);
+	if (!r) {
+		*edited_lsn(store, &review.account) = store->next_lsn;
+		for (removals = txn_records(review.removals, &n); n; removals++, n--)
+			*edited_lsn(store, &removals->record.account) = store->next_lsn;
+	}
+	if (rows)
+		index_read_end(&store->index, &rows);
 	keel_buffer_free(&review.edits);
 	store_txn_free(&review.removals);
 	return r;

@@ -68,6 +68,8 @@ struct txn_record {
 };
 
 enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST };
+#define TXN_REMOVAL_SPACE \
+	record_space(RECORD_PROPERTY_HEAD + STORE_PROPERTY_KEY_MAX) /* that an unguarded edit may add */
 #define TXN_RECORDS_MAX 65536u
 #define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
 
@@ -113,6 +115,7 @@ struct store_txn {
 	bool removes;               /* a mailbox or an account: what follows in the log must know */
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
 	bool extended;              /* needs FEATURE_EXTENSIONS */
+	uint32_t edits;             /* of properties */
 	uint64_t expunged;          /* greatest LSN of an entry that it expunges */
 	uint64_t origin, clock;     /* of the node that proposed or committed it */
 	uint64_t command;           /* index of the command that it is, or 0 */
@@ -150,8 +153,9 @@ struct uid_table {
 
 /* ---- the store ------------------------------------------------------------------------------------- */
 
-#define ARRIVALS 4096  /* a power of two */
-#define WATCHES 1024   /* a power of two */
+#define ARRIVALS 4096 /* a power of two */
+#define WATCHES 1024  /* a power of two */
+#define EDITORS 1024
 #define FLAG_LOCKS 256 /* a power of two */
 
 struct seal_job {
@@ -207,6 +211,7 @@ struct store {
 	uint64_t log_clock;             /* of the last record: unlike hlc, it depends on the log alone */
 	uint64_t last_command;          /* index of the last one taken, or 0 */
 	uint64_t renamed_lsn;           /* in the last batch with a transaction that renames */
+	uint64_t edited_lsn[EDITORS];   /* the same for edits of properties, by account */
 	uint64_t void_first, void_last; /* to be stated by the next segment */
 	struct uid_table uids;
 	_Atomic uint64_t synced_lsn;
@@ -338,8 +343,10 @@ int guard_places(struct store *store, const struct store_txn *t);
 int guard_names(struct store *store, MDB_txn *txn, struct store_txn *t);
 /* names.c: the UIDVALIDITY of a mailbox that t creates. */
 int names_uidvalidity(MDB_txn *txn, const struct store_txn *t, const struct store_id *account, uint32_t *uidvalidity);
-/* property.c: the part of guard() about properties. It appends the removals that are due. */
-int guard_properties(struct store *store, MDB_txn *rows, struct store_txn *txn);
+/* property.c, on the commit thread: makes a transaction with edits guarded, unless the index has all that they depend on. */
+void properties_prepare(struct store *store, struct store_txn *txn);
+/* Follows guard(): checks the conditions, and appends the removals that are due. */
+int properties_check(struct store *store, struct store_txn *txn);
 /*
  * filing.c, on the commit thread before all checks: gives the entries their mailboxes and keywords. alone: the batch is
  * empty. Returns 0, -errno, or a positive number if it is to be called again for the next batch.

@@ -69,6 +69,8 @@ static void take_for_granted(struct store_txn *t, enum txn_guard guard, uint64_t
 	t->filtering |= guard >= TXN_GUARD_FILING;
 	if (guard == TXN_GUARD_FILING)
 		t->filed = t->modern = true;
+	else if (guard >= TXN_GUARD_OWNER)
+		t->edits++;
 	else if (guard == TXN_GUARD_PLACE)
 		t->placed = true;
 	else if (guard == TXN_GUARD_MARK)

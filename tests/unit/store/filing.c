@@ -154,9 +154,13 @@ START_TEST(keywords_beyond_the_limit_are_dropped)
 	static char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
 	struct store_message_extras extras;
 
-	for (unsigned i = 0; i <= STORE_KEYWORDS; i++)
+	for (unsigned i = 0; i <= STORE_KEYWORDS; i++) {
 		keel_buffer_printf(&text, "k%u ", i);
-	SEND(FILING(NULL, keel_buffer_text(&text)));
+		if (i % 256)
+			continue;
+		SEND(FILING(NULL, keel_buffer_text(&text)));
+		keel_buffer_clear(&text);
+	}
 	SEND(FILING(NULL, "more k1023"));
 	ck_assert(!store_keywords(f.store, &a.id, names) && !strcmp(names[1023], "k1023"));
 	ck_assert(!store_message_extras(f.store, &a.id, reports->lsn, &extras));

@@ -142,7 +142,11 @@ START_TEST(any_accounts_edits_remove_expired_properties)
 
 	ck_assert(!keys_put("k", 100, now + 1));
 	now += 100;
-	ck_assert(!edit(&other, put("k", "1", 0)) && !edit(&other, put("k", "2", 0)));
+	ck_assert(!edit(&a, (struct store_property_edit){ { "absent" }, .remove = true }));
+	ck_assert_uint_lt(rows_count(INDEX_PROPERTY), 100);
+	do /* one edit in some dozens sweeps */
+		ck_assert(!edit(&other, put("k", "1", 0)));
+	while (rows_count(INDEX_PROPERTY) > 1);
 	whatever_comes(check_one_row);
 }
 END_TEST
@@ -191,7 +195,7 @@ static int successes;
 
 static void racer_done(void *arg, int error)
 {
-	successes += !error ? 1 : error == -ENOENT ? 0 : 100;
+	successes += !error ? 1 : error == -ENOENT || error == -EEXIST ? 0 : 100;
 	sem_post(&ended);
 }
 
@@ -213,6 +217,22 @@ START_TEST(one_of_racing_expunges_succeeds)
 }
 END_TEST
 
+START_TEST(each_account_takes_one_of_racing_keys)
+{
+	const struct store_account accounts[] = { a, fixture_account(&f, "b@example.org") };
+	const struct store_property_edit key = { { "k" }, STORE_IF_ABSENT };
+	struct store_txn *txns[8];
+
+	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
+		ck_assert(!store_txn_property(txns[i] = begin(), &accounts[i % 2], &key, now));
+	sem_init(&ended, 0, 0);
+	store_commit_all(f.store, txns, KEEL_COUNT(txns), racer_done, NULL);
+	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
+		sem_wait(&ended);
+	ck_assert_int_eq(successes, 2);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("values");
@@ -226,5 +246,6 @@ int main(void)
 	tcase_add_test(tc, properties_come_and_go_with_their_account);
 	tcase_add_test(tc, replaced_values_are_compacted);
 	tcase_add_test(tc, one_of_racing_expunges_succeeds);
+	tcase_add_test(tc, each_account_takes_one_of_racing_keys);
 	return suite_run("store_values", tc);
 }
