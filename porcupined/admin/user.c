@@ -63,6 +63,8 @@ int admin_address_check_free(const struct admin *admin, const char *address, boo
 		ret = admin_account_find(admin->mail, address, &account);
 	if (ret && ret != -ENOENT)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (found.n && !ret && account.flags & STORE_ACCOUNT_LIST)
+		return admin_say(error, -EEXIST, "list %s exists", address);
 	return found.n ? admin_say(error, -EEXIST, "%s %s exists", ret ? "alias" : "user", address) : 0;
 }
 
@@ -111,7 +113,7 @@ static int list_one(const struct store_account *account, const struct store_usag
 	const struct listing *l = arg;
 	char id[33];
 
-	if (!strcmp(account->address, QUEUE_ADDRESS))
+	if (!strcmp(account->address, QUEUE_ADDRESS) || account->flags & STORE_ACCOUNT_LIST)
 		return 0;
 	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
 		return 0;

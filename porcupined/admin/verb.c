@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/admin/list.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
@@ -32,6 +33,24 @@ const struct admin_verb admin_verbs[] = {
 	  "create all aliases or none: aliases (each with line, address, targets), domain, force" },
 	{ "alias.list", admin_alias_list, false, false, "list aliases: optional domain" },
 	{ "alias.remove", admin_alias_remove, false, false, "remove an alias: address" },
+	{ "list.create", admin_list_create, false, false,
+	  "create a mailing list: address; optional owners, description, post, subscribe, from, rate" },
+	{ "list.set", admin_list_set, false, false,
+	  "change a list's options: address; description, post, subscribe, from, rate" },
+	{ "list.show", admin_list_show, false, false, "show a list's options, staff and counts: address" },
+	{ "list.list", admin_list_list, false, false, "list mailing lists: optional domain" },
+	{ "list.remove", admin_list_remove, false, false, "remove a mailing list: address" },
+	{ "list.members.add", admin_list_members_add, false, false,
+	  "add or resume members: address, addresses; optional role" },
+	{ "list.members.import", admin_list_members_import, false, false,
+	  "add the missing members: address, addresses; optional role" },
+	{ "list.members.list", admin_list_members_list, false, false, "list members: address; optional role" },
+	{ "list.members.remove", admin_list_members_remove, false, false,
+	  "remove members: address, addresses; optional role" },
+	{ "list.held.list", admin_list_held_list, false, false,
+	  "list held messages: address; id shows one with its text" },
+	{ "list.approve", admin_list_approve, false, false, "approve held messages: address, ids" },
+	{ "list.reject", admin_list_reject, false, false, "reject held messages: address, ids" },
 	{ "sieve.put", admin_script_put, false, false, "check and store a script: address, name, script, activate" },
 	{ "sieve.get", admin_script_get, false, false, "show a script: address, name (default: the active one)" },
 	{ "sieve.list", admin_script_list, false, false, "list an account's scripts: address" },
@@ -121,6 +140,9 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 
 	if (ret == -ENOENT)
 		return admin_say(error, ret, "no such user: %s", address);
+	if (!ret && out->flags & STORE_ACCOUNT_LIST)
+		return admin_say(error, -ENOENT, "%s is a mailing list, not a user: see porcupinectl list show",
+				 address);
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 

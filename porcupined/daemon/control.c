@@ -17,6 +17,7 @@
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/replicas.h"
 #include "porcupined/daemon/review.h"
+#include "porcupined/list/list.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
@@ -138,7 +139,7 @@ static void end_order(struct order *o)
 		keel_control_fail(o->call, "%s", why ? why : strerror(-o->ret));
 	else
 		keel_control_ok(o->call, keel_take(o->result));
-	if (!o->ret && !o->verb->is_long && !strstr(o->verb->name, "list")) {
+	if (!o->ret && !o->verb->is_long && !strstr(o->verb->name, ".list") && !strstr(o->verb->name, ".show")) {
 		const char *address = json_string_value(json_object_get(o->request, "address"));
 		const char *domain = json_string_value(json_object_get(o->request, "domain"));
 
@@ -303,6 +304,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
+	if (unsubscribe_port(node))
+		json_object_set_new(ports, "unsubscribe", json_integer(unsubscribe_port(node)));
 	store = store_part(&s);
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));

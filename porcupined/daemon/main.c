@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/list/list.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/cluster.h"
@@ -126,6 +127,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	ret = dashboard_bind(node, &error);
 	if (ret)
 		return services_fail("cannot serve dashboard.listen", ret, &error);
+	ret = unsubscribe_bind(node, &error);
+	if (ret)
+		return services_fail("cannot serve unsubscribe.listen", ret, &error);
 	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
 	if (node->metrics_fd >= 0)
 		node->metrics_fd = dup(node->metrics_fd);
@@ -216,6 +220,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		ret = dashboard_start(node);
 	if (!ret)
+		ret = unsubscribe_start(node);
+	if (!ret)
 		ret = control_start(node, &error);
 	if (ret)
 		return services_fail("cannot start", ret, &error);
@@ -304,6 +310,7 @@ static void on_end(struct keel_service *service, void *state)
 	message_charsets_release(&node->charsets);
 	discovery_stop(node);
 	dashboard_free(node);
+	unsubscribe_free(node);
 	metrics_end(&node->metrics);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);

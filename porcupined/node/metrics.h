@@ -49,6 +49,12 @@
 	X(COUNTER,   sent_later,       "porcupined_sent_total", "result=\"later\"", "Outbound delivery results per recipient: taken (accepted), later (deferred) or refused.") \
 	X(COUNTER,   sent_refused,     "porcupined_sent_total", "result=\"refused\"", "Outbound delivery results per recipient: taken (accepted), later (deferred) or refused.") \
 	X(COUNTER,   reports,          "porcupined_reports_total", NULL, "Delivery status notifications created for delayed or failed mail.") \
+	X(COUNTER,   list_posts, "porcupined_list_messages_total", "result=\"posted\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
+	X(COUNTER,   list_held, "porcupined_list_messages_total", "result=\"held\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
+	X(COUNTER,   list_dropped, "porcupined_list_messages_total", "result=\"dropped\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
+	X(COUNTER,   list_commands, "porcupined_list_messages_total", "result=\"handled\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
+	X(COUNTER,   list_suspensions, "porcupined_list_suspensions_total", NULL, "List members suspended after hard bounces.") \
+	X(COUNTER,   list_clicks, "porcupined_list_clicks_total", NULL, "List members removed by one-click unsubscription.") \
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
 	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
 	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \

@@ -29,6 +29,7 @@ struct parse_cache;
 struct script_cache;
 struct store;
 struct trace;
+struct unsubscribe;
 
 struct node {
 	struct keel_service *service;
@@ -72,6 +73,7 @@ struct node {
 	unsigned autoconfig_port;
 	struct evhttp *autoconfig;
 	struct dashboard *dashboard;
+	struct unsubscribe *unsubscribe;
 	struct care *care;     /* long work under way */
 	uint64_t started;      /* Unix seconds */
 	uint64_t message_size; /* what the store was opened with: it stays until a restart */

@@ -93,6 +93,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		return ret;
 	}
 	snprintf(r->login_domain, sizeof(r->login_domain), "%s", *s->default_domain ? s->default_domain : r->hostname);
+	snprintf(r->unsubscribe_url, sizeof(r->unsubscribe_url), "%s", s->unsubscribe_url);
 	r->smtp = (struct smtp_config){
 		.protocol = SMTP_PROTOCOL_SMTP,
 		.hostname = r->hostname,

@@ -29,6 +29,7 @@ struct rules {
 	char postmaster[320];     /* canonical, or "" */
 	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
 	bool postmaster_pending;  /* own_postmaster is not known yet */
+	char unsubscribe_url[NODE_URL_MAX + 1];
 	struct smtp_config smtp, lmtp, submission, sendmail;
 	struct networks relay_networks;
 	struct pop3_config pop3;

@@ -234,6 +234,12 @@ static const struct keel_setting rows[] = {
 	  .help = "HTTPS listen address of the dashboard, which uses tls.certificate; empty = disabled." },
 	{ "dashboard.password_file", KEEL_SETTING_STRING, AT(dashboard_password_file), "/var/lib/porcupine/dashboard-password",
 	  .help = "File with the hash of the dashboard's password, which porcupinectl dashboard password writes." },
+	{ "unsubscribe.listen", KEEL_SETTING_STRING, AT(unsubscribe_listen), "", .restart = true,
+	  .help = "Listen address for one-click unsubscription from mailing lists; empty = disabled." },
+	{ "unsubscribe.tls", KEEL_SETTING_BOOL, AT(unsubscribe_tls), "true", .restart = true,
+	  .help = "Serve unsubscribe.listen by HTTPS with tls.certificate; false = by HTTP, for a proxy that ends TLS." },
+	{ "unsubscribe.url", KEEL_SETTING_STRING, AT(unsubscribe_url), "",
+	  .help = "Public https URL that leads to unsubscribe.listen on any node, for the List-Unsubscribe field of posts; empty = only a mailto link." },
 	{ "trace.path", KEEL_SETTING_STRING, AT(trace_path), "", .restart = true,
 	  .help = "Directory of the mail events that porcupinectl trace searches; created if missing; empty = events are only logged." },
 	{ "trace.size", KEEL_SETTING_SIZE, AT(trace_size), "512M", 1u << 16, 1ull << 36, .restart = true,
@@ -411,6 +417,23 @@ static int milters_check(const struct node_settings *s, struct keel_buffer *erro
 	       milters_parse(s->milter_submission, &milters, "milter.submission", error);
 }
 
+static int unsubscribe_check(const struct node_settings *s, struct keel_buffer *error)
+{
+	char *const listen[] = { s->unsubscribe_listen, NULL };
+	const char *url = s->unsubscribe_url, *why = NULL;
+
+	if (*url && (strncasecmp(url, "https://", 8) != 0 || strchr("/:", url[8]) || strlen(url) > NODE_URL_MAX ||
+		     !text_is_word(url) || strpbrk(url, "<>\"?#")))
+		why = "unsubscribe.url: must be https://HOST[:PORT][/PATH], in at most 200 ASCII characters";
+	else if (!strncmp(s->unsubscribe_listen, "unix:", 5))
+		why = "unsubscribe.listen: HTTP is not served on a local socket";
+	else if (*s->unsubscribe_listen && s->unsubscribe_tls && !*s->tls_certificate)
+		why = "unsubscribe.listen: needs tls.certificate and tls.key (or set unsubscribe.listen = \"\")";
+	if (why)
+		keel_buffer_puts(error, why);
+	return why ? -EINVAL : *s->unsubscribe_listen ? check_endpoints("unsubscribe.listen", listen, error) : 0;
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -464,7 +487,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
-	    check_servers(s->queue_dns, error) || dashboard_check(s, error))
+	    check_servers(s->queue_dns, error) || dashboard_check(s, error) || unsubscribe_check(s, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: both or none");

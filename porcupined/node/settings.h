@@ -5,6 +5,8 @@
 
 #include "tools/lib/keel/setting.h"
 
+#define NODE_URL_MAX 200
+
 struct node_settings {
 	char *user;
 	int log_level;
@@ -20,6 +22,8 @@ struct node_settings {
 	char *metrics_listen;
 	char *autoconfig_listen, *autoconfig_host;
 	char *dashboard_listen, *dashboard_password_file;
+	char *unsubscribe_listen, *unsubscribe_url;
+	bool unsubscribe_tls;
 	char *trace_path;
 	uint64_t trace_size;
 	char *control_path, *control_group;

@@ -6,6 +6,7 @@
 
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/delivery/job.h"
+#include "porcupined/list/list.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -25,6 +26,8 @@ static int job_perform(struct job *job)
 		return job_route(job);
 	case QUEUE_JOB_ONCE:
 		return job_once(job);
+	case QUEUE_JOB_LIST:
+		return list_job_run(job);
 	default:
 		return -ENOSYS;
 	}

@@ -37,6 +37,17 @@ static const struct keel_option alias_rows[] = {
 static const struct keel_option script_rows[] = {
 	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also make it the active script." },
 };
+static const struct keel_option list_rows[] = {
+	{ "description", 0, KEEL_OPTION_STRING, AT(list.description), "TEXT", "The list's title, for List-Id." },
+	{ "post", 0, KEEL_OPTION_STRING, AT(list.post), "WHO", "members, anyone, moderators or nobody." },
+	{ "subscribe", 0, KEEL_OPTION_STRING, AT(list.subscribe), "WHO", "moderated, anyone or nobody." },
+	{ "from", 0, KEEL_OPTION_STRING, AT(list.from), "list|author", "The address in the From field of posts." },
+	{ "rate", 0, KEEL_OPTION_STRING, AT(list.rate), "COUNT", "Posts per author and hour; 0 is no limit." },
+	{ "owner", 0, KEEL_OPTION_STRINGS, AT(list.owners), "ADDRESS", "An owner; may be repeated." },
+};
+static const struct keel_option role_rows[] = {
+	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE", "member (default), owner, moderator or poster." },
+};
 static const struct keel_option compact_rows[] = {
 	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
@@ -273,6 +284,18 @@ static const struct command rows[] = {
 	{ { "alias import", "FILE", "Import an aliases or virtual file.", alias_rows, KEEL_COUNT(alias_rows), 1, 1 }, "alias.import", alias_fill_import, alias_show, true },
 	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Remove an alias.", NULL, 0, 1, 1 }, "alias.remove", fill_address, show_removed, true },
+	{ { "list create", "LIST", "Create a mailing list.", list_rows, KEEL_COUNT(list_rows), 1, 1 }, "list.create", list_fill, show_added, true },
+	{ { "list set", "LIST", "Change a list's options.", list_rows, KEEL_COUNT(list_rows) - 1, 1, 1 }, "list.set", list_fill, NULL, true },
+	{ { "list show", "LIST", "Show a list's options.", NULL, 0, 1, 1 }, "list.show", list_fill, list_show, true },
+	{ { "list list", "[DOMAIN]", "List mailing lists.", NULL, 0, 0, 1 }, "list.list", fill_domain, list_show_all, true },
+	{ { "list remove", "LIST", "Remove a mailing list.", NULL, 0, 1, 1 }, "list.remove", list_fill, show_removed, true },
+	{ { "list members add", "LIST ADDRESS...", "Add or resume members.", role_rows, 1, 2, -1 }, "list.members.add", list_fill_members, list_show_counts, true },
+	{ { "list members import", "LIST FILE", "Add the addresses in a file.", role_rows, 1, 2, 2 }, "list.members.import", list_fill_import, list_show_counts, true },
+	{ { "list members list", "LIST", "List members.", role_rows, 1, 1, 1 }, "list.members.list", list_fill, list_show_members, true },
+	{ { "list members remove", "LIST ADDRESS...", "Remove members.", role_rows, 1, 2, -1 }, "list.members.remove", list_fill_members, list_show_counts, true },
+	{ { "list held", "LIST [ID]", "List held messages, or print one.", NULL, 0, 1, 2 }, "list.held.list", list_fill_held, list_show_held, true },
+	{ { "list approve", "LIST ID...", "Approve held messages.", NULL, 0, 2, -1 }, "list.approve", list_fill_decide, list_show_counts, true },
+	{ { "list reject", "LIST ID...", "Reject held messages.", NULL, 0, 2, -1 }, "list.reject", list_fill_decide, list_show_counts, true },
 	{ { "sieve put", "ADDRESS NAME [FILE]", "Check and store a Sieve script.", script_rows, KEEL_COUNT(script_rows), 2, 3 }, "sieve.put", script_fill_put, NULL, true },
 	{ { "sieve get", "ADDRESS [NAME]", "Print a Sieve script.", NULL, 0, 1, 2 }, "sieve.get", script_fill_name, script_show, true },
 	{ { "sieve list", "ADDRESS", "List an account's scripts.", NULL, 0, 1, 1 }, "sieve.list", script_fill_name, script_show_list, true },

@@ -40,6 +40,10 @@ struct given {
 	const char *add;
 	const char *uidl_format;
 	const char *sender, *recipient;
+	struct {
+		const char *description, *post, *subscribe, *from, *rate, *role;
+		const char **owners;
+	} list;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -87,6 +91,18 @@ int show_password(json_t *answer, FILE *out);
 /* sieve_test.c */
 int sieve_test_fill(const struct given *given, char **operands, int n, json_t *answer, struct keel_buffer *error);
 int sieve_test_show(json_t *answer, FILE *out);
+
+/* list.c */
+int list_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int list_fill_members(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int list_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int list_fill_held(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int list_fill_decide(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int list_show(json_t *answer, FILE *out);
+int list_show_all(json_t *answer, FILE *out);
+int list_show_members(json_t *answer, FILE *out);
+int list_show_counts(json_t *answer, FILE *out);
+int list_show_held(json_t *answer, FILE *out);
 
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

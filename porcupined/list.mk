@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+LIST_CORE := $(patsubst %,porcupined/list/core/%.c,body decide file header notice record rewrite settings token)
+$(eval $(call library,list,$(LIST_CORE) porcupined/list/held.c porcupined/list/state.c))

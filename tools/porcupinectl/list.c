@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The commands for mailing lists. */
+#include <errno.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/list/core/list.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/control.h"
+#include "tools/lib/keel/log.h"
+#include "tools/lib/keel/text.h"
+#include "tools/porcupinectl/command.h"
+
+#define FILE_MAX (16u << 20)
+
+/* ---- requests ---- */
+
+static int array_set(json_t *request, const char *name, const char *const *texts, size_t n, struct keel_buffer *error)
+{
+	json_t *array = json_array();
+
+	if (json_object_set_new(request, name, array))
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		if (json_array_append_new(array, json_string(texts[i]))) {
+			keel_buffer_printf(error, "%s is not UTF-8", texts[i]);
+			return -EINVAL;
+		}
+	return 0;
+}
+
+int list_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const char *const members[][2] = { { "address", operands[0] },   { "description", given->list.description },
+					   { "post", given->list.post }, { "subscribe", given->list.subscribe },
+					   { "from", given->list.from }, { "rate", given->list.rate },
+					   { "role", given->list.role } };
+	KEEL_AUTO_FREE const char **owners = given->list.owners;
+	size_t n_owners = 0;
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < KEEL_COUNT(members); i++)
+		if (members[i][1])
+			ret = operand_set(request, members[i][0], members[i][1], error);
+	while (owners && owners[n_owners])
+		n_owners++;
+	return ret || !owners ? ret : array_set(request, "owners", owners, n_owners, error);
+}
+
+int list_fill_members(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = list_fill(given, operands, n, request, error);
+
+	return ret ? ret : array_set(request, "addresses", (const char *const *)operands + 1, (size_t)n - 1, error);
+}
+
+int list_fill_held(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = list_fill(given, operands, n, request, error);
+
+	return ret || n < 2 ? ret : operand_set(request, "id", operands[1], error);
+}
+
+int list_fill_decide(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = list_fill(given, operands, n, request, error);
+
+	return ret ? ret : array_set(request, "ids", (const char *const *)operands + 1, (size_t)n - 1, error);
+}
+
+struct import {
+	const char *path;
+	json_t *addresses;
+	struct keel_buffer *error;
+};
+
+static int import_take(const char *text, size_t n, size_t line, void *arg)
+{
+	const struct import *import = arg;
+	KEEL_AUTO_FREE char *address = strndup(text, n);
+	char canonical[ADDRESS_MAX], shown[120];
+
+	if (!address)
+		return -ENOMEM;
+	if (list_address_is_plain(address) && !address_parse(address, true, canonical))
+		return json_array_append_new(import->addresses, json_string(address)) ? -ENOMEM : 0;
+	keel_log_escape(shown, sizeof(shown), address);
+	keel_buffer_printf(import->error, "%s, line %zu: %s is not a plain address (name@domain); nothing was imported",
+			   import->path, line, shown);
+	return -EINVAL;
+}
+
+static int import_read(struct import *import)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	int ret = input_read(import->path, FILE_MAX, &text);
+	const char *why = ret ? strerror(-ret) : NULL;
+
+	if (!why && keel_text_normalize(&text))
+		why = KEEL_TEXT_UTF16;
+	if (!why && text.len && memchr(text.data, '\0', text.len))
+		why = "not a text file: save a spreadsheet as CSV in UTF-8";
+	if (why) {
+		keel_buffer_printf(import->error, "cannot read %s: %s", import->path, why);
+		return -EINVAL;
+	}
+	ret = list_file_parse((const char *)text.data, text.len, import_take, import);
+	if (ret || json_array_size(import->addresses))
+		return ret;
+	keel_buffer_printf(import->error, "%s has no addresses", import->path);
+	return -EINVAL;
+}
+
+int list_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	struct import import = { operands[1], json_array(), error };
+	int ret = json_object_set_new(request, "addresses", import.addresses) ? -ENOMEM : 0;
+
+	if (!ret)
+		ret = list_fill(given, operands, n, request, error);
+	if (!ret)
+		ret = import_read(&import);
+	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
+		return ret;
+	keel_buffer_printf(error, "%s: %zu addresses exceed the limit of 1 MiB for one import; a list has at most %u",
+			   import.path, json_array_size(import.addresses), LIST_MEMBERS_MAX);
+	return -E2BIG;
+}
+
+/* ---- answers ---- */
+
+static long long integer_of(json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
+int list_show(json_t *answer, FILE *out)
+{
+	json_t *value, *person;
+	const char *name;
+	size_t i;
+
+	json_object_foreach(answer, name, value) {
+		if (!strcmp(name, "ok") || !strcmp(name, "created"))
+			continue;
+		if (json_is_integer(value))
+			fprintf(out, "%-12s %lld\n", name, json_integer_value(value));
+		else if (json_string_length(value))
+			fprintf(out, "%-12s %s\n", name, json_string_value(value));
+		json_array_foreach(value, i, person)
+			fprintf(out, "%-12s %s\n", i ? "" : name, json_string_value(person));
+	}
+	return 0;
+}
+
+int list_show_all(json_t *answer, FILE *out)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "lists"), i, row)
+		fprintf(out, "%-40s %6lld members %4lld held\n", text_of(row, "address"), integer_of(row, "members"),
+			integer_of(row, "held"));
+	return 0;
+}
+
+/* In the form that import reads. */
+int list_show_members(json_t *answer, FILE *out)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "members"), i, row)
+		if (json_is_true(json_object_get(row, "suspended")))
+			fprintf(out, "# %s is suspended\n", text_of(row, "address"));
+		else if (integer_of(row, "bounce_days"))
+			fprintf(out, "%s # days with bounces: %lld\n", text_of(row, "address"),
+				integer_of(row, "bounce_days"));
+		else
+			fprintf(out, "%s\n", text_of(row, "address"));
+	return 0;
+}
+
+int list_show_counts(json_t *answer, FILE *out)
+{
+	const char *name, *separator = "";
+	json_t *value;
+
+	json_object_foreach(answer, name, value)
+		if (json_is_integer(value) && (!*separator || json_integer_value(value))) {
+			fprintf(out, "%s%lld %s", separator, json_integer_value(value), name);
+			separator = ", ";
+		}
+	fputc('\n', out);
+	return 0;
+}
+
+int list_show_held(json_t *answer, FILE *out)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "held"), i, row) {
+		const time_t date = (time_t)integer_of(row, "date");
+		char text[24];
+		struct tm tm;
+
+		strftime(text, sizeof(text), "%F %R", localtime_r(&date, &tm));
+		if (json_object_get(row, "text"))
+			fputs(text_of(row, "text"), out);
+		else
+			fprintf(out, "%s  %s  %-12s %s: %s\n", text_of(row, "id"), text, text_of(row, "reason"),
+				text_of(row, "from"), text_of(row, "subject"));
+	}
+	return 0;
+}
