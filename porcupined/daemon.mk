@@ -4,13 +4,14 @@ NODE := $(patsubst %,porcupined/daemon/%.c,check cluster control dashboard disco
 	$(patsubst %,porcupined/outbound/%.c,claim dispatch dsn hosts intake outbound queues relay relay_message settle) \
 	$(patsubst %,porcupined/net/%.c,admission connection limits linger listener loop proxy resolver) \
 	$(patsubst %,porcupined/node/%.c,metrics networks parse_cache rules settings site smarthost tls)
+NODE += $(patsubst %,porcupined/%.c,daemon/key_watch node/keyring outbound/signing serve/signer)
 NODE += $(patsubst %,porcupined/daemon/%.c,replicas replicas_backup replicas_query replicas_scrub)
 NODE += $(patsubst %,porcupined/list/%.c,command hold notify post task unsubscribe)
 NODE += $(patsubst %,porcupined/serve/%.c,compress recent)
 NODE += $(patsubst %,porcupined/delivery/%.c,envelope envelope_entry job posting recipient) porcupined/outbound/jobs.c
 NODE += $(patsubst %,porcupined/delivery/%.c,filter filter_reject filter_send filter_state script_cache) porcupined/serve/incoming_script.c
 NODE += porcupined/serve/managesieve_server.c
-NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin list script managesieve sieve transfer handover mail queue auth smtp pop3 imap message store keel
+NODE_PARTS := dashboard trace member transport shard cluster peer replica journal admin dkim list script managesieve sieve transfer handover mail queue auth smtp pop3 imap message store keel
 NODE += $(patsubst %,porcupined/%.c,daemon/check_milter net/client_name node/milters)
 NODE += $(patsubst %,porcupined/serve/%.c,filter_call filtering filtering_apply)
 NODE_PARTS := milter $(NODE_PARTS)

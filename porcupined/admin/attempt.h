@@ -7,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct keel_buffer;
+
 /* What a node knows of an entry of its queue, besides what the store has. */
 struct admin_attempt {
 	uint64_t entry; /* in */
@@ -21,6 +23,8 @@ struct admin_queue {
 	/* Fills rows in; retry: and has them tried at once. Waits for the thread that sends. */
 	void (*ask)(void *arg, struct admin_attempt *rows, size_t n, bool retry);
 	void *arg;
+	/* Appends the TXT records of a name, from queue.dns. Waits; the result is that of resolver_texts(). */
+	int (*texts)(void *arg, const char *name, struct keel_buffer *records);
 };
 
 #endif

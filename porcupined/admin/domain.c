@@ -8,7 +8,7 @@
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
 
-static int take_domain(json_t *request, char out[256], struct keel_buffer *error)
+int admin_domain(json_t *request, char out[256], struct keel_buffer *error)
 {
 	const char *text;
 	int ret = admin_text(request, "domain", &text, error);
@@ -42,7 +42,7 @@ static int add(const struct admin *admin, const char *domain, struct keel_buffer
 ADMIN_RUN(admin_domain_add)
 {
 	char domain[256];
-	int ret = take_domain(request, domain, error);
+	int ret = admin_domain(request, domain, error);
 
 	if (ret)
 		return ret;
@@ -117,7 +117,7 @@ ADMIN_RUN(admin_domain_remove)
 	char domain[256];
 	struct removal r = { .domain = domain, .edits = &edits };
 	struct mail_resolve found;
-	int ret = take_domain(request, domain, error);
+	int ret = admin_domain(request, domain, error);
 
 	keel_buffer_init(&edits, 0);
 	if (ret)
@@ -125,7 +125,9 @@ ADMIN_RUN(admin_domain_remove)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_resolve(admin->mail, domain, &found);
 	if (!ret && !found.local)
-		ret = admin_say(error, -ENOENT, "domain %s is not local", domain);
+		ret = admin_say(error, -ENOENT, "domain %s is not local%s", domain,
+				admin_dkim_remove(admin, domain) > 0 ? "; its remaining DKIM keys have been removed"
+								     : "");
 	if (!ret)
 		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS,
 								   .each_account = remove_user,
@@ -144,6 +146,10 @@ ADMIN_RUN(admin_domain_remove)
 	if (!ret)
 		ret = admin_commit(admin, (struct mail_edit *)(void *)edits.data, edits.len / sizeof(struct mail_edit),
 				   error);
+	/* Last, so that a domain that stays keeps signing. */
+	if (!ret && admin_dkim_remove(admin, domain) < 0)
+		ret = admin_say(error, -EAGAIN,
+				"domain %s is removed, but its DKIM keys may remain: repeat the command", domain);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));

@@ -25,6 +25,8 @@ const struct admin_verb admin_verbs[] = {
 	  "set a password: address; password, hash or neither (no login)" },
 	{ "quota.set", admin_quota_set, false, false, "set an account's quota: address, quota in bytes (0 = default)" },
 	{ "domain.add", admin_domain_add, false, true, "add a local domain and its postmaster account: domain" },
+	{ "domain.dkim", admin_domain_dkim, true, true,
+	  "manage DKIM keys: domain; optional rotate, ed25519, force, status, activate, retire (a selector), or key (PEM) with selector" },
 	{ "domain.list", admin_domain_list, false, false, "list local domains" },
 	{ "domain.remove", admin_domain_remove, false, true,
 	  "remove a local domain: domain; force also removes its accounts, aliases and mail" },

@@ -29,6 +29,10 @@ int admin_text(json_t *request, const char *name, const char **out, struct keel_
 int admin_path(json_t *request, const char **out, struct keel_buffer *error);
 /* The member "address", canonical. */
 int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
+/* The member "domain", canonical. */
+int admin_domain(json_t *request, char out[256], struct keel_buffer *error);
+/* Removes a domain's DKIM keys. Returns 1 if it had some, 0, or -errno. */
+int admin_dkim_remove(const struct admin *admin, const char *domain);
 /* Fails unless the address is in a local domain, and is neither an account nor an alias. */
 int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error);
 /* The account of that address, or error. */
@@ -56,6 +60,7 @@ ADMIN_RUN(admin_user_remove);
 ADMIN_RUN(admin_user_passwd);
 ADMIN_RUN(admin_quota_set);
 ADMIN_RUN(admin_domain_add);
+ADMIN_RUN(admin_domain_dkim);
 ADMIN_RUN(admin_domain_list);
 ADMIN_RUN(admin_domain_remove);
 ADMIN_RUN(admin_alias_add);

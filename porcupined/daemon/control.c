@@ -15,6 +15,7 @@
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/replicas.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/list/list.h"
@@ -114,6 +115,8 @@ static void run_order(struct order *o)
 		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
 	else
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	if (o->verb->domains)
+		key_watch_notify(o->node);
 }
 
 static bool order_is_status(const struct order *order)

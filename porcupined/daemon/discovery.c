@@ -5,11 +5,13 @@
 #include <event2/http.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <time.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/member/member.h"
 #include "porcupined/net/listener.h"
+#include "porcupined/node/keyring.h"
 #include "porcupined/node/site.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
@@ -89,6 +91,33 @@ static json_t *exchangers_list(const struct node *node)
 	return exchangers;
 }
 
+static void dkim_records_add(json_t *answer, const struct node *node, const char *domain)
+{
+	KEEL_CLEANUP(dkim_ring_wipe) struct dkim_ring ring;
+	const uint64_t now = (uint64_t)time(NULL);
+	json_t *notes = json_object_get(answer, "notes");
+
+	if (keyring_ring(node->keyring, domain, &ring)) {
+		json_array_append_new(notes,
+				      json_string("DKIM records may be missing: this node cannot read the keys"));
+		return;
+	}
+	for (const struct dkim_key *key = ring.keys; key < ring.keys + ring.n; key++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+
+		if (dkim_key_is_expired(key, now) || dkim_key_record(key, true, &value))
+			continue;
+		json_array_append_new(json_object_get(answer, "records"),
+				      json_pack("{s:o, s:s, s:s}", "name",
+						json_sprintf("%s._domainkey.%s.", key->selector, domain), "type", "TXT",
+						"value", keel_buffer_text(&value)));
+	}
+	if (!ring.n)
+		json_array_append_new(notes,
+				      json_sprintf("mail is not signed: porcupinectl domain dkim %s makes a DKIM key",
+						   domain));
+}
+
 struct dns_question {
 	struct mail_resolve domain;
 	struct keel_control_call *call;
@@ -100,7 +129,7 @@ static void dns_answer(struct mail_call *resolved)
 	KEEL_AUTO_FREE struct dns_question *question = (void *)resolved;
 	const char *domain = question->domain.address;
 	struct site site;
-	json_t *exchangers;
+	json_t *exchangers, *answer;
 
 	if (resolved->error || question->node->stopping) {
 		keel_control_fail(question->call, "domain %s: %s", domain,
@@ -114,7 +143,9 @@ static void dns_answer(struct mail_call *resolved)
 	}
 	site = site_of(question->node);
 	exchangers = exchangers_list(question->node);
-	keel_control_ok(question->call, site_records(&site, domain, exchangers));
+	answer = site_records(&site, domain, exchangers);
+	dkim_records_add(answer, question->node, domain);
+	keel_control_ok(question->call, answer);
 	json_decref(exchangers);
 }
 

@@ -9,6 +9,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/daemon/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/postmaster.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/handover/handover.h"
@@ -194,7 +195,11 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = outbound_account(node);
 	if (!ret)
+		ret = key_watch_init(node);
+	if (!ret)
 		ret = outbound_start(node, &node->outbound);
+	if (!ret)
+		ret = key_watch_start(node);
 	if (!ret)
 		ret = start_loops(node);
 	if (!ret && node->metrics_fd >= 0) {
@@ -271,6 +276,7 @@ void services_halt(struct node *node)
 	control_join(node);
 	mail_stop(node->mail);
 	keel_worker_pool_free(&node->script_workers);
+	key_watch_stop(node);
 	keel_worker_pool_free(&node->workers);
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
@@ -289,6 +295,7 @@ void services_free(struct node *node)
 	free(keel_take(node->loops));
 	node->n_loops = node->loops_running = 0;
 	rules_put(&node->rules);
+	key_watch_exit(node);
 	login_cache_free(&node->logins);
 	parse_cache_free(&node->parsed);
 	script_cache_free(&node->scripts);

@@ -43,6 +43,7 @@ struct question {
 	resolver_addresses_fn addresses;
 	resolver_names_fn names;
 	struct resolver_address address; /* whose names are asked for */
+	resolver_texts_fn texts;
 	void *arg;
 	unsigned port;
 	int family;
@@ -344,6 +345,46 @@ static void ask_addresses(struct question *q, int family)
 
 	q->family = family;
 	ares_getaddrinfo(q->resolver->channel, q->name, NULL, &hints, on_addresses, q);
+}
+
+static void on_texts(void *arg, int status, int timeouts, unsigned char *answer, int len)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer records = { 0 };
+	struct question *q = arg;
+	struct ares_txt_ext *found = NULL;
+
+	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
+		ares_query(q->resolver->channel, q->name, ns_c_in, ns_t_txt, on_texts, q);
+		return;
+	}
+	if (status == ARES_SUCCESS)
+		status = ares_parse_txt_reply_ext(answer, len, &found);
+	for (const struct ares_txt_ext *part = found; part; part = part->next) {
+		for (size_t i = 0; i < part->length; i++)
+			keel_buffer_putc(&records, part->txt[i] ? part->txt[i] : '?');
+		if (!part->next || part->next->record_start)
+			keel_buffer_putc(&records, '\0');
+	}
+	if (found)
+		ares_free_data(found);
+	if (status == ARES_SUCCESS && !records.len)
+		status = ARES_ENODATA;
+	q->texts(q->arg, records.failed ? -EAGAIN : result_of(status), &records);
+	free(q);
+}
+
+void resolver_texts(struct resolver *r, const char *name, resolver_texts_fn done, void *arg)
+{
+	struct question *q = malloc(sizeof(*q) + strlen(name) + 1);
+
+	if (!q) {
+		done(arg, -EAGAIN, NULL);
+		return;
+	}
+	*q = (struct question){ .resolver = r, .texts = done, .arg = arg };
+	strcpy(q->name, name);
+	ares_query(r->channel, name, ns_c_in, ns_t_txt, on_texts, q);
+	arm(r);
 }
 
 void resolver_exchanges(struct resolver *r, const char *domain, resolver_exchanges_fn done, void *arg)

@@ -43,4 +43,8 @@ void resolver_names(struct resolver *resolver, const struct resolver_address *ad
 void resolver_addresses(struct resolver *resolver, const char *name, unsigned port, resolver_addresses_fn done,
 			void *arg);
 
+/* TXT records: each with its strings joined, and a NUL. */
+typedef void (*resolver_texts_fn)(void *arg, int result, const struct keel_buffer *records);
+void resolver_texts(struct resolver *resolver, const char *name, resolver_texts_fn done, void *arg);
+
 #endif

@@ -18,6 +18,7 @@
 struct dashboard;
 struct event;
 struct evhttp;
+struct keyring;
 struct limits;
 struct listener;
 struct loop;
@@ -50,6 +51,7 @@ struct node {
 	bool broken;                                                         /* a restart has failed */
 	struct store_account queue; /* whose INBOX holds mail for other domains */
 	struct outbound *outbound;  /* which sends it */
+	struct keyring *keyring;    /* and signs it with these */
 	struct keel_worker_pool *workers;
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;

@@ -26,6 +26,16 @@ static int read_password(const char *path, char *out, size_t room)
 	return 0;
 }
 
+static int take_dkim(const struct node_settings *s, struct rules *r)
+{
+	uid_t uid;
+
+	for (size_t i = 0; s->dkim_users && s->dkim_users[i]; i++)
+		if (node_settings_uid(s->dkim_users[i], &uid) && keel_buffer_append(&r->dkim_users, &uid, sizeof(uid)))
+			return -ENOMEM;
+	return networks_parse(s->dkim_networks, &r->dkim_networks, NULL, NULL);
+}
+
 static int take_queue(const struct node_settings *s, struct rules_queue *q)
 {
 	int ret = 0;
@@ -83,6 +93,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = milter_rules_fill(s, &r->milter);
 	if (!ret)
 		ret = networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
+	if (!ret)
+		ret = take_dkim(s, r);
 	if (!ret)
 		ret = networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
 	if (!ret)
@@ -176,6 +188,8 @@ void rules_put(struct rules **at)
 		return;
 	tls_free(&r->tls);
 	networks_free(&r->relay_networks);
+	networks_free(&r->dkim_networks);
+	keel_buffer_free(&r->dkim_users);
 	networks_free(&r->trusted);
 	networks_free(&r->proxies);
 	free(r);

@@ -32,6 +32,8 @@ struct rules {
 	char unsubscribe_url[NODE_URL_MAX + 1];
 	struct smtp_config smtp, lmtp, submission, sendmail;
 	struct networks relay_networks;
+	struct networks dkim_networks;
+	struct keel_buffer dkim_users; /* uid_t */
 	struct pop3_config pop3;
 	struct managesieve_config managesieve; /* without the limits of Sieve */
 	struct imap_config imap;

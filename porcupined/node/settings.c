@@ -2,6 +2,7 @@
 #include "porcupined/node/settings.h"
 
 #include <errno.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,6 +148,10 @@ static const struct keel_setting rows[] = {
 	{ "limits.logins", KEEL_SETTING_NUMBER, AT(logins), "3", 1, 1000,
 	  .help = "Maximum number of failed logins per session." },
 
+	{ "dkim.trusted_users", KEEL_SETTING_STRINGS, AT(dkim_users), "root",
+	  .help = "System users, by name or UID, whose mail through sendmail gets a DKIM signature for any From address in a domain with keys." },
+	{ "dkim.trusted_networks", KEEL_SETTING_STRINGS, AT(dkim_networks), "",
+	  .help = "Those of smtp.relay_networks whose mail gets a DKIM signature for any From address in a domain with keys. List no host that forwards mail from outside." },
 	{ "queue.smarthost", KEEL_SETTING_STRING, AT(smarthost), "", .restart = true,
 	  .help = "Relay for all outbound mail, as HOST:PORT, [HOST]:PORT or [HOST] (port 25), where HOST is a name or an address; empty = deliver to each domain's MX hosts. A reload that changes it is refused." },
 	{ "queue.smarthost_user", KEEL_SETTING_STRING, AT(smarthost_user), "",
@@ -434,6 +439,34 @@ static int unsubscribe_check(const struct node_settings *s, struct keel_buffer *
 	return why ? -EINVAL : *s->unsubscribe_listen ? check_endpoints("unsubscribe.listen", listen, error) : 0;
 }
 
+bool node_settings_uid(const char *user, uid_t *uid)
+{
+	struct passwd entry, *found = NULL;
+	char texts[4096], *end;
+	const unsigned long number = strtoul(user, &end, 10);
+
+	if (*user >= '0' && *user <= '9' && !*end && number < UINT32_MAX) {
+		*uid = (uid_t)number;
+		return true;
+	}
+	if (getpwnam_r(user, &entry, texts, sizeof(texts), &found) || !found)
+		return false;
+	*uid = entry.pw_uid;
+	return true;
+}
+
+static int users_check(char *const *list, struct keel_buffer *error)
+{
+	uid_t uid;
+
+	for (size_t i = 0; list && list[i]; i++)
+		if (!node_settings_uid(list[i], &uid)) {
+			keel_buffer_printf(error, "dkim.trusted_users: no such user: %s", list[i]);
+			return -EINVAL;
+		}
+	return 0;
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -470,6 +503,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (networks_check(s->relay_networks, "smtp.relay_networks", error) ||
+	    networks_check(s->dkim_networks, "dkim.trusted_networks", error) || users_check(s->dkim_users, error) ||
 	    sendmail_check(s->sendmail_listen, error))
 		return -EINVAL;
 	if (*s->origin && address_domain(s->origin, canonical)) {

@@ -3,6 +3,8 @@
 #ifndef PORCUPINED_NODE_SETTINGS_H
 #define PORCUPINED_NODE_SETTINGS_H
 
+#include <sys/types.h>
+
 #include "tools/lib/keel/setting.h"
 
 #define NODE_URL_MAX 200
@@ -28,6 +30,7 @@ struct node_settings {
 	uint64_t trace_size;
 	char *control_path, *control_group;
 
+	char **dkim_users, **dkim_networks;
 	char *store_path;
 	uint64_t store_segment_size, store_body_memory, store_total_memory, store_reserve;
 	bool store_compress, store_compaction;
@@ -76,5 +79,7 @@ extern const struct keel_settings node_settings_table;
 
 /* What rows cannot express. 0, or -EINVAL with error. */
 int node_settings_validate(const void *settings, struct keel_buffer *error);
+/* Finds a system user, by name or number. */
+bool node_settings_uid(const char *user, uid_t *uid);
 
 #endif

@@ -83,6 +83,7 @@ struct outbound {
 	struct keel_post_box *box;
 	struct event *tick, *soon; /* each second; when something has changed */
 	struct resolver *resolver;
+	struct signing *signing; /* NULL until the first signature */
 	SSL_CTX *tls, *tls_verified;
 	char *smarthost;             /* or NULL */
 	struct event *gathered;      /* a moment after a new entry */

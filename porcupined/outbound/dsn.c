@@ -141,12 +141,14 @@ static int dsn_spool(struct dsn *dsn)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct node *node = dsn->outbound->node;
 	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn->envelope.scripted };
+	const char *author = strrchr(dsn->outbound->rules->postmaster, '@');
 	int ret = dsn_format(dsn, &text);
 
 	message.size = text.len;
 	message.queue_flags = message_has_eight_bit(text.data, text.len) ? QUEUE_EIGHT_BIT : 0;
 	/* With the Message-ID of the original, the trace of that shows the way of its report. */
 	message.entry = (struct queue_entry){ .id = dsn->id, .message_id = dsn->item->entry.message_id };
+	message.entry.signer = author ? author + 1 : NULL;
 	if (!ret)
 		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
 	if (ret || !dsn->submit->n_deliveries)

@@ -11,6 +11,7 @@
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/intake.h"
 #include "porcupined/outbound/queues.h"
+#include "porcupined/outbound/signing.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -209,6 +210,7 @@ void outbound_halt(struct outbound *o)
 	pthread_join(o->thread, NULL);
 	o->started = false;
 	o->halted = true;
+	signing_free(&o->signing);
 	keel_worker_pool_free(&o->workers);
 	/* Calls that have ended release their readers while the store is still open. */
 	keel_post_box_run(o->box);
@@ -291,7 +293,46 @@ static void ask(void *arg, struct admin_attempt *rows, size_t n, bool retry)
 	sem_destroy(&a.answered);
 }
 
+struct texts_question {
+	struct keel_post post;
+	struct outbound *o;
+	const char *name;
+	struct keel_buffer *records;
+	int result;
+	sem_t answered;
+};
+
+static void texts_answer(void *arg, int result, const struct keel_buffer *records)
+{
+	struct texts_question *question = arg;
+
+	question->result = result ? result : keel_buffer_append(question->records, records->data, records->len);
+	sem_post(&question->answered);
+}
+
+static void texts_ask(struct keel_post *post)
+{
+	struct texts_question *question = (struct texts_question *)(void *)post;
+
+	if (question->o->draining)
+		texts_answer(question, -ECANCELED, NULL);
+	else
+		resolver_texts(question->o->resolver, question->name, texts_answer, question);
+}
+
+static int texts_find(void *arg, const char *name, struct keel_buffer *records)
+{
+	struct texts_question question = { { .run = texts_ask }, arg, name, records };
+
+	sem_init(&question.answered, 0, 0);
+	keel_post_send(question.o->box, &question.post);
+	while (sem_wait(&question.answered) && errno == EINTR)
+		;
+	sem_destroy(&question.answered);
+	return question.result;
+}
+
 struct admin_queue outbound_admin(struct outbound *o)
 {
-	return (struct admin_queue){ .ask = ask, .arg = o };
+	return (struct admin_queue){ .ask = ask, .arg = o, .texts = texts_find };
 }

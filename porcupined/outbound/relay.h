@@ -5,14 +5,17 @@
 
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/hosts.h"
+#include "porcupined/outbound/signing.h"
 
 /* The message that is being sent. It outlives its relay if a call is pending then. */
 struct relay_reader {
 	struct mail_read read;
+	struct signing_job signing;
 	struct relay *relay; /* NULL: abandoned */
 	bool pending;
-	bool claimed; /* the attempt to claim the entries has begun */
-	bool fetched; /* read has a part of the body that has not been sent */
+	bool prepared; /* the signing job has begun */
+	bool claimed;  /* the attempt to claim the entries has begun */
+	bool fetched;  /* read has a part of the body that has not been sent */
 };
 
 struct relay {

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,6 +27,7 @@ void relay_reader_close(struct relay_reader **at)
 		reader->relay = NULL;
 	} else if (reader) {
 		mail_read_close(&reader->read);
+		keel_buffer_free(&reader->signing.front);
 		free(reader);
 	}
 }
@@ -42,7 +44,8 @@ static void reader_done(struct mail_call *call)
 		relay_reader_close(&reader);
 }
 
-static void reader_claimed(void *reader)
+/* A claim or a signing job has ended. */
+static void reader_resume(void *reader)
 {
 	reader_done(&((struct relay_reader *)reader)->read.call);
 }
@@ -75,15 +78,17 @@ static bool reader_fetch(struct relay_reader *reader)
 
 /* ---- a message --------------------------------------------------------------------------------------------- */
 
-/* The message cannot be read: it is damaged, or an operator has just removed it. */
-static void put_back(struct relay *r, int error)
+/* The message cannot be read: it is damaged, or an operator has just removed it. Or else it cannot be signed. */
+static void put_back(struct relay *r, int error, const char *unsigned_why)
 {
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS] = {
 		{ .fate = SMTP_FATE_LATER, .status = "4.3.0", .text = "the message cannot be read here" }
 	};
 
-	keel_log(KEEL_LOG_ERROR, "cannot read a queued message", "entry", KEEL_N(r->items[0]->number), "why",
-		 strerror(-error), NULL);
+	if (unsigned_why)
+		snprintf(outcomes->text, sizeof(outcomes->text), "%s", unsigned_why);
+	keel_log(KEEL_LOG_ERROR, unsigned_why ? unsigned_why : "cannot read a queued message", "entry",
+		 KEEL_N(r->items[0]->number), "why", strerror(-error), NULL);
 	for (size_t i = 1; i < r->n; i++)
 		outcomes[i] = outcomes[0];
 	settle(r->o, r->items, outcomes, r->n, "");
@@ -110,7 +115,7 @@ static void entries_claim(struct relay *r)
 
 	if (!r->reader->claimed) {
 		r->reader->claimed = true;
-		r->reader->pending = claim_take(r->o, r->items, r->n, reader_claimed, r->reader);
+		r->reader->pending = claim_take(r->o, r->items, r->n, reader_resume, r->reader);
 	}
 	if (r->reader->pending)
 		return;
@@ -122,39 +127,54 @@ static void entries_claim(struct relay *r)
 	r->n = left;
 }
 
-/* Takes what is due, opens it and claims it. Called again when a call that was pending has ended. */
+/* Signs before claiming, to keep claims short. Returns an error, or 0 with the reader pending or ready. */
+static int message_prepare(struct relay *r)
+{
+	struct relay_reader *reader = r->reader;
+
+	if (reader->read.call.error)
+		return reader->read.call.error;
+	if (!reader->prepared) {
+		reader->prepared = true;
+		reader->pending = signing_start(r->o, &reader->signing, r->items[0], reader_resume, reader);
+	}
+	if (reader->pending)
+		return 0;
+	if (!reader->signing.error)
+		entries_claim(r);
+	return reader->signing.error;
+}
+
+/* Takes what is due, opens, signs and claims it. Called again when a call that was pending has ended. */
 static void take_message(struct relay *r)
 {
 	drop_withdrawn(r);
 	while (!r->reader || !r->reader->pending) {
-		const int error = r->reader ? r->reader->read.call.error : 0;
+		const int error = r->reader && r->n ? message_prepare(r) : 0;
+		const char *why = error ? r->reader->signing.why : NULL;
 
-		if (r->reader && r->n && !error)
-			entries_claim(r);
 		if (r->reader && r->n && !error)
 			return;
 		relay_reader_close(&r->reader);
 		if (r->n && error)
-			put_back(r, error);
+			put_back(r, error, why);
 		if (!r->n && !r->o->draining)
 			r->n = dispatch_take(r->o, r->to, r->items);
 		if (!r->n)
 			return;
 		r->reader = reader_open(r);
 		if (!r->reader)
-			put_back(r, -ENOMEM);
+			put_back(r, -ENOMEM, NULL);
 	}
 }
 
 /* Octets that go out: an entry's size counts the fields that its reader would see in front. */
-static uint64_t size_of(const struct item *item)
+static uint64_t size_of(const struct item *item, size_t added)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 }, added = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
 
 	message_front_append(&front, item->sender, item->recipient);
-	if (item->entry.alias)
-		message_delivered_to_append(&added, item->entry.alias);
-	return item->message.size > front.len ? item->message.size - front.len + added.len : 0;
+	return item->message.size > front.len ? item->message.size - front.len + added : 0;
 }
 
 /* False: nothing is due, or it is others' turn. */
@@ -182,7 +202,7 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 	}
 	mail.sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
 	mail.n = r->n;
-	mail.size = size_of(first);
+	mail.size = size_of(first, r->reader->signing.front.len);
 	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
 	mail.utf8 = first->message.flags & QUEUE_UTF8;
 	smtp_client_mail(r->client, &mail, out);
@@ -191,9 +211,10 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 
 void relay_body_begin(struct relay *r, struct keel_buffer *out)
 {
-	/* RFC 9228: by this field the alias recognizes the message if it comes back. */
-	if (r->items[0]->entry.alias)
-		message_delivered_to_append(out, r->items[0]->entry.alias);
+	const struct keel_buffer *front = &r->reader->signing.front;
+
+	if (front->len)
+		smtp_client_body(r->client, front->data, front->len, out);
 	r->sending = true;
 	relay_body_send(r, out);
 }

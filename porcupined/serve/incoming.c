@@ -12,6 +12,7 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/serve/filtering.h"
 #include "porcupined/serve/flag.h"
+#include "porcupined/serve/signer.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -119,8 +120,10 @@ enum smtp_reason incoming_begin(struct incoming *in)
 		ret = mail_body_open(mail, &in->body);
 	if (!ret)
 		ret = received_write(in);
-	if (in->submission)
+	if (in->submission) {
 		submission_begin(in->submission);
+		in->submission->logged_in = smtp_session_logged_in(in->session);
+	}
 	in->utf8 = !strncmp(smtp_session_with(in->session), "UTF8", 4);
 	return reason_of(ret);
 }
@@ -268,6 +271,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	filtering_start,
 	stage_check_loops,
 	/* The signer depends on the final header. */
+	signer_decide,
 	stage_seal,
 	incoming_scripts_run,
 	stage_submit,

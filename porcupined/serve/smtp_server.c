@@ -277,13 +277,15 @@ static bool open_session(struct connection *c, bool refuse, const struct smtp_co
 	return true;
 }
 
-static bool open_submitting(struct connection *c, bool refuse, const struct smtp_config *config,
+static bool open_submitting(struct connection *c, bool refuse, const struct smtp_config *config, bool trusted_author,
 			    struct keel_buffer *out)
 {
 	struct smtp_server *s = server_of(c);
 
 	s->submission = submission_new();
 	s->trusted = !config->submission;
+	if (s->submission)
+		s->submission->trusted_author = trusted_author;
 	if (s->submission && open_session(c, refuse, config, out))
 		return true;
 	submission_free(&s->submission);
@@ -293,13 +295,14 @@ static bool open_submitting(struct connection *c, bool refuse, const struct smtp
 static bool open_smtp(struct connection *c, bool refuse, struct keel_buffer *out)
 {
 	if (networks_contain(&c->rules->relay_networks, &c->address))
-		return open_submitting(c, refuse, &c->rules->smtp, out);
+		return open_submitting(c, refuse, &c->rules->smtp,
+				       networks_contain(&c->rules->dkim_networks, &c->address), out);
 	return open_session(c, refuse, &c->rules->smtp, out);
 }
 
 static bool open_submission(struct connection *c, bool refuse, struct keel_buffer *out)
 {
-	return open_submitting(c, refuse, &c->rules->submission, out);
+	return open_submitting(c, refuse, &c->rules->submission, false, out);
 }
 
 /* Serves only Unix sockets, whatever systemd has passed under that name. */
@@ -308,11 +311,14 @@ static bool open_sendmail(struct connection *c, bool refuse, struct keel_buffer 
 	struct smtp_server *s = server_of(c);
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
+	bool trusted = false;
 
 	if (*c->peer || getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len))
 		return false;
 	snprintf(s->user, sizeof(s->user), "uid %u", (unsigned)peer.uid);
-	return open_submitting(c, refuse, &c->rules->sendmail, out);
+	for (size_t at = 0; at < c->rules->dkim_users.len; at += sizeof(peer.uid))
+		trusted |= !memcmp(c->rules->dkim_users.data + at, &peer.uid, sizeof(peer.uid));
+	return open_submitting(c, refuse, &c->rules->sendmail, trusted, out);
 }
 
 static bool open_lmtp(struct connection *c, bool refuse, struct keel_buffer *out)

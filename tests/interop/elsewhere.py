@@ -10,7 +10,7 @@ import server
 from stock import run
 
 QUICK = 'retry_first = "1s"; retry_most = "1s"; '
-TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "AAAA": 28}
+TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "TXT": 16, "AAAA": 28}
 
 
 def packed(name):
@@ -34,6 +34,7 @@ class Names:
 		kind, *value = row
 		data = {"A": lambda: socket.inet_aton(value[0]), "AAAA": lambda: socket.inet_pton(socket.AF_INET6, value[0]),
 			"PTR": lambda: packed(value[0]),
+			"TXT": lambda: b"".join(bytes([len(text)]) + text.encode() for text in value),
 			"CNAME": lambda: packed(value[0]), "MX": lambda: struct.pack(">H", value[0]) + packed(value[1])}[kind]()
 		return packed(name) + struct.pack(">HHIH", TYPES[kind], 1, 60, len(data)) + data
 
@@ -64,6 +65,8 @@ class Names:
 			if self.silent:
 				continue
 			found, exists = self.answers(name, kind)
+			# Without compression, a DKIM record would not fit 512 octets.
+			found = [b"\xc0\x0c" + row.removeprefix(packed(name)) if row.startswith(packed(name)) else row for row in found]
 			pause = self.broken.get((name, kind))
 			answer = query[:2] + struct.pack(">HHHHH", 0x8180 | (2 if pause == 0 else 0 if exists else 3), 1, len(found), 0, 0) + query[12:at + 5]
 			threading.Timer(pause or 0, self.sock.sendto, (answer + b"".join(found), peer)).start()

@@ -48,6 +48,15 @@ static const struct keel_option list_rows[] = {
 static const struct keel_option role_rows[] = {
 	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE", "member (default), owner, moderator or poster." },
 };
+static const struct keel_option dkim_rows[] = {
+	{ "rotate", 0, KEEL_OPTION_FLAG, AT(rotate), NULL, "Make keys to replace the active ones." },
+	{ "ed25519", 0, KEEL_OPTION_FLAG, AT(ed25519), NULL, "Add an Ed25519 key, for a second signature." },
+	{ "import", 0, KEEL_OPTION_STRING, AT(key_file), "FILE", "Add the private key in this PEM file." },
+	{ "selector", 0, KEEL_OPTION_STRING, AT(selector), "NAME", "Selector of the imported key." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Activate new keys without checking DNS." },
+	{ "retire", 0, KEEL_OPTION_STRING, AT(retire), "SELECTOR", "Stop signing with this key." },
+	{ "status", 0, KEEL_OPTION_FLAG, AT(status), NULL, "Show the keys and change nothing." },
+};
 static const struct keel_option compact_rows[] = {
 	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
 };
@@ -278,6 +287,7 @@ static const struct command rows[] = {
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2 }, "quota.set", fill_quota_set, NULL, true },
 	{ { "domain add", "DOMAIN", "Add a local domain.", NULL, 0, 1, 1 }, "domain.add", fill_domain, show_added, true },
 	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
+	{ { "domain dkim", "DOMAIN", "Make and rotate DKIM keys.", dkim_rows, KEEL_COUNT(dkim_rows), 1, 1 }, "domain.dkim", dkim_fill, dkim_show, true },
 	{ { "domain dns", "DOMAIN", "Print the DNS records to publish.", NULL, 0, 1, 1 }, "domain.dns", fill_domain, show_records, false },
 	{ { "domain remove", "DOMAIN", "Remove a local domain.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
 	{ { "alias add", "ADDRESS TARGET...", "Create an alias.", alias_rows, 1, 2, -1 }, "alias.add", alias_fill_add, alias_show, true },

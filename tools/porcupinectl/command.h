@@ -33,6 +33,8 @@ struct given {
 	bool cancel;
 	bool verify;
 	bool activate;
+	bool rotate, ed25519, status;
+	const char *key_file, *selector, *retire;
 	const char *format;
 	const char *mailbox;
 	const char *domain;
@@ -107,6 +109,10 @@ int list_show_held(json_t *answer, FILE *out);
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int trace_show(json_t *answer, FILE *out);
+
+/* dkim.c */
+int dkim_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int dkim_show(json_t *answer, FILE *out);
 
 /* alias.c */
 /* Appends a file, or for "-" standard input. Returns 0 or -errno; -EFBIG above max bytes. */

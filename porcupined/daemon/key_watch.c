@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/key_watch.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <time.h>
+
+#include "porcupined/admin/admin.h"
+#include "porcupined/node/keyring.h"
+#include "porcupined/outbound/outbound.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define DNS_PERIOD_MAX_MS 60000
+
+static struct {
+	pthread_t refresher, activator; /* two, since DNS may take long to answer */
+	pthread_mutex_t lock;
+	pthread_cond_t wake;
+	uint64_t dns_period_ms;
+	bool stopping;
+	unsigned started;
+	_Atomic bool stale; /* on a lone node, whose keys change only through its own verbs */
+} watch = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
+
+/* Returns false when the thread is to end. */
+static bool watch_sleep(uint64_t ms)
+{
+	const uint64_t end = mail_now() + ms;
+	const struct timespec until = { (time_t)(end / 1000), (long)(end % 1000) * 1000000 };
+	bool stopping;
+
+	pthread_mutex_lock(&watch.lock);
+	while (!watch.stopping && !pthread_cond_clockwait(&watch.wake, &watch.lock, CLOCK_MONOTONIC, &until))
+		;
+	stopping = watch.stopping;
+	pthread_mutex_unlock(&watch.lock);
+	return !stopping;
+}
+
+void key_watch_notify(struct node *node)
+{
+	if (!node->member && keyring_refresh(node->keyring))
+		watch.stale = true;
+}
+
+static void *refresher_run(void *arg)
+{
+	struct node *node = arg;
+
+	pthread_setname_np(pthread_self(), "dkim-keys");
+	do {
+		if (node->member)
+			keyring_refresh(node->keyring);
+		else if (atomic_exchange(&watch.stale, false))
+			key_watch_notify(node);
+	} while (watch_sleep(DKIM_REFRESH_MS));
+	return NULL;
+}
+
+/* A failure needs no report: the key stays pending, and `domain dkim` shows why. */
+static void domain_activate(struct node *node, const char *domain)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const struct admin_queue queue = outbound_admin(node->outbound);
+	json_t *request = json_pack("{s:s, s:b}", "domain", domain, "activate", true), *result = NULL;
+
+	admin_find("domain.dkim")->run(&(struct admin){ .mail = node->mail, .queue = &queue }, request, &result, &error);
+	key_watch_notify(node);
+	json_decref(request);
+	json_decref(result);
+}
+
+static void *activator_run(void *arg)
+{
+	struct node *node = arg;
+
+	pthread_setname_np(pthread_self(), "dkim-dns");
+	while (watch_sleep(watch.dns_period_ms)) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer domains = { 0 };
+
+		keyring_pending(node->keyring, &domains);
+		if (!domains.len || domains.failed || !mail_owns_queue(node->mail))
+			continue;
+		for (size_t at = 0; at < domains.len && watch_sleep(0); at += strlen((char *)domains.data + at) + 1)
+			domain_activate(node, (char *)domains.data + at);
+	}
+	return NULL;
+}
+
+int key_watch_init(struct node *node)
+{
+	const int ret = keyring_new(node->mail, node->member ? node->settings->store_path : NULL, &node->keyring);
+
+	if (!ret)
+		key_watch_notify(node);
+	return ret;
+}
+
+int key_watch_start(struct node *node)
+{
+	const uint64_t retry_ms = node->settings->queue_retry_first * 1000;
+	int ret;
+
+	watch.stopping = false;
+	watch.dns_period_ms = retry_ms < DNS_PERIOD_MAX_MS ? retry_ms : DNS_PERIOD_MAX_MS;
+	ret = pthread_create(&watch.refresher, NULL, refresher_run, node);
+	watch.started = !ret;
+	if (!ret)
+		ret = pthread_create(&watch.activator, NULL, activator_run, node);
+	watch.started += !ret;
+	return -ret;
+}
+
+void key_watch_stop(struct node *node)
+{
+	pthread_mutex_lock(&watch.lock);
+	watch.stopping = true;
+	pthread_cond_broadcast(&watch.wake);
+	pthread_mutex_unlock(&watch.lock);
+	if (watch.started > 0)
+		pthread_join(watch.refresher, NULL);
+	if (watch.started > 1)
+		pthread_join(watch.activator, NULL);
+	watch.started = 0;
+}
+
+void key_watch_exit(struct node *node)
+{
+	keyring_free(&node->keyring);
+}

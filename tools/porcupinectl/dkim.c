@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The request and the output of `domain dkim`. */
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/secret.h"
+#include "tools/porcupinectl/command.h"
+
+#define PEM_MAX 65536
+
+/* Keeps the ASCII of the file: a byte order mark or a comment in another charset is no part of a key. */
+static int key_read(const char *path, json_t *request, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
+	const int ret = input_read(path, PEM_MAX, &file);
+	char *text = (char *)file.data;
+	const size_t n = file.len;
+	size_t len = 0;
+
+	if (ret) {
+		keel_buffer_printf(error, "cannot read the key in %s: %s", path, strerror(-ret));
+		return ret;
+	}
+	for (size_t i = 0; i < n; i++) {
+		const char octet = (char)(text[i] == '\r' ? '\n' : text[i]);
+		const bool line_start = !len || text[len - 1] == '\n';
+
+		/* OpenSSL takes an empty line for the end of PEM headers; only an encrypted key has those. */
+		if (octet == '\n' && line_start && !memmem(text, len, "Proc-Type:", 10))
+			continue;
+		if (octet == '\n' && text[i] == '\r' && i + 1 < n && text[i + 1] == '\n')
+			continue;
+		if (octet && !(octet & 0x80) && !(line_start && (octet == ' ' || octet == '\t')))
+			text[len++] = octet;
+	}
+	json_object_set_new(request, "key", len ? json_stringn(text, len) : json_string("\n"));
+	return 0;
+}
+
+static const char *options_check(const struct given *given)
+{
+	const bool generates = given->rotate || given->ed25519;
+
+	if (!given->key_file != !given->selector)
+		return "--import and --selector need each other";
+	if (given->key_file && generates)
+		return "--import excludes --rotate and --ed25519";
+	if ((given->status || given->retire) &&
+	    (generates || given->key_file || given->force || (given->status && given->retire)))
+		return given->status ? "--status excludes the other options" : "--retire excludes the other options";
+	return NULL;
+}
+
+int dkim_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const char *why = options_check(given);
+	int ret;
+
+	if (why) {
+		keel_buffer_puts(error, why);
+		return -EINVAL;
+	}
+	ret = operand_set(request, "domain", operands[0], error);
+	if (!ret && given->retire)
+		ret = operand_set(request, "retire", given->retire, error);
+	if (!ret && given->selector)
+		ret = operand_set(request, "selector", given->selector, error);
+	if (!ret && given->key_file)
+		ret = key_read(given->key_file, request, error);
+	json_object_set_new(request, "rotate", json_boolean(given->rotate));
+	json_object_set_new(request, "ed25519", json_boolean(given->ed25519));
+	json_object_set_new(request, "force", json_boolean(given->force));
+	json_object_set_new(request, "status", json_boolean(given->status));
+	return ret;
+}
+
+static const char *date_of(json_t *key, const char *name, char out[16])
+{
+	const time_t seconds = (time_t)json_integer_value(json_object_get(key, name));
+	struct tm date = { 0 };
+
+	gmtime_r(&seconds, &date);
+	strftime(out, 16, "%F", &date);
+	return out;
+}
+
+static void key_advise(json_t *key, FILE *out)
+{
+	const char *state = text_of(key, "state"), *dns = text_of(key, "dns"), *name = text_of(key, "name");
+	const bool pending = !strcmp(state, "pending");
+	char date[16];
+
+	if (!strcmp(state, "retired")) {
+		fprintf(out, "; keep %s in DNS through %s, for mail in transit\n", name, date_of(key, "until", date));
+		return;
+	}
+	if (!strcmp(state, "expired")) {
+		fprintf(out, "; %s can be removed from DNS\n", name);
+		return;
+	}
+	if (!strcmp(text_of(key, "algorithm"), "rsa") && json_integer_value(json_object_get(key, "bits")) < 2048)
+		fprintf(out, "; %s is weak: replace it with --rotate\n", text_of(key, "selector"));
+	if (!strcmp(dns, "published"))
+		return;
+	if (!strcmp(dns, "unanswered"))
+		fputs("; DNS gave no answer: check queue.dns\n", out);
+	if (!strcmp(dns, "different") || !strcmp(dns, "several"))
+		fprintf(out, "; DNS has %s under this name\n", *dns == 'd' ? "another record" : "several records");
+	fputs(pending ? "; publish this record; the key signs once DNS shows it\n"
+		      : "; this key signs: its record must be published\n",
+	      out);
+	fprintf(out, "%s IN TXT %s\n", name, text_of(key, "value"));
+}
+
+int dkim_show(json_t *answer, FILE *out)
+{
+	json_t *keys = json_object_get(answer, "keys"), *key;
+	bool active = false;
+	char date[16];
+	size_t i;
+
+	if (json_array_size(keys))
+		fprintf(out, "%-24s %-9s %4s  %-8s %-11s %s\n", "SELECTOR", "ALGORITHM", "BITS", "STATE", "SINCE",
+			"DNS");
+	json_array_foreach(keys, i, key) {
+		fprintf(out, "%-24s %-9s %4d  %-8s %-11s %s\n", text_of(key, "selector"), text_of(key, "algorithm"),
+			(int)json_integer_value(json_object_get(key, "bits")), text_of(key, "state"),
+			date_of(key, "since", date), text_of(key, "dns"));
+		active |= !strcmp(text_of(key, "state"), "active");
+	}
+	if (!active)
+		fprintf(out, "; %s has no active key: its mail is not signed\n", text_of(answer, "domain"));
+	json_array_foreach(keys, i, key)
+		key_advise(key, out);
+	return 0;
+}
