@@ -7,7 +7,7 @@ store_SRCS += $(addprefix porcupined/store/,attribute.c bodies.c expunged.c)
 store_SRCS += $(addprefix porcupined/store/,merge.c merge_survey.c range.c segment_share.c snapshot_set.c split.c)
 store_SRCS += $(addprefix porcupined/store/,commit_wait.c handover.c hidden.c)
 store_SRCS += $(addprefix porcupined/store/,filing.c filing_place.c filing_text.c property.c property_index.c)
-store_SRCS += $(addprefix porcupined/message/,use.c utf8.c)
+store_SRCS += $(addprefix porcupined/message/,use.c utf7.c utf8.c)
 store_PKGS := lmdb libzstd libcrypto
 
 $(eval $(call library,store,$(store_SRCS)))

@@ -6,6 +6,8 @@
 #include <strings.h>
 
 #include "porcupined/message/use.h"
+#include "porcupined/message/utf7.h"
+#include "porcupined/message/utf8.h"
 #include "porcupined/store/apply.h"
 #include "porcupined/store/filing.h"
 #include "porcupined/store/state.h"
@@ -181,6 +183,27 @@ static const struct box *box_find(const struct owner *owner, const struct record
 	return NULL;
 }
 
+/* Unless it is told otherwise, Roundcube writes the names in a script in IMAP's modified UTF-7. */
+static const struct box *box_find_encoded(const struct owner *owner, const struct record_text *name)
+{
+	struct message_utf7_reader reader = { (const uint8_t *)name->at, (const uint8_t *)name->at + name->len };
+	uint8_t decoded[STORE_NAME_MAX + 4];
+	uint16_t len = 0;
+	uint32_t code;
+	int r = 0;
+
+	while (!r && reader.at < reader.end && len < STORE_NAME_MAX) {
+		if (*reader.at != '&') {
+			decoded[len++] = *reader.at++;
+			continue;
+		}
+		reader = (struct message_utf7_reader){ reader.at + 1, reader.end };
+		while (len < STORE_NAME_MAX && (r = message_utf7_next(&reader, &code)) > 0)
+			len += message_utf8_write(decoded + len, code);
+	}
+	return r ? NULL : box_find(owner, &(struct record_text){ (const char *)decoded, len });
+}
+
 /* Creates the missing levels too, as IMAP does. Creates nothing if the account or the transaction is too full. */
 static int boxes_create(struct filer *filer, struct owner *owner, const struct record *entry,
 			const struct filing *filing)
@@ -275,7 +298,7 @@ static int mailbox_place(struct filer *filer, struct owner *owner, const struct 
 	for (uint32_t uses = filing->uses; !r && !box && uses; uses &= uses - 1)
 		r = box_find_use(filer, owner, uses & -uses, &box);
 	if (!r && !box && filing->mailbox.len) {
-		box = box_find(owner, &filing->mailbox);
+		box = box_find(owner, &filing->mailbox) ?: box_find_encoded(owner, &filing->mailbox);
 		if (!box && filing->create && !(r = boxes_create(filer, owner, entry->record, filing)))
 			box = box_find(owner, &filing->mailbox);
 	}

@@ -119,6 +119,16 @@ START_TEST(a_missing_mailbox_is_inbox)
 }
 END_TEST
 
+START_TEST(a_name_may_be_in_modified_utf7)
+{
+	make_mailbox("B\xc3\xbcro&Co");
+	make_mailbox("R&-D");
+	make_mailbox("R&D");
+	SEND(FILING("B&APw-ro&-Co"), FILING("R&-D"), FILING("B&APw"));
+	expect("B\xc3\xbcro&Co:1 INBOX:1 R&-D:1 R&D:0 ");
+}
+END_TEST
+
 START_TEST(create_adds_levels_and_one_subscription)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
@@ -249,6 +259,7 @@ int main(void)
 	keel_log_set_level(KEEL_LOG_ERROR);
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_missing_mailbox_is_inbox);
+	tcase_add_test(tc, a_name_may_be_in_modified_utf7);
 	tcase_add_test(tc, create_adds_levels_and_one_subscription);
 	tcase_add_test(tc, one_mailbox_gets_one_copy_with_all_flags);
 	tcase_add_test(tc, keywords_beyond_the_limit_are_dropped);
