@@ -16,6 +16,7 @@
 #define DOVECOT_ACTIVE ".dovecot.sieve"
 #define DOVECOT_SUFFIX ".sieve"
 #define DOVECOT_PLAIN_NAME "dovecot.orig" /* of an active script that is no link */
+#define FILE_MAX (sizeof(DOVECOT_DIRECTORY "/") + NAME_MAX)
 
 /* One script of an account. */
 struct subject {
@@ -68,6 +69,8 @@ static int subject_explain(const struct subject *subject, int ret, struct keel_b
 				 address);
 	case -EPERM:
 		return admin_say(error, ret, "%s is a mailing list, which cannot have scripts", address);
+	case -EOPNOTSUPP:
+		return admin_say(error, ret, "the cluster cannot store scripts until all its nodes are upgraded");
 	case -ESRCH:
 		return admin_say(error, ret, "no such user: %s", address);
 	default:
@@ -205,13 +208,32 @@ static json_t *import_text(const char *text)
 	return json_string(copy);
 }
 
-/* cause is NULL unless the script was left out. */
-static void import_report(struct import *import, const char *file, const char *outcome, bool active, const char *cause)
+/* Returns the new row. cause is NULL unless the script was left out. */
+static json_t *import_report(struct import *import, const char *file, const char *outcome, bool active,
+			     const char *cause)
 {
-	json_array_append_new(import->rows,
-			      json_pack("{s:o, s:s, s:b, s:o*}", "file", import_text(file), "outcome", outcome,
-					"active", active, "error", cause ? import_text(cause) : NULL));
+	json_t *row = json_pack("{s:o, s:s, s:b, s:o*}", "file", import_text(file), "outcome", outcome, "active",
+				active, "error", cause ? import_text(cause) : NULL);
+
 	import->failed += cause != NULL;
+	return json_array_append_new(import->rows, row) ? NULL : row;
+}
+
+/* Returns the number of mailbox names that were adapted, or an error of script_put(). */
+static int import_put(struct subject *subject, struct keel_buffer *source, bool active)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer adapted = { 0 };
+	struct mail *mail = subject->admin->mail;
+	const char *text = keel_buffer_text(source);
+	int n = text ? script_check(text, source->len, &subject->syntax) : -ENOMEM;
+
+	if (!n)
+		n = script_delimiters_adapt(mail, &subject->account, text, &adapted);
+	if (n < 0)
+		return n;
+	return script_put(mail, &subject->account, subject->name, adapted.data, adapted.len,
+			  SCRIPT_EXCLUSIVE | (active ? SCRIPT_ACTIVATE : 0), &subject->syntax)
+		       ?: n;
 }
 
 static void import_script(struct import *import, const char *file, const char *name, bool active)
@@ -227,31 +249,37 @@ static void import_script(struct import *import, const char *file, const char *n
 		return;
 	}
 	subject.name = name;
-	ret = script_put(subject.admin->mail, &subject.account, name, source.data, source.len,
-			 SCRIPT_EXCLUSIVE | (active ? SCRIPT_ACTIVATE : 0), &subject.syntax);
-	if (ret && ret != -EEXIST) {
+	ret = import_put(&subject, &source, active);
+	if (ret >= 0) {
+		json_object_set_new(import_report(import, file, "imported", active, NULL), "adapted",
+				    json_integer(ret));
+	} else if (ret == -EEXIST) {
+		import_report(import, file, "exists", active, NULL);
+	} else {
 		subject_explain(&subject, ret, &cause);
 		import_report(import, file, "failed", active, keel_buffer_text(&cause) ?: strerror(ENOMEM));
-	} else {
-		import_report(import, file, ret ? "exists" : "imported", active, NULL);
 	}
+}
+
+static bool leaf_is_script(const char *leaf)
+{
+	const char *suffix = strrchr(leaf, '.');
+
+	return suffix && suffix != leaf && !strcmp(suffix, DOVECOT_SUFFIX) && strcmp(leaf, DOVECOT_ACTIVE) != 0;
 }
 
 /* Imports either the active script or the others. names: see keel_files_list(). */
 static void import_directory(struct import *import, const char *prefix, const struct keel_buffer *names, bool active)
 {
-	const size_t suffix = strlen(DOVECOT_SUFFIX);
-
 	for (size_t at = 0, len; at < names->len; at += len + 1) {
 		const char *leaf = (const char *)names->data + at;
-		char file[sizeof(DOVECOT_DIRECTORY "/") + NAME_MAX], name[NAME_MAX + 1];
+		char file[FILE_MAX], name[NAME_MAX + 1];
 
 		len = strlen(leaf);
-		if (len <= suffix || strcmp(leaf + len - suffix, DOVECOT_SUFFIX) != 0 ||
-		    !strcmp(leaf, DOVECOT_ACTIVE) || active != !strcmp(leaf, import->active))
+		if (!leaf_is_script(leaf) || active != !strcmp(leaf, import->active))
 			continue;
 		snprintf(file, sizeof(file), "%s%s", prefix, leaf);
-		snprintf(name, sizeof(name), "%.*s", (int)(len - suffix), leaf);
+		snprintf(name, sizeof(name), "%.*s", (int)(len - strlen(DOVECOT_SUFFIX)), leaf);
 		import_script(import, file, name, active);
 	}
 }
@@ -262,6 +290,25 @@ static void import_set_active(struct import *import, const char *link)
 	const char *slash = strrchr(link, '/');
 
 	snprintf(import->active, sizeof(import->active), "%s", slash ? slash + 1 : link);
+}
+
+/* A plain active file may be a copy of one of the scripts, as in an export. */
+static void import_find_copy(struct import *import, const char *prefix, const struct keel_buffer *names)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer active = { 0 };
+
+	if (import_read(import, DOVECOT_ACTIVE, &active) || !active.len)
+		return;
+	for (size_t at = 0; at < names->len && !*import->active; at += strlen((const char *)names->data + at) + 1) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
+		const char *leaf = (const char *)names->data + at;
+		char file[FILE_MAX];
+
+		snprintf(file, sizeof(file), "%s%s", prefix, leaf);
+		if (leaf_is_script(leaf) && !import_read(import, file, &source) && source.len == active.len &&
+		    !memcmp(source.data, active.data, active.len))
+			import_set_active(import, leaf);
+	}
 }
 
 static int import_home(struct import *import, const char *link)
@@ -277,9 +324,12 @@ static int import_home(struct import *import, const char *link)
 	}
 	if (ret)
 		return ret;
-	/* The active script comes first, in case there are too many. */
-	if (link) {
+	if (link)
 		import_set_active(import, link);
+	else
+		import_find_copy(import, prefix, &names);
+	/* The active script comes first, in case there are too many. */
+	if (link || *import->active) {
 		import_directory(import, prefix, &names, true);
 		if (!json_array_size(import->rows))
 			import_report(import, DOVECOT_ACTIVE, "failed", true,

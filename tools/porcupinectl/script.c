@@ -91,6 +91,8 @@ int script_show_import(json_t *answer, FILE *out)
 			fprintf(out, "not imported: %s\n", text_of(row, "error"));
 		else if (!strcmp(text_of(row, "outcome"), "exists"))
 			fputs("skipped: the account has a script of that name\n", out);
+		else if (json_integer_value(json_object_get(row, "adapted")))
+			fputs("imported, with '/' instead of '.' in mailbox names\n", out);
 		else
 			fputs("imported\n", out);
 	}
