@@ -82,6 +82,10 @@ class Browser:
 	def click(self, xpath):
 		self.call(self.element(xpath) + "/click", {})
 
+	def frame(self, xpath):
+		"""Enters a frame; None returns to the page."""
+		self.call("/frame", {"id": xpath and self.call("/element", {"using": "xpath", "value": xpath})})
+
 	def follow(self, xpath):
 		"""Clicks, and waits for the next page."""
 		self.script("window.previous = true")
