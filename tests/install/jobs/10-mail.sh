@@ -45,6 +45,12 @@ job_first_boot() {
 	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.org
 	curl -sSk -u ben@example.org:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
 
+	printf '%s\n' 'require ["regex", "reject"];' 'if header :regex "Subject" "^b[a]+d$" { reject "not wanted"; }' |
+		porcupinectl sieve put ben@example.org rules --activate
+	swaks --server 127.0.0.1 --from bob@example.net --to ben@example.org --header 'Subject: baad' >"$TMPDIR/refused" || true
+	grep '550 .*not wanted' "$TMPDIR/refused" || fail "the script does not run: $(cat "$TMPDIR/refused")"
+	head -n 1 </dev/tcp/127.0.0.1/4190 | grep IMPLEMENTATION || fail 'no ManageSieve'
+
 	echo "== cluster (after $SECONDS s)"
 	porcupinectl cluster init
 	second_node_start
