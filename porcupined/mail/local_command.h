@@ -13,4 +13,9 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 /* Runs any command and waits until its effect is visible. Returns 0, -ETIMEDOUT (unknown) or another error. */
 int local_command_run(struct store *store, struct mail_submit *request);
 
+/* Parts of local_command_build() that other commands share. */
+int local_body_take(struct store *store, struct mail_submit *request, struct store_body **out);
+int local_properties_edit(struct store_txn *txn, const struct store_account *account,
+			  const struct mail_submit *request);
+
 #endif

@@ -57,7 +57,7 @@ static int entry_compare(const void *a, const void *b)
 /* A filed entry that repeats a message in a mailbox leaves its flags and keywords to the first. */
 static int entries_unite(struct filer_entry *entries, size_t n)
 {
-	KEEL_AUTO_FREE struct filer_entry **sorted = (struct filer_entry **)malloc(n * sizeof(void *));
+	struct filer_entry **sorted = (struct filer_entry **)malloc(n * sizeof(void *));
 	size_t count = 0;
 
 	if (!sorted)
@@ -76,6 +76,7 @@ static int entries_unite(struct filer_entry *entries, size_t n)
 		for (size_t k = 0; k < sizeof(entries->keywords.bits); k++)
 			sorted[first]->keywords.bits[k] |= sorted[i]->keywords.bits[k];
 	}
+	free((void *)sorted);
 	return 0;
 }
 
@@ -137,7 +138,7 @@ static int filing_try(struct store_txn *txn, MDB_txn *rows, bool alone)
 {
 	const size_t n = txn->records.len / sizeof(struct txn_record);
 	KEEL_CLEANUP(filer_exit) struct filer filer = { txn, rows, alone };
-	KEEL_AUTO_FREE struct filer_entry *entries = calloc(n, sizeof(*entries));
+	struct filer_entry *entries = calloc(n, sizeof(*entries));
 	KEEL_CLEANUP(store_txn_free) struct store_txn *out = NULL;
 	int r = entries ? store_txn_new(txn->store, &filer.made) : -ENOMEM;
 
@@ -149,6 +150,7 @@ static int filing_try(struct store_txn *txn, MDB_txn *rows, bool alone)
 		r = store_txn_new(txn->store, &out);
 	if (!r)
 		r = records_rewrite(&filer, entries, out);
+	free(entries);
 	if (r)
 		return r;
 	buffers_swap(&txn->records, &out->records);

@@ -186,7 +186,7 @@ static int property_copy_first(const struct property_found *found, void *arg)
 int property_drop_all(struct index *ix, MDB_txn *txn, const struct store_id *account)
 {
 	const struct record_text all = { "", 0 };
-	struct property_copy first;
+	struct property_copy first = { .found.key = all };
 	int r;
 
 	while ((r = property_walk(ix, txn, account, &all, property_copy_first, &first)) > 0) {
