@@ -166,6 +166,20 @@ static enum managesieve_reason job_reason(const struct managesieve_server *m)
 	return MANAGESIEVE_REASON_TRY_AGAIN;
 }
 
+/* A stolen password is often used to add a forwarding rule, so changes leave a record. */
+static void change_log(const struct managesieve_server *m, const struct managesieve_request *request)
+{
+	static const char *const commands[] = { [MANAGESIEVE_PUTSCRIPT] = "PUTSCRIPT",
+						[MANAGESIEVE_SETACTIVE] = "SETACTIVE",
+						[MANAGESIEVE_DELETESCRIPT] = "DELETESCRIPT",
+						[MANAGESIEVE_RENAMESCRIPT] = "RENAMESCRIPT" };
+
+	if (commands[request->verb])
+		keel_log(KEEL_LOG_INFO, "script changed", "client", *m->c.peer ? m->c.peer : "local", "user",
+			 m->login.user, "command", commands[request->verb], "name", request->name,
+			 request->new_name ? "new_name" : NULL, request->new_name, NULL);
+}
+
 static void job_done(struct keel_worker_job *job)
 {
 	struct managesieve_server *m = server_of_job(job);
@@ -173,8 +187,10 @@ static void job_done(struct keel_worker_job *job)
 	const enum managesieve_reason reason = job_reason(m);
 	char text[sizeof(m->syntax.text) + 32];
 
-	if (!m->result)
+	if (!m->result) {
 		keel_buffer_append(out, m->data.data, m->data.len);
+		change_log(m, managesieve_session_request(m->session));
+	}
 	keel_buffer_free(&m->data);
 	snprintf(text, sizeof(text), "line %u: %s", m->syntax.line, m->syntax.text);
 	managesieve_session_answer(m->session, reason, reason == MANAGESIEVE_REASON_BAD_SCRIPT ? text : NULL, out);
