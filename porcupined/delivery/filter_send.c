@@ -9,7 +9,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "porcupined/delivery/filter_owner.h"
-#include "porcupined/message/address.h"
+#include "porcupined/dkim/dkim.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -127,34 +127,11 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
 	queued.entry.alias = envelope_text(filter->envelope, owner->target->address);
 	queued.entry.srs_sender = (const char *)sender.data;
+	queued.entry.signer = NULL;
 	return entry_add(owner, queued, action->address);
 }
 
 /* ---- generated messages ---- */
-
-/* The addresses of a message's From fields. */
-struct authors {
-	unsigned n;
-	struct keel_buffer local, domain; /* of the last */
-};
-
-static void authors_exit(struct authors *authors)
-{
-	keel_buffer_free(&authors->local);
-	keel_buffer_free(&authors->domain);
-}
-
-static int author_note(const struct message_address *address, void *arg)
-{
-	struct authors *authors = arg;
-
-	authors->n++;
-	keel_buffer_clear(&authors->local);
-	keel_buffer_clear(&authors->domain);
-	keel_buffer_append(&authors->local, address->local.at, address->local.len);
-	keel_buffer_append(&authors->domain, address->domain.at, address->domain.len);
-	return 0;
-}
 
 /* As for submissions: the owner's addresses are those whose mail the owner gets. Returns 1, 0 or -errno. */
 static int owner_receives(const struct owner *owner, struct mail_resolve *resolve)
@@ -184,22 +161,12 @@ static int owner_receives(const struct owner *owner, struct mail_resolve *resolv
  */
 static int author_check(const struct owner *owner, const struct keel_buffer *text, bool report, char signer[256])
 {
-	KEEL_CLEANUP(authors_exit) struct authors authors = { 0 };
-	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
-	struct message_field field;
-	struct keel_cursor cursor;
+	struct dkim_author author;
+	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS, .local_part = author.local };
 	int ret;
 
-	keel_cursor_init(&cursor, text->data, text->len);
-	while (message_field_next(&cursor, &field))
-		if (message_text_is(field.name, "From") && message_addresses_each(field.value, author_note, &authors))
-			return -ENOMEM;
-	if (!keel_buffer_text(&authors.local) || !keel_buffer_text(&authors.domain) || authors.local.failed ||
-	    authors.domain.failed)
-		return -ENOMEM;
-	resolve.local_part = keel_buffer_text(&authors.local);
-	if (authors.n != 1 ||
-	    address_canonical(resolve.local_part, keel_buffer_text(&authors.domain), false, resolve.address))
+	if (dkim_author_find(text->data, text->len, &author) ||
+	    address_canonical(author.local, author.domain, false, resolve.address))
 		return 0;
 	ret = report && !strcmp(resolve.address, owner->filter->rules->postmaster) ? 1
 										   : owner_receives(owner, &resolve);

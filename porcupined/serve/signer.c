@@ -156,12 +156,25 @@ static void signer_done(struct keel_worker_job *job)
 	incoming_resume(in);
 }
 
+/* A script's redirects are not signed. */
+static bool envelope_may_leave(const struct envelope *envelope)
+{
+	size_t n;
+	const struct envelope_target *targets = envelope_targets(envelope, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind == ENVELOPE_REMOTE || targets[i].kind == ENVELOPE_FORWARD ||
+		    targets[i].kind == ENVELOPE_LIST)
+			return true;
+	return false;
+}
+
 bool signer_decide(struct incoming *in)
 {
 	struct node *node = in->c->loop->node;
 	struct signer *signer;
 
-	if (!in->submission || !in->envelope.queued || !keyring_may_sign(node->keyring, NULL))
+	if (!in->submission || !keyring_may_sign(node->keyring, NULL) || !envelope_may_leave(&in->envelope))
 		return false;
 	/* A filter's wait may end after the workers. */
 	signer = node->workers ? malloc(sizeof(*signer)) : NULL;
