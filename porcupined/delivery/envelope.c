@@ -61,20 +61,22 @@ static size_t address_keep(struct envelope *e, const char *address, bool ascii)
 
 /* ---- recipients ---- */
 
-/* Without an ORCPT from the client, a report about the target of an alias would not name the recipient. */
+const char *envelope_orcpt_build(struct keel_buffer *out, const char *recipient)
+{
+	if (message_has_eight_bit(recipient, strlen(recipient)))
+		return NULL;
+	keel_buffer_puts(out, "rfc822;");
+	smtp_xtext_encode(out, recipient);
+	return out->failed ? NULL : keel_buffer_text(out);
+}
+
 static size_t orcpt_keep(struct envelope *e, const char *orcpt, size_t recipient)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer made = { 0 };
 	const size_t offset = e->texts.len;
 
-	if (!orcpt && !e->texts.failed) {
-		for (const char *at = envelope_text(e, recipient); *at; at++)
-			if (*at & 0x80)
-				return 0;
-		keel_buffer_puts(&made, "rfc822;");
-		smtp_xtext_encode(&made, envelope_text(e, recipient));
-		orcpt = made.failed ? NULL : keel_buffer_text(&made);
-	}
+	if (!orcpt && !e->texts.failed)
+		orcpt = envelope_orcpt_build(&made, envelope_text(e, recipient));
 	return orcpt && !keel_buffer_append(&e->texts, orcpt, strlen(orcpt) + 1) ? offset : 0;
 }
 

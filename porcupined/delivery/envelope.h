@@ -83,6 +83,8 @@ static inline const char *envelope_text(const struct envelope *e, size_t offset)
 int envelope_address_quote(struct keel_buffer *out, const char *address, bool ascii);
 /* The inverse. */
 int envelope_address_unquote(struct keel_buffer *out, const char *path);
+/* Without an ORCPT from the client, a report about a forwarded copy would not name the recipient. May return NULL. */
+const char *envelope_orcpt_build(struct keel_buffer *out, const char *recipient);
 
 /*
  * Adds a recipient with its targets, or without if it is in another domain. Uses notify and orcpt of dsn. Returns 0, or

@@ -111,7 +111,7 @@ static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
 
 int owner_redirect(struct owner *owner, const struct sieve_action *action)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, orcpt = { 0 };
 	const struct filter *filter = owner->filter;
 	struct envelope_queued queued = envelope_queued_init(filter->envelope, filter->message, owner->target);
 	uint32_t notify = owner->target->notify & ~(uint32_t)SMTP_NOTIFY_SUCCESS;
@@ -126,6 +126,9 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 		notify = SMTP_NOTIFY_NEVER;
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
 	queued.entry.alias = envelope_text(filter->envelope, owner->target->address);
+	if (!*queued.entry.orcpt)
+		queued.entry.orcpt =
+			envelope_orcpt_build(&orcpt, envelope_text(filter->envelope, owner->target->recipient));
 	queued.entry.srs_sender = (const char *)sender.data;
 	queued.entry.signer = NULL;
 	return entry_add(owner, queued, action->address);
@@ -188,17 +191,16 @@ static int message_build(struct owner *owner, struct sieve_action action, const 
 	const struct sieve_origin origin = { rules->hostname, *rules->postmaster ? rules->postmaster : "postmaster",
 					     id };
 
-	for (unsigned attempt = 0; attempt < 2; attempt++) {
+	for (bool replaced = false;; replaced = true) {
 		int ret = sieve_message_append(text, &action, &owner->input, &origin);
 
 		if (!ret)
 			ret = author_check(owner, text, action_is_report(&action), signer);
-		if (ret || action_is_report(&action))
+		if (ret || replaced || action_is_report(&action))
 			return ret < 0 ? ret : 0;
 		keel_buffer_clear(text);
 		action.from = envelope_text(owner->filter->envelope, owner->target->address);
 	}
-	return owner_fail(owner, action.line, "the From field of the message must name one of your addresses");
 }
 
 static uint32_t text_queue_flags(const struct keel_buffer *text)

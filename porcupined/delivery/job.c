@@ -90,8 +90,14 @@ int job_route(struct job *job)
 {
 	struct mail_submit update = job_update(job);
 	const int ret = job_post(job, &update);
+	struct mail_list find = { .kind = MAIL_LIST_MESSAGE, .account = job->queue, .messages = &job->message };
 
-	return ret == -ENOENT && !job->status ? job_finish(job) : ret;
+	if (ret != -ENOENT || job->status)
+		return ret;
+	/* Either another node has done the job, or one of the targets has just been removed. */
+	if (mail_list(job->node->mail, &find) == MAIL_DONE)
+		return -EAGAIN;
+	return find.call.error == -ENOENT ? 0 : find.call.error;
 }
 
 int job_once(struct job *job)

@@ -97,7 +97,7 @@ struct outbound {
 	struct relay *relays;
 	size_t relays_n;
 	struct keel_worker_pool *workers; /* of jobs; NULL before the first */
-	size_t jobs_n, list_jobs_n;       /* running: all, and those of lists */
+	size_t list_jobs_n;               /* running */
 	size_t settling;                  /* transactions that are being stored */
 	uint64_t serial;
 	bool replicated;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Hands the entries with a job to threads of their own, and records the results. A job needs no claim. */
+/*
+ * Hands the entries with a job to threads of their own, and records the results. A job can be repeated, so it needs no
+ * claim, and a shutdown does not wait for it.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +70,6 @@ static void job_done(struct keel_worker_job *work)
 
 	rules_put(&running->rules);
 	item->to->relays--;
-	o->jobs_n--;
 	o->list_jobs_n -= queue_flags_job(running->job.message.flags) == QUEUE_JOB_LIST;
 	if (!running->error)
 		settle_gone(o, item);
@@ -98,7 +100,6 @@ void job_start(struct outbound *o, struct item *item)
 		.job = { o->node, o->rules, &item->queue->account, item->message, .entry = item->entry },
 	};
 	item->to->relays++;
-	o->jobs_n++;
 	o->list_jobs_n += queue_flags_job(item->message.flags) == QUEUE_JOB_LIST;
 	keel_worker_submit(o->workers, KEEL_WORKER_QUICK, &running->work);
 }

@@ -52,7 +52,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 		queues_review(o);
 	resolver_refresh(o->resolver);
 	dispatch_run(o);
-	if (o->draining && !o->drained && !o->relays && !o->settling && !o->jobs_n) {
+	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
 		keel_post_send(o->node->box, &o->ended_post);
 	}
