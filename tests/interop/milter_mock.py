@@ -34,7 +34,7 @@ class Seen:
 
 
 class Filter:
-	"""say: {command: bytes to send, or a function of the socket that returns them, or None to close}. The default continues."""
+	"""say: {command: bytes to send, None to close, or a function of the socket}. By default the filter continues."""
 
 	def __init__(self, path=None, options=0):
 		self.options, self.say, self.seen = options, {}, []
