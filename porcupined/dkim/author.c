@@ -74,6 +74,20 @@ static bool word_copy(char out[256], struct message_text word)
 	return true;
 }
 
+/* Programs write "a@b <a@b>". That is malformed, but has only one reading. */
+static struct message_text repetition_skip(struct message_text value)
+{
+	const uint8_t *at = value.at, *end = at + value.len, *space;
+
+	while (at < end && *at == ' ')
+		at++;
+	space = memchr(at, ' ', (size_t)(end - at));
+	if (space && end - space == space - at + 3 && space[1] == '<' && end[-1] == '>' &&
+	    !memcmp(at, space + 2, (size_t)(space - at)))
+		return (struct message_text){ space, (size_t)(end - space) };
+	return value;
+}
+
 static const char *mailbox_parse(const struct message_field *from, struct dkim_author *out)
 {
 	struct message_token local = { 0 }, domain = { 0 };
@@ -94,7 +108,7 @@ static const char *mailbox_parse(const struct message_field *from, struct dkim_a
 		if (!end && octet != '\t' && (octet < ' ' || octet == 0x7f))
 			return NOT_ONE_MAILBOX;
 	}
-	if (!mailbox_scan(from->value, pattern, &local, &domain) ||
+	if (!mailbox_scan(repetition_skip(from->value), pattern, &local, &domain) ||
 	    (strcmp(pattern, "w@w") != 0 && strcmp(pattern + strspn(pattern, "w"), "<w@w>") != 0))
 		return NOT_ONE_MAILBOX;
 	return word_copy(out->local, local.text) && word_copy(out->domain, domain.text) ? NULL : NOT_ONE_MAILBOX;

@@ -135,6 +135,7 @@ END_TEST
 
 static const char *const plain_authors[] = {
 	"From: me@x.org",
+	"From: me@x.org <me@x.org>",
 	"fROM:<me@x.org>\r\n\r\nFrom: boss@x.org",
 	"From : Me J. Doe <me@x.org> (boss@x.org)",
 	"From: \"Doe, \\\"Me\\\" <boss@x.org>\"\r\n\t< me@x.org >",
@@ -160,6 +161,7 @@ static const char *const doubtful_authors[] = {
 	"From: me@x.org, boss@x.org",
 	"From: me@x.org boss@x.org",
 	"From: boss@x.org <me@x.org>",
+	"From: my@x.org <me@x.org>",
 	"From: <boss@x.org> <me@x.org>",
 	"From: <me@x.org> boss",
 	"From: boss, Me <me@x.org>",
