@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* How a sender learns of rejections (RFC 5429): from the reply to the message, or from a report. */
 #include <errno.h>
+#include <openssl/sha.h>
 
+#include "porcupined/auth/address.h"
 #include "porcupined/delivery/filter_owner.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define REPLY_LINE_MAX 400u /* octets of a reason in a line (RFC 5321 4.5.3.1.5) */
 #define REPLY_LINES_MAX 20u
+#define REPORT_SECONDS 3600 /* between two reports of an account to one sender, who may be forged */
 
 /* Returns NULL if out of memory. */
 static const char *reply_build(struct envelope *envelope, const char *reason)
@@ -84,6 +87,22 @@ static int recipients_refuse(struct filter *filter)
 	return 0;
 }
 
+/* Addresses that differ in case, dots or detail often share a mailbox. Invalid ones all share a key. */
+static void report_key_derive(const char *sender, uint8_t key[SIEVE_KEY_SIZE])
+{
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+	char canonical[ADDRESS_MAX];
+	size_t n = 0;
+
+	if (address_parse(sender, false, canonical))
+		*canonical = '\0';
+	for (const char *at = canonical; *at; at++)
+		if (*at != '.')
+			canonical[n++] = *at;
+	SHA256((const uint8_t *)canonical, n, digest);
+	memcpy(key, digest, SIEVE_KEY_SIZE);
+}
+
 static int rejection_report(struct filter *filter, const struct rejection *rejection)
 {
 	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
@@ -92,6 +111,8 @@ static int rejection_report(struct filter *filter, const struct rejection *rejec
 	int ret = owner_init(&owner, filter, rejection->target);
 
 	action.address = owner.input.sender;
+	action.seconds = REPORT_SECONDS;
+	report_key_derive(envelope_sender(filter->envelope, rejection->target), action.key);
 	if (!ret)
 		ret = owner_send(&owner, &action);
 	if (!ret)

@@ -158,11 +158,8 @@ static int owner_receives(const struct owner *owner, struct mail_resolve *resolv
 	return 0;
 }
 
-/*
- * Sets signer to the domain of the message's only author, if that is the owner or, for a report, the postmaster. Returns
- * 1 then, else 0 or -errno.
- */
-static int author_check(const struct owner *owner, const struct keel_buffer *text, bool report, char signer[256])
+/* Sets signer to the domain of the message's only author, if that is the owner. Returns 1 then, else 0 or -errno. */
+static int author_check(const struct owner *owner, const struct keel_buffer *text, char signer[256])
 {
 	struct dkim_author author;
 	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS, .local_part = author.local };
@@ -171,35 +168,29 @@ static int author_check(const struct owner *owner, const struct keel_buffer *tex
 	if (dkim_author_find(text->data, text->len, &author) ||
 	    address_canonical(author.local, author.domain, false, resolve.address))
 		return 0;
-	ret = report && !strcmp(resolve.address, owner->filter->rules->postmaster) ? 1
-										   : owner_receives(owner, &resolve);
+	ret = owner_receives(owner, &resolve);
 	if (ret > 0)
 		snprintf(signer, 256, "%s", strrchr(resolve.address, '@') + 1);
 	return ret;
-}
-
-static bool action_is_report(const struct sieve_action *action)
-{
-	return action->kind == SIEVE_REJECT || action->kind == SIEVE_EREJECT;
 }
 
 /* A script cannot send in another's name: the account's address replaces such a From. */
 static int message_build(struct owner *owner, struct sieve_action action, const char *id, struct keel_buffer *text,
 			 char signer[256])
 {
-	const struct rules *rules = owner->filter->rules;
-	const struct sieve_origin origin = { rules->hostname, *rules->postmaster ? rules->postmaster : "postmaster",
-					     id };
+	const char *address = envelope_text(owner->filter->envelope, owner->target->address);
+	/* The DSN of ereject has the owner's text, and so must not be the postmaster's. */
+	const struct sieve_origin origin = { owner->filter->rules->hostname, owner->input.recipient, id };
 
 	for (bool replaced = false;; replaced = true) {
 		int ret = sieve_message_append(text, &action, &owner->input, &origin);
 
 		if (!ret)
-			ret = author_check(owner, text, action_is_report(&action), signer);
-		if (ret || replaced || action_is_report(&action))
+			ret = author_check(owner, text, signer);
+		if (ret || replaced)
 			return ret < 0 ? ret : 0;
 		keel_buffer_clear(text);
-		action.from = envelope_text(owner->filter->envelope, owner->target->address);
+		action.from = address;
 	}
 }
 
@@ -224,8 +215,8 @@ static int message_is_due(struct owner *owner, const struct sieve_action *action
 		return 1;
 	if (!strchr(owner->input.sender, '@'))
 		return 0;
-	if (action_is_report(action))
-		return !notify || notify & SMTP_NOTIFY_FAILURE;
+	if (action->kind != SIEVE_VACATION && notify && !(notify & SMTP_NOTIFY_FAILURE))
+		return 0;
 	ret = action->seconds ? owner_key_exists(owner, action->key) : 0;
 	return ret < 0 ? ret : !ret;
 }
@@ -256,7 +247,7 @@ int owner_send(struct owner *owner, const struct sieve_action *action)
 	if (ret)
 		return ret;
 	queued.flags = text_queue_flags(&text);
-	if (action->kind == SIEVE_VACATION) {
+	if (action->kind != SIEVE_NOTIFY) {
 		owner_key_name(action->key, key);
 		snprintf(argument, sizeof(argument), "%" PRIu64 " %s %s", action->seconds, key, owner->account.address);
 		queued.flags |= QUEUE_JOB_ONCE << QUEUE_JOB_SHIFT;
