@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/dkim/dkim.h"
 #include "porcupined/list/task.h"
+#include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/trace/event.h"
@@ -97,6 +99,40 @@ static void audience_report(const struct task *task, const struct audience *audi
 									     : "no such user" });
 }
 
+/* The list's signature must not vouch for a From address of its own organization that nobody has verified. */
+static bool author_may_stay(const struct task *task)
+{
+	const char *signer = task->job->entry.signer;
+	struct dkim_author author;
+	char domain[256];
+
+	if (dkim_author_find(task->message.header.at, task->message.header.len, &author) ||
+	    address_domain(author.domain, domain))
+		return false;
+	/* Another list names its domain as the signer also if it has no key, and so has not checked From. */
+	return !list_domains_may_align(domain, task->state.list.domain) ||
+	       (signer && !strcmp(signer, domain) && keyring_may_sign(task->job->node->keyring, domain));
+}
+
+/* A later server would break long lines, and the signature with them. */
+static int post_compose(const struct task *task, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const bool signs = keyring_may_sign(task->job->node->keyring, task->state.list.domain);
+	struct list list = task->state.list;
+	struct dkim_wrap wrap = { 0 };
+	int ret;
+
+	if (signs && !author_may_stay(task))
+		list.from = LIST_FROM_LIST;
+	ret = list_post_write(signs ? &text : out, &list, &task->message, &(struct list_stamp){ task->id, task->now });
+	if (ret || !signs)
+		return ret;
+	dkim_wrap_feed(&wrap, text.data, text.len, out);
+	dkim_wrap_feed(&wrap, NULL, 0, out);
+	return out->failed;
+}
+
 int task_distribute(struct task *task)
 {
 	KEEL_CLEANUP(audience_free) struct audience audience = { 0 };
@@ -106,8 +142,7 @@ int task_distribute(struct task *task)
 
 	task->result = TASK_POSTED;
 	if (!ret)
-		ret = list_post_write(&text, &task->state.list, &task->message,
-				      &(struct list_stamp){ task->id, task->now });
+		ret = post_compose(task, &text);
 	if (!ret)
 		ret = audience_read(task, &audience);
 	if (!ret)

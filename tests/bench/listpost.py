@@ -80,7 +80,8 @@ def list_create(node, directory, owner, members):
 	node.ctl("user", "import", path)
 	node.ctl("domain", "dkim", DOMAIN, "--force")
 	node.ask("list.create", address=f"all@{DOMAIN}", owners=[owner], rate=0)
-	node.ask("list.members.import", address=f"all@{DOMAIN}", addresses=local + [f"m{index}@far.example" for index in range(members // 2)])
+	remote = [f"m{index}@far.example" for index in range(members // 2)]
+	node.ask("list.members.import", address=f"all@{DOMAIN}", addresses=local + remote)
 
 
 def posts_time(node, owner, copies, members, posts, pause):
@@ -94,7 +95,8 @@ def posts_time(node, owner, copies, members, posts, pause):
 		node.send(f"all@{DOMAIN}", f"From: {owner}\r\nSubject: News {number}\r\n\r\n".encode() + TEXT)
 		wait_for("the post's copies", lambda: copies.value == number * (members // 2), 600, 0.01)
 		busy.append((start, time.monotonic()))
-	if sum(row["messages"] == posts for row in node.ask("user.list")["users"] if row["address"].startswith("m")) != members // 2:
+	counts = [row["messages"] for row in node.ask("user.list")["users"] if row["address"].startswith("m")]
+	if counts != [posts] * (members // 2):
 		raise Failure("not every local member has every post")
 	return idle, busy
 

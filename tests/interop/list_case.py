@@ -94,14 +94,15 @@ class ListCase(unittest.TestCase):
 		jobs = self.total("porcupined_list_messages_total")
 		with contextlib.suppress(Refused):
 			queue = self.node.ask("queue.list")
-			return not queue["entries"] and not queue.get("unreadable_queues") and jobs == self.total("porcupined_list_messages_total")
+			empty = not queue["entries"] and not queue.get("unreadable_queues")
+			return empty and jobs == self.total("porcupined_list_messages_total")
 
 	def settle(self, limit=120):
 		"""Returns what the smarthost has got since the last call, once all queues are empty."""
 		self.cluster.wait("empty queues", self.is_quiet, limit)
 		taken, self.sink.messages[:] = list(self.sink.messages), []
-		return sorted((Sent(sender, recipient, raw, parse(raw)) for sender, recipients, raw, _ in taken for recipient in recipients),
-			      key=lambda sent: sent.recipient)
+		sent = [Sent(sender, recipient, raw, parse(raw)) for sender, recipients, raw, _ in taken for recipient in recipients]
+		return sorted(sent, key=lambda each: each.recipient)
 
 	def submit(self, recipient, *messages, sender="sender@client.example", node=None):
 		with contextlib.closing((node or self.node).smtp()) as client:

@@ -83,7 +83,7 @@ static struct span cell_narrow(struct span cell)
 
 static bool row_is_heading(struct span row)
 {
-	return (span_has(row, "mail") || span_has(row, "adress") || span_has(row, "address")) &&
+	return (span_has(row, "mail") || span_has(row, "dress")) &&
 	       (!span_has(row, ".") || span_find(row, ",;\t") < row.end);
 }
 

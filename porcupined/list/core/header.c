@@ -13,7 +13,7 @@ struct reader {
 	struct list_message *message;
 	const struct list *list;
 	const struct list_arrival *arrival;
-	unsigned froms, authors;
+	unsigned from_fields, authors;
 };
 
 static bool text_has(struct message_text text, const char *word)
@@ -129,7 +129,7 @@ static void field_take(struct reader *reader, const struct message_field *field)
 {
 	struct list_message *message = reader->message;
 
-	if (message_text_is(field->name, "From") && !reader->froms++)
+	if (message_text_is(field->name, "From") && !reader->from_fields++)
 		message->from = field->value;
 	else if (message_text_is(field->name, "Subject") && !message->subject.at)
 		message->subject = field->value;
@@ -160,7 +160,7 @@ int list_message_read(struct list_message *message, const struct list *list, con
 	message->header = (struct message_text){ start, at };
 	at += n - at >= 2 && !memcmp(start + at, "\r\n", 2) ? 2 : at < n && start[at] == '\n';
 	message->body = (struct message_text){ start + at, n - at };
-	ret = reader.froms == 1 ? message_addresses_each(message->from, author_take, &reader) : 0;
+	ret = reader.from_fields == 1 ? message_addresses_each(message->from, author_take, &reader) : 0;
 	message->replied |= !strncasecmp(message->author, "mailer-daemon@", strlen("mailer-daemon@"));
 	return ret;
 }

@@ -166,6 +166,14 @@ START_TEST(posts_are_decided)
 }
 END_TEST
 
+START_TEST(related_domains_may_align)
+{
+	ck_assert(list_domains_may_align("example.org", "lists.example.org"));
+	ck_assert(list_domains_may_align("a.b.example.org", "c.example.org"));
+	ck_assert(!list_domains_may_align("example.org", "an-example.org") && !list_domains_may_align("org", "a.org"));
+}
+END_TEST
+
 static const struct {
 	const char *text;
 	enum list_word word;
@@ -253,7 +261,8 @@ END_TEST
 
 static const char *const files[][2] = {
 	{ "a@x\n\n # b@x\n  c@x # d@x\n", "1:a@x 4:c@x " },
-	{ "\"Doe, J\" <a@x>; 'b@x', mailto:c@x\te@y <d@x>\no'neil@x (Pat)\xc2\xa0", "1:a@x 1:b@x 1:c@x 1:d@x 2:o'neil@x " },
+	{ "\"Doe, J\" <a@x>; 'b@x', mailto:c@x\tq@y <d@x>\no'neil@x (Pat)\xc2\xa0",
+	  "1:a@x 1:b@x 1:c@x 1:d@x 2:o'neil@x " },
 	{ "sep=;\nName;E-Mail;Note\n\"A\nB\";\"a@x\";ask b@x\n;;\n5\" disk;c@x\nD;d@x", "3:a@x 6:c@x 7:d@x " },
 	{ "a.gmail.com\nb@x", "1:a.gmail.com 2:b@x " },
 	{ "\"a b\"@x", "1:b\"@x " },
@@ -285,6 +294,7 @@ int main(void)
 	tcase_add_test(tests, three_days_suspend);
 	tcase_add_test(tests, counters_have_periods);
 	tcase_add_loop_test(tests, posts_are_decided, 0, KEEL_COUNT(decisions));
+	tcase_add_test(tests, related_domains_may_align);
 	tcase_add_loop_test(tests, only_a_lone_word_counts, 0, KEEL_COUNT(replies));
 	tcase_add_loop_test(tests, only_bad_addresses_bounce_hard, 0, KEEL_COUNT(bounces));
 	tcase_add_loop_test(tests, headers_are_rewritten, 0, KEEL_COUNT(rewrites));
