@@ -281,7 +281,7 @@ bool sieve_date_format(struct sieve_task *task, struct message_text part, int64_
 	if (message_text_is(part, "date"))
 		snprintf(out, SIEVE_DATE_MAX, "%.4s-%.2s-%.2s", t + 12, t + 32, t + 5);
 	else if (message_text_is(part, "iso8601"))
-		snprintf(out, SIEVE_DATE_MAX, "%.4s-%.2s-%.2sT%.8s%.6s", t + 12, t + 32, t + 5, t + 17,
+		snprintf(out, SIEVE_DATE_MAX, "%.4s-%.2s-%.2s%c%.8s%.6s", t + 12, t + 32, t + 5, 'T', t + 17,
 			 zone ? t + 37 : "Z");
 	else if (message_text_is(part, "julian"))
 		snprintf(out, SIEVE_DATE_MAX, "%d", (int)((local + (int64_t)JULIAN_1970 * DAY) / DAY));

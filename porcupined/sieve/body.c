@@ -12,7 +12,8 @@
 #define TEXT_MAX (1u << 20)  /* bytes that one test sees */
 #define SCAN_MAX (64u << 20) /* bytes of the message in which parts are found */
 #define CHUNK 32768
-#define READ_BYTES 32 /* that are read and decoded in one step */
+#define READ_BYTES 32  /* that are read and decoded in one step */
+#define PART_STEPS 200 /* for opening a converter */
 #define TOKEN_MAX 64
 
 struct sieve_body {
@@ -119,12 +120,13 @@ static void range_append(struct sieve_run *run, uint64_t start, uint64_t end, co
 	struct message_transfer transfer;
 	struct message_charset charset;
 
-	if (!sieve_status(&run->task, message_charset_init(&charset, textual ? type->charset : NULL)))
+	if (!sieve_charge(&run->task, PART_STEPS) ||
+	    !sieve_status(&run->task, message_charset_init(&charset, textual ? type->charset : NULL)))
 		return;
 	message_transfer_init(&transfer, type ? type->encoding : NULL);
 	while (start < end && body->text.len < TEXT_MAX && chunk_read(run, start, end)) {
 		start += body->chunk.len;
-		sieve_charge_scan(&run->task, body->chunk.len);
+		sieve_charge(&run->task, body->chunk.len / (charset.converter ? 1 : SIEVE_SCAN_BYTES));
 		keel_buffer_clear(&body->decoded);
 		message_transfer_feed(&transfer, body->chunk.data, body->chunk.len, bytes);
 		if (start == end)

@@ -1,17 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * The messages that actions send. Every text from a script or a sender passes through one of the writers here, which
- * keep it inside its field or part and within the line limits.
- */
+/* The messages that actions send. Every text from a script or a sender passes through writer.h. */
 #include "porcupined/message/message.h"
 #include "porcupined/sieve/argument.h"
-#include "tools/lib/keel/base64.h"
-#include "tools/lib/keel/cleanup.h"
+#include "porcupined/sieve/writer.h"
 
-#define COLUMNS 76
-#define LINE_BYTES 998 /* RFC 5322 2.1.1 */
-#define WORD_BYTES 39  /* of an encoded word that fits after a field name */
-#define ADDRESS_BYTES 320
 #define ID_BYTES 900
 #define REFERENCES_MAX 20
 #define HEADER_BYTES 16384 /* of the original in a report */
@@ -24,76 +16,6 @@ struct composer {
 	struct keel_buffer scratch, name;
 };
 
-static bool text_is_ascii(struct message_text text)
-{
-	for (size_t i = 0; i < text.len; i++)
-		if (text.at[i] >= 0x80)
-			return false;
-	return true;
-}
-
-/* Appends text with spaces for its control characters. */
-static void line_append(struct keel_buffer *out, struct message_text text)
-{
-	for (size_t i = 0; i < text.len; i++)
-		keel_buffer_putc(out, sieve_is_control(text.at[i]) ? ' ' : text.at[i]);
-}
-
-/* RFC 2047 */
-static void encoded_words_append(struct keel_buffer *out, struct message_text text)
-{
-	for (bool first = true; text.len; first = false) {
-		const struct message_text word = sieve_text_limit(text, WORD_BYTES);
-
-		keel_buffer_puts(out, first ? " =?utf-8?b?" : "\r\n =?utf-8?b?");
-		keel_base64_write(word.at, word.len, out);
-		keel_buffer_puts(out, "?=");
-		text = sieve_text_slice(text, word.len, text.len);
-	}
-}
-
-static void subject_append(struct composer *c, const char *subject)
-{
-	size_t column = strlen("Subject:");
-	struct message_text text;
-
-	keel_buffer_clear(&c->scratch);
-	line_append(&c->scratch, sieve_text_limit(sieve_text(subject), LINE_BYTES - 2 * column));
-	text = sieve_text_trim(sieve_text_of(&c->scratch));
-	keel_buffer_puts(c->out, "Subject:");
-	if (!text_is_ascii(text)) {
-		encoded_words_append(c->out, text);
-		text.len = 0;
-	}
-	for (bool first = true; text.len; first = false) {
-		const struct message_text word = sieve_text_split(&text, ' ');
-
-		if (!first && word.len && column + 1 + word.len > COLUMNS) {
-			keel_buffer_puts(c->out, "\r\n");
-			column = 0;
-		}
-		keel_buffer_putc(c->out, ' ');
-		keel_buffer_append(c->out, word.at, word.len);
-		column += 1 + word.len;
-	}
-	keel_buffer_puts(c->out, "\r\n");
-}
-
-/* Appends an address, and quotes its local part where needed. */
-static void address_append(struct keel_buffer *out, struct message_text address)
-{
-	char text[ADDRESS_BYTES + 1], *at;
-
-	address = sieve_text_limit(address, ADDRESS_BYTES);
-	for (size_t i = 0; i < address.len; i++)
-		text[i] = (char)(sieve_is_control(address.at[i]) ? '?' : address.at[i]);
-	text[address.len] = '\0';
-	at = strrchr(text, '@');
-	if (at)
-		*at++ = '\0';
-	message_address_append(out, text, at ? at : "");
-}
-
 static void from_append(struct composer *c, const char *from, const char *standard)
 {
 	struct message_text name;
@@ -101,14 +23,14 @@ static void from_append(struct composer *c, const char *from, const char *standa
 	keel_buffer_clear(&c->scratch);
 	if (!from || !sieve_address_read(sieve_text(from), &c->scratch, &c->name)) {
 		keel_buffer_puts(c->out, "From: <");
-		address_append(c->out, sieve_text(standard));
+		sieve_address_append(c->out, sieve_text(standard));
 		keel_buffer_puts(c->out, ">\r\n");
 		return;
 	}
-	name = sieve_text_limit(sieve_text_of(&c->name), ADDRESS_BYTES);
+	name = sieve_text_limit(sieve_text_of(&c->name), SIEVE_ADDRESS_BYTES);
 	keel_buffer_puts(c->out, "From:");
-	if (!text_is_ascii(name) || memchr(name.at, '"', name.len) || memchr(name.at, '\\', name.len))
-		encoded_words_append(c->out, name);
+	if (!sieve_text_is_ascii(name) || memchr(name.at, '"', name.len) || memchr(name.at, '\\', name.len))
+		sieve_encoded_words_append(c->out, name);
 	else if (name.len)
 		keel_buffer_printf(c->out,
 				   sieve_text_begins(name, "=?") && !strpbrk(keel_buffer_text(&c->name), "()<>[]:;@,")
@@ -116,7 +38,7 @@ static void from_append(struct composer *c, const char *from, const char *standa
 					   : " \"%.*s\"",
 				   (int)name.len, name.at);
 	keel_buffer_puts(c->out, name.len > 32 ? "\r\n <" : " <");
-	address_append(c->out, sieve_text_of(&c->scratch));
+	sieve_address_append(c->out, sieve_text_of(&c->scratch));
 	keel_buffer_puts(c->out, ">\r\n");
 }
 
@@ -178,140 +100,17 @@ static void references_append(struct composer *c)
 	keel_buffer_printf(c->out, " %.*s\r\n", (int)parent.len, parent.at);
 }
 
-/* Removes and returns the next line, which ends in CRLF, LF or CR. */
-static struct message_text line_next(struct message_text *text)
-{
-	const struct message_text all = *text;
-	size_t n = 0, end;
-
-	while (n < all.len && all.at[n] != '\r' && all.at[n] != '\n')
-		n++;
-	end = n + (n < all.len);
-	end += end < all.len && all.at[n] == '\r' && all.at[end] == '\n';
-	*text = sieve_text_slice(all, end, all.len);
-	return sieve_text_slice(all, 0, n);
-}
-
-/* A line that could be a boundary needs the encoding too: ours begin with "=_", which it never produces. */
-static bool text_needs_encoding(struct message_text text)
-{
-	while (text.len) {
-		const struct message_text line = line_next(&text);
-
-		if (line.len > LINE_BYTES || sieve_text_begins(line, "--=_") || !text_is_ascii(line))
-			return true;
-		for (size_t i = 0; i < line.len; i++)
-			if (sieve_is_control(line.at[i]) && line.at[i] != '\t')
-				return true;
-	}
-	return false;
-}
-
-/* RFC 2045 6.7 */
-static void quoted_printable_append(struct keel_buffer *out, struct message_text line)
-{
-	for (size_t i = 0, column = 0; i < line.len; i++) {
-		const uint8_t c = line.at[i];
-		const bool literal = c == ' ' || c == '\t' ? i + 1 < line.len : c > ' ' && c < 0x7f && c != '=';
-
-		if (column + (literal ? 1 : 3) >= COLUMNS) {
-			keel_buffer_puts(out, "=\r\n");
-			column = 0;
-		}
-		if (literal)
-			keel_buffer_putc(out, c);
-		else
-			keel_buffer_printf(out, "=%02X", c);
-		column += literal ? 1 : 3;
-	}
-}
-
-/* Ends the header, and appends the text in an encoding that it needs. */
-static void content_append(struct keel_buffer *out, struct message_text text)
-{
-	const bool encoded = text_needs_encoding(text);
-
-	keel_buffer_puts(out, encoded ? "Content-Transfer-Encoding: quoted-printable\r\n\r\n" : "\r\n");
-	while (text.len) {
-		const struct message_text line = line_next(&text);
-
-		if (encoded)
-			quoted_printable_append(out, line);
-		else
-			keel_buffer_append(out, line.at, line.len);
-		keel_buffer_puts(out, "\r\n");
-	}
-}
-
-static void plain_append(struct keel_buffer *out, struct message_text text)
-{
-	keel_buffer_puts(out, "Content-Type: text/plain; charset=utf-8\r\n");
-	content_append(out, text);
-}
-
-/* Copies lines and breaks the overlong ones, whose rest follows the continuation. */
-static void lines_append(struct keel_buffer *out, struct message_text text, const char *continuation)
-{
-	for (bool first = true; text.len; first = false) {
-		struct message_text line = line_next(&text), piece;
-
-		if (*continuation && !sieve_text_trim(line).len)
-			continue;
-		if (*continuation && !first && *line.at != ' ' && *line.at != '\t')
-			keel_buffer_puts(out, continuation);
-		for (;;) {
-			piece = sieve_text_limit(line, LINE_BYTES - 1);
-			keel_buffer_append(out, piece.at, piece.len);
-			keel_buffer_puts(out, "\r\n");
-			line = sieve_text_slice(line, piece.len, line.len);
-			if (!line.len)
-				break;
-			keel_buffer_puts(out, continuation);
-		}
-	}
-}
-
-/* The entity of vacation :mime (RFC 5230 4.4). Only its Content fields reach the header. */
-static void entity_append(struct keel_buffer *out, struct message_text entity)
-{
-	struct message_field field;
-	struct keel_cursor cursor;
-	bool opaque = false;
-	size_t start = 0;
-
-	keel_cursor_init(&cursor, entity.at, entity.len);
-	for (; message_field_next(&cursor, &field) && field.name.len; start += field.lines.len) {
-		if (!sieve_text_begins(field.name, "Content-") || field.name.len > COLUMNS)
-			continue;
-		lines_append(out, field.lines, " ");
-		opaque |= message_text_is(field.name, "Content-Transfer-Encoding") ||
-			  (message_text_is(field.name, "Content-Type") &&
-			   !sieve_text_begins(sieve_text_trim(field.value), "text/"));
-	}
-	entity = sieve_text_slice(entity, start, entity.len);
-	if (entity.len && (*entity.at == '\r' || *entity.at == '\n'))
-		line_next(&entity);
-	if (!start) {
-		plain_append(out, entity);
-	} else if (!opaque) {
-		content_append(out, entity);
-	} else {
-		keel_buffer_puts(out, "\r\n");
-		lines_append(out, entity, "");
-	}
-}
-
 static void recipient_field_append(struct composer *c, bool international)
 {
 	keel_buffer_printf(c->out, "Final-Recipient: %s; ", international ? "utf-8" : "rfc822");
-	address_append(c->out, sieve_text(c->input->recipient));
+	sieve_address_append(c->out, sieve_text(c->input->recipient));
 	keel_buffer_puts(c->out, "\r\n");
 }
 
 /* The machine-readable part of an MDN (RFC 8098 3, RFC 5429 2.2.1) or a DSN (RFC 3464 2). */
 static void status_append(struct composer *c, const char *type)
 {
-	const bool international = !text_is_ascii(sieve_text(c->input->recipient));
+	const bool international = !sieve_text_is_ascii(sieve_text(c->input->recipient));
 	const struct message_text id = original_id(c);
 
 	/* RFC 6533 */
@@ -343,9 +142,9 @@ static void report_append(struct composer *c)
 			   type, id, id);
 	keel_buffer_clear(&c->scratch);
 	keel_buffer_puts(&c->scratch, "Your message to ");
-	line_append(&c->scratch, sieve_text(c->input->recipient));
+	sieve_line_append(&c->scratch, sieve_text(c->input->recipient));
 	keel_buffer_printf(&c->scratch, " was refused by the recipient's filter:\r\n\r\n%s", c->action->text);
-	plain_append(c->out, sieve_text_of(&c->scratch));
+	sieve_plain_append(c->out, sieve_text_of(&c->scratch));
 	keel_buffer_printf(c->out, "\r\n--=_%s\r\n", id);
 	status_append(c, type);
 
@@ -355,7 +154,7 @@ static void report_append(struct composer *c)
 	while (message_field_next(&cursor, &field))
 		if (field.name.len && c->scratch.len + field.lines.len <= HEADER_BYTES)
 			keel_buffer_append(&c->scratch, field.lines.at, field.lines.len);
-	content_append(c->out, sieve_text_of(&c->scratch));
+	sieve_content_append(c->out, sieve_text_of(&c->scratch));
 	keel_buffer_printf(c->out, "\r\n--=_%s--\r\n", id);
 }
 
@@ -363,7 +162,7 @@ static void report_append(struct composer *c)
 static void notification_fields_append(struct composer *c)
 {
 	const char *owner = c->input->account ? c->input->account : c->input->recipient;
-	const struct message_text text = sieve_text_limit(sieve_text(owner), ADDRESS_BYTES);
+	const struct message_text text = sieve_text_limit(sieve_text(owner), SIEVE_ADDRESS_BYTES);
 
 	keel_buffer_puts(c->out, "Auto-Submitted: auto-notified;\r\n owner-email=\"");
 	for (size_t i = 0; i < text.len; i++)
@@ -387,9 +186,9 @@ int sieve_message_append(struct keel_buffer *out, const struct sieve_action *act
 	keel_buffer_printf(out, "\r\nMessage-ID: <%s@%s>\r\n", origin->id, origin->hostname);
 	from_append(&c, action->from, action->kind == SIEVE_EREJECT ? origin->postmaster : input->recipient);
 	keel_buffer_puts(out, "To: <");
-	address_append(out, sieve_text(action->address ? action->address : input->sender));
+	sieve_address_append(out, sieve_text(action->address ? action->address : input->sender));
 	keel_buffer_puts(out, ">\r\n");
-	subject_append(&c, report ? "Your message was refused" : action->subject);
+	sieve_subject_append(out, &c.scratch, report ? "Your message was refused" : action->subject);
 	if (action->kind == SIEVE_NOTIFY) {
 		notification_fields_append(&c);
 	} else {
@@ -400,9 +199,9 @@ int sieve_message_append(struct keel_buffer *out, const struct sieve_action *act
 	if (report)
 		report_append(&c);
 	else if (action->mime)
-		entity_append(out, sieve_text(action->text));
+		sieve_entity_append(out, sieve_text(action->text));
 	else
-		plain_append(out, sieve_text(action->text));
+		sieve_plain_append(out, sieve_text(action->text));
 	ret = out->failed ? out->failed : c.scratch.failed ? c.scratch.failed : c.name.failed;
 	keel_buffer_free(&c.scratch);
 	keel_buffer_free(&c.name);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The tokens of a script (RFC 5228 8.1). The source ends in a NUL and contains no other. */
+#include "porcupined/message/utf8.h"
 #include "porcupined/sieve/script.h"
 #include "tools/lib/keel/credential.h"
 
@@ -94,6 +95,8 @@ static int quoted_read(struct sieve_compiler *c)
 
 static int multiline_read(struct sieve_compiler *c)
 {
+	unsigned padded = 0; /* the first line with a dot and blanks */
+
 	keel_buffer_clear(&c->buffer);
 	c->at += strspn((const char *)c->at, " \t");
 	if (*c->at == '#')
@@ -107,23 +110,35 @@ static int multiline_read(struct sieve_compiler *c)
 		c->at = line_end_find(line);
 		if (*line == '.' && c->at == line + 1)
 			return string_finish(c);
+		if (!padded && *line == '.' && line + 1 + strspn((const char *)line + 1, " \t") == c->at)
+			padded = c->line;
 		line += line[0] == '.' && line[1] == '.';
 		keel_buffer_append(&c->buffer, line, (size_t)(c->at - line));
 		keel_buffer_puts(&c->buffer, "\r\n");
 	}
+	if (padded)
+		return sieve_fail(&c->task,
+				  "the text that begins here does not end: remove the blanks after the dot in line %u",
+				  padded);
 	return sieve_fail(&c->task, "the text that begins here lacks its closing line with a single dot");
 }
 
 static int character_refuse(struct sieve_compiler *c)
 {
-	int n = 1;
+	struct message_utf8 decoder = { 0 };
+	uint32_t codes[2];
+	int n = 0;
 
-	if (sieve_is_control(*c->at))
+	while (!message_utf8_take(&decoder, c->at[n++], codes))
+		;
+	if (codes[0] < ' ' || codes[0] == 0x7f)
 		return sieve_fail(&c->task, "unexpected control character 0x%02x", *c->at);
-	while (n < 4 && (c->at[n] & 0xc0) == 0x80)
-		n++;
-	return sieve_fail(&c->task, "unexpected character %.*s (0x%02x); strings stand between straight double quotes",
-			  n, (const char *)c->at, *c->at);
+	if (codes[0] == MESSAGE_UTF8_BROKEN)
+		return sieve_fail(&c->task, "unexpected byte 0x%02x: save the script as UTF-8", *c->at);
+	if (codes[0] == 0xa0)
+		return sieve_fail(&c->task, "unexpected no-break space (U+00A0): use an ordinary space");
+	return sieve_fail(&c->task, "unexpected character %.*s (U+%04X); strings stand between straight double quotes",
+			  n, (const char *)c->at, codes[0]);
 }
 
 static int token_read(struct sieve_compiler *c)

@@ -142,23 +142,26 @@ static bool glob_match(struct sieve_task *task, struct glob *g)
 	return true;
 }
 
-static void captures_set(struct sieve_run *run, const struct message_text *captures)
+static void captures_set(const struct sieve_match *m, const struct message_text *captures)
 {
-	for (unsigned i = 0; run->script->captures && i < SIEVE_CAPTURES; i++)
-		sieve_variable_set(run, i, captures[i]);
+	/* RFC 5173 6: the body test leaves the match variables alone. */
+	if (!m->run->script->captures || m->node->word == SIEVE_WORD_BODY)
+		return;
+	for (unsigned i = 0; i < SIEVE_CAPTURES; i++)
+		sieve_variable_set(m->run, i, captures[i]);
 }
 
-static bool wildcards_match(struct sieve_run *run, struct message_text original, struct message_text value,
+static bool wildcards_match(const struct sieve_match *m, struct message_text original, struct message_text value,
 			    struct message_text key)
 {
 	struct glob glob = { value, key };
 	struct message_text captures[SIEVE_CAPTURES];
 
-	if (!glob_match(&run->task, &glob))
+	if (!glob_match(&m->run->task, &glob))
 		return false;
 	for (unsigned i = 0; i < SIEVE_CAPTURES; i++)
 		captures[i] = sieve_text_slice(original, glob.spans[i][0], glob.spans[i][1]);
-	captures_set(run, captures);
+	captures_set(m, captures);
 	return true;
 }
 
@@ -185,7 +188,7 @@ static bool substrings_match(struct sieve_match *m, struct message_text original
 		if (!sieve_charge_scan(&run->task, value.len + text.len))
 			return false;
 		if (m->node->tags & TAG(CONTAINS) ? memmem(value.at, value.len, text.at, text.len) != NULL
-						  : wildcards_match(run, original, value, text))
+						  : wildcards_match(m, original, value, text))
 			return true;
 	}
 	return false;
@@ -198,7 +201,7 @@ static bool key_match(struct sieve_match *m, struct message_text value, const st
 
 		if (!sieve_regex_match(&m->run->task, key->regex, value, captures))
 			return false;
-		captures_set(m->run, captures);
+		captures_set(m, captures);
 		return true;
 	}
 	if (m->node->relation)

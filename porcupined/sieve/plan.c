@@ -79,7 +79,7 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 	if (node && node->word == SIEVE_WORD_FILEINTO)
 		mailbox = sieve_mailbox_parse(&run->task, sieve_string_expand(run, node->keys));
 	action = store_find(run, mailbox);
-	if (action && !node)
+	if (action && !node && !sieve_variable_get(run, SIEVE_FLAGS_VARIABLE).len)
 		return;
 	if (!action) {
 		action = sieve_action_add(run, SIEVE_STORE);
@@ -131,6 +131,16 @@ void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node)
 		action->address = address;
 }
 
+const char *sieve_reason_expand(struct sieve_run *run, const struct sieve_node *node)
+{
+	const struct message_text reason = sieve_string_expand(run, node->keys);
+
+	if (reason.len > SIEVE_SCRIPT_MAX)
+		sieve_fail(&run->task, "%s: the text exceeds the limit of %u KiB", sieve_words[node->word].name,
+			   SIEVE_SCRIPT_MAX >> 10);
+	return sieve_text_export(&run->task, reason);
+}
+
 void sieve_reject_run(struct sieve_run *run, const struct sieve_node *node)
 {
 	const struct sieve_address sender = sieve_path_split(run->input->sender);
@@ -141,7 +151,7 @@ void sieve_reject_run(struct sieve_run *run, const struct sieve_node *node)
 	action = sieve_action_add(run, node->word == SIEVE_WORD_REJECT ? SIEVE_REJECT : SIEVE_EREJECT);
 	if (!action)
 		return;
-	action->text = sieve_text_export(&run->task, sieve_string_expand(run, node->keys));
+	action->text = sieve_reason_expand(run, node);
 	if (sender.all.len && !run->input->spam)
 		action->address = sieve_text_export(&run->task, sender.all);
 }

@@ -61,10 +61,15 @@ static bool sender_is_program(struct sieve_address sender)
 		message_text_is(sieve_text_slice(local, local.len - suffix, local.len), "-request"));
 }
 
+struct alias {
+	const struct alias *next;
+	struct message_text address, source;
+};
+
 /* Returns the valid addresses of :addresses. An invalid one matches nothing, and must not cost the reply. */
-static const struct sieve_string *aliases_parse(struct sieve_run *run, const struct sieve_node *node)
+static const struct alias *aliases_parse(struct sieve_run *run, const struct sieve_node *node)
 {
-	struct sieve_string *first = NULL, *alias;
+	struct alias *first = NULL, *alias;
 
 	for (const struct sieve_string *list = sieve_option_strings(node, SIEVE_TAG_ADDRESSES); list;
 	     list = list->next) {
@@ -76,36 +81,41 @@ static const struct sieve_string *aliases_parse(struct sieve_run *run, const str
 		alias = sieve_alloc(&run->task, sizeof(*alias));
 		if (!alias)
 			break;
-		*alias = (struct sieve_string){ first, sieve_text_take(&run->task, &run->scratch) };
+		*alias = (struct alias){ first, sieve_text_take(&run->task, &run->scratch), sieve_text_trim(text) };
 		first = alias;
 	}
 	return first;
 }
 
-static bool address_is_user(struct sieve_run *run, const struct sieve_string *alias, struct sieve_address address)
+static const struct alias *alias_find(struct sieve_run *run, const struct alias *alias, struct sieve_address address)
 {
-	for (; alias && sieve_charge_scan(&run->task, alias->text.len); alias = alias->next)
-		if (sieve_text_equal(alias->text, address.all))
-			return true;
-	return sieve_address_is_own(run, address);
+	for (; alias && sieve_charge_scan(&run->task, alias->address.len); alias = alias->next)
+		if (sieve_text_equal(alias->address, address.all))
+			return alias;
+	return NULL;
 }
 
-/* RFC 5230 4.5 */
-static bool message_is_personal(struct sieve_run *run, const struct sieve_string *aliases)
+/* RFC 5230 4.5. Sets *used if the message names an alias instead of the recipient. */
+static bool message_is_personal(struct sieve_run *run, const struct alias *aliases, const struct alias **used)
 {
 	static const char *const names[] = { "To", "Cc", "Bcc", "Resent-To", "Resent-Cc", "Resent-Bcc" };
+	const struct alias *found = NULL;
 	struct sieve_address address;
 
-	for (size_t i = 0; i < KEEL_COUNT(names); i++) {
+	for (size_t i = 0; i < KEEL_COUNT(names) && !found; i++) {
 		for (struct sieve_field *field = NULL; (field = sieve_field_next(run, sieve_text(names[i]), field));) {
 			struct message_text list = sieve_field_addresses(run, field);
 
-			while (sieve_address_next(&list, &address) && !run->task.status)
-				if (address_is_user(run, aliases, address))
+			while (sieve_address_next(&list, &address) && !run->task.status) {
+				if (sieve_address_is_own(run, address))
 					return true;
+				if (!found)
+					found = alias_find(run, aliases, address);
+			}
 		}
 	}
-	return false;
+	*used = found;
+	return found;
 }
 
 /* Returns the validated :from, or NULL for the recipient's address. */
@@ -131,7 +141,7 @@ static const char *vacation_subject(struct sieve_run *run, const struct sieve_no
 	if (subject.len)
 		return subject_export(run, subject);
 	subject = sieve_header_text(run, "Subject");
-	if (!subject.len)
+	if (!subject.at)
 		return "Automated reply";
 	keel_buffer_clear(&run->scratch);
 	keel_buffer_puts(&run->scratch, "Auto: ");
@@ -159,7 +169,8 @@ static struct message_text option_source(const struct sieve_node *node, enum sie
 }
 
 /* RFC 5230 4.2: without a handle, the arguments identify the reply as written, or each subject would get its own. */
-static void vacation_key(struct sieve_run *run, const struct sieve_node *node, struct message_text sender, uint8_t *key)
+static void vacation_key(struct sieve_run *run, const struct sieve_node *node, struct sieve_address sender,
+			 uint8_t *key)
 {
 	struct message_text parts[] = {
 		sieve_text("vacation"),
@@ -171,8 +182,13 @@ static void vacation_key(struct sieve_run *run, const struct sieve_node *node, s
 	};
 
 	keel_buffer_clear(&run->scratch);
-	for (size_t i = 0; i < sender.len; i++)
-		keel_buffer_putc(&run->scratch, sieve_lower(sender.at[i]));
+	/* Without the detail, or a forger could vary it to flood one mailbox with replies. */
+	for (size_t i = 0; i < sender.all.len; i++) {
+		if (i < sender.local && sender.all.at[i] == '+')
+			i = sender.local - 1;
+		else
+			keel_buffer_putc(&run->scratch, sieve_lower(sender.all.at[i]));
+	}
 	parts[1] = sieve_text_take(&run->task, &run->scratch);
 	sieve_key_hash(run, parts, node->tags & TAG(HANDLE) ? 3 : KEEL_COUNT(parts), key);
 }
@@ -180,25 +196,29 @@ static void vacation_key(struct sieve_run *run, const struct sieve_node *node, s
 void sieve_vacation_run(struct sieve_run *run, const struct sieve_node *node)
 {
 	const struct sieve_address sender = sieve_path_split(run->input->sender);
-	const struct sieve_string *aliases;
+	const struct alias *aliases, *used = NULL;
 	struct sieve_action *action;
 
 	if (!sieve_conflict_check(run, node, &run->vacation) || sender_is_program(sender) ||
 	    message_is_automatic(run) || message_is_bulk(run))
 		return;
 	aliases = aliases_parse(run, node);
-	if (address_is_user(run, aliases, sender) || !message_is_personal(run, aliases))
+	if (sieve_address_is_own(run, sender) || alias_find(run, aliases, sender) ||
+	    !message_is_personal(run, aliases, &used))
 		return;
 	action = sieve_action_add(run, SIEVE_VACATION);
 	if (!action)
 		return;
 	action->address = sieve_text_export(&run->task, sender.all);
 	action->from = from_get(run, node);
+	/* The reply does not reveal the address behind an alias. */
+	if (!action->from && used)
+		action->from = sieve_text_export(&run->task, used->source);
 	action->subject = vacation_subject(run, node);
-	action->text = sieve_text_export(&run->task, sieve_string_expand(run, node->keys));
+	action->text = sieve_reason_expand(run, node);
 	action->mime = node->tags & TAG(MIME);
 	action->seconds = vacation_seconds(node);
-	vacation_key(run, node, sender.all, action->key);
+	vacation_key(run, node, sender, action->key);
 }
 
 static const char *notification_text(struct sieve_run *run, struct message_text from, struct message_text subject)

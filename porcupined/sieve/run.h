@@ -101,6 +101,8 @@ const struct sieve_action *sieve_action_find(struct sieve_run *run, enum sieve_a
 /* Records the command in *slot, and fails if it conflicts with an earlier one. */
 bool sieve_conflict_check(struct sieve_run *run, const struct sieve_node *node, const struct sieve_node **slot);
 void sieve_key_hash(struct sieve_run *run, const struct message_text *parts, size_t n, uint8_t key[SIEVE_KEY_SIZE]);
+/* Returns the text of a reject or a vacation. */
+const char *sieve_reason_expand(struct sieve_run *run, const struct sieve_node *node);
 /* A NULL node is the implicit keep. */
 void sieve_store_run(struct sieve_run *run, const struct sieve_node *node);
 void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node);

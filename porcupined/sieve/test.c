@@ -55,7 +55,7 @@ static bool address_feed(struct sieve_match *match, struct sieve_address address
 	const uint64_t tags = match->node->tags;
 	struct message_text local = sieve_text_slice(address.all, 0, address.local), user;
 
-	if (!(tags & TAGS_PART & ~TAG(ALL)))
+	if (!(tags & TAGS_PART & ~TAG(ALL)) || tags & TAG(COUNT))
 		return sieve_match_feed(match, address.all);
 	/* RFC 5228 2.7.4: an invalid address has no parts. */
 	if (!sieve_charge_scan(&match->run->task, local.len) || !local.len || local.len == address.all.len)

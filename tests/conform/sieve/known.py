@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One pair for each known difference from Dovecot, in the order of Documentation/design/sieve.md."""
+from messages import Message
+
+MESSAGE = Message("anna@example.org", "me@example.org", (
+	b"Return-Path: <anna@example.org>\r\nDelivered-To: me@example.org\r\n"
+	b"Received: by b; 2 Jan 2025 12:00 +0000\r\nReceived: by a; 1 Jan 2024 12:00 +0000\r\n"
+	b"From: anna@example.org\r\nTo: undisclosed-recipients:;\r\nX-Address: a@b.example\r\n\r\nText\r\n"))
+REQUIRE = ('require ["comparator-i;ascii-numeric", "date", "enotify", "fileinto", "index", "regex", "relational",'
+	   '"variables"];')
+# A test, and whether it holds here and in Dovecot.
+DIFFERENCES = [
+	('string "a" "A"', True, False),
+	('address :contains "to" "undisclosed"', False, True),
+	('address :domain "x-address" "b.example"', True, "compile"),
+	('date :index 2 :zone "+0000" "received" "year" "2024"', True, False),
+	('header :index 1 :count "eq" "from" "1"', True, False),
+	('date "received" "week" "1"', "compile", False),
+	('string :comparator "i;ascii-casemap" :value "lt" "a" "_"', True, False),
+	('allof (anyof (string :matches "a" "*", true), string "${1}" "a")', True, False),
+	('string :matches "abc" "?x*"', False, True),
+	('string :is :comparator "i;ascii-numeric" "" "x"', True, False),
+	('allof (string :regex "ab" "(a|ab)", string "${1}" "ab")', False, True),
+	(r'string :regex "aa" "(a)\\1"', "compile", True),
+	('valid_notify_method "mailto:a@b.example?subject=%C3%BC"', True, False),
+]
+
+
+def differences_check(run):
+	"""Returns the number of pairs whose results are not the documented ones."""
+	wrong = 0
+	for test, *expected in DIFFERENCES:
+		plans = run(f"{REQUIRE} if {test} {{ discard; }}", MESSAGE)
+		results = [plan if isinstance(plan, str) else not plan for plan in plans]
+		if results != expected:
+			print(f"{test}: expected {expected}, got {results}")
+			wrong += 1
+	return wrong
