@@ -16,7 +16,9 @@ struct file {
 	list_file_visitor *visit;
 	void *arg;
 	size_t line;
-	bool started, table;
+	bool started, table; /* an address has come; a heading with several columns has */
+	struct span title;   /* a row that is an error unless a heading follows */
+	size_t title_line;
 };
 
 static bool span_starts(struct span span, const char *word)
@@ -31,13 +33,16 @@ static bool span_has(struct span span, const char *word)
 	return span.at < span.end;
 }
 
-/* Returns the first of the characters that is outside double quotes, or the end. */
+/* Returns the first of the characters that is outside double quotes, or the end. Quotes begin only with a cell. */
 static const char *span_find(struct span span, const char *characters)
 {
-	for (bool quoted = false; span.at < span.end; span.at++) {
+	char previous = ',';
+
+	for (bool quoted = false; span.at < span.end; previous = *span.at++) {
 		if (!quoted && *span.at && strchr(characters, *span.at))
 			break;
-		quoted ^= *span.at == '"';
+		if (*span.at == '"')
+			quoted = !quoted && strchr(",;\t\"", previous);
 	}
 	return span.at;
 }
@@ -81,21 +86,47 @@ static struct span cell_narrow(struct span cell)
 	return angle && span_has((struct span){ angle, cell.end }, "@") ? (struct span){ angle, cell.end } : cell;
 }
 
-static bool row_is_heading(struct span row)
+static int span_visit(const struct file *file, struct span span, size_t line)
 {
-	return (span_has(row, "mail") || span_has(row, "dress")) &&
-	       (!span_has(row, ".") || span_find(row, ",;\t") < row.end);
+	return file->visit(span.at, (size_t)(span.end - span.at), line, file->arg);
+}
+
+/* Takes a row in front of the first address: a heading, or a title if a heading follows. */
+static void preamble_take(struct file *file, struct span row)
+{
+	const bool columns = span_find(row, ",;\t") < row.end;
+
+	if ((span_has(row, "mail") || span_has(row, "dress")) && (columns || !span_has(row, "."))) {
+		file->table = columns;
+		file->title_line = 0;
+	} else if (!file->title_line) {
+		file->title = row;
+		file->title_line = file->line;
+	}
+}
+
+static int preamble_end(struct file *file)
+{
+	const bool stray = !file->started && file->title_line;
+
+	file->started = true;
+	return stray ? span_visit(file, file->title, file->title_line) : 0;
 }
 
 static int row_parse(struct file *file, struct span row)
 {
 	struct span word, rest;
 	bool found = false;
-	int ret = 0;
+	int ret;
 
 	row = span_skip(row, SEPARATORS);
 	if (span_skip(row, SEPARATORS "\"").at == row.end || *row.at == '#' || span_starts(row, "sep="))
 		return 0;
+	if (!file->started && !span_has(row, "@")) {
+		preamble_take(file, row);
+		return 0;
+	}
+	ret = preamble_end(file);
 	if (!file->table)
 		for (const char *at = row.at + 1; at < row.end; at++)
 			if (*at == '#' && (at[-1] == ' ' || at[-1] == '\t') &&
@@ -106,17 +137,12 @@ static int row_parse(struct file *file, struct span row)
 		struct span cell = cell_narrow((struct span){ rest.at, end });
 
 		while (!ret && !(found && file->table) && address_next(&cell, &word)) {
-			ret = file->visit(word.at, (size_t)(word.end - word.at), file->line, file->arg);
+			ret = span_visit(file, word, file->line);
 			found = true;
 		}
 		rest.at = end;
 	}
-	if (!found && !file->started && row_is_heading(row))
-		file->table = true;
-	else if (!found)
-		ret = file->visit(row.at, (size_t)(row.end - row.at), file->line, file->arg);
-	file->started = true;
-	return ret;
+	return ret || found ? ret : span_visit(file, row, file->line);
 }
 
 int list_file_parse(const char *text, size_t n, list_file_visitor *visit, void *arg)
@@ -136,5 +162,5 @@ int list_file_parse(const char *text, size_t n, list_file_visitor *visit, void *
 		for (file.line++; text + at < row.end; at++)
 			file.line += text[at] == '\n';
 	}
-	return ret;
+	return ret ? ret : preamble_end(&file);
 }

@@ -263,7 +263,10 @@ static const char *const files[][2] = {
 	{ "a@x\n\n # b@x\n  c@x # d@x\n", "1:a@x 4:c@x " },
 	{ "\"Doe, J\" <a@x>; 'b@x', mailto:c@x\tq@y <d@x>\no'neil@x (Pat)\xc2\xa0",
 	  "1:a@x 1:b@x 1:c@x 1:d@x 2:o'neil@x " },
-	{ "sep=;\nName;E-Mail;Note\n\"A\nB\";\"a@x\";ask b@x\n;;\n5\" disk;c@x\nD;d@x", "3:a@x 6:c@x 7:d@x " },
+	{ "sep=;\nName;E-Mail;Note\n\"A\nB\";\"a@x\";ask b@x\n;;\n5\" disk;c@x\n3\" disk;d@x", "3:a@x 6:c@x 7:d@x " },
+	{ "Report,,\n\nName,Mail,\nA,a@x,b@x", "4:a@x " },
+	{ "Mailing list\na.x\nb@x, c@x", "2:a.x 3:b@x 3:c@x " },
+	{ "nothing", "1:nothing " },
 	{ "a.gmail.com\nb@x", "1:a.gmail.com 2:b@x " },
 	{ "\"a b\"@x", "1:b\"@x " },
 };
