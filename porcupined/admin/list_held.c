@@ -43,11 +43,6 @@ static json_t *text_describe(struct message_text text)
 	return json_string(keel_buffer_text(&utf8));
 }
 
-static bool host_is_none(const char *name, void *arg)
-{
-	return false;
-}
-
 static int held_describe(const struct list_state *state, struct list_held *held, bool whole, json_t *rows)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -56,8 +51,7 @@ static int held_describe(const struct list_state *state, struct list_held *held,
 	int ret = list_held_read(state, held, TEXT_MAX, &text);
 
 	if (!ret)
-		ret = list_message_read(&message, &state->list, &(struct list_arrival){ "", false, host_is_none },
-					text.data, text.len);
+		ret = list_message_read(&message, &state->list, &(struct list_arrival){ "" }, text.data, text.len);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
 	row = json_pack("{s:s, s:I, s:I, s:s, s:o, s:o}", "id", held->id, "date", (json_int_t)held->message.date,

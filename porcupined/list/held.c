@@ -10,6 +10,8 @@
 #include "porcupined/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define MESSAGE_ID_MAX 255 /* bytes, for the trace */
+
 int list_held_list(const struct list_state *state, uint64_t now, struct keel_buffer *messages)
 {
 	struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
@@ -102,22 +104,28 @@ int list_held_add(const struct list_state *state, const struct list_held *held, 
 
 int list_held_decide(const struct list_state *state, struct list_held *held, bool approve)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, entry = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, entry = { 0 }, message_id = { 0 };
 	struct mail_submit update = {
 		.command = MAIL_UPDATE, .account = &state->account, .messages = &held->message, .n_messages = 1
 	};
 	struct store_delivery delivery = { .queued = true, .flags = QUEUE_JOB_LIST << QUEUE_JOB_SHIFT };
 	char argument[LIST_ADDRESS_SIZE + LIST_KEY_SIZE];
+	struct list_message message;
 	int ret = list_held_read(state, held, SIZE_MAX, &text);
 
+	if (!ret)
+		ret = list_message_read(&message, &state->list, &(struct list_arrival){ "" }, text.data, text.len);
+	if (!ret)
+		ret = list_line_append(&message_id, message.message_id, MESSAGE_ID_MAX);
 	if (ret)
 		return ret;
 	snprintf(argument, sizeof(argument), "%s %s %s", state->list.address, approve ? "approve" : "reject",
 		 list_reasons[held->reason].key);
 	keel_buffer_puts(&entry, state->list.address);
-	if (queue_entry_append(&entry, &(struct queue_entry){ .id = held->id, .argument = argument }))
+	if (queue_entry_append(&entry,
+			       &(struct queue_entry){ held->id, keel_buffer_text(&message_id), .argument = argument }))
 		return -ENOMEM;
 	delivery.flags |= held->message.flags & LIST_HELD_UTF8 ? QUEUE_UTF8 : 0;
 	delivery.delivered_to = keel_buffer_text(&entry);
-	return update_deliver(state->mail, &update, delivery, (struct message_text){ text.data, text.len });
+	return update_deliver(state->mail, &update, delivery, message.text);
 }

@@ -135,7 +135,7 @@ static int post_compose(const struct task *task, struct keel_buffer *out)
 
 int task_distribute(struct task *task)
 {
-	KEEL_CLEANUP(audience_free) struct audience audience = { 0 };
+	struct audience audience = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	KEEL_CLEANUP(posting_free) struct posting *posting = NULL;
 	int ret = posting_new(task->job->node, task->job->rules, &posting);
@@ -154,6 +154,7 @@ int task_distribute(struct task *task)
 				       QUEUE_BULK | (task->job->message.flags & QUEUE_UTF8));
 	if (!ret)
 		audience_report(task, &audience);
+	audience_free(&audience);
 	if (ret != -E2BIG)
 		return ret;
 	list_change_free(&task->change);

@@ -140,31 +140,39 @@ static bool body_asks(struct evhttp_request *request)
 	       evbuffer_search(body, "One-Click", strlen("One-Click"), NULL).pos >= 0;
 }
 
+static void click_start(const struct click *parsed)
+{
+	struct unsubscribe *server = parsed->server;
+	const struct node *node = server->node;
+	struct click *click = node->stopping || node->broken || server->clicks == CLICKS_MAX ? NULL
+											     : malloc(sizeof(*click));
+
+	if (!click) {
+		failure_reply(parsed->request, -EAGAIN);
+		return;
+	}
+	*click = *parsed;
+	click->job = (struct keel_worker_job){ .run = click_run, .done = click_answer, .back = node->box };
+	click->mail = node->mail;
+	server->clicks++;
+	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &click->job);
+}
+
 /* Scanners follow the links in mail, so a GET only shows a form. */
 static void unsubscribe_serve(struct evhttp_request *request, void *arg)
 {
 	static const char form[] =
 		"<form method=\"post\"><p>Leave the mailing list %s?\n"
 		"<p><button name=\"List-Unsubscribe\" value=\"One-Click\">Unsubscribe</button></form>\n";
-	struct unsubscribe *server = arg;
-	const struct node *node = server->node;
 	const bool post = evhttp_request_get_command(request) == EVHTTP_REQ_POST;
-	KEEL_AUTO_FREE struct click *click = malloc(sizeof(*click));
+	struct click click = { .server = arg, .request = request };
 
-	if (click)
-		*click = (struct click){
-			{ .run = click_run, .done = click_answer, .back = node->box }, server, request, node->mail
-		};
-	if (!click || node->stopping || node->broken || server->clicks == CLICKS_MAX) {
-		failure_reply(request, -EAGAIN);
-	} else if (!path_parse(click)) {
+	if (!path_parse(&click))
 		failure_reply(request, -ENOENT);
-	} else if (!post || !body_asks(request)) {
-		page_reply(request, post ? HTTP_BADREQUEST : HTTP_OK, form, click->list);
-	} else {
-		server->clicks++;
-		keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &keel_take(click)->job);
-	}
+	else if (!post || !body_asks(request))
+		page_reply(request, post ? HTTP_BADREQUEST : HTTP_OK, form, click.list);
+	else
+		click_start(&click);
 }
 
 static struct bufferevent *unsubscribe_stream_alloc(struct event_base *base, void *arg)

@@ -78,11 +78,9 @@ struct import {
 static int import_take(const char *text, size_t n, size_t line, void *arg)
 {
 	const struct import *import = arg;
-	KEEL_AUTO_FREE char *address = strndup(text, n);
-	char canonical[ADDRESS_MAX], shown[120];
+	char address[2 * ADDRESS_MAX], canonical[ADDRESS_MAX], shown[120];
 
-	if (!address)
-		return -ENOMEM;
+	snprintf(address, sizeof(address), "%.*s", (int)n, text);
 	if (list_address_is_plain(address) && !address_parse(address, true, canonical))
 		return json_array_append_new(import->addresses, json_string(address)) ? -ENOMEM : 0;
 	keel_log_escape(shown, sizeof(shown), address);

@@ -8,6 +8,7 @@
 #include "porcupined/message/parameter.h"
 #include "porcupined/message/structure.h"
 #include "porcupined/message/transfer.h"
+#include "tools/lib/keel/text.h"
 
 #define TEXT_MAX 65536 /* bytes of a message that are read: the part comes first or second */
 
@@ -91,6 +92,30 @@ static enum list_word word_parse(const char *text, const char *ends)
 	return LIST_WORD_NONE;
 }
 
+static const char *line_next(const char *text)
+{
+	text += strcspn(text, "\n");
+	return text + strspn(text, " \t\r\n");
+}
+
+/* Some people answer below the quotation, which may have a line of attribution. */
+static const char *plain_first_text(const char *text)
+{
+	const char *second;
+
+	text += keel_text_bom(text, strnlen(text, 3));
+	text += strspn(text, " \t\r\n");
+	second = line_next(text);
+	for (const char *end = second; *second == '>' && end > text; end--)
+		if (!strchr(" \t\r\n", end[-1])) {
+			text = end[-1] == ':' ? second : text;
+			break;
+		}
+	while (*text == '>')
+		text = line_next(text);
+	return text;
+}
+
 static const char *html_first_text(const char *text)
 {
 	for (const char *at = text; (at = strchr(at, '<')); at++)
@@ -114,8 +139,8 @@ int list_message_word(const struct list_message *message)
 	keel_buffer_clear(&part.content);
 	if (!ret && !(ret = part_find(message, type_is_text, &part))) {
 		text = keel_buffer_text(&part.content);
-		text += strncmp(text, "\xef\xbb\xbf", 3) ? 0 : 3;
-		ret = (int)(part.html ? word_parse(html_first_text(text), "\r\n<&") : word_parse(text, "\r\n"));
+		ret = (int)(part.html ? word_parse(html_first_text(text), "\r\n<&")
+				      : word_parse(plain_first_text(text), "\r\n"));
 	}
 	keel_buffer_free(&part.content);
 	return ret;

@@ -67,7 +67,7 @@ static bool results_fail_dmarc(const struct list_arrival *arrival, struct messag
 	char text[256];
 	size_t n = sizeof(text);
 
-	if (!host.len || host.len >= sizeof(text))
+	if (!arrival->is_our_host || !host.len || host.len >= sizeof(text))
 		return false;
 	snprintf(text, sizeof(text), "%.*s", (int)host.len, host.at);
 	if (!arrival->is_our_host(text, arrival->arg))

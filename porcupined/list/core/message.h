@@ -24,7 +24,7 @@ struct list_message {
 struct list_arrival {
 	const char *sender; /* "" is null */
 	bool spam;
-	bool (*is_our_host)(const char *name, void *arg);
+	bool (*is_our_host)(const char *name, void *arg); /* NULL: no host is */
 	void *arg;
 };
 
@@ -36,7 +36,7 @@ int list_line_append(struct keel_buffer *out, struct message_text value, size_t 
 
 enum list_word { LIST_WORD_NONE, LIST_WORD_CONFIRM, LIST_WORD_APPROVE, LIST_WORD_REJECT };
 
-/* The word that is the whole subject or the whole first line of text, which no auto-responder writes; or -errno. */
+/* The word that is the whole subject or the whole first unquoted line, which no auto-responder writes; or -errno. */
 int list_message_word(const struct list_message *message);
 /* Returns 1 if it is a DSN (RFC 3464) which says that the address is bad, 0 if not, or -errno. */
 int list_message_is_hard_bounce(const struct list_message *message);

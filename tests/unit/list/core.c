@@ -180,6 +180,9 @@ static const struct {
 } replies[] = {
 	{ "Subject: =?utf-8?q?Confirm?=\r\n\r\n", LIST_WORD_CONFIRM },
 	{ "Subject: Re: confirm\r\n\r\n> confirm\r\n", LIST_WORD_NONE },
+	{ "\r\nOn Monday, team wrote:\r\n\r\n> reject\r\n>\r\n\r\napprove\r\n", LIST_WORD_APPROVE },
+	{ "\r\nYou wrote:\r\n    confirm\r\n", LIST_WORD_NONE },
+	{ "\r\nI am away.\r\n> To confirm\r\nconfirm\r\n", LIST_WORD_NONE },
 	{ "Subject: confirm your order\r\n\r\nConfirmed: we have your mail\r\nconfirm\r\n", LIST_WORD_NONE },
 	{ "\r\n\r\n \"Approve\".\r\n\r\n> reject\r\n", LIST_WORD_APPROVE },
 	{ "Content-Type: multipart/alternative; boundary=b\r\n\r\n--b\r\nContent-Transfer-Encoding: base64\r\n\r\n"
