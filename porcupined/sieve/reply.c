@@ -182,11 +182,11 @@ static void vacation_key(struct sieve_run *run, const struct sieve_node *node, s
 	};
 
 	keel_buffer_clear(&run->scratch);
-	/* Without the detail, or a forger could vary it to flood one mailbox with replies. */
+	/* Without the detail and the dots, which a forger could vary to flood one mailbox with replies. */
 	for (size_t i = 0; i < sender.all.len; i++) {
 		if (i < sender.local && sender.all.at[i] == '+')
 			i = sender.local - 1;
-		else
+		else if (i >= sender.local || sender.all.at[i] != '.')
 			keel_buffer_putc(&run->scratch, sieve_lower(sender.all.at[i]));
 	}
 	parts[1] = sieve_text_take(&run->task, &run->scratch);

@@ -149,7 +149,7 @@ START_TEST(vacation_key_names_sender_and_reply)
 	const uint64_t key = vacation_key("a@b.example", "vacation \"${v}\";");
 
 	ck_assert_uint_eq(key, UINT64_C(0x5f6eda07dce2cbda));
-	ck_assert_uint_eq(key, vacation_key("A+x@B.example", "set \"v\" \"x\"; vacation :days 2 \"${v}\";"));
+	ck_assert_uint_eq(key, vacation_key(".A+x@B.example", "set \"v\" \"x\"; vacation :days 2 \"${v}\";"));
 	ck_assert_uint_ne(key, vacation_key("c@b.example", "vacation \"${v}\";"));
 	ck_assert_uint_ne(key, vacation_key("a@b.example", "vacation :subject \"s\" \"${v}\";"));
 	ck_assert_uint_eq(vacation_key("a@b.example", "vacation :handle \"h\" \"a\";"),
