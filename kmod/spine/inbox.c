@@ -5,7 +5,8 @@
 
 /* ---- host programs --------------------------------------------------------------------------------------------- */
 
-static bool fill(struct spine_endpoint *endpoint, const struct spine_remote *remote, struct spine_letter *letter)
+static __always_inline bool fill(struct spine_endpoint *endpoint, const struct spine_remote *remote,
+				 struct spine_letter *letter)
 {
 	const struct spine_message *message = &letter->message;
 	struct osnc_spine_slot *slot = spine_ring_room(&endpoint->ring);

@@ -40,31 +40,36 @@ static struct spine_device *find_peer(const struct spine_device *device, const s
 	return READ_ONCE(peer->cpu) < 0 && READ_ONCE(device->cpu) < 0 ? peer : NULL;
 }
 
-bool spine_link_hand_over(struct spine_device *device, struct spine_letter *letter)
+static noinline void link_exchange(struct spine_device *device, struct spine_device *peer, struct spine_letter *letter)
 {
 	const struct spine_address there = letter->other;
-	struct spine_device *peer = find_peer(device, &there);
 
-	if (!peer)
-		return false;
 	memcpy(letter->other.octets, device->lower->dev_addr, ETH_ALEN);
 	if (spine_inbox_receive(peer, letter)) {
 		letter->other = there;
 		spine_inbox_receive(device, letter);
 	}
-	return true;
+}
+
+bool spine_link_hand_over(struct spine_device *device, struct spine_letter *letter)
+{
+	struct spine_device *peer = find_peer(device, &letter->other);
+
+	if (peer)
+		link_exchange(device, peer, letter);
+	return peer;
 }
 
 /* false: the driver, or that at the other end, takes no such frames. */
-static bool send_straight(struct net_device *lower, const struct spine_letter *letter)
+static __always_inline bool send_straight(struct net_device *lower, const struct spine_letter *letter)
 {
 	const u32 size = spine_letter_size(letter);
 	const u32 room = SKB_DATA_ALIGN(XDP_PACKET_HEADROOM + ETH_HLEN + SPINE_LETTER_MAX) +
 			 SKB_DATA_ALIGN(sizeof(struct skb_shared_info));
-	struct xdp_rxq_info queue = { .mem.type = MEM_TYPE_PAGE_SHARED };
+	static struct xdp_rxq_info queue = { .mem.type = MEM_TYPE_PAGE_SHARED }; /* only read */
 	void *memory = napi_alloc_frag(room);
 	struct xdp_frame *frame;
-	struct xdp_buff packet;
+	struct xdp_buff packet __uninitialized;
 
 	if (!memory)
 		return false;
@@ -79,16 +84,13 @@ static bool send_straight(struct net_device *lower, const struct spine_letter *l
 	return false;
 }
 
-enum osnc_spine_drop spine_link_send(const struct spine_device *device, const struct spine_letter *letter)
+static noinline enum osnc_spine_drop link_send_skb(const struct spine_device *device, const struct spine_letter *letter)
 {
 	/* with the room that a program of XDP at the other side of a veth wants: it would copy the frame */
 	const u32 room = max_t(u32, XDP_PACKET_HEADROOM, LL_RESERVED_SPACE(device->lower));
 	const u32 size = spine_letter_size(letter);
-	struct sk_buff *skb;
+	struct sk_buff *skb = alloc_skb(room + ETH_HLEN + size, GFP_ATOMIC | __GFP_NOWARN);
 
-	if (is_straight(device->lower) && send_straight(device->lower, letter))
-		return OSNC_SPINE_DROP_NONE;
-	skb = alloc_skb(room + ETH_HLEN + size, GFP_ATOMIC | __GFP_NOWARN);
 	if (!skb)
 		return OSNC_SPINE_DROP_LINK;
 	skb_reserve(skb, room);
@@ -99,6 +101,13 @@ enum osnc_spine_drop spine_link_send(const struct spine_device *device, const st
 	skb->protocol = htons(OSNC_SPINE_AM_ETHERTYPE);
 	skb->dev = device->lower;
 	return dev_queue_xmit(skb) == NET_XMIT_SUCCESS ? OSNC_SPINE_DROP_NONE : OSNC_SPINE_DROP_LINK;
+}
+
+enum osnc_spine_drop spine_link_send(const struct spine_device *device, const struct spine_letter *letter)
+{
+	if (is_straight(device->lower) && send_straight(device->lower, letter))
+		return OSNC_SPINE_DROP_NONE;
+	return link_send_skb(device, letter);
 }
 
 /* The answer takes the place of the frame, which may have to grow. */

@@ -8,7 +8,7 @@
 #include "kmod/spine/run.h"
 
 /* On its way on this machine or the link; what is said to it at once on this machine comes back here. */
-static enum osnc_spine_drop post(struct spine_device *device, struct spine_letter *letter)
+static __always_inline enum osnc_spine_drop post(struct spine_device *device, struct spine_letter *letter)
 {
 	if (letter->other.family != OSNC_SPINE_FAMILY_LINK)
 		return spine_datagram_send(device, letter);
@@ -32,8 +32,8 @@ void spine_outbox_post(struct spine_device *device, struct spine_letter *letter)
 }
 
 /* The same, for @endpoint, which has counted the message as sent. */
-static enum osnc_spine_drop post_for(struct spine_endpoint *endpoint, struct spine_device *device,
-				     struct spine_letter *letter)
+static __always_inline enum osnc_spine_drop post_for(struct spine_endpoint *endpoint, struct spine_device *device,
+						     struct spine_letter *letter)
 {
 	const enum osnc_spine_drop drop = post(device, letter);
 

@@ -52,32 +52,19 @@ static u32 bucket(const struct spine_address *address, u32 endpoint)
 		       SPINE_REMOTE_BITS);
 }
 
-static __always_inline bool remote_matches(const struct spine_remote *remote, const struct spine_address *address,
-					   u32 endpoint)
-{
-	return remote->endpoint == endpoint && !memcmp(&remote->address, address, sizeof(*address));
-}
-
-static noinline struct spine_remote *remote_search(struct spine_remotes *remotes, const struct spine_address *address,
-						   u32 endpoint)
+struct spine_remote *spine_remote_search(struct spine_remotes *remotes, const struct spine_address *address,
+					 u32 endpoint)
 {
 	struct spine_remote *remote;
 
 	hlist_for_each_entry(remote, &remotes->address[bucket(address, endpoint)], node)
 	{
-		if (remote_matches(remote, address, endpoint)) {
+		if (spine_remote_matches(remote, address, endpoint)) {
 			remotes->last = remote;
 			return remote;
 		}
 	}
 	return NULL;
-}
-
-struct spine_remote *spine_remote_find(struct spine_remotes *remotes, const struct spine_address *address, u32 endpoint)
-{
-	if (likely(remotes->last && remote_matches(remotes->last, address, endpoint)))
-		return remotes->last;
-	return remote_search(remotes, address, endpoint);
 }
 
 /* Who asked last, and long ago, can be forgotten: nothing of what it said will come again. */
@@ -93,15 +80,13 @@ static void make_room(struct spine_remotes *remotes)
 		forget(remotes, oldest);
 }
 
-struct spine_remote *spine_remote_meet(struct spine_remotes *remotes, const struct spine_address *address, u32 endpoint)
+struct spine_remote *spine_remote_create(struct spine_remotes *remotes, const struct spine_address *address,
+					 u32 endpoint)
 {
 	const struct xa_limit limit = XA_LIMIT(0, OSNC_SPINE_REMOTES_MAX - 1);
-	struct spine_remote *remote = spine_remote_find(remotes, address, endpoint);
+	struct spine_remote *remote = kzalloc(sizeof(*remote), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 	int ret;
 
-	if (remote)
-		return remote;
-	remote = kzalloc(sizeof(*remote), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 	if (!remote)
 		return NULL;
 	remote->address = *address;

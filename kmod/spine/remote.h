@@ -49,13 +49,33 @@ static inline struct spine_remote *spine_remote_get(struct spine_remotes *remote
 	return remotes->last && remotes->last->number == number ? remotes->last : xa_load(&remotes->number, number);
 }
 
+/* The slow paths of spine_remote_find() and spine_remote_meet(). */
+struct spine_remote *spine_remote_search(struct spine_remotes *remotes, const struct spine_address *address,
+					 u32 endpoint);
+struct spine_remote *spine_remote_create(struct spine_remotes *remotes, const struct spine_address *address,
+					 u32 endpoint);
+
+static __always_inline bool spine_remote_matches(const struct spine_remote *remote, const struct spine_address *address,
+						 u32 endpoint)
+{
+	return remote->endpoint == endpoint && !memcmp(&remote->address, address, sizeof(*address));
+}
+
 /* That endpoint of this address; NULL: there is none. */
-struct spine_remote *spine_remote_find(struct spine_remotes *remotes, const struct spine_address *address,
-				       u32 endpoint);
+static __always_inline struct spine_remote *spine_remote_find(struct spine_remotes *remotes,
+							      const struct spine_address *address, u32 endpoint)
+{
+	if (likely(remotes->last && spine_remote_matches(remotes->last, address, endpoint)))
+		return remotes->last;
+	return spine_remote_search(remotes, address, endpoint);
+}
 
 /* The same, made if there is none. One that has not been heard of for long gives way. NULL: there are as many as there may be, or no memory. */
-struct spine_remote *spine_remote_meet(struct spine_remotes *remotes, const struct spine_address *address,
-				       u32 endpoint);
+static __always_inline struct spine_remote *spine_remote_meet(struct spine_remotes *remotes,
+							      const struct spine_address *address, u32 endpoint)
+{
+	return spine_remote_find(remotes, address, endpoint) ?: spine_remote_create(remotes, address, endpoint);
+}
 
 /* The conversation that we begin with it begins anew. */
 void spine_remote_renew(struct spine_remote *remote);

@@ -73,14 +73,6 @@ int spine_ring_map(const struct spine_ring *ring, struct vm_area_struct *mapping
 
 /* ---- for the program ------------------------------------------------------------------------------------------- */
 
-struct osnc_spine_slot *spine_ring_room(const struct spine_ring *ring)
-{
-	/* a program that claims to have taken what it never got has no room */
-	if (ring->received - smp_load_acquire(&ring->shared->taken) >= ring->receive_slots)
-		return NULL;
-	return &ring->receive[ring->received & (ring->receive_slots - 1)];
-}
-
 static void wake(struct spine_ring *ring)
 {
 	smp_mb(); /* the program says that it sleeps, then looks once more; this is the other half */
@@ -101,23 +93,4 @@ void spine_ring_close(struct spine_ring *ring)
 {
 	WRITE_ONCE(ring->shared->gone, 1);
 	wake(ring);
-}
-
-/* ---- from the program ------------------------------------------------------------------------------------------ */
-
-u32 spine_ring_queued(const struct spine_ring *ring)
-{
-	const u32 queued = smp_load_acquire(&ring->shared->queued) - ring->sent;
-
-	return min(queued, ring->send_slots);
-}
-
-struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring)
-{
-	return &ring->send[ring->sent & (ring->send_slots - 1)];
-}
-
-void spine_ring_done(struct spine_ring *ring)
-{
-	smp_store_release(&ring->shared->sent, ++ring->sent);
 }

@@ -6,6 +6,7 @@
 #ifndef OSNC_SPINE_RING_H
 #define OSNC_SPINE_RING_H
 
+#include <linux/minmax.h>
 #include <linux/mm_types.h>
 
 #include "kmod/include/uapi/linux/osnc_spine.h"
@@ -31,17 +32,35 @@ void spine_ring_free(struct spine_ring *ring);
 int spine_ring_map(const struct spine_ring *ring, struct vm_area_struct *mapping);
 
 /* The next slot to be filled for the program; NULL: there is no room. The receiving side's caller holds a lock. */
-struct osnc_spine_slot *spine_ring_room(const struct spine_ring *ring);
+static inline struct osnc_spine_slot *spine_ring_room(const struct spine_ring *ring)
+{
+	/* a program that claims to have taken what it never got has no room */
+	if (ring->received - smp_load_acquire(&ring->shared->taken) >= ring->receive_slots)
+		return NULL;
+	return &ring->receive[ring->received & (ring->receive_slots - 1)];
+}
 
 /* That one is filled: wakes the program if it sleeps. */
 void spine_ring_push(struct spine_ring *ring);
 
 /* How many slots the program wants sent, at most all of the ring. */
-u32 spine_ring_queued(const struct spine_ring *ring);
+static inline u32 spine_ring_queued(const struct spine_ring *ring)
+{
+	const u32 queued = smp_load_acquire(&ring->shared->queued) - ring->sent;
+
+	return min(queued, ring->send_slots);
+}
 
 /* The first one of them, and that it is done with. */
-struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring);
-void spine_ring_done(struct spine_ring *ring);
+static inline struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring)
+{
+	return &ring->send[ring->sent & (ring->send_slots - 1)];
+}
+
+static inline void spine_ring_done(struct spine_ring *ring)
+{
+	smp_store_release(&ring->shared->sent, ++ring->sent);
+}
 
 /* Nothing will come any more. */
 void spine_ring_close(struct spine_ring *ring);

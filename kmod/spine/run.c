@@ -89,7 +89,7 @@ u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handl
 }
 
 /* Without the packet of a device. */
-static u32 run_octets(struct spine_frame *frame, const struct spine_handler *handler, u8 *octets)
+static __always_inline u32 run_octets(struct spine_frame *frame, const struct spine_handler *handler, u8 *octets)
 {
 	struct xdp_rxq_info queue = { .dev = handler->extension->device->lower };
 	struct xdp_buff message;
@@ -107,7 +107,7 @@ u32 spine_run_message(struct spine_extension *extension, u32 number, u8 *octets)
 {
 	const struct spine_handler *handler = spine_extension_handler(extension, OSNC_SPINE_ON_AM, number);
 	const struct spine_frame *below = this_cpu_read(spine_frame_top);
-	struct spine_frame frame = { 0 };
+	struct spine_frame frame __uninitialized; /* the run begins it */
 	u32 within = 0;
 
 	for (; below; below = below->below)

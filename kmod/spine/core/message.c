@@ -37,6 +37,9 @@ static enum osnc_spine_drop judge(__u8 type, __u16 flags, __u16 length, __u16 re
 {
 	const int asks = type == OSNC_SPINE_AM_REQUEST || type == OSNC_SPINE_AM_CREDIT;
 
+	/* the usual case: an untagged request or reply */
+	if (__builtin_expect(type <= OSNC_SPINE_AM_REPLY && !flags && !reason && length <= OSNC_SPINE_AM_MEDIUM, 1))
+		return OSNC_SPINE_DROP_NONE;
 	if (type >= __OSNC_SPINE_AM_TYPES)
 		return OSNC_SPINE_DROP_TYPE;
 	if (flags & ~(OSNC_SPINE_AM_TAGGED | (asks ? OSNC_SPINE_AM_ASK : 0)))

@@ -203,7 +203,7 @@ static void fill(struct osnc_spine_slot *slot, const struct spine_message *messa
 }
 
 /* A slot to send with; the kernel is told if there is none. */
-static struct osnc_spine_slot *room(struct spine_endpoint *endpoint)
+static inline struct osnc_spine_slot *room(struct spine_endpoint *endpoint)
 {
 	struct osnc_spine_slot *slot = spine_ring_room(&endpoint->ring);
 
@@ -213,7 +213,7 @@ static struct osnc_spine_slot *room(struct spine_endpoint *endpoint)
 }
 
 /* Into the ring, for the first time or again; if that is full, later. */
-static void put(struct spine_endpoint *endpoint, struct pending *pending, int64_t at)
+static inline void put(struct spine_endpoint *endpoint, struct pending *pending, int64_t at)
 {
 	const int wait = pending->tries < 7 ? FIRST_WAIT << pending->tries : LONGEST_WAIT;
 	struct osnc_spine_slot *slot = room(endpoint);

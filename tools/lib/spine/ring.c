@@ -49,35 +49,11 @@ void spine_ring_close(struct spine_ring *ring)
 	close(ring->door);
 }
 
-struct osnc_spine_slot *spine_ring_room(struct spine_ring *ring)
-{
-	if (ring->queued - __atomic_load_n(&ring->shared->sent, __ATOMIC_ACQUIRE) >= ring->send_slots)
-		return NULL;
-	return &ring->send[ring->queued & (ring->send_slots - 1)];
-}
-
-void spine_ring_queue(struct spine_ring *ring)
-{
-	__atomic_store_n(&ring->shared->queued, ++ring->queued, __ATOMIC_RELEASE);
-}
-
 int spine_ring_flush(struct spine_ring *ring)
 {
 	if (ring->queued == __atomic_load_n(&ring->shared->sent, __ATOMIC_ACQUIRE))
 		return 0;
 	return ioctl(ring->door, OSNC_SPINE_IOC_SEND) < 0 ? -errno : 0;
-}
-
-const struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring)
-{
-	if (ring->taken == __atomic_load_n(&ring->shared->received, __ATOMIC_ACQUIRE))
-		return NULL;
-	return &ring->receive[ring->taken & (ring->receive_slots - 1)];
-}
-
-void spine_ring_take(struct spine_ring *ring)
-{
-	__atomic_store_n(&ring->shared->taken, ++ring->taken, __ATOMIC_RELEASE);
 }
 
 int spine_ring_is_gone(const struct spine_ring *ring)

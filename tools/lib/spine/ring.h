@@ -22,15 +22,33 @@ int spine_ring_open(struct spine_ring *ring, struct osnc_spine_new_endpoint *wis
 void spine_ring_close(struct spine_ring *ring);
 
 /* A slot to be filled for sending, after those that were queued; NULL: there is none until the kernel has sent. */
-struct osnc_spine_slot *spine_ring_room(struct spine_ring *ring);
-void spine_ring_queue(struct spine_ring *ring);
+static inline struct osnc_spine_slot *spine_ring_room(struct spine_ring *ring)
+{
+	if (ring->queued - __atomic_load_n(&ring->shared->sent, __ATOMIC_ACQUIRE) >= ring->send_slots)
+		return NULL;
+	return &ring->send[ring->queued & (ring->send_slots - 1)];
+}
+
+static inline void spine_ring_queue(struct spine_ring *ring)
+{
+	__atomic_store_n(&ring->shared->queued, ++ring->queued, __ATOMIC_RELEASE);
+}
 
 /* Has the kernel send what is queued. 0 or -errno. */
 int spine_ring_flush(struct spine_ring *ring);
 
 /* The first slot that came and was not taken yet; NULL: none. It is the caller's until spine_ring_take(). */
-const struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring);
-void spine_ring_take(struct spine_ring *ring);
+static inline const struct osnc_spine_slot *spine_ring_next(const struct spine_ring *ring)
+{
+	if (ring->taken == __atomic_load_n(&ring->shared->received, __ATOMIC_ACQUIRE))
+		return NULL;
+	return &ring->receive[ring->taken & (ring->receive_slots - 1)];
+}
+
+static inline void spine_ring_take(struct spine_ring *ring)
+{
+	__atomic_store_n(&ring->shared->taken, ++ring->taken, __ATOMIC_RELEASE);
+}
 
 /* Says that the next message shall make the eventfd readable. 0: there is one already. */
 int spine_ring_doze(struct spine_ring *ring);
