@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-only
+// SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Works around a race of QEMU's multi-threaded emulation; runvm loads it into every VM with several emulated CPUs.
  *
