@@ -7,8 +7,8 @@ MESSAGE = Message("anna@example.org", "me@example.org", (
 	b"Received: by b; 2 Jan 2025 12:00 +0000\r\nReceived: by a; 1 Jan 2024 12:00 +0000\r\n"
 	b"From: anna@example.org\r\nTo: undisclosed-recipients:;\r\nX-Address: a@b.example\r\n\r\nText\r\n"))
 REQUIRE = ('require ["comparator-i;ascii-numeric", "date", "enotify", "fileinto", "index", "regex", "relational",'
-	   '"variables"];')
-# A test, and whether it holds here and in Dovecot.
+	   '"variables", "copy", "imap4flags"];')
+# A test and whether it holds, or commands and whether they cancel the implicit keep: here, and in Dovecot.
 DIFFERENCES = [
 	('string "a" "A"', True, False),
 	('address :contains "to" "undisclosed"', False, True),
@@ -23,6 +23,9 @@ DIFFERENCES = [
 	('allof (string :regex "ab" "(a|ab)", string "${1}" "ab")', False, True),
 	(r'string :regex "aa" "(a)\\1"', "compile", True),
 	('valid_notify_method "mailto:a@b.example?subject=%C3%BC"', True, False),
+	('fileinto :copy "a"; fileinto "a";', True, False),
+	('if false { set set; }', "compile", False),
+	('addflag "v" "a" "b";', "compile", False),
 ]
 
 
@@ -30,8 +33,8 @@ def differences_check(run):
 	"""Returns the number of pairs whose results are not the documented ones."""
 	wrong = 0
 	for test, *expected in DIFFERENCES:
-		plans = run(f"{REQUIRE} if {test} {{ discard; }}", MESSAGE)
-		results = [plan if isinstance(plan, str) else not plan for plan in plans]
+		plans = run(REQUIRE + (test if test.endswith((";", "}")) else f"if {test} {{ discard; }}"), MESSAGE)
+		results = [plan if isinstance(plan, str) else all(action[1] != "INBOX" for action in plan) for plan in plans]
 		if results != expected:
 			print(f"{test}: expected {expected}, got {results}")
 			wrong += 1

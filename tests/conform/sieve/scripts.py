@@ -177,7 +177,7 @@ class Writer:
 		flags = f"{self.maybe(quote('f'))} {strings(self.some(FLAGS))};"
 		return self.choice([f'set {modifiers} "{self.choice("abAB")}" {quote(value)};'] * 6 + [
 			"addflag " + flags, "addflag " + flags, "setflag " + flags, "removeflag " + flags, self.maybe("discard;"),
-			self.maybe("stop;"), self.maybe(f'redirect {self.maybe(":copy", .5)} "{self.choice("xy")}@far.example";')])
+			self.maybe("stop;"), self.maybe(self.choice(['redirect "x@far.example";', 'redirect :copy "y@far.example";']))])
 
 	def block(self, depth):
 		if depth < 2 and self.rng.random() < .15:
@@ -232,7 +232,7 @@ class Writer:
 	def roundcube_action(self):
 		folder = quote(self.choice(FOLDERS))
 		return self.choice([f"fileinto {folder};"] * 5 + [
-			f"fileinto :copy {folder.replace('INBOX', 'Copy')};", 'redirect "anna@far.example";',
+			f"fileinto :copy {quote('Copy/' + self.choice(FOLDERS))};", 'redirect "anna@far.example";',
 			'redirect :copy "Ben <ben@far.example>";',
 			"discard;", "keep;", f"{self.choice(['add', 'set', 'remove'])}flag {strings(self.some(FLAGS[:5]))};",
 			self.maybe(f"reject {self.text()};"), self.maybe(self.vacation(), .6), self.maybe(self.notify())])
@@ -252,10 +252,11 @@ class Writer:
 	def damaged(self):
 		"""A script with one token deleted, doubled or moved, which both must refuse or run alike."""
 		text = f"{self.rule()}{self.command()}".replace("# end", "").replace("/* else\n*/", "")
+		text = re.sub(r"if (true|false)", 'if exists "to"', text)
 		tokens = re.findall(r'"(?:\\.|[^"\\])*"|:?\w+|\S', text)
 		i = self.rng.randrange(len(tokens))
 		pair = tokens[i:i + 2]
-		tokens[i:i + 2] = self.choice([pair[1:], pair[:1] + pair] + [pair[::-1]] * (not pair[0].startswith('"')))
+		tokens[i:i + 2] = self.choice([pair[1:]] + [pair[:1] + pair, pair[::-1]] * (not pair[0].startswith('"')))
 		return f"require {strings(self.rng.sample(EXTENSIONS, len(EXTENSIONS) - self.choice([0, 1])))};\n{' '.join(tokens)}\n"
 
 
