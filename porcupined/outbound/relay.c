@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -371,6 +372,8 @@ static void connect_to(struct relay *r)
 	watch(r);
 	if (bufferevent_socket_connect(r->bev, &r->address.to.any, (int)r->address.len))
 		give_up_server(r, "4.4.1", strerror(errno));
+	else /* or the end of each message waits for the server's delayed ACK */
+		setsockopt(bufferevent_getfd(r->bev), IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
 }
 
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
