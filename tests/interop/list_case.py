@@ -94,7 +94,7 @@ class ListCase(unittest.TestCase):
 		jobs = self.total("porcupined_list_messages_total")
 		with contextlib.suppress(Refused):
 			queue = self.node.ask("queue.list")
-			empty = not queue["entries"] and not queue.get("unreadable_queues")
+			empty = not queue["total"] and not queue.get("unreadable_queues")
 			return empty and jobs == self.total("porcupined_list_messages_total")
 
 	def settle(self, limit=120):
