@@ -20,7 +20,7 @@ static int recipient_add(const struct task *task, struct posting *posting, const
 	int ret;
 
 	list_address_format(&task->state.list, LIST_COMMAND_NOREPLY, NULL, 0, sender);
-	ret = posting_add(posting, &(struct posting_recipient){ address, sender });
+	ret = posting_add(posting, &(struct posting_recipient){ address, sender, .dsn.notify = SMTP_NOTIFY_NEVER });
 	return ret == -ENOENT || ret == -EDQUOT ? 0 : ret;
 }
 

@@ -34,6 +34,7 @@ static void audience_free(struct audience *audience)
 static int audience_read(const struct task *task, struct audience *audience)
 {
 	const struct list *list = &task->state.list;
+	const struct smtp_dsn dsn = { .notify = SMTP_NOTIFY_FAILURE }; /* delays do not count */
 	const int ret = list_rows_read(&task->state, LIST_MEMBER, &audience->rows);
 	size_t n;
 	struct list_row *rows = list_rows_get(&audience->rows, &n);
@@ -59,7 +60,7 @@ static int audience_read(const struct task *task, struct audience *audience)
 	for (size_t i = 0; i < audience->n; i++) {
 		const char *fields = text + strlen(text) + 1;
 
-		audience->recipients[i] = (struct posting_recipient){ rows[i].person.address, text, fields };
+		audience->recipients[i] = (struct posting_recipient){ rows[i].person.address, text, fields, dsn };
 		text = fields + strlen(fields) + 1;
 	}
 	return 0;
