@@ -63,6 +63,12 @@ class ListCase(unittest.TestCase):
 			cls.cluster.form().wait_balanced()
 		cls.turn = 0
 
+	@classmethod
+	def tearDownClass(cls):
+		"""An orderly stop lets a build with sanitizers report leaks."""
+		if cls.size == 1 and cls.nodes[0].running():
+			cls.nodes[0].stop()
+
 	@property
 	def node(self):
 		"""Another running node each time."""
