@@ -115,7 +115,8 @@ static void run_order(struct order *o)
 		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
 	else
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
-	if (o->verb->domains)
+	/* A member looks for changes by itself, and its look can wait for a dead shard. */
+	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
 		key_watch_notify(o->node);
 }
 

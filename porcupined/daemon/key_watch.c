@@ -10,8 +10,6 @@
 #include "porcupined/outbound/outbound.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define DNS_PERIOD_MAX_MS 60000
-
 static struct {
 	pthread_t refresher, activator; /* two, since DNS may take long to answer */
 	pthread_mutex_t lock;
@@ -39,7 +37,7 @@ static bool watch_sleep(uint64_t ms)
 
 void key_watch_notify(struct node *node)
 {
-	if (!node->member && keyring_refresh(node->keyring))
+	if (keyring_refresh(node->keyring))
 		watch.stale = true;
 }
 
@@ -49,9 +47,7 @@ static void *refresher_run(void *arg)
 
 	pthread_setname_np(pthread_self(), "dkim-keys");
 	do {
-		if (node->member)
-			keyring_refresh(node->keyring);
-		else if (atomic_exchange(&watch.stale, false))
+		if (node->member || atomic_exchange(&watch.stale, false))
 			key_watch_notify(node);
 	} while (watch_sleep(DKIM_REFRESH_MS));
 	return NULL;
@@ -91,18 +87,17 @@ int key_watch_init(struct node *node)
 {
 	const int ret = keyring_new(node->mail, node->member ? node->settings->store_path : NULL, &node->keyring);
 
-	if (!ret)
+	if (!ret && !node->member)
 		key_watch_notify(node);
 	return ret;
 }
 
 int key_watch_start(struct node *node)
 {
-	const uint64_t retry_ms = node->settings->queue_retry_first * 1000;
 	int ret;
 
 	watch.stopping = false;
-	watch.dns_period_ms = retry_ms < DNS_PERIOD_MAX_MS ? retry_ms : DNS_PERIOD_MAX_MS;
+	watch.dns_period_ms = node->settings->queue_retry_first * 1000;
 	ret = pthread_create(&watch.refresher, NULL, refresher_run, node);
 	watch.started = !ret;
 	if (!ret)
