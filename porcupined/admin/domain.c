@@ -78,6 +78,7 @@ struct removal {
 	const char *domain;
 	struct keel_buffer *edits;         /* struct mail_edit */
 	uint64_t users, aliases, messages; /* the postmaster's account is not counted as a user */
+	uint64_t lists;
 };
 
 static bool is_in(const char *address, const char *domain)
@@ -97,7 +98,10 @@ static int remove_user(const struct store_account *account, const struct store_u
 	if (!is_in(account->address, r->domain))
 		return 0;
 	r->messages += usage->messages;
-	r->users += !admin_is_postmaster(account->address);
+	if (account->flags & STORE_ACCOUNT_LIST)
+		r->lists++;
+	else
+		r->users += !admin_is_postmaster(account->address);
 	return removal_add(r, (struct mail_edit){ MAIL_EDIT_ACCOUNT_REMOVE, *account });
 }
 
@@ -138,11 +142,12 @@ ADMIN_RUN(admin_domain_remove)
 								   .arg = &r });
 	if (!ret)
 		ret = removal_add(&r, admin_edit(MAIL_EDIT_DOMAIN_REMOVE, domain));
-	if (!ret && (r.users || r.aliases || r.messages) && !json_is_true(json_object_get(request, "force")))
-		ret = admin_say(error, -ENOTEMPTY,
-				"domain %s has %llu users, %llu aliases and %llu messages: remove them, or use --force",
-				domain, (unsigned long long)r.users, (unsigned long long)r.aliases,
-				(unsigned long long)r.messages);
+	if (!ret && (r.users || r.lists || r.aliases || r.messages) && !json_is_true(json_object_get(request, "force")))
+		ret = admin_say(
+			error, -ENOTEMPTY,
+			"domain %s has %llu users, %llu lists, %llu aliases and %llu messages: remove them, or use --force",
+			domain, (unsigned long long)r.users, (unsigned long long)r.lists, (unsigned long long)r.aliases,
+			(unsigned long long)r.messages);
 	if (!ret)
 		ret = admin_commit(admin, (struct mail_edit *)(void *)edits.data, edits.len / sizeof(struct mail_edit),
 				   error);
@@ -153,8 +158,8 @@ ADMIN_RUN(admin_domain_remove)
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
-	*result = json_pack("{s:s, s:I, s:I, s:I}", "domain", domain, "users", (json_int_t)r.users, "aliases",
-			    (json_int_t)r.aliases, "messages", (json_int_t)r.messages);
+	*result = json_pack("{s:s, s:I, s:I, s:I, s:I}", "domain", domain, "users", (json_int_t)r.users, "lists",
+			    (json_int_t)r.lists, "aliases", (json_int_t)r.aliases, "messages", (json_int_t)r.messages);
 	return 0;
 }
 
