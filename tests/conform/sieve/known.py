@@ -18,7 +18,7 @@ DIFFERENCES = [
 	('date "received" "week" "1"', "compile", False),
 	('string :comparator "i;ascii-casemap" :value "lt" "a" "_"', True, False),
 	('allof (anyof (string :matches "a" "*", true), string "${1}" "a")', True, False),
-	('string :matches "abc" "?x*"', False, True),
+	('string :matches "abcd" "a?x*"', False, True),
 	('string :is :comparator "i;ascii-numeric" "" "x"', True, False),
 	('allof (string :regex "ab" "(a|ab)", string "${1}" "ab")', False, True),
 	(r'string :regex "aa" "(a)\\1"', "compile", True),

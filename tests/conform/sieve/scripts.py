@@ -45,13 +45,14 @@ class Writer:
 		return text[start:start + self.rng.randint(1, 12)]
 
 	def wildcards(self, text):
-		out, i = "", 0
+		"""No "*" follows a "?": Dovecot skips the literal between them."""
+		out, i, single = "", 0, False
 		while i < len(text):
 			roll = self.rng.random()
-			if roll < .12 and not out.endswith(("*", "?")):
+			if roll < .12 and not single and not out.endswith("*"):
 				out, i = out + "*", i + self.rng.randint(0, 15)
-			elif roll < .16 and text.isascii() and out.strip("?") and not out.endswith("*"):
-				out, i = out + "?", i + 1
+			elif .12 <= roll < .16 and text.isascii() and out.strip("?") and not out.endswith("*"):
+				out, i, single = out + "?", i + 1, True
 			else:
 				out, i = out + re.sub(r"([*?\\])", r"\\\1", text[i]), i + 1
 		return out
