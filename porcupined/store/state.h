@@ -352,7 +352,7 @@ int properties_check(struct store *store, struct store_txn *txn);
  * empty. Returns 0, -errno, or a positive number if it is to be called again for the next batch.
  */
 int filing_resolve(struct store *store, struct store_txn *txn, bool alone);
-/* txn.c: fills in what store_txn_report() was asked for. */
+/* txn_report.c: fills in what store_txn_report() was asked for. */
 void txn_report(const struct store_txn *t);
 /* txn.c: adds a record other than a body, with its guard. -EINVAL: the payload is malformed. */
 int txn_record_append(struct store_txn *t, const struct txn_record *row, const void *payload);

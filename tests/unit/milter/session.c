@@ -19,7 +19,7 @@ static struct replay_result result;
 
 static void setup(void)
 {
-	replay = (struct replay){ .header = RECEIVED FIELDS, .body = ".some text\r\n" };
+	replay = (struct replay){ .header = RECEIVED FIELDS, .body = ".some xyzw\r\n" };
 }
 
 static void teardown(void)
@@ -95,7 +95,7 @@ START_TEST(dialogue_with_every_reply)
 				   "DR{rcpt_addr}|c@example.org|\nR<c@example.org>|\n"
 				   "T\n"
 				   "LSubject| one\n\ttwo|\nLX-Spam|Yes|\nLreceived|by other|\nN\n"
-				   "B.some te\nBxt~\n\n"
+				   "B.some xy\nBzw~\n\n"
 				   "DEi|ID|\nE\nQ\n");
 	ck_assert_str_eq(HEADER, RECEIVED FIELDS);
 	replies.len--;
@@ -138,7 +138,7 @@ START_TEST(commands_are_omitted_and_skipped)
 	reply_each("sscsc");
 	ck_assert_str_eq(run(), "accepted [] " ENVELOPE);
 	ck_assert_str_eq(strstr(COMMANDS, "R<"),
-			 "R<b@example.org>|\nLSubject| one\n\ttwo|\nN\nB.some te\nDEi|ID|\nE\nQ\n");
+			 "R<b@example.org>|\nLSubject| one\n\ttwo|\nN\nB.some xy\nDEi|ID|\nE\nQ\n");
 }
 END_TEST
 
@@ -255,7 +255,7 @@ START_TEST(a_new_body_gets_crlf)
 	reply('h', "A|a|");
 	reply_each("c");
 	run();
-	ck_assert_ptr_nonnull(strstr(COMMANDS, "T\nLFrom|x|\nN\nBno field~\nnor this~\n\nB.some te\n"));
+	ck_assert_ptr_nonnull(strstr(COMMANDS, "T\nLFrom|x|\nN\nBno field~\nnor this~\n\nB.some xy\n"));
 	ck_assert_str_eq(HEADER, RECEIVED "A: a\r\nno field\r\nnor this\r\nFrom: x\r\n");
 
 	negotiate(6, QUIET);

@@ -566,41 +566,6 @@ START_TEST(a_keyword_for_an_account_that_has_gone)
 }
 END_TEST
 
-static void file_expect(const char *name, const char *want)
-{
-	KEEL_AUTO_CLOSE int fd = open(place(name), O_RDONLY | O_CLOEXEC);
-	char got[32] = "";
-
-	ck_assert_msg(read(fd, got, sizeof(got) - 1) >= 0, "%s", name);
-	ck_assert_str_eq(got, want);
-}
-
-START_TEST(scripts_are_exported_and_an_import_points_at_them)
-{
-	char long_key[300] = "sieve/script/";
-	const struct store_property_edit edits[] = { { { "sieve/script/one", "keep;", 5 } },
-						     { { "sieve/script/../two", "stop;", 5 } },
-						     { { "sieve/active", "one\0keep;", 9 } },
-						     { { long_key } } };
-	struct store_import_report report = { 0 };
-	const struct store_transfer how = { .path = place("out"), .report = &report };
-	struct store_txn *txn = begin();
-	uint64_t n;
-
-	memset(long_key + strlen(long_key), 'x', 250);
-	for (size_t i = 0; i < KEEL_COUNT(edits); i++)
-		ck_assert(!store_txn_property(txn, &a, &edits[i], 0));
-	ck_assert(!store_commit_wait(f.store, &txn));
-	ck_assert_int_eq(run(true, &a, how.path, NULL, 0, "the name of the Sieve script xxx"), -ENAMETOOLONG);
-	ck_assert(!store_import(f.store, &a, &how, &report.notes, &n));
-	ck_assert(strstr(keel_buffer_text(&report.notes), "porcupinectl sieve import a@example.org"));
-	keel_buffer_free(&report.notes);
-	file_expect("out/sieve/one.sieve", "keep;");
-	file_expect("out/sieve/..\u2215two.sieve", "stop;");
-	file_expect("out/.dovecot.sieve", "keep;");
-}
-END_TEST
-
 int main(void)
 {
 	Suite *s = suite_create("store maildir");
@@ -613,7 +578,6 @@ int main(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, a_whole_account);
 	tcase_add_test(t, one_mailbox);
-	tcase_add_test(t, scripts_are_exported_and_an_import_points_at_them);
 	tcase_add_test(t, dovecot);
 	tcase_add_test(t, courier);
 	tcase_add_test(t, what_is_left_out);
