@@ -21,8 +21,8 @@
 	"From: Joe SixPack <joe@football.example.com>\r\nTo: Suzie Q <suzie@shopping.example.net>\r\n"                 \
 	"Subject: Is dinner ready?\r\nDate: Fri, 11 Jul 2003 21:00:37 -0700 (PDT)\r\n"                                 \
 	"Message-ID: <20030712040037.46341.5F8J@football.example.com>\r\n\r\n"                                         \
-	"Hi.\r\n\r\n" \
-"We lost the game.  Are you hungry yet?\r\n\r\nJoe.\r\n"
+	"Hi.\r\n\r\n"                                                                                                  \
+	"We lost the game.  Are you hungry yet?\r\n\r\nJoe.\r\n"
 
 static struct dkim_digest digest_of(const char *message, size_t split)
 {
