@@ -21,18 +21,22 @@ static noinline u32 run_long(struct spine_frame *frame, const struct spine_handl
 }
 
 /* Its purse does not reach: it is empty in quarantine, and no purse reaches for one that is barred. */
-static noinline u32 skip(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
+static __always_inline void skip_count(struct spine_extension *extension)
 {
-	struct spine_extension *extension = handler->extension;
-
-	if (READ_ONCE(handler->guarded))
-		return spine_guard_run(frame, handler, packet);
 	if (READ_ONCE(extension->conduct.quarantine))
 		spine_extension_count(extension, QUARANTINED, 1);
-	else if (READ_ONCE(extension->barred))
+	else if (unlikely(READ_ONCE(extension->barred)))
 		spine_extension_count(extension, REFUSED, 1);
 	else
 		spine_extension_count(extension, OVER_BUDGET, 1);
+}
+
+/* For a handler that may be guarded or fail closed. The others are skipped in line: their neighbours pay for it. */
+static noinline u32 skip(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
+{
+	if (READ_ONCE(handler->guarded))
+		return spine_guard_run(frame, handler, packet);
+	skip_count(handler->extension);
 	return spine_run_fallback(handler);
 }
 
@@ -55,6 +59,12 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 			continue;
 		}
 		if (unlikely(cpu->bucket.tokens < cost)) {
+			struct spine_extension *extension = at->handler->extension;
+
+			if (likely(cost != SPINE_COST_BARRED && !(extension->flags & OSNC_SPINE_FLAG_FAIL_CLOSED))) {
+				skip_count(extension);
+				continue;
+			}
 			verdict = skip(&frame, at->handler, packet);
 			if (verdict != OSNC_SPINE_PASS)
 				break;
