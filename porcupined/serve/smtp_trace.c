@@ -98,10 +98,11 @@ void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
 {
 	const struct trace_event event = event_init(NULL, in->c, in->user, in);
 	const bool stored = reason == SMTP_REASON_NONE;
+	const bool routine = stored || reason == SMTP_REASON_SIEVE || reason == SMTP_REASON_MILTER_REJECT;
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
-	keel_log(stored ? KEEL_LOG_INFO : KEEL_LOG_WARNING, stored ? "message stored" : "message not stored", "id",
+	keel_log(routine ? KEEL_LOG_INFO : KEEL_LOG_WARNING, stored ? "message stored" : "message not stored", "id",
 		 in->id, "protocol", event.protocol, "client", event.client, "from", event.sender, "to",
 		 n ? envelope_text(&in->envelope, targets->recipient) : "", "recipients",
 		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), stored ? NULL : "reason",
