@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Faults in a cluster of many shards. Most strike while a join or a drain is splitting shards and moving replicas."""
 import random
+import time
 
 from cluster import Failure
 from cluster_disk import Disk
 from cluster_faults import Faults
 
 STORM_FAULTS = 12
+DRAINED_SECONDS = 3
 SLOW_MESSAGES = 25
 SPREAD_SIZE = 20 << 10  # bytes; a smaller body stays at home
 
@@ -72,6 +74,15 @@ class ChangingFaults(Faults):
 
 	def service_require(self, nodes):
 		super().service_require(self.rng.sample(nodes, min(2, len(nodes))))
+
+	def death_await(self, victim):
+		"""A drained node may never write again, so its power can also go while it is idle."""
+		if victim is self.drained:
+			deadline = time.monotonic() + DRAINED_SECONDS
+			while victim.running() and time.monotonic() < deadline:
+				time.sleep(0.002)
+			victim.process.kill()
+		super().death_await(victim)
 
 	def wipe(self, victim):
 		super().wipe(victim)
