@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A porcupined of a test's own, with TLS, and its mailboxes read back. All of it is in one folder."""
+import fcntl
 import os
 import poplib
-import random
 import re
 import signal
 import socket
@@ -13,6 +13,8 @@ import time
 
 BUILD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
 DOMAIN = "interop.example"
+PORTS = range(10000, 22000)  # tests/lib/cluster has those above
+PORT_COUNTER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", "next-port")
 SCALE = float(os.environ.get("OSNC_TIME_SCALE", "1"))  # of the limits that tell a timer from a hang
 REMOTE = os.environ.get("OSNC_REMOTE") == "1"  # the server is a cluster's member without any replica: see remote.test
 
@@ -43,6 +45,15 @@ class Failure(Exception):
 	"""What makes a test red."""
 
 
+def port_next():
+	"""Ports are given out in turn: cases that run at once must not choose the same one before either has bound it."""
+	with open(os.open(PORT_COUNTER, os.O_RDWR | os.O_CREAT, 0o644), "r+b", buffering=0) as file:
+		fcntl.flock(file, fcntl.LOCK_EX)
+		turn = (int.from_bytes(file.read(2), "little") + 1) % len(PORTS)
+		os.pwrite(file.fileno(), turn.to_bytes(2, "little"), 0)
+	return PORTS[turn]
+
+
 def free_ports(names):
 	"""Of those that no outgoing connection gets: nobody takes one before the server has it, or while it is restarted."""
 	sockets = {}
@@ -50,7 +61,7 @@ def free_ports(names):
 		while name not in sockets:
 			sock = socket.socket()
 			try:
-				sock.bind(("127.0.0.1", random.randrange(10000, 32768)))
+				sock.bind(("127.0.0.1", port_next()))
 				sockets[name] = sock
 			except OSError:
 				sock.close()

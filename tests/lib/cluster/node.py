@@ -45,7 +45,7 @@ def wait_for(what, condition, limit=LIMIT, interval=0.05):
 def port_allocate():
 	"""Stays below the ephemeral range, where a client could take the port of a node that is down."""
 	while True:
-		port = random.SystemRandom().randrange(10000, 32768)
+		port = random.SystemRandom().randrange(22000, 32768)
 		with socket.socket() as probe, contextlib.suppress(OSError):
 			probe.bind(("127.0.0.1", port))
 			if port not in ports_taken:
