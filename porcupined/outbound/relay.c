@@ -105,6 +105,27 @@ static void give_up_domain(struct relay *r)
 	dispatch_fail(r->o, r->to, &r->trouble);
 }
 
+/* Ends a relay that has no server left. Its message must get an outcome, or the next relay would repeat it at once. */
+static void relay_fail(struct relay *r)
+{
+	const bool message_suspect = r->n && !r->throttled;
+	/* Some servers answer 421 to one connection too many: the other connections then take the message. */
+	const bool surplus = r->throttled && r->to->relays > 1;
+
+	if (message_suspect)
+		r->to->broken++;
+	/* If all servers went away at this message, other messages get a try of their own, unless it goes on so. */
+	if (!message_suspect || r->to->broken > BROKEN_MOST)
+		give_up_domain(r);
+	if (r->n && !surplus) {
+		for (size_t i = 0; i < r->n; i++)
+			r->outcomes[i] = r->trouble.outcome;
+		settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
+		r->n = 0;
+	}
+	end(r);
+}
+
 /* The session is over. */
 static void closed(struct relay *r)
 {
@@ -122,8 +143,7 @@ static void closed(struct relay *r)
 	if (trouble->fate != SMTP_FATE_REFUSED || r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		remember(r, trouble);
 	if (trouble->fate == SMTP_FATE_REFUSED) {
-		give_up_domain(r);
-		end(r);
+		relay_fail(r);
 		return;
 	}
 	next_server(r);
@@ -393,15 +413,7 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 	/* what a server said tells more than that another one was not found */
 	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		r->trouble.outcome = hosts->trouble;
-	/* all servers went away at this message: others get a try of their own, unless it goes on so */
-	if (!r->n || ++r->to->broken > BROKEN_MOST)
-		give_up_domain(r);
-	for (size_t i = 0; i < r->n; i++)
-		r->outcomes[i] = r->trouble.outcome;
-	if (r->n)
-		settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
-	r->n = 0;
-	end(r);
+	relay_fail(r);
 }
 
 void relay_start(struct outbound *o, struct destination *d)

@@ -46,6 +46,7 @@ struct relay {
 	bool ended;      /* nothing more comes from the server */
 	bool plain;      /* TLS has failed with this server: without it */
 	bool unreadable; /* the message under way is: that is not the server's fault */
+	bool throttled;  /* the last server that was offered the message answered 421 */
 	bool progress;   /* a server has decided on a message */
 };
 

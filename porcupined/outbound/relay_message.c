@@ -255,11 +255,12 @@ static bool is_open(const struct relay *r, const struct smtp_outcome *outcome)
 	       !strcmp(outcome->text, trouble->text);
 }
 
-/* The outcomes are there. Who has none stays for the next server, which may digest what this one could not; but where the server only says that
- * it goes, it is not the message's fault. */
+/*
+ * Settles the recipients that have an outcome. The others stay with the relay for the next server: in a cluster a
+ * released entry is not due until its claim has been cleared, so it would miss that server, and its back-off too.
+ */
 void relay_message_done(struct relay *r)
 {
-	const bool stay = !smtp_client_trouble(r->client)->code;
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	size_t n = 0, left = 0;
@@ -269,13 +270,12 @@ void relay_message_done(struct relay *r)
 		if (!is_open(r, &r->outcomes[i])) {
 			items[n] = r->items[i];
 			outcomes[n++] = r->outcomes[i];
-		} else if (stay) {
-			r->items[left++] = r->items[i];
 		} else {
-			dispatch_release(r->items[i], dispatch_now());
+			r->items[left++] = r->items[i];
 		}
 	}
 	r->n = left;
+	r->throttled = smtp_client_trouble(r->client)->code == 421;
 	r->sending = r->unreadable = false;
 	if (!n)
 		return;
