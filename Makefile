@@ -68,13 +68,17 @@ OBJS :=
 # The .mk that calls a macro below: what it lists changes with it.
 here = $(lastword $(MAKEFILE_LIST))
 
+# The C files beside that .mk.
+sources = $(sort $(wildcard $(dir $(here))*.c))
+
 # $(call objs,SOURCES): the objects of a list of .c files in this variant
 objs = $(patsubst %.c,$(B)/%.o,$(1))
 
-# $(call library,NAME,SOURCES): a static archive $(B)/lib/libNAME.a
+# $(call library,NAME,SOURCES): a static archive $(B)/lib/libNAME.a. It depends on its directory, which changes
+# when a source is removed.
 define library
 OBJS += $(call objs,$(2))
-$(B)/lib/lib$(1).a: $(call objs,$(2)) $(here)
+$(B)/lib/lib$(1).a: $(call objs,$(2)) $(here) $(dir $(here))
 endef
 
 # $(call program,NAME,SOURCES,ARCHIVES (names of libraries above),PACKAGES (pkg-config),LDLIBS): $(B)/bin/NAME
@@ -108,7 +112,8 @@ endef
 all: programs
 
 include $(wildcard install.mk)
-include $(sort $(wildcard tools/lib/*/*.mk) $(wildcard porcupined/*.mk) $(wildcard tools/*/*.mk) \
+include $(sort $(wildcard tools/lib/*/*.mk) $(shell find porcupined tests/unit -name '*.mk' 2>/dev/null) \
+	$(wildcard tools/*/*.mk) \
 	$(wildcard kmod/*.mk) $(wildcard bpf/*.mk) $(wildcard daemons/*/*.mk) $(wildcard jvm-broker/*.mk) \
 	$(wildcard tests/*/*.mk) $(wildcard Documentation/*.mk))
 

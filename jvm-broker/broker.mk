@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-BROKER := $(patsubst %,jvm-broker/broker/%.c,absent attestation cache cds central central_control check checksum console control \
-	digest directory domain fetch gradle jar jdk_index launch lookup main manifest member metrics order page path policy product \
-	repack report roster server settings signature signer site state upstream)
+BROKER := $(sort $(wildcard jvm-broker/broker/*.c jvm-broker/broker/central/*.c))
 $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge universe verify classfile security policy wire keel,\
 	libevent libevent_openssl libevent_pthreads libssl libcrypto libconfig jansson libsystemd libdeflate libcurl,))
 $(eval $(call install_program,jvm-broker,$(SBINDIR)))

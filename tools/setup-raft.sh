@@ -3,7 +3,7 @@
 # The part of tools/setup that finds or builds one exact release of libraft.
 set -euo pipefail
 
-# The rules in porcupined/replica/ correct the faults of exactly this release. Debian 12's own 0.15 is unsafe.
+# The rules in porcupined/cluster/raft/ correct the faults of exactly this release. Debian 12's own 0.15 is unsafe.
 raft_version=0.22.1
 raft_suite=trixie
 raft_from_source=0

@@ -3,7 +3,7 @@
 #ifndef JVM_BROKER_BROKER_H
 #define JVM_BROKER_BROKER_H
 
-#include "jvm-broker/broker/console.h"
+#include "jvm-broker/broker/central/console.h"
 #include "jvm-broker/broker/order.h"
 #include "jvm-broker/broker/server.h"
 #include "tools/lib/keel/control.h"

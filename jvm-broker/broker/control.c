@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "jvm-broker/broker/broker.h"
-#include "jvm-broker/broker/central_control.h"
+#include "jvm-broker/broker/central/control.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "jvm-broker/broker/console.h"
+#include "jvm-broker/broker/central/console.h"
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"

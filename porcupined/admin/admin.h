@@ -9,7 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "porcupined/admin/attempt.h"
+#include "porcupined/mail/queue/attempt.h"
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/buffer.h"
 

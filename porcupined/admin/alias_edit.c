@@ -5,7 +5,7 @@
 
 #include "porcupined/admin/alias_state.h"
 #include "porcupined/auth/srs.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NOTES_MAX 1000

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs backup and restore. */
-#include "porcupined/transfer/backup.h"
+#include "porcupined/admin/transfer/backup.h"
 
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/dkim/ring.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/filter/dkim/ring.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"

@@ -4,7 +4,7 @@
 #define PORCUPINED_ADMIN_LIST_H
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/list/state.h"
+#include "porcupined/mail/list/state.h"
 
 /* Loads the list that the member "address" names. Returns 0, or -errno with error. */
 int admin_list_load(const struct admin *admin, json_t *request, struct list_state *state, struct keel_buffer *error);

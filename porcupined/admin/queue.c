@@ -6,7 +6,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define LIST_MOST 1000          /* entries in an answer: a line of the control socket holds a MiB */

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/script/script.h"
+#include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/files.h"

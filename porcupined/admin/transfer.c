@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/admin/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int text_optional(json_t *request, const char *name, const char **out, struct keel_buffer *error)

@@ -6,7 +6,7 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */

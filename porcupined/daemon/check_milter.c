@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "porcupined/daemon/check.h"
-#include "porcupined/milter/milter.h"
+#include "porcupined/protocol/milter/milter.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/settings.h"
 #include "tools/lib/keel/cleanup.h"

@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
-#include "porcupined/daemon/cluster.h"
+#include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/key_watch.h"
-#include "porcupined/daemon/replicas.h"
+#include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/review.h"
-#include "porcupined/list/list.h"
+#include "porcupined/delivery/list/list.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "porcupined/auth/password.h"
-#include "porcupined/daemon/cluster.h"
+#include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/sampler.h"
-#include "porcupined/dashboard/page.h"
+#include "porcupined/admin/dashboard/page.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"

@@ -9,7 +9,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
-#include "porcupined/member/member.h"
+#include "porcupined/cluster/member/member.h"
 #include "porcupined/net/listener.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/site.h"

@@ -10,10 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/list/list.h"
+#include "porcupined/delivery/list/list.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
-#include "porcupined/daemon/cluster.h"
+#include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
@@ -28,7 +28,7 @@
 #include "porcupined/serve/managesieve_server.h"
 #include "porcupined/serve/pop3_server.h"
 #include "porcupined/serve/smtp_server.h"
-#include "porcupined/trace/trace.h"
+#include "porcupined/node/trace/trace.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"

@@ -4,9 +4,9 @@
 #define PORCUPINED_DELIVERY_ENVELOPE_H
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/queue/queue.h"
-#include "porcupined/smtp/dsn.h"
-#include "porcupined/trace/event.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/protocol/smtp/dsn.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/arena.h"
 
 #define ENVELOPE_TARGETS_MAX 65000u /* a transaction of the store has 65535 records */

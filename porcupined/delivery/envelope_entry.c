@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/delivery/envelope.h"
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 

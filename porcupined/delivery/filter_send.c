@@ -9,7 +9,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "porcupined/delivery/filter_owner.h"
-#include "porcupined/dkim/dkim.h"
+#include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -7,8 +7,8 @@
 #define PORCUPINED_DELIVERY_POSTING_H
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/queue/queue.h"
-#include "porcupined/smtp/dsn.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/protocol/smtp/dsn.h"
 
 struct node;
 struct posting;

@@ -5,7 +5,7 @@
 
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/node/rules.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/smtp/smtp.h"
 
 struct recipient {
 	struct mail_resolve resolve;

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-#include "porcupined/sieve/sieve.h"
+#include "porcupined/filter/sieve/sieve.h"
 #include "porcupined/mail/mail.h"
 
 #define SCRIPT_CACHE_BYTES (64u << 20)

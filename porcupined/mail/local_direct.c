@@ -6,7 +6,7 @@
 
 #include "porcupined/mail/local_command.h"
 #include "porcupined/mail/spool.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/handover.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"

@@ -7,7 +7,6 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/backend.h"
-#include "porcupined/mail/replicated.h"
 #include "tools/lib/keel/cleanup.h"
 
 uint64_t mail_now(void)

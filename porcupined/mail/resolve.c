@@ -11,7 +11,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "porcupined/mail/quota.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 

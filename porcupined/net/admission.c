@@ -5,7 +5,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/net/proxy.h"
-#include "porcupined/trace/event.h"
+#include "porcupined/node/trace/event.h"
 
 void admission_report(const struct connection *c, const char *reason)
 {

@@ -6,7 +6,7 @@
 #include <netinet/in.h>
 #include <stddef.h>
 
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 
 struct event_base;
 struct resolver;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/log.h"

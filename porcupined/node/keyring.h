@@ -6,7 +6,7 @@
 #ifndef PORCUPINED_NODE_KEYRING_H
 #define PORCUPINED_NODE_KEYRING_H
 
-#include "porcupined/dkim/ring.h"
+#include "porcupined/filter/dkim/ring.h"
 
 struct keyring;
 struct mail;

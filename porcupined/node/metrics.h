@@ -3,10 +3,10 @@
 #ifndef PORCUPINED_NODE_METRICS_H
 #define PORCUPINED_NODE_METRICS_H
 
-#include "porcupined/imap/imap.h"
-#include "porcupined/managesieve/managesieve.h"
-#include "porcupined/pop3/pop3.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/imap/imap.h"
+#include "porcupined/protocol/managesieve/managesieve.h"
+#include "porcupined/protocol/pop3/pop3.h"
+#include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/metric.h"
 
 /* clang-format off */

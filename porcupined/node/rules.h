@@ -10,13 +10,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/settings.h"
-#include "porcupined/managesieve/managesieve.h"
-#include "porcupined/pop3/pop3.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/managesieve/managesieve.h"
+#include "porcupined/protocol/pop3/pop3.h"
+#include "porcupined/protocol/smtp/smtp.h"
 #include "porcupined/store/types.h"
 
 struct tls;

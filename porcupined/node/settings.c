@@ -9,7 +9,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/networks.h"
 #include "porcupined/node/smarthost.h"

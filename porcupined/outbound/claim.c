@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/log.h"
 
 struct claim {

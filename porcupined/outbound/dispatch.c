@@ -10,7 +10,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NOTICES "!"        /* the domain of entries with a notice */

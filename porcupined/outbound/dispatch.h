@@ -16,7 +16,7 @@
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/net/resolver.h"
-#include "porcupined/smtp/client.h"
+#include "porcupined/protocol/smtp/client.h"
 
 #define DISPATCH_JOBS_MAX 8      /* that run at once, without those of lists */
 #define DISPATCH_LIST_JOBS_MAX 4 /* each of another list */

@@ -11,7 +11,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/delivery/envelope.h"
-#include "porcupined/trace/event.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

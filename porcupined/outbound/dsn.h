@@ -4,7 +4,7 @@
 #define PORCUPINED_OUTBOUND_DSN_H
 
 #include "porcupined/outbound/dispatch.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 
 struct dsn;
 

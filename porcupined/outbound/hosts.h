@@ -7,7 +7,7 @@
 #define PORCUPINED_OUTBOUND_HOSTS_H
 
 #include "porcupined/net/resolver.h"
-#include "porcupined/smtp/client.h"
+#include "porcupined/protocol/smtp/client.h"
 
 #define HOSTS_EXCHANGES 10 /* that are tried */
 #define HOSTS_ADDRESSES 4  /* of each */

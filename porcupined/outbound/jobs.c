@@ -9,7 +9,7 @@
 
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/delivery/job.h"
-#include "porcupined/list/list.h"
+#include "porcupined/delivery/list/list.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -13,7 +13,7 @@
 #include "porcupined/outbound/queues.h"
 #include "porcupined/outbound/signing.h"
 #include "porcupined/node/tls.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_OUTBOUND_OUTBOUND_H
 #define PORCUPINED_OUTBOUND_OUTBOUND_H
 
-#include "porcupined/admin/attempt.h"
+#include "porcupined/mail/queue/attempt.h"
 #include "porcupined/node/node.h"
 
 struct outbound;

@@ -18,7 +18,7 @@
 #include "porcupined/outbound/relay.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -10,7 +10,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/relay.h"
-#include "porcupined/queue/queue.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

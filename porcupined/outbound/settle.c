@@ -9,8 +9,8 @@
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/dsn.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/queue/queue.h"
-#include "porcupined/trace/event.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -4,7 +4,7 @@
 #define PORCUPINED_SERVE_FILTER_CALL_H
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/milter/milter.h"
+#include "porcupined/protocol/milter/milter.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/net/resolver.h"
 

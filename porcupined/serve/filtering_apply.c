@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/serve/filtering_state.h"
-#include "porcupined/smtp/path.h"
+#include "porcupined/protocol/smtp/path.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/serve/compress.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"

@@ -8,7 +8,7 @@
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/serve/incoming_script.h"
 #include "porcupined/serve/submission.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/smtp/smtp.h"
 
 #define INCOMING_MESSAGE_ID_MAX 256
 

@@ -5,9 +5,9 @@
 
 #include <pthread.h>
 
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/mail/mail.h"
-#include "porcupined/node/parse_cache.h"
+#include "porcupined/serve/parse_cache.h"
 #include "porcupined/serve/recent.h"
 
 struct mailstore {

@@ -4,16 +4,16 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/managesieve/managesieve.h"
+#include "porcupined/protocol/managesieve/managesieve.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/script/script.h"
+#include "porcupined/mail/script/script.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/plaintext.h"
 #include "tools/lib/keel/cleanup.h"
 
 _Static_assert(SCRIPT_NAME_MAX == 434 && SCRIPT_COUNT_MAX == 32 && SIEVE_SCRIPT_MAX == 256 << 10,
-	       "managesieve/reason.h states these limits");
+	       "protocol/managesieve/reason.h states these limits");
 
 struct managesieve_server {
 	struct connection c;

@@ -12,7 +12,7 @@
 #include "porcupined/serve/plaintext.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/pop3/pop3.h"
+#include "porcupined/protocol/pop3/pop3.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -6,7 +6,7 @@
 #ifndef PORCUPINED_SERVE_RECENT_H
 #define PORCUPINED_SERVE_RECENT_H
 
-#include "porcupined/imap/imap.h"
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/mail/mail.h"
 
 struct recent_mark {

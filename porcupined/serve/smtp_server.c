@@ -15,7 +15,7 @@
 #include "porcupined/delivery/recipient.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "porcupined/serve/submission.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "porcupined/net/loop.h"
-#include "porcupined/trace/event.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/log.h"
 
 #define SHOWN_MAX 1024 /* bytes of an address */

@@ -7,7 +7,7 @@
 #define PORCUPINED_SERVE_SUBMISSION_H
 
 #include "porcupined/serve/login.h"
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/smtp/smtp.h"
 
 struct rules;
 

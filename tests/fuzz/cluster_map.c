@@ -2,7 +2,7 @@
 /* The cluster map and its commands, each preceded by its length. Whatever they do, the map must stay readable. */
 #include <stdlib.h>
 
-#include "porcupined/cluster/report.h"
+#include "porcupined/cluster/placement/report.h"
 #include "tools/lib/keel/cursor.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

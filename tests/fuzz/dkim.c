@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <openssl/evp.h>
 
-#include "porcupined/dkim/ring.h"
+#include "porcupined/filter/dkim/ring.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BUFFER KEEL_CLEANUP(keel_buffer_free) struct keel_buffer

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "tests/fuzz/imap_reply.h"
-#include "tests/unit/imap/backend.h"
+#include "tests/unit/protocol/imap/backend.h"
 
 #define OPENING 8
 #define ERRORS 9

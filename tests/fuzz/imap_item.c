@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/imap/thread.h"
+#include "porcupined/protocol/imap/thread.h"
 #include "porcupined/message/preview.h"
 #include "tools/lib/keel/credential.h"
 

@@ -1,3 +1,3 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call fuzzer,imap_item,tests/fuzz/imap_item.c $(patsubst %,porcupined/imap/%.c,content item order part thread) \
+$(eval $(call fuzzer,imap_item,tests/fuzz/imap_item.c $(patsubst %,porcupined/protocol/imap/%.c,content item order part thread) \
 	$(IMAP_SHOWN) $(IMAP_KEEL) $(MESSAGE),,-lunistring))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(eval $(call fuzzer,import_mbox,tests/fuzz/import_mbox.c \
-	$(patsubst %,porcupined/transfer/%.c,decompress folder import_labels import_mbox mbox) \
+	$(patsubst %,porcupined/admin/transfer/%.c,decompress folder import_labels import_mbox mbox) \
 	$(patsubst %,porcupined/message/%.c,charset date transfer utf7 utf8 word) \
 	$(patsubst %,tools/lib/keel/%.c,buffer cleanup),libzstd,$(TRANSFER_LIBS)))
 $(eval $(call fuzzer,import_files,tests/fuzz/import_files.c porcupined/admin/passwd_file.c \
-	$(patsubst %,porcupined/transfer/%.c,decompress uidlist) $(patsubst %,porcupined/auth/%.c,crypt password scheme) \
+	$(patsubst %,porcupined/admin/transfer/%.c,decompress uidlist) $(patsubst %,porcupined/auth/%.c,crypt password scheme) \
 	$(patsubst %,tools/lib/keel/%.c,base64 buffer cleanup),libzstd libcrypto,-lcrypt -largon2 $(TRANSFER_LIBS)))

@@ -5,8 +5,8 @@
 
 #include "porcupined/admin/passwd_file.h"
 #include "porcupined/auth/password.h"
-#include "porcupined/transfer/decompress.h"
-#include "porcupined/transfer/uidlist.h"
+#include "porcupined/admin/transfer/decompress.h"
+#include "porcupined/admin/transfer/uidlist.h"
 #include "tools/lib/keel/cleanup.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "porcupined/transfer/folder.h"
-#include "porcupined/transfer/import.h"
+#include "porcupined/admin/transfer/folder.h"
+#include "porcupined/admin/transfer/import.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

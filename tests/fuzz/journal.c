@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/journal/format.h"
+#include "porcupined/cluster/journal/format.h"
 #include "porcupined/store/crc32c.h"
 #include "tests/sim/disk.h"
 

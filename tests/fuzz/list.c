@@ -2,7 +2,7 @@
 /* The input is a message, a file of members, a recipient and a stored record. A post must keep its body and loop once. */
 #include <stdlib.h>
 
-#include "porcupined/list/core/message.h"
+#include "porcupined/filter/list/message.h"
 #include "tools/lib/keel/credential.h"
 
 #define NOW 1800000000

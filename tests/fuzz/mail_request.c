@@ -5,8 +5,8 @@
  */
 #include <stdlib.h>
 
-#include "porcupined/mail/request.h"
-#include "porcupined/mail/rows.h"
+#include "porcupined/cluster/router/request.h"
+#include "porcupined/cluster/router/rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

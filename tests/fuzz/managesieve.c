@@ -5,7 +5,7 @@
  */
 #include <assert.h>
 
-#include "porcupined/managesieve/managesieve.h"
+#include "porcupined/protocol/managesieve/managesieve.h"
 
 #define SCRIPT_MAX 64
 

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "tests/unit/milter/replay.h"
+#include "tests/unit/protocol/milter/replay.h"
 
 #define RECEIVED "Received: by mx\r\n"
 #define HEADER RECEIVED "Subject: one\r\n\ttwo\r\nX-Spam: Yes\r\nReceived: by other\r\n"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "tools/lib/keel/cursor.h"
-#include "tools/nat64ctl/clat/clat.h"
+#include "tools/nat64ctl/clat/core/clat.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/nat64ctl/history.h"
+#include "tools/nat64ctl/log/history.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 /* The wire format between nodes: a stream of frames. Every frame that decodes must encode to the same bytes. */
 #include <stdlib.h>
 
-#include "porcupined/peer/frame.h"
+#include "porcupined/cluster/transport/core/frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

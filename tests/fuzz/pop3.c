@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/pop3/pop3.h"
+#include "porcupined/protocol/pop3/pop3.h"
 
 #define OPENING 8
 #define MESSAGES 6

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "porcupined/net/proxy.h"
-#include "porcupined/trace/record.h"
+#include "porcupined/node/trace/record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

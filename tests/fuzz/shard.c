@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "porcupined/shard/state.h"
+#include "porcupined/cluster/shard/state.h"
 #include "tests/sim/disk.h"
 #include "tools/lib/keel/cursor.h"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "porcupined/message/field.h"
-#include "porcupined/sieve/sieve.h"
+#include "porcupined/filter/sieve/sieve.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 

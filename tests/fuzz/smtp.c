@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/smtp/smtp.h"
+#include "porcupined/protocol/smtp/smtp.h"
 
 #define OPENING 8
 #define RECIPIENTS 4

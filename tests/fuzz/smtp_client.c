@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/smtp/client.h"
+#include "porcupined/protocol/smtp/client.h"
 
 #define OPENING 4
 #define RECIPIENTS 3

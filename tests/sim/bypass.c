@@ -3,7 +3,7 @@
  * Disables one driver rule. sim.mk links with --wrap, so the driver's calls of replica_rule_X() arrive here; the
  * product's objects are unchanged.
  */
-#include "porcupined/replica/rule.h"
+#include "porcupined/cluster/raft/rule.h"
 #include "tests/sim/sim.h"
 
 /* Declares real_X() and bypass_X() under the names that the linker expects. */

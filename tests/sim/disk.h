@@ -3,7 +3,7 @@
 #ifndef TESTS_SIM_DISK_H
 #define TESTS_SIM_DISK_H
 
-#include "porcupined/journal/disk.h"
+#include "porcupined/cluster/journal/disk.h"
 #include "tools/lib/keel/buffer.h"
 
 struct sim_file {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A member of a shard: what the daemon does around the shard's functions. */
-#include "porcupined/shard/state.h"
+#include "porcupined/cluster/shard/state.h"
 #include "tests/sim/shard.h"
 
 static void member_set_entry(struct sim_replica *member, uint64_t index)

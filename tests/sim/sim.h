@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/peer/frame.h"
-#include "porcupined/replica/replica.h"
-#include "porcupined/shard/shard.h"
+#include "porcupined/cluster/transport/core/frame.h"
+#include "porcupined/cluster/raft/replica.h"
+#include "porcupined/cluster/shard/shard.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/random.h"
 

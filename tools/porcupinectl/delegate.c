@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/transfer/backup.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 

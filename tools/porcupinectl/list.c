@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "porcupined/auth/address.h"
-#include "porcupined/list/core/list.h"
+#include "porcupined/filter/list/list.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"

@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "porcupined/script/script.h"
+#include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 #include "tools/porcupinectl/command.h"

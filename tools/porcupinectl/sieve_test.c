@@ -5,7 +5,7 @@
 
 #include "porcupined/message/address.h"
 #include "porcupined/message/message.h"
-#include "porcupined/sieve/sieve.h"
+#include "porcupined/filter/sieve/sieve.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/text.h"

@@ -2,7 +2,7 @@
 /* Request and output of the trace command. */
 #include <time.h>
 
-#include "porcupined/trace/event.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/porcupinectl/command.h"
 
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)

@@ -11,7 +11,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "porcupined/smtp/client.h"
+#include "porcupined/protocol/smtp/client.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CONNECTS_PER_SECOND 10

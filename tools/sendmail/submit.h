@@ -3,7 +3,7 @@
 #ifndef SENDMAIL_SUBMIT_H
 #define SENDMAIL_SUBMIT_H
 
-#include "porcupined/smtp/dsn.h"
+#include "porcupined/protocol/smtp/dsn.h"
 #include "tools/sendmail/compose.h"
 
 struct job {

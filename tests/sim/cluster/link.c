@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The links between nodes. A packet is what one round sends to one peer; packets arrive in order, or not at all. */
-#include "porcupined/shard/state.h"
+#include "porcupined/cluster/shard/state.h"
 #include "porcupined/store/crc32c.h"
 #include "tests/sim/cluster/world.h"
 

@@ -3,7 +3,7 @@
 #ifndef TESTS_SIM_CLUSTER_MODEL_H
 #define TESTS_SIM_CLUSTER_MODEL_H
 
-#include "porcupined/cluster/plan.h"
+#include "porcupined/cluster/placement/plan.h"
 
 #define MODEL_ROUND_MS 500
 

@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/cluster/plan.h"
-#include "porcupined/peer/frame.h"
-#include "porcupined/shard/follow.h"
+#include "porcupined/cluster/placement/plan.h"
+#include "porcupined/cluster/transport/core/frame.h"
+#include "porcupined/cluster/shard/follow.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/random.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/auth/address.h"
-#include "tests/unit/mail/site.h"
+#include "tests/unit/cluster/router/site.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define WATCHED_MAX 1024

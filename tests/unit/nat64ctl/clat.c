@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tools/nat64ctl/clat/clat.h"
+#include "tools/nat64ctl/clat/core/clat.h"
 
 #include <arpa/inet.h>
 #include <check.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Who had a port, from lines of a log. The clock of the lines is in seconds of one minute: "00" to "59". */
-#include "tools/nat64ctl/history.h"
+#include "tools/nat64ctl/log/history.h"
 
 #include <arpa/inet.h>
 #include <check.h>

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/admin/transfer/transfer.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "porcupined/store/state.h"
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/admin/transfer/transfer.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

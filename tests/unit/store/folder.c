@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names of mailboxes as folders, and of folders as mailboxes. */
-#include "porcupined/transfer/folder.h"
+#include "porcupined/admin/transfer/folder.h"
 
 #include <check.h>
 #include <errno.h>

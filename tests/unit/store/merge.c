@@ -14,7 +14,7 @@
 #include "porcupined/store/handover.h"
 #include "porcupined/store/split.h"
 #include "porcupined/store/state.h"
-#include "porcupined/transfer/backup.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/proposer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -14,7 +14,7 @@
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/snapshot.h"
-#include "porcupined/transfer/backup.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/admin/transfer/transfer.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "porcupined/transfer/transfer.h"
+#include "porcupined/admin/transfer/transfer.h"
 #include "tests/unit/store/box.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/store/manifest.h"
-#include "porcupined/transfer/backup.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"

@@ -2,8 +2,6 @@
 # libkeel: what links it names the packages of the parts it uses (setting: libconfig; control: libevent, jansson;
 # http, post, worker: libevent; certificate: libcrypto; key_pair: libssl; web: libevent_openssl, libssl, jansson;
 # log, service: libsystemd; extack, netlink, rtnetlink: libnl-genl-3.0, whose headers have a folder of their own).
-KEEL := $(patsubst %,tools/lib/keel/%.c,arena base64 buffer certificate cleanup control control_client credential cursor descriptor endpoint extack \
-	files files_request html http key_pair log metric netlink \
-	option post preflight rtnetlink secret setting service service_check service_timeout service_user setting_file sort subcommand web worker)
+KEEL := $(sources)
 $(eval $(call library,keel,$(KEEL)))
 override CPPFLAGS += -isystem /usr/include/libnl3

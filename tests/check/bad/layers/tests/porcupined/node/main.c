@@ -1,2 +1,2 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "tests/unit/smtp/dialogue.h"
+#include "tests/unit/protocol/smtp/dialogue.h"

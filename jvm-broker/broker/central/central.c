@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/central/central.h"
+
+#include <errno.h>
+#include <event2/buffer.h>
+#include <event2/event.h>
+#include <event2/http.h>
+#include <event2/keyvalq_struct.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "jvm-broker/broker/central/cds.h"
+#include "jvm-broker/broker/central/launch.h"
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/base64.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
+#include "tools/lib/keel/log.h"
+
+#define BINARY "application/octet-stream"
+
+/* A request that waits for the next serial number */
+struct poll {
+	STAILQ_ENTRY(poll) link;
+	struct evhttp_request *request;
+	unsigned seconds;
+};
+
+struct call {
+	struct central *central;
+	struct evhttp_request *request;
+	const char *address;
+	struct evkeyvalq query;
+	json_t *body; /* of a POST */
+};
+
+void central_reply_text(struct evhttp_request *request, int status, const char *format, ...)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	va_list arguments;
+
+	va_start(arguments, format);
+	keel_buffer_vprintf(&text, format, arguments);
+	va_end(arguments);
+	keel_buffer_putc(&text, '\n');
+	keel_http_reply(request, status, "text/plain; charset=utf-8", text.data, text.len);
+}
+
+/* One line with the CMS signature in base64, then the document. NULL on failure. */
+static struct evbuffer *document_seal(const struct signer *signer, const json_t *document)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer signature = { 0 }, line = { 0 };
+	KEEL_AUTO_FREE char *text = json_dumps(document, JSON_COMPACT);
+	struct evbuffer *sealed;
+
+	if (!text || signer_sign(signer, (const uint8_t *)text, strlen(text), &signature) ||
+	    keel_base64_write(signature.data, signature.len, &line) || !keel_buffer_text(&line))
+		return NULL;
+	sealed = evbuffer_new();
+	if (sealed && evbuffer_add_printf(sealed, "%s\n%s", keel_buffer_text(&line), text) < 0)
+		evbuffer_free(keel_take(sealed));
+	return sealed;
+}
+
+/* All clients share the bytes of sealed. */
+static void sealed_send(struct evhttp_request *request, struct evbuffer *sealed)
+{
+	if (!sealed || evbuffer_add_buffer_reference(evhttp_request_get_output_buffer(request), sealed)) {
+		central_reply_text(request, HTTP_INTERNAL, "cannot sign the response");
+		return;
+	}
+	evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Type", BINARY);
+	evhttp_send_reply(request, HTTP_OK, NULL, NULL);
+}
+
+void central_reply_sealed(const struct central *central, struct evhttp_request *request, const json_t *document)
+{
+	struct evbuffer *sealed = document_seal(central->site->signer, document);
+
+	sealed_send(request, sealed);
+	if (sealed)
+		evbuffer_free(sealed);
+}
+
+static void state_send(struct central *central, struct evhttp_request *request)
+{
+	if (!central->sealed)
+		central->sealed = document_seal(central->site->signer, central->state.published);
+	sealed_send(request, central->sealed);
+}
+
+static struct evhttp_request *poll_take(struct central *central)
+{
+	struct poll *poll = STAILQ_FIRST(&central->polls);
+	struct evhttp_request *request = poll->request;
+
+	STAILQ_REMOVE_HEAD(&central->polls, link);
+	free(poll);
+	return request;
+}
+
+void central_broadcast(struct central *central)
+{
+	if (central->sealed)
+		evbuffer_free(keel_take(central->sealed));
+	while (!STAILQ_EMPTY(&central->polls))
+		state_send(central, poll_take(central));
+}
+
+/* libevent keeps the request of a client that has gone until it is answered, so this also frees those. */
+static void polls_expire(evutil_socket_t fd, short what, void *arg)
+{
+	struct central *central = arg;
+	struct poll *poll;
+
+	STAILQ_FOREACH(poll, &central->polls, link)
+	poll->seconds++;
+	while (!STAILQ_EMPTY(&central->polls) && STAILQ_FIRST(&central->polls)->seconds >= central->poll_seconds)
+		evhttp_send_reply(poll_take(central), HTTP_NOCONTENT, NULL, NULL);
+}
+
+static const char *call_parameter(const struct call *call, const char *name)
+{
+	return evhttp_find_header(&call->query, name) ?: "";
+}
+
+static void serve_state(struct call *call)
+{
+	state_send(call->central, call->request);
+}
+
+static void serve_poll(struct call *call)
+{
+	const json_int_t serial = strtoll(call_parameter(call, "serial"), NULL, 10);
+	struct central *central = call->central;
+	struct poll *poll;
+
+	if (!roster_touch(&central->roster, call_parameter(call, "id"), serial)) {
+		central_reply_text(call->request, HTTP_NOTFOUND, "the client is not registered");
+		return;
+	}
+	if (serial < state_serial(&central->state)) {
+		state_send(central, call->request);
+		return;
+	}
+	poll = calloc(1, sizeof(*poll));
+	if (!poll) {
+		central_reply_text(call->request, HTTP_INTERNAL, "out of memory");
+		return;
+	}
+	poll->request = call->request;
+	STAILQ_INSERT_TAIL(&central->polls, poll, link);
+}
+
+/* Takes over fd. */
+static void file_send(struct evhttp_request *request, int fd, uint64_t size)
+{
+	if (!size || evbuffer_add_file(evhttp_request_get_output_buffer(request), fd, 0, (off_t)size)) {
+		close(fd);
+		keel_http_reply(request, size ? HTTP_INTERNAL : HTTP_OK, BINARY, "", 0);
+		return;
+	}
+	evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Type", BINARY);
+	evhttp_send_reply(request, HTTP_OK, NULL, NULL);
+}
+
+static void serve_jdk(struct call *call)
+{
+	const char *sha256 = call_parameter(call, "sha256");
+	const char *manifest = wire_text(call->central->jdks.manifests, sha256);
+	struct stat status;
+	int fd;
+
+	if (*manifest) {
+		keel_http_reply(call->request, HTTP_OK, "application/json", manifest, strlen(manifest));
+		return;
+	}
+	fd = open(wire_text(call->central->jdks.files, sha256), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd >= 0 && !fstat(fd, &status)) {
+		file_send(call->request, fd, (uint64_t)status.st_size);
+		return;
+	}
+	keel_close_at(&fd);
+	central_reply_text(call->request, HTTP_NOTFOUND, "no such file; reload the broker after changing a JDK");
+}
+
+static void serve_archive(struct call *call)
+{
+	struct cached archive;
+
+	if (cds_find(call->central, call_parameter(call, "key"), &archive))
+		file_send(call->request, archive.fd, archive.size);
+	else
+		central_reply_text(call->request, HTTP_NOTFOUND, "no such archive");
+}
+
+static void call_end(struct call *call, int ret)
+{
+	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
+
+	if (!ret) {
+		evhttp_send_reply(call->request, HTTP_NOCONTENT, NULL, NULL);
+	} else if (ret == -EINVAL) {
+		central_reply_text(call->request, HTTP_BADREQUEST, "the request is malformed");
+	} else {
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot store a client's report", "why", strerror(-ret), NULL);
+		central_reply_text(call->request, HTTP_INTERNAL, "cannot store the report: %s", strerror(-ret));
+	}
+}
+
+static void serve_register(struct call *call)
+{
+	call_end(call, roster_register(&call->central->roster, call->body, call->address));
+}
+
+static void serve_audit(struct call *call)
+{
+	call_end(call, roster_record(&call->central->roster, call->body, call->address));
+}
+
+static void serve_launch(struct call *call)
+{
+	launch_serve(call->central, call->request, call->body);
+}
+
+static const struct route {
+	enum evhttp_cmd_type method;
+	const char *name;
+	void (*serve)(struct call *call);
+} routes[] = {
+	{ EVHTTP_REQ_GET, "state", serve_state },
+	{ EVHTTP_REQ_GET, "poll", serve_poll },
+	{ EVHTTP_REQ_GET, "jdk", serve_jdk },
+	{ EVHTTP_REQ_GET, "archive", serve_archive },
+	{ EVHTTP_REQ_POST, "register", serve_register },
+	{ EVHTTP_REQ_POST, "audit", serve_audit },
+	{ EVHTTP_REQ_POST, "launch", serve_launch },
+};
+
+static bool request_is_authorized(const struct central *central, struct evhttp_request *request)
+{
+	const char *field = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+
+	return field && !strncasecmp(field, "Bearer ", 7) &&
+	       wire_secret_equal(field + 7, wire_text(central->state.access, "token"));
+}
+
+static void route_run(const struct route *route, struct call *call)
+{
+	struct evbuffer *input = evhttp_request_get_input_buffer(call->request);
+	const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(call->request));
+
+	if (route->method == EVHTTP_REQ_POST)
+		call->body = json_loadb((const char *)evbuffer_pullup(input, -1), evbuffer_get_length(input), 0, NULL);
+	if (evhttp_parse_query_str(query ?: "", &call->query) ||
+	    (route->method == EVHTTP_REQ_POST && !json_is_object(call->body)))
+		call_end(call, -EINVAL);
+	else
+		route->serve(call);
+	evhttp_clear_headers(&call->query);
+	json_decref(call->body);
+}
+
+void central_serve(struct central *central, struct evhttp_request *request, const char *address)
+{
+	const char *name = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) + strlen(WIRE_PREFIX);
+	struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+
+	evhttp_add_header(headers, "Cache-Control", "no-store");
+	if (!request_is_authorized(central, request)) {
+		evhttp_add_header(headers, "WWW-Authenticate", "Bearer");
+		central_reply_text(request, 401,
+				   "the token is not valid; get a new site file with dvmctl broker enroll");
+		return;
+	}
+	if (central->stopping) {
+		central_reply_text(request, HTTP_SERVUNAVAIL, "the broker is stopping");
+		return;
+	}
+	for (size_t i = 0; i < KEEL_COUNT(routes); i++)
+		if (routes[i].method == evhttp_request_get_command(request) && !strcmp(routes[i].name, name)) {
+			route_run(&routes[i], &(struct call){ central, request, address });
+			return;
+		}
+	central_reply_text(request, HTTP_NOTFOUND, "no such operation");
+}
+
+bool central_revokes(const struct central *central, const struct order_result *result)
+{
+	char served[WIRE_SHA256_SIZE], upstream[WIRE_SHA256_SIZE];
+
+	digest_text_of(&result->object->digests, DIGEST_SHA256, served);
+	digest_text(result->record->input, DIGEST_SHA256_LEN, upstream);
+	return state_is_revoked(&central->state, served) || state_is_revoked(&central->state, upstream);
+}
+
+int central_alloc(const struct broker_settings *settings, struct central **out, struct keel_buffer *error)
+{
+	struct central *central = calloc(1, sizeof(*central));
+
+	*out = central;
+	if (!central)
+		return -ENOMEM;
+	STAILQ_INIT(&central->polls);
+	/* an answer must come before the connection's idle timeout */
+	central->poll_seconds = settings->timeout / 2 < WIRE_POLL_SECONDS ? settings->timeout / 2 : WIRE_POLL_SECONDS;
+	return state_init(&central->state, settings->central_path, error)
+		       ?: roster_init(&central->roster, settings->central_path);
+}
+
+int central_start(struct central *central, struct event_base *base)
+{
+	central->timer = event_new(base, -1, EV_PERSIST, polls_expire, central);
+	return !central->timer || event_add(central->timer, &(struct timeval){ .tv_sec = 1 }) ? -ENOMEM : 0;
+}
+
+void central_configure(struct central *central, const struct broker_settings *settings, struct site *site)
+{
+	central->site = site;
+	central->archives = settings->archives;
+	central->roster.size_max = settings->audit_size;
+	json_decref(central->unarchivable);
+	central->unarchivable = json_object();
+	if (central->sealed)
+		evbuffer_free(keel_take(central->sealed));
+	jdk_index_scan(&central->jdks, central->state.directory);
+}
+
+void central_stop(struct central *central)
+{
+	central->stopping = true;
+	while (!STAILQ_EMPTY(&central->polls))
+		central_reply_text(poll_take(central), HTTP_SERVUNAVAIL, "the broker is stopping");
+}
+
+void central_free(struct central **at)
+{
+	struct central *central = keel_take(*at);
+
+	if (!central)
+		return;
+	if (central->timer)
+		event_free(central->timer);
+	if (central->sealed)
+		evbuffer_free(central->sealed);
+	json_decref(central->unarchivable);
+	jdk_index_exit(&central->jdks);
+	roster_exit(&central->roster);
+	state_exit(&central->state);
+	free(central);
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/central/launch.h"
+
+#include <event2/http.h>
+#include <stdlib.h>
+
+#include "jvm-broker/broker/central/cds.h"
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define LAUNCH_FILES_MAX 100000 /* of all launches in flight */
+
+struct launch_file {
+	struct launch *launch;
+	json_t *description; /* path; later sha256, upstream_sha256 and size */
+};
+
+struct launch {
+	struct central *central;
+	struct evhttp_request *request;
+	json_t *body, *jdk, *descriptions;
+	struct launch_file *files;
+	struct cached *objects; /* of the class path, kept open for an archive build */
+	size_t class_path_n;    /* the first files */
+	size_t pending;
+	bool attest;
+	int status; /* of the first failure; 0 = none */
+	struct keel_buffer error;
+};
+
+static void launch_fail(struct launch *launch, int status, const char *subject, const char *text, const char *detail)
+{
+	if (launch->status)
+		return;
+	launch->status = status;
+	keel_buffer_printf(&launch->error, "%s: %s%s%s", subject, text, *detail ? ": " : "", detail);
+}
+
+/* An archive depends on the JDK and on the name and content of each JAR of the class path. */
+static void launch_archive_key(const struct launch *launch, char key[WIRE_SHA256_SIZE])
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_printf(&text, "archive %s\n", wire_text(launch->jdk, "sha256"));
+	for (size_t i = 0; i < launch->class_path_n; i++)
+		keel_buffer_printf(&text, "%s %s\n", wire_text(launch->files[i].description, "sha256"),
+				   wire_text(launch->files[i].description, "path"));
+	wire_sha256(text.data, text.len, key);
+}
+
+static void launch_add_archive(struct launch *launch, json_t *document)
+{
+	struct central *central = launch->central;
+	char key[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
+	struct cached archive;
+
+	/* HotSpot does not archive the classes of signed JARs, which rewrite mode serves */
+	if (!central->archives || !launch->attest || !launch->class_path_n)
+		return;
+	launch_archive_key(launch, key);
+	if (cds_find(central, key, &archive)) {
+		digest_text_of(&archive.digests, DIGEST_SHA256, sha256);
+		json_object_set_new(document, "archive",
+				    json_pack("{s:s, s:s, s:I}", "key", key, "sha256", sha256, "size",
+					      (json_int_t)archive.size));
+		cached_close(&archive);
+	} else if (json_object_get(central->unarchivable, key)) {
+		return;
+	} else if (launch->objects) {
+		cds_build(central, &(struct cds_input){ key, wire_text(launch->jdk, "path"), launch->descriptions,
+							launch->objects, launch->class_path_n,
+							wire_text(launch->body, "classes") });
+	} else {
+		json_object_set_new(document, "wants_classes", json_true());
+	}
+}
+
+static void launch_reply(struct launch *launch)
+{
+	struct central *central = launch->central;
+	WIRE_AUTO_JSON json_t *document = NULL;
+	char request[WIRE_SHA256_SIZE];
+
+	wire_launch_digest(launch->body, request);
+	document = json_pack("{s:s, s:i, s:s, s:s, s:I, s:{s:s, s:s}, s:O}", "type", "launch", "format", WIRE_FORMAT,
+			     "request", request, "nonce", wire_text(launch->body, "nonce"), "serial",
+			     state_serial(&central->state), "jdk", "name", wire_text(launch->jdk, "name"), "sha256",
+			     wire_text(launch->jdk, "sha256"), "files", launch->descriptions);
+	launch_add_archive(launch, document);
+	central_reply_sealed(central, launch->request, document);
+}
+
+static void launch_put(struct launch *launch)
+{
+	if (--launch->pending)
+		return;
+	if (launch->status)
+		central_reply_text(launch->request, launch->status, "%s", keel_buffer_text(&launch->error) ?: "");
+	else
+		launch_reply(launch);
+	for (size_t i = 0; launch->objects && i < launch->class_path_n; i++)
+		cached_close(&launch->objects[i]);
+	launch->central->launch_files -= json_array_size(json_object_get(launch->body, "files"));
+	json_decref(launch->body);
+	json_decref(launch->jdk);
+	json_decref(launch->descriptions);
+	keel_buffer_free(&launch->error);
+	free(launch->objects);
+	free(launch->files);
+	free(launch);
+}
+
+static void description_fill(json_t *description, const struct digests *digests, const uint8_t *upstream, uint64_t size)
+{
+	char sha256[WIRE_SHA256_SIZE];
+
+	digest_text_of(digests, DIGEST_SHA256, sha256);
+	json_object_set_new(description, "sha256", json_string(sha256));
+	digest_text(upstream, DIGEST_SHA256_LEN, sha256);
+	json_object_set_new(description, "upstream_sha256", json_string(sha256));
+	json_object_set_new(description, "size", json_integer((json_int_t)size));
+}
+
+static void file_on_ordered(void *arg, struct order_result *result)
+{
+	struct launch_file *file = arg;
+	struct launch *launch = file->launch;
+	const size_t index = (size_t)(file - launch->files);
+	enum order_outcome outcome = result->outcome;
+
+	if (order_status(outcome) == HTTP_OK && central_revokes(launch->central, result))
+		outcome = ORDER_REVOKED;
+	if (order_status(outcome) != HTTP_OK) {
+		/* 403 and 404 are verdicts; after any other status the client may start from its cache */
+		const bool verdict = outcome == ORDER_CORRUPT || outcome == ORDER_REJECTED ||
+				     outcome == ORDER_UNREADABLE;
+
+		launch_fail(launch, verdict ? 403 : order_status(outcome), wire_text(file->description, "path"),
+			    order_text(outcome),
+			    outcome == ORDER_MISSING || outcome == ORDER_FAILED ? "" : result->why);
+	} else {
+		description_fill(file->description, &result->object->digests, result->record->input,
+				 result->object->size);
+		if (launch->objects && index < launch->class_path_n) {
+			launch->objects[index] = *result->object;
+			result->object->fd = -1;
+		}
+	}
+	launch_put(launch);
+}
+
+/* Class-Path names the runtime in the JAR's own directory. */
+static void launch_add_runtime(struct launch *launch, const char *name)
+{
+	const struct site_file *runtime = site_file(launch->central->site, PATH_RUNTIME);
+	const char *slash = strrchr(name, '/');
+	KEEL_AUTO_FREE char *path = disk_path("%.*s" PATH_RUNTIME_NAME, slash ? (int)(slash + 1 - name) : 0, name);
+	json_t *description;
+	size_t i;
+
+	json_array_foreach(launch->descriptions, i, description)
+		if (!strcmp(wire_text(description, "path"), path))
+			return;
+	description = json_pack("{s:s}", "path", path);
+	description_fill(description, &runtime->digests, runtime->digests.of[DIGEST_SHA256], runtime->octets.len);
+	json_array_append_new(launch->descriptions, description);
+}
+
+static void file_order(struct launch *launch, struct launch_file *file)
+{
+	const char *name = wire_text(file->description, "path");
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
+	struct site *site = launch->central->site;
+	const struct site_file *own;
+	enum path_reason reason;
+	struct path path;
+
+	keel_buffer_putc(&url, '/');
+	path_escape(name, &url);
+	reason = path_parse(keel_buffer_text(&url) ?: "", &path);
+	if (!reason && path.digest != DIGEST_KINDS)
+		reason = PATH_MALFORMED;
+	if (reason) {
+		launch_fail(launch, HTTP_BADREQUEST, name, path_reason_text(reason), "");
+		return;
+	}
+	own = site_file(site, path.kind);
+	if (own) {
+		description_fill(file->description, &own->digests, own->digests.of[DIGEST_SHA256], own->octets.len);
+		return;
+	}
+	if (site_maker(site, &path).class_path)
+		launch_add_runtime(launch, name);
+	launch->pending++;
+	orders_get(launch->central->orders, site, &path, false, file_on_ordered, file);
+}
+
+static void launch_order(struct launch *launch, const json_t *names)
+{
+	const size_t n = json_array_size(names);
+
+	launch->files = calloc(n + 1, sizeof(*launch->files));
+	if (launch->class_path_n && *wire_text(launch->body, "classes"))
+		launch->objects = calloc(launch->class_path_n, sizeof(*launch->objects));
+	for (size_t i = 0; launch->objects && i < launch->class_path_n; i++)
+		launch->objects[i].fd = -1;
+	if (!launch->files) {
+		launch_fail(launch, HTTP_INTERNAL, "launch", "out of memory", "");
+		return;
+	}
+	for (size_t i = 0; i < n; i++) {
+		launch->files[i] = (struct launch_file){
+			launch, json_pack("{s:s}", "path", json_string_value(json_array_get(names, i)) ?: "")
+		};
+		if (json_array_append_new(launch->descriptions, launch->files[i].description))
+			launch_fail(launch, HTTP_INTERNAL, "launch", "out of memory", "");
+	}
+	for (size_t i = 0; i < n && !launch->status; i++)
+		file_order(launch, &launch->files[i]);
+}
+
+void launch_serve(struct central *central, struct evhttp_request *request, json_t *body)
+{
+	const json_t *names = json_object_get(body, "files");
+	const size_t class_path_n = (size_t)wire_number(body, "class_path");
+	const char *wanted = wire_text(body, "jdk");
+	json_t *jdk = jdk_index_find(&central->jdks, wanted);
+	struct launch *launch;
+
+	if (json_array_size(names) > WIRE_JARS_MAX || class_path_n > json_array_size(names)) {
+		central_reply_text(request, HTTP_BADREQUEST, "the request is malformed or names more than %d files",
+				   WIRE_JARS_MAX);
+		return;
+	}
+	if (!state_policy(&central->state)) {
+		central_reply_text(request, HTTP_NOTFOUND, "no policy is published; run dvmctl broker publish FILE");
+		return;
+	}
+	if (!jdk) {
+		central_reply_text(
+			request, HTTP_NOTFOUND,
+			"no secured JDK%s%s is served; run dvmctl jdk secure JDK %s/jdk/%s and reload the broker",
+			*wanted ? " named " : "", wanted, central->state.directory, *wanted ? wanted : "NAME");
+		return;
+	}
+	if (central->launch_files + json_array_size(names) > LAUNCH_FILES_MAX) {
+		central_reply_text(request, HTTP_SERVUNAVAIL, "too many files are being prepared; try again");
+		return;
+	}
+	launch = malloc(sizeof(*launch));
+	if (!launch) {
+		central_reply_text(request, HTTP_INTERNAL, "out of memory");
+		return;
+	}
+	*launch = (struct launch){ .central = central,
+				   .request = request,
+				   .body = json_incref(body),
+				   .jdk = json_incref(jdk),
+				   .descriptions = json_array(),
+				   .class_path_n = class_path_n,
+				   .pending = 1,
+				   .attest = central->site->attest };
+	central->launch_files += json_array_size(names);
+	launch_order(launch, names);
+	launch_put(launch);
+}

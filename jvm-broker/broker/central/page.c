@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/central/page.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/html.h"
+
+#define PAGE_ROWS_MAX 200
+
+const char page_style[] = ".refused,.revoked,.unreachable,.outdated{color:var(--bad)}.running{color:var(--good)}\n";
+
+static void html(struct page *page, const char *markup, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, markup);
+	keel_html_vappend(&page->html, page->token, markup, arguments);
+	va_end(arguments);
+}
+
+static void page_begin(struct page *page, const char *title)
+{
+	static const char *const links[][2] = { { "/", "Clients" },
+						{ "/refusals", "Refusals" },
+						{ "/policy", "Policy" },
+						{ "/revocations", "Revocations" } };
+
+	html(page,
+	     "<!DOCTYPE html><html lang=en><meta charset=utf-8><meta name=viewport content='width=device-width'>"
+	     "<title>%s - jvm-broker</title><link rel=stylesheet href=/console.css><header><b>jvm-broker</b>",
+	     title);
+	for (size_t i = 0; page->user && i < KEEL_COUNT(links); i++)
+		html(page, "<a href='%s'%s>%s</a>", links[i][0], strcmp(title, links[i][1]) ? "" : " aria-current=page",
+		     links[i][1]);
+	if (page->user)
+		html(page, "<form method=post action=/logout>%f%s <button>Log out</button></form>", page->user);
+	html(page, "</header><main><h1>%s</h1>", title);
+	if (*page->error)
+		html(page, "<p class=error role=alert>%s</p>", page->error);
+}
+
+static void page_end(struct page *page)
+{
+	html(page, "</main></html>\n");
+}
+
+void page_failure(struct page *page)
+{
+	page_begin(page, "Error");
+	page_end(page);
+}
+
+void page_login(struct page *page)
+{
+	page_begin(page, "Log in");
+	html(page, "<form method=post action=/login class=login>%f"
+		   "<label>User<input name=user autocomplete=username required autofocus></label>"
+		   "<label>Password<input type=password name=password autocomplete=current-password required></label>"
+		   "<button>Log in</button></form>"
+		   "<p>To get a password, run <code>dvmctl broker password USER</code> on the broker's host.</p>");
+	page_end(page);
+}
+
+/* Does any text in the value contain the search term? */
+static bool value_matches(json_t *value, const char *search)
+{
+	const char *key;
+	json_t *member;
+	size_t i;
+
+	json_array_foreach(value, i, member)
+		if (value_matches(member, search))
+			return true;
+	json_object_foreach(value, key, member)
+		if (value_matches(member, search))
+			return true;
+	return !*search || (json_is_string(value) && strcasestr(json_string_value(value), search));
+}
+
+static void search_form(struct page *page)
+{
+	html(page, "<form><input type=search name=search value='%s' aria-label=Search> <button>Search</button></form>",
+	     page->search);
+}
+
+static void table_end(struct page *page, size_t matches, const char *none)
+{
+	html(page, "</table>");
+	if (!matches)
+		html(page, "<p>%s</p>", *page->search ? "Nothing matches the search." : none);
+	else if (matches > PAGE_ROWS_MAX)
+		html(page, "<p>Showing %d of %d. Search to see the others.</p>", (json_int_t)PAGE_ROWS_MAX,
+		     (json_int_t)matches);
+}
+
+static void client_status(struct page *page, const json_t *client)
+{
+	html(page, "<span class='%s'>%s</span>", roster_status(client), roster_status(client));
+	if (json_object_get(client, "exit_status"))
+		html(page, " with status %d", wire_number(client, "exit_status"));
+}
+
+static void client_serial(struct page *page, const json_t *client)
+{
+	const json_int_t serial = wire_number(client, "serial"), current = state_serial(page->state);
+
+	if (serial == current)
+		html(page, "current");
+	else
+		html(page, "<span class='%s'>%s (serial %d)</span>",
+		     json_object_get(client, "exit_status") ? "" : "outdated",
+		     serial < current ? "older" : "newer than the broker's", serial);
+}
+
+static void client_row(struct page *page, const json_t *client)
+{
+	html(page, "<tr><td><a href='/client?id=%s'>%s</a><td>%s<td>%s<td>%s<td>%d<td>", wire_text(client, "id"),
+	     *wire_text(client, "application") ? wire_text(client, "application") : "unnamed",
+	     wire_text(client, "host"), wire_text(client, "user"), wire_text(client, "jdk"),
+	     (json_int_t)json_array_size(json_object_get(client, "jars")));
+	client_status(page, client);
+	html(page, "<td>");
+	client_serial(page, client);
+	html(page, "<td>%t", wire_number(client, "seen"));
+}
+
+void page_clients(struct page *page)
+{
+	WIRE_AUTO_JSON json_t *matching = json_array();
+	size_t shown = 0;
+	const char *id;
+	json_t *client;
+
+	json_object_foreach(page->roster->clients, id, client)
+		if (value_matches(client, page->search))
+			json_array_append(matching, client);
+	page_begin(page, "Clients");
+	search_form(page);
+	html(page, "<table><tr><th>Application<th>Host<th>User<th>JDK<th>JARs<th>Status<th>Policy<th>Last seen (UTC)");
+	/* newest first, and those that have exited last */
+	for (int exited = 0; exited < 2; exited++)
+		for (size_t i = json_array_size(matching); i--;) {
+			client = json_array_get(matching, i);
+			if (!!json_object_get(client, "exit_status") == exited && shown++ < PAGE_ROWS_MAX)
+				client_row(page, client);
+		}
+	table_end(page, shown, "No client has registered. Start one with dvm-run --broker URL.");
+	page_end(page);
+}
+
+static void records_table(struct page *page, const char *id)
+{
+	size_t shown = 0;
+
+	html(page, "<table><tr><th>Time (UTC)<th>Client<th>Verdict<th>Domain<th>Operation<th>Target<th>Reason");
+	for (size_t i = json_array_size(page->roster->records); i--;) {
+		json_t *record = json_array_get(page->roster->records, i);
+		const char *verdict = wire_text(record, "verdict");
+
+		if ((id && strcmp(id, wire_text(record, "client")) != 0) || !value_matches(record, page->search) ||
+		    shown++ >= PAGE_ROWS_MAX)
+			continue;
+		html(page,
+		     "<tr><td>%t<td><a href='/client?id=%s'>%s on %s</a><td class='%s'>%s<td>%s<td>%s<td><code>%s</code><td>%s",
+		     wire_number(record, "time"), wire_text(record, "client"), wire_text(record, "application"),
+		     wire_text(record, "host"), strcmp(verdict, "refused") ? "" : "refused", verdict,
+		     wire_text(record, "domain"), wire_text(record, "operation"), wire_text(record, "target"),
+		     wire_text(record, "reason"));
+	}
+	table_end(page, shown, "There are no audit records.");
+}
+
+void page_refusals(struct page *page)
+{
+	page_begin(page, "Refusals");
+	search_form(page);
+	records_table(page, NULL);
+	page_end(page);
+}
+
+static void jars_table(struct page *page, const json_t *jars)
+{
+	json_t *jar;
+	size_t i;
+
+	html(page, "<h2>JARs</h2><table><tr><th>Path<th>SHA-256<th>Revocation");
+	json_array_foreach(jars, i, jar) {
+		const char *sha256 = wire_text(jar, "sha256");
+
+		html(page, "<tr><td>%s<td><code>%s</code><td>", wire_text(jar, "path"), sha256);
+		if (state_is_revoked(page->state, sha256))
+			html(page, "<span class=revoked>revoked</span>");
+		else
+			html(page,
+			     "<form method=post action=/revocations>%f<input type=hidden name=sha256 value='%s'>"
+			     "<input name=reason placeholder=Reason aria-label=Reason required> <button>Revoke</button></form>",
+			     sha256);
+	}
+	html(page, "</table>");
+}
+
+void page_client(struct page *page)
+{
+	const json_t *client = json_object_get(page->roster->clients, page->id);
+
+	page_begin(page, "Client");
+	if (client) {
+		html(page,
+		     "<dl><dt>Application<dd>%s<dt>Host<dd>%s<dt>Address<dd>%s<dt>User<dd>%s<dt>Process<dd>%d<dt>JDK<dd>%s"
+		     "<dt>Started (UTC)<dd>%t<dt>Last seen (UTC)<dd>%t<dt>Status<dd>",
+		     wire_text(client, "application"), wire_text(client, "host"), wire_text(client, "address"),
+		     wire_text(client, "user"), wire_number(client, "pid"), wire_text(client, "jdk"),
+		     wire_number(client, "started"), wire_number(client, "seen"));
+		client_status(page, client);
+		html(page, "<dt>Policy<dd>");
+		client_serial(page, client);
+		html(page, "</dl>");
+		jars_table(page, json_object_get(client, "jars"));
+	} else {
+		html(page, "<p>This client is no longer registered.</p>");
+	}
+	html(page, "<h2>Refusals</h2>");
+	records_table(page, page->id);
+	page_end(page);
+}
+
+void page_policy_version(const struct state *state, char out[WIRE_SHA256_SIZE])
+{
+	KEEL_AUTO_FREE char *text = disk_path("%s\n%s", wire_text(state->published, "mode"), state_policy(state) ?: "");
+
+	wire_sha256(text, strlen(text), out);
+}
+
+void page_policy(struct page *page)
+{
+	const bool audit = page->draft ? page->draft_audit
+				       : !strcmp(wire_text(page->state->published, "mode"), "audit");
+	char version[WIRE_SHA256_SIZE];
+
+	page_policy_version(page->state, version);
+	page_begin(page, "Policy");
+	if (state_policy(page->state))
+		html(page, "<p>Serial %d. The last change of policy or revocations was made by %s at %t UTC.</p>",
+		     state_serial(page->state), wire_text(page->state->published, "changed_by"),
+		     state_serial(page->state));
+	else
+		html(page,
+		     "<p>No policy is published, so clients cannot start. dvm-policy(5) describes the language.</p>");
+	/* the parser drops a newline after the start tag */
+	html(page,
+	     "<form method=post action=/policy>%f<input type=hidden name=version value='%s'>"
+	     "<textarea name=policy rows=16 spellcheck=false aria-label=Policy>\n%s</textarea>"
+	     "<label>Mode <select name=mode><option value=enforce>enforce: refuse and record"
+	     "<option value=audit%s>audit: only record</select></label><button>Publish</button></form>",
+	     version, page->draft ?: state_policy(page->state) ?: "", audit ? " selected" : "");
+	page_end(page);
+}
+
+void page_revocations(struct page *page)
+{
+	json_t *revoked = json_object_get(page->state->published, "revoked"), *entry;
+	const char *sha256;
+
+	page_begin(page, "Revocations");
+	html(page, "<p>A revoked JAR loses every right in running JVMs, and the broker no longer serves it.</p>"
+		   "<form method=post action=/revocations>%f<label>SHA-256 <input name=sha256 size=64 required></label>"
+		   "<label>Reason <input name=reason></label><button>Revoke</button></form>"
+		   "<table><tr><th>SHA-256<th>Reason<th>By<th>Time (UTC)<th>Action");
+	json_object_foreach(revoked, sha256, entry)
+		html(page,
+		     "<tr><td><a href='/?search=%s'><code>%s</code></a><td>%s<td>%s<td>%t<td><form method=post action=/unrevoke>"
+		     "%f<input type=hidden name=sha256 value='%s'><button>Withdraw</button></form>",
+		     sha256, sha256, wire_text(entry, "reason"), wire_text(entry, "by"), wire_number(entry, "time"),
+		     sha256);
+	html(page, "</table>");
+	if (!json_object_size(revoked))
+		html(page, "<p>No JAR is revoked.</p>");
+	page_end(page);
+}

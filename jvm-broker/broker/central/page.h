@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The console's pages. Each function appends a whole HTML document to page->html. */
+#ifndef JVM_BROKER_BROKER_CENTRAL_PAGE_H
+#define JVM_BROKER_BROKER_CENTRAL_PAGE_H
+
+#include "jvm-broker/broker/central/roster.h"
+#include "jvm-broker/broker/central/state.h"
+
+struct page {
+	const struct state *state;
+	const struct roster *roster;
+	const char *user;  /* NULL: not logged in */
+	const char *token; /* for forms */
+	const char *error; /* "" = none */
+	const char *id, *search;
+	const char *draft; /* a policy that was not published; NULL = none */
+	bool draft_audit;
+	struct keel_buffer html;
+};
+
+extern const char page_style[];
+
+void page_login(struct page *page);
+void page_clients(struct page *page);
+void page_client(struct page *page);
+void page_refusals(struct page *page);
+void page_policy(struct page *page);
+void page_revocations(struct page *page);
+void page_failure(struct page *page);
+
+/* Identifies the published policy and mode, so that the policy form detects a concurrent change. */
+void page_policy_version(const struct state *state, char out[WIRE_SHA256_SIZE]);
+
+#endif

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/central/roster.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ROSTER_NAME_MAX 256
+#define ROSTER_TEXT_MAX 1024
+#define ROSTER_TAIL (2 << 20) /* bytes of the audit file that are read at start */
+#define ROSTER_SILENCE_SECONDS (2 * WIRE_POLL_SECONDS + 10)
+
+static const char *const client_keys[] = { "host", "user", "application", NULL };
+static const char *const record_keys[] = { "verdict", "domain", "operation", "target", "type",
+					   "reason",  "jar",    "sha256",    NULL };
+
+static void records_keep(struct roster *roster, json_t *record)
+{
+	if (json_array_size(roster->records) >= ROSTER_RECORDS_MAX)
+		json_array_remove(roster->records, 0);
+	json_array_append(roster->records, record);
+}
+
+/* A partial line, at the start of the tail or left by a crash, does not parse and is skipped. */
+static void records_load(struct roster *roster, const char *path)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer tail = { 0 };
+	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	lseek(fd, -ROSTER_TAIL, SEEK_END);
+	if (disk_read_fd(fd, &tail) || !tail.len || !keel_buffer_text(&tail))
+		return;
+	for (char *rest = (char *)tail.data; rest;) {
+		WIRE_AUTO_JSON json_t *record = json_loads(strsep(&rest, "\n"), 0, NULL);
+
+		if (json_is_object(record))
+			records_keep(roster, record);
+	}
+}
+
+int roster_init(struct roster *roster, const char *directory)
+{
+	KEEL_AUTO_FREE char *rotated = disk_path("%s/audit.jsonl.1", directory);
+
+	roster->clients = json_object();
+	roster->records = json_array();
+	roster->path = disk_path("%s/audit.jsonl", directory);
+	records_load(roster, rotated);
+	records_load(roster, roster->path);
+	return roster->clients && roster->records ? 0 : -ENOMEM;
+}
+
+void roster_exit(struct roster *roster)
+{
+	json_decref(roster->clients);
+	json_decref(roster->records);
+	free(roster->path);
+}
+
+static void texts_copy(json_t *to, const json_t *from, const char *const *keys, size_t max)
+{
+	for (; *keys; keys++)
+		json_object_set_new(to, *keys, wire_printable(wire_text(from, *keys), max));
+}
+
+const char *roster_status(const json_t *client)
+{
+	if (json_object_get(client, "exit_status"))
+		return "exited";
+	return time(NULL) - wire_number(client, "seen") > ROSTER_SILENCE_SECONDS ? "unreachable" : "running";
+}
+
+static size_t client_jar_count(const json_t *client)
+{
+	return json_array_size(json_object_get(client, "jars"));
+}
+
+/* Drops the oldest client that does not run, or else the oldest. */
+static void clients_evict(struct roster *roster)
+{
+	char victim[WIRE_RANDOM_SIZE] = "";
+	const char *id;
+	json_t *client;
+
+	json_object_foreach(roster->clients, id, client) {
+		const bool running = !strcmp(roster_status(client), "running");
+
+		if (!*victim || !running)
+			snprintf(victim, sizeof(victim), "%s", id);
+		if (!running)
+			break;
+	}
+	roster->jars -= client_jar_count(json_object_get(roster->clients, victim));
+	json_object_del(roster->clients, victim);
+}
+
+static json_t *jars_copy(const json_t *jars)
+{
+	json_t *copy = json_array(), *jar;
+	size_t i;
+
+	json_array_foreach(jars, i, jar)
+		if (wire_is_hex(wire_text(jar, "sha256"), WIRE_SHA256_SIZE))
+			json_array_append_new(copy, json_pack("{s:o, s:s}", "path",
+							      wire_printable(wire_text(jar, "path"), ROSTER_TEXT_MAX),
+							      "sha256", wire_text(jar, "sha256")));
+	return copy;
+}
+
+int roster_register(struct roster *roster, const json_t *description, const char *address)
+{
+	const json_t *exit_status = json_object_get(description, "exit_status");
+	const char *id = wire_text(description, "id");
+	const json_t *known = json_object_get(roster->clients, id);
+	const size_t jars_before = client_jar_count(known);
+	json_t *client;
+
+	if (!wire_is_hex(id, WIRE_RANDOM_SIZE))
+		return -EINVAL;
+	/* a cancelled registration can arrive after the final one */
+	if (json_object_get(known, "exit_status"))
+		return 0;
+	if (!known && json_object_size(roster->clients) >= ROSTER_CLIENTS_MAX)
+		clients_evict(roster);
+	client = json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:o}", "id", id, "address", address, "pid",
+			   wire_number(description, "pid"), "started", wire_number(description, "started"), "seen",
+			   (json_int_t)time(NULL), "serial", wire_number(description, "serial"), "jdk",
+			   wire_printable(wire_text(description, "jdk"), ROSTER_NAME_MAX), "jars",
+			   jars_copy(json_object_get(description, "jars")));
+	texts_copy(client, description, client_keys, ROSTER_NAME_MAX);
+	if (exit_status)
+		json_object_set_new(client, "exit_status", json_integer(json_integer_value(exit_status)));
+	if (json_object_set_new(roster->clients, id, client))
+		return -ENOMEM;
+	roster->jars = roster->jars - jars_before + client_jar_count(client);
+	while (roster->jars > ROSTER_JARS_MAX)
+		clients_evict(roster);
+	return 0;
+}
+
+bool roster_touch(struct roster *roster, const char *id, json_int_t serial)
+{
+	json_t *client = json_object_get(roster->clients, id);
+
+	if (!client)
+		return false;
+	json_integer_set(json_object_get(client, "seen"), time(NULL));
+	json_integer_set(json_object_get(client, "serial"), serial);
+	return true;
+}
+
+static int audit_append(const struct roster *roster, const struct keel_buffer *lines)
+{
+	KEEL_AUTO_FREE char *rotated = disk_path("%s.1", roster->path);
+	KEEL_AUTO_CLOSE int fd = -1;
+	struct stat status;
+	char last;
+
+	if (!stat(roster->path, &status) && (uint64_t)status.st_size + lines->len > roster->size_max &&
+	    rename(roster->path, rotated))
+		return -errno;
+	fd = open(roster->path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+	if (fd < 0 || fstat(fd, &status))
+		return -errno;
+	/* end the partial line that a full disk or a crash has left */
+	if (status.st_size && pread(fd, &last, 1, status.st_size - 1) == 1 && last != '\n' && write(fd, "\n", 1) < 0)
+		return -errno;
+	return disk_write(fd, lines->data, lines->len);
+}
+
+int roster_record(struct roster *roster, const json_t *batch, const char *address)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
+	const json_t *records = json_object_get(batch, "records");
+	WIRE_AUTO_JSON json_t *accepted = json_array();
+	json_t *given;
+	size_t i;
+	int ret;
+
+	if (!json_is_array(records) || json_array_size(records) > WIRE_RECORDS_MAX)
+		return -EINVAL;
+	json_array_foreach(records, i, given) {
+		const char *id = wire_is_hex(wire_text(given, "id"), WIRE_RANDOM_SIZE) ? wire_text(given, "id") : "";
+		json_t *record = json_pack("{s:I, s:I, s:s, s:s}", "time", wire_number(given, "time"), "received",
+					   (json_int_t)time(NULL), "client", id, "address", address);
+		KEEL_AUTO_FREE char *line = NULL;
+
+		texts_copy(record, given, client_keys, ROSTER_NAME_MAX);
+		texts_copy(record, given, record_keys, ROSTER_TEXT_MAX);
+		line = json_dumps(record, JSON_COMPACT);
+		if (json_array_append_new(accepted, record) || !line)
+			return -ENOMEM;
+		keel_buffer_printf(&lines, "%s\n", line);
+	}
+	ret = lines.failed ?: audit_append(roster, &lines);
+	for (i = 0; !ret && i < json_array_size(accepted); i++)
+		records_keep(roster, json_array_get(accepted, i));
+	return ret;
+}

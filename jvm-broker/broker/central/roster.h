@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The registered clients and their audit records. All text in them is printable (wire_printable). Clients are kept in
+ * memory and register again after a restart; records are also appended to a file.
+ */
+#ifndef JVM_BROKER_BROKER_CENTRAL_ROSTER_H
+#define JVM_BROKER_BROKER_CENTRAL_ROSTER_H
+
+#include "jvm-broker/wire/wire.h"
+#include "tools/lib/keel/buffer.h"
+
+#define ROSTER_CLIENTS_MAX 10000
+#define ROSTER_JARS_MAX 500000  /* of all clients together */
+#define ROSTER_RECORDS_MAX 1000 /* in memory */
+
+struct roster {
+	json_t *clients; /* by id, in order of registration */
+	json_t *records; /* oldest first */
+	char *path;      /* of the audit file */
+	uint64_t size_max;
+	size_t jars;
+};
+
+/* Reads the newest records of directory's audit file. Returns 0 or -ENOMEM. */
+int roster_init(struct roster *roster, const char *directory);
+void roster_exit(struct roster *roster);
+
+/* Adds or updates a client from its own description. Returns 0, -EINVAL or -ENOMEM. */
+int roster_register(struct roster *roster, const json_t *description, const char *address);
+/* Notes that a client is alive and enforces this serial number. False if it is not registered. */
+bool roster_touch(struct roster *roster, const char *id, json_int_t serial);
+/* "running", "exited" or "unreachable" */
+const char *roster_status(const json_t *client);
+/* Stores a batch of audit records. Returns 0, -EINVAL, or -errno from the file. */
+int roster_record(struct roster *roster, const json_t *batch, const char *address);
+
+#endif

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/central/state.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/disk.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define STATE_PUBLISHED "published.json"
+#define STATE_ACCESS "access.json"
+#define STATE_REASON_MAX 200
+#define STATE_USER_MAX 64
+
+/* Leaves *out NULL if the file does not exist. table is a member that must be an object. */
+static int file_load(const struct state *state, const char *name, const char *table, json_t **out,
+		     struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/%s", state->directory, name);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = disk_read(path, &text);
+
+	if (ret == -ENOENT)
+		return 0;
+	if (ret) {
+		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(-ret));
+		return ret;
+	}
+	*out = json_loadb((const char *)text.data, text.len, 0, NULL);
+	if (wire_number(*out, "format") == WIRE_FORMAT && json_is_object(json_object_get(*out, table)))
+		return 0;
+	keel_buffer_printf(error, "%s is damaged or from a newer release; restore it from a backup", path);
+	return -EINVAL;
+}
+
+/* Writes next, and then makes it the current value. */
+static int file_store(const struct state *state, const char *name, json_t **current, json_t *next,
+		      struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *path = disk_path("%s/%s", state->directory, name);
+	KEEL_AUTO_FREE char *text = json_dumps(next, JSON_INDENT(2));
+	const int ret = text ? disk_make_parents(path) ?: disk_replace(path, text, strlen(text), true) : -ENOMEM;
+
+	if (ret) {
+		keel_buffer_printf(error, "cannot write %s: %s", path, strerror(-ret));
+		return ret;
+	}
+	json_decref(*current);
+	*current = json_incref(next);
+	return 0;
+}
+
+int state_init(struct state *state, const char *directory, struct keel_buffer *error)
+{
+	int ret;
+
+	*state = (struct state){ .directory = disk_path("%s", directory) };
+	ret = file_load(state, STATE_PUBLISHED, "revoked", &state->published, error)
+		      ?: file_load(state, STATE_ACCESS, "users", &state->access, error);
+	if (ret)
+		return ret;
+	if (!state->published)
+		state->published = json_pack("{s:s, s:i, s:i, s:n, s:s, s:{}}", "type", "state", "format", WIRE_FORMAT,
+					     "serial", 0, "policy", "mode", "enforce", "revoked");
+	if (!state->access)
+		state->access = json_pack("{s:i, s:{}}", "format", WIRE_FORMAT, "users");
+	if (!state->published || !state->access)
+		return -ENOMEM;
+	return *wire_text(state->access, "token") ? 0 : state_token_renew(state, error);
+}
+
+void state_exit(struct state *state)
+{
+	json_decref(state->published);
+	json_decref(state->access);
+	free(state->directory);
+}
+
+json_int_t state_serial(const struct state *state)
+{
+	return wire_number(state->published, "serial");
+}
+
+const char *state_policy(const struct state *state)
+{
+	return json_string_value(json_object_get(state->published, "policy"));
+}
+
+bool state_is_revoked(const struct state *state, const char *sha256)
+{
+	return json_object_get(json_object_get(state->published, "revoked"), sha256) != NULL;
+}
+
+/* The serial number follows the clock, so a change after restoring a backup is still newer than what clients have. */
+static int state_commit(struct state *state, json_t *next, const char *actor, struct keel_buffer *error)
+{
+	const json_int_t now = time(NULL), serial = state_serial(state) < now ? now : state_serial(state) + 1;
+	int ret;
+
+	if (json_object_set_new(next, "serial", json_integer(serial)) ||
+	    json_object_set_new(next, "changed_by", json_string(actor)))
+		return -ENOMEM;
+	ret = file_store(state, STATE_PUBLISHED, &state->published, next, error);
+	if (!ret && state->changed)
+		state->changed(state->arg);
+	return ret;
+}
+
+static int policy_check(const char *name, const char *text, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer table = { 0 };
+
+	return security_compile(&(struct security_policy){ .name = name, .text = text, .len = strlen(text) }, &table,
+				error);
+}
+
+int state_publish(struct state *state, const char *name, const char *text, bool audit, const char *actor,
+		  struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	const char *mode = audit ? "audit" : "enforce";
+	int ret;
+
+	if (strlen(text) > STATE_POLICY_MAX) {
+		keel_buffer_printf(error, "%s has %zu bytes; the limit is %u", name, strlen(text), STATE_POLICY_MAX);
+		return -EFBIG;
+	}
+	if (json_object_set_new(next, "policy", json_string(text)) ||
+	    json_object_set_new(next, "mode", json_string(mode))) {
+		keel_buffer_printf(error, "%s is not UTF-8 text", name);
+		return -EINVAL;
+	}
+	ret = policy_check(name, text, error) ?: state_commit(state, next, actor, error);
+	if (!ret)
+		keel_log(KEEL_LOG_NOTICE, "published a policy", "serial", KEEL_N(state_serial(state)), "mode", mode,
+			 "by", actor, NULL);
+	return ret;
+}
+
+/* Accepts a digest as people paste it: in either case, between blanks, after "sha256:". */
+static int digest_parse(const char *text, char out[WIRE_SHA256_SIZE], struct keel_buffer *error)
+{
+	const char *digits = text + strspn(text, " \t");
+	size_t len;
+
+	if (!strncasecmp(digits, "sha256:", 7))
+		digits += 7;
+	len = strspn(digits, "0123456789abcdefABCDEF");
+	if (len != WIRE_SHA256_SIZE - 1 || digits[len + strspn(digits + len, " \t\r\n")]) {
+		WIRE_AUTO_JSON json_t *shown = wire_printable(text, 100);
+
+		keel_buffer_printf(error,
+				   "\"%s\" is not a SHA-256 digest of 64 hexadecimal digits; sha256sum prints one",
+				   json_string_value(shown) ?: "");
+		return -EINVAL;
+	}
+	for (size_t i = 0; i < len; i++)
+		out[i] = (char)tolower((unsigned char)digits[i]);
+	out[len] = '\0';
+	return 0;
+}
+
+int state_revoke(struct state *state, const char *digest, const char *reason, const char *actor,
+		 struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	char sha256[WIRE_SHA256_SIZE];
+	int ret = digest_parse(digest, sha256, error);
+
+	if (ret || state_is_revoked(state, sha256))
+		return ret;
+	if (json_object_set_new(json_object_get(next, "revoked"), sha256,
+				json_pack("{s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "by", actor, "reason",
+					  wire_printable(reason, STATE_REASON_MAX))))
+		return -ENOMEM;
+	ret = state_commit(state, next, actor, error);
+	if (!ret)
+		keel_log(KEEL_LOG_NOTICE, "revoked a JAR", "sha256", sha256, "by", actor, "reason", reason, NULL);
+	return ret;
+}
+
+int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	char sha256[WIRE_SHA256_SIZE];
+	int ret = digest_parse(digest, sha256, error);
+
+	if (ret)
+		return ret;
+	if (json_object_del(json_object_get(next, "revoked"), sha256)) {
+		keel_buffer_printf(error, "%s is not revoked", sha256);
+		return -ENOENT;
+	}
+	ret = state_commit(state, next, actor, error);
+	if (!ret)
+		keel_log(KEEL_LOG_NOTICE, "withdrew a revocation", "sha256", sha256, "by", actor, NULL);
+	return ret;
+}
+
+int state_token_renew(struct state *state, struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->access);
+	char token[WIRE_RANDOM_SIZE];
+
+	wire_random(token);
+	if (json_object_set_new(next, "token", json_string(token)))
+		return -ENOMEM;
+	return file_store(state, STATE_ACCESS, &state->access, next, error);
+}
+
+static bool user_is_valid(const char *user)
+{
+	for (const char *c = user; *c; c++)
+		if (!isalnum((unsigned char)*c) && !strchr("._-@", *c))
+			return false;
+	return *user && strlen(user) <= STATE_USER_MAX;
+}
+
+/* Passwords are 128 random bits, so they need neither a slow hash nor a limit on attempts. */
+int state_user_set(struct state *state, const char *user, char password[WIRE_RANDOM_SIZE], struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->access);
+	json_t *users = json_object_get(next, "users");
+	char hash[WIRE_SHA256_SIZE];
+
+	if (!user_is_valid(user)) {
+		keel_buffer_printf(error, "a user name has 1 to %d ASCII letters, digits or characters of ._-@",
+				   STATE_USER_MAX);
+		return -EINVAL;
+	}
+	if (password) {
+		wire_random(password);
+		wire_sha256(password, strlen(password), hash);
+		if (json_object_set_new(users, user, json_string(hash)))
+			return -ENOMEM;
+	} else if (json_object_del(users, user)) {
+		keel_buffer_printf(error, "the console has no user %s", user);
+		return -ENOENT;
+	}
+	return file_store(state, STATE_ACCESS, &state->access, next, error);
+}
+
+const char *state_user_hash(const struct state *state, const char *user)
+{
+	return wire_text(json_object_get(state->access, "users"), user);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The persistent state of central control: the published policy and revocations with their serial number, the clients'
+ * token and the console's users. A change is on disk before it takes effect. Unless stated otherwise, functions return
+ * 0, or -errno with error.
+ */
+#ifndef JVM_BROKER_BROKER_CENTRAL_STATE_H
+#define JVM_BROKER_BROKER_CENTRAL_STATE_H
+
+#include "jvm-broker/wire/wire.h"
+#include "tools/lib/keel/buffer.h"
+
+#define STATE_POLICY_MAX (256u << 10) /* bytes */
+
+struct state {
+	char *directory;
+	json_t *published;          /* type, format, serial, policy (null before the first), mode, revoked */
+	json_t *access;             /* format, token, users */
+	void (*changed)(void *arg); /* the serial number has grown */
+	void *arg;
+};
+
+/* Reads the directory, which is created if it is missing. The caller runs state_exit in either case. */
+int state_init(struct state *state, const char *directory, struct keel_buffer *error);
+void state_exit(struct state *state);
+
+json_int_t state_serial(const struct state *state);
+/* NULL before the first policy is published. */
+const char *state_policy(const struct state *state);
+bool state_is_revoked(const struct state *state, const char *sha256);
+
+/* name stands for the text in errors; actor is recorded. audit: clients record violations without refusing them. */
+int state_publish(struct state *state, const char *name, const char *text, bool audit, const char *actor,
+		  struct keel_buffer *error);
+int state_revoke(struct state *state, const char *digest, const char *reason, const char *actor,
+		 struct keel_buffer *error);
+int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error);
+
+/* Replaces the clients' token. */
+int state_token_renew(struct state *state, struct keel_buffer *error);
+/* Creates the user if necessary and generates a password. With password NULL, removes the user. */
+int state_user_set(struct state *state, const char *user, char password[WIRE_RANDOM_SIZE], struct keel_buffer *error);
+/* The hash of the user's password; "" if there is no such user. */
+const char *state_user_hash(const struct state *state, const char *user);
+
+#endif

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/admin/dashboard/page.h"
+
+#include "porcupined/admin/dashboard/plot.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/html.h"
+
+#define SHARD_ROWS_MAX 100
+
+const char dashboard_style[] =
+	":root{--warn:#b06000}@media(prefers-color-scheme:dark){:root{--warn:#fdd663}}"
+	"main{max-width:76em;margin:auto}h2{margin:1.3em 0 .4em}td{min-width:0;overflow-wrap:break-word}"
+	"h1{font-size:1.25em;padding:.6em .9em;border-left:6px solid;background:#8881;overflow-wrap:anywhere}"
+	".good,.healthy,.up{color:var(--good)}.bad,.unavailable,.down,.failed,.removed{color:var(--bad)}"
+	".degraded,.full,.joining,.leaving,.draining,.replaced{color:var(--warn)}"
+	".number{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}small{opacity:.75}"
+	"h2 small{font-weight:400;margin-left:1em}h2 a{margin-right:1em}h2 a[aria-current]{color:inherit;text-decoration:none}"
+	".plots{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(20em,100%),1fr));gap:1em 2em}"
+	"figure{margin:0}figcaption{font-weight:600}svg{display:block;width:100%}text{font-size:10px;fill:currentColor}"
+	".grid{stroke:var(--line);stroke-width:.7}.line{fill:none;stroke:currentColor;stroke-width:1.4;"
+	"stroke-linejoin:round;stroke-linecap:round}.c0{color:var(--link)}.c1{color:#e08a00}.c2{color:#c2478f}"
+	".legend{margin:.2em 0;font-size:.9em}.legend span{margin-right:1em;white-space:nowrap}"
+	".legend i{display:inline-block;width:1em;margin-right:.35em;border-top:3px solid;vertical-align:middle}"
+	".buckets{height:1.8em}rect{fill:currentColor}summary{margin:.6em 0;cursor:pointer}\n";
+
+static void page_append(struct dashboard_page *page, const char *markup, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, markup);
+	keel_html_vappend(&page->html, page->token, markup, arguments);
+	va_end(arguments);
+}
+
+static const char *text_get(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key)) ?: "";
+}
+
+static json_int_t integer_get(const json_t *object, const char *key)
+{
+	return json_integer_value(json_object_get(object, key));
+}
+
+static double number_get(const json_t *object, const char *key)
+{
+	return json_number_value(json_object_get(object, key));
+}
+
+static bool flag_get(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+static void page_begin(struct dashboard_page *page, const char *title, bool logged_in)
+{
+	page_append(page,
+		    "<!DOCTYPE html><html lang=en><meta charset=utf-8><meta name=viewport content='width=device-width'>"
+		    "<title>%s - %s</title><link rel=stylesheet href=/dashboard.css>",
+		    title, page->node);
+	if (logged_in)
+		page_append(page, "<meta http-equiv=refresh content=10>");
+	page_append(page, "<header><b>Porcupine</b><span>%s</span>", page->node);
+	if (logged_in)
+		page_append(page, "<form method=post action=/logout>%f<button>Log out</button></form>");
+	page_append(page, "</header><main>");
+}
+
+void dashboard_page_login(struct dashboard_page *page, const char *error)
+{
+	page_begin(page, "Log in", false);
+	page_append(page, "<h2>Log in</h2>");
+	if (error)
+		page_append(page, "<p class=error role=alert>%s</p>", error);
+	page_append(
+		page,
+		"<form method=post action=/login class=login>%f"
+		"<label>Password<input type=password name=password autocomplete=current-password required autofocus>"
+		"</label><button>Log in</button></form>"
+		"<p>To get a password, run <code>porcupinectl dashboard password</code> on this node.</p>"
+		"</main></html>\n");
+}
+
+static void size_cell_append(struct dashboard_page *page, double bytes)
+{
+	static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB", "PiB" };
+	size_t unit = 0;
+
+	for (; bytes >= 1024 && unit < KEEL_COUNT(units) - 1; unit++)
+		bytes /= 1024;
+	keel_buffer_printf(&page->html, "<td class=number>%.*f %s", unit > 0, bytes, units[unit]);
+}
+
+static void number_cell_append(struct dashboard_page *page, double value, const char *unit)
+{
+	keel_buffer_printf(&page->html, "<td class=number>%.*f%s", value > 0 && value < 10, value, unit);
+}
+
+static void node_append(struct dashboard_page *page, const json_t *node)
+{
+	const char *state = text_get(node, "state");
+	const char *link = !flag_get(node, "up") ? "down" : flag_get(node, "full") ? "full" : "up";
+
+	page_append(page, "<tr><td>%s", text_get(node, "name"));
+	if (flag_get(node, "self"))
+		page_append(page, " <small>(this node)</small>");
+	page_append(page, "<td><span class=%s>%s</span>", link, link);
+	if (*state && strcmp(state, "active") != 0)
+		page_append(page, ", <span class='%s'>%s</span>", state, state);
+	page_append(page, "<td>%s<td>%s<td class=number>%d<td class=number>%d", text_get(node, "address"),
+		    text_get(node, "zone"), integer_get(node, "replicas"), integer_get(node, "leaders"));
+	if (!flag_get(node, "up")) {
+		page_append(page, "<td colspan=5>");
+		return;
+	}
+	size_cell_append(page, number_get(node, "bytes"));
+	size_cell_append(page, number_get(node, "free_bytes"));
+	number_cell_append(page, number_get(node, "rate"), "");
+	number_cell_append(page, 100 * number_get(node, "busy"), " %");
+	number_cell_append(page, 1000 * number_get(node, "delay_seconds"), " ms");
+}
+
+static void nodes_append(struct dashboard_page *page, const json_t *nodes)
+{
+	const json_t *node;
+	size_t i;
+
+	page_append(page, "<h2>Nodes</h2><table id=nodes><tr><th>Node<th>State<th>Address<th>Zone"
+			  "<th class=number>Replicas<th class=number>Leads<th class=number>Stored<th class=number>Free"
+			  "<th class=number>Changes/s<th class=number>Busy<th class=number>Delay");
+	json_array_foreach(nodes, i, node)
+		node_append(page, node);
+	page_append(page, "</table>");
+}
+
+static void repairs_append(struct dashboard_page *page, const json_t *repairs)
+{
+	const json_t *repair;
+	size_t i;
+
+	page_append(page, "<h2>Repairs</h2><table id=repairs><tr><th>Shard<th>To node<th>Progress"
+			  "<th class=number>Copied<th class=number>Total");
+	json_array_foreach(repairs, i, repair) {
+		const json_int_t copied = integer_get(repair, "copied_bytes"),
+				 total = integer_get(repair, "total_bytes");
+
+		page_append(page, "<tr><td>%d<td>%s<td><progress value=%d max=%d></progress>",
+			    integer_get(repair, "shard"), text_get(repair, "node"), copied, total ?: 1);
+		size_cell_append(page, (double)copied);
+		size_cell_append(page, (double)total);
+	}
+	page_append(page, "</table>");
+}
+
+static void shard_append(struct dashboard_page *page, const json_t *shard)
+{
+	const json_t *replica;
+	size_t i;
+
+	page_append(page, "<tr><td>%d<td>%d&ndash;%d<td class='%s'>%s<td>%s<td>", integer_get(shard, "id"),
+		    integer_get(shard, "first"), integer_get(shard, "last"), text_get(shard, "state"),
+		    text_get(shard, "state"), text_get(shard, "leader"));
+	json_array_foreach(json_object_get(shard, "replicas"), i, replica) {
+		const char *state = flag_get(replica, "up") ? text_get(replica, "state") : "down";
+
+		page_append(page, "%s%s", i ? ", " : "", text_get(replica, "node"));
+		if (strcmp(state, "ready") != 0)
+			page_append(page, " <span class='%s'>(%s)</span>", state, state);
+	}
+	size_cell_append(page, number_get(shard, "bytes"));
+	number_cell_append(page, number_get(shard, "rate"), "");
+}
+
+static size_t shards_count(const json_t *shards, const char *state)
+{
+	const json_t *shard;
+	size_t i, count = 0;
+
+	json_array_foreach(shards, i, shard)
+		count += !strcmp(text_get(shard, "state"), state);
+	return count;
+}
+
+static void shard_table_append(struct dashboard_page *page, const json_t *shards, const char *state)
+{
+	const size_t count = shards_count(shards, state);
+	const json_t *shard;
+	size_t i, rows = 0;
+
+	if (!count)
+		return;
+	page_append(page,
+		    "<details id=%s%s><summary>%d %s</summary><table><tr><th>Shard<th>Buckets<th>State<th>Leader"
+		    "<th>Replicas<th class=number>Stored<th class=number>Changes/s",
+		    state, strcmp(state, "healthy") ? " open" : "", (json_int_t)count, state);
+	json_array_foreach(shards, i, shard)
+		if (!strcmp(text_get(shard, "state"), state) && rows++ < SHARD_ROWS_MAX)
+			shard_append(page, shard);
+	page_append(page, "</table>");
+	if (count > SHARD_ROWS_MAX)
+		page_append(page,
+			    "<p>These are the first %d; <code>porcupinectl cluster status --json</code> has more.</p>",
+			    (json_int_t)SHARD_ROWS_MAX);
+	page_append(page, "</details>");
+}
+
+static void shards_append(struct dashboard_page *page, const json_t *status)
+{
+	const json_t *shards = json_object_get(status, "shards");
+	const json_int_t total = integer_get(status, "shard_count"), listed = (json_int_t)json_array_size(shards);
+	const json_t *shard;
+	size_t i;
+
+	page_append(
+		page,
+		"<h2>Shards<small>%d, %s</small></h2><svg class=buckets viewBox='0 0 4096 1' preserveAspectRatio=none "
+		"role=img aria-label='Shards by bucket'>",
+		total, flag_get(status, "balanced") ? "balanced" : "not balanced yet");
+	json_array_foreach(shards, i, shard) {
+		const json_int_t first = integer_get(shard, "first"), width = integer_get(shard, "last") - first + 1;
+
+		page_append(page, "<rect class='%s' x=%d width=%d height=1><title>Shard %d: %s</title></rect>",
+			    text_get(shard, "state"), first, width > 16 ? width - 6 : width, integer_get(shard, "id"),
+			    text_get(shard, "state"));
+	}
+	page_append(page, "</svg>");
+	if (listed < total)
+		page_append(page, "<p>Only %d shards are shown; those in trouble come first.</p>", listed);
+	shard_table_append(page, shards, "unavailable");
+	shard_table_append(page, shards, "degraded");
+	shard_table_append(page, shards, "healthy");
+}
+
+static void history_append(struct dashboard_page *page, const struct history *history, int64_t now, bool clustered)
+{
+	page_append(page, "<h2>This node<small>");
+#define X(key, label, step) \
+	page_append(page, "<a href='/?span=" #key "'%s>" label "</a>", \
+		    page->span == HISTORY_SPAN_##key ? " aria-current=true" : "");
+	HISTORY_SPANS(X)
+#undef X
+	page_append(page, "</small></h2><div class=plots>");
+	plots_append(&page->html, history, page->span, now, clustered);
+	page_append(page, "</div>");
+}
+
+void dashboard_page_overview(struct dashboard_page *page, const json_t *status, const struct history *history,
+			     int64_t now)
+{
+	const json_t *nodes = json_object_get(status, "nodes"), *shards = json_object_get(status, "shards");
+	const json_t *repairs = json_object_get(status, "repairs");
+	const char *state = status ? text_get(status, "state") : "unavailable", *colour = state;
+	const bool refuses = !strcmp(state, "single") && !flag_get(status, "healthy");
+
+	if (!strcmp(state, "single"))
+		colour = refuses ? "bad" : "good";
+	page_begin(page, state, true);
+	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
+		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
+		    refuses ? "; its store is full or read-only" : "");
+	if (json_array_size(nodes))
+		nodes_append(page, nodes);
+	if (json_array_size(repairs))
+		repairs_append(page, repairs);
+	history_append(page, history, now, json_array_size(nodes));
+	if (json_array_size(shards))
+		shards_append(page, status);
+	page_append(page, "<p><small>As of %t UTC. The page reloads every 10 seconds.</small></p></main></html>\n",
+		    (json_int_t)now);
+}

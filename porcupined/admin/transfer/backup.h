@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Snapshots of a store or of all shards in a directory: the file BACKUP describes them, and segments/ holds their bytes. */
+#ifndef PORCUPINED_ADMIN_TRANSFER_BACKUP_H
+#define PORCUPINED_ADMIN_TRANSFER_BACKUP_H
+
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/files.h"
+
+struct backup_job {
+	struct keel_files *files;     /* the backup's directory */
+	bool verify;                  /* backup: read the segments that it has already, and replace damaged ones */
+	bool force;                   /* restore: continue if segments are damaged or missing */
+	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
+	const char *queue_address;    /* restore: see struct store_merge */
+	store_progress_fn progress;
+	void *arg;
+	/* results */
+	uint64_t time; /* of the snapshot, Unix seconds */
+	uint64_t segments, size;
+	uint64_t copied_segments, copied_size;
+	uint64_t damaged_segments;        /* of the backup */
+	uint64_t damaged_source_segments; /* of the store */
+	bool kept;                        /* because of that damage, the previous backup was not replaced */
+};
+
+/* The patterns of all names that a backup uses in its directory, for keel_files_serve(). */
+extern const char *const backup_names[];
+
+/* The shards of a cluster. */
+struct backup_source {
+	/* Provides an open store that has the bucket. Returns 0, or -errno with error. */
+	int (*get)(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error);
+	void (*put)(struct backup_source *source); /* may be NULL */
+};
+
+/* All block, and return 0, or -errno with the reason in error. */
+
+/*
+ * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid. Damage
+ * in the store is a result, not a failure; it is copied only into a directory that has no backup yet.
+ */
+int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
+int backup_write_shards(struct backup_source *source, struct backup_job *job, struct keel_buffer *error);
+/* Installs the backup as one store, with new UIDVALIDITYs; see store_install_begin(). If this fails, the store is unchanged. */
+int backup_restore(struct store *store, const char *store_path, struct backup_job *job, struct keel_buffer *error);
+
+#endif

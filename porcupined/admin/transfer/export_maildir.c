@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An account as Maildir++: INBOX at the top, each other mailbox a folder below it. */
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "porcupined/mail/script/script.h"
+#include "porcupined/admin/transfer/folder.h"
+#include "porcupined/admin/transfer/transfer.h"
+#include "tools/lib/keel/cleanup.h"
+
+static int put_file(const struct transfer *t, const char *dir, const char *name, const struct keel_buffer *text)
+{
+	KEEL_AUTO_CLOSE int fd = text->failed ? text->failed : keel_files_create(t->files, TRANSFER_JOIN(dir, name));
+	size_t at = 0;
+
+	if (fd < 0)
+		return fd;
+	while (at < text->len) {
+		const ssize_t n = write(fd, text->data + at, text->len - at);
+
+		if (n < 0)
+			return -errno;
+		at += (size_t)n;
+	}
+	return 0;
+}
+
+/* The file's time is the message's. */
+static int put_message(const struct transfer *t, const struct store_message *m, const char *name)
+{
+	int r, fd = keel_files_create(t->files, name);
+	FILE *to = fd < 0 ? NULL : fdopen(fd, "w");
+
+	if (fd < 0)
+		return fd;
+	if (!to) {
+		r = -errno;
+		close(fd);
+		return r;
+	}
+	r = export_message(t, m, to);
+	if (fclose(to) && !r)
+		r = -errno;
+	return r ? r : keel_files_set_time(t->files, name, (int64_t)m->date);
+}
+
+/* The keyword that each letter stands for in one folder. */
+struct letters {
+	unsigned keyword[TRANSFER_LETTERS];
+	uint32_t used; /* by a message of the folder */
+	struct store_keyword_set left_out;
+};
+
+static void letters_init(struct letters *letters, const struct store_message *list, size_t n)
+{
+	*letters = (struct letters){ 0 };
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		letters->keyword[i] = i;
+	for (size_t i = 0; i < n; i++)
+		letters->used |= (list[i].flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
+}
+
+/* Returns the bit of the keyword's letter. A keyword outside the flags takes one that the folder does not use, if any. */
+static uint32_t letters_assign(struct letters *letters, unsigned keyword)
+{
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		if (letters->keyword[i] == keyword)
+			return 1u << i;
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++) {
+		if (letters->used >> i & 1)
+			continue;
+		letters->keyword[i] = keyword;
+		letters->used |= 1u << i;
+		return 1u << i;
+	}
+	letters->left_out.bits[keyword / 8] |= 1u << keyword % 8;
+	return 0;
+}
+
+/* Sets *out to a bit for each letter of the message. -ENODATA: it is gone. */
+static int letters_of(const struct transfer *t, struct letters *letters, const struct store_message *m, uint32_t *out)
+{
+	struct store_message_extras extras;
+	int r;
+
+	*out = (m->flags & ~STORE_NOTE) >> STORE_KEYWORD_SHIFT;
+	if (!m->keyword_digest)
+		return 0;
+	r = transfer_extras(t, m, &extras);
+	for (unsigned i = STORE_FLAG_KEYWORDS; !r && i < STORE_KEYWORDS; i++)
+		if (extras.keywords.bits[i / 8] >> i % 8 & 1)
+			*out |= letters_assign(letters, i);
+	return r == -ENOENT ? -ENODATA : r;
+}
+
+/* number: who reads a Maildir sorts by the two numbers that its names begin with, so the order stays. */
+static int export_file(const struct transfer *t, const struct store_message *m, const char *dir, uint32_t letters,
+		       uint64_t now, size_t number)
+{
+	char tmp[160], cur[192], path[PATH_MAX + 1];
+	int r, n = snprintf(tmp, sizeof(tmp), "tmp/%" PRIu64 ".M%08zuQ", now, number);
+
+	for (size_t i = 0; i < sizeof(m->id.octet); i++)
+		n += snprintf(tmp + n, sizeof(tmp) - (size_t)n, "%02x", m->id.octet[i]);
+	snprintf(tmp + n, sizeof(tmp) - (size_t)n, ".osnc");
+	n = snprintf(cur, sizeof(cur), "cur/%s" TRANSFER_INFO, tmp + strlen("tmp/"));
+	for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)
+		if (m->flags & transfer_flags[i].flag)
+			cur[n++] = transfer_flags[i].letter;
+	for (unsigned i = 0; i < TRANSFER_LETTERS; i++)
+		if (letters >> i & 1)
+			cur[n++] = (char)('a' + i);
+	cur[n] = '\0';
+	transfer_join(dir, tmp, path);
+	r = put_message(t, m, path);
+	if (!r)
+		r = keel_files_rename(t->files, path, TRANSFER_JOIN(dir, cur));
+	if (r)
+		keel_files_unlink(t->files, path);
+	return r;
+}
+
+static int make_maildir(const struct transfer *t, const char *dir)
+{
+	static const char *const parts[] = { "tmp", "new", "cur" };
+	int r = keel_files_mkdir(t->files, dir);
+
+	for (size_t i = 0; !r && i < KEEL_COUNT(parts); i++)
+		r = keel_files_mkdir(t->files, TRANSFER_JOIN(dir, parts[i]));
+	return r;
+}
+
+static int put_keywords(struct transfer *t, const char *dir, const char *mailbox, const struct letters *letters)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
+	const int r = transfer_keywords(t, names);
+
+	for (unsigned i = 0; !r && i < TRANSFER_LETTERS; i++)
+		if (*names[letters->keyword[i]])
+			keel_buffer_printf(&text, "%u %s\n", i, names[letters->keyword[i]]);
+	for (unsigned i = 0; !r && i < STORE_KEYWORDS; i++)
+		if (letters->left_out.bits[i / 8] >> i % 8 & 1)
+			transfer_complain(t, -ENOSPC, "keyword %s of %s was left out: a Maildir folder has 26",
+					  names[i], mailbox);
+	return r || !text.len ? r : put_file(t, dir, TRANSFER_KEYWORDS, &text);
+}
+
+static int add_subscription(const char *name, void *arg)
+{
+	folder_name_append(arg, name);
+	return keel_buffer_putc(arg, '\n');
+}
+
+static int put_subscriptions(const struct transfer *t)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int r = transfer_each_subscription(t, add_subscription, &text);
+
+	/* Even if it is empty: without the file, an import subscribes every folder. */
+	return r ? r : put_file(t, "", TRANSFER_SUBSCRIPTIONS, &text);
+}
+
+/* ---- Sieve scripts ---- */
+
+/* A visitor may run on any thread, so it only collects: the key, the value's length, the value. */
+static int script_collect(const struct store_property *property, void *scripts)
+{
+	keel_buffer_append(scripts, property->key, strlen(property->key) + 1);
+	keel_buffer_append(scripts, &property->len, sizeof(property->len));
+	return keel_buffer_append(scripts, property->value, property->len);
+}
+
+static int script_write(struct transfer *t, const char *key, struct keel_buffer source)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer file = { .limit = NAME_MAX };
+	const char *name = key + strlen(SCRIPT_KEY_PREFIX);
+	int r;
+
+	if (!strcmp(key, SCRIPT_KEY_ACTIVE)) {
+		const size_t skipped = strnlen((const char *)source.data, source.len) + 1;
+
+		source = (struct keel_buffer){ source.data + skipped, source.len > skipped ? source.len - skipped : 0 };
+		return put_file(t, "", TRANSFER_ACTIVE_SCRIPT, &source);
+	}
+	for (const char *at = name; *at; at++)
+		if (*at == '/')
+			keel_buffer_puts(&file, "\u2215");
+		else
+			keel_buffer_putc(&file, (uint8_t)*at);
+	r = keel_buffer_puts(&file, ".sieve") ? -ENAMETOOLONG
+					      : put_file(t, TRANSFER_SCRIPTS, keel_buffer_text(&file), &source);
+	if (r != -ENAMETOOLONG && r != -EEXIST)
+		return r;
+	transfer_complain(t, r, "no file can have the name of the Sieve script %s: use porcupinectl sieve get", name);
+	return 0;
+}
+
+static int scripts_write(struct transfer *t)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer scripts = { 0 };
+	int r = transfer_each_property(t, MAIL_LIST_PROPERTIES, SCRIPT_KEY_PREFIX, script_collect, &scripts);
+
+	/* A cluster that is being upgraded has no scripts yet. */
+	if (r || !scripts.len)
+		return r == -EOPNOTSUPP ? 0 : r;
+	r = transfer_each_property(t, MAIL_LIST_PROPERTY, SCRIPT_KEY_ACTIVE, script_collect, &scripts);
+	if (!r || r == -ENOENT)
+		r = keel_files_mkdir(t->files, TRANSFER_SCRIPTS);
+	for (size_t at = 0, len; !r && at < scripts.len; at += len) {
+		const char *key = (const char *)scripts.data + at;
+
+		at += strlen(key) + 1;
+		memcpy(&len, scripts.data + at, sizeof(len));
+		at += sizeof(len);
+		r = script_write(t, key, (struct keel_buffer){ scripts.data + at, len });
+	}
+	return r;
+}
+
+/* ---- mailboxes ----------------------------------------------------------------------------------------- */
+
+struct outgoing {
+	struct transfer *t;
+	struct keel_buffer boxes; /* struct store_mailbox */
+	uint64_t now, done, total;
+};
+
+static int add_mailbox(const struct store_mailbox *box, void *arg)
+{
+	struct outgoing *o = arg;
+
+	o->total += box->usage.messages;
+	return keel_buffer_append(&o->boxes, box, sizeof(*box));
+}
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct store_mailbox *)a)->name, ((const struct store_mailbox *)b)->name);
+}
+
+static bool is_top(const struct outgoing *o, const struct store_mailbox *box)
+{
+	return o->t->how->mailbox || !memcmp(&box->id, &o->t->account->id, sizeof(box->id));
+}
+
+static int folder_of(const struct outgoing *o, const struct store_mailbox *box, struct keel_buffer *out)
+{
+	int r;
+
+	keel_buffer_clear(out);
+	keel_buffer_putc(out, '.');
+	r = folder_name_append(out, box->name);
+	if (r || is_top(o, box))
+		return r;
+	if (out->len <= NAME_MAX && out->len >= 2 && strcmp(keel_buffer_text(out), "..") != 0)
+		return 0;
+	return transfer_refuse(o->t, -ENAMETOOLONG,
+			       "no folder can have the name of the mailbox %s: rename it, or export it by itself",
+			       box->name);
+}
+
+static int is_another(const struct store_mailbox *box, void *arg)
+{
+	const struct store_mailbox *one = arg;
+
+	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0 ? -EEXIST : 0;
+}
+
+static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, const char *dir)
+{
+	KEEL_AUTO_FREE struct store_message *list = NULL;
+	struct letters letters;
+	uint64_t missing = box->usage.messages;
+	size_t n = 0;
+	int r = transfer_messages(o->t, &box->id, &list, &n);
+
+	letters_init(&letters, list, n);
+	for (size_t i = 0; !r && i < n; i++) {
+		uint32_t mine;
+
+		r = letters_of(o->t, &letters, &list[i], &mine);
+		if (!r)
+			r = export_file(o->t, &list[i], dir, mine, o->now, i);
+		missing -= r != -ENODATA && list[i].uid < box->uidnext;
+		r = export_counted(o->t, r, box->name, &list[i]);
+		o->done++;
+		if (o->total < o->done)
+			o->total = o->done;
+		if (!r)
+			r = transfer_progress(o->t, o->done, o->total);
+	}
+	/* After the messages: a keyword has its name before a message has the keyword. */
+	if (!r)
+		r = put_keywords(o->t, dir, box->name, &letters);
+	/* They may have gone to a mailbox that was written before, or is new. */
+	if (!r && missing && !o->t->how->mailbox && transfer_each_mailbox(o->t, is_another, (void *)box))
+		transfer_complain(o->t, -ESTALE,
+				  "%llu messages of %s were moved or removed meanwhile, and may be missing",
+				  (unsigned long long)missing, box->name);
+	return r;
+}
+
+static int export_folder(struct outgoing *o, const struct store_mailbox *box)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
+	const struct keel_buffer empty = { 0 };
+	int r;
+
+	if (is_top(o, box))
+		return export_mailbox(o, box, "");
+	r = folder_of(o, box, &name);
+	if (!r)
+		r = make_maildir(o->t, keel_buffer_text(&name));
+	if (!r)
+		r = put_file(o->t, keel_buffer_text(&name), TRANSFER_FOLDER, &empty);
+	return r ? r : export_mailbox(o, box, keel_buffer_text(&name));
+}
+
+/* The mailboxes that are wanted, by name, each with one that a folder can have. */
+static int choose(struct outgoing *o, size_t *n)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
+	struct transfer *t = o->t;
+	int r;
+
+	if (t->how->mailbox) {
+		struct store_mailbox box;
+
+		r = transfer_status(t, t->how->mailbox, &box);
+		if (r == -ENOENT)
+			transfer_refuse(t, r, "no mailbox %s", t->how->mailbox);
+		if (!r)
+			r = add_mailbox(&box, o);
+	} else {
+		r = transfer_each_mailbox(t, add_mailbox, o);
+	}
+	*n = o->boxes.len / sizeof(struct store_mailbox);
+	if (!r && *n)
+		qsort(o->boxes.data, *n, sizeof(struct store_mailbox), by_name);
+	for (size_t i = 0; !r && i < *n; i++)
+		r = folder_of(o, (struct store_mailbox *)(void *)o->boxes.data + i, &name);
+	return r;
+}
+
+int export_maildir(struct transfer *t)
+{
+	struct outgoing o = { .t = t, .now = (uint64_t)time(NULL) };
+	size_t n;
+	int r = choose(&o, &n);
+
+	if (!r)
+		r = make_maildir(t, "");
+	for (size_t i = 0; !r && i < n; i++)
+		r = export_folder(&o, (struct store_mailbox *)(void *)o.boxes.data + i);
+	if (!r && !t->how->mailbox)
+		r = put_subscriptions(t);
+	if (!r && !t->how->mailbox)
+		r = scripts_write(t);
+	/* Who moves out removes the account next: what is told to be there must last. */
+	if (!r)
+		r = keel_files_sync(t->files);
+	keel_buffer_free(&o.boxes);
+	return r;
+}

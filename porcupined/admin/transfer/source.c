@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Reading an account through the mail interface, since its mailboxes and bodies may be on other nodes. */
+#include "porcupined/mail/local.h"
+#include "porcupined/admin/transfer/transfer.h"
+
+int transfer_source_init(struct transfer *t, struct mail **own)
+{
+	const int r = t->how->mail ? 0 : mail_local_new(t->store, NULL, own);
+
+	t->mail = t->how->mail ? t->how->mail : *own;
+	return r;
+}
+
+static int source_list(const struct transfer *t, struct mail_list *request)
+{
+	request->account = t->account;
+	mail_list(t->mail, request);
+	return request->call.error;
+}
+
+int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),
+			  void *arg)
+{
+	return source_list(t, &(struct mail_list){ .kind = MAIL_LIST_MAILBOXES, .each_mailbox = each, .arg = arg });
+}
+
+int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg)
+{
+	return source_list(t, &(struct mail_list){ .kind = MAIL_LIST_SUBSCRIPTIONS, .each_name = each, .arg = arg });
+}
+
+int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, const char *key,
+			   int (*each)(const struct store_property *property, void *arg), void *arg)
+{
+	return source_list(t, &(struct mail_list){ .kind = kind, .key = key, .each_property = each, .arg = arg });
+}
+
+int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n)
+{
+	struct mail_list request = { .kind = MAIL_LIST_MESSAGES, .mailbox = *mailbox };
+	const int r = source_list(t, &request);
+
+	if (!r) {
+		*out = request.messages;
+		*n = request.n;
+	}
+	return r;
+}
+
+int transfer_extras(const struct transfer *t, const struct store_message *message, struct store_message_extras *out)
+{
+	struct store_message which = *message;
+
+	return source_list(
+		t, &(struct mail_list){
+			   .kind = MAIL_LIST_EXTRAS, .mailbox = message->mailbox, .messages = &which, .extras = out });
+}
+
+int transfer_keywords(const struct transfer *t, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX])
+{
+	return source_list(t, &(struct mail_list){ .kind = MAIL_LIST_KEYWORDS, .keywords = names });
+}
+
+int transfer_read_open(const struct transfer *t, const struct store_id *mailbox, uint64_t lsn, struct mail_read *read)
+{
+	*read = (struct mail_read){ .account = t->account, .mailbox = *mailbox, .lsn = lsn };
+	mail_read_open(t->mail, read);
+	return read->call.error;
+}
+
+ssize_t transfer_read_next(struct mail_read *read)
+{
+	return mail_read_next(read) == MAIL_DONE ? (ssize_t)read->len : read->call.error;
+}

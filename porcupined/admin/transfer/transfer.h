@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What export and import share. What is wrong with one message is told and holds no other back. */
+#ifndef PORCUPINED_ADMIN_TRANSFER_TRANSFER_H
+#define PORCUPINED_ADMIN_TRANSFER_TRANSFER_H
+
+#include <limits.h>
+#include <stdio.h>
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/files.h"
+
+enum store_format { STORE_MAILDIR, STORE_MBOX };
+/* Which messages an import adds. */
+enum store_add {
+	STORE_ADD_NEW,     /* those that the mailbox lacks, unless an earlier import has added them */
+	STORE_ADD_MISSING, /* those that the mailbox lacks */
+	STORE_ADD_ALL,
+};
+
+struct store_import_report {
+	uint64_t skipped; /* messages that were not new */
+	struct keel_buffer
+		notes; /* one line for each thing that was dropped or renamed on purpose; the caller frees it */
+};
+
+struct store_transfer {
+	enum store_format format;
+	const char *path;
+	const int *channel; /* delegates the file operations, see keel/files.h; NULL = perform them here */
+	/* NULL: a Maildir stands for the whole account, with folders and subscriptions (Maildir++), an mbox for INBOX. Otherwise the mail in
+	 * the file, or at the top of the Maildir, is that of this mailbox, and of no other. */
+	const char *mailbox;
+	store_progress_fn progress; /* may be NULL */
+	void *arg;
+	struct mail *mail; /* reads the messages; NULL reads them from the store. With it, an export needs no store. */
+	/* Only for an import. */
+	enum store_add add;
+	const char *uidl_format;            /* of the old server, see uidlist.h; NULL selects Dovecot's default */
+	struct store_import_report *report; /* may be NULL */
+};
+/*
+ * Writes mail to a new directory or file; reads some in, to what the account has. What is wrong with one message or folder (export: damaged;
+ * import: unreadable, too large) leaves that out and shows at the end: error tells all of it, and the first is returned. *messages: how many
+ * were written or taken; export leaves it alone if it came to no end. [blocks]
+ */
+int store_export(struct store *store, const struct store_account *account, const struct store_transfer *how,
+		 struct keel_buffer *error, uint64_t *messages);
+int store_import(struct store *store, const struct store_account *account, const struct store_transfer *how,
+		 struct keel_buffer *error, uint64_t *messages);
+
+#define TRANSFER_INFO ":2," /* between the name of a message's file and its flags */
+#define TRANSFER_LETTERS 26 /* a to z: the keywords of one folder */
+#define TRANSFER_KEYWORDS "dovecot-keywords"
+#define TRANSFER_SUBSCRIPTIONS "subscriptions"
+#define TRANSFER_SCRIPTS "sieve" /* this and the next as in a Dovecot user's home directory */
+#define TRANSFER_ACTIVE_SCRIPT ".dovecot.sieve"
+#define TRANSFER_FOLDER "maildirfolder" /* an empty file that tells a folder from a Maildir */
+
+/* What a message's letters stand for. In the order in which they are written: that of ASCII, keywords (a to z) behind them. */
+extern const struct transfer_flag {
+	char letter;
+	uint32_t flag;
+} transfer_flags[5];
+
+struct transfer {
+	struct store *store;
+	struct mail *mail;
+	const struct store_account *account;
+	const struct store_transfer *how;
+	struct keel_files *files; /* at how->path */
+	struct keel_buffer *error;
+	uint64_t messages;
+	unsigned complaints;
+	int first; /* -errno of the first complaint */
+	bool refused;
+};
+
+/* Appends to error, up to a number: the rest is counted. */
+void transfer_complain(struct transfer *t, int r, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* Adds a line to the report, unless it has that line. A note is no failure. */
+void transfer_note(struct transfer *t, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Appends to error what ends it all: returns r. */
+int transfer_refuse(struct transfer *t, int r, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* 0, or -ECANCELED. */
+int transfer_progress(const struct transfer *t, uint64_t done, uint64_t total);
+/* r, or else what the first complaint was about; completes error with what became of the rest. */
+int transfer_end(struct transfer *t, int r, const char *became);
+/* The mailbox of that name. 0, -ENOENT. [blocks] */
+int transfer_find(const struct transfer *t, const char *name, struct store_id *out);
+/* The same, for all that is known of it, and with INBOX in any case. */
+int transfer_status(const struct transfer *t, const char *name, struct store_mailbox *out);
+const char *transfer_reason(int r);
+/* "dir/name", or name if dir is "", in out. A result that is cut short is still longer than a name may be. */
+const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1]);
+#define TRANSFER_JOIN(dir, name) transfer_join(dir, name, (char[PATH_MAX + 1]){ 0 })
+
+/* source.c. Sets t->mail; *own is NULL or to be freed with mail_free(). The others block, and are named after the store's. */
+int transfer_source_init(struct transfer *t, struct mail **own);
+int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),
+			  void *arg);
+int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg);
+int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, const char *key,
+			   int (*each)(const struct store_property *property, void *arg), void *arg);
+int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n);
+int transfer_extras(const struct transfer *t, const struct store_message *message, struct store_message_extras *out);
+int transfer_keywords(const struct transfer *t, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX]);
+/* Close it with mail_read_close(). */
+int transfer_read_open(const struct transfer *t, const struct store_id *mailbox, uint64_t lsn, struct mail_read *read);
+/* Returns the length of read->data, 0 at the end, or -errno. */
+ssize_t transfer_read_next(struct mail_read *read);
+
+/* export.c: a message as a file has it, with LF line ends. 0; -ENODATA: it is gone; -EBADMSG: damaged; -errno. */
+int export_message(const struct transfer *t, const struct store_message *message, FILE *to);
+/* The rest of what happens after each message: counts it, or complains if it was gone or damaged. 0 or -errno. */
+int export_counted(struct transfer *t, int r, const char *mailbox, const struct store_message *message);
+/* export_maildir.c */
+int export_maildir(struct transfer *t);
+
+#endif

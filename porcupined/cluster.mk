@@ -1,4 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-CLUSTER := $(patsubst %,porcupined/cluster/%.c,balance format health leader map plan repair report spread step survey)
-CLUSTER_USES := porcupined/store/crc32c.c $(patsubst %,tools/lib/keel/%.c,buffer cursor sort)
-$(eval $(call library,cluster,$(CLUSTER)))

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/admin/cluster.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/trace.h"
+#include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define COPIES_PER_NODE 4
+#define TOKEN_LIFETIME_DEFAULT 3600
+#define TOKEN_LIFETIME_MAX 2592000
+
+/* ---- options ---- */
+
+static void member_wants_restart(void *arg, bool failed)
+{
+	struct node *node = arg;
+
+	node->restart_failed = failed;
+	event_active(node->restart, 0, 0);
+}
+
+static void member_changed_directory(void *arg)
+{
+	event_active(((struct node *)arg)->refresh, 0, 0);
+}
+
+static void member_answer(void *node, const char *question, struct keel_buffer *answer)
+{
+	if (!replica_answer(node, question, answer))
+		trace_verb_answer(node, question, answer);
+}
+
+static void address_derive(struct member_options *options, const struct node_settings *s)
+{
+	const char *listen = s->cluster_listen, *port = strrchr(listen, ':');
+
+	if (*s->cluster_address)
+		snprintf(options->address, sizeof(options->address), "%s", s->cluster_address);
+	else if (port && (*listen == '*' || !strncmp(listen, "0.0.0.0:", 8) || !strncmp(listen, "[::]:", 5)))
+		snprintf(options->address, sizeof(options->address), "%s%.8s", options->host, port);
+	else
+		snprintf(options->address, sizeof(options->address), "%s", listen);
+}
+
+int cluster_options_init(struct node *node)
+{
+	const struct node_settings *s = node->settings;
+	struct member_options *options = malloc(sizeof(*options));
+
+	if (!options)
+		return -ENOMEM;
+	*options = (struct member_options){
+		.path = strdup(s->store_path),
+		.listen = strdup(s->cluster_listen),
+		.timeout_ms = (unsigned)s->cluster_timeout * 1000,
+		.election_ms = (unsigned)s->cluster_election_timeout,
+		.journal_size = s->cluster_journal_size,
+		.reserve = s->store_reserve,
+		.policy = { .replicas = (unsigned)s->cluster_replicas,
+			    .shards_per_node = (unsigned)s->cluster_shards_per_node,
+			    .copies_per_node = COPIES_PER_NODE,
+			    .replace_after_ms = s->cluster_replace_after * 1000 },
+		.spread = (unsigned)s->cluster_spread,
+		.copy_rate = s->cluster_copy_rate,
+		.restart = member_wants_restart,
+		.directory_changed = member_changed_directory,
+		.answer = member_answer,
+		.arg = node,
+	};
+	if (*s->hostname)
+		snprintf(options->host, sizeof(options->host), "%s", s->hostname);
+	else
+		gethostname(options->host, sizeof(options->host) - 1);
+	snprintf(options->name, sizeof(options->name), "%s", *s->cluster_name ? s->cluster_name : options->host);
+	snprintf(options->zone, sizeof(options->zone), "%s", s->cluster_zone);
+	address_derive(options, s);
+	node->member_options = options;
+	return options->path && options->listen ? 0 : -ENOMEM;
+}
+
+void cluster_options_free(struct node *node)
+{
+	struct member_options *options = keel_take(node->member_options);
+
+	if (!options)
+		return;
+	free((void *)options->path);
+	free((void *)options->listen);
+	free(options);
+}
+
+/* ---- verbs ---- */
+
+static int refuse(struct keel_buffer *error, const char *why)
+{
+	keel_buffer_puts(error, why);
+	return -EINVAL;
+}
+
+static int require_member(const struct node *node, struct keel_buffer *error)
+{
+	return node->member ? 0
+			    : refuse(error, "this node is in no cluster; create one with porcupinectl cluster init");
+}
+
+static int require_lone(const struct node *node, struct keel_buffer *error)
+{
+	if (node->member)
+		return refuse(error, "this node is in a cluster already (see porcupinectl cluster status)");
+	if (store_writable(node->store))
+		return refuse(error, "the store is full or read-only (see porcupinectl status)");
+	return 0;
+}
+
+static int account_is_used(const struct store_account *account, void *arg)
+{
+	return strcmp(account->address, QUEUE_ADDRESS) != 0 && strncmp(account->address, "postmaster@", 11) != 0;
+}
+
+static int require_empty(struct store *store, struct keel_buffer *error)
+{
+	struct store_status status;
+	int ret = store_barrier(store);
+
+	if (!ret)
+		ret = store_get_status(store, &status);
+	if (!ret)
+		ret = status.messages ? 1 : store_each_account(store, account_is_used, NULL);
+	if (ret <= 0)
+		return ret;
+	return refuse(error, "this node has accounts or mail, which joining would replace; export them, then stop the "
+			     "node and empty its store.path");
+}
+
+static int init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const struct node *node = admin->node;
+	const int ret = require_lone(node, error);
+
+	return ret ? ret : member_stage_init(node->member_options, node->store, error);
+}
+
+static int init_commit(struct node *node, struct keel_buffer *error)
+{
+	return member_stage_commit(node->member_options->path, error);
+}
+
+static int join_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *address = json_string_value(json_object_get(request, "address"));
+	const char *token = json_string_value(json_object_get(request, "token"));
+	const struct node *node = admin->node;
+	int ret = address && token ? require_lone(node, error) : refuse(error, "\"address\" or \"token\" is missing");
+
+	if (!ret)
+		ret = require_empty(node->store, error);
+	return ret ? ret : member_stage_join(node->member_options, address, token, error);
+}
+
+/* Mail may have arrived since the first check. */
+static int join_commit(struct node *node, struct keel_buffer *error)
+{
+	const int ret = require_empty(node->store, error);
+
+	return ret ? ret : init_commit(node, error);
+}
+
+static int token_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const json_t *given = json_object_get(request, "lifetime");
+	const json_int_t lifetime = given ? json_integer_value(given) : TOKEN_LIFETIME_DEFAULT;
+	const struct node *node = admin->node;
+	char token[MEMBER_TOKEN_SIZE];
+	json_int_t expires;
+	int ret = require_member(node, error);
+
+	if (ret)
+		return ret;
+	if (lifetime < 1 || lifetime > TOKEN_LIFETIME_MAX)
+		return refuse(error, "a token's lifetime is from 1 to 2592000 seconds (30 days)");
+	expires = time(NULL) + lifetime;
+	ret = member_token_create(node->member, (uint64_t)expires, token, error);
+	if (!ret)
+		*result = json_pack("{s:s, s:I, s:s}", "token", token, "expires", expires, "address",
+				    node->member_options->address);
+	return ret;
+}
+
+static int remove_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *name = json_string_value(json_object_get(request, "name"));
+	const struct node *node = admin->node;
+	const int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
+
+	return ret ? ret : member_remove(node->member, name, error);
+}
+
+static int drain_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *name = json_string_value(json_object_get(request, "name"));
+	const struct node *node = admin->node;
+	const int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
+
+	return ret ? ret : member_drain(node->member, name, !json_is_true(json_object_get(request, "cancel")), error);
+}
+
+static int recover_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const struct node *node = admin->node;
+	const int ret = require_member(node, error);
+
+	if (ret)
+		return ret;
+	if (!json_is_true(json_object_get(request, "force")))
+		return refuse(error,
+			      "recovery gives up all other nodes and any mail that only they have, and makes IMAP "
+			      "clients download everything again; stop those nodes for good, then add --force");
+	return member_recover(node->member, error);
+}
+
+static int recover_commit(struct node *node, struct keel_buffer *error)
+{
+	return 0; /* member_open() finds the request */
+}
+
+static int status_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	*result = cluster_status_json(admin->node);
+	return *result ? 0 : refuse(error, "the node is stopping");
+}
+
+const struct cluster_verb cluster_verbs[] = {
+	{ { "cluster.status", status_run, true, false, "the health of the cluster and its nodes" } },
+	{ { "cluster.init", init_run, true, false, "make this node, with its mail, a cluster of one" }, init_commit },
+	{ { "cluster.token", token_run, true, false, "create a one-time token for joining: lifetime in seconds" } },
+	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token" }, join_commit },
+	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
+	{ { "cluster.drain", drain_run, true, false,
+	    "move all replicas off a node, or let it have some again: name, cancel" } },
+	{ { "cluster.recover", recover_run, true, false, "found a new cluster from this node alone: force" },
+	  recover_commit },
+	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },
+};
+const size_t cluster_verbs_n = KEEL_COUNT(cluster_verbs);
+
+const struct cluster_verb *cluster_verb_find(const char *name)
+{
+	for (size_t i = 0; i < cluster_verbs_n; i++)
+		if (!strcmp(cluster_verbs[i].verb.name, name))
+			return &cluster_verbs[i];
+	return NULL;
+}
+
+json_t *cluster_status_json(struct node *node)
+{
+	json_t *status = node->member
+				 ? member_describe(node->member)
+				 : json_pack("{s:s, s:b, s:i, s:s, s:n, s:b, s:[], s:i, s:[], s:[]}", "state", "single",
+					     "healthy", !store_writable(node->store), "survives", 0, "summary",
+					     "single: this node is in no cluster; survives 0 more failures", "leader",
+					     "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
+
+	json_object_set_new(status, "name", json_string(node->member_options->name));
+	return status;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The daemon's side of cluster membership: options from the settings, and the cluster verbs of the control socket. */
+#ifndef PORCUPINED_CLUSTER_ADMIN_CLUSTER_H
+#define PORCUPINED_CLUSTER_ADMIN_CLUSTER_H
+
+#include "porcupined/admin/admin.h"
+#include "porcupined/cluster/member/member.h"
+#include "porcupined/node/node.h"
+
+struct cluster_verb {
+	struct admin_verb verb;
+	/*
+	 * Not NULL: after success the node restarts its services. This runs when no session is left and the store is
+	 * still open.
+	 */
+	int (*commit)(struct node *node, struct keel_buffer *error);
+};
+
+extern const struct cluster_verb cluster_verbs[];
+extern const size_t cluster_verbs_n;
+
+/* NULL if there is none. */
+const struct cluster_verb *cluster_verb_find(const char *name);
+/* Sets node->member_options, which keep their values until the daemon ends. Returns 0 or -ENOMEM. */
+int cluster_options_init(struct node *node);
+void cluster_options_free(struct node *node);
+/* The answer to cluster.status, or NULL if the node is stopping. May wait for another node. */
+json_t *cluster_status_json(struct node *node);
+
+#endif

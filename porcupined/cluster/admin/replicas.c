@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/admin/replicas.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/node/node.h"
+#include "tools/lib/keel/cleanup.h"
+
+int replicas_each(struct member *member, int (*each)(struct mail_replica *replica, void *arg), void *arg)
+{
+	int ret = 0;
+
+	for (unsigned bucket = 0, last; !ret && bucket < STORE_BUCKETS; bucket = last + 1) {
+		struct mail_replica *replica = member_replica_get(member, (uint16_t)bucket);
+		struct mail_route route;
+
+		if (replica) {
+			last = store_range(replica->store).last;
+			ret = each(replica, arg);
+			member_replica_put(member, replica);
+		} else {
+			member_route(member, (uint16_t)bucket, &route);
+			last = route.last;
+		}
+		if (last < bucket) /* it has just split */
+			last = bucket;
+	}
+	return ret;
+}
+
+/* ---- status ---- */
+
+struct status_sum {
+	struct store_status *status;
+	unsigned count;
+};
+
+static int status_add(struct mail_replica *replica, void *arg)
+{
+	struct status_sum *sum = arg;
+	struct store_status one, *all = sum->status;
+	const int ret = store_get_status(replica->store, &one);
+
+	if (ret)
+		return ret;
+	if (!sum->count++) {
+		*all = one;
+		return 0;
+	}
+	all->next_lsn += one.next_lsn - 1;
+	all->synced_lsn += one.synced_lsn;
+	all->indexed_lsn += one.indexed_lsn;
+	all->segments += one.segments;
+	all->octets += one.octets;
+	all->live_octets += one.live_octets;
+	all->quarantined += one.quarantined;
+	all->missing_segments += one.missing_segments;
+	all->accounts += one.accounts;
+	all->messages += one.messages;
+	all->open_octets_read += one.open_octets_read;
+	if (one.writable && all->writable != -EROFS)
+		all->writable = one.writable;
+	return 0;
+}
+
+int replicas_status(struct member *member, struct store_status *status, unsigned *count)
+{
+	struct status_sum sum = { status, 0 };
+	int ret;
+
+	*status = (struct store_status){ .next_lsn = 1 };
+	ret = replicas_each(member, status_add, &sum);
+	*count = sum.count;
+	return ret;
+}
+
+/* ---- progress ---- */
+
+static int bytes_add(struct mail_replica *replica, void *total)
+{
+	*(uint64_t *)total += store_bytes(replica->store);
+	return 0;
+}
+
+void replicas_progress_init(struct replicas_progress *progress, const struct admin *admin)
+{
+	*progress = (struct replicas_progress){ .admin = admin };
+	replicas_each(admin->node->member, bytes_add, &progress->total);
+}
+
+static int progress_report(uint64_t done, uint64_t total, void *arg)
+{
+	const struct replicas_progress *progress = arg;
+	const struct admin *admin = progress->admin;
+	const uint64_t all = progress->done + (done < progress->current ? done : progress->current);
+
+	return admin->progress && admin->progress(all, all > progress->total ? all : progress->total, admin->arg);
+}
+
+struct admin replicas_progress_next(struct replicas_progress *progress, struct mail_replica *replica)
+{
+	struct admin admin = *progress->admin;
+
+	progress->done += progress->current;
+	progress->current = store_bytes(replica->store);
+	admin.store = replica->store;
+	admin.progress = progress_report;
+	admin.arg = progress;
+	return admin;
+}
+
+bool replicas_cancelled(const struct replicas_progress *progress)
+{
+	return progress_report(progress->current, 0, (void *)progress);
+}
+
+/* ---- verbs ---- */
+
+struct compaction {
+	struct replicas_progress progress;
+	json_t *request;
+	struct keel_buffer *error;
+	json_int_t freed;
+	int first_error;
+};
+
+/* One busy or damaged replica does not keep the others from giving space back. */
+static int compact_one(struct mail_replica *replica, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct compaction *compaction = arg;
+	const struct admin admin = replicas_progress_next(&compaction->progress, replica);
+	json_t *result = NULL;
+	const int ret = admin_find("compact")->run(&admin, compaction->request, &result, &error);
+
+	compaction->freed += json_integer_value(json_object_get(result, "freed"));
+	json_decref(result);
+	if (ret && !compaction->first_error) {
+		compaction->first_error = ret;
+		keel_buffer_puts(compaction->error, ret == -EBUSY ? "cannot compact while a backup or a copy is running"
+								  : keel_buffer_text(&error));
+	}
+	return ret == -ECANCELED;
+}
+
+static int replicas_compact(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	struct compaction compaction = { .request = request, .error = error };
+
+	replicas_progress_init(&compaction.progress, admin);
+	replicas_each(admin->node->member, compact_one, &compaction);
+	if (!compaction.first_error)
+		*result = json_pack("{s:I}", "freed", compaction.freed);
+	return compaction.first_error;
+}
+
+static int import_redirect(struct node *node, const char *address, struct keel_buffer *error)
+{
+	const uint16_t bucket = address_bucket(address);
+	struct replica_reply reply;
+	struct mail_route route;
+	unsigned named = 0;
+
+	member_route(node->member, bucket, &route);
+	keel_buffer_printf(error, "cannot import here: this node has no replica of the shard of %s", address);
+	for (unsigned i = 0; i < route.count; i++)
+		if (!replica_ask(node, route.nodes[i], REPLICA_STATE, bucket, 0, &reply))
+			keel_buffer_printf(error, "%s%s", named++ ? " or " : "; run the import on ", reply.name);
+	if (!named)
+		keel_buffer_puts(error, ", and no node that has one answers");
+	return -EREMOTE;
+}
+
+static int replicas_import(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *text = json_string_value(json_object_get(request, "address"));
+	const struct admin_verb *verb = admin_find("import");
+	struct member *member = admin->node->member;
+	char address[STORE_ADDRESS_MAX];
+	struct mail_replica *replica;
+	struct admin local = *admin;
+	int ret;
+
+	/* The verb refuses that before it needs a store. */
+	if (!text || address_parse(text, false, address))
+		return verb->run(admin, request, result, error);
+	replica = member_replica_get(member, address_bucket(address));
+	if (!replica)
+		return import_redirect(admin->node, address, error);
+	local.store = replica->store;
+	ret = verb->run(&local, request, result, error);
+	member_replica_put(member, replica);
+	return ret;
+}
+
+static int replicas_restore(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	keel_buffer_printf(
+		error,
+		"cannot restore into %s: the node is a member of a cluster; restore into an empty directory, "
+		"start a node there and run porcupinectl cluster init",
+		admin->node->member_options->path);
+	return -EPERM;
+}
+
+int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, json_t *request, json_t **result,
+		      struct keel_buffer *error)
+{
+	static const struct admin_verb verbs[] = {
+		{ "scrub", replicas_scrub },   { "compact", replicas_compact }, { "backup", replicas_backup },
+		{ "import", replicas_import }, { "restore", replicas_restore },
+	};
+
+	for (size_t i = 0; i < KEEL_COUNT(verbs); i++)
+		if (!strcmp(verbs[i].name, verb->name))
+			return verbs[i].run(admin, request, result, error);
+	return verb->run(admin, request, result, error);
+}

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A journal's segments as files in a directory: NNNNNNNNNN.journal, numbered in decimal. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/journal/disk.h"
+
+#define NAME_DIGITS 10
+#define NAME_SUFFIX ".journal"
+#define NAME_SIZE (NAME_DIGITS + sizeof(NAME_SUFFIX))
+#define NAME_TEMPORARY "new.tmp"
+
+struct segment_file {
+	uint32_t segment; /* 0 while closed */
+	int fd;
+};
+
+struct directory {
+	struct journal_disk disk;
+	int fd;
+	/* One descriptor each for the reading and the writing thread, so that they share nothing. */
+	struct segment_file reader;
+	struct segment_file writer;
+};
+
+static struct directory *directory_of(struct journal_disk *disk)
+{
+	return (struct directory *)disk;
+}
+
+static const char *segment_name(char name[NAME_SIZE], uint32_t segment)
+{
+	snprintf(name, NAME_SIZE, "%0*u" NAME_SUFFIX, NAME_DIGITS, segment);
+	return name;
+}
+
+/* The number in a segment's file name; 0 for any other name. */
+static uint32_t segment_number(const char *name)
+{
+	unsigned long long number;
+
+	if (strspn(name, "0123456789") != NAME_DIGITS || strcmp(name + NAME_DIGITS, NAME_SUFFIX) != 0)
+		return 0;
+	number = strtoull(name, NULL, 10);
+	return number < UINT32_MAX ? (uint32_t)number : 0;
+}
+
+static void segment_file_close(struct segment_file *file)
+{
+	if (file->segment)
+		close(file->fd);
+	file->segment = 0;
+}
+
+static int segment_file_open(struct segment_file *file, int directory, uint32_t segment, int mode)
+{
+	char name[NAME_SIZE];
+
+	if (file->segment == segment)
+		return 0;
+	segment_file_close(file);
+	file->fd = openat(directory, segment_name(name, segment), mode | O_CLOEXEC);
+	if (file->fd < 0)
+		return -errno;
+	file->segment = segment;
+	return 0;
+}
+
+static int file_write(int fd, off_t offset, const char *data, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = pwrite(fd, data + done, len - done, offset + (off_t)done);
+
+		if (n > 0)
+			done += n;
+		else if (n == 0 || errno != EINTR)
+			return n ? -errno : -EIO;
+	}
+	return 0;
+}
+
+static int directory_list(struct journal_disk *disk, uint32_t *first, uint32_t *last)
+{
+	struct dirent **names;
+	int count = scandirat(directory_of(disk)->fd, ".", &names, NULL, NULL);
+
+	if (count < 0)
+		return -errno;
+	*first = *last = 0;
+	for (int i = 0; i < count; i++) {
+		uint32_t segment = segment_number(names[i]->d_name);
+
+		if (segment && (!*first || segment < *first))
+			*first = segment;
+		if (segment > *last)
+			*last = segment;
+		free(names[i]);
+	}
+	free(names);
+	return 0;
+}
+
+static int directory_size(struct journal_disk *disk, uint32_t segment, uint64_t *size)
+{
+	char name[NAME_SIZE];
+	struct stat status;
+
+	if (fstatat(directory_of(disk)->fd, segment_name(name, segment), &status, 0))
+		return -errno;
+	*size = status.st_size;
+	return 0;
+}
+
+static int directory_read(struct journal_disk *disk, uint32_t segment, uint32_t offset, void *data, size_t len)
+{
+	struct directory *directory = directory_of(disk);
+	int err = segment_file_open(&directory->reader, directory->fd, segment, O_RDONLY);
+
+	for (size_t done = 0; !err && done < len;) {
+		ssize_t n = pread(directory->reader.fd, (char *)data + done, len - done, offset + (off_t)done);
+
+		if (n > 0)
+			done += n;
+		else if (n == 0 || errno != EINTR)
+			err = n ? -errno : -EIO;
+	}
+	return err;
+}
+
+static int directory_write(struct journal_disk *disk, uint32_t segment, uint32_t offset, const void *data, size_t len)
+{
+	struct directory *directory = directory_of(disk);
+	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
+
+	return err ? err : file_write(directory->writer.fd, offset, data, len);
+}
+
+static int directory_truncate(struct journal_disk *disk, uint32_t segment, uint32_t size)
+{
+	struct directory *directory = directory_of(disk);
+	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
+
+	return !err && ftruncate(directory->writer.fd, size) ? -errno : err;
+}
+
+static int directory_sync(struct journal_disk *disk, uint32_t segment)
+{
+	struct directory *directory = directory_of(disk);
+	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
+
+	return !err && fdatasync(directory->writer.fd) ? -errno : err;
+}
+
+static int directory_create(struct journal_disk *disk, uint32_t segment, const void *data, size_t len)
+{
+	int at = directory_of(disk)->fd;
+	int fd = openat(at, NAME_TEMPORARY, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	char name[NAME_SIZE];
+	int err;
+
+	if (fd < 0)
+		return -errno;
+	err = file_write(fd, 0, data, len);
+	if (!err && (fsync(fd) || renameat(at, NAME_TEMPORARY, at, segment_name(name, segment))))
+		err = -errno;
+	close(fd);
+	if (err)
+		unlinkat(at, NAME_TEMPORARY, 0);
+	return err;
+}
+
+static int directory_remove(struct journal_disk *disk, uint32_t segment)
+{
+	struct directory *directory = directory_of(disk);
+	char name[NAME_SIZE];
+
+	if (directory->writer.segment == segment)
+		segment_file_close(&directory->writer);
+	return unlinkat(directory->fd, segment_name(name, segment), 0) ? -errno : 0;
+}
+
+static int directory_sync_names(struct journal_disk *disk)
+{
+	return fsync(directory_of(disk)->fd) ? -errno : 0;
+}
+
+int journal_directory_open(struct journal_disk **disk, const char *path)
+{
+	struct directory *directory = calloc(1, sizeof(*directory));
+	int err;
+
+	*disk = NULL;
+	if (!directory)
+		return -ENOMEM;
+	directory->disk = (struct journal_disk){
+		.list = directory_list,
+		.size = directory_size,
+		.read = directory_read,
+		.write = directory_write,
+		.truncate = directory_truncate,
+		.sync = directory_sync,
+		.create = directory_create,
+		.remove = directory_remove,
+		.sync_names = directory_sync_names,
+	};
+	directory->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (directory->fd >= 0 && flock(directory->fd, LOCK_EX | LOCK_NB) == 0) {
+		*disk = &directory->disk;
+		return 0;
+	}
+	err = errno == EWOULDBLOCK ? -EBUSY : -errno;
+	journal_directory_close(&directory->disk);
+	return err;
+}
+
+void journal_directory_close(struct journal_disk *disk)
+{
+	struct directory *directory = directory_of(disk);
+
+	if (!directory)
+		return;
+	segment_file_close(&directory->reader);
+	segment_file_close(&directory->writer);
+	if (directory->fd >= 0)
+		close(directory->fd);
+	free(directory);
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Making and accepting connections. Each is authenticated by a task, so that a stranger never reaches the member's thread. */
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/endpoint.h"
+
+#define ACCEPTED_MAX 128
+#define ACCEPTED_PER_SOURCE_MAX 16
+#define REDIAL_MS 400
+#define REDIAL_REFUSED_MS 2000
+
+struct connection_task {
+	struct member_task task;
+	struct peer_stream stream;
+	/* Of an accepted connection. */
+	int fd;
+	uint64_t source;
+	LIST_ENTRY(connection_task) link;
+
+	uint64_t id;
+	char address[PEER_ADDRESS_SIZE]; /* to dial, or as announced by the peer that has dialed */
+	int error;
+};
+
+static SSL_CTX *context_get(struct member *member)
+{
+	SSL_CTX *context;
+
+	pthread_mutex_lock(&member->lock);
+	context = member->tls;
+	SSL_CTX_up_ref(context);
+	pthread_mutex_unlock(&member->lock);
+	return context;
+}
+
+/* Requires that the peer is a node of the map. -EIDRM: it has been removed. */
+static int stream_authorize(struct member *member, struct peer_stream *stream, uint64_t *id)
+{
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	const struct cluster_node *node;
+	uint8_t key[PEER_DIGEST_SIZE];
+	int err = peer_stream_identify(stream, id, key);
+
+	if (!err)
+		err = member_map_copy(member, &map);
+	if (err)
+		return err;
+	node = cluster_map_find(&map, *id);
+	if (cluster_map_has_removed(&map, *id))
+		return peer_stream_fail(stream, -EIDRM, "node %" PRIu64 " was removed from the cluster", *id);
+	if (!node)
+		return peer_stream_fail(stream, -EACCES, "node %" PRIu64 " is not in the cluster map yet", *id);
+	if (*id == member->id || memcmp(node->key, key, sizeof(key)) != 0)
+		return peer_stream_fail(stream, -EACCES, "the certificate does not belong to node %s", node->name);
+	return 0;
+}
+
+/* ---- outgoing ---- */
+
+int member_connect(struct member *member, struct peer_stream *stream, uint64_t id, const char *address,
+		   enum peer_service service)
+{
+	SSL_CTX *context = context_get(member);
+	int err = peer_stream_connect(stream, context, address, service);
+	uint64_t found;
+
+	SSL_CTX_free(context);
+	if (err)
+		return err;
+	/* Only an authorized peer may report this node's removal, so its own is another error. */
+	if (stream_authorize(member, stream, &found))
+		return -EACCES;
+	return found == id ? 0 : peer_stream_fail(stream, -EACCES, "another node of the cluster has this address");
+}
+
+const char *member_peer_address(const struct member_peer *peer)
+{
+	const struct cluster_node *node = cluster_map_find(&peer->member->map, peer->id);
+
+	return *peer->address || !node ? peer->address : node->address;
+}
+
+static void dial_run(struct member_task *task)
+{
+	struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
+	const char *own = task->member->options.address;
+
+	work->error = member_connect(task->member, &work->stream, work->id, work->address, PEER_SERVICE_LINK);
+	if (!work->error)
+		work->error = peer_stream_send(&work->stream, PEER_HELLO, own, strlen(own));
+	if (!work->error)
+		work->error = peer_stream_receive(&work->stream, PEER_HELLO, &frame);
+}
+
+static void dial_done(struct member_task *task)
+{
+	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
+	KEEL_AUTO_FREE struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	struct member *member = task->member;
+	struct member_peer *peer = member->stopping ? NULL : member_peer_find(member, work->id);
+
+	if (work->error == -EIDRM) {
+		member->removed = true;
+		member->tick_time = 0;
+	}
+	if (peer) {
+		peer->dialing = false;
+		peer->dial_time = member->now + (work->error == -EACCES ? REDIAL_REFUSED_MS : REDIAL_MS);
+		if (!work->error)
+			member_peer_attach(peer, &work->stream, true);
+		else if (!peer->link)
+			keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot connect to a peer", "address",
+					 work->address, "why", work->stream.error, NULL);
+	}
+	peer_stream_close(&work->stream);
+}
+
+void member_dial(struct member_peer *peer)
+{
+	struct connection_task *work = malloc(sizeof(*work));
+
+	if (!work)
+		return;
+	*work = (struct connection_task){ { .run = dial_run, .done = dial_done }, .id = peer->id };
+	snprintf(work->address, sizeof(work->address), "%s", member_peer_address(peer));
+	peer_stream_init(&work->stream, peer->member->cancel, HANDSHAKE_MS / 2);
+	peer->dialing = member_task_start(peer->member, &work->task);
+	if (!peer->dialing)
+		free(work);
+}
+
+/* ---- incoming ---- */
+
+static int hello_answer(struct connection_task *work)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
+	const int err = peer_stream_receive(&work->stream, PEER_HELLO, &frame);
+	char host[PEER_ADDRESS_SIZE];
+	unsigned port;
+
+	if (err)
+		return err;
+	snprintf(work->address, sizeof(work->address), "%.*s", (int)(frame.len - PEER_HEADER_SIZE),
+		 (const char *)frame.data + PEER_HEADER_SIZE);
+	if (!peer_address_split(work->address, host, &port))
+		return peer_stream_fail(&work->stream, -EPROTO, "the peer's address is not HOST:PORT");
+	return peer_stream_send(&work->stream, PEER_HELLO, NULL, 0);
+}
+
+static int accept_serve(struct connection_task *work)
+{
+	struct member *member = work->task.member;
+	struct peer_stream *stream = &work->stream;
+	SSL_CTX *context = context_get(member);
+	int err = peer_stream_accept(stream, context, work->fd);
+
+	SSL_CTX_free(context);
+	if (err)
+		return err;
+	if (stream->service == PEER_SERVICE_JOIN)
+		return member_join_serve(member, stream);
+	err = stream_authorize(member, stream, &work->id);
+	if (err)
+		return err;
+	return stream->service == PEER_SERVICE_COPY ? member_copy_serve(member, stream, work->id) : hello_answer(work);
+}
+
+static void accept_run(struct member_task *task)
+{
+	struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+
+	work->error = accept_serve(work);
+	if (!work->error || work->error == -ECANCELED)
+		return;
+	member_log_refusal(work->stream.address, work->stream.error);
+	peer_stream_refuse(&work->stream, work->error == -EIDRM);
+}
+
+static void accept_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	struct member *member = task->member;
+	const bool linked = !work->error && !member->stopping && work->stream.service == PEER_SERVICE_LINK;
+	struct member_peer *peer = linked ? member_peer_find(member, work->id) : NULL;
+
+	LIST_REMOVE(work, link);
+	if (peer) {
+		memcpy(peer->address, work->address, sizeof(peer->address));
+		member_peer_attach(peer, &work->stream, false);
+	}
+	peer_stream_close(&work->stream);
+}
+
+static bool source_is_admitted(const struct member *member, uint64_t source)
+{
+	const struct connection_task *work;
+	unsigned all = 0, same = 0;
+
+	LIST_FOREACH(work, &member->accepted, link)
+	{
+		all++;
+		same += work->source == source;
+	}
+	return all < ACCEPTED_MAX && same < ACCEPTED_PER_SOURCE_MAX;
+}
+
+static void listener_accept(evutil_socket_t listener, short what, void *arg)
+{
+	struct member *member = arg;
+	struct keel_endpoint peer = { .len = sizeof(peer.address) };
+	const int fd = accept4(listener, &peer.address.any, &peer.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	char address[KEEL_ENDPOINT_TEXT];
+	uint64_t source;
+	struct connection_task *work;
+
+	if (fd < 0) {
+		if (errno != EAGAIN && errno != ECONNABORTED && errno != EINTR)
+			event_del(member->listener);
+		return;
+	}
+	keel_endpoint_peer(&peer.address.any, address, &source);
+	work = source_is_admitted(member, source) ? malloc(sizeof(*work)) : NULL;
+	if (work) {
+		*work = (struct connection_task){ { .run = accept_run, .done = accept_done },
+						  .fd = fd,
+						  .source = source };
+		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
+		if (member_task_start(member, &work->task)) {
+			LIST_INSERT_HEAD(&member->accepted, work, link);
+			return;
+		}
+	}
+	member_log_refusal(address, "too many connections are being set up");
+	free(work);
+	close(fd);
+}
+
+int member_listen(struct member *member, struct keel_buffer *error)
+{
+	const int err = *member->options.listen
+				? keel_endpoint_listen(member->options.listen, &member->listen_fd, error)
+				: member_listen_check(&member->options, error);
+
+	if (err)
+		return err;
+	member->listener = event_new(member->base, member->listen_fd, EV_READ | EV_PERSIST, listener_accept, member);
+	if (!member->listener || event_add(member->listener, NULL))
+		return -ENOMEM;
+	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "cluster", "port",
+		 KEEL_N(keel_endpoint_port(member->listen_fd)), NULL);
+	return 0;
+}

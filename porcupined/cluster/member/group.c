@@ -1,0 +1,411 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The node's replicas come and go as the map says. The map is durable before it takes effect and never goes back, so a
+ * replica that was deleted, and has forgotten its votes, is never created again.
+ */
+#include <inttypes.h>
+#include <openssl/rand.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/member/state.h"
+
+/* Heartbeats wait for a common beat, a sixth of the election timeout, so they must be due before the next one. */
+#define HEARTBEATS_PER_ELECTION 8
+/* Mail flows without the root group, so it trades a slower election for fewer heartbeats. */
+#define ROOT_SLOWDOWN 3
+
+struct store_task {
+	struct member_task task;
+	struct member_group *group;
+	struct member_store *store;
+	uint64_t index;
+	struct keel_buffer why;
+	int error;
+};
+
+/* ---- the table ---- */
+
+static unsigned group_position(const struct member *member, uint64_t id)
+{
+	unsigned low = 0, high = member->group_count;
+
+	while (low < high) {
+		const unsigned middle = (low + high) / 2;
+
+		if (member->groups[middle]->id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct member_group *member_group_find(const struct member *member, uint64_t id)
+{
+	const unsigned at = group_position(member, id);
+
+	return at < member->group_count && member->groups[at]->id == id ? member->groups[at] : NULL;
+}
+
+struct member_group *member_group_running(const struct member *member, uint64_t id)
+{
+	struct member_group *group = member_group_find(member, id);
+
+	return group && group->shard ? group : NULL;
+}
+
+static struct member_group *group_add(struct member *member, uint64_t id, uint64_t replica)
+{
+	const unsigned at = group_position(member, id);
+	struct member_group *group = malloc(sizeof(*group)), **groups;
+
+	if (!group)
+		return NULL;
+	*group = (struct member_group){ .member = member, .id = id, .replica = replica, .stuck_index = UINT64_MAX };
+	pthread_mutex_lock(&member->lock);
+	groups = (struct member_group **)realloc((void *)member->groups, (member->group_count + 1) * sizeof(void *));
+	if (groups) {
+		member->groups = groups;
+		memmove((void *)(groups + at + 1), (void *)(groups + at),
+			(member->group_count++ - at) * sizeof(void *));
+		groups[at] = group;
+	}
+	pthread_mutex_unlock(&member->lock);
+	if (!groups)
+		free(keel_take(group));
+	return group;
+}
+
+static void group_forget(struct member_group *group)
+{
+	struct member *member = group->member;
+	const unsigned at = group_position(member, group->id);
+
+	pthread_mutex_lock(&member->lock);
+	memmove((void *)(member->groups + at), (void *)(member->groups + at + 1),
+		(--member->group_count - at) * sizeof(void *));
+	pthread_mutex_unlock(&member->lock);
+	free(group);
+}
+
+static void group_set_store(struct member_group *group, struct member_store *store)
+{
+	pthread_mutex_lock(&group->member->lock);
+	group->store = store;
+	pthread_mutex_unlock(&group->member->lock);
+}
+
+/* The search takes time in proportion to the cluster, so a local group keeps its result. */
+const struct cluster_shard *member_placement(const struct member *member, uint64_t group)
+{
+	struct member_group *local = member_group_find(member, group);
+	const struct cluster_shard *shard;
+
+	if (local && local->placement_index == member->map.index)
+		return local->placement;
+	shard = cluster_map_find_group(&member->map, group);
+	for (unsigned i = 0; !shard && i < member->map.shard_count; i++)
+		if (member->map.shards[i].split_group == group)
+			shard = &member->map.shards[i];
+	if (local) {
+		local->placement = shard;
+		local->placement_index = member->map.index;
+	}
+	return shard;
+}
+
+const struct cluster_shard *member_group_placement(const struct member_group *group)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+
+	return placement && placement->group == group->id ? placement : NULL;
+}
+
+bool member_replica_is_listed(const struct member *member, uint64_t group, uint64_t replica)
+{
+	const struct cluster_shard *placement = member_placement(member, group);
+	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, member->id) : NULL;
+
+	return !placement || (listed && listed->id == replica);
+}
+
+/* ---- starting ---- */
+
+int member_group_create(struct member *member, uint64_t id, uint64_t replica,
+			const struct replica_configuration *founders)
+{
+	int err = replica_create(member->journal.journal, id, replica, founders);
+
+	if (!err && !group_add(member, id, replica))
+		err = -ENOMEM;
+	if (err)
+		member_fail(member, "cannot create a replica of group %" PRIu64 ": %s", id, strerror(-err));
+	return err;
+}
+
+/* A store that has lost records is left to the planner, if the shard's other replicas can form a majority. */
+static int group_load(struct member_group *group, uint64_t index, struct keel_buffer *error)
+{
+	const struct cluster_shard *placement = member_group_placement(group);
+	const int err = member_store_open(group, index, &group->store, error);
+
+	if ((err != -EBADMSG && err != -ENODATA) || !group->member->map.placed || !placement || placement->count < 3)
+		return err;
+	keel_log(KEEL_LOG_WARNING, "cluster: replica is damaged and will be replaced", "group", KEEL_N(group->id),
+		 "why", err == -ENODATA ? "segments are missing" : "the store has lost records", NULL);
+	keel_buffer_clear(error);
+	group->damaged = true;
+	group->phase = GROUP_BROKEN;
+	return 0;
+}
+
+int member_groups_load(struct member *member, struct keel_buffer *error)
+{
+	const struct journal *journal = member->journal.journal;
+	int err = 0;
+
+	for (struct journal_group *log = shard_journal_next(journal, NULL); log && !err;
+	     log = shard_journal_next(journal, log)) {
+		const struct journal_state *state = journal_group_state(log);
+		struct member_group *group = group_add(member, journal_group_id(log), state->replica);
+
+		if (!group)
+			return -ENOMEM;
+		if (!member_replica_is_listed(member, group->id, group->replica) &&
+		    !cluster_map_has_removed(&member->map, member->id))
+			continue;
+		group->phase = GROUP_STARTING;
+		if (group->id != CLUSTER_ROOT_GROUP && state->snapshot_index)
+			err = group_load(group, state->snapshot_index, error);
+	}
+	return err;
+}
+
+int member_group_start(struct member_group *group, struct keel_buffer *error)
+{
+	static const struct shard_ops root_ops = { member_root_apply, member_root_end,  member_fetch,
+						   member_install,    member_send_raft, member_send_forward };
+	static const struct shard_ops mail_ops = { member_mail_apply, member_mail_end,  member_fetch,
+						   member_install,    member_send_raft, member_send_forward };
+	struct member *member = group->member;
+	const bool root = group->id == CLUSTER_ROOT_GROUP;
+	struct shard_options options = {
+		.journal = member->journal.journal,
+		.group = group->id,
+		.ops = root ? &root_ops : &mail_ops,
+		.context = group,
+		.progress = root           ? member->map.index
+			    : group->store ? group->store->applier.skip
+					   : UINT64_MAX,
+		.election_ms = member->options.election_ms * (root ? ROOT_SLOWDOWN : 1),
+	};
+	char why[REPLICA_ERROR_SIZE];
+	int err;
+
+	options.heartbeat_ms = options.election_ms / HEARTBEATS_PER_ELECTION;
+	if (RAND_bytes((unsigned char *)&options.seed, sizeof(options.seed)) != 1)
+		options.seed = (uint32_t)member->id;
+	group->serving_time = member_clock();
+	group->reopening = group->caught_up = false;
+	group->cancelled = false;
+	err = shard_start(&group->shard, &options, group->serving_time, why);
+	if (err) {
+		keel_buffer_printf(error, "cannot start the replica in %s: %s", member->options.path, why);
+		return err;
+	}
+	group->phase = GROUP_RUNNING;
+	group->dirty = true;
+	return 0;
+}
+
+/* ---- the tasks that open, close and erase a store ---- */
+
+static struct store_task *store_task_of(struct member_task *task)
+{
+	return CONTAINER_OF(task, struct store_task, task);
+}
+
+static void open_run(struct member_task *task)
+{
+	struct store_task *work = store_task_of(task);
+
+	work->error = member_store_open(work->group, work->index, &work->store, &work->why);
+}
+
+static void open_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct store_task *work = store_task_of(task);
+
+	group_set_store(work->group, work->store);
+	if (!work->error)
+		work->error = member_store_attach(work->store);
+	work->group->phase = work->error ? GROUP_CLOSING : GROUP_STARTING;
+	if (work->error)
+		member_fail(task->member, "cannot open a shard: %s",
+			    work->why.len ? keel_buffer_text(&work->why) : strerror(-work->error));
+	keel_buffer_free(&work->why);
+	task->member->splits_due = true;
+	task->member->tick_time = 0;
+}
+
+static void close_run(struct member_task *task)
+{
+	store_close(&store_task_of(task)->store->replica.store);
+}
+
+/* The store's last wake-up has run by now. */
+static void close_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct store_task *work = store_task_of(task);
+
+	member_store_free(&work->store);
+	work->group->phase = GROUP_CLOSED;
+	task->member->tick_time = 0;
+}
+
+static void erase_run(struct member_task *task)
+{
+	struct store_task *work = store_task_of(task);
+
+	if (work->group->id != CLUSTER_ROOT_GROUP)
+		work->error = member_store_erase(task->member, work->group->id);
+}
+
+/* The journal forgets the group last, so that a start finishes an interrupted removal. */
+static void erase_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct store_task *work = store_task_of(task);
+	const uint64_t id = work->group->id;
+
+	work->group->phase = GROUP_CLOSED;
+	if (!work->error)
+		work->error = shard_remove(task->member->journal.journal, id);
+	if (work->error) {
+		member_fail(task->member, "cannot delete the replica of group %" PRIu64 ": %s", id,
+			    strerror(-work->error));
+		return;
+	}
+	keel_log(KEEL_LOG_INFO, "cluster: replica deleted", "group", KEEL_N(id), NULL);
+	group_forget(work->group);
+	task->member->splits_due = true;
+	task->member->tick_time = 0;
+}
+
+/* If the task cannot start, the next tick tries again. */
+static bool store_task_start(struct member_group *group, void (*run)(struct member_task *task),
+			     void (*done)(struct member_task *task))
+{
+	struct member *member = group->member;
+	struct store_task *work = malloc(sizeof(*work));
+
+	if (!work)
+		return false;
+	*work = (struct store_task){ .task = { .run = run, .done = done },
+				     .group = group,
+				     .store = group->store,
+				     .index = shard_snapshot_index(member->journal.journal, group->id) };
+	group_set_store(group, NULL);
+	if (member_task_start(member, &work->task)) {
+		group->phase = GROUP_BUSY;
+		return true;
+	}
+	group_set_store(group, work->store);
+	free(work);
+	return false;
+}
+
+/* ---- following the map ---- */
+
+static void group_stop(struct member_group *group)
+{
+	group->phase = GROUP_CLOSING;
+	group->cancelled = true;
+	group->fetch_from = 0;
+	shard_stop(keel_take(group->shard));
+}
+
+void member_groups_stop(struct member *member)
+{
+	for (unsigned i = 0; i < member->group_count; i++)
+		if (member->groups[i]->shard)
+			group_stop(member->groups[i]);
+}
+
+void member_group_advance(struct member_group *group)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct member *member = group->member;
+	const struct journal *journal = member->journal.journal;
+	const bool listed = member_replica_is_listed(member, group->id, group->replica);
+	const bool durable = journal_group_ticket(journal_group_find(journal, group->id)) <= journal_durable(journal);
+
+	if ((group->phase == GROUP_RUNNING && (!listed || group->reopening)) ||
+	    ((group->phase == GROUP_STARTING || group->phase == GROUP_BROKEN) && !listed)) {
+		group_stop(group);
+		member_stores_review(member);
+	}
+	if (group->phase == GROUP_CLOSING && !group->tasks && !group->store)
+		group->phase = GROUP_CLOSED;
+	if (group->phase == GROUP_CLOSING && !group->tasks && !group->store->refs)
+		store_task_start(group, close_run, close_done);
+	if (group->phase == GROUP_CLOSED && !listed)
+		store_task_start(group, erase_run, erase_done);
+	else if (group->phase == GROUP_CLOSED &&
+		 (group->id == CLUSTER_ROOT_GROUP || !shard_snapshot_index(journal, group->id)))
+		group->phase = GROUP_STARTING;
+	else if (group->phase == GROUP_CLOSED && durable)
+		store_task_start(group, open_run, open_done);
+	if (group->phase == GROUP_STARTING && durable && member_group_start(group, &error))
+		member_fail(member, "%s", error.len ? keel_buffer_text(&error) : "cannot start a replica");
+}
+
+/* A local store that still has those buckets will yield the shard by a split, or has done so already. */
+static bool shard_is_covered(const struct member *member, const struct cluster_shard *shard)
+{
+	struct member_paths paths;
+
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_store *store = member->groups[i]->store;
+
+		if (store && store->group->shard && store_range(store->replica.store).first <= shard->first &&
+		    store->last >= shard->first)
+			return true;
+	}
+	member_paths_init(&paths, member->options.path, shard->group);
+	return !access(paths.split, F_OK) || errno != ENOENT;
+}
+
+static void replica_provide(struct member *member, const struct cluster_shard *shard)
+{
+	const struct cluster_replica *listed = cluster_shard_find_node(shard, member->id);
+
+	if (listed && listed->state != CLUSTER_REPLICA_LEAVING && !member_group_find(member, shard->group) &&
+	    (shard->group == CLUSTER_ROOT_GROUP || !shard_is_covered(member, shard)))
+		member_group_create(member, shard->group, listed->id, NULL);
+}
+
+void member_groups_follow(struct member *member)
+{
+	if (member->error[0] || member->removed)
+		return;
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_store *store = member->groups[i]->store;
+
+		if (store && store->last != store_range(store->replica.store).last) {
+			store->last = store_range(store->replica.store).last;
+			store->group->rate /= 2;
+			store->group->write_rate /= 2;
+			member->splits_due = member->routes_changed = true;
+		}
+	}
+	if (member->splits_due)
+		member_splits_adopt(member, false);
+	replica_provide(member, &member->map.root);
+	for (unsigned i = 0; i < member->map.shard_count; i++)
+		replica_provide(member, &member->map.shards[i]);
+	for (unsigned i = 0; i < member->group_count && !member->error[0]; i++) {
+		member_group_advance(member->groups[i]);
+		if (member->groups[i]->shard)
+			member_group_lead(member->groups[i]);
+	}
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The thread that commits the journal. */
+#include "porcupined/cluster/member/state.h"
+
+static void journal_written(struct keel_post *post)
+{
+	struct member *member = CONTAINER_OF(post, struct member, journal.written);
+	struct member_journal *writer = &member->journal;
+
+	writer->writing = false;
+	journal_commit_end(writer->journal, writer->result);
+	member->commit_us += member_clock_us() - writer->started_us;
+	member->commit_count++;
+	for (unsigned i = 0; i < member->group_count; i++)
+		member->groups[i]->dirty |= member->groups[i]->journaling;
+	if (writer->result)
+		member_fail(member, "cannot write the journal: %s", strerror(-writer->result));
+}
+
+static void *journal_main(void *arg)
+{
+	struct member *member = arg;
+	struct member_journal *writer = &member->journal;
+
+	pthread_setname_np(pthread_self(), "journal");
+	for (;;) {
+		while (sem_wait(&writer->wake) && errno == EINTR)
+			;
+		if (writer->ending)
+			return NULL;
+		writer->result = journal_commit_write(writer->journal);
+		keel_post_send(member->box, &writer->written);
+	}
+}
+
+int member_journal_start(struct member *member)
+{
+	struct member_journal *writer = &member->journal;
+	int err;
+
+	writer->written.run = journal_written;
+	sem_init(&writer->wake, 0, 0);
+	err = pthread_create(&writer->thread, NULL, journal_main, member);
+	writer->started = !err;
+	return -err;
+}
+
+void member_journal_flush(struct member *member)
+{
+	if (!journal_commit_begin(member->journal.journal))
+		return;
+	member->journal.writing = true;
+	member->journal.started_us = member_clock_us();
+	sem_post(&member->journal.wake);
+}
+
+void member_journal_stop(struct member *member)
+{
+	struct member_journal *writer = &member->journal;
+
+	if (!writer->started)
+		return;
+	writer->ending = true;
+	sem_post(&writer->wake);
+	pthread_join(writer->thread, NULL);
+	sem_destroy(&writer->wake);
+	writer->started = false;
+	/* With an empty batch after it, damage to the last entries is reported instead of taken for a torn write. */
+	if (!journal_commit(writer->journal) && !journal_confirm(writer->journal))
+		journal_commit(writer->journal);
+}

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The member's thread. Each round takes the events that are ready, and then does the work for all of them at once. */
+#include <sys/eventfd.h>
+
+#include "porcupined/cluster/member/state.h"
+
+#define BEATS_PER_ELECTION 6
+#define DRAIN_MS 2000
+#define RENEWAL_CHECK_MS 3600000
+
+/* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
+uint64_t member_clock_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+uint64_t member_clock(void)
+{
+	return member_clock_us() / 1000;
+}
+
+void member_fail(struct member *member, const char *format, ...)
+{
+	va_list arguments;
+
+	if (member->error[0])
+		return;
+	va_start(arguments, format);
+	vsnprintf(member->error, sizeof(member->error), format, arguments);
+	va_end(arguments);
+	member->failed_time = member_clock();
+	member->tick_time = 0;
+}
+
+static void member_slow_tick(struct member *member)
+{
+	const uint64_t directory_count = member->directory_count;
+
+	member->slow_time = member->now + SLOW_TICK_MS - TICK_MS / 2;
+	member->spread_index[0] = member->spread_index[1];
+	member->spread_index[1] = member->map.index;
+	member->plan_due = true;
+	member_load_measure(member);
+	if (directory_count != member->directory_reported)
+		member->options.directory_changed(member->options.arg);
+	member->directory_reported = directory_count;
+	if (member->listener)
+		event_add(member->listener, NULL); /* it pauses when descriptors run out */
+	if (member->now >= member->renewal_time) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+
+		member->renewal_time = member->now + RENEWAL_CHECK_MS;
+		if (member_credentials_refresh(member, &error))
+			keel_log(KEEL_LOG_ERROR, "cluster: certificate not renewed", "why", keel_buffer_text(&error),
+				 NULL);
+	}
+	if (member->error[0] && !member->full && !member->restarting &&
+	    member->now >= member->failed_time + member->options.retry_ms) {
+		member->restarting = true;
+		member->options.restart(member->options.arg, true);
+	}
+}
+
+static void member_tick(struct member *member)
+{
+	const bool slow = member->now >= member->slow_time;
+	bool changed;
+
+	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
+	if ((member->map_changed || member->removed) && member_peers_update(member))
+		member_fail(member, "cannot follow the cluster map: out of memory");
+	if (slow)
+		member_slow_tick(member);
+	member_groups_follow(member);
+	changed = member_report_update(member);
+	member_stores_review(member);
+	member_loads_publish(member);
+	if (slow || changed)
+		member_health_publish(member);
+	member_peers_tick(member);
+	member_status_tick(member, changed);
+	member_locks_review(member);
+	member_queries_review(member);
+	member->plan_due |= changed;
+	member_root_tick(member);
+	member_checkpoints_start(member);
+	if (member->routes_changed)
+		mail_router_review(member->router);
+	member->routes_changed = false;
+}
+
+/* The heartbeats of all groups leave on a common beat, so that they share wake-ups and packets. */
+static void group_poll(struct member_group *group)
+{
+	struct member *member = group->member;
+	const unsigned beat = member->options.election_ms / BEATS_PER_ELECTION;
+	const struct journal *journal = member->journal.journal;
+
+	group->dirty = false;
+	if (shard_poll(group->shard, member->now))
+		member_fail(member, "%s", shard_error(group->shard));
+	group->deadline = shard_deadline(group->shard);
+	if (group->store && group->store->leads && group->deadline > member->now && group->deadline != UINT64_MAX)
+		group->deadline += (beat - group->deadline % beat) % beat;
+	group->journaling = journal_ticket(journal) > journal_durable(journal);
+	if (group->fetch_from)
+		member_fetch_start(group);
+	if (group->reopening)
+		member->tick_time = 0;
+}
+
+/* Returns the time of the next round. */
+static uint64_t member_round(struct member *member)
+{
+	uint64_t deadline = UINT64_MAX;
+
+	member->now = member_clock();
+	if (member->now >= member->tick_time)
+		member_tick(member);
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+
+		if (group->shard && (group->dirty || member->now >= group->deadline))
+			group_poll(group);
+		if (group->shard && group->deadline < deadline)
+			deadline = group->deadline;
+	}
+	if (member->error[0] || member->removed)
+		member_groups_stop(member);
+	member_journal_flush(member);
+	member_peers_flush(member);
+	return deadline < member->tick_time ? deadline : member->tick_time;
+}
+
+/* Refuses further posts, and ends all requests and calls. */
+static void member_wind_down(struct member *member)
+{
+	member->stopping = true;
+	pthread_mutex_lock(&member->lock);
+	member->closed = true;
+	pthread_mutex_unlock(&member->lock);
+	if (member->box)
+		keel_post_box_run(member->box);
+	member_groups_stop(member);
+	member_peers_close(member);
+	if (member->router)
+		mail_router_halt(keel_take(member->router));
+}
+
+static void *member_main(void *arg)
+{
+	struct member *member = arg;
+
+	pthread_setname_np(pthread_self(), "cluster");
+	for (;;) {
+		/* The last round sends the last replies. */
+		const bool last = member->drain_end &&
+				  (mail_router_drain(member->router) || member->now >= member->drain_end);
+		const uint64_t deadline = member_round(member),
+			       wait = deadline > member->now ? deadline - member->now : 0;
+
+		if (last)
+			break;
+		evtimer_add(member->timer,
+			    (&(struct timeval){ (time_t)(wait / 1000), (suseconds_t)(wait % 1000 * 1000) }));
+		event_base_loop(member->base, EVLOOP_ONCE);
+	}
+	eventfd_write(member->cancel, 1);
+	event_del(member->listener);
+	member_wind_down(member);
+	while (member->tasks || member->journal.writing)
+		event_base_loop(member->base, EVLOOP_ONCE);
+	return NULL;
+}
+
+static void timer_expired(evutil_socket_t fd, short what, void *arg)
+{
+	/* Ending the wait is all that it is for. */
+}
+
+int member_start(struct member *member, struct mail *router, struct keel_worker_pool *workers,
+		 struct keel_buffer *error)
+{
+	int err = member_credentials_refresh(member, error);
+
+	member->router = router;
+	member->workers = workers;
+	member->now = member_clock();
+	member->spread_index[0] = member->spread_index[1] = member->map.index;
+	member->timer = evtimer_new(member->base, timer_expired, NULL);
+	if (!err)
+		err = member->timer && !member_peers_update(member) ? member_listen(member, error) : -ENOMEM;
+	if (!err)
+		member_splits_adopt(member, true);
+	for (unsigned i = 0; !err && i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+
+		if (group->store)
+			err = member_store_attach(group->store);
+		if (!err && group->phase == GROUP_STARTING)
+			err = member_group_start(group, error);
+	}
+	if (!err) {
+		member->splits_due = true;
+		member_load_measure(member);
+		member_report_update(member);
+		member_stores_review(member);
+		member_loads_publish(member);
+		err = member_journal_start(member);
+	}
+	if (!err)
+		err = -pthread_create(&member->thread, NULL, member_main, member);
+	member->started = !err;
+	return err;
+}
+
+/* Commands that this node performs for others end first, or their clients would send them twice. */
+static void member_stop(struct member *member, void *arg)
+{
+	member->drain_end = member_clock() + DRAIN_MS;
+}
+
+void member_halt(struct member *member)
+{
+	if (!member)
+		return;
+	if (member->started) {
+		member_call(member, member_stop, NULL);
+		pthread_join(member->thread, NULL);
+	}
+	member->started = false;
+	member_wind_down(member);
+	for (unsigned i = 0; i < member->group_count; i++)
+		if (member->groups[i]->store)
+			mail_stop(member->groups[i]->store->replica.mail);
+	member_journal_stop(member);
+}

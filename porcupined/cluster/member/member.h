@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A node's membership of a cluster: the thread that runs its replicas of the root group and of shards, its
+ * connections to the other nodes, and its files in the store's subdirectory "cluster".
+ * See Documentation/design/cluster.md.
+ *
+ * Functions that return int return 0, or -errno with a message in 'error'.
+ */
+#ifndef PORCUPINED_CLUSTER_MEMBER_MEMBER_H
+#define PORCUPINED_CLUSTER_MEMBER_MEMBER_H
+
+#include <jansson.h>
+
+#include "porcupined/cluster/placement/health.h"
+#include "porcupined/cluster/placement/plan.h"
+#include "porcupined/cluster/router/router.h"
+#include "porcupined/store/store.h"
+
+struct member;
+
+struct member_options {
+	const char *path;   /* of the store */
+	const char *listen; /* "" if the node cannot be a member */
+	char name[CLUSTER_NAME_SIZE];
+	char host[CLUSTER_NAME_SIZE];
+	char address[CLUSTER_ADDRESS_SIZE];
+	char zone[CLUSTER_ZONE_SIZE];
+	struct cluster_policy policy;
+	unsigned spread;     /* buckets that may hold an account's bodies */
+	uint64_t copy_rate;  /* bytes a second, in each direction; 0 is unlimited */
+	unsigned timeout_ms; /* of a request */
+	unsigned election_ms;
+	unsigned retry_ms; /* from a local error until restart() */
+	uint64_t journal_size;
+	uint64_t reserve;
+
+	/* Both run on the member's thread. */
+	void (*restart)(void *arg, bool failed); /* the store and the member must be closed and opened again */
+	void (*directory_changed)(void *arg);
+	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
+	void (*answer)(void *arg, const char *question, struct keel_buffer *answer);
+	void *arg;
+};
+
+/* ---- Lifecycle: open, start, halt, close, free ---- */
+
+/*
+ * Opens the node's stores, after completing received copies, splits or a forced recovery. A lone node gets *store, a
+ * member *member; the other is NULL. The options are copied, with their strings.
+ */
+int member_open(const struct member_options *options, const struct store_config *config, struct member **member,
+		struct store **store, struct keel_buffer *error);
+struct mail_host *member_host(struct member *member);
+/* 'router' is from mail_router_new() on member_host(). The workers are borrowed until member_halt(). */
+int member_start(struct member *member, struct mail *router, struct keel_worker_pool *workers,
+		 struct keel_buffer *error);
+/* Stops the thread, within 2 s. Requests end, but for those that the store is applying; later ones are refused. Accepts NULL. */
+void member_halt(struct member *member);
+/* Closes the stores, whatever references are left; those can still be put. Accepts NULL. */
+void member_close(struct member *member);
+void member_free(struct member **member);
+
+/* ---- Replicas, for any thread ---- */
+
+/* As in struct mail_host. */
+struct mail_replica *member_replica_get(struct member *member, uint16_t bucket);
+void member_replica_put(struct member *member, struct mail_replica *replica);
+void member_route(struct member *member, uint16_t bucket, struct mail_route *route);
+
+/* ---- Operations on a running member. They block, on any thread but the member's. ---- */
+
+/* Both return false after member_halt(). 'hosts' may be NULL; else it receives the host name of each node. */
+bool member_health(struct member *member, struct cluster_health *health, json_t *hosts);
+/* Takes the local replica of that group out of service, and has the cluster replace it. */
+bool member_replica_damaged(struct member *member, uint64_t group);
+/* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */
+json_t *member_describe(struct member *member);
+/* Receives another node's store of that group, as store_snapshot_receive() does. */
+int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
+			  struct keel_buffer *error);
+#define MEMBER_TOKEN_SIZE 72
+int member_token_create(struct member *member, uint64_t expires, char token[MEMBER_TOKEN_SIZE],
+			struct keel_buffer *error);
+int member_remove(struct member *member, const char *name, struct keel_buffer *error);
+int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);
+/* Makes the next member_open() found a new cluster from this replica. */
+int member_recover(struct member *member, struct keel_buffer *error);
+
+struct member_answers {
+	unsigned n;
+	struct member_answer {
+		uint64_t node;
+		char name[CLUSTER_NAME_SIZE];
+		struct keel_buffer text; /* empty if the node did not answer */
+		bool awaited;            /* private */
+	} * of;
+};
+
+/* Asks every other node; needs no majority. 'answers' starts zeroed. Returns 0, or -ECANCELED after member_halt(). */
+int member_query(struct member *member, const char *question, struct member_answers *answers);
+void member_answers_free(struct member_answers *answers);
+/* The same for one node. Returns -ENOTCONN if it is down; 'answer' stays empty if it did not answer within 30 s. */
+int member_query_node(struct member *member, uint64_t node, const char *question, struct keel_buffer *answer);
+
+/* ---- Becoming a member: stage the files, stop serving, commit, open the store again ---- */
+
+int member_stage_init(const struct member_options *options, struct store *store, struct keel_buffer *error);
+int member_stage_join(const struct member_options *options, const char *address, const char *token,
+		      struct keel_buffer *error);
+int member_stage_commit(const char *path, struct keel_buffer *error);
+
+#endif

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The links to the other nodes, and the frames on them. */
+#include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
+
+#define LINK_DEAD_MS 4500 /* of owing a frame */
+#define LINK_YOUNG_MS 1000
+
+void member_log_refusal(const char *address, const char *why)
+{
+	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
+
+	keel_count(&node_metric.cluster_refused);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "peer refused", "address", address, "why", why, NULL);
+}
+
+struct member_peer *member_peer_find(struct member *member, uint64_t id)
+{
+	for (unsigned low = 0, high = member->peer_count; low < high;) {
+		const unsigned middle = (low + high) / 2;
+
+		if (member->peers[middle]->id == id)
+			return member->peers[middle];
+		if (member->peers[middle]->id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
+}
+
+bool member_peer_is_up(const struct member_peer *peer)
+{
+	return peer->link && (!peer->expect_time || peer->expect_time + PEER_SILENT_MS > peer->member->now);
+}
+
+void member_peer_expect(struct member_peer *peer)
+{
+	if (!peer->expect_time)
+		peer->expect_time = peer->member->now;
+}
+
+static void peer_detach(struct member_peer *peer, const char *why)
+{
+	const struct cluster_node *node;
+
+	if (!peer->link)
+		return;
+	node = cluster_map_find(&peer->member->map, peer->id);
+	peer_link_free(keel_take(peer->link));
+	if (node && why)
+		keel_log(KEEL_LOG_NOTICE, "cluster: peer disconnected", "name", node->name, "why", why, NULL);
+	peer->member->tick_time = 0;
+	member_locks_review(peer->member);
+	member_queries_review(peer->member);
+	mail_router_disconnect(peer->member->router, peer->id);
+}
+
+void member_peers_close(struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++)
+		peer_detach(member->peers[i], NULL);
+	member_queries_review(member);
+}
+
+static void peer_free(struct member_peer *peer)
+{
+	cluster_report_free(&peer->report);
+	free(peer);
+}
+
+void member_peers_free(struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++)
+		peer_free(member->peers[i]);
+	free((void *)member->peers);
+}
+
+static void peers_prune(struct member *member)
+{
+	unsigned kept = 0;
+
+	for (unsigned i = 0; i < member->peer_count; i++)
+		if (member->removed || !cluster_map_find(&member->map, member->peers[i]->id))
+			peer_detach(member->peers[i], NULL);
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		if (!member->removed && cluster_map_find(&member->map, member->peers[i]->id))
+			member->peers[kept++] = member->peers[i];
+		else
+			peer_free(member->peers[i]);
+	}
+	member->peer_count = kept;
+}
+
+/* New nodes have higher ids than all others, so appending keeps the order. */
+int member_peers_update(struct member *member)
+{
+	struct member_peer **peers;
+
+	member->removed |= cluster_map_has_removed(&member->map, member->id);
+	peers_prune(member);
+	peers = (struct member_peer **)realloc((void *)member->peers, member->map.node_count * sizeof(void *));
+	if (!peers)
+		return -ENOMEM;
+	member->peers = peers;
+	for (unsigned i = 0; i < member->map.node_count && !member->removed; i++) {
+		const uint64_t id = member->map.nodes[i].id;
+		struct member_peer *peer;
+
+		if (id == member->id || member_peer_find(member, id))
+			continue;
+		peer = malloc(sizeof(*peer));
+		if (!peer)
+			return -ENOMEM;
+		*peer = (struct member_peer){ .member = member, .id = id, .heard_time = member->now };
+		peers[member->peer_count++] = peer;
+	}
+	member->map_changed = false;
+	member_status_plan(member);
+	return 0;
+}
+
+/* ---- sending ---- */
+
+static struct keel_buffer *replica_output(const struct member_group *group, uint64_t replica)
+{
+	struct member_peer *peer = member_peer_find(group->member, cluster_replica_node(replica));
+
+	return peer ? peer_link_output(peer->link) : NULL;
+}
+
+static void frame_count(const struct keel_buffer *out, size_t start)
+{
+	keel_count(&node_metric.cluster_sent_frames);
+	keel_count_by(&node_metric.cluster_sent_bytes, out->len - start);
+}
+
+void member_peer_send(struct member_peer *peer, enum peer_type type, const void *body, size_t len)
+{
+	struct keel_buffer *out = peer_link_output(peer->link);
+	size_t start;
+
+	if (!out)
+		return;
+	start = peer_frame_begin(out, type);
+	keel_buffer_append(out, body, len);
+	peer_frame_end(out, start);
+	frame_count(out, start);
+}
+
+void member_send_raft(void *group, const struct replica_message *message)
+{
+	struct keel_buffer *out = replica_output(group, message->to);
+	const size_t start = out ? out->len : 0;
+
+	if (out && !peer_frame_encode(out, message))
+		frame_count(out, start);
+}
+
+void member_send_forward(void *group, const struct shard_message *message)
+{
+	struct keel_buffer *out = replica_output(group, message->to);
+	size_t start;
+
+	if (!out)
+		return;
+	start = peer_frame_begin(out, PEER_SHARD);
+	shard_message_encode(message, out);
+	peer_frame_end(out, start);
+	frame_count(out, start);
+}
+
+void member_peers_flush(struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++)
+		if (member->peers[i]->link)
+			peer_link_flush(member->peers[i]->link);
+}
+
+void member_peers_tick(struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		struct member_peer *peer = member->peers[i];
+
+		if (peer->link && peer->expect_time && peer->expect_time + LINK_DEAD_MS < member->now)
+			peer_detach(peer, "silent for 5 s");
+		if (!peer->link && !peer->dialing && member->now >= peer->dial_time)
+			member_dial(peer);
+	}
+}
+
+/* ---- receiving ---- */
+
+/* Messages for a replica that this node has not created yet, or has deleted, are dropped. */
+static struct shard *addressee_find(struct member *member, uint64_t id, uint64_t replica)
+{
+	struct member_group *group = member_group_running(member, id);
+
+	if (!group || group->replica != replica)
+		return NULL;
+	group->dirty = true;
+	return group->shard;
+}
+
+static bool forward_receive(struct member_peer *peer, const struct peer_frame *frame)
+{
+	struct shard_message message;
+	struct shard *shard;
+
+	if (!shard_message_decode(&message, frame->body, frame->len) || cluster_replica_node(message.from) != peer->id)
+		return false;
+	shard = addressee_find(peer->member, message.group, message.to);
+	return !shard || shard_receive_forward(shard, &message, peer->heard_time) != -EBADMSG;
+}
+
+static bool raft_receive(struct member_peer *peer, const struct replica_message *message)
+{
+	struct shard *shard = addressee_find(peer->member, message->group, message->to);
+
+	return cluster_replica_node(message->from) == peer->id &&
+	       (!shard || shard_receive(shard, message, peer->heard_time) != -EBADMSG);
+}
+
+static bool frame_receive(struct member_peer *peer, const struct peer_frame *frame)
+{
+	switch (frame->type) {
+	case PEER_SHARD:
+		return forward_receive(peer, frame);
+	case PEER_MAIL:
+		return mail_router_receive(peer->member->router, peer->id, frame->body, frame->len);
+	case PEER_STATUS:
+		return member_status_receive(peer, frame);
+	case PEER_MAP:
+		return member_map_receive(peer->member, frame);
+	case PEER_CHANGE:
+		return member_change_receive(peer->member, frame);
+	case PEER_QUERY:
+	case PEER_ROOT:
+	case PEER_VIEW:
+	case PEER_ANSWER:
+		return member_query_receive(peer, frame);
+	default:
+		return frame->type < PEER_HELLO ? raft_receive(peer, &frame->message)
+						: member_lock_receive(peer, frame);
+	}
+}
+
+static const char *link_on_frame(void *arg, const struct peer_frame *frame)
+{
+	struct member_peer *peer = arg;
+
+	peer->heard_time = peer->member->now = member_clock();
+	peer->expect_time = 0;
+	return frame_receive(peer, frame) ? NULL : "frame is malformed, or not meant for this link";
+}
+
+static void link_on_close(void *arg, const char *why, bool refused)
+{
+	struct member_peer *peer = arg;
+
+	if (refused)
+		member_log_refusal(member_peer_address(peer), why);
+	peer_detach(peer, why);
+}
+
+void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bool dialed)
+{
+	static const struct peer_link_ops ops = { link_on_frame, link_on_close };
+	struct member *member = peer->member;
+	const bool lower = member->id < peer->id, replaces = peer->link != NULL;
+	const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
+
+	/* If both nodes dial at once, both keep the link of the lower id. Otherwise the new one shows that the old is dead. */
+	if (!node ||
+	    (replaces && peer->dialed == lower && dialed != lower && member->now < peer->linked_time + LINK_YOUNG_MS))
+		return;
+	peer_detach(peer, NULL);
+	peer->link = peer_link_new(member->base, stream, &ops, peer);
+	peer->dialed = dialed;
+	peer->linked_time = peer->heard_time = member->now;
+	peer->expect_time = peer->map_time = 0;
+	member->routes_changed = true;
+	member->tick_time = 0;
+	member_status_send(peer, false);
+	if (!replaces)
+		keel_log(KEEL_LOG_NOTICE, "cluster: peer connected", "name", node->name, NULL);
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What this node measures and reports of itself and its replicas. */
+#include <sched.h>
+#include <sys/statvfs.h>
+
+#include "porcupined/cluster/member/state.h"
+
+/* Lets a call that took a reference just before its store stopped serving reach the shard. */
+#define RELEASE_MS 150
+
+static uint32_t average_add(uint32_t average, uint64_t sample)
+{
+	return (uint32_t)((UINT64_C(3) * average + (sample < UINT32_MAX ? sample : UINT32_MAX) +
+			   (sample > average ? 3 : 0)) /
+			  4);
+}
+
+static uint64_t group_newest(struct member_group *group)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+	uint64_t newest = 0;
+
+	for (unsigned i = 0; placement && i < placement->count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
+		const struct cluster_row *row = peer ? cluster_report_find(&peer->report, group->id) : NULL;
+
+		if (row && row->applied > newest)
+			newest = row->applied;
+	}
+	return newest;
+}
+
+/* The journal needs room between two checkpoints, and a replica cannot refuse a committed command. */
+static void disk_measure(struct member *member)
+{
+	const uint64_t needed = member->options.reserve + JOURNAL_SEGMENT_DEFAULT / 4;
+	struct statvfs fs;
+	uint64_t available;
+
+	if (statvfs(member->options.path, &fs))
+		return;
+	available = (uint64_t)fs.f_bavail * fs.f_frsize;
+	member->full = available < needed;
+	member->report.free_bytes = member->full ? 0 : available - needed;
+}
+
+static void cpu_measure(struct member *member, uint64_t elapsed_ms)
+{
+	struct timespec used;
+	cpu_set_t cpus;
+	uint64_t cpu_us;
+
+	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
+	cpu_us = (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+	if (member->cpu_us && !sched_getaffinity(0, sizeof(cpus), &cpus))
+		member->report.busy = average_add(member->report.busy,
+						  (cpu_us - member->cpu_us) / elapsed_ms / (unsigned)CPU_COUNT(&cpus));
+	member->cpu_us = cpu_us;
+}
+
+void member_load_measure(struct member *member)
+{
+	const uint64_t elapsed_ms = member->now > member->load_time ? member->now - member->load_time : 1;
+	const uint64_t applied = atomic_exchange(&member->apply_count, 0);
+	uint64_t delay_us = atomic_exchange(&member->apply_us, 0) / (applied ? applied : 1);
+
+	disk_measure(member);
+	cpu_measure(member, elapsed_ms);
+	if (member->commit_count)
+		delay_us += member->commit_us / member->commit_count;
+	else if (member->journal.writing)
+		delay_us += member_clock_us() - member->journal.started_us;
+	member->report.delay_us = average_add(member->report.delay_us, delay_us);
+	member->commit_us = member->commit_count = 0;
+	member->load_time = member->now;
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+
+		group->rate = average_add(group->rate, group->commands * 1000 / elapsed_ms);
+		group->write_rate = average_add(group->write_rate, group->command_bytes * 1000 / elapsed_ms);
+		group->commands = group->command_bytes = 0;
+		memmove(group->newest, group->newest + 1, sizeof(group->newest) - sizeof(*group->newest));
+		group->newest[APPLIED_HISTORY - 1] = group_newest(group);
+		if (group->store)
+			group->bytes = store_bytes(group->store->replica.store);
+	}
+}
+
+/* Without a leader there is nothing to copy or to catch up with, and the replica is as good as any. */
+static unsigned progress_flags(struct member_group *group)
+{
+	struct replica_status status;
+
+	shard_status(group->shard, &status);
+	if (status.leader)
+		group->serving_time = group->member->now;
+	if (!status.applied || status.applied < status.snapshot_index ||
+	    (status.leader && group->stuck_index == shard_boundary(group->shard)))
+		return CLUSTER_ROW_EMPTY;
+	if (!status.leader)
+		return 0;
+	group->caught_up = group->caught_up || status.applied >= group_newest(group);
+	return group->caught_up && status.applied >= group->newest[0] ? 0 : CLUSTER_ROW_BEHIND;
+}
+
+static struct cluster_row row_build(struct member_group *group)
+{
+	const struct member *member = group->member;
+	const struct cluster_shard *placement = member_group_placement(group);
+	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, member->id) : NULL;
+	struct cluster_row row = { .group = group->id,
+				   .replica = group->replica,
+				   .flags = group->damaged ? CLUSTER_ROW_DAMAGED : 0,
+				   .last = group->store ? group->store->last : CLUSTER_BUCKETS - 1,
+				   .rate = group->rate,
+				   .write_rate = group->write_rate };
+
+	if (group->shard)
+		shard_row_fill(group->shard, placement, &row);
+	row.flags |= group->shard ? progress_flags(group) : CLUSTER_ROW_EMPTY;
+	row.bytes = row.flags & CLUSTER_ROW_EMPTY ? group->fetched : group->bytes;
+	if (listed && listed->state == CLUSTER_REPLICA_LEAVING && group->quiet_time &&
+	    member->now >= group->quiet_time + RELEASE_MS)
+		row.flags |= CLUSTER_ROW_RELEASED;
+	return row;
+}
+
+static bool row_differs(const struct cluster_row *row, const struct cluster_row *old)
+{
+	return !old || row->replica != old->replica || row->flags != old->flags || row->last != old->last ||
+	       row->members != old->members || row->voters != old->voters;
+}
+
+bool member_report_update(struct member *member)
+{
+	struct cluster_report *report = &member->report;
+	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0);
+	struct cluster_row *rows = malloc((member->group_count + 1) * sizeof(*rows));
+	bool changed = flags != report->flags || member->group_count != report->count ||
+		       member->map.index != report->map_index;
+
+	if (!rows)
+		return false;
+	for (unsigned i = 0; i < member->group_count; i++) {
+		rows[i] = row_build(member->groups[i]);
+		changed |= row_differs(&rows[i], cluster_report_find(report, rows[i].group));
+	}
+	free(report->rows);
+	report->rows = rows;
+	report->count = member->group_count;
+	report->flags = flags;
+	report->map_index = member->map.index;
+	return changed;
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The store of a local replica: its files, and whether it serves calls. */
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/member/state.h"
+#include "porcupined/store/snapshot.h"
+
+/* A shard that is split off continues its parent's command indexes, and has a higher group id. */
+#define GROUP_INDEX_BITS 40
+
+/* A copy that the journal has adopted replaces the store. Any other is left from an interrupted transfer. */
+static int incoming_settle(const char *top, const struct member_paths *paths, uint64_t index, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	int err;
+
+	if (access(paths->incoming, F_OK) && errno == ENOENT)
+		return 0;
+	err = member_file_read(top, paths->index, &text);
+	if (!err && text.len && strtoull(keel_buffer_text(&text), NULL, 10) == index)
+		return store_snapshot_adopt(paths->store, paths->incoming, error);
+	if (!err || err == -ENOENT)
+		err = store_snapshot_discard(paths->incoming);
+	if (err)
+		keel_buffer_printf(error, "cannot use or remove %s: %s", paths->incoming, strerror(-err));
+	return err;
+}
+
+static int split_settle(const char *shards, const struct member_paths *paths, struct keel_buffer *error)
+{
+	int err;
+
+	if (!access(paths->store, F_OK) || errno != ENOENT)
+		return 0;
+	err = rename(paths->split, paths->store) ? -errno : member_directory_sync(shards);
+	if (err)
+		keel_buffer_printf(error, "cannot rename %s: %s", paths->split, strerror(-err));
+	return err;
+}
+
+static int cluster_writable(struct mail_cluster *cluster)
+{
+	return CONTAINER_OF(cluster, struct member_store, cluster)->writable;
+}
+
+int member_store_open(struct member_group *group, uint64_t index, struct member_store **result,
+		      struct keel_buffer *error)
+{
+	struct member *member = group->member;
+	struct member_store *store = malloc(sizeof(*store));
+	struct store_config config = member->store_config;
+	struct member_paths paths;
+	int err;
+
+	if (!store)
+		return -ENOMEM;
+	*store = (struct member_store){ .replica.group = group->id,
+					.cluster = { .lock = member_lock_ask, .writable = cluster_writable },
+					.member = member,
+					.group = group,
+					.base = member->store_base +
+						((group->id - CLUSTER_FIRST_GROUP) << GROUP_INDEX_BITS) };
+	member_applier_init(store);
+	member_paths_init(&paths, member->options.path, group->id);
+	config.proposer = &store->proposer;
+	/* Each store has a clock of its own, and ids must differ between shards: a restore merges them. */
+	config.origin += group->id - CLUSTER_FIRST_GROUP;
+	err = incoming_settle(member->options.path, &paths, index, error);
+	if (!err && index == REPLICA_BOOTSTRAP_INDEX)
+		err = split_settle(config.split_path, &paths, error);
+	if (!err)
+		err = store_open(paths.store, &config, error, &store->replica.store);
+	if (!err)
+		err = store_command_applied(store->replica.store, &store->applier.skip);
+	if (err)
+		member_store_free(&store);
+	else
+		store->last = store_range(store->replica.store).last;
+	*result = store;
+	return err;
+}
+
+int member_store_attach(struct member_store *store)
+{
+	return mail_replicated_new(store->replica.store, store->member->workers, &store->cluster, &store->replica.mail);
+}
+
+void member_store_free(struct member_store **at)
+{
+	struct member_store *store = keel_take(*at);
+
+	if (!store)
+		return;
+	store_close(&store->replica.store);
+	mail_free(&store->replica.mail);
+	pthread_mutex_destroy(&store->applier.lock);
+	free(store);
+}
+
+int member_store_erase(const struct member *member, uint64_t group)
+{
+	struct member_paths paths;
+	char index[PATH_MAX];
+	int err;
+
+	member_paths_init(&paths, member->options.path, group);
+	err = store_snapshot_discard(paths.incoming);
+	unlink(member_path(index, member->options.path, MEMBER_DIRECTORY, paths.index));
+	if (!err && group == CLUSTER_FIRST_GROUP)
+		return store_erase(paths.store);
+	if (!err)
+		err = store_snapshot_discard(paths.store);
+	return err ? err : member_directory_sync(member->store_config.split_path);
+}
+
+/* A replica that cannot answer soon leaves its calls to the other nodes, if those can take calls. */
+static bool store_should_serve(const struct member_group *group)
+{
+	const struct member *member = group->member;
+	const struct cluster_shard *placement = member_placement(member, group->id);
+	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, member->id) : NULL;
+	const struct cluster_row *row = cluster_report_find(&member->report, group->id);
+
+	if (!group->shard || !row)
+		return false;
+	if (!member->map.placed || !placement || (placement->count == 1 && listed))
+		return true;
+	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&
+	       !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED));
+}
+
+void member_stores_review(struct member *member)
+{
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+		const struct cluster_row *row = cluster_report_find(&member->report, group->id);
+		const bool serving = group->store && store_should_serve(group);
+		const bool leads = serving && group->shard && (row->flags & CLUSTER_ROW_LEADER);
+
+		if (serving || (group->store && group->store->waiting))
+			group->quiet_time = 0;
+		else if (!group->quiet_time)
+			group->quiet_time = member->now;
+		/* No request comes back to a replica that needs a copy, and its callers can use another. */
+		if (group->shard && group->store && !group->store->serving && row && (row->flags & CLUSTER_ROW_EMPTY))
+			shard_abandon(group->shard);
+		if (!group->store || (serving == group->store->serving && leads == group->store->leads))
+			continue;
+		member->routes_changed |= serving != group->store->serving;
+		pthread_mutex_lock(&member->lock);
+		group->store->serving = serving;
+		group->store->leads = leads;
+		pthread_mutex_unlock(&member->lock);
+	}
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Traffic between the member's thread and others: calls, tasks and requests. */
+#include "porcupined/cluster/member/state.h"
+
+bool member_post(struct member *member, struct keel_post *post)
+{
+	bool open;
+
+	pthread_mutex_lock(&member->lock);
+	open = !member->closed;
+	if (open)
+		keel_post_send(member->box, post);
+	pthread_mutex_unlock(&member->lock);
+	return open;
+}
+
+static void waiter_wake(void *arg, int error)
+{
+	struct member_waiter *waiter = arg;
+
+	waiter->error = error;
+	sem_post(&waiter->ended);
+}
+
+struct store_command_call member_waiter_init(struct member_waiter *waiter)
+{
+	sem_init(&waiter->ended, 0, 0);
+	return (struct store_command_call){ .done = waiter_wake, .arg = waiter };
+}
+
+int member_waiter_wait(struct member_waiter *waiter)
+{
+	while (sem_wait(&waiter->ended) && errno == EINTR)
+		;
+	sem_destroy(&waiter->ended);
+	return waiter->error;
+}
+
+/* ---- calls ---- */
+
+struct call {
+	struct keel_post post;
+	struct member *member;
+	void (*function)(struct member *member, void *arg);
+	void *arg;
+	struct member_waiter waiter;
+};
+
+static void call_run(struct keel_post *post)
+{
+	struct call *call = CONTAINER_OF(post, struct call, post);
+	const bool stopping = call->member->stopping;
+
+	if (!stopping)
+		call->function(call->member, call->arg);
+	waiter_wake(&call->waiter, stopping ? -ECANCELED : 0);
+}
+
+bool member_call(struct member *member, void (*function)(struct member *member, void *arg), void *arg)
+{
+	struct call call = { .post.run = call_run, .member = member, .function = function, .arg = arg };
+
+	member_waiter_init(&call.waiter);
+	if (!member_post(member, &call.post))
+		waiter_wake(&call.waiter, -ECANCELED);
+	return !member_waiter_wait(&call.waiter);
+}
+
+/* ---- tasks ---- */
+
+static void task_end(struct keel_post *post)
+{
+	struct member_task *task = CONTAINER_OF(post, struct member_task, post);
+
+	pthread_join(task->thread, NULL);
+	task->member->tasks--;
+	task->member->now = member_clock();
+	task->done(task);
+}
+
+static void *task_main(void *arg)
+{
+	struct member_task *task = arg;
+
+	task->run(task);
+	keel_post_send(task->member->box, &task->post);
+	return NULL;
+}
+
+bool member_task_start(struct member *member, struct member_task *task)
+{
+	task->member = member;
+	task->post.run = task_end;
+	if (member->stopping || pthread_create(&task->thread, NULL, task_main, task))
+		return false;
+	member->tasks++;
+	return true;
+}
+
+/* ---- requests ---- */
+
+void member_request_end(struct member_request *request, int error)
+{
+	/* Before done(), after which the caller's reference no longer keeps the store. */
+	if (request->store && request->call.done)
+		request->store->waiting--;
+	if (request->call.done)
+		request->call.done(request->call.arg, error);
+	keel_buffer_free(&request->command);
+	free(request);
+}
+
+static void request_arrive(struct keel_post *post)
+{
+	struct member_request *request = CONTAINER_OF(post, struct member_request, post);
+	struct member *member = request->member;
+	struct member_group *group = request->store ? request->store->group
+						    : member_group_find(member, CLUSTER_ROOT_GROUP);
+	const uint64_t now = member_clock();
+	struct replica_status status = { .leader = 1 };
+
+	if (!group || !group->shard) {
+		/* Another replica may take it. */
+		member_request_end(request, request->store && !member->stopping ? -EREMOTE : -EAGAIN);
+		return;
+	}
+	/* After an outage of a whole timeout, waiting for another only ties up clients. */
+	if (now > group->serving_time + member->options.timeout_ms)
+		shard_status(group->shard, &status);
+	if (!status.leader) {
+		member_request_end(request, -EAGAIN);
+		return;
+	}
+	request->request = (struct shard_request){ .command = request->command.data,
+						   .len = request->command.len,
+						   .deadline = now + member->options.timeout_ms };
+	request->request.announce = request->store && request->command.len &&
+				    (request->command.data[request->command.len - 1] & STORE_PROPOSAL_AWAITED);
+	request->started = now;
+	group->dirty = true;
+	shard_submit(group->shard, &request->request);
+}
+
+void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
+		   const struct store_command_call *call)
+{
+	struct member_request *request = calloc(1, sizeof(*request));
+
+	if (!request) {
+		if (command)
+			keel_buffer_free(command);
+		call->done(call->arg, -ENOMEM);
+		return;
+	}
+	request->post.run = request_arrive;
+	request->member = member;
+	request->store = store;
+	request->call = *call;
+	if (store)
+		store->waiting++;
+	if (command) {
+		request->command = *command;
+		keel_buffer_init(command, 0);
+	}
+	if (!member_post(member, &request->post))
+		member_request_end(request, -EAGAIN);
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What this node knows of the cluster's state: for the planner, the router, metrics and the health check. */
+#include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
+
+static const struct cluster_report no_report;
+
+struct cluster_view member_view(struct member *member)
+{
+	for (unsigned i = 0; i < member->map.node_count; i++) {
+		const uint64_t id = member->map.nodes[i].id;
+		const struct member_peer *peer = member_peer_find(member, id);
+
+		member->sightings[i] = (struct cluster_sighting){ .up = id == member->id, .report = &no_report };
+		if (id == member->id)
+			member->sightings[i].report = &member->report;
+		else if (peer)
+			member->sightings[i] = (struct cluster_sighting){
+				member_peer_is_up(peer),
+				member->now > peer->heard_time ? member->now - peer->heard_time : 0, &peer->report
+			};
+	}
+	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas };
+}
+
+bool member_sees_all(const struct member *member)
+{
+	const struct cluster_replica *listed = cluster_shard_find_node(&member->map.root, member->id);
+
+	return listed && (!member->map.placed || listed->state == CLUSTER_REPLICA_READY);
+}
+
+/* Under the member's lock. */
+static void loads_fill(struct member *member)
+{
+	member_view(member);
+	for (unsigned i = 0; i < member->map.node_count; i++) {
+		struct cluster_report *report = &member->loads.reports[i];
+
+		*report = *member->sightings[i].report;
+		report->rows = NULL;
+		report->count = 0;
+		member->loads.sightings[i] = member->sightings[i];
+		member->loads.sightings[i].report = report;
+	}
+}
+
+int member_view_switch(struct member *member, struct cluster_map *map)
+{
+	const struct cluster_map old = member->map;
+	struct cluster_sighting *sightings = calloc(map->node_count, sizeof(*sightings));
+	struct cluster_node_health *health = calloc(map->node_count, sizeof(*health));
+	struct cluster_sighting *shared = calloc(map->node_count, sizeof(*shared));
+	struct cluster_report *reports = calloc(map->node_count, sizeof(*reports));
+
+	if (!sightings || !health || !shared || !reports) {
+		free(sightings);
+		free(health);
+		free(shared);
+		free(reports);
+		return -ENOMEM;
+	}
+	pthread_mutex_lock(&member->lock);
+	member_view_free(member);
+	member->sightings = sightings;
+	member->node_health = health;
+	member->loads = (struct member_loads){ shared, reports };
+	member->map = *map;
+	loads_fill(member);
+	pthread_mutex_unlock(&member->lock);
+	*map = old;
+	member->version = cluster_map_version(&member->map);
+	return 0;
+}
+
+void member_view_free(struct member *member)
+{
+	free(member->sightings);
+	free(member->node_health);
+	free(member->loads.sightings);
+	free(member->loads.reports);
+}
+
+void member_loads_publish(struct member *member)
+{
+	pthread_mutex_lock(&member->lock);
+	loads_fill(member);
+	pthread_mutex_unlock(&member->lock);
+}
+
+/* A node outside the root group gets no reports from most nodes, so it takes the verdict of a member. */
+static void verdict_borrow(struct member *member, struct cluster_health *health)
+{
+	const struct cluster_health *best = NULL;
+
+	for (unsigned i = 0; i < member->map.root.count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(member, cluster_replica_node(member->map.root.replicas[i].id));
+
+		if (peer && member_peer_is_up(peer) && peer->has_verdict && (!best || peer->verdict.up > best->up))
+			best = &peer->verdict;
+	}
+	if (best)
+		*health = *best;
+}
+
+void member_health_localize(struct member *member, struct cluster_health *health)
+{
+	const struct member_group *first = member_group_find(member, CLUSTER_FIRST_GROUP);
+	const struct cluster_row *row = cluster_report_find(&member->report, CLUSTER_FIRST_GROUP);
+	const size_t len = strlen(health->summary);
+
+	if (member->removed) {
+		health->state = CLUSTER_REMOVED;
+		snprintf(health->summary, sizeof(health->summary),
+			 "removed: this node is no longer a member; empty its store.path before it joins again");
+	} else if (member->error[0]) {
+		health->state = CLUSTER_FAILED;
+		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",
+			 member->error);
+	} else if (!member->map.placed && (!row || (row->flags & CLUSTER_ROW_EMPTY))) {
+		/* Older nodes take no calls from this one. */
+		health->state = CLUSTER_JOINING;
+		snprintf(health->summary, sizeof(health->summary),
+			 "joining: this node is copying the cluster's mail%s%s",
+			 first && *first->fetch_error ? "; the last attempt failed: " : "",
+			 first ? first->fetch_error : "");
+	}
+	if (health->state > CLUSTER_UNAVAILABLE) {
+		health->survives = 0;
+		return;
+	}
+	for (unsigned i = 0; i < member->group_count; i++) {
+		if (*member->groups[i]->fetch_error && member->groups[i]->id != CLUSTER_ROOT_GROUP) {
+			snprintf(health->summary + len, sizeof(health->summary) - len,
+				 "; this node copies a shard, and the last attempt failed: %s",
+				 member->groups[i]->fetch_error);
+			return;
+		}
+	}
+}
+
+static void room_publish(struct member *member, const struct cluster_view *view)
+{
+	bool any = false;
+
+	for (unsigned i = 0; i < member->map.shard_count; i++) {
+		const struct cluster_shard *shard = &member->map.shards[i];
+		const struct member_group *group = member_group_find(member, shard->group);
+		struct cluster_shard_health health;
+
+		if (any && !group)
+			continue;
+		cluster_shard_assess(&health, view, shard, 1);
+		any |= health.room;
+		if (group && group->store)
+			group->store->writable = member->full || !health.room ? -ENOSPC : 0;
+	}
+	member->writable = member->full || !any ? -ENOSPC : 0;
+}
+
+static void metrics_publish(const struct member *member)
+{
+	const struct cluster_health *health = &member->health;
+	const struct cluster_row *first = cluster_report_find(
+		&member->report, member->map.shard_count == 1 ? CLUSTER_FIRST_GROUP : CLUSTER_ROOT_GROUP);
+
+	keel_gauge_set(&node_metric.cluster_healthy, health->state == CLUSTER_HEALTHY);
+	keel_gauge_set(&node_metric.cluster_available, cluster_state_serves(health->state));
+	keel_gauge_set(&node_metric.cluster_nodes, member->map.node_count);
+	keel_gauge_set(&node_metric.cluster_nodes_up, health->up);
+	keel_gauge_set(&node_metric.cluster_survivable, health->survives);
+	keel_gauge_set(&node_metric.cluster_leader, first && (first->flags & CLUSTER_ROW_LEADER));
+	keel_gauge_set(&node_metric.cluster_shards, member->map.shard_count);
+	keel_gauge_set(&node_metric.cluster_shards_degraded, health->shards_degraded);
+	keel_gauge_set(&node_metric.cluster_shards_unavailable, health->shards_unavailable);
+	keel_gauge_set(&node_metric.cluster_repairs, health->repairs);
+	keel_gauge_set(&node_metric.cluster_replicas,
+		       member->group_count - (member_group_find(member, CLUSTER_ROOT_GROUP) != NULL));
+}
+
+void member_health_publish(struct member *member)
+{
+	const struct cluster_view view = member_view(member);
+	const enum cluster_state before = member->health.state;
+	struct cluster_health *health = &member->health;
+
+	cluster_health_assess(health, member->node_health, &view);
+	if (!member_sees_all(member))
+		verdict_borrow(member, health);
+	member_health_localize(member, health);
+	room_publish(member, &view);
+	metrics_publish(member);
+	if (health->state != before)
+		keel_log(health->state == CLUSTER_FAILED    ? KEEL_LOG_ERROR
+			 : health->state == CLUSTER_HEALTHY ? KEEL_LOG_NOTICE
+							    : KEEL_LOG_WARNING,
+			 "cluster: state changed", "state", health->summary, NULL);
+}
+
+struct health_call {
+	struct cluster_health *health;
+	json_t *hosts;
+};
+
+static void health_report(struct member *member, void *arg)
+{
+	const struct health_call *call = arg;
+
+	member->now = member_clock();
+	member_health_publish(member);
+	*call->health = member->health;
+	for (unsigned i = 0; call->hosts && i < member->map.node_count; i++)
+		json_array_append_new(call->hosts, json_string(member->map.nodes[i].host));
+}
+
+bool member_health(struct member *member, struct cluster_health *health, json_t *hosts)
+{
+	return member_call(member, health_report, &(struct health_call){ health, hosts });
+}

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/placement/map.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <strings.h>
+
+const char *cluster_result_text(enum cluster_result result)
+{
+	static const char *const texts[] = {
+#define X(name, text) text,
+		CLUSTER_RESULTS(X)
+#undef X
+	};
+
+	return texts[result];
+}
+
+/* ---- memory ---- */
+
+int cluster_map_imply(struct cluster_map *map)
+{
+	if (!map->shards)
+		map->shards = malloc(sizeof(*map->shards));
+	if (!map->shards)
+		return -ENOMEM;
+	map->root = (struct cluster_shard){ .group = CLUSTER_ROOT_GROUP, .count = map->node_count };
+	for (unsigned i = 0; i < map->node_count; i++)
+		map->root.replicas[i] = (struct cluster_replica){ map->nodes[i].id, map->nodes[i].leaving
+											    ? CLUSTER_REPLICA_LEAVING
+											    : CLUSTER_REPLICA_JOINING };
+	map->shards[0] = map->root;
+	map->shards[0].group = CLUSTER_FIRST_GROUP;
+	map->shards[0].last = CLUSTER_BUCKETS - 1;
+	map->shard_count = 1;
+	map->next_group = CLUSTER_FIRST_GROUP + 1;
+	return 0;
+}
+
+int cluster_map_found(struct cluster_map *map, uint64_t index, const struct cluster_node *founder)
+{
+	*map = (struct cluster_map){ .index = index, .node_count = 1, .nodes = malloc(sizeof(*map->nodes)) };
+	if (map->nodes)
+		map->nodes[0] = *founder;
+	if (!map->nodes || cluster_map_imply(map)) {
+		cluster_map_free(map);
+		return -ENOMEM;
+	}
+	map->placed = founder->zone[0] != '\0';
+	return 0;
+}
+
+int cluster_map_copy(struct cluster_map *copy, const struct cluster_map *map)
+{
+	*copy = *map;
+	copy->nodes = malloc(map->node_count * sizeof(*map->nodes));
+	copy->shards = malloc(map->shard_count * sizeof(*map->shards));
+	if (!copy->nodes || !copy->shards) {
+		cluster_map_free(copy);
+		return -ENOMEM;
+	}
+	memcpy(copy->nodes, map->nodes, map->node_count * sizeof(*map->nodes));
+	memcpy(copy->shards, map->shards, map->shard_count * sizeof(*map->shards));
+	return 0;
+}
+
+void cluster_map_free(struct cluster_map *map)
+{
+	free(map->nodes);
+	free(map->shards);
+	*map = (struct cluster_map){ 0 };
+}
+
+/* ---- look-ups ---- */
+
+const struct cluster_node *cluster_map_find(const struct cluster_map *map, uint64_t id)
+{
+	for (unsigned low = 0, high = map->node_count; low < high;) {
+		const unsigned middle = (low + high) / 2;
+
+		if (map->nodes[middle].id == id)
+			return &map->nodes[middle];
+		if (map->nodes[middle].id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
+}
+
+const struct cluster_shard *cluster_map_find_bucket(const struct cluster_map *map, uint16_t bucket)
+{
+	unsigned low = 0, high = map->shard_count - 1;
+
+	while (low < high) {
+		const unsigned middle = (low + high) / 2;
+
+		if (map->shards[middle].last < bucket)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return &map->shards[low];
+}
+
+const struct cluster_shard *cluster_map_find_group(const struct cluster_map *map, uint64_t group)
+{
+	if (group == CLUSTER_ROOT_GROUP)
+		return &map->root;
+	for (unsigned i = 0; i < map->shard_count; i++)
+		if (map->shards[i].group == group)
+			return &map->shards[i];
+	return NULL;
+}
+
+const struct cluster_replica *cluster_shard_find_node(const struct cluster_shard *shard, uint64_t node)
+{
+	for (unsigned i = 0; i < shard->count; i++)
+		if (cluster_replica_node(shard->replicas[i].id) == node)
+			return &shard->replicas[i];
+	return NULL;
+}
+
+const struct cluster_node *cluster_map_find_name(const struct cluster_map *map, const char *name)
+{
+	for (unsigned i = 0; i < map->node_count; i++)
+		if (!strcasecmp(map->nodes[i].name, name))
+			return &map->nodes[i];
+	return NULL;
+}
+
+bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id)
+{
+	return id <= map->index && !cluster_map_find(map, id);
+}
+
+unsigned cluster_map_version(const struct cluster_map *map)
+{
+	unsigned version = UINT16_MAX;
+
+	for (unsigned i = 0; i < map->node_count; i++)
+		if (map->nodes[i].version < version)
+			version = map->nodes[i].version;
+	return version;
+}
+
+static bool word_valid(const char *word)
+{
+	for (const char *at = word; *at; at++)
+		if ((unsigned char)*at <= ' ' || (unsigned char)*at > '~')
+			return false;
+	return *word != '\0';
+}
+
+bool cluster_node_valid(const struct cluster_node *node)
+{
+	return word_valid(node->name) && word_valid(node->host) && word_valid(node->address) &&
+	       (!node->zone[0] || word_valid(node->zone));
+}
+
+/* ---- commands ---- */
+
+static enum cluster_result token_add(struct cluster_map *map, const struct cluster_command *command)
+{
+	unsigned kept = 0;
+
+	for (unsigned i = 0; i < map->token_count; i++)
+		if (map->tokens[i].expires > command->time)
+			map->tokens[kept++] = map->tokens[i];
+	if (kept == CLUSTER_TOKENS_MAX)
+		return CLUSTER_TOKENS;
+	map->tokens[kept] = command->token;
+	map->token_count = kept + 1;
+	return CLUSTER_OK;
+}
+
+static enum cluster_result node_join(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
+{
+	const struct cluster_node *node = &command->node;
+	struct cluster_node *nodes;
+	unsigned at = 0;
+
+	while (at < map->token_count && memcmp(map->tokens[at].digest, command->token.digest, CLUSTER_DIGEST_SIZE) != 0)
+		at++;
+	if (at == map->token_count || map->tokens[at].expires <= command->time)
+		return CLUSTER_BAD_TOKEN;
+	if (!cluster_node_valid(node))
+		return CLUSTER_BAD_NODE;
+	if (cluster_map_find_name(map, node->name))
+		return CLUSTER_NAME_TAKEN;
+	for (unsigned i = 0; i < map->node_count; i++)
+		if (!strcasecmp(map->nodes[i].address, node->address))
+			return CLUSTER_ADDRESS_TAKEN;
+	if (map->node_count == CLUSTER_NODES_MAX)
+		return CLUSTER_NODES;
+	if (!map->placed && map->node_count == CLUSTER_REPLICAS_MAX)
+		return CLUSTER_UPGRADING;
+	if (node->version < cluster_map_version(map))
+		return CLUSTER_OLD_VERSION;
+	nodes = realloc(map->nodes, (map->node_count + 1) * sizeof(*nodes));
+	if (!nodes)
+		return CLUSTER_NO_MEMORY;
+	map->tokens[at] = map->tokens[--map->token_count];
+	map->nodes = nodes;
+	nodes += map->node_count++;
+	*nodes = *node;
+	nodes->id = index;
+	nodes->leaving = nodes->draining = nodes->replaced = false;
+	return CLUSTER_OK;
+}
+
+static enum cluster_result node_update(struct cluster_node *node, const struct cluster_node *update)
+{
+	if (!word_valid(update->host) || !word_valid(update->address) || (update->zone[0] && !word_valid(update->zone)))
+		return CLUSTER_BAD_NODE;
+	node->version = update->version;
+	memcpy(node->host, update->host, sizeof(node->host));
+	memcpy(node->address, update->address, sizeof(node->address));
+	memcpy(node->zone, update->zone, sizeof(node->zone));
+	return CLUSTER_OK;
+}
+
+static enum cluster_result node_leave(struct cluster_map *map, struct cluster_node *node)
+{
+	for (unsigned i = 0; i < map->node_count; i++) {
+		if (&map->nodes[i] != node && !map->nodes[i].leaving) {
+			node->leaving = true;
+			return CLUSTER_OK;
+		}
+	}
+	return CLUSTER_LAST_NODE;
+}
+
+static enum cluster_result node_edit(struct cluster_map *map, const struct cluster_command *command)
+{
+	struct cluster_node *node = (struct cluster_node *)cluster_map_find(map, command->node.id);
+
+	if (!node || (command->type == CLUSTER_REMOVE && (!node->leaving || map->placed)))
+		return CLUSTER_NO_NODE;
+	if (command->type == CLUSTER_UPDATE)
+		return node_update(node, &command->node);
+	if (command->type == CLUSTER_LEAVE)
+		return node_leave(map, node);
+	if (command->type == CLUSTER_DRAIN) {
+		node->draining = command->node.draining;
+		return CLUSTER_OK;
+	}
+	map->node_count--;
+	memmove(node, node + 1, (map->node_count - (size_t)(node - map->nodes)) * sizeof(*node));
+	return CLUSTER_OK;
+}
+
+static enum cluster_result steps_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
+{
+	enum cluster_result result = CLUSTER_OK;
+	struct cluster_map next;
+
+	if (command->planned != map->index)
+		return CLUSTER_OUTDATED;
+	if (cluster_map_copy(&next, map))
+		return CLUSTER_NO_MEMORY;
+	for (unsigned i = 0; result == CLUSTER_OK && i < command->step_count; i++)
+		result = cluster_map_step(&next, index, &command->steps[i]);
+	cluster_map_free(result == CLUSTER_OK ? map : &next);
+	if (result == CLUSTER_OK)
+		*map = next;
+	return result;
+}
+
+bool cluster_command_is_placing(const struct cluster_command *command)
+{
+	return command->type >= CLUSTER_DRAIN || command->node.zone[0];
+}
+
+enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
+{
+	const bool placing = cluster_command_is_placing(command);
+	enum cluster_result result;
+
+	if (placing && cluster_map_version(map) < CLUSTER_VERSION_SHARDS)
+		return CLUSTER_UPGRADING;
+	if (command->type == CLUSTER_TOKEN)
+		result = token_add(map, command);
+	else if (command->type == CLUSTER_JOIN)
+		result = node_join(map, index, command);
+	else if (command->type == CLUSTER_STEPS)
+		result = steps_apply(map, index, command);
+	else
+		result = node_edit(map, command);
+	if (result != CLUSTER_OK)
+		return result;
+	map->index = index;
+	if (!map->placed && command->type != CLUSTER_STEPS)
+		cluster_map_imply(map); /* it has its shard, so this cannot fail */
+	map->placed |= placing;
+	return CLUSTER_OK;
+}

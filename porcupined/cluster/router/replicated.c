@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/router/replicated.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/mail/local_state.h"
+#include "porcupined/mail/maildrop.h"
+#include "porcupined/store/split.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* Covers the lease on a node whose clock runs slow. */
+#define LEASE_WAIT_MS (MAIL_LEASE_MS + MAIL_LEASE_MS / 10)
+
+struct replicated {
+	struct local local;
+	struct mail_backend backend;
+	struct mail_cluster *cluster;
+	_Atomic uint64_t indexed_version; /* the directory version that the store's index is known to show */
+};
+
+struct cluster_waiter {
+	sem_t ended;
+	int error;
+};
+
+static struct replicated *replicated_of(struct mail *mail)
+{
+	return (struct replicated *)(void *)mail;
+}
+
+/* Whether the answer depends on changes that other nodes may have made. */
+static bool call_reads_state(const struct mail_call *call)
+{
+	const struct mail_list *list = (const void *)call;
+
+	switch (call->op) {
+	case MAIL_OP_RESOLVE:
+	case MAIL_OP_ACCOUNT:
+	case MAIL_OP_SYNC:
+	case MAIL_OP_FACTS:
+		return true;
+	case MAIL_OP_USAGE:
+		return !call->nowait;
+	case MAIL_OP_LIST:
+		return !call->nowait && list->kind != MAIL_LIST_MESSAGE && list->kind != MAIL_LIST_SIZE &&
+		       list->kind != MAIL_LIST_EXTRAS;
+	default:
+		return false;
+	}
+}
+
+bool mail_edits_revoke(const struct mail_edit *edits, size_t n)
+{
+	static const struct store_id none;
+
+	for (const struct mail_edit *edit = edits; edit < edits + n; edit++)
+		if (edit->kind != MAIL_EDIT_DOMAIN &&
+		    (edit->kind != MAIL_EDIT_ACCOUNT || memcmp(&edit->account.id, &none, sizeof(none)) != 0))
+			return true;
+	return false;
+}
+
+void mail_leases_wait(void)
+{
+	struct timespec left = { .tv_nsec = LEASE_WAIT_MS * 1000000L };
+
+	while (nanosleep(&left, &left) && errno == EINTR)
+		;
+}
+
+static int command_run(struct local *local, struct mail_submit *request)
+{
+	const bool revokes = request->command == MAIL_DIRECTORY && !request->skips_lease &&
+			     mail_edits_revoke(request->edits, request->n_edits);
+	int ret;
+
+	keel_worker_wait_begin();
+	ret = local_perform(local, &request->call, true);
+	if (!ret && revokes)
+		mail_leases_wait();
+	keel_worker_wait_end();
+	return ret;
+}
+
+/* Whether the result may come from rows that a split was removing. */
+static bool result_needs_range(const struct mail_call *call, int error)
+{
+	switch (call->op) {
+	case MAIL_OP_SUBMIT:
+	case MAIL_OP_READ_OPEN:
+		return error && error != -ETIMEDOUT;
+	case MAIL_OP_READ_NEXT:
+	case MAIL_OP_WATCH:
+	case MAIL_OP_LOCK:
+		return false;
+	default:
+		return true;
+	}
+}
+
+static int range_perform(struct local *local, struct mail_call *call, bool may_block)
+{
+	const struct store_range range = store_range(local->store);
+	struct mail_list *list = call->op == MAIL_OP_LIST ? (void *)call : NULL;
+	int ret;
+
+	if (call->routed && call->op != MAIL_OP_READ_NEXT && !store_range_has(range, call->bucket))
+		return -EREMOTE;
+	ret = call->op == MAIL_OP_SUBMIT && may_block ? command_run(local, (void *)call)
+						      : local_perform(local, call, may_block);
+	if (list) {
+		list->first = range.first;
+		list->last = range.last;
+	}
+	if (!call->routed || !result_needs_range(call, ret) || store_range(local->store).last == range.last)
+		return ret;
+	if (!ret && list && list->kind == MAIL_LIST_MESSAGES)
+		free(keel_take(list->messages));
+	return -EREMOTE;
+}
+
+static int replicated_perform(struct local *local, struct mail_call *call, bool may_block)
+{
+	struct replicated *replicated = replicated_of(&local->mail);
+
+	if (!may_block && call->op == MAIL_OP_SYNC)
+		return LOCAL_WOULD_BLOCK;
+	if (may_block && call_reads_state(call)) {
+		const uint64_t version = replicated->cluster->directory_version(replicated->cluster);
+		const int ret = store_barrier(local->store);
+
+		if (ret)
+			return ret;
+		if (version)
+			replicated->indexed_version = version;
+	}
+	return range_perform(local, call, may_block);
+}
+
+/*
+ * Answers a look-up under the lease. New accounts do not wait for leases to expire, so only an existing account is
+ * confirmed: a new one could change a refusal, or the targets of an alias.
+ */
+static bool lease_confirms(struct replicated *replicated, struct mail_call *call)
+{
+	struct mail_resolve *resolve = (void *)call;
+	struct store_account account;
+	uint64_t version;
+
+	if (call->op != MAIL_OP_RESOLVE && call->op != MAIL_OP_ACCOUNT)
+		return false;
+	version = replicated->cluster->directory_version(replicated->cluster);
+	if (!version || version != replicated->indexed_version ||
+	    (call->op == MAIL_OP_RESOLVE && store_account_find(replicated->local.store, resolve->address, &account)) ||
+	    range_perform(&replicated->local, call, false))
+		return false;
+	if (call->op == MAIL_OP_ACCOUNT || (resolve->local && resolve->n && !resolve->alias && !resolve->full))
+		return true;
+	resolve->local = resolve->full = false;
+	resolve->n = 0;
+	return false;
+}
+
+static void waiter_wake(void *arg, int error)
+{
+	struct cluster_waiter *waiter = arg;
+
+	waiter->error = error;
+	sem_post(&waiter->ended);
+}
+
+/* Starts the barrier or the lock request that a call needs. */
+static void cluster_ask(struct mail_call *call, mail_cluster_done_fn done, void *arg)
+{
+	struct mail_cluster *cluster = replicated_of(call->mail)->cluster;
+
+	if (call->op == MAIL_OP_LOCK)
+		cluster->lock(cluster, &((struct mail_lock *)(void *)call)->account->id, done, arg);
+	else
+		cluster->barrier(cluster, done, arg);
+}
+
+static int cluster_wait(struct mail_call *call)
+{
+	struct cluster_waiter waiter;
+
+	sem_init(&waiter.ended, 0, 0);
+	cluster_ask(call, waiter_wake, &waiter);
+	keel_worker_wait_begin();
+	while (sem_wait(&waiter.ended) && errno == EINTR)
+		;
+	keel_worker_wait_end();
+	sem_destroy(&waiter.ended);
+	return waiter.error;
+}
+
+static void barrier_ended(void *arg, int error)
+{
+	struct mail_call *call = arg;
+	const int ret = error ? error : local_job_submit(&replicated_of(call->mail)->local, call);
+
+	if (ret != MAIL_STARTED)
+		mail_call_end(call, ret);
+}
+
+static int lock_settle(struct mail_call *call, int error)
+{
+	if (error)
+		mail_unlock((struct mail_lock *)(void *)call);
+	return error;
+}
+
+static void lock_ended(void *call, int error)
+{
+	mail_call_end(call, lock_settle(call, error));
+}
+
+/* The local lock comes first, so that of two nodes that ask at the same time at least one is refused. */
+static int lock_start(struct mail *mail, struct mail_call *call)
+{
+	const int ret = call->nowait ? -EAGAIN : local_backend.start(mail, call);
+
+	if (ret)
+		return ret;
+	if (mail_call_blocks(call))
+		return lock_settle(call, cluster_wait(call));
+	cluster_ask(call, lock_ended, call);
+	return MAIL_STARTED;
+}
+
+static int replicated_start(struct mail *mail, struct mail_call *call)
+{
+	int ret;
+
+	if (call->op == MAIL_OP_LOCK)
+		return lock_start(mail, call);
+	if (call->synced || !call_reads_state(call) || replicated_of(mail)->local.stopped)
+		return local_backend.start(mail, call);
+	if (lease_confirms(replicated_of(mail), call))
+		return 0;
+	if (call->nowait)
+		return -EAGAIN;
+	if (!mail_call_blocks(call)) {
+		cluster_ask(call, barrier_ended, call);
+		return MAIL_STARTED;
+	}
+	ret = cluster_wait(call);
+	return ret ? ret : local_backend.start(mail, call);
+}
+
+static int replicated_writable(struct mail *mail)
+{
+	struct mail_cluster *cluster = replicated_of(mail)->cluster;
+	const int ret = local_backend.writable(mail);
+
+	return ret ? ret : cluster->writable(cluster);
+}
+
+bool mail_replicated_holds(struct mail *mail, const struct store_id *account)
+{
+	return maildrop_is_locked(replicated_of(mail)->local.maildrops, account->octet);
+}
+
+int mail_replicated_new(struct store *store, struct keel_worker_pool *workers, struct mail_cluster *cluster,
+			struct mail **out)
+{
+	struct replicated *replicated = calloc(1, sizeof(*replicated));
+
+	if (!replicated || local_init(&replicated->local, store, workers)) {
+		free(replicated);
+		return -ENOMEM;
+	}
+	replicated->backend = local_backend;
+	replicated->backend.start = replicated_start;
+	replicated->backend.writable = replicated_writable;
+	replicated->cluster = cluster;
+	replicated->local.perform = replicated_perform;
+	replicated->local.mail = (struct mail){ &replicated->backend, cluster };
+	*out = &replicated->local.mail;
+	return 0;
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The calls that concern several shards. Each makes blocking calls, one shard after the other. */
+#include "porcupined/auth/address.h"
+#include "porcupined/cluster/router/router_state.h"
+#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/queue/queue.h"
+
+static int step_run(const struct mail_call *outer, struct mail_call *step, uint16_t bucket)
+{
+	*step = (struct mail_call){
+		.synced = outer->synced, .op = outer->op, .bucket = bucket, .deadline = outer->deadline
+	};
+	mail_call_run(&router_of(outer->mail)->core, step);
+	return step->error;
+}
+
+int router_sync_all(struct mail_call *call)
+{
+	struct mail_host *host = router_of(call->mail)->host;
+	int error = 0;
+
+	for (unsigned bucket = 0; bucket < STORE_BUCKETS;) {
+		struct mail_replica *replica = host->replica_get(host, (uint16_t)bucket);
+		struct mail_route route;
+		struct mail_call step;
+
+		if (replica) {
+			host->replica_put(host, replica);
+			if (step_run(call, &step, (uint16_t)bucket))
+				error = step.error;
+		}
+		host->route(host, (uint16_t)bucket, &route);
+		bucket = (route.last > bucket ? route.last : bucket) + 1u;
+	}
+	return error;
+}
+
+/* Each answer names the buckets that it covers, and the next question begins after them, whatever the map says. */
+int router_directory_list(struct mail_call *call)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer shards = { 0 };
+	const struct mail_list *request = (void *)call;
+	struct rows_shard *all;
+	int ret = rows_are_directory(request->kind) ? 0 : -EINVAL;
+
+	for (unsigned bucket = 0; !ret && bucket < STORE_BUCKETS;) {
+		struct rows_shard shard = { .first = (uint16_t)bucket };
+		struct mail_list step = { .kind = request->kind };
+
+		rows_collect(&step, &shard.rows);
+		ret = step_run(call, &step.call, shard.first);
+		shard.last = step.last;
+		bucket = step.last + 1u;
+		if (!ret)
+			ret = keel_buffer_append(&shards, &shard, sizeof(shard));
+		if (ret)
+			keel_buffer_free(&shard.rows);
+	}
+	all = (struct rows_shard *)(void *)shards.data;
+	if (!ret)
+		ret = rows_merge(request, all, shards.len / sizeof(*all));
+	for (size_t i = 0; all && i < shards.len / sizeof(*all); i++)
+		keel_buffer_free(&all[i].rows);
+	return ret;
+}
+
+/* ---- edits ---- */
+
+enum edit_phase { PHASE_FIRST, PHASE_NAMES, PHASE_LAST, PHASE_DONE };
+
+struct edit_run {
+	struct mail_submit *request;
+	uint8_t *phases;         /* of each edit */
+	struct mail_edit *batch; /* the edits of one step */
+	size_t *indexes;         /* of those in the request */
+	bool changed;
+};
+
+/* Addresses depend on their domain, and forwarding depends on the secret in the queue's account. */
+static enum edit_phase edit_phase(const struct mail_edit *edit)
+{
+	if (edit->kind == MAIL_EDIT_DOMAIN || !strcmp(edit->account.address, QUEUE_ADDRESS))
+		return PHASE_FIRST;
+	return edit->kind == MAIL_EDIT_DOMAIN_REMOVE ? PHASE_LAST : PHASE_NAMES;
+}
+
+/* Selects the edits in the shard of the most urgent one, but none whose phase must wait for another shard. */
+static size_t batch_select(struct edit_run *run)
+{
+	const struct mail_submit *request = run->request;
+	struct mail_host *host = router_of(request->call.mail)->host;
+	uint8_t limit = PHASE_LAST;
+	struct mail_route route;
+	size_t first = 0, n = 0;
+
+	for (size_t i = 1; i < request->n_edits; i++)
+		if (run->phases[i] < run->phases[first])
+			first = i;
+	if (!request->n_edits || run->phases[first] == PHASE_DONE)
+		return 0;
+	host->route(host, request->edits[first].account.bucket, &route);
+	for (size_t i = 0; i < request->n_edits; i++) {
+		const uint16_t bucket = request->edits[i].account.bucket;
+
+		if ((bucket < route.first || bucket > route.last) && run->phases[i] < limit)
+			limit = run->phases[i];
+	}
+	for (size_t i = 0; i < request->n_edits; i++) {
+		const uint16_t bucket = request->edits[i].account.bucket;
+
+		if (i != first && (bucket < route.first || bucket > route.last || run->phases[i] > limit))
+			continue;
+		run->indexes[n] = i;
+		run->batch[n++] = request->edits[i];
+	}
+	return n;
+}
+
+static int batches_run(struct edit_run *run)
+{
+	for (size_t n; (n = batch_select(run));) {
+		struct mail_submit step = { .command = MAIL_DIRECTORY,
+					    .edits = run->batch,
+					    .n_edits = n,
+					    .skips_lease = true,
+					    .properties = run->request->properties,
+					    .n_properties = run->request->n_properties };
+		struct mail_call timing = run->request->call;
+		int ret;
+
+		/* With many shards, one timeout would not do for all. */
+		timing.deadline = mail_now() + (timing.timeout_ms ? timing.timeout_ms : MAIL_TIMEOUT_MS);
+		ret = step_run(&timing, &step.call, run->batch->account.bucket);
+		if (ret == -EREMOTE)
+			continue; /* the shard has split */
+		if (ret)
+			return ret;
+		for (size_t i = 0; i < n; i++) {
+			run->request->edits[run->indexes[i]] = run->batch[i];
+			run->phases[run->indexes[i]] = PHASE_DONE;
+		}
+		run->changed = true;
+	}
+	return 0;
+}
+
+int router_directory_edit(struct mail_call *call)
+{
+	struct mail_submit *request = (void *)call;
+	const size_t n = request->n_edits;
+	const bool revokes = mail_edits_revoke(request->edits, n);
+	struct edit_run run = { request, malloc(n + 1), calloc(n + 1, sizeof(*run.batch)),
+				calloc(n + 1, sizeof(*run.indexes)) };
+	int ret = run.phases && run.batch && run.indexes ? 0 : -ENOMEM;
+
+	if (request->n_properties && n != 1)
+		ret = -EINVAL;
+	for (size_t i = 0; !ret && i < n; i++) {
+		request->edits[i].account.bucket = address_bucket(request->edits[i].account.address);
+		run.phases[i] = (uint8_t)edit_phase(&request->edits[i]);
+	}
+	if (!ret)
+		ret = batches_run(&run);
+	free(run.phases);
+	free(run.batch);
+	free(run.indexes);
+	if (run.changed && revokes) {
+		keel_worker_wait_begin();
+		mail_leases_wait();
+		keel_worker_wait_end();
+	}
+	/* Earlier batches stay, so a later failure is not a refusal. */
+	return ret && run.changed ? -ETIMEDOUT : ret;
+}

@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads. A message at a local replica is read directly. One from another node comes in parts, each a call of its own,
+ * so that any replica can continue. The next part is fetched while the caller uses the current one. Reads that follow
+ * a watched mailbox in order also fetch the next messages.
+ */
+#include "porcupined/cluster/router/router_state.h"
+#include "porcupined/store/crc32c.h"
+
+#define AHEAD_BYTES (256u << 10)
+
+struct router_read {
+	struct router *router;
+	struct store_account account;
+	struct mail_read message;   /* names it, and has its envelope */
+	struct keel_buffer texts;   /* of the envelope */
+	struct router_stream local; /* the message at a local replica */
+	bool direct;                /* local has been open from the start, and belongs to the caller */
+	struct keel_worker_job job;
+	struct keel_post post;
+	struct keel_buffer given, fetched, others;
+	uint64_t offset;       /* after the fetched bytes */
+	uint32_t crc;          /* of all before offset */
+	uint64_t node, stream; /* the stream at another node */
+	unsigned parts;        /* given to the caller */
+
+	pthread_mutex_t lock; /* while fetching is set, the fields above, but given and parts, belong to the call */
+	bool fetching, last, closed;
+	int error;
+	struct mail_read *waiter;
+};
+
+static void read_free(struct router_read *read)
+{
+	router_stream_close(read->router, &read->local);
+	keel_buffer_free(&read->texts);
+	keel_buffer_free(&read->given);
+	keel_buffer_free(&read->fetched);
+	keel_buffer_free(&read->others);
+	pthread_mutex_destroy(&read->lock);
+	free(read);
+}
+
+static void read_release_stream(struct router_read *read)
+{
+	if (read->stream)
+		router_send(read->router, read->node, ROUTER_RELEASE, read->stream, NULL, NULL, NULL);
+	read->stream = 0;
+}
+
+static void read_closed(struct keel_post *post)
+{
+	struct router_read *read = ROUTER_OF(post, struct router_read, post);
+
+	read_release_stream(read);
+	read_free(read);
+}
+
+void router_read_close(struct mail *mail, struct mail_read *request)
+{
+	struct router_read *read = request->reader;
+	struct mail_host *host = read->router->host;
+	bool fetching;
+
+	pthread_mutex_lock(&read->lock);
+	fetching = read->fetching;
+	read->closed = true;
+	pthread_mutex_unlock(&read->lock);
+	if (fetching)
+		return;
+	read->post.run = read_closed;
+	if (!read->stream || !host->post(host, &read->post))
+		read_free(read);
+}
+
+/* Copies the envelope, whose memory does not last. */
+static int read_keep_envelope(struct router_read *read, const struct mail_read *from)
+{
+	const size_t size = strlen(from->return_path) + 1;
+
+	keel_buffer_clear(&read->texts);
+	keel_buffer_append(&read->texts, from->return_path, size);
+	if (keel_buffer_append(&read->texts, from->delivered_to, strlen(from->delivered_to) + 1))
+		return -ENOMEM;
+	read->message = *from;
+	read->message.account = &read->account;
+	read->message.return_path = (const char *)read->texts.data;
+	read->message.delivered_to = (const char *)read->texts.data + size;
+	return 0;
+}
+
+static void read_publish(struct router_read *read, struct mail_read *request)
+{
+	const struct mail_read *from = read->direct ? &read->local.read : &read->message;
+
+	request->reader = read;
+	request->body = from->body;
+	request->return_path = from->return_path;
+	request->delivered_to = from->delivered_to;
+}
+
+/* ---- parts ---- */
+
+static void part_job_run(struct keel_worker_job *job)
+{
+	struct router_call *call = ROUTER_OF(job, struct router_call, request.call.job);
+
+	call->request.call.error = router_stream_read(&((struct router_read *)call->arg)->local, &call->request.part);
+}
+
+static void part_job_done(struct keel_worker_job *job)
+{
+	struct router_call *call = ROUTER_OF(job, struct router_call, request.call.job);
+	struct router_read *read = call->arg;
+
+	if (call->request.call.error)
+		router_stream_close(call->router, &read->local);
+	router_call_returned(call, call->request.call.error);
+}
+
+static int part_local(struct router_call *call)
+{
+	struct mail_host *host = call->router->host;
+	struct mail_call *request = &call->request.call;
+	struct router_read *read = call->arg;
+
+	if (!read->offset) {
+		read->local.read = read->message;
+		read->local.read.call =
+			(struct mail_call){ .nowait = true, .op = MAIL_OP_READ_OPEN, .bucket = request->bucket };
+		return router_replica_start(call->replica, &read->local.read.call);
+	}
+	if (!read->local.replica)
+		read->local.replica = host->replica_get(host, request->bucket);
+	if (!read->local.replica)
+		return -EREMOTE;
+	request->job = (struct keel_worker_job){ .run = part_job_run, .done = part_job_done, .back = request->box };
+	keel_worker_submit(request->workers, KEEL_WORKER_QUICK, &request->job);
+	return MAIL_STARTED;
+}
+
+static int part_accept(struct router_call *call)
+{
+	const struct mail_part *part = &call->request.part;
+	struct router_read *read = call->arg;
+
+	if (call->replica && !read->offset) {
+		read->local.replica = keel_take(call->replica);
+		read->direct = true;
+		return 0;
+	}
+	if (!read->offset && read_keep_envelope(read, &part->read))
+		return -ENOMEM;
+	/* The same node has passed the stream on to this call. */
+	if (call->replica || call->entry.node != read->node)
+		read_release_stream(read);
+	read->node = call->entry.node;
+	read->stream = call->unclaimed ? call->entry.id : 0;
+	call->unclaimed = false;
+	read->offset += read->fetched.len;
+	if (!part->last)
+		read->crc = crc32c(read->crc, read->fetched.data, read->fetched.len);
+	return 0;
+}
+
+static struct router_call *part_call(struct router_read *read, const struct router_call_ops *ops)
+{
+	struct router_call *call = router_call_new(read->router, MAIL_OP_PART, read->account.bucket, ops, read);
+	struct mail_part *part;
+
+	if (!call)
+		return NULL;
+	part = &call->request.part;
+	part->read.account = &read->account;
+	part->read.mailbox = read->message.mailbox;
+	part->read.lsn = read->message.lsn;
+	part->offset = read->offset;
+	part->crc = read->crc;
+	part->stream = read->stream;
+	part->data = &read->fetched;
+	return call;
+}
+
+static void part_fetched(struct router_call *call, int error);
+
+/* The caller holds the lock. */
+static void part_fetch(struct router_read *read)
+{
+	static const struct router_call_ops ops = { part_local, part_accept, part_fetched };
+	struct router_call *call = part_call(read, &ops);
+
+	read->error = call ? router_call_post(call) : -ENOMEM;
+	read->fetching = !read->error;
+}
+
+/* The caller holds the lock. Returns MAIL_STARTED if the request must wait. */
+static int part_give(struct router_read *read, struct mail_read *request)
+{
+	const struct keel_buffer used = read->given;
+
+	if (!read->fetching && !read->error && !read->fetched.len && !read->last)
+		part_fetch(read);
+	if (read->fetching || read->error)
+		return read->fetching ? MAIL_STARTED : read->error;
+	read->given = read->fetched;
+	read->fetched = used;
+	keel_buffer_clear(&read->fetched);
+	request->data = read->given.data;
+	request->len = read->given.len;
+	/* A caller that stops after the first part wanted only the header. */
+	if (read->parts++ && !read->last)
+		part_fetch(read);
+	return 0;
+}
+
+static void part_fetched(struct router_call *call, int error)
+{
+	struct router_read *read = call->arg;
+	struct mail_read *waiter;
+	bool closed;
+
+	pthread_mutex_lock(&read->lock);
+	read->fetching = false;
+	read->error = error;
+	read->last = call->request.part.last;
+	closed = read->closed;
+	waiter = keel_take(read->waiter);
+	if (waiter)
+		error = part_give(read, waiter);
+	pthread_mutex_unlock(&read->lock);
+	if (closed)
+		read_closed(&read->post);
+	else if (waiter)
+		mail_call_end(&waiter->call, error);
+}
+
+static void direct_done(struct mail_call *call)
+{
+	struct router_read *read = ROUTER_OF(call, struct router_read, local.read.call);
+	struct mail_read *request = read->waiter;
+
+	request->data = read->local.read.data;
+	request->len = read->local.read.len;
+	mail_call_end_here(&request->call, call->error);
+}
+
+static int direct_next(struct router_read *read, struct mail_read *request)
+{
+	struct mail_read *local = &read->local.read;
+
+	local->call.box = request->call.box;
+	local->call.done = direct_done;
+	local->call.nowait = request->call.nowait;
+	read->waiter = request;
+	if (mail_read_next(local) == MAIL_PENDING)
+		return MAIL_STARTED;
+	request->data = local->data;
+	request->len = local->len;
+	return local->call.error;
+}
+
+int router_read_next(struct mail_read *request)
+{
+	struct router_read *read = request->reader;
+	int ret;
+
+	if (read->direct)
+		return direct_next(read, request);
+	pthread_mutex_lock(&read->lock);
+	ret = part_give(read, request);
+	if (ret == MAIL_STARTED && request->call.nowait)
+		ret = -EAGAIN;
+	else if (ret == MAIL_STARTED)
+		read->waiter = request;
+	pthread_mutex_unlock(&read->lock);
+	return ret;
+}
+
+/* ---- messages that are fetched ahead ---- */
+
+/* Returns whether the message was at hand. The caller holds the hold's lock. */
+static bool ahead_take(struct router_watch *watch, struct router_read *read)
+{
+	struct mail_read whole = read->message;
+	struct codec c;
+
+	if (!watch->ahead.len)
+		return false;
+	c = codec_reader(watch->ahead.data + watch->ahead_offset, watch->ahead.len - watch->ahead_offset, NULL);
+	for (whole.lsn = 0; codec_more(&c) && whole.lsn < read->message.lsn;)
+		request_code_whole(&c, &whole);
+	read->last = codec_ok(&c) && whole.lsn == read->message.lsn && !read_keep_envelope(read, &whole) &&
+		     !keel_buffer_append(&read->fetched, whole.data, whole.len);
+	if (read->last)
+		watch->ahead_offset = watch->ahead.len - keel_cursor_left(&c.in);
+	return read->last;
+}
+
+/* The number of messages doubles with the length of the run, so that at most half of the work is wasted. */
+static void ahead_plan(const struct router_watch *watch, const struct mirror_row *row, struct mail_part *part)
+{
+	uint64_t bytes = 0;
+
+	while (part->n_ahead < watch->run && part->n_ahead < PART_AHEAD_MAX &&
+	       (row = mirror_next(&watch->mirror, row)) && (bytes += row->size) <= AHEAD_BYTES)
+		part->ahead[part->n_ahead++] = row->lsn;
+}
+
+/* Returns true if the read needs no call. */
+static bool ahead_use(struct router_read *read, const struct mail_read *request, struct mail_part *part)
+{
+	struct router_hold *hold = router_watch_get(read->router, request->account, &request->mailbox);
+	struct router_watch *watch = hold ? hold->watch : NULL;
+	const struct mirror_row *row = hold ? mirror_find(&watch->mirror, request->lsn) : NULL, *next;
+	bool found = false;
+
+	if (row) {
+		next = mirror_next(&watch->mirror, row);
+		if (request->lsn != watch->last_lsn)
+			watch->run = request->lsn == watch->next_lsn ? watch->run + 1 : 0;
+		watch->last_lsn = request->lsn;
+		watch->next_lsn = next ? next->lsn : 0;
+		watch->read_time = mail_now();
+		found = ahead_take(watch, read);
+		if (!found)
+			ahead_plan(watch, row, part);
+	}
+	if (hold)
+		router_watch_put(hold);
+	return found;
+}
+
+static void ahead_keep(struct router_read *read, const struct mail_read *request)
+{
+	struct router_hold *hold = router_watch_get(read->router, request->account, &request->mailbox);
+
+	if (!hold)
+		return;
+	keel_buffer_free(&hold->watch->ahead);
+	hold->watch->ahead = read->others;
+	hold->watch->ahead_offset = 0;
+	hold->watch->read_time = mail_now();
+	read->others = (struct keel_buffer){ 0 };
+	router_watch_put(hold);
+}
+
+/* ---- opening ---- */
+
+static void read_opened(struct router_call *call, int error)
+{
+	struct mail_read *request = (void *)call->outer;
+	struct router_read *read = call->arg;
+
+	if (error) {
+		read_free(read);
+		return;
+	}
+	read->last = call->request.part.last;
+	read->error = call->request.part.reference ? -ENOLINK : 0;
+	if (read->others.len)
+		ahead_keep(read, request);
+	read_publish(read, request);
+}
+
+int router_read_open(struct router *router, struct mail_read *request)
+{
+	static const struct router_call_ops ops = { part_local, part_accept, read_opened };
+	struct router_read *read = calloc(1, sizeof(*read));
+	struct router_call *call;
+
+	if (!read)
+		return -ENOMEM;
+	read->router = router;
+	read->account.id = request->account->id;
+	read->account.bucket = request->account->bucket;
+	read->message =
+		(struct mail_read){ .account = &read->account, .mailbox = request->mailbox, .lsn = request->lsn };
+	pthread_mutex_init(&read->lock, NULL);
+	call = part_call(read, &ops);
+	if (!call) {
+		read_free(read);
+		return -ENOMEM;
+	}
+	if (ahead_use(read, request, &call->request.part)) {
+		free(call);
+		read_publish(read, request);
+		return 0;
+	}
+	call->outer = &request->call;
+	call->request.call.synced = request->call.synced;
+	call->request.call.deadline = request->call.deadline;
+	call->request.part.others = &read->others;
+	return router_call_start(call);
+}

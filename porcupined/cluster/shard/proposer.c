@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The requests of this member. A stream belongs to one term, and only that term's leader appends its bytes, each once.
+ * Terms never fall along the log, so a request that has not come back before an entry of a later term never will.
+ */
+#include "porcupined/cluster/shard/state.h"
+
+#define WINDOW (2u << 20) /* unacknowledged bytes at which the stream takes no more requests */
+
+static void queue_init(struct shard_queue *queue)
+{
+	queue->first = NULL;
+	queue->end = &queue->first;
+}
+
+static void queue_push(struct shard_queue *queue, struct shard_request *request)
+{
+	request->next = NULL;
+	*queue->end = request;
+	queue->end = &request->next;
+}
+
+static struct shard_request *queue_pop(struct shard_queue *queue)
+{
+	struct shard_request *request = queue->first;
+
+	queue->first = request->next;
+	if (!queue->first)
+		queue->end = &queue->first;
+	return request;
+}
+
+static void request_end(struct shard *shard, struct shard_request *request, int error)
+{
+	shard->options.ops->end(shard->options.context, request, error);
+}
+
+void shard_proposer_init(struct shard_proposer *proposer)
+{
+	queue_init(&proposer->waiting);
+	queue_init(&proposer->sent);
+}
+
+void shard_submit(struct shard *shard, struct shard_request *request)
+{
+	if (shard_error(shard))
+		request_end(shard, request, -EAGAIN);
+	else if (request->len > SHARD_COMMAND_MAX)
+		request_end(shard, request, -EFBIG);
+	else
+		queue_push(&shard->proposer.waiting, request);
+}
+
+static void sent_abandon(struct shard *shard)
+{
+	struct shard_request *request = queue_pop(&shard->proposer.sent);
+
+	request_end(shard, request, request->len ? -ETIMEDOUT : -EAGAIN);
+}
+
+void shard_proposer_expire(struct shard *shard, uint64_t now)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+
+	while (proposer->sent.first && proposer->sent.first->deadline <= now)
+		sent_abandon(shard);
+	while (proposer->waiting.first && proposer->waiting.first->deadline <= now)
+		request_end(shard, queue_pop(&proposer->waiting), -EAGAIN);
+}
+
+void shard_proposer_skip(struct shard *shard)
+{
+	while (shard->proposer.sent.first)
+		sent_abandon(shard);
+}
+
+void shard_proposer_term(struct shard_proposer *proposer, uint64_t term)
+{
+	if (term <= proposer->term)
+		return;
+	if (proposer->sent.first) {
+		*proposer->sent.end = proposer->waiting.first;
+		if (!proposer->waiting.first)
+			proposer->waiting.end = proposer->sent.end;
+		proposer->waiting.first = proposer->sent.first;
+		queue_init(&proposer->sent);
+	}
+	shard_stream_consume(&proposer->stream, shard_stream_len(&proposer->stream));
+	proposer->term = term;
+	proposer->acked = proposer->transmitted = 0;
+	proposer->probing = false;
+}
+
+int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard_part *command)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	const bool own = command->origin == shard->id && command->session == proposer->session;
+	struct shard_request *request, *next;
+	int err;
+
+	/* Barriers share the number of the request that follows them. */
+	while (own && (request = proposer->sent.first) && !request->len && request->number <= command->number)
+		request_end(shard, queue_pop(&proposer->sent), 0);
+	if (!command->len)
+		return 0;
+	request = proposer->sent.first;
+	if (!own || !request || request->number != command->number)
+		return shard->options.ops->apply(shard->options.context, index, command->data, command->len, NULL);
+	next = request->next;
+	if (request->announce)
+		shard_intake_announce(shard, index);
+	err = shard->options.ops->apply(shard->options.context, index, command->data, command->len, request);
+	if (err)
+		return err;
+	/* The request belongs to the caller again, and may be freed already. */
+	proposer->sent.first = next;
+	if (!next)
+		proposer->sent.end = &proposer->sent.first;
+	return 0;
+}
+
+static int stream_write(struct shard *shard, const void *command, size_t len)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	const struct shard_part part = { .origin = shard->id,
+					 .session = proposer->session,
+					 .number = ++proposer->number,
+					 .data = command,
+					 .len = len };
+
+	return shard_parts_encode(&part, &proposer->stream.buffer);
+}
+
+static int stream_fill(struct shard *shard)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	bool barrier = false;
+	int err = 0;
+
+	while (!err && proposer->waiting.first && shard_stream_len(&proposer->stream) < WINDOW) {
+		struct shard_request *request = queue_pop(&proposer->waiting);
+
+		request->number = proposer->number + 1;
+		queue_push(&proposer->sent, request);
+		barrier = !request->len;
+		if (!barrier)
+			err = stream_write(shard, request->command, request->len);
+	}
+	return !err && barrier ? stream_write(shard, NULL, 0) : err;
+}
+
+static void stream_acknowledge(struct shard *shard, uint64_t offset, uint64_t now)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+
+	if (offset <= proposer->acked || offset - proposer->acked > shard_stream_len(&proposer->stream))
+		return;
+	shard_stream_consume(&proposer->stream, offset - proposer->acked);
+	proposer->acked = offset;
+	if (proposer->transmitted < offset)
+		proposer->transmitted = offset;
+	proposer->repeat_time = now + shard->options.election_ms;
+	proposer->probing = false;
+}
+
+void shard_proposer_ack(struct shard *shard, const struct shard_message *ack, uint64_t now)
+{
+	if (ack->term == shard->proposer.term && ack->session == shard->proposer.session)
+		stream_acknowledge(shard, ack->offset, now);
+}
+
+static void stream_transmit(struct shard *shard, const struct replica_status *status, uint64_t now)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+
+	for (;;) {
+		const size_t flying = proposer->transmitted - proposer->acked;
+		const size_t left = shard_stream_len(&proposer->stream) - flying;
+		struct shard_message message = {
+			.type = SHARD_DATA,
+			.group = shard->options.group,
+			.from = shard->id,
+			.to = status->leader,
+			.term = proposer->term,
+			.session = proposer->session,
+			.offset = proposer->transmitted,
+			.len = left < SHARD_DATA_MAX ? left : SHARD_DATA_MAX,
+		};
+		uint64_t received;
+
+		if (!left || flying >= (proposer->probing ? 1 : WINDOW))
+			return;
+		if (!flying)
+			proposer->repeat_time = now + shard->options.election_ms;
+		message.data = proposer->stream.buffer.data + proposer->stream.head + flying;
+		proposer->transmitted += message.len;
+		if (status->leader != shard->id) {
+			shard->options.ops->forward(shard->options.context, &message);
+			continue;
+		}
+		if (shard_intake_receive(shard, status, &message, &received))
+			stream_acknowledge(shard, received, now);
+		if (proposer->transmitted > proposer->acked) {
+			proposer->transmitted = proposer->acked; /* the inbox is full until more is applied */
+			return;
+		}
+	}
+}
+
+int shard_proposer_flush(struct shard *shard, const struct replica_status *status, uint64_t now)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	int err;
+
+	if (!proposer->sent.first)
+		shard_proposer_term(proposer, status->term);
+	if (proposer->transmitted > proposer->acked && now >= proposer->repeat_time) {
+		proposer->transmitted = proposer->acked;
+		proposer->probing = true;
+	}
+	if (!status->leader || status->term != proposer->term ||
+	    journal_durable(shard->options.journal) < proposer->session_ticket)
+		return 0;
+	err = stream_fill(shard);
+	if (err)
+		return shard_fail(shard, "queue a request", err);
+	stream_transmit(shard, status, now);
+	shard->busy |= proposer->waiting.first && shard_stream_len(&proposer->stream) < WINDOW;
+	return 0;
+}
+
+uint64_t shard_proposer_deadline(const struct shard_proposer *proposer)
+{
+	uint64_t deadline = proposer->transmitted > proposer->acked ? proposer->repeat_time : UINT64_MAX;
+	const struct shard_request *oldest = proposer->sent.first ? proposer->sent.first : proposer->waiting.first;
+
+	return oldest && oldest->deadline < deadline ? oldest->deadline : deadline;
+}

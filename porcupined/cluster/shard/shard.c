@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Starting and stopping a shard, applying its entries, and its checkpoints. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/cluster/shard/state.h"
+#include "tools/lib/keel/cursor.h"
+
+/* The shard's own record is a journal group without entries, so it is committed together with the replica's changes. */
+#define RECORD_GROUP(group) ((group) | UINT64_C(1) << 63)
+
+struct shard_record {
+	uint64_t session;
+	uint64_t progress;
+};
+
+int shard_fail(struct shard *shard, const char *operation, int error)
+{
+	if (!shard->error[0])
+		snprintf(shard->error, sizeof(shard->error), "cannot %s: %s", operation, strerror(-error));
+	return -ESHUTDOWN;
+}
+
+const char *shard_error(const struct shard *shard)
+{
+	if (shard->error[0])
+		return shard->error;
+	return shard->replica ? replica_error(shard->replica) : NULL;
+}
+
+/* ---- the record ---- */
+
+static struct shard_record record_load(const struct journal *journal, uint64_t group)
+{
+	const struct journal_group *log = journal_group_find(journal, RECORD_GROUP(group));
+	struct shard_record record = { 0 };
+	struct keel_cursor in;
+
+	if (log) {
+		keel_cursor_init(&in, journal_group_state(log)->metadata, journal_group_state(log)->metadata_len);
+		record.session = keel_cursor_le64(&in);
+		record.progress = keel_cursor_le64(&in);
+	}
+	return record;
+}
+
+static int record_save(struct shard *shard, uint64_t progress)
+{
+	const uint64_t id = RECORD_GROUP(shard->options.group);
+	const uint64_t fields[] = { htole64(shard->proposer.session), htole64(progress) };
+	struct journal_group *log = journal_group_find(shard->options.journal, id);
+	struct journal_state state = { .first = 1, .metadata_len = sizeof(fields) };
+	int err;
+
+	memcpy(state.metadata, fields, sizeof(fields));
+	err = log ? journal_group_update(log, &state) : journal_group_add(shard->options.journal, id, &state);
+	return err ? shard_fail(shard, "write to the journal", err) : 0;
+}
+
+/* ---- the replica's callbacks ---- */
+
+static void assembly_end(struct shard *shard)
+{
+	shard->assembly_term = 0;
+	keel_buffer_free(&shard->assembly);
+}
+
+/* A leader appends the parts of a command without another command between them; an interrupted command is void. */
+static int part_apply(struct shard *shard, uint64_t index, const struct replica_entry *entry)
+{
+	struct shard_part part;
+	size_t before;
+	int err;
+
+	if (!shard_part_decode(&part, entry->data, entry->len))
+		return -EPROTONOSUPPORT;
+	if (part.flags & SHARD_PART_FIRST)
+		assembly_end(shard);
+	else if (!shard->assembly_term)
+		return 0;
+	if (part.flags == (SHARD_PART_FIRST | SHARD_PART_LAST))
+		return shard_proposer_apply(shard, index, &part);
+	before = shard->assembly.len;
+	err = keel_buffer_append(&shard->assembly, part.data, part.len);
+	shard->assembly_term = entry->term;
+	if (err || !(part.flags & SHARD_PART_LAST))
+		return err;
+	part.data = shard->assembly.data;
+	part.len = shard->assembly.len;
+	err = shard_proposer_apply(shard, index, &part);
+	if (err)
+		shard->assembly.len = before;
+	else
+		assembly_end(shard);
+	return err;
+}
+
+static int shard_on_apply(void *context, uint64_t index, const struct replica_entry *entry)
+{
+	struct shard *shard = context;
+
+	shard_proposer_term(&shard->proposer, entry->term);
+	if (shard->assembly_term && entry->term != shard->assembly_term)
+		assembly_end(shard);
+	if (entry->type == REPLICA_ENTRY_COMMAND) {
+		const int err = part_apply(shard, index, entry);
+
+		if (err)
+			return err;
+		if (entry->term == shard->intake.term)
+			shard->intake.unapplied -= entry->len;
+	}
+	if (!shard->assembly_term)
+		shard->boundary = index;
+	return 0;
+}
+
+static void shard_on_fetch(void *context, uint64_t leader)
+{
+	const struct shard *shard = context;
+
+	shard->options.ops->fetch(shard->options.context, leader);
+}
+
+static int shard_on_install(void *context, uint64_t index)
+{
+	struct shard *shard = context;
+	const int err = shard->options.ops->install(shard->options.context, index);
+
+	if (err)
+		return err;
+	assembly_end(shard);
+	shard->boundary = index;
+	shard_proposer_skip(shard);
+	return 0;
+}
+
+static void shard_on_send(void *context, const struct replica_message *message)
+{
+	const struct shard *shard = context;
+
+	shard->options.ops->send(shard->options.context, message);
+}
+
+/* ---- lifecycle ---- */
+
+int shard_create(struct journal *journal, uint64_t group, uint64_t id, bool founder)
+{
+	const struct replica_configuration founders = { .count = 1, .members = { { id, true } } };
+
+	return replica_create(journal, group, id, founder ? &founders : NULL);
+}
+
+int shard_remove(struct journal *journal, uint64_t group)
+{
+	struct journal_group *log = journal_group_find(journal, group);
+	struct journal_group *record = journal_group_find(journal, RECORD_GROUP(group));
+	const int err = record ? journal_group_remove(record) : 0;
+
+	return err || !log ? err : journal_group_remove(log);
+}
+
+struct journal_group *shard_journal_next(const struct journal *journal, const struct journal_group *group)
+{
+	struct journal_group *next = journal_group_next(journal, group);
+
+	while (next && journal_group_id(next) == RECORD_GROUP(journal_group_id(next)))
+		next = journal_group_next(journal, next);
+	return next;
+}
+
+uint64_t shard_snapshot_index(const struct journal *journal, uint64_t group)
+{
+	const struct journal_group *log = journal_group_find(journal, group);
+
+	return log ? journal_group_state(log)->snapshot_index : 0;
+}
+
+static int shard_open(struct shard *shard, uint64_t now)
+{
+	static const struct replica_ops ops = { shard_on_apply, shard_on_fetch, shard_on_install, shard_on_send };
+	const struct shard_options *options = &shard->options;
+	const struct journal_group *log = journal_group_find(options->journal, options->group);
+	const struct shard_record record = record_load(options->journal, options->group);
+	const struct replica_options replica = {
+		.journal = options->journal,
+		.group = options->group,
+		.ops = &ops,
+		.context = shard,
+		.applied = shard_snapshot_index(options->journal, options->group),
+		.seed = options->seed,
+		.heartbeat_ms = options->heartbeat_ms,
+		.election_ms = options->election_ms,
+	};
+	int err;
+
+	if (options->progress < record.progress) {
+		snprintf(shard->error, sizeof(shard->error),
+			 "the stored state ends at command %" PRIu64 ", but it had reached %" PRIu64, options->progress,
+			 record.progress);
+		return -EBADMSG;
+	}
+	shard->id = log ? journal_group_state(log)->replica : 0;
+	shard->boundary = replica.applied;
+	shard->proposer.session = record.session + 1;
+	err = replica_start(&shard->replica, &replica, now, shard->error);
+	if (!err)
+		err = record_save(shard, record.progress);
+	shard->proposer.session_ticket = journal_ticket(options->journal);
+	return err;
+}
+
+int shard_start(struct shard **result, const struct shard_options *options, uint64_t now,
+		char error[REPLICA_ERROR_SIZE])
+{
+	struct shard *shard = calloc(1, sizeof(*shard));
+	int err;
+
+	*result = NULL;
+	if (!shard) {
+		snprintf(error, REPLICA_ERROR_SIZE, "cannot start group %" PRIu64 ": out of memory", options->group);
+		return -ENOMEM;
+	}
+	shard->options = *options;
+	shard_proposer_init(&shard->proposer);
+	err = shard_open(shard, now);
+	if (err) {
+		memcpy(error, shard->error, REPLICA_ERROR_SIZE);
+		shard_stop(shard);
+		return err;
+	}
+	*result = shard;
+	return 0;
+}
+
+void shard_stop(struct shard *shard)
+{
+	if (!shard)
+		return;
+	shard_proposer_expire(shard, UINT64_MAX);
+	replica_stop(shard->replica);
+	shard_intake_reset(&shard->intake, 0);
+	keel_buffer_free(&shard->proposer.stream.buffer);
+	keel_buffer_free(&shard->assembly);
+	free(shard);
+}
+
+void shard_status(struct shard *shard, struct replica_status *status)
+{
+	replica_status(shard->replica, status);
+}
+
+/* ---- events ---- */
+
+void shard_abandon(struct shard *shard)
+{
+	shard_proposer_expire(shard, UINT64_MAX);
+}
+
+int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now)
+{
+	return shard_error(shard) ? -ESHUTDOWN : replica_receive(shard->replica, message, now);
+}
+
+int shard_receive_forward(struct shard *shard, const struct shard_message *message, uint64_t now)
+{
+	struct shard_message ack = { SHARD_ACK,     message->group, shard->id,
+				     message->from, message->term,  message->session };
+	struct replica_status status;
+
+	if (shard_error(shard))
+		return -ESHUTDOWN;
+	if (message->group != shard->options.group || message->to != shard->id || message->from == shard->id)
+		return -EBADMSG;
+	if (message->type == SHARD_ACK) {
+		shard_proposer_ack(shard, message, now);
+		return 0;
+	}
+	replica_status(shard->replica, &status);
+	if (shard_intake_receive(shard, &status, message, &ack.offset))
+		shard->options.ops->forward(shard->options.context, &ack);
+	return 0;
+}
+
+int shard_poll(struct shard *shard, uint64_t now)
+{
+	struct replica_status status;
+
+	shard->busy = false;
+	if (!shard_error(shard) && !replica_poll(shard->replica, now)) {
+		shard_proposer_expire(shard, now);
+		replica_status(shard->replica, &status);
+		if (!shard_proposer_flush(shard, &status, now))
+			shard_intake_flush(shard, now);
+	}
+	if (!shard_error(shard))
+		return 0;
+	shard_proposer_expire(shard, UINT64_MAX);
+	return -ESHUTDOWN;
+}
+
+uint64_t shard_deadline(const struct shard *shard)
+{
+	const uint64_t replica = replica_deadline(shard->replica), proposer = shard_proposer_deadline(&shard->proposer);
+
+	if (shard_error(shard))
+		return UINT64_MAX;
+	return shard->busy ? 0 : replica < proposer ? replica : proposer;
+}
+
+/* ---- checkpoints and copies ---- */
+
+uint64_t shard_boundary(const struct shard *shard)
+{
+	return shard->boundary;
+}
+
+static unsigned checkpoint_trailing(const struct shard *shard, const struct shard_checkpoint *checkpoint)
+{
+	const struct journal_group *log = journal_group_find(shard->options.journal, shard->options.group);
+	uint64_t index = checkpoint->index, bytes = 0;
+	struct journal_entry entry;
+
+	while (index > checkpoint->keep_index && checkpoint->index - index < SHARD_TRAILING_MAX &&
+	       journal_entry_peek(log, index, &entry) && bytes + entry.len <= checkpoint->keep_bytes) {
+		bytes += entry.len;
+		index--;
+	}
+	return (unsigned)(checkpoint->index - index);
+}
+
+int shard_checkpoint(struct shard *shard, const struct shard_checkpoint *checkpoint)
+{
+	const int err = shard_error(shard) ? -ESHUTDOWN
+					   : replica_compact(shard->replica, checkpoint->index,
+							     checkpoint_trailing(shard, checkpoint));
+
+	return err ? err : record_save(shard, checkpoint->progress);
+}
+
+int shard_offer(struct shard *shard, uint64_t to, struct replica_message *offer)
+{
+	if (shard_error(shard))
+		return -ESHUTDOWN;
+	return shard->assembly_term ? -EAGAIN : replica_offer(shard->replica, to, offer);
+}
+
+int shard_fetch_end(struct shard *shard, const struct replica_message *offer, uint64_t progress, uint64_t now)
+{
+	const int err = shard_error(shard) ? -ESHUTDOWN : replica_fetch_end(shard->replica, offer, now);
+
+	return err ? err : record_save(shard, progress);
+}
+
+int shard_salvage(struct shard *shard)
+{
+	const struct journal_group *log = journal_group_find(shard->options.journal, shard->options.group);
+	struct keel_buffer data = { 0 };
+	struct replica_status status;
+	struct journal_entry stored;
+	int err = 0;
+
+	replica_status(shard->replica, &status);
+	if (shard->salvaged < status.applied)
+		shard->salvaged = status.applied;
+	while (!err && journal_entry_peek(log, shard->salvaged + 1, &stored)) {
+		keel_buffer_clear(&data);
+		err = journal_entry_read(log, shard->salvaged + 1, &data);
+		if (!err)
+			err = shard_on_apply(shard, shard->salvaged + 1,
+					     &(struct replica_entry){ stored.term, data.data, stored.len,
+								      stored.type });
+		if (!err)
+			shard->salvaged++;
+	}
+	keel_buffer_free(&data);
+	return err;
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The state that the files of a shard share. */
+#ifndef PORCUPINED_CLUSTER_SHARD_STATE_H
+#define PORCUPINED_CLUSTER_SHARD_STATE_H
+
+#include <errno.h>
+
+#include "porcupined/cluster/shard/shard.h"
+
+/* ---- Parts: the log entries of a request ---- */
+
+#define SHARD_PART_VERSION 1
+#define SHARD_PART_HEADER 26
+#define SHARD_PART_DATA_MAX (256u << 10)
+#define SHARD_LENGTH_SIZE 4 /* precedes each part in a stream */
+
+enum { SHARD_PART_FIRST = 1, SHARD_PART_LAST = 2 };
+
+struct shard_part {
+	unsigned flags;
+	uint64_t origin;
+	uint64_t session;
+	uint64_t number; /* of the request within the session */
+	const uint8_t *data;
+	size_t len;
+};
+
+/* Appends the parts of a command, each with its length. Returns 0 or out->failed. */
+int shard_parts_encode(const struct shard_part *command, struct keel_buffer *out);
+/* Returns false unless 'data' is a part of this version. */
+bool shard_part_decode(struct shard_part *part, const void *data, size_t len);
+
+/* ---- A queue of bytes ---- */
+
+struct shard_stream {
+	struct keel_buffer buffer;
+	size_t head; /* the bytes before it are consumed */
+};
+
+static inline size_t shard_stream_len(const struct shard_stream *stream)
+{
+	return stream->buffer.len - stream->head;
+}
+
+void shard_stream_consume(struct shard_stream *stream, size_t len);
+
+/* ---- The two ends of forwarding ---- */
+
+struct shard_queue {
+	struct shard_request *first, **end;
+};
+
+struct shard_proposer {
+	struct shard_queue waiting; /* not in any stream: without effect so far */
+	struct shard_queue sent;    /* in the stream of 'term' */
+	uint64_t session;
+	uint64_t session_ticket; /* the journal's, at which the session is durable */
+	uint64_t number;         /* of the last request that entered a stream */
+	uint64_t term;
+	struct shard_stream stream; /* from offset 'acked' on */
+	uint64_t acked;
+	uint64_t transmitted; /* offset */
+	uint64_t repeat_time; /* when to transmit again from 'acked' */
+	bool probing;         /* one message at a time until the leader answers */
+};
+
+struct shard_inbox {
+	uint64_t origin;
+	uint64_t session;
+	uint64_t received; /* offset */
+	struct shard_stream stream;
+	size_t scanned; /* bytes of the stream that are valid parts */
+	size_t ready;   /* bytes of the stream that are whole requests */
+	/* The origin's entries whose commit it has not been told; first is 0 if there are none. */
+	uint64_t unannounced_first, unannounced_last;
+};
+
+struct shard_intake {
+	uint64_t term;
+	struct shard_inbox inboxes[REPLICA_MEMBERS_MAX];
+	unsigned turn;    /* the inbox that is served next; it keeps its turn within a request */
+	size_t unapplied; /* bytes submitted in this term */
+};
+
+struct shard {
+	struct shard_options options;
+	struct replica *replica;
+	uint64_t id;
+	struct shard_proposer proposer;
+	struct shard_intake intake;
+	struct keel_buffer assembly; /* the parts so far of the command that is being applied */
+	uint64_t assembly_term;      /* 0: between commands */
+	uint64_t boundary;
+	uint64_t salvaged; /* the last index that shard_salvage() has applied */
+	bool busy;         /* shard_poll() has left work for the next one */
+	char error[REPLICA_ERROR_SIZE];
+};
+
+/* Stops the shard. Returns -ESHUTDOWN. */
+int shard_fail(struct shard *shard, const char *operation, int error);
+
+/* proposer.c */
+void shard_proposer_init(struct shard_proposer *proposer);
+/* Ends every request whose deadline is not after 'now'. */
+void shard_proposer_expire(struct shard *shard, uint64_t now);
+int shard_proposer_flush(struct shard *shard, const struct replica_status *status, uint64_t now);
+void shard_proposer_ack(struct shard *shard, const struct shard_message *ack, uint64_t now);
+uint64_t shard_proposer_deadline(const struct shard_proposer *proposer);
+/* An entry of this term is about to be applied. */
+void shard_proposer_term(struct shard_proposer *proposer, uint64_t term);
+/* A copy has replaced entries, among which sent commands may be. */
+void shard_proposer_skip(struct shard *shard);
+/* Applies a whole command or barrier, and ends the requests that wait for it. Returns like apply(). */
+int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard_part *command);
+
+/* intake.c */
+/* Takes a piece of a stream. Returns true with the offset to acknowledge, or false if the piece is not for this leader. */
+bool shard_intake_receive(struct shard *shard, const struct replica_status *status, const struct shard_message *message,
+			  uint64_t *received);
+int shard_intake_flush(struct shard *shard, uint64_t now);
+/* Has the next flush tell the other origins that this entry, of a request of the leader's own, is committed. */
+void shard_intake_announce(struct shard *shard, uint64_t index);
+void shard_intake_reset(struct shard_intake *intake, uint64_t term);
+
+#endif

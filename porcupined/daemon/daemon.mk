@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+NODE := $(sources)
+# In link order: each library comes before those that it uses.
+NODE_PARTS := cluster_admin member handover router transport peer shard cluster replica journal \
+	dashboard admin transfer outbound serve list_job delivery net node trace list_state script mail queue \
+	store list dkim sieve milter managesieve smtp pop3 imap auth message keel
+NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib libpcre2-8
+NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
+$(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
+$(eval $(call install_program,porcupined,$(SBINDIR)))
+$(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
+$(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
+NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
+$(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
+	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
+	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
+	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace))

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Arguments with a syntax of their own. The compiler parses the constant ones and the run parses the rest, with the same
+ * errors.
+ */
+#ifndef PORCUPINED_FILTER_SIEVE_ARGUMENT_H
+#define PORCUPINED_FILTER_SIEVE_ARGUMENT_H
+
+#include "porcupined/filter/sieve/task.h"
+
+/* Returns the name of a mailbox as IMAP has it, or NULL if no mailbox can have it. */
+const char *sieve_mailbox_normalize(struct sieve_task *task, struct message_text name);
+/* The same; an invalid name fails the task. */
+const char *sieve_mailbox_parse(struct sieve_task *task, struct message_text name);
+
+/*
+ * Appends the unquoted address and, if name is given, the display name of "a@b" or "Name <a@b>" (RFC 5228 2.4.2.3).
+ * Returns whether the text is valid.
+ */
+bool sieve_address_read(struct message_text text, struct keel_buffer *address, struct keel_buffer *name);
+/* Returns that address, or fails the task. */
+const char *sieve_address_parse(struct sieve_task *task, struct message_text text);
+
+struct sieve_mailto {
+	const char *recipients[SIEVE_ACTIONS_MAX];
+	size_t n;
+	struct message_text subject, body; /* at is NULL for a missing one */
+};
+
+/* Reads a mailto URI (RFC 6068). Returns NULL, or the reason why it is invalid. */
+const char *sieve_mailto_read(struct sieve_task *task, struct message_text uri, struct sieve_mailto *mailto);
+bool sieve_mailto_parse(struct sieve_task *task, struct message_text uri, struct sieve_mailto *mailto);
+bool sieve_importance_check(struct sieve_task *task, struct message_text importance);
+
+/* Returns true for "from"; anything but "to" fails the task. */
+bool sieve_envelope_is_from(struct sieve_task *task, struct message_text part);
+/* Returns minutes east of UTC. */
+int sieve_zone_parse(struct sieve_task *task, struct message_text zone);
+
+#define SIEVE_DATE_MAX 40
+/* Writes a date part (RFC 5260 4.2) of a time in Unix seconds. */
+bool sieve_date_format(struct sieve_task *task, struct message_text part, int64_t time, int zone,
+		       char out[SIEVE_DATE_MAX]);
+
+struct sieve_regex;
+
+/* Compiles a POSIX extended regular expression into the task's memory. */
+const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct message_text pattern, bool caseless);
+/* Searches the value. If there are captures, a match sets them. */
+bool sieve_regex_match(struct sieve_task *task, const struct sieve_regex *regex, struct message_text value,
+		       struct message_text *captures);
+
+#endif

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A compiled script, and the state of the compiler. */
+#ifndef PORCUPINED_FILTER_SIEVE_SCRIPT_H
+#define PORCUPINED_FILTER_SIEVE_SCRIPT_H
+
+#include "porcupined/filter/sieve/language.h"
+#include "porcupined/filter/sieve/sieve.h"
+#include "porcupined/filter/sieve/task.h"
+
+#define SIEVE_NESTING_MAX 32 /* of blocks, and of tests */
+#define SIEVE_CAPTURES 10    /* ${0} to ${9} */
+#define SIEVE_VARIABLES_MAX 255
+#define SIEVE_FLAGS_VARIABLE SIEVE_CAPTURES /* the internal one of RFC 5232 3; named variables follow it */
+
+/* A variable reference, which takes up the bytes start..end of its string. */
+struct sieve_reference {
+	struct sieve_reference *next;
+	uint32_t start, end;
+	unsigned variable;
+};
+
+struct sieve_string {
+	struct sieve_string *next; /* in its list */
+	struct message_text text;
+	struct sieve_reference *references; /* NULL: the text is constant */
+	unsigned line;
+	union {
+		unsigned variable;               /* that the string names */
+		const struct sieve_regex *regex; /* of a constant key */
+	};
+};
+
+struct sieve_option {
+	struct sieve_option *next;
+	enum sieve_tag tag;
+	struct sieve_string *strings;
+	uint64_t number;
+};
+
+enum sieve_comparator { SIEVE_CASEMAP, SIEVE_OCTET, SIEVE_NUMERIC };
+enum sieve_relation { SIEVE_LESS = 1, SIEVE_EQUAL = 2, SIEVE_GREATER = 4 };
+
+/* A command or a test. */
+struct sieve_node {
+	uint8_t word, comparator, relation;
+	unsigned line;
+	uint64_t tags;
+	uint64_t number;
+	struct sieve_option *options;      /* the tags that have an argument */
+	struct sieve_string *arguments[3]; /* an omitted one is NULL */
+	struct sieve_string *keys;         /* the last argument */
+	struct sieve_node *next, *tests, *block;
+};
+
+struct sieve_script {
+	struct keel_arena arena;
+	struct sieve_node *commands;
+	unsigned needs;
+	unsigned variables; /* with the captures and the internal one */
+	bool captures;      /* a string refers to one */
+};
+
+enum sieve_token {
+	/* Punctuation is its own character. */
+	SIEVE_TOKEN_END = 256,
+	SIEVE_TOKEN_IDENTIFIER,
+	SIEVE_TOKEN_TAG,
+	SIEVE_TOKEN_NUMBER,
+	SIEVE_TOKEN_STRING,
+};
+
+struct sieve_compiler {
+	struct sieve_task task; /* its line is that of the token */
+	struct sieve_script script;
+	const uint8_t *at, *end; /* the source, with LF and a final NUL */
+	unsigned line, previous_line;
+	int token;
+	struct message_text text; /* of the token; that of a string is in the buffer */
+	uint64_t number;
+	struct keel_buffer buffer;
+	uint32_t extensions;
+	struct message_text names[SIEVE_VARIABLES_MAX];
+};
+
+static inline bool sieve_compiler_has(const struct sieve_compiler *c, enum sieve_extension extension)
+{
+	return c->extensions & 1u << extension;
+}
+
+static inline const struct sieve_option *sieve_option_find(const struct sieve_node *node, enum sieve_tag tag)
+{
+	const struct sieve_option *option = node->options;
+
+	while (option && option->tag != tag)
+		option = option->next;
+	return option;
+}
+
+static inline struct sieve_string *sieve_option_strings(const struct sieve_node *node, enum sieve_tag tag)
+{
+	const struct sieve_option *option = sieve_option_find(node, tag);
+
+	return option ? option->strings : NULL;
+}
+
+/* Reads the next token. After a failure it is SIEVE_TOKEN_END. */
+void sieve_token_next(struct sieve_compiler *c);
+/* Returns the length of the identifier at the start of a NUL-terminated text. */
+size_t sieve_identifier_length(const uint8_t *at);
+/* Makes a string of the current token, with its encoded characters and variable references resolved. */
+struct sieve_string *sieve_string_compile(struct sieve_compiler *c);
+/* Resolves a string that names a variable. */
+void sieve_variable_compile(struct sieve_compiler *c, struct sieve_string *name);
+/* Validates the arguments of a parsed node, and prepares them for the run. */
+void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node);
+
+#endif

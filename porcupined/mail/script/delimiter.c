@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Adapts the mailbox names in a script of a server whose hierarchy delimiter is a dot. */
+#include <errno.h>
+#include <strings.h>
+
+#include "porcupined/mail/script/script.h"
+#include "tools/lib/keel/cleanup.h"
+
+static int name_append(const struct store_mailbox *mailbox, void *names)
+{
+	return keel_buffer_append(names, mailbox->name, strlen(mailbox->name) + 1);
+}
+
+static bool names_contain(const struct keel_buffer *names, const char *name)
+{
+	for (size_t at = 0; at < names->len; at += strlen((const char *)names->data + at) + 1)
+		if (!strcmp((const char *)names->data + at, name))
+			return true;
+	return false;
+}
+
+static const char *text_skip_past(const char *at, const char *mark)
+{
+	const char *found = strstr(at, mark);
+
+	return found ? found + strlen(mark) : at + strlen(at);
+}
+
+/* Returns the end of the comment, string, word or other character at the start of a text (RFC 5228 8.1). */
+static const char *token_end(const char *at)
+{
+	size_t word;
+
+	if (*at == '#')
+		return text_skip_past(at, "\n");
+	if (!strncmp(at, "/*", 2))
+		return text_skip_past(at + 2, "*/");
+	if (*at == '"') {
+		for (at++; *at && *at != '"'; at++)
+			at += *at == '\\' && at[1];
+		return at + (*at == '"');
+	}
+	if (!strncasecmp(at, "text:", 5)) {
+		do
+			at = text_skip_past(at, "\n.");
+		while (*at && *at != '\r' && *at != '\n');
+		return at;
+	}
+	word = strspn(at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+	return at + (word ? word : 1);
+}
+
+/* name has the content of a quoted string. Returns the name to use instead, or NULL. */
+static const char *name_adapt(const struct keel_buffer *names, char *name)
+{
+	if (names_contain(names, name))
+		return NULL;
+	for (char *dot = name; (dot = strchr(dot, '.'));)
+		*dot = MAIL_DELIMITER;
+	if (!names_contain(names, name) && !strncasecmp(name, "INBOX/", 6))
+		name += 6;
+	return names_contain(names, name) ? name : NULL;
+}
+
+int script_delimiters_adapt(struct mail *mail, const struct store_account *account, const char *source,
+			    struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = name_append, .arg = &names
+	};
+	bool fileinto = false;
+	int adapted = 0;
+
+	if (mail_list(mail, &list) != MAIL_DONE)
+		return list.call.error;
+	for (const char *at = source, *end; *at; at = end) {
+		char name[STORE_NAME_MAX] = "";
+		const char *replacement = NULL;
+		size_t len;
+
+		end = token_end(at);
+		len = (size_t)(end - at);
+		fileinto = *at != ';' && (fileinto || (len == 8 && !strncasecmp(at, "fileinto", len)));
+		/* The mailbox is the last argument. */
+		if (fileinto && *at == '"' && len > 2 && len < sizeof(name) && end[strspn(end, " \t\r\n")] == ';')
+			replacement = name_adapt(&names, memcpy(name, at + 1, len - 2));
+		if (replacement)
+			keel_buffer_printf(out, "\"%s\"", replacement);
+		else
+			keel_buffer_append(out, at, len);
+		adapted += replacement != NULL;
+	}
+	return out->failed ? out->failed : adapted;
+}

@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/mail/script/script.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/credential.h"
+
+/* Every change rewrites this property, on the condition that it is still the one from before the change's reads. */
+#define KEY_VERSION "sieve/version"
+#define ATTEMPTS_MAX 64 /* each failed one means that another change has succeeded */
+
+/* One attempt to change an account's scripts: the state that it has read, and its edits. */
+struct change {
+	struct mail *mail;
+	struct store_account account;
+	struct script_list list;
+	const char *active; /* in list; "" is none */
+
+	struct store_property_edit edits[4];
+	size_t n_edits;
+	char keys[2][STORE_PROPERTY_KEY_MAX];
+	size_t n_keys;
+	struct keel_buffer source, active_value;
+	bool edits_account;
+};
+
+/* The arguments of a change. */
+struct order {
+	int (*plan)(struct change *change, const struct order *order);
+	const char *name, *new_name;
+	const void *source;
+	size_t len;
+	unsigned flags;
+};
+
+/* RFC 5804 1.6: no C0 or C1 controls, and no line or paragraph separators. */
+static bool name_is_valid(const char *name)
+{
+	const uint8_t *at = (const uint8_t *)name;
+	const size_t len = strlen(name);
+
+	if (!len || len > SCRIPT_NAME_MAX || !keel_is_utf8(at, len))
+		return false;
+	for (; *at; at++)
+		if (*at < ' ' || *at == 0x7f || (*at == 0xc2 && at[1] < 0xa0) ||
+		    (*at == 0xe2 && at[1] == 0x80 && (at[2] == 0xa8 || at[2] == 0xa9)))
+			return false;
+	return true;
+}
+
+/* The compiler ignores the bytes of comments, but a script must also pass through JSON and ManageSieve. */
+static int encoding_check(const uint8_t *at, size_t n, struct sieve_error *error)
+{
+	for (unsigned line = 1; n; line++) {
+		const uint8_t *lf = memchr(at, '\n', n);
+		const size_t len = lf ? (size_t)(lf - at) + 1 : n;
+
+		if (!keel_is_utf8(at, len) || memchr(at, '\0', len)) {
+			*error = (struct sieve_error){ line, "the script is not UTF-8 text" };
+			return -EBADMSG;
+		}
+		at += len;
+		n -= len;
+	}
+	return 0;
+}
+
+int script_check(const void *source, size_t n, struct sieve_error *error)
+{
+	struct sieve_script *script = NULL;
+	int ret = n > SIEVE_SCRIPT_MAX ? -EFBIG : encoding_check(source, n, error);
+
+	if (!ret)
+		ret = sieve_compile(n ? source : "", n, error, &script);
+	sieve_script_free(&script);
+	return ret == -EINVAL ? -EBADMSG : ret;
+}
+
+static int properties_read(struct mail *mail, const struct store_account *account, enum mail_list_kind kind,
+			   const char *key, int (*each)(const struct store_property *, void *), void *arg)
+{
+	struct mail_list request = { .kind = kind, .account = account, .key = key, .each_property = each, .arg = arg };
+
+	mail_list(mail, &request);
+	return request.call.error;
+}
+
+static struct script_row *row_find(struct script_list *list, const char *name)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (!strcmp(list->rows[i].name, name))
+			return &list->rows[i];
+	return NULL;
+}
+
+static int row_add(const struct store_property *property, void *arg)
+{
+	struct script_list *list = arg;
+	struct script_row *row = &list->rows[list->n];
+
+	if (list->n == SCRIPT_COUNT_MAX)
+		return -EOVERFLOW;
+	*row = (struct script_row){ .size = property->len };
+	snprintf(row->name, sizeof(row->name), "%s", property->key + strlen(SCRIPT_KEY_PREFIX));
+	list->n++;
+	return 0;
+}
+
+static int row_mark_active(const struct store_property *property, void *list)
+{
+	struct script_row *row = memchr(property->value, '\0', property->len) ? row_find(list, property->value) : NULL;
+
+	if (row)
+		row->active = true;
+	return 0;
+}
+
+int script_list(struct mail *mail, const struct store_account *account, struct script_list *list)
+{
+	int ret;
+
+	list->n = 0;
+	ret = properties_read(mail, account, MAIL_LIST_KEYS, SCRIPT_KEY_PREFIX, row_add, list);
+	if (!ret && list->n)
+		ret = properties_read(mail, account, MAIL_LIST_PROPERTY, SCRIPT_KEY_ACTIVE, row_mark_active, list);
+	return ret == -ENOENT ? 0 : ret;
+}
+
+static int value_append(const struct store_property *property, void *buffer)
+{
+	return keel_buffer_append(buffer, property->value, property->len);
+}
+
+int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source)
+{
+	char key[STORE_PROPERTY_KEY_MAX];
+
+	if (!name_is_valid(name))
+		return -EILSEQ;
+	snprintf(key, sizeof(key), SCRIPT_KEY_PREFIX "%s", name);
+	return properties_read(mail, account, MAIL_LIST_PROPERTY, key, value_append, source);
+}
+
+static bool list_has_room(struct script_list *list, const char *name)
+{
+	return list->n < SCRIPT_COUNT_MAX || row_find(list, name);
+}
+
+int script_fits(struct mail *mail, const struct store_account *account, const char *name, uint64_t size)
+{
+	struct script_list list;
+	int ret;
+
+	if (!name_is_valid(name))
+		return -EILSEQ;
+	if (size > SIEVE_SCRIPT_MAX)
+		return -EFBIG;
+	ret = script_list(mail, account, &list);
+	return ret || list_has_room(&list, name) ? ret : -EMLINK;
+}
+
+static int version_note(const struct store_property *property, void *arg)
+{
+	struct store_property_edit *edit = arg;
+
+	edit->condition = STORE_IF_SAME;
+	edit->property.lsn = property->lsn;
+	return 0;
+}
+
+static int change_read(struct change *change, const struct store_account *account)
+{
+	struct mail_account find = { .address = account->address, .account = &change->account, .current = true };
+	struct store_property_edit *version = &change->edits[change->n_edits++];
+	int ret;
+
+	mail_account(change->mail, &find);
+	ret = find.call.error;
+	if (ret == -ENOENT || (!ret && memcmp(&change->account.id, &account->id, sizeof(account->id)) != 0))
+		return -ESRCH;
+	if (ret)
+		return ret;
+	*version = (struct store_property_edit){ { .key = KEY_VERSION, .value = "" }, STORE_IF_ABSENT };
+	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTY, KEY_VERSION, version_note, version);
+	if (ret && ret != -ENOENT)
+		return ret;
+	ret = script_list(change->mail, account, &change->list);
+	change->active = "";
+	for (size_t i = 0; i < change->list.n; i++)
+		if (change->list.rows[i].active)
+			change->active = change->list.rows[i].name;
+	return ret;
+}
+
+/* A NULL value removes the property. */
+static void change_set(struct change *change, const char *key, const void *value, size_t len)
+{
+	change->edits[change->n_edits++] =
+		(struct store_property_edit){ { .key = key, .value = value, .len = len }, .remove = !value };
+}
+
+static void change_set_script(struct change *change, const char *name, const void *source, size_t len)
+{
+	char *key = change->keys[change->n_keys++];
+
+	snprintf(key, sizeof(change->keys[0]), SCRIPT_KEY_PREFIX "%s", name);
+	change_set(change, key, source, len);
+}
+
+/* Also edits the account, whose new lsn tells every node that its compiled script is out of date. */
+static int change_set_active(struct change *change, const char *name, const void *source, size_t len)
+{
+	struct keel_buffer *value = &change->active_value;
+
+	change->edits_account = true;
+	change->account.flags &= ~(uint32_t)STORE_ACCOUNT_SCRIPTED;
+	if (*name) {
+		change->account.flags |= STORE_ACCOUNT_SCRIPTED;
+		keel_buffer_append(value, name, strlen(name) + 1);
+		keel_buffer_append(value, source, len);
+	}
+	change_set(change, SCRIPT_KEY_ACTIVE, value->data, value->len);
+	return value->failed;
+}
+
+/* Returns -ESTALE if another change came first. */
+static int change_commit(struct change *change)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, change->account };
+	struct mail_submit request = { .command = change->edits_account ? MAIL_DIRECTORY : MAIL_UPDATE,
+				       .account = &change->account,
+				       .edits = &edit,
+				       .n_edits = change->edits_account,
+				       .properties = change->edits,
+				       .n_properties = change->n_edits };
+
+	if (change->n_edits == 1)
+		return 0;
+	mail_submit(change->mail, &request);
+	return request.call.error == -EEXIST || request.call.error == -ENOENT ? -ESTALE : request.call.error;
+}
+
+static int order_run(struct mail *mail, const struct store_account *account, const struct order *order)
+{
+	KEEL_AUTO_FREE struct change *change = malloc(sizeof(*change));
+	int ret = change ? -ESTALE : -ENOMEM;
+
+	for (unsigned attempt = 0; ret == -ESTALE && attempt < ATTEMPTS_MAX; attempt++) {
+		*change = (struct change){ .mail = mail };
+		ret = change_read(change, account);
+		if (!ret)
+			ret = order->plan(change, order);
+		if (!ret)
+			ret = change_commit(change);
+		keel_buffer_free(&change->source);
+		keel_buffer_free(&change->active_value);
+	}
+	return ret == -ESTALE ? -EAGAIN : ret;
+}
+
+static int put_plan(struct change *change, const struct order *order)
+{
+	if (change->account.flags & STORE_ACCOUNT_LIST)
+		return -EPERM;
+	if (order->flags & SCRIPT_EXCLUSIVE && row_find(&change->list, order->name))
+		return -EEXIST;
+	if (!list_has_room(&change->list, order->name))
+		return -EMLINK;
+	change_set_script(change, order->name, order->source, order->len);
+	if (order->flags & SCRIPT_ACTIVATE || !strcmp(change->active, order->name))
+		return change_set_active(change, order->name, order->source, order->len);
+	return 0;
+}
+
+int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
+	       unsigned flags, struct sieve_error *error)
+{
+	const struct order order = { put_plan, name, .source = n ? source : "", .len = n, .flags = flags };
+	const int ret = name_is_valid(name) ? script_check(source, n, error) : -EILSEQ;
+
+	return ret ? ret : order_run(mail, account, &order);
+}
+
+static int activate_plan(struct change *change, const struct order *order)
+{
+	int ret = 0;
+
+	if (!strcmp(change->active, order->name))
+		return 0;
+	if (*order->name)
+		ret = script_get(change->mail, &change->account, order->name, &change->source);
+	return ret ? ret : change_set_active(change, order->name, change->source.data, change->source.len);
+}
+
+int script_activate(struct mail *mail, const struct store_account *account, const char *name)
+{
+	return order_run(mail, account, &(struct order){ activate_plan, name });
+}
+
+static int remove_plan(struct change *change, const struct order *order)
+{
+	const struct script_row *row = row_find(&change->list, order->name);
+
+	if (!row || row->active)
+		return row ? -ETXTBSY : -ENOENT;
+	change_set_script(change, order->name, NULL, 0);
+	return 0;
+}
+
+int script_remove(struct mail *mail, const struct store_account *account, const char *name)
+{
+	return name_is_valid(name) ? order_run(mail, account, &(struct order){ remove_plan, name }) : -EILSEQ;
+}
+
+static int rename_plan(struct change *change, const struct order *order)
+{
+	struct keel_buffer *source = &change->source;
+	const int ret = script_get(change->mail, &change->account, order->name, source);
+
+	if (ret)
+		return ret;
+	if (row_find(&change->list, order->new_name))
+		return -EEXIST;
+	change_set_script(change, order->name, NULL, 0);
+	change_set_script(change, order->new_name, source->len ? (const char *)source->data : "", source->len);
+	if (!strcmp(change->active, order->name))
+		return change_set_active(change, order->new_name, source->data, source->len);
+	return 0;
+}
+
+int script_rename(struct mail *mail, const struct store_account *account, const char *name, const char *new_name)
+{
+	const struct order order = { rename_plan, name, new_name };
+
+	return name_is_valid(new_name) ? order_run(mail, account, &order) : -EILSEQ;
+}

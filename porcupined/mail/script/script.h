@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * An account's Sieve scripts, kept in its properties. See Documentation/design/managesieve.md.
+ *
+ * The functions block, are thread-safe and work on any node. They return 0 or -errno. Besides the errors named below:
+ * -EILSEQ for an invalid name, -ENOENT for a missing script, -ESRCH if the account is gone, -ETIMEDOUT if a change may
+ * or may not have happened, and the errors of the mail interface.
+ */
+#ifndef PORCUPINED_MAIL_SCRIPT_SCRIPT_H
+#define PORCUPINED_MAIL_SCRIPT_SCRIPT_H
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/filter/sieve/sieve.h"
+
+#define SCRIPT_KEY_PREFIX "sieve/script/"
+#define SCRIPT_KEY_ACTIVE "sieve/active" /* the name, a NUL and a copy of the source */
+#define SCRIPT_COUNT_MAX 32
+#define SCRIPT_NAME_MAX (STORE_PROPERTY_KEY_MAX - sizeof(SCRIPT_KEY_PREFIX)) /* bytes */
+
+/* In order of names. */
+struct script_list {
+	size_t n;
+	struct script_row {
+		char name[SCRIPT_NAME_MAX + 1];
+		size_t size;
+		bool active;
+	} rows[SCRIPT_COUNT_MAX];
+};
+
+enum script_put_flag {
+	SCRIPT_ACTIVATE = 1 << 0,
+	SCRIPT_EXCLUSIVE = 1 << 1, /* -EEXIST instead of replacing a script */
+};
+
+/* Errors: -EFBIG; -EBADMSG with *error. */
+int script_check(const void *source, size_t n, struct sieve_error *error);
+
+int script_list(struct mail *mail, const struct store_account *account, struct script_list *list);
+/* Appends the source. */
+int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source);
+/* Whether script_put() has room for such a script. Errors: -EFBIG, -EMLINK (SCRIPT_COUNT_MAX). */
+int script_fits(struct mail *mail, const struct store_account *account, const char *name, uint64_t size);
+/* Errors: those of script_check() and script_fits(); -EPERM for a mailing list. */
+int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
+	       unsigned flags, struct sieve_error *error);
+/* An empty name leaves no script active. */
+int script_activate(struct mail *mail, const struct store_account *account, const char *name);
+/* Errors: -ETXTBSY for the active script. */
+int script_remove(struct mail *mail, const struct store_account *account, const char *name);
+/* Errors: -EEXIST. */
+int script_rename(struct mail *mail, const struct store_account *account, const char *name, const char *new_name);
+
+/*
+ * Appends source to out. Where fileinto names a missing mailbox, "INBOX.A.B" or "A.B", and the account has "A/B", that
+ * name takes its place. Returns the number of such names, or -errno.
+ */
+int script_delimiters_adapt(struct mail *mail, const struct store_account *account, const char *source,
+			    struct keel_buffer *out);
+
+#endif

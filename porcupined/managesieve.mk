@@ -1,4 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-MANAGESIEVE := $(patsubst %,porcupined/managesieve/%.c,command reply session)
-MANAGESIEVE_KEEL := $(patsubst %,tools/lib/keel/%.c,base64 buffer credential)
-$(eval $(call library,managesieve,$(MANAGESIEVE)))

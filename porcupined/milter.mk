@@ -1,5 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-MILTER := $(patsubst %,porcupined/milter/%.c,draft header reply session)
-MILTER_NEEDS := $(patsubst %,porcupined/message/%.c,date field trace) $(patsubst %,porcupined/smtp/%.c,mailbox path repair text) \
-	$(patsubst %,tools/lib/keel/%.c,buffer credential cursor)
-$(eval $(call library,milter,$(MILTER)))

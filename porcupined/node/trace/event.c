@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/node/trace/event.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "porcupined/node/trace/record.h"
+#include "porcupined/node/trace/trace.h"
+#include "tools/lib/keel/log.h"
+
+#define REFUSALS_LOGGED_PER_MINUTE 1000
+
+static void event_log(const struct trace_event *event, enum trace_stream stream)
+{
+	static struct keel_log_limit limit = { .burst = REFUSALS_LOGGED_PER_MINUTE, .interval = 60 };
+	const char *pairs[TRACE_FIELD_COUNT][2];
+	char text[32];
+	unsigned n = 0;
+
+#define X(member, key, compared)                                                                                       \
+	pairs[n][0] = key;                                                                                             \
+	pairs[n][1] = event->member;                                                                                   \
+	n += event->member && *event->member;
+	TRACE_FIELDS(X)
+#undef X
+	snprintf(text, sizeof(text), "mail %s", event->kind);
+	keel_log_pairs(stream == TRACE_REFUSALS ? &limit : NULL, KEEL_LOG_INFO, text, (const char *const(*)[2])pairs,
+		       n);
+}
+
+void trace_event(struct trace *trace, const struct trace_event *event)
+{
+	const enum trace_stream stream = strcmp(event->kind, "refused") ? TRACE_MESSAGES : TRACE_REFUSALS;
+	char record[TRACE_RECORD_MAX];
+	struct timespec now;
+
+	if (keel_log_on(KEEL_LOG_INFO))
+		event_log(event, stream);
+	if (!trace)
+		return;
+	clock_gettime(CLOCK_REALTIME, &now);
+	trace_append(trace, stream, record,
+		     trace_record_format(record, (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, event));
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What happens to a message, for the log and for porcupinectl trace. */
+#ifndef PORCUPINED_NODE_TRACE_EVENT_H
+#define PORCUPINED_NODE_TRACE_EVENT_H
+
+struct trace;
+
+/* X(member and JSON key, log key, whether a query compares it), in the order of a record's columns. */
+#define TRACE_FIELDS(X)                                                                                                \
+	X(id, "id", true)                                                                                              \
+	X(protocol, "protocol", false)                                                                                 \
+	X(client, "client", true)                                                                                      \
+	X(sender, "from", true)                                                                                        \
+	X(recipient, "to", true)                                                                                       \
+	X(mailbox, "mailbox", true) /* the account, if it differs from the recipient */                                \
+	X(message_id, "message_id", true)                                                                              \
+	X(reason, "reason", false)
+
+/* All members but 'kind' may be NULL or empty, and hold any bytes. The null sender is "<>". */
+struct trace_event {
+	const char *kind; /* "refused", "delivered", "queued", "sent", "deferred", "bounced", ... */
+#define X(member, key, compared) const char *member;
+	TRACE_FIELDS(X)
+#undef X
+};
+
+/* Logs the event as "mail KIND", and records it unless 'trace' is NULL. Any thread. */
+void trace_event(struct trace *trace, const struct trace_event *event);
+
+#endif

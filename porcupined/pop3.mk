@@ -1,5 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-POP3 := $(patsubst %,porcupined/pop3/%.c,command content login maildrop reply session)
-# what they need of libkeel, for tests that list every file
-POP3_KEEL := $(patsubst %,tools/lib/keel/%.c,base64 buffer credential)
-$(eval $(call library,pop3,$(POP3)))

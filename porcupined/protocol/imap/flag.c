@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <errno.h>
+#include <string.h>
+#include <strings.h>
+
+#include "porcupined/protocol/imap/session.h"
+
+/* RFC 3501 2.3.2. \Recent is not stored: see recent.c. */
+static const struct {
+	const char *name;
+	uint32_t bit;
+} system_flags[] = {
+	{ "\\Answered", IMAP_ANSWERED }, { "\\Flagged", IMAP_FLAGGED }, { "\\Deleted", IMAP_DELETED },
+	{ "\\Seen", IMAP_SEEN },         { "\\Draft", IMAP_DRAFT },
+};
+#define SYSTEM_FLAGS (sizeof(system_flags) / sizeof(*system_flags))
+
+int imap_keywords_load(struct imap_session *s)
+{
+	char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX];
+	size_t n = IMAP_KEYWORDS;
+	const int ret = s->backend->keywords(s->arg, names);
+
+	if (ret)
+		return ret;
+	/* most accounts have none or a few */
+	while (n && !*names[n - 1])
+		n--;
+	keel_buffer_clear(&s->keywords);
+	return keel_buffer_append(&s->keywords, names, n * sizeof(*names));
+}
+
+const char *imap_keyword(const struct imap_session *s, unsigned index)
+{
+	const size_t at = (size_t)index * IMAP_KEYWORD_MAX;
+
+	return at < s->keywords.len ? (const char *)s->keywords.data + at : "";
+}
+
+static unsigned keyword_count(const struct imap_session *s)
+{
+	return (unsigned)(s->keywords.len / IMAP_KEYWORD_MAX);
+}
+
+static bool flags_has_keyword(const struct imap_flags *flags, unsigned index)
+{
+	return index < IMAP_FLAG_KEYWORDS ? flags->bits >> index & IMAP_KEYWORD_FIRST
+					  : flags->keywords[index / 8] >> index % 8 & 1;
+}
+
+static void flags_add_keyword(struct imap_flags *flags, unsigned index)
+{
+	if (index < IMAP_FLAG_KEYWORDS)
+		flags->bits |= (uint32_t)IMAP_KEYWORD_FIRST << index;
+	else
+		flags->keywords[index / 8] |= 1u << index % 8;
+}
+
+/* A message that another session has expunged keeps only the keywords that the view has itself. */
+static void entry_flags(const struct imap_session *s, const struct imap_entry *e, struct imap_flags *flags)
+{
+	flags->bits = e->flags;
+	if (!e->keyword_digest || s->backend->message_keywords(s->arg, e->key, flags->keywords))
+		memset(flags->keywords, 0, sizeof(flags->keywords));
+}
+
+/* keywords: how many of the account's to look at. */
+static void append_names(const struct imap_session *s, const struct imap_flags *flags, unsigned keywords,
+			 const char *last, struct keel_buffer *out)
+{
+	const size_t from = out->len + 1;
+
+	keel_buffer_putc(out, '(');
+	for (size_t i = 0; i < SYSTEM_FLAGS; i++)
+		if (flags->bits & system_flags[i].bit) {
+			if (out->len > from)
+				keel_buffer_putc(out, ' ');
+			keel_buffer_puts(out, system_flags[i].name);
+		}
+	for (unsigned i = 0; i < keywords; i++)
+		if (flags_has_keyword(flags, i) && *imap_keyword(s, i)) {
+			if (out->len > from)
+				keel_buffer_putc(out, ' ');
+			keel_buffer_puts(out, imap_keyword(s, i));
+		}
+	if (*last && out->len > from)
+		keel_buffer_putc(out, ' ');
+	keel_buffer_puts(out, last);
+	keel_buffer_putc(out, ')');
+}
+
+void imap_flags_append(const struct imap_session *s, const struct imap_entry *e, struct keel_buffer *out)
+{
+	struct imap_flags flags;
+
+	entry_flags(s, e, &flags);
+	append_names(s, &flags,
+		     e->keyword_digest                ? keyword_count(s)
+		     : e->flags >= IMAP_KEYWORD_FIRST ? IMAP_FLAG_KEYWORDS
+						      : 0,
+		     e->recent && !s->rev2 ? "\\Recent" : "", out);
+}
+
+void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
+{
+	struct imap_flags flags;
+	bool room = keyword_count(s) < IMAP_KEYWORDS;
+
+	memset(&flags, 0xff, sizeof(flags));
+	keel_buffer_puts(out, "* FLAGS ");
+	append_names(s, &flags, keyword_count(s), "", out);
+	for (unsigned i = 0; i < keyword_count(s); i++)
+		room |= !*imap_keyword(s, i);
+	keel_buffer_puts(out, "\r\n* OK [PERMANENTFLAGS ");
+	if (s->view.read_only)
+		memset(&flags, 0, sizeof(flags));
+	append_names(s, &flags, keyword_count(s), room && !s->view.read_only ? "\\*" : "", out);
+	keel_buffer_puts(out, "] Flags that stay\r\n");
+}
+
+int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out)
+{
+	const unsigned known = keyword_count(s);
+	const int ret = imap_keywords_load(s);
+
+	if (!ret && keyword_count(s) != known)
+		imap_flags_announce(s, out);
+	return ret;
+}
+
+int imap_keywords_cover(struct imap_session *s, const struct imap_message *messages, size_t n, struct keel_buffer *out)
+{
+	struct imap_flags flags = { .bits = 0 };
+	bool unknown = false;
+
+	for (size_t i = 0; i < n; i++) {
+		flags.bits |= messages[i].flags;
+		unknown |= messages[i].keyword_digest != 0;
+	}
+	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS; i++)
+		unknown |= flags_has_keyword(&flags, i) && !*imap_keyword(s, i);
+	return unknown ? imap_keywords_refresh(s, out) : 0;
+}
+
+/* The index of a keyword, IMAP_KEYWORDS if the session knows none of that name. */
+static unsigned keyword_find(const struct imap_session *s, const struct imap_text *name)
+{
+	for (unsigned i = 0; i < keyword_count(s); i++)
+		if (*imap_keyword(s, i) && imap_text_is(name, imap_keyword(s, i)))
+			return i;
+	return IMAP_KEYWORDS;
+}
+
+bool imap_entry_has_keyword(const struct imap_session *s, const struct imap_entry *e, const struct imap_text *name)
+{
+	struct imap_flags flags = { .bits = e->flags };
+	unsigned index;
+
+	if (e->flags < IMAP_KEYWORD_FIRST && !e->keyword_digest)
+		return false;
+	index = keyword_find(s, name);
+	if (index == IMAP_KEYWORDS)
+		return false;
+	if (index >= IMAP_FLAG_KEYWORDS)
+		entry_flags(s, e, &flags);
+	return flags_has_keyword(&flags, index);
+}
+
+static int add_keyword(struct imap_session *s, const struct imap_text *name, unsigned *index)
+{
+	char text[IMAP_KEYWORD_MAX];
+	int ret;
+
+	if (name->len >= sizeof(text))
+		return -ENAMETOOLONG;
+	memcpy(text, name->at, name->len);
+	text[name->len] = '\0';
+	ret = s->backend->add_keyword(s->arg, text, index);
+	if (!ret)
+		ret = imap_keywords_load(s);
+	return ret == -ENOSPC ? -ENOBUFS : ret;
+}
+
+static int take_flag(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
+		     struct imap_flags *flags, bool *added)
+{
+	struct imap_text name;
+	unsigned index;
+	int ret;
+
+	if (imap_take(c, '\\')) {
+		if (!imap_take_atom(c, &name))
+			return -EINVAL;
+		for (size_t i = 0; i < SYSTEM_FLAGS; i++)
+			if (imap_text_is(&name, system_flags[i].name + 1)) {
+				flags->bits |= system_flags[i].bit;
+				return 0;
+			}
+		return -EINVAL;
+	}
+	if (!imap_take_atom(c, &name))
+		return -EINVAL;
+	index = keyword_find(s, &name);
+	if (index == IMAP_KEYWORDS) {
+		if (policy == IMAP_NEW_KEYWORD_SKIP)
+			return 0;
+		ret = add_keyword(s, &name, &index);
+		if (ret)
+			return (ret == -ENOBUFS || ret == -ENAMETOOLONG) && policy == IMAP_NEW_KEYWORD_TRY_ADD ? 0
+													       : ret;
+		*added = true;
+	}
+	flags_add_keyword(flags, index);
+	return 0;
+}
+
+int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
+		    struct imap_flags *flags, struct keel_buffer *out)
+{
+	const bool list = imap_take(c, '(');
+	bool added = false;
+	int ret = 0;
+
+	memset(flags, 0, sizeof(*flags));
+	if (list && imap_take(c, ')'))
+		return 0;
+	do {
+		ret = take_flag(s, c, policy, flags, &added);
+	} while (!ret && imap_take(c, ' '));
+	if (added && s->state == IMAP_STATE_SELECTED)
+		imap_flags_announce(s, out);
+	return ret ? ret : !list || imap_take(c, ')') ? 0 : -EINVAL;
+}

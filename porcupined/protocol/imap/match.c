@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/protocol/imap/match.h"
+
+#include <errno.h>
+#include <strings.h>
+
+#include "porcupined/protocol/imap/part.h"
+#include "porcupined/message/address.h"
+#include "porcupined/message/finder.h"
+#include "porcupined/message/text.h"
+#include "porcupined/message/word.h"
+
+static struct keel_cursor cursor_of(const void *octets, size_t n)
+{
+	struct keel_cursor cursor;
+
+	keel_cursor_init(&cursor, octets, n);
+	return cursor;
+}
+
+static bool is_name(struct message_text name, const struct imap_text *wanted)
+{
+	return name.len == wanted->len && !strncasecmp((const char *)name.at, (const char *)wanted->at, wanted->len);
+}
+
+int64_t imap_match_sent(const struct imap_content *c)
+{
+	struct keel_cursor header = cursor_of(c->fields.data, c->fields.len);
+	struct message_field field;
+	int64_t time;
+	int zone;
+
+	while (message_field_next(&header, &field)) {
+		if (!message_text_is(field.name, "Date"))
+			continue;
+		if (message_date_parse((const char *)field.value.at, field.value.len, &time, &zone))
+			break;
+		time += 60 * (int64_t)zone;
+		return time / 86400 - (time % 86400 < 0);
+	}
+	return 0;
+}
+
+/* True if there was an error. Nothing is so long as what a finder does not take. */
+static bool failed(struct imap_content *c, int ret)
+{
+	if (ret && ret != -EMSGSIZE)
+		c->error = ret;
+	return ret;
+}
+
+/* The decoded text of a value, or of the whole line, goes to the finder. */
+static bool feed(struct imap_content *c, struct message_finder *finder, struct message_text text)
+{
+	struct keel_buffer decoded;
+
+	keel_buffer_init(&decoded, 0);
+	if (!failed(c, message_word_decode(&decoded, text.at, text.len)))
+		message_finder_feed(finder, decoded.data, decoded.len);
+	message_finder_end(finder);
+	keel_buffer_free(&decoded);
+	return message_finder_found(finder);
+}
+
+static int address_feed(const struct message_address *address, void *finder)
+{
+	if (!address->domain.len)
+		return 0;
+	message_finder_feed(finder, address->local.at, address->local.len);
+	message_finder_feed(finder, "@", 1);
+	message_finder_feed(finder, address->domain.at, address->domain.len);
+	message_finder_end(finder);
+	return message_finder_found(finder);
+}
+
+/* An address may be written with comments, quotes or spaces inside; ENVELOPE shows it without them. */
+static bool addresses_match(struct imap_content *c, struct message_finder *finder, const struct message_field *field)
+{
+	static const char *const names[] = { "From", "To", "Cc", "Bcc" };
+	int ret = 0;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (message_text_is(field->name, names[i]))
+			ret = message_addresses_each(field->value, address_feed, finder);
+	failed(c, ret < 0 ? ret : 0);
+	return ret > 0;
+}
+
+bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *name,
+		       const struct imap_text *text)
+{
+	struct keel_cursor header = cursor_of(fields->data, fields->len);
+	struct message_finder finder;
+	struct message_field field;
+	bool found = false;
+
+	if (failed(c, message_finder_init(&finder, text->at, text->len)))
+		return false;
+	while (!found && message_field_next(&header, &field)) {
+		if (!name)
+			found = feed(c, &finder, field.lines);
+		else if (is_name(field.name, name))
+			found = !text->len || feed(c, &finder, field.value) || addresses_match(c, &finder, &field);
+	}
+	message_finder_free(&finder);
+	return found;
+}
+
+/* ---- bodies --------------------------------------------------------------------------------------------- */
+
+static bool match_part(struct imap_content *c, uint32_t i, struct message_text_finder *finder)
+{
+	const struct message_part *part = message_structure_part(&c->structure, i);
+	const uint8_t *data;
+	ssize_t n = 0;
+
+	if (imap_content_seek(c, part->body))
+		return false;
+	while (c->at < part->end && !message_text_finder_found(finder)) {
+		n = imap_content_next(c, part->end - c->at, &data);
+		if (n <= 0 || failed(c, message_text_finder_feed(finder, data, (size_t)n)))
+			return false;
+	}
+	failed(c, message_text_finder_end(finder));
+	return message_text_finder_found(finder);
+}
+
+bool imap_match_body(struct imap_content *c, const struct imap_text *text)
+{
+	const uint32_t n = message_structure_count(&c->structure);
+	struct imap_part_type type;
+	struct message_text_finder finder;
+	bool begun = false, found = false;
+
+	for (uint32_t i = 0; i < n && !found; i++) {
+		if (message_structure_part(&c->structure, i)->kind != MESSAGE_PART_LEAF)
+			continue;
+		imap_part_describe(&c->structure, i, &type);
+		if (!type.text)
+			continue;
+		if (failed(c,
+			   begun ? message_text_finder_next(&finder, type.encoding, type.charset)
+				 : message_text_finder_init(&finder, type.encoding, type.charset, text->at, text->len)))
+			break;
+		begun = true;
+		found = match_part(c, i, &finder);
+	}
+	if (begun)
+		message_text_finder_free(&finder);
+	return found;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Does a message have a text in it? Both are decoded, and case does not count (RFC 3501 6.4.4). What is damaged has nothing in it; where memory
+ * is lacking the content's error is set.
+ */
+#ifndef PORCUPINED_PROTOCOL_IMAP_MATCH_H
+#define PORCUPINED_PROTOCOL_IMAP_MATCH_H
+
+#include "porcupined/protocol/imap/content.h"
+#include "porcupined/protocol/imap/parse.h"
+
+/* The day of its Date field, since 1970-01-01, as the writer's calendar had it; 0 without one. c->fields was loaded. */
+int64_t imap_match_sent(const struct imap_content *c);
+/* A field of that name with the text in it; NULL: any line of the header. fields: c->head or c->fields. */
+bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *field,
+		       const struct imap_text *text);
+/* A text part with the text in it. The structure was read. */
+bool imap_match_body(struct imap_content *c, const struct imap_text *text);
+
+#endif

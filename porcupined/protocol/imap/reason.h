@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The one list of IMAP refusals: see imap.h. Response codes: RFC 3501 7.1, RFC 5530, RFC 4315, RFC 7889. */
+#ifndef PORCUPINED_PROTOCOL_IMAP_REASON_H
+#define PORCUPINED_PROTOCOL_IMAP_REASON_H
+
+/* clang-format off */
+/*        NAME             answer  response code          text                                        counter              description (manual) */
+#define IMAP_REASONS(X) \
+	X(NONE,            "OK",  "",                    "Done",                                     "none",              "accepted") \
+	/* the command line */ \
+	X(SYNTAX,          "BAD", "",                    "Syntax error in arguments",                "syntax",            "invalid command arguments") \
+	X(UNKNOWN_COMMAND, "BAD", "",                    "Unknown command",                          "unknown_command",   "unknown or unsupported command") \
+	X(BAD_STATE,       "BAD", "",                    "Not valid in this state",                  "bad_state",         "the command is not valid in the session's current state") \
+	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 octets") \
+	X(BARE_NEWLINE,    "BAD", "",                    "Bare CR or LF: end lines with CRLF",       "bare_newline",      "a command line has a CR or LF that is not part of CRLF") \
+	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB) or 256 KiB after it") \
+	X(TOO_MANY_ERRORS, "BYE", "",                    "Too many errors",                          "too_many_errors",   "an invalid command after limits.errors was reached") \
+	X(NOT_ENABLED,     "BAD", "",                    "Needs ENABLE QRESYNC first",               "not_enabled",       "QRESYNC or VANISHED in a session that has not enabled QRESYNC") \
+	X(COMPRESSED,      "NO",  "COMPRESSIONACTIVE",   "Compression is already active",            "compressed",        "a second COMPRESS") \
+	X(BAD_DEFLATE,     "BYE", "",                    "Invalid compressed data",                  "bad_deflate",       "input after COMPRESS that is not a DEFLATE stream") \
+	X(NOT_DONE,        "BAD", "",                    "IDLE ends with DONE",                      "not_done",          "input other than DONE during IDLE") \
+	/* the login */ \
+	X(NOT_UTF8,        "BAD", "",                    "Not well-formed UTF-8",                    "not_utf8",          "a user name or password is not valid UTF-8") \
+	X(TLS_REQUIRED,    "NO",  "PRIVACYREQUIRED",     "Plaintext login is refused: use TLS",      "tls_required",      "LOGIN or AUTHENTICATE without TLS where plaintext logins are disabled") \
+	X(ALREADY_SECURE,  "BAD", "",                    "TLS is already active",                    "already_secure",    "STARTTLS inside TLS") \
+	X(MECHANISM,       "NO",  "CANNOT",              "Unknown authentication mechanism",         "mechanism",         "AUTHENTICATE with a mechanism other than PLAIN") \
+	X(BAD_RESPONSE,    "BAD", "",                    "Bad authentication response",              "bad_response",      "the response to AUTHENTICATE PLAIN is not base64 or not a PLAIN message (RFC 4616)") \
+	X(CANCELLED,       "BAD", "",                    "Authentication cancelled",                 "cancelled",         "the client cancelled AUTHENTICATE with *") \
+	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "AUTHENTICATE PLAIN requests another user's identity") \
+	X(LOGIN_FAILED,    "NO",  "AUTHENTICATIONFAILED", "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
+	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
+	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
+	/* mailboxes */ \
+	X(BAD_NAME,        "NO",  "CANNOT",              "Not a name for a mailbox",                 "bad_name",          "a mailbox name that is not modified UTF-7 (IMAP4rev2: UTF-8 in NFC), has control characters or an empty level, or is too long") \
+	X(NO_MAILBOX,      "NO",  "NONEXISTENT",         "No such mailbox",                          "no_mailbox",        "a mailbox that does not exist") \
+	X(TRY_CREATE,      "NO",  "TRYCREATE",           "No such mailbox, it could be created",     "try_create",        "APPEND, COPY or MOVE to a mailbox that does not exist") \
+	X(EXISTS,          "NO",  "ALREADYEXISTS",       "The mailbox exists already",               "exists",            "CREATE or RENAME to the name of a mailbox that exists") \
+	X(NO_ROOT,         "NO",  "NONEXISTENT",         "No such quota root",                       "no_root",           "GETQUOTA for a root other than the unnamed one") \
+	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
+	X(SPECIAL_USE,     "NO",  "USEATTR",             "Special use not supported",                "special_use",       "CREATE with a special use other than Archive, Drafts, Junk, Sent and Trash") \
+	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
+	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
+	X(KEYWORDS,        "NO",  "LIMIT",               "An account has room for 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
+	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 octets",      "keyword_length",    "STORE of a keyword over 63 octets") \
+	/* messages */ \
+	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
+	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages are gone",            "expunged",          "another session has expunged some of the requested messages") \
+	X(CHARSET,         "NO",  "BADCHARSET (US-ASCII UTF-8)", "Unknown character set",            "charset",           "SEARCH, SORT or THREAD in a character set other than US-ASCII and UTF-8") \
+	X(UNKNOWN_CTE,     "NO",  "UNKNOWN-CTE",         "Unknown transfer encoding",                "unknown_cte",       "FETCH BINARY of a part with an unknown transfer encoding") \
+	X(TOO_BIG,         "NO",  "TOOBIG",              "Message too large",                        "too_big",           "APPEND of a message over smtp.message_size") \
+	X(APPEND_LIMIT,    "NO",  "LIMIT",               "At most 16384 messages and 64 MiB at once", "append_limit",      "one APPEND of several messages with over 16384 messages, 64 MiB or 1 MiB of flags") \
+	X(EMPTY,           "NO",  "CANNOT",              "A message has at least one octet",         "empty",             "APPEND of an empty message") \
+	X(QUOTA,           "NO",  "OVERQUOTA",           "The account is full",                      "quota",             "APPEND, COPY or MOVE over the account's quota") \
+	X(NO_SPACE,        "NO",  "UNAVAILABLE",         "No space left for mail, try again later",  "no_space",          "the disk is full or the store is read-only") \
+	X(STORAGE,         "NO",  "SERVERBUG",           "A message is damaged",                     "storage",           "a message failed its checksum when read") \
+	/* the server */ \
+	X(TRY_AGAIN,       "NO",  "UNAVAILABLE",         "Try again later",                          "try_again",         "a temporary failure in the server or its store") \
+	X(NO_MEMORY,       "BYE", "UNAVAILABLE",         "Out of memory",                            "no_memory",         "out of memory for the session state") \
+	X(DELETED,         "BYE", "",                    "The mailbox was deleted",                  "deleted",           "another session deleted the selected mailbox") \
+	X(BEHIND,          "BYE", "UNAVAILABLE",         "Too many changes at once: connect again",  "behind",            "too many changes to the selected mailbox accumulated while the client did not poll") \
+	X(UNKNOWN_OUTCOME, "BYE", "UNAVAILABLE",         "Outcome unknown: connect again",           "unknown_outcome",   "the mail store could not confirm whether the command took effect") \
+	X(NO_MAJORITY,     "BYE", "UNAVAILABLE",         "Mail store unreachable: connect again",    "no_majority",       "the node could not reach a majority of its cluster") \
+	X(SHUTDOWN,        "BYE", "UNAVAILABLE",         "Server is shutting down",                  "shutdown",          "the server is shutting down") \
+	X(TIMEOUT,         "BYE", "",                    "Idle too long",                            "timeout",           "idle timeout") \
+	X(CONNECTIONS,     "BYE", "UNAVAILABLE",         "Too many connections",                     "connections",       "limits.connections or limits.connections_per_address was reached") \
+	X(USER_SESSIONS,   "NO",  "LIMIT",               "Too many sessions of this user",           "user_sessions",     "limits.sessions_per_user was reached") \
+	X(REVOKED,         "BYE", "",                    "Account has changed: log in again",        "revoked",           "the account was removed or locked, or its password was changed; the session closes")
+/* clang-format on */
+
+#endif

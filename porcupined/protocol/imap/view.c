@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/protocol/imap/view.h"
+
+#include <errno.h>
+
+static void span_add(struct imap_span *span, uint64_t key)
+{
+	if (!span->end || key < span->first)
+		span->first = key;
+	if (key >= span->end)
+		span->end = key + 1;
+}
+
+int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
+{
+	const struct imap_message *m = (const struct imap_message *)(const void *)messages->data;
+	const size_t n = messages->len / sizeof(*m);
+
+	if (keel_buffer_reserve(&v->entries, n * sizeof(struct imap_entry)))
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const struct imap_entry e = { .key = m[i].key,
+					      .modseq = m[i].modseq,
+					      .uid = m[i].uid,
+					      .flags = m[i].flags,
+					      .keyword_digest = m[i].keyword_digest };
+
+		keel_buffer_append(&v->entries, &e, sizeof(e));
+		if (e.modseq > v->highestmodseq)
+			v->highestmodseq = e.modseq;
+		if (e.uid >= v->uidnext)
+			v->uidnext = e.uid + 1;
+		if (e.flags & IMAP_DELETED)
+			span_add(&v->deleted_span, e.key);
+	}
+	v->told = n;
+	return 0;
+}
+
+/* The index of the first entry whose key is not below key. */
+static size_t view_seek(const struct imap_view *v, uint64_t key)
+{
+	size_t n, from = 0;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+
+	while (from < n) {
+		const size_t middle = from + (n - from) / 2;
+
+		if (e[middle].key < key)
+			from = middle + 1;
+		else
+			n = middle;
+	}
+	return from;
+}
+
+struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key)
+{
+	size_t n;
+	struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t i = view_seek(v, key);
+
+	return i < n && e[i].key == key ? &e[i] : NULL;
+}
+
+size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end)
+{
+	*end = view_seek(v, span->end);
+	return view_seek(v, span->first);
+}
+
+static int arrive(struct imap_view *v, const struct imap_message *m)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+	const struct imap_entry one = { .key = m->key,
+					.modseq = m->modseq,
+					.uid = m->uid,
+					.flags = m->flags,
+					.keyword_digest = m->keyword_digest };
+
+	if (m->uid >= v->uidnext)
+		v->uidnext = m->uid + 1;
+	/* it came between the watch and the list */
+	if (n && e[n - 1].key >= m->key)
+		return 0;
+	if (v->unused > n) {
+		keel_buffer_drop(&v->entries, v->unused * sizeof(one));
+		v->unused = 0;
+	}
+	return keel_buffer_append(&v->entries, &one, sizeof(one));
+}
+
+int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
+{
+	const struct imap_change *c = (const struct imap_change *)(const void *)changes->data;
+	int ret = 0;
+
+	for (size_t i = 0; i < changes->len / sizeof(*c) && !ret; i++) {
+		const struct imap_message *m = &c[i].message;
+		struct imap_entry *e = c[i].kind == IMAP_ARRIVED ? NULL : imap_view_find(v, m->key);
+
+		if (m->modseq > v->highestmodseq)
+			v->highestmodseq = m->modseq;
+		/* Also if the entry is up to date: a command of this session may have written to it. */
+		if (c[i].kind == IMAP_FLAGS)
+			span_add(&v->changed_span, m->key);
+		if (c[i].kind != IMAP_EXPUNGED && (m->flags & IMAP_DELETED))
+			span_add(&v->deleted_span, m->key);
+		if (c[i].kind == IMAP_ARRIVED) {
+			ret = arrive(v, m);
+		} else if (c[i].kind == IMAP_REMOVED) {
+			v->removed = true;
+		} else if (!e || e->gone) {
+			continue;
+		} else if (c[i].kind == IMAP_EXPUNGED) {
+			e->gone = true;
+			if (!v->gone++)
+				v->gone_modseq = m->modseq;
+			span_add(&v->gone_span, e->key);
+		} else if (m->modseq > e->modseq) {
+			e->changed |= e->flags != m->flags || e->keyword_digest != m->keyword_digest;
+			v->changed |= e->changed;
+			e->modseq = m->modseq;
+			e->flags = m->flags;
+			e->keyword_digest = m->keyword_digest;
+		}
+	}
+	return ret;
+}
+
+void imap_view_compact(struct imap_view *v)
+{
+	size_t n, end;
+	struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t first = imap_view_span(v, &v->gone_span, &end), told = v->told;
+	size_t kept = first;
+
+	if (!v->gone)
+		return;
+	for (size_t i = first; i < end; i++) {
+		if (!e[i].gone) {
+			e[kept++] = e[i];
+			continue;
+		}
+		v->told -= i < told;
+		v->recent -= e[i].recent;
+	}
+	/* The shorter side closes the gap, so removing the oldest or the newest mail moves little. */
+	if (kept < n - end) {
+		memmove(e + (end - kept), e, kept * sizeof(*e));
+		v->unused += end - kept;
+	} else {
+		memmove(e + kept, e + end, (n - end) * sizeof(*e));
+		v->entries.len -= (end - kept) * sizeof(*e);
+	}
+	v->gone = 0;
+	v->gone_span = (struct imap_span){ 0 };
+}
+
+/* ---- sequence-sets (RFC 3501 9) -------------------------------------------------------------------------- */
+
+/* "*" is the greatest there is. */
+static bool take_bound(struct imap_cursor *c, uint32_t greatest, uint32_t *out)
+{
+	uint64_t n;
+
+	if (imap_take(c, '*')) {
+		*out = greatest;
+		return true;
+	}
+	if (!imap_take_number(c, &n) || !n || n > UINT32_MAX)
+		return false;
+	*out = (uint32_t)n;
+	return true;
+}
+
+/* The first entry whose UID is not below uid. */
+static size_t first_from(const struct imap_entry *e, size_t n, uint32_t uid)
+{
+	size_t from = 0;
+
+	while (from < n) {
+		const size_t middle = from + (n - from) / 2;
+
+		if (e[middle].uid < uid)
+			from = middle + 1;
+		else
+			n = middle;
+	}
+	return from;
+}
+
+static void set_bits(uint8_t *bits, size_t from, size_t to)
+{
+	for (; from < to && from % 8; from++)
+		bits[from / 8] |= (uint8_t)(1u << from % 8);
+	if (to - from >= 8)
+		memset(bits + from / 8, 0xff, (to - from) / 8);
+	for (from += (to - from) / 8 * 8; from < to; from++)
+		bits[from / 8] |= (uint8_t)(1u << from % 8);
+}
+
+static void uids_choose(const struct imap_view *v, uint32_t first, uint32_t last, uint8_t *bits)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+
+	set_bits(bits, first_from(e, n, first), last == UINT32_MAX ? n : first_from(e, n, last + 1));
+}
+
+static void saved_choose(const struct imap_view *v, uint8_t *bits)
+{
+	const struct imap_uid_range *range = (const struct imap_uid_range *)(const void *)v->saved.data;
+
+	for (size_t i = 0; i < v->saved.len / sizeof(*range); i++)
+		uids_choose(v, range[i].first, range[i].last, bits);
+}
+
+/* A number or a range. Returns 0, -EINVAL, or -ERANGE after choosing the messages that do exist. */
+static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool uid, uint8_t *bits)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+	const uint32_t greatest = uid ? (n ? e[n - 1].uid : 0) : (uint32_t)n;
+	uint32_t first, last;
+
+	if (!take_bound(c, greatest, &first))
+		return -EINVAL;
+	last = first;
+	if (imap_take(c, ':') && !take_bound(c, greatest, &last))
+		return -EINVAL;
+	if (first > last) {
+		const uint32_t other = first;
+
+		first = last;
+		last = other;
+	}
+	if (uid) {
+		uids_choose(v, first, last, bits);
+		return 0;
+	}
+	if (first && first <= n)
+		set_bits(bits, first - 1, last < n ? last : n);
+	return first && last <= n ? 0 : -ERANGE;
+}
+
+int imap_view_choose(const struct imap_view *v, const struct imap_text *set, bool uid, struct keel_buffer *bits)
+{
+	struct imap_cursor c = { (uint8_t *)set->at, (uint8_t *)set->at + set->len };
+	const size_t octets = imap_view_count(v) / 8 + 1, at = bits->len;
+	bool saved = false, beyond = false;
+
+	if (keel_buffer_reserve(bits, octets))
+		return -ENOMEM;
+	memset(bits->data + at, 0, octets);
+	bits->len += octets;
+	do {
+		int ret = 0;
+
+		if (imap_take(&c, '$'))
+			saved = true;
+		else
+			ret = range_choose(v, &c, uid, bits->data + at);
+		if (ret == -EINVAL)
+			return ret;
+		beyond |= ret == -ERANGE;
+	} while (imap_take(&c, ','));
+	if (saved)
+		saved_choose(v, bits->data + at);
+	return c.at != c.end ? -EINVAL : beyond ? -ERANGE : 0;
+}
+
+size_t imap_chosen_next(const struct keel_buffer *bits, size_t from)
+{
+	static const uint8_t none[256];
+	size_t at = from / 8;
+	unsigned octet = at < bits->len ? bits->data[at] >> from % 8 << from % 8 : 0;
+
+	while (!octet) {
+		if (++at >= bits->len)
+			return SIZE_MAX;
+		while (!bits->data[at] && at % sizeof(none) == 0 && bits->len - at > sizeof(none) &&
+		       !memcmp(bits->data + at, none, sizeof(none)))
+			at += sizeof(none);
+		octet = bits->data[at];
+	}
+	return at * 8 + (size_t)__builtin_ctz(octet);
+}
+
+void imap_run_add(struct imap_run *run, uint32_t number, struct keel_buffer *out)
+{
+	if (number && run->first && number == run->last + 1) {
+		run->last = number;
+		return;
+	}
+	if (run->first) {
+		if (run->more)
+			keel_buffer_putc(out, ',');
+		run->more = true;
+		keel_buffer_decimal(out, run->first);
+		if (run->last > run->first) {
+			keel_buffer_putc(out, ':');
+			keel_buffer_decimal(out, run->last);
+		}
+	}
+	run->first = run->last = number;
+}

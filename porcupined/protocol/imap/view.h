@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A mailbox as a session sees it: its messages in order, so that each has a number. What changes in the store gets here when the protocol
+ * allows it (RFC 3501 5.2, 5.5): until a message's EXPUNGE was sent, it keeps its number.
+ */
+#ifndef PORCUPINED_PROTOCOL_IMAP_VIEW_H
+#define PORCUPINED_PROTOCOL_IMAP_VIEW_H
+
+#include "porcupined/protocol/imap/imap.h"
+#include "porcupined/protocol/imap/parse.h"
+
+struct imap_entry {
+	uint64_t key, modseq;
+	uint32_t uid, flags;
+	uint32_t keyword_digest;
+	bool gone;    /* expunged, and the client has not been told */
+	bool changed; /* its flags, and the client has not been told */
+	bool recent;  /* this session is the first to see it (RFC 3501 2.3.2) */
+};
+
+struct imap_uid_range {
+	uint32_t first, last;
+};
+
+/* Encloses the messages with some property, so that finding a few does not walk the mailbox. Zeroed, it is empty. */
+struct imap_span {
+	uint64_t first, end; /* keys; end is exclusive */
+};
+
+struct imap_view {
+	uint8_t id[16];
+	uint32_t uidvalidity, uidnext;
+	struct keel_buffer entries; /* struct imap_entry, by UID */
+	size_t unused;              /* entries at its start that belong to no message */
+	struct keel_buffer saved;   /* struct imap_uid_range: the search result "$" (RFC 5182) */
+	uint64_t highestmodseq;
+	struct imap_span gone_span, changed_span, deleted_span;
+	uint64_t gone_modseq;       /* of the earliest expunge among the gone */
+	size_t recent, recent_told; /* messages */
+	bool recent_unsaved;
+	size_t gone;
+	size_t told;  /* messages that the client knows of: the first ones */
+	bool changed; /* flags, and the client has not been told */
+	bool removed;
+	bool read_only;
+};
+
+static inline struct imap_entry *imap_view_entries(const struct imap_view *v, size_t *n)
+{
+	struct imap_entry *all = (struct imap_entry *)(void *)v->entries.data;
+
+	*n = v->entries.len / sizeof(*all) - v->unused;
+	return v->unused ? all + v->unused : all;
+}
+
+static inline size_t imap_view_count(const struct imap_view *v)
+{
+	return v->entries.len / sizeof(struct imap_entry) - v->unused;
+}
+
+/* Takes what the backend listed. 0 or -ENOMEM. */
+int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages);
+/* Takes what the backend says has changed; the client is not told yet. */
+int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes);
+/* The entry of a key, or NULL. */
+struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key);
+/* Returns the index of the first entry in the span, and sets *end behind the last. */
+size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end);
+/* Drops entries that are gone: the client knows. */
+void imap_view_compact(struct imap_view *v);
+
+/* Appends a bit for each message, set for those in a sequence-set. 0; -EINVAL: syntax; -ERANGE: a number that the mailbox does not have (UIDs may
+ * name what is not there), and the bits of the others are set; -ENOMEM. */
+int imap_view_choose(const struct imap_view *v, const struct imap_text *set, bool uid, struct keel_buffer *bits);
+
+/* Messages that came after the choice are in none. */
+static inline bool imap_chosen(const struct keel_buffer *bits, size_t i)
+{
+	return i / 8 < bits->len && bits->data[i / 8] >> i % 8 & 1;
+}
+
+/* Returns the first chosen message from that index on, or SIZE_MAX. */
+size_t imap_chosen_next(const struct keel_buffer *bits, size_t from);
+
+/* Writes numbers, in rising order, as a sequence-set: "1:3,7". Each call adds one; the last one is flushed by number 0. */
+struct imap_run {
+	uint32_t first, last;
+	bool more; /* something was written */
+};
+void imap_run_add(struct imap_run *run, uint32_t number, struct keel_buffer *out);
+
+#endif

@@ -1,6 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-# Users also need the library message, libpcre2-8, libcrypto and -lunistring.
-SIEVE := $(patsubst %,porcupined/sieve/%.c,argument body check compose header lexer match parser plan regex reply run \
-	string task test variable writer)
-SIEVE_KEEL := $(patsubst %,tools/lib/keel/%.c,arena base64 buffer credential cursor)
-$(eval $(call library,sieve,$(SIEVE)))

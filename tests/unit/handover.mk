@@ -1,6 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-$(foreach name,plan schedule,$(eval $(call unit,handover_$(name),tests/unit/handover/$(name).c porcupined/handover/$(name).c \
-	tools/lib/keel/buffer.c)))
-$(eval $(call unit,handover_shards,$(patsubst %,tests/unit/%.c,handover/shards handover/site store/fixture) $(HANDOVER_SRCS) \
-	$(MAIL_SRCS) $(ROUTER_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
-	$(patsubst %,tools/lib/keel/%.c,arena buffer cleanup cursor log metric post worker),$(store_PKGS) libevent libidn2 libsystemd,-lunistring))

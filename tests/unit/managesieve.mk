@@ -1,2 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call unit,managesieve,$(wildcard tests/unit/managesieve/*.c) $(MANAGESIEVE) $(MANAGESIEVE_KEEL),,))

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The CLAT's data path: a stateless instance in a private network namespace, between a veth pair to the host and a
+ * device on the uplink. Only this process refers to the namespace, so the kernel removes everything when it ends.
+ *
+ * Functions return 0, or -errno with error.
+ */
+#ifndef NAT64CTL_CLAT_PATH_H
+#define NAT64CTL_CLAT_PATH_H
+
+#include "tools/nat64ctl/clat/core/clat.h"
+#include "tools/nat64ctl/command.h"
+
+struct clat_path {
+	const char *uplink;
+	int namespace;                    /* descriptor */
+	int events[2];                    /* readable after a change on the host, and in the namespace */
+	struct nl_sock *host, *inner;     /* rtnetlink */
+	struct keel_netlink translator;   /* in the namespace */
+	char device[IF_NAMESIZE];         /* the host's IPv4 device; empty while there is none */
+	unsigned device_index, wan_index; /* of that device, and of the namespace's IPv6 device */
+	struct in_addr address4;
+	bool routed; /* the uplink is not Ethernet, so the host forwards the IPv6 packets */
+};
+
+/* clat_namespace.c. Init creates the namespace and drops CAP_SYS_ADMIN. Call exit even if init fails. */
+int clat_path_init(struct clat_path *path, const char *uplink, struct keel_buffer *error);
+void clat_path_exit(struct clat_path *path);
+/* Discards the pending events. */
+void clat_path_drain(const struct clat_path *path);
+
+/* clat_defrag.c. Has the current namespace reassemble fragments. Returns 0 or -errno. */
+int clat_defrag_enable(void);
+
+/* clat_path.c. Performs the actions of clat_machine_step(). After a failure, the devices are removed. */
+int clat_path_apply(struct clat_path *path, unsigned actions, const struct clat_config *config,
+		    struct keel_buffer *error);
+
+/* clat_observe.c. Fills link, mtu, native and has_default_route. *attachment changes whenever the carrier does. */
+int clat_observe_uplink(const struct clat_path *path, struct clat_observation *seen, uint64_t *attachment,
+			struct keel_buffer *error);
+/* Fills the rest, for seen->prefix and the CLAT's address. */
+void clat_observe_path(const struct clat_path *path, const struct in6_addr *address, struct clat_observation *seen);
+
+#define CLAT_INSTANCE "clat"
+#define CLAT_LAN "lan" /* the namespace's devices */
+#define CLAT_WAN "wan"
+
+#endif

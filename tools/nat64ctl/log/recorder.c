@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Records who has which addresses and ports. It listens to the group "blocks", asks for all that is there, and takes what changes from then on. When
+ * events are lost the log says since when, and it asks for all again.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <systemd/sd-daemon.h>
+#include <time.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/arrival.h"
+#include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/log/logbook.h"
+
+#define QUIET 1000         /* ms without an event after which a missing one is not waited for */
+#define ALIVE_EVERY 60000  /* ms */
+#define WRITE_EVERY 1000   /* ms */
+#define WRITE_AT 65536     /* octets */
+#define CLOCK_BACK 1000    /* ms that the clock may be set back unnoticed */
+#define RECORDER_ROOM 8192 /* KiB */
+#define RESYNC_TRIES 5     /* of a list that a commit hits */
+
+struct recorder {
+	struct logbook book;
+	struct keel_netlink asking; /* another socket than the one that listens */
+	struct keel_buffer *error;
+	struct arrival arrival;
+	uint32_t listed;                    /* events up to this number were in the last list already */
+	int64_t now, written, said;         /* ms */
+	int64_t sure;                       /* up to here no event is missing */
+	char instance[OSNC_NAT64_NAME_MAX]; /* that is being listed */
+	uint32_t instance_id;
+};
+
+/* The clock may be set back a little: lines stay in order. True: it was set back more. */
+static bool tick(struct recorder *recorder)
+{
+	struct timespec time;
+	int64_t now;
+
+	clock_gettime(CLOCK_REALTIME, &time);
+	now = (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
+	if (now < recorder->now - CLOCK_BACK) {
+		recorder->now = now;
+		return true;
+	}
+	if (now > recorder->now)
+		recorder->now = now;
+	return false;
+}
+
+static void say(struct recorder *recorder, enum record_kind kind)
+{
+	const struct record record = { .time = recorder->now, .kind = kind };
+
+	logbook_put(&recorder->book, &record);
+	recorder->said = recorder->now;
+}
+
+/* ---- from messages to lines ------------------------------------------------------------------------------- */
+
+/* False: the message is not what the kernel sends. */
+static bool read_holding(struct nlattr **attrs, struct record_holding *out)
+{
+	struct nlattr *at[OSNC_NAT64_BINDING_MAX + 1];
+	uint16_t count = 1;
+
+	if (!attrs[OSNC_NAT64_ATTR_BINDING] ||
+	    nla_parse_nested(at, OSNC_NAT64_BINDING_MAX, attrs[OSNC_NAT64_ATTR_BINDING], NULL) ||
+	    !at[OSNC_NAT64_BINDING_HOST] || !at[OSNC_NAT64_BINDING_POOL] || !at[OSNC_NAT64_BINDING_POOL_PORT] ||
+	    !at[OSNC_NAT64_BINDING_ID])
+		return false;
+	*out = (struct record_holding){ .id = nla_get_u64(at[OSNC_NAT64_BINDING_ID]),
+					.length = 128,
+					.protocol = RECORD_ANY_PROTOCOL,
+					.first = ntohs(nla_get_u16(at[OSNC_NAT64_BINDING_POOL_PORT])) };
+	nla_memcpy(&out->host, at[OSNC_NAT64_BINDING_HOST], sizeof(out->host));
+	nla_memcpy(&out->pool, at[OSNC_NAT64_BINDING_POOL], sizeof(out->pool));
+	if (at[OSNC_NAT64_BINDING_LENGTH])
+		out->length = nla_get_u8(at[OSNC_NAT64_BINDING_LENGTH]);
+	if (at[OSNC_NAT64_BINDING_PORTS])
+		count = nla_get_u16(at[OSNC_NAT64_BINDING_PORTS]);
+	if (at[OSNC_NAT64_BINDING_L4])
+		out->protocol = nla_get_u8(at[OSNC_NAT64_BINDING_L4]);
+	if (at[OSNC_NAT64_BINDING_HOST_PORT])
+		out->host_port = ntohs(nla_get_u16(at[OSNC_NAT64_BINDING_HOST_PORT]));
+	out->last = (uint16_t)(out->first + (count ? count - 1 : 0));
+	return true;
+}
+
+static const struct {
+	bool is_one, holds;
+	enum record_kind kind;
+} lines[] = {
+	[OSNC_NAT64_EVENT_INSTANCE_REMOVED] = { true, false, RECORD_REMOVED },
+	[OSNC_NAT64_EVENT_BLOCK_BEGUN] = { true, true, RECORD_BEGUN },
+	[OSNC_NAT64_EVENT_BLOCK_ENDED] = { true, true, RECORD_ENDED },
+	[OSNC_NAT64_EVENT_BIB_BEGUN] = { true, true, RECORD_BEGUN },
+	[OSNC_NAT64_EVENT_BIB_ENDED] = { true, true, RECORD_ENDED },
+};
+
+static void put_event(struct recorder *recorder, unsigned event, struct nlattr **attrs)
+{
+	struct record record = { .time = recorder->now };
+
+	if (event >= KEEL_COUNT(lines) || !lines[event].is_one || !attrs[OSNC_NAT64_ATTR_INSTANCE_NAME] ||
+	    !attrs[OSNC_NAT64_ATTR_INSTANCE_ID] || (lines[event].holds && !read_holding(attrs, &record.holding)))
+		return;
+	record.kind = lines[event].kind;
+	record.instance = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]);
+	nla_strlcpy(record.name, attrs[OSNC_NAT64_ATTR_INSTANCE_NAME], sizeof(record.name));
+	logbook_put(&recorder->book, &record);
+	recorder->said = recorder->now;
+}
+
+/* ---- lists --------------------------------------------------------------------------------------------------- */
+
+static int on_held(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct recorder *recorder = arg;
+	struct record record = { .time = recorder->now, .kind = RECORD_HELD, .instance = recorder->instance_id };
+
+	memcpy(record.name, recorder->instance, sizeof(record.name));
+	if (read_holding(attrs, &record.holding))
+		logbook_put(&recorder->book, &record);
+	return recorder->book.waiting.len < WRITE_AT ? 0 : logbook_write(&recorder->book, recorder->error);
+}
+
+static int on_number(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct recorder *recorder = arg;
+
+	if (attrs[OSNC_NAT64_ATTR_SEQUENCE])
+		recorder->listed = nla_get_u32(attrs[OSNC_NAT64_ATTR_SEQUENCE]);
+	if (!recorder->arrival.begun)
+		arrival_note(&recorder->arrival, recorder->listed);
+	return 0;
+}
+
+struct found {
+	struct {
+		char name[OSNC_NAT64_NAME_MAX];
+		uint32_t id;
+	} * all;
+	size_t count;
+};
+
+static void free_found(struct found *found)
+{
+	keel_free_at(&found->all);
+}
+
+static int on_instance(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct found *found = arg;
+	void *grown;
+
+	if (!attrs[OSNC_NAT64_ATTR_INSTANCE_NAME] || !attrs[OSNC_NAT64_ATTR_INSTANCE_ID] ||
+	    !attrs[OSNC_NAT64_ATTR_MODE] || nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) != OSNC_NAT64_STATEFUL)
+		return 0;
+	grown = reallocarray(found->all, found->count + 1, sizeof(*found->all));
+	if (!grown)
+		return -ENOMEM;
+	found->all = grown;
+	found->all[found->count].id = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]);
+	nla_strlcpy(found->all[found->count].name, attrs[OSNC_NAT64_ATTR_INSTANCE_NAME],
+		    sizeof(found->all[found->count].name));
+	found->count++;
+	return 0;
+}
+
+/* One that has no pool4 yet, or that went since, has nothing. */
+static int list_instance(struct recorder *recorder, const char *name, uint32_t id)
+{
+	int ret;
+
+	memcpy(recorder->instance, name, sizeof(recorder->instance));
+	recorder->instance_id = id;
+	ret = keel_netlink_ask(&recorder->asking,
+			       instance_message(&recorder->asking, OSNC_NAT64_CMD_BLOCK_GET, NLM_F_DUMP, name),
+			       OSNC_NAT64_ATTR_MAX, on_held, recorder, recorder->error);
+	if (ret != -ENOENT)
+		return ret;
+	keel_buffer_clear(recorder->error);
+	return 0;
+}
+
+/* All that is there, and READY. The number first: what comes with a higher one is new, or harmless. */
+static int list_all(struct recorder *recorder)
+{
+	KEEL_CLEANUP(free_found) struct found found = { 0 };
+	int ret;
+
+	ret = keel_netlink_ask(&recorder->asking, keel_netlink_message(&recorder->asking, OSNC_NAT64_CMD_BLOCK_GET, 0),
+			       OSNC_NAT64_ATTR_MAX, on_number, recorder, recorder->error);
+	if (ret)
+		return ret;
+	ret = -EAGAIN;
+	for (int i = 0; i < RESYNC_TRIES && ret == -EAGAIN; i++) {
+		found.count = 0;
+		keel_buffer_clear(recorder->error);
+		ret = keel_netlink_ask(&recorder->asking,
+				       keel_netlink_message(&recorder->asking, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
+				       OSNC_NAT64_ATTR_MAX, on_instance, &found, recorder->error);
+	}
+	for (size_t i = 0; !ret && i < found.count; i++)
+		ret = list_instance(recorder, found.all[i].name, found.all[i].id);
+	if (ret)
+		return ret;
+	say(recorder, RECORD_READY);
+	recorder->sure = recorder->now;
+	return logbook_write(&recorder->book, recorder->error);
+}
+
+static int on_gap(struct recorder *recorder)
+{
+	const struct record record = { .time = recorder->now, .kind = RECORD_GAP, .since = recorder->sure };
+
+	logbook_put(&recorder->book, &record);
+	return list_all(recorder);
+}
+
+/* The day's file, and every second what waits. */
+static int keep_up(struct recorder *recorder)
+{
+	int ret = 0;
+
+	if (logbook_is_other_day(&recorder->book, recorder->now)) {
+		say(recorder, RECORD_ALIVE); /* the old file knows the day to its end */
+		ret = logbook_sync(&recorder->book, recorder->error);
+		if (!ret)
+			ret = logbook_turn(&recorder->book, recorder->now, recorder->error);
+		if (ret)
+			return ret;
+		say(recorder, RECORD_ROLL);
+		return list_all(recorder);
+	}
+	if (recorder->now - recorder->said >= ALIVE_EVERY) {
+		say(recorder, RECORD_ALIVE);
+		ret = logbook_sync(&recorder->book, recorder->error);
+		recorder->written = recorder->now;
+	} else if (recorder->now - recorder->written >= WRITE_EVERY || recorder->book.waiting.len > WRITE_AT) {
+		ret = logbook_write(&recorder->book, recorder->error);
+		recorder->written = recorder->now;
+	}
+	return ret;
+}
+
+/* ---- listening ------------------------------------------------------------------------------------------------ */
+
+static int turn_clock(struct recorder *recorder)
+{
+	int ret;
+
+	if (!tick(recorder))
+		return keep_up(recorder);
+	if (recorder->sure > recorder->now)
+		recorder->sure = recorder->now;
+	recorder->said = recorder->written = recorder->now;
+	ret = logbook_is_other_day(&recorder->book, recorder->now)
+		      ? logbook_turn(&recorder->book, recorder->now, recorder->error)
+		      : 0;
+	return ret ? ret : on_gap(recorder);
+}
+
+static int on_event(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct recorder *recorder = arg;
+	uint32_t number;
+	int ret;
+
+	if (command != OSNC_NAT64_CMD_EVENT || !attrs[OSNC_NAT64_ATTR_SEQUENCE] || !attrs[OSNC_NAT64_ATTR_EVENT])
+		return 0;
+	ret = turn_clock(recorder);
+	number = nla_get_u32(attrs[OSNC_NAT64_ATTR_SEQUENCE]);
+	if (!ret && arrival_note(&recorder->arrival, number))
+		ret = on_gap(recorder);
+	if (!ret && recorder->arrival.seen == UINT64_MAX)
+		recorder->sure = recorder->now;
+	if (!ret && (int32_t)(number - recorder->listed) > 0)
+		put_event(recorder, nla_get_u8(attrs[OSNC_NAT64_ATTR_EVENT]), attrs);
+	return ret;
+}
+
+static int on_lost(void *arg)
+{
+	const int ret = turn_clock(arg);
+
+	return ret ? ret : on_gap(arg);
+}
+
+static int on_idle(void *arg)
+{
+	struct recorder *recorder = arg;
+	const int ret = turn_clock(recorder);
+
+	if (ret)
+		return ret;
+	if (arrival_settle(&recorder->arrival))
+		return on_gap(recorder);
+	recorder->sure = recorder->now;
+	return 0;
+}
+
+static int on_joined(void *arg)
+{
+	struct recorder *recorder = arg;
+	int ret;
+
+	tick(recorder);
+	ret = logbook_turn(&recorder->book, recorder->now, recorder->error);
+	if (ret)
+		return ret;
+	say(recorder, RECORD_START);
+	ret = list_all(recorder);
+	if (!ret)
+		sd_notify(0, "READY=1");
+	return ret;
+}
+
+int run_log_record(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		   struct keel_buffer *error)
+{
+	struct recorder recorder = { .error = error };
+	struct keel_netlink_listening listening = { .group = OSNC_NAT64_GROUP_BLOCKS,
+						    .attribute_max = OSNC_NAT64_ATTR_MAX,
+						    .room = listening_room(given, RECORDER_ROOM),
+						    .quiet = QUIET,
+						    .answer = on_event,
+						    .joined = on_joined,
+						    .lost = on_lost,
+						    .idle = on_idle,
+						    .arg = &recorder };
+	int ret = logbook_open(&recorder.book, operands[0], (unsigned)given->keep, error);
+
+	umask(0027);
+	if (!ret)
+		ret = keel_netlink_open(&recorder.asking, OSNC_NAT64_FAMILY, OSNC_NAT64_VERSION, error);
+	if (!ret) {
+		ret = listen_until_signal(kernel, &listening, error);
+		if (recorder.book.file >= 0 && (!ret || ret == -ENODEV)) {
+			tick(&recorder);
+			say(&recorder, RECORD_STOP);
+			ret = logbook_sync(&recorder.book, error) ?: ret;
+		}
+		keel_netlink_close(&recorder.asking);
+	}
+	logbook_close(&recorder.book);
+	return ret;
+}
