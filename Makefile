@@ -111,7 +111,7 @@ endef
 
 all: programs
 
-include $(wildcard install.mk)
+include $(wildcard cache.mk install.mk)
 include $(sort $(wildcard tools/lib/*/*.mk) $(shell find porcupined tests/unit -name '*.mk' 2>/dev/null) \
 	$(wildcard tools/*/*.mk) \
 	$(wildcard kmod/*.mk) $(wildcard bpf/*.mk) $(wildcard daemons/*/*.mk) $(wildcard jvm-broker/*.mk) \
@@ -129,7 +129,7 @@ $(B)/command: ;
 $(B)/%.o: %.c $(B)/command
 	$(say) CC $<
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/lib/%.a:
 	$(say) AR $@
