@@ -7,12 +7,15 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
 
 struct queue {
 	struct keel_worker_job *first, **end;
 };
 
 struct keel_worker_pool {
+	const char *name;
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	struct queue queues[KEEL_WORKER_KINDS];
@@ -50,8 +53,7 @@ static struct keel_worker_job *take(struct keel_worker_pool *pool)
 
 static void ran(struct keel_post *post)
 {
-	struct keel_worker_job *job =
-		(struct keel_worker_job *)(void *)((char *)post - offsetof(struct keel_worker_job, post));
+	struct keel_worker_job *job = KEEL_CONTAINER_OF(post, struct keel_worker_job, post);
 
 	job->done(job);
 }
@@ -97,7 +99,7 @@ static void pool_wake(struct keel_worker_pool *pool)
 	const size_t wanted = pool->running + pool->waiting < pool->n ? pool->running + pool->waiting : pool->n;
 
 	if (pool->started < pool->away + wanted && pool->started < pool->n + KEEL_WORKER_SPARES_MAX && !pool->ending &&
-	    !pthread_create(&pool->threads[pool->started], NULL, work, pool))
+	    !keel_thread_start(&pool->threads[pool->started], pool->name, work, pool))
 		pool->started++;
 	else if (pool->waiting)
 		pthread_cond_signal(&pool->wake);
@@ -137,6 +139,11 @@ size_t keel_worker_pool_size(uint64_t setting, long cores)
 
 int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out)
 {
+	return keel_worker_pool_new_named("worker", threads, out);
+}
+
+int keel_worker_pool_new_named(const char *name, size_t threads, struct keel_worker_pool **out)
+{
 	struct keel_worker_pool *pool =
 		calloc(1, sizeof(*pool) + (threads + KEEL_WORKER_SPARES_MAX) * sizeof(pthread_t));
 
@@ -147,14 +154,15 @@ int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out)
 	for (int kind = 0; kind < KEEL_WORKER_KINDS; kind++)
 		pool->queues[kind].end = &pool->queues[kind].first;
 	pthread_mutex_lock(&pool->lock);
+	pool->name = name;
 	pool->n = threads;
 	while (pool->started < threads) {
-		const int ret = pthread_create(&pool->threads[pool->started], NULL, work, pool);
+		const int ret = keel_thread_start(&pool->threads[pool->started], pool->name, work, pool);
 
 		if (ret) {
 			pthread_mutex_unlock(&pool->lock);
 			keel_worker_pool_free(&pool);
-			return -ret;
+			return ret;
 		}
 		pool->started++;
 	}

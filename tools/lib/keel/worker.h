@@ -29,6 +29,8 @@ struct keel_worker_pool;
 size_t keel_worker_pool_size(uint64_t setting, long cores);
 /* threads: at least 2. 0 or -errno. */
 int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out);
+/* The same with a name for the threads (borrowed) other than "worker". */
+int keel_worker_pool_new_named(const char *name, size_t threads, struct keel_worker_pool **out);
 /* Finishes every job that was submitted, then ends the threads. */
 void keel_worker_pool_free(struct keel_worker_pool **pool);
 void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kind, struct keel_worker_job *job);
