@@ -14,7 +14,8 @@ MAKEFLAGS += --no-builtin-rules
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 
-VERSION := 0.1.0
+include version.mk
+VERSION := $(OSNC_VERSION)
 
 # ---- variants ---------------------------------------------------------------------------------
 ifeq ($(FUZZ),1)

@@ -63,3 +63,4 @@ module_exit(end);
 
 MODULE_DESCRIPTION("SPINE: extensions of many owners on a network interface");
 MODULE_LICENSE("GPL");
+MODULE_VERSION(OSNC_VERSION);

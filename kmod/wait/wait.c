@@ -49,3 +49,4 @@ module_exit(end);
 
 MODULE_DESCRIPTION("lets LSM programs wait for the access policy's daemon");
 MODULE_LICENSE("GPL");
+MODULE_VERSION(OSNC_VERSION);
