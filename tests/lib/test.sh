@@ -15,6 +15,8 @@
 set -euo pipefail
 
 OSNC_LONG=${OSNC_LONG:-0}
+export PYTHONPATH=${BASH_SOURCE[0]%/*}
+[[ $PYTHONPATH == /* ]] || PYTHONPATH=$PWD/$PYTHONPATH
 if [[ -z ${TMPDIR:-} ]]; then
 	TMPDIR=$(mktemp -d -t osnc-test.XXXXXX)
 	export TMPDIR
