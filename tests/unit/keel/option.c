@@ -145,6 +145,18 @@ START_TEST(help_and_version)
 }
 END_TEST
 
+#define TEN "123456789 "
+
+START_TEST(help_wraps_at_80_columns)
+{
+	keel_help_wrap(&error, TEN TEN TEN TEN TEN TEN TEN "1234567890 next\nline", 2);
+	ck_assert_str_eq(keel_buffer_text(&error), TEN TEN TEN TEN TEN TEN TEN "1234567890\n  next\n  line\n");
+	keel_buffer_clear(&error);
+	keel_help_wrap(&error, TEN TEN TEN TEN TEN TEN TEN "with --option", 2);
+	ck_assert_str_eq(keel_buffer_text(&error), TEN TEN TEN TEN TEN TEN "123456789\n  with --option\n");
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("keel_option");
@@ -160,6 +172,7 @@ int main(void)
 	tcase_add_test(tc, nothing_given);
 	tcase_add_loop_test(tc, mistake_is_named, 0, sizeof(mistakes) / sizeof(mistakes[0]));
 	tcase_add_test(tc, help_and_version);
+	tcase_add_test(tc, help_wraps_at_80_columns);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
 	srunner_free(runner);

@@ -6,16 +6,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct keel_option added[] = {
+enum { ADDED_JSON, ADDED_HELP, ADDED_VERSION, ADDED };
+
+static const struct keel_option added[ADDED] = {
+	{ "json", 'j', KEEL_OPTION_FLAG, 0, NULL, "Print the result as JSON." },
 	{ "help", 'h', KEEL_OPTION_FLAG, 0, NULL, "Show this help." },
 	{ "version", 0, KEEL_OPTION_FLAG, 0, NULL, "Show the version." },
 };
 
-#define ADDED (sizeof(added) / sizeof(added[0]))
-
 static const struct keel_option *row_at(const struct keel_options *table, size_t i)
 {
-	return i < table->n ? &table->rows[i] : i < table->n + ADDED ? &added[i - table->n] : NULL;
+	if (i < table->n)
+		return &table->rows[i];
+	i = i - table->n + (table->json ? ADDED_JSON : ADDED_HELP);
+	return i < ADDED ? &added[i] : NULL;
 }
 
 static const struct keel_option *find_long(const struct keel_options *table, const char *name, size_t len)
@@ -119,11 +123,15 @@ struct parse {
 /* One row was named. value: from the same word, or NULL. *at: the word after, moved on when the value is there. */
 static int take_row(const struct parse *p, const struct keel_option *row, const char *value, int *at)
 {
-	if (row == &added[0]) {
+	if (row == &added[ADDED_JSON]) {
+		*p->table->json = true;
+		return 0;
+	}
+	if (row == &added[ADDED_HELP]) {
 		keel_options_help(p->table, p->error);
 		return -ECANCELED;
 	}
-	if (row == &added[1]) {
+	if (row == &added[ADDED_VERSION]) {
 		keel_buffer_printf(p->error, "%.*s %s (OSNC)\n", (int)strcspn(p->table->program, " "),
 				   p->table->program, OSNC_VERSION);
 		return -ECANCELED;
@@ -225,28 +233,114 @@ fail:
 	return ret == -ERANGE ? -EINVAL : ret;
 }
 
-int keel_options_help(const struct keel_options *table, struct keel_buffer *out)
+static size_t help_column(const struct keel_buffer *out)
+{
+	size_t column = 0;
+
+	while (column < out->len && out->data[out->len - column - 1] != '\n')
+		column++;
+	return column;
+}
+
+/*
+ * The length of the text up to the next possible break. There is none before a dash, since the shell's completion
+ * takes a line that begins with one for an option.
+ */
+static size_t help_word_length(const char *text)
+{
+	size_t len = strcspn(text, " \n");
+
+	while (text[len] == ' ' && text[len + 1] == '-')
+		len += 1 + strcspn(text + len + 1, " \n");
+	return len;
+}
+
+void keel_help_wrap(struct keel_buffer *out, const char *text, size_t indent)
+{
+	for (;;) {
+		const size_t len = help_word_length(text);
+
+		keel_buffer_append(out, text, len);
+		text += len;
+		if (!*text)
+			break;
+		if (*text == '\n' || help_column(out) + 1 + help_word_length(text + 1) > KEEL_HELP_COLUMNS)
+			keel_buffer_printf(out, "\n%*s", (int)indent, "");
+		else
+			keel_buffer_putc(out, ' ');
+		text++;
+	}
+	keel_buffer_putc(out, '\n');
+}
+
+void keel_help_usage(struct keel_buffer *out, const char *prefix, const struct keel_options *table)
+{
+	const char *synopsis = table->synopsis ? table->synopsis : "";
+	const size_t indent = strlen(prefix) + 5;
+
+	keel_buffer_printf(out, "%s %s [OPTION]...", prefix, table->program);
+	if (help_column(out) + 1 + help_word_length(synopsis) > KEEL_HELP_COLUMNS)
+		keel_buffer_printf(out, "\n%*s", (int)indent, "");
+	else if (*synopsis)
+		keel_buffer_putc(out, ' ');
+	keel_help_wrap(out, synopsis, indent);
+}
+
+void keel_help_manual(struct keel_buffer *out, const struct keel_options *table)
+{
+	if (table->manual_section)
+		keel_buffer_printf(out, "See %.*s(%d) for the full manual.\n", (int)strcspn(table->program, " "),
+				   table->program, table->manual_section);
+}
+
+static size_t option_width(const struct keel_option *row)
+{
+	return strlen(row->name) + (row->argument ? 1 + strlen(row->argument) : 0);
+}
+
+static void options_list(const struct keel_options *table, struct keel_buffer *out)
 {
 	const struct keel_option *row;
 	size_t widest = 0;
 
-	keel_buffer_printf(out, "Usage: %s [OPTION]...%s%s\n", table->program,
-			   table->synopsis && *table->synopsis ? " " : "", table->synopsis ? table->synopsis : "");
-	if (table->summary)
-		keel_buffer_printf(out, "%s\n", table->summary);
-	keel_buffer_puts(out, "\nOptions:\n");
-	for (size_t i = 0; (row = row_at(table, i)) != NULL; i++) {
-		const size_t width = strlen(row->name) + (row->argument ? 1 + strlen(row->argument) : 0);
-
-		widest = width > widest ? width : widest;
-	}
+	for (size_t i = 0; (row = row_at(table, i)) != NULL; i++)
+		widest = option_width(row) > widest ? option_width(row) : widest;
 	for (size_t i = 0; (row = row_at(table, i)) != NULL; i++) {
 		const char letter[5] = { '-', row->letter, ',', ' ' };
-		const size_t width = strlen(row->name) + (row->argument ? 1 + strlen(row->argument) : 0);
 
-		keel_buffer_printf(out, "  %s--%s%s%s%*s%s\n", row->letter ? letter : "    ", row->name,
+		keel_buffer_printf(out, "  %s--%s%s%s%*s", row->letter ? letter : "    ", row->name,
 				   row->argument ? "=" : "", row->argument ? row->argument : "",
-				   (int)(widest - width + 2), "", row->help);
+				   (int)(widest - option_width(row) + 2), "");
+		keel_help_wrap(out, row->help, help_column(out));
 	}
+}
+
+static void examples_list(const char *lines, struct keel_buffer *out)
+{
+	keel_buffer_puts(out, strchr(lines, '\n') ? "\nExamples:\n" : "\nExample:\n");
+	while (*lines) {
+		const size_t len = strcspn(lines, "\n");
+
+		keel_buffer_printf(out, "  %.*s\n", (int)len, lines);
+		lines += len + (lines[len] == '\n');
+	}
+}
+
+int keel_options_help(const struct keel_options *table, struct keel_buffer *out)
+{
+	keel_help_usage(out, "Usage:", table);
+	if (table->summary)
+		keel_help_wrap(out, table->summary, 0);
+	if (table->details) {
+		keel_buffer_putc(out, '\n');
+		keel_help_wrap(out, table->details, 0);
+	}
+	keel_buffer_puts(out, "\nOptions:\n");
+	options_list(table, out);
+	if (table->example)
+		examples_list(table->example, out);
+	if (table->manual_section)
+		keel_buffer_putc(out, '\n');
+	keel_help_manual(out, table);
 	return out->failed;
 }

@@ -33,7 +33,11 @@ struct keel_options {
 	const char *summary;  /* one sentence */
 	const struct keel_option *rows;
 	size_t n;
-	bool stop_at_first; /* stop at the first word that is no option */
+	bool stop_at_first;  /* stop at the first word that is no option */
+	int manual_section;  /* of the page named after the program's first word; 0: the help names no page */
+	const char *details; /* prose below the summary, or NULL */
+	const char *example; /* command lines, separated by newlines and not wrapped; or NULL */
+	bool *json;          /* not NULL: -j/--json is added, and sets this flag */
 };
 
 /* Fills *out (zeroed by the caller). Returns the index of the first operand in argv, whose words are reordered so that options
@@ -44,5 +48,17 @@ int keel_options_parse(const struct keel_options *table, int argc, char **argv, 
 void keel_options_free(const struct keel_options *table, void *out);
 /* Appends the text of --help. 0 or -errno. */
 int keel_options_help(const struct keel_options *table, struct keel_buffer *out);
+
+/* The parts of a help text, for keel/subcommand. A failure stays in out->failed. */
+#define KEEL_HELP_COLUMNS 80
+/*
+ * Appends text to the current line, and ends the line. Lines break at newlines and before KEEL_HELP_COLUMNS, and
+ * continue at column `indent`.
+ */
+void keel_help_wrap(struct keel_buffer *out, const char *text, size_t indent);
+/* Appends "PREFIX PROGRAM [OPTION]... SYNOPSIS". */
+void keel_help_usage(struct keel_buffer *out, const char *prefix, const struct keel_options *table);
+/* Appends the line that names the manual page, if the table has one. */
+void keel_help_manual(struct keel_buffer *out, const struct keel_options *table);
 
 #endif

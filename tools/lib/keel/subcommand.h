@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A program's subcommands ("user add") as a table. Options before the subcommand are the program's, those after it are its own; "help",
- * --help and --version are added.
+ * A program's subcommands ("user add") as a table. Options before the subcommand are the program's, those after it are
+ * its own; a subcommand's --json may stand in either place. "help [COMMAND]", --help and --version are added. The first
+ * words of several subcommands ("user") are a group, which has a help of its own.
  */
 #ifndef KEEL_SUBCOMMAND_H
 #define KEEL_SUBCOMMAND_H
@@ -19,7 +20,10 @@ struct keel_subcommand {
 	const char *summary;            /* one sentence */
 	const struct keel_option *rows; /* its own options */
 	size_t n;
-	int least, most; /* operands; most -1: any number */
+	int least, most;     /* operands; most -1: any number */
+	const char *heading; /* begins a section of the program's help; NULL: the row continues one */
+	const char *details; /* prose for its own help, such as the data that it can lose; or NULL */
+	const char *example; /* command lines of up to 78 columns, separated by newlines; or NULL */
 };
 
 struct keel_subcommands {
@@ -40,7 +44,5 @@ struct keel_subcommands {
  */
 int keel_subcommands_parse(const struct keel_subcommands *table, int argc, char **argv, void *global, void *given,
 			   const void **row, struct keel_buffer *said);
-/* Appends the program's help. 0 or -errno. */
-int keel_subcommands_help(const struct keel_subcommands *table, struct keel_buffer *out);
 
 #endif
