@@ -67,7 +67,7 @@ static void node_show(json_t *node, int width, int address_width, FILE *out)
 	const char *state = json_is_true(json_object_get(node, "full")) ? "full" : "up";
 	char size[24];
 
-	fprintf(out, "%-*s  %-5s  %-7s  %8lld  %-*s  %8lld  %5lld  %7s", width, text_of(node, "name"),
+	fprintf(out, "%-*s  %-5s  %-7s  %8lld  %-*s  %8lld  %5lld  %10s", width, text_of(node, "name"),
 		json_is_true(json_object_get(node, "up")) ? state : "down", text_of(node, "role"),
 		integer_get(node, "lag"), address_width, text_of(node, "address"), integer_get(node, "replicas"),
 		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size));
@@ -151,7 +151,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 
 	fprintf(out, "%s\n", text_of(answer, "summary"));
 	if (json_array_size(nodes))
-		fprintf(out, "%-*s  %-5s  %-7s  %8s  %-*s  %8s  %5s  %7s\n", width, "NODE", "STATE", "ROLE", "LAG",
+		fprintf(out, "%-*s  %-5s  %-7s  %8s  %-*s  %8s  %5s  %10s\n", width, "NODE", "STATE", "ROLE", "LAG",
 			address_width, "ADDRESS", "REPLICAS", "LEADS", "STORED");
 	json_array_foreach(nodes, i, row)
 		node_show(row, width, address_width, out);

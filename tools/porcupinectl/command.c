@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/porcupinectl/command.h"
 
-#include <errno.h>
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-#include "porcupined/auth/password.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define AT(field) offsetof(struct given, field)
@@ -24,32 +17,36 @@ static const struct keel_option user_add_rows[] = {
 };
 static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
 static const struct keel_option user_import_rows[] = {
-	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain of user names without one." },
-	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME", "Scheme of passwords without one (default: CRYPT)." },
+	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for user names without a domain." },
+	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME",
+	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
 static const struct keel_option force_rows[] = {
-	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also remove its accounts, aliases and mail." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also delete the domain's accounts, aliases and mail." },
 };
 static const struct keel_option alias_rows[] = {
-	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect a user's mail." },
-	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain of names that have none." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect an account's mail." },
+	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for names without a domain." },
 };
 static const struct keel_option script_rows[] = {
-	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also make it the active script." },
+	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also activate the script." },
 };
 static const struct keel_option list_rows[] = {
 	{ "description", 0, KEEL_OPTION_STRING, AT(list.description), "TEXT", "The list's title, for List-Id." },
-	{ "post", 0, KEEL_OPTION_STRING, AT(list.post), "WHO", "members, anyone, moderators or nobody." },
-	{ "subscribe", 0, KEEL_OPTION_STRING, AT(list.subscribe), "WHO", "moderated, anyone or nobody." },
+	{ "post", 0, KEEL_OPTION_STRING, AT(list.post), "WHO",
+	  "Allowed authors: members, anyone, moderators or nobody." },
+	{ "subscribe", 0, KEEL_OPTION_STRING, AT(list.subscribe), "WHO",
+	  "Subscription by mail: moderated, anyone or nobody." },
 	{ "from", 0, KEEL_OPTION_STRING, AT(list.from), "list|author", "The address in the From field of posts." },
 	{ "rate", 0, KEEL_OPTION_STRING, AT(list.rate), "COUNT", "Posts per author and hour; 0 is no limit." },
-	{ "owner", 0, KEEL_OPTION_STRINGS, AT(list.owners), "ADDRESS", "An owner; may be repeated." },
+	{ "owner", 0, KEEL_OPTION_STRINGS, AT(list.owners), "ADDRESS", "Add an owner of the list; repeatable." },
 };
 static const struct keel_option role_rows[] = {
-	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE", "member (default), owner, moderator or poster." },
+	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE",
+	  "Role in the list: member (default), owner, moderator or poster." },
 };
 static const struct keel_option dkim_rows[] = {
-	{ "rotate", 0, KEEL_OPTION_FLAG, AT(rotate), NULL, "Make keys to replace the active ones." },
+	{ "rotate", 0, KEEL_OPTION_FLAG, AT(rotate), NULL, "Create keys to replace the active ones." },
 	{ "ed25519", 0, KEEL_OPTION_FLAG, AT(ed25519), NULL, "Add an Ed25519 key, for a second signature." },
 	{ "import", 0, KEEL_OPTION_STRING, AT(key_file), "FILE", "Add the private key in this PEM file." },
 	{ "selector", 0, KEEL_OPTION_STRING, AT(selector), "NAME", "Selector of the imported key." },
@@ -58,7 +55,8 @@ static const struct keel_option dkim_rows[] = {
 	{ "status", 0, KEEL_OPTION_FLAG, AT(status), NULL, "Show the keys and change nothing." },
 };
 static const struct keel_option compact_rows[] = {
-	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT", "Skip segments with less deleted data." },
+	{ "min-dead", 0, KEEL_OPTION_NUMBER, AT(min_dead), "PERCENT",
+	  "Skip segments with less than PERCENT deleted data." },
 };
 static const struct keel_option backup_rows[] = {
 	{ "verify", 0, KEEL_OPTION_FLAG, AT(verify), NULL, "Also check and repair the files already in DIR." },
@@ -77,10 +75,10 @@ static const struct keel_option trace_rows[] = {
 	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
 };
 static const struct keel_option drain_rows[] = {
-	{ "cancel", 0, KEEL_OPTION_FLAG, AT(cancel), NULL, "Let the node take its share again." },
+	{ "cancel", 0, KEEL_OPTION_FLAG, AT(cancel), NULL, "Stop draining, and place replicas on the node again." },
 };
 static const struct keel_option recover_rows[] = {
-	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Give up the other nodes." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the other nodes and their mail." },
 };
 #define ROW_TRANSFER                                                                                                   \
 	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },         \
@@ -89,7 +87,8 @@ static const struct keel_option transfer_rows[] = { ROW_TRANSFER };
 static const struct keel_option import_rows[] = {
 	ROW_TRANSFER,
 	{ "add", 0, KEEL_OPTION_STRING, AT(add), "new|missing|all", "Messages to add (default: new)." },
-	{ "uidl-format", 0, KEEL_OPTION_STRING, AT(uidl_format), "FORMAT", "Dovecot's pop3_uidl_format." },
+	{ "uidl-format", 0, KEEL_OPTION_STRING, AT(uidl_format), "FORMAT",
+	  "The pop3_uidl_format of the Dovecot source." },
 };
 
 static const struct keel_option global_rows[] = {
@@ -107,238 +106,246 @@ static const struct keel_options global_table = {
 	.rows = global_rows,
 	.n = KEEL_COUNT(global_rows),
 	.stop_at_first = true,
+	.manual_section = 1,
 };
 
 static const struct keel_option json_row = {
 	"json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the result as JSON."
 };
 
-static int set_address(json_t *request, const char *text)
-{
-	return json_object_set_new(request, "address", json_string(text)) ? -EINVAL : 0;
-}
-
-static int bad_utf8(struct keel_buffer *error, const char *text)
-{
-	keel_buffer_printf(error, "%s is not UTF-8", text);
-	return -EINVAL;
-}
-
-static int fill_address(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return set_address(request, operands[0]) ? bad_utf8(error, operands[0]) : 0;
-}
-
-static int fill_password(const struct given *given, json_t *request, struct keel_buffer *error)
-{
-	char password[PASSWORD_MAX];
-	bool made;
-	int ret;
-
-	if (given->generate + given->no_login + !!given->hash + !!given->password_file > 1) {
-		keel_buffer_puts(error, "--password-file, --generate, --hash and --no-login exclude each other");
-		return -EINVAL;
-	}
-	if (given->no_login)
-		return 0;
-	if (given->hash)
-		return json_object_set_new(request, "hash", json_string(given->hash)) ? bad_utf8(error, "the hash") : 0;
-	ret = secret_get(given, password, &made, error);
-	if (!ret && json_object_set_new(request, "password", json_string(password)))
-		ret = bad_utf8(error, "the password");
-	password_wipe(password, sizeof(password));
-	return ret;
-}
-
-static int fill_quota(const char *text, json_t *request, struct keel_buffer *error)
-{
-	uint64_t quota;
-
-	if (size_parse(text, &quota)) {
-		keel_buffer_printf(error, "%s is not a size (octets, or with k, M, G, T; or default)", text);
-		return -EINVAL;
-	}
-	return json_object_set_new(request, "quota", json_integer((json_int_t)quota)) ? -ENOMEM : 0;
-}
-
-static int fill_user_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = fill_address(given, operands, n, request, error);
-
-	if (!ret && given->quota)
-		ret = fill_quota(given->quota, request, error);
-	return ret ? ret : fill_password(given, request, error);
-}
-
-static int fill_passwd(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = fill_address(given, operands, n, request, error);
-
-	return ret ? ret : fill_password(given, request, error);
-}
-
-static int fill_quota_set(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = fill_address(given, operands, n, request, error);
-
-	return ret ? ret : fill_quota(operands[1], request, error);
-}
-
-static int fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (n && json_object_set_new(request, "domain", json_string(operands[0])))
-		return bad_utf8(error, operands[0]);
-	if (given->force)
-		json_object_set_new(request, "force", json_true());
-	return 0;
-}
-
-/* An entry's number, "all", or a domain. */
-static int fill_entries(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	char *end;
-	unsigned long long entry;
-
-	if (!n)
-		return 0;
-	errno = 0;
-	entry = strtoull(operands[0], &end, 10);
-	if (!*end && !errno && operands[0][0] != '-')
-		return json_object_set_new(request, "entry", json_integer((json_int_t)entry)) ? -ENOMEM : 0;
-	if (!strcmp(operands[0], "all"))
-		return json_object_set_new(request, "all", json_true()) ? -ENOMEM : 0;
-	return fill_domain(given, operands, n, request, error);
-}
-
-static int fill_compact(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return json_object_set_new(request, "min_dead", json_integer((json_int_t)given->min_dead)) ? -ENOMEM : 0;
-}
-
-int set_path(json_t *request, const char *given, struct keel_buffer *error)
-{
-	char here[PATH_MAX], path[2 * PATH_MAX];
-
-	if (!*given) {
-		keel_buffer_puts(error, "the path is empty");
-		return -EINVAL;
-	}
-	/* the daemon's directory is another one */
-	if (given[0] == '/' || !getcwd(here, sizeof(here)))
-		here[0] = '\0';
-	if (snprintf(path, sizeof(path), "%s%s%s", here, *here ? "/" : "", given) >= (int)sizeof(path))
-		return -ENAMETOOLONG;
-	return json_object_set_new(request, "path", json_string(path)) ? bad_utf8(error, path) : 0;
-}
-
-static int fill_backup(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->verify)
-		json_object_set_new(request, "verify", json_true());
-	if (given->force)
-		json_object_set_new(request, "force", json_true());
-	return set_path(request, operands[0], error);
-}
-
-static int set_optional(json_t *request, const char *name, const char *text, struct keel_buffer *error)
-{
-	return text && json_object_set_new(request, name, json_string(text)) ? bad_utf8(error, text) : 0;
-}
-
-static int fill_user_import(const struct given *given, char **operands, int n, json_t *request,
-			    struct keel_buffer *error)
-{
-	int ret = set_path(request, operands[0], error);
-
-	if (!ret)
-		ret = set_optional(request, "domain", given->domain, error);
-	return ret ? ret : set_optional(request, "scheme", given->scheme, error);
-}
-
-static int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = fill_address(given, operands, n, request, error);
-
-	if (!ret)
-		ret = set_path(request, operands[1], error);
-	if (ret)
-		return ret;
-	ret = set_optional(request, "format", given->format ? given->format : "maildir", error);
-	if (!ret)
-		ret = set_optional(request, "mailbox", given->mailbox, error);
-	if (!ret)
-		ret = set_optional(request, "add", given->add, error);
-	return ret ? ret : set_optional(request, "uidl_format", given->uidl_format, error);
-}
-
-static int fill_level(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return n && json_object_set_new(request, "level", json_string(operands[0])) ? bad_utf8(error, operands[0]) : 0;
-}
-
 /* clang-format off */
 static const struct command rows[] = {
-	{ { "status", "", "Show the state of the node.", NULL, 0, 0, 0 }, "status", NULL, show_status, false },
-	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1 }, "user.add", fill_user_add, show_added, true },
-	{ { "user import", "FILE", "Create accounts from Dovecot.", user_import_rows, KEEL_COUNT(user_import_rows), 1, 1 }, "user.import", fill_user_import, show_user_import, true },
-	{ { "user list", "[DOMAIN]", "List accounts.", NULL, 0, 0, 1 }, "user.list", fill_domain, show_users, true },
-	{ { "user remove", "ADDRESS", "Remove an account and its mail.", NULL, 0, 1, 1 }, "user.remove", fill_address, show_removed, true },
-	{ { "user passwd", "ADDRESS", "Set an account's password.", user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1 }, "user.passwd", fill_passwd, NULL, true },
-	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2 }, "quota.set", fill_quota_set, NULL, true },
-	{ { "domain add", "DOMAIN", "Add a local domain.", NULL, 0, 1, 1 }, "domain.add", fill_domain, show_added, true },
-	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 }, "domain.list", NULL, show_domains, true },
-	{ { "domain dkim", "DOMAIN", "Make and rotate DKIM keys.", dkim_rows, KEEL_COUNT(dkim_rows), 1, 1 }, "domain.dkim", dkim_fill, dkim_show, true },
-	{ { "domain dns", "DOMAIN", "Print the DNS records to publish.", NULL, 0, 1, 1 }, "domain.dns", fill_domain, show_records, false },
-	{ { "domain remove", "DOMAIN", "Remove a local domain.", force_rows, KEEL_COUNT(force_rows), 1, 1 }, "domain.remove", fill_domain, show_removed, true },
-	{ { "alias add", "ADDRESS TARGET...", "Create an alias.", alias_rows, 1, 2, -1 }, "alias.add", alias_fill_add, alias_show, true },
-	{ { "alias import", "FILE", "Import an aliases or virtual file.", alias_rows, KEEL_COUNT(alias_rows), 1, 1 }, "alias.import", alias_fill_import, alias_show, true },
-	{ { "alias list", "[DOMAIN]", "List aliases.", NULL, 0, 0, 1 }, "alias.list", fill_domain, show_aliases, true },
-	{ { "alias remove", "ADDRESS", "Remove an alias.", NULL, 0, 1, 1 }, "alias.remove", fill_address, show_removed, true },
-	{ { "list create", "LIST", "Create a mailing list.", list_rows, KEEL_COUNT(list_rows), 1, 1 }, "list.create", list_fill, show_added, true },
-	{ { "list set", "LIST", "Change a list's options.", list_rows, KEEL_COUNT(list_rows) - 1, 1, 1 }, "list.set", list_fill, NULL, true },
-	{ { "list show", "LIST", "Show a list's options.", NULL, 0, 1, 1 }, "list.show", list_fill, list_show, true },
-	{ { "list list", "[DOMAIN]", "List mailing lists.", NULL, 0, 0, 1 }, "list.list", fill_domain, list_show_all, true },
-	{ { "list remove", "LIST", "Remove a mailing list.", NULL, 0, 1, 1 }, "list.remove", list_fill, show_removed, true },
-	{ { "list members add", "LIST ADDRESS...", "Add or resume members.", role_rows, 1, 2, -1 }, "list.members.add", list_fill_members, list_show_counts, true },
-	{ { "list members import", "LIST FILE", "Add the addresses in a file.", role_rows, 1, 2, 2 }, "list.members.import", list_fill_import, list_show_counts, true },
-	{ { "list members list", "LIST", "List members.", role_rows, 1, 1, 1 }, "list.members.list", list_fill, list_show_members, true },
-	{ { "list members remove", "LIST ADDRESS...", "Remove members.", role_rows, 1, 2, -1 }, "list.members.remove", list_fill_members, list_show_counts, true },
-	{ { "list held", "LIST [ID]", "List held messages, or print one.", NULL, 0, 1, 2 }, "list.held.list", list_fill_held, list_show_held, true },
-	{ { "list approve", "LIST ID...", "Approve held messages.", NULL, 0, 2, -1 }, "list.approve", list_fill_decide, list_show_counts, true },
-	{ { "list reject", "LIST ID...", "Reject held messages.", NULL, 0, 2, -1 }, "list.reject", list_fill_decide, list_show_counts, true },
-	{ { "sieve put", "ADDRESS NAME [FILE]", "Check and store a Sieve script.", script_rows, KEEL_COUNT(script_rows), 2, 3 }, "sieve.put", script_fill_put, NULL, true },
-	{ { "sieve get", "ADDRESS [NAME]", "Print a Sieve script.", NULL, 0, 1, 2 }, "sieve.get", script_fill_name, script_show, true },
-	{ { "sieve list", "ADDRESS", "List an account's scripts.", NULL, 0, 1, 1 }, "sieve.list", script_fill_name, script_show_list, true },
-	{ { "sieve activate", "ADDRESS NAME", "Run a script on new mail.", NULL, 0, 2, 2 }, "sieve.activate", script_fill_name, NULL, true },
-	{ { "sieve deactivate", "ADDRESS", "Run no script on new mail.", NULL, 0, 1, 1 }, "sieve.deactivate", script_fill_name, NULL, true },
-	{ { "sieve remove", "ADDRESS NAME", "Remove an inactive script.", NULL, 0, 2, 2 }, "sieve.remove", script_fill_name, NULL, true },
-	{ { "sieve import", "ADDRESS HOME", "Import Dovecot's scripts.", NULL, 0, 2, 2 }, "sieve.import", script_fill_import, script_show_import, true },
-	{ { "sieve test", "SCRIPT MESSAGE", "Show what a script would do.", sieve_test_rows, KEEL_COUNT(sieve_test_rows), 2, 2 }, NULL, sieve_test_fill, sieve_test_show, true },
-	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1 }, "queue.list", fill_domain, show_queue, true },
-	{ { "queue show", "ENTRY", "Show a queue entry.", NULL, 0, 1, 1 }, "queue.show", fill_entries, show_entry, true },
-	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now.", NULL, 0, 1, 1 }, "queue.retry", fill_entries, show_changed, true },
-	{ { "queue hold", "ENTRY|DOMAIN|all", "Hold queued mail.", NULL, 0, 1, 1 }, "queue.hold", fill_entries, show_changed, true },
-	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail.", NULL, 0, 1, 1 }, "queue.remove", fill_entries, show_changed, true },
-	{ { "trace", "ADDRESS|MESSAGE-ID", "Show what happened to mail.", trace_rows, KEEL_COUNT(trace_rows), 1, 1 }, "trace", trace_fill, trace_show, false },
-	{ { "scrub", "", "Verify all stored data.", NULL, 0, 0, 0 }, "scrub", NULL, show_scrub, true },
-	{ { "compact", "", "Reclaim space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 }, "compact", fill_compact, show_compact, true },
-	{ { "backup", "DIR", "Create or update a backup.", backup_rows, KEEL_COUNT(backup_rows), 1, 1 }, "backup", fill_backup, show_backup, true },
-	{ { "restore", "DIR", "Replace the store with a backup.", restore_rows, KEEL_COUNT(restore_rows), 1, 1 }, "restore", fill_backup, show_restore, true },
-	{ { "accept-loss", "", "Give up missing segments.", NULL, 0, 0, 0 }, "accept_loss", NULL, show_loss, true },
-	{ { "export", "ADDRESS PATH", "Export an account's mail.", transfer_rows, KEEL_COUNT(transfer_rows), 2, 2 }, "export", fill_transfer, show_transfer, true },
-	{ { "import", "ADDRESS PATH", "Import mail into an account.", import_rows, KEEL_COUNT(import_rows), 2, 2 }, "import", fill_transfer, show_transfer, true },
-	{ { "cluster init", "", "Make this node a cluster of one.", NULL, 0, 0, 0 }, "cluster.init", NULL, cluster_show_status, false, true },
-	{ { "cluster token", "", "Create a token for joining.", token_rows, KEEL_COUNT(token_rows), 0, 0 }, "cluster.token", cluster_fill_token, cluster_show_token, false },
-	{ { "cluster join", "ADDRESS TOKEN", "Join a cluster.", NULL, 0, 2, 2 }, "cluster.join", cluster_fill_join, cluster_show_status, false, true },
-	{ { "cluster status", "", "Show the health of the cluster.", NULL, 0, 0, 0 }, "cluster.status", NULL, cluster_show_status, false },
-	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1 }, "cluster.drain", cluster_fill_drain, NULL, false },
-	{ { "cluster remove", "NODE", "Remove a node from the cluster.", NULL, 0, 1, 1 }, "cluster.remove", cluster_fill_remove, NULL, false },
-	{ { "cluster recover", "", "Continue without a majority.", recover_rows, KEEL_COUNT(recover_rows), 0, 0 }, "cluster.recover", fill_domain, cluster_show_status, false, true },
-	{ { "dashboard password", "", "Set a new dashboard password.", NULL, 0, 0, 0 }, "dashboard.password", NULL, show_password, false },
-	{ { "metrics", "", "Print Prometheus metrics.", NULL, 0, 0, 0 }, "metrics", NULL, show_metrics, false },
-	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1 }, "log_level", fill_level, show_level, false },
-	{ { "reload", "", "Reload settings and certificate.", NULL, 0, 0, 0 }, "reload", NULL, NULL, false },
-	{ { "stop", "", "Stop the node.", NULL, 0, 0, 0 }, "stop", NULL, NULL, false },
+	{ { "status", "", "Show the node's ports, sessions and store.", NULL, 0, 0, 0,
+	    .heading = "Node" },
+	  "status", NULL, show_status, false },
+	{ { "metrics", "", "Print the node's Prometheus metrics.", NULL, 0, 0, 0 },
+	  "metrics", NULL, show_metrics, false },
+	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1,
+	    .details = "LEVEL is error, warning, notice, info or debug, and lasts until the next reload." },
+	  "log_level", fill_level, show_level, false },
+	{ { "reload", "", "Reload the settings and the TLS certificate.", NULL, 0, 0, 0 },
+	  "reload", NULL, NULL, false },
+	{ { "stop", "", "Stop the node and wait until it has exited.", NULL, 0, 0, 0 },
+	  "stop", NULL, NULL, false },
+	{ { "dashboard password", "", "Generate and print a new dashboard password.", NULL, 0, 0, 0,
+	    .details = "The new password applies to this node, and closes the dashboard's sessions." },
+	  "dashboard.password", NULL, show_password, false },
+
+	{ { "cluster init", "", "Create a cluster from this node and its mail.", NULL, 0, 0, 0,
+	    .heading = "Cluster",
+	    .details = "The node needs the setting cluster.listen. It closes its sessions once." },
+	  "cluster.init", NULL, cluster_show_status, false, true },
+	{ { "cluster token", "", "Create a token that lets one node join.", token_rows, KEEL_COUNT(token_rows), 0, 0 },
+	  "cluster.token", cluster_fill_token, cluster_show_token, false },
+	{ { "cluster join", "ADDRESS TOKEN", "Add this empty node to a cluster.", NULL, 0, 2, 2,
+	    .details = "ADDRESS is the HOST:PORT of any node of the cluster, and TOKEN is the output of "
+	               "'porcupinectl cluster token' there. This node must have no mail, and no account but "
+	               "postmasters.",
+	    .example = "porcupinectl cluster join mail1.example.org:7025 TOKEN" },
+	  "cluster.join", cluster_fill_join, cluster_show_status, false, true },
+	{ { "cluster status", "", "Show the health of nodes and shards.", NULL, 0, 0, 0 },
+	  "cluster.status", NULL, cluster_show_status, false },
+	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1,
+	    .details = "The command returns at once; 'porcupinectl cluster status' shows the node as drained when "
+	               "it is empty. The node keeps serving clients." },
+	  "cluster.drain", cluster_fill_drain, NULL, false },
+	{ { "cluster remove", "NODE", "Remove another node from the cluster.", NULL, 0, 1, 1,
+	    .details = "The cluster needs a majority before and after. The command returns when other nodes have "
+	               "taken over the node's shards." },
+	  "cluster.remove", cluster_fill_remove, NULL, false },
+	{ { "cluster recover", "", "Continue without a majority; can lose mail.",
+	    recover_rows, KEEL_COUNT(recover_rows), 0, 0,
+	    .details = "This node becomes a new cluster of one. Acknowledged mail and other changes that only the "
+	               "other nodes have are lost. Every mailbox gets a new UIDVALIDITY, so IMAP clients download "
+	               "their mail again.\n\n"
+	               "Use it only if the other nodes are permanently lost, and never start them with their old "
+	               "stores. A cluster with several shards needs a backup and a restore instead." },
+	  "cluster.recover", fill_domain, cluster_show_status, false, true },
+
+	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1,
+	    .heading = "Accounts",
+	    .details = "The domain of ADDRESS must be local. Without a password option, the command prompts for the "
+	               "password, or reads it from standard input.",
+	    .example = "porcupinectl user add --generate --quota=2G anna@example.org" },
+	  "user.add", fill_user_add, show_added, true },
+	{ { "user import", "FILE", "Create accounts from a Dovecot passwd-file.",
+	    user_import_rows, KEEL_COUNT(user_import_rows), 1, 1,
+	    .details = "If a line has an error, no account is created. Existing accounts are kept." },
+	  "user.import", fill_user_import, show_user_import, true },
+	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.", NULL, 0, 0, 1 },
+	  "user.list", fill_domain, show_users, true },
+	{ { "user remove", "ADDRESS", "Delete an account and all its mail.", NULL, 0, 1, 1,
+	    .details = "The mail is permanently lost; 'porcupinectl export' saves it first." },
+	  "user.remove", fill_address, show_removed, true },
+	{ { "user passwd", "ADDRESS", "Set an account's password.",
+	    user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1,
+	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
+	               "input. The account's sessions are closed." },
+	  "user.passwd", fill_passwd, NULL, true },
+	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
+	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), or "
+	               "'default'.",
+	    .example = "porcupinectl quota set anna@example.org 2G" },
+	  "quota.set", fill_quota_set, NULL, true },
+
+	{ { "domain add", "DOMAIN", "Add a local domain and its postmaster account.", NULL, 0, 1, 1,
+	    .heading = "Domains" },
+	  "domain.add", fill_domain, show_added, true },
+	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 },
+	  "domain.list", NULL, show_domains, true },
+	{ { "domain dkim", "DOMAIN", "Create, rotate or show a domain's DKIM keys.",
+	    dkim_rows, KEEL_COUNT(dkim_rows), 1, 1,
+	    .details = "A domain without a key gets an RSA-2048 key, which signs once DNS has its record. A pending "
+	               "key that is retired is lost." },
+	  "domain.dkim", dkim_fill, dkim_show, true },
+	{ { "domain dns", "DOMAIN", "Print the DNS records that a domain needs.", NULL, 0, 1, 1 },
+	  "domain.dns", fill_domain, show_records, false },
+	{ { "domain remove", "DOMAIN", "Delete a local domain and its DKIM keys.",
+	    force_rows, KEEL_COUNT(force_rows), 1, 1,
+	    .details = "The keys are permanently lost. With --force, so are the domain's accounts, aliases and mail." },
+	  "domain.remove", fill_domain, show_removed, true },
+
+	{ { "alias add", "ADDRESS TARGET...", "Forward an address to one or more targets.", alias_rows, 1, 2, -1,
+	    .heading = "Aliases",
+	    .details = "A TARGET is an account, another alias, an address in another domain, or /dev/null. The "
+	               "ADDRESS @DOMAIN is the domain's catch-all. With --force, the targets of an existing alias "
+	               "are lost.",
+	    .example = "porcupinectl alias add info@example.org anna@example.org ben@example.org" },
+	  "alias.add", alias_fill_add, alias_show, true },
+	{ { "alias import", "FILE", "Import an aliases(5) or virtual(5) file.",
+	    alias_rows, KEEL_COUNT(alias_rows), 1, 1,
+	    .details = "FILE may be '-' for standard input. With --force, the targets of existing aliases that FILE "
+	               "also defines are lost." },
+	  "alias.import", alias_fill_import, alias_show, true },
+	{ { "alias list", "[DOMAIN]", "List aliases and their targets.", NULL, 0, 0, 1 },
+	  "alias.list", fill_domain, show_aliases, true },
+	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
+	  "alias.remove", fill_address, show_removed, true },
+
+	{ { "sieve put", "ADDRESS NAME [FILE]", "Validate and store a Sieve script.",
+	    script_rows, KEEL_COUNT(script_rows), 2, 3,
+	    .heading = "Sieve scripts",
+	    .details = "Without FILE, the script is read from standard input. An existing script of the same name "
+	               "is lost.",
+	    .example = "porcupinectl sieve put --activate anna@example.org main filter.sieve" },
+	  "sieve.put", script_fill_put, NULL, true },
+	{ { "sieve get", "ADDRESS [NAME]", "Print a named or the active Sieve script.", NULL, 0, 1, 2 },
+	  "sieve.get", script_fill_name, script_show, true },
+	{ { "sieve list", "ADDRESS", "List an account's Sieve scripts.", NULL, 0, 1, 1 },
+	  "sieve.list", script_fill_name, script_show_list, true },
+	{ { "sieve activate", "ADDRESS NAME", "Select the Sieve script that filters new mail.", NULL, 0, 2, 2 },
+	  "sieve.activate", script_fill_name, NULL, true },
+	{ { "sieve deactivate", "ADDRESS", "Stop filtering an account's new mail.", NULL, 0, 1, 1 },
+	  "sieve.deactivate", script_fill_name, NULL, true },
+	{ { "sieve remove", "ADDRESS NAME", "Delete an inactive Sieve script.", NULL, 0, 2, 2,
+	    .details = "The script is permanently lost; 'porcupinectl sieve get' prints it first." },
+	  "sieve.remove", script_fill_name, NULL, true },
+	{ { "sieve import", "ADDRESS HOME", "Import an account's scripts from Dovecot.", NULL, 0, 2, 2,
+	    .details = "HOME is the account's home directory in Dovecot. Import the mail first, so that mailbox "
+	               "names in the scripts can be adapted." },
+	  "sieve.import", script_fill_import, script_show_import, true },
+	{ { "sieve test", "SCRIPT MESSAGE", "Show a Sieve script's actions on a message.",
+	    sieve_test_rows, KEEL_COUNT(sieve_test_rows), 2, 2,
+	    .details = "SCRIPT and MESSAGE are files. No node is needed, and nothing is stored or sent." },
+	  NULL, sieve_test_fill, sieve_test_show, true },
+
+	{ { "list create", "LIST", "Create a mailing list.", list_rows, KEEL_COUNT(list_rows), 1, 1,
+	    .heading = "Mailing lists",
+	    .details = "LIST is the list's address.",
+	    .example = "porcupinectl list create --owner=anna@example.org team@example.org" },
+	  "list.create", list_fill, show_added, true },
+	{ { "list set", "LIST", "Change a mailing list's options.", list_rows, KEEL_COUNT(list_rows) - 1, 1, 1 },
+	  "list.set", list_fill, NULL, true },
+	{ { "list show", "LIST", "Show a mailing list's options and owners.", NULL, 0, 1, 1 },
+	  "list.show", list_fill, list_show, true },
+	{ { "list list", "[DOMAIN]", "List mailing lists.", NULL, 0, 0, 1 },
+	  "list.list", fill_domain, list_show_all, true },
+	{ { "list remove", "LIST", "Delete a list, its members and held messages.", NULL, 0, 1, 1,
+	    .details = "The member list and the held messages are permanently lost." },
+	  "list.remove", list_fill, show_removed, true },
+	{ { "list members add", "LIST ADDRESS...", "Add list members, or resume suspended ones.", role_rows, 1, 2, -1 },
+	  "list.members.add", list_fill_members, list_show_counts, true },
+	{ { "list members import", "LIST FILE", "Add the addresses in a file to a list.", role_rows, 1, 2, 2,
+	    .details = "FILE has addresses separated by line ends, commas or semicolons, or is a CSV or TSV file "
+	               "with a heading. Either all are added or none." },
+	  "list.members.import", list_fill_import, list_show_counts, true },
+	{ { "list members list", "LIST", "List the members of a mailing list.", role_rows, 1, 1, 1 },
+	  "list.members.list", list_fill, list_show_members, true },
+	{ { "list members remove", "LIST ADDRESS...", "Remove members from a mailing list.", role_rows, 1, 2, -1 },
+	  "list.members.remove", list_fill_members, list_show_counts, true },
+	{ { "list held", "LIST [ID]", "List held messages, or print the one with ID.", NULL, 0, 1, 2,
+	    .details = "Messages are held for a moderator to approve or reject." },
+	  "list.held.list", list_fill_held, list_show_held, true },
+	{ { "list approve", "LIST ID...", "Approve held posts or subscriptions.", NULL, 0, 2, -1 },
+	  "list.approve", list_fill_decide, list_show_counts, true },
+	{ { "list reject", "LIST ID...", "Reject and delete held posts or subscriptions.", NULL, 0, 2, -1,
+	    .details = "The held messages are permanently lost. An author who is a member or a confirmed subscriber "
+	               "is notified." },
+	  "list.reject", list_fill_decide, list_show_counts, true },
+
+	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1,
+	    .heading = "Outbound queue",
+	    .details = "Each recipient has one entry, whose number is the ENTRY of the other commands." },
+	  "queue.list", fill_domain, show_queue, true },
+	{ { "queue show", "ENTRY", "Show a queue entry and its message header.", NULL, 0, 1, 1 },
+	  "queue.show", fill_entries, show_entry, true },
+	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now, held mail included.", NULL, 0, 1, 1 },
+	  "queue.retry", fill_entries, show_changed, true },
+	{ { "queue hold", "ENTRY|DOMAIN|all", "Suspend delivery of queued mail until a retry.", NULL, 0, 1, 1 },
+	  "queue.hold", fill_entries, show_changed, true },
+	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail without a bounce.", NULL, 0, 1, 1,
+	    .details = "The mail is permanently lost, and its sender is not notified." },
+	  "queue.remove", fill_entries, show_changed, true },
+
+	{ { "trace", "ADDRESS|@DOMAIN|MESSAGE-ID|IP", "Show deliveries, refusals and bounces.",
+	    trace_rows, KEEL_COUNT(trace_rows), 1, 1,
+	    .heading = "Tracing",
+	    .details = "The argument is a sender's or recipient's address, @DOMAIN, a Message-ID, the id in the "
+	               "reply to DATA, or a client's IP address. All nodes are searched.",
+	    .example = "porcupinectl trace anna@example.org\n"
+	               "porcupinectl trace @example.org\n"
+	               "porcupinectl trace 192.0.2.7" },
+	  "trace", trace_fill, trace_show, false },
+
+	{ { "scrub", "", "Verify the checksums and index of the store.", NULL, 0, 0, 0,
+	    .heading = "Store maintenance",
+	    .details = "The exit status is 4 if the store is damaged." },
+	  "scrub", NULL, show_scrub, true },
+	{ { "compact", "", "Reclaim the disk space of deleted mail.", compact_rows, KEEL_COUNT(compact_rows), 0, 0 },
+	  "compact", fill_compact, show_compact, true },
+	{ { "accept-loss", "", "Abandon missing segments; their mail is lost.", NULL, 0, 0, 0,
+	    .details = "A store with a missing segment is read-only, so that putting the file back restores "
+	               "everything. This command is irreversible: the mail in those segments is lost, their changes "
+	               "to accounts and passwords are undone, and every mailbox gets a new UIDVALIDITY. It takes "
+	               "effect at the node's next start." },
+	  "accept_loss", NULL, show_loss, true },
+
+	{ { "backup", "DIR", "Create a backup, or replace the one in DIR.",
+	    backup_rows, KEEL_COUNT(backup_rows), 1, 1,
+	    .heading = "Backup and restore",
+	    .details = "An earlier backup in DIR is lost once the new one is complete, so keep older generations in "
+	               "other directories. The node keeps serving clients." },
+	  "backup", fill_backup, show_backup, true },
+	{ { "restore", "DIR", "Replace all mail and accounts with a backup.",
+	    restore_rows, KEEL_COUNT(restore_rows), 1, 1,
+	    .details = "Mail and other changes since the backup are lost; the previous store is kept in "
+	               "replaced-TIME inside the store's directory. Every mailbox gets a new UIDVALIDITY, and mail "
+	               "that was queued in the backup is sent again. A running node switches to the restored store "
+	               "at its next start.",
+	    .example = "porcupinectl --store /var/lib/porcupine/store restore /var/backups/porcupine" },
+	  "restore", fill_backup, show_restore, true },
+
+	{ { "export", "ADDRESS PATH", "Export an account's mail as Maildir or mbox.",
+	    transfer_rows, KEEL_COUNT(transfer_rows), 2, 2,
+	    .heading = "Import and export",
+	    .details = "PATH must not exist. A Maildir gets all mailboxes; an mbox file gets one, by default INBOX.",
+	    .example = "porcupinectl export anna@example.org sent.mbox --format=mbox --mailbox=Sent" },
+	  "export", fill_transfer, show_transfer, true },
+	{ { "import", "ADDRESS PATH", "Import a Maildir or mbox into an account.",
+	    import_rows, KEEL_COUNT(import_rows), 2, 2,
+	    .details = "An import that failed or was interrupted can be repeated.",
+	    .example = "porcupinectl import anna@example.org Maildir" },
+	  "import", fill_transfer, show_transfer, true },
 };
 /* clang-format on */
 

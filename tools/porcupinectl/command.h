@@ -63,8 +63,21 @@ struct command {
 };
 
 extern const struct keel_subcommands commands; /* of struct command */
+
+/* request.c */
 /* Sets the member "path" to an absolute path. Returns 0, or -errno with error. */
 int set_path(json_t *request, const char *given, struct keel_buffer *error);
+int fill_address(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_user_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_passwd(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_quota_set(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_entries(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_compact(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_backup(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_user_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int fill_level(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 
 /* show.c */
 /* A text member of an object, or "". */
@@ -161,7 +174,7 @@ int secret_get(const struct given *given, char *out, bool *made, struct keel_buf
 
 /* size.c: "1048576", "1M", "2G", "none" or "default" (0). 0 or -EINVAL. */
 int size_parse(const char *text, uint64_t *out);
-/* "4.6M" into out, which is returned. */
+/* "4.6 MiB" or "512 B" into out, which is returned. */
 const char *size_show(uint64_t octets, char out[24]);
 
 #define EXIT_DAMAGE 4

@@ -44,7 +44,7 @@ static const char *options_check(const struct given *given)
 	const bool generates = given->rotate || given->ed25519;
 
 	if (!given->key_file != !given->selector)
-		return "--import and --selector need each other";
+		return "--import and --selector must be used together";
 	if (given->key_file && generates)
 		return "--import excludes --rotate and --ed25519";
 	if ((given->status || given->retire) &&
@@ -105,7 +105,7 @@ static void key_advise(json_t *key, FILE *out)
 	if (!strcmp(dns, "published"))
 		return;
 	if (!strcmp(dns, "unanswered"))
-		fputs("; DNS gave no answer: check queue.dns\n", out);
+		fputs("; the DNS query failed: check queue.dns\n", out);
 	if (!strcmp(dns, "different") || !strcmp(dns, "several"))
 		fprintf(out, "; DNS has %s under this name\n", *dns == 'd' ? "another record" : "several records");
 	fputs(pending ? "; publish this record; the key signs once DNS shows it\n"

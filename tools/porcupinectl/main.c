@@ -96,7 +96,7 @@ static int await_end(pid_t pid)
 			return 0;
 		usleep(50000);
 	}
-	return complain("the node has not ended yet", 1);
+	return complain("timed out waiting for the node to exit; it is still stopping", 1);
 }
 
 static int ask_daemon(const struct global *global, json_t *request, json_t **answer)
@@ -116,7 +116,7 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 	fprintf(stderr, "porcupinectl: no answer from %s: %s%s\n", path, strerror(-ret),
 		ret == -ENOENT || ret == -ECONNREFUSED
 			? " (is porcupined running? --socket names another node, --store works without one)"
-		: ret == -EACCES || ret == -ECONNRESET ? " (only root, the node's user and control.group may ask)"
+		: ret == -EACCES || ret == -ECONNRESET ? " (only root, the node's user and control.group have access)"
 						       : "");
 	return EXIT_UNREACHED;
 }
@@ -137,7 +137,7 @@ static int membership_await(const struct global *global, json_t **answer)
 		progress = cluster_progress(*answer);
 		if (!status && (progress < 0 || poll % MEMBER_POLLS_PER_NOTE == 0))
 			fprintf(stderr, "porcupinectl: %s: %s\n",
-				progress ? "the node does not serve; see its log"
+				progress ? "the node is not serving; see its log"
 					 : "waiting (the other nodes must reach cluster.address)",
 				summary ? summary : "it is stopping");
 	}
@@ -190,7 +190,7 @@ static int ask_store(const struct global *global, const struct command *command,
 
 	keel_buffer_init(&error, 0);
 	if (!command->offline || !verb)
-		return complain("this command asks a running node: it does not work with --store", EXIT_USAGE);
+		return complain("this command needs a running node; omit --store", EXIT_USAGE);
 	/* a store is closed in order also when its owner has had enough */
 	signal(SIGINT, on_interrupt);
 	signal(SIGTERM, on_interrupt);

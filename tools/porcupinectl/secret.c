@@ -24,7 +24,7 @@ static int read_line(FILE *file, char *out, struct keel_buffer *error)
 
 	while ((c = getc(file)) != EOF && c != '\n' && c != '\r') {
 		if (n == PASSWORD_MAX - 2) {
-			keel_buffer_printf(error, "the password is longer than %d octets", PASSWORD_MAX - 2);
+			keel_buffer_printf(error, "the password is longer than %d bytes", PASSWORD_MAX - 2);
 			return -EINVAL;
 		}
 		out[n++] = (char)c;
@@ -66,7 +66,7 @@ int secret_get(const struct given *given, char *out, bool *made, struct keel_buf
 		*made = true;
 		ret = password_generate(out);
 		if (ret)
-			keel_buffer_printf(error, "no randomness: %s", strerror(-ret));
+			keel_buffer_printf(error, "cannot generate a password: %s", strerror(-ret));
 		return ret;
 	}
 	if (given->password_file && strcmp(given->password_file, "-")) {

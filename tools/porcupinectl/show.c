@@ -34,9 +34,9 @@ int show_status(json_t *answer, FILE *out)
 	fprintf(out, "ports     ");
 	json_object_foreach(ports, name, port)
 		fprintf(out, " %s %lld", name, (long long)json_integer_value(port));
-	fprintf(out, "\nsessions   %llu now, %llu messages received, %llu retrieved\n", N("sessions"), N("received"),
+	fprintf(out, "\nsessions   %llu open, %llu messages received, %llu retrieved\n", N("sessions"), N("received"),
 		N("retrieved"));
-	fprintf(out, "store      %s, %llu messages of %llu accounts, %llu segments of %s octets (%s live)\n",
+	fprintf(out, "store      %s, %llu messages of %llu accounts, %llu segments of %s (%s live)\n",
 		text_of(store, "state"), (unsigned long long)number_of(store, "messages"),
 		(unsigned long long)number_of(store, "accounts"), (unsigned long long)number_of(store, "segments"),
 		size_show(octets, a), size_show(live, b));
@@ -68,7 +68,7 @@ int show_users(json_t *answer, FILE *out)
 	char a[24], b[24];
 
 	json_array_foreach(json_object_get(answer, "users"), i, user)
-		fprintf(out, "%-40s %8llu messages %8s of %-8s%s\n", text_of(user, "address"),
+		fprintf(out, "%-40s %8llu messages %10s of %-10s%s\n", text_of(user, "address"),
 			(unsigned long long)number_of(user, "messages"), size_show(number_of(user, "octets"), a),
 			number_of(user, "quota") ? size_show(number_of(user, "quota"), b) : "default",
 			json_is_true(json_object_get(user, "login")) ? "" : " no login");
@@ -157,9 +157,9 @@ static void show_state(json_t *entry, FILE *out)
 	else if (json_object_get(entry, "next_try"))
 		fprintf(out, "next try in %s", show_time(number_of(entry, "next_try") + 59, a));
 	else
-		fprintf(out, "waits");
+		fprintf(out, "waiting");
 	if (number_of(entry, "tries"))
-		fprintf(out, ", %llu tried: %s", (unsigned long long)number_of(entry, "tries"),
+		fprintf(out, ", attempt %llu: %s", (unsigned long long)number_of(entry, "tries"),
 			text_of(entry, "last_answer"));
 	fputc('\n', out);
 }
@@ -196,8 +196,8 @@ int show_entry(json_t *answer, FILE *out)
 	const char *header = text_of(answer, "header");
 	char a[32], b[24];
 
-	fprintf(out, "entry     %llu\nfrom      %s\nto        %s\nage       %s\nsize      %s octets\nstate     ",
-		N("entry"), *text_of(answer, "from") ? text_of(answer, "from") : "<>", text_of(answer, "to"),
+	fprintf(out, "entry     %llu\nfrom      %s\nto        %s\nage       %s\nsize      %s\nstate     ", N("entry"),
+		*text_of(answer, "from") ? text_of(answer, "from") : "<>", text_of(answer, "to"),
 		show_time(age_of(answer), a), size_show(N("size"), b));
 	show_state(answer, out);
 	fputc('\n', out);
@@ -236,8 +236,7 @@ int show_scrub(json_t *answer, FILE *out)
 
 	json_array_foreach(json_object_get(answer, "findings"), i, finding)
 		fprintf(out, "%s\n", json_string_value(finding));
-	fprintf(out,
-		"%llu segments, %llu records, %s octets: %llu bad records, %llu missing bodies, %llu index errors\n",
+	fprintf(out, "%llu segments, %llu records, %s: %llu bad records, %llu missing bodies, %llu index errors\n",
 		N("segments"), N("records"), size_show(number_of(answer, "octets"), a), N("bad_records"), N("missing"),
 		N("index_errors"));
 	if (member)
@@ -282,8 +281,8 @@ int show_backup(json_t *answer, FILE *out)
 			text_of(answer, "path"));
 		return EXIT_DAMAGE;
 	}
-	fprintf(out, "%s: %llu segments, %s bytes; copied %llu segments, %s bytes\n", text_of(answer, "path"),
-		N("segments"), size_show(N("bytes"), a), N("copied_segments"), size_show(N("copied_bytes"), b));
+	fprintf(out, "%s: %llu segments, %s; copied %llu segments, %s\n", text_of(answer, "path"), N("segments"),
+		size_show(N("bytes"), a), N("copied_segments"), size_show(N("copied_bytes"), b));
 	if (N("damaged_segments"))
 		fprintf(out, "replaced %llu damaged or missing segments of the previous backup\n",
 			N("damaged_segments"));
@@ -302,8 +301,7 @@ int show_restore(json_t *answer, FILE *out)
 
 	if (gmtime_r(&taken, &tm))
 		strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S UTC", &tm);
-	fprintf(out, "restored the backup of %s: %llu segments, %s bytes\n", date, N("segments"),
-		size_show(N("bytes"), a));
+	fprintf(out, "restored the backup of %s: %llu segments, %s\n", date, N("segments"), size_show(N("bytes"), a));
 	if (N("damaged_segments"))
 		fprintf(out, "%llu segments were damaged or missing: run porcupinectl scrub\n", N("damaged_segments"));
 	show_restart(answer, out);
@@ -314,7 +312,7 @@ int show_compact(json_t *answer, FILE *out)
 {
 	char a[24];
 
-	fprintf(out, "%s octets given back\n", size_show(number_of(answer, "freed"), a));
+	fprintf(out, "reclaimed %s\n", size_show(number_of(answer, "freed"), a));
 	return 0;
 }
 
@@ -329,7 +327,7 @@ int show_transfer(json_t *answer, FILE *out)
 {
 	fprintf(out, "%s: %llu messages, %s\n", text_of(answer, "address"), N("messages"), text_of(answer, "path"));
 	if (N("skipped"))
-		fprintf(out, "%llu messages were not new, and were skipped\n", N("skipped"));
+		fprintf(out, "skipped %llu messages that were not new\n", N("skipped"));
 	show_notes(answer, out);
 	return 0;
 }

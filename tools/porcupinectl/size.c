@@ -40,7 +40,7 @@ int size_parse(const char *text, uint64_t *out)
 
 const char *size_show(uint64_t octets, char out[24])
 {
-	static const char units[] = "kMGTPE";
+	static const char units[] = "KMGTPE";
 	double v = (double)octets;
 	int unit = -1;
 
@@ -49,8 +49,8 @@ const char *size_show(uint64_t octets, char out[24])
 		unit++;
 	}
 	if (unit < 0)
-		snprintf(out, 24, "%llu", (unsigned long long)octets);
+		snprintf(out, 24, "%llu B", (unsigned long long)octets);
 	else
-		snprintf(out, 24, "%.1f%c", v, units[unit]);
+		snprintf(out, 24, "%.1f %ciB", v, units[unit]);
 	return out;
 }
