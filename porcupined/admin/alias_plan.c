@@ -39,9 +39,9 @@ int alias_name_parse(const char *text, char out[STORE_ADDRESS_MAX], struct keel_
 	const int ret = *text == '@' ? address_canonical("*", text + 1, false, out) : address_parse(text, false, out);
 
 	if (ret == -ENAMETOOLONG)
-		return admin_say(error, ret,
-				 "%s: the local part may have 64 octets, a label of the domain 63, all of it 253",
-				 text);
+		return admin_say(
+			error, ret,
+			"%s: the limits are 64 bytes for the local part, 63 for a domain label, and 253 in all", text);
 	return ret ? admin_say(error, ret, "%s is not an address (name@domain)", text) : 0;
 }
 
@@ -115,7 +115,7 @@ static int plan_qualify(const struct plan *plan, const json_t *value, struct kee
 
 	*out = given ? given : "";
 	if (!given || strlen(given) != json_string_length(value))
-		return admin_say(plan->error, -EINVAL, "an address is missing, or is not a text");
+		return admin_say(plan->error, -EINVAL, "an address is missing, or is not a string");
 	if (strchr(given, '@') || !plan->request->import)
 		return 0;
 	if (!domain && json_object_size(plan->domains) == 1)
@@ -249,7 +249,7 @@ static int rule_check_targets(struct plan *plan, struct rule *rule)
 		else if (*target != *MAIL_ALIAS_FORWARD && strchr(target, '@') && !name_is_catch_all(target))
 			ret = plan_count(plan, target, &n);
 		if (self && ret == -ENOENT)
-			return admin_say(plan->error, -ELOOP, "%s cannot be a target of itself: there is no such user",
+			return admin_say(plan->error, -ELOOP, "%s cannot be a target of itself: user not found",
 					 target);
 		if (ret || !n)
 			return ret ? ret : admin_say(plan->error, -ENOENT, "no such user or alias: %s", target);

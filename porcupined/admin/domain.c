@@ -33,7 +33,7 @@ static int add(const struct admin *admin, const char *domain, struct keel_buffer
 	if (!ret && found.local && !found.n && mail_replicated(admin->mail))
 		return admin_commit(admin, edits + 1, 1, error);
 	if (found.local)
-		return admin_say(error, -EEXIST, "domain %s is local already", domain);
+		return admin_say(error, -EEXIST, "domain %s is already local", domain);
 	if (ret)
 		return admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
 	return admin_commit(admin, edits, found.n ? 1 : 2, error);

@@ -36,7 +36,7 @@ static int options_take(json_t *request, struct list *list, struct keel_buffer *
 							  : json_string_value(value);
 
 		if (value && !text)
-			return admin_say(error, -EINVAL, "\"%s\" is not a text", list_options[i].name);
+			return admin_say(error, -EINVAL, "\"%s\" is not a string", list_options[i].name);
 		if (value && list_option_set(list, &list_options[i], text, error))
 			return -EINVAL;
 	}

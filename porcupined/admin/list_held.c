@@ -123,7 +123,9 @@ static int held_decide(const struct admin *admin, json_t *request, bool approve,
 		ret = ret == -ENOENT ? 0 : ret;
 	}
 	if (ret)
-		return error->len ? ret : admin_change_failed(admin, ret, "not all were decided", error);
+		return error->len ? ret
+				  : admin_change_failed(admin, ret, "some messages were neither approved nor rejected",
+							error);
 	*result = json_pack("{s:I}", approve ? "approved" : "rejected", (json_int_t)decided);
 	return 0;
 }

@@ -58,7 +58,7 @@ static int subject_explain(const struct subject *subject, int ret, struct keel_b
 	case -EFBIG:
 		return admin_say(error, ret, "script %s is larger than %u KiB", name, SIEVE_SCRIPT_MAX >> 10);
 	case -EMLINK:
-		return admin_say(error, ret, "no room for script %s: %s has %d scripts; remove one", name, address,
+		return admin_say(error, ret, "cannot store script %s: %s has %d scripts; remove one", name, address,
 				 SCRIPT_COUNT_MAX);
 	case -ENOENT:
 		return admin_say(error, ret, "%s has no script %s (porcupinectl sieve list %s)", address, name,

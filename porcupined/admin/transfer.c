@@ -83,8 +83,8 @@ static void quota_note(const struct admin *admin, const struct store_account *ac
 	struct store_usage usage;
 
 	if (quota && !store_usage(admin->store, &account->id, &usage) && usage.octets >= quota)
-		keel_buffer_puts(notes,
-				 "the account is over its quota, and takes no new mail: see porcupinectl quota set\n");
+		keel_buffer_puts(
+			notes, "the account is over its quota, and accepts no new mail: see porcupinectl quota set\n");
 }
 
 ADMIN_RUN(admin_import)

@@ -30,7 +30,7 @@ static int take_hash(const struct admin *admin, json_t *request, char out[STORE_
 		return ret;
 	ret = password_hash(password, admin->cost, out);
 	if (ret == -EINVAL)
-		return admin_say(error, ret, "the password is longer than %d octets", PASSWORD_MAX - 1);
+		return admin_say(error, ret, "the password is longer than %d bytes", PASSWORD_MAX - 1);
 	return ret ? admin_say(error, ret, "cannot hash the password: %s", strerror(-ret)) : 0;
 }
 
@@ -41,7 +41,7 @@ static int take_quota(json_t *request, uint64_t *out, struct keel_buffer *error)
 	if (!quota)
 		return 0;
 	if (!json_is_integer(quota) || json_integer_value(quota) < 0)
-		return admin_say(error, -EINVAL, "the quota is not a number of octets");
+		return admin_say(error, -EINVAL, "the quota is not a number of bytes");
 	*out = (uint64_t)json_integer_value(quota);
 	return 0;
 }

@@ -106,7 +106,7 @@ int admin_text(json_t *request, const char *name, const char **out, struct keel_
 	if (!text || !*text)
 		return admin_say(error, -EINVAL, "\"%s\" is missing", name);
 	if (strlen(text) != json_string_length(json_object_get(request, name)))
-		return admin_say(error, -EINVAL, "\"%s\" holds a NUL", name);
+		return admin_say(error, -EINVAL, "\"%s\" contains a NUL byte", name);
 	*out = text;
 	return 0;
 }
@@ -128,9 +128,9 @@ int admin_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buff
 		return ret;
 	ret = address_parse(text, false, out);
 	if (ret == -ENAMETOOLONG)
-		return admin_say(error, ret,
-				 "%s: the local part may have 64 octets, a label of the domain 63, all of it 253",
-				 text);
+		return admin_say(
+			error, ret,
+			"%s: the limits are 64 bytes for the local part, 63 for a domain label, and 253 in all", text);
 	if (ret)
 		return admin_say(error, ret, "%s is not an address (name@domain)", text);
 	return 0;

@@ -147,7 +147,7 @@ static void end_order(struct order *o)
 		const char *address = json_string_value(json_object_get(o->request, "address"));
 		const char *domain = json_string_value(json_object_get(o->request, "domain"));
 
-		keel_log(KEEL_LOG_NOTICE, "changed by an operator", "verb", o->verb->name, "what",
+		keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", o->verb->name, "what",
 			 address  ? address
 			 : domain ? domain
 				  : "",
@@ -234,8 +234,8 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
 	if (node->stopping || (o->verb->is_long && order_is_surplus(o)) || order_conflicts(o)) {
-		keel_buffer_puts(&o->error,
-				 node->stopping ? "the node is stopping" : "enough of this is running already");
+		keel_buffer_puts(&o->error, node->stopping ? "the node is stopping"
+							   : "too many commands of this kind are running");
 		o->ret = -EBUSY;
 		end_order(o);
 		return;
@@ -365,12 +365,12 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 /* ---- the socket --------------------------------------------------------------------------------------------- */
 
 static const struct keel_control_verb own[] = {
-	{ "status", run_status, "what the node is doing" },
+	{ "status", run_status, "report the node's state" },
 	{ "dashboard.password", dashboard_password_run, "replace the dashboard's password with a generated one" },
 	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
-	{ "metrics", run_metrics, "everything that is counted, as Prometheus text" },
-	{ "reload", run_reload, "read the settings and the certificate again" },
-	{ "stop", run_stop, "end the node" },
+	{ "metrics", run_metrics, "report all metrics as Prometheus text" },
+	{ "reload", run_reload, "reload the settings and the certificate" },
+	{ "stop", run_stop, "stop the node" },
 	{ "log_level", run_log_level, "show the log level, or set it: level" },
 };
 

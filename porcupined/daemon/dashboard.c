@@ -102,7 +102,7 @@ void dashboard_password_run(struct keel_control_call *call, json_t *request, voi
 	if (ret) {
 		keel_control_fail(call, "cannot write dashboard.password_file %s: %s", path, strerror(-ret));
 	} else {
-		keel_log(KEEL_LOG_NOTICE, "changed by an operator", "verb", "dashboard.password", NULL);
+		keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", "dashboard.password", NULL);
 		keel_control_ok(call, json_pack("{s:s}", "password", password));
 	}
 	password_wipe(password, sizeof(password));

@@ -114,7 +114,7 @@ static void dkim_records_add(json_t *answer, const struct node *node, const char
 	}
 	if (!ring.n)
 		json_array_append_new(notes,
-				      json_sprintf("mail is not signed: porcupinectl domain dkim %s makes a DKIM key",
+				      json_sprintf("mail is not signed: porcupinectl domain dkim %s creates a DKIM key",
 						   domain));
 }
 

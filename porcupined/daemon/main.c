@@ -73,10 +73,10 @@ static int give_directory(const char *path, const struct passwd *owner, struct k
 	if (mkdir(directory, 0755) || (owner && chown(directory, owner->pw_uid, owner->pw_gid))) {
 		const int ret = -errno;
 
-		keel_buffer_printf(error, "cannot make the directory %s: %s", directory, strerror(-ret));
+		keel_buffer_printf(error, "cannot create the directory %s: %s", directory, strerror(-ret));
 		return ret;
 	}
-	keel_log(KEEL_LOG_NOTICE, "made a directory", "path", directory, NULL);
+	keel_log(KEEL_LOG_NOTICE, "created directory", "path", directory, NULL);
 	return 0;
 }
 
@@ -164,13 +164,13 @@ static void on_restart(evutil_socket_t fd, short what, void *arg)
 	if (node->stopping)
 		return;
 	keel_service_timeout_start(&timeout); /* this thread also serves the watchdog */
-	keel_log(KEEL_LOG_NOTICE, "closing all sessions to open the store again", NULL);
+	keel_log(KEEL_LOG_NOTICE, "closing all sessions to reopen the store", NULL);
 	node->stopping = true;
 	node->loops_running++; /* the end of the last loop must not end the daemon */
 	services_halt(node);
 	ret = node->restart_commit ? keel_take(node->restart_commit)(node, &error) : 0;
 	if (ret)
-		services_fail("cannot become a member", ret, &error);
+		services_fail("cannot change the cluster membership", ret, &error);
 	services_free(node);
 	event_del(node->restart);
 	restart_pace(node);
@@ -247,7 +247,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	keel_buffer_init(&error, 0);
 	/* the host would stay until the next start, and be told the password for the new one */
 	if (strcmp(node->settings->smarthost, ((const struct node_settings *)settings)->smarthost) != 0) {
-		keel_buffer_puts(&error, "queue.smarthost has changed: that takes a restart");
+		keel_buffer_puts(&error, "queue.smarthost has changed: restart the node to apply it");
 		return services_fail("reload", -EINVAL, &error);
 	}
 	ret = services_rules_new(node, settings, &rules, &error);
@@ -271,8 +271,8 @@ static bool on_alive(struct keel_service *service, void *state)
 		const uint64_t beat = atomic_load_explicit(&node->loops[i]->beat, memory_order_relaxed);
 
 		if (beat + BEAT_LATE < now) {
-			keel_log(KEEL_LOG_ERROR, "a loop is stuck", "loop", KEEL_N(i), "seconds", KEEL_N(now - beat),
-				 NULL);
+			keel_log(KEEL_LOG_ERROR, "an event loop is stuck", "loop", KEEL_N(i), "seconds",
+				 KEEL_N(now - beat), NULL);
 			return false;
 		}
 	}

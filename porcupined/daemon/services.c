@@ -69,7 +69,8 @@ static int load_tls(const struct node_settings *s, struct tls **out, struct keel
 		ret = keel_certificate_make(s->tls_certificate, s->tls_key, KEEL_CERTIFICATE_SERVER,
 					    *hostname ? hostname : "localhost", &made, error);
 	if (made)
-		keel_log(KEEL_LOG_NOTICE, "made a self-signed certificate: replace it with one that clients can verify",
+		keel_log(KEEL_LOG_NOTICE,
+			 "created a self-signed certificate: replace it with one that clients can verify",
 			 "certificate", s->tls_certificate, "key", s->tls_key, NULL);
 	return ret ? ret : tls_new(s->tls_certificate, s->tls_key, out, error);
 }
@@ -178,7 +179,7 @@ static bool healthy(void *arg, struct keel_buffer *text)
 		keel_buffer_printf(text, "%s\n", health.summary);
 		return accepts && cluster_state_serves(health.state);
 	}
-	keel_buffer_puts(text, accepts ? "ok\n" : "no new mail is taken\n");
+	keel_buffer_puts(text, accepts ? "ok\n" : "new mail is deferred\n");
 	return accepts;
 }
 
@@ -225,8 +226,7 @@ static int first_domain(struct node *node, struct keel_buffer *error)
 		gethostname(hostname, sizeof(hostname) - 1);
 	ret = admin_first_domain(&(struct admin){ .mail = node->mail, .store = node->store }, hostname, &added, error);
 	if (added)
-		keel_log(KEEL_LOG_NOTICE, "made the host's name a local domain, with its postmaster", "domain",
-			 hostname, NULL);
+		keel_log(KEEL_LOG_NOTICE, "created local domain and postmaster account", "domain", hostname, NULL);
 	return ret;
 }
 

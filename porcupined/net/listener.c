@@ -107,7 +107,7 @@ void listener_accept(evutil_socket_t fd, short what, void *arg)
 		if (errno == EINTR || errno == ECONNABORTED)
 			continue;
 		if (errno != EAGAIN && errno != EWOULDBLOCK) {
-			keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot take a connection", "listener",
+			keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener",
 					 l->listener->name, "why", strerror(errno), NULL);
 			/* the queue stays readable: asking again at once would spin */
 			loop_rest(l->loop);

@@ -45,7 +45,7 @@
 	X(COUNTER,   imap_cache_misses, "porcupined_imap_cache_lookups_total", "result=\"miss\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \
 	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Open outbound connections.") \
-	X(COUNTER,   dkim_signatures,  "porcupined_dkim_signatures_total", NULL, "DKIM signatures made.") \
+	X(COUNTER,   dkim_signatures,  "porcupined_dkim_signatures_total", NULL, "DKIM signatures created.") \
 	X(COUNTER,   dkim_hashed,      "porcupined_dkim_bodies_hashed_total", NULL, "Messages read and hashed for DKIM signatures.") \
 	X(COUNTER,   dkim_declined,    "porcupined_dkim_declined_total", NULL, "Submitted messages left unsigned, because From is ambiguous or the client may not use it.") \
 	X(COUNTER,   dkim_deferred,    "porcupined_dkim_deferred_total", NULL, "Delivery attempts deferred because the DKIM keys could not be read.") \

@@ -489,7 +489,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (*s->hostname && strlen(s->hostname) > 253) {
-		keel_buffer_puts(error, "hostname: longer than 253 octets");
+		keel_buffer_puts(error, "hostname: longer than 253 bytes");
 		return -EINVAL;
 	}
 	for (const char *at = s->hostname; *at; at++)
@@ -517,14 +517,14 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (!*s->tls_certificate != !*s->tls_key) {
-		keel_buffer_puts(error, "tls.certificate, tls.key: both or none");
+		keel_buffer_puts(error, "tls.certificate, tls.key: set both or neither");
 		return -EINVAL;
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
 	    check_servers(s->queue_dns, error) || dashboard_check(s, error) || unsubscribe_check(s, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
-		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: both or none");
+		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");
 		return -EINVAL;
 	}
 	if (*s->tls_certificate)

@@ -88,9 +88,9 @@ json_t *site_records(const struct site *site, const char *domain, json_t *exchan
 	if (site->autoconfig_port)
 		record_add(records, json_sprintf("autoconfig.%s.", domain), "CNAME", json_sprintf("%s.", site->host));
 	if (site->autoconfig_port && site->autoconfig_port != 80)
-		json_array_append_new(notes,
-				      json_sprintf("clients ask autoconfig.%s on port 80: forward that to port %u, "
-						   "or set autoconfig.listen = \"*:80\"",
-						   domain, site->autoconfig_port));
+		json_array_append_new(
+			notes, json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "
+					    "or set autoconfig.listen = \"*:80\"",
+					    domain, site->autoconfig_port));
 	return json_pack("{s:s, s:o, s:o}", "domain", domain, "records", records, "notes", notes);
 }

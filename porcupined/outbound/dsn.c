@@ -218,8 +218,8 @@ static void header_read(struct mail_call *call)
 
 static void dsn_drop(struct dsn *dsn)
 {
-	keel_log(KEEL_LOG_WARNING, "nobody to report to", "sender", dsn->item->sender, "entry",
-		 KEEL_N(dsn->item->number), NULL);
+	keel_log(KEEL_LOG_WARNING, "delivery status notification has no recipient", "sender", dsn->item->sender,
+		 "entry", KEEL_N(dsn->item->number), NULL);
 	dsn->done(dsn->submit, 0);
 }
 

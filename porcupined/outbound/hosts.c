@@ -81,7 +81,7 @@ static void on_exchanges(void *arg, int result, const struct queue_exchange *lis
 	}
 	if (queue_route_null(list, n)) {
 		free(sorted);
-		nobody(h, "5.1.10", "the domain takes no mail");
+		nobody(h, "5.1.10", "the domain accepts no mail");
 		return;
 	}
 	memcpy(sorted, list, n * sizeof(*sorted));
@@ -96,7 +96,7 @@ static void on_exchanges(void *arg, int result, const struct queue_exchange *lis
 	if (h->n)
 		hosts_next(h);
 	else
-		nobody(h, "5.4.6", "this server is to take the domain's mail and does not know the domain");
+		nobody(h, "5.4.6", "the domain's MX record names this server, but the domain is not local");
 }
 
 /* "[1.2.3.4]", "[IPv6:::1]" (RFC 5321 4.1.3); of a smarthost also "[::1]". */
@@ -138,7 +138,7 @@ void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
 	snprintf(h->name, sizeof(h->name), "%s", domain);
 	if (*h->name == '[') {
 		if (!literal(h, h->name)) {
-			nobody(h, "5.1.2", "the domain is no address that mail can be sent to");
+			nobody(h, "5.1.2", "the domain is not a valid address literal");
 			return;
 		}
 		h->addresses_n = 1;

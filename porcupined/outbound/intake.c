@@ -116,7 +116,7 @@ static void list_finish(struct intake *intake)
 	intake->queue->listing = false;
 	intake->queue->ready = intake->queue->newest;
 	if (intake->list.n)
-		keel_log(KEEL_LOG_NOTICE, "mail waits for other servers", "recipients", KEEL_N(intake->list.n), NULL);
+		keel_log(KEEL_LOG_NOTICE, "outbound mail is queued", "recipients", KEEL_N(intake->list.n), NULL);
 	free(keel_take(intake->list.messages));
 	intake->list.n = intake->list_next = 0;
 }

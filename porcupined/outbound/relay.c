@@ -164,11 +164,11 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 	struct relay *r = arg;
 
 	if (!r->connected) {
-		give_up_server(r, "4.4.1", "no connection in time");
+		give_up_server(r, "4.4.1", "connection timed out");
 	} else if (r->securing) {
-		tls_failed(r, "no answer in time");
+		tls_failed(r, "timed out waiting for a reply");
 	} else {
-		smtp_client_lost(r->client, "no answer in time");
+		smtp_client_lost(r->client, "timed out waiting for a reply");
 		run(r);
 	}
 }
@@ -228,7 +228,7 @@ static void tls_failed(struct relay *r, const char *why)
 		give_up_server(r, "4.7.5", text);
 		return;
 	}
-	keel_log(KEEL_LOG_INFO, "no TLS with a server: trying without it", "server", r->shown, "why", text, NULL);
+	keel_log(KEEL_LOG_INFO, "TLS failed; retrying without TLS", "server", r->shown, "why", text, NULL);
 	disconnect(r);
 	r->plain = true;
 	connect_to(r);

@@ -48,8 +48,8 @@ static void finish(struct settlement *s)
 	struct outbound *o = s->o;
 
 	if (s->error && !o->halted)
-		keel_log(KEEL_LOG_ERROR, "cannot write down what became of a message", "entry",
-			 KEEL_N(s->items[0]->number), "why", strerror(-s->error), NULL);
+		keel_log(KEEL_LOG_ERROR, "cannot record a delivery result", "entry", KEEL_N(s->items[0]->number), "why",
+			 strerror(-s->error), NULL);
 	if (!s->error && s->dsn)
 		dsn_trace(s->dsn);
 	for (size_t i = 0; i < s->n; i++) {
@@ -211,13 +211,13 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
 		log_outcome(o, item, outcome, server,
-			    !*item->sender ? "message dropped: no sender to tell"
-			    : late         ? "message given up"
+			    !*item->sender ? "message dropped: no sender to notify"
+			    : late         ? "message expired"
 					   : "message refused",
 			    bounce ? "bounced" : "dropped");
 		return bounce ? REPORT : FORGET;
 	}
-	log_outcome(o, item, outcome, server, "message delayed", "deferred");
+	log_outcome(o, item, outcome, server, "message deferred", "deferred");
 	return sender_wants(item, SMTP_NOTIFY_DELAY) && rules->warn_after && age >= rules->warn_after &&
 			       !(item->message.flags & QUEUE_WARNED)
 		       ? WARN
@@ -233,7 +233,7 @@ static struct queue_failure notice_result(const struct item *item)
 					       .action = "delivered" };
 	case QUEUE_NOTICE_EXPANDED:
 		return (struct queue_failure){ .status = "2.0.0",
-					       .text = "passed on by an alias or a filter",
+					       .text = "forwarded by an alias or a filter",
 					       .action = "expanded" };
 	case QUEUE_NOTICE_FULL:
 		return (struct queue_failure){ .status = "5.2.2", .text = "the mailbox is full" };

@@ -291,7 +291,8 @@ static void abandon(struct store *store, int error, bool commands)
 		 KEEL_N(store->next_lsn - 1 - synced), NULL);
 	/* Should no next segment come to be, the rest had better not be found. It may fail like the write did. */
 	if (ftruncate(s->fd, (off_t)store->active_at))
-		keel_log(KEEL_LOG_WARNING, "store: abandoned segment not cut", "error", strerror(errno), NULL);
+		keel_log(KEEL_LOG_WARNING, "store: cannot truncate the abandoned segment", "error", strerror(errno),
+			 NULL);
 	if (store->next_lsn - 1 > synced) {
 		store->void_first = synced + 1;
 		store->void_last = store->next_lsn - 1;
@@ -309,8 +310,8 @@ static void abandon(struct store *store, int error, bool commands)
 		error = segment_begin(store, SEGMENT_HEADER, true);
 	if (error) {
 		atomic_store(&store->writable, error == -ENOSPC ? -ENOSPC : -EROFS);
-		keel_log(KEEL_LOG_ERROR, "store: no new segment, the store is read-only", "error", strerror(-error),
-			 NULL);
+		keel_log(KEEL_LOG_ERROR, "store: cannot create a segment; the store is read-only", "error",
+			 strerror(-error), NULL);
 	}
 }
 
@@ -485,7 +486,7 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		} else if (!r && !batch->n) {
 			r = segment_ready(store, t->space, refusable);
 			if (r && r != -ENOSPC && r != -EROFS)
-				keel_log(KEEL_LOG_ERROR, "store: no new segment", "error", strerror(-r), NULL);
+				keel_log(KEEL_LOG_ERROR, "store: cannot create a segment", "error", strerror(-r), NULL);
 		}
 		*queue = t->next;
 		if (r && t->command && !refused) {

@@ -49,7 +49,7 @@ static int read_body(struct run *run, const struct carry *c, struct keel_buffer 
 	if (!r && crc32c(0, out->data + out->len, c->record.length) != c->record.payload_crc) {
 		s->damaged = true;
 		keel_count(&store_metric.damaged);
-		keel_log(KEEL_LOG_ERROR, "store: damaged message found by compaction, its segment stays", "segment",
+		keel_log(KEEL_LOG_ERROR, "store: damaged message found by compaction; its segment is kept", "segment",
 			 KEEL_N(c->segment), "offset", KEEL_N(c->offset), NULL);
 		r = -EBADMSG;
 	}

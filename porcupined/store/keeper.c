@@ -169,8 +169,8 @@ static void watch_space(struct store *store)
 	/* A writer may have turned the store read-only meanwhile: that stays. */
 	if (now != was && atomic_compare_exchange_strong(&store->writable, &was, now))
 		keel_log(now ? KEEL_LOG_ERROR : KEEL_LOG_NOTICE,
-			 now ? "store: no new mail is taken: the disk is too full or the index behind"
-			     : "store: new mail is taken again",
+			 now ? "store: deferring new mail: disk full or index lagging"
+			     : "store: accepting new mail again",
 			 "free", KEEL_N(left), "reserve", KEEL_N(store->config.reserve), NULL);
 }
 

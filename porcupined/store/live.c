@@ -307,7 +307,7 @@ int compact_gather(struct run *run)
 		if (r == -EBADMSG) {
 			s->damaged = true;
 			keel_count(&store_metric.damaged);
-			keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction, its segment stays",
+			keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction; its segment is kept",
 				 "segment", KEEL_N(s->id), NULL);
 		}
 		segment_unpin(&run->store->segments, s);

@@ -100,8 +100,8 @@ static int quarantine_rename(int dir, const char *name)
 	while (!faccessat(dir, renamed, F_OK, 0));
 	if (renameat(dir, name, dir, renamed) || fsync(dir))
 		return -errno;
-	keel_log(KEEL_LOG_NOTICE, "store: renamed a quarantined file that has a namesake in log/", "file", renamed,
-		 NULL);
+	keel_log(KEEL_LOG_NOTICE, "store: renamed a quarantined file that has the name of a file in log/", "file",
+		 renamed, NULL);
 	return 0;
 }
 

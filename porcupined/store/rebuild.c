@@ -302,8 +302,8 @@ int recover_index(struct store *store)
 	keel_buffer_free(&b.removed);
 	free(ids);
 	if (!r && n)
-		keel_log(KEEL_LOG_NOTICE, "store: index made anew from the footers", "segments", KEEL_N(n), "rows",
-			 KEEL_N(b.rows), "unreferenced-bodies", KEEL_N(orphans), "ms",
-			 KEEL_N((store_monotonic() - began) / 1000000), NULL);
+		keel_log(KEEL_LOG_NOTICE, "store: index rebuilt", "segments", KEEL_N(n), "rows", KEEL_N(b.rows),
+			 "unreferenced-bodies", KEEL_N(orphans), "ms", KEEL_N((store_monotonic() - began) / 1000000),
+			 NULL);
 	return r;
 }

@@ -123,7 +123,7 @@ static void quarantine(struct store *store, const struct unsealed *u, const stru
 	store->quarantined++;
 	keel_count(&store_metric.damaged);
 	snprintf(name, sizeof(name), "%016" PRIx64 "-%" PRIx64 ".bad", u->segment->id, g->offset);
-	keel_log(KEEL_LOG_ERROR, "store: acknowledged records are damaged; their octets are in quarantine/", "file",
+	keel_log(KEEL_LOG_ERROR, "store: acknowledged records are damaged; their bytes are in quarantine/", "file",
 		 name, "first-lsn", KEEL_N(g->first), "last-lsn", KEEL_N(g->last == UINT64_MAX ? 0 : g->last), "octets",
 		 KEEL_N(g->length), NULL);
 	if (!g->length || (mkdirat(store->dir, "quarantine", 0700) && errno != EEXIST))
@@ -219,7 +219,7 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	if (cut < SEGMENT_HEADER)
 		cut = SEGMENT_HEADER;
 	if (keep < n_rows || u->scan.end > cut)
-		keel_log(KEEL_LOG_NOTICE, "store: torn tail cut, none of it had been acknowledged", "segment",
+		keel_log(KEEL_LOG_NOTICE, "store: truncated a torn tail; none of it had been acknowledged", "segment",
 			 KEEL_N(u->segment->id), "records", KEEL_N(n_rows - keep), "offset", KEEL_N(cut), NULL);
 
 	footer_draft_init(&draft, u->segment->id);
@@ -446,7 +446,7 @@ int recover(struct store *store, bool fresh_index, struct keel_buffer *error)
 		fresh_index = true; /* a start that made it anew did not come to its end */
 	if (store->index.covered > max_lsn && !fresh_index) {
 		/* It knows more than the log: the log was put back from somewhere. */
-		keel_log(KEEL_LOG_WARNING, "store: index is ahead of the log, made anew", NULL);
+		keel_log(KEEL_LOG_WARNING, "store: index is ahead of the log; rebuilding it", NULL);
 		fresh_index = true;
 	}
 	store->next_lsn = max_lsn + 1;

@@ -202,7 +202,7 @@ void replica_written(struct store *store)
 static void segment_cut_unsynced(const struct segment *segment)
 {
 	if (ftruncate(segment->fd, (off_t)(segment->durable_end ? segment->durable_end : SEGMENT_HEADER)))
-		keel_log(KEEL_LOG_WARNING, "store: cannot cut a segment after a failed sync", "segment",
+		keel_log(KEEL_LOG_WARNING, "store: cannot truncate a segment after a failed sync", "segment",
 			 KEEL_N(segment->id), "error", strerror(errno), NULL);
 }
 

@@ -59,7 +59,8 @@ int salvage_rows(struct store *store, struct segment *s, enum footer_section sec
 		r = rows_of(s, data, n, section, out, &gaps);
 	if (!r && gaps && (!store->started || store->index.any_order))
 		r = replica_diverge(store);
-	keel_log(KEEL_LOG_ERROR, "store: damaged footer, read from the records themselves", "segment", KEEL_N(s->id),
-		 "section", KEEL_N(section), "damaged-ranges", KEEL_N(gaps), "error", r ? strerror(-r) : "", NULL);
+	keel_log(KEEL_LOG_ERROR, "store: damaged footer; reading the segment's records instead", "segment",
+		 KEEL_N(s->id), "section", KEEL_N(section), "damaged-ranges", KEEL_N(gaps), "error",
+		 r ? strerror(-r) : "", NULL);
 	return r;
 }

@@ -239,7 +239,7 @@ static int scrub_mailboxes(struct scrubbing *w, MDB_txn *txn, struct index_mailb
 	}
 	mdb_cursor_close(cursor);
 	if (sum->messages || sum->octets || sum->unseen || sum->deleted) {
-		keel_buffer_puts(w->report, "index: mailboxes do not count what is in them\n");
+		keel_buffer_puts(w->report, "index: the counters of mailboxes differ from their contents\n");
 		w->sum.index_errors++;
 	}
 	return code;
@@ -306,7 +306,8 @@ static int scrub_index(struct scrubbing *w)
 	}
 	index_read_end(ix, &txn);
 	if (counted != references) {
-		keel_buffer_printf(w->report, "index: bodies count %" PRIu64 " references, entries make %" PRIu64 "\n",
+		keel_buffer_printf(w->report,
+				   "index: bodies count %" PRIu64 " references, but entries have %" PRIu64 "\n",
 				   counted, references);
 		w->sum.index_errors++;
 	}

@@ -190,9 +190,10 @@ static int table_load(struct segment_table *t, uint64_t id, struct keel_buffer *
 	if (r) {
 		keel_buffer_printf(
 			error, "%s/%016" PRIx64 ".seg: %s", t->path, id,
-			r == -EBADMSG ? "its header is damaged or of another store; restore a backup, or move the file "
-					"to quarantine/ to start without the records in this one file"
-				      : strerror(-r));
+			r == -EBADMSG
+				? "its header is damaged or belongs to another store; restore a backup, or move the file "
+				  "to quarantine/ to start without the records in this one file"
+				: strerror(-r));
 		segment_close(t, s);
 		free(s);
 		return r;

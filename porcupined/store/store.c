@@ -158,7 +158,7 @@ static int identity_read(struct store *store, struct keel_buffer *error)
 	n = read(fd, text, sizeof(text) - 1);
 	crc_line = n > 0 ? strstr(text, "\ncrc ") : NULL;
 	if (n > 0 && sscanf(text, "osnc-store %u", &version) == 1 && version > STORE_VERSION) {
-		keel_buffer_printf(error, "%s: store version %u, this program knows %d: use a newer one", store->path,
+		keel_buffer_printf(error, "%s: store version %u, this program supports %d: upgrade it", store->path,
 				   version, STORE_VERSION);
 		return -EPROTONOSUPPORT;
 	}
@@ -173,7 +173,7 @@ static int identity_read(struct store *store, struct keel_buffer *error)
 	if (incompat & ~KNOWN_INCOMPAT || ro_compat & ~KNOWN_RO_COMPAT) {
 		keel_buffer_printf(
 			error,
-			"%s: store has features this program does not know (ro-compat %x, incompat %x): use a newer one",
+			"%s: store has features this program does not support (ro-compat %x, incompat %x): upgrade it",
 			store->path, ro_compat & ~KNOWN_RO_COMPAT, incompat & ~KNOWN_INCOMPAT);
 		return -EPROTONOSUPPORT;
 	}
@@ -237,12 +237,12 @@ static int open_dir(struct store *store, struct keel_buffer *error)
 		return r;
 	/* A log without its identity is not ours to overwrite. */
 	if (!faccessat(store->dir, "log", F_OK, 0)) {
-		keel_buffer_printf(error, "%s: has a log but no STORE file: put it back from where the store came from",
+		keel_buffer_printf(error, "%s: has a log but no STORE file: restore that file from the store's source",
 				   store->path);
 		return -EBADMSG;
 	}
 	if (!store->config.create) {
-		keel_buffer_printf(error, "%s: no store here%s", store->path,
+		keel_buffer_printf(error, "%s: store not found%s", store->path,
 				   replica_is_member(store->dir) ? "; use a running node of the cluster" : "");
 		return -ENOENT;
 	}

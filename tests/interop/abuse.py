@@ -348,7 +348,7 @@ def case_descriptors(node):
 		time.sleep(2)
 		spent = cpu(node) - before
 		require(spent < 0.5, f"{spent:.2f} s of CPU in 2 s without descriptors")
-		require("cannot take a connection" in node.log(), "no word in the log")
+		require("cannot accept a connection" in node.log(), "no word in the log")
 		for sock in held[:30]:
 			sock.close()
 		time.sleep(2.2)

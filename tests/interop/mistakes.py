@@ -80,7 +80,7 @@ def case_broken_settings(node):
 def case_port_in_use(node):
 	port = str(node.ports["smtp"])
 	path = variant(node, "port", ('smtp = { listen = [ "127.0.0.1:', f'smtp = {{ listen = [ "127.0.0.1:{port}", "127.0.0.1:'))
-	refuses(node, path, [f"127.0.0.1:{port}", "in use", "another server has it"])
+	refuses(node, path, [f"127.0.0.1:{port}", "in use", "Address already in use; stop the other server"])
 	require(not os.path.exists(f"{node.folder}/port-store"), "a refused start made a store")
 
 
@@ -135,7 +135,7 @@ def case_reload(node):
 	reload(node, text.replace("mx." + D, "other." + D), "settings reloaded")
 	require(greeting(node).startswith(b"220 other."), "the new name is not used")
 	for broken in (text + "smtp = 1;\n", "}", text.replace("certificate.pem", "none.pem")):
-		reload(node, broken, "reload refused, the old settings stay")
+		reload(node, broken, "reload refused; keeping the old settings")
 		require(greeting(node).startswith(b"220 other."), "a refused reload changed something")
 	# what the store was opened with stays, however often it is asked for
 	larger = text.replace('message_size = "20M"', 'message_size = "40M"')
@@ -298,7 +298,7 @@ def case_control_peers(node):
 	run = subprocess.run(["/usr/bin/python3", "-c", words, path], capture_output=True, text=True, check=True, timeout=30, user=NOBODY,
 			     extra_groups=[])
 	os.chmod(path, 0o660)
-	require("this user is not admitted" in run.stdout, f"{run.stdout}{run.stderr}")
+	require("this user may not use the control socket" in run.stdout, f"{run.stdout}{run.stderr}")
 
 
 # ---- limits ------------------------------------------------------------------------------------------------

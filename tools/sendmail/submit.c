@@ -58,7 +58,7 @@ static size_t session_exchange(struct session *s, uint8_t input[CHUNK])
 		ssize_t n;
 
 		if (poll(&ready, 1, (int)smtp_client_patience(s->client) * 1000) <= 0) {
-			smtp_client_lost(s->client, "no answer from porcupined in time");
+			smtp_client_lost(s->client, "timed out waiting for porcupined");
 			return 0;
 		}
 		if (ready.revents == POLLOUT) {

@@ -146,7 +146,7 @@ static int put_keywords(struct transfer *t, const char *dir, const char *mailbox
 			keel_buffer_printf(&text, "%u %s\n", i, names[letters->keyword[i]]);
 	for (unsigned i = 0; !r && i < STORE_KEYWORDS; i++)
 		if (letters->left_out.bits[i / 8] >> i % 8 & 1)
-			transfer_complain(t, -ENOSPC, "keyword %s of %s was left out: a Maildir folder has 26",
+			transfer_complain(t, -ENOSPC, "keyword %s of %s was left out: a Maildir folder has at most 26",
 					  names[i], mailbox);
 	return r || !text.len ? r : put_file(t, dir, TRANSFER_KEYWORDS, &text);
 }
@@ -197,7 +197,7 @@ static int script_write(struct transfer *t, const char *key, struct keel_buffer 
 					      : put_file(t, TRANSFER_SCRIPTS, keel_buffer_text(&file), &source);
 	if (r != -ENAMETOOLONG && r != -EEXIST)
 		return r;
-	transfer_complain(t, r, "no file can have the name of the Sieve script %s: use porcupinectl sieve get", name);
+	transfer_complain(t, r, "the Sieve script name %s is not a valid file name: use porcupinectl sieve get", name);
 	return 0;
 }
 
@@ -260,9 +260,9 @@ static int folder_of(const struct outgoing *o, const struct store_mailbox *box, 
 		return r;
 	if (out->len <= NAME_MAX && out->len >= 2 && strcmp(keel_buffer_text(out), "..") != 0)
 		return 0;
-	return transfer_refuse(o->t, -ENAMETOOLONG,
-			       "no folder can have the name of the mailbox %s: rename it, or export it by itself",
-			       box->name);
+	return transfer_refuse(
+		o->t, -ENAMETOOLONG,
+		"the mailbox name %s is not a valid Maildir folder name: rename it, or export it by itself", box->name);
 }
 
 static int is_another(const struct store_mailbox *box, void *arg)

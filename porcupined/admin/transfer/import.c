@@ -80,7 +80,7 @@ static int read_name(struct transfer *t, const char *name, char out[STORE_NAME_M
 
 	if (!r && strcasecmp(name, out) != 0) /* it writes INBOX in capitals */
 		r = -EINVAL;
-	return r ? transfer_refuse(t, r, "no mailbox can have the name %s", name) : 0;
+	return r ? transfer_refuse(t, r, "invalid mailbox name %s", name) : 0;
 }
 
 static int uidl_format_check(struct transfer *t, const char *format)
@@ -150,5 +150,5 @@ int store_import(struct store *store, const struct store_account *account, const
 	if (!r)
 		r = import_run(&im);
 	*messages = t.messages;
-	return transfer_end(&t, r, "taken in");
+	return transfer_end(&t, r, "imported");
 }

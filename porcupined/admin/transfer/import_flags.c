@@ -100,7 +100,7 @@ static int add_keyword(struct transfer *t, struct import_flags *f, const char *n
 		return r;
 	if (r)
 		transfer_complain(t, r, "%s: the keyword %s %s", t->how->path, *name ? name : "without a name",
-				  r == -ENOSPC ? "has no place: an account has 1024" : "is none that IMAP knows");
+				  r == -ENOSPC ? "was dropped: an account has at most 1024" : "is not valid in IMAP");
 	if (r)
 		made.index = STORE_KEYWORDS;
 	marks_add(flags, made.index);

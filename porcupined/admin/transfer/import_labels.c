@@ -73,7 +73,7 @@ static int label_target_add(struct import *im, const char *label, struct import_
 
 	if (ret || message->n_targets == IMPORT_TARGETS_MAX) {
 		transfer_note(im->t, "label %s was dropped: %s", label,
-			      ret ? "no mailbox can have such a name" : "a message has too many");
+			      ret ? "invalid mailbox name" : "a message has too many labels");
 		return 0;
 	}
 	if (strcasecmp(label, name) != 0)

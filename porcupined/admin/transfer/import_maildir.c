@@ -286,7 +286,7 @@ static int folder_enter(struct import *im, const char *name, bool counting)
 		return 0;
 	}
 	if (r) {
-		transfer_complain(t, r, "%s/%s: no mailbox can have such a name", t->how->path, name);
+		transfer_complain(t, r, "%s/%s: invalid mailbox name", t->how->path, name);
 		return 0;
 	}
 	if (renamed)
@@ -318,7 +318,8 @@ static int import_entry(struct import *im, const char *dir, const char *entry, u
 	if (is_folder(t, name))
 		r = folder_enter(im, name, counting);
 	if (name[0] == '.' && !counting && holds_folders(t, name, LEVELS_MOST))
-		transfer_complain(t, -ENOTSUP, "%s/%s: holds folders, unlike Maildir++: import each by itself",
+		transfer_complain(t, -ENOTSUP,
+				  "%s/%s: contains directories, unlike a Maildir++ folder: import each separately",
 				  t->how->path, name);
 	for (size_t i = 0; !r && name[0] != '.' && i < below.n; i++)
 		r = import_entry(im, name, below.entries[i], level + 1, counting);
@@ -342,7 +343,7 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 		r = -EMLINK;
 	if (r) {
 		transfer_complain(t, r, "%s: a subscription to %s: %s", t->how->path, line,
-				  r == -EMLINK ? "too many" : "no mailbox can have such a name");
+				  r == -EMLINK ? "too many" : "invalid mailbox name");
 		return 0;
 	}
 	++*n;
@@ -382,7 +383,8 @@ int import_maildir(struct import *im)
 	int r = import_list(t, "", true, &entries);
 
 	if (r == -ENOTDIR || (!r && !has(t, "", "cur") && !has(t, "", "new")))
-		return transfer_refuse(t, r ? r : -ENOENT, "%s: no Maildir: it, or cur and new in it, are missing",
+		return transfer_refuse(t, r ? r : -ENOENT,
+				       "%s: not a Maildir: the directory, or its cur and new, are missing",
 				       t->how->path);
 	if (r)
 		return r;

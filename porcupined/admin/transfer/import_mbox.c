@@ -123,7 +123,7 @@ static int64_t message_date(struct mbox *m)
 	if (mbox_separator_parse(m->separator, &date) >= MBOX_DATED ||
 	    !message_date_parse(text, strlen(text), &date, &zone))
 		return date;
-	transfer_note(m->im->t, "%s: messages without any date got that of the import", m->path);
+	transfer_note(m->im->t, "%s: messages without a date got the time of the import", m->path);
 	return time(NULL);
 }
 
@@ -218,7 +218,7 @@ static bool line_is_separator(struct mbox *m)
 	if (!mbox_is_field(next) || kind == MBOX_BARE || !m->dated)
 		return mbox_is_field(next);
 	transfer_complain(m->im->t, -EBADMSG,
-			  "%s: a From line without a known form of date was taken for text of message %" PRIu64,
+			  "%s: a From line without a known form of date was treated as text of message %" PRIu64,
 			  m->path, m->number);
 	return false;
 }
@@ -342,7 +342,7 @@ static int mbox_read(struct mbox *m)
 		ret = ferror(m->from) ? -EIO : line_read(m);
 	if (cause || (ret == -EBADMSG && !m->number)) {
 		transfer_complain(m->im->t, -EBADMSG, "%s: %s", m->path,
-				  cause ? cause : "does not begin with a From line: no mbox");
+				  cause ? cause : "not an mbox: it does not begin with a From line");
 		return 0;
 	}
 	if (!ret)

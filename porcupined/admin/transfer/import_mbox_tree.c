@@ -37,7 +37,7 @@ static int file_import(struct import *im, FILE *from, const char *path, const ch
 	if (!ret)
 		ret = import_name_clean(TRANSFER_JOIN(parent ? parent : "", name), mailbox);
 	if (ret) {
-		transfer_complain(im->t, ret, "%s: no mailbox can have such a name", path);
+		transfer_complain(im->t, ret, "%s: invalid mailbox name", path);
 		return 0;
 	}
 	if (renamed)

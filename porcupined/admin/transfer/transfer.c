@@ -83,9 +83,9 @@ int transfer_progress(const struct transfer *t, uint64_t done, uint64_t total)
 const char *transfer_reason(int r)
 {
 	return r == -ECANCELED   ? "cancelled"
-	       : r == -EFBIG     ? "larger than this node takes"
+	       : r == -EFBIG     ? "larger than smtp.message_size"
 	       : r == -EIDRM     ? "the mailbox or the account was removed meanwhile"
-	       : r == -ELOOP     ? "a symbolic link is on the way to it"
+	       : r == -ELOOP     ? "its path contains a symbolic link"
 	       : r == -EMLINK    ? "the account has too many mailboxes"
 	       : r == -ESPIPE    ? "not a regular file"
 	       : r == -ENOSPC    ? "no space left"

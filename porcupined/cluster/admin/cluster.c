@@ -107,13 +107,13 @@ static int refuse(struct keel_buffer *error, const char *why)
 static int require_member(const struct node *node, struct keel_buffer *error)
 {
 	return node->member ? 0
-			    : refuse(error, "this node is in no cluster; create one with porcupinectl cluster init");
+			    : refuse(error, "this node is not in a cluster; create one with porcupinectl cluster init");
 }
 
 static int require_lone(const struct node *node, struct keel_buffer *error)
 {
 	if (node->member)
-		return refuse(error, "this node is in a cluster already (see porcupinectl cluster status)");
+		return refuse(error, "this node is already in a cluster (see porcupinectl cluster status)");
 	if (store_writable(node->store))
 		return refuse(error, "the store is full or read-only (see porcupinectl status)");
 	return 0;
@@ -220,8 +220,8 @@ static int recover_run(const struct admin *admin, json_t *request, json_t **resu
 		return ret;
 	if (!json_is_true(json_object_get(request, "force")))
 		return refuse(error,
-			      "recovery gives up all other nodes and any mail that only they have, and makes IMAP "
-			      "clients download everything again; stop those nodes for good, then add --force");
+			      "recovery abandons all other nodes and any mail that only they have, and makes IMAP "
+			      "clients download everything again; stop those nodes permanently, then add --force");
 	return member_recover(node->member, error);
 }
 
@@ -242,9 +242,8 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.token", token_run, true, false, "create a one-time token for joining: lifetime in seconds" } },
 	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token" }, join_commit },
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
-	{ { "cluster.drain", drain_run, true, false,
-	    "move all replicas off a node, or let it have some again: name, cancel" } },
-	{ { "cluster.recover", recover_run, true, false, "found a new cluster from this node alone: force" },
+	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel" } },
+	{ { "cluster.recover", recover_run, true, false, "create a new cluster from this node alone: force" },
 	  recover_commit },
 	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },
 };
@@ -260,12 +259,12 @@ const struct cluster_verb *cluster_verb_find(const char *name)
 
 json_t *cluster_status_json(struct node *node)
 {
-	json_t *status = node->member
-				 ? member_describe(node->member)
-				 : json_pack("{s:s, s:b, s:i, s:s, s:n, s:b, s:[], s:i, s:[], s:[]}", "state", "single",
-					     "healthy", !store_writable(node->store), "survives", 0, "summary",
-					     "single: this node is in no cluster; survives 0 more failures", "leader",
-					     "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
+	json_t *status =
+		node->member ? member_describe(node->member)
+			     : json_pack("{s:s, s:b, s:i, s:s, s:n, s:b, s:[], s:i, s:[], s:[]}", "state", "single",
+					 "healthy", !store_writable(node->store), "survives", 0, "summary",
+					 "single: this node is not in a cluster; survives 0 more failures", "leader",
+					 "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
 	json_object_set_new(status, "name", json_string(node->member_options->name));
 	return status;

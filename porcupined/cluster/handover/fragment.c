@@ -57,7 +57,7 @@ static int hold_missing(const struct fragment *fragment)
 
 	keel_log_limited(
 		&limit, KEEL_LOG_WARNING,
-		"a message's body is gone from its holder; unless it has just been expunged, run porcupinectl scrub",
+		"message body not found in the shard that holds it; unless it has just been expunged, run porcupinectl scrub",
 		"bucket", KEEL_N(fragment->holds.bucket), "body", KEEL_N(fragment->read.lsn), NULL);
 	return -EBADMSG;
 }

@@ -165,7 +165,7 @@ static void lane_fail(struct leader *leader, uint16_t bucket, int error)
 	handover_lane_fail(lane, mail_now());
 	keel_count(&node_metric.handover_failures);
 	if (lane->failures > 1 && error != -ECANCELED && error != -EREMOTE)
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot hand mail over to its shard; trying again",
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot hand mail over to its shard; retrying",
 				 "from-bucket", KEEL_N(leader->outbox.bucket), "to-bucket", KEEL_N(bucket), "why",
 				 strerror(-error), NULL);
 }

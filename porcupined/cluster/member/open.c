@@ -27,7 +27,7 @@ int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 	}
 	pthread_mutex_unlock(&member->lock);
 	if (!tls) {
-		keel_buffer_printf(error, "the keys and certificates in %s/" MEMBER_DIRECTORY " do not fit together",
+		keel_buffer_printf(error, "the keys and certificates in %s/" MEMBER_DIRECTORY " do not match",
 				   member->options.path);
 		return -EBADMSG;
 	}
@@ -121,7 +121,7 @@ static int journal_load(struct member *member, struct keel_buffer *error)
 
 	if (err) {
 		keel_buffer_printf(error, "cannot open %s: %s", path,
-				   err == -EBUSY ? "another process has it open" : strerror(-err));
+				   err == -EBUSY ? "already in use by another process" : strerror(-err));
 		return err;
 	}
 	member->journal.disk = options.disk;

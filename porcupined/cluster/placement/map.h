@@ -131,7 +131,7 @@ struct cluster_command {
 	X(NO_NODE, "the cluster has no such node") \
 	X(LAST_NODE, "it is the cluster's last node") \
 	X(UPGRADING, "a node runs a release that cannot do this; upgrade all nodes first (see porcupinectl cluster status)") \
-	X(OUTDATED, "the map has changed meanwhile") \
+	X(OUTDATED, "the map was changed concurrently") \
 	X(BAD_STEP, "a step does not fit the map") \
 	X(NO_MEMORY, "out of memory")
 

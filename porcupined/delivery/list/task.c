@@ -194,7 +194,7 @@ static void task_report(const struct task *task)
 	const struct job *job = task->job;
 
 	if (task->result == TASK_REPEATED) {
-		keel_log(KEEL_LOG_INFO, "list job was done before", "list", task->state.list.address, NULL);
+		keel_log(KEEL_LOG_INFO, "list job has already run", "list", task->state.list.address, NULL);
 		return;
 	}
 	keel_count(counters[task->result]);

@@ -50,11 +50,11 @@ int list_message_is_hard_bounce(const struct list_message *message);
 	X(AUTOMATIC, "automatic", false, "the message is automatic mail")                                              \
 	X(DUPLICATE, "duplicate", false, "the same message was posted within a day")                                   \
 	X(TOKEN, "token", false, "the address has expired or is not valid")                                            \
-	X(NO_WORD, "no_word", false, "neither the subject nor the first line is the word that was asked for")          \
+	X(NO_WORD, "no_word", false, "neither the subject nor the first line is the requested word")          \
 	X(NO_EFFECT, "no_effect", false, "the request has no effect")                                                  \
 	X(SOFT_BOUNCE, "soft_bounce", false, "the message is not a hard bounce")                                       \
 	X(LIMIT, "limit", false, "the limit on replies has been reached")                                              \
-	X(FULL, "full", false, "the list has no room for more held messages or members")                               \
+	X(FULL, "full", false, "the list has reached its limit of held messages or members")                               \
 	X(NO_LIST, "no_list", false, "the list has been removed")                                                      \
 	X(SPAM, "spam", true, "a filter has marked the message as spam")                                               \
 	X(DMARC, "dmarc", true, "the message fails DMARC")                                                             \

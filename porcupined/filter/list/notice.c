@@ -30,7 +30,7 @@ static const struct {
 		"%l is a mailing list. Send any message to one of these addresses:\n\n"
 		"Subscribe:        %j\n" ADDRESSES },
 	[LIST_NOTICE_CLOSED] = { "No subscription to %l",
-		"The mailing list %l does not take subscriptions by mail.\nIts owners are at %o.\n" },
+		"The mailing list %l does not accept subscriptions by mail.\nIts owners are at %o.\n" },
 	[LIST_NOTICE_CONFIRM_JOIN] = { "Your subscription to %l needs confirmation",
 		"We have received a request to subscribe %p\nto the mailing list %l.\n\n" HOW_TO_CONFIRM,
 		LIST_COMMAND_CONFIRM_JOIN },

@@ -173,7 +173,7 @@ static void end_store(struct imap_session *s, struct storing *st, struct keel_bu
 	keel_buffer_init(&code, 0);
 	keel_buffer_puts(&code, "MODIFIED ");
 	keel_buffer_append(&code, s->found.data, s->found.len);
-	imap_done_with(s, &code, "Some had changed", out);
+	imap_done_with(s, &code, "Conditional STORE failed", out);
 }
 
 IMAP_HANDLER(imap_store)

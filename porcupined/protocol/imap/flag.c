@@ -115,7 +115,7 @@ void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
 	if (s->view.read_only)
 		memset(&flags, 0, sizeof(flags));
 	append_names(s, &flags, keyword_count(s), room && !s->view.read_only ? "\\*" : "", out);
-	keel_buffer_puts(out, "] Flags that stay\r\n");
+	keel_buffer_puts(out, "] Permanent flags\r\n");
 }
 
 int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out)

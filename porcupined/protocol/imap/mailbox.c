@@ -90,7 +90,7 @@ static void leave_aloud(struct imap_session *s, struct keel_buffer *out)
 		return;
 	imap_recent_save(s);
 	imap_leave(s);
-	imap_untagged(out, "OK [CLOSED] The mailbox before is closed");
+	imap_untagged(out, "OK [CLOSED] Previous mailbox is closed");
 }
 
 static int open_mailbox(struct imap_session *s, const char *name)

@@ -11,7 +11,7 @@
 	X(SYNTAX,          "BAD", "",                    "Syntax error in arguments",                "syntax",            "invalid command arguments") \
 	X(UNKNOWN_COMMAND, "BAD", "",                    "Unknown command",                          "unknown_command",   "unknown or unsupported command") \
 	X(BAD_STATE,       "BAD", "",                    "Not valid in this state",                  "bad_state",         "the command is not valid in the session's current state") \
-	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 octets") \
+	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 bytes") \
 	X(BARE_NEWLINE,    "BAD", "",                    "Bare CR or LF: end lines with CRLF",       "bare_newline",      "a command line has a CR or LF that is not part of CRLF") \
 	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB) or 256 KiB after it") \
 	X(TOO_MANY_ERRORS, "BYE", "",                    "Too many errors",                          "too_many_errors",   "an invalid command after limits.errors was reached") \
@@ -31,25 +31,25 @@
 	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
 	/* mailboxes */ \
-	X(BAD_NAME,        "NO",  "CANNOT",              "Not a name for a mailbox",                 "bad_name",          "a mailbox name that is not modified UTF-7 (IMAP4rev2: UTF-8 in NFC), has control characters or an empty level, or is too long") \
+	X(BAD_NAME,        "NO",  "CANNOT",              "Invalid mailbox name",                 "bad_name",          "a mailbox name that is not modified UTF-7 (IMAP4rev2: UTF-8 in NFC), has control characters or an empty level, or is too long") \
 	X(NO_MAILBOX,      "NO",  "NONEXISTENT",         "No such mailbox",                          "no_mailbox",        "a mailbox that does not exist") \
 	X(TRY_CREATE,      "NO",  "TRYCREATE",           "No such mailbox, it could be created",     "try_create",        "APPEND, COPY or MOVE to a mailbox that does not exist") \
-	X(EXISTS,          "NO",  "ALREADYEXISTS",       "The mailbox exists already",               "exists",            "CREATE or RENAME to the name of a mailbox that exists") \
+	X(EXISTS,          "NO",  "ALREADYEXISTS",       "The mailbox already exists",               "exists",            "CREATE or RENAME to the name of a mailbox that exists") \
 	X(NO_ROOT,         "NO",  "NONEXISTENT",         "No such quota root",                       "no_root",           "GETQUOTA for a root other than the unnamed one") \
 	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
 	X(SPECIAL_USE,     "NO",  "USEATTR",             "Special use not supported",                "special_use",       "CREATE with a special use other than Archive, Drafts, Junk, Sent and Trash") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
 	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
-	X(KEYWORDS,        "NO",  "LIMIT",               "An account has room for 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
-	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 octets",      "keyword_length",    "STORE of a keyword over 63 octets") \
+	X(KEYWORDS,        "NO",  "LIMIT",               "An account has at most 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
+	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 bytes",      "keyword_length",    "STORE of a keyword over 63 bytes") \
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
-	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages are gone",            "expunged",          "another session has expunged some of the requested messages") \
+	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages were expunged",            "expunged",          "another session has expunged some of the requested messages") \
 	X(CHARSET,         "NO",  "BADCHARSET (US-ASCII UTF-8)", "Unknown character set",            "charset",           "SEARCH, SORT or THREAD in a character set other than US-ASCII and UTF-8") \
 	X(UNKNOWN_CTE,     "NO",  "UNKNOWN-CTE",         "Unknown transfer encoding",                "unknown_cte",       "FETCH BINARY of a part with an unknown transfer encoding") \
 	X(TOO_BIG,         "NO",  "TOOBIG",              "Message too large",                        "too_big",           "APPEND of a message over smtp.message_size") \
 	X(APPEND_LIMIT,    "NO",  "LIMIT",               "At most 16384 messages and 64 MiB at once", "append_limit",      "one APPEND of several messages with over 16384 messages, 64 MiB or 1 MiB of flags") \
-	X(EMPTY,           "NO",  "CANNOT",              "A message has at least one octet",         "empty",             "APPEND of an empty message") \
+	X(EMPTY,           "NO",  "CANNOT",              "The message is empty",         "empty",             "APPEND of an empty message") \
 	X(QUOTA,           "NO",  "OVERQUOTA",           "The account is full",                      "quota",             "APPEND, COPY or MOVE over the account's quota") \
 	X(NO_SPACE,        "NO",  "UNAVAILABLE",         "No space left for mail, try again later",  "no_space",          "the disk is full or the store is read-only") \
 	X(STORAGE,         "NO",  "SERVERBUG",           "A message is damaged",                     "storage",           "a message failed its checksum when read") \

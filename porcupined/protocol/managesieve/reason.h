@@ -10,7 +10,7 @@
 	X(SYNTAX,            "NO",  "",                 "Syntax error in arguments",               "syntax",            "invalid command arguments") \
 	X(UNKNOWN_COMMAND,   "NO",  "",                 "Unknown command",                         "unknown_command",   "unknown or unsupported command") \
 	X(BAD_STATE,         "NO",  "",                 "Not valid in this state",                 "bad_state",         "the command is not valid in the session's current state") \
-	X(TOO_LONG,          "BYE", "",                 "Command too long",                        "too_long",          "a command over 4096 octets, not counting a script") \
+	X(TOO_LONG,          "BYE", "",                 "Command too long",                        "too_long",          "a command over 4096 bytes, not counting a script") \
 	X(TOO_MANY_ERRORS,   "BYE", "",                 "Too many errors",                         "too_many_errors",   "an invalid command after limits.errors was reached") \
 	X(TLS_REQUIRED,      "NO",  "ENCRYPT-NEEDED",   "Plaintext login is refused: use STARTTLS", "tls_required",     "AUTHENTICATE without TLS where plaintext logins are disabled") \
 	X(ALREADY_SECURE,    "NO",  "",                 "TLS is already active",                   "already_secure",    "STARTTLS inside TLS") \
@@ -22,9 +22,9 @@
 	X(TOO_MANY_LOGINS,   "BYE", "",                 "Wrong user or password, too many times",  "too_many_logins",   "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "NO",  "TRYLATER",         "Too many failed logins, try again later", "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
 	X(USER_SESSIONS,     "NO",  "TRYLATER",         "Too many sessions of this user",          "user_sessions",     "the user reached limits.sessions_per_user") \
-	X(BAD_NAME,          "NO",  "",                 "A script name is 1 to 434 octets of UTF-8 without control characters", "bad_name", "an invalid script name") \
+	X(BAD_NAME,          "NO",  "",                 "A script name is 1 to 434 bytes of UTF-8 without control characters", "bad_name", "an invalid script name") \
 	X(BAD_SCRIPT,        "NO",  "",                 "The script has an error",                 "bad_script",        "the script does not compile; the reply gives the line and the error") \
-	X(EMPTY_SCRIPT,      "NO",  "",                 "The script is empty",                     "empty_script",      "PUTSCRIPT with a script of no octets") \
+	X(EMPTY_SCRIPT,      "NO",  "",                 "The script is empty",                     "empty_script",      "PUTSCRIPT with an empty script") \
 	X(SCRIPT_SIZE,       "NO",  "QUOTA/MAXSIZE",    "A script may have at most 256 KiB",       "script_size",       "a script over 256 KiB") \
 	X(SCRIPT_COUNT,      "NO",  "QUOTA/MAXSCRIPTS", "An account may have at most 32 scripts",  "script_count",      "the account has 32 scripts already") \
 	X(NONEXISTENT,       "NO",  "NONEXISTENT",      "No such script",                          "nonexistent",       "the script does not exist") \

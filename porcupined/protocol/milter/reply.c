@@ -281,7 +281,7 @@ static void head_take(struct milter_session *s)
 	else if (s->stage == MILTER_STAGE_NEGOTIATE)
 		milter_session_fail(s, "the answer is not in the milter protocol");
 	else
-		milter_session_fail(s, "unexpected reply 0x%02x of %u octets to %s", code, len,
+		milter_session_fail(s, "unexpected reply 0x%02x of %u bytes to %s", code, len,
 				    milter_stage_name(s->stage));
 }
 

@@ -11,7 +11,7 @@
 	X(SYNTAX,          "",            "Syntax error in arguments",               "syntax",           "invalid command arguments") \
 	X(UNKNOWN_COMMAND, "",            "Unknown command",                         "unknown_command",  "unknown or unsupported command") \
 	X(BAD_STATE,       "",            "Not valid in this state",                 "bad_state",        "the command is not valid in the session's current state") \
-	X(LINE_TOO_LONG,   "",            "Line too long",                           "line_too_long",    "a command line over 512 octets, or an AUTH response over 2048") \
+	X(LINE_TOO_LONG,   "",            "Line too long",                           "line_too_long",    "a command line over 512 bytes, or an AUTH response over 2048") \
 	X(BARE_NEWLINE,    "",            "Bare CR or LF: end command lines with CRLF", "bare_newline",  "a command line has a CR or LF that is not part of CRLF") \
 	X(CONTROL,         "",            "Control character in command",            "control",          "NUL or another control character in a command line") \
 	X(TOO_MANY_ERRORS, "",            "Too many errors",                         "too_many_errors",  "an invalid command after limits.errors was reached") \

@@ -88,7 +88,7 @@ static void take_greeting(struct smtp_client *c, struct keel_buffer *out)
 	if (c->answer.code != 220)
 		their_trouble(c, out);
 	else if (greeting_is_own(c))
-		own_trouble(c, "5.4.6", "mail for this domain comes back to this server", out);
+		own_trouble(c, "5.4.6", "mail for this domain loops back to this server", out);
 	else
 		say_hello(c, "EHLO ", SMTP_AWAITED_EHLO, out);
 }
@@ -127,7 +127,7 @@ static void log_in(struct smtp_client *c, struct keel_buffer *out)
 	struct keel_buffer message;
 
 	if (!c->plain && !c->login) {
-		own_trouble(c, "4.7.0", "the server takes no login by PLAIN or LOGIN", out);
+		own_trouble(c, "4.7.0", "the server offers neither AUTH PLAIN nor AUTH LOGIN", out);
 		return;
 	}
 	if (!c->plain) {
@@ -158,7 +158,7 @@ static void go_on(struct smtp_client *c, struct keel_buffer *out)
 		keel_buffer_puts(out, "STARTTLS\r\n");
 		c->awaited = SMTP_AWAITED_STARTTLS;
 	} else if (!c->secure && c->config->tls_needed) {
-		own_trouble(c, "4.7.10", "TLS is needed and the server has none", out);
+		own_trouble(c, "4.7.10", "TLS is required, but the server does not offer STARTTLS", out);
 	} else if (c->config->user && !c->logged_in) {
 		log_in(c, out);
 	} else {

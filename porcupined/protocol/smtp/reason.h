@@ -11,13 +11,13 @@
 	X(SYNTAX,              501, "5.5.4", "Syntax error in parameters",                          "syntax",              0, "invalid command arguments") \
 	X(UNKNOWN_COMMAND,     500, "5.5.1", "Command not recognised",                              "unknown_command",     0, "unknown command") \
 	X(NOT_SUPPORTED,       502, "5.5.1", "Command not implemented",                             "not_supported",       0, "a known command that is not offered (EXPN, TURN, ETRN; AUTH outside submission; STARTTLS without a certificate)") \
-	X(LINE_TOO_LONG,       500, "5.5.2", "Command line too long",                               "line_too_long",       0, "a command line is longer than 2048 octets") \
+	X(LINE_TOO_LONG,       500, "5.5.2", "Command line too long",                               "line_too_long",       0, "a command line is longer than 2048 bytes") \
 	X(BARE_NEWLINE,        550, "5.5.2", "Bare CR or LF is not allowed in a message",           "bare_newline",        0, "with smtp.require_crlf, a message has a CR or LF that is not part of CRLF") \
 	X(BARE_COMMAND,        500, "5.5.2", "Bare CR or LF: end command lines with CRLF",          "bare_command",        0, "with smtp.require_crlf, a command line has a CR or LF that is not part of CRLF") \
 	X(CONTROL,             500, "5.5.2", "Control character in command",                        "control",             0, "NUL or another control character in a command line") \
 	/* who is there */ \
 	X(HELLO_SYNTAX,        501, "5.5.4", "A domain or an address literal is needed",            "hello_syntax",        0, "HELO, EHLO or LHLO without a name") \
-	X(HELLO_FIRST,         503, "5.5.1", "Introduce yourself first",                            "hello_first",         0, "MAIL before LHLO, or AUTH before EHLO") \
+	X(HELLO_FIRST,         503, "5.5.1", "Send HELO or EHLO first",                            "hello_first",         0, "MAIL before LHLO, or AUTH before EHLO") \
 	X(WANT_LHLO,           500, "5.5.1", "This is LMTP: use LHLO",                              "want_lhlo",           0, "HELO or EHLO on an LMTP port (RFC 2033 4.1)") \
 	X(WANT_EHLO,           500, "5.5.1", "This is SMTP: use EHLO",                              "want_ehlo",           0, "LHLO on an SMTP port") \
 	X(ALREADY_SECURE,      503, "5.5.1", "TLS is already active",                               "already_secure",      0, "STARTTLS inside TLS") \
@@ -40,7 +40,7 @@
 	X(MIXED_BDAT,          503, "5.5.1", "The message was begun with BDAT",                     "mixed_bdat",          0, "RCPT or DATA between the first BDAT and BDAT LAST (RFC 3030 2)") \
 	X(BAD_SENDER,          501, "5.1.7", "Bad sender address syntax",                           "bad_sender",          0, "invalid reverse-path in MAIL") \
 	X(BAD_RECIPIENT,       501, "5.1.3", "Bad recipient address syntax",                        "bad_recipient",       0, "invalid forward-path in RCPT") \
-	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a local-part over 640 octets or a domain over 255") \
+	X(PATH_TOO_LONG,       501, "5.1.0", "Address too long",                                    "path_too_long",       0, "a local-part over 640 bytes or a domain over 255") \
 	X(NOT_UTF8,            553, "5.6.7", "Address is not well-formed UTF-8",                    "not_utf8",            0, "an address is not valid UTF-8") \
 	X(NEED_SMTPUTF8,       553, "5.6.7", "Non-ASCII address needs SMTPUTF8",                    "need_smtputf8",       0, "an internationalised domain in a transaction without SMTPUTF8 (RFC 6531 3.2)") \
 	X(PARAMETER_UNKNOWN,   555, "5.5.4", "Parameter not recognised or not implemented",         "parameter_unknown",   0, "a MAIL or RCPT parameter that was not advertised") \
@@ -53,7 +53,7 @@
 	/* the message */ \
 	X(TOO_BIG,             552, "5.3.4", "Message exceeds the size limit",                      "too_big",             0, "the declared SIZE or the message exceeds smtp.message_size") \
 	X(TEXT_LINE_TOO_LONG,  554, "5.6.0", "Message has a line over the length limit",            "text_line_too_long",  0, "a message line exceeds smtp.text_line") \
-	X(CHUNK_SYNTAX,        421, "5.5.4", "BDAT without a size: what follows cannot be told from commands", "chunk_syntax", 0, "BDAT with an invalid size; the session closes") \
+	X(CHUNK_SYNTAX,        421, "5.5.4", "BDAT needs a valid chunk size", "chunk_syntax", 0, "BDAT with an invalid size; the session closes") \
 	X(LOOP,                554, "5.4.6", "Too many hops",                                       "loop",                1, "more than 100 Received fields (RFC 5321 6.3), or the message has already been forwarded through each recipient") \
 	X(MILTER_REJECT,       550, "5.7.1", "Message refused by a mail filter",                    "milter_reject",       1, "a milter has rejected the message; it may choose the reply") \
 	X(MILTER_DEFER,        451, "4.7.1", "Message deferred by a mail filter, try again later",  "milter_defer",        1, "a milter has deferred the message; it may choose the reply") \

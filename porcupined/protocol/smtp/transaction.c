@@ -86,11 +86,11 @@ static bool decide(struct smtp_client *c)
 	struct smtp_outcome own;
 
 	if (c->size_most && m->size > c->size_most) {
-		smtp_outcome_own(&own, "5.3.4", "the message is larger than the server takes");
+		smtp_outcome_own(&own, "5.3.4", "the message exceeds the server's size limit");
 		smtp_client_end_mail(c, &own);
 	} else if (m->eight_bit && !c->eight_bit) {
 		/* RFC 6152 3: or it would have to be converted */
-		smtp_outcome_own(&own, "5.6.3", "the message has 8-bit text and the server takes none");
+		smtp_outcome_own(&own, "5.6.3", "the message has 8-bit text, but the server does not offer 8BITMIME");
 		smtp_client_end_mail(c, &own);
 	}
 	for (size_t i = 0; i < m->n; i++) {
@@ -99,7 +99,7 @@ static bool decide(struct smtp_client *c)
 		wide = true;
 		if (!c->utf8)
 			smtp_outcome_own(&m->outcomes[i], "5.6.7",
-					 "the message is internationalised and the server takes no such mail");
+					 "the message is internationalised, but the server does not offer SMTPUTF8");
 	}
 	return wide && c->utf8;
 }
@@ -228,7 +228,7 @@ static void refusal(const struct smtp_client *c, struct smtp_outcome *outcome)
 {
 	smtp_outcome_of(outcome, &c->answer);
 	if (outcome->fate == SMTP_FATE_TAKEN)
-		smtp_outcome_own(outcome, "4.5.0", "the server took a message that it had not got");
+		smtp_outcome_own(outcome, "4.5.0", "the server accepted a message before it had been sent");
 }
 
 static void take_data(struct smtp_client *c, struct keel_buffer *out)

@@ -402,7 +402,7 @@ static int ask_as(uid_t uid, gid_t gid, const gid_t *groups, size_t n)
 		error = json_string_value(json_object_get(answer, "error"));
 		if (json_is_true(json_object_get(answer, "ok")))
 			_exit(0);
-		_exit(error && strcmp(error, "this user is not admitted") == 0 ? 1 : 2);
+		_exit(error && strcmp(error, "this user may not use the control socket") == 0 ? 1 : 2);
 	}
 	waitpid(pid, &status, 0);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 4;

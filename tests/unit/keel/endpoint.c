@@ -84,7 +84,7 @@ START_TEST(listens_and_says_why_not)
 	ck_assert_int_eq(keel_endpoint_listen(taken, &second, &error), -EADDRINUSE);
 	ck_assert_int_eq(second, -1);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), taken));
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "another server has it"));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "Address already in use; stop the other server"));
 	keel_buffer_clear(&error);
 	ck_assert_int_eq(keel_endpoint_listen("192.0.2.1:0", &second, &error), -EADDRNOTAVAIL);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "does not have that address"));

@@ -87,7 +87,7 @@ START_TEST(second_term_ends_at_once)
 	kill(child, _i ? SIGINT : SIGTERM);
 	ck_assert_int_eq(ended(), 1);
 	ck_assert_ptr_null(strstr(traced(), "end"));
-	ck_has(read_file(errors), "asked twice to stop");
+	ck_has(read_file(errors), "second stop signal");
 }
 END_TEST
 
@@ -105,7 +105,7 @@ START_TEST(stop_has_a_limit)
 	clock_gettime(CLOCK_MONOTONIC, &after);
 	ck_assert_int_ge((after.tv_sec - before.tv_sec) * 1000 + (after.tv_nsec - before.tv_nsec) / 1000000, 900);
 	ck_has(traced(), "stop;end state=state;");
-	ck_has(read_file(errors), "warning: not ended in time, leaving the rest seconds=1\n");
+	ck_has(read_file(errors), "warning: shutdown timed out; exiting seconds=1\n");
 }
 END_TEST
 
@@ -188,7 +188,7 @@ START_TEST(refused_reload_keeps_the_old)
 	ck_assert_int_eq(strncmp(told(), "RELOADING=1\n", 12), 0);
 	ck_assert_str_eq(told(), "READY=1");
 	ck_has(told(), "STATUS=reload refused: ");
-	ck_has(read_file(errors), "error: reload refused, the old settings stay why=");
+	ck_has(read_file(errors), "error: reload refused; keeping the old settings why=");
 	ck_has(read_file(errors), refused[_i].why);
 	if (by_callback)
 		ck_has(traced(), "reload 7 -> 8;");

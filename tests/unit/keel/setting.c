@@ -225,10 +225,10 @@ static const struct {
 	{ "serial = 0x10000000000000000L;", "f.conf:1: the number does not fit into 63 bits" },
 	{ "serial = -5000000000;", "f.conf:1: serial: must be a number" },
 	{ "\n@include \"other.conf\"\n", "f.conf:2: @include is not supported: settings are one file" },
-	{ "hostname = \"a\\x00b\";", "f.conf:1: a string cannot hold \\x00" },
-	{ "\nhostname = \"a\nb;\n", "f.conf:2: the string that starts here has no end" },
-	{ "serial = 1;\n/* \n\n", "f.conf:2: the comment that starts here has no end" },
-	{ "\nnames = ((((((((()))))))));", "f.conf:2: too many brackets within brackets" },
+	{ "hostname = \"a\\x00b\";", "f.conf:1: a string cannot contain \\x00" },
+	{ "\nhostname = \"a\nb;\n", "f.conf:2: unterminated string" },
+	{ "serial = 1;\n/* \n\n", "f.conf:2: unterminated comment" },
+	{ "\nnames = ((((((((()))))))));", "f.conf:2: brackets are nested too deeply" },
 };
 
 START_TEST(mistake_is_named_with_its_line)

@@ -77,10 +77,10 @@ static const struct {
 	{ "metrics: { listen = \"9725\"; };", "metrics.listen: \"9725\" is not" },
 	{ "lmtp: { listen = \"lmtp\"; };", "lmtp.listen: \"lmtp\" is not" },
 	{ "pop3: { listen = \"*:x\"; };", "pop3.listen: \"*:x\" is not" },
-	{ "tls: { key = \"\"; };", "tls.certificate, tls.key: both or none" },
+	{ "tls: { key = \"\"; };", "tls.certificate, tls.key: set both or neither" },
 	{ "postmaster = \"nobody\";", "postmaster: \"nobody\" is not an address" },
 	{ "store: { path = \"\"; };", "store.path: must not be empty" },
-	{ "tls: { certificate = \"\"; };", "tls.certificate, tls.key: both or none" },
+	{ "tls: { certificate = \"\"; };", "tls.certificate, tls.key: set both or neither" },
 	{ "tls: { certificate = \"\"; key = \"\"; };", "pop3s.listen: needs tls.certificate" },
 	{ "submission: { listen = \"587\"; };", "submission.listen: \"587\" is not" },
 	{ "queue: { smarthost = \"mx.example\"; };",
@@ -93,7 +93,8 @@ static const struct {
 	{ "queue: { smarthost = \"smtp://a:25\"; };",
 	  "queue.smarthost: \"smtp://a:25\" is not HOST:PORT, [HOST]:PORT or [HOST]" },
 	{ "queue: { smarthost = \"[a:25\"; };", "queue.smarthost: \"[a:25\" is not HOST:PORT, [HOST]:PORT or [HOST]" },
-	{ "queue: { smarthost_user = \"me\"; };", "queue.smarthost_user, queue.smarthost_password_file: both or none" },
+	{ "queue: { smarthost_user = \"me\"; };",
+	  "queue.smarthost_user, queue.smarthost_password_file: set both or neither" },
 	{ "queue: { dns = [\"127.0.0.1\", \"127.0.0.1:53\", \"::1\", \"[::1]:53\", \"dns.example\"]; };",
 	  "queue.dns: \"dns.example\" is not" },
 	{ "queue: { dns = \"unix:/x\"; };", "queue.dns: \"unix:/x\" is not" },
@@ -137,7 +138,7 @@ START_TEST(good_ones_are_taken)
 	keel_settings_free(&node_settings_table, &s);
 	strcpy(longest + strlen(longest) - 2, "d\";");
 	ck_assert_int_eq(load(longest, &s, &error), -EINVAL);
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "hostname: longer than 253 octets"));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "hostname: longer than 253 bytes"));
 	keel_buffer_free(&error);
 }
 END_TEST

@@ -86,7 +86,7 @@ START_TEST(half_a_pair_is_an_error)
 	ck_assert_int_eq(keel_certificate_make(certificate, key, KEEL_CERTIFICATE_SERVER, "mx.example", &made, &error),
 			 -EINVAL);
 	ck_assert(!made);
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "bring it back"));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "restore it"));
 	keel_buffer_clear(&error);
 	ck_assert_int_eq(tls_new(certificate, key, &tls, &error), -EINVAL);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), key));

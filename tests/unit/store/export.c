@@ -262,7 +262,7 @@ START_TEST(separators)
 	size_t n;
 
 	put_file(place("dated"), dated, strlen(dated));
-	import(&a, STORE_MBOX, place("dated"), &count, "taken for text of message 1; 8 messages");
+	import(&a, STORE_MBOX, place("dated"), &count, "treated as text of message 1; 8 messages");
 	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
 	check_message(list, first, strlen(first), "", "", false);
 	for (size_t i = 0; i < n; i++)
@@ -290,7 +290,7 @@ START_TEST(one_too_large)
 	memcpy(text + len - (sizeof(last) - 1), last, sizeof(last) - 1);
 	put_file(place("mbox"), text, len);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("mbox"), &count,
-				"mbox: message 2 is larger than this node takes; 2 messages were taken in"),
+				"mbox: message 2 is larger than smtp.message_size; 2 messages were imported"),
 			 -EFBIG);
 	ck_assert_uint_eq(count, 2);
 	ck_assert_int_eq(store_mailbox_list(f.store, &a.id, &list, &n), 0);
@@ -334,14 +334,14 @@ START_TEST(complaints)
 	ck_assert_str_eq(still, "Subject: no mbox\n\nx\n");
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("text"), &count, "does not begin with a From line"), -EBADMSG);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("nothing"), &count, "No such file"), -ENOENT);
-	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("text"), &count, "no Maildir"), -ENOTDIR);
-	ck_assert_int_eq(import(&a, STORE_MAILDIR, f.path, &count, "no Maildir"), -ENOENT);
+	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("text"), &count, "not a Maildir"), -ENOTDIR);
+	ck_assert_int_eq(import(&a, STORE_MAILDIR, f.path, &count, "not a Maildir"), -ENOENT);
 	ck_assert(!symlink(".", place("link")) && !mkfifo(place("fifo"), 0600) && !truncate(place("text"), 0) &&
 		  !truncate(place("text"), 1ll << 37));
 	ck_assert_int_eq(import(&a, STORE_MAILDIR, place("link/"), &count, "symbolic link"), -ELOOP);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("link/text"), &count, "symbolic link"), -ELOOP);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("fifo"), &count, "not a regular file"), -ESPIPE);
-	ck_assert_int_eq(import(&a, STORE_MBOX, place("text"), &count, "no mbox"), -EBADMSG);
+	ck_assert_int_eq(import(&a, STORE_MBOX, place("text"), &count, "not an mbox"), -EBADMSG);
 	ck_assert_uint_eq(fixture_count(&f, &a), 0);
 	put_file(place("blank"), "", 0);
 	ck_assert_int_eq(import(&a, STORE_MBOX, place("blank"), &count, NULL), 0);

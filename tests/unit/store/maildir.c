@@ -320,7 +320,7 @@ START_TEST(dovecot)
 	put_text("m/.Entw&APw-rfe.2/new", NULL);
 	put_text("m/.nothing/x", "no\n");
 	put_text("m/subscriptions", "V\t2\n\nJunk\nEntw&APw-rfe\t2\n");
-	run(false, &a, place("m"), NULL, 5, "m: the keyword $Label 1 is none that IMAP knows; 5 messages");
+	run(false, &a, place("m"), NULL, 5, "m: the keyword $Label 1 is not valid in IMAP; 5 messages");
 	KEEL_AUTO_FREE char *is = show(&a);
 
 	ck_assert_str_eq(is, "mailbox Entw\u00fcrfe/2: 0\n\nmailbox Entw\u00fcrfe: 0\n\n"
@@ -377,16 +377,16 @@ START_TEST(what_is_left_out)
 	ck_assert_int_eq(symlink("../secret", place("m/.link")), 0);
 	ck_assert_int_eq(symlink("../secret/cur/1", place("m/log")), 0); /* none of our business */
 	put_text("m/..../cur/5", "x\n");
-	ck_assert_int_eq(run(false, &a, place("m"), NULL, 1, "m/cur/1: larger than this node takes; "), -EFBIG);
+	ck_assert_int_eq(run(false, &a, place("m"), NULL, 1, "m/cur/1: larger than smtp.message_size; "), -EFBIG);
 	run(false, &a, place("m"), NULL, 1, "m/cur/2: the compressed data is damaged; ");
-	run(false, &a, place("m"), NULL, 1, "m/cur/3: a symbolic link is on the way to it; ");
-	run(false, &a, place("m"), NULL, 1, "m/....: no mailbox can have such a name; ");
-	run(false, &a, place("m"), NULL, 1, "m/.link: a symbolic link is on the way to it; ");
-	run(false, &a, place("m"), NULL, 1, "; 1 messages were taken in");
+	run(false, &a, place("m"), NULL, 1, "m/cur/3: its path contains a symbolic link; ");
+	run(false, &a, place("m"), NULL, 1, "m/....: invalid mailbox name; ");
+	run(false, &a, place("m"), NULL, 1, "m/.link: its path contains a symbolic link; ");
+	run(false, &a, place("m"), NULL, 1, "; 1 messages were imported");
 	ck_assert_int_eq((int64_t)message_at(&a.id, 0, 6).date, -5);
 	put_text("sub/cur", NULL);
 	put_text("sub/subscriptions", "..\n");
-	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to ..: no mailbox can have such a name; 0 messages");
+	run(false, &a, place("sub"), NULL, 0, "sub: a subscription to ..: invalid mailbox name; 0 messages");
 	for (size_t i = 0; i <= STORE_MAILBOXES; i++)
 		sprintf(text + 5 * i, "%04zu\n", i);
 	put_text("sub/subscriptions", text);
@@ -407,9 +407,10 @@ START_TEST(what_is_left_out)
 		ck_assert(!store_txn_new(f.store, &txn) && !store_txn_keyword(txn, &a, i, name));
 		ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
 	}
-	ck_assert_int_eq(run(false, &a, place("k"), NULL, 4, "k: the keyword more has no place: an account has 1024; "),
+	ck_assert_int_eq(run(false, &a, place("k"), NULL, 4,
+			     "k: the keyword more was dropped: an account has at most 1024; "),
 			 -ENOSPC);
-	run(false, &a, place("k"), NULL, 4, "k: the keyword without a name is none that IMAP knows; 4 messages");
+	run(false, &a, place("k"), NULL, 4, "k: the keyword without a name is not valid in IMAP; 4 messages");
 	for (int i = 0; i < 10; i++) {
 		snprintf(name, sizeof(name), "ten/cur/%d%s", i, i == 9 ? "\x1b[1m\x7f" : "");
 		put_text(name, "\x1f\x8b");
@@ -484,7 +485,7 @@ START_TEST(progress)
 	put_text("m/.b/new/1", "x\n");
 	ck_assert_int_eq(store_import(f.store, &a, &how, &error, &n), -ECANCELED);
 	ck_assert_uint_eq(n, 2);
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "m: cancelled; 2 messages were taken in before that"));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "m: cancelled; 2 messages were imported before that"));
 	add = STORE_ADD_ALL;
 	run(false, &a, place("m"), NULL, 4, NULL);
 	told = 0;

@@ -238,7 +238,7 @@ START_TEST(refuses_what_it_cannot_know)
 		{ "compat 0\nro", "compat 80\nro", NULL, 0 }, /* ignored */
 		{ "ro-compat 0\n", "ro-compat 4\n", "ro-compat 4", -EPROTONOSUPPORT },
 		{ "\nincompat 0\n", "\nincompat 8000\n", "incompat 8000", -EPROTONOSUPPORT },
-		{ "osnc-store 1\n", "osnc-store 2\n", "store version 2, this program knows 1: use a newer one",
+		{ "osnc-store 1\n", "osnc-store 2\n", "store version 2, this program supports 1: upgrade it",
 		  -EPROTONOSUPPORT },
 		{ "uuid ", "uuid x", "STORE: damaged", -EBADMSG },
 		{ "node ", "mode ", "STORE: damaged", -EBADMSG },

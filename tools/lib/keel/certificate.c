@@ -149,9 +149,10 @@ int keel_certificate_make(const char *certificate, const char *key, enum keel_ce
 	if (has_certificate && has_key)
 		return 0;
 	if (has_certificate || has_key) {
-		keel_buffer_printf(error,
-				   "%s is there but %s is not: bring it back, or remove both for a new self-signed one",
-				   has_certificate ? certificate : key, has_certificate ? key : certificate);
+		keel_buffer_printf(
+			error,
+			"%s exists but %s does not: restore it, or remove both to get a new self-signed certificate",
+			has_certificate ? certificate : key, has_certificate ? key : certificate);
 		return -EINVAL;
 	}
 	ret = make_directory(certificate);
@@ -168,7 +169,7 @@ int keel_certificate_make(const char *certificate, const char *key, enum keel_ce
 	}
 	ERR_clear_error();
 	if (ret)
-		keel_buffer_printf(error, "cannot make a self-signed certificate in %s: %s", certificate,
+		keel_buffer_printf(error, "cannot create a self-signed certificate in %s: %s", certificate,
 				   strerror(-ret));
 	*made = !ret;
 	return ret;

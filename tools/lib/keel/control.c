@@ -162,7 +162,7 @@ static void run(struct connection *c, const char *line, size_t len)
 	const char *name = json_string_value(json_object_get(request, "verb"));
 
 	if (!request) {
-		refuse_line(c, "not JSON: %s at octet %d", why.text, why.position);
+		refuse_line(c, "not JSON: %s at byte %d", why.text, why.position);
 		return;
 	}
 	for (size_t i = 0; name && i < control->n && !verb; i++)
@@ -216,7 +216,7 @@ static void dispatch(struct connection *c)
 
 		if ((line && len > KEEL_CONTROL_LINE_MOST) ||
 		    (!line && evbuffer_get_length(input) > KEEL_CONTROL_LINE_MOST)) {
-			refuse_line(c, "a request is at most %u octets", KEEL_CONTROL_LINE_MOST);
+			refuse_line(c, "a request is at most %u bytes", KEEL_CONTROL_LINE_MOST);
 			close_when_sent(c);
 		} else if (line && strspn(line, " \t\r") < len) {
 			run(c, line, len);
@@ -292,7 +292,7 @@ static bool admitted(int fd, gid_t gid, uid_t *uid)
 
 static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *from, int size, void *arg)
 {
-	static const char strange[] = "{\"ok\":false,\"error\":\"this user is not admitted\"}\n";
+	static const char strange[] = "{\"ok\":false,\"error\":\"this user may not use the control socket\"}\n";
 	static const char full[] = "{\"ok\":false,\"error\":\"too many connections\"}\n";
 	const struct timeval unread = { .tv_sec = UNREAD_SECONDS };
 	struct keel_control *control = arg;

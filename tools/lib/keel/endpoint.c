@@ -138,9 +138,9 @@ int keel_endpoint_listen(const char *text, int *fd, struct keel_buffer *error)
 	if (ret == -EACCES && e.address.any.sa_family != AF_UNIX)
 		todo = ": ports below 1024 need root, CAP_NET_BIND_SERVICE or socket activation; or choose another port";
 	else if (ret == -EADDRINUSE)
-		todo = ": another server has it";
+		todo = "; stop the other server";
 	else if (ret == -ENOTSOCK)
-		todo = ": a file that is no socket is in the way";
+		todo = ": the path exists and is not a socket";
 	else if (ret == -ENOENT)
 		todo = ": its directory is missing";
 	else if (ret == -EADDRNOTAVAIL)

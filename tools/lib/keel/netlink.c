@@ -125,8 +125,7 @@ static int on_controller(struct asking *asking, struct nlmsghdr *header)
 	if (genlmsg_parse(header, 0, attrs, CTRL_ATTR_MAX, NULL) || genl->cmd != CTRL_CMD_DELFAMILY ||
 	    !attrs[CTRL_ATTR_FAMILY_ID] || nla_get_u16(attrs[CTRL_ATTR_FAMILY_ID]) != asking->heard->family)
 		return NL_OK;
-	keel_buffer_printf(asking->error, "%s: the kernel has it no longer: its module was unloaded",
-			   asking->heard->name);
+	keel_buffer_printf(asking->error, "%s: its module was unloaded", asking->heard->name);
 	asking->done = true;
 	asking->result = -ENODEV;
 	return NL_STOP;
@@ -181,7 +180,7 @@ static int receive(struct keel_netlink *netlink, struct asking *asking)
 		ret = nl_recvmsgs(netlink->socket, cb);
 	nl_cb_put(cb);
 	if (ret == -NLE_DUMP_INTR) {
-		keel_buffer_puts(asking->error, "what was asked for changed while it was read");
+		keel_buffer_puts(asking->error, "netlink dump interrupted");
 		return -EAGAIN;
 	}
 	return asking->done || ret >= 0 ? asking->result : refuse(asking->error, "netlink", ret);

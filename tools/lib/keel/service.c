@@ -66,7 +66,7 @@ static volatile sig_atomic_t asked;
 
 static void on_early(int number)
 {
-	static const char words[] = "asked twice to stop: leaving at once\n";
+	static const char words[] = "second stop signal: exiting immediately\n";
 
 	asked++;
 	if (asked < 2)
@@ -186,7 +186,7 @@ static void on_reload(evutil_socket_t number, short what, void *arg)
 	if (ret) {
 		const char *why = keel_buffer_text(&error);
 
-		keel_log(KEEL_LOG_ERROR, "reload refused, the old settings stay", "why", why, NULL);
+		keel_log(KEEL_LOG_ERROR, "reload refused; keeping the old settings", "why", why, NULL);
 		sd_notify(0, "READY=1");
 		keel_service_status(service, "reload refused: %s", why ? why : "out of memory");
 		return;
@@ -206,7 +206,7 @@ static void on_limit(evutil_socket_t number, short what, void *arg)
 {
 	struct keel_service *service = arg;
 
-	keel_log(KEEL_LOG_WARNING, "not ended in time, leaving the rest", "seconds",
+	keel_log(KEEL_LOG_WARNING, "shutdown timed out; exiting", "seconds",
 		 KEEL_N(service->face->stop_seconds ? service->face->stop_seconds : STOP_SECONDS), NULL);
 	event_base_loopbreak(service->base);
 }

@@ -68,11 +68,11 @@ static int pass_string(struct source *s)
 			return 0;
 		}
 		if (*s->at == '\\' && peek(s, 1) == 'x' && peek(s, 2) == '0' && peek(s, 3) == '0')
-			return complain(s, "a string cannot hold \\x00");
+			return complain(s, "a string cannot contain \\x00");
 		pass(s, *s->at == '\\' && s->end - s->at > 1 ? 2 : 1);
 	}
 	s->line = start;
-	return complain(s, "the string that starts here has no end");
+	return complain(s, "unterminated string");
 }
 
 static int pass_comment(struct source *s)
@@ -90,7 +90,7 @@ static int pass_comment(struct source *s)
 	end = memmem(s->at, (size_t)(s->end - s->at), "*/", 2);
 	if (!end) {
 		s->line = start;
-		return complain(s, "the comment that starts here has no end");
+		return complain(s, "unterminated comment");
 	}
 	pass(s, (size_t)(end + 2 - s->at));
 	return 0;
@@ -167,7 +167,7 @@ static int prepare(struct source *s)
 		else if (c == '@')
 			ret = complain(s, "@include is not supported: settings are one file");
 		else if ((c == '{' || c == '[' || c == '(') && ++s->depth > DEPTH_MOST)
-			ret = complain(s, "too many brackets within brackets");
+			ret = complain(s, "brackets are nested too deeply");
 		else {
 			if (c == '}' || c == ']' || c == ')')
 				s->depth -= s->depth > 0;

@@ -3,7 +3,7 @@
 
 #define GO "S: + Ready\n"
 #define LAST(flags, date)                                                                                                                  \
-	"C: s EXAMINE INBOX\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS ()] Flags that stay\n"                                          \
+	"C: s EXAMINE INBOX\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS ()] Permanent flags\n"                                          \
 	"S: * 1 EXISTS\nS: * 0 RECENT\n" UNSEEN("1") "S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 2] Next UID\n"                 \
 	"S: * OK [HIGHESTMODSEQ 1] Greatest\nS: s OK [READ-ONLY] Selected\nC: f FETCH 1 (FLAGS INTERNALDATE RFC822)\n"                        \
 	"S: * 1 FETCH (FLAGS (" flags ") INTERNALDATE \"" date "\" RFC822 {6}\nS: A: b\nS: )\nS: f OK Fetched\n"
@@ -30,16 +30,16 @@ static const struct dialogue dialogues[] = {
 { "3501-6.3.11 what ends like an announcement within a message is none; lines in it are no commands",
 	LOGIN "R: a APPEND INBOX {17+}\\r\\nb NOOP\\r\\nc {5+}\\r\\n\\n\\r\\nd NOOP\\r\\n\nS: a OK [APPENDUID 1 1] Stored\nS: d OK Done\n" LOGOUT },
 { "3501-6.3.11 keywords, new ones too",
-	SELECT("0", "", "1", "1") "R: a APPEND INBOX ($Junk) {1+}\\r\\nx\\r\\n\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Flags that stay\n"
+	SELECT("0", "", "1", "1") "R: a APPEND INBOX ($Junk) {1+}\\r\\nx\\r\\n\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Permanent flags\n"
 	"S: * 1 EXISTS\nS: a OK [APPENDUID 1 1] Stored\nC: b FETCH 1 FLAGS\nS: * 1 FETCH (FLAGS ($Junk))\nS: b OK Fetched\n"
 	"R: a APPEND INBOX ($junk \\\\seen) {1+}\\r\\nx\\r\\n\nS: * 2 EXISTS\nS: a OK [APPENDUID 1 2] Stored\nC: b FETCH 2 FLAGS\nS: * 2 FETCH (FLAGS (\\Seen $Junk))\nS: b OK Fetched\n" LOGOUT },
 { "3501-6.3.11 a mailbox that is not there: TRYCREATE, and it is not made",
 	LOGIN "R: a APPEND x {1}\\r\\n\n" GO "R: y\\r\\n\nS: a NO [TRYCREATE] No such mailbox, it could be created\nC: b STATUS x (MESSAGES)\nS: b NO [NONEXISTENT] No such mailbox\n" LOGOUT },
 { "3501-6.3.11 what can be refused before the message is; with LITERAL+ behind it (RFC 7888 4)",
-	"Q: 10\n" LOGIN "C: a APPEND INBOX {100001}\nS: a NO [TOOBIG] Message too large\nC: a APPEND \"/a\" {1}\nS: a NO [CANNOT] Not a name for a mailbox\n"
-	"C: a APPEND INBOX {0}\nS: a NO [CANNOT] A message has at least one octet\nC: a APPEND INBOX {11}\nS: a NO [OVERQUOTA] The account is full\n"
-	"R: a APPEND INBOX {100001+}\\r\\n\\*100001x\\r\\n\nS: a NO [TOOBIG] Message too large\nR: a APPEND \"/a\" {1+}\\r\\nx\\r\\n\nS: a NO [CANNOT] Not a name for a mailbox\n"
-	"R: a APPEND INBOX {0+}\\r\\n\\r\\n\nS: a NO [CANNOT] A message has at least one octet\nR: a APPEND INBOX {11+}\\r\\n01234567890\\r\\n\nS: a NO [OVERQUOTA] The account is full\n"
+	"Q: 10\n" LOGIN "C: a APPEND INBOX {100001}\nS: a NO [TOOBIG] Message too large\nC: a APPEND \"/a\" {1}\nS: a NO [CANNOT] Invalid mailbox name\n"
+	"C: a APPEND INBOX {0}\nS: a NO [CANNOT] The message is empty\nC: a APPEND INBOX {11}\nS: a NO [OVERQUOTA] The account is full\n"
+	"R: a APPEND INBOX {100001+}\\r\\n\\*100001x\\r\\n\nS: a NO [TOOBIG] Message too large\nR: a APPEND \"/a\" {1+}\\r\\nx\\r\\n\nS: a NO [CANNOT] Invalid mailbox name\n"
+	"R: a APPEND INBOX {0+}\\r\\n\\r\\n\nS: a NO [CANNOT] The message is empty\nR: a APPEND INBOX {11+}\\r\\n01234567890\\r\\n\nS: a NO [OVERQUOTA] The account is full\n"
 	"R: a APPEND INBOX {10+}\\r\\n0123456789\\r\\n\nS: a OK [APPENDUID 1 1] Stored\n" LOGOUT },
 { "3501-6.3.11 arguments that do not follow the grammar: what follows is a literal still",
 	LOGIN "C: a APPEND\nS: a" SYNTAX "C: a APPEND INBOX\nS: a" SYNTAX "C: a APPEND INBOX x\nS: a" SYNTAX "C: a APPEND INBOX \"x\"\nS: a" SYNTAX

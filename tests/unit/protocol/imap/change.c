@@ -4,9 +4,9 @@
 
 #define BEGIN THREE SELECT("3", UNSEEN("1"), "4", "3")
 #define FETCHED(n, what) "S: * " n " FETCH (" what ")\n"
-#define GONE "S: a NO [EXPUNGEISSUED] Some of the messages are gone\n"
+#define GONE "S: a NO [EXPUNGEISSUED] Some of the messages were expunged\n"
 #define WITH(keywords) \
-	"S: * FLAGS (" FLAGS keywords ")\nS: * OK [PERMANENTFLAGS (" FLAGS keywords " \\*)] Flags that stay\n"
+	"S: * FLAGS (" FLAGS keywords ")\nS: * OK [PERMANENTFLAGS (" FLAGS keywords " \\*)] Permanent flags\n"
 
 /* clang-format off */
 static const struct dialogue dialogues[] = {

@@ -35,7 +35,7 @@ struct dialogue {
 #define FLAGS "\\Answered \\Flagged \\Deleted \\Seen \\Draft"
 /* What SELECT tells of a mailbox, the first to be made, without keywords. */
 #define OPENED(exists, unseen, uidnext, modseq)                                                                                            \
-	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Flags that stay\nS: * " exists " EXISTS\nS: * 0 RECENT\n" unseen   \
+	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Permanent flags\nS: * " exists " EXISTS\nS: * 0 RECENT\n" unseen   \
 	"S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT " uidnext "] Next UID\nS: * OK [HIGHESTMODSEQ " modseq "] Greatest\n"
 #define UNSEEN(n) "S: * OK [UNSEEN " n "] First unseen\n"
 #define SELECT(exists, unseen, uidnext, modseq)                                                                                            \

@@ -5,12 +5,12 @@
 #define ROW(attributes, name) "S: * LIST (\\HasNoChildren" attributes ") \"/\" \"" name "\"\n"
 #define LISTED "S: l OK Listed\n"
 #define SPECIAL "C: l LIST (SPECIAL-USE) \"\" *\n"
-#define BAD_NAME " NO [CANNOT] Not a name for a mailbox\n"
-#define CLOSED "S: * OK [CLOSED] The mailbox before is closed\n"
+#define BAD_NAME " NO [CANNOT] Invalid mailbox name\n"
+#define CLOSED "S: * OK [CLOSED] Previous mailbox is closed\n"
 #define SELECTED "S: s OK [READ-WRITE] Selected\n"
 #define COUNTS(messages) "C: c STATUS INBOX (MESSAGES)\nS: * STATUS \"INBOX\" (MESSAGES " messages ")\nS: c OK Done\n"
 #define THREE_OPENED(permanent, recent)                                                                                \
-	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" permanent ")] Flags that stay\nS: * 3 EXISTS\n"              \
+	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" permanent ")] Permanent flags\nS: * 3 EXISTS\n"              \
 	"S: * " recent " RECENT\n" UNSEEN("1") "S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 4] Next UID\n"  \
 	"S: * OK [HIGHESTMODSEQ 3] Greatest\n"
 #define QRESYNC "C: e ENABLE QRESYNC\nS: * ENABLED QRESYNC\nS: e OK Enabled\n"
@@ -58,7 +58,7 @@ static const struct dialogue dialogues[] = {
 	"S: * 2 FETCH (FLAGS () INTERNALDATE \"01-Feb-2003 04:05:06 +0000\" RFC822.SIZE 3)\n"
 	"S: * 3 FETCH (FLAGS (\\Draft) INTERNALDATE \"02-Jan-2006 15:04:05 +0000\" RFC822.SIZE 1)\nS: b OK Fetched\n" LOGOUT },
 { "3502-6.3.11 if one message fails, none is stored",
-	"Q: 100\n" LOGIN "R: a APPEND INBOX {1+}\\r\\nx {0}\\r\\n\nS: a NO [CANNOT] A message has at least one octet\n"
+	"Q: 100\n" LOGIN "R: a APPEND INBOX {1+}\\r\\nx {0}\\r\\n\nS: a NO [CANNOT] The message is empty\n"
 	"R: a APPEND INBOX {1+}\\r\\nx {100001+}\\r\\n\\*100001x {8+}\\r\\nb NOOP\\r\\n\\r\\n\nS: a NO [TOOBIG] Message too large\n"
 	"R: a APPEND INBOX {60+}\\r\\n\\*60x {60}\\r\\n\nS: a NO [OVERQUOTA] The account is full\n"
 	"R: a APPEND INBOX {1+}\\r\\nx (\\\\Nope) {1+}\\r\\ny\\r\\n\nS: a" SYNTAX
@@ -88,7 +88,7 @@ static const struct dialogue dialogues[] = {
 	"C: a NOOP\nS: * VANISHED 2,4:5,8\nS: a OK [HIGHESTMODSEQ 13] Done\nX: flags 7 \\Deleted\n"
 	"C: a EXPUNGE\nS: * VANISHED 7\nS: a OK [HIGHESTMODSEQ 15] Expunged\n" LOGOUT },
 { "9051-6.3.2 SELECT names the mailbox, without RECENT and UNSEEN; FETCH responses have UIDs",
-	ONE LOGIN REV2 "X: recent 1\nC: s SELECT inbox\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Flags that stay\nS: * 1 EXISTS\n"
+	ONE LOGIN REV2 "X: recent 1\nC: s SELECT inbox\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Permanent flags\nS: * 1 EXISTS\n"
 	"S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 2] Next UID\nS: * OK [HIGHESTMODSEQ 1] Greatest\nS: * LIST () \"/\" \"INBOX\"\n" SELECTED
 	"X: flags 1 \\Seen\nX: arrive x\nC: a NOOP\nS: * 2 EXISTS\nS: * 1 FETCH (UID 1 FLAGS (\\Seen))\nS: a OK Done\n"
 	"C: a SEARCH ALL\nS: * ESEARCH (TAG \"a\") ALL 1:2\nS: a OK Searched\n" LOGOUT },

@@ -2,20 +2,20 @@
 #include "tests/unit/protocol/imap/dialogue.h"
 
 #define GONE " NO [NONEXISTENT] No such mailbox\n"
-#define BAD_NAME " NO [CANNOT] Not a name for a mailbox\n"
-#define CLOSED "S: * OK [CLOSED] The mailbox before is closed\n"
+#define BAD_NAME " NO [CANNOT] Invalid mailbox name\n"
+#define CLOSED "S: * OK [CLOSED] Previous mailbox is closed\n"
 #define EMPTY(validity)                                                                                                                    \
-	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Flags that stay\nS: * 0 EXISTS\nS: * 0 RECENT\nS: * OK [UIDVALIDITY "  \
+	"S: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Permanent flags\nS: * 0 EXISTS\nS: * 0 RECENT\nS: * OK [UIDVALIDITY "  \
 	validity "] UIDs are valid\nS: * OK [UIDNEXT 1] Next UID\nS: * OK [HIGHESTMODSEQ 1] Greatest\n"
 
 /* clang-format off */
 static const struct dialogue dialogues[] = {
 { "3501-6.3.1 SELECT tells flags, EXISTS, RECENT, UNSEEN, PERMANENTFLAGS, UIDNEXT, UIDVALIDITY",
 	"M: a\nF: \\Seen $Junk\nM: b\n" LOGIN
-	"C: s SELECT inbox\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Flags that stay\nS: * 2 EXISTS\nS: * 0 RECENT\n"
+	"C: s SELECT inbox\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Permanent flags\nS: * 2 EXISTS\nS: * 0 RECENT\n"
 	UNSEEN("2") "S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 3] Next UID\nS: * OK [HIGHESTMODSEQ 2] Greatest\nS: s OK [READ-WRITE] Selected\n" LOGOUT },
 { "3501-6.3.2 EXAMINE: nothing can be changed",
-	ONE LOGIN "C: e EXAMINE INBOX\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS ()] Flags that stay\nS: * 1 EXISTS\nS: * 0 RECENT\n" UNSEEN("1")
+	ONE LOGIN "C: e EXAMINE INBOX\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS ()] Permanent flags\nS: * 1 EXISTS\nS: * 0 RECENT\n" UNSEEN("1")
 	"S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 2] Next UID\nS: * OK [HIGHESTMODSEQ 1] Greatest\nS: e OK [READ-ONLY] Selected\n"
 	"C: a STORE 1 +FLAGS (\\Deleted)\nS: a NO [READ-ONLY] The mailbox was opened by EXAMINE\nC: a EXPUNGE\nS: a NO [READ-ONLY] The mailbox was opened by EXAMINE\n"
 	"C: a UID EXPUNGE 1\nS: a NO [READ-ONLY] The mailbox was opened by EXAMINE\nC: a MOVE 1 INBOX\nS: a NO [READ-ONLY] The mailbox was opened by EXAMINE\n"
@@ -35,8 +35,8 @@ static const struct dialogue dialogues[] = {
 	SELECT_ONE "C: a STORE 1 +FLAGS.SILENT (\\Deleted)\nS: a OK Stored\nC: a UNSELECT x\nS: a" SYNTAX "C: a CLOSE x\nS: a" SYNTAX "C: a UNSELECT\nS: a OK Closed\n"
 	"C: a UNSELECT\nS: a BAD Not valid in this state\nC: a STATUS INBOX (MESSAGES DELETED)\nS: * STATUS \"INBOX\" (MESSAGES 1 DELETED 1)\nS: a OK Done\n" LOGOUT },
 { "3501-6.3.3 CREATE makes the levels above, too; a / at the end says nothing",
-	LOGIN "C: a CREATE a/b/c\nS: a OK Done\nC: a CREATE a/b\nS: a NO [ALREADYEXISTS] The mailbox exists already\nC: a CREATE d/\nS: a OK Done\n"
-	"C: a CREATE InBox\nS: a NO [ALREADYEXISTS] The mailbox exists already\nC: a CREATE inbox/x\nS: a OK Done\n"
+	LOGIN "C: a CREATE a/b/c\nS: a OK Done\nC: a CREATE a/b\nS: a NO [ALREADYEXISTS] The mailbox already exists\nC: a CREATE d/\nS: a OK Done\n"
+	"C: a CREATE InBox\nS: a NO [ALREADYEXISTS] The mailbox already exists\nC: a CREATE inbox/x\nS: a OK Done\n"
 	"C: a LIST \"\" *\nS: * LIST (\\HasChildren) \"/\" \"INBOX\"\nS: * LIST (\\HasNoChildren) \"/\" \"INBOX/x\"\nS: * LIST (\\HasChildren) \"/\" \"a\"\nS: * LIST (\\HasChildren) \"/\" \"a/b\"\n"
 	"S: * LIST (\\HasNoChildren) \"/\" \"a/b/c\"\nS: * LIST (\\HasNoChildren) \"/\" \"d\"\nS: a OK Listed\n" LOGOUT },
 { "3501-5.1 names may contain % and *",
@@ -62,8 +62,8 @@ static const struct dialogue dialogues[] = {
 { "3501-6.3.5 RENAME takes the levels below along and makes those above",
 	"B: a\nB: a/b\nB: ab\n" LOGIN "C: a RENAME a x/y\nS: a OK Done\nC: a LIST \"\" *\nS: * LIST (\\HasNoChildren) \"/\" \"INBOX\"\nS: * LIST (\\HasNoChildren) \"/\" \"ab\"\n"
 	"S: * LIST (\\HasChildren) \"/\" \"x\"\nS: * LIST (\\HasChildren) \"/\" \"x/y\"\nS: * LIST (\\HasNoChildren) \"/\" \"x/y/b\"\nS: a OK Listed\n"
-	"C: a RENAME a b\nS: a" GONE "C: a RENAME ab x\nS: a NO [ALREADYEXISTS] The mailbox exists already\nC: a RENAME x x/z\nS: a" BAD_NAME
-	"C: a RENAME ab INBOX\nS: a NO [ALREADYEXISTS] The mailbox exists already\nC: a RENAME ab\nS: a" SYNTAX "C: a RENAME ab c d\nS: a" SYNTAX LOGOUT },
+	"C: a RENAME a b\nS: a" GONE "C: a RENAME ab x\nS: a NO [ALREADYEXISTS] The mailbox already exists\nC: a RENAME x x/z\nS: a" BAD_NAME
+	"C: a RENAME ab INBOX\nS: a NO [ALREADYEXISTS] The mailbox already exists\nC: a RENAME ab\nS: a" SYNTAX "C: a RENAME ab c d\nS: a" SYNTAX LOGOUT },
 { "3501-6.3.5 RENAME of a level that is no mailbox",
 	"B: a/b\n" LOGIN "C: a RENAME a x\nS: a OK Done\nC: a LIST \"\" *b\nS: * LIST (\\HasNoChildren) \"/\" \"x/b\"\nS: a OK Listed\n" LOGOUT },
 { "3501-6.3.5 RENAME of INBOX moves its mail",

@@ -15,7 +15,7 @@
 	"F: \\Deleted $Junk\nD: 1136300000\n"                                                                                                \
 	"M: \\r\\n\\*1000y\\r\\n\n"
 #define BEGIN                                                                                                                              \
-	FOUR LOGIN "C: s SELECT INBOX\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Flags that stay\n"      \
+	FOUR LOGIN "C: s SELECT INBOX\nS: * FLAGS (" FLAGS " $Junk)\nS: * OK [PERMANENTFLAGS (" FLAGS " $Junk \\*)] Permanent flags\n"      \
 	"S: * 4 EXISTS\nS: * 0 RECENT\n" UNSEEN("2") "S: * OK [UIDVALIDITY 1] UIDs are valid\nS: * OK [UIDNEXT 5] Next UID\n"                 \
 	"S: * OK [HIGHESTMODSEQ 4] Greatest\nS: s OK [READ-WRITE] Selected\n"
 #define EIGHT "BODY o BODY o BODY o BODY o TEXT o TEXT o TEXT o TEXT o "

@@ -59,7 +59,7 @@ static const struct dialogue dialogues[] = {
 { "3501-7.1.5 the server ends within a literal",
 	LOGIN "R: a CREATE {10}\\r\\nabc\nS: + Ready\nX: expire SHUTDOWN\nS: * BYE [UNAVAILABLE] Server is shutting down\nE: CLOSE\n" },
 { "errors: the one after the limit ends the session; what is refused for other reasons is none",
-	LOGIN "C: a FOO\nS: a BAD Unknown command\nC: b SELECT x\nS: b NO [NONEXISTENT] No such mailbox\nC: c CREATE /a\nS: c NO [CANNOT] Not a name for a mailbox\n"
+	LOGIN "C: a FOO\nS: a BAD Unknown command\nC: b SELECT x\nS: b NO [NONEXISTENT] No such mailbox\nC: c CREATE /a\nS: c NO [CANNOT] Invalid mailbox name\n"
 	"C: d CREATE\nS: d" SYNTAX "C: e CLOSE\nS: e BAD Not valid in this state\nS: * BYE Too many errors\nE: CLOSE\n", .config = { .errors = 3 } },
 
 /* literals */

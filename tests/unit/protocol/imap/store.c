@@ -5,7 +5,7 @@
 #define FETCHED(n, what) "S: * " n " FETCH (" what ")\n"
 #define STORED "S: a OK Stored\n"
 #define WITH(keywords) \
-	"S: * FLAGS (" FLAGS keywords ")\nS: * OK [PERMANENTFLAGS (" FLAGS keywords " \\*)] Flags that stay\n"
+	"S: * FLAGS (" FLAGS keywords ")\nS: * OK [PERMANENTFLAGS (" FLAGS keywords " \\*)] Permanent flags\n"
 #define COUNT(name, n) "C: a STATUS " name " (MESSAGES)\nS: * STATUS \"" name "\" (MESSAGES " n ")\nS: a OK Done\n"
 #define EXPUNGED "S: a OK Expunged\n"
 
@@ -18,7 +18,7 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.6 keywords: new ones are announced, unknown ones are not taken away",
 	BEGIN "C: a STORE 1 -FLAGS ($Junk)\n" FETCHED("1", "FLAGS ()") STORED "C: a STORE 1 +FLAGS ($Junk)\n" WITH(" $Junk") FETCHED("1", "FLAGS ($Junk)") STORED
 	"C: a STORE 2 +FLAGS ($JUNK \\Seen)\n" FETCHED("2", "FLAGS (\\Seen $Junk)") STORED
-	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] Keyword too long: at most 63 octets\n" LOGOUT },
+	"R: a STORE 1 +FLAGS (\\*64x)\\r\\n\nS: a NO [LIMIT] Keyword too long: at most 63 bytes\n" LOGOUT },
 #define A_TO_Z " a b c d e f g h i j k l m n o p q r s t u v w x y z"
 { "3501-6.4.6 keywords beyond the 26th are like the others",
 	BEGIN "C: a STORE 1 FLAGS.SILENT (zz" A_TO_Z " yy)\n" WITH(" zz" A_TO_Z " yy") STORED
@@ -31,9 +31,9 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.8 UID STORE",
 	BEGIN "C: a UID STORE 2,9 +FLAGS (\\Seen)\n" FETCHED("2", "UID 2 FLAGS (\\Seen)") STORED "C: a UID STORE 9 +FLAGS (\\Seen)\n" STORED LOGOUT },
 { "7162-3.1.3 UNCHANGEDSINCE: what has changed is left alone and named; MODSEQ is told, also to .SILENT",
-	BEGIN "C: a STORE 1:3 (UNCHANGEDSINCE 2) +FLAGS.SILENT (\\Seen)\n" FETCHED("1", "UID 1 MODSEQ (4)") FETCHED("2", "UID 2 MODSEQ (5)") "S: * OK [HIGHESTMODSEQ 5] Greatest\nS: a OK [MODIFIED 3] Some had changed\n"
-	"C: a UID STORE 1:3 (UNCHANGEDSINCE 4) FLAGS (\\Draft)\n" FETCHED("1", "UID 1 MODSEQ (6) FLAGS (\\Draft)") FETCHED("3", "UID 3 MODSEQ (7) FLAGS (\\Draft)") "S: a OK [MODIFIED 2] Some had changed\n"
-	"C: a STORE 1:3 (UNCHANGEDSINCE 0) FLAGS ()\nS: a OK [MODIFIED 1:3] Some had changed\n" LOGOUT },
+	BEGIN "C: a STORE 1:3 (UNCHANGEDSINCE 2) +FLAGS.SILENT (\\Seen)\n" FETCHED("1", "UID 1 MODSEQ (4)") FETCHED("2", "UID 2 MODSEQ (5)") "S: * OK [HIGHESTMODSEQ 5] Greatest\nS: a OK [MODIFIED 3] Conditional STORE failed\n"
+	"C: a UID STORE 1:3 (UNCHANGEDSINCE 4) FLAGS (\\Draft)\n" FETCHED("1", "UID 1 MODSEQ (6) FLAGS (\\Draft)") FETCHED("3", "UID 3 MODSEQ (7) FLAGS (\\Draft)") "S: a OK [MODIFIED 2] Conditional STORE failed\n"
+	"C: a STORE 1:3 (UNCHANGEDSINCE 0) FLAGS ()\nS: a OK [MODIFIED 1:3] Conditional STORE failed\n" LOGOUT },
 { "3501-6.4.3 EXPUNGE removes what is marked, from the end on",
 	BEGIN "C: a EXPUNGE\n" EXPUNGED "C: a STORE 1,3 +FLAGS.SILENT (\\Deleted)\n" STORED "C: a EXPUNGE\nS: * 3 EXPUNGE\nS: * 1 EXPUNGE\n" EXPUNGED
 	"C: a FETCH 1:* UID\n" FETCHED("1", "UID 2") "S: a OK Fetched\nC: a EXPUNGE 1\nS: a" SYNTAX LOGOUT },
@@ -41,7 +41,7 @@ static const struct dialogue dialogues[] = {
 	BEGIN "C: a STORE 1,3 +FLAGS.SILENT (\\Deleted)\n" STORED "C: a UID EXPUNGE 2:99\nS: * 3 EXPUNGE\n" EXPUNGED "C: a UID EXPUNGE\nS: a" SYNTAX "C: a UID EXPUNGE x\nS: a" SYNTAX
 	"C: a UID EXPUNGE 1 2\nS: a" SYNTAX "C: a FETCH 1:* FLAGS\n" FETCHED("1", "FLAGS (\\Deleted)") FETCHED("2", "FLAGS ()") "S: a OK Fetched\n" LOGOUT },
 { "3501-6.4.7 COPY keeps flags and dates, and tells UIDs (RFC 4315 3)",
-	"B: x\nM: 1\nB: y\nM: 2\nF: \\Seen\nD: 86400\nM: 3\n" LOGIN "C: s SELECT y\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Flags that stay\nS: * 2 EXISTS\nS: * 0 RECENT\n"
+	"B: x\nM: 1\nB: y\nM: 2\nF: \\Seen\nD: 86400\nM: 3\n" LOGIN "C: s SELECT y\nS: * FLAGS (" FLAGS ")\nS: * OK [PERMANENTFLAGS (" FLAGS " \\*)] Permanent flags\nS: * 2 EXISTS\nS: * 0 RECENT\n"
 	UNSEEN("2") "S: * OK [UIDVALIDITY 3] UIDs are valid\nS: * OK [UIDNEXT 3] Next UID\nS: * OK [HIGHESTMODSEQ 3] Greatest\nS: s OK [READ-WRITE] Selected\n"
 	"C: a COPY 1:* x\nS: a OK [COPYUID 2 1:2 2:3] Copied\nC: a UID COPY 2,9 \"x\"\nS: a OK [COPYUID 2 2 4] Copied\nC: a UID COPY 9 x\nS: a OK Copied\n" COUNT("x", "4") COUNT("y", "2")
 	"C: a COPY 1 y\nS: * 3 EXISTS\nS: a OK [COPYUID 3 1 3] Copied\nC: a FETCH 3 (FLAGS INTERNALDATE)\n" FETCHED("3", "FLAGS (\\Seen) INTERNALDATE \"02-Jan-1970 00:00:00 +0000\"") "S: a OK Fetched\n" LOGOUT },

@@ -165,7 +165,7 @@ START_TEST(name_with_nul_is_not_truncated)
 
 	session_feed(s, input, sizeof(input) - 1, &out);
 	session_finish(s, &out,
-		       LOGGED_IN "NO \"A script name is 1 to 434 octets of UTF-8 without control characters\"\r\n");
+		       LOGGED_IN "NO \"A script name is 1 to 434 bytes of UTF-8 without control characters\"\r\n");
 }
 END_TEST
 

@@ -41,10 +41,10 @@ static const struct dialogue dialogues[] = {
 	EHLO MAIL RCPT "C: BDAT 0\n" BEGIN "S: 250 2.0.0 0 octets received\nR: BDAT 1\\r\\na\nB: a\nS: 250 2.0.0 1 octets received\n"
 	"R: BDAT 2\\r\\n\\r\\n\nB: \\r\\n\nS: 250 2.0.0 3 octets received\nC: BDAT 0 LAST\n" COMMIT, { .commands = 4 } },
 { "3030-2 without a size the octets cannot be told from commands: the session ends",
-	EHLO MAIL RCPT "R: BDAT x\\r\\nRSET\\r\\n\nS: 421 5.5.4 mx.example BDAT without a size: what follows cannot be told from commands\nE: ABORT\nE: CLOSE\n" },
-{ "3030-2 BDAT alone", "C: BDAT\nS: 421 5.5.4 mx.example BDAT without a size: what follows cannot be told from commands\nE: CLOSE\n" },
+	EHLO MAIL RCPT "R: BDAT x\\r\\nRSET\\r\\n\nS: 421 5.5.4 mx.example BDAT needs a valid chunk size\nE: ABORT\nE: CLOSE\n" },
+{ "3030-2 BDAT alone", "C: BDAT\nS: 421 5.5.4 mx.example BDAT needs a valid chunk size\nE: CLOSE\n" },
 { "3030-2 BDAT beyond 64 bits",
-	"C: BDAT 18446744073709551616\nS: 421 5.5.4 mx.example BDAT without a size: what follows cannot be told from commands\nE: CLOSE\n" },
+	"C: BDAT 18446744073709551616\nS: 421 5.5.4 mx.example BDAT needs a valid chunk size\nE: CLOSE\n" },
 { "3030-2 the largest chunk", EHLO MAIL RCPT "R: BDAT 18446744073709551615\\r\\nx\n" BEGIN
 	"X: expire SHUTDOWN\nB: x\nS: 421 4.3.2 mx.example Server is shutting down\nE: ABORT\nE: CLOSE\n" },
 { "3030-2 BDAT with another word: its octets are swallowed, the message fails",

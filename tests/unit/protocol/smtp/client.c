@@ -57,23 +57,23 @@ static const struct talk talks[] = {
 	"S: 250 OK\nE: DONE\nO: TAKEN 250 2.0.0 OK\nO: REFUSED 550 5.0.0 no\nE: READY\n" QUIT },
 { "5321-4.3.2 250 where nothing has been sent is no 250",
 	PLAIN "A: mail - a@b 1 x@y\nC: MAIL FROM:<a@b>\nS: 250 OK\nC: RCPT TO:<x@y>\nS: 250 OK\nC: DATA\nS: 250 OK\nC: RSET\n"
-	"E: DONE\nO: LATER 0 4.5.0 the server took a message that it had not got\nS: 250 OK\nE: READY\n" MAIL "S: 250 OK\n"
-	"E: DONE\nO: LATER 0 4.5.0 the server took a message that it had not got\nE: CLOSE\nO: LATER 0 4.5.0 the server took a message that it had not got\n" },
+	"E: DONE\nO: LATER 0 4.5.0 the server accepted a message before it had been sent\nS: 250 OK\nE: READY\n" MAIL "S: 250 OK\n"
+	"E: DONE\nO: LATER 0 4.5.0 the server accepted a message before it had been sent\nE: CLOSE\nO: LATER 0 4.5.0 the server accepted a message before it had been sent\n" },
 { "5321-4.2.1 DATA is refused", PLAIN "A: mail - a@b 1 x@y\nC: MAIL FROM:<a@b>\nS: 250 OK\nC: RCPT TO:<x@y>\nS: 250 OK\nC: DATA\nS: 452 4.3.1 no room\nC: RSET\n"
 	"E: DONE\nO: LATER 452 4.3.1 no room\nS: 250 OK\nE: READY\n" QUIT },
 { "1870-6.1 a message larger than the server takes: not a word to it",
-	GROUPED "A: mail - a@b 1001 x@y\nE: DONE\nO: REFUSED 0 5.3.4 the message is larger than the server takes\nE: READY\n" QUIT },
+	GROUPED "A: mail - a@b 1001 x@y\nE: DONE\nO: REFUSED 0 5.3.4 the message exceeds the server's size limit\nE: READY\n" QUIT },
 { "1870-6.1 one that just fits",
 	GROUPED "A: mail - a@b 1000 x@y\nC: MAIL FROM:<a@b> SIZE=1000\nC: RCPT TO:<x@y>\nC: DATA\nS: 550 no\nS: 503 no\nS: 503 no\n"
 	"E: DONE\nO: REFUSED 550 5.0.0 no\nE: READY\n" QUIT },
 { "6152-3 8-bit text, with and without 8BITMIME",
 	PLAIN "A: mail 8 a@b 1 x@y\nC: MAIL FROM:<a@b> BODY=8BITMIME\nS: 550 no\nE: DONE\nO: REFUSED 550 5.0.0 no\nE: READY\n" QUIT },
 { "6152-3 8-bit text without 8BITMIME", HELLO "S: 250 mx.example\nE: READY\nA: mail 8 a@b 1 x@y\nE: DONE\n"
-	"O: REFUSED 0 5.6.3 the message has 8-bit text and the server takes none\nE: READY\n" QUIT },
+	"O: REFUSED 0 5.6.3 the message has 8-bit text, but the server does not offer 8BITMIME\nE: READY\n" QUIT },
 { "6531-3.2 an internationalised message without SMTPUTF8; among others only who needs it is refused",
-	PLAIN "A: mail u a@b 1 x@y\nE: DONE\nO: REFUSED 0 5.6.7 the message is internationalised and the server takes no such mail\nE: READY\n"
+	PLAIN "A: mail u a@b 1 x@y\nE: DONE\nO: REFUSED 0 5.6.7 the message is internationalised, but the server does not offer SMTPUTF8\nE: READY\n"
 	"A: mail - a@b 1 \xc3\xb8@y x@y\nC: MAIL FROM:<a@b>\nS: 250 OK\nC: RCPT TO:<x@y>\nS: 550 no\nC: RSET\nE: DONE\n"
-	"O: REFUSED 0 5.6.7 the message is internationalised and the server takes no such mail\nO: REFUSED 550 5.0.0 no\nS: 250 OK\nE: READY\n" QUIT },
+	"O: REFUSED 0 5.6.7 the message is internationalised, but the server does not offer SMTPUTF8\nO: REFUSED 550 5.0.0 no\nS: 250 OK\nE: READY\n" QUIT },
 { "6531-3.4 SMTPUTF8 where it is needed", GROUPED "A: mail - a@b 0 \xc3\xb8@y\nC: MAIL FROM:<a@b> SMTPUTF8\nC: RCPT TO:<\xc3\xb8@y>\nC: DATA\n"
 	"S: 250 OK\nS: 550 no\nS: 503 no\nC: RSET\nE: DONE\nO: REFUSED 550 5.0.0 no\nS: 250 OK\nE: READY\n" QUIT },
 { "5321-4.5.5 a null sender", PLAIN "A: mail - <> 1 x@y\nC: MAIL FROM:<>\nS: 550 no\nE: DONE\nO: REFUSED 550 5.0.0 no\nE: READY\n" QUIT },
@@ -97,10 +97,10 @@ static const struct talk talks[] = {
 	"S: 554 5.1234.1 a\tb\xc3\xb8\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 554 5.0.0 5.1234.1 a?b??\n" },
 { "5321-4.2 codes from 200 to 599 only", "S: 620 mx\nE: CLOSE\nO: LATER 0 4.4.2 the server does not speak SMTP\n" },
 { "5321-6.3 the server is ourselves",
-	"S: 220 C.Example ESMTP\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: REFUSED 0 5.4.6 mail for this domain comes back to this server\n" },
+	"S: 220 C.Example ESMTP\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: REFUSED 0 5.4.6 mail for this domain loops back to this server\n" },
 { "3207-4 STARTTLS where it is offered; what was known is forgotten; 3207-6 octets behind its answer are thrown away",
 	HELLO "S: 250-mx.example\nS: 250-8BITMIME\nS: 250 STARTTLS\nC: STARTTLS\nS: 220 go\nE: TLS\nA: secured\nC: EHLO c.example\n"
-	"S: 250 mx.example\nE: READY\nA: mail 8 a@b 1 x@y\nE: DONE\nO: REFUSED 0 5.6.3 the message has 8-bit text and the server takes none\nE: READY\n" QUIT,
+	"S: 250 mx.example\nE: READY\nA: mail 8 a@b 1 x@y\nE: DONE\nO: REFUSED 0 5.6.3 the message has 8-bit text, but the server does not offer 8BITMIME\nE: READY\n" QUIT,
 	{ .starttls = true } },
 { "3207-4.2 TLS is there: it is not begun again, and what was said of sizes before does not count",
 	HELLO "S: 250-SIZE 10\nS: 250 STARTTLS\nC: STARTTLS\nS: 220 go\nE: TLS\nA: secured\nC: EHLO c.example\nS: 250 STARTTLS\nE: READY\n" MAIL TEXT TAKEN QUIT,
@@ -108,9 +108,9 @@ static const struct talk talks[] = {
 { "7435-3 STARTTLS is refused: without it, unless it is needed",
 	HELLO "S: 250 STARTTLS\nC: STARTTLS\nS: 454 4.3.0 not now\nE: READY\n" QUIT, { .starttls = true } },
 { "TLS is needed: STARTTLS is refused",
-	HELLO "S: 250 STARTTLS\nC: STARTTLS\nS: 454 4.3.0 not now\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.10 TLS is needed and the server has none\n",
+	HELLO "S: 250 STARTTLS\nC: STARTTLS\nS: 454 4.3.0 not now\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.10 TLS is required, but the server does not offer STARTTLS\n",
 	{ .starttls = true, .tls_needed = true } },
-{ "TLS is needed: it is not offered", HELLO "S: 250 mx\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.10 TLS is needed and the server has none\n",
+{ "TLS is needed: it is not offered", HELLO "S: 250 mx\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.10 TLS is required, but the server does not offer STARTTLS\n",
 	{ .starttls = true, .tls_needed = true, .user = "u", .password = "sesame" } },
 { "4954-4 a login by PLAIN", HELLO "S: 250-mx\nS: 250 AUTH LOGIN PLAIN\nC: AUTH PLAIN AHUAc2VzYW1l\nS: 235 in\nE: READY\n" QUIT, { .user = "u", .password = "sesame" } },
 { "4954-4 a login by LOGIN", HELLO "S: 250 AUTH LOGIN\nC: AUTH LOGIN\nS: 334 VXNlcm5hbWU6\nC: dQ==\nS: 334 UGFzc3dvcmQ6\nC: c2VzYW1l\nS: 235 in\nE: READY\n" QUIT,
@@ -119,7 +119,7 @@ static const struct talk talks[] = {
 	HELLO "S: 250 AUTH PLAIN\nC: AUTH PLAIN AHUAc2VzYW1l\nS: 535 5.7.8 no\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 535 5.7.8 no\n", { .user = "u", .password = "sesame" } },
 { "4954-4 PLAIN and then a question", HELLO "S: 250 AUTH PLAIN\nC: AUTH PLAIN AHUAc2VzYW1l\nS: 334 more\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 334 4.0.0 more\n",
 	{ .user = "u", .password = "sesame" } },
-{ "4954-3 no mechanism in common", HELLO "S: 250 AUTH CRAM-MD5\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.0 the server takes no login by PLAIN or LOGIN\n",
+{ "4954-3 no mechanism in common", HELLO "S: 250 AUTH CRAM-MD5\nC: QUIT\nS: 221 bye\nE: CLOSE\nO: LATER 0 4.7.0 the server offers neither AUTH PLAIN nor AUTH LOGIN\n",
 	{ .user = "u", .password = "sesame" } },
 };
 /* clang-format on */

@@ -35,7 +35,7 @@ static const struct dialogue dialogues[] = {
 { "4954-4 no second AUTH; a mechanism that is none; AUTH alone",
 	OFFERED "C: AUTH\nS: 501 5.5.4 Syntax error in parameters\nC: AUTH CRAM-MD5\nS: 504 5.5.4 Unknown authentication mechanism\n" LOGIN IN
 	"C: AUTH PLAIN " PLAIN "\nS: 503 5.5.1 Already authenticated\n" QUIT, SUBMIT },
-{ "4954-4 AUTH before EHLO", "C: AUTH PLAIN " PLAIN "\nS: 503 5.5.1 Introduce yourself first\n", SUBMIT },
+{ "4954-4 AUTH before EHLO", "C: AUTH PLAIN " PLAIN "\nS: 503 5.5.1 Send HELO or EHLO first\n", SUBMIT },
 { "4954-6 MAIL needs a login; RFC 6409 4.3", OFFERED "C: MAIL FROM:<a@b.example>\n" FIRST "C: RCPT TO:<u@d.example>\nS: 503 5.5.1 MAIL is needed first\n"
 	"C: DATA\nS: 503 5.5.1 MAIL is needed first\n" LOGIN "A: LOGIN_FAILED\nS: 535 5.7.8 Wrong user or password\nC: MAIL FROM:<a@b.example>\n" FIRST QUIT, SUBMIT },
 { "4954-5 AUTH= of MAIL is taken and not believed",
