@@ -16,10 +16,7 @@ is_test_kernel = $(or $(findstring -osnc-debug-,$(1)),$(filter $(1),$(shell kmod
 
 # For a test kernel Kbuild leaves BTF to kmod/scripts/finish: 6.1's headers have nothing to make it with, and one way
 # serves both. The variable is emptied for Kbuild's makefiles only; the C code still sees the kernel's own configuration.
-# No time, host or path gets into a module: it has the same bytes wherever it is built.
-KBUILD = +$(Q)KBUILD_BUILD_TIMESTAMP=@0 KBUILD_BUILD_USER=osnc KBUILD_BUILD_HOST=osnc \
-	$(MAKE) --no-print-directory $(if $(Q),-s) -C $$(kmod/scripts/kernels --build $(1)) M=$(CURDIR)/build/$(1) \
-	$(2) KCFLAGS="$(KCFLAGS) -ffile-prefix-map=$(CURDIR)/build/$(1)/=" modules
+KBUILD = +$(Q)KCFLAGS="$(KCFLAGS)" kmod/scripts/kbuild $(1) $(MAKE) --no-print-directory $(if $(Q),-s) $(2)
 KBUILD_TEST_FLAGS := W=1 OSNC_TEST_BUILD=y CONFIG_DEBUG_INFO_BTF_MODULES=
 PRODUCT_MODULES := nat64.ko spine.ko osnc_wait.ko
 
@@ -38,7 +35,7 @@ modules-%: $$(call modules_target,$$*)
 test-modules-%: build/vm/vmlinux-%
 	$(say) KBUILD $*
 	$(Q)kmod/scripts/mirror build/$*
-	$(call KBUILD,$*,$(KBUILD_TEST_FLAGS))
+	$(call KBUILD,$(if $(CCACHE),--ccache) $*,$(KBUILD_TEST_FLAGS))
 	$(Q)kmod/scripts/finish $*
 
 product-modules-%:
@@ -65,7 +62,7 @@ modules-uninstall-%:
 build/vm/vmlinux-%: FORCE
 	@mkdir -p $(@D)
 	$(Q)case $* in *-osnc-debug-*) cp -u $$(dirname $$(kmod/scripts/kernels --build $*))/vmlinux $@ ;; \
-	*) kmod/scripts/vmlinux /boot/vmlinuz-$* $@ ;; esac
+	*) flock $@.lock kmod/scripts/vmlinux /boot/vmlinuz-$* $@ ;; esac
 
 FORCE:
 
