@@ -11,7 +11,10 @@ import tempfile
 import threading
 import time
 
-from cluster import DOMAIN, PASSWORD, Cluster, Failure, wait_for
+from osnc import Failure
+from osnc.cluster import Cluster
+from osnc.node import DOMAIN, PASSWORD
+from osnc.wait import wait_for
 
 INTERVAL = 0.02  # seconds between probes
 TEXT = base64.encodebytes(random.Random(1).randbytes(37000)).replace(b"\n", b"\r\n")

@@ -6,13 +6,13 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
-import mailserver  # noqa: E402
-from cluster import BIN, DOMAIN, PASSWORD, Cluster, Failure  # noqa: E402
-from mailserver import TOP  # noqa: E402
+import mailserver
+from mailserver import TOP
+from osnc import BIN, Failure
+from osnc.cluster import Cluster
+from osnc.node import DOMAIN, PASSWORD
 
 PEER = "Postfix + Dovecot (sdbox)"
 SETTINGS = {"auth.yescrypt_cost": None}

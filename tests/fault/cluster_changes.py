@@ -3,9 +3,9 @@
 import random
 import time
 
-from cluster import Failure
 from cluster_disk import Disk
 from cluster_faults import Faults
+from osnc import Failure
 
 STORM_FAULTS = 12
 DRAINED_SECONDS = 3

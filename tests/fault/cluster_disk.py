@@ -11,8 +11,7 @@ import shutil
 import struct
 import subprocess
 
-import disk
-import trial
+from osnc.fault import disk, trial
 
 SHIM = os.path.join(trial.BUILD, "fault/liar.so")
 INDEX = "index"  # never synced, and not tracked by the shim

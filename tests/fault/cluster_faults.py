@@ -4,8 +4,9 @@ import collections
 import contextlib
 import time
 
-from cluster import Failure, wait_for
 from cluster_load import LARGE, Imap, Pop3
+from osnc import Failure
+from osnc.wait import wait_for
 
 JOURNAL_SIZE = 4 << 20
 SNAPSHOTS = "porcupined_cluster_snapshots_received_total"

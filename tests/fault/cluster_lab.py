@@ -7,10 +7,11 @@ import signal
 import subprocess
 import sys
 
-from cluster import Failure, wait_for
-from cluster.node import TOP, Endpoint
 from cluster_history import history_check
 from cluster_load import Load
+from osnc import TOP, Failure
+from osnc.node import Endpoint
+from osnc.wait import wait_for
 
 
 def lab_run(*words):

@@ -10,9 +10,10 @@ import smtplib
 import threading
 import time
 
-import record
-import wire
-from cluster import PASSWORD, Failure, wait_for
+from osnc import Failure
+from osnc.fault import record, wire
+from osnc.node import PASSWORD
+from osnc.wait import wait_for
 
 SENDER = "sender@client.example"
 FLAGS = ("\\Flagged", "\\Answered", "red", "green", "blue")

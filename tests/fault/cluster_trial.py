@@ -15,12 +15,13 @@ import signal
 import sys
 import time
 
-import trial
-from cluster import BIN, Cluster, Failure, network
 from cluster_disk import SHIM, Disk
 from cluster_faults import JOURNAL_SIZE
 from cluster_history import history_check
 from cluster_load import Load
+from osnc import BIN, Failure, network
+from osnc.cluster import Cluster
+from osnc.fault import trial
 
 SETTINGS = {"cluster.timeout": "2s", "cluster.journal_size": JOURNAL_SIZE, "store.segment_size": "2M",
 	    "store.reserve": "8M", "loops": 1}

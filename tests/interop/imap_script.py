@@ -2,7 +2,7 @@
 """The commands of dovecot.test. "2: " selects a second session; <NAME> is a value from the first one's last SELECT."""
 import collections
 
-from imap_client import literal
+from osnc.imap import literal
 
 # A known difference: normalized responses that match the expression `lines` are left out; the rest must be equal.
 Differs = collections.namedtuple("Differs", "command lines reason")

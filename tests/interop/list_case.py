@@ -7,15 +7,13 @@ import email.policy
 import email.utils
 import json
 import os
-import sys
 import tempfile
 import unittest
 
-from elsewhere import Remote
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
-from cluster import DOMAIN, PASSWORD, Cluster, Refused  # noqa: E402
-from cluster.node import port_allocate  # noqa: E402
+from osnc.sink import Remote
+from osnc.cluster import Cluster
+from osnc.node import DOMAIN, PASSWORD, Refused
+from osnc.ports import port_allocate
 
 LONG = bool(os.environ.get("OSNC_LONG"))
 URL = "https://lists.example/leave"

@@ -6,13 +6,13 @@ import email.policy
 import itertools
 import os
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
-from cluster import BIN, DOMAIN, PASSWORD, Cluster  # noqa: E402
-from elsewhere import Remote  # noqa: E402
+from osnc.sink import Remote
+from osnc import BIN
+from osnc.cluster import Cluster
+from osnc.node import DOMAIN, PASSWORD
 
 OUTSIDER = "sender@client.example"
 TEXT = b"Message-ID: <1@client.example>\r\nSubject: test\r\n\r\ntext\r\n"

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A porcupined of a test's own, with TLS, and its mailboxes read back. All of it is in one folder."""
-import fcntl
 import os
 import poplib
 import re
@@ -8,14 +7,15 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import time
 
-BUILD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
+from osnc import BIN as BUILD, Failure
+from osnc.cluster import Cluster
+from osnc.node import Endpoint
+from osnc.ports import ports_allocate as free_ports
+from osnc.wait import SCALE
+
 DOMAIN = "interop.example"
-PORTS = range(10000, 22000)  # tests/lib/cluster has those above
-PORT_COUNTER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build", "next-port")
-SCALE = float(os.environ.get("OSNC_TIME_SCALE", "1"))  # of the limits that tell a timer from a hang
 REMOTE = os.environ.get("OSNC_REMOTE") == "1"  # the server is a cluster's member without any replica: see remote.test
 
 CONFIG = """
@@ -39,36 +39,6 @@ store = {{ path = "{folder}/store"; segment_size = "64M"; reserve = "1M"; }};
 
 
 TRACER = re.compile(r"^==\d+==LeakSanitizer has encountered a fatal error", re.M)
-
-
-class Failure(Exception):
-	"""What makes a test red."""
-
-
-def port_next():
-	"""Ports are given out in turn: cases that run at once must not choose the same one before either has bound it."""
-	with open(os.open(PORT_COUNTER, os.O_RDWR | os.O_CREAT, 0o644), "r+b", buffering=0) as file:
-		fcntl.flock(file, fcntl.LOCK_EX)
-		turn = (int.from_bytes(file.read(2), "little") + 1) % len(PORTS)
-		os.pwrite(file.fileno(), turn.to_bytes(2, "little"), 0)
-	return PORTS[turn]
-
-
-def free_ports(names):
-	"""Of those that no outgoing connection gets: nobody takes one before the server has it, or while it is restarted."""
-	sockets = {}
-	for name in names:
-		while name not in sockets:
-			sock = socket.socket()
-			try:
-				sock.bind(("127.0.0.1", port_next()))
-				sockets[name] = sock
-			except OSError:
-				sock.close()
-	ports = {name: each.getsockname()[1] for name, each in sockets.items()}
-	for each in sockets.values():
-		each.close()
-	return ports
 
 
 def untrusting():
@@ -116,10 +86,6 @@ class Server:
 
 	def drain(self, message_size):
 		"""Founds a cluster, and moves all its shards to another node."""
-		sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
-		from cluster import Cluster
-		from cluster.node import Endpoint
-
 		self.backs = Cluster(self.folder, 1, {"cluster.replicas": 1, "cluster.shards_per_node": 2, "cluster.timeout": "60s", "loops": 1,
 						      "smtp.message_size": message_size, "store.reserve": "1M"})
 		back, front = self.backs.nodes[0], Endpoint("front", self.ports, os.path.join(self.folder, "control"))

@@ -9,13 +9,9 @@ import subprocess
 import time
 
 import server
+from osnc import require
 
 ANNA = f"anna@{server.DOMAIN}"
-
-
-def require(holds, what):
-	if not holds:
-		raise server.Failure(what)
 
 
 def run(*command, status=0, text=None, env=None):

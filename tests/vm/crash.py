@@ -3,13 +3,11 @@
 import json
 import os
 import subprocess
-import sys
+
+from osnc.fault.trial import BUILD, Failure
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FAULT = os.path.join(HERE, "..", "fault")
-sys.path.insert(0, FAULT)
-from trial import BUILD, Failure  # noqa: E402
-
 KERNEL = os.environ.get("OSNC_KERNEL", "6.12")
 STORM = os.path.join(BUILD, "bin/storm")
 SERVER = os.path.join(BUILD, "bin/porcupined")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Classes with certificates for what may stand in for what (JVMS 4.10.1.2): every pair of some twenty types as result, argument,
 field, receiver and frame, in versions 49 and 61; and in 49 what two types come to where paths meet."""
-from assembler import PUBLIC, STATIC, Class
+from osnc.java.assembler import PUBLIC, STATIC, Class
 
 VERIFY = "java/lang/VerifyError"
 ME, OBJECT = "p/Assignments", "java/lang/Object"

@@ -3,7 +3,7 @@
 should be, and with one thing wrong, in versions 52 and 61."""
 import struct
 
-from assembler import ABSTRACT, FINAL, PUBLIC, STATIC, SUPER, Class
+from osnc.java.assembler import ABSTRACT, FINAL, PUBLIC, STATIC, SUPER, Class
 
 FORMAT, MISSED = "java/lang/ClassFormatError", "java/lang/NoClassDefFoundError"
 ME, OBJECT = "p/Attributes", "java/lang/Object"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """campaign.py FOLDER [OPTION]... JAR...: makes mutants of the classes of jars and has HotSpot judge them, in FOLDER:
 
@@ -15,9 +15,7 @@ import subprocess
 import sys
 from collections import Counter, namedtuple
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from records import BUILD, jdk_home, judge, read_stream, read_verdicts, write_stream  # noqa: E402
+from osnc.java.records import BUILD, jdk_home, judge, read_stream, read_verdicts, write_stream
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 Outcome = namedtuple("Outcome", "defined rejected old accepted crashed undefined kinds")

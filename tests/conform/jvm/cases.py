@@ -2,8 +2,8 @@
 """Classes made by hand, with the verdict each must get from HotSpot 17: siblings() is what they find on their class path,
 cases() yields (name, class, expectation), an expectation being the fields of a verdict that are laid down; message is a
 fixed string that stands in it."""
-from assembler import ABSTRACT, FINAL, INTERFACE, MODULE, PRIVATE, PUBLIC, STATIC, SUPER, Class
-from records import MISSING, SIBLING, SUPER as ABOVE
+from osnc.java.assembler import ABSTRACT, FINAL, INTERFACE, MODULE, PRIVATE, PUBLIC, STATIC, SUPER, Class
+from osnc.java.records import MISSING, SIBLING, SUPER as ABOVE
 
 VERIFY, FORMAT = "java/lang/VerifyError", "java/lang/ClassFormatError"
 CHANGE, MISSED = "java/lang/IncompatibleClassChangeError", "java/lang/NoClassDefFoundError"

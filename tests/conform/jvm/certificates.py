@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """certificates.py STREAM CERTIFICATES: generated classes as a stream, and what is known to become of each as a file of verdicts,
 to hold HotSpot's or ours against with compare.py: each instruction with operands that fit and that do not (operands.py), each
@@ -7,22 +7,18 @@ names and descriptors (names.py), inheritance (inheritance.py), attributes and c
 only programs whose subroutines are called from several routines, and with --wild N as many of wild.py, of which nothing is certain: for
 comparing verdicts only. --raise N: those of version 61 only, as ones of version N."""
 import argparse
-import os
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import assignments  # noqa: E402
-import attributes  # noqa: E402
-import flags  # noqa: E402
-import inheritance  # noqa: E402
-import mistakes  # noqa: E402
-import names  # noqa: E402
-import operands  # noqa: E402
-import structure  # noqa: E402
-import subroutines  # noqa: E402
-import wild  # noqa: E402
-from records import CERTIFICATES, Verdict, fnv, write_stream, write_verdicts  # noqa: E402
+import assignments
+import attributes
+import flags
+import inheritance
+import mistakes
+import names
+import operands
+import structure
+import subroutines
+import wild
+from osnc.java.records import CERTIFICATES, Verdict, fnv, write_stream, write_verdicts
 
 
 def main():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """compare.py STREAM HOTSPOT OURS: holds our verdicts on the classes of a stream against HotSpot's.
 
@@ -20,9 +20,7 @@ import struct
 import sys
 from collections import Counter, defaultdict
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from records import CERTIFICATES, OPEN, PHASES, SIBLING, SUPER, read_verdicts  # noqa: E402
+from osnc.java.records import CERTIFICATES, OPEN, PHASES, SIBLING, SUPER, read_verdicts
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 OBLIGED = {"java/lang/VerifyError", "java/lang/NoClassDefFoundError", "java/lang/IncompatibleClassChangeError", "java/lang/IllegalAccessError",

@@ -1,16 +1,12 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """corpus.py STREAM FILE...: the classes of jars and jmods as a stream, in the order of their names; of those that stand in
 several files the first. --largest N leaves out classes above N octets, --one-in N takes every Nth. module-info and what
 lies below META-INF is left out. --outside-java leaves out java.*, which no loader but the JDK's may define."""
 import argparse
-import os
-import sys
 import zipfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from records import write_stream  # noqa: E402
+from osnc.java.records import write_stream
 
 
 def classes(paths, largest, one_in, outside_java):

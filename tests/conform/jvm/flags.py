@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Classes with certificates for access flags (JVMS 4.1, 4.5, 4.6): every combination of those that mean something, of classes, of
 fields and of methods, in the versions between which HotSpot's rules change."""
-from assembler import ABSTRACT, FINAL, INTERFACE, MODULE, NATIVE, PRIVATE, PROTECTED, PUBLIC, STATIC, SUPER, SYNTHETIC, Class
+from osnc.java.assembler import ABSTRACT, FINAL, INTERFACE, MODULE, NATIVE, PRIVATE, PROTECTED, PUBLIC, STATIC, SUPER, SYNTHETIC, Class
 
 FORMAT, MISSED = "java/lang/ClassFormatError", "java/lang/NoClassDefFoundError"
 ME = "p/Flags"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Classes with certificates for what they inherit from (JVMS 4.1, 4.10, 5.3.5, 5.4.3): classes of java.base as superclasses and
 interfaces, their final methods overridden or not, members twice, in versions 48, 49, 52 and 61."""
-from assembler import ABSTRACT, FINAL, INTERFACE, PRIVATE, PROTECTED, PUBLIC, STATIC, SUPER, Class
+from osnc.java.assembler import ABSTRACT, FINAL, INTERFACE, PRIVATE, PROTECTED, PUBLIC, STATIC, SUPER, Class
 
 CHANGE, FORMAT, MISSED = "java/lang/IncompatibleClassChangeError", "java/lang/ClassFormatError", "java/lang/NoClassDefFoundError"
 ACCESS, CIRCLE = "java/lang/IllegalAccessError", "java/lang/ClassCircularityError"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """messages.py [--least N] VERDICTS...: how often HotSpot gave each of the messages by which its verifiers refuse a class (the file
 'messages'), rarest first. With --least the exit status is 1 if one that can be given was given less often, or one that
@@ -9,9 +9,7 @@ import re
 import sys
 from collections import Counter
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from records import read_verdicts  # noqa: E402
+from osnc.java.records import read_verdicts
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 REFUSALS = ("java/lang/VerifyError", "java/lang/ClassFormatError")

@@ -3,7 +3,7 @@
 inference verifier asks what kinds they are of, then looks at the object, and then at what it is given, the first one first."""
 import itertools
 
-from assembler import PUBLIC, STATIC, Class
+from osnc.java.assembler import PUBLIC, STATIC, Class
 
 VERIFY, MISSED = "java/lang/VerifyError", "java/lang/NoClassDefFoundError"
 ME, TEXT, OTHER = "p/Mistakes", "java/lang/String", "java/lang/Integer"

@@ -2,7 +2,7 @@
 """Classes with certificates for names and descriptors (JVMS 4.2, 4.3): of a class, a field, a method, and of what the constant pool
 refers to, in versions 48, where names are Java's identifiers, 49 and 61. Below 49 HotSpot lets a slash stand at either end of a class's
 name, though not twice in a row."""
-from assembler import NATIVE, PUBLIC, STATIC, Class
+from osnc.java.assembler import NATIVE, PUBLIC, STATIC, Class
 
 FORMAT = "java/lang/ClassFormatError"
 ME = "p/Names"

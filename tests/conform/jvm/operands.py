@@ -2,7 +2,7 @@
 """Straight-line programs with certificates: every instruction with operands that it takes, and then with one that it does not
 take, with one too few, with too little room, and with its result taken for something else (JVMS 4.10.1.9, the rule of
 each instruction). They hold for both verifiers: each program is made in version 49 and in 61."""
-from assembler import OPCODES, PUBLIC, STATIC, Class
+from osnc.java.assembler import OPCODES, PUBLIC, STATIC, Class
 
 VERIFY = "java/lang/VerifyError"
 OBJECT, ME = "java/lang/Object", "p/Operands"

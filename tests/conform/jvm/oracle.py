@@ -1,14 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """oracle.py STREAM VERDICTS [CLASSPATH-ENTRY...]: HotSpot 17's verdicts on a stream of classes. An entry is a jar, or
 IMAGE for the JDK's classes outside java.*. --resident judges the JDK's own classes in place, by the names in the notes."""
 import argparse
-import os
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from records import judge  # noqa: E402
+from osnc.java.records import judge
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--resident", action="store_true")

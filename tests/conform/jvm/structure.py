@@ -4,7 +4,7 @@ variables, instructions cut or unknown, constructors, protected members, limits 
 versions 48, 49, 52 and 61, with 0 to 9 nops before it, so that no rule depends on where it is."""
 import struct
 
-from assembler import ABSTRACT, PUBLIC, STATIC, Class
+from osnc.java.assembler import ABSTRACT, PUBLIC, STATIC, Class
 
 VERIFY, FORMAT = "java/lang/VerifyError", "java/lang/ClassFormatError"
 ME, OBJECT = "p/Structure", "java/lang/Object"

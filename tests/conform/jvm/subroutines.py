@@ -9,7 +9,7 @@ a place between two statements where that knowledge makes it a defect for certai
 import random
 from collections import namedtuple
 
-from assembler import PUBLIC, STATIC, Class
+from osnc.java.assembler import PUBLIC, STATIC, Class
 
 VERIFY = "java/lang/VerifyError"
 LETTERS = {"int": "i", "float": "f", "long": "l", "double": "d", "ref": "a"}

@@ -5,7 +5,7 @@ leaves the stack as it was. What is rare on purpose is what makes them differ: o
 that share locals, addresses that are kept twice, halves of longs, objects and this not constructed, handlers over any of it."""
 import random
 
-from assembler import PUBLIC, STATIC, Class
+from osnc.java.assembler import PUBLIC, STATIC, Class
 
 INTS, REFERENCES, LONGS, ADDRESSES, RAW = (1, 2), (3, 4), (5, 7), (9, 10, 11), (12, 13)
 LOCALS = 14

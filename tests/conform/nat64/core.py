@@ -2,10 +2,9 @@
 """Cases on the core, through driver.c: in every layout of memory and with the checksum standing in every way that the kernel knows."""
 import subprocess
 
-import dissect
-import wire
-from oracle_config import Config
-from wire import number, octets
+from osnc.nat64 import dissect, wire
+from osnc.nat64.oracle_config import Config
+from osnc.nat64.wire import number, octets
 
 PULL = 256  # NAT64_PULL
 

@@ -26,8 +26,8 @@ Whatever is not stated is right: lengths, next headers, checksums. Stating it ma
 """
 import re
 
-import wire
-from wire import number, octets
+from osnc.nat64 import wire
+from osnc.nat64.wire import number, octets
 
 PROTOCOL = {"hbh": wire.HOP_BY_HOP, "route": wire.ROUTING, "frag": wire.FRAGMENT, "dst6": wire.DESTINATION, "ah": wire.AUTHENTICATION,
 	    "tcp": wire.TCP, "udp": wire.UDP, "dccp": wire.DCCP, "udplite": wire.UDPLITE, "icmp4": wire.ICMP4, "icmp6": wire.ICMP6}

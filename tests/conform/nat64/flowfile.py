@@ -19,8 +19,8 @@ import os
 import re
 
 import description
-import dissect
 from casefile import FOLDER, lines_of
+from osnc.nat64 import dissect
 
 
 class Step:

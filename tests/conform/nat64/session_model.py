@@ -6,13 +6,12 @@ beforehand: the verdict, and every octet of the result.
 """
 import ipaddress
 
-import oracle
-import oracle_address as address
-import oracle_header as header
-import oracle_icmp as icmp
-import wire
-from oracle_config import Config, Drop
-from wire import number
+from osnc.nat64 import oracle_address as address
+from osnc.nat64 import oracle_header as header
+from osnc.nat64 import oracle_icmp as icmp
+from osnc.nat64 import oracle, wire
+from osnc.nat64.oracle_config import Config, Drop
+from osnc.nat64.wire import number
 
 FIN, SYN, RST = 1, 2, 4
 CLOSED, V4_INIT, V6_INIT, ESTABLISHED, V4_FIN, V6_FIN, BOTH_FIN, TRANS = range(8)

@@ -2,9 +2,9 @@
 """Conversations on the session table and the core, through stateful.c, held against session_model.py."""
 import subprocess
 
-import dissect
 import flowfile
-from oracle_config import Config
+from osnc.nat64 import dissect
+from osnc.nat64.oracle_config import Config
 from session_model import Model
 
 LIFETIMES = {"udp": "udp", "icmp": "icmp", "established": "tcp_established", "opening": "tcp_opening", "closing": "tcp_closing",

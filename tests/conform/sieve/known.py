@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One pair for each known difference from Dovecot, in the order of Documentation/design/sieve.md."""
-from messages import Message
+from .messages import Message
 
 MESSAGE = Message("anna@example.org", "me@example.org", (
 	b"Return-Path: <anna@example.org>\r\nDelivered-To: me@example.org\r\n"

@@ -2,7 +2,7 @@
 """Seeded scripts. Keys are cut from the message that a script will see, so that about half of the tests hold."""
 import re
 
-import messages
+from . import messages
 
 EXTENSIONS = ("body comparator-i;ascii-numeric copy date duplicate encoded-character enotify envelope fileinto "
 	      "imap4flags index mailbox regex reject relational subaddress vacation vacation-seconds variables").split()

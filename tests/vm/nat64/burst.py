@@ -1,11 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Bursts of UDP datagrams that leave as one segmentation-offload packet (UDP_SEGMENT), both ways: every one must arrive, as it was."""
 import random
 import socket
 import sys
 
-from netns import opened
+from osnc.vm.netns import opened
 
 SOL_UDP, UDP_SEGMENT, SO_RCVBUFFORCE = 17, 103, 33
 WAYS = [

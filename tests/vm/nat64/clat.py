@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Drives nat64ctl clat in the network of tests/vm/nat64/clat. Waits end only with the VM's time limit.
 
@@ -15,7 +15,7 @@ import threading
 import time
 
 from clat_router import Router, pref64, rdnss, subnet
-from netns import carried, inside, opened
+from osnc.vm.netns import carried, inside, opened
 
 NAT64CTL = sys.argv[1]
 SERVER, FAR, POOL4 = "198.51.100.2", "203.0.113.2", "192.0.2.16"

@@ -5,7 +5,7 @@ import socket
 import struct
 import threading
 
-from netns import inside
+from osnc.vm.netns import inside
 
 LENGTH_CODES = {96: 0, 64: 1, 56: 2, 48: 3, 40: 4, 32: 5}
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Whether a datagram from the server's side reaches a port of the client that is mapped by hand.
 
@@ -8,7 +8,7 @@ import random
 import socket
 import sys
 
-from netns import opened
+from osnc.vm.netns import opened
 
 port, wanted = int(sys.argv[1]), sys.argv[2]
 near = opened("client", socket.AF_INET6, socket.SOCK_DGRAM, bind=("2001:db8:1::2", port))

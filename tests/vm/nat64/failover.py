@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The fail-over scenario. usage: failover.py NAT64CTL"""
 import json
@@ -12,7 +12,7 @@ import threading
 import time
 from pathlib import Path
 
-from netns import inside, opened
+from osnc.vm.netns import inside, opened
 
 NAT64CTL = sys.argv[1]
 SERVER4 = "198.51.100.2"

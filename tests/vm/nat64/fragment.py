@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One check each of fragments through a stateful translator in the lab of lab.sh: datagrams are cut by hand and sent in some order.
 
@@ -11,7 +11,7 @@ import struct
 import sys
 import time
 
-from netns import opened
+from osnc.vm.netns import opened
 
 CLIENT6, OTHER6, SERVER4, SERVER6, OWN4 = "2001:db8:1::2", "2001:db8:1:ffff::2", "198.51.100.2", "2001:db8:64::c633:6402", "198.51.100.1"
 POOL6 = "2001:db8:64::"

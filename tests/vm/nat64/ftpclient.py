@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One check each of the FTP gateway in the lab of lab.sh, from the client's namespace.
 
@@ -13,7 +13,7 @@ import struct
 import sys
 import time
 
-from netns import opened
+from osnc.vm.netns import opened
 
 SERVER6, LIAR6, CLIENT6 = "2001:db8:64::c633:6402", "2001:db8:64::c633:6403", "2001:db8:1::2"
 SECOND4 = "198.51.100.3"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Messages to the family osnc_nat64 that are right, wrong in one place, or noise, from several sockets at once, each with transactions of its own.
 
@@ -14,11 +14,9 @@ import struct
 import sys
 from collections import Counter
 
-from netns import inside
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-import genl  # noqa: E402
-from genl import ACK, DUMP, NESTED, REQUEST, attribute  # noqa: E402
+from osnc.vm import genl
+from osnc.vm.genl import ACK, DUMP, NESTED, REQUEST, attribute
+from osnc.vm.netns import inside
 
 HEADER = "kmod/include/uapi/linux/osnc_nat64.h"
 FAMILY = b"osnc_nat64\0"

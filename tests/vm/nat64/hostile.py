@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One check each of a stateful translator in the lab of lab.sh, with senders who mean no good, and some who do.
 
@@ -12,7 +12,7 @@ import sys
 import threading
 import time
 
-from netns import arrived, opened
+from osnc.vm.netns import arrived, opened
 
 CLIENT6, OTHER6, SERVER4, SERVER6 = "2001:db8:1::2", "2001:db8:1:ffff::2", "198.51.100.2", "2001:db8:64::c633:6402"
 POOL6, POOL4 = "2001:db8:64::", "192.0.2.16"

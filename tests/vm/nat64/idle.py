@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Idle TCP connections of a stateful translator (RFC 6146 3.5.2.2), by a clock that leaps: the sessions that end and those that are kept."""
 import os
@@ -8,7 +8,7 @@ import struct
 import subprocess
 import time
 
-from netns import opened
+from osnc.vm.netns import opened
 
 CLIENT6, GONE6, SERVER4, SERVER6 = "2001:db8:1::2", "2001:db8:1:ffff::2", "198.51.100.2", "2001:db8:64::c633:6402"
 ESTABLISHED, CLOSING, SWEEP = 7440, 240, 10

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One check each of what the router itself (namespace nat of lab.sh) sends to the IPv4-only server.
 
@@ -11,7 +11,7 @@ import struct
 import sys
 import threading
 
-from netns import carried, opened
+from osnc.vm.netns import carried, opened
 
 SERVER4, SERVER6, OWN6, CLIENT4 = "198.51.100.2", "2001:db8:64::c633:6402", "2001:db8:1::1", "192.0.2.8"
 CLIENT6, ROUTER6 = "2001:db8:1::2", "2001:db8:64::c633:6401"  # the router's IPv4 address, to the client

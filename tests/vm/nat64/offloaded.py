@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A TCP connection through lab.sh's translator, and then a while in which its packets are tampered with: nothing comes through then, and all does later.
 
@@ -6,7 +6,7 @@ usage: offloaded.py WAY"""
 import socket
 import sys
 
-from netns import opened
+from osnc.vm.netns import opened
 
 SERVER4, SERVER6 = "198.51.100.2", "2001:db8:64::c633:6402"
 WAY = "/sys/module/osnc_tamper/parameters/way"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What arrives on the wire, octet by octet, between the client and the server of lab.sh.
 
@@ -13,7 +13,7 @@ import struct
 import subprocess
 import sys
 
-from netns import inside, opened
+from osnc.vm.netns import inside, opened
 
 CLIENT6, CLIENT4, SERVER4, SERVER6 = "2001:db8:1::2", "192.0.2.8", "198.51.100.2", "2001:db8:64::c633:6402"
 ETH_P = {socket.AF_INET: 0x0800, socket.AF_INET6: 0x86DD}

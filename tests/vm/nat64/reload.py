@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Traffic that belongs to one or the other of two configurations while they take turns. What arrives must be wholly of one of them.
 
@@ -13,7 +13,7 @@ import sys
 import threading
 import time
 
-from netns import inside, opened
+from osnc.vm.netns import inside, opened
 
 CLIENT6, SERVER4, EMBEDDED = "2001:db8:1::2", "198.51.100.2", "c633:6402"
 PREFIX = {"a": "2001:db8:64::", "b": "2001:db8:65::"}

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """In the machine: sends every conformance case through nat64.ko and compares what comes out, octet by octet.
 
@@ -19,12 +19,9 @@ import sys
 import time
 import types
 
-sys.path.insert(0, "tests/conform/nat64")
-import dissect  # noqa: E402
-import fragments  # noqa: E402
-import oracle  # noqa: E402
-from oracle_config import Config  # noqa: E402
-from wire import octets  # noqa: E402
+from osnc.nat64 import dissect, fragments, oracle
+from osnc.nat64.oracle_config import Config
+from osnc.nat64.wire import octets
 
 MODULE, NAT64CTL, CASES, STRIDE = sys.argv[1:5]
 MTU = 65535

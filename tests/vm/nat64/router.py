@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Traffic for the router scenario. usage: router.py FUNCTION [ARGUMENT]..."""
 import errno
@@ -6,7 +6,7 @@ import socket
 import subprocess
 import sys
 
-from netns import opened
+from osnc.vm.netns import opened
 
 SERVER4 = "198.51.100.2"
 POOL6 = "2001:db8:64::"

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """TCP and UDP between the client and the server of lab.sh, both ways, every octet compared.
 
@@ -11,7 +11,7 @@ import socket
 import sys
 import threading
 
-from netns import carried, opened
+from osnc.vm.netns import carried, opened
 
 CLIENT6, CLIENT4, SERVER4, SERVER6 = "2001:db8:1::2", "192.0.2.8", "198.51.100.2", "2001:db8:64::c633:6402"
 SIDES = {

@@ -1,11 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the firewall scenario's last ruleset does to translated packets: a reset, an ICMP error, a way through a queue."""
 import socket
 import struct
 import sys
 
-from netns import inside, opened
+from osnc.vm.netns import inside, opened
 
 CLIENT6, CLIENT4, SERVER4, SERVER6 = "2001:db8:1::2", "192.0.2.8", "198.51.100.2", "2001:db8:64::c633:6402"
 WAYS = [("client", socket.AF_INET6, SERVER6, "server", socket.AF_INET, SERVER4), ("server", socket.AF_INET, CLIENT4, "client", socket.AF_INET6, CLIENT6)]

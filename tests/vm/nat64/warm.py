@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs Python files in forks of one interpreter, one after another: under emulation, starting an interpreter takes a second.
+"""Runs Python files of this directory in forks of one interpreter, one after another: under emulation, starting an interpreter takes a second.
 
 usage: warm.py REQUESTS ANSWERS (two FIFOs). A request is a line of fields with US (octet 31) between them: the network namespace or '-', the
 files for standard output and standard error, the file to run, its arguments. Its answer is a line with the exit status.
@@ -43,7 +43,6 @@ def become(number, namespace, out, err, *arguments):
 		enter(namespace)
 	random.seed(f"{os.environ.get('OSNC_SEED', time.time())} {number}")
 	sys.argv = list(arguments)
-	sys.path[0] = os.path.dirname(arguments[0])
 	runpy.run_path(arguments[0], run_name="__main__")
 
 

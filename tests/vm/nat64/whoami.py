@@ -1,11 +1,11 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Web servers on port 80 of the namespaces "server" (IPv4) and "client" (IPv6) that answer with the peer's address."""
 import contextlib
 import select
 import socket
 
-from netns import opened
+from osnc.vm.netns import opened
 
 listeners = [opened("server", socket.AF_INET, socket.SOCK_STREAM, bind=("", 80)),
              opened("client", socket.AF_INET6, socket.SOCK_STREAM, bind=("::", 80))]

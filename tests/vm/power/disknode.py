@@ -3,11 +3,9 @@
 import json
 import os
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "fault"))
-import node  # noqa: E402
+from osnc.fault import node
 
 DISK = "/run/disk"
 DELETED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "deleted")

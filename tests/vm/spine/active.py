@@ -18,9 +18,8 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(__file__))
-from link import change  # noqa: E402
-from party import Endpoint, Failed, PACKET, REPLY, REQUEST, enter  # noqa: E402
+from link import change
+from party import Endpoint, Failed, PACKET, REPLY, REQUEST, enter
 
 MODULE, HAND, *PARTS = sys.argv[1:]
 LEFT, RIGHT, SAME = bytes.fromhex("020000000001"), bytes.fromhex("020000000002"), bytes(6)

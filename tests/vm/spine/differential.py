@@ -11,8 +11,7 @@ import subprocess
 import sys
 import time
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../nat64"))
-import netns  # noqa: E402
+from osnc.vm import netns
 
 ETH_P_ALL, ARP, IPV4, IPV6 = 3, b"\x08\x06", b"\x08\x00", b"\x86\xdd"
 LEFT, IN0 = bytes.fromhex("020000000001"), bytes.fromhex("020000000002")

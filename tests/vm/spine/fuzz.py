@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Messages to the family osnc_spine that are right, wrong in one place, or noise, from several sockets, in the namespace "right".
 
@@ -16,11 +16,9 @@ import struct
 import sys
 from collections import Counter
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path += [os.path.join(HERE, ".."), os.path.join(HERE, "../nat64")]
-import genl  # noqa: E402
-from genl import attribute  # noqa: E402
-from netns import inside  # noqa: E402
+from osnc.vm import genl
+from osnc.vm.genl import attribute
+from osnc.vm.netns import inside
 
 FAMILY = b"osnc_spine\0"
 BPF, BPF_OBJ_GET = 321, 7

@@ -16,8 +16,7 @@ import sys
 import threading
 import time
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../nat64"))
-import netns  # noqa: E402
+from osnc.vm import netns
 
 ETH_P_ALL = 3
 SO_RCVBUFFORCE = 33

@@ -110,7 +110,7 @@ lab_add() {
 	node_prepare "$n" "$n"
 	node_start "$n"
 	[[ ! -e $lab/dashboard-password ]] || dashboard_share "$n"
-	"$top/tests/fault/lab-join"
+	PYTHONPATH=$top/tests/lib python3 -B "$top/tests/fault/lab-join"
 	node_ctl "$n" cluster status
 }
 

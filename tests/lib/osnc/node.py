@@ -7,50 +7,23 @@ import imaplib
 import json
 import os
 import poplib
-import random
 import shutil
 import signal
 import smtplib
 import socket
 import subprocess
-import time
 
-TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
-BIN = os.path.join(TOP, "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
+from osnc import BIN, Failure
+from osnc.ports import port_allocate, ports_allocate
+from osnc.wait import LIMIT, wait_for
+
 DOMAIN = "cluster.example"
 PASSWORD = "secret"
-LIMIT = 120  # seconds; only ends a hang
 LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
-ports_taken = set()
-
-
-class Failure(Exception):
-	"""The nodes did not do what the test requires."""
 
 
 class Refused(Failure):
 	"""A control request was answered with an error."""
-
-
-def wait_for(what, condition, limit=LIMIT, interval=0.05):
-	"""Returns the first true result of condition()."""
-	deadline = time.monotonic() + limit
-	while not (result := condition()):
-		if time.monotonic() > deadline:
-			raise Failure(f"waited {limit} s for {what}")
-		time.sleep(interval)
-	return result
-
-
-def port_allocate():
-	"""Stays below the ephemeral range, where a client could take the port of a node that is down."""
-	while True:
-		port = random.SystemRandom().randrange(22000, 32768)
-		with socket.socket() as probe, contextlib.suppress(OSError):
-			probe.bind(("127.0.0.1", port))
-			if port not in ports_taken:
-				ports_taken.add(port)
-				return port
 
 
 def settings_format(settings):
@@ -148,18 +121,101 @@ class Endpoint:
 		return found
 
 
-class Node(Endpoint):
-	"""Changes to settings, environment, program and wrapper (a command prefix) take effect at the next start."""
+class Daemon(Endpoint):
+	"""The launcher of porcupined, for a settings file that the caller writes. The log is DIRECTORY/log.
 
-	def __init__(self, directory, name, settings=None, namespace=None):
-		ports = {listener: port_allocate() for listener in (*LISTENERS, "metrics", "cluster")}
-		super().__init__(name, ports, os.path.join(directory, "control"), namespace)
+	Changes to config, control, program, arguments, environment and wrapper (a command prefix) take effect at the
+	next start.
+	"""
+
+	def __init__(self, directory, name="porcupined", ports=None, namespace=None):
+		super().__init__(name, ports or {}, os.path.join(directory, "control"), namespace)
 		self.directory = directory
 		self.store, self.config, self.log = (os.path.join(directory, leaf) for leaf in ("store", "config", "log"))
+		self.program, self.arguments = os.path.join(BIN, "porcupined"), []
+		self.wrapper, self.environment = [], {}
+		self.process = None
+
+	def command(self):
+		return [*self.wrapper, self.program, "--config", self.config, *self.arguments]
+
+	def launch(self, **options):
+		"""Starts the process without waiting for it. The options are for subprocess.Popen."""
+		with open(self.log, "ab") as log, self.entered():
+			usual = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": {**os.environ, **self.environment}}
+			self.process = subprocess.Popen(self.command(), **{**usual, **options})
+
+	def answers(self):
+		self.check_alive()
+		try:
+			self.ask("help")
+		except Refused:
+			pass
+		except OSError:
+			return False
+		return True
+
+	def start(self, **options):
+		"""Returns when the control socket answers; a member may still lack a majority."""
+		self.launch(**options)
+		try:
+			wait_for(f"{self.name} to start", self.answers, interval=0.01)
+		except BaseException:
+			self.kill()
+			raise
+
+	def running(self):
+		return self.process is not None and self.process.poll() is None
+
+	def check_alive(self):
+		"""Fails if the process has exited other than by kill() or stop()."""
+		if self.process and self.process.poll() is not None:
+			raise Failure(f"{self.name} exited with status {self.process.returncode}:\n{self.tail()}")
+
+	def kill(self):
+		if self.process:
+			self.process.kill()
+			self.process.wait()
+		self.process = None
+
+	def stop(self):
+		"""Sends SIGTERM and requires exit status 0."""
+		self.process.terminate()
+		wait_for(f"{self.name} to stop", lambda: not self.running(), interval=0.01)
+		if self.process.returncode:
+			self.check_alive()
+		self.process = None
+
+	def pause(self):
+		self.process.send_signal(signal.SIGSTOP)
+
+	def resume(self):
+		self.process.send_signal(signal.SIGCONT)
+
+	def ctl(self, *words, check=True, stdin=""):
+		"""Runs porcupinectl and returns the CompletedProcess; with check, a failure raises Refused."""
+		done = subprocess.run([os.path.join(BIN, "porcupinectl"), "--socket", self.control, *words], input=stdin,
+				      capture_output=True, text=True, timeout=5 * LIMIT)
+		if check and done.returncode:
+			raise Refused(f"{self.name}: porcupinectl {' '.join(words)}: status {done.returncode}: {done.stderr}")
+		return done
+
+	def logged(self):
+		with open(self.log, encoding="utf-8", errors="replace") as file:
+			return file.read()
+
+	def tail(self, lines=20):
+		return "\n".join(self.logged().splitlines()[-lines:]) if os.path.exists(self.log) else ""
+
+
+class Node(Daemon):
+	"""A daemon with ports of its own. Each start writes its settings, {"group.name": value}, to the settings file."""
+
+	def __init__(self, directory, name, settings=None, namespace=None):
+		ports = ports_allocate((*LISTENERS, "metrics", "cluster"))
+		super().__init__(directory, name, ports, namespace)
 		self.host = namespace.address if namespace else "127.0.0.1"
 		self.address = f"{self.host}:{ports['cluster']}"
-		self.program, self.wrapper, self.environment = os.path.join(BIN, "porcupined"), [], {}
-		self.process = None
 		self.settings = {
 			"user": "", "hostname": f"{name}.{DOMAIN}", "auth.yescrypt_cost": 1,
 			"store.path": self.store, "control.path": self.control, "tls.certificate": "", "tls.key": "",
@@ -183,72 +239,15 @@ class Node(Endpoint):
 		for key in ("tls.certificate", "tls.key") if tls else ():
 			self.settings[key] = os.path.join(self.directory, key)
 
-	def launch(self):
+	def settings_write(self):
 		with open(self.config, "w", encoding="utf-8") as file:
 			file.write(settings_format(self.settings))
-		with open(self.log, "ab") as log, self.entered():
-			self.process = subprocess.Popen([*self.wrapper, self.program, "--config", self.config], stdout=log, stderr=log,
-							stdin=subprocess.DEVNULL, env={**os.environ, **self.environment})
 
-	def answers(self):
-		self.check_alive()
-		try:
-			self.ask("help")
-		except Refused:
-			pass
-		except OSError:
-			return False
-		return True
-
-	def start(self):
-		"""Returns when the control socket answers; a member may still lack a majority."""
-		self.launch()
-		wait_for(f"{self.name} to start", self.answers, interval=0.02)
-
-	def running(self):
-		return self.process is not None and self.process.poll() is None
-
-	def check_alive(self):
-		"""Fails if the process has exited other than by kill() or stop()."""
-		if self.process and self.process.poll() is not None:
-			raise Failure(f"{self.name} exited with status {self.process.returncode}:\n{self.tail()}")
-
-	def kill(self):
-		if self.process:
-			self.process.kill()
-			self.process.wait()
-		self.process = None
-
-	def stop(self):
-		"""Sends SIGTERM and requires exit status 0."""
-		self.process.terminate()
-		wait_for(f"{self.name} to stop", lambda: not self.running())
-		if self.process.returncode:
-			self.check_alive()
-		self.process = None
-
-	def pause(self):
-		self.process.send_signal(signal.SIGSTOP)
-
-	def resume(self):
-		self.process.send_signal(signal.SIGCONT)
+	def launch(self, **options):
+		self.settings_write()
+		super().launch(**options)
 
 	def wipe(self):
 		self.kill()
 		for entry in os.scandir(self.store):
 			(shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)
-
-	def ctl(self, *words, check=True, stdin=""):
-		"""Runs porcupinectl and returns the CompletedProcess; with check, a failure raises Refused."""
-		done = subprocess.run([os.path.join(BIN, "porcupinectl"), "--socket", self.control, *words], input=stdin,
-				      capture_output=True, text=True, timeout=5 * LIMIT)
-		if check and done.returncode:
-			raise Refused(f"{self.name}: porcupinectl {' '.join(words)}: status {done.returncode}: {done.stderr}")
-		return done
-
-	def logged(self):
-		with open(self.log, encoding="utf-8", errors="replace") as file:
-			return file.read()
-
-	def tail(self, lines=20):
-		return "\n".join(self.logged().splitlines()[-lines:]) if os.path.exists(self.log) else ""

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ICMP: the tables of RFC 7915 4.2 and 5.2, its MTU arithmetic, RFC 4884."""
-from oracle_config import Drop
-from wire import number, octets
+from osnc.nat64.oracle_config import Drop
+from osnc.nat64.wire import number, octets
 
 LEAST_IPV6_MTU = 1280
 LEAST_IPV4_MTU = 68  # RFC 791 3.2: no link has a smaller one; a message that says so is a mistake or an attack

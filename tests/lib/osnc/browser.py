@@ -4,11 +4,11 @@ import base64
 import http.client
 import json
 import os
-import socket
 import subprocess
 import sys
 
-from cluster.node import port_allocate, wait_for
+from osnc.ports import port_allocate, port_listens
+from osnc.wait import wait_for
 
 TIMEOUT = 300
 
@@ -23,11 +23,6 @@ def namespace_enter(*options):
 		sys.exit(77)
 	os.environ["OSNC_BROWSER_NAMESPACE"] = "1"
 	os.execvp("unshare", [*unshare, "sh", "-c", 'ip link set lo up && exec "$@"', "sh", *sys.argv])
-
-
-def port_listens(port):
-	with socket.socket() as probe:
-		return not probe.connect_ex(("127.0.0.1", port))
 
 
 class Browser:

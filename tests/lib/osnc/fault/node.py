@@ -11,11 +11,11 @@ import socket
 import subprocess
 import time
 
-import disk
-import wire
-from trial import BUILD, Failure
+from osnc import TOP
+from osnc.fault import disk, wire
+from osnc.fault.trial import BUILD, Failure
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+TOOLS = os.path.join(TOP, "tests/fault")
 SERVER = os.path.join(BUILD, "bin/porcupined")
 LIAR = os.path.join(BUILD, "fault/liar.so")
 PROGRAMS = (SERVER, LIAR)
@@ -191,7 +191,7 @@ class Node:
 
 	def load(self, seed, writers=6, readers=3, rate=0):
 		"""Starts the client; end it with finish()."""
-		return subprocess.Popen([os.path.join(HERE, "client"), "load", "--accounts", self.accounts, "--history", self.history, "--smtp",
+		return subprocess.Popen([os.path.join(TOOLS, "client"), "load", "--accounts", self.accounts, "--history", self.history, "--smtp",
 					 self.at["smtp"], "--lmtp", self.at["lmtp"], "--pop3", self.at["pop3"], "--writers", str(writers),
 					 "--readers", str(readers), "--rate", str(rate), "--seed", str(seed)], stdout=subprocess.DEVNULL)
 
@@ -203,12 +203,12 @@ class Node:
 
 	def check(self, show=20):
 		"""Reads all mail back and asks the checker: (its exit status, its output, {verdict: count}, counts)."""
-		run = subprocess.run([os.path.join(HERE, "client"), "readback", "--accounts", self.accounts, "--history", self.history, "--pop3",
+		run = subprocess.run([os.path.join(TOOLS, "client"), "readback", "--accounts", self.accounts, "--history", self.history, "--pop3",
 				      self.at["pop3"]], capture_output=True, text=True, check=False, timeout=600)
 		if run.returncode != 0:
 			raise Failure(f"read-back: {run.stderr}\n{self.tail()}")
 		verdicts = os.path.join(self.folder, "verdicts")
-		run = subprocess.run([os.path.join(HERE, "history"), "--json", verdicts, "--show", str(show), self.history], capture_output=True,
+		run = subprocess.run([os.path.join(TOOLS, "history"), "--json", verdicts, "--show", str(show), self.history], capture_output=True,
 				     text=True, check=False)
 		if run.returncode == 2:
 			raise Failure(run.stdout)

@@ -4,8 +4,8 @@
 Never fails: what cannot be read is a layer 'rest'. Fields have the names of description.py; sum is 'ok', 'bad' or, where too little of the
 packet is there to tell, 'cut'; sum of UDP may also be 'none'.
 """
-import wire
-from wire import number
+from osnc.nat64 import wire
+from osnc.nat64.wire import number
 
 EXTENSIONS = {wire.HOP_BY_HOP: "hbh", wire.ROUTING: "route", wire.DESTINATION: "dst6"}
 EXTENDED4, EXTENDED6 = (3, 11, 12), (1, 3)

@@ -2,7 +2,7 @@
 """Addresses: RFC 6052 (embedded in a prefix), RFC 7757 (explicit mappings), RFC 6791 (sources of errors)."""
 import ipaddress
 
-from oracle_config import Drop, WELL_KNOWN
+from osnc.nat64.oracle_config import WELL_KNOWN, Drop
 
 # RFC 6052 2.2: where the four octets of the IPv4 address stand, by prefix length. Octet 8 (bits 64 to 71) is never used.
 PLACES = {32: (4, 5, 6, 7), 40: (5, 6, 7, 9), 48: (6, 7, 9, 10), 56: (7, 9, 10, 11), 64: (9, 10, 11, 12), 96: (12, 13, 14, 15)}

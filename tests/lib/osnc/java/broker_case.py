@@ -7,7 +7,7 @@ import tempfile
 import unittest
 import zipfile
 
-import broker
+from osnc.java import broker
 
 
 def zip_of(entries, method=zipfile.ZIP_DEFLATED):

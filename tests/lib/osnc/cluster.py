@@ -5,8 +5,10 @@ import os
 import re
 import sys
 
-from .network import Network
-from .node import DOMAIN, LIMIT, PASSWORD, Failure, Node, Refused, wait_for
+from osnc import Failure
+from osnc.network import Network
+from osnc.node import DOMAIN, PASSWORD, Node, Refused
+from osnc.wait import LIMIT, wait_for
 
 TRANSIENT = re.compile("majority|no leader|not be confirmed")
 

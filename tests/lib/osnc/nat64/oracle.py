@@ -4,12 +4,12 @@
 Every packet is taken apart and a new one is made from nothing; checksums are summed anew over whole packets. A checksum that came in wrong
 goes out wrong by the same amount (a translator must not mend what was damaged on the way).
 """
-import oracle_address as address
-import oracle_header as header
-import oracle_icmp as icmp
-import wire
-from oracle_config import Choices, Drop
-from wire import number, octets
+from osnc.nat64 import oracle_address as address
+from osnc.nat64 import oracle_header as header
+from osnc.nat64 import oracle_icmp as icmp
+from osnc.nat64 import wire
+from osnc.nat64.oracle_config import Choices, Drop
+from osnc.nat64.wire import number, octets
 
 MOST = 65535
 # Deviation from RFC 7915 4.1 and 5.1, which copy every number: these mean another thing in the other family, so that the payload of an IPv4

@@ -7,15 +7,15 @@ import shutil
 import subprocess
 import time
 
-import server
-from broker_case import read, write
+from osnc.java.broker_case import read, write
+from osnc.ports import port_allocate
 
 HOME = "/usr/share/tomcat10"
 
 
 class Tomcat:
 	def __init__(self, base):
-		self.base, self.port = base, server.free_ports(("http",))["http"]
+		self.base, self.port = base, port_allocate()
 		shutil.copytree(f"{HOME}/skel/conf", f"{base}/conf")
 		for name in ("logs", "temp", "webapps", "work"):
 			os.mkdir(f"{base}/{name}")

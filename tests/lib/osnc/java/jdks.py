@@ -8,7 +8,9 @@ import re
 import shutil
 import subprocess
 
-BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build"))
+from osnc import TOP
+
+BUILD = os.path.realpath(os.path.join(TOP, "build"))
 DVMCTL = f"{BUILD}/default/bin/dvmctl"
 DEFAULT = os.path.dirname(os.path.dirname(os.path.realpath(shutil.which("javac") or "/usr/bin/javac")))
 RELEASES = (17, 21, 25)

@@ -7,10 +7,9 @@ import signal
 import subprocess
 import time
 
-import server
+from osnc import BIN as BUILD, Failure
+from osnc.ports import ports_allocate
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-BUILD = os.path.join(ROOT, "build", os.environ.get("OSNC_VARIANT", "default"), "bin")
 CONFIG = """user = "";
 hostname = "localhost";
 log_level = "debug";
@@ -32,7 +31,7 @@ class Broker:
 	def __init__(self, folder, upstream, more_upstream="", more=""):
 		os.makedirs(folder, exist_ok=True)
 		self.folder = folder
-		self.ports = server.free_ports(("http", "https", "metrics"))
+		self.ports = ports_allocate(("http", "https", "metrics"))
 		self.process = None
 		self.options = []
 		self.configure(upstream, more_upstream, more)
@@ -52,7 +51,7 @@ class Broker:
 		until = time.monotonic() + 60
 		while time.monotonic() < until:
 			if self.process.poll() is not None:
-				raise server.Failure(f"the broker ended: {self.log()[-2000:]}")
+				raise Failure(f"the broker ended: {self.log()[-2000:]}")
 			try:
 				# it listens before it is ready, and answers then
 				connection = http.client.HTTPConnection("127.0.0.1", self.ports["metrics"], timeout=60)
@@ -62,7 +61,7 @@ class Broker:
 				return self
 			except OSError:
 				time.sleep(0.02)
-		raise server.Failure("the broker does not start")
+		raise Failure("the broker does not start")
 
 	def reload(self):
 		before = self.log().count("reloaded")
@@ -70,7 +69,7 @@ class Broker:
 		until = time.monotonic() + 30
 		while self.log().count("reloaded") == before:
 			if time.monotonic() > until:
-				raise server.Failure(f"no reload: {self.log()[-2000:]}")
+				raise Failure(f"no reload: {self.log()[-2000:]}")
 			time.sleep(0.02)
 
 	def stop(self, how=signal.SIGTERM):

@@ -9,12 +9,9 @@ import sys
 import tempfile
 import time
 
-BUILD = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build/default"))
-LONG = os.environ.get("OSNC_LONG") == "1"
+from osnc import LONG, TOP, Failure
 
-
-class Failure(Exception):
-	"""What makes a test red: the server did not start, did not end, or lost mail."""
+BUILD = os.path.join(TOP, "build/default")
 
 
 def median(values):

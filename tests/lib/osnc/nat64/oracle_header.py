@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """IP headers read one field after the other, and refused as RFC 791, 8200, 7112 and 7915 have it."""
-import wire
-from oracle_config import Drop
-from wire import number
+from osnc.nat64 import wire
+from osnc.nat64.oracle_config import Drop
+from osnc.nat64.wire import number
 
 LOOSE_SOURCE_ROUTE, STRICT_SOURCE_ROUTE = 131, 137
 SKIPPED = (wire.HOP_BY_HOP, wire.ROUTING, wire.DESTINATION)  # RFC 7915 5.1: no meaning in IPv4

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fragments put together again, plainly: to see that they are the pieces of one packet."""
-from wire import number
+from osnc.nat64.wire import number
 
 
 def piece(packet):

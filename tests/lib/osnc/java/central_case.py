@@ -7,9 +7,9 @@ import os
 import subprocess
 import time
 
-import broker
-import server
-from broker_case import BrokerCase, write
+from osnc.java import broker
+from osnc.java.broker_case import BrokerCase, write
+from osnc.ports import port_allocate
 
 ALLOW_ALL = "policy dte;\ndomain all = code;\ntype world = file, socket, library, class, jvm;\nallow all world : *;\n"
 
@@ -35,7 +35,7 @@ class CentralCase(BrokerCase):
 	def settings_write(cls, changes):
 		home, ports = cls.broker.folder, cls.broker.ports
 		while ports.setdefault("console", ports["http"]) in (ports["http"], ports["https"], ports["metrics"]):
-			ports.update(server.free_ports(("console",)))
+			ports["console"] = port_allocate()
 		super().settings_write({
 			"hostname": "localhost", "serve.mode": "attest", "central.path": f"{home}/central",
 			"console.listen": f"127.0.0.1:{ports['console']}", "console.tls": False,

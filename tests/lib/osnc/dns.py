@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A DNS server on loopback that answers from a dictionary."""
+import socket
+import struct
+import threading
+
+TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "TXT": 16, "AAAA": 28}
+
+
+def packed(name):
+	return b"".join(bytes([len(label)]) + label.encode() for label in name.split(".") if label) + b"\0"
+
+
+class Names:
+	"""Answers from zone: {name: [("MX", 10, "mx.example"), ("A", "127.0.0.2"), ("CNAME", "other.example")]}. What is not in it does not exist."""
+
+	def __init__(self, zone, host="127.0.0.1", port=0):
+		self.zone = zone
+		self.asked = []
+		self.silent = False
+		self.broken = {}  # {(name, type): seconds}: SERVFAIL at once, or if there are seconds the answer after these
+		self.sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+		self.sock.bind((host, port))
+		self.address = f"{host}:{self.sock.getsockname()[1]}"
+		threading.Thread(target=self.serve, daemon=True).start()
+
+	def record(self, name, row):
+		kind, *value = row
+		data = {"A": lambda: socket.inet_aton(value[0]), "AAAA": lambda: socket.inet_pton(socket.AF_INET6, value[0]),
+			"PTR": lambda: packed(value[0]),
+			"TXT": lambda: b"".join(bytes([len(text)]) + text.encode() for text in value),
+			"CNAME": lambda: packed(value[0]), "MX": lambda: struct.pack(">H", value[0]) + packed(value[1])}[kind]()
+		return packed(name) + struct.pack(">HHIH", TYPES[kind], 1, 60, len(data)) + data
+
+	def answers(self, name, kind):
+		"""Following aliases, as a resolver does."""
+		found = []
+		while name in self.zone:
+			found += [self.record(name, row) for row in self.zone[name] if TYPES[row[0]] == kind]
+			alias = [row for row in self.zone[name] if row[0] == "CNAME"]
+			if not alias:
+				break
+			found.append(self.record(name, alias[0]))
+			name = alias[0][1]
+		return found, name in self.zone
+
+	def serve(self):
+		while True:
+			try:
+				query, peer = self.sock.recvfrom(4096)
+			except OSError:
+				return
+			at, labels = 12, []
+			while query[at]:
+				labels.append(query[at + 1:at + 1 + query[at]].decode().lower())
+				at += 1 + query[at]
+			name, kind = ".".join(labels), struct.unpack(">H", query[at + 1:at + 3])[0]
+			self.asked.append((name, kind))
+			if self.silent:
+				continue
+			found, exists = self.answers(name, kind)
+			# Without compression, a DKIM record would not fit 512 octets.
+			found = [b"\xc0\x0c" + row.removeprefix(packed(name)) if row.startswith(packed(name)) else row for row in found]
+			pause = self.broken.get((name, kind))
+			answer = query[:2] + struct.pack(">HHHHH", 0x8180 | (2 if pause == 0 else 0 if exists else 3), 1, len(found), 0, 0) + query[12:at + 5]
+			threading.Timer(pause or 0, self.sock.sendto, (answer + b"".join(found), peer)).start()
+
+	def close(self):
+		self.sock.close()
