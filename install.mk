@@ -56,7 +56,7 @@ $(foreach page,$(wildcard Documentation/man/*.[1-9]),\
 	$(eval $(call install,$(page),$(MANDIR)/man$(subst .,,$(suffix $(page))),644)))
 $(eval $(call install,$(wildcard Documentation/*.md),$(DOCDIR),644))
 $(eval $(call install,$(wildcard Documentation/guide/*.png),$(DOCDIR)/guide,644))
-$(foreach part,abi design guide process,$(eval $(call install,$(wildcard Documentation/$(part)/*.md),$(DOCDIR)/$(part),644)))
+$(foreach part,abi conformance design guide process,$(eval $(call install,$(wildcard Documentation/$(part)/*.md),$(DOCDIR)/$(part),644)))
 
 # $(call install_program,NAME,DIRECTORY): installs $(B)/bin/NAME and its bash completion.
 define install_program

@@ -18,7 +18,7 @@ import server
 from abuse import D, Line, require
 
 NOBODY = 65534
-MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "Documentation/man/porcupined.8")
+MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "Documentation/man/porcupined-metrics.7")
 
 
 def start(node, config, user=None):
