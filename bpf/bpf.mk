@@ -36,7 +36,7 @@ build/bpf/vmlinux.h: $$(addprefix build/vm/vmlinux-,$$(BPF_KERNEL))
 define bpf_compile
 $(say) BPF $<
 @mkdir -p $(@D)
-$(Q)$(BPF_CLANG) $(BPFFLAGS) -MMD -MP -c -o $@ $<
+$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -MMD -MP -c -o $@ $<
 endef
 
 build/bpf/bpf/%.bpf.o: bpf/%.bpf.c bpf/bpf.mk

@@ -42,7 +42,7 @@ VM_OBJECTS := $(patsubst %,build/bpf/tests/vm/spined/%.bpf.o,bad borrower client
 build/bpf/tests/vm/spined/pinned.bpf.o: tests/vm/spined/greedy.bpf.c build/bpf/vmlinux.h
 	$(say) BPF $@
 	@mkdir -p $(@D)
-	$(Q)$(BPF_CLANG) $(BPFFLAGS) -DPINNED -c -o $@ $<
+	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -DPINNED -c -o $@ $<
 
 OBJS += $(B)/tests/vm/hostile/siege.o
 $(eval $(call skeletons,$(B)/tests/vm/hostile/siege.o,tests/vm/hostile/attack tests/vm/hostile/fair))
