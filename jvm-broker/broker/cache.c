@@ -240,7 +240,7 @@ int cache_open(const char *path, uint64_t most, struct cache **out, struct keel_
 		ret = sweep(c, most);
 	}
 	if (ret) {
-		keel_buffer_printf(error, "the cache in %s: %s", path, strerror(-ret));
+		keel_buffer_printf(error, "cannot open the cache in %s: %s", path, strerror(-ret));
 		cache_free(&c);
 	}
 	*out = c;

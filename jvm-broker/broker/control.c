@@ -52,7 +52,7 @@ static void on_ordered(void *arg, struct order_result *result)
 	}
 	report = cached_report(result->object, &text) ? NULL : json_loadb((const char *)text.data, text.len, 0, NULL);
 	if (!report) {
-		keel_control_fail(call, "its report cannot be read");
+		keel_control_fail(call, "cannot read the file's report");
 		return;
 	}
 	digest_text_of(&result->object->digests, DIGEST_SHA256, digest);
@@ -150,11 +150,11 @@ static void run_metrics(struct keel_control_call *call, json_t *request, void *a
 }
 
 static const struct keel_control_verb verbs[] = {
-	{ "status", run_status, "What was served, and what the cache holds." },
-	{ "explain", run_explain, "What became of the classes of a jar: path, as in its URL." },
-	{ "flush", run_flush, "Forget all that was made." },
-	{ "policy", run_policy, "What is done to classes." },
-	{ "metrics", run_metrics, "All counters as Prometheus text." },
+	{ "status", run_status, "Response, class and cache counters." },
+	{ "explain", run_explain, "The report on a served JAR: path, as in its URL." },
+	{ "flush", run_flush, "Empty the cache." },
+	{ "policy", run_policy, "The active verification and rewriting policy." },
+	{ "metrics", run_metrics, "All metrics in Prometheus text format." },
 #define X(name, help) { #name, central_control_run, help },
 	CENTRAL_VERBS(X)
 #undef X
@@ -172,7 +172,7 @@ int control_start(struct broker *b, struct keel_buffer *error)
 		const struct group *group = getgrnam(s->control_group);
 
 		if (!group) {
-			keel_buffer_printf(error, "control.group: there is no group %s", s->control_group);
+			keel_buffer_printf(error, "control.group: group %s not found", s->control_group);
 			return -EINVAL;
 		}
 		gid = group->gr_gid;

@@ -49,7 +49,7 @@ int domain_limits_parse(const char *entry, struct domain_limits *out, struct kee
 		ret = strncmp(word, "jar=", 4) ? keel_settings_set(&table, out, word, &cause)
 					       : jars_add(out, word + 4, &cause);
 	if (!ret && (!*out->jars || !(out->work || out->memory || out->threads || out->resources))) {
-		keel_buffer_puts(&cause, "it needs jar=PATTERN and at least one limit");
+		keel_buffer_puts(&cause, "an entry needs jar=PATTERN and at least one limit");
 		ret = -EINVAL;
 	}
 	if (ret)

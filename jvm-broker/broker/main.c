@@ -134,11 +134,11 @@ static int make_certificates(const struct broker_settings *s, struct keel_buffer
 	snprintf(signer, sizeof(signer), "jvm-broker of %s", hostname);
 	if (broker_uses_tls(s))
 		ret = make_certificate(s->tls_certificate, s->tls_key, KEEL_CERTIFICATE_SERVER, hostname,
-				       "made a self-signed certificate: replace it with one that clients can verify",
+				       "created a self-signed certificate; replace it with one that clients can verify",
 				       error);
 	return ret
 		       ?: make_certificate(s->certificate, s->key, KEEL_CERTIFICATE_CODE, signer,
-					   "made a key to sign jars with: clients need its certificate", error);
+					   "created a JAR signing key; clients need its certificate", error);
 }
 
 static void on_drained(void *arg)

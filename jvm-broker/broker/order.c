@@ -180,7 +180,7 @@ static void order_run_download(struct keel_worker_job *job)
 		cache_remember(o->all->cache, o->name, &o->record);
 		order_settle(o, ORDER_CACHED);
 	} else if (stale && ret && ret != -ENOENT) {
-		keel_log(KEEL_LOG_WARNING, "upstream does not answer: served from the cache", "path", o->path.name,
+		keel_log(KEEL_LOG_WARNING, "upstream is not responding; served from the cache", "path", o->path.name,
 			 "why", keel_buffer_text(&why), NULL);
 		order_settle(o, ORDER_CACHED);
 	} else {
@@ -201,7 +201,7 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 	/* Other files keep upstream's checksum files, so the client can still compare them itself. */
 	if (o->download.mismatch != DIGEST_KINDS && (product_is_verified(o->record.product) ||
 						     (!o->site->attest && path_has_suffix(o->path.name, ".module")))) {
-		keel_buffer_printf(why, "%s%s has a different checksum", o->path.name,
+		keel_buffer_printf(why, "checksum mismatch with %s%s", o->path.name,
 				   digest_suffix(o->download.mismatch));
 		return -EKEYREJECTED;
 	}

@@ -162,5 +162,5 @@ void policy_describe(const struct broker_settings *s, struct keel_buffer *out)
 	if (*s->exit_hook)
 		keel_buffer_printf(out, "every method calls %s before it returns\n", s->exit_hook);
 	for (size_t i = 0; s->exempt && s->exempt[i]; i++)
-		keel_buffer_printf(out, "jars of %s have no limits, guards and hooks\n", s->exempt[i]);
+		keel_buffer_printf(out, "JARs matching %s have no limits, guards or hooks\n", s->exempt[i]);
 }

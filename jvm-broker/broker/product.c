@@ -47,7 +47,7 @@ static void report_log(const struct path *path, const json_t *report)
 {
 	const json_t *notes = json_object_get(report, "notes");
 
-	keel_log(KEEL_LOG_NOTICE, "made a jar", "path", path->name, "classes",
+	keel_log(KEEL_LOG_NOTICE, "processed a JAR", "path", path->name, "classes",
 		 KEEL_N(json_integer_value(json_object_get(report, "classes"))), "rewritten",
 		 KEEL_N(json_integer_value(json_object_get(report, "rewritten"))), "refused",
 		 KEEL_N(json_array_size(notes)), "signatures", json_text(report, "removed_signatures") ?: "none", NULL);

@@ -75,8 +75,9 @@ static void leave(struct visit *v)
 
 	keel_histogram_observe(&broker_metric.answer, now() - v->began);
 	keel_gauge_add(&broker_metric.open, -1);
-	keel_log(KEEL_LOG_INFO, "answered", "client", v->client, "path", v->path.name, "status", KEEL_N(v->status),
-		 "outcome", v->outcome, "octets", KEEL_N(v->size), "ms", KEEL_N((now() - v->began) / 1000000), NULL);
+	keel_log(KEEL_LOG_INFO, "request completed", "client", v->client, "path", v->path.name, "status",
+		 KEEL_N(v->status), "outcome", v->outcome, "octets", KEEL_N(v->size), "ms",
+		 KEEL_N((now() - v->began) / 1000000), NULL);
 	site_put(&v->site);
 	free(v);
 	if (!--server->open && server->stopping)

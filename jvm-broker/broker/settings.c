@@ -268,7 +268,7 @@ int broker_settings_validate(const void *settings, struct keel_buffer *error)
 	if (upstream_settings_check(s, error) || mode_check(s, error) || central_check(s, error))
 		return -EINVAL;
 	if (*s->cache_path != '/') {
-		keel_buffer_puts(error, "cache.path: it must be a whole path");
+		keel_buffer_puts(error, "cache.path must be an absolute path");
 		return -EINVAL;
 	}
 	ret = policy_init(s, &policy, error);

@@ -242,7 +242,8 @@ static int signer_check(struct verification *v, const struct archive_entry *bloc
 	match = block_match(cms, text, file->size);
 	CMS_ContentInfo_free(cms);
 	if (match == MATCH_NO)
-		return verification_reject(v, block->name, block->name_len, "it does not sign its signature file");
+		return verification_reject(v, block->name, block->name_len,
+					   "the signature block does not match its signature file");
 	v->unchecked |= match == MATCH_UNKNOWN;
 	return signature_file_check(v, file, (struct span){ (const char *)text, (const char *)text + file->size });
 }
@@ -261,7 +262,8 @@ static int entry_check(struct verification *v, const struct archive_entry *e)
 		match = section_match(v, (struct span){ text, text + json_string_length(section) }, "-Digest", content,
 				      e->size);
 	v->unchecked |= match == MATCH_UNKNOWN;
-	return match == MATCH_NO ? verification_reject(v, e->name, e->name_len, "it was modified after signing") : 0;
+	return match == MATCH_NO ? verification_reject(v, e->name, e->name_len, "the entry was modified after signing")
+				 : 0;
 }
 
 static bool entry_needs_signature(const struct archive *jar, const struct archive_entry *e, bool *class)

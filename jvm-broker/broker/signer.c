@@ -59,7 +59,7 @@ static int load(struct signer *s, const char *certificate, const char *key, stru
 		return ret;
 	if (EVP_PKEY_base_id(s->pair.key) != EVP_PKEY_RSA) {
 		/* of other keys the same jar would have another signature each time, and so another digest */
-		keel_buffer_printf(error, "signing.key: %s: it is no RSA key", key);
+		keel_buffer_printf(error, "signing.key: %s is not an RSA key", key);
 		return -EINVAL;
 	}
 	return keep_pem(s);

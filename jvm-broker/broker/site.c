@@ -56,7 +56,7 @@ static void add_element(const char *path, struct keel_buffer *elements, struct k
 static void complain(const char *path, const char *why, const char *counter)
 {
 	(void)counter;
-	keel_log(KEEL_LOG_ERROR, "cannot read what clients have", "path", path, "why", why, NULL);
+	keel_log(KEEL_LOG_ERROR, "cannot read the clients' class path", "path", path, "why", why, NULL);
 }
 
 /* Of the octets of all files */
@@ -75,7 +75,7 @@ static int sum_world(struct site_world *w, struct keel_buffer *error)
 
 		if (ret) {
 			keel_buffer_printf(error, "verify.class_path: %s: %s", element,
-					   ret == -EISDIR ? "it is a folder, and no jar" : strerror(-ret));
+					   ret == -EISDIR ? "is a directory, not a JAR" : strerror(-ret));
 			return ret;
 		}
 		digest_sha256(data, size, digest);
@@ -97,7 +97,7 @@ static int read_world(struct site_world *w, struct keel_buffer *error)
 		return -EIO;
 	ret = classpath_base_open(w->path, classpath_release(w->path) ?: RELEASE_DEFAULT, salt, complain, &w->base);
 	if (ret)
-		keel_buffer_puts(error, "verify.image, verify.class_path: they cannot be read");
+		keel_buffer_puts(error, "cannot read verify.image or verify.class_path");
 	return ret;
 }
 
@@ -186,7 +186,7 @@ static int add_own(const char *path, struct archive_writer *w, struct keel_buffe
 	if (sources_add(&sources, path))
 		return -ENOMEM;
 	if (sources.n != 1 || !sources.list->is_archive) {
-		keel_buffer_printf(error, "runtime.classes: %s: it is no jar", path);
+		keel_buffer_printf(error, "runtime.classes: %s is not a JAR", path);
 		return -EINVAL;
 	}
 	a = &sources.list->archive;

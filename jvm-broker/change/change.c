@@ -247,10 +247,10 @@ static void explain(struct keel_buffer *out, const struct classfile *c, const st
 			keel_buffer_printf(out, " at %" PRId32, e->bci);
 		keel_buffer_puts(out, ": ");
 	}
-	keel_buffer_printf(out, "it does not hold that %s (%s, JVMS %s)", verify_axiom_text(e->axiom),
-			   verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
+	keel_buffer_printf(out, "%s (%s, JVMS %s)", verify_axiom_text(e->axiom), verify_axiom_name(e->axiom),
+			   verify_axiom_clause(e->axiom));
 	if (e->culprit.len) {
-		keel_buffer_puts(out, ", with ");
+		keel_buffer_puts(out, ", for class ");
 		keel_buffer_append(out, e->culprit.data, e->culprit.len);
 	}
 }

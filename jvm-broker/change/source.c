@@ -189,7 +189,7 @@ static int add_folder(struct sources *s, const char *path, unsigned depth)
 	int ret = 0;
 
 	if (n < 0 || depth > DEPTH_MAX) {
-		complain(s, path, n < 0 ? strerror(errno) : "too deep", NULL);
+		complain(s, path, n < 0 ? strerror(errno) : "directories are nested too deeply", NULL);
 		s->unread++;
 		return 0;
 	}

@@ -94,7 +94,7 @@ static int callee_resolve(struct patch *patch, const struct jdk_hook *row, struc
 			return 0;
 		}
 	}
-	return patch_fail(patch, row->member, "the gate lacks its hook");
+	return patch_fail(patch, row->member, "the gate has no such hook");
 }
 
 static bool type_is_reference(const struct classfile_type *type)
@@ -235,12 +235,12 @@ static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hoo
 	if (row->kind == JDK_HOOK_RUN)
 		call_invoke(&call, callee.constant);
 	else if (!call_build(&patch->class, method, row, callee, &call))
-		return patch_fail(patch, row->member, "its parameters do not fit the hook");
+		return patch_fail(patch, row->member, "the method's parameters do not match the hook");
 	if (row->kind == JDK_HOOK_ENTRY)
 		ret = rewrite_insert(&patch->rewrite, index, 0, REWRITE_ENTRY, call.stack, call.code, call.len);
 	else
 		ret = method_hook_sites(patch, index, row, &call) > 0 ? 0 : -EINVAL;
-	return ret ? patch_fail(patch, row->member, "the method has no place for the hook") : 0;
+	return ret ? patch_fail(patch, row->member, "cannot insert the hook into the method") : 0;
 }
 
 static int class_check_complete(struct patch *patch, const char *type)

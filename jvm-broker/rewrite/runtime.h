@@ -8,10 +8,10 @@
 /* clang-format off */
 /*        NAME        class        description (manual) */
 #define REWRITE_RUNTIME(X) \
-	X(METER,      "Meter",     "counts what metered classes use, and throws from every tick once it is more than a limit") \
+	X(METER,      "Meter",     "counts resource use, and throws on every call once a limit is exceeded") \
 	X(EXHAUSTED,  "Exhausted", "the Error that it throws") \
-	X(CERTIFIER,  "Certifier", "asks the virtual machine whether other classes are what a class was certified for") \
-	X(GUARD,      "Guard",     "hooks for guards: refuse throws a SecurityException that names the call, tell writes it to the standard error")
+	X(CERTIFIER,  "Certifier", "runs deferred link checks") \
+	X(GUARD,      "Guard",     "guard hooks: refuse throws a SecurityException that names the call, tell prints it to standard error")
 /* clang-format on */
 
 enum rewrite_runtime {

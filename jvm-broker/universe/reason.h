@@ -6,21 +6,21 @@
 /* clang-format off */
 /*        NAME             counter             description (manual) */
 #define UNIVERSE_REASONS(X) \
-	X(NONE,            "none",             "taken") \
+	X(NONE,            "none",             "accepted") \
 	/* a class */ \
-	X(HIDDEN,          "hidden",           "an artefact before this one has a class of that name") \
-	X(SHADOWED,        "shadowed",         "its package belongs to a module, where alone it is looked for") \
-	X(BROKEN,          "broken",           "it cannot be read") \
-	X(MISPLACED,       "misplaced",        "its name is not the one under which it is stored") \
-	X(INDEX,           "index",            "an index that a loader follows leads to no name, or an attribute does not fit") \
-	X(MODULE,          "module",           "a module-info that does not read as it should, or one outside the modules") \
+	X(HIDDEN,          "hidden",           "an earlier class path element has a class of that name") \
+	X(SHADOWED,        "shadowed",         "the package belongs to a module, and only that module is searched") \
+	X(BROKEN,          "broken",           "the class cannot be parsed") \
+	X(MISPLACED,       "misplaced",        "the class name does not match the file name") \
+	X(INDEX,           "index",            "a constant pool index does not refer to a name, or an attribute is malformed") \
+	X(MODULE,          "module",           "a module-info is malformed or outside the modules") \
 	/* all of it */ \
-	X(COLLISION,       "collision",        "so many names with one hash that they were chosen to be") \
-	X(TOO_MANY,        "too_many",         "more names, classes or members than the numbers reach") \
-	X(MEMORY,          "memory",           "out of memory, or over the arena's limit") \
+	X(COLLISION,       "collision",        "too many names have the same hash") \
+	X(TOO_MANY,        "too_many",         "too many names, classes or members") \
+	X(MEMORY,          "memory",           "out of memory, or the arena limit was exceeded") \
 	/* octets that are to be one */ \
-	X(FORMAT,          "format",           "no universe of this version and byte order, or not all of one") \
-	X(DAMAGED,         "damaged",          "a number in it leads out of its table")
+	X(FORMAT,          "format",           "the class index is truncated or has another version or byte order") \
+	X(DAMAGED,         "damaged",          "the class index is damaged: a reference is out of range")
 /* clang-format on */
 
 enum universe_reason {

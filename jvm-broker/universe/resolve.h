@@ -9,13 +9,13 @@
 /* clang-format off */
 /*        NAME       JVMS        what the virtual machine throws (java/lang/)   description (manual) */
 #define UNIVERSE_OUTCOMES(X) \
-	X(FOUND,     "",         "",                              "it resolves") \
-	X(NO_CLASS,  "5.3",      "NoClassDefFoundError",          "the class, or one that it extends or implements, is not there") \
+	X(FOUND,     "",         "",                              "resolved") \
+	X(NO_CLASS,  "5.3",      "NoClassDefFoundError",          "the class or one of its supertypes was not found") \
 	X(CIRCULAR,  "5.3.5",    "ClassCircularityError",         "the class is its own supertype") \
 	X(NO_FIELD,  "5.4.3.2",  "NoSuchFieldError",              "no field of that name and type") \
 	X(NO_METHOD, "5.4.3.3",  "NoSuchMethodError",             "no method of that name and type") \
-	X(WRONG_KIND, "5.4.3.3", "IncompatibleClassChangeError",  "a method of a class was looked for in an interface, or the other way round") \
-	X(NO_ACCESS, "5.4.4",    "IllegalAccessError",            "it is there, and may not be used from here")
+	X(WRONG_KIND, "5.4.3.3", "IncompatibleClassChangeError",  "a class method was looked up in an interface, or an interface method in a class") \
+	X(NO_ACCESS, "5.4.4",    "IllegalAccessError",            "the class or member is not accessible")
 /* clang-format on */
 
 enum universe_outcome {

@@ -11,7 +11,7 @@ static const char *const words[] = {
 	[TYPE_LONG] = "long",
 	[TYPE_DOUBLE] = "double",
 	[TYPE_NULL] = "null",
-	[TYPE_UNINITIALIZED_THIS] = "this, not constructed yet",
+	[TYPE_UNINITIALIZED_THIS] = "uninitializedThis",
 };
 
 static void put_type(const struct judge *judge, uint32_t type, struct keel_buffer *out)
@@ -22,7 +22,7 @@ static void put_type(const struct judge *judge, uint32_t type, struct keel_buffe
 	if (kind < TYPE_UNINITIALIZED) {
 		keel_buffer_puts(out, words[kind]);
 	} else if (kind == TYPE_UNINITIALIZED || kind == TYPE_RETURN_ADDRESS) {
-		keel_buffer_printf(out, kind == TYPE_UNINITIALIZED ? "what is new at %u" : "a return to %u",
+		keel_buffer_printf(out, kind == TYPE_UNINITIALIZED ? "uninitialized(%u)" : "returnAddress(%u)",
 				   type_name(type));
 	} else {
 		/* of a set, which only the inference verifier has, the first */

@@ -120,7 +120,7 @@ static void *poller_run(void *arg)
 			trouble = link_request_cause(&request);
 			agent->online = registered = false;
 		} else if (request.status == 200 && !state_accept(agent, &request.response)) {
-			trouble = "its policy is not signed by the site, or is not newer";
+			trouble = "the policy is not signed by the site, or is not newer";
 		}
 		/* 404: the broker has restarted */
 		if (trouble && !warned && request.status != 404 && agent_wait(agent, 0))

@@ -114,9 +114,10 @@ static int launch_obtain(struct run *run)
 		run->launch = site_unseal(&run->site, &request.response, "launch");
 		if (!launch_answers(run->launch, digest) ||
 		    strcmp(wire_text(run->launch, "nonce"), wire_text(run->request, "nonce")) != 0)
-			return run_fail(run, "refusing the answer of %s: %s", run->site.url,
-					run->launch ? "it belongs to another request"
-						    : "it is not signed with the certificate in the site file");
+			return run_fail(run, "refusing the response of %s: %s", run->site.url,
+					run->launch
+						? "the response belongs to another request"
+						: "the response is not signed with the certificate in the site file");
 		return keel_buffer_append(&run->sealed_launch, request.response.data, request.response.len);
 	}
 	if (request.status && cached)
@@ -152,7 +153,7 @@ static int state_obtain(struct run *run)
 	}
 	serial = wire_number(run->state, "serial");
 	if (!run->state)
-		return run_fail(run, "there is no policy with the site's signature");
+		return run_fail(run, "no policy with the site's signature is available");
 	if (serial < announced)
 		return run_fail(run, "refusing the policy with serial %lld: the site has published %lld", serial,
 				announced);
@@ -315,7 +316,7 @@ static int jvm_start(struct run *run)
 		return 0;
 	kill(session_pid(run->session), SIGKILL);
 	session_wait(run->session);
-	return run_fail(run, "cannot start the threads that follow the broker");
+	return run_fail(run, "cannot start the threads that communicate with the broker");
 }
 
 int broker_run(const struct broker_options *options, char *const *arguments)

@@ -56,7 +56,8 @@ int cache_init(struct cache *cache, const struct site *site, const char *directo
 	if (!cache->path)
 		return path_fail(error, "create", path, ret ?: -errno);
 	if (strchr(cache->path, ':')) {
-		keel_buffer_printf(error, "%s has a colon, so no class path can name it; use --cache", cache->path);
+		keel_buffer_printf(error, "%s contains a colon and cannot be on a class path; use --cache",
+				   cache->path);
 		return -EINVAL;
 	}
 	return 0;

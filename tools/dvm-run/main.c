@@ -17,16 +17,16 @@ struct arguments {
 #define AT(field) offsetof(struct arguments, field)
 
 static const struct keel_option option_rows[] = {
-	{ "jdk", 0, KEEL_OPTION_STRING, AT(local.jdk), "DIR", "Use this output of dvmctl jdk secure." },
+	{ "jdk", 0, KEEL_OPTION_STRING, AT(local.jdk), "DIR", "Run this JDK, created by dvmctl jdk secure." },
 	{ "policy", 'p', KEEL_OPTION_STRING, AT(local.policy), "FILE", "Apply this policy; SIGHUP reloads it." },
 	{ "mode", 'm', KEEL_OPTION_STRING, AT(mode), "MODE", "Choose enforce (default), audit or learn." },
-	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Write the learned policy to FILE." },
-	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append records to FILE as JSON lines." },
-	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Give the JAR with this digest no rights." },
+	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Replace FILE with the learned policy." },
+	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
+	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
 	{ "broker", 'b', KEEL_OPTION_STRING, AT(broker.url), "URL", "Get the JDK, policy and JARs from a broker." },
-	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this output of dvmctl broker enroll." },
-	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Keep the broker's files in DIR." },
-	{ "fetch", 0, KEEL_OPTION_STRINGS, AT(broker.fetch), "PATH", "Also get this file from the broker." },
+	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
+	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
+	{ "fetch", 0, KEEL_OPTION_STRINGS, AT(broker.fetch), "PATH", "Also download this file from the broker." },
 };
 
 static const struct keel_options option_table = {

@@ -16,7 +16,7 @@ json_t *broker_ask(const struct given *given, json_t *request, int *status)
 
 	json_decref(request);
 	if (ret) {
-		fprintf(stderr, "dvmctl: no answer from %s: %s\n", path, strerror(-ret));
+		fprintf(stderr, "dvmctl: no response from %s: %s\n", path, strerror(-ret));
 		*status = EXIT_UNREAD;
 		return NULL;
 	}
@@ -71,7 +71,7 @@ int run_broker_status(const struct given *given, char **operands, int n)
 	       json_is_true(json_object_get(answer, "verifies")) ? "" : "; JDK image not found");
 	printf("cache: %" JSON_INTEGER_FORMAT " objects, %" JSON_INTEGER_FORMAT " bytes\n", number(answer, "objects"),
 	       number(answer, "octets"));
-	print_counts("answers:", json_object_get(answer, "answers"));
+	print_counts("responses:", json_object_get(answer, "answers"));
 	print_counts("classes:", json_object_get(answer, "classes"));
 	json_decref(answer);
 	return status;
@@ -89,10 +89,10 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 	answer = broker_ask(given, json_pack("{s:s, s:s}", "verb", "explain", "path", path ?: "/"), &status);
 	if (!answer)
 		return status;
-	printf("from %s\nmade %s, %" JSON_INTEGER_FORMAT " bytes\n", text(answer, "input"), text(answer, "served"),
-	       number(answer, "size"));
+	printf("upstream %s\nserved %s, %" JSON_INTEGER_FORMAT " bytes\n", text(answer, "input"),
+	       text(answer, "served"), number(answer, "size"));
 	printf("%" JSON_INTEGER_FORMAT " classes: %" JSON_INTEGER_FORMAT " rewritten, %" JSON_INTEGER_FORMAT
-	       " left as they were; hooked %" JSON_INTEGER_FORMAT ", guarded %" JSON_INTEGER_FORMAT
+	       " unchanged; hooked %" JSON_INTEGER_FORMAT ", guarded %" JSON_INTEGER_FORMAT
 	       ", certified %" JSON_INTEGER_FORMAT ", ticks %" JSON_INTEGER_FORMAT "\n",
 	       number(answer, "classes"), number(answer, "rewritten"), number(answer, "nothing"),
 	       number(answer, "hooked"), number(answer, "guarded"), number(answer, "certified"),
@@ -101,11 +101,11 @@ int run_broker_explain(const struct given *given, char **operands, int n)
 	json_array_foreach(json_object_get(answer, "nested"), i, note)
 		printf("nested archive: %s\n", json_string_value(note) ?: "");
 	if (*text(answer, "removed_signatures"))
-		printf("signatures of before that were taken out: %s\n", text(answer, "removed_signatures"));
+		printf("removed upstream signatures: %s\n", text(answer, "removed_signatures"));
 	notes = json_object_get(answer, "notes");
 	json_array_foreach(notes, i, note)
 		printf("%s: %s %s%s%s\n", text(note, "entry"), text(note, "outcome"), text(note, "fault"),
-		       text(note, "reason"), *text(note, "error") ? " (it throws its error)" : "");
+		       text(note, "reason"), *text(note, "error") ? " (throws the error)" : "");
 	json_decref(answer);
 	return status;
 }
@@ -133,7 +133,7 @@ int run_broker_flush(const struct given *given, char **operands, int n)
 	(void)n;
 	if (!answer)
 		return status;
-	printf("%" JSON_INTEGER_FORMAT " objects are gone\n", number(answer, "objects"));
+	printf("%" JSON_INTEGER_FORMAT " objects removed\n", number(answer, "objects"));
 	json_decref(answer);
 	return status;
 }

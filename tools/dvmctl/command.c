@@ -27,12 +27,12 @@ static const struct keel_option broker_rows[] = {
 
 static const struct keel_option enroll_rows[] = {
 	ROWS_BROKER,
-	{ "renew", 0, KEEL_OPTION_FLAG, AT(renew), NULL, "Replace the token of all clients." },
+	{ "renew", 0, KEEL_OPTION_FLAG, AT(renew), NULL, "Replace the token; clients need the new site file." },
 };
 
 static const struct keel_option password_rows[] = {
 	ROWS_BROKER,
-	{ "remove", 0, KEEL_OPTION_FLAG, AT(remove), NULL, "Remove the user instead." },
+	{ "remove", 0, KEEL_OPTION_FLAG, AT(remove), NULL, "Remove the console user." },
 };
 
 static const struct keel_option publish_rows[] = {
@@ -144,8 +144,7 @@ static const struct command rows[] = {
 	{ { "class verify", "PATH...", "Verify classes as HotSpot does.", verify_rows, KEEL_COUNT(verify_rows), 1, -1 },
 	  run_class_verify },
 	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", NULL, 0, 2, 2 }, run_jdk_secure },
-	{ { "revoke", "SHA256", "Take every right from a JAR, on all clients.", revoke_rows, KEEL_COUNT(revoke_rows), 1,
-	    1 },
+	{ { "revoke", "SHA256", "Deny a JAR every right, on all clients.", revoke_rows, KEEL_COUNT(revoke_rows), 1, 1 },
 	  run_revoke },
 	{ { "unrevoke", "SHA256", "Withdraw a revocation.", broker_rows, KEEL_COUNT(broker_rows), 1, 1 },
 	  run_unrevoke },

@@ -172,7 +172,7 @@ static void compare_members(struct comparison *d, const struct classfile *c, enu
 		}
 		tell(d, k ? '~' : '-', &c[0], m);
 		if (k && m->code && k->code)
-			keel_buffer_printf(&d->out, ": %" PRIu32 " octets of code, then %" PRIu32,
+			keel_buffer_printf(&d->out, ": %" PRIu32 " bytes of code before, %" PRIu32 " after",
 					   code_length(&c[0], m), code_length(&c[1], k));
 		keel_buffer_putc(&d->out, '\n');
 	}
@@ -200,11 +200,11 @@ static void compare_classes(struct comparison *d, const struct side *a, const st
 	d->different++;
 	keel_buffer_clear(&d->out);
 	text_escaped(&d->out, classfile_name_of(&c[0], c[0].this_class));
-	keel_buffer_printf(&d->out, ": %" PRIu32 " octets and %u constants, then %" PRIu32 " and %u\n", c[0].size,
-			   c[0].constants_n - 1u, c[1].size, c[1].constants_n - 1u);
+	keel_buffer_printf(&d->out, ": %" PRIu32 " bytes and %u constants before, %" PRIu32 " and %u after\n",
+			   c[0].size, c[0].constants_n - 1u, c[1].size, c[1].constants_n - 1u);
 	if (c[0].major != c[1].major || c[0].access != c[1].access)
-		keel_buffer_printf(&d->out, "  ~ version %u, flags %#x, then version %u, flags %#x\n", c[0].major,
-				   c[0].access, c[1].major, c[1].access);
+		keel_buffer_printf(&d->out, "  ~ version %u, flags %#x before; version %u, flags %#x after\n",
+				   c[0].major, c[0].access, c[1].major, c[1].access);
 	compare_members(d, c, CLASSFILE_IN_FIELD);
 	compare_members(d, c, CLASSFILE_IN_METHOD);
 	fputs(keel_buffer_text(&d->out) ?: "", stdout);
@@ -254,7 +254,7 @@ int run_class_diff(const struct given *given, char **operands, int n)
 		compare_all(&d);
 	if (!ret)
 		printf("%" PRIu64 " classes are the same, %" PRIu64 " differ, %" PRIu64 " only in the first, %" PRIu64
-		       " only in the second, %" PRIu64 " unread\n",
+		       " only in the second, %" PRIu64 " unreadable\n",
 		       d.same, d.different, d.alone[0], d.alone[1], d.unread);
 	ret = ret || fflush(stdout) || d.sources[0].unread || d.sources[1].unread ? EXIT_UNREAD
 	      : d.different || d.alone[0] || d.alone[1] || d.unread               ? EXIT_REFUSED

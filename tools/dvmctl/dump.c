@@ -74,7 +74,7 @@ static bool is_identical(struct sweep_worker *w, const struct classfile *c, cons
 		at++;
 	w->out.len = before;
 	if (!same)
-		refuse(w, class, "differ", "", "put together again it is another", at);
+		refuse(w, class, "differ", "", "the class is not written back identically", at);
 	return same;
 }
 
@@ -119,7 +119,7 @@ static void dump(struct sweep_worker *w, const struct sweep_class *class)
 		keel_buffer_puts(&w->out, "]}\n");
 	} else {
 		sweep_put_name(&w->out, class);
-		keel_buffer_printf(&w->out, ": %zu octets\n", class->len);
+		keel_buffer_printf(&w->out, ": %zu bytes\n", class->len);
 		counts->malformed += print_class(&w->out, &c);
 		keel_buffer_putc(&w->out, '\n');
 	}
@@ -176,7 +176,7 @@ static void tell_majors(const struct summary *s, struct keel_buffer *out, const 
 
 static void tell(const struct summary *s, struct keel_buffer *out)
 {
-	keel_buffer_printf(out, "%zu classes, %" PRIu64 " octets; %" PRIu64 " read, %" PRIu64 " refused",
+	keel_buffer_printf(out, "%zu classes, %" PRIu64 " bytes; %" PRIu64 " read, %" PRIu64 " refused",
 			   s->sources->units_n, s->result->octets, s->counts->reasons[CLASSFILE_REASON_NONE],
 			   s->refused);
 	if (s->refused) {
@@ -193,7 +193,7 @@ static void tell(const struct summary *s, struct keel_buffer *out)
 	tell_majors(s, out, "%u: %" PRIu64);
 	keel_buffer_puts(out, "\n");
 	if (s->given->identity)
-		keel_buffer_printf(out, "identical when written again: %" PRIu64 "\n",
+		keel_buffer_printf(out, "written back identically: %" PRIu64 "\n",
 				   s->counts->reasons[0] - s->counts->differ);
 }
 

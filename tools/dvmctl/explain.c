@@ -122,8 +122,8 @@ static void put_code(struct keel_buffer *out, const struct classfile *c, unsigne
 static void put_failure(struct keel_buffer *out, const struct classfile *c, const struct discharge_failure *e,
 			const struct verify_watch *state)
 {
-	keel_buffer_printf(out, "  %s when it is %s", e->error + strlen("java/lang/"),
-			   e->phase == VERIFY_DEFINE ? "defined" : "linked");
+	keel_buffer_printf(out, "  %s at %s time", e->error + strlen("java/lang/"),
+			   e->phase == VERIFY_DEFINE ? "load" : "link");
 	if (e->method != VERIFY_NOWHERE) {
 		keel_buffer_puts(out, ", in ");
 		text_escaped(out, classfile_utf8(c, c->methods[e->method].name));
@@ -131,12 +131,12 @@ static void put_failure(struct keel_buffer *out, const struct classfile *c, cons
 	}
 	if (e->bci >= 0)
 		keel_buffer_printf(out, " at %" PRId32, e->bci);
-	keel_buffer_printf(out, ".\n  It must hold that %s.\n  That is axiom %s, from JVMS %s.\n",
-			   verify_axiom_text(e->axiom), verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
+	keel_buffer_printf(out, ":\n  %s (%s, JVMS %s).\n", verify_axiom_text(e->axiom), verify_axiom_name(e->axiom),
+			   verify_axiom_clause(e->axiom));
 	if (e->culprit.len) {
 		keel_buffer_puts(out, discharge_is_missing(e)
-					      ? "  That takes a class which the class path lacks, or one above it: "
-					      : "  It does not with class ");
+					      ? "  The class path lacks this class or one of its supertypes: "
+					      : "  The check fails for class ");
 		text_escaped(out, e->culprit);
 		keel_buffer_puts(out, ".\n");
 	}
@@ -155,16 +155,16 @@ static void put_obligation(struct keel_buffer *out, const struct verify_obligati
 {
 	/* before 'from', or 'to' if there is none; behind 'from' */
 	static const char *const texts[][2] = {
-		[VERIFY_EXTENDS] = { "may be extended: ", "" },
-		[VERIFY_IMPLEMENTS] = { "may be implemented: ", "" },
-		[VERIFY_OVERRIDES] = { "has no final method, nor has a class above it, that is overridden: ", "" },
-		[VERIFY_LOADS] = { "loads: ", "" },
-		[VERIFY_ASSIGNABLE] = { "is an interface, or above ", ": " },
-		[VERIFY_PROTECTED_FIELD] = { "has no protected field that objects of ", " may not be asked for: " },
-		[VERIFY_PROTECTED_METHOD] = { "has no protected method that objects of ", " may not be asked for: " },
+		[VERIFY_EXTENDS] = { "can be extended: ", "" },
+		[VERIFY_IMPLEMENTS] = { "can be implemented: ", "" },
+		[VERIFY_OVERRIDES] = { "declares or inherits no final method that this class overrides: ", "" },
+		[VERIFY_LOADS] = { "can be loaded: ", "" },
+		[VERIFY_ASSIGNABLE] = { "is an interface or a superclass of ", ": " },
+		[VERIFY_PROTECTED_FIELD] = { "has no protected field that is inaccessible through ", ": " },
+		[VERIFY_PROTECTED_METHOD] = { "has no protected method that is inaccessible through ", ": " },
 		[VERIFY_INTERFACE] = { "is an interface: ", "" },
-		[VERIFY_ABOVE] = { "is above this class: ", "" },
-		[VERIFY_MEETS] = { "loads, if more than Object can come of it and ", ": " },
+		[VERIFY_ABOVE] = { "is a superclass of this class: ", "" },
+		[VERIFY_MEETS] = { "can be loaded, if needed to merge it with ", ": " },
 	};
 
 	_Static_assert(KEEL_COUNT(texts) == VERIFY_KINDS_N, "a kind of obligation has no text");
@@ -190,15 +190,16 @@ static void put_result(struct keel_buffer *out, const struct classfile *c, const
 	text_escaped(out, classfile_name_of(c, c->this_class));
 	keel_buffer_puts(out, r->n                       ? " is unsound\n"
 			      : job->profile->discharges ? " is sound\n"
-							 : " is sound by itself\n");
+							 : " is sound if its obligations hold\n");
 	if (!profile_is_confirmed(c, r))
-		keel_buffer_printf(out, "  HotSpot 17 does not take versions above %d: this is by the rules of %d.\n",
+		keel_buffer_printf(out,
+				   "  HotSpot 17 rejects versions above %d; verified by the rules of version %d.\n",
 				   VERIFY_CONFIRMED, VERIFY_CONFIRMED);
 	for (uint32_t i = 0; i < r->n; i++)
 		put_failure(out, c, &r->failures[i], states ? &states[i] : NULL);
 	if (job->given->quiet || job->profile->discharges || !r->verdict.obligations_n)
 		return;
-	keel_buffer_puts(out, "  Besides it must be that a class\n");
+	keel_buffer_puts(out, "  Obligations (each named class must meet its condition):\n");
 	for (uint32_t i = 0; i < r->verdict.obligations_n; i++) {
 		keel_buffer_puts(out, "  ");
 		put_obligation(out, &r->verdict.obligations[i]);
@@ -221,8 +222,8 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 	if (unread) {
 		counts->refused++;
 		sweep_put_name(&w->out, class);
-		keel_buffer_printf(&w->out, ": no class that can be read: at %" PRIu32 ", %s (%s, JVMS %s)\n", where,
-				   classfile_reason_text(unread), classfile_reason_counter(unread),
+		keel_buffer_printf(&w->out, ": cannot parse the class: at offset %" PRIu32 ", %s (%s, JVMS %s)\n",
+				   where, classfile_reason_text(unread), classfile_reason_counter(unread),
 				   classfile_reason_clause(unread));
 		return;
 	}
@@ -232,7 +233,7 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 	if (refused) {
 		counts->refused++;
 		sweep_put_name(&w->out, class);
-		keel_buffer_printf(&w->out, ": no verdict: %s (%s)\n", verify_reason_text(refused),
+		keel_buffer_printf(&w->out, ": cannot verify: %s (%s)\n", verify_reason_text(refused),
 				   verify_reason_counter(refused));
 		return;
 	}

@@ -112,7 +112,7 @@ static int job_identify(struct job *job, const char *jdk)
 	if (!job->release)
 		keel_buffer_printf(&job->error, "%s is not a JDK: it has no release file with JAVA_VERSION", jdk);
 	else if (secured)
-		keel_buffer_printf(&job->error, "%s is secured already; start from the stock JDK", jdk);
+		keel_buffer_printf(&job->error, "%s is already secured; start from the stock JDK", jdk);
 	else if (!jdk_release_is_supported(job->release))
 		keel_buffer_printf(&job->error, "%s is Java %u; the supported releases are %s", jdk, job->release,
 				   jdk_releases);

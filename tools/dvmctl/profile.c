@@ -17,7 +17,7 @@ static const char *const names[] = {
 int profile_release(const struct given *given, unsigned *release)
 {
 	if (given->release > VERIFY_RELEASE_MAX) {
-		fprintf(stderr, "dvmctl: --release %" PRIu64 ": releases of Java from 1 to %d are known\n",
+		fprintf(stderr, "dvmctl: --release %" PRIu64 ": unsupported Java release; use 1 to %d\n",
 			given->release, VERIFY_RELEASE_MAX);
 		return -EINVAL;
 	}
@@ -40,7 +40,7 @@ static int read_options(const struct given *given, struct verify_options *out)
 		for (at = 0; at < KEEL_COUNT(names) && strcmp(names[at], given->profile);)
 			at++;
 	if (at == KEEL_COUNT(names)) {
-		fprintf(stderr, "dvmctl: --profile %s: it is hotspot17 or jvms\n", given->profile);
+		fprintf(stderr, "dvmctl: invalid --profile %s: use hotspot17 or jvms\n", given->profile);
 		return -EINVAL;
 	}
 	options.profile = (enum verify_profile)at;

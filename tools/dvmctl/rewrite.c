@@ -403,7 +403,7 @@ static int finish(const struct job *job)
 	keel_buffer_printf(&out,
 			   json ? "{\"summary\":true,\"classes\":%" PRIu64 ",\"octets\":%" PRIu64
 				  ",\"signatures\":%" PRIu64 ",\"entries_refused\":%" PRIu64
-				: "%" PRIu64 " classes, %" PRIu64 " octets; %" PRIu64 " signatures dropped, %" PRIu64
+				: "%" PRIu64 " classes, %" PRIu64 " bytes; %" PRIu64 " signatures dropped, %" PRIu64
 				  " entries refused",
 			   job->classes, job->octets, job->signatures, job->entries_refused);
 	for (size_t i = 0; i < CHANGE_COUNTS_N; i++)
@@ -490,13 +490,13 @@ int run_class_rewrite(const struct given *given, char **operands, int n)
 	int ret;
 
 	if (n != 1 || !given->output)
-		return usage("one PATH and --output are needed");
+		return usage("exactly one PATH and --output are required");
 	if (named_hook(given->entry_hook, given->told, &entry, &job.passes.hooks.entry) ||
 	    named_hook(given->exit_hook, given->told, &exit, &job.passes.hooks.exit) ||
 	    named_hook(given->guard, given->told, &guard, &job.passes.guards.hook))
-		return usage("a hook is CLASS.METHOD");
+		return usage("invalid hook: use CLASS.METHOD");
 	if (named_package(given->runtime, package))
-		return usage("the package of the runtime has too long a name");
+		return usage("the --runtime package name is too long");
 	ret = profile_release(given, &job.passes.release);
 	if (ret)
 		return EXIT_USAGE;

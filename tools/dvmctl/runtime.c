@@ -63,7 +63,7 @@ int run_class_runtime(const struct given *given, char **operands, int n)
 
 	(void)n;
 	if (named_package(given->runtime, package)) {
-		fprintf(stderr, "dvmctl: class runtime: the package has a name of more than %d octets\n",
+		fprintf(stderr, "dvmctl: class runtime: the --runtime package name is longer than %d bytes\n",
 			REWRITE_PACKAGE_MAX - 1);
 		return EXIT_USAGE;
 	}

@@ -7,7 +7,7 @@
 #include "tools/dvmctl/text.h"
 
 #define LONGEST 65536 /* octets of a list of types; a longer one is not told */
-#define NOTHING "nothing"
+#define NOTHING "(empty)"
 
 static void init(struct verify_state *state)
 {
@@ -59,7 +59,7 @@ void state_free(struct verify_watch *states, uint32_t n)
 static void put_types(struct keel_buffer *out, const struct keel_buffer *types)
 {
 	if (types->failed)
-		keel_buffer_puts(out, "too much to tell");
+		keel_buffer_puts(out, "(too long to print)");
 	else if (!types->len)
 		keel_buffer_puts(out, NOTHING);
 	else
@@ -70,15 +70,15 @@ static void put_types(struct keel_buffer *out, const struct keel_buffer *types)
 void state_text(struct keel_buffer *out, const struct verify_watch *state)
 {
 	if (state->before.bci >= 0) {
-		keel_buffer_printf(out, "  Before %" PRId32 " locals hold: ", state->before.bci);
+		keel_buffer_printf(out, "  Locals before %" PRId32 ": ", state->before.bci);
 		put_types(out, &state->before.locals);
-		keel_buffer_puts(out, "  and the stack: ");
+		keel_buffer_puts(out, "  Stack: ");
 		put_types(out, &state->before.stack);
 	}
 	if (state->frame.bci >= 0) {
-		keel_buffer_printf(out, "  The frame at %" PRId32 " wants in locals: ", state->frame.bci);
+		keel_buffer_printf(out, "  Locals of the frame at %" PRId32 ": ", state->frame.bci);
 		put_types(out, &state->frame.locals);
-		keel_buffer_puts(out, "  and on the stack: ");
+		keel_buffer_puts(out, "  Stack of the frame: ");
 		put_types(out, &state->frame.stack);
 	}
 }

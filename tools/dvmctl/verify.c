@@ -147,13 +147,13 @@ static void failure_text(struct keel_buffer *out, const struct classfile *c, con
 	if (discharge_is_missing(e)) {
 		keel_buffer_puts(out, "NoClassDefFoundError: the class path lacks ");
 		put_text(out, e->culprit);
-		keel_buffer_printf(out, " or a class above it (needed for %s)\n", verify_axiom_name(e->axiom));
+		keel_buffer_printf(out, " or one of its supertypes (needed for %s)\n", verify_axiom_name(e->axiom));
 		return;
 	}
-	keel_buffer_printf(out, "%s: it does not hold that %s (%s, JVMS %s)", e->error + 10,
-			   verify_axiom_text(e->axiom), verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
+	keel_buffer_printf(out, "%s: %s (%s, JVMS %s)", e->error + 10, verify_axiom_text(e->axiom),
+			   verify_axiom_name(e->axiom), verify_axiom_clause(e->axiom));
 	if (e->culprit.len) {
-		keel_buffer_puts(out, ", with ");
+		keel_buffer_puts(out, ", for class ");
 		put_text(out, e->culprit);
 	}
 	keel_buffer_putc(out, '\n');
@@ -294,7 +294,7 @@ static int finish(const struct given *given, const struct sources *sources, cons
 			   given->json ? "{\"summary\":true,\"classes\":%" PRIu64 ",\"octets\":%" PRIu64
 					 ",\"sound\":%" PRIu64 ",\"open\":%" PRIu64 ",\"unsound\":%" PRIu64
 					 ",\"refused\":%" PRIu64 ",\"reasons\":{"
-				       : "%" PRIu64 " classes, %" PRIu64 " octets: %" PRIu64 " sound, %" PRIu64
+				       : "%" PRIu64 " classes, %" PRIu64 " bytes: %" PRIu64 " sound, %" PRIu64
 					 " sound if their obligations hold, %" PRIu64 " unsound, %" PRIu64 " refused",
 			   counts->unread[CLASSFILE_REASON_NONE], result->octets, counts->sound, counts->open,
 			   counts->bad, refused);
@@ -307,14 +307,13 @@ static int finish(const struct given *given, const struct sources *sources, cons
 	if (given->json)
 		keel_buffer_printf(&out, ",\"unconfirmed\":%" PRIu64 "}\n", counts->unconfirmed);
 	else if (counts->unconfirmed)
-		keel_buffer_printf(&out,
-				   "%" PRIu64
-				   " are above version %d, which HotSpot 17 does not take: judged by the rules of %d\n",
-				   counts->unconfirmed, VERIFY_CONFIRMED, VERIFY_CONFIRMED);
-	if (counts->open && !given->json && !given->quiet)
-		keel_buffer_puts(
+		keel_buffer_printf(
 			&out,
-			"Obligations are about other classes: --class-path JDK/lib/modules[:JAR]... looks into them.\n");
+			"%" PRIu64
+			" are above version %d, which HotSpot 17 rejects; verified by the rules of version %d\n",
+			counts->unconfirmed, VERIFY_CONFIRMED, VERIFY_CONFIRMED);
+	if (counts->open && !given->json && !given->quiet)
+		keel_buffer_puts(&out, "To check the obligations, add --class-path JDK/lib/modules[:JAR]...\n");
 	if (result->error || fputs(keel_buffer_text(&out), stdout) == EOF || fflush(stdout)) {
 		fprintf(stderr, "dvmctl: %s\n", strerror(result->error ? -result->error : EIO));
 		return EXIT_UNREAD;

@@ -182,7 +182,7 @@ static void serve_jdk(struct call *call)
 		return;
 	}
 	keel_close_at(&fd);
-	central_reply_text(call->request, HTTP_NOTFOUND, "no such file; reload the broker after changing a JDK");
+	central_reply_text(call->request, HTTP_NOTFOUND, "file not found; reload the broker after changing a JDK");
 }
 
 static void serve_archive(struct call *call)
@@ -192,7 +192,7 @@ static void serve_archive(struct call *call)
 	if (cds_find(call->central, call_parameter(call, "key"), &archive))
 		file_send(call->request, archive.fd, archive.size);
 	else
-		central_reply_text(call->request, HTTP_NOTFOUND, "no such archive");
+		central_reply_text(call->request, HTTP_NOTFOUND, "archive not found");
 }
 
 static void call_end(struct call *call, int ret)
@@ -283,7 +283,7 @@ void central_serve(struct central *central, struct evhttp_request *request, cons
 			route_run(&routes[i], &(struct call){ central, request, address });
 			return;
 		}
-	central_reply_text(request, HTTP_NOTFOUND, "no such operation");
+	central_reply_text(request, HTTP_NOTFOUND, "unknown operation");
 }
 
 bool central_revokes(const struct central *central, const struct order_result *result)

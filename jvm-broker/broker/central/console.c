@@ -141,7 +141,7 @@ static void visit_route(struct visit *visit, const char *path, bool post)
 	if (!visit->page.user && !(route && route->public)) {
 		keel_web_redirect(&visit->web, "/login");
 	} else if (!route) {
-		keel_buffer_puts(&visit->error, "There is no such page.");
+		keel_buffer_puts(&visit->error, "Page not found.");
 		visit_show(visit, HTTP_NOTFOUND, page_failure);
 	} else if (!post) {
 		visit_show(visit, HTTP_OK, route->render);

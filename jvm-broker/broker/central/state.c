@@ -238,7 +238,7 @@ int state_user_set(struct state *state, const char *user, char password[WIRE_RAN
 		if (json_object_set_new(users, user, json_string(hash)))
 			return -ENOMEM;
 	} else if (json_object_del(users, user)) {
-		keel_buffer_printf(error, "the console has no user %s", user);
+		keel_buffer_printf(error, "console user %s not found", user);
 		return -ENOENT;
 	}
 	return file_store(state, STATE_ACCESS, &state->access, next, error);
