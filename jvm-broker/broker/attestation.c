@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define ATTESTATION_FORMAT 1
 
@@ -33,7 +34,7 @@ static json_t *attestation_build(const struct site *site, const struct path *pat
 		return NULL;
 	digest_text_of(&object->digests, DIGEST_SHA256, digest);
 	if (linked)
-		digest_text(site_environment(site), DIGEST_SHA256_LEN, environment);
+		keel_hex_encode(site_environment(site), DIGEST_SHA256_LEN, environment);
 	attestation = json_pack("{s:i, s:s, s:s, s:I, s:s, s:s, s:i, s:s?, s:o}", "format", ATTESTATION_FORMAT, "path",
 				keel_buffer_text(&url), "sha256", digest, "size", (json_int_t)object->size, "verdict",
 				json_integer_value(json_object_get(report, "failures")) ? "failed" : "passed",

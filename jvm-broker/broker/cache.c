@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/number.h"
 
 #define MAGIC "DVMOBJ01"
 #define NAMED (2 * DIGEST_SHA256_LEN + 1) /* digits of a key and a slash */
@@ -39,28 +41,11 @@ static void place(const uint8_t key[DIGEST_SHA256_LEN], char out[NAMED + 1])
 {
 	char text[NAMED];
 
-	digest_text(key, DIGEST_SHA256_LEN, text);
+	keel_hex_encode(key, DIGEST_SHA256_LEN, text);
 	snprintf(out, NAMED + 1, "%.2s/%s", text, text + 2);
 }
 
 /* ---- files --------------------------------------------------------------------------------------------------------------------------------- */
-
-static int write_all(int fd, const void *data, size_t len)
-{
-	const uint8_t *at = data;
-
-	while (len) {
-		const ssize_t n = write(fd, at, len);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			at += n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
-}
 
 /* A file that has no name yet but one that nobody looks for */
 static int begin(struct cache *c, char name[32])
@@ -316,9 +301,9 @@ int cache_find(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cac
 static int write_object(int fd, const void *octets, size_t len, const char *report, struct cached *out)
 {
 	struct tail tail = { .size = len, .report = strlen(report), .magic = MAGIC };
-	int ret = digest_all(octets, len, &tail.digests) ?: write_all(fd, octets, len);
+	int ret = digest_all(octets, len, &tail.digests) ?: keel_disk_write(fd, octets, len);
 
-	ret = ret ?: write_all(fd, report, tail.report) ?: write_all(fd, &tail, sizeof(tail));
+	ret = ret ?: keel_disk_write(fd, report, tail.report) ?: keel_disk_write(fd, &tail, sizeof(tail));
 	if (!ret && fsync(fd))
 		ret = -errno;
 	*out = (struct cached){ fd, len, tail.report, tail.digests };
@@ -404,7 +389,7 @@ int cache_remember(struct cache *c, const char *name, const struct cache_name *i
 	if (fd < 0)
 		return -errno;
 	place_name(name, at);
-	ret = write_all(fd, in, sizeof(*in)) ?: name_it(c, fresh, c->names, at, false);
+	ret = keel_disk_write(fd, in, sizeof(*in)) ?: name_it(c, fresh, c->names, at, false);
 	if (ret)
 		unlinkat(c->fresh, fresh, 0);
 	return ret;

@@ -11,6 +11,7 @@
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 static void run_status(struct keel_control_call *call, json_t *request, void *arg)
 {
@@ -132,7 +133,7 @@ static void run_policy(struct keel_control_call *call, json_t *request, void *ar
 	(void)request;
 	keel_buffer_init(&text, 0);
 	policy_describe(b->settings, &text);
-	digest_text(b->site->policy.digest, DIGEST_SHA256_LEN, digest);
+	keel_hex_encode(b->site->policy.digest, DIGEST_SHA256_LEN, digest);
 	keel_control_ok(call, json_pack("{s:s, s:s}", "digest", digest, "text", keel_buffer_text(&text) ?: ""));
 }
 

@@ -5,6 +5,8 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
+#include "tools/lib/keel/number.h"
+
 static const struct {
 	const char *suffix;
 	size_t len;
@@ -36,18 +38,7 @@ void digest_sha256(const void *data, size_t len, uint8_t out[DIGEST_SHA256_LEN])
 	SHA256(data, len, out);
 }
 
-void digest_text(const uint8_t *digest, size_t len, char *out)
-{
-	static const char digits[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < len; i++) {
-		*out++ = digits[digest[i] >> 4];
-		*out++ = digits[digest[i] & 15];
-	}
-	*out = '\0';
-}
-
 void digest_text_of(const struct digests *digests, enum digest_kind kind, char *out)
 {
-	digest_text(digests->of[kind], rows[kind].len, out);
+	keel_hex_encode(digests->of[kind], rows[kind].len, out);
 }

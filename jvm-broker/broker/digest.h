@@ -33,9 +33,7 @@ const char *digest_suffix(enum digest_kind kind);
 int digest_all(const void *data, size_t len, struct digests *out);
 /* SHA-256 alone */
 void digest_sha256(const void *data, size_t len, uint8_t out[DIGEST_SHA256_LEN]);
-/* In small hexadecimal digits, with a NUL behind them */
-void digest_text(const uint8_t *digest, size_t len, char *out);
-/* The same for one of them, in 2 * DIGEST_MOST + 1 octets. */
+/* One of them in lower-case hexadecimal with a NUL, in at most 2 * DIGEST_MOST + 1 bytes. */
 void digest_text_of(const struct digests *digests, enum digest_kind kind, char *out);
 
 #endif

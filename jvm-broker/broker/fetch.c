@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 
 #define REDIRECTS_MAX 10
 #define IDLE_MAX 16 /* connection pools that are kept between downloads */
@@ -35,14 +37,6 @@ struct transfer {
 	int error;
 	char message[CURL_ERROR_SIZE];
 };
-
-static uint64_t clock_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 bool fetch_url_is_valid(const char *url)
 {
@@ -75,7 +69,7 @@ static size_t transfer_on_header(char *data, size_t size, size_t n, void *arg)
 {
 	struct transfer *t = arg;
 
-	t->active_ms = clock_ms();
+	t->active_ms = keel_clock_ms(CLOCK_MONOTONIC);
 	return size * n;
 }
 
@@ -83,24 +77,14 @@ static int body_store(struct fetch_request *request, const char *data, size_t le
 {
 	if (request->buffer)
 		return keel_buffer_append(request->buffer, data, len);
-	while (len) {
-		const ssize_t n = write(request->fd, data, len);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
+	return keel_disk_write(request->fd, data, len);
 }
 
 static size_t transfer_on_body(char *data, size_t size, size_t n, void *arg)
 {
 	struct transfer *t = arg;
 
-	t->active_ms = clock_ms();
+	t->active_ms = keel_clock_ms(CLOCK_MONOTONIC);
 	/* counted after content decoding, which bounds a compression bomb too */
 	t->received += size * n;
 	if (t->received > t->request->size_max)
@@ -233,7 +217,9 @@ static void transfer_stop(struct transfer *t, CURLM *multi, CURLcode code)
 
 static void transfer_start(struct transfer *t, const struct fetcher *f, CURLM *multi, struct fetch_request *request)
 {
-	*t = (struct transfer){ .request = request, .easy = curl_easy_init(), .active_ms = clock_ms() };
+	*t = (struct transfer){ .request = request,
+				.easy = curl_easy_init(),
+				.active_ms = keel_clock_ms(CLOCK_MONOTONIC) };
 	t->error = t->easy && multi ? transfer_configure(t, f) : -ENOMEM;
 	if (!t->error && curl_multi_add_handle(multi, t->easy))
 		t->error = -ENOMEM;
@@ -256,7 +242,7 @@ static size_t transfers_step(const struct fetcher *f, CURLM *multi, struct trans
 				break;
 			}
 	for (struct transfer *t = transfers; t < transfers + n; t++) {
-		if (t->easy && (cancel || clock_ms() - t->active_ms >= f->timeout_ms)) {
+		if (t->easy && (cancel || keel_clock_ms(CLOCK_MONOTONIC) - t->active_ms >= f->timeout_ms)) {
 			t->error = cancel ? -ECANCELED : -ETIMEDOUT;
 			transfer_stop(t, multi, CURLE_OK);
 		}

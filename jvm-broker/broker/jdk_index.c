@@ -6,8 +6,9 @@
 #include <unistd.h>
 
 #include "jvm-broker/security/security.h"
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 struct scan {
@@ -26,7 +27,7 @@ static int file_describe(void *files, const char *path, const char *name, const 
 			return 1;
 	if (!S_ISREG(status->st_mode))
 		return 0;
-	ret = disk_sha256(path, sha256);
+	ret = wire_file_sha256(path, sha256);
 	if (ret) {
 		keel_log(KEEL_LOG_WARNING, "cannot read a file of a JDK", "path", path, "why", strerror(-ret), NULL);
 		return ret;
@@ -40,10 +41,10 @@ static int file_describe(void *files, const char *path, const char *name, const 
 
 static bool jdk_is_secured(const char *home)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/release", home);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/release", home);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
-	return !disk_read(path, &text) && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
+	return !keel_disk_read(AT_FDCWD, path, &text) && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
 }
 
 static int jdk_add(struct scan *scan, const char *home, const char *name)
@@ -52,7 +53,7 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 	char stamp[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
 	KEEL_AUTO_FREE char *manifest = NULL;
 	WIRE_AUTO_JSON json_t *files = NULL;
-	int ret = disk_stamp(home, stamp);
+	int ret = wire_tree_stamp(home, stamp);
 	json_t *file;
 	size_t i;
 
@@ -62,7 +63,7 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 		files = json_incref(json_object_get(known, "files"));
 	} else {
 		files = json_array();
-		ret = disk_walk(home, file_describe, files);
+		ret = wire_tree_walk(home, file_describe, files);
 	}
 	manifest = json_dumps(files, JSON_COMPACT);
 	if (ret || !manifest)
@@ -97,13 +98,13 @@ static int jdk_visit(void *scan, const char *home, const char *name, const struc
 
 void jdk_index_scan(struct jdk_index *index, const char *directory)
 {
-	KEEL_AUTO_FREE char *root = disk_path("%s/jdk", directory);
+	KEEL_AUTO_FREE char *root = wire_printf("%s/jdk", directory);
 	struct jdk_index previous = *index;
 	int ret;
 
 	*index = (struct jdk_index){ json_object(), json_object(), json_object() };
 	mkdir(root, 0750);
-	ret = disk_walk(root, jdk_visit, &(struct scan){ index, previous.jdks });
+	ret = wire_tree_walk(root, jdk_visit, &(struct scan){ index, previous.jdks });
 	if (ret)
 		keel_log(KEEL_LOG_WARNING, "cannot list the JDKs", "path", root, "why", strerror(-ret), NULL);
 	jdk_index_exit(&previous);

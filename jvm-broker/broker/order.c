@@ -355,7 +355,7 @@ int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct kee
 	       struct orders **out)
 {
 	struct orders *o = calloc(1, sizeof(*o));
-	int ret = o ? keel_worker_pool_new(downloads, &o->downloaders) : -ENOMEM;
+	int ret = o ? keel_worker_pool_new_named("download", downloads, &o->downloaders) : -ENOMEM;
 
 	if (ret) {
 		free(o);

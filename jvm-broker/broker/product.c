@@ -8,6 +8,7 @@
 #include "jvm-broker/broker/site.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define LOGGED_NOTES_MAX 20
 
@@ -80,7 +81,7 @@ int product_build(const struct site *site, struct cache *cache, const struct pat
 		      : jar_make(&maker, data, len, &rewritten, &report, error);
 	if (ret)
 		return ret;
-	digest_text(record->input, DIGEST_SHA256_LEN, input);
+	keel_hex_encode(record->input, DIGEST_SHA256_LEN, input);
 	json_object_set_new(report, "input", json_string(input));
 	json_object_set_new(report, "mode", json_string(site->attest ? "attest" : "rewrite"));
 	text = json_dumps(report, JSON_COMPACT | JSON_PRESERVE_ORDER);

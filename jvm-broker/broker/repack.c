@@ -7,6 +7,7 @@
 #include "jvm-broker/broker/making.h"
 #include "jvm-broker/broker/manifest.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define MANIFEST "META-INF/MANIFEST.MF"
 #define CERTIFIER_FILE CHANGE_CERTIFIER ".class"
@@ -108,7 +109,7 @@ static int repack_write_signature(struct repack *r)
 	int ret;
 
 	if (m->maker->policy) {
-		digest_text(m->maker->policy->digest, DIGEST_SHA256_LEN, policy);
+		keel_hex_encode(m->maker->policy->digest, DIGEST_SHA256_LEN, policy);
 		site.policy = policy;
 	}
 	ret = manifest_write(m->old, m->old_len, &site, r->entries, r->entries_n, &m->arena, &manifest);

@@ -17,6 +17,7 @@
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/key_pair.h"
 #include "tools/lib/keel/log.h"
@@ -59,25 +60,18 @@ struct visit {
 	uint64_t size;  /* octets of the answer */
 };
 
-static uint64_t now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-}
-
 /* ---- the end of a visit -------------------------------------------------------------------------------------------------------------------- */
 
 static void leave(struct visit *v)
 {
+	const uint64_t elapsed_ns = keel_clock_ns(CLOCK_MONOTONIC) - v->began;
 	struct server *server = v->server;
 
-	keel_histogram_observe(&broker_metric.answer, now() - v->began);
+	keel_histogram_observe(&broker_metric.answer, elapsed_ns);
 	keel_gauge_add(&broker_metric.open, -1);
 	keel_log(KEEL_LOG_INFO, "request completed", "client", v->client, "path", v->path.name, "status",
 		 KEEL_N(v->status), "outcome", v->outcome, "octets", KEEL_N(v->size), "ms",
-		 KEEL_N((now() - v->began) / 1000000), NULL);
+		 KEEL_N(elapsed_ns / 1000000), NULL);
 	site_put(&v->site);
 	free(v);
 	if (!--server->open && server->stopping)
@@ -300,7 +294,10 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 		keel_http_reply(request, HTTP_INTERNAL, "text/plain", "", 0);
 		return;
 	}
-	*v = (struct visit){ .server = server, .request = request, .site = site_get(server->site), .began = now() };
+	*v = (struct visit){ .server = server,
+			     .request = request,
+			     .site = site_get(server->site),
+			     .began = keel_clock_ns(CLOCK_MONOTONIC) };
 	name_client(request, v->client);
 	server->open++;
 	keel_gauge_add(&broker_metric.open, 1);

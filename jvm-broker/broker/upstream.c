@@ -14,6 +14,7 @@
 #include "jvm-broker/broker/directory.h"
 #include "jvm-broker/broker/path.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define SETTLED 2 /* seconds after which a file that changes gets another time */
 
@@ -73,7 +74,7 @@ int upstream_init(const struct broker_settings *s, struct upstream *u, struct ke
 	}
 	u->from = u->sources[0].label;
 	digest_sha256(all.data, all.len, digest);
-	digest_text(digest, sizeof(digest), u->id);
+	keel_hex_encode(digest, sizeof(digest), u->id);
 	return all.failed ?: remote ? fetcher_alloc(s, &u->fetcher, error) : 0;
 }
 

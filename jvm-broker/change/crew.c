@@ -8,8 +8,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/thread.h"
+
 #define HANDS_MAX 64
-#define TICK 100000000 /* nanoseconds between two looks */
+#define TICK_MS 100 /* between two looks */
 
 struct run {
 	const struct crew *crew;
@@ -67,10 +70,7 @@ static void watch(struct run *run)
 	struct timespec until;
 
 	while (run->working) {
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_nsec += TICK;
-		until.tv_sec += until.tv_nsec / 1000000000;
-		until.tv_nsec %= 1000000000;
+		until = keel_clock_deadline(CLOCK_REALTIME, TICK_MS);
 		while (run->working && !pthread_cond_timedwait(&run->turned, &run->lock, &until))
 			;
 		if (run->crew->watch)
@@ -92,7 +92,7 @@ int crew_run(const struct crew *crew, size_t n)
 	for (; started < crew->hands_n && started < HANDS_MAX; started++) {
 		workers[started] =
 			(struct worker){ .run = &run, .hand = (uint8_t *)crew->hands + started * crew->hand_size };
-		if (pthread_create(&workers[started].thread, NULL, work, &workers[started]))
+		if (keel_thread_start(&workers[started].thread, "rewrite", work, &workers[started]))
 			break;
 		run.working++;
 	}

@@ -3,12 +3,27 @@
 
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+
+char *wire_printf(const char *format, ...)
+{
+	va_list arguments;
+	char *text;
+
+	va_start(arguments, format);
+	if (vasprintf(&text, format, arguments) < 0)
+		abort();
+	va_end(arguments);
+	return text;
+}
 
 const char *wire_text(const json_t *object, const char *key)
 {
@@ -61,17 +76,11 @@ bool wire_is_hex(const char *text, size_t size)
 	return strspn(text, "0123456789abcdef") == size - 1 && !text[size - 1];
 }
 
-void wire_hex(const unsigned char *bytes, size_t len, char *out)
-{
-	for (size_t i = 0; i < len; i++)
-		snprintf(out + 2 * i, 3, "%02x", bytes[i]);
-}
-
 void wire_sha256(const void *data, size_t len, char out[WIRE_SHA256_SIZE])
 {
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 
-	wire_hex(SHA256(data, len, digest), sizeof(digest), out);
+	keel_hex_encode(SHA256(data, len, digest), sizeof(digest), out);
 }
 
 void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE])
@@ -92,7 +101,7 @@ void wire_random(char out[WIRE_RANDOM_SIZE])
 
 	if (getentropy(bytes, sizeof(bytes)))
 		abort();
-	wire_hex(bytes, sizeof(bytes), out);
+	keel_hex_encode(bytes, sizeof(bytes), out);
 }
 
 bool wire_secret_equal(const char *a, const char *b)

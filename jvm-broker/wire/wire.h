@@ -26,6 +26,9 @@
 
 #define WIRE_AUTO_JSON __attribute__((cleanup(json_decrefp)))
 
+/* A formatted string, to free(). Aborts if out of memory. */
+char *wire_printf(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
+
 /* The member as a string; "" if it is none. */
 const char *wire_text(const json_t *object, const char *key);
 /* The member as an integer; 0 if it is none. */
@@ -35,7 +38,6 @@ json_t *wire_printable(const char *text, size_t max);
 
 /* Does the text consist of exactly size - 1 lower-case hexadecimal digits? */
 bool wire_is_hex(const char *text, size_t size);
-void wire_hex(const unsigned char *bytes, size_t len, char *out);
 void wire_sha256(const void *data, size_t len, char out[WIRE_SHA256_SIZE]);
 /* Identifies the JDK and the files that a launch request names. The signed answer repeats it. */
 void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE]);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 BR := jvm-broker/broker
 T := tests/unit/broker
-BROKER_KEEL := $(patsubst %,tools/lib/keel/%.c,arena base64 buffer cleanup)
+BROKER_KEEL := $(patsubst %,tools/lib/keel/%.c,arena base64 buffer cleanup disk)
 $(eval $(call unit,broker_path,$(T)/path.c $(BR)/path.c $(BR)/digest.c $(BROKER_KEEL),libcrypto,))
 $(eval $(call unit,broker_manifest,$(T)/manifest.c $(BR)/manifest.c $(BR)/digest.c $(BROKER_KEEL),libcrypto,))
 WRAP_DISK := -Wl,--wrap=fsync,--wrap=renameat

@@ -12,10 +12,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/dvm-run/spool.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/thread.h"
 
 #define AGENT_RETRY_MS 500
 #define AGENT_REPORT_MS 500
@@ -108,8 +110,8 @@ static void *poller_run(void *arg)
 	bool warned = false, registered = false;
 
 	for (int delay = 0; agent_wait(agent, delay);) {
-		KEEL_AUTO_FREE char *path = disk_path(WIRE_PREFIX "poll?id=%s&serial=%" JSON_INTEGER_FORMAT, agent->id,
-						      (json_int_t)agent->serial);
+		KEEL_AUTO_FREE char *path = wire_printf(WIRE_PREFIX "poll?id=%s&serial=%" JSON_INTEGER_FORMAT,
+							agent->id, (json_int_t)agent->serial);
 		KEEL_CLEANUP(link_request_exit)
 		struct link_request request = { path, NULL, WIRE_POLL_SECONDS + AGENT_REQUEST_SECONDS };
 		const char *trouble = NULL;
@@ -140,7 +142,7 @@ static json_t *class_list_pack(const char *path, size_t capacity)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 };
 	size_t len = 0;
 
-	disk_read(path, &list);
+	keel_disk_read(AT_FDCWD, path, &list);
 	for (size_t n = list.len; deflater && !keel_buffer_reserve(&packed, capacity) && n && !len; n = n / 4 * 3)
 		len = libdeflate_deflate_compress(deflater, list.data, n, packed.data, capacity / 4 * 3);
 	libdeflate_free_compressor(deflater);
@@ -245,7 +247,7 @@ void agent_record(struct agent *agent, const struct security_record *record)
 static json_t *identity_build(const struct agent *agent)
 {
 	const struct passwd *account = getpwuid(getuid());
-	KEEL_AUTO_FREE char *user = account ? disk_path("%s", account->pw_name) : disk_path("%u", getuid());
+	KEEL_AUTO_FREE char *user = account ? wire_printf("%s", account->pw_name) : wire_printf("%u", getuid());
 	char host[AGENT_NAME_MAX] = "";
 
 	gethostname(host, sizeof(host) - 1);
@@ -256,14 +258,19 @@ static json_t *identity_build(const struct agent *agent)
 
 static void threads_start(struct agent *agent)
 {
-	static void *(*const functions[])(void *) = { poller_run, reporter_run };
+	static const struct {
+		const char *name;
+		void *(*run)(void *arg);
+	} threads[] = { { "poller", poller_run }, { "reporter", reporter_run } };
 	sigset_t all, saved;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &saved);
-	while (agent->threads_n < KEEL_COUNT(functions) &&
-	       !pthread_create(&agent->threads[agent->threads_n], NULL, functions[agent->threads_n], agent))
+	for (size_t i = 0; i < KEEL_COUNT(threads); i++) {
+		if (keel_thread_start(&agent->threads[i], threads[i].name, threads[i].run, agent))
+			break;
 		agent->threads_n++;
+	}
 	pthread_sigmask(SIG_SETMASK, &saved, NULL);
 }
 

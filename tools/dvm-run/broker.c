@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/dvm-run/agent.h"
 #include "tools/dvm-run/audit.h"
 #include "tools/dvm-run/java_command.h"
@@ -107,7 +107,7 @@ static int launch_obtain(struct run *run)
 	char digest[WIRE_SHA256_SIZE];
 
 	wire_launch_digest(run->request, digest);
-	run->launch_name = disk_path("launches/%s", digest);
+	run->launch_name = wire_printf("launches/%s", digest);
 	cached = cache_document_load(&run->cache, run->launch_name, "launch");
 	request.seconds = cached ? LAUNCH_SECONDS : 0;
 	if (link_run(&run->link, &request)) {
@@ -179,12 +179,12 @@ static void archive_obtain(struct run *run)
 	KEEL_AUTO_FREE char *path = archive ? cache_archive(&run->cache, run_link(run), archive, &error) : NULL;
 
 	if (path) {
-		run->archive_option = disk_path("-XX:SharedArchiveFile=%s", path);
+		run->archive_option = wire_printf("-XX:SharedArchiveFile=%s", path);
 	} else if (archive) {
 		fprintf(stderr, "dvm-run: %s; starting without the archive\n", keel_buffer_text(&error));
 	} else if (run_link(run) && json_is_true(json_object_get(run->launch, "wants_classes"))) {
-		run->class_list = disk_path("%s/classes.%s", run->cache.path, wire_text(run->request, "nonce"));
-		run->archive_option = disk_path("-XX:DumpLoadedClassList=%s", run->class_list);
+		run->class_list = wire_printf("%s/classes.%s", run->cache.path, wire_text(run->request, "nonce"));
+		run->archive_option = wire_printf("-XX:DumpLoadedClassList=%s", run->class_list);
 	}
 }
 
@@ -222,7 +222,7 @@ static int arguments_build(struct run *run)
 	run->arguments = calloc(n + 3, sizeof(*run->arguments));
 	if (!run->arguments)
 		return -ENOMEM;
-	run->arguments[at++] = run->jars_option = disk_path("-Ddvm.jars=%s", run->jars);
+	run->arguments[at++] = run->jars_option = wire_printf("-Ddvm.jars=%s", run->jars);
 	if (run->archive_option)
 		run->arguments[at++] = run->archive_option;
 	memcpy(run->arguments + at, given, n * sizeof(*given));

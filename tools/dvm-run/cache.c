@@ -8,8 +8,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define MANIFEST_MAX (64u << 20)
 #define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
@@ -42,16 +43,16 @@ int cache_init(struct cache *cache, const struct site *site, const char *directo
 
 	wire_sha256(certificate, strlen(certificate), digest);
 	if (directory && *directory)
-		path = disk_path("%s/%.16s/", directory, digest);
+		path = wire_printf("%s/%.16s/", directory, digest);
 	else if (xdg && *xdg == '/')
-		path = disk_path("%s/dvm-run/%.16s/", xdg, digest);
+		path = wire_printf("%s/dvm-run/%.16s/", xdg, digest);
 	else if (home && *home)
-		path = disk_path("%s/.cache/dvm-run/%.16s/", home, digest);
+		path = wire_printf("%s/.cache/dvm-run/%.16s/", home, digest);
 	if (!path) {
 		keel_buffer_puts(error, "HOME is not set; name a directory with --cache");
 		return -ENOENT;
 	}
-	ret = disk_make_parents(path);
+	ret = wire_parents_create(path);
 	*cache = (struct cache){ site, ret ? NULL : realpath(path, NULL) };
 	if (!cache->path)
 		return path_fail(error, "create", path, ret ?: -errno);
@@ -71,8 +72,8 @@ void cache_exit(struct cache *cache)
 /* Closing the descriptor unlocks. In a read-only cache there is no lock, and no writer. */
 static int lock_take(const char *path)
 {
-	KEEL_AUTO_FREE char *name = disk_path("%s.lock", path);
-	const int fd = disk_make_parents(name) ? -1 : open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	KEEL_AUTO_FREE char *name = wire_printf("%s.lock", path);
+	const int fd = wire_parents_create(name) ? -1 : open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd >= 0)
 		flock(fd, LOCK_EX);
@@ -81,11 +82,11 @@ static int lock_take(const char *path)
 
 json_t *cache_document_load(const struct cache *cache, const char *name, const char *type)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/%s", cache->path, name);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/%s", cache->path, name);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sealed = { 0 };
 	json_t *document;
 
-	if (disk_read(path, &sealed))
+	if (keel_disk_read(AT_FDCWD, path, &sealed))
 		return NULL;
 	document = site_unseal(cache->site, &sealed, type);
 	if (!document)
@@ -95,8 +96,8 @@ json_t *cache_document_load(const struct cache *cache, const char *name, const c
 
 void cache_document_store(const struct cache *cache, const char *name, const struct keel_buffer *sealed)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/%s", cache->path, name);
-	const int ret = disk_make_parents(path) ?: disk_replace(path, sealed->data, sealed->len, true);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/%s", cache->path, name);
+	const int ret = wire_parents_create(path) ?: keel_disk_replace(path, sealed->data, sealed->len, true);
 
 	if (ret)
 		fprintf(stderr, "dvm-run: cannot write %s: %s\n", path, strerror(-ret));
@@ -105,7 +106,7 @@ void cache_document_store(const struct cache *cache, const char *name, const str
 json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed)
 {
 	WIRE_AUTO_JSON json_t *offered = site_unseal(cache->site, sealed, "state");
-	KEEL_AUTO_FREE char *path = disk_path("%s/state", cache->path);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/state", cache->path);
 	CACHE_AUTO_UNLOCK int lock = -1;
 	json_t *stored;
 
@@ -124,7 +125,7 @@ static bool file_matches(const char *path, const char *sha256)
 {
 	char actual[WIRE_SHA256_SIZE];
 
-	return !disk_sha256(path, actual) && !strcmp(actual, sha256);
+	return !wire_file_sha256(path, actual) && !strcmp(actual, sha256);
 }
 
 /* The file gets its name only if it has the digest. */
@@ -132,8 +133,8 @@ static int file_download(struct link *link, const char *url, const char *path, c
 			 struct keel_buffer *error)
 {
 	KEEL_CLEANUP(link_request_exit) struct link_request request = { .path = url, .size_max = size_max };
-	KEEL_AUTO_FREE char *partial = disk_path("%s.XXXXXX", path);
-	int ret = disk_make_parents(path);
+	KEEL_AUTO_FREE char *partial = wire_printf("%s.XXXXXX", path);
+	int ret = wire_parents_create(path);
 	KEEL_AUTO_CLOSE int fd = ret ? -1 : mkostemp(partial, O_CLOEXEC);
 
 	if (fd < 0)
@@ -158,7 +159,7 @@ static int file_download(struct link *link, const char *url, const char *path, c
 
 static int jdk_file_download(const struct tree *tree, const char *path, const json_t *file)
 {
-	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "jdk?sha256=%s", wire_text(file, "sha256"));
+	KEEL_AUTO_FREE char *url = wire_printf(WIRE_PREFIX "jdk?sha256=%s", wire_text(file, "sha256"));
 
 	return file_download(tree->link, url, path, file, (uint64_t)wire_number(file, "size"), tree->error);
 }
@@ -166,11 +167,11 @@ static int jdk_file_download(const struct tree *tree, const char *path, const js
 /* Applications share their JARs through hard links in objects/. */
 static int jar_download(const struct tree *tree, const char *path, const json_t *file)
 {
-	KEEL_AUTO_FREE char *object = disk_path("%s/objects/%s", tree->cache->path, wire_text(file, "sha256"));
+	KEEL_AUTO_FREE char *object = wire_printf("%s/objects/%s", tree->cache->path, wire_text(file, "sha256"));
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	int ret;
 
-	if (file_matches(object, wire_text(file, "sha256")) && !disk_make_parents(path) && !link(object, path))
+	if (file_matches(object, wire_text(file, "sha256")) && !wire_parents_create(path) && !link(object, path))
 		return 0;
 	keel_buffer_putc(&url, '/');
 	for (const unsigned char *c = (const unsigned char *)wire_text(file, "path"); *c; c++)
@@ -180,29 +181,29 @@ static int jar_download(const struct tree *tree, const char *path, const json_t 
 	if (ret)
 		return ret;
 	unlink(object);
-	if (disk_make_parents(object) || link(path, object))
+	if (wire_parents_create(object) || link(path, object))
 		fprintf(stderr, "dvm-run: cannot link %s; it will not be shared with other applications\n", object);
-	return path_fail(tree->error, "set the time of", path, disk_date(path));
+	return path_fail(tree->error, "set the time of", path, wire_file_date(path));
 }
 
 static int tree_download(const struct tree *tree)
 {
-	KEEL_AUTO_FREE char *partial = disk_path("%s.partial/", tree->root);
+	KEEL_AUTO_FREE char *partial = wire_printf("%s.partial/", tree->root);
 	int ret;
 
-	disk_remove(partial);
-	ret = path_fail(tree->error, "create", partial, disk_make_parents(partial));
+	keel_disk_remove(partial);
+	ret = path_fail(tree->error, "create", partial, wire_parents_create(partial));
 	for (size_t i = 0; !ret && i < json_array_size(tree->files); i++) {
 		const json_t *file = json_array_get(tree->files, i);
-		KEEL_AUTO_FREE char *path = disk_path("%s%s", partial, wire_text(file, "path"));
+		KEEL_AUTO_FREE char *path = wire_printf("%s%s", partial, wire_text(file, "path"));
 
 		ret = tree->jdk ? jdk_file_download(tree, path, file) : jar_download(tree, path, file);
 	}
 	if (!ret) {
-		disk_remove(tree->root);
+		keel_disk_remove(tree->root);
 		ret = path_fail(tree->error, "create", tree->root, rename(partial, tree->root) ? -errno : 0);
 	}
-	disk_remove(partial);
+	keel_disk_remove(partial);
 	return ret;
 }
 
@@ -219,7 +220,7 @@ static int tree_check_file(void *arg, const char *path, const char *name, const 
 	}
 	/* a copy of the cache may have lost the time that the archive expects */
 	if (!tree->jdk && status->st_mtime != WIRE_JARS_TIME)
-		disk_date(path);
+		wire_file_date(path);
 	json_object_del(tree->expected, name);
 	return 0;
 }
@@ -235,7 +236,7 @@ static int tree_check(struct tree *tree)
 		if (json_object_set(expected, wire_text(file, "path"), json_object_get(file, "sha256")))
 			return path_fail(tree->error, "check", tree->root, -ENOMEM);
 	tree->expected = expected;
-	ret = disk_walk(tree->root, tree_check_file, tree);
+	ret = wire_tree_walk(tree->root, tree_check_file, tree);
 	if (ret)
 		return ret == -EBADMSG ? ret : path_fail(tree->error, "read", tree->root, ret);
 	if (!json_object_size(expected))
@@ -282,16 +283,16 @@ static int file_provide(struct link *link, const char *url, const char *path, co
 /* Hashing a JDK would take longer than starting it. It is hashed again only if an inode has changed. */
 char *cache_jdk(const struct cache *cache, struct link *link, const json_t *jdk, struct keel_buffer *error)
 {
-	KEEL_AUTO_FREE char *root = disk_path("%s/jdks/%s", cache->path, wire_text(jdk, "sha256"));
-	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "jdk?sha256=%s", wire_text(jdk, "sha256"));
-	KEEL_AUTO_FREE char *manifest_path = disk_path("%s.json", root);
-	KEEL_AUTO_FREE char *stamp_path = disk_path("%s.stamp", root);
+	KEEL_AUTO_FREE char *root = wire_printf("%s/jdks/%s", cache->path, wire_text(jdk, "sha256"));
+	KEEL_AUTO_FREE char *url = wire_printf(WIRE_PREFIX "jdk?sha256=%s", wire_text(jdk, "sha256"));
+	KEEL_AUTO_FREE char *manifest_path = wire_printf("%s.json", root);
+	KEEL_AUTO_FREE char *stamp_path = wire_printf("%s.stamp", root);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer checked = { 0 };
 	CACHE_AUTO_UNLOCK int lock = lock_take(root);
 	WIRE_AUTO_JSON json_t *files = NULL;
 	char stamp[WIRE_SHA256_SIZE];
 
-	if (!disk_stamp(root, stamp) && !disk_read(stamp_path, &checked) &&
+	if (!wire_tree_stamp(root, stamp) && !keel_disk_read(AT_FDCWD, stamp_path, &checked) &&
 	    !strcmp(stamp, keel_buffer_text(&checked) ?: ""))
 		return keel_take(root);
 	if (file_provide(link, url, manifest_path, jdk, MANIFEST_MAX, error))
@@ -299,8 +300,8 @@ char *cache_jdk(const struct cache *cache, struct link *link, const json_t *jdk,
 	files = json_load_file(manifest_path, 0, NULL);
 	if (tree_provide(&(struct tree){ cache, link, root, files, true, .error = error }))
 		return NULL;
-	if (!disk_stamp(root, stamp))
-		disk_replace(stamp_path, stamp, strlen(stamp), false);
+	if (!wire_tree_stamp(root, stamp))
+		keel_disk_replace(stamp_path, stamp, strlen(stamp), false);
 	return keel_take(root);
 }
 
@@ -312,7 +313,7 @@ char *cache_jars(const struct cache *cache, struct link *link, const json_t *fil
 	int ret;
 
 	wire_sha256(list ?: "", strlen(list ?: ""), digest);
-	root = disk_path("%s/applications/%.32s", cache->path, digest);
+	root = wire_printf("%s/applications/%.32s", cache->path, digest);
 	lock = lock_take(root);
 	ret = tree_provide(&(struct tree){ cache, link, root, files, false, .error = error });
 	return ret ? NULL : keel_take(root);
@@ -320,8 +321,8 @@ char *cache_jars(const struct cache *cache, struct link *link, const json_t *fil
 
 char *cache_archive(const struct cache *cache, struct link *link, const json_t *archive, struct keel_buffer *error)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/archives/%s.jsa", cache->path, wire_text(archive, "sha256"));
-	KEEL_AUTO_FREE char *url = disk_path(WIRE_PREFIX "archive?key=%s", wire_text(archive, "key"));
+	KEEL_AUTO_FREE char *path = wire_printf("%s/archives/%s.jsa", cache->path, wire_text(archive, "sha256"));
+	KEEL_AUTO_FREE char *url = wire_printf(WIRE_PREFIX "archive?key=%s", wire_text(archive, "key"));
 
 	return file_provide(link, url, path, archive, (uint64_t)wire_number(archive, "size"), error) ? NULL
 												     : keel_take(path);

@@ -2,8 +2,10 @@
 #include "tools/dvm-run/java_command.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
+#include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CLASS_PATH_JOINED "--class-path="
@@ -72,7 +74,7 @@ static bool element_is_local(const char *element)
 
 int java_command_files(const struct java_command *command, json_t *files)
 {
-	KEEL_AUTO_FREE char *elements = disk_path("%s", command->class_path ?: "");
+	KEEL_AUTO_FREE char *elements = wire_printf("%s", command->class_path ?: "");
 	bool local = false;
 	int leading = 0;
 
@@ -91,7 +93,7 @@ int java_command_files(const struct java_command *command, json_t *files)
 char *java_command_localize(const struct java_command *command, const char *directory)
 {
 	const char *argument = command->arguments[command->class_path_at];
-	KEEL_AUTO_FREE char *elements = disk_path("%s", command->class_path);
+	KEEL_AUTO_FREE char *elements = wire_printf("%s", command->class_path);
 	struct keel_buffer out = { 0 };
 
 	keel_buffer_append(&out, argument, (size_t)(command->class_path - argument));

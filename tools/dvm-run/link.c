@@ -8,9 +8,10 @@
 #include <poll.h>
 #include <stdlib.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define LINK_RESPONSE_MAX (64u << 20)
 #define LINK_CAUSE_MAX 1500
@@ -34,9 +35,9 @@ int site_init(struct site *site, const char *url, const char *path, struct keel_
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = LINK_RESPONSE_MAX };
 	KEEL_CLEANUP(bio_free) BIO *pem = NULL;
 	KEEL_AUTO_FREE char *authorization = NULL;
-	const int ret = disk_read(path, &text);
+	const int ret = keel_disk_read(AT_FDCWD, path, &text);
 
-	*site = (struct site){ .url = disk_path("%s", url) };
+	*site = (struct site){ .url = wire_printf("%s", url) };
 	if ((strncasecmp(url, "http://", 7) != 0 && strncasecmp(url, "https://", 8) != 0) || strpbrk(url, "@?# ")) {
 		keel_buffer_puts(error, "--broker needs a URL of the form http://HOST:PORT or https://HOST:PORT");
 		return -EINVAL;
@@ -57,7 +58,7 @@ int site_init(struct site *site, const char *url, const char *path, struct keel_
 		keel_buffer_printf(error, "%s is not a site file; dvmctl broker enroll prints one", path);
 		return -EINVAL;
 	}
-	authorization = disk_path("Authorization: Bearer %s", wire_text(site->file, "token"));
+	authorization = wire_printf("Authorization: Bearer %s", wire_text(site->file, "token"));
 	site->headers = curl_slist_append(NULL, authorization);
 	return site->headers && curl_slist_append(site->headers, "Content-Type: application/json") &&
 			       !curl_global_init(CURL_GLOBAL_DEFAULT)
@@ -121,14 +122,14 @@ static size_t transfer_write(char *data, size_t size, size_t n, void *arg)
 	else if (transfer->size > request->size_max)
 		transfer->write_error = -EFBIG;
 	else
-		transfer->write_error = disk_write(request->fd, data, n);
+		transfer->write_error = keel_disk_write(request->fd, data, n);
 	return transfer->write_error ? 0 : n;
 }
 
 static void transfer_configure(struct transfer *transfer, const struct site *site, const char *body)
 {
 	const char *authority = wire_text(site->file, "https_certificate");
-	KEEL_AUTO_FREE char *url = disk_path("%s%s", site->url, transfer->request->path);
+	KEEL_AUTO_FREE char *url = wire_printf("%s%s", site->url, transfer->request->path);
 	CURL *curl = transfer->curl;
 
 	curl_easy_setopt(curl, CURLOPT_URL, url);
@@ -171,7 +172,7 @@ static CURLcode transfer_run(struct link *link, CURL *curl)
 
 static void cause_set(struct link_request *request, const char *text)
 {
-	KEEL_AUTO_FREE char *line = disk_path("%.*s", (int)strcspn(text, "\r\n"), text);
+	KEEL_AUTO_FREE char *line = wire_printf("%.*s", (int)strcspn(text, "\r\n"), text);
 	WIRE_AUTO_JSON json_t *printable = wire_printable(line, LINK_CAUSE_MAX);
 
 	keel_buffer_clear(&request->response);

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define EXIT_NOT_EXECUTED 126
 
@@ -64,8 +65,7 @@ static void file_digest(const char *path, char hex[SECURITY_DIGEST_LEN + 1])
 			n = read(fd, block, sizeof(block));
 		while (n > 0 && EVP_DigestUpdate(context, block, (size_t)n));
 	if (n == 0 && EVP_DigestFinal_ex(context, digest, NULL))
-		for (size_t i = 0; i < sizeof(digest); i++)
-			snprintf(hex + 2 * i, 3, "%02x", digest[i]);
+		keel_hex_encode(digest, sizeof(digest), hex);
 	EVP_MD_CTX_free(context);
 }
 

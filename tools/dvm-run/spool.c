@@ -8,8 +8,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 
 #define SPOOL_FILE_SIZE (WIRE_BODY_MAX / 2) /* a file ends with the record that passes this size */
 #define SPOOL_SIZE_MAX (64 << 20)
@@ -21,7 +23,7 @@ struct delivery {
 
 void spool_init(struct spool *spool, const char *cache)
 {
-	*spool = (struct spool){ disk_path("%s/spool", cache), PTHREAD_MUTEX_INITIALIZER, -1 };
+	*spool = (struct spool){ wire_printf("%s/spool", cache), PTHREAD_MUTEX_INITIALIZER, -1 };
 }
 
 void spool_exit(struct spool *spool)
@@ -41,18 +43,18 @@ static int size_add(void *arg, const char *path, const char *name, const struct 
 /* The file is locked before it has its name, so that no sender takes it. */
 static int file_begin(struct spool *spool)
 {
-	KEEL_AUTO_FREE char *hidden = disk_path("%s/.XXXXXX", spool->directory), *path = NULL;
+	KEEL_AUTO_FREE char *hidden = wire_printf("%s/.XXXXXX", spool->directory), *path = NULL;
 	KEEL_AUTO_CLOSE int fd = -1;
 	struct timespec now;
 	off_t total = 0;
-	const int ret = disk_make_parents(hidden) ?: disk_walk(spool->directory, size_add, &total);
+	const int ret = wire_parents_create(hidden) ?: wire_tree_walk(spool->directory, size_add, &total);
 
 	if (ret)
 		return ret;
-	clock_gettime(CLOCK_REALTIME, &now);
+	now = keel_clock_read(CLOCK_REALTIME);
 	fd = mkostemp(hidden, O_CLOEXEC);
-	path = disk_path("%s/%012jd.%09ld%s", spool->directory, (intmax_t)now.tv_sec, now.tv_nsec,
-			 strrchr(hidden, '.'));
+	path = wire_printf("%s/%012jd.%09ld%s", spool->directory, (intmax_t)now.tv_sec, now.tv_nsec,
+			   strrchr(hidden, '.'));
 	if (fd < 0 || flock(fd, LOCK_EX) || rename(hidden, path))
 		return -errno;
 	spool->fd = keel_take_fd(fd);
@@ -63,12 +65,12 @@ static int file_begin(struct spool *spool)
 void spool_append(struct spool *spool, const json_t *record)
 {
 	KEEL_AUTO_FREE char *text = json_dumps(record, JSON_COMPACT);
-	KEEL_AUTO_FREE char *line = disk_path("%s\n", text ?: "");
+	KEEL_AUTO_FREE char *line = wire_printf("%s\n", text ?: "");
 	int ret;
 
 	pthread_mutex_lock(&spool->mutex);
 	ret = spool->fd < 0 ? file_begin(spool) : 0;
-	ret = ret ?: disk_write(spool->fd, line, strlen(line));
+	ret = ret ?: keel_disk_write(spool->fd, line, strlen(line));
 	spool->size += strlen(line);
 	if (ret || ++spool->records == WIRE_RECORDS_MAX || spool->size > SPOOL_FILE_SIZE)
 		keel_close_at(&spool->fd);
@@ -88,8 +90,8 @@ static int file_send(void *arg, const char *path, const char *name, const struct
 	WIRE_AUTO_JSON json_t *batch = json_pack("{s:[]}", "records");
 
 	/* another sender may have finished the file between open and flock */
-	if (*name == '.' || fd < 0 || flock(fd, LOCK_EX | LOCK_NB) || access(path, F_OK) || disk_read_fd(fd, &text) ||
-	    keel_buffer_putc(&text, '\0'))
+	if (*name == '.' || fd < 0 || flock(fd, LOCK_EX | LOCK_NB) || access(path, F_OK) ||
+	    keel_disk_read_fd(fd, &text) || keel_buffer_putc(&text, '\0'))
 		return 1;
 	for (char *rest = (char *)text.data; rest;)
 		json_array_append_new(json_object_get(batch, "records"), json_loads(strsep(&rest, "\n"), 0, NULL));
@@ -106,5 +108,5 @@ void spool_send(struct spool *spool, struct link *link, long seconds)
 	pthread_mutex_lock(&spool->mutex);
 	keel_close_at(&spool->fd);
 	pthread_mutex_unlock(&spool->mutex);
-	disk_walk(spool->directory, file_send, &(struct delivery){ link, seconds });
+	wire_tree_walk(spool->directory, file_send, &(struct delivery){ link, seconds });
 }

@@ -4,9 +4,10 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/dvmctl/broker.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define POLICY_READ_MAX (512u << 10) /* bytes; above the broker's limit, below that of the control socket */
 
@@ -40,7 +41,8 @@ static void serial_print(json_t *answer)
 int run_broker_publish(const struct given *given, char **operands, int n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = POLICY_READ_MAX };
-	const int ret = strcmp(operands[0], "-") ? disk_read(operands[0], &text) : disk_read_fd(0, &text);
+	const int ret = strcmp(operands[0], "-") ? keel_disk_read(AT_FDCWD, operands[0], &text)
+						 : keel_disk_read_fd(0, &text);
 	json_t *string;
 
 	if (ret) {

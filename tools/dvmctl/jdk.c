@@ -18,6 +18,7 @@
 #include "tools/dvmctl/output.h"
 #include "tools/dvmctl/tree.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 /* JDK classes that the gate adds to every start; without a place in the archive, each start would parse them. */
 static const char *const archived_classes[] = {
@@ -49,7 +50,7 @@ struct job {
 static void job_free(struct job *job)
 {
 	if (*job->to)
-		tree_remove(job->to);
+		keel_disk_remove(job->to);
 	keel_arena_free(&job->arena);
 	keel_buffer_free(&job->resources);
 	keel_buffer_free(&job->error);
@@ -213,7 +214,7 @@ static int job_compile_gate(struct job *job)
 	globfree(&classes);
 	if (chdir(job->to) && !ret)
 		ret = job_fail(job, "open", job->to, errno);
-	tree_remove(directory);
+	keel_disk_remove(directory);
 	return ret;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 int output_open(struct output *o, const char *path)
 {
@@ -28,24 +29,9 @@ int output_open(struct output *o, const char *path)
 	return o->fd < 0 ? -errno : 0;
 }
 
-static int write_all(int fd, const uint8_t *data, size_t len)
-{
-	while (len) {
-		const ssize_t n = write(fd, data, len);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
-}
-
 int output_flush(struct output *o)
 {
-	const int ret = o->octets.failed ?: write_all(o->fd, o->octets.data, o->octets.len);
+	const int ret = o->octets.failed ?: keel_disk_write(o->fd, o->octets.data, o->octets.len);
 
 	keel_buffer_clear(&o->octets);
 	return ret;
@@ -83,7 +69,7 @@ int output_file(const char *path, const void *data, size_t len)
 	int ret = output_open(&o, path);
 
 	if (!ret)
-		ret = write_all(o.fd, data, len);
+		ret = keel_disk_write(o.fd, data, len);
 	return ret ?: output_commit(&o, path);
 }
 

@@ -13,11 +13,13 @@
 #include "tools/dvmctl/progress.h"
 #include "tools/dvmctl/text.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/thread.h"
 
 #define BLOCK 16 /* classes that one worker takes at a time */
 #define JOBS_MAX 256
 #define ARENA_MAX ((size_t)4 << 30)
-#define TICK 100000000 /* nanoseconds between two looks of it */
+#define TICK_MS 100 /* between two looks of it */
 
 struct run {
 	const struct sweep *sweep;
@@ -138,10 +140,7 @@ static void watch(struct run *run)
 
 	pthread_mutex_lock(&run->lock);
 	while (run->working) {
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_nsec += TICK;
-		until.tv_sec += until.tv_nsec / 1000000000;
-		until.tv_nsec %= 1000000000;
+		until = keel_clock_deadline(CLOCK_REALTIME, TICK_MS);
 		pthread_cond_timedwait(&run->turned, &run->lock, &until);
 		if (bar)
 			progress_draw(atomic_load(&run->done), run->sources->units_n);
@@ -164,7 +163,7 @@ static int start(struct worker *worker, struct run *run)
 	pthread_mutex_lock(&run->lock);
 	run->working++;
 	pthread_mutex_unlock(&run->lock);
-	if (pthread_create(&worker->thread, NULL, work, worker)) {
+	if (keel_thread_start(&worker->thread, "sweep", work, worker)) {
 		pthread_mutex_lock(&run->lock);
 		run->working--;
 		pthread_mutex_unlock(&run->lock);

@@ -4,15 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
-#include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
-
-#define OPEN_DIRECTORIES_MAX 16
 
 static int file_copy(const char *from, const char *to, mode_t mode)
 {
@@ -86,15 +84,4 @@ int tree_copy(const char *from, const char *to, bool (*skip)(const char *path), 
 	if (walk)
 		fts_close(walk);
 	return ret;
-}
-
-static int entry_remove(const char *path, const struct stat *status, int type, struct FTW *position)
-{
-	remove(path);
-	return 0;
-}
-
-void tree_remove(const char *path)
-{
-	nftw(path, entry_remove, OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Copying and removing directory trees. */
+/* Copying directory trees. */
 #ifndef DVMCTL_TREE_H
 #define DVMCTL_TREE_H
 
@@ -12,8 +12,5 @@
  * that 'skip' selects. A symbolic link that leaves the tree becomes absolute. Returns 0, or -errno with a message.
  */
 int tree_copy(const char *from, const char *to, bool (*skip)(const char *path), struct keel_buffer *error);
-
-/* Removes as much as it can, without following links. */
-void tree_remove(const char *path);
 
 #endif

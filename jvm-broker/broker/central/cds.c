@@ -11,9 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define CDS_TICK_USEC 50000
@@ -34,7 +35,7 @@ struct cds_job {
 /* Keys come from clients, so they are kept apart from the cache's other keys. */
 static void cache_key_of(const char *key, uint8_t out[DIGEST_SHA256_LEN])
 {
-	KEEL_AUTO_FREE char *text = disk_path("cds %s", key);
+	KEEL_AUTO_FREE char *text = wire_printf("cds %s", key);
 
 	digest_sha256(text, strlen(text), out);
 }
@@ -65,7 +66,7 @@ static void class_line_filter(const char *line, struct keel_buffer *out)
 static int class_list_write(struct cds_job *job)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 }, list = { 0 }, filtered = { 0 };
-	KEEL_AUTO_FREE char *path = disk_path("%s/classes", job->directory);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/classes", job->directory);
 	char *text = keel_buffer_reserve(&list, WIRE_CLASS_LIST_MAX + 1) ? NULL : (char *)list.data;
 	struct libdeflate_decompressor *inflater = libdeflate_alloc_decompressor();
 	size_t len = 0;
@@ -82,14 +83,14 @@ static int class_list_write(struct cds_job *job)
 	/* what follows the last newline is a partial line */
 	for (char *rest = text, *line = strsep(&rest, "\n"); rest; line = strsep(&rest, "\n"))
 		class_line_filter(line, &filtered);
-	return filtered.failed ?: disk_replace(path, filtered.data, filtered.len, false);
+	return filtered.failed ?: keel_disk_replace(path, filtered.data, filtered.len, false);
 }
 
 static int jar_write(const char *path, const struct cached *object)
 {
 	KEEL_AUTO_CLOSE int fd = -1;
 	off_t offset = 0;
-	const int ret = disk_make_parents(path);
+	const int ret = wire_parents_create(path);
 
 	if (ret)
 		return ret;
@@ -102,19 +103,19 @@ static int jar_write(const char *path, const struct cached *object)
 		if (n <= 0)
 			return n ? -errno : -EIO;
 	}
-	return disk_date(path);
+	return wire_file_date(path);
 }
 
 /* The class path goes into an options file, because it can exceed the size of one argument. */
 static int class_path_write(struct cds_job *job)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer options = { 0 };
-	KEEL_AUTO_FREE char *options_path = disk_path("%s/options", job->directory);
+	KEEL_AUTO_FREE char *options_path = wire_printf("%s/options", job->directory);
 
 	keel_buffer_puts(&options, "-cp \"");
 	for (size_t i = 0; i < job->n; i++) {
 		const char *name = wire_text(json_array_get(job->files, i), "path");
-		KEEL_AUTO_FREE char *path = disk_path("%s/jars/%s", job->directory, name);
+		KEEL_AUTO_FREE char *path = wire_printf("%s/jars/%s", job->directory, name);
 		const int ret = strpbrk(name, ":\"") || job->objects[i].fd < 0 ? -EINVAL
 									       : jar_write(path, &job->objects[i]);
 
@@ -123,7 +124,7 @@ static int class_path_write(struct cds_job *job)
 		keel_buffer_printf(&options, "%s/proc/self/fd/%d/%s", i ? ":" : "", WIRE_JARS_FD, name);
 	}
 	keel_buffer_puts(&options, "\"\n");
-	return options.failed ?: disk_replace(options_path, options.data, options.len, false);
+	return options.failed ?: keel_disk_replace(options_path, options.data, options.len, false);
 }
 
 /* A static dump loads and verifies classes but runs no code of the application. */
@@ -154,7 +155,7 @@ static int java_spawn(const struct cds_job *job, pid_t *pid)
 
 static int java_run(struct cds_job *job)
 {
-	KEEL_AUTO_FREE char *log_path = disk_path("%s/log", job->directory);
+	KEEL_AUTO_FREE char *log_path = wire_printf("%s/log", job->directory);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer log = { 0 };
 	pid_t pid = -1;
 	int status = -1;
@@ -171,7 +172,7 @@ static int java_run(struct cds_job *job)
 	}
 	if (!status)
 		return 0;
-	disk_read(log_path, &log);
+	keel_disk_read(AT_FDCWD, log_path, &log);
 	keel_buffer_drop(&log, log.len > CDS_LOG_TAIL ? log.len - CDS_LOG_TAIL : 0);
 	keel_buffer_printf(&job->error, "java -Xshare:dump failed: %s", keel_buffer_text(&log) ?: "");
 	return -ECHILD;
@@ -179,13 +180,13 @@ static int java_run(struct cds_job *job)
 
 static int archive_store(struct cds_job *job)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/archive", job->directory);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/archive", job->directory);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer archive = { 0 };
 	KEEL_CLEANUP(cached_close) struct cached stored = { .fd = -1 };
 	uint8_t key[DIGEST_SHA256_LEN];
 
 	cache_key_of(job->key, key);
-	return disk_read(path, &archive)
+	return keel_disk_read(AT_FDCWD, path, &archive)
 		       ?: cache_keep(job->central->cache, key, archive.data, archive.len, "", &stored);
 }
 
@@ -193,9 +194,9 @@ static void job_run(struct keel_worker_job *worker_job)
 {
 	struct cds_job *job = (struct cds_job *)(void *)worker_job;
 
-	disk_remove(job->directory);
+	keel_disk_remove(job->directory);
 	job->result = class_path_write(job) ?: class_list_write(job) ?: java_run(job) ?: archive_store(job);
-	disk_remove(job->directory);
+	keel_disk_remove(job->directory);
 }
 
 static void job_done(struct keel_worker_job *worker_job)
@@ -233,10 +234,10 @@ void cds_build(struct central *central, const struct cds_input *input)
 		return;
 	*job = (struct cds_job){ .job = { .run = job_run, .done = job_done, .back = central->box },
 				 .central = central,
-				 .key = disk_path("%s", input->key),
-				 .java = disk_path("%s/bin/java", input->jdk),
-				 .classes = disk_path("%s", input->classes),
-				 .directory = disk_path("%s/build", central->state.directory),
+				 .key = wire_printf("%s", input->key),
+				 .java = wire_printf("%s/bin/java", input->jdk),
+				 .classes = wire_printf("%s", input->classes),
+				 .directory = wire_printf("%s/build", central->state.directory),
 				 .files = json_deep_copy(input->files),
 				 .n = input->n };
 	for (size_t i = 0; i < input->n; i++) {

@@ -8,15 +8,17 @@
 #include <event2/keyvalq_struct.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "jvm-broker/broker/central/cds.h"
 #include "jvm-broker/broker/central/launch.h"
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define BINARY "application/octet-stream"
 
@@ -291,7 +293,7 @@ bool central_revokes(const struct central *central, const struct order_result *r
 	char served[WIRE_SHA256_SIZE], upstream[WIRE_SHA256_SIZE];
 
 	digest_text_of(&result->object->digests, DIGEST_SHA256, served);
-	digest_text(result->record->input, DIGEST_SHA256_LEN, upstream);
+	keel_hex_encode(result->record->input, DIGEST_SHA256_LEN, upstream);
 	return state_is_revoked(&central->state, served) || state_is_revoked(&central->state, upstream);
 }
 

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 
 #include "jvm-broker/broker/central/cds.h"
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define LAUNCH_FILES_MAX 100000 /* of all launches in flight */
 
@@ -116,7 +117,7 @@ static void description_fill(json_t *description, const struct digests *digests,
 
 	digest_text_of(digests, DIGEST_SHA256, sha256);
 	json_object_set_new(description, "sha256", json_string(sha256));
-	digest_text(upstream, DIGEST_SHA256_LEN, sha256);
+	keel_hex_encode(upstream, DIGEST_SHA256_LEN, sha256);
 	json_object_set_new(description, "upstream_sha256", json_string(sha256));
 	json_object_set_new(description, "size", json_integer((json_int_t)size));
 }
@@ -154,7 +155,7 @@ static void launch_add_runtime(struct launch *launch, const char *name)
 {
 	const struct site_file *runtime = site_file(launch->central->site, PATH_RUNTIME);
 	const char *slash = strrchr(name, '/');
-	KEEL_AUTO_FREE char *path = disk_path("%.*s" PATH_RUNTIME_NAME, slash ? (int)(slash + 1 - name) : 0, name);
+	KEEL_AUTO_FREE char *path = wire_printf("%.*s" PATH_RUNTIME_NAME, slash ? (int)(slash + 1 - name) : 0, name);
 	json_t *description;
 	size_t i;
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/html.h"
 
@@ -229,7 +229,8 @@ void page_client(struct page *page)
 
 void page_policy_version(const struct state *state, char out[WIRE_SHA256_SIZE])
 {
-	KEEL_AUTO_FREE char *text = disk_path("%s\n%s", wire_text(state->published, "mode"), state_policy(state) ?: "");
+	KEEL_AUTO_FREE char *text =
+		wire_printf("%s\n%s", wire_text(state->published, "mode"), state_policy(state) ?: "");
 
 	wire_sha256(text, strlen(text), out);
 }

@@ -5,10 +5,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <time.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define ROSTER_NAME_MAX 256
 #define ROSTER_TEXT_MAX 1024
@@ -35,7 +37,7 @@ static void records_load(struct roster *roster, const char *path)
 	if (fd < 0)
 		return;
 	lseek(fd, -ROSTER_TAIL, SEEK_END);
-	if (disk_read_fd(fd, &tail) || !tail.len || !keel_buffer_text(&tail))
+	if (keel_disk_read_fd(fd, &tail) || !tail.len || !keel_buffer_text(&tail))
 		return;
 	for (char *rest = (char *)tail.data; rest;) {
 		WIRE_AUTO_JSON json_t *record = json_loads(strsep(&rest, "\n"), 0, NULL);
@@ -47,11 +49,11 @@ static void records_load(struct roster *roster, const char *path)
 
 int roster_init(struct roster *roster, const char *directory)
 {
-	KEEL_AUTO_FREE char *rotated = disk_path("%s/audit.jsonl.1", directory);
+	KEEL_AUTO_FREE char *rotated = wire_printf("%s/audit.jsonl.1", directory);
 
 	roster->clients = json_object();
 	roster->records = json_array();
-	roster->path = disk_path("%s/audit.jsonl", directory);
+	roster->path = wire_printf("%s/audit.jsonl", directory);
 	records_load(roster, rotated);
 	records_load(roster, roster->path);
 	return roster->clients && roster->records ? 0 : -ENOMEM;
@@ -158,7 +160,7 @@ bool roster_touch(struct roster *roster, const char *id, json_int_t serial)
 
 static int audit_append(const struct roster *roster, const struct keel_buffer *lines)
 {
-	KEEL_AUTO_FREE char *rotated = disk_path("%s.1", roster->path);
+	KEEL_AUTO_FREE char *rotated = wire_printf("%s.1", roster->path);
 	KEEL_AUTO_CLOSE int fd = -1;
 	struct stat status;
 	char last;
@@ -172,7 +174,7 @@ static int audit_append(const struct roster *roster, const struct keel_buffer *l
 	/* end the partial line that a full disk or a crash has left */
 	if (status.st_size && pread(fd, &last, 1, status.st_size - 1) == 1 && last != '\n' && write(fd, "\n", 1) < 0)
 		return -errno;
-	return disk_write(fd, lines->data, lines->len);
+	return keel_disk_write(fd, lines->data, lines->len);
 }
 
 int roster_record(struct roster *roster, const json_t *batch, const char *address)

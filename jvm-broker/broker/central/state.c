@@ -7,8 +7,9 @@
 #include <time.h>
 
 #include "jvm-broker/security/security.h"
-#include "jvm-broker/wire/disk.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define STATE_PUBLISHED "published.json"
@@ -20,9 +21,9 @@
 static int file_load(const struct state *state, const char *name, const char *table, json_t **out,
 		     struct keel_buffer *error)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/%s", state->directory, name);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/%s", state->directory, name);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const int ret = disk_read(path, &text);
+	const int ret = keel_disk_read(AT_FDCWD, path, &text);
 
 	if (ret == -ENOENT)
 		return 0;
@@ -41,9 +42,9 @@ static int file_load(const struct state *state, const char *name, const char *ta
 static int file_store(const struct state *state, const char *name, json_t **current, json_t *next,
 		      struct keel_buffer *error)
 {
-	KEEL_AUTO_FREE char *path = disk_path("%s/%s", state->directory, name);
+	KEEL_AUTO_FREE char *path = wire_printf("%s/%s", state->directory, name);
 	KEEL_AUTO_FREE char *text = json_dumps(next, JSON_INDENT(2));
-	const int ret = text ? disk_make_parents(path) ?: disk_replace(path, text, strlen(text), true) : -ENOMEM;
+	const int ret = text ? wire_parents_create(path) ?: keel_disk_replace(path, text, strlen(text), true) : -ENOMEM;
 
 	if (ret) {
 		keel_buffer_printf(error, "cannot write %s: %s", path, strerror(-ret));
@@ -58,7 +59,7 @@ int state_init(struct state *state, const char *directory, struct keel_buffer *e
 {
 	int ret;
 
-	*state = (struct state){ .directory = disk_path("%s", directory) };
+	*state = (struct state){ .directory = wire_printf("%s", directory) };
 	ret = file_load(state, STATE_PUBLISHED, "revoked", &state->published, error)
 		      ?: file_load(state, STATE_ACCESS, "users", &state->access, error);
 	if (ret)
