@@ -36,6 +36,7 @@ static const struct keel_options option_table = {
 	.rows = option_rows,
 	.n = KEEL_COUNT(option_rows),
 	.stop_at_first = true,
+	.manual_section = 1,
 };
 
 static int usage_fail(const char *message)
