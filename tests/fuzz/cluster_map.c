@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct cluster_node founder = {
-		.id = CLUSTER_FOUNDER_ID, .version = CLUSTER_VERSION_SHARDS, .name = "a", .host = "a", .address = "a:1"
+		.id = CLUSTER_FOUNDER_ID, .name = "a", .host = "a", .address = "a:1"
 	};
 	struct cluster_report report = { 0 };
 	struct cluster_map map, again;
@@ -20,6 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (cluster_map_found(&map, 2, &founder))
 		abort();
+	/* Half of the inputs start from encoding 1. */
+	map.placed = size % 2;
 	cluster_map_decode(&again, data, size);
 	cluster_map_free(&again);
 	cluster_report_decode(&report, data, size);

@@ -49,7 +49,7 @@ static bool holder_has(const struct handover_holder *holder, uint16_t bucket)
 	return bucket >= holder->first && bucket <= holder->last;
 }
 
-/* The only shard keeps the queue's account, which older releases know. */
+/* The only shard keeps the queue's account, as a lone node does. */
 static bool holder_has_queue(const struct handover_holder *holder)
 {
 	return holder->first || holder->last < STORE_BUCKETS - 1;

@@ -67,7 +67,7 @@ static void repairs_describe(json_t *repairs, const struct cluster_view *view, c
 		const uint64_t node = cluster_replica_node(replica->id);
 		const bool copying = row && (row->flags & CLUSTER_ROW_EMPTY) && cluster_view_sighting(view, node)->up;
 
-		if (copying || (view->map->placed && replica->state == CLUSTER_REPLICA_JOINING))
+		if (copying || replica->state == CLUSTER_REPLICA_JOINING)
 			json_array_append_new(repairs,
 					      json_pack("{s:I, s:s, s:I, s:I}", "shard", (json_int_t)shard->group,
 							"node", node_name(view->map, node), "copied_bytes",

@@ -149,7 +149,7 @@ static int group_load(struct member_group *group, uint64_t index, struct keel_bu
 	const struct cluster_shard *placement = member_group_placement(group);
 	const int err = member_store_open(group, index, &group->store, error);
 
-	if ((err != -EBADMSG && err != -ENODATA) || !group->member->map.placed || !placement || placement->count < 3)
+	if ((err != -EBADMSG && err != -ENODATA) || !placement || placement->count < 3)
 		return err;
 	keel_log(KEEL_LOG_WARNING, "cluster: replica is damaged and will be replaced", "group", KEEL_N(group->id),
 		 "why", err == -ENODATA ? "segments are missing" : "the store has lost records", NULL);

@@ -56,9 +56,9 @@ static unsigned replica_rank(const struct member *member, const struct cluster_s
 	const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
 	const struct cluster_sighting *sighting = &member->loads.sightings[node - member->map.nodes];
 
-	if (node->id == member->id || node->version < CLUSTER_VERSION_SHARDS || !sighting->up ||
-	    (sighting->report->flags & CLUSTER_NODE_FAILED) || replica->state == CLUSTER_REPLICA_LEAVING ||
-	    (replica->state == CLUSTER_REPLICA_JOINING && member->map.placed))
+	if (node->id == member->id || replica->state != CLUSTER_REPLICA_READY)
+		return ROUTE_RANKS;
+	if (!sighting->up || (sighting->report->flags & CLUSTER_NODE_FAILED))
 		return ROUTE_RANKS;
 	return (sighting->report->flags & CLUSTER_NODE_FULL ? 2 : 0) + (node->id != shard->leader);
 }

@@ -10,9 +10,6 @@ static bool replica_is_fit(const struct cluster_view *view, const struct cluster
 
 	if (!node->up || (node->report->flags & CLUSTER_NODE_FAILED))
 		return false;
-	/* Until it has the first shard's mail a node votes in no group: its loss must not stop the root group. */
-	if (placement->group == CLUSTER_ROOT_GROUP && !view->map->placed)
-		row = cluster_report_find(node->report, CLUSTER_FIRST_GROUP);
 	return row && !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED));
 }
 
@@ -23,7 +20,7 @@ static bool replica_is_in_use(const struct cluster_view *view, const struct clus
 	const struct cluster_row *row = cluster_view_row(view, placement, replica);
 	const struct replica_member *member = replica_configuration_find(&status->configuration, replica->id);
 
-	return view->map->placed && member && member->voter && row && !(row->flags & CLUSTER_ROW_RELEASED) &&
+	return member && member->voter && row && !(row->flags & CLUSTER_ROW_RELEASED) &&
 	       cluster_view_sighting(view, cluster_replica_node(replica->id))->up;
 }
 

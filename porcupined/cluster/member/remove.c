@@ -123,8 +123,6 @@ int member_drain(struct member *member, const char *name, bool draining, struct 
 		node = cluster_map_find_name(&map, name);
 	if (!result && !node)
 		result = CLUSTER_NO_NODE;
-	if (!result && cluster_map_version(&map) < CLUSTER_VERSION_SHARDS)
-		result = CLUSTER_UPGRADING;
 	for (unsigned i = 0; i < map.node_count; i++)
 		others += &map.nodes[i] != node && cluster_node_is_usable(&map.nodes[i]);
 	if (!result && draining && others < member->options.policy.replicas) {

@@ -81,7 +81,7 @@ static void change_send(struct member_group *root, uint64_t before, const void *
 	struct replica_status status;
 
 	shard_status(root->shard, &status);
-	if (status.role != REPLICA_LEADER || !member->map.placed)
+	if (status.role != REPLICA_LEADER)
 		return;
 	keel_buffer_le64(&body, before);
 	keel_buffer_le64(&body, member->map.index);
@@ -309,8 +309,6 @@ static void self_update(struct member *member)
 
 	member_describe_self(&member->options, &self);
 	self.id = member->id;
-	if (member->version < CLUSTER_VERSION_SHARDS)
-		memset(self.zone, 0, sizeof(self.zone));
 	if (!listed || (listed->version == self.version && !strcmp(listed->host, self.host) &&
 			!strcmp(listed->address, self.address) && !strcmp(listed->zone, self.zone)))
 		return;
@@ -325,28 +323,6 @@ static void self_update(struct member *member)
 		free(work);
 }
 
-static bool group_has_dropped(const struct replica_status *status, uint64_t id)
-{
-	return status->leader && status->configuration.index <= status->commit &&
-	       !replica_configuration_find(&status->configuration, id);
-}
-
-/* While older nodes rule out steps, the first shard's leader removes a node that both groups have dropped. */
-static void unplaced_tick(struct member *member, const struct replica_status *root)
-{
-	const struct member_group *first = member_group_running(member, CLUSTER_FIRST_GROUP);
-	struct replica_status mail = { 0 };
-
-	if (first)
-		shard_status(first->shard, &mail);
-	for (unsigned i = 0; mail.role == REPLICA_LEADER && !member->root_busy && i < member->map.node_count; i++) {
-		const struct cluster_node *node = &member->map.nodes[i];
-
-		if (node->leaving && group_has_dropped(root, node->id) && group_has_dropped(&mail, node->id))
-			upkeep_submit(member, &(struct cluster_command){ .type = CLUSTER_REMOVE, .node.id = node->id });
-	}
-}
-
 void member_root_tick(struct member *member)
 {
 	const struct member_group *root = member_group_running(member, CLUSTER_ROOT_GROUP);
@@ -359,12 +335,11 @@ void member_root_tick(struct member *member)
 		return;
 	member->plan_due = false;
 	shard_status(root->shard, &status);
-	if (member->version < CLUSTER_VERSION_SHARDS) {
-		unplaced_tick(member, &status);
-	} else if (status.role == REPLICA_LEADER) {
-		member->plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
-		if (!cluster_plan(&member->map, member_view(member).sightings, &member->options.policy, &command) &&
-		    command.step_count)
-			upkeep_submit(member, &command);
-	}
+	if (status.role != REPLICA_LEADER)
+		return;
+	member->plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
+	if (cluster_plan(&member->map, member_view(member).sightings, &member->options.policy, &command))
+		return;
+	if (command.step_count)
+		upkeep_submit(member, &command);
 }

@@ -11,9 +11,8 @@
 #define INTERVAL_OTHER_MS 30000
 #define PING_AFTER_MS 700 /* of owing a frame */
 #define MAP_PAUSE_MS 1000
+#define RESERVED_SIZE 16 /* bytes after the map's index; sent as zeros, and ignored */
 
-/* Of the first shard, for nodes before CLUSTER_VERSION_SHARDS, which ignore the rest of the frame. */
-enum { FIRST_FULL = 1, FIRST_FAILED = 2, FIRST_EMPTY = 4 };
 enum { STATUS_PING = 1, STATUS_VERDICT = 2 };
 
 static bool node_is_root(const struct member *member, uint64_t node)
@@ -55,14 +54,11 @@ void member_status_send(struct member_peer *peer, bool ping)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
 	struct member *member = peer->member;
-	const struct cluster_row *first = cluster_report_find(&member->report, CLUSTER_FIRST_GROUP);
 	const bool to_root = node_is_root(member, peer->id);
 	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
 
 	keel_buffer_le64(&body, member->map.index);
-	keel_buffer_le64(&body, first ? first->applied : 0);
-	keel_buffer_le64(&body, (member->full ? FIRST_FULL : 0) | (member->error[0] ? FIRST_FAILED : 0) |
-					(!first || (first->flags & CLUSTER_ROW_EMPTY) ? FIRST_EMPTY : 0));
+	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
 	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
 	if (verdict)
 		cluster_health_encode(&member->health, &body);
@@ -88,45 +84,13 @@ void member_status_tick(struct member *member, bool urgent)
 	}
 }
 
-/* An older node reports only on the first shard; this node's replica knows its role there. */
-static bool report_derive(struct member_peer *peer, uint64_t map_index, uint64_t applied, uint64_t flags)
-{
-	const struct member_group *group = member_group_running(peer->member, CLUSTER_FIRST_GROUP);
-	struct cluster_row *row = malloc(sizeof(*row));
-	const struct replica_member *listed;
-	struct replica_status status = { 0 };
-
-	if (!row)
-		return true;
-	if (group)
-		shard_status(group->shard, &status);
-	listed = replica_configuration_find(&status.configuration, peer->id);
-	*row = (struct cluster_row){ .group = CLUSTER_FIRST_GROUP,
-				     .replica = peer->id,
-				     .flags = (flags & FIRST_EMPTY ? CLUSTER_ROW_EMPTY : 0) |
-					      (listed && listed->voter ? CLUSTER_ROW_VOTER : 0) |
-					      (status.leader == peer->id ? CLUSTER_ROW_LEADER : 0),
-				     .last = CLUSTER_BUCKETS - 1,
-				     .term = status.term,
-				     .applied = applied };
-	cluster_report_free(&peer->report);
-	peer->report = (struct cluster_report){ .map_index = map_index,
-						.flags = (flags & FIRST_FULL ? CLUSTER_NODE_FULL : 0) |
-							 (flags & FIRST_FAILED ? CLUSTER_NODE_FAILED : 0),
-						.free_bytes = flags & FIRST_FULL ? 0 : UINT32_MAX,
-						.count = 1,
-						.rows = row };
-	return true;
-}
-
 /* The root group's leader sends each change. A node that has missed one gets the whole map from any peer. */
 static void map_offer(struct member_peer *peer, uint64_t known)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer map = { 0 };
 	struct member *member = peer->member;
 
-	if (known >= (member->map.placed ? member->spread_index[0] : member->map.index) ||
-	    (peer->map_time && member->now < peer->map_time + MAP_PAUSE_MS))
+	if (known >= member->spread_index[0] || (peer->map_time && member->now < peer->map_time + MAP_PAUSE_MS))
 		return;
 	peer->map_time = member->now;
 	if (!cluster_map_encode(&member->map, &map))
@@ -135,21 +99,18 @@ static void map_offer(struct member_peer *peer, uint64_t known)
 
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame)
 {
-	uint64_t map_index, applied, first;
+	uint64_t map_index;
 	struct keel_cursor in;
 	unsigned flags;
 	size_t left;
 
 	keel_cursor_init(&in, frame->body, frame->len);
 	map_index = keel_cursor_le64(&in);
-	applied = keel_cursor_le64(&in);
-	first = keel_cursor_le64(&in);
+	keel_cursor_take(&in, RESERVED_SIZE);
+	flags = keel_cursor_u8(&in);
 	if (!keel_cursor_ok(&in))
 		return false;
 	map_offer(peer, map_index);
-	if (!keel_cursor_left(&in))
-		return report_derive(peer, map_index, applied, first);
-	flags = keel_cursor_u8(&in);
 	peer->has_verdict = (flags & STATUS_VERDICT) != 0;
 	if (peer->has_verdict && !cluster_health_decode(&peer->verdict, &in))
 		return false;

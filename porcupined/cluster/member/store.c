@@ -125,7 +125,7 @@ static bool store_should_serve(const struct member_group *group)
 
 	if (!group->shard || !row)
 		return false;
-	if (!member->map.placed || !placement || (placement->count == 1 && listed))
+	if (!placement || (placement->count == 1 && listed))
 		return true;
 	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&
 	       !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED));

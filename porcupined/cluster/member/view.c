@@ -27,7 +27,7 @@ bool member_sees_all(const struct member *member)
 {
 	const struct cluster_replica *listed = cluster_shard_find_node(&member->map.root, member->id);
 
-	return listed && (!member->map.placed || listed->state == CLUSTER_REPLICA_READY);
+	return listed && listed->state == CLUSTER_REPLICA_READY;
 }
 
 /* Under the member's lock. */
@@ -106,8 +106,6 @@ static void verdict_borrow(struct member *member, struct cluster_health *health)
 
 void member_health_localize(struct member *member, struct cluster_health *health)
 {
-	const struct member_group *first = member_group_find(member, CLUSTER_FIRST_GROUP);
-	const struct cluster_row *row = cluster_report_find(&member->report, CLUSTER_FIRST_GROUP);
 	const size_t len = strlen(health->summary);
 
 	if (member->removed) {
@@ -118,13 +116,6 @@ void member_health_localize(struct member *member, struct cluster_health *health
 		health->state = CLUSTER_FAILED;
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",
 			 member->error);
-	} else if (!member->map.placed && (!row || (row->flags & CLUSTER_ROW_EMPTY))) {
-		/* Older nodes take no calls from this one. */
-		health->state = CLUSTER_JOINING;
-		snprintf(health->summary, sizeof(health->summary),
-			 "joining: this node is copying the cluster's mail%s%s",
-			 first && *first->fetch_error ? "; the last attempt failed: " : "",
-			 first ? first->fetch_error : "");
 	}
 	if (health->state > CLUSTER_UNAVAILABLE) {
 		health->survives = 0;

@@ -7,6 +7,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define MAP_MAGIC "PORCCMAP"
+#define COMMAND_RESERVED 5
 
 enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_FLAGS = 7 };
 
@@ -260,7 +261,7 @@ bool cluster_command_decode(struct cluster_command *command, const void *data, s
 	if (!version_decode(&in, &placing))
 		return false;
 	type = keel_cursor_u8(&in);
-	if (type < CLUSTER_TOKEN || type > CLUSTER_STEPS)
+	if (type < CLUSTER_TOKEN || type > CLUSTER_STEPS || type == COMMAND_RESERVED)
 		return false;
 	*command = (struct cluster_command){ .type = type, .time = keel_cursor_le64(&in) };
 	if (type != CLUSTER_STEPS)

@@ -51,7 +51,7 @@ const struct cluster_row *cluster_view_row(const struct cluster_view *view, cons
 
 unsigned cluster_view_wanted(const struct cluster_view *view, uint64_t group)
 {
-	const unsigned most = group == CLUSTER_ROOT_GROUP || !view->map->placed ? CLUSTER_ROOT_VOTERS : view->replicas;
+	const unsigned most = group == CLUSTER_ROOT_GROUP ? CLUSTER_ROOT_VOTERS : view->replicas;
 	unsigned usable = 0;
 
 	for (unsigned i = 0; i < view->map->node_count && usable < most; i++)
@@ -59,14 +59,12 @@ unsigned cluster_view_wanted(const struct cluster_view *view, uint64_t group)
 	return usable;
 }
 
-/* A map that is not placed lists every replica as joining. */
 bool cluster_view_votes(const struct cluster_view *view, const struct cluster_shard *shard,
 			const struct cluster_replica *replica)
 {
 	const struct cluster_row *row = cluster_view_row(view, shard, replica);
 
-	return replica->state == CLUSTER_REPLICA_READY ||
-	       (row ? (row->flags & CLUSTER_ROW_VOTER) != 0 : !view->map->placed);
+	return replica->state == CLUSTER_REPLICA_READY || (row && (row->flags & CLUSTER_ROW_VOTER));
 }
 
 void cluster_shard_assess(struct cluster_shard_health *health, const struct cluster_view *view,
@@ -200,7 +198,7 @@ void cluster_health_assess(struct cluster_health *health, struct cluster_node_he
 		health->survives = shard.survives < health->survives ? shard.survives : health->survives;
 		tally.shards_full += !shard.room;
 		tally.majority_lost |= shard.voters_up <= shard.voters / 2;
-		for (unsigned j = 0; map->placed && j < map->shards[i].count; j++)
+		for (unsigned j = 0; j < map->shards[i].count; j++)
 			health->repairs += map->shards[i].replicas[j].state == CLUSTER_REPLICA_JOINING;
 	}
 	cause_describe(cause, sizeof(cause), health, nodes, view, &tally);

@@ -7,12 +7,11 @@
 
 #define CLUSTER_SUMMARY_SIZE 512
 
-/* X(name, text). The values are sent to other nodes. */
+/* X(name, text). The values up to UNAVAILABLE are sent to other nodes. */
 #define CLUSTER_STATES(X) \
 	X(HEALTHY, "healthy") \
 	X(DEGRADED, "degraded") \
 	X(UNAVAILABLE, "unavailable") \
-	X(JOINING, "joining") \
 	X(FAILED, "failed") \
 	X(REMOVED, "removed")
 

@@ -46,7 +46,9 @@ int cluster_map_found(struct cluster_map *map, uint64_t index, const struct clus
 		cluster_map_free(map);
 		return -ENOMEM;
 	}
-	map->placed = founder->zone[0] != '\0';
+	map->root.replicas[0].state = CLUSTER_REPLICA_READY;
+	map->shards[0].replicas[0].state = CLUSTER_REPLICA_READY;
+	map->placed = true;
 	return 0;
 }
 
@@ -235,18 +237,13 @@ static enum cluster_result node_edit(struct cluster_map *map, const struct clust
 {
 	struct cluster_node *node = (struct cluster_node *)cluster_map_find(map, command->node.id);
 
-	if (!node || (command->type == CLUSTER_REMOVE && (!node->leaving || map->placed)))
+	if (!node)
 		return CLUSTER_NO_NODE;
 	if (command->type == CLUSTER_UPDATE)
 		return node_update(node, &command->node);
 	if (command->type == CLUSTER_LEAVE)
 		return node_leave(map, node);
-	if (command->type == CLUSTER_DRAIN) {
-		node->draining = command->node.draining;
-		return CLUSTER_OK;
-	}
-	map->node_count--;
-	memmove(node, node + 1, (map->node_count - (size_t)(node - map->nodes)) * sizeof(*node));
+	node->draining = command->node.draining;
 	return CLUSTER_OK;
 }
 
@@ -274,11 +271,8 @@ bool cluster_command_is_placing(const struct cluster_command *command)
 
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
 {
-	const bool placing = cluster_command_is_placing(command);
 	enum cluster_result result;
 
-	if (placing && cluster_map_version(map) < CLUSTER_VERSION_SHARDS)
-		return CLUSTER_UPGRADING;
 	if (command->type == CLUSTER_TOKEN)
 		result = token_add(map, command);
 	else if (command->type == CLUSTER_JOIN)
@@ -292,6 +286,6 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 	map->index = index;
 	if (!map->placed && command->type != CLUSTER_STEPS)
 		cluster_map_imply(map); /* it has its shard, so this cannot fail */
-	map->placed |= placing;
+	map->placed |= cluster_command_is_placing(command);
 	return CLUSTER_OK;
 }

@@ -17,8 +17,6 @@
 #define CLUSTER_FOUNDER_ID 1
 #define CLUSTER_ROOT_GROUP 1
 #define CLUSTER_FIRST_GROUP 2 /* the shard that a cluster starts with */
-/* The node version from which on a node knows placements, splits, hand-overs and calls from other nodes. */
-#define CLUSTER_VERSION_SHARDS 3
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */
@@ -68,7 +66,10 @@ struct cluster_map {
 	/* Added to the shards' indexes: a store that belonged to an earlier cluster has passed the low ones. */
 	uint64_t store_base;
 	uint64_t next_group;
-	/* False until a command needs version 2: every node is then in both groups, and the map is encoded in version 1. */
+	/*
+	 * False for encoding 1, which release 0.2.0 writes for a new cluster: every node is joining both groups. The
+	 * planner's first command sets it. Until then, commands must change the map exactly as in that release.
+	 */
 	bool placed;
 	unsigned node_count, token_count, shard_count;
 	struct cluster_node *nodes;   /* by rising id */
@@ -97,13 +98,12 @@ struct cluster_step {
 	uint64_t group, node;
 };
 
-/* The values are stored in the journal. */
+/* The values are stored in the journal; 5 is reserved. */
 enum cluster_command_type {
 	CLUSTER_TOKEN = 1,  /* adds token */
 	CLUSTER_JOIN = 2,   /* uses up token, and adds node under a new id */
 	CLUSTER_UPDATE = 3, /* replaces the version, host, address and zone of node.id */
 	CLUSTER_LEAVE = 4,  /* sets 'leaving' of node.id */
-	CLUSTER_REMOVE = 5, /* unless the map is placed: forgets node.id, which is leaving */
 	CLUSTER_DRAIN = 6,  /* gives node.id the value of node.draining */
 	CLUSTER_STEPS = 7,  /* all steps, in order, or none */
 };
@@ -174,7 +174,7 @@ bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id);
 /* The greatest version of store commands that every node applies. */
 unsigned cluster_map_version(const struct cluster_map *map);
 bool cluster_node_valid(const struct cluster_node *node);
-/* Whether only nodes of CLUSTER_VERSION_SHARDS can decode and apply the command. */
+/* Whether the command needs encoding 2, and makes the map placed. */
 bool cluster_command_is_placing(const struct cluster_command *command);
 /* Applies the command at a later index. Any result but CLUSTER_OK leaves the map unchanged. */
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command);

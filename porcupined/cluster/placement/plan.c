@@ -133,11 +133,6 @@ static void plan_run(struct survey *survey)
 	nodes_forget(survey);
 }
 
-static bool map_can_change(const struct cluster_map *map)
-{
-	return map->node_count && cluster_map_version(map) >= CLUSTER_VERSION_SHARDS;
-}
-
 int cluster_plan(const struct cluster_map *map, const struct cluster_sighting *sightings,
 		 const struct cluster_policy *policy, struct cluster_command *command)
 {
@@ -145,7 +140,7 @@ int cluster_plan(const struct cluster_map *map, const struct cluster_sighting *s
 	int error;
 
 	*command = (struct cluster_command){ .type = CLUSTER_STEPS, .planned = map->index };
-	if (!map_can_change(map))
+	if (!map->node_count)
 		return 0;
 	error = cluster_survey_init(&survey, map, sightings, policy, command);
 	if (!error)
@@ -194,7 +189,7 @@ bool cluster_plan_is_balanced(const struct cluster_map *map, const struct cluste
 	struct survey survey;
 	bool balanced;
 
-	if (!map_can_change(map))
+	if (!map->node_count)
 		return true;
 	balanced = !cluster_survey_init(&survey, map, sightings, policy, &command) && survey_is_at_rest(&survey);
 	cluster_survey_free(&survey);

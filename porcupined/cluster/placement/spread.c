@@ -42,7 +42,7 @@ static unsigned holder_cost(const struct cluster_map *map, const struct cluster_
 		const struct cluster_sighting *sighting = node ? &sightings[node - map->nodes] : NULL;
 		const struct cluster_report *report = sighting ? sighting->report : NULL;
 
-		if (map->placed && shard->replicas[i].state != CLUSTER_REPLICA_READY)
+		if (shard->replicas[i].state != CLUSTER_REPLICA_READY)
 			continue;
 		count++;
 		if (!report || !sighting->up || !report->map_index || (report->flags & CLUSTER_NODE_FAILED))

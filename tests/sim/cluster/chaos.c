@@ -55,8 +55,6 @@ static void chaos_join(struct world *world)
 	struct cluster_command command = { CLUSTER_TOKEN, .token.expires = 1, .node = world->latest->map.nodes[0] };
 	const unsigned name = (unsigned)random_next(&world->random);
 
-	if (!world->latest->map.placed && world->node_count >= 5)
-		return;
 	memcpy(command.token.digest, &name, sizeof(name));
 	command.node.leaving = command.node.draining = command.node.replaced = false;
 	snprintf(command.node.name, sizeof(command.node.name), "n%u", name);

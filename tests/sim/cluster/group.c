@@ -281,8 +281,7 @@ static void replica_lead(struct world_replica *replica)
 	for (unsigned i = 0; i < placement.count; i++) {
 		struct cluster_replica *other = &placement.replicas[i];
 		const struct replica_member *member = replica_configuration_find(&status.configuration, other->id);
-		const struct cluster_row *row =
-			status_row(node, node->map->map.placed ? replica->group : CLUSTER_FIRST_GROUP, other->id);
+		const struct cluster_row *row = status_row(node, replica->group, other->id);
 
 		if (!row || !status_peer_is_up(node, world_node(node->world, other->id)->number))
 			continue;
@@ -291,7 +290,7 @@ static void replica_lead(struct world_replica *replica)
 			placement.leader = cluster_replica_node(other->id);
 			replica->yielding = status.configuration.index <= status.commit;
 		}
-		if (other->state == CLUSTER_REPLICA_LEAVING && node->map->map.placed && member && member->voter &&
+		if (other->state == CLUSTER_REPLICA_LEAVING && member && member->voter &&
 		    !(row->flags & CLUSTER_ROW_RELEASED))
 			other->state = CLUSTER_REPLICA_READY;
 	}
@@ -337,7 +336,7 @@ static bool replica_should_serve(const struct world_replica *replica, const stru
 	const struct cluster_shard *placement = group_placement(version, replica->group);
 	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, replica->node->id) : NULL;
 
-	if (!version->map.placed || !placement || (placement->count == 1 && listed))
+	if (!placement || (placement->count == 1 && listed))
 		return true;
 	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&
 	       !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED));

@@ -145,8 +145,7 @@ static bool call_route(const struct world_node *node, struct call *call)
 			const struct world_node *other = world_node(node->world, shard->replicas[i].id);
 
 			if ((other->id != shard->leader) == pass && other != node &&
-			    status_peer_is_up(node, other->number) &&
-			    (shard->replicas[i].state == CLUSTER_REPLICA_READY || !node->map->map.placed))
+			    status_peer_is_up(node, other->number) && shard->replicas[i].state == CLUSTER_REPLICA_READY)
 				numbers[count++] = other->number;
 		}
 	}

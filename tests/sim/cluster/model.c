@@ -46,7 +46,7 @@ static struct model_node *node_add(struct model *model, struct cluster_node *nod
 {
 	const unsigned at = model->node_count++;
 
-	*node = (struct cluster_node){ .version = CLUSTER_VERSION_SHARDS, .host = "host" };
+	*node = (struct cluster_node){ .host = "host" };
 	snprintf(node->name, sizeof(node->name), "n%u", at);
 	snprintf(node->address, sizeof(node->address), "n%u:1", at);
 	snprintf(node->zone, sizeof(node->zone), "%s", zone);
@@ -83,8 +83,6 @@ struct model *model_alloc(unsigned nodes, unsigned zones)
 
 		if (zones)
 			snprintf(zone, sizeof(zone), "z%u", i % zones);
-		if (i == CLUSTER_REPLICAS_MAX)
-			model_run(model, 1); /* a map that is not placed has no room for more */
 		model_join(model, zone);
 	}
 	return model;

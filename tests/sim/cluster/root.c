@@ -84,8 +84,7 @@ static void change_send(struct world_replica *root, uint64_t index, size_t len)
 
 	if (root->shard)
 		shard_status(root->shard, &status);
-	for (unsigned n = 0;
-	     status.role == REPLICA_LEADER && root->node->map->map.placed && n < root->node->world->node_count; n++)
+	for (unsigned n = 0; status.role == REPLICA_LEADER && n < root->node->world->node_count; n++)
 		link_send(root->node, n, LINK_CHANGE, &index, sizeof(index),
 			  PEER_HEADER_SIZE + CHANGE_PREFIX_SIZE + len);
 }

@@ -259,7 +259,7 @@ void status_receive(struct world_node *node, unsigned from, const uint8_t *data,
 
 	if (!cluster_report_decode(&peer->report, data + 1, len - 1))
 		world_violate(node->world, "a report does not decode");
-	if (peer->report.map_index < (map->placed ? node->spread_index[0] : map->index) &&
+	if (peer->report.map_index < node->spread_index[0] &&
 	    (!peer->map_time || node->now >= peer->map_time + MAP_PAUSE_MS)) {
 		peer->map_time = node->now;
 		node->world->counters.whole_maps++;

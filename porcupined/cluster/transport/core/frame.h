@@ -44,7 +44,6 @@ enum peer_type {
 	PEER_PEM = 25,
 	PEER_QUERY = 26,
 	PEER_ANSWER = 27,
-	/* Only for nodes of CLUSTER_VERSION_SHARDS. */
 	PEER_MAIL = 28,
 	PEER_ROOT = 29,
 	PEER_VIEW = 30,

@@ -8,6 +8,7 @@
 #include "porcupined/store/crc32c.h"
 
 #define NODES 5
+#define VERSION 4 /* of the nodes */
 
 static struct cluster_map map;
 
@@ -94,33 +95,58 @@ START_TEST(version_1_implies_its_placement)
 }
 END_TEST
 
-START_TEST(placements_wait_for_the_last_old_node)
+START_TEST(new_map_is_placed)
 {
-	struct cluster_command update = { .type = CLUSTER_UPDATE };
+	map_found(VERSION);
+	ck_assert_uint_eq(map_round_trip(), 2);
+	ck_assert_int_eq(map.root.replicas[0].state, CLUSTER_REPLICA_READY);
+	ck_assert_int_eq(map.shards[0].replicas[0].state, CLUSTER_REPLICA_READY);
+	ck_assert_int_eq(node_join(VERSION), CLUSTER_OK);
+	ck_assert_uint_eq(map.shards[0].count, 1);
+	ck_assert_int_eq(node_join(VERSION - 1), CLUSTER_OLD_VERSION);
+}
+END_TEST
 
-	map_found(2);
-	ck_assert_int_eq(node_join(CLUSTER_VERSION_SHARDS), CLUSTER_OK);
-	ck_assert_uint_eq(map.shards[0].count, 2);
-	ck_assert_int_eq(step(CLUSTER_STEP_READY, CLUSTER_FIRST_GROUP, 0, 0), CLUSTER_UPGRADING);
-	ck_assert_int_eq(apply((struct cluster_command){ .type = CLUSTER_DRAIN, .node.id = 1 }), CLUSTER_UPGRADING);
+/* Nodes of release 0.2.0 apply the same commands, and must get the same map. */
+START_TEST(version_1_lists_joiners_until_the_first_step)
+{
+	map_found(VERSION);
+	map.placed = false;
+	for (unsigned count = 2; count <= CLUSTER_REPLICAS_MAX; count++) {
+		ck_assert_int_eq(node_join(VERSION), CLUSTER_OK);
+		ck_assert_uint_eq(map.root.count, count);
+		ck_assert_uint_eq(map.shards[0].replicas[count - 1].id, map.index);
+	}
+	ck_assert_int_eq(node_join(VERSION), CLUSTER_UPGRADING);
 	ck_assert_uint_eq(map_round_trip(), 1);
-	update.node = map.nodes[0];
-	update.node.version = CLUSTER_VERSION_SHARDS;
-	ck_assert_int_eq(apply(update), CLUSTER_OK);
 	ck_assert_int_eq(step(CLUSTER_STEP_READY, CLUSTER_FIRST_GROUP, 0, 0), CLUSTER_OK);
 	ck_assert_uint_eq(map_round_trip(), 2);
-	ck_assert_int_eq(node_join(2), CLUSTER_OLD_VERSION);
+	ck_assert_int_eq(node_join(VERSION), CLUSTER_OK);
+	ck_assert_uint_eq(map.root.count, CLUSTER_REPLICAS_MAX);
+}
+END_TEST
+
+START_TEST(reserved_command_is_refused)
+{
+	struct cluster_command command = { .type = CLUSTER_LEAVE };
+	struct keel_buffer data = { 0 };
+
+	ck_assert_int_eq(cluster_command_encode(&command, &data), 0);
+	ck_assert(cluster_command_decode(&command, data.data, data.len));
+	data.data[2] = 5;
+	ck_assert(!cluster_command_decode(&command, data.data, data.len));
+	keel_buffer_free(&data);
 }
 END_TEST
 
 /* Five nodes; shard 2 has buckets 0 to 99 on nodes 0, 1 and 2, shard 3 the rest on nodes 0, 1 and 3. */
 static void shards_make(void)
 {
-	map_found(CLUSTER_VERSION_SHARDS);
-	for (unsigned i = 0; i < NODES; i++) {
-		ck_assert(!i || (!node_join(CLUSTER_VERSION_SHARDS) && !step(CLUSTER_STEP_ADD, 1, i, 0)));
+	map_found(VERSION);
+	for (unsigned i = 1; i < NODES; i++) {
+		ck_assert(!node_join(VERSION) && !step(CLUSTER_STEP_ADD, 1, i, 0));
 		ck_assert(!step(CLUSTER_STEP_READY, 1, i, 0));
-		ck_assert(!i || i > 2 || !step(CLUSTER_STEP_ADD, 2, i, 0));
+		ck_assert(i > 2 || !step(CLUSTER_STEP_ADD, 2, i, 0));
 		ck_assert(i > 2 || !step(CLUSTER_STEP_READY, 2, i, 0));
 	}
 	ck_assert_int_eq(step(CLUSTER_STEP_SPLIT, 2, 0, 0), CLUSTER_BAD_STEP);
@@ -210,7 +236,9 @@ int main(void)
 
 	tcase_add_checked_fixture(tc, NULL, map_drop);
 	tcase_add_test(tc, version_1_implies_its_placement);
-	tcase_add_test(tc, placements_wait_for_the_last_old_node);
+	tcase_add_test(tc, new_map_is_placed);
+	tcase_add_test(tc, version_1_lists_joiners_until_the_first_step);
+	tcase_add_test(tc, reserved_command_is_refused);
 	tcase_add_test(tc, steps_keep_the_map_sound);
 	tcase_add_loop_test(tc, verdict_names_the_worst_trouble, 0, sizeof(verdicts) / sizeof(verdicts[0]));
 	suite_add_tcase(suite, tc);

@@ -89,13 +89,17 @@ START_TEST(joiner_takes_its_share_and_no_more)
 }
 END_TEST
 
-START_TEST(old_release_stops_the_planner)
+START_TEST(map_of_encoding_1_gets_placed)
 {
-	struct model *model = model_alloc(5, 0);
+	struct model *model = model_alloc(1, 0);
 
-	model->map.nodes[3].version = CLUSTER_VERSION_SHARDS - 1;
-	model_run(model, 20);
-	ck_assert(!model->map.placed);
+	model->map.placed = false;
+	for (unsigned i = 1; i < 5; i++)
+		model_join(model, "");
+	ck_assert_uint_eq(model->map.shards[0].count, 5);
+	model_settle(model, 200);
+	ck_assert(model->map.placed);
+	assert_even(model, 0);
 	model_free(model);
 }
 END_TEST
@@ -486,7 +490,7 @@ int main(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_loop_test(tc, new_cluster_balances, 1, 11);
 	tcase_add_test(tc, joiner_takes_its_share_and_no_more);
-	tcase_add_test(tc, old_release_stops_the_planner);
+	tcase_add_test(tc, map_of_encoding_1_gets_placed);
 	tcase_add_loop_test(tc, silent_node_is_replaced_and_returns, 3, 6);
 	tcase_add_test(tc, replicas_stay_without_a_destination);
 	tcase_add_test(tc, silent_majority_changes_nothing);
