@@ -15,6 +15,7 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define SCRATCH "cluster/backup" /* in the store's directory: another node's replica, while it is saved */
 #define SETTLE_MS 20000
@@ -144,7 +145,7 @@ static int copy_open(struct shards *shards, const struct choice *choice, struct 
 
 static void shard_put(struct backup_source *source)
 {
-	struct shards *shards = (struct shards *)(void *)source;
+	struct shards *shards = KEEL_CONTAINER_OF(source, struct shards, source);
 
 	if (shards->replica)
 		member_replica_put(shards->node->member, keel_take(shards->replica));
@@ -178,7 +179,7 @@ static int shard_open(struct shards *shards, uint16_t bucket, struct store **sto
 
 static int shard_get(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error)
 {
-	struct shards *shards = (struct shards *)(void *)source;
+	struct shards *shards = KEEL_CONTAINER_OF(source, struct shards, source);
 	int ret = bucket ? 0 : shards_settle(shards, error);
 
 	if (!ret)

@@ -11,6 +11,7 @@
 #include "porcupined/store/handover.h"
 #include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define QUESTION "\1replica" /* no key of a trace begins with a control character */
 #define STEP_MS 1000
@@ -116,12 +117,8 @@ static const char *numbers_parse(const char *text, uint64_t *numbers, size_t n)
 		return NULL;
 	text += strlen(QUESTION);
 	for (size_t i = 0; i < n; i++) {
-		char *end;
-
-		if (*text != ' ')
+		if (*text++ != ' ' || keel_number_read(&text, KEEL_HEX, UINT64_MAX, &numbers[i]))
 			return NULL;
-		numbers[i] = strtoull(text + 1, &end, 16);
-		text = end;
 	}
 	return text;
 }

@@ -183,7 +183,7 @@ static bool accept_arm(struct accept *accept, uint64_t us)
 
 static void accept_polled(struct mail_call *call)
 {
-	struct accept *accept = HANDOVER_OF(call, struct accept, poll);
+	struct accept *accept = KEEL_CONTAINER_OF(call, struct accept, poll.call);
 
 	accept->polling = false;
 	accept->poll_us += accept->poll_us / 4;
@@ -251,7 +251,7 @@ static void accept_timer_expired(evutil_socket_t fd, short what, void *arg)
 
 static void accept_posted(struct keel_post *post)
 {
-	struct accept *accept = HANDOVER_OF(post, struct accept, post);
+	struct accept *accept = KEEL_CONTAINER_OF(post, struct accept, post);
 
 	accept->timer = evtimer_new(accept->handover->base, accept_timer_expired, accept);
 	accept->handover->users += accept->timer != NULL;
@@ -282,7 +282,7 @@ static int accept_settle(struct accept *accept)
 
 static void accept_submitted(struct mail_call *call)
 {
-	struct accept *accept = HANDOVER_OF(call, struct accept, submit);
+	struct accept *accept = KEEL_CONTAINER_OF(call, struct accept, submit.call);
 	struct mail_call *outer = &accept->request->call;
 	int ret;
 

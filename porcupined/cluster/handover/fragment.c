@@ -92,7 +92,7 @@ static int fragment_advance(struct fragment *fragment, int error)
 
 static void fragment_opened(struct mail_call *call)
 {
-	struct fragment *fragment = HANDOVER_OF(call, struct fragment, read);
+	struct fragment *fragment = KEEL_CONTAINER_OF(call, struct fragment, read.call);
 	struct mail_call *outer = &fragment->request->call;
 	const int ret = fragment_advance(fragment, call->error);
 
@@ -121,7 +121,7 @@ static int fragment_take_data(struct fragment *fragment)
 
 static void fragment_got_data(struct mail_call *call)
 {
-	struct fragment *fragment = HANDOVER_OF(call, struct fragment, read);
+	struct fragment *fragment = KEEL_CONTAINER_OF(call, struct fragment, read.call);
 
 	mail_call_end_here(&fragment->request->call, fragment_take_data(fragment));
 }

@@ -13,7 +13,7 @@
 
 static struct handover *handover_of(struct mail *mail)
 {
-	return HANDOVER_OF(mail, struct handover, mail);
+	return KEEL_CONTAINER_OF(mail, struct handover, mail);
 }
 
 bool handover_post(struct handover *handover, struct keel_post *post)
@@ -116,13 +116,13 @@ static bool handover_has_node(struct mail *mail, const char *name)
 
 static void handover_stop_here(struct keel_post *post)
 {
-	struct handover *handover = HANDOVER_OF(post, struct handover, stop_post);
+	struct handover *handover = KEEL_CONTAINER_OF(post, struct handover, stop_post);
 
 	handover->stopped = true;
 	event_del(handover->tick);
 	accepts_stop(handover);
 	leaders_stop(handover);
-	sem_post(&handover->stop_done);
+	keel_completion_end(&handover->stop_done, 0);
 }
 
 /* The thread goes on, for the ends of pending calls. */
@@ -137,15 +137,15 @@ static void handover_stop(struct mail *mail)
 	pthread_mutex_unlock(&handover->lock);
 	if (!first)
 		return;
+	keel_completion_init(&handover->stop_done);
 	keel_post_send(handover->box, &handover->stop_post);
-	while (sem_wait(&handover->stop_done) && errno == EINTR)
-		;
+	keel_completion_wait(&handover->stop_done);
 	mail_stop(handover->router);
 }
 
 static void handover_end_here(struct keel_post *post)
 {
-	handover_put(HANDOVER_OF(post, struct handover, end_post));
+	handover_put(KEEL_CONTAINER_OF(post, struct handover, end_post));
 }
 
 static void handover_destroy(struct handover *handover)
@@ -155,7 +155,6 @@ static void handover_destroy(struct handover *handover)
 		event_free(handover->tick);
 	if (handover->base)
 		event_base_free(handover->base);
-	sem_destroy(&handover->stop_done);
 	pthread_mutex_destroy(&handover->lock);
 	free(handover);
 }
@@ -174,7 +173,7 @@ static void handover_free(struct mail *mail)
 
 static void queue_found(struct mail_call *call)
 {
-	struct handover *handover = HANDOVER_OF(call, struct handover, find);
+	struct handover *handover = KEEL_CONTAINER_OF(call, struct handover, find.call);
 
 	handover->finding = false;
 	handover->queue_known = !call->error;
@@ -202,7 +201,6 @@ static void *handover_main(void *arg)
 {
 	struct handover *handover = arg;
 
-	pthread_setname_np(pthread_self(), "handover");
 	event_base_dispatch(handover->base);
 	return NULL;
 }
@@ -218,7 +216,9 @@ static int handover_start_thread(struct handover *handover)
 	if (!handover->tick || event_add(handover->tick, &period))
 		return -ENOMEM;
 	ret = keel_post_box_new(handover->base, &handover->box);
-	return ret ? ret : -pthread_create(&handover->thread, NULL, handover_main, handover);
+	if (ret)
+		return ret;
+	return keel_thread_start(&handover->thread, "handover", handover_main, handover);
 }
 
 int handover_new(struct mail_host *host, struct mail *router, uint64_t message_size, struct mail **out)
@@ -249,7 +249,6 @@ int handover_new(struct mail_host *host, struct mail *router, uint64_t message_s
 	handover->backend.stop = handover_stop;
 	handover->backend.free = handover_free;
 	pthread_mutex_init(&handover->lock, NULL);
-	sem_init(&handover->stop_done, 0, 0);
 	ret = handover_start_thread(handover);
 	if (ret)
 		handover_destroy(handover);

@@ -21,7 +21,7 @@ void leader_put(struct leader *leader)
 
 static void leader_notify(struct store_watch *watch, enum store_event event, const struct store_message *message)
 {
-	struct leader *leader = HANDOVER_OF(watch, struct leader, watch);
+	struct leader *leader = KEEL_CONTAINER_OF(watch, struct leader, watch);
 	struct handover *handover = leader->handover;
 
 	if (event == STORE_ARRIVED && !atomic_exchange(&leader->arrived, true) &&
@@ -31,7 +31,7 @@ static void leader_notify(struct store_watch *watch, enum store_event event, con
 
 void leaders_wake(struct keel_post *post)
 {
-	struct handover *handover = HANDOVER_OF(post, struct handover, wake_post);
+	struct handover *handover = KEEL_CONTAINER_OF(post, struct handover, wake_post);
 
 	handover->woken = false;
 	for (struct leader *leader = handover->leaders; leader; leader = leader->next)

@@ -206,7 +206,7 @@ static void batch_settle(struct batch *batch)
 
 static void batch_submitted(struct mail_call *call)
 {
-	struct batch *batch = HANDOVER_OF(call, struct batch, submit);
+	struct batch *batch = KEEL_CONTAINER_OF(call, struct batch, submit.call);
 	struct leader *leader = batch->leader;
 
 	batch_settle(batch);
@@ -273,7 +273,7 @@ static void lanes_run(struct leader *leader)
 /* After a failure the entries stay in 'confirming', for the next run. */
 static void confirm_submitted(struct mail_call *call)
 {
-	struct leader *leader = HANDOVER_OF(call, struct leader, confirm);
+	struct leader *leader = KEEL_CONTAINER_OF(call, struct leader, confirm.call);
 
 	leader->confirm_pending = false;
 	if (!call->error)

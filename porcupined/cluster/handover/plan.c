@@ -4,11 +4,10 @@
 #include <errno.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 /* In the order of their entries. Copies are adjacent, so that a destination stores their body once. */
 enum course { COURSE_LOCAL, COURSE_COPY, COURSE_REFERENCE, COURSE_OWN, COURSES };
-
-static const char digits[] = "0123456789abcdef";
 
 int handover_label_append(struct keel_buffer *out, const struct handover_label *label)
 {
@@ -16,28 +15,24 @@ int handover_label_append(struct keel_buffer *out, const struct handover_label *
 						     (uint8_t)label->bucket,
 						     (uint8_t)(label->peer >> 8),
 						     (uint8_t)label->peer };
+	char text[HANDOVER_LABEL_LENGTH + 1];
 
 	memcpy(bytes, &label->account, sizeof(label->account));
-	for (size_t i = 0; i < sizeof(bytes); i++) {
-		keel_buffer_putc(out, (uint8_t)digits[bytes[i] >> 4]);
-		keel_buffer_putc(out, (uint8_t)digits[bytes[i] & 15]);
-	}
-	return out->failed;
+	keel_hex_encode(bytes, sizeof(bytes), text);
+	return keel_buffer_append(out, text, HANDOVER_LABEL_LENGTH);
 }
 
 bool handover_label_parse(struct handover_label *label, const char *text, size_t len)
 {
-	uint8_t bytes[HANDOVER_LABEL_LENGTH / 2] = { 0 };
+	uint8_t bytes[HANDOVER_LABEL_LENGTH / 2];
+	char canonical[HANDOVER_LABEL_LENGTH + 1];
 
-	if (len < HANDOVER_LABEL_LENGTH)
+	if (len < HANDOVER_LABEL_LENGTH || keel_hex_decode(text, sizeof(bytes), bytes))
 		return false;
-	for (size_t i = 0; i < HANDOVER_LABEL_LENGTH; i++) {
-		const char *digit = memchr(digits, text[i], sizeof(digits) - 1);
-
-		if (!digit)
-			return false;
-		bytes[i / 2] = (uint8_t)(bytes[i / 2] << 4 | (digit - digits));
-	}
+	/* A label has one spelling, in lower case. */
+	keel_hex_encode(bytes, sizeof(bytes), canonical);
+	if (memcmp(text, canonical, HANDOVER_LABEL_LENGTH) != 0)
+		return false;
 	memcpy(&label->account, bytes, sizeof(label->account));
 	label->bucket = (uint16_t)(bytes[16] << 8 | bytes[17]);
 	label->peer = (uint16_t)(bytes[18] << 8 | bytes[19]);

@@ -32,7 +32,7 @@ struct slice {
 
 static void release_submitted(struct mail_call *call)
 {
-	struct release *release = HANDOVER_OF(call, struct release, submit);
+	struct release *release = KEEL_CONTAINER_OF(call, struct release, submit.call);
 	struct leader *leader = release->leader;
 
 	if (!call->error && release->submit.account == &release->holds && leader->replica) {

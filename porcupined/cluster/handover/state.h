@@ -12,8 +12,8 @@
 #include "porcupined/cluster/handover/schedule.h"
 #include "porcupined/mail/backend.h"
 #include "porcupined/store/handover.h"
-
-#define HANDOVER_OF(at, type, member) ((type *)(void *)((char *)(at)-offsetof(type, member)))
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
 
 /* A pass over a shard's references, in search of those that no message has. */
 struct release_pass {
@@ -66,7 +66,7 @@ struct handover {
 	unsigned users; /* the owner, and each object that may have a call pending; the last one ends the thread */
 	struct keel_post wake_post, stop_post, end_post;
 	atomic_bool woken; /* wake_post is on its way */
-	sem_t stop_done;
+	struct keel_completion stop_done;
 
 	/* While there is one shard: the queue's account, for a node that had no replica at its start. */
 	struct mail_account find;

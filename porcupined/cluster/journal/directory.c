@@ -11,6 +11,9 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/journal/disk.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/number.h"
 
 #define NAME_DIGITS 10
 #define NAME_SUFFIX ".journal"
@@ -32,7 +35,7 @@ struct directory {
 
 static struct directory *directory_of(struct journal_disk *disk)
 {
-	return (struct directory *)disk;
+	return KEEL_CONTAINER_OF(disk, struct directory, disk);
 }
 
 static const char *segment_name(char name[NAME_SIZE], uint32_t segment)
@@ -44,12 +47,13 @@ static const char *segment_name(char name[NAME_SIZE], uint32_t segment)
 /* The number in a segment's file name; 0 for any other name. */
 static uint32_t segment_number(const char *name)
 {
-	unsigned long long number;
+	uint64_t number;
 
 	if (strspn(name, "0123456789") != NAME_DIGITS || strcmp(name + NAME_DIGITS, NAME_SUFFIX) != 0)
 		return 0;
-	number = strtoull(name, NULL, 10);
-	return number < UINT32_MAX ? (uint32_t)number : 0;
+	if (keel_number_read(&name, KEEL_DECIMAL, UINT32_MAX - 1, &number))
+		return 0;
+	return (uint32_t)number;
 }
 
 static void segment_file_close(struct segment_file *file)
@@ -70,19 +74,6 @@ static int segment_file_open(struct segment_file *file, int directory, uint32_t 
 	if (file->fd < 0)
 		return -errno;
 	file->segment = segment;
-	return 0;
-}
-
-static int file_write(int fd, off_t offset, const char *data, size_t len)
-{
-	for (size_t done = 0; done < len;) {
-		ssize_t n = pwrite(fd, data + done, len - done, offset + (off_t)done);
-
-		if (n > 0)
-			done += n;
-		else if (n == 0 || errno != EINTR)
-			return n ? -errno : -EIO;
-	}
 	return 0;
 }
 
@@ -139,7 +130,7 @@ static int directory_write(struct journal_disk *disk, uint32_t segment, uint32_t
 	struct directory *directory = directory_of(disk);
 	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
 
-	return err ? err : file_write(directory->writer.fd, offset, data, len);
+	return err ? err : keel_disk_pwrite(directory->writer.fd, data, len, offset);
 }
 
 static int directory_truncate(struct journal_disk *disk, uint32_t segment, uint32_t size)
@@ -167,7 +158,7 @@ static int directory_create(struct journal_disk *disk, uint32_t segment, const v
 
 	if (fd < 0)
 		return -errno;
-	err = file_write(fd, 0, data, len);
+	err = keel_disk_pwrite(fd, data, len, 0);
 	if (!err && (fsync(fd) || renameat(at, NAME_TEMPORARY, at, segment_name(name, segment))))
 		err = -errno;
 	close(fd);
@@ -222,10 +213,11 @@ int journal_directory_open(struct journal_disk **disk, const char *path)
 
 void journal_directory_close(struct journal_disk *disk)
 {
-	struct directory *directory = directory_of(disk);
+	struct directory *directory;
 
-	if (!directory)
+	if (!disk)
 		return;
+	directory = directory_of(disk);
 	segment_file_close(&directory->reader);
 	segment_file_close(&directory->writer);
 	if (directory->fd >= 0)

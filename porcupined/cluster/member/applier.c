@@ -10,7 +10,7 @@
 
 static void applier_woken(struct keel_post *post)
 {
-	struct member_store *store = CONTAINER_OF(post, struct member_store, applier.wake);
+	struct member_store *store = KEEL_CONTAINER_OF(post, struct member_store, applier.wake);
 	int error;
 
 	store->applier.waking = false;
@@ -121,12 +121,12 @@ int member_mail_apply(void *context, uint64_t index, const void *command, size_t
 	index += store->base;
 	if (index <= store->applier.skip) {
 		if (own)
-			member_request_end(CONTAINER_OF(own, struct member_request, request), -ETIMEDOUT);
+			member_request_end(KEEL_CONTAINER_OF(own, struct member_request, request), -ETIMEDOUT);
 		return 0;
 	}
 	if (!applier_admit(&store->applier))
 		return -EAGAIN;
-	request = own ? CONTAINER_OF(own, struct member_request, request) : calloc(1, sizeof(*request));
+	request = own ? KEEL_CONTAINER_OF(own, struct member_request, request) : calloc(1, sizeof(*request));
 	if (!request)
 		return -ENOMEM;
 	request->store = store;
@@ -151,7 +151,7 @@ int member_mail_apply(void *context, uint64_t index, const void *command, size_t
 
 void member_mail_end(void *context, struct shard_request *own, int error)
 {
-	struct member_request *request = CONTAINER_OF(own, struct member_request, request);
+	struct member_request *request = KEEL_CONTAINER_OF(own, struct member_request, request);
 	const struct member_group *group = context;
 
 	request->applied = true;
@@ -167,14 +167,14 @@ void member_mail_end(void *context, struct shard_request *own, int error)
 int member_applier_drain(struct member_store *store)
 {
 	struct member_request *marker = calloc(1, sizeof(*marker));
-	struct member_waiter waiter;
+	struct keel_completion completion;
 
 	if (!marker)
 		return -ENOMEM;
-	marker->call = member_waiter_init(&waiter);
+	marker->call = member_completion_call(&completion);
 	marker->applied = true;
 	applier_enqueue(store, marker);
-	return member_waiter_wait(&waiter);
+	return keel_completion_wait(&completion);
 }
 
 /* ---- the store's and the mail backend's view ---- */
@@ -182,7 +182,7 @@ int member_applier_drain(struct member_store *store)
 static void command_propose(struct store_proposer *proposer, struct keel_buffer *command, unsigned flags,
 			    const struct store_command_call *call)
 {
-	struct member_store *store = CONTAINER_OF(proposer, struct member_store, proposer);
+	struct member_store *store = KEEL_CONTAINER_OF(proposer, struct member_store, proposer);
 	const int err = store_command_version(command->data, command->len) > store->member->version
 				? -EOPNOTSUPP
 				: keel_buffer_putc(command, (uint8_t)flags);
@@ -197,14 +197,14 @@ static void command_propose(struct store_proposer *proposer, struct keel_buffer 
 
 static void cluster_barrier(struct mail_cluster *cluster, mail_cluster_done_fn done, void *arg)
 {
-	struct member_store *store = CONTAINER_OF(cluster, struct member_store, cluster);
+	struct member_store *store = KEEL_CONTAINER_OF(cluster, struct member_store, cluster);
 
 	member_submit(store->member, store, NULL, &(struct store_command_call){ .done = done, .arg = arg });
 }
 
 static uint64_t cluster_directory_version(struct mail_cluster *cluster)
 {
-	const struct member_applier *applier = &CONTAINER_OF(cluster, struct member_store, cluster)->applier;
+	const struct member_applier *applier = &KEEL_CONTAINER_OF(cluster, struct member_store, cluster)->applier;
 
 	/* In this order: the version is raised before the lease that covers it. */
 	return member_clock() < applier->lease_end ? applier->directory_version + 1 : 0;

@@ -56,7 +56,7 @@ static void checkpoint_retain(struct member_group *group, struct shard_checkpoin
 
 static void checkpoint_run(struct member_task *task)
 {
-	struct checkpoint_task *work = CONTAINER_OF(task, struct checkpoint_task, task);
+	struct checkpoint_task *work = KEEL_CONTAINER_OF(task, struct checkpoint_task, task);
 	struct member_store *store = work->group->store;
 
 	work->error = member_applier_drain(store);
@@ -68,7 +68,7 @@ static void checkpoint_run(struct member_task *task)
 
 static void checkpoint_done(struct member_task *task)
 {
-	KEEL_AUTO_FREE struct checkpoint_task *work = CONTAINER_OF(task, struct checkpoint_task, task);
+	KEEL_AUTO_FREE struct checkpoint_task *work = KEEL_CONTAINER_OF(task, struct checkpoint_task, task);
 	struct member_group *group = work->group;
 
 	group->checkpointing = false;
@@ -91,7 +91,7 @@ static void checkpoint_start(struct member_group *group, uint64_t index)
 	*work = (struct checkpoint_task){ { .run = checkpoint_run, .done = checkpoint_done },
 					  group,
 					  { .index = index } };
-	group->checkpointing = member_task_start(group->member, &work->task);
+	group->checkpointing = member_task_start(group->member, &work->task, "checkpoint");
 	if (!group->checkpointing) {
 		free(work);
 		return;

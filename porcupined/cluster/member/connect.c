@@ -84,7 +84,7 @@ const char *member_peer_address(const struct member_peer *peer)
 
 static void dial_run(struct member_task *task)
 {
-	struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	const char *own = task->member->options.address;
 
@@ -98,7 +98,7 @@ static void dial_run(struct member_task *task)
 static void dial_done(struct member_task *task)
 {
 	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
-	KEEL_AUTO_FREE struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	KEEL_AUTO_FREE struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 	struct member *member = task->member;
 	struct member_peer *peer = member->stopping ? NULL : member_peer_find(member, work->id);
 
@@ -127,7 +127,7 @@ void member_dial(struct member_peer *peer)
 	*work = (struct connection_task){ { .run = dial_run, .done = dial_done }, .id = peer->id };
 	snprintf(work->address, sizeof(work->address), "%s", member_peer_address(peer));
 	peer_stream_init(&work->stream, peer->member->cancel, HANDSHAKE_MS / 2);
-	peer->dialing = member_task_start(peer->member, &work->task);
+	peer->dialing = member_task_start(peer->member, &work->task, "peer-dial");
 	if (!peer->dialing)
 		free(work);
 }
@@ -170,7 +170,7 @@ static int accept_serve(struct connection_task *work)
 
 static void accept_run(struct member_task *task)
 {
-	struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 
 	work->error = accept_serve(work);
 	if (!work->error || work->error == -ECANCELED)
@@ -181,7 +181,7 @@ static void accept_run(struct member_task *task)
 
 static void accept_done(struct member_task *task)
 {
-	KEEL_AUTO_FREE struct connection_task *work = CONTAINER_OF(task, struct connection_task, task);
+	KEEL_AUTO_FREE struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 	struct member *member = task->member;
 	const bool linked = !work->error && !member->stopping && work->stream.service == PEER_SERVICE_LINK;
 	struct member_peer *peer = linked ? member_peer_find(member, work->id) : NULL;
@@ -228,7 +228,7 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 						  .fd = fd,
 						  .source = source };
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
-		if (member_task_start(member, &work->task)) {
+		if (member_task_start(member, &work->task, "peer-accept")) {
 			LIST_INSERT_HEAD(&member->accepted, work, link);
 			return;
 		}

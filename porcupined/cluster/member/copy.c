@@ -187,6 +187,8 @@ int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_
 	struct offer_call call = { .peer = peer };
 	int err = number_receive(stream, &call.id);
 
+	/* The thread that has accepted the connection stays with the copy, possibly for hours. */
+	pthread_setname_np(pthread_self(), "copy-send");
 	call.plain = (call.id & COPY_PLAIN) != 0;
 	call.id &= ~COPY_PLAIN;
 	stream->timeout_ms = COPY_TIMEOUT_MS;
@@ -252,7 +254,7 @@ static int map_receive(struct fetch_task *work, struct keel_buffer *frame)
 
 static void fetch_run(struct member_task *task)
 {
-	struct fetch_task *work = CONTAINER_OF(task, struct fetch_task, task);
+	struct fetch_task *work = KEEL_CONTAINER_OF(task, struct fetch_task, task);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	int err = member_connect(task->member, &work->stream, work->leader, work->address, PEER_SERVICE_COPY);
 
@@ -272,7 +274,7 @@ static void fetch_run(struct member_task *task)
 static void fetch_done(struct member_task *task)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
-	KEEL_AUTO_FREE struct fetch_task *work = CONTAINER_OF(task, struct fetch_task, task);
+	KEEL_AUTO_FREE struct fetch_task *work = KEEL_CONTAINER_OF(task, struct fetch_task, task);
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = work->map;
 	struct member_group *group = work->group;
 	struct member *member = task->member;
@@ -320,7 +322,7 @@ void member_fetch_start(struct member_group *group)
 		snprintf(work->address, sizeof(work->address), "%s", member_peer_address(peer));
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
 		group->fetched = 0;
-		if (member_task_start(member, &work->task)) {
+		if (member_task_start(member, &work->task, "copy-fetch")) {
 			group->tasks++;
 			return;
 		}

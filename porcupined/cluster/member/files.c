@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fcntl.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <openssl/rand.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/disk.h"
 
 #define FILE_MAX PEER_BODY_MAX
 
@@ -50,45 +50,25 @@ bool member_file_exists(const char *store, const char *directory, const char *na
 	return !access(member_path(path, store, directory, name), F_OK) || errno == EIO || errno == ENOMEM;
 }
 
-int member_directory_sync(const char *path)
-{
-	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	return fd < 0 || fsync(fd) ? -errno : 0;
-}
-
 int member_file_write(const char *store, const char *directory, const char *name, const void *data, size_t len)
 {
-	char temporary[PATH_MAX], path[PATH_MAX], partial[64];
-	KEEL_AUTO_CLOSE int fd = -1;
-	ssize_t written;
+	char path[PATH_MAX];
+	KEEL_AUTO_CLOSE int fd = open(member_path(path, store, directory, ""), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	snprintf(partial, sizeof(partial), "%s.tmp", name);
-	fd = open(member_path(temporary, store, directory, partial), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	written = fd < 0 ? -1 : write(fd, data, len);
-	if (written >= 0 && (size_t)written < len)
-		return -ENOSPC;
-	if (written < 0 || fsync(fd) || rename(temporary, member_path(path, store, directory, name)))
+	if (fd < 0)
 		return -errno;
-	return member_directory_sync(member_path(path, store, directory, ""));
+	return keel_disk_replace_in(fd, name, data, len);
 }
 
 int member_file_read(const char *store, const char *name, struct keel_buffer *out)
 {
 	char path[PATH_MAX];
-	KEEL_AUTO_CLOSE int fd = open(member_path(path, store, MEMBER_DIRECTORY, name), O_RDONLY | O_CLOEXEC);
-	ssize_t len;
+	int err;
 
-	if (fd < 0)
-		return -errno;
 	keel_buffer_clear(out);
-	if (keel_buffer_reserve(out, FILE_MAX))
-		return -ENOMEM;
-	len = read(fd, out->data, FILE_MAX);
-	if (len < 0)
-		return -errno;
-	out->len = (size_t)len;
-	return 0;
+	out->limit = FILE_MAX;
+	err = keel_disk_read(AT_FDCWD, member_path(path, store, MEMBER_DIRECTORY, name), out);
+	return err == -EMSGSIZE ? -EBADMSG : err;
 }
 
 int member_directory_rename(const char *store, const char *from, const char *to)
@@ -97,22 +77,17 @@ int member_directory_rename(const char *store, const char *from, const char *to)
 
 	if (rename(member_path(old_path, store, from, ""), member_path(new_path, store, to, "")))
 		return -errno;
-	return member_directory_sync(store);
-}
-
-static int entry_remove(const char *path, const struct stat *st, int type, struct FTW *walk)
-{
-	return remove(path) ? errno : 0;
+	return keel_disk_sync_directory(AT_FDCWD, store);
 }
 
 int member_directory_remove(const char *store, const char *directory)
 {
 	char path[PATH_MAX];
-	const int err = nftw(member_path(path, store, directory, ""), entry_remove, 4, FTW_DEPTH | FTW_PHYS);
+	const int err = keel_disk_remove(member_path(path, store, directory, ""));
 
-	if (err < 0)
-		return errno == ENOENT ? 0 : -errno;
-	return err ? -err : member_directory_sync(store);
+	if (err)
+		return err;
+	return keel_disk_sync_directory(AT_FDCWD, store);
 }
 
 int member_map_save(const char *store, const char *directory, const struct cluster_map *map)

@@ -28,9 +28,6 @@ struct member_paths {
 };
 
 void member_paths_init(struct member_paths *paths, const char *store, uint64_t group);
-/* Makes the entries of a directory durable. */
-int member_directory_sync(const char *path);
-
 /* Returns 'path'; 'name' may be "". A path that is too long becomes "", which no call accepts. */
 const char *member_path(char path[PATH_MAX], const char *store, const char *directory, const char *name);
 bool member_file_exists(const char *store, const char *directory, const char *name);

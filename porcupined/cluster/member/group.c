@@ -222,7 +222,7 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 
 static struct store_task *store_task_of(struct member_task *task)
 {
-	return CONTAINER_OF(task, struct store_task, task);
+	return KEEL_CONTAINER_OF(task, struct store_task, task);
 }
 
 static void open_run(struct member_task *task)
@@ -292,7 +292,7 @@ static void erase_done(struct member_task *task)
 }
 
 /* If the task cannot start, the next tick tries again. */
-static bool store_task_start(struct member_group *group, void (*run)(struct member_task *task),
+static bool store_task_start(struct member_group *group, const char *thread_name, void (*run)(struct member_task *task),
 			     void (*done)(struct member_task *task))
 {
 	struct member *member = group->member;
@@ -305,7 +305,7 @@ static bool store_task_start(struct member_group *group, void (*run)(struct memb
 				     .store = group->store,
 				     .index = shard_snapshot_index(member->journal.journal, group->id) };
 	group_set_store(group, NULL);
-	if (member_task_start(member, &work->task)) {
+	if (member_task_start(member, &work->task, thread_name)) {
 		group->phase = GROUP_BUSY;
 		return true;
 	}
@@ -347,14 +347,14 @@ void member_group_advance(struct member_group *group)
 	if (group->phase == GROUP_CLOSING && !group->tasks && !group->store)
 		group->phase = GROUP_CLOSED;
 	if (group->phase == GROUP_CLOSING && !group->tasks && !group->store->refs)
-		store_task_start(group, close_run, close_done);
+		store_task_start(group, "shard-close", close_run, close_done);
 	if (group->phase == GROUP_CLOSED && !listed)
-		store_task_start(group, erase_run, erase_done);
+		store_task_start(group, "shard-erase", erase_run, erase_done);
 	else if (group->phase == GROUP_CLOSED &&
 		 (group->id == CLUSTER_ROOT_GROUP || !shard_snapshot_index(journal, group->id)))
 		group->phase = GROUP_STARTING;
 	else if (group->phase == GROUP_CLOSED && durable)
-		store_task_start(group, open_run, open_done);
+		store_task_start(group, "shard-open", open_run, open_done);
 	if (group->phase == GROUP_STARTING && durable && member_group_start(group, &error))
 		member_fail(member, "%s", error.len ? keel_buffer_text(&error) : "cannot start a replica");
 }

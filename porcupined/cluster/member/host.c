@@ -9,7 +9,7 @@
 
 static struct member *member_of(struct mail_host *host)
 {
-	return CONTAINER_OF(host, struct member, host);
+	return KEEL_CONTAINER_OF(host, struct member, host);
 }
 
 struct mail_host *member_host(struct member *member)
@@ -45,7 +45,7 @@ struct mail_replica *member_replica_get(struct member *member, uint16_t bucket)
 void member_replica_put(struct member *member, struct mail_replica *replica)
 {
 	if (replica)
-		CONTAINER_OF(replica, struct member_store, replica)->refs--;
+		KEEL_CONTAINER_OF(replica, struct member_store, replica)->refs--;
 }
 
 /* 0 is best; ROUTE_RANKS is no candidate. */

@@ -6,6 +6,7 @@
 #include <openssl/rand.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/number.h"
 
 #define TOKEN_PREFIX "pcl1-"
 #define TOKEN_PIN_SIZE 16
@@ -23,12 +24,11 @@ _Static_assert(sizeof(TOKEN_PREFIX) + 2 * sizeof(struct token) <= MEMBER_TOKEN_S
 static bool token_parse(struct token *token, const char *text)
 {
 	char digits[2 * sizeof(*token) + 1];
-	size_t len = 0;
 	int end = 0;
 
-	return sscanf(text, " " TOKEN_PREFIX "%64[0-9a-fA-F] %n", digits, &end) == 1 && !text[end] &&
-	       OPENSSL_hexstr2buf_ex((unsigned char *)token, sizeof(*token), &len, digits, '\0') &&
-	       len == sizeof(*token);
+	if (sscanf(text, " " TOKEN_PREFIX "%64[0-9a-fA-F] %n", digits, &end) != 1 || text[end])
+		return false;
+	return !keel_hex_decode(digits, sizeof(*token), token);
 }
 
 static bool secret_digest(const uint8_t secret[TOKEN_SECRET_SIZE], uint8_t digest[CLUSTER_DIGEST_SIZE])
@@ -50,8 +50,7 @@ int member_token_create(struct member *member, uint64_t expires, char text[MEMBE
 		return -ENOMEM;
 	memcpy(token.pin, pin, sizeof(token.pin));
 	text += snprintf(text, MEMBER_TOKEN_SIZE, TOKEN_PREFIX);
-	for (size_t i = 0; i < sizeof(token); i++)
-		snprintf(text + 2 * i, 3, "%02x", ((const uint8_t *)&token)[i]);
+	keel_hex_encode(&token, sizeof(token), text);
 	return member_root_explain(member_root_submit(member, &command), "create a token", error);
 }
 

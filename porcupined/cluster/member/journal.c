@@ -4,7 +4,7 @@
 
 static void journal_written(struct keel_post *post)
 {
-	struct member *member = CONTAINER_OF(post, struct member, journal.written);
+	struct member *member = KEEL_CONTAINER_OF(post, struct member, journal.written);
 	struct member_journal *writer = &member->journal;
 
 	writer->writing = false;
@@ -22,7 +22,6 @@ static void *journal_main(void *arg)
 	struct member *member = arg;
 	struct member_journal *writer = &member->journal;
 
-	pthread_setname_np(pthread_self(), "journal");
 	for (;;) {
 		while (sem_wait(&writer->wake) && errno == EINTR)
 			;
@@ -40,9 +39,9 @@ int member_journal_start(struct member *member)
 
 	writer->written.run = journal_written;
 	sem_init(&writer->wake, 0, 0);
-	err = pthread_create(&writer->thread, NULL, journal_main, member);
+	err = keel_thread_start(&writer->thread, "journal", journal_main, member);
 	writer->started = !err;
-	return -err;
+	return err;
 }
 
 void member_journal_flush(struct member *member)

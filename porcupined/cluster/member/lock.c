@@ -42,7 +42,7 @@ static void lock_review(struct member_lock *lock)
 
 static void lock_start(struct keel_post *post)
 {
-	struct member_lock *lock = CONTAINER_OF(post, struct member_lock, post);
+	struct member_lock *lock = KEEL_CONTAINER_OF(post, struct member_lock, post);
 	struct member *member = lock->member;
 	const struct cluster_shard *placement = member_placement(member, lock->group);
 	uint8_t body[sizeof(uint64_t) + sizeof(lock->account)];
@@ -65,7 +65,7 @@ static void lock_start(struct keel_post *post)
 
 void member_lock_ask(struct mail_cluster *cluster, const struct store_id *account, mail_cluster_done_fn done, void *arg)
 {
-	const struct member_store *store = CONTAINER_OF(cluster, struct member_store, cluster);
+	const struct member_store *store = KEEL_CONTAINER_OF(cluster, struct member_store, cluster);
 	struct member_lock *lock = malloc(sizeof(*lock));
 
 	if (lock)

@@ -8,20 +8,6 @@
 #define DRAIN_MS 2000
 #define RENEWAL_CHECK_MS 3600000
 
-/* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
-uint64_t member_clock_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
-uint64_t member_clock(void)
-{
-	return member_clock_us() / 1000;
-}
-
 void member_fail(struct member *member, const char *format, ...)
 {
 	va_list arguments;
@@ -154,7 +140,6 @@ static void *member_main(void *arg)
 {
 	struct member *member = arg;
 
-	pthread_setname_np(pthread_self(), "cluster");
 	for (;;) {
 		/* The last round sends the last replies. */
 		const bool last = member->drain_end &&
@@ -212,7 +197,7 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 		err = member_journal_start(member);
 	}
 	if (!err)
-		err = -pthread_create(&member->thread, NULL, member_main, member);
+		err = keel_thread_start(&member->thread, "cluster", member_main, member);
 	member->started = !err;
 	return err;
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/endpoint.h"
 
 #define REJOIN "; remove this node from the cluster, empty its store.path and join again"
@@ -141,7 +142,7 @@ static int shards_prepare(struct member *member, struct keel_buffer *error)
 	if (!member->store_config.split_path)
 		return -ENOMEM;
 	if (!mkdir(path, 0700))
-		err = member_directory_sync(member_path(path, member->options.path, MEMBER_DIRECTORY, ""));
+		err = keel_disk_sync_directory(AT_FDCWD, member_path(path, member->options.path, MEMBER_DIRECTORY, ""));
 	else if (errno != EEXIST)
 		err = -errno;
 	/* A node that has joined still has the store of a lone node. */

@@ -15,8 +15,7 @@ struct member_query {
 	uint64_t number, deadline;
 	struct member_answers *answers;
 	bool sent;
-	struct member_waiter waiter;
-	struct store_command_call end;
+	struct keel_completion completion;
 };
 
 struct answer_task {
@@ -44,14 +43,14 @@ void member_queries_review(struct member *member)
 		if (waits && member->now < query->deadline && !member->stopping)
 			continue;
 		LIST_REMOVE(query, link);
-		query->end.done(query->end.arg, 0);
+		keel_completion_end(&query->completion, 0);
 	}
 }
 
 static void query_start(struct keel_post *post)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
-	struct member_query *query = CONTAINER_OF(post, struct member_query, post);
+	struct member_query *query = KEEL_CONTAINER_OF(post, struct member_query, post);
 	struct member *member = query->member;
 
 	query->number = ++member->query_number;
@@ -74,10 +73,7 @@ static void query_start(struct keel_post *post)
 static int query_run(struct member_query *query)
 {
 	query->post.run = query_start;
-	query->end = member_waiter_init(&query->waiter);
-	if (!member_post(query->member, &query->post))
-		query->end.done(query->end.arg, -ECANCELED);
-	return member_waiter_wait(&query->waiter);
+	return member_post_wait(query->member, &query->post, &query->completion) ? 0 : -ECANCELED;
 }
 
 int member_ask(struct member *member, uint64_t node, enum peer_type type, const void *question, size_t len,
@@ -147,7 +143,7 @@ static void answer_receive(struct member_peer *peer, const struct peer_frame *fr
 
 static void answer_run(struct member_task *at)
 {
-	struct answer_task *task = CONTAINER_OF(at, struct answer_task, task);
+	struct answer_task *task = KEEL_CONTAINER_OF(at, struct answer_task, task);
 	const struct member_options *options = &at->member->options;
 
 	if (task->type == PEER_ROOT)
@@ -161,7 +157,7 @@ static void answer_run(struct member_task *at)
 
 static void answer_send(struct member_task *at)
 {
-	struct answer_task *task = CONTAINER_OF(at, struct answer_task, task);
+	struct answer_task *task = KEEL_CONTAINER_OF(at, struct answer_task, task);
 	struct member_peer *peer = member_peer_find(at->member, task->peer);
 
 	at->member->answering--;
@@ -186,7 +182,7 @@ static void question_receive(struct member_peer *peer, const struct peer_frame *
 	keel_buffer_init(&task->answer, REPLICA_COMMAND_MAX);
 	if (keel_buffer_append(&task->answer, frame->body, sizeof(uint64_t)) ||
 	    keel_buffer_append(&task->question, frame->body, frame->len) ||
-	    peer->member->answering > ANSWER_TASKS_MAX || !member_task_start(peer->member, &task->task))
+	    peer->member->answering > ANSWER_TASKS_MAX || !member_task_start(peer->member, &task->task, "peer-answer"))
 		answer_send(&task->task);
 }
 

@@ -169,15 +169,15 @@ static void survivor_check(struct member *member, void *obstacle)
 static bool barrier_succeeds(struct member *member)
 {
 	struct mail_replica *replica = member_replica_get(member, 0);
-	struct member_waiter waiter;
+	struct keel_completion completion;
 	struct store_command_call call;
 	int err;
 
 	if (!replica)
 		return false;
-	call = member_waiter_init(&waiter);
-	member_submit(member, CONTAINER_OF(replica, struct member_store, replica), NULL, &call);
-	err = member_waiter_wait(&waiter);
+	call = member_completion_call(&completion);
+	member_submit(member, KEEL_CONTAINER_OF(replica, struct member_store, replica), NULL, &call);
+	err = keel_completion_wait(&completion);
 	member_replica_put(member, replica);
 	return !err;
 }

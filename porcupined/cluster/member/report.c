@@ -47,12 +47,9 @@ static void disk_measure(struct member *member)
 
 static void cpu_measure(struct member *member, uint64_t elapsed_ms)
 {
-	struct timespec used;
+	const uint64_t cpu_us = keel_clock_us(CLOCK_PROCESS_CPUTIME_ID);
 	cpu_set_t cpus;
-	uint64_t cpu_us;
 
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
-	cpu_us = (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
 	if (member->cpu_us && !sched_getaffinity(0, sizeof(cpus), &cpus))
 		member->report.busy = average_add(member->report.busy,
 						  (cpu_us - member->cpu_us) / elapsed_ms / (unsigned)CPU_COUNT(&cpus));

@@ -137,7 +137,7 @@ int member_root_apply(void *context, uint64_t index, const void *data, size_t le
 
 void member_root_end(void *group, struct shard_request *own, int error)
 {
-	member_request_end(CONTAINER_OF(own, struct member_request, request), error);
+	member_request_end(KEEL_CONTAINER_OF(own, struct member_request, request), error);
 }
 
 static void root_submit(struct member *member, const struct cluster_command *command,
@@ -155,13 +155,13 @@ static void root_submit(struct member *member, const struct cluster_command *com
 
 static int local_submit(struct member *member, const struct cluster_command *command)
 {
-	struct member_waiter waiter;
-	const struct store_command_call call = member_waiter_init(&waiter);
+	struct keel_completion completion;
+	const struct store_command_call call = member_completion_call(&completion);
 	int result;
 
 	member->root_waiters++;
 	root_submit(member, command, &call);
-	result = member_waiter_wait(&waiter);
+	result = keel_completion_wait(&completion);
 	member->root_waiters--;
 	return result;
 }
@@ -292,13 +292,13 @@ struct update_task {
 
 static void update_run(struct member_task *task)
 {
-	member_root_submit(task->member, &CONTAINER_OF(task, struct update_task, task)->command);
+	member_root_submit(task->member, &KEEL_CONTAINER_OF(task, struct update_task, task)->command);
 }
 
 static void update_done(struct member_task *task)
 {
 	task->member->update_time = task->member->now + SLOW_TICK_MS;
-	free(CONTAINER_OF(task, struct update_task, task));
+	free(KEEL_CONTAINER_OF(task, struct update_task, task));
 }
 
 static void self_update(struct member *member)
@@ -317,7 +317,7 @@ static void self_update(struct member *member)
 		return;
 	*work = (struct update_task){ { .run = update_run, .done = update_done },
 				      { .type = CLUSTER_UPDATE, .node = self } };
-	if (member_task_start(member, &work->task))
+	if (member_task_start(member, &work->task, "map-update"))
 		member->update_time = UINT64_MAX;
 	else
 		free(work);

@@ -9,6 +9,7 @@
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/number.h"
 
 struct split_note {
 	uint64_t parent, at;
@@ -105,12 +106,13 @@ void member_splits_adopt(struct member *member, bool starting)
 
 	member->splits_due = false;
 	for (const struct dirent *entry; directory && !err && (entry = readdir(directory));) {
-		char *end;
-		const uint64_t id = strtoull(entry->d_name, &end, 16);
+		const char *suffix = entry->d_name;
+		uint64_t id = 0;
 
-		if (!strcmp(end, ".new") && id > CLUSTER_FIRST_GROUP)
+		keel_number_read(&suffix, KEEL_HEX, UINT64_MAX, &id);
+		if (!strcmp(suffix, ".new") && id > CLUSTER_FIRST_GROUP)
 			err = split_adopt(member, id);
-		else if (starting && !strcmp(end, ".tmp"))
+		else if (starting && !strcmp(suffix, ".tmp"))
 			err = member_directory_remove(member->store_config.split_path, entry->d_name);
 	}
 	if (directory)

@@ -11,10 +11,11 @@
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/cluster/transport/link.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/post.h"
-
-#define CONTAINER_OF(at, type, field) ((type *)(void *)((char *)(at)-offsetof(type, field)))
+#include "tools/lib/keel/thread.h"
 
 #define TICK_MS 100
 #define SLOW_TICK_MS 500
@@ -130,9 +131,18 @@ struct member {
 	char error[REPLICA_ERROR_SIZE]; /* the local error that stopped the replicas */
 };
 
+/* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
+static inline uint64_t member_clock_us(void)
+{
+	return keel_clock_us(CLOCK_BOOTTIME);
+}
+
+static inline uint64_t member_clock(void)
+{
+	return keel_clock_ms(CLOCK_BOOTTIME);
+}
+
 /* member.c */
-uint64_t member_clock(void);
-uint64_t member_clock_us(void);
 /* Stops the replicas, at the end of the current round. */
 void member_fail(struct member *member, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -181,12 +191,14 @@ void member_split_propose(struct member_group *group, const struct cluster_shard
 /* Makes groups of the stores that splits have created. At the start it also removes unfinished ones. */
 void member_splits_adopt(struct member *member, bool starting);
 
-/* task.c. The first two are for other threads, and return false after member_halt(). */
+/* task.c. The first three are for other threads, and return false after member_halt(). */
 bool member_post(struct member *member, struct keel_post *post);
+/* The same, and waits until the post's handler has ended the completion. */
+bool member_post_wait(struct member *member, struct keel_post *post, struct keel_completion *completion);
 /* Runs a function on the member's thread and waits for it. */
 bool member_call(struct member *member, void (*function)(struct member *member, void *arg), void *arg);
 /* Returns false, without a callback, if the member is stopping or has no thread to spare. */
-bool member_task_start(struct member *member, struct member_task *task);
+bool member_task_start(struct member *member, struct member_task *task, const char *thread_name);
 /*
  * Any thread. 'store' selects the shard; NULL is the root group. done() gets the result of the machine, or an error of
  * the shard. Takes over the command, if there is one.
@@ -196,14 +208,8 @@ void member_submit(struct member *member, struct member_store *store, struct kee
 /* Reports a request's result and frees it. */
 void member_request_end(struct member_request *request, int error);
 
-struct member_waiter {
-	sem_t ended;
-	int error;
-};
-
-/* A call whose done() wakes member_waiter_wait(), which returns its error. */
-struct store_command_call member_waiter_init(struct member_waiter *waiter);
-int member_waiter_wait(struct member_waiter *waiter);
+/* Initializes the completion, and returns a call whose done() ends it. */
+struct store_command_call member_completion_call(struct keel_completion *completion);
 
 /* journal.c */
 int member_journal_start(struct member *member);

@@ -6,9 +6,18 @@
 
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/store/snapshot.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/number.h"
 
 /* A shard that is split off continues its parent's command indexes, and has a higher group id. */
 #define GROUP_INDEX_BITS 40
+
+static bool index_matches(const char *text, uint64_t index)
+{
+	uint64_t stored;
+
+	return !keel_number_read(&text, KEEL_DECIMAL, UINT64_MAX, &stored) && stored == index;
+}
 
 /* A copy that the journal has adopted replaces the store. Any other is left from an interrupted transfer. */
 static int incoming_settle(const char *top, const struct member_paths *paths, uint64_t index, struct keel_buffer *error)
@@ -19,7 +28,7 @@ static int incoming_settle(const char *top, const struct member_paths *paths, ui
 	if (access(paths->incoming, F_OK) && errno == ENOENT)
 		return 0;
 	err = member_file_read(top, paths->index, &text);
-	if (!err && text.len && strtoull(keel_buffer_text(&text), NULL, 10) == index)
+	if (!err && text.len && index_matches(keel_buffer_text(&text), index))
 		return store_snapshot_adopt(paths->store, paths->incoming, error);
 	if (!err || err == -ENOENT)
 		err = store_snapshot_discard(paths->incoming);
@@ -34,7 +43,7 @@ static int split_settle(const char *shards, const struct member_paths *paths, st
 
 	if (!access(paths->store, F_OK) || errno != ENOENT)
 		return 0;
-	err = rename(paths->split, paths->store) ? -errno : member_directory_sync(shards);
+	err = rename(paths->split, paths->store) ? -errno : keel_disk_sync_directory(AT_FDCWD, shards);
 	if (err)
 		keel_buffer_printf(error, "cannot rename %s: %s", paths->split, strerror(-err));
 	return err;
@@ -42,7 +51,7 @@ static int split_settle(const char *shards, const struct member_paths *paths, st
 
 static int cluster_writable(struct mail_cluster *cluster)
 {
-	return CONTAINER_OF(cluster, struct member_store, cluster)->writable;
+	return KEEL_CONTAINER_OF(cluster, struct member_store, cluster)->writable;
 }
 
 int member_store_open(struct member_group *group, uint64_t index, struct member_store **result,
@@ -112,7 +121,7 @@ int member_store_erase(const struct member *member, uint64_t group)
 		return store_erase(paths.store);
 	if (!err)
 		err = store_snapshot_discard(paths.store);
-	return err ? err : member_directory_sync(member->store_config.split_path);
+	return err ? err : keel_disk_sync_directory(AT_FDCWD, member->store_config.split_path);
 }
 
 /* A replica that cannot answer soon leaves its calls to the other nodes, if those can take calls. */

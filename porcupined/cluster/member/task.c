@@ -14,26 +14,18 @@ bool member_post(struct member *member, struct keel_post *post)
 	return open;
 }
 
-static void waiter_wake(void *arg, int error)
+bool member_post_wait(struct member *member, struct keel_post *post, struct keel_completion *completion)
 {
-	struct member_waiter *waiter = arg;
-
-	waiter->error = error;
-	sem_post(&waiter->ended);
+	keel_completion_init(completion);
+	if (!member_post(member, post))
+		keel_completion_end(completion, -ECANCELED);
+	return !keel_completion_wait(completion);
 }
 
-struct store_command_call member_waiter_init(struct member_waiter *waiter)
+struct store_command_call member_completion_call(struct keel_completion *completion)
 {
-	sem_init(&waiter->ended, 0, 0);
-	return (struct store_command_call){ .done = waiter_wake, .arg = waiter };
-}
-
-int member_waiter_wait(struct member_waiter *waiter)
-{
-	while (sem_wait(&waiter->ended) && errno == EINTR)
-		;
-	sem_destroy(&waiter->ended);
-	return waiter->error;
+	keel_completion_init(completion);
+	return (struct store_command_call){ .done = keel_completion_end, .arg = completion };
 }
 
 /* ---- calls ---- */
@@ -43,34 +35,31 @@ struct call {
 	struct member *member;
 	void (*function)(struct member *member, void *arg);
 	void *arg;
-	struct member_waiter waiter;
+	struct keel_completion completion;
 };
 
 static void call_run(struct keel_post *post)
 {
-	struct call *call = CONTAINER_OF(post, struct call, post);
+	struct call *call = KEEL_CONTAINER_OF(post, struct call, post);
 	const bool stopping = call->member->stopping;
 
 	if (!stopping)
 		call->function(call->member, call->arg);
-	waiter_wake(&call->waiter, stopping ? -ECANCELED : 0);
+	keel_completion_end(&call->completion, stopping ? -ECANCELED : 0);
 }
 
 bool member_call(struct member *member, void (*function)(struct member *member, void *arg), void *arg)
 {
 	struct call call = { .post.run = call_run, .member = member, .function = function, .arg = arg };
 
-	member_waiter_init(&call.waiter);
-	if (!member_post(member, &call.post))
-		waiter_wake(&call.waiter, -ECANCELED);
-	return !member_waiter_wait(&call.waiter);
+	return member_post_wait(member, &call.post, &call.completion);
 }
 
 /* ---- tasks ---- */
 
 static void task_end(struct keel_post *post)
 {
-	struct member_task *task = CONTAINER_OF(post, struct member_task, post);
+	struct member_task *task = KEEL_CONTAINER_OF(post, struct member_task, post);
 
 	pthread_join(task->thread, NULL);
 	task->member->tasks--;
@@ -87,11 +76,11 @@ static void *task_main(void *arg)
 	return NULL;
 }
 
-bool member_task_start(struct member *member, struct member_task *task)
+bool member_task_start(struct member *member, struct member_task *task, const char *thread_name)
 {
 	task->member = member;
 	task->post.run = task_end;
-	if (member->stopping || pthread_create(&task->thread, NULL, task_main, task))
+	if (member->stopping || keel_thread_start(&task->thread, thread_name, task_main, task))
 		return false;
 	member->tasks++;
 	return true;
@@ -112,7 +101,7 @@ void member_request_end(struct member_request *request, int error)
 
 static void request_arrive(struct keel_post *post)
 {
-	struct member_request *request = CONTAINER_OF(post, struct member_request, post);
+	struct member_request *request = KEEL_CONTAINER_OF(post, struct member_request, post);
 	struct member *member = request->member;
 	struct member_group *group = request->store ? request->store->group
 						    : member_group_find(member, CLUSTER_ROOT_GROUP);

@@ -5,15 +5,16 @@
  */
 #include "porcupined/cluster/raft/message.h"
 #include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/number.h"
 
 #define ENCODING_VERSION 1
 #define ENCODING_ALIGNMENT 8
 
 const char *replica_address_format(char address[REPLICA_ADDRESS_SIZE], uint64_t id)
 {
-	for (int i = REPLICA_ADDRESS_SIZE - 2; i >= 0; i--, id >>= 4)
-		address[i] = "0123456789abcdef"[id & 15];
-	address[REPLICA_ADDRESS_SIZE - 1] = '\0';
+	const uint64_t bytes = htobe64(id);
+
+	keel_hex_encode(&bytes, sizeof(bytes), address);
 	return address;
 }
 

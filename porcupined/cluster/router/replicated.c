@@ -9,6 +9,8 @@
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
 
 /* Covers the lease on a node whose clock runs slow. */
 #define LEASE_WAIT_MS (MAIL_LEASE_MS + MAIL_LEASE_MS / 10)
@@ -20,20 +22,15 @@ struct replicated {
 	_Atomic uint64_t indexed_version; /* the directory version that the store's index is known to show */
 };
 
-struct cluster_waiter {
-	sem_t ended;
-	int error;
-};
-
 static struct replicated *replicated_of(struct mail *mail)
 {
-	return (struct replicated *)(void *)mail;
+	return KEEL_CONTAINER_OF(mail, struct replicated, local.mail);
 }
 
 /* Whether the answer depends on changes that other nodes may have made. */
 static bool call_reads_state(const struct mail_call *call)
 {
-	const struct mail_list *list = (const void *)call;
+	const struct mail_list *list = KEEL_CONTAINER_OF(call, struct mail_list, call);
 
 	switch (call->op) {
 	case MAIL_OP_RESOLVE:
@@ -103,13 +100,15 @@ static bool result_needs_range(const struct mail_call *call, int error)
 static int range_perform(struct local *local, struct mail_call *call, bool may_block)
 {
 	const struct store_range range = store_range(local->store);
-	struct mail_list *list = call->op == MAIL_OP_LIST ? (void *)call : NULL;
+	struct mail_list *list = call->op == MAIL_OP_LIST ? KEEL_CONTAINER_OF(call, struct mail_list, call) : NULL;
 	int ret;
 
 	if (call->routed && call->op != MAIL_OP_READ_NEXT && !store_range_has(range, call->bucket))
 		return -EREMOTE;
-	ret = call->op == MAIL_OP_SUBMIT && may_block ? command_run(local, (void *)call)
-						      : local_perform(local, call, may_block);
+	if (call->op == MAIL_OP_SUBMIT && may_block)
+		ret = command_run(local, KEEL_CONTAINER_OF(call, struct mail_submit, call));
+	else
+		ret = local_perform(local, call, may_block);
 	if (list) {
 		list->first = range.first;
 		list->last = range.last;
@@ -145,7 +144,7 @@ static int replicated_perform(struct local *local, struct mail_call *call, bool 
  */
 static bool lease_confirms(struct replicated *replicated, struct mail_call *call)
 {
-	struct mail_resolve *resolve = (void *)call;
+	struct mail_resolve *resolve = KEEL_CONTAINER_OF(call, struct mail_resolve, call);
 	struct store_account account;
 	uint64_t version;
 
@@ -163,37 +162,28 @@ static bool lease_confirms(struct replicated *replicated, struct mail_call *call
 	return false;
 }
 
-static void waiter_wake(void *arg, int error)
-{
-	struct cluster_waiter *waiter = arg;
-
-	waiter->error = error;
-	sem_post(&waiter->ended);
-}
-
 /* Starts the barrier or the lock request that a call needs. */
 static void cluster_ask(struct mail_call *call, mail_cluster_done_fn done, void *arg)
 {
 	struct mail_cluster *cluster = replicated_of(call->mail)->cluster;
 
 	if (call->op == MAIL_OP_LOCK)
-		cluster->lock(cluster, &((struct mail_lock *)(void *)call)->account->id, done, arg);
+		cluster->lock(cluster, &KEEL_CONTAINER_OF(call, struct mail_lock, call)->account->id, done, arg);
 	else
 		cluster->barrier(cluster, done, arg);
 }
 
 static int cluster_wait(struct mail_call *call)
 {
-	struct cluster_waiter waiter;
+	struct keel_completion completion;
+	int error;
 
-	sem_init(&waiter.ended, 0, 0);
-	cluster_ask(call, waiter_wake, &waiter);
+	keel_completion_init(&completion);
+	cluster_ask(call, keel_completion_end, &completion);
 	keel_worker_wait_begin();
-	while (sem_wait(&waiter.ended) && errno == EINTR)
-		;
+	error = keel_completion_wait(&completion);
 	keel_worker_wait_end();
-	sem_destroy(&waiter.ended);
-	return waiter.error;
+	return error;
 }
 
 static void barrier_ended(void *arg, int error)
@@ -208,7 +198,7 @@ static void barrier_ended(void *arg, int error)
 static int lock_settle(struct mail_call *call, int error)
 {
 	if (error)
-		mail_unlock((struct mail_lock *)(void *)call);
+		mail_unlock(KEEL_CONTAINER_OF(call, struct mail_lock, call));
 	return error;
 }
 

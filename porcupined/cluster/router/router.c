@@ -49,7 +49,8 @@ void router_timer_set(struct event *timer, uint64_t ms)
 struct keel_worker_pool *router_workers(struct router *router)
 {
 	if (!router->workers)
-		keel_worker_pool_new(keel_worker_pool_size(0, sysconf(_SC_NPROCESSORS_ONLN)), &router->workers);
+		keel_worker_pool_new_named("router", keel_worker_pool_size(0, sysconf(_SC_NPROCESSORS_ONLN)),
+					   &router->workers);
 	return router->workers;
 }
 
@@ -78,17 +79,16 @@ struct blocking_job {
 
 static void blocking_job_run(struct keel_worker_job *job)
 {
-	struct blocking_job *blocking = (void *)job;
+	struct blocking_job *blocking = KEEL_CONTAINER_OF(job, struct blocking_job, job);
 
 	blocking->error = blocking->run(blocking->call);
 }
 
 static void blocking_job_done(struct keel_worker_job *job)
 {
-	const struct blocking_job blocking = *(struct blocking_job *)(void *)job;
+	KEEL_AUTO_FREE struct blocking_job *blocking = KEEL_CONTAINER_OF(job, struct blocking_job, job);
 
-	free(job);
-	mail_call_end_here(blocking.call, blocking.error);
+	mail_call_end_here(blocking->call, blocking->error);
 }
 
 int router_run_blocking(struct mail_call *call, int (*run)(struct mail_call *call))
@@ -119,7 +119,7 @@ int router_run_blocking(struct mail_call *call, int (*run)(struct mail_call *cal
 
 static int core_start(struct mail *core, struct mail_call *outer)
 {
-	struct router_call *call = router_call_wrap(ROUTER_OF(core, struct router, core), outer, NULL);
+	struct router_call *call = router_call_wrap(KEEL_CONTAINER_OF(core, struct router, core), outer, NULL);
 
 	return call ? router_call_start(call) : -ENOMEM;
 }

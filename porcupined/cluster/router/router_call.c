@@ -68,7 +68,7 @@ static int call_results_copy(struct router_call *call)
 	if (!outer || call->arg)
 		return 0;
 	if (outer->op == MAIL_OP_LIST && call->request.list.rows == &call->rows)
-		return rows_visit((struct mail_list *)(void *)outer, &call->rows);
+		return rows_visit(KEEL_CONTAINER_OF(outer, struct mail_list, call), &call->rows);
 	memcpy((char *)outer + start, (char *)&call->request + start, request_size(outer->op) - start);
 	return 0;
 }
@@ -225,7 +225,7 @@ void router_call_returned(struct router_call *call, int error)
 
 static void request_returned(struct mail_call *request)
 {
-	router_call_returned((struct router_call *)(void *)request, request->error);
+	router_call_returned(KEEL_CONTAINER_OF(request, struct router_call, request.call), request->error);
 }
 
 static int try_local(struct router_call *call)
@@ -237,7 +237,7 @@ static int try_local(struct router_call *call)
 
 static void call_arrive(struct keel_post *post)
 {
-	struct router_call *call = ROUTER_OF(post, struct router_call, post);
+	struct router_call *call = KEEL_CONTAINER_OF(post, struct router_call, post);
 
 	if (call->router->halted) {
 		call_end(call, -ECANCELED);

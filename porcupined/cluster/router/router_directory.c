@@ -39,7 +39,7 @@ int router_sync_all(struct mail_call *call)
 int router_directory_list(struct mail_call *call)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer shards = { 0 };
-	const struct mail_list *request = (void *)call;
+	const struct mail_list *request = KEEL_CONTAINER_OF(call, struct mail_list, call);
 	struct rows_shard *all;
 	int ret = rows_are_directory(request->kind) ? 0 : -EINVAL;
 
@@ -146,7 +146,7 @@ static int batches_run(struct edit_run *run)
 
 int router_directory_edit(struct mail_call *call)
 {
-	struct mail_submit *request = (void *)call;
+	struct mail_submit *request = KEEL_CONTAINER_OF(call, struct mail_submit, call);
 	const size_t n = request->n_edits;
 	const bool revokes = mail_edits_revoke(request->edits, n);
 	struct edit_run run = { request, malloc(n + 1), calloc(n + 1, sizeof(*run.batch)),

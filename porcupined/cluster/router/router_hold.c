@@ -105,7 +105,7 @@ static void hold_unlink(struct router_hold *hold)
 
 static void hold_closed(struct keel_post *post)
 {
-	struct router_hold *hold = ROUTER_OF(post, struct router_hold, post);
+	struct router_hold *hold = KEEL_CONTAINER_OF(post, struct router_hold, post);
 
 	if (hold->linked) {
 		hold_unlink(hold);
@@ -125,7 +125,7 @@ void router_hold_close(struct router_hold *hold)
 void router_hold_lost(struct router *router, uint64_t node, uint64_t id)
 {
 	struct router_entry *entry = router_table_find(&router->hold_table, node, id);
-	struct router_hold *hold = entry ? ROUTER_OF(entry, struct router_hold, entry) : NULL;
+	struct router_hold *hold = entry ? KEEL_CONTAINER_OF(entry, struct router_hold, entry) : NULL;
 
 	if (!hold)
 		return;
@@ -150,7 +150,7 @@ static int lock_accept(struct router_call *call)
 
 static void lock_done(struct router_call *call, int error)
 {
-	struct mail_lock *request = (void *)call->outer;
+	struct mail_lock *request = KEEL_CONTAINER_OF(call->outer, struct mail_lock, call);
 	struct router_hold *hold = call->arg;
 
 	request->held = !error;

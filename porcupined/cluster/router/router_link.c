@@ -46,7 +46,9 @@ static void peer_flush(evutil_socket_t fd, short what, void *arg);
 
 static struct router_peer *peer_find(struct router *router, uint64_t node)
 {
-	return (struct router_peer *)(void *)router_table_find(&router->peer_table, node, 0);
+	struct router_entry *entry = router_table_find(&router->peer_table, node, 0);
+
+	return entry ? KEEL_CONTAINER_OF(entry, struct router_peer, entry) : NULL;
 }
 
 static struct router_peer *peer_get(struct router *router, uint64_t node)

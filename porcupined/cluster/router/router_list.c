@@ -55,7 +55,7 @@ static int messages_accept(struct router_call *call)
 
 static void messages_done(struct router_call *call, int error)
 {
-	((struct mail_list *)(void *)call->outer)->sets = NULL;
+	KEEL_CONTAINER_OF(call->outer, struct mail_list, call)->sets = NULL;
 }
 
 static int keywords_accept(struct router_call *call)

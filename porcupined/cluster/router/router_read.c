@@ -50,7 +50,7 @@ static void read_release_stream(struct router_read *read)
 
 static void read_closed(struct keel_post *post)
 {
-	struct router_read *read = ROUTER_OF(post, struct router_read, post);
+	struct router_read *read = KEEL_CONTAINER_OF(post, struct router_read, post);
 
 	read_release_stream(read);
 	read_free(read);
@@ -103,14 +103,14 @@ static void read_publish(struct router_read *read, struct mail_read *request)
 
 static void part_job_run(struct keel_worker_job *job)
 {
-	struct router_call *call = ROUTER_OF(job, struct router_call, request.call.job);
+	struct router_call *call = KEEL_CONTAINER_OF(job, struct router_call, request.call.job);
 
 	call->request.call.error = router_stream_read(&((struct router_read *)call->arg)->local, &call->request.part);
 }
 
 static void part_job_done(struct keel_worker_job *job)
 {
-	struct router_call *call = ROUTER_OF(job, struct router_call, request.call.job);
+	struct router_call *call = KEEL_CONTAINER_OF(job, struct router_call, request.call.job);
 	struct router_read *read = call->arg;
 
 	if (call->request.call.error)
@@ -236,7 +236,7 @@ static void part_fetched(struct router_call *call, int error)
 
 static void direct_done(struct mail_call *call)
 {
-	struct router_read *read = ROUTER_OF(call, struct router_read, local.read.call);
+	struct router_read *read = KEEL_CONTAINER_OF(call, struct router_read, local.read.call);
 	struct mail_read *request = read->waiter;
 
 	request->data = read->local.read.data;
@@ -348,7 +348,7 @@ static void ahead_keep(struct router_read *read, const struct mail_read *request
 
 static void read_opened(struct router_call *call, int error)
 {
-	struct mail_read *request = (void *)call->outer;
+	struct mail_read *request = KEEL_CONTAINER_OF(call->outer, struct mail_read, call);
 	struct router_read *read = call->arg;
 
 	if (error) {

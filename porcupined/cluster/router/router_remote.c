@@ -38,7 +38,7 @@ int router_try_abandon(struct router_call *call, int error, bool connected)
 bool router_call_reply(struct router *router, uint64_t node, uint64_t id, struct keel_buffer *reply)
 {
 	struct router_entry *entry = router_table_find(&router->call_table, node, id);
-	struct router_call *call = entry ? ROUTER_OF(entry, struct router_call, entry) : NULL;
+	struct router_call *call = entry ? KEEL_CONTAINER_OF(entry, struct router_call, entry) : NULL;
 	struct codec c = codec_reader(reply->data, reply->len, NULL);
 	bool kept;
 	int error, ret;

@@ -54,9 +54,10 @@ static void fetch_end(struct fetch *fetch)
 
 static void fetch_done(struct mail_call *call)
 {
-	struct resolution *r = ((struct fetch *)(void *)call)->resolution;
+	struct fetch *fetch = KEEL_CONTAINER_OF(call, struct fetch, request.call);
+	struct resolution *r = fetch->resolution;
 
-	fetch_end((void *)call);
+	fetch_end(fetch);
 	if (!--r->pending)
 		resolution_resume(r);
 }
@@ -192,7 +193,7 @@ static void resolution_resume(struct resolution *r)
 
 static void home_done(struct mail_call *call)
 {
-	struct resolution *r = ROUTER_OF(call, struct resolution, home.call);
+	struct resolution *r = KEEL_CONTAINER_OF(call, struct resolution, home.call);
 
 	resolution_report(r, home_end(r));
 }

@@ -34,7 +34,7 @@ static struct router_served *served_find(struct router *router, uint64_t node, u
 {
 	struct router_entry *entry = router_table_find(&router->served_table, node, id);
 
-	return entry ? ROUTER_OF(entry, struct router_served, entry) : NULL;
+	return entry ? KEEL_CONTAINER_OF(entry, struct router_served, entry) : NULL;
 }
 
 static bool served_is_released(const struct router_served *served)
@@ -118,7 +118,7 @@ static int events_send(struct router_served *served, struct router_event *events
 
 static void events_posted(struct keel_post *post)
 {
-	struct router_served *served = ROUTER_OF(post, struct router_served, post);
+	struct router_served *served = KEEL_CONTAINER_OF(post, struct router_served, post);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer taken = { 0 };
 	size_t n;
 	int ret;
@@ -144,7 +144,7 @@ static void events_posted(struct keel_post *post)
 /* The post reaches the box before the end of any call that has waited for the index, and so does the message. */
 static void served_notify(struct mail_watch *watch, enum store_event event, const struct store_message *message)
 {
-	struct router_served *served = (void *)watch;
+	struct router_served *served = KEEL_CONTAINER_OF(watch, struct router_served, request.watch);
 	const struct router_event e = router_event_of(event, message);
 
 	pthread_mutex_lock(&served->lock);
@@ -204,7 +204,7 @@ static void served_end(struct router_served *served, int error)
 
 static void served_returned(struct mail_call *call)
 {
-	struct router_served *served = (void *)call;
+	struct router_served *served = KEEL_CONTAINER_OF(call, struct router_served, request.call);
 
 	served->running = false;
 	served->router->active--;
@@ -213,14 +213,14 @@ static void served_returned(struct mail_call *call)
 
 static void part_job_run(struct keel_worker_job *job)
 {
-	struct router_served *served = ROUTER_OF(job, struct router_served, request.call.job);
+	struct router_served *served = KEEL_CONTAINER_OF(job, struct router_served, request.call.job);
 
 	served->request.call.error = router_stream_read(&served->stream, &served->request.part);
 }
 
 static void part_job_done(struct keel_worker_job *job)
 {
-	served_returned(ROUTER_OF(job, struct mail_call, job));
+	served_returned(KEEL_CONTAINER_OF(job, struct mail_call, job));
 }
 
 /* Continues the stream of the previous part, if that is still here. */

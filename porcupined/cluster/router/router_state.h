@@ -16,8 +16,8 @@
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/mail/spool.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
-#define ROUTER_OF(at, type, field) ((type *)(void *)((char *)(at)-offsetof(type, field)))
 #define ROUTER_TICK_MS 500
 #define ROUTER_CHAINS 4096
 
@@ -78,7 +78,7 @@ struct router {
 
 static inline struct router *router_of(struct mail *mail)
 {
-	return (struct router *)(void *)mail;
+	return KEEL_CONTAINER_OF(mail, struct router, mail);
 }
 
 /* ---- router.c ---- */

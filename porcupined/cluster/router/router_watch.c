@@ -64,7 +64,7 @@ static void watch_deliver(struct router_watch *watch, const struct router_event 
 
 static void watch_notify(struct mail_watch *local, enum store_event event, const struct store_message *message)
 {
-	struct router_hold *hold = ROUTER_OF(local, struct router_hold, local.watch);
+	struct router_hold *hold = KEEL_CONTAINER_OF(local, struct router_hold, local.watch);
 	const struct router_event e = router_event_of(event, message);
 
 	pthread_mutex_lock(&hold->lock);
@@ -75,7 +75,7 @@ static void watch_notify(struct mail_watch *local, enum store_event event, const
 bool router_watch_receive(struct router *router, uint64_t node, uint64_t id, struct codec *events)
 {
 	struct router_entry *entry = router_table_find(&router->hold_table, node, id);
-	struct router_hold *hold = entry ? ROUTER_OF(entry, struct router_hold, entry) : NULL;
+	struct router_hold *hold = entry ? KEEL_CONTAINER_OF(entry, struct router_hold, entry) : NULL;
 
 	if (!hold || !hold->watch)
 		return !hold;
@@ -147,7 +147,7 @@ static void watch_started(struct router_call *call, int error)
 	if (error)
 		router_hold_put(call->arg);
 	else
-		((struct mail_watch *)(void *)call->outer)->subscription = call->arg;
+		KEEL_CONTAINER_OF(call->outer, struct mail_watch, call)->subscription = call->arg;
 }
 
 int router_watch_start(struct router *router, struct mail_watch *request)

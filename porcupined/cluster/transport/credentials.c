@@ -7,6 +7,8 @@
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 
+#include "tools/lib/keel/number.h"
+
 #define DAY ((time_t)86400)
 #define CA_DAYS 36500
 #define NODE_PREFIX "porcupine node "
@@ -143,11 +145,12 @@ int peer_credentials_decode(struct peer_credentials *credentials, enum peer_pem 
 uint64_t peer_certificate_id(const X509 *certificate)
 {
 	char name[64];
+	uint64_t id;
 
 	if (X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name, sizeof(name)) < 0 ||
 	    strncmp(name, NODE_PREFIX, strlen(NODE_PREFIX)) != 0)
 		return 0;
-	return strtoull(name + strlen(NODE_PREFIX), NULL, 10);
+	return keel_number_parse(name + strlen(NODE_PREFIX), KEEL_DECIMAL, UINT64_MAX, &id) ? 0 : id;
 }
 
 bool peer_key_digest(const EVP_PKEY *key, uint8_t digest[PEER_DIGEST_SIZE])

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/number.h"
 
 #define STREAM_FRAME_MAX 65536
 #define CONNECT_TIMEOUT_MS 2000 /* a fresh attempt ends a partition sooner than TCP's backoff */
@@ -91,10 +93,7 @@ static int stream_fail_errno(struct peer_stream *stream, int error)
 
 static int64_t clock_ms(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return (int64_t)keel_clock_ms(CLOCK_MONOTONIC);
 }
 
 static int stream_wait(struct peer_stream *stream, short events, int64_t deadline)
@@ -147,18 +146,18 @@ bool peer_address_split(const char *address, char host[PEER_ADDRESS_SIZE], unsig
 	const char *colon = strrchr(address, ':');
 	const bool bracketed = address[0] == '[';
 	size_t len = colon ? (size_t)(colon - address) : 0;
-	unsigned long number;
-	char *end;
+	uint64_t number;
 
-	if (!len || strlen(address) >= PEER_ADDRESS_SIZE || colon[1] < '0' || colon[1] > '9' ||
+	if (!len || strlen(address) >= PEER_ADDRESS_SIZE ||
 	    (bracketed ? len < 3 || colon[-1] != ']' : memchr(address, ':', len) != NULL))
 		return false;
-	number = strtoul(colon + 1, &end, 10);
+	if (keel_number_parse(colon + 1, KEEL_DECIMAL, UINT16_MAX, &number) || !number)
+		return false;
 	len -= bracketed ? 2 : 0;
 	memcpy(host, address + bracketed, len);
 	host[len] = '\0';
 	*port = (unsigned)number;
-	return !*end && number && number <= UINT16_MAX;
+	return true;
 }
 
 static int socket_connect(struct peer_stream *stream, const struct addrinfo *candidate)

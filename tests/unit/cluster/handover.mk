@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(foreach name,plan schedule,$(eval $(call unit,handover_$(name),tests/unit/cluster/handover/$(name).c porcupined/cluster/handover/$(name).c \
-	tools/lib/keel/buffer.c)))
+	$(patsubst %,tools/lib/keel/%.c,assert buffer))))
 $(eval $(call unit,handover_shards,$(patsubst %,tests/unit/%.c,cluster/handover/shards cluster/handover/site store/fixture) $(HANDOVER_SRCS) \
 	$(MAIL_SRCS) $(ROUTER_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
-	$(patsubst %,tools/lib/keel/%.c,arena buffer cleanup cursor log metric post worker),$(store_PKGS) libevent libidn2 libsystemd,-lunistring))
+	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker),$(store_PKGS) libevent libidn2 libsystemd,-lunistring))

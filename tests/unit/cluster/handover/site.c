@@ -13,8 +13,8 @@
 #include "porcupined/store/split.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
-#define OF(at, type, member) ((type *)(void *)((char *)(at)-offsetof(type, member)))
 #define LATE_MAX 8
 
 struct shard {
@@ -89,7 +89,7 @@ static int command_disturb(struct shard *shard, struct keel_buffer *command)
 static void shard_propose(struct store_proposer *proposer, struct keel_buffer *command, unsigned flags,
 			  const struct store_command_call *call)
 {
-	struct shard *shard = OF(proposer, struct shard, proposer);
+	struct shard *shard = KEEL_CONTAINER_OF(proposer, struct shard, proposer);
 	const unsigned version = store_command_version(command->data, command->len);
 	int error;
 
@@ -161,7 +161,7 @@ static bool host_post(struct mail_host *host, struct keel_post *post)
 	bool halted;
 
 	pthread_mutex_lock(&lock);
-	halted = OF(host, struct host, host)->halted;
+	halted = KEEL_CONTAINER_OF(host, struct host, host)->halted;
 	if (!halted)
 		keel_post_send(host->box, post);
 	pthread_mutex_unlock(&lock);
@@ -192,7 +192,7 @@ static void host_route(struct mail_host *host, uint16_t bucket, struct mail_rout
 
 static size_t host_led(struct mail_host *host, uint16_t *firsts, size_t max)
 {
-	const unsigned leads = site.leads[OF(host, struct host, host) - hosts];
+	const unsigned leads = site.leads[KEEL_CONTAINER_OF(host, struct host, host) - hosts];
 	size_t n = 0;
 
 	pthread_mutex_lock(&lock);
@@ -226,7 +226,7 @@ static int host_writable(struct mail_host *host)
 
 static void host_halt(struct keel_post *post)
 {
-	event_base_loopbreak(OF(post, struct host, halt)->host.base);
+	event_base_loopbreak(KEEL_CONTAINER_OF(post, struct host, halt)->host.base);
 }
 
 static void *host_main(void *arg)

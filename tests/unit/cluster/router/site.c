@@ -94,7 +94,7 @@ static int replica_catch_up(struct replica *replica, const struct store_command_
 static void replica_propose(struct store_proposer *proposer, struct keel_buffer *command, unsigned flags,
 			    const struct store_command_call *call)
 {
-	struct replica *replica = ROUTER_OF(proposer, struct replica, proposer);
+	struct replica *replica = KEEL_CONTAINER_OF(proposer, struct replica, proposer);
 	int error;
 
 	pthread_mutex_lock(&site.lock);
@@ -113,7 +113,7 @@ static void replica_propose(struct store_proposer *proposer, struct keel_buffer 
 static void replica_barrier(struct mail_cluster *cluster, mail_cluster_done_fn done, void *arg)
 {
 	pthread_mutex_lock(&site.lock);
-	replica_catch_up(ROUTER_OF(cluster, struct replica, cluster), NULL);
+	replica_catch_up(KEEL_CONTAINER_OF(cluster, struct replica, cluster), NULL);
 	pthread_mutex_unlock(&site.lock);
 	done(arg, 0);
 }
@@ -121,7 +121,7 @@ static void replica_barrier(struct mail_cluster *cluster, mail_cluster_done_fn d
 static void replica_lock(struct mail_cluster *cluster, const struct store_id *account, mail_cluster_done_fn done,
 			 void *arg)
 {
-	const struct replica *own = ROUTER_OF(cluster, struct replica, cluster);
+	const struct replica *own = KEEL_CONTAINER_OF(cluster, struct replica, cluster);
 	bool held = false;
 
 	for (unsigned i = 0; i < SITE_NODES; i++)
