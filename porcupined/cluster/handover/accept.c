@@ -140,6 +140,7 @@ static bool accept_submit(struct accept *accept)
 
 static void accept_free(struct accept *accept)
 {
+	keel_assert(!accept->timed && !accept->polling);
 	if (accept->timer) {
 		event_free(accept->timer);
 		handover_put(accept->handover);
@@ -163,6 +164,8 @@ static void accept_end(struct accept *accept)
 {
 	const int error = accept->submit.call.error;
 
+	keel_owner_check(&accept->handover->owner);
+	keel_assert(accept->request);
 	accept_disarm(accept);
 	mail_call_end(&keel_take(accept->request)->call, error == -EREMOTE ? -EAGAIN : error);
 	if (!accept->polling)
@@ -173,6 +176,7 @@ static bool accept_arm(struct accept *accept, uint64_t us)
 {
 	const struct timeval delay = { (time_t)(us / 1000000), (suseconds_t)(us % 1000000) };
 
+	keel_owner_check(&accept->handover->owner);
 	accept_disarm(accept);
 	if (!accept->timer || accept->handover->stopped || evtimer_add(accept->timer, &delay))
 		return false;
@@ -185,6 +189,8 @@ static void accept_polled(struct mail_call *call)
 {
 	struct accept *accept = KEEL_CONTAINER_OF(call, struct accept, poll.call);
 
+	keel_owner_check(&accept->handover->owner);
+	keel_assert(accept->polling);
 	accept->polling = false;
 	accept->poll_us += accept->poll_us / 4;
 	if (!accept->request)
@@ -240,6 +246,7 @@ static void accept_timer_expired(evutil_socket_t fd, short what, void *arg)
 {
 	struct accept *accept = arg;
 
+	keel_owner_check(&accept->handover->owner);
 	accept_disarm(accept);
 	if (accept->polling)
 		accept->wait_until = 0;
@@ -253,6 +260,7 @@ static void accept_posted(struct keel_post *post)
 {
 	struct accept *accept = KEEL_CONTAINER_OF(post, struct accept, post);
 
+	keel_owner_check(&accept->handover->owner);
 	accept->timer = evtimer_new(accept->handover->base, accept_timer_expired, accept);
 	accept->handover->users += accept->timer != NULL;
 	accept_continue(accept);
@@ -260,6 +268,7 @@ static void accept_posted(struct keel_post *post)
 
 void accepts_stop(struct handover *handover)
 {
+	keel_owner_check(&handover->owner);
 	for (struct accept *accept = LIST_FIRST(&handover->accepts), *next; accept; accept = next) {
 		next = LIST_NEXT(accept, link);
 		accept_end(accept);

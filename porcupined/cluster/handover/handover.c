@@ -30,12 +30,15 @@ bool handover_post(struct handover *handover, struct keel_post *post)
 
 void handover_put(struct handover *handover)
 {
+	keel_owner_check(&handover->owner);
+	keel_assert(handover->users);
 	if (!--handover->users)
 		event_base_loopbreak(handover->base);
 }
 
 struct mail_call handover_call(struct handover *handover, void (*done)(struct mail_call *call))
 {
+	keel_owner_check(&handover->owner);
 	return (struct mail_call){ .box = handover->box, .done = done };
 }
 
@@ -118,6 +121,7 @@ static void handover_stop_here(struct keel_post *post)
 {
 	struct handover *handover = KEEL_CONTAINER_OF(post, struct handover, stop_post);
 
+	keel_owner_check(&handover->owner);
 	handover->stopped = true;
 	event_del(handover->tick);
 	accepts_stop(handover);
@@ -137,6 +141,7 @@ static void handover_stop(struct mail *mail)
 	pthread_mutex_unlock(&handover->lock);
 	if (!first)
 		return;
+	keel_assert(!pthread_equal(pthread_self(), handover->thread)); /* it would wait for itself */
 	keel_completion_init(&handover->stop_done);
 	keel_post_send(handover->box, &handover->stop_post);
 	keel_completion_wait(&handover->stop_done);
@@ -175,6 +180,7 @@ static void queue_found(struct mail_call *call)
 {
 	struct handover *handover = KEEL_CONTAINER_OF(call, struct handover, find.call);
 
+	keel_owner_check(&handover->owner);
 	handover->finding = false;
 	handover->queue_known = !call->error;
 	handover_put(handover);
@@ -201,7 +207,9 @@ static void *handover_main(void *arg)
 {
 	struct handover *handover = arg;
 
+	keel_owner_claim(&handover->owner);
 	event_base_dispatch(handover->base);
+	keel_owner_release(&handover->owner);
 	return NULL;
 }
 

@@ -10,8 +10,11 @@
 
 void leader_put(struct leader *leader)
 {
+	keel_owner_check(&leader->handover->owner);
+	keel_assert(leader->users);
 	if (--leader->users)
 		return;
+	keel_assert(!leader->replica && !leader->confirm_pending && !leader->pass.pending);
 	handover_schedule_exit(&leader->schedule);
 	keel_buffer_free(&leader->sent);
 	keel_buffer_free(&leader->confirming);
@@ -33,6 +36,7 @@ void leaders_wake(struct keel_post *post)
 {
 	struct handover *handover = KEEL_CONTAINER_OF(post, struct handover, wake_post);
 
+	keel_owner_check(&handover->owner);
 	handover->woken = false;
 	for (struct leader *leader = handover->leaders; leader; leader = leader->next)
 		if (atomic_exchange(&leader->arrived, false))
@@ -162,6 +166,7 @@ static void leaders_publish(struct handover *handover)
 
 void leaders_tick(struct handover *handover)
 {
+	keel_owner_check(&handover->owner);
 	leaders_review(handover);
 	for (struct leader *leader = handover->leaders; leader; leader = leader->next) {
 		outbox_run(leader);
@@ -172,6 +177,7 @@ void leaders_tick(struct handover *handover)
 
 void leaders_stop(struct handover *handover)
 {
+	keel_owner_check(&handover->owner);
 	while (handover->leaders)
 		leader_retire(&handover->leaders);
 	leaders_publish(handover);

@@ -196,6 +196,7 @@ static void batch_settle(struct batch *batch)
 	struct handover_lane *lane = handover_schedule_find(&leader->schedule, batch->bucket);
 	const int ret = batch->submit.call.error ? batch->submit.call.error : batch_note_sent(batch);
 
+	keel_assert(lane->busy);
 	lane->busy = false;
 	if (ret)
 		lane_fail(leader, batch->bucket, ret);
@@ -209,6 +210,7 @@ static void batch_submitted(struct mail_call *call)
 	struct batch *batch = KEEL_CONTAINER_OF(call, struct batch, submit.call);
 	struct leader *leader = batch->leader;
 
+	keel_owner_check(&leader->handover->owner);
 	batch_settle(batch);
 	if (leader->replica)
 		outbox_run(leader);
@@ -230,6 +232,7 @@ static void lane_send(struct leader *leader, struct handover_lane *lane)
 		lane_fail(leader, items->bucket, ret);
 		return;
 	}
+	keel_assert(!lane->busy); /* one batch in flight */
 	lane->busy = true;
 	batch->submit.call = handover_call(leader->handover, batch_submitted);
 	if (batch->submit.n_deliveries && mail_submit(leader->handover->router, &batch->submit) == MAIL_PENDING)
@@ -275,6 +278,8 @@ static void confirm_submitted(struct mail_call *call)
 {
 	struct leader *leader = KEEL_CONTAINER_OF(call, struct leader, confirm.call);
 
+	keel_owner_check(&leader->handover->owner);
+	keel_assert(leader->confirm_pending);
 	leader->confirm_pending = false;
 	if (!call->error)
 		keel_buffer_drop(&leader->confirming, leader->confirm.n_messages * sizeof(struct store_message));
@@ -337,6 +342,7 @@ void outbox_run(struct leader *leader)
 	const int ret = store_each_hidden(leader->replica->store, STORE_OUTBOX, leader->outbox.bucket, leader->loaded,
 					  entry_load, leader);
 
+	keel_owner_check(&leader->handover->owner);
 	if (ret < 0)
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot read a shard's outbox", "bucket",
 				 KEEL_N(leader->outbox.bucket), "why", strerror(-ret), NULL);

@@ -35,6 +35,8 @@ static void release_submitted(struct mail_call *call)
 	struct release *release = KEEL_CONTAINER_OF(call, struct release, submit.call);
 	struct leader *leader = release->leader;
 
+	keel_owner_check(&leader->handover->owner);
+	keel_assert(leader->pass.pending);
 	if (!call->error && release->submit.account == &release->holds && leader->replica) {
 		release->submit.account = &release->references;
 		release->submit.messages += release->submit.n_messages;
@@ -106,6 +108,7 @@ void release_run(struct leader *leader)
 	struct store_message *unused;
 	size_t n;
 
+	keel_owner_check(&leader->handover->owner);
 	if (!pass->running && !pass->pending && pass->visible != visible && pass->due <= now)
 		*pass = (struct release_pass){ .running = true, .visible = visible, .due = now + RELEASE_PERIOD_MS };
 	if (!pass->running || pass->pending >= RELEASE_PENDING_MAX)

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "porcupined/store/types.h"
+#include "tools/lib/keel/assert.h"
 
 static struct handover_lane *schedule_lanes(const struct handover_schedule *schedule, size_t *n)
 {
@@ -69,6 +70,7 @@ static int schedule_divide(struct handover_schedule *schedule, uint16_t at)
 	size_t n;
 	const struct handover_item *items = handover_lane_items(old, &n);
 
+	keel_assert(!old->busy && at > old->first);
 	for (size_t i = 0; i < n; i++)
 		keel_buffer_append(&halves[items[i].bucket >= at].items, &items[i], sizeof(*items));
 	if (halves[0].items.failed || halves[1].items.failed ||
@@ -111,6 +113,7 @@ bool handover_lane_is_ready(const struct handover_lane *lane, uint64_t now)
 
 void handover_lane_advance(struct handover_lane *lane, size_t n)
 {
+	keel_assert(lane->head + n <= lane->items.len / sizeof(struct handover_item));
 	lane->failures = 0;
 	lane->due = 0;
 	lane->head += n;

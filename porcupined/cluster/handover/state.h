@@ -57,6 +57,7 @@ struct handover {
 	uint64_t batch_size; /* bytes of bodies from which on a batch takes no further one */
 
 	pthread_t thread;
+	struct keel_owner owner;
 	struct event_base *base;
 	struct keel_post_box *box;
 	struct event *tick;

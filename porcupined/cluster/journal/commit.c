@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/cluster/journal/state.h"
+#include "tools/lib/keel/assert.h"
 
 /* A larger batch buffer is freed after use, so that a burst does not stay resident. */
 #define BATCH_RETAINED_MAX (4u << 20)
@@ -165,8 +166,14 @@ int journal_commit_write(struct journal *journal)
 {
 	const struct journal_batch *batch = &journal->written;
 	struct journal_disk *disk = journal->disk;
-	int err = batch->offset ? batch_append(journal, batch) : batch_create_segment(journal, batch);
+	int err;
 
+	/* A batch is written only after its predecessor is durable; recovery relies on that. */
+	keel_assert(journal->begun == journal->durable + 1);
+	if (batch->offset)
+		err = batch_append(journal, batch);
+	else
+		err = batch_create_segment(journal, batch);
 	/* One at a time, oldest first: a power cut must not leave a gap. */
 	for (uint32_t segment = journal->oldest; !err && segment < batch->keep; segment++) {
 		err = disk->remove(disk, segment);
@@ -178,6 +185,7 @@ int journal_commit_write(struct journal *journal)
 
 void journal_commit_end(struct journal *journal, int result)
 {
+	keel_assert(journal->begun == journal->durable + 1);
 	if (result) {
 		journal->error = result;
 		return;

@@ -13,6 +13,7 @@ static void applier_woken(struct keel_post *post)
 	struct member_store *store = KEEL_CONTAINER_OF(post, struct member_store, applier.wake);
 	int error;
 
+	member_check_thread(store->member);
 	store->applier.waking = false;
 	store->group->dirty = true;
 	pthread_mutex_lock(&store->applier.lock);
@@ -34,6 +35,7 @@ static void request_retire(struct member_store *store, struct member_request *re
 {
 	struct member_applier *applier = &store->applier;
 
+	keel_assert(applier->count && applier->bytes >= request->bytes);
 	applier->count--;
 	applier->bytes -= request->bytes;
 	if (applier->error) {
@@ -91,6 +93,7 @@ static void command_applied(void *arg, int error)
 	store->member->apply_us += member_clock_us() - request->queued_us;
 	store->member->apply_count++;
 	pthread_mutex_lock(&store->applier.lock);
+	keel_assert(!request->applied);
 	request->applied = true;
 	request->error = error;
 	if (error && error != -EPROTO && !store_command_is_refusal(error) && !store->applier.error)
@@ -118,6 +121,7 @@ int member_mail_apply(void *context, uint64_t index, const void *command, size_t
 	struct member_request *request;
 	int err;
 
+	member_check_thread(group->member);
 	index += store->base;
 	if (index <= store->applier.skip) {
 		if (own)
@@ -154,6 +158,8 @@ void member_mail_end(void *context, struct shard_request *own, int error)
 	struct member_request *request = KEEL_CONTAINER_OF(own, struct member_request, request);
 	const struct member_group *group = context;
 
+	member_check_thread(group->member);
+	keel_assert(!request->applied);
 	request->applied = true;
 	/* A replica that stops for a copy or for good sends its callers to another. */
 	if (error == -EAGAIN && group->phase == GROUP_CLOSING && !group->member->stopping)

@@ -71,6 +71,7 @@ static void checkpoint_done(struct member_task *task)
 	KEEL_AUTO_FREE struct checkpoint_task *work = KEEL_CONTAINER_OF(task, struct checkpoint_task, task);
 	struct member_group *group = work->group;
 
+	keel_assert(group->checkpointing && group->tasks);
 	group->checkpointing = false;
 	group->tasks--;
 	if (work->error) {
@@ -147,6 +148,7 @@ void member_checkpoints_start(struct member *member)
 {
 	const struct journal_group *oldest = journal_group_oldest(member->journal.journal);
 
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->group_count; i++)
 		if (member->groups[i]->shard)
 			group_checkpoint(member->groups[i], oldest);

@@ -79,6 +79,7 @@ const char *member_peer_address(const struct member_peer *peer)
 {
 	const struct cluster_node *node = cluster_map_find(&peer->member->map, peer->id);
 
+	member_check_thread(peer->member);
 	return *peer->address || !node ? peer->address : node->address;
 }
 
@@ -122,6 +123,7 @@ void member_dial(struct member_peer *peer)
 {
 	struct connection_task *work = malloc(sizeof(*work));
 
+	member_check_thread(peer->member);
 	if (!work)
 		return;
 	*work = (struct connection_task){ { .run = dial_run, .done = dial_done }, .id = peer->id };
@@ -216,6 +218,7 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 	uint64_t source;
 	struct connection_task *work;
 
+	member_check_thread(member);
 	if (fd < 0) {
 		if (errno != EAGAIN && errno != ECONNABORTED && errno != EINTR)
 			event_del(member->listener);
@@ -244,6 +247,7 @@ int member_listen(struct member *member, struct keel_buffer *error)
 				? keel_endpoint_listen(member->options.listen, &member->listen_fd, error)
 				: member_listen_check(&member->options, error);
 
+	member_check_thread(member);
 	if (err)
 		return err;
 	member->listener = event_new(member->base, member->listen_fd, EV_READ | EV_PERSIST, listener_accept, member);

@@ -128,6 +128,7 @@ static void offer_end(struct member *member, void *arg)
 {
 	const struct offer_call *call = arg;
 
+	keel_assert(call->group->tasks && call->group->copies);
 	call->group->tasks--;
 	call->group->copies--;
 	if (!call->error && !call->plain)
@@ -280,6 +281,7 @@ static void fetch_done(struct member_task *task)
 	struct member *member = task->member;
 	struct member_paths paths;
 
+	keel_assert(group->tasks);
 	group->tasks--;
 	if (!group->shard)
 		return;
@@ -298,9 +300,12 @@ static void fetch_done(struct member_task *task)
 		store_snapshot_discard(paths.incoming);
 }
 
-void member_fetch(void *group, uint64_t leader)
+void member_fetch(void *context, uint64_t leader)
 {
-	((struct member_group *)group)->fetch_from = leader;
+	struct member_group *group = context;
+
+	member_check_thread(group->member);
+	group->fetch_from = leader;
 }
 
 void member_fetch_start(struct member_group *group)
@@ -311,6 +316,7 @@ void member_fetch_start(struct member_group *group)
 			      member->now >= group->fetch_time;
 	struct fetch_task *work = possible ? calloc(1, sizeof(*work)) : NULL;
 
+	member_check_thread(member);
 	group->fetch_from = 0;
 	group->stuck_index = shard_boundary(group->shard);
 	if (member->full)
@@ -336,6 +342,7 @@ int member_install(void *context, uint64_t index)
 {
 	struct member_group *group = context;
 
+	member_check_thread(group->member);
 	if (group->id == CLUSTER_ROOT_GROUP)
 		return 0;
 	if (!group->reopening) {

@@ -44,6 +44,7 @@ struct member_group *member_group_find(const struct member *member, uint64_t id)
 {
 	const unsigned at = group_position(member, id);
 
+	member_check_thread(member);
 	return at < member->group_count && member->groups[at]->id == id ? member->groups[at] : NULL;
 }
 
@@ -59,6 +60,7 @@ static struct member_group *group_add(struct member *member, uint64_t id, uint64
 	const unsigned at = group_position(member, id);
 	struct member_group *group = malloc(sizeof(*group)), **groups;
 
+	keel_assert(!member_group_find(member, id));
 	if (!group)
 		return NULL;
 	*group = (struct member_group){ .member = member, .id = id, .replica = replica, .stuck_index = UINT64_MAX };
@@ -81,6 +83,7 @@ static void group_forget(struct member_group *group)
 	struct member *member = group->member;
 	const unsigned at = group_position(member, group->id);
 
+	keel_assert(!group->shard && !group->store && !group->tasks);
 	pthread_mutex_lock(&member->lock);
 	memmove((void *)(member->groups + at), (void *)(member->groups + at + 1),
 		(--member->group_count - at) * sizeof(void *));
@@ -136,6 +139,7 @@ int member_group_create(struct member *member, uint64_t id, uint64_t replica,
 {
 	int err = replica_create(member->journal.journal, id, replica, founders);
 
+	member_check_thread(member);
 	if (!err && !group_add(member, id, replica))
 		err = -ENOMEM;
 	if (err)
@@ -164,6 +168,7 @@ int member_groups_load(struct member *member, struct keel_buffer *error)
 	const struct journal *journal = member->journal.journal;
 	int err = 0;
 
+	member_check_thread(member);
 	for (struct journal_group *log = shard_journal_next(journal, NULL); log && !err;
 	     log = shard_journal_next(journal, log)) {
 		const struct journal_state *state = journal_group_state(log);
@@ -202,6 +207,8 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 	char why[REPLICA_ERROR_SIZE];
 	int err;
 
+	member_check_thread(member);
+	keel_assert(!group->shard);
 	options.heartbeat_ms = options.election_ms / HEARTBEATS_PER_ELECTION;
 	if (RAND_bytes((unsigned char *)&options.seed, sizeof(options.seed)) != 1)
 		options.seed = (uint32_t)member->id;
@@ -258,6 +265,8 @@ static void close_done(struct member_task *task)
 {
 	KEEL_AUTO_FREE struct store_task *work = store_task_of(task);
 
+	/* A store closes after its last reference. */
+	keel_assert(!work->store->refs && !work->store->waiting);
 	member_store_free(&work->store);
 	work->group->phase = GROUP_CLOSED;
 	task->member->tick_time = 0;
@@ -298,6 +307,8 @@ static bool store_task_start(struct member_group *group, const char *thread_name
 	struct member *member = group->member;
 	struct store_task *work = malloc(sizeof(*work));
 
+	keel_assert(!group->shard && !group->tasks);
+	keel_assert(!group->store || !group->store->serving);
 	if (!work)
 		return false;
 	*work = (struct store_task){ .task = { .run = run, .done = done },
@@ -326,6 +337,7 @@ static void group_stop(struct member_group *group)
 
 void member_groups_stop(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->group_count; i++)
 		if (member->groups[i]->shard)
 			group_stop(member->groups[i]);
@@ -339,6 +351,7 @@ void member_group_advance(struct member_group *group)
 	const bool listed = member_replica_is_listed(member, group->id, group->replica);
 	const bool durable = journal_group_ticket(journal_group_find(journal, group->id)) <= journal_durable(journal);
 
+	member_check_thread(member);
 	if ((group->phase == GROUP_RUNNING && (!listed || group->reopening)) ||
 	    ((group->phase == GROUP_STARTING || group->phase == GROUP_BROKEN) && !listed)) {
 		group_stop(group);
@@ -386,6 +399,7 @@ static void replica_provide(struct member *member, const struct cluster_shard *s
 
 void member_groups_follow(struct member *member)
 {
+	member_check_thread(member);
 	if (member->error[0] || member->removed)
 		return;
 	for (unsigned i = 0; i < member->group_count; i++) {

@@ -44,8 +44,12 @@ struct mail_replica *member_replica_get(struct member *member, uint16_t bucket)
 
 void member_replica_put(struct member *member, struct mail_replica *replica)
 {
-	if (replica)
-		KEEL_CONTAINER_OF(replica, struct member_store, replica)->refs--;
+	unsigned refs;
+
+	if (!replica)
+		return;
+	refs = KEEL_CONTAINER_OF(replica, struct member_store, replica)->refs--;
+	keel_assert(refs);
 }
 
 /* 0 is best; ROUTE_RANKS is no candidate. */
@@ -159,6 +163,7 @@ static int host_send(struct mail_host *host, uint64_t node, const void *data, si
 {
 	struct member_peer *peer = member_peer_find(member_of(host), node);
 
+	member_check_thread(member_of(host));
 	if (!peer || !peer->link)
 		return -ENOTCONN;
 	if (peer_link_backlog(peer->link) > MAIL_BACKLOG_MAX)

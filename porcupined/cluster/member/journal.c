@@ -7,6 +7,8 @@ static void journal_written(struct keel_post *post)
 	struct member *member = KEEL_CONTAINER_OF(post, struct member, journal.written);
 	struct member_journal *writer = &member->journal;
 
+	member_check_thread(member);
+	keel_assert(writer->writing);
 	writer->writing = false;
 	journal_commit_end(writer->journal, writer->result);
 	member->commit_us += member_clock_us() - writer->started_us;
@@ -37,6 +39,7 @@ int member_journal_start(struct member *member)
 	struct member_journal *writer = &member->journal;
 	int err;
 
+	member_check_thread(member);
 	writer->written.run = journal_written;
 	sem_init(&writer->wake, 0, 0);
 	err = keel_thread_start(&writer->thread, "journal", journal_main, member);
@@ -46,8 +49,10 @@ int member_journal_start(struct member *member)
 
 void member_journal_flush(struct member *member)
 {
+	member_check_thread(member);
 	if (!journal_commit_begin(member->journal.journal))
 		return;
+	keel_assert(!member->journal.writing);
 	member->journal.writing = true;
 	member->journal.started_us = member_clock_us();
 	sem_post(&member->journal.wake);
@@ -57,8 +62,10 @@ void member_journal_stop(struct member *member)
 {
 	struct member_journal *writer = &member->journal;
 
+	member_check_thread(member);
 	if (!writer->started)
 		return;
+	keel_assert(!writer->writing);
 	writer->ending = true;
 	sem_post(&writer->wake);
 	pthread_join(writer->thread, NULL);

@@ -33,6 +33,7 @@ void member_group_lead(struct member_group *group)
 	struct cluster_view view;
 	unsigned fit = 0;
 
+	member_check_thread(member);
 	shard_status(group->shard, &status);
 	if (status.role != REPLICA_LEADER || !listed)
 		return;

@@ -47,6 +47,7 @@ static void lock_start(struct keel_post *post)
 	const struct cluster_shard *placement = member_placement(member, lock->group);
 	uint8_t body[sizeof(uint64_t) + sizeof(lock->account)];
 
+	member_check_thread(member);
 	lock->number = ++member->lock_number; /* opaque to the peer */
 	lock->deadline = member->now + member->options.timeout_ms;
 	memcpy(body, &lock->number, sizeof(lock->number));
@@ -117,6 +118,7 @@ bool member_lock_receive(struct member_peer *peer, const struct peer_frame *fram
 	struct store_id account;
 	uint64_t number;
 
+	member_check_thread(peer->member);
 	if (frame->type == PEER_LOCK_RESULT && frame->len == sizeof(result)) {
 		memcpy(&number, frame->body, sizeof(number));
 		result_receive(peer, number, frame->body[sizeof(number)] != 0);
@@ -133,6 +135,7 @@ bool member_lock_receive(struct member_peer *peer, const struct peer_frame *fram
 
 void member_locks_review(struct member *member)
 {
+	member_check_thread(member);
 	for (struct member_lock *lock = LIST_FIRST(&member->locks), *next; lock; lock = next) {
 		next = LIST_NEXT(lock, link);
 		lock_review(lock);

@@ -12,6 +12,7 @@ void member_fail(struct member *member, const char *format, ...)
 {
 	va_list arguments;
 
+	member_check_thread(member);
 	if (member->error[0])
 		return;
 	va_start(arguments, format);
@@ -103,6 +104,7 @@ static uint64_t member_round(struct member *member)
 {
 	uint64_t deadline = UINT64_MAX;
 
+	member_check_thread(member);
 	member->now = member_clock();
 	if (member->now >= member->tick_time)
 		member_tick(member);
@@ -124,6 +126,7 @@ static uint64_t member_round(struct member *member)
 /* Refuses further posts, and ends all requests and calls. */
 static void member_wind_down(struct member *member)
 {
+	member_check_thread(member);
 	member->stopping = true;
 	pthread_mutex_lock(&member->lock);
 	member->closed = true;
@@ -140,6 +143,7 @@ static void *member_main(void *arg)
 {
 	struct member *member = arg;
 
+	keel_owner_claim(&member->host.owner);
 	for (;;) {
 		/* The last round sends the last replies. */
 		const bool last = member->drain_end &&
@@ -158,6 +162,7 @@ static void *member_main(void *arg)
 	member_wind_down(member);
 	while (member->tasks || member->journal.writing)
 		event_base_loop(member->base, EVLOOP_ONCE);
+	keel_owner_release(&member->host.owner);
 	return NULL;
 }
 
@@ -218,6 +223,7 @@ void member_halt(struct member *member)
 	}
 	member->started = false;
 	member_wind_down(member);
+	keel_assert(!member->tasks && LIST_EMPTY(&member->locks) && LIST_EMPTY(&member->queries));
 	for (unsigned i = 0; i < member->group_count; i++)
 		if (member->groups[i]->store)
 			mail_stop(member->groups[i]->store->replica.mail);

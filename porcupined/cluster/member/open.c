@@ -17,6 +17,7 @@ int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 	const bool due = peer_credentials_need_renewal(&member->credentials, time(NULL));
 	SSL_CTX *tls = NULL;
 
+	member_check_thread(member);
 	if (!due && member->tls)
 		return 0;
 	pthread_mutex_lock(&member->lock);

@@ -16,6 +16,7 @@ void member_log_refusal(const char *address, const char *why)
 
 struct member_peer *member_peer_find(struct member *member, uint64_t id)
 {
+	member_check_thread(member);
 	for (unsigned low = 0, high = member->peer_count; low < high;) {
 		const unsigned middle = (low + high) / 2;
 
@@ -31,11 +32,13 @@ struct member_peer *member_peer_find(struct member *member, uint64_t id)
 
 bool member_peer_is_up(const struct member_peer *peer)
 {
+	member_check_thread(peer->member);
 	return peer->link && (!peer->expect_time || peer->expect_time + PEER_SILENT_MS > peer->member->now);
 }
 
 void member_peer_expect(struct member_peer *peer)
 {
+	member_check_thread(peer->member);
 	if (!peer->expect_time)
 		peer->expect_time = peer->member->now;
 }
@@ -58,6 +61,7 @@ static void peer_detach(struct member_peer *peer, const char *why)
 
 void member_peers_close(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++)
 		peer_detach(member->peers[i], NULL);
 	member_queries_review(member);
@@ -71,6 +75,7 @@ static void peer_free(struct member_peer *peer)
 
 void member_peers_free(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++)
 		peer_free(member->peers[i]);
 	free((void *)member->peers);
@@ -97,6 +102,7 @@ int member_peers_update(struct member *member)
 {
 	struct member_peer **peers;
 
+	member_check_thread(member);
 	member->removed |= cluster_map_has_removed(&member->map, member->id);
 	peers_prune(member);
 	peers = (struct member_peer **)realloc((void *)member->peers, member->map.node_count * sizeof(void *));
@@ -140,6 +146,7 @@ void member_peer_send(struct member_peer *peer, enum peer_type type, const void 
 	struct keel_buffer *out = peer_link_output(peer->link);
 	size_t start;
 
+	member_check_thread(peer->member);
 	if (!out)
 		return;
 	start = peer_frame_begin(out, type);
@@ -172,6 +179,7 @@ void member_send_forward(void *group, const struct shard_message *message)
 
 void member_peers_flush(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++)
 		if (member->peers[i]->link)
 			peer_link_flush(member->peers[i]->link);
@@ -179,6 +187,7 @@ void member_peers_flush(struct member *member)
 
 void member_peers_tick(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++) {
 		struct member_peer *peer = member->peers[i];
 
@@ -249,6 +258,7 @@ static const char *link_on_frame(void *arg, const struct peer_frame *frame)
 {
 	struct member_peer *peer = arg;
 
+	member_check_thread(peer->member);
 	peer->heard_time = peer->member->now = member_clock();
 	peer->expect_time = 0;
 	return frame_receive(peer, frame) ? NULL : "frame is malformed, or not meant for this link";
@@ -258,6 +268,7 @@ static void link_on_close(void *arg, const char *why, bool refused)
 {
 	struct member_peer *peer = arg;
 
+	member_check_thread(peer->member);
 	if (refused)
 		member_log_refusal(member_peer_address(peer), why);
 	peer_detach(peer, why);
@@ -270,6 +281,7 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	const bool lower = member->id < peer->id, replaces = peer->link != NULL;
 	const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
 
+	member_check_thread(member);
 	/* If both nodes dial at once, both keep the link of the lower id. Otherwise the new one shows that the old is dead. */
 	if (!node ||
 	    (replaces && peer->dialed == lower && dialed != lower && member->now < peer->linked_time + LINK_YOUNG_MS))

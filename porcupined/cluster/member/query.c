@@ -27,6 +27,7 @@ struct answer_task {
 
 void member_queries_review(struct member *member)
 {
+	member_check_thread(member);
 	for (struct member_query *query = LIST_FIRST(&member->queries), *next; query; query = next) {
 		bool waits = false;
 
@@ -53,6 +54,7 @@ static void query_start(struct keel_post *post)
 	struct member_query *query = KEEL_CONTAINER_OF(post, struct member_query, post);
 	struct member *member = query->member;
 
+	member_check_thread(member);
 	query->number = ++member->query_number;
 	query->deadline = member->now + member->options.timeout_ms + QUERY_TIMEOUT_MS;
 	keel_buffer_append(&body, &query->number, sizeof(query->number));
@@ -160,6 +162,7 @@ static void answer_send(struct member_task *at)
 	struct answer_task *task = KEEL_CONTAINER_OF(at, struct answer_task, task);
 	struct member_peer *peer = member_peer_find(at->member, task->peer);
 
+	keel_assert(at->member->answering);
 	at->member->answering--;
 	if (peer && task->answer.len)
 		member_peer_send(peer, PEER_ANSWER, task->answer.data,
@@ -188,6 +191,7 @@ static void question_receive(struct member_peer *peer, const struct peer_frame *
 
 bool member_query_receive(struct member_peer *peer, const struct peer_frame *frame)
 {
+	member_check_thread(peer->member);
 	if (frame->len < sizeof(uint64_t))
 		return false;
 	if (frame->type == PEER_ANSWER)

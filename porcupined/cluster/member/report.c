@@ -62,6 +62,7 @@ void member_load_measure(struct member *member)
 	const uint64_t applied = atomic_exchange(&member->apply_count, 0);
 	uint64_t delay_us = atomic_exchange(&member->apply_us, 0) / (applied ? applied : 1);
 
+	member_check_thread(member);
 	disk_measure(member);
 	cpu_measure(member, elapsed_ms);
 	if (member->commit_count)
@@ -137,6 +138,7 @@ bool member_report_update(struct member *member)
 	bool changed = flags != report->flags || member->group_count != report->count ||
 		       member->map.index != report->map_index;
 
+	member_check_thread(member);
 	if (!rows)
 		return false;
 	for (unsigned i = 0; i < member->group_count; i++) {

@@ -43,6 +43,7 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 {
 	int err;
 
+	member_check_thread(member);
 	if (map->index <= member->map.index)
 		return 0;
 	err = member_map_save(member->options.path, MEMBER_DIRECTORY, map);
@@ -66,6 +67,7 @@ static int command_apply(struct member *member, uint64_t index, const void *data
 	enum cluster_result result;
 	int err;
 
+	keel_assert(index > member->map.index);
 	if (!cluster_command_decode(&command, data, len))
 		return -EPROTONOSUPPORT;
 	result = cluster_map_copy(&map, &member->map) ? CLUSTER_NO_MEMORY : cluster_map_apply(&map, index, &command);
@@ -96,6 +98,7 @@ bool member_change_receive(struct member *member, const struct peer_frame *frame
 	struct keel_cursor in;
 	uint64_t before, index;
 
+	member_check_thread(member);
 	keel_cursor_init(&in, frame->body, frame->len);
 	before = keel_cursor_le64(&in);
 	index = keel_cursor_le64(&in);
@@ -110,6 +113,7 @@ bool member_map_receive(struct member *member, const struct peer_frame *frame)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 
+	member_check_thread(member);
 	if (!cluster_map_decode(&map, frame->body, frame->len) || map.store_base != member->store_base)
 		return false;
 	if (!member->root_waiters)
@@ -123,6 +127,7 @@ int member_root_apply(void *context, uint64_t index, const void *data, size_t le
 	const uint64_t before = group->member->map.index;
 	int result = -ETIMEDOUT; /* if a peer has sent a later map, the result is lost */
 
+	member_check_thread(group->member);
 	if (index > before) {
 		result = command_apply(group->member, index, data, len);
 		if (result < 0)
@@ -274,9 +279,13 @@ void member_describe_self(const struct member_options *options, struct cluster_n
 	memcpy(node->zone, options->zone, sizeof(node->zone));
 }
 
-static void upkeep_done(void *member, int result)
+static void upkeep_done(void *arg, int result)
 {
-	((struct member *)member)->root_busy = false;
+	struct member *member = arg;
+
+	member_check_thread(member);
+	keel_assert(member->root_busy);
+	member->root_busy = false;
 }
 
 static void upkeep_submit(struct member *member, const struct cluster_command *command)
@@ -329,6 +338,7 @@ void member_root_tick(struct member *member)
 	struct cluster_command command;
 	struct replica_status status;
 
+	member_check_thread(member);
 	if (!member->error[0] && member->now >= member->update_time)
 		self_update(member);
 	if (!root || member->root_busy || !member->plan_due || member->now < member->plan_time)

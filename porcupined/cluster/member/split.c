@@ -31,6 +31,7 @@ void member_split_propose(struct member_group *group, const struct cluster_shard
 	struct member_store *store = group->store;
 	struct keel_buffer command = { 0 };
 
+	member_check_thread(group->member);
 	if (!store || store->splitting || store_range(store->replica.store).last < placement->split_at)
 		return;
 	for (unsigned i = 0; i < placement->count; i++)
@@ -104,6 +105,7 @@ void member_splits_adopt(struct member *member, bool starting)
 	DIR *directory = opendir(member->store_config.split_path);
 	int err = directory ? 0 : -errno;
 
+	member_check_thread(member);
 	member->splits_due = false;
 	for (const struct dirent *entry; directory && !err && (entry = readdir(directory));) {
 		const char *suffix = entry->d_name;

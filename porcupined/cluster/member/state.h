@@ -131,6 +131,9 @@ struct member {
 	char error[REPLICA_ERROR_SIZE]; /* the local error that stopped the replicas */
 };
 
+/* Aborts on any thread but the member's, while that runs. Before and after, the thread that opens and halts stands in. */
+#define member_check_thread(member) keel_owner_check(&(member)->host.owner)
+
 /* Unlike CLOCK_MONOTONIC it runs on during a suspension, which a lease must not outlast. */
 static inline uint64_t member_clock_us(void)
 {

@@ -34,6 +34,7 @@ void member_status_plan(struct member *member)
 {
 	const bool root = node_is_root(member, member->id);
 
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++)
 		member->peers[i]->status_interval =
 			root || node_is_root(member, member->peers[i]->id) ? INTERVAL_ROOT_MS : INTERVAL_OTHER_MS;
@@ -57,6 +58,7 @@ void member_status_send(struct member_peer *peer, bool ping)
 	const bool to_root = node_is_root(member, peer->id);
 	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
 
+	member_check_thread(member);
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
 	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
@@ -69,6 +71,7 @@ void member_status_send(struct member_peer *peer, bool ping)
 
 void member_status_tick(struct member *member, bool urgent)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++) {
 		struct member_peer *peer = member->peers[i];
 		const unsigned usual = peer->status_interval == INTERVAL_OTHER_MS ? 0 : peer->status_interval;
@@ -104,6 +107,7 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	unsigned flags;
 	size_t left;
 
+	member_check_thread(peer->member);
 	keel_cursor_init(&in, frame->body, frame->len);
 	map_index = keel_cursor_le64(&in);
 	keel_cursor_take(&in, RESERVED_SIZE);

@@ -93,6 +93,7 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 
 int member_store_attach(struct member_store *store)
 {
+	member_check_thread(store->member);
 	return mail_replicated_new(store->replica.store, store->member->workers, &store->cluster, &store->replica.mail);
 }
 
@@ -142,6 +143,7 @@ static bool store_should_serve(const struct member_group *group)
 
 void member_stores_review(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->group_count; i++) {
 		struct member_group *group = member->groups[i];
 		const struct cluster_row *row = cluster_report_find(&member->report, group->id);

@@ -17,7 +17,9 @@ bool member_post(struct member *member, struct keel_post *post)
 bool member_post_wait(struct member *member, struct keel_post *post, struct keel_completion *completion)
 {
 	keel_completion_init(completion);
-	if (!member_post(member, post))
+	if (member_post(member, post))
+		keel_assert(!pthread_equal(pthread_self(), member->thread)); /* it would wait for itself */
+	else
 		keel_completion_end(completion, -ECANCELED);
 	return !keel_completion_wait(completion);
 }
@@ -43,6 +45,7 @@ static void call_run(struct keel_post *post)
 	struct call *call = KEEL_CONTAINER_OF(post, struct call, post);
 	const bool stopping = call->member->stopping;
 
+	member_check_thread(call->member);
 	if (!stopping)
 		call->function(call->member, call->arg);
 	keel_completion_end(&call->completion, stopping ? -ECANCELED : 0);
@@ -61,6 +64,8 @@ static void task_end(struct keel_post *post)
 {
 	struct member_task *task = KEEL_CONTAINER_OF(post, struct member_task, post);
 
+	member_check_thread(task->member);
+	keel_assert(task->member->tasks);
 	pthread_join(task->thread, NULL);
 	task->member->tasks--;
 	task->member->now = member_clock();
@@ -78,6 +83,7 @@ static void *task_main(void *arg)
 
 bool member_task_start(struct member *member, struct member_task *task, const char *thread_name)
 {
+	member_check_thread(member);
 	task->member = member;
 	task->post.run = task_end;
 	if (member->stopping || keel_thread_start(&task->thread, thread_name, task_main, task))
@@ -91,8 +97,11 @@ bool member_task_start(struct member *member, struct member_task *task, const ch
 void member_request_end(struct member_request *request, int error)
 {
 	/* Before done(), after which the caller's reference no longer keeps the store. */
-	if (request->store && request->call.done)
-		request->store->waiting--;
+	if (request->store && request->call.done) {
+		const unsigned waiting = request->store->waiting--;
+
+		keel_assert(waiting); /* a request ends once */
+	}
 	if (request->call.done)
 		request->call.done(request->call.arg, error);
 	keel_buffer_free(&request->command);
@@ -108,6 +117,7 @@ static void request_arrive(struct keel_post *post)
 	const uint64_t now = member_clock();
 	struct replica_status status = { .leader = 1 };
 
+	member_check_thread(member);
 	if (!group || !group->shard) {
 		/* Another replica may take it. */
 		member_request_end(request, request->store && !member->stopping ? -EREMOTE : -EAGAIN);

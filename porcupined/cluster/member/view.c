@@ -7,6 +7,7 @@ static const struct cluster_report no_report;
 
 struct cluster_view member_view(struct member *member)
 {
+	member_check_thread(member);
 	for (unsigned i = 0; i < member->map.node_count; i++) {
 		const uint64_t id = member->map.nodes[i].id;
 		const struct member_peer *peer = member_peer_find(member, id);
@@ -27,6 +28,7 @@ bool member_sees_all(const struct member *member)
 {
 	const struct cluster_replica *listed = cluster_shard_find_node(&member->map.root, member->id);
 
+	member_check_thread(member);
 	return listed && listed->state == CLUSTER_REPLICA_READY;
 }
 
@@ -53,6 +55,8 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	struct cluster_sighting *shared = calloc(map->node_count, sizeof(*shared));
 	struct cluster_report *reports = calloc(map->node_count, sizeof(*reports));
 
+	member_check_thread(member);
+	keel_assert(map->index >= old.index); /* the map never goes back */
 	if (!sightings || !health || !shared || !reports) {
 		free(sightings);
 		free(health);
@@ -83,6 +87,7 @@ void member_view_free(struct member *member)
 
 void member_loads_publish(struct member *member)
 {
+	member_check_thread(member);
 	pthread_mutex_lock(&member->lock);
 	loads_fill(member);
 	pthread_mutex_unlock(&member->lock);
@@ -108,6 +113,7 @@ void member_health_localize(struct member *member, struct cluster_health *health
 {
 	const size_t len = strlen(health->summary);
 
+	member_check_thread(member);
 	if (member->removed) {
 		health->state = CLUSTER_REMOVED;
 		snprintf(health->summary, sizeof(health->summary),
@@ -176,6 +182,7 @@ void member_health_publish(struct member *member)
 	const enum cluster_state before = member->health.state;
 	struct cluster_health *health = &member->health;
 
+	member_check_thread(member);
 	cluster_health_assess(health, member->node_health, &view);
 	if (!member_sees_all(member))
 		verdict_borrow(member, health);

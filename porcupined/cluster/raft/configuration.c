@@ -3,6 +3,8 @@
  * Configurations. The library parses configuration entries itself, so their encoding is the library's. Its parser
  * reads past the end of malformed input; every entry passes replica_configuration_decode() first.
  */
+#include <endian.h>
+
 #include "porcupined/cluster/raft/message.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/number.h"

@@ -7,6 +7,7 @@
 
 #include "porcupined/cluster/raft/replica.h"
 #include "porcupined/cluster/raft/rule.h"
+#include "tools/lib/keel/assert.h"
 
 /* The log up to 'index' is durable once the journal reaches 'ticket'. */
 struct replica_mark {

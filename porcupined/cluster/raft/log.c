@@ -81,6 +81,7 @@ static void log_mark(struct replica *replica)
 	replica_log_collect(replica);
 	if (replica->mark_count && replica->marks[replica->mark_count - 1].ticket == mark.ticket)
 		replica->mark_count--;
+	keel_assert(replica->mark_count < sizeof(replica->marks) / sizeof(*replica->marks));
 	replica->marks[replica->mark_count++] = mark;
 }
 

@@ -50,12 +50,18 @@ void replica_send_held(struct replica *replica)
 }
 
 /* No message leaves before the term, the vote and the snapshot that it may reflect are durable. */
+static void message_transmit(struct replica *replica, const struct replica_message *message)
+{
+	keel_assert(state_durable(replica));
+	replica->ops->send(replica->context, message);
+}
+
 static int message_emit(struct replica *replica, const struct replica_message *message)
 {
 	struct held_message held;
 
 	if (state_durable(replica)) {
-		replica->ops->send(replica->context, message);
+		message_transmit(replica, message);
 		return 0;
 	}
 	held = (struct held_message){ replica->state_ticket, *message };
@@ -107,7 +113,7 @@ static int append_send(struct replica *replica, struct replica_message *message,
 	while (left) {
 		if (append_fill(replica, append, entries, left))
 			return -ESHUTDOWN;
-		replica->ops->send(replica->context, message);
+		message_transmit(replica, message);
 		left -= append->count;
 		append->previous_index += append->count;
 		append->previous_term = replica_log_term(replica, append->previous_index);

@@ -30,8 +30,13 @@ int replica_enter(struct replica *replica, uint64_t now)
 
 int replica_state_save(struct replica *replica, const struct journal_state *state)
 {
-	int err = journal_group_update(replica->log, state);
+	const struct journal_state *old = replica->state;
+	int err;
 
+	/* The term never falls, and a replica votes once in a term. */
+	keel_assert(state->term >= old->term);
+	keel_assert(state->term > old->term || !old->vote || state->vote == old->vote);
+	err = journal_group_update(replica->log, state);
 	if (err)
 		return replica_fail(replica, "cannot record term %" PRIu64 " in the journal: %s", state->term,
 				    strerror(-err));
@@ -180,6 +185,9 @@ static int advance_machine(struct replica *replica)
 
 	for (unsigned burst = 0; !err && replica->applied < target && burst < APPLY_BURST_MAX; burst++)
 		err = advance_entry(replica);
+	keel_assert(replica->applied <= replica->commit);
+	keel_assert(replica->applied <= replica->stored);
+	keel_assert(replica->stored <= replica->state->last);
 	replica->apply_unfinished = !err && replica->applied < target;
 	return err == -EAGAIN ? 0 : err;
 }

@@ -16,6 +16,7 @@ static size_t table_chain(uint64_t node, uint64_t id)
 
 void router_table_add(struct router_table *table, struct router_entry *entry, uint64_t node, uint64_t id)
 {
+	keel_assert(!entry->link.le_prev);
 	entry->node = node;
 	entry->id = id;
 	LIST_INSERT_HEAD(&table->chains[table_chain(node, id)], entry, link);
@@ -48,6 +49,7 @@ void router_timer_set(struct event *timer, uint64_t ms)
 /* The callers' workers will not do: all of them may be waiting for a node whose workers all wait for this one. */
 struct keel_worker_pool *router_workers(struct router *router)
 {
+	router_check_thread(router);
 	if (!router->workers)
 		keel_worker_pool_new_named("router", keel_worker_pool_size(0, sysconf(_SC_NPROCESSORS_ONLN)),
 					   &router->workers);
@@ -264,6 +266,7 @@ static void router_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct router *router = arg;
 
+	router_check_thread(router);
 	router_holds_tick(router);
 	router_serve_tick(router);
 	router_timer_set(&router->tick, ROUTER_TICK_MS);
@@ -297,6 +300,7 @@ void mail_router_review(struct mail *mail)
 {
 	struct router *router = router_of(mail);
 
+	router_check_thread(router);
 	if (router->halted)
 		return;
 	router_serve_review(router);
@@ -307,6 +311,7 @@ bool mail_router_drain(struct mail *mail)
 {
 	struct router *router = router_of(mail);
 
+	router_check_thread(router);
 	router->draining = true;
 	return !router_serve_is_busy(router) && router_links_are_idle(router);
 }
@@ -315,6 +320,7 @@ void mail_router_halt(struct mail *mail)
 {
 	struct router *router = router_of(mail);
 
+	router_check_thread(router);
 	if (router->halted)
 		return;
 	pthread_mutex_lock(&router->lock);
@@ -327,6 +333,7 @@ void mail_router_halt(struct mail *mail)
 	while (router->active)
 		event_base_loop(router->host->base, EVLOOP_ONCE);
 	keel_post_box_run(router->host->box);
+	keel_assert(LIST_EMPTY(&router->calls) && TAILQ_EMPTY(&router->served));
 	router_holds_halt(router);
 	keel_worker_pool_free(&router->workers);
 }

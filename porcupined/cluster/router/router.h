@@ -7,6 +7,7 @@
 #define PORCUPINED_CLUSTER_ROUTER_ROUTER_H
 
 #include "porcupined/cluster/router/replicated.h"
+#include "tools/lib/keel/thread.h"
 
 #define MAIL_ROUTE_NODES_MAX 9
 #define MAIL_HOST_MESSAGE_MAX (1u << 20)
@@ -30,6 +31,7 @@ struct mail_route {
 struct mail_host {
 	struct keel_post_box *box; /* to the host's thread; see post() */
 	struct event_base *base;   /* of that thread, and for that thread only */
+	struct keel_owner owner;   /* claimed by that thread while it runs */
 	unsigned timeout_ms;       /* for which a call may look for a replica */
 
 	/* Returns false once the host has halted; posts that were accepted still run. */

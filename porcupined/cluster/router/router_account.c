@@ -105,6 +105,7 @@ static void account_restored(struct router_call *call, int error)
 {
 	struct router_hold *hold = call->arg;
 
+	router_check_thread(call->router);
 	hold->restoring = false;
 	if (error == -ENOENT) {
 		pthread_mutex_lock(&hold->lock);
@@ -120,6 +121,7 @@ struct router_call *router_account_call(struct router_hold *hold)
 	struct router_call *call;
 	bool wanted;
 
+	router_check_thread(hold->router);
 	pthread_mutex_lock(&hold->lock);
 	wanted = hold->wanted;
 	pthread_mutex_unlock(&hold->lock);

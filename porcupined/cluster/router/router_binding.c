@@ -50,6 +50,7 @@ static void binding_set(struct router *router, uint16_t bucket, const struct mai
 	struct router_binding *binding = &router->bindings[bucket];
 	struct router_hold *first;
 
+	router_check_thread(router);
 	pthread_mutex_lock(&router->lock);
 	binding->replica = replica;
 	binding->node = node;
@@ -93,6 +94,7 @@ struct mail_replica *router_binding_update(struct router *router, uint16_t bucke
 	uint64_t node = 0;
 	bool same;
 
+	router_check_thread(router);
 	router->host->route(router->host, bucket, route);
 	pthread_mutex_lock(&router->lock);
 	if (!replica)
@@ -107,6 +109,7 @@ struct mail_replica *router_binding_update(struct router *router, uint16_t bucke
 
 void router_bindings_review(struct router *router)
 {
+	router_check_thread(router);
 	for (uint16_t bucket = 0; bucket < STORE_BUCKETS; bucket++) {
 		struct router_binding *binding = &router->bindings[bucket];
 		struct mail_replica *replica;
@@ -130,6 +133,7 @@ void router_bindings_review(struct router *router)
 /* The node stays the target until the next update, which then takes its successor in the route. */
 void router_bindings_disconnect(struct router *router, uint64_t node)
 {
+	router_check_thread(router);
 	for (uint16_t bucket = 0; bucket < STORE_BUCKETS; bucket++) {
 		if (router->bindings[bucket].node != node)
 			continue;
@@ -142,6 +146,7 @@ void router_bindings_disconnect(struct router *router, uint64_t node)
 
 void router_binding_unsettle(struct router *router, uint16_t bucket)
 {
+	router_check_thread(router);
 	pthread_mutex_lock(&router->lock);
 	router->bindings[bucket].settled = router->bindings[bucket].syncing = false;
 	pthread_mutex_unlock(&router->lock);
@@ -179,6 +184,7 @@ void router_binding_settle(struct router *router, uint16_t bucket)
 	struct router_hold *first = router_binding_holds(router, bucket);
 	int error = 0;
 
+	router_check_thread(router);
 	if (binding->busy || router->halted)
 		return;
 	if (!binding->syncing) {
@@ -208,6 +214,8 @@ void router_binding_continue(struct router *router, uint16_t bucket, int error)
 {
 	struct router_binding *binding = &router->bindings[bucket];
 
+	router_check_thread(router);
+	keel_assert(binding->busy);
 	if (error)
 		binding->error = error;
 	if (--binding->busy || router->halted)

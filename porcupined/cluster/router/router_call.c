@@ -76,6 +76,9 @@ static int call_results_copy(struct router_call *call)
 /* Frees the call, and returns the error for its outer call. */
 static int call_finish(struct router_call *call, int error)
 {
+	/* A call ends once, and its last try has left no reference, message or table entry. */
+	keel_assert(!call->outer || call->outer->outcome == MAIL_PENDING);
+	keel_assert(!call->replica && !call->message && !call->entry.link.le_prev);
 	if (call->trailing)
 		error = 0;
 	else if (!error)
@@ -189,6 +192,7 @@ static void call_continue(struct router_call *call, int error)
 
 void router_call_tried(struct router_call *call, int error)
 {
+	router_check_thread(call->router);
 	error = try_end(call, error);
 	if (call->unclaimed)
 		router_send(call->router, call->entry.node, ROUTER_RELEASE, call->entry.id, NULL, NULL, NULL);
@@ -212,8 +216,11 @@ void router_call_returned(struct router_call *call, int error)
 {
 	struct mail_call *outer = call->outer;
 
+	keel_assert(call->state == CALL_LOCAL);
 	error = try_end(call, error);
 	if (call->posted) {
+		router_check_thread(call->router);
+		keel_assert(call->router->active);
 		call->router->active--;
 		call_continue(call, error);
 		return;
@@ -239,6 +246,7 @@ static void call_arrive(struct keel_post *post)
 {
 	struct router_call *call = KEEL_CONTAINER_OF(post, struct router_call, post);
 
+	router_check_thread(call->router);
 	if (call->router->halted) {
 		call_end(call, -ECANCELED);
 		return;
@@ -277,6 +285,8 @@ void router_call_queue(struct router_call *call)
 {
 	struct router *router = call->router;
 
+	router_check_thread(router);
+	keel_assert(!call->posted && !router->halted);
 	call->posted = true;
 	call->request.call.box = router->host->box;
 	LIST_INSERT_HEAD(&router->calls, call, link);
@@ -358,6 +368,8 @@ static void call_dispatch(struct router_call *call)
 
 void router_call_wake(struct router_call *call, int error)
 {
+	router_check_thread(call->router);
+	keel_assert(call->state == CALL_WAITING);
 	LIST_REMOVE(call, waiting);
 	if (!call->tries)
 		call->search_end = 0;
@@ -389,6 +401,7 @@ static void call_expired(evutil_socket_t fd, short what, void *arg)
 	struct router_call *call = arg;
 	const uint64_t now = mail_now(), deadline = call->request.call.deadline;
 
+	router_check_thread(call->router);
 	if (call->state == CALL_LOCAL)
 		return;
 	if (call->error || now >= deadline ||
@@ -405,6 +418,7 @@ static void call_expired(evutil_socket_t fd, short what, void *arg)
 
 void router_calls_halt(struct router *router)
 {
+	router_check_thread(router);
 	for (struct router_call *call = LIST_FIRST(&router->calls), *next; call; call = next) {
 		next = LIST_NEXT(call, link);
 		if (call->state != CALL_LOCAL)

@@ -22,8 +22,12 @@ struct router_hold *router_hold_new(struct router *router, enum mail_op op, cons
 
 void router_hold_put(struct router_hold *hold)
 {
-	if (--hold->references)
+	const unsigned references = hold->references--;
+
+	keel_assert(references);
+	if (references > 1)
 		return;
+	keel_assert(!hold->linked);
 	router_watch_free(hold->watch);
 	pthread_mutex_destroy(&hold->lock);
 	free(hold);
@@ -55,6 +59,7 @@ static void hold_leave_replica(struct router_hold *hold)
 
 void router_hold_detach(struct router_hold *hold)
 {
+	router_check_thread(hold->router);
 	hold_leave_replica(hold);
 	if (hold->entry.link.le_prev)
 		router_send(hold->router, hold->entry.node, ROUTER_RELEASE, hold->entry.id, NULL, NULL, NULL);
@@ -107,6 +112,7 @@ static void hold_closed(struct keel_post *post)
 {
 	struct router_hold *hold = KEEL_CONTAINER_OF(post, struct router_hold, post);
 
+	router_check_thread(hold->router);
 	if (hold->linked) {
 		hold_unlink(hold);
 		hold->references--;
@@ -127,6 +133,7 @@ void router_hold_lost(struct router *router, uint64_t node, uint64_t id)
 	struct router_entry *entry = router_table_find(&router->hold_table, node, id);
 	struct router_hold *hold = entry ? KEEL_CONTAINER_OF(entry, struct router_hold, entry) : NULL;
 
+	router_check_thread(router);
 	if (!hold)
 		return;
 	router_table_remove(entry);
@@ -209,6 +216,7 @@ void router_hold_restore(struct router_hold *hold)
 {
 	struct router_call *call;
 
+	router_check_thread(hold->router);
 	if (hold->generation || hold->restoring || hold->watch)
 		return;
 	call = hold->op == MAIL_OP_LOCK ? lock_call(hold) : router_account_call(hold);
@@ -269,6 +277,7 @@ void router_holds_tick(struct router *router)
 	const uint64_t now = mail_now();
 	struct router_hold *first;
 
+	router_check_thread(router);
 	for (uint16_t bucket = 0; (bucket = holds_seek(router, bucket, &first)) < STORE_BUCKETS; bucket++)
 		bucket_tick(router, bucket, first, now);
 }
@@ -277,6 +286,7 @@ void router_holds_halt(struct router *router)
 {
 	struct router_hold *hold;
 
+	router_check_thread(router);
 	for (uint16_t bucket = 0; (bucket = holds_seek(router, bucket, &hold)) < STORE_BUCKETS; bucket++) {
 		for (struct router_hold *next; hold; hold = next) {
 			next = LIST_NEXT(hold, link);

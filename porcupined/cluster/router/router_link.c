@@ -48,6 +48,7 @@ static struct router_peer *peer_find(struct router *router, uint64_t node)
 {
 	struct router_entry *entry = router_table_find(&router->peer_table, node, 0);
 
+	router_check_thread(router);
 	return entry ? KEEL_CONTAINER_OF(entry, struct router_peer, entry) : NULL;
 }
 
@@ -107,6 +108,7 @@ void mail_router_disconnect(struct mail *mail, uint64_t node)
 
 void router_links_halt(struct router *router)
 {
+	router_check_thread(router);
 	for (struct router_peer *peer = LIST_FIRST(&router->peers), *next; peer; peer = next) {
 		next = LIST_NEXT(peer, link);
 		peer_free(peer);
@@ -123,6 +125,7 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 	/* A spool that has failed must not leave half of a request on the link. */
 	const int ret = !message ? -ENOMEM : body ? spool_read(body->spool, body->size, NULL, 0) : 0;
 
+	router_check_thread(router);
 	if (ret) {
 		free(message);
 		return ret;
@@ -144,6 +147,8 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 
 void router_message_cancel(struct router_message *message)
 {
+	router_check_thread(message->peer->router);
+	keel_assert(message->peer->backlog >= message->head.len);
 	if (message->handle)
 		*message->handle = NULL;
 	message->peer->backlog -= message->head.len;
@@ -223,6 +228,7 @@ static void peer_flush(evutil_socket_t fd, short what, void *arg)
 	struct router_message *message = TAILQ_FIRST(&peer->queue), *next;
 	int ret = peer->unacked >= ACKNOWLEDGE_BYTES ? peer_acknowledge(peer) : 0;
 
+	router_check_thread(peer->router);
 	for (; !ret && message && peer->in_flight < WINDOW_BYTES; message = next) {
 		next = TAILQ_NEXT(message, link);
 		ret = peer_send_part(peer, message, &frame);
@@ -245,6 +251,7 @@ bool router_links_are_idle(struct router *router)
 {
 	const struct router_peer *peer = LIST_FIRST(&router->peers);
 
+	router_check_thread(router);
 	while (peer && TAILQ_EMPTY(&peer->queue))
 		peer = LIST_NEXT(peer, link);
 	return !peer;
@@ -344,6 +351,7 @@ bool mail_router_receive(struct mail *mail, uint64_t node, const void *data, siz
 	const uint64_t id = keel_cursor_le64(&c.in);
 	struct router_peer *peer;
 
+	router_check_thread(router);
 	if (router->halted)
 		return true;
 	peer = codec_ok(&c) ? peer_get(router, node) : NULL;

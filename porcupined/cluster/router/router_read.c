@@ -52,6 +52,7 @@ static void read_closed(struct keel_post *post)
 {
 	struct router_read *read = KEEL_CONTAINER_OF(post, struct router_read, post);
 
+	router_check_thread(read->router);
 	read_release_stream(read);
 	read_free(read);
 }
@@ -189,6 +190,7 @@ static void part_fetch(struct router_read *read)
 	static const struct router_call_ops ops = { part_local, part_accept, part_fetched };
 	struct router_call *call = part_call(read, &ops);
 
+	keel_assert(!read->fetching);
 	read->error = call ? router_call_post(call) : -ENOMEM;
 	read->fetching = !read->error;
 }
@@ -219,7 +221,9 @@ static void part_fetched(struct router_call *call, int error)
 	struct mail_read *waiter;
 	bool closed;
 
+	router_check_thread(call->router);
 	pthread_mutex_lock(&read->lock);
+	keel_assert(read->fetching);
 	read->fetching = false;
 	read->error = error;
 	read->last = call->request.part.last;

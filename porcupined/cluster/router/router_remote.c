@@ -11,6 +11,7 @@ int router_try_remote(struct router_call *call, uint64_t node)
 	const uint64_t now = mail_now();
 	int ret;
 
+	router_check_thread(router);
 	request->call.timeout_ms = request->call.deadline > now ? (uint32_t)(request->call.deadline - now) : 1;
 	ret = request_code(&c, request);
 	if (!ret)
@@ -27,6 +28,8 @@ int router_try_abandon(struct router_call *call, int error, bool connected)
 {
 	const bool sent = !call->message;
 
+	router_check_thread(call->router);
+	keel_assert(call->state == CALL_REMOTE);
 	if (call->message)
 		router_message_cancel(call->message);
 	router_table_remove(&call->entry);
@@ -43,6 +46,7 @@ bool router_call_reply(struct router *router, uint64_t node, uint64_t id, struct
 	bool kept;
 	int error, ret;
 
+	router_check_thread(router);
 	if (!call)
 		return true;
 	if (call->message)
@@ -63,6 +67,7 @@ bool router_call_reply(struct router *router, uint64_t node, uint64_t id, struct
 
 void router_calls_disconnect(struct router *router, uint64_t node)
 {
+	router_check_thread(router);
 	for (struct router_call *call = LIST_FIRST(&router->calls), *next; call; call = next) {
 		next = LIST_NEXT(call, link);
 		if (call->state == CALL_REMOTE && call->entry.node == node)

@@ -34,6 +34,7 @@ static struct router_served *served_find(struct router *router, uint64_t node, u
 {
 	struct router_entry *entry = router_table_find(&router->served_table, node, id);
 
+	router_check_thread(router);
 	return entry ? KEEL_CONTAINER_OF(entry, struct router_served, entry) : NULL;
 }
 
@@ -45,6 +46,7 @@ static bool served_is_released(const struct router_served *served)
 /* The memory stays while the call runs or its events are in the post box. */
 static void served_release(struct router_served *served)
 {
+	router_check_thread(served->router);
 	if (!served_is_released(served))
 		TAILQ_REMOVE(&served->router->served, served, link);
 	router_table_remove(&served->entry);
@@ -123,6 +125,7 @@ static void events_posted(struct keel_post *post)
 	size_t n;
 	int ret;
 
+	router_check_thread(served->router);
 	pthread_mutex_lock(&served->lock);
 	taken = served->events;
 	served->events = (struct keel_buffer){ .limit = BACKLOG_MAX };
@@ -206,6 +209,8 @@ static void served_returned(struct mail_call *call)
 {
 	struct router_served *served = KEEL_CONTAINER_OF(call, struct router_served, request.call);
 
+	router_check_thread(served->router);
+	keel_assert(served->running && served->router->active);
 	served->running = false;
 	served->router->active--;
 	served_end(served, call->error);
@@ -335,6 +340,7 @@ void router_serve_release(struct router *router, uint64_t node, uint64_t id)
 
 void router_serve_disconnect(struct router *router, uint64_t node)
 {
+	router_check_thread(router);
 	for (struct router_served *served = TAILQ_FIRST(&router->served), *next; served; served = next) {
 		next = TAILQ_NEXT(served, link);
 		if (!node || served->entry.node == node)
@@ -346,6 +352,7 @@ bool router_serve_is_busy(struct router *router)
 {
 	const struct router_served *served = TAILQ_FIRST(&router->served);
 
+	router_check_thread(router);
 	while (served && served->request.call.op != MAIL_OP_SUBMIT)
 		served = TAILQ_NEXT(served, link);
 	return served;
@@ -353,6 +360,7 @@ bool router_serve_is_busy(struct router *router)
 
 void router_serve_review(struct router *router)
 {
+	router_check_thread(router);
 	for (struct router_served *served = TAILQ_FIRST(&router->served), *next; served; served = next) {
 		next = TAILQ_NEXT(served, link);
 		if (!served->running &&
@@ -366,6 +374,7 @@ void router_serve_tick(struct router *router)
 {
 	struct router_served *served = TAILQ_FIRST(&router->served), *first_moved = NULL, *next;
 
+	router_check_thread(router);
 	for (size_t n = 0; served && served != first_moved && n < ACCOUNTS_PER_TICK; served = next) {
 		const struct mail_account *request = &served->request.account;
 		struct store_account now;

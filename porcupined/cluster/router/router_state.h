@@ -81,6 +81,9 @@ static inline struct router *router_of(struct mail *mail)
 	return KEEL_CONTAINER_OF(mail, struct router, mail);
 }
 
+/* Aborts on any thread but the host's, while that runs. */
+#define router_check_thread(router) keel_owner_check(&(router)->host->owner)
+
 /* ---- router.c ---- */
 
 void router_table_add(struct router_table *table, struct router_entry *entry, uint64_t node, uint64_t id);

@@ -77,6 +77,7 @@ bool router_watch_receive(struct router *router, uint64_t node, uint64_t id, str
 	struct router_entry *entry = router_table_find(&router->hold_table, node, id);
 	struct router_hold *hold = entry ? KEEL_CONTAINER_OF(entry, struct router_hold, entry) : NULL;
 
+	router_check_thread(router);
 	if (!hold || !hold->watch)
 		return !hold;
 	pthread_mutex_lock(&hold->lock);
@@ -188,6 +189,7 @@ static void move_end(struct router_call *call, int error)
 {
 	struct router_hold *hold = call->arg;
 
+	router_check_thread(call->router);
 	if (error)
 		router_hold_detach(hold);
 	router_binding_continue(call->router, hold->account.bucket, hold->closed ? 0 : error);
@@ -292,6 +294,7 @@ bool router_watch_move(struct router_hold *hold)
 	static const struct router_call_ops ops = { watch_local, watch_accept, move_subscribed };
 	struct router_call *call = router_hold_call(hold, MAIL_OP_WATCH, &ops);
 
+	router_check_thread(hold->router);
 	if (!call)
 		return false;
 	pthread_mutex_lock(&hold->lock);

@@ -122,6 +122,7 @@ static int inbox_submit(struct shard *shard, struct shard_inbox *inbox, uint64_t
 		bytes += entries[count].len;
 		at += SHARD_LENGTH_SIZE + entries[count++].len;
 	} while (at < inbox->ready && count < REPLICA_BATCH_MAX && bytes < REPLICA_COMMAND_MAX);
+	keel_assert(at <= inbox->ready && inbox->ready <= inbox->scanned);
 	shard_part_decode(&last, entries[count - 1].data, entries[count - 1].len);
 	err = replica_submit(shard->replica, entries, count, now, &position);
 	if (err)

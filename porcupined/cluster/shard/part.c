@@ -44,6 +44,7 @@ bool shard_part_decode(struct shard_part *part, const void *data, size_t len)
 
 void shard_stream_consume(struct shard_stream *stream, size_t len)
 {
+	keel_assert(len <= shard_stream_len(stream));
 	stream->head += len;
 	/* Moving the rest only when it is the smaller half keeps a large command linear. */
 	if (stream->head < shard_stream_len(stream))

@@ -32,6 +32,8 @@ static struct shard_request *queue_pop(struct shard_queue *queue)
 
 static void request_end(struct shard *shard, struct shard_request *request, int error)
 {
+	keel_assert(request->pending);
+	request->pending = false;
 	shard->options.ops->end(shard->options.context, request, error);
 }
 
@@ -43,6 +45,9 @@ void shard_proposer_init(struct shard_proposer *proposer)
 
 void shard_submit(struct shard *shard, struct shard_request *request)
 {
+	keel_assert(request->deadline >= shard->proposer.last_deadline);
+	shard->proposer.last_deadline = request->deadline;
+	request->pending = true;
 	if (shard_error(shard))
 		request_end(shard, request, -EAGAIN);
 	else if (request->len > SHARD_COMMAND_MAX)
@@ -109,9 +114,13 @@ int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard
 	next = request->next;
 	if (request->announce)
 		shard_intake_announce(shard, index);
+	keel_assert(request->pending);
+	request->pending = false;
 	err = shard->options.ops->apply(shard->options.context, index, command->data, command->len, request);
-	if (err)
+	if (err) {
+		request->pending = true;
 		return err;
+	}
 	/* The request belongs to the caller again, and may be freed already. */
 	proposer->sent.first = next;
 	if (!next)
@@ -173,6 +182,8 @@ static void stream_transmit(struct shard *shard, const struct replica_status *st
 {
 	struct shard_proposer *proposer = &shard->proposer;
 
+	keel_assert(proposer->transmitted >= proposer->acked);
+	keel_assert(proposer->transmitted - proposer->acked <= shard_stream_len(&proposer->stream));
 	for (;;) {
 		const size_t flying = proposer->transmitted - proposer->acked;
 		const size_t left = shard_stream_len(&proposer->stream) - flying;

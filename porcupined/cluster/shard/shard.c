@@ -100,6 +100,7 @@ static int shard_on_apply(void *context, uint64_t index, const struct replica_en
 {
 	struct shard *shard = context;
 
+	keel_assert(index > shard->boundary);
 	shard_proposer_term(&shard->proposer, entry->term);
 	if (shard->assembly_term && entry->term != shard->assembly_term)
 		assembly_end(shard);
@@ -130,6 +131,7 @@ static int shard_on_install(void *context, uint64_t index)
 
 	if (err)
 		return err;
+	keel_assert(index > shard->boundary);
 	assembly_end(shard);
 	shard->boundary = index;
 	shard_proposer_skip(shard);
@@ -239,6 +241,7 @@ void shard_stop(struct shard *shard)
 	if (!shard)
 		return;
 	shard_proposer_expire(shard, UINT64_MAX);
+	keel_assert(!shard->proposer.sent.first && !shard->proposer.waiting.first);
 	replica_stop(shard->replica);
 	shard_intake_reset(&shard->intake, 0);
 	keel_buffer_free(&shard->proposer.stream.buffer);

@@ -28,6 +28,7 @@ struct shard_request {
 	/* Private. */
 	struct shard_request *next;
 	uint64_t number;
+	bool pending; /* submitted, and not handed back */
 };
 
 /* A callback may call only shard_status(). */

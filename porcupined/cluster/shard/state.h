@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "porcupined/cluster/shard/shard.h"
+#include "tools/lib/keel/assert.h"
 
 /* ---- Parts: the log entries of a request ---- */
 
@@ -56,6 +57,7 @@ struct shard_proposer {
 	uint64_t session;
 	uint64_t session_ticket; /* the journal's, at which the session is durable */
 	uint64_t number;         /* of the last request that entered a stream */
+	uint64_t last_deadline;  /* of the last request that was submitted */
 	uint64_t term;
 	struct shard_stream stream; /* from offset 'acked' on */
 	uint64_t acked;

@@ -233,12 +233,14 @@ static void *host_main(void *arg)
 {
 	struct host *host = arg;
 
+	keel_owner_claim(&host->host.owner);
 	event_base_dispatch(host->host.base);
 	mail_router_halt(host->router);
 	pthread_mutex_lock(&lock);
 	host->halted = true;
 	pthread_mutex_unlock(&lock);
 	keel_post_box_run(host->host.box);
+	keel_owner_release(&host->host.owner);
 	return NULL;
 }
 

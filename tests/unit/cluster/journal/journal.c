@@ -6,6 +6,7 @@
 #include <ftw.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -480,6 +481,13 @@ START_TEST(format_is_stable)
 }
 END_TEST
 
+START_TEST(second_end_of_a_commit_aborts)
+{
+	ck_assert_int_eq(journal_reopen(), 0);
+	journal_commit_end(journal, 0);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("journal");
@@ -503,6 +511,7 @@ int main(void)
 	tcase_add_test(tc, damage_after_opening_is_not_returned_as_data);
 	tcase_add_loop_test(tc, each_failing_operation_loses_nothing, 1, 36);
 	tcase_add_test(tc, format_is_stable);
+	tcase_add_test_raise_signal(tc, second_end_of_a_commit_aborts, SIGABRT);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Calls through the router: their results, their cost in requests, and their outcomes when links fail. Node 0 has no replica. */
 #include <event2/event.h>
+#include <signal.h>
 
 #include "porcupined/auth/srs.h"
+#include "porcupined/cluster/router/router.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/mail/client.h"
@@ -545,6 +547,13 @@ START_TEST(a_call_without_a_replica_is_refused_after_the_timeout)
 }
 END_TEST
 
+START_TEST(an_event_on_another_thread_aborts)
+{
+	site_drain(); /* the hosts' threads are running */
+	mail_router_review(site_mail(0));
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -567,5 +576,6 @@ int main(void)
 	tcase_add_test(tc, a_dead_shard_leaves_workers_for_the_others);
 	tcase_add_test(tc, a_dead_shard_keeps_only_half_of_the_spare_threads);
 	tcase_add_test(tc, a_call_without_a_replica_is_refused_after_the_timeout);
+	tcase_add_test_raise_signal(tc, an_event_on_another_thread_aborts, SIGABRT);
 	return suite_run("mail_router", tc);
 }

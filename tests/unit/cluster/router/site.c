@@ -260,9 +260,11 @@ static void *node_main(void *arg)
 {
 	struct node *node = arg;
 
+	keel_owner_claim(&node->host.owner);
 	while (!node->halted)
 		event_base_loop(node->host.base, EVLOOP_ONCE);
 	mail_router_halt(node->router);
+	keel_owner_release(&node->host.owner);
 	return NULL;
 }
 
