@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The journal: one log per node that holds the entries, terms and votes of all its Raft groups, so that one sync
- * serves them all. Documentation/design/cluster.md describes the format.
+ * serves them all. Documentation/abi/cluster.md describes the format.
  *
  * Changes are visible at once and collect in memory until a commit makes them durable. One thread calls every
  * function; only journal_commit_write() may run on another. After a failed change or commit the content on disk is

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The encodings of the map and its commands. Documentation/design/cluster.md has the layouts. */
+/* The encodings of the map and its commands. Documentation/abi/cluster.md has the layouts. */
 #include <stdlib.h>
 
 #include "porcupined/cluster/placement/map.h"

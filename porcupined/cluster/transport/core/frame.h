@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The wire format between nodes: length-prefixed, versioned frames on a reliable, authenticated byte stream. No I/O.
- * Documentation/design/cluster.md describes the layout.
+ * Documentation/abi/cluster.md describes the layout.
  */
 #ifndef PORCUPINED_CLUSTER_TRANSPORT_CORE_FRAME_H
 #define PORCUPINED_CLUSTER_TRANSPORT_CORE_FRAME_H
