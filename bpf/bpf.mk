@@ -26,7 +26,7 @@ $(1): | $(patsubst %,build/bpf/%.skel.h,$(2))
 endef
 
 build/vm/vmlinux-none:
-	@echo 'there is no 6.12 kernel to make vmlinux.h from: run tools/setup kernel' >&2; false
+	@echo 'cannot generate vmlinux.h: no 6.12 kernel is installed; run tools/setup kernel' >&2; false
 
 build/bpf/vmlinux.h: $$(addprefix build/vm/vmlinux-,$$(BPF_KERNEL))
 	$(say) BTF $@

@@ -60,7 +60,7 @@ static void run_revoke(struct keel_control_call *call, json_t *request, void *ar
 	int ret;
 
 	if (json_unpack(request, "{s:s, s:s, s:s}", "subject", &subject, "object", &object, "operation", &operation)) {
-		keel_control_fail(call, "subject, object and operation are wanted");
+		keel_control_fail(call, "revoke needs subject, object and operation");
 		return;
 	}
 	ret = manager_revoke(m, subject, object, operation, &error);
@@ -145,12 +145,12 @@ void control_follow(struct manager *m, json_t *event)
 }
 
 static const struct keel_control_verb verbs[] = {
-	{ "status", run_status, "What is in force, and what was decided." },
-	{ "load", run_load, "Put a policy into force: path, or the one of the settings." },
-	{ "revoke", run_revoke, "Take back operation from subject on object." },
+	{ "status", run_status, "Show the active policy and the decision counters." },
+	{ "load", run_load, "Activate the policy at path, or the configured one." },
+	{ "revoke", run_revoke, "Revoke operation by subject on object." },
 	{ "explain", run_explain, "Decide operation by subject on object, with the revocations." },
-	{ "follow", run_follow, "Every audit record from now on." },
-	{ "metrics", run_metrics, "All counters as Prometheus text." },
+	{ "follow", run_follow, "Stream new audit records." },
+	{ "metrics", run_metrics, "Print all counters in Prometheus text format." },
 };
 
 int control_start(struct manager *m)

@@ -119,7 +119,7 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 
 	e->programs = access__open();
 	if (!e->programs)
-		return fail(error, "the enforcement manager does not open", -errno);
+		return fail(error, "cannot open the LSM programs", -errno);
 	e->object = e->programs->obj;
 	n = readlink("/proc/self/exe", (char *)e->programs->rodata->manager_path, OSNC_ACCESS_TEXT - 1);
 	if (n < 0)
@@ -141,15 +141,15 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	}
 	ret = access__load(e->programs);
 	if (ret)
-		return fail(error, "the kernel does not take the enforcement manager", ret);
+		return fail(error, "cannot load the LSM programs", ret);
 	e->size = 2ul * sids * sids * sizeof(*e->vectors);
 	e->state = mmap(NULL, sizeof(*e->state), PROT_READ | PROT_WRITE, MAP_SHARED,
 			bpf_map__fd(e->programs->maps.state), 0);
 	e->vectors = mmap(NULL, e->size, PROT_READ | PROT_WRITE, MAP_SHARED, bpf_map__fd(e->programs->maps.vectors), 0);
 	if (e->state == MAP_FAILED || e->vectors == MAP_FAILED)
-		return fail(error, "the matrix cannot be mapped", -errno);
+		return fail(error, "cannot map the access matrix", -errno);
 	if (e->state->abi && e->state->abi != OSNC_ACCESS_ABI)
-		return fail(error, "another version's matrix is in force until the next boot", -EPROTO);
+		return fail(error, "another version's access matrix is active until the next boot", -EPROTO);
 	e->state->abi = OSNC_ACCESS_ABI;
 	e->state->sids = sids;
 	return 0;
@@ -296,7 +296,7 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	if (!ret) {
 		e->ring = ring_buffer__new(bpf_map__fd(e->programs->maps.records), on_record, e, NULL);
 		if (!e->ring)
-			ret = fail(error, "the records cannot be read", -errno);
+			ret = fail(error, "cannot read the kernel's audit records", -errno);
 	}
 	if (ret) {
 		enforcement_close(&e);

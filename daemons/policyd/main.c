@@ -52,7 +52,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	make_folder(m->settings->saved_policy);
 	ret = manager_start(m, &error);
 	if (ret) {
-		keel_log(KEEL_LOG_ERROR, "cannot decide", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
+		keel_log(KEEL_LOG_ERROR, "cannot start", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
 			 NULL);
 		return ret;
 	}
@@ -67,8 +67,8 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	const int ret = manager_load(m, s->policy, MANAGER_RELOAD, &error);
 
 	if (ret)
-		keel_log(KEEL_LOG_ERROR, "the policy is refused, the old one stays", "why", keel_buffer_text(&error),
-			 NULL);
+		keel_log(KEEL_LOG_ERROR, "policy refused; the previous one stays active", "why",
+			 keel_buffer_text(&error), NULL);
 	else
 		m->settings = settings;
 	return ret;

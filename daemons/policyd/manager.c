@@ -181,7 +181,7 @@ int manager_prepare_swap(struct manager *m, const struct book *book, struct keel
 	const int ret = manager_publish_labels(m);
 
 	if (ret)
-		keel_buffer_printf(error, "identifiers cannot be kept: %s", strerror(-ret));
+		keel_buffer_printf(error, "cannot preserve identifiers: %s", strerror(-ret));
 	return ret ? ret : enforcement_prepare(m->enforcement, &book->modules, error);
 }
 
@@ -219,7 +219,7 @@ int manager_load(struct manager *m, const char *path, enum manager_occasion occa
 	}
 	if (m->enforcement) {
 		if (manager_swap(m, &book->engine))
-			keel_log(KEEL_LOG_ERROR, "spine.ko does not follow the policy", NULL);
+			keel_log(KEEL_LOG_ERROR, "cannot update the policy in spine.ko", NULL);
 		if (occasion == MANAGER_COMMAND)
 			enforcement_forgive(m->enforcement);
 	}
@@ -345,7 +345,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	ret = manager_load(m, s->policy, MANAGER_START, error);
 	/* an older life's matrix decides as before: the daemon lives, so that the policy can be mended */
 	if (ret && m->enforcement && enforcement_generation(m->enforcement)) {
-		keel_log(KEEL_LOG_ERROR, "the policy is refused; the kernel keeps the last one", "why",
+		keel_log(KEEL_LOG_ERROR, "policy refused; the kernel keeps the previous one", "why",
 			 keel_buffer_text(error), NULL);
 		ret = 0;
 	}

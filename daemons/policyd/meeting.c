@@ -112,7 +112,7 @@ void meeting_process(const struct osnc_access_meeting *meeting, void *arg)
 		process.facts[ACCESS_PROCESS_EXE] = NULL;
 	ret = enforcement_label(m->enforcement, &meeting->record.identity, label(m, &process));
 	if (ret)
-		keel_log(KEEL_LOG_ERROR, "a process stays without a label", "why", strerror(-ret), NULL);
+		keel_log(KEEL_LOG_ERROR, "cannot label a process", "why", strerror(-ret), NULL);
 }
 
 unsigned meeting_extension(bool extension, const char *name, unsigned owner, void *arg)

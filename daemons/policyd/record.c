@@ -39,8 +39,7 @@ void record_write(struct manager *m, json_t *event)
 	ret = audit_write(m->audit, event);
 	if (ret) {
 		keel_count(&manager_metric.unrecorded);
-		keel_log_limited(&limit, KEEL_LOG_ERROR, "an audit record was not written", "why", strerror(-ret),
-				 NULL);
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot write an audit record", "why", strerror(-ret), NULL);
 	}
 }
 

@@ -16,7 +16,8 @@ int revocation_apply(struct manager *m, struct book *book, struct keel_buffer *e
 	for (unsigned i = 0; !ret && m->enforcement && enforcement_revoked(m->enforcement, i, &r); i++) {
 		ret = access_revoke(&book->engine, r.subject, r.object, r.operation, &book->arena, error);
 		if (ret)
-			keel_buffer_printf(error, ": revoked before; \"policyctl load\" gives it back");
+			keel_buffer_printf(error,
+					   " (in an earlier revocation; \"policyctl load\" clears all revocations)");
 	}
 	return ret;
 }
@@ -52,7 +53,7 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 	int ret = fill(&r, subject, object, operation);
 
 	if (!m->book || !m->enforcement) {
-		keel_buffer_puts(error, "no policy is in force");
+		keel_buffer_puts(error, "no policy is active");
 		return -ENOENT;
 	}
 	if (ret) {
@@ -75,15 +76,15 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 	ret = enforcement_revoke(m->enforcement, &r);
 	if (ret) {
 		revocation_undo(m, &modules);
-		keel_buffer_puts(error, ret == -ENOSPC
-						? "no more can be revoked: write it into the policy, and load that"
-						: strerror(-ret));
+		keel_buffer_puts(
+			error, ret == -ENOSPC ? "too many revocations; add them to the policy as deny rules and load it"
+					      : strerror(-ret));
 		return ret;
 	}
 	ret = manager_swap(m, &m->book->engine);
 	if (ret)
 		keel_buffer_puts(error,
-				 "it was taken back, but spine.ko does not say that no extension has it any more");
+				 "revoked, but spine.ko did not confirm it; extensions may still have the permission");
 	record_write(m, json_pack("{s:s, s:s, s:s, s:s, s:I}", "event", "revoked", "subject", subject, "operation",
 				  operation, "object", object, "generation",
 				  (json_int_t)enforcement_generation(m->enforcement)));

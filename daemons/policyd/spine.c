@@ -96,7 +96,7 @@ static int on_done(struct nl_msg *message, void *arg)
 	struct spine *s = arg;
 
 	if (!s->connected)
-		keel_log(KEEL_LOG_NOTICE, "spine.ko has the policy", NULL);
+		keel_log(KEEL_LOG_NOTICE, "policy activated in spine.ko", NULL);
 	s->connected = true;
 	return NL_OK;
 }
@@ -107,8 +107,8 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
 
 	/* -ENOENT: who asked has given up, and was refused */
 	if (error->error && error->error != -ENOENT)
-		keel_log_limited(&limit, KEEL_LOG_ERROR, "spine.ko does not take the policy", "why",
-				 strerror(-error->error), NULL);
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "spine.ko refused the policy", "why", strerror(-error->error),
+				 NULL);
 	return NL_SKIP;
 }
 

@@ -192,6 +192,6 @@ int binding_read(const struct manifest_import *import, const char *text, struct 
 	}
 	if (good)
 		return 0;
-	keel_buffer_printf(error, "%s: %s is to be bound as %s=%s", import->name, import->name, import->name, form);
+	keel_buffer_printf(error, "%s: invalid binding; expected %s=%s", import->name, import->name, form);
 	return -EINVAL;
 }

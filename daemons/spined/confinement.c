@@ -184,15 +184,17 @@ int confine(struct keel_buffer *error)
 		const char *what;
 		int (*run)(void);
 	} steps[] = {
-		{ "label", label_acquire },        { "the tree", leave_the_tree },   { "resources", limit_resources },
-		{ "privileges", drop_privileges }, { "system calls", filter_calls },
+		{ "label", label_acquire },       { "file system isolation", leave_the_tree },
+		{ "resources", limit_resources }, { "privileges", drop_privileges },
+		{ "system calls", filter_calls },
 	};
 	int ret = 0;
 
 	for (size_t i = 0; i < KEEL_COUNT(steps) && !ret; i++) {
 		ret = steps[i].run();
 		if (ret)
-			keel_buffer_printf(error, "cannot confine the reader: %s: %s", steps[i].what, strerror(-ret));
+			keel_buffer_printf(error, "cannot sandbox the object reader: %s: %s", steps[i].what,
+					   strerror(-ret));
 	}
 	return ret;
 }

@@ -36,7 +36,7 @@ static bool is_root(struct keel_control_call *call)
 {
 	if (!keel_control_uid(call))
 		return true;
-	keel_control_fail(call, "only root may do this");
+	keel_control_fail(call, "permission denied: this command needs root");
 	return false;
 }
 
@@ -113,7 +113,7 @@ int control_find(struct spined *spined, uid_t uid, const json_t *request, json_t
 	if (!*name || json_array_size(*out))
 		return 0;
 	json_decref(keel_take(*out));
-	keel_buffer_printf(error, "there is no extension %s", name);
+	keel_buffer_printf(error, "extension %s not found", name);
 	return -ENOENT;
 }
 
@@ -294,21 +294,22 @@ static void stop(struct keel_control_call *call, json_t *request, void *arg)
 }
 
 static const struct keel_control_verb verbs[] = {
-	{ "status", status, "Who answers." },
-	{ "device add", device_add, "device, lower[, limit][, port][, cpu]: makes a device." },
-	{ "device remove", device_remove, "device: ends it and its extensions." },
-	{ "device list", device_list, "All of this network namespace." },
+	{ "status", status, "Show the daemon's version and status." },
+	{ "device add", device_add, "device, lower[, limit][, port][, cpu]: creates a device." },
+	{ "device remove", device_remove, "device: removes a device and its extensions." },
+	{ "device list", device_list, "Lists the devices of this network namespace." },
 	{ "install", install_run,
-	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, program, bindings]: a new extension." },
-	{ "replace", install_run, "The same, in the place of one." },
-	{ "remove", remove_one, "device, name: ends an extension." },
+	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, "
+	  "program, bindings]: installs an extension." },
+	{ "replace", install_run, "Arguments as for install: replaces an extension." },
+	{ "remove", remove_one, "device, name: removes an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },
-	{ "endpoints", list_endpoints, "[device]: endpoints of Active Messages, and what came for them." },
-	{ "explain", explain, "device, name: why an extension does not run, or was refused last." },
+	{ "endpoints", list_endpoints, "[device]: Active Message endpoints and their counters." },
+	{ "explain", explain, "device, name: an extension's state, or the reason for its last refusal." },
 	{ "map list", map_list_run, "device, name: the maps of an extension." },
 	{ "map open", map_open_run, "device, name, map: opens a channel to a map, for libspine." },
-	{ "metrics", metrics, "All counters as Prometheus text." },
-	{ "stop", stop, "Takes SPINE off the packets' way and ends spined." },
+	{ "metrics", metrics, "Print all counters in Prometheus text format." },
+	{ "stop", stop, "Detaches SPINE from all devices and stops spined." },
 };
 
 int control_start(struct spined *spined, struct keel_buffer *error)
@@ -319,7 +320,7 @@ int control_start(struct spined *spined, struct keel_buffer *error)
 	int ret;
 
 	if (*name && !group) {
-		keel_buffer_printf(error, "control.group: there is no group %s", name);
+		keel_buffer_printf(error, "control.group: group %s not found", name);
 		return -ENOENT;
 	}
 	ret = keel_control_new(spined->base, path, inherited >= 0 ? dup(inherited) : -1,

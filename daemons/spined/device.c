@@ -46,7 +46,7 @@ int device_create(const json_t *request, struct link *link, struct keel_buffer *
 	int ret;
 
 	if (port < 0 || port > UINT16_MAX) {
-		keel_buffer_puts(error, "port: 1 to 65535");
+		keel_buffer_puts(error, "port: expected 1 to 65535");
 		return -EINVAL;
 	}
 	ret = link_make(name, lower, (uint32_t)limit, (uint16_t)port, error);
@@ -61,7 +61,7 @@ int device_create(const json_t *request, struct link *link, struct keel_buffer *
 	if (!ret && json_object_get(request, "cpu"))
 		ret = device_dedicate_cpu(link, json_object_get(request, "cpu"), error);
 	if (!ret)
-		keel_log(KEEL_LOG_INFO, "device made", "device", name, "on", lower, NULL);
+		keel_log(KEEL_LOG_INFO, "device created", "device", name, "on", lower, NULL);
 	else if (!link_remove(name, error))
 		watch_settle(false, error);
 	return ret;

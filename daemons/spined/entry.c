@@ -35,11 +35,11 @@ int entry_open(const char *pins, struct keel_buffer *error)
 	if ((mkdir(pins, 0700) && errno != EEXIST) || statfs(pins, &system)) {
 		const int ret = -errno;
 
-		keel_buffer_printf(error, "cannot make the folder %s: %s", pins, strerror(-ret));
+		keel_buffer_printf(error, "cannot create directory %s: %s", pins, strerror(-ret));
 		return ret;
 	}
 	if (system.f_type != BPF_FS_MAGIC || strlen(pins) >= sizeof(folder)) {
-		keel_buffer_printf(error, "%s is not on a file system of type bpf: mount -t bpf bpf /sys/fs/bpf", pins);
+		keel_buffer_printf(error, "%s is not on a bpf file system; run mount -t bpf bpf /sys/fs/bpf", pins);
 		return -EINVAL;
 	}
 	strcpy(folder, pins);
@@ -115,7 +115,7 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 	int ret;
 
 	if (link->elsewhere) {
-		keel_buffer_printf(error, "what %s stands on is in another network namespace: a spined must run there",
+		keel_buffer_printf(error, "the lower device of %s is in another network namespace; run spined there",
 				   link->name);
 		return -EXDEV;
 	}
@@ -130,7 +130,7 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 	}
 	if (ret && error->len == said)
 		keel_buffer_printf(error, "cannot attach the entry program to %s: %s%s", name, strerror(-ret),
-				   ret == -EBUSY || ret == -EEXIST ? ": another XDP program is there" : "");
+				   ret == -EBUSY || ret == -EEXIST ? "; another XDP program is attached" : "");
 	return ret;
 }
 
@@ -163,6 +163,6 @@ int entry_keep(const uint32_t *lower, size_t n, struct keel_buffer *error)
 	if (pins)
 		closedir(pins);
 	if (ret)
-		keel_buffer_printf(error, "cannot take a pin out of %s: %s", folder, strerror(-ret));
+		keel_buffer_printf(error, "cannot remove a pin from %s: %s", folder, strerror(-ret));
 	return ret;
 }

@@ -36,7 +36,7 @@ static const char *meaning(const struct word *words, size_t n, const char *word)
 	for (size_t i = 0; i < n; i++)
 		if (!strcmp(words[i].word, word))
 			return words[i].text;
-	return "a reason that this spined does not know";
+	return "unknown reason; spined may be older than spine.ko";
 }
 
 /* ---- where in the source --------------------------------------------------------------------------------------- */
@@ -118,22 +118,22 @@ void explain_extension(const json_t *extension, struct keel_buffer *out)
 
 	if (json_is_true(json_object_get(extension, "quarantine")))
 		keel_buffer_printf(out,
-				   "in quarantine after %" JSON_INTEGER_FORMAT
+				   "quarantined after %" JSON_INTEGER_FORMAT
 				   " faults, the last: %s: %s; %" JSON_INTEGER_FORMAT
-				   " packets %s; replace it to let it run again",
+				   " packets %s; replace the extension to run it again",
 				   field(extension, "faults"), fault,
 				   meaning(faults, KEEL_COUNT(faults), fault ? fault : ""),
-				   count(extension, "quarantined"), drops ? "were dropped" : "went on without it");
+				   count(extension, "quarantined"), drops ? "were dropped" : "bypassed it");
 	else if (over)
 		keel_buffer_printf(out,
-				   "it runs, but was skipped %" JSON_INTEGER_FORMAT
-				   " times as its budget was used up: a run costs %" JSON_INTEGER_FORMAT
-				   ", and it gets %" JSON_INTEGER_FORMAT
-				   " a millisecond on each processor; those packets %s",
+				   "running, but skipped %" JSON_INTEGER_FORMAT
+				   " times because its budget was exhausted: a run costs %" JSON_INTEGER_FORMAT
+				   ", and its rate is %" JSON_INTEGER_FORMAT
+				   " per millisecond and CPU; those packets %s",
 				   over, field(extension, "cost"), field(extension, "rate"),
-				   drops ? "were dropped" : "went on without it");
+				   drops ? "were dropped" : "bypassed it");
 	else
-		keel_buffer_printf(out, "it runs: %" JSON_INTEGER_FORMAT " times so far", count(extension, "runs"));
+		keel_buffer_printf(out, "running: %" JSON_INTEGER_FORMAT " runs so far", count(extension, "runs"));
 	if (field(extension, "faults") && !json_is_true(json_object_get(extension, "quarantine")))
 		keel_buffer_printf(out, "; %" JSON_INTEGER_FORMAT " faults, the last: %s: %s",
 				   field(extension, "faults"), fault,

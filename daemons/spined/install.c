@@ -56,7 +56,7 @@ static int read_number(const json_t *request, const char *name, uint32_t least, 
 	if (!value)
 		return 0;
 	if (!json_is_integer(value) || json_integer_value(value) < least || json_integer_value(value) > UINT32_MAX) {
-		keel_buffer_printf(error, "%s is a number from %u on", name, least);
+		keel_buffer_printf(error, "%s must be an integer from %u to 4294967295", name, least);
 		return -EINVAL;
 	}
 	*out = (uint32_t)json_integer_value(value);
@@ -75,7 +75,8 @@ static int check_tenant(const struct order *order, const struct kernel_wish *wis
 		return 0;
 	if (wish->priority < s->tenant_priority || wish->rate > s->tenant_rate || wish->burst > s->tenant_burst) {
 		keel_buffer_printf(error,
-				   "you may have a priority from %llu on, a rate up to %llu and a burst up to %llu",
+				   "tenant limits exceeded: priority must be at least %llu, rate at most %llu and "
+				   "burst at most %llu",
 				   (unsigned long long)s->tenant_priority, (unsigned long long)s->tenant_rate,
 				   (unsigned long long)s->tenant_burst);
 		return -EPERM;
@@ -83,7 +84,7 @@ static int check_tenant(const struct order *order, const struct kernel_wish *wis
 	for (i = 0; i < wish->bindings; i++) {
 		if (wish->binding[i].import->object != OSNC_SPINE_OBJECT_PEER)
 			continue;
-		keel_buffer_printf(error, "%s: only root binds devices", wish->binding[i].import->name);
+		keel_buffer_printf(error, "%s: only root can bind a device", wish->binding[i].import->name);
 		return -EPERM;
 	}
 	ret = kernel_extensions(&order->spined->kernel, wish->device, &all, error);
@@ -93,7 +94,8 @@ static int check_tenant(const struct order *order, const struct kernel_wish *wis
 		n += json_integer_value(json_object_get(extension, "owner")) == order->owner;
 	json_decref(all);
 	if (!wish->replace && n >= s->tenant_extensions) {
-		keel_buffer_printf(error, "you have %zu extensions on this device, as many as you may", n);
+		keel_buffer_printf(error,
+				   "you already have %zu extensions on this device, the limit (tenant.extensions)", n);
 		return -EPERM;
 	}
 	return 0;
@@ -178,7 +180,7 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 			wish->burst = (uint32_t)s->tenant_burst;
 	}
 	if (!*wish->name) {
-		keel_buffer_puts(error, "the object gives itself no name: state one with --name");
+		keel_buffer_puts(error, "the object has no extension name; give one with --name");
 		return -EINVAL;
 	}
 	ret = read_number(request, "priority", 0, &wish->priority, error);
@@ -208,7 +210,7 @@ static int bind_all(const struct manifest *manifest, const json_t *words, struct
 		for (i = 0; i < manifest->imports && strcmp(manifest->import[i].name, name); i++)
 			;
 		if (i == manifest->imports || !json_is_string(value)) {
-			keel_buffer_printf(error, "the extension has nothing to bind that is called %s", name);
+			keel_buffer_printf(error, "the extension has no import named %s", name);
 			return -EINVAL;
 		}
 	}
@@ -349,7 +351,7 @@ static int open_old(const struct order *order, struct object_map *map, size_t *n
 	size_t i;
 
 	if (!name)
-		keel_buffer_puts(error, "the name of what is to be replaced is missing");
+		keel_buffer_puts(error, "the name of the extension to replace is missing");
 	if (ret)
 		return ret;
 	ret = -ENOENT;
@@ -364,8 +366,8 @@ static int open_old(const struct order *order, struct object_map *map, size_t *n
 	json_decref(all);
 	if (ret)
 		keel_buffer_printf(error, "%s: %s", name,
-				   ret == -EPERM ? "this extension is another owner's"
-						 : "there is no extension of this name to replace");
+				   ret == -EPERM ? "the extension belongs to another owner"
+						 : "the extension to replace does not exist");
 	return ret;
 }
 
@@ -399,7 +401,7 @@ static int begin(struct order *order, struct keel_buffer *error)
 	keel_buffer_init(&data, 0);
 	if (!device || !json_is_string(object) ||
 	    keel_base64_read(json_string_value(object), json_string_length(object), &data)) {
-		keel_buffer_puts(error, "a request has a device and an object, which is in base64");
+		keel_buffer_puts(error, "the request needs a device and a base64-encoded object");
 		return -EINVAL;
 	}
 	ret = link_find(device, &order->device, error);
@@ -446,11 +448,10 @@ void install_start(struct spined *spined, json_t *request, const struct install_
 	order->replace = !strcmp(json_string_value(json_object_get(request, "verb")), "replace");
 	LIST_INSERT_HEAD(&order->spined->orders, order, link);
 	if (uid && json_object_get(request, "owner")) {
-		keel_buffer_puts(&error, "only root installs for others");
+		keel_buffer_puts(&error, "only root can install for another user");
 		ret = -EPERM;
 	} else if (uid && loads_of(order->spined, uid) >= order->spined->settings->tenant_extensions) {
-		keel_buffer_puts(&error,
-				 "as many objects of yours are being loaded as you may have (tenant.extensions)");
+		keel_buffer_puts(&error, "too many concurrent loads (tenant.extensions); try again later");
 		ret = -EBUSY;
 	} else {
 		ret = begin(order, &error);
@@ -485,7 +486,7 @@ void install_end_all(struct spined *spined)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 
 	keel_buffer_init(&error, 0);
-	keel_buffer_puts(&error, "spined is ending");
+	keel_buffer_puts(&error, "spined is stopping");
 	while (!LIST_EMPTY(&spined->orders))
 		end_order(LIST_FIRST(&spined->orders), -ECANCELED, NULL, &error);
 }

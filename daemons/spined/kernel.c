@@ -74,7 +74,7 @@ static uint32_t device_index(const struct binding *binding, struct keel_buffer *
 	const uint32_t index = if_nametoindex(binding->device);
 
 	if (!index)
-		keel_buffer_printf(error, "%s: there is no device %s", binding->import->name, binding->device);
+		keel_buffer_printf(error, "%s: device %s not found", binding->import->name, binding->device);
 	return index;
 }
 

@@ -69,11 +69,11 @@ int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port
 	const struct wish wish = { name, if_nametoindex(lower), limit, port };
 
 	if (!*name || strlen(name) >= IF_NAMESIZE) {
-		keel_buffer_puts(error, "a device's name is 1 to 15 octets");
+		keel_buffer_puts(error, "a device name must have 1 to 15 bytes");
 		return -EINVAL;
 	}
 	if (!wish.lower) {
-		keel_buffer_printf(error, "there is no device %s", lower);
+		keel_buffer_printf(error, "device %s not found", lower);
 		return -ENODEV;
 	}
 	return ask(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, fill_new, &wish, NULL, NULL, error);
@@ -167,12 +167,12 @@ int link_find(const char *name, struct link *out, struct keel_buffer *error)
 
 	out->index = 0;
 	if (!if_nametoindex(name)) {
-		keel_buffer_printf(error, "there is no device %s", name);
+		keel_buffer_printf(error, "device %s not found", name);
 		return -ENODEV;
 	}
 	ret = ask(RTM_GETLINK, 0, fill_name, name, read_link, &visiting, error);
 	if (!ret && !out->index) {
-		keel_buffer_printf(error, "%s is no device of kind spine", name);
+		keel_buffer_printf(error, "%s is not a spine device", name);
 		ret = -EINVAL;
 	}
 	return ret;

@@ -64,8 +64,8 @@ static int open_loan(struct keel_netlink *kernel, const struct borrower *borrowe
 	ret = lender && lends(lender, name, borrower->owner) ? maps_take(lender, name, out) : -ENOENT;
 	json_decref(all);
 	if (ret) /* the same words for each cause: what others have is not to be found out */
-		keel_buffer_printf(error, "there is no extension %s that shares a map %s with owner %u", from, name,
-				   borrower->owner);
+		keel_buffer_printf(error, "extension %s not found, or it does not share map %s with owner %u", from,
+				   name, borrower->owner);
 	return ret;
 }
 
@@ -88,7 +88,8 @@ int loans_open(struct keel_netlink *kernel, const struct borrower *borrower, jso
 		if (at == OBJECT_MAPS_MAX || strlen(name) > MANIFEST_MAP_NAME || !json_is_string(from)) {
 			keel_buffer_printf(
 				error,
-				"%s: up to %d maps, with names of up to %d letters, are bound as map:NAME=[DEVICE:]EXTENSION",
+				"%s: expected map:NAME=[DEVICE:]EXTENSION, at most %d times, with a NAME of up "
+				"to %d characters",
 				bound, OBJECT_MAPS_MAX, MANIFEST_MAP_NAME);
 			return -EINVAL;
 		}

@@ -22,7 +22,7 @@ static int open_kernel(struct spined *spined, struct keel_buffer *error)
 
 	if (ret == -ENOENT) {
 		keel_buffer_clear(error);
-		keel_buffer_puts(error, "the kernel has no SPINE: modprobe spine");
+		keel_buffer_puts(error, "spine module is not loaded; run modprobe spine");
 	}
 	return ret;
 }
@@ -88,7 +88,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		restore_start(spined, true);
 	if (ret)
-		keel_log(KEEL_LOG_ERROR, "cannot serve", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
+		keel_log(KEEL_LOG_ERROR, "cannot start", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
 			 NULL);
 	return ret;
 }

@@ -38,18 +38,18 @@ static int take_import(const struct spine_note *note, struct manifest *out, stru
 	struct manifest_import *import = &out->import[out->imports];
 
 	if (!is_name(note->name, SPINE_MANIFEST_NAME - 1))
-		return say(error, "the name of what is bound is 1 to 31 letters, digits, '-', '_' and '.'", note);
+		return say(error, "an import name must be 1 to 31 letters, digits, '-', '_' and '.'", note);
 	if (note->number >= OSNC_SPINE_HANDLES_MAX)
-		return say(error, "a handle is 0 to 255", note);
+		return say(error, "a handle must be 0 to 255", note);
 	if (note->value > UINT32_MAX)
-		return say(error, "an endpoint's number has 32 bits", note);
+		return say(error, "an endpoint number must fit in 32 bits", note);
 	if (note->kind == SPINE_NOTE_REGION && (!note->value || note->value & ~imports[note->kind].rights))
-		return say(error, "the rights of a region are SPINE_READ, SPINE_WRITE or both", note);
+		return say(error, "the rights of a region must be SPINE_READ, SPINE_WRITE or both", note);
 	for (size_t i = 0; i < out->imports; i++) {
 		if (out->import[i].handle == note->number)
-			return say(error, "a handle is there twice", note);
+			return say(error, "duplicate handle", note);
 		if (!strcmp(out->import[i].name, note->name))
-			return say(error, "a name is there twice", note);
+			return say(error, "duplicate name", note);
 	}
 	import->object = imports[note->kind].object;
 	import->rights = imports[note->kind].rights;
@@ -70,7 +70,7 @@ static int take_import(const struct spine_note *note, struct manifest *out, stru
 static int take_number(const struct spine_note *note, uint32_t least, uint32_t *out, struct keel_buffer *error)
 {
 	if (note->value < least || note->value > UINT32_MAX)
-		return say(error, "a number is out of its bounds", note);
+		return say(error, "value out of range", note);
 	*out = (uint32_t)note->value;
 	return 0;
 }
@@ -80,10 +80,10 @@ static int take_share(const struct spine_note *note, struct manifest *out, struc
 	struct manifest_share *share;
 
 	if (out->shares == OSNC_SPINE_SHARES_MAX)
-		return say(error, "an extension has at most 16 shares", note);
+		return say(error, "more than 16 shares", note);
 	share = &out->share[out->shares++];
 	if (!is_name(note->name, MANIFEST_MAP_NAME))
-		return say(error, "the name of a map that is shared has 1 to 14 letters", note);
+		return say(error, "the name of a shared map must have 1 to 14 characters", note);
 	memcpy(share->map, note->name, sizeof(share->map));
 	return take_number(note, 0, &share->owner, error);
 }
@@ -93,7 +93,7 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 	switch (note->kind) {
 	case SPINE_NOTE_EXTENSION:
 		if (!is_name(note->name, OSNC_SPINE_NAME_MAX - 1))
-			return say(error, "an extension's name is 1 to 15 letters, digits, '-', '_' and '.'", note);
+			return say(error, "an extension name must be 1 to 15 letters, digits, '-', '_' and '.'", note);
 		memcpy(out->name, note->name, sizeof(out->name));
 		return 0;
 	case SPINE_NOTE_PRIORITY:
@@ -106,7 +106,7 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 		return take_number(note, 1, &out->tick, error);
 	case SPINE_NOTE_EXPORT:
 		if (note->number >= OSNC_SPINE_MESSAGES_MAX)
-			return say(error, "a handler that is exported is 0 to 15", note);
+			return say(error, "an exported handler must be 0 to 15", note);
 		out->exports |= 1u << note->number;
 		return 0;
 	case SPINE_NOTE_MATCH:
@@ -124,7 +124,7 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 	case SPINE_NOTE_MAYBE_REMOTE:
 		return take_import(note, out, error);
 	default:
-		return say(error, "a record of a kind that is not known here: was it built for a newer one?", note);
+		return say(error, "unknown record type; the object may be built for a newer spined", note);
 	}
 }
 

@@ -59,7 +59,7 @@ static int take_notes(const void *data, size_t n)
 	elf_version(EV_CURRENT);
 	elf = elf_memory((char *)(uintptr_t)data, n);
 	if (!elf || elf_getshdrstrndx(elf, &names))
-		return fail(-ENOEXEC, "this is no object file");
+		return fail(-ENOEXEC, "not an ELF object");
 	while ((section = elf_nextscn(elf, section))) {
 		name = gelf_getshdr(section, &header) ? elf_strptr(elf, names, header.sh_name) : NULL;
 		if (!name || strcmp(name, SPINE_MANIFEST_SECTION))
@@ -67,7 +67,7 @@ static int take_notes(const void *data, size_t n)
 		content = elf_getdata(section, NULL);
 		if (!content || !content->d_buf || content->d_size % sizeof(struct spine_note) ||
 		    content->d_size > sizeof(answer->note))
-			return fail(-EINVAL, "the manifest's size is wrong: was it built for another version?");
+			return fail(-EINVAL, "invalid manifest size; the object may be built for another version");
 		memcpy(answer->note, content->d_buf, content->d_size);
 		answer->notes = (uint32_t)(content->d_size / sizeof(struct spine_note));
 	}
@@ -154,7 +154,7 @@ static int packet_handler_choose(const struct bpf_object *object, const char *wa
 			names);
 	if (!wanted || *chosen)
 		return 0;
-	snprintf(answer->said, sizeof(answer->said), "it has no packet program %.64s, only: %s\n", wanted,
+	snprintf(answer->said, sizeof(answer->said), "packet program %.64s not found; the object has: %s\n", wanted,
 		 count ? names : "none");
 	return -ENOENT;
 }
@@ -174,11 +174,10 @@ static int prepare_programs(struct bpf_object *object, const char *wanted)
 		const bool known = read_section(section, &handler);
 
 		if (!known && (!has_xdp || !strncmp(section, "spine", 5))) {
-			snprintf(
-				answer->said, sizeof(answer->said),
-				"%s: the section %s is none of xdp, spine/packet, spine/am/0 to 15, spine/tick, spine/init, "
-				"spine/exit and spine/fault\n",
-				bpf_program__name(program), section);
+			snprintf(answer->said, sizeof(answer->said),
+				 "%s: unknown section %s; expected xdp, spine/packet, spine/am/0 to 15, "
+				 "spine/tick, spine/init, spine/exit or spine/fault\n",
+				 bpf_program__name(program), section);
 			return -EINVAL;
 		}
 		/* beside an XDP program there are often others, for tc or tracing */
@@ -187,14 +186,15 @@ static int prepare_programs(struct bpf_object *object, const char *wanted)
 		if (!bpf_program__autoload(program))
 			continue;
 		if (answer->handlers == OSNC_SPINE_HANDLERS_MAX)
-			return fail(-E2BIG, "an extension has at most 24 handlers");
+			return fail(-E2BIG, "more than 24 handlers");
 		if (!answer->handlers)
 			answer->ordinary = section_is_xdp(section);
 		snprintf(handler.function, sizeof(handler.function), "%s", bpf_program__name(program));
 		answer->handler[answer->handlers++] = handler;
 	}
-	return answer->handlers ? 0
-				: fail(-ENOEXEC, "there is no handler in it: a function in a section xdp or spine/...");
+	return answer->handlers
+		       ? 0
+		       : fail(-ENOEXEC, "the object has no handler; put a function in section xdp or spine/...");
 }
 
 /* ---- maps ------------------------------------------------------------------------------------------------------ */
@@ -214,11 +214,11 @@ static int check_borrowed(const struct bpf_object *object, const struct object_m
 
 		if (!old[i].borrowed || (map && is_alike(&old[i], map)))
 			continue;
-		snprintf(
-			answer->said, sizeof(answer->said),
-			"it has no map %s like the one that is bound: %s, %u entries, keys of %u octets, values of %u, flags %#x\n",
-			old[i].name, libbpf_bpf_map_type_str(old[i].type), old[i].max_entries, old[i].key_size,
-			old[i].value_size, old[i].flags);
+		snprintf(answer->said, sizeof(answer->said),
+			 "the object has no map %s that matches the bound one: "
+			 "%s, %u entries, %u-byte keys, %u-byte values, flags %#x\n",
+			 old[i].name, libbpf_bpf_map_type_str(old[i].type), old[i].max_entries, old[i].key_size,
+			 old[i].value_size, old[i].flags);
 		return -EINVAL;
 	}
 	return 0;
@@ -235,7 +235,7 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 		if (object_has_xdp(object))
 			bpf_map__set_pin_path(map, NULL);
 		if (bpf_map__pin_path(map))
-			return fail(-EPERM, "a map is to be pinned: spined keeps maps by their names, without pins");
+			return fail(-EPERM, "pinned maps are not supported; spined preserves maps by name");
 		for (size_t i = 0; i < olds; i++) {
 			if (!is_alike(&old[i], map))
 				continue;
@@ -286,7 +286,7 @@ static int check_memory(struct bpf_object *object, const struct object_order *or
 	if (sum <= (double)order->memory)
 		return 0;
 	snprintf(answer->said, sizeof(answer->said),
-		 "its maps may take %.0f octets, and you may have %llu (tenant.memory)\n", sum,
+		 "the object's maps can use %.0f bytes; the limit is %llu (tenant.memory)\n", sum,
 		 (unsigned long long)order->memory);
 	return -EPERM;
 }

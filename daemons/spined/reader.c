@@ -80,7 +80,7 @@ static void child_report_call(int number, siginfo_t *info, void *context)
 	static struct object_answer answer;
 
 	answer.status = -EPERM;
-	stpcpy(stpcpy(answer.said, "the object's reader was ended: it made a system call that it may not make: "),
+	stpcpy(stpcpy(answer.said, "the object reader was killed for a forbidden system call: "),
 	       confine_name_call(info->si_syscall));
 	send_answer(&answer, NULL);
 	_exit(1);
@@ -115,11 +115,11 @@ static void child(int socket, struct object_order order)
 static void describe_end(int status, struct keel_buffer *error)
 {
 	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS)
-		keel_buffer_puts(error, "the object's reader was ended: it made a system call that it may not make");
+		keel_buffer_puts(error, "the object reader was killed for a forbidden system call");
 	else if (WIFSIGNALED(status))
-		keel_buffer_printf(error, "the object's reader was ended: %s", strsignal(WTERMSIG(status)));
+		keel_buffer_printf(error, "the object reader was killed: %s", strsignal(WTERMSIG(status)));
 	else
-		keel_buffer_puts(error, "the object's reader ended without an answer");
+		keel_buffer_puts(error, "the object reader exited without a result");
 }
 
 /* What comes may be anything: it is taken only if it is whole. Returns how many descriptors came. */
@@ -172,7 +172,7 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	status = reap(reader);
 	reader_free(&reader);
 	if (what & EV_TIMEOUT) {
-		keel_buffer_puts(&error, "the kernel took too long to read the object's programs");
+		keel_buffer_puts(&error, "timed out loading the object's programs");
 	} else if (!whole) {
 		describe_end(status, &error);
 	} else {

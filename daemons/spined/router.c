@@ -127,7 +127,7 @@ static void on_again(evutil_socket_t fd, short what, void *arg)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot read the kernel's routes", "why",
 				 keel_buffer_text(&error), NULL);
 	else if (router->mirror.unplaced || router->mirror.unheld)
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "more routes than the router extension has room for", NULL);
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "the routes exceed the router extension's capacity", NULL);
 	keel_buffer_free(&error);
 }
 

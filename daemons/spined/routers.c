@@ -232,7 +232,8 @@ static void begin(struct spined *spined, const struct task *task, int data, int 
 	if (!ret)
 		return;
 	end(routing);
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "a router extension has no routes, all is left to the host", "why",
+	keel_log_limited(&limit, KEEL_LOG_WARNING,
+			 "cannot give a router extension its routes; the host forwards all traffic", "why",
 			 error.len ? keel_buffer_text(&error) : strerror(-ret), NULL);
 }
 

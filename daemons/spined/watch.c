@@ -31,8 +31,8 @@ static int settle_one(const struct link *link, void *arg)
 
 	keel_buffer_init(&error, 0);
 	if ((settling->renew || !entry_is_attached(link)) && entry_attach(link, &error))
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "no packets reach a device's extensions", "device",
-				 link->name, "why", keel_buffer_text(&error), NULL);
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot attach a device; its extensions receive no packets",
+				 "device", link->name, "why", keel_buffer_text(&error), NULL);
 	steering_apply(link);
 	return keel_buffer_append(&settling->lowers, &link->lower, sizeof(link->lower));
 }
@@ -61,7 +61,7 @@ static void on_change(evutil_socket_t fd, short what, void *spined)
 		;
 	keel_buffer_init(&error, 0);
 	if (watch_settle(false, &error))
-		keel_log(KEEL_LOG_WARNING, "cannot look after the devices", "why", keel_buffer_text(&error), NULL);
+		keel_log(KEEL_LOG_WARNING, "cannot update the devices", "why", keel_buffer_text(&error), NULL);
 	restore_settle(spined);
 	routers_settle(spined);
 }

@@ -51,12 +51,12 @@ const char *nat64_attribute_name(struct nlattr *const *attrs, struct netlink_ext
 	const char *name;
 
 	if (!attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]) {
-		NL_SET_ERR_MSG(extack, "the name of an instance is missing");
+		NL_SET_ERR_MSG(extack, "the instance name is missing");
 		return NULL;
 	}
 	name = nla_data(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]);
 	if (!nat64_attribute_is_name(name)) {
-		NL_SET_ERR_MSG(extack, "an instance's name is 1 to 15 letters, digits, '-', '_' and '.'");
+		NL_SET_ERR_MSG(extack, "an instance name must be 1 to 15 letters, digits, '-', '_' and '.'");
 		return NULL;
 	}
 	return name;
@@ -89,7 +89,7 @@ static int read_values(const struct nlattr *nest, struct nat64_settings *setting
 
 		if (wide < row->least || wide > row->most) {
 			NL_SET_BAD_ATTR(extack, attr);
-			NL_SET_ERR_MSG(extack, "a setting is out of its range");
+			NL_SET_ERR_MSG(extack, "a setting is out of range");
 			if (extack)
 				extack->_msg = row->refusal;
 			return -EINVAL;
@@ -109,7 +109,7 @@ int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings 
 	const struct nlattr *error_pool4 = attrs[OSNC_NAT64_ATTR_ERROR_POOL4];
 
 	if (!pool6 != !pool6_length) {
-		NL_SET_ERR_MSG(extack, "pool6: an address and a length belong together");
+		NL_SET_ERR_MSG(extack, "pool6: needs both an address and a length");
 		return -EINVAL;
 	}
 	if (pool6) {
@@ -118,7 +118,7 @@ int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings 
 	}
 	if (plateaus) {
 		if (nla_len(plateaus) % sizeof(u16)) {
-			NL_SET_ERR_MSG(extack, "plateaus: half a number at the end");
+			NL_SET_ERR_MSG(extack, "plateaus: attribute length is not a multiple of 2");
 			return -EINVAL;
 		}
 		settings->plateau_count = nla_len(plateaus) / sizeof(u16);
@@ -126,7 +126,7 @@ int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings 
 	}
 	if (error_pool4) {
 		if (nla_len(error_pool4) % sizeof(__be32)) {
-			NL_SET_ERR_MSG(extack, "error-pool4: a part of an address at the end");
+			NL_SET_ERR_MSG(extack, "error-pool4: attribute length is not a multiple of 4");
 			return -EINVAL;
 		}
 		settings->error_pool4_count = nla_len(error_pool4) / sizeof(__be32);

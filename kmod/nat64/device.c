@@ -249,7 +249,7 @@ static int take(struct nat64_device *device, struct nlattr *name, struct netlink
 	if (!entry)
 		return -ENOENT;
 	if (entry->instance->device) {
-		NL_SET_ERR_MSG_ATTR(extack, name, "this instance is another device's own");
+		NL_SET_ERR_MSG_ATTR(extack, name, "the instance belongs to another device");
 		return -EBUSY;
 	}
 	nla_strscpy(device->name, name, sizeof(device->name));
@@ -274,11 +274,13 @@ static int validate(struct nlattr *tb[], struct nlattr *data[], struct netlink_e
 	if (!data)
 		return 0;
 	if (!data[OSNC_NAT64_LINK_PREFIX] != !data[OSNC_NAT64_LINK_PREFIX_LENGTH]) {
-		NL_SET_ERR_MSG(extack, "prefix: an address and a length belong together");
+		NL_SET_ERR_MSG(extack, "prefix: needs both an address and a length");
 		return -EINVAL;
 	}
 	if (data[OSNC_NAT64_LINK_INSTANCE] && (data[OSNC_NAT64_LINK_PREFIX] || data[OSNC_NAT64_LINK_LOWEST_IPV6_MTU])) {
-		NL_SET_ERR_MSG(extack, "an instance has its own prefix and lowest-ipv6-mtu: nat64ctl instance set");
+		NL_SET_ERR_MSG(
+			extack,
+			"prefix and lowest-ipv6-mtu cannot be combined with instance; use nat64ctl instance set");
 		return -EINVAL;
 	}
 	return 0;
@@ -293,7 +295,7 @@ static int name_own(struct nat64_device *device, struct netlink_ext_ack *extack)
 	if (ret < 0)
 		return ret;
 	if (!nat64_attribute_is_name(dev->name)) {
-		NL_SET_ERR_MSG(extack, "prefix: an instance cannot have the name of this device");
+		NL_SET_ERR_MSG(extack, "prefix: the device name is not a valid instance name");
 		return -EINVAL;
 	}
 	strscpy(device->name, dev->name, sizeof(device->name));
@@ -307,7 +309,7 @@ static int attach(struct nat64_device *device, struct nlattr *data[], struct net
 	if (data && data[OSNC_NAT64_LINK_INSTANCE])
 		return take(device, data[OSNC_NAT64_LINK_INSTANCE], extack);
 	if (!data || !data[OSNC_NAT64_LINK_PREFIX]) {
-		NL_SET_ERR_MSG(extack, "an instance or a prefix is missing: nat64ctl device add");
+		NL_SET_ERR_MSG(extack, "the device needs an instance or a prefix; use nat64ctl device add");
 		return -EINVAL;
 	}
 	ret = name_own(device, extack);
@@ -372,19 +374,19 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 		return 0;
 	/* rtnetlink has asked about the namespace that the device was moved to */
 	if (!ns_capable(device->home->net->user_ns, CAP_NET_ADMIN)) {
-		NL_SET_ERR_MSG(extack, "the device's instance is in a namespace that is not yours");
+		NL_SET_ERR_MSG(extack, "CAP_NET_ADMIN is required in the namespace of the device's instance");
 		return -EPERM;
 	}
 	mutex_lock(&device->home->lock);
 	if (device->owns && name) {
-		NL_SET_ERR_MSG_ATTR(extack, name, "this device has an instance of its own");
+		NL_SET_ERR_MSG_ATTR(extack, name, "a device that was created with a prefix cannot change its instance");
 		ret = -EINVAL;
 	} else if (device->owns) {
 		ret = commit(device, change_own, data, extack);
 	} else if (name) {
 		ret = take(device, name, extack);
 	} else if (data[OSNC_NAT64_LINK_PREFIX] || data[OSNC_NAT64_LINK_LOWEST_IPV6_MTU]) {
-		NL_SET_ERR_MSG(extack, "the prefix and lowest-ipv6-mtu are the instance's: nat64ctl instance set");
+		NL_SET_ERR_MSG(extack, "prefix and lowest-ipv6-mtu belong to the instance; use nat64ctl instance set");
 		ret = -EINVAL;
 	}
 	mutex_unlock(&device->home->lock);

@@ -114,7 +114,7 @@ struct nat64_draft *nat64_draft_open(struct nat64_net *nn, u32 portid, struct ne
 	draft->room = nn->max_instances;
 	draft->entry = kcalloc(draft->room, sizeof(*draft->entry), GFP_KERNEL_ACCOUNT);
 	if (snapshot && snapshot->count > draft->room) {
-		NL_SET_ERR_MSG(extack, "there are more instances than net.nat64.max_instances allows by now");
+		NL_SET_ERR_MSG(extack, "the existing instances exceed net.nat64.max_instances");
 		free_draft(draft);
 		return ERR_PTR(-E2BIG);
 	}
@@ -165,7 +165,7 @@ struct nat64_draft_entry *nat64_draft_entry(struct nat64_draft *draft, const cha
 	const u32 at = position(draft, name);
 
 	if (at == draft->count) {
-		NL_SET_ERR_MSG(extack, "there is no instance of this name");
+		NL_SET_ERR_MSG(extack, "instance not found");
 		return NULL;
 	}
 	return draft->entry[at];
@@ -188,7 +188,7 @@ int nat64_draft_add(struct nat64_net *nn, struct nat64_draft *draft, const char 
 	struct nat64_draft_entry *entry;
 
 	if (position(draft, name) < draft->count) {
-		NL_SET_ERR_MSG(extack, "an instance of this name is there already");
+		NL_SET_ERR_MSG(extack, "instance already exists");
 		return -EEXIST;
 	}
 	if (draft->count == draft->room) {
@@ -307,7 +307,7 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 				   (int)value[OSNC_NAT64_SETTING_PRIORITY4]);
 		if (ret < 0) {
 			NL_SET_ERR_MSG(extack,
-				       "priority6, priority4: more than 4 different pairs, old and new, at a time");
+				       "priority6, priority4: more than 4 distinct pairs, counting old and new ones");
 			return ret;
 		}
 		front[i] = ret;
@@ -433,7 +433,7 @@ static int register_fronts(struct nat64_net *nn, const struct nat64_plan *plan, 
 		front->priority4 = plan->priority4[i];
 		ret = nat64_hook_register(front);
 		if (ret) {
-			NL_SET_ERR_MSG(extack, "the netfilter hooks cannot be registered");
+			NL_SET_ERR_MSG(extack, "cannot register the netfilter hooks");
 			return ret;
 		}
 	}
@@ -481,7 +481,7 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 	u32 i;
 
 	if (draft->generation != nn->generation) {
-		NL_SET_ERR_MSG(extack, "the configuration was changed by another since this transaction began");
+		NL_SET_ERR_MSG(extack, "the configuration has changed since this transaction began; try again");
 		return -ESTALE;
 	}
 	front = kcalloc(draft->count + 1, sizeof(*front), GFP_KERNEL);

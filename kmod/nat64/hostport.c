@@ -63,9 +63,9 @@ int nat64_hostport_check(struct net *net, const struct nat64_pool4 *pool4, struc
 			continue;
 		for (n = 0; n < line->addresses; n++)
 			if (inet_addr_type(net, cpu_to_be32(line->first + n)) == RTN_LOCAL) {
-				NL_SET_ERR_MSG(
-					extack,
-					"pool4: ports of an address of this host overlap net.ipv4.ip_local_port_range (share-host-ports allows it)");
+				NL_SET_ERR_MSG(extack,
+					       "pool4: ports on a local address overlap net.ipv4.ip_local_port_range "
+					       "(share-host-ports allows it)");
 				return -EADDRINUSE;
 			}
 	}

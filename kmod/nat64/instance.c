@@ -109,7 +109,7 @@ static int check_prefix(const struct nat64_prefix6 *prefix, struct netlink_ext_a
 	}
 	for (bit = prefix->length; bit < 128; bit++)
 		if (be32_to_cpu(prefix->address.word[bit / 32]) >> (31 - bit % 32) & 1) {
-			NL_SET_ERR_MSG(extack, "pool6: bits behind the prefix are not 0");
+			NL_SET_ERR_MSG(extack, "pool6: the prefix has bits set beyond its length");
 			return -EINVAL;
 		}
 	if (prefix->length == 96 && be32_to_cpu(prefix->address.word[2]) >> 24) {
@@ -117,7 +117,7 @@ static int check_prefix(const struct nat64_prefix6 *prefix, struct netlink_ext_a
 		return -EINVAL;
 	}
 	if (prefix->length && be32_to_cpu(prefix->address.word[0]) >> 24 == 0xff) {
-		NL_SET_ERR_MSG(extack, "pool6: a multicast prefix");
+		NL_SET_ERR_MSG(extack, "pool6: the prefix must not be multicast");
 		return -EINVAL;
 	}
 	return 0;
@@ -133,11 +133,11 @@ int nat64_settings_check(const struct nat64_settings *settings, struct netlink_e
 		return ret;
 	for (i = 0; i < settings->plateau_count; i++)
 		if (settings->plateaus[i] < 68 || (i && settings->plateaus[i] >= settings->plateaus[i - 1])) {
-			NL_SET_ERR_MSG(extack, "plateaus: must fall, and be 68 or more (RFC 791)");
+			NL_SET_ERR_MSG(extack, "plateaus: must be in descending order and at least 68 (RFC 791)");
 			return -EINVAL;
 		}
 	if (value[OSNC_NAT64_SETTING_MARK] & ~value[OSNC_NAT64_SETTING_MARK_MASK]) {
-		NL_SET_ERR_MSG(extack, "mark: has bits that mark-mask does not look at");
+		NL_SET_ERR_MSG(extack, "mark: has bits set outside mark-mask");
 		return -EINVAL;
 	}
 	if (value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT] > value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT]) {
@@ -206,7 +206,7 @@ struct nat64_eams *nat64_eams_add(const struct nat64_eams *old, const struct nat
 	for (i = 1; i < eams->count; i++)
 		if (!nat64_eam_compare(&eams->entry[i - 1], &eams->entry[i])) {
 			nat64_eams_put(eams);
-			NL_SET_ERR_MSG(extack, "an EAMT entry with this IPv4 prefix is there already");
+			NL_SET_ERR_MSG(extack, "an EAMT entry with this IPv4 prefix already exists");
 			return ERR_PTR(-EEXIST);
 		}
 	return eams;
@@ -231,7 +231,7 @@ struct nat64_eams *nat64_eams_remove(const struct nat64_eams *old, const struct 
 
 		if (!found || !same_entry(found, &entries[i])) {
 			nat64_eams_put(eams);
-			NL_SET_ERR_MSG(extack, "there is no such EAMT entry");
+			NL_SET_ERR_MSG(extack, "EAMT entry not found");
 			return ERR_PTR(-ENOENT);
 		}
 	}
@@ -252,7 +252,7 @@ static int build_eamt(struct nat64_rules *rules, struct netlink_ext_ack *extack)
 		[NAT64_EAM_V4_LENGTH] = "EAMT: an IPv4 prefix is longer than 32",
 		[NAT64_EAM_V6_LENGTH] = "EAMT: an IPv6 prefix is longer than 128",
 		[NAT64_EAM_SUFFIX] = "EAMT: an IPv4 prefix has more suffix bits than its IPv6 prefix (RFC 7757 3.1)",
-		[NAT64_EAM_HOST_BITS] = "EAMT: bits behind a prefix are not 0",
+		[NAT64_EAM_HOST_BITS] = "EAMT: a prefix has bits set beyond its length",
 		[NAT64_EAM_OVERLAP4] = "EAMT: two IPv4 prefixes overlap (eamt-overlap allows nested ones)",
 		[NAT64_EAM_OVERLAP6] = "EAMT: two IPv6 prefixes overlap (eamt-overlap allows nested ones)",
 	};
@@ -268,7 +268,7 @@ static int build_eamt(struct nat64_rules *rules, struct netlink_ext_ack *extack)
 	error = nat64_eamt_build(rules->eamt_memory, rules->eams->entry, rules->eams->count,
 				 rules->settings.value[OSNC_NAT64_SETTING_EAMT_OVERLAP], &bad, &eamt);
 	if (error) {
-		NL_SET_ERR_MSG(extack, "EAMT: an entry cannot be");
+		NL_SET_ERR_MSG(extack, "EAMT: invalid entry");
 		if (extack && error < ARRAY_SIZE(why) && why[error])
 			extack->_msg = why[error];
 		return -EINVAL;
@@ -371,7 +371,7 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];
 	ret = nat64_settings_check(settings, extack);
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {
-		NL_SET_ERR_MSG(extack, "ftp-alg: only a stateful instance has it");
+		NL_SET_ERR_MSG(extack, "ftp-alg: needs a stateful instance");
 		ret = -EINVAL;
 	}
 	if (!ret && rules->policy.failover && mode != OSNC_NAT64_STATEFUL) {

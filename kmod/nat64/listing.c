@@ -133,13 +133,13 @@ static int change_fixed(struct nat64_net *nn, struct genl_info *info, bool add)
 							  nat64_stateful_now());
 	mutex_unlock(&stateful->lock);
 	if (ret == -EEXIST)
-		NL_SET_ERR_MSG(info->extack, "the host's or the pool's address and port are mapped already");
+		NL_SET_ERR_MSG(info->extack, "the IPv6 or IPv4 address and port are already mapped");
 	else if (ret == -ENOENT && add)
 		NL_SET_ERR_MSG(info->extack, "address and port are not in the pool4");
 	else if (ret == -ENOENT)
-		NL_SET_ERR_MSG(info->extack, "there is no such BIB entry that was added by hand");
+		NL_SET_ERR_MSG(info->extack, "static BIB entry not found");
 	else if (ret == -ENOSPC)
-		NL_SET_ERR_MSG(info->extack, "max-sessions is reached");
+		NL_SET_ERR_MSG(info->extack, "max-sessions reached");
 	return ret;
 }
 

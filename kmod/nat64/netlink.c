@@ -19,7 +19,7 @@ const struct nat64_entry *nat64_netlink_entry(const struct nat64_net *nn, const 
 	for (i = 0; snapshot && i < snapshot->count; i++)
 		if (!strcmp(snapshot->entry[i].instance->name, name))
 			return &snapshot->entry[i];
-	NL_SET_ERR_MSG(extack, "there is no instance of this name");
+	NL_SET_ERR_MSG(extack, "instance not found");
 	return NULL;
 }
 
@@ -37,7 +37,7 @@ static struct nat64_draft *own_draft(struct nat64_net *nn, struct genl_info *inf
 static int do_begin(struct nat64_net *nn, struct genl_info *info)
 {
 	if (nat64_draft_find(nn, info->snd_portid)) {
-		NL_SET_ERR_MSG(info->extack, "this socket has an open transaction already");
+		NL_SET_ERR_MSG(info->extack, "this socket already has an open transaction");
 		return -EBUSY;
 	}
 	return PTR_ERR_OR_ZERO(nat64_draft_open(nn, info->snd_portid, info->extack));
@@ -112,7 +112,7 @@ static int set_instance(struct nat64_net *nn, struct nat64_draft *draft, const c
 		return -ENOENT;
 	if (info->attrs[OSNC_NAT64_ATTR_MODE] &&
 	    nla_get_u8(info->attrs[OSNC_NAT64_ATTR_MODE]) != entry->instance->mode) {
-		NL_SET_ERR_MSG(info->extack, "mode: an instance keeps the one it was added with");
+		NL_SET_ERR_MSG(info->extack, "mode: cannot be changed; remove the instance and add it again");
 		return -EINVAL;
 	}
 	if (info->attrs[OSNC_NAT64_ATTR_DEFAULTS])
@@ -132,7 +132,7 @@ static int remove_instance(struct nat64_net *nn, struct nat64_draft *draft, cons
 	if (!entry)
 		return -ENOENT;
 	if (entry->instance->device) {
-		NL_SET_ERR_MSG(info->extack, "this instance was made with a device: remove the device");
+		NL_SET_ERR_MSG(info->extack, "the instance belongs to a device; remove the device instead");
 		return -EBUSY;
 	}
 	return nat64_draft_remove(draft, name, info->extack);

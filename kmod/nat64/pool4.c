@@ -53,7 +53,7 @@ static int read_line(const struct nlattr *nest, struct nat64_pool_line *line, st
 		return ret;
 	for (i = OSNC_NAT64_POOL4_V4; i <= OSNC_NAT64_POOL4_LAST_PORT; i++)
 		if (!attrs[i]) {
-			NL_SET_ERR_MSG(extack, "a pool4 line lacks an address, a length or a port");
+			NL_SET_ERR_MSG(extack, "a pool4 entry lacks an address, a length or a port");
 			return -EINVAL;
 		}
 	address = be32_to_cpu(nla_get_be32(attrs[OSNC_NAT64_POOL4_V4]));
@@ -63,11 +63,11 @@ static int read_line(const struct nlattr *nest, struct nat64_pool_line *line, st
 	line->last_port = nla_get_u16(attrs[OSNC_NAT64_POOL4_LAST_PORT]);
 	line->mark = attrs[OSNC_NAT64_POOL4_MARK] ? nla_get_u32(attrs[OSNC_NAT64_POOL4_MARK]) : 0;
 	if (address & (line->addresses - 1)) {
-		NL_SET_ERR_MSG(extack, "pool4: bits behind the prefix are not 0");
+		NL_SET_ERR_MSG(extack, "pool4: the prefix has bits set beyond its length");
 		return -EINVAL;
 	}
 	if (!(address >> 24) || address >> 24 == 127 || address >> 28 >= 14) {
-		NL_SET_ERR_MSG(extack, "pool4: not unicast addresses");
+		NL_SET_ERR_MSG(extack, "pool4: the addresses must be unicast");
 		return -EINVAL;
 	}
 	return 0;
@@ -115,7 +115,7 @@ static int change_line(struct nat64_pool4 *pool4, const struct nlattr *attr, boo
 	if (add) {
 		pool4->line[pool4->count++] = line;
 	} else if (remove_line(pool4, &line)) {
-		NL_SET_ERR_MSG(extack, "there is no such pool4 line");
+		NL_SET_ERR_MSG(extack, "pool4 entry not found");
 		return -ENOENT;
 	}
 	return 0;
@@ -131,7 +131,7 @@ struct nat64_pool4 *nat64_pool4_change(const struct nat64_pool4 *old, const stru
 
 	nlmsg_for_each_attr(attr, message, header, left) named += nla_type(attr) == OSNC_NAT64_ATTR_POOL4;
 	if (add && named > NAT64_POOL_LINES_MAX - min_t(u32, old->count, NAT64_POOL_LINES_MAX)) {
-		NL_SET_ERR_MSG(extack, "pool4: more than 1024 lines");
+		NL_SET_ERR_MSG(extack, "pool4: more than 1024 entries");
 		return ERR_PTR(-E2BIG);
 	}
 	pool4 = nat64_pool4_alloc(old->count + named);
@@ -171,12 +171,12 @@ struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, const stru
 				     struct netlink_ext_ack *extack)
 {
 	static const char *const why[] = {
-		[NAT64_POOL_LINES] = "pool4: no line, or more than 1024",
-		[NAT64_POOL_ADDRESS] = "pool4: a line without addresses",
+		[NAT64_POOL_LINES] = "pool4: needs 1 to 1024 entries",
+		[NAT64_POOL_ADDRESS] = "pool4: an entry has no addresses",
 		[NAT64_POOL_PORTS] = "pool4: the last port is less than the first",
-		[NAT64_POOL_OVERLAP] = "pool4: an address and port stand in two lines",
+		[NAT64_POOL_OVERLAP] = "pool4: two entries overlap in address and port",
 		[NAT64_POOL_SIZE] = "pool4: more than 65536 addresses",
-		[NAT64_POOL_MEMORY] = "pool4: no memory",
+		[NAT64_POOL_MEMORY] = "pool4: out of memory",
 	};
 	struct nat64_pool *pool;
 	enum nat64_pool_error error;
@@ -187,7 +187,7 @@ struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, const stru
 	error = nat64_pool_build_layout(pool4->line, pool4->count, layout, &pool, &bad);
 	if (error == NAT64_POOL_OK)
 		return pool;
-	NL_SET_ERR_MSG(extack, "pool4: cannot be");
+	NL_SET_ERR_MSG(extack, "pool4: invalid entries");
 	if (extack)
 		extack->_msg = why[error];
 	return ERR_PTR(error == NAT64_POOL_MEMORY ? -ENOMEM : -EINVAL);

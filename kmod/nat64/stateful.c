@@ -177,20 +177,20 @@ static int nat64_stateful_check_change(struct nat64_stateful *stateful, const st
 	struct nat64_counts counts;
 
 	if (!same_shape(&stateful->shape, &shape)) {
-		NL_SET_ERR_MSG(
-			extack,
-			"max-sessions, subscriber-length and block-size cannot be changed any more: remove the instance");
+		NL_SET_ERR_MSG(extack,
+			       "max-sessions, subscriber-length and block-size are fixed once there is a pool4; "
+			       "recreate the instance");
 		return -EINVAL;
 	}
 	if (rules->configured_pool4->count)
 		return 0;
 	if (!rules->policy.automatic) {
-		NL_SET_ERR_MSG(extack, "pool4: the last line cannot go: remove the instance");
+		NL_SET_ERR_MSG(extack, "pool4: cannot remove the last entry; remove the instance instead");
 		return -EINVAL;
 	}
 	nat64_table_counts(stateful->table, &counts);
 	if (counts.fixed) {
-		NL_SET_ERR_MSG(extack, "pool4: a BIB entry that was added by hand would be left outside");
+		NL_SET_ERR_MSG(extack, "pool4: a static BIB entry would be outside the pool; remove it first");
 		return -EBUSY;
 	}
 	return 0;
@@ -231,7 +231,7 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 		return begin(nn, instance, &shape, pool);
 	if (!nat64_table_pool_fits(stateful->table, pool)) {
 		nat64_pool_free(pool);
-		NL_SET_ERR_MSG(extack, "pool4: a BIB entry that was added by hand would be left outside");
+		NL_SET_ERR_MSG(extack, "pool4: a static BIB entry would be outside the pool; remove it first");
 		return -EBUSY;
 	}
 	stateful->next = pool;

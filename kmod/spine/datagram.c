@@ -116,7 +116,7 @@ int spine_datagram_listen(struct spine_device *device, u16 port, struct netlink_
 		return 0;
 	ret = port ? open(device, port, &come) : 0;
 	if (ret) {
-		NL_SET_ERR_MSG(extack, "port: another socket has it, or there is no IPv6");
+		NL_SET_ERR_MSG(extack, "port: already in use, or IPv6 is unavailable");
 		return ret;
 	}
 	rcu_assign_pointer(device->socket, come);

@@ -137,7 +137,7 @@ struct spine_device *spine_device_get(struct net *net, u32 index, struct netlink
 		device = NULL;
 	rcu_read_unlock();
 	if (!device)
-		NL_SET_ERR_MSG(extack, "device: there is no device of kind spine with this index");
+		NL_SET_ERR_MSG(extack, "device: no spine device has this index");
 	return device;
 }
 
@@ -166,15 +166,15 @@ static const struct nla_policy policy[OSNC_SPINE_LINK_MAX + 1] = {
 static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
 {
 	if (!lower) {
-		NL_SET_ERR_MSG(extack, "link: there is no device of this index");
+		NL_SET_ERR_MSG(extack, "link: lower device not found");
 		return -ENODEV;
 	}
 	if (is_ours(lower)) {
-		NL_SET_ERR_MSG(extack, "link: a spine device does not stand on another");
+		NL_SET_ERR_MSG(extack, "link: the lower device must not be a spine device");
 		return -ELOOP;
 	}
 	if (lower->type != ARPHRD_ETHER) {
-		NL_SET_ERR_MSG(extack, "link: no Ethernet device");
+		NL_SET_ERR_MSG(extack, "link: not an Ethernet device");
 		return -EINVAL;
 	}
 	return 0;
@@ -187,7 +187,7 @@ static int enter(struct spine_device *device, struct netlink_ext_ack *extack)
 
 	mutex_lock(&spine_lock);
 	if (spine_device_find(device->lower)) {
-		NL_SET_ERR_MSG(extack, "link: another spine device stands on it");
+		NL_SET_ERR_MSG(extack, "link: the lower device already has a spine device");
 		ret = -EBUSY;
 	} else {
 		spine_generation++;
@@ -244,7 +244,7 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	int ret;
 
 	if (!tb[IFLA_LINK]) {
-		NL_SET_ERR_MSG(extack, "link: the device that it stands on is missing");
+		NL_SET_ERR_MSG(extack, "link: the lower device is missing");
 		return -EINVAL;
 	}
 	lower = __dev_get_by_index(source, nla_get_u32(tb[IFLA_LINK]));
@@ -310,7 +310,7 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 	mutex_lock(&spine_lock);
 	set = spine_device_current(device);
 	if (set && set->count > nla_get_u32(data[OSNC_SPINE_LINK_LIMIT])) {
-		NL_SET_ERR_MSG(extack, "limit: the device has more extensions");
+		NL_SET_ERR_MSG(extack, "limit: less than the number of installed extensions");
 		ret = -EBUSY;
 	} else {
 		WRITE_ONCE(device->limit, nla_get_u32(data[OSNC_SPINE_LINK_LIMIT]));

@@ -75,11 +75,11 @@ static int check_place(const struct spine_extension *extension, const struct spi
 
 	for (i = 0; i < extension->handlers; i++)
 		if (extension->handler[i].event == handler->event && extension->handler[i].number == handler->number) {
-			NL_SET_ERR_MSG(extack, "handlers: two for one event");
+			NL_SET_ERR_MSG(extack, "handlers: duplicate handler for an event");
 			return -EINVAL;
 		}
 	if (extension->handlers == OSNC_SPINE_HANDLERS_MAX) {
-		NL_SET_ERR_MSG(extack, "handlers: more than an extension may have");
+		NL_SET_ERR_MSG(extack, "handlers: too many for one extension");
 		return -E2BIG;
 	}
 	return 0;
@@ -135,7 +135,7 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 		return -EACCES;
 	}
 	if (finding->cost > extension->budget.burst) {
-		NL_SET_ERR_MSG(extack, "burst: one run costs more than may be saved up");
+		NL_SET_ERR_MSG(extack, "burst: less than the cost of one run");
 		return -EINVAL;
 	}
 	added->cost = finding->cost;

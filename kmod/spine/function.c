@@ -37,7 +37,7 @@ static int check_call(const struct spine_extension *extension, s32 target, struc
 	if (ret || spine_access(extension->sid, sid, OSNC_OP_USE_FUNCTION))
 		return ret;
 	spine_policy_refused++;
-	NL_SET_ERR_MSG(extack, "the access policy forbids the extension a function that it calls");
+	NL_SET_ERR_MSG(extack, "the access policy forbids a function that the extension calls");
 	return -EACCES;
 }
 

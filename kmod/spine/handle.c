@@ -48,11 +48,12 @@ static int bind_peer(const struct binding *binding, struct spine_handle *handle)
 	if (!peer)
 		return -ENODEV;
 	if (!net_eq(dev_net(peer->lower), dev_net(binding->extension->device->lower))) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: the device below the peer is in another network namespace");
+		NL_SET_ERR_MSG(binding->extack, "bindings: the peer's lower device is in another network namespace");
 		return -EXDEV;
 	}
 	if (!peer->lower->netdev_ops->ndo_xdp_xmit) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: the driver below the peer sends no frames of XDP");
+		NL_SET_ERR_MSG(binding->extack,
+			       "bindings: the driver of the peer's lower device cannot transmit XDP frames");
 		return -EOPNOTSUPP;
 	}
 	handle->peer = peer;
@@ -88,7 +89,7 @@ static int bind_callee(const struct binding *binding, struct spine_handle *handl
 		handle->callee =
 			callable(callee, number(binding, OSNC_SPINE_BINDING_NUMBER), binding->extension->owner);
 	if (!handle->callee) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: there is no such extension, or it exports no such handler");
+		NL_SET_ERR_MSG(binding->extack, "bindings: extension not found, or it does not export this handler");
 		return -ENOENT;
 	}
 	handle->sid = callee->sid;
@@ -148,7 +149,7 @@ static int bind_own(const struct binding *binding, struct spine_handle *handle)
 	struct spine_endpoint *endpoint = inherit(binding, wanted);
 
 	if (owns(binding->extension, endpoint)) { /* each handle would remove it */
-		NL_SET_ERR_MSG(binding->extack, "bindings: one endpoint of its own twice");
+		NL_SET_ERR_MSG(binding->extack, "bindings: the extension owns the same endpoint twice");
 		return -EADDRINUSE;
 	}
 	if (!endpoint)
@@ -156,8 +157,9 @@ static int bind_own(const struct binding *binding, struct spine_handle *handle)
 	else if (endpoint->key != key(binding))
 		endpoint = ERR_PTR(-EINVAL);
 	if (IS_ERR(endpoint)) {
-		NL_SET_ERR_MSG(binding->extack,
-			       "bindings: the endpoint is another's, or was this extension's with another key");
+		NL_SET_ERR_MSG(
+			binding->extack,
+			"bindings: endpoint already in use, or its key differs from that of the replaced extension");
 		return PTR_ERR(endpoint);
 	}
 	handle->own = endpoint;
@@ -175,7 +177,8 @@ static int bind_endpoint(const struct binding *binding, struct spine_handle *han
 		return bind_own(binding, handle);
 	if (binding->attr[OSNC_SPINE_BINDING_DEVICE] &&
 	    number(binding, OSNC_SPINE_BINDING_DEVICE) != (u32)device->dev->ifindex) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: an endpoint of another device is a remote one");
+		NL_SET_ERR_MSG(binding->extack,
+			       "bindings: an endpoint of another device must be bound as a remote endpoint");
 		return -EXDEV;
 	}
 	handle->sid = OSNC_SID_ENDPOINT;
@@ -210,7 +213,7 @@ static int bind_remote(const struct binding *binding, struct spine_handle *handl
 	const int ret = read_remote(binding, &handle->target.address);
 
 	if (ret) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: a remote endpoint has the address of one machine");
+		NL_SET_ERR_MSG(binding->extack, "bindings: a remote endpoint needs a unicast address");
 		return ret;
 	}
 	handle->sid = OSNC_SID_REMOTE;
@@ -338,16 +341,16 @@ static int bind_one(const struct binding *binding, struct spine_handle *handle)
 	int ret;
 
 	if (handle->object) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: one handle twice");
+		NL_SET_ERR_MSG(binding->extack, "bindings: duplicate handle");
 		return -EINVAL;
 	}
 	if (object >= ARRAY_SIZE(objects) || !objects[object].bind) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: there is no such kind of object");
+		NL_SET_ERR_MSG(binding->extack, "bindings: unknown object type");
 		return -EOPNOTSUPP;
 	}
 	if (!rights || rights & ~objects[object].rights ||
 	    (rights & OSNC_SPINE_RIGHT_OWN && rights != OSNC_SPINE_RIGHT_OWN)) {
-		NL_SET_ERR_MSG(binding->extack, "bindings: no right, or one that this kind of object does not give");
+		NL_SET_ERR_MSG(binding->extack, "bindings: rights are missing or invalid for the object type");
 		return -EINVAL;
 	}
 	ret = objects[object].bind(binding, handle);
@@ -357,7 +360,7 @@ static int bind_one(const struct binding *binding, struct spine_handle *handle)
 	handle->rights = rights;
 	if (!ask_policy(binding->extension, handle)) {
 		spine_policy_refused++;
-		NL_SET_ERR_MSG(binding->extack, "bindings: the access policy forbids one");
+		NL_SET_ERR_MSG(binding->extack, "bindings: the access policy forbids a binding");
 		return -EACCES;
 	}
 	renew(binding->extension, handle);

@@ -216,7 +216,7 @@ void spine_inspect_explain(u32 refusal, struct netlink_ext_ack *extack)
 {
 	/* Linux 6.1 cannot format such a message */
 	static const char *const messages[] = {
-#define X(name, word, text) "the contract is broken: " word ": " text,
+#define X(name, word, text) "contract violation: " word ": " text,
 		SPINE_REFUSALS(X)
 #undef X
 	};

@@ -31,19 +31,19 @@ static struct spine_extension *predecessor(const struct spine_device *device, co
 	struct spine_extension *old = spine_install_find(device, extension->name);
 
 	if (!old && replace) {
-		NL_SET_ERR_MSG(extack, "there is no extension of this name to replace");
+		NL_SET_ERR_MSG(extack, "the extension to replace does not exist");
 		return ERR_PTR(-ENOENT);
 	}
 	if (old && !replace) {
-		NL_SET_ERR_MSG(extack, "an extension of this name is there already");
+		NL_SET_ERR_MSG(extack, "an extension of this name already exists");
 		return ERR_PTR(-EEXIST);
 	}
 	if (old && old->owner != extension->owner) {
-		NL_SET_ERR_MSG(extack, "the extension of this name is another owner's");
+		NL_SET_ERR_MSG(extack, "the extension of this name belongs to another owner");
 		return ERR_PTR(-EPERM);
 	}
 	if (!old && set && set->count >= device->limit) {
-		NL_SET_ERR_MSG(extack, "the device has as many extensions as it may have");
+		NL_SET_ERR_MSG(extack, "the device has reached its limit of extensions");
 		return ERR_PTR(-ENOSPC);
 	}
 	return old;
@@ -60,7 +60,7 @@ static int ask_policy(const struct spine_extension *extension, struct netlink_ex
 	if (allowed)
 		return 0;
 	spine_policy_refused++;
-	NL_SET_ERR_MSG(extack, "the access policy forbids the extension or a map of it");
+	NL_SET_ERR_MSG(extack, "the access policy forbids the extension or one of its maps");
 	return -EACCES;
 }
 
@@ -96,7 +96,7 @@ static int prepare(struct spine_extension *extension, const struct spine_extensi
 		ret = spine_handle_bind(extension, old, installation->net, installation->binding, extack);
 	if (ret || spine_extension_begin(extension))
 		return ret;
-	NL_SET_ERR_MSG(extack, "the extension's handler for its beginning failed");
+	NL_SET_ERR_MSG(extack, "the extension's init handler failed");
 	return -ECANCELED;
 }
 
@@ -139,11 +139,11 @@ int spine_remove(struct spine_device *device, const char *name, u32 owner, struc
 	struct spine_set *set;
 
 	if (!extension) {
-		NL_SET_ERR_MSG(extack, "there is no extension of this name");
+		NL_SET_ERR_MSG(extack, "extension not found");
 		return -ENOENT;
 	}
 	if (extension->owner != owner) {
-		NL_SET_ERR_MSG(extack, "the extension of this name is another owner's");
+		NL_SET_ERR_MSG(extack, "the extension of this name belongs to another owner");
 		return -EPERM;
 	}
 	set = spine_set_change(spine_device_current(device), extension, NULL);

@@ -79,7 +79,7 @@ static int ask(u32 class, const char *name, u32 owner, u32 *sid, struct netlink_
 	list_del(&question.list);
 	spin_unlock(&lock);
 	if (left <= 0) {
-		NL_SET_ERR_MSG(extack, "the access policy's daemon does not answer");
+		NL_SET_ERR_MSG(extack, "the policy daemon does not respond");
 		return -EACCES;
 	}
 	if (!question.sid || question.sid >= spine_matrix.sids) {
@@ -215,7 +215,7 @@ int spine_label_recall(struct spine_extension *extension, struct spine_device *d
 	}
 	if (extension->sid && device->sid)
 		return 0;
-	NL_SET_ERR_MSG(extack, "the access policy's daemon has just been asked who this is: try again");
+	NL_SET_ERR_MSG(extack, "label request pending; try again");
 	return -EAGAIN;
 }
 

@@ -64,11 +64,11 @@ static u32 number(struct genl_info *info, int attribute, u32 otherwise)
 static int read_wish(struct genl_info *info, struct spine_wish *wish)
 {
 	if (!info->attrs[OSNC_SPINE_ATTR_DEVICE]) {
-		NL_SET_ERR_MSG(info->extack, "device: is missing");
+		NL_SET_ERR_MSG(info->extack, "device: attribute is missing");
 		return -EINVAL;
 	}
 	if (!info->attrs[OSNC_SPINE_ATTR_NAME] || !is_name(nla_data(info->attrs[OSNC_SPINE_ATTR_NAME]))) {
-		NL_SET_ERR_MSG(info->extack, "an extension's name is 1 to 15 letters, digits, '-', '_' and '.'");
+		NL_SET_ERR_MSG(info->extack, "an extension name must be 1 to 15 letters, digits, '-', '_' and '.'");
 		return -EINVAL;
 	}
 	wish->name = nla_data(info->attrs[OSNC_SPINE_ATTR_NAME]);
@@ -130,11 +130,11 @@ static int read_handler(const struct nlattr *entry, struct spine_handler *handle
 	handler->interval = attr[OSNC_SPINE_HANDLER_INTERVAL] ? nla_get_u32(attr[OSNC_SPINE_HANDLER_INTERVAL])
 							      : OSNC_SPINE_INTERVAL_DEFAULT;
 	if (!handler->event || handler->event >= __OSNC_SPINE_ON_END) {
-		NL_SET_ERR_MSG(extack, "handlers: there is no such event");
+		NL_SET_ERR_MSG(extack, "handlers: unknown event");
 		return -EINVAL;
 	}
 	if (handler->number >= (handler->event == OSNC_SPINE_ON_AM ? OSNC_SPINE_MESSAGES_MAX : 1)) {
-		NL_SET_ERR_MSG(extack, "handlers: there is no such number of this event");
+		NL_SET_ERR_MSG(extack, "handlers: the number is out of range for the event");
 		return -EINVAL;
 	}
 	if (!attr[OSNC_SPINE_HANDLER_PROGRAM_FD]) {
@@ -145,7 +145,7 @@ static int read_handler(const struct nlattr *entry, struct spine_handler *handle
 		bpf_prog_get_type_dev(nla_get_u32(attr[OSNC_SPINE_HANDLER_PROGRAM_FD]), BPF_PROG_TYPE_XDP, false);
 	if (!IS_ERR(handler->prog))
 		return 0;
-	NL_SET_ERR_MSG(extack, "handlers: no descriptor of a program of type XDP that the host runs");
+	NL_SET_ERR_MSG(extack, "handlers: not a file descriptor of an XDP program, or the program is offloaded");
 	return PTR_ERR(handler->prog);
 }
 
@@ -156,7 +156,7 @@ static int add_handlers(struct attempt *attempt)
 	int left, ret = -EINVAL;
 
 	if (!all || !nla_len(all)) {
-		NL_SET_ERR_MSG(extack, "handlers: are missing");
+		NL_SET_ERR_MSG(extack, "handlers: attribute is missing");
 		return ret;
 	}
 	nla_for_each_nested(entry, all, left)

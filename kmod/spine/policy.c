@@ -108,9 +108,9 @@ static int do_connect(struct sk_buff *request, struct genl_info *info)
 		return 0;
 	}
 	if (ret == -EBUSY)
-		NL_SET_ERR_MSG(info->extack, "another policy daemon's maps are in force");
+		NL_SET_ERR_MSG(info->extack, "another policy daemon's maps are active");
 	else
-		NL_SET_ERR_MSG(info->extack, "no descriptors of a policy daemon's maps");
+		NL_SET_ERR_MSG(info->extack, "invalid file descriptors for the policy daemon's maps");
 	if (!IS_ERR(state))
 		bpf_map_put(state);
 	if (!IS_ERR(vectors))
@@ -177,11 +177,11 @@ static struct genl_family family __ro_after_init = {
 
 static char *policy_path = "/sys/fs/bpf/osnc/program_door";
 module_param_named(policy, policy_path, charp, 0444);
-MODULE_PARM_DESC(policy, "the pinned program that leads to the access policy in force, if there is one");
+MODULE_PARM_DESC(policy, "path of the pinned program from which the active access policy is read, if it exists");
 
 unsigned int spine_policy_refused;
 module_param_named(refused, spine_policy_refused, uint, 0444);
-MODULE_PARM_DESC(refused, "extensions that the access policy did not let in; only read");
+MODULE_PARM_DESC(refused, "number of extensions that the access policy refused (read-only)");
 
 /* The door's map of this size of values; others may have been bound to it. NULL: none. */
 static struct bpf_map *behind(const struct bpf_prog *door, u32 size)
@@ -227,7 +227,7 @@ int spine_policy_register(void)
 	int ret = find_policy();
 
 	if (ret) {
-		pr_err("%s leads to no access policy: %d\n", policy_path, ret);
+		pr_err("cannot read the access policy from %s: error %d\n", policy_path, ret);
 		return ret;
 	}
 	ret = genl_register_family(&family);

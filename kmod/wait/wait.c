@@ -47,6 +47,6 @@ static void __exit end(void)
 module_init(begin);
 module_exit(end);
 
-MODULE_DESCRIPTION("lets LSM programs wait for the access policy's daemon");
+MODULE_DESCRIPTION("Wait support for the access policy's LSM programs");
 MODULE_LICENSE("GPL");
 MODULE_VERSION(OSNC_VERSION);

@@ -149,7 +149,7 @@ static void look_at_subnet(struct arp *arp, const struct subnet *subnet, uint32_
 		       arp->instance, text, subnet->device, inet_ntop(AF_INET, &address, current, sizeof(current)));
 		return;
 	}
-	printf("instance %s: nothing here answers ARP on %s for %s", arp->instance, subnet->device, text);
+	printf("instance %s: this router does not answer ARP on %s for %s", arp->instance, subnet->device, text);
 	if (silent > 1)
 		printf(" and %u more of its pool4", silent - 1);
 	printf(": ip route add %s dev lo; ip neighbour add proxy %s dev %s\n", text, text, subnet->device);

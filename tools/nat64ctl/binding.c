@@ -41,7 +41,7 @@ int parse_l4(const char *text, uint8_t *out, struct keel_buffer *error)
 			*out = i;
 			return 0;
 		}
-	keel_buffer_printf(error, "'%s' is neither tcp nor udp nor icmp", text);
+	keel_buffer_printf(error, "invalid protocol '%s': use tcp, udp or icmp", text);
 	return -EINVAL;
 }
 
@@ -56,7 +56,8 @@ int parse_end(const char *text, int family, void *address, uint16_t *port, struc
 		if (inet_pton(family, host, address) == 1 && !parse_port(mark + 1, port))
 			return 0;
 	}
-	keel_buffer_printf(error, "'%s' is not an IPv%d address, '#' and a port", text, family == AF_INET ? 4 : 6);
+	keel_buffer_printf(error, "invalid endpoint '%s': use an IPv%d address, '#' and a port", text,
+			   family == AF_INET ? 4 : 6);
 	return -EINVAL;
 }
 
@@ -78,7 +79,7 @@ int pool4_parse(char **words, int n, struct pool4_entry *out, struct keel_buffer
 		if (dash)
 			*dash = 0;
 		if (parse_port(first, &line.first) || parse_port(dash ? dash + 1 : first, &line.last)) {
-			keel_buffer_printf(error, "'%s' is neither a port nor a range FIRST-LAST", words[1]);
+			keel_buffer_printf(error, "invalid port '%s': use PORT or FIRST-LAST", words[1]);
 			return -EINVAL;
 		}
 	}

@@ -110,9 +110,9 @@ static unsigned check_routes(void)
 	unsigned found = 0;
 
 	if (!any_line("/proc/net/route", is_route4))
-		found += say("there is no IPv4 route: nothing that was translated from IPv6 gets anywhere");
+		found += say("no IPv4 route: packets translated from IPv6 cannot be forwarded");
 	if (!any_line("/proc/net/ipv6_route", is_route6))
-		found += say("there is no IPv6 route: nothing that was translated from IPv4 gets anywhere");
+		found += say("no IPv6 route: packets translated from IPv4 cannot be forwarded");
 	return found;
 }
 
@@ -187,7 +187,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 		return ret;
 	found = seen.idle;
 	if (!seen.instances)
-		found += say("there is no instance in this namespace: nat64ctl instance add");
+		found += say("no instance in this namespace: nat64ctl instance add");
 	found += check_forwarding();
 	found += check_devices();
 	found += check_routes();

@@ -66,14 +66,14 @@ static int put_word(struct nl_msg *message, struct nl_msg *data, const char *wor
 		return put_number(data, OSNC_NAT64_LINK_LOWEST_IPV6_MTU, "lowest-ipv6-mtu", value, 1280, 65535, error);
 	if (begins(word, "mtu", &value))
 		return put_number(message, IFLA_MTU, "mtu", value, 1280, 65535, error);
-	keel_buffer_printf(error, "'%s' is none of instance=, prefix=, lowest-ipv6-mtu= and mtu=", word);
+	keel_buffer_printf(error, "unknown argument '%s': use instance=, prefix=, lowest-ipv6-mtu= or mtu=", word);
 	return -EINVAL;
 }
 
 static int put_name(struct nl_msg *message, const char *name, struct keel_buffer *error)
 {
 	if (!*name || strlen(name) >= IF_NAMESIZE) {
-		keel_buffer_puts(error, "a device's name is 1 to 15 octets");
+		keel_buffer_puts(error, "a device name must have 1 to 15 bytes");
 		return -EINVAL;
 	}
 	return nla_put_string(message, IFLA_IFNAME, name) ? -ENOMEM : 0;
@@ -176,7 +176,7 @@ int run_device_remove(struct keel_netlink *kernel, const struct given *given, ch
 	int ret = ask(RTM_GETLINK, 0, make_named, operands, n, note_kind, &ours, error);
 
 	if (!ret && !ours) {
-		keel_buffer_printf(error, "%s is no device of kind nat64", operands[0]);
+		keel_buffer_printf(error, "%s is not a nat64 device", operands[0]);
 		ret = -EINVAL;
 	}
 	return ret ? ret : ask(RTM_DELLINK, 0, make_named, operands, n, NULL, NULL, error);
@@ -283,7 +283,7 @@ static unsigned check_device(const json_t *device)
 	if (!json_is_true(json_object_get(device, "up")))
 		printf("%s is down: ip link set %s up\n", name, name);
 	else if (!json_is_true(json_object_get(device, "carrier")))
-		printf("%s has no instance: there is no %s\n", name,
+		printf("%s has no instance: %s does not exist\n", name,
 		       json_string_value(json_object_get(device, "instance")));
 	else
 		return 0;

@@ -53,7 +53,7 @@ static int read_packet(const char *text, uint8_t *out, int room, struct keel_buf
 		n = from_hex(text, out, room);
 	}
 	if (n <= 0) {
-		keel_buffer_printf(error, "'%s' is neither a file nor a packet of at most %d octets in hexadecimal",
+		keel_buffer_printf(error, "'%s' is neither a file nor a packet of at most %d bytes in hexadecimal",
 				   text, room);
 		return -EINVAL;
 	}
@@ -68,11 +68,11 @@ static void put_hex(const uint8_t *data, int n, char *out)
 
 /* What the packet would do to the session table: a word, and what it means. */
 static const char *const fates[][2] = {
-	[OSNC_NAT64_FATE_SESSION] = { "session", "it belongs to the session" },
-	[OSNC_NAT64_FATE_MAPPING] = { "mapping", "it passes without a session, by the mapping" },
-	[OSNC_NAT64_FATE_NEW_SESSION] = { "new-session", "a session would be made on the mapping" },
+	[OSNC_NAT64_FATE_SESSION] = { "session", "the packet belongs to the session" },
+	[OSNC_NAT64_FATE_MAPPING] = { "mapping", "the packet would pass without a session, using the mapping" },
+	[OSNC_NAT64_FATE_NEW_SESSION] = { "new-session", "a session would be created on the mapping" },
 	[OSNC_NAT64_FATE_NEW_MAPPING] = { "new-mapping",
-					  "a mapping, whose port is chosen then, and a session would be made" },
+					  "a mapping and a session would be created; the port is chosen at that time" },
 };
 
 static void show_json(struct nlattr **attrs, const char *hex, uint8_t fate, json_t *binding)
@@ -127,7 +127,7 @@ int run_explain(struct keel_netlink *kernel, const struct given *given, char **o
 	if (len < 0)
 		return len;
 	if (given->mark > UINT32_MAX) {
-		keel_buffer_puts(error, "a mark has 32 bits");
+		keel_buffer_puts(error, "the mark must be a 32-bit number");
 		return -EINVAL;
 	}
 	message = instance_message(kernel, OSNC_NAT64_CMD_EXPLAIN, 0, operands[0]);

@@ -138,7 +138,7 @@ static int state_instance(struct load *load, char **words, int n, bool owned, st
 
 	if (n < 2 || has_name(&load->stated, words[1])) {
 		keel_buffer_puts(error,
-				 n < 2 ? "instance NAME [SETTING=VALUE]..." : "this instance was stated already");
+				 n < 2 ? "instance NAME [SETTING=VALUE]..." : "the instance is already declared");
 		return -EINVAL;
 	}
 	if (load->stated.n == INSTANCES_MAX) {

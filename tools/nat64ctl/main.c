@@ -24,7 +24,7 @@ static int run_command(const struct command *command, const struct given *given,
 	if (!command->offline)
 		ret = keel_netlink_open(&kernel, OSNC_NAT64_FAMILY, OSNC_NAT64_VERSION, &error);
 	if (ret)
-		return complain(ret == -ENOENT ? "the kernel has no translator: modprobe nat64"
+		return complain(ret == -ENOENT ? "nat64 module is not loaded; run modprobe nat64"
 					       : keel_buffer_text(&error),
 				EXIT_NO_MODULE);
 	ret = command->run(&kernel, given, operands, n, &error);

@@ -107,15 +107,16 @@ void check_own(struct keel_netlink *kernel, const struct own *own)
 	inet_ntop(AF_INET6, &own->pool6, prefix, sizeof(prefix));
 	way_out(device);
 	if (source_to(&destination, &source)) {
-		printf("note: this host itself has no IPv6 route to %s/%u: ip -6 route add %s/%u dev %s\n", prefix,
+		printf("note: local programs have no IPv6 route to %s/%u: ip -6 route add %s/%u dev %s\n", prefix,
 		       own->length, prefix, own->length, device);
 		return;
 	}
 	if (!own->stateless || !is_unmapped(kernel, own, &source, &destination))
 		return;
 	inet_ntop(AF_INET6, &source, address, sizeof(address));
-	printf("note: this host itself would send to %s/%u from %s, which has no IPv4 address: give it another for this alone: "
-	       "ip address add IPV6 dev lo; nat64ctl eamt add %s IPV4 IPV6; ip -6 route replace %s/%u dev %s src IPV6\n",
+	printf("note: local programs would send to %s/%u from %s, which has no IPv4 mapping; "
+	       "add a dedicated source address: ip address add IPV6 dev lo; "
+	       "nat64ctl eamt add %s IPV4 IPV6; ip -6 route replace %s/%u dev %s src IPV6\n",
 	       prefix, own->length, address, own->name, prefix, own->length, device);
 }
 
@@ -180,10 +181,10 @@ void check_own4(struct keel_netlink *kernel, const char *instance)
 	    !keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_EAMT_GET, NLM_F_DUMP, instance),
 			      OSNC_NAT64_ATTR_MAX, look_at_eam, &past, &error) &&
 	    past.entries) {
-		printf("note: what this host itself sends by IPv4 to %s/%u", past.example, past.length);
+		printf("note: local IPv4 traffic to %s/%u", past.example, past.length);
 		if (past.entries > 1)
 			printf(" and %u more of the EAMT", past.entries - 1);
-		printf(" goes past the translator: ip route add %s/%u dev lo mtu 1480\n", past.example, past.length);
+		printf(" bypasses the translator: ip route add %s/%u dev lo mtu 1480\n", past.example, past.length);
 	}
 	keel_buffer_free(&error);
 	freeifaddrs(past.own);

@@ -31,7 +31,7 @@ static int parse(const char *text, int family, unsigned width, void *address, ui
 	*length = (uint8_t)bits;
 	return 0;
 wrong:
-	keel_buffer_printf(error, "'%s' is no %s prefix", text, family == AF_INET ? "IPv4" : "IPv6");
+	keel_buffer_printf(error, "'%s' is not an %s prefix", text, family == AF_INET ? "IPv4" : "IPv6");
 	return -EINVAL;
 }
 

@@ -108,7 +108,7 @@ static int put_plateaus(struct nl_msg *message, const char *text, struct keel_bu
 		const unsigned long value = strtoul(text, &end, 10);
 
 		if (end == text || (*end && *end != ',') || value > 65535 || n == OSNC_NAT64_PLATEAUS_MAX) {
-			keel_buffer_printf(error, "plateaus are at most %d MTUs, separated by commas",
+			keel_buffer_printf(error, "plateaus must be at most %d MTUs, separated by commas",
 					   OSNC_NAT64_PLATEAUS_MAX);
 			return -EINVAL;
 		}
@@ -129,7 +129,7 @@ static int put_error_pool4(struct nl_msg *message, const char *text, struct keel
 		return -ENOMEM;
 	while (*at && (word = strsep(&at, ",")) != NULL) {
 		if (n == OSNC_NAT64_ERROR_POOL_MAX || inet_pton(AF_INET, word, &pool[n]) != 1) {
-			keel_buffer_printf(error, "error-pool4 is at most %d IPv4 addresses, separated by commas",
+			keel_buffer_printf(error, "error-pool4 must be at most %d IPv4 addresses, separated by commas",
 					   OSNC_NAT64_ERROR_POOL_MAX);
 			return -EINVAL;
 		}
@@ -145,7 +145,7 @@ static int put_error_source6(struct nl_msg *message, const char *text, struct ke
 	struct in6_addr address = IN6ADDR_ANY_INIT;
 
 	if (strcasecmp(text, "none") && inet_pton(AF_INET6, text, &address) != 1) {
-		keel_buffer_printf(error, "'%s' is no IPv6 address", text);
+		keel_buffer_printf(error, "'%s' is not an IPv6 address", text);
 		return -EINVAL;
 	}
 	return nla_put(message, OSNC_NAT64_ATTR_ERROR_SOURCE6, sizeof(address), &address) ? -ENOMEM : 0;
@@ -236,7 +236,7 @@ static int put_word(struct nl_msg *message, struct nl_msg *numbers, const char *
 			return ret;
 		return nla_put_u32(numbers, rows[i].type, value) ? -ENOMEM : 0;
 	}
-	keel_buffer_printf(error, "'%s' is no SETTING=VALUE ('nat64ctl settings' lists them)", word);
+	keel_buffer_printf(error, "invalid setting '%s': use SETTING=VALUE ('nat64ctl settings' lists them)", word);
 	return -EINVAL;
 }
 

@@ -69,7 +69,7 @@ int run_load(const struct given *given, char **operands, int n, json_t *answer)
 	status = ask(given, request, NULL, answer);
 	warnings_print(json_object_get(answer, "warnings"));
 	if (!status && !given->json)
-		printf("%s is in force\n", json_string_value(json_object_get(answer, "policy")));
+		printf("loaded %s\n", json_string_value(json_object_get(answer, "policy")));
 	return status;
 }
 
@@ -85,7 +85,7 @@ int run_revoke(const struct given *given, char **operands, int n, json_t *answer
 	json_object_set_new(answer, "warnings", lint_revocation(operands[0], operands[1], operands[2]));
 	warnings_print(json_object_get(answer, "warnings"));
 	if (!given->json)
-		printf("%s may not %s %s any more\n", operands[0], operands[2], operands[1]);
+		printf("revoked: %s may no longer %s %s\n", operands[0], operands[2], operands[1]);
 	return DONE;
 }
 

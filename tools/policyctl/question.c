@@ -125,7 +125,7 @@ static int label(struct book *book, const char *text, unsigned *sid, json_t *ans
 	if (ret) {
 		char words[256];
 
-		snprintf(words, sizeof(words), "\"%s\" is no object, and no domain or manifest of %s: %s", text,
+		snprintf(words, sizeof(words), "\"%s\" is not an object, or a domain or manifest of %s: %s", text,
 			 book->path, error.len ? keel_buffer_text(&error) : strerror(-ret));
 		return complain(answer, words);
 	}
@@ -144,7 +144,7 @@ static int find_operation(const struct book *book, unsigned target, const char *
 		*out = (unsigned)operation;
 		return DONE;
 	}
-	snprintf(words, sizeof(words), "a %s has no operation \"%s\"", class->name, word);
+	snprintf(words, sizeof(words), "class %s has no operation \"%s\"", class->name, word);
 	return complain(answer, words);
 }
 

@@ -85,11 +85,11 @@ void app_fail_region(const struct spine_region_settings *settings, int error)
 	const char *cause = strerror(-error);
 
 	if (error == -EADDRINUSE)
-		cause = "another program has it";
+		cause = "already in use";
 	else if (error == -ENOBUFS)
 		cause = "it exceeds the limit of locked memory (ulimit -l)";
 	else if (error == -EBUSY)
-		cause = "a driver or another program has the frame buffer";
+		cause = "the frame buffer is in use by a driver or another program";
 	else if (error == -ENXIO || (error == -EINVAL && settings->pci))
 		cause = "that is not the PCI address of a display device; see lspci -D";
 	errx(EXIT_FAILURE, "cannot create region %s on %s%s%s: %s", settings->name, settings->device,

@@ -46,7 +46,7 @@ static void *pci_map(const char *pci, const char *file, uint64_t *size)
 	if (!fstat(fd, &status))
 		memory = mmap(NULL, (size_t)status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (memory == MAP_FAILED)
-		err(EXIT_FAILURE, "cannot map %s of %s (does a driver or another program have it?)", file, pci);
+		err(EXIT_FAILURE, "cannot map %s of %s (is it in use by a driver or another program?)", file, pci);
 	close(fd);
 	*size = (uint64_t)status.st_size;
 	return memory;

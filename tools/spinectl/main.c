@@ -32,8 +32,9 @@ int ask(const struct global *global, json_t *request, json_t **answer)
 	if (ret) {
 		fprintf(stderr, "spinectl: no answer from %s: %s%s\n", path, strerror(-ret),
 			ret == -ENOENT || ret == -ECONNREFUSED ? " (is spined running in this network namespace?)"
-			: ret == -EACCES || ret == -ECONNRESET ? " (only root and the members of control.group may ask)"
-							       : "");
+			: ret == -EACCES || ret == -ECONNRESET
+				? " (only root and the members of control.group have access)"
+				: "");
 		return EXIT_UNREACHED;
 	}
 	if (!json_is_true(json_object_get(said, "ok"))) {

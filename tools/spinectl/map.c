@@ -39,7 +39,7 @@ static int session_report(const struct session *session, int ret)
 	if (ret == -ENOENT)
 		reason = "no such key";
 	else if (ret == -E2BIG || ret == -ENOSPC)
-		reason = array ? "the index is beyond the array" : "the map is full";
+		reason = array ? "the index is out of range for the array" : "the map is full";
 	else if (ret == -EINVAL && array)
 		reason = "an array's elements cannot be deleted";
 	else if (ret == -EPERM)

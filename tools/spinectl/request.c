@@ -69,7 +69,7 @@ int set_object(const char *path, json_t *request, struct keel_buffer *error)
 	if (!ret)
 		return json_object_set_new(request, "object", json_string(keel_buffer_text(&text))) ? -ENOMEM : 0;
 	keel_buffer_printf(error, "%s: %s%s", path, strerror(-ret),
-			   ret == -EMSGSIZE ? ": take out what is for debuggers with llvm-strip -g" : "");
+			   ret == -EMSGSIZE ? "; remove the debug information with llvm-strip -g" : "");
 	return ret;
 }
 
@@ -82,7 +82,7 @@ static int set_bindings(char **words, int n, json_t *request, struct keel_buffer
 		char *equals = strchr(words[i], '=');
 
 		if (!equals || equals == words[i]) {
-			keel_buffer_printf(error, "'%s' is no IMPORT=BINDING", words[i]);
+			keel_buffer_printf(error, "invalid binding '%s': use IMPORT=BINDING", words[i]);
 			return -EINVAL;
 		}
 		*equals = '\0';

@@ -57,7 +57,7 @@ static int choose(const struct global *global, char **operands, int n, json_t *c
 			status = make_device(global, devices, operands[i]);
 		device = find_device(devices, operands[i]);
 		if (!status && find_device(chosen, word(device, "device"))) {
-			fprintf(stderr, "spinectl: %s is there twice\n", operands[i]);
+			fprintf(stderr, "spinectl: %s is given twice\n", operands[i]);
 			status = EXIT_REFUSED;
 		} else if (!status) {
 			json_array_append(chosen, device);

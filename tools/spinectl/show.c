@@ -29,7 +29,7 @@ void show_devices(const struct given *given, const json_t *answer, FILE *out)
 	json_array_foreach(json_object_get(answer, "devices"), i, device) {
 		fprintf(out, "%s on %s: %lld of %lld extensions%s%s%s", word(device, "device"), word(device, "lower"),
 			number(device, "extensions"), number(device, "limit"), is_true(device, "up") ? "" : ", down",
-			is_true(device, "attached") ? "" : ", no packets reach them",
+			is_true(device, "attached") ? "" : ", not attached",
 			strcmp(word(device, "mode"), "generic") ? "" : ", generic XDP");
 		if (json_object_get(device, "cpu"))
 			fprintf(out, ", CPU %lld", number(device, "cpu"));
@@ -114,7 +114,7 @@ void show_list(const struct given *given, const json_t *answer, FILE *out)
 		fprintf(out, "%s %s priority=%lld owner=%lld cost=%lld runs=%lld%s\n", word(extension, "device"),
 			word(extension, "name"), number(extension, "priority"), number(extension, "owner"),
 			number(extension, "cost"), number(json_object_get(extension, "counters"), "runs"),
-			is_true(extension, "quarantine") ? " in quarantine" : "");
+			is_true(extension, "quarantine") ? " quarantined" : "");
 }
 
 /* All that is in an object but the names in front: "event=am number=3". */

@@ -73,8 +73,8 @@ int access_label_functions(struct access_labels *labels, const struct policy *po
 			if (m->class == ACCESS_FUNCTION)
 				ret = take(labels, m);
 			if (ret == -EINVAL)
-				keel_buffer_printf(error, "%s:%u:%u: a function needs its whole name", name,
-						   g->place.line, g->place.column);
+				keel_buffer_printf(error, "%s:%u:%u: a function needs its full name, without wildcards",
+						   name, g->place.line, g->place.column);
 			if (ret)
 				return ret;
 		}

@@ -18,7 +18,7 @@ int access_request_parse(const char *subject, const char *object, const char *op
 	class = &access_vocabulary.classes[out->object.class];
 	ret = policy_operation_find(class, operation, strlen(operation));
 	if (ret < 0) {
-		keel_buffer_printf(error, "a %s has no operation \"%s\"", class->name, operation);
+		keel_buffer_printf(error, "class %s has no operation \"%s\"", class->name, operation);
 		return -EINVAL;
 	}
 	out->operation = (unsigned)ret;

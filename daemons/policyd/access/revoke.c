@@ -160,7 +160,7 @@ int access_revoke(struct access_engine *engine, const char *subject, const char 
 	if (!ret)
 		ret = read_side(engine, subject, arena, &r->subject, error);
 	if (!ret && !r->subject.group && !access_vocabulary.classes[r->subject.object.class].subject) {
-		keel_buffer_printf(error, "\"%s\" does not act", subject);
+		keel_buffer_printf(error, "\"%s\" cannot be a subject", subject);
 		ret = -EINVAL;
 	}
 	if (!ret)

@@ -42,7 +42,7 @@ static const char *check_line(struct reader *r, char *line, size_t len)
 	line[len - CHAIN_TAIL + 1] = '\0';
 	memcpy(before, r->hash, sizeof(before));
 	if (chain_step(r->hash, line, len - CHAIN_TAIL + 1) || memcmp(r->hash, stated, sizeof(stated)) != 0)
-		return "the record, or one before it, is not what was written";
+		return "hash mismatch: this record or an earlier one was altered";
 	object = json_loads(line, JSON_REJECT_DUPLICATES, NULL);
 	event = json_string_value(json_object_get(object, "event"));
 	if (json_integer_value(json_object_get(object, "n")) !=
@@ -50,7 +50,7 @@ static const char *check_line(struct reader *r, char *line, size_t len)
 		why = "a record is missing before this one";
 	} else if (event && !strcmp(event, "checkpoint")) {
 		if (!is_signed(r->key, before, json_string_value(json_object_get(object, "signature"))))
-			why = "the signature is not of this key";
+			why = "the signature does not match the key";
 		r->report->checkpoints++;
 		r->report->unsigned_records = 0;
 	} else {
@@ -90,7 +90,7 @@ int audit_verify(const char *path, const char *public_key, struct audit_report *
 	}
 	while (!why && (len = getline(&line, &room, file)) > 0) {
 		number++;
-		why = line[len - 1] == '\n' ? check_line(&reader, line, (size_t)len - 1) : "the line is cut off";
+		why = line[len - 1] == '\n' ? check_line(&reader, line, (size_t)len - 1) : "the line is truncated";
 	}
 	fclose(file);
 	EVP_PKEY_free(reader.key);

@@ -355,7 +355,7 @@ static void lint_selector(struct lint *lint, const struct policy_object *object,
 	for (unsigned i = 0; i < POLICY_FACTS; i++) {
 		if (facts[i] && strpbrk(facts[i], "*?"))
 			lint_warn(lint,
-				  json_sprintf("\"%s\" is taken literally: a revocation has no wildcards", facts[i]));
+				  json_sprintf("\"%s\" is matched literally: a revocation has no wildcards", facts[i]));
 		else if (facts[i])
 			lint_value(lint, object->class, i,
 				   &(struct policy_value){ .text = facts[i], .len = strlen(facts[i]) });

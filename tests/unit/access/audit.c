@@ -146,7 +146,7 @@ START_TEST(another_key_is_noticed)
 	unlink(public_key);
 	write_some(2);
 	ck_assert_int_eq(verify(&report), -EBADMSG);
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "the signature is not of this key"));
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "the signature does not match the key"));
 }
 END_TEST
 

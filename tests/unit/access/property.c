@@ -462,9 +462,12 @@ START_TEST(functions_are_named)
 		{ "policy dte; type f = function name=a|b, map type=hash; type g = function name!=\"b\\*\";", 3, NULL },
 		{ "policy dte; type f = function name=a|b module=x|y, function name=a;", 5, NULL },
 		{ "policy manifest; manifest m = process { use-function function name=a; }", 1, NULL },
-		{ "policy dte;\n type f = function name=\"a*\";", 0, "p:2:7: a function needs its whole name" },
-		{ "policy dte; type f = function name=a module=\"?\";", 0, "p:1:18: a function needs its whole name" },
-		{ "policy dte; type f = function name=1..2;", 0, "p:1:18: a function needs its whole name" },
+		{ "policy dte;\n type f = function name=\"a*\";", 0,
+		  "p:2:7: a function needs its full name, without wildcards" },
+		{ "policy dte; type f = function name=a module=\"?\";", 0,
+		  "p:1:18: a function needs its full name, without wildcards" },
+		{ "policy dte; type f = function name=1..2;", 0,
+		  "p:1:18: a function needs its full name, without wildcards" },
 	};
 
 	for (unsigned i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

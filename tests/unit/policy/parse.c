@@ -156,38 +156,40 @@ static const struct {
 } refused[] = {
 	{ "", "p:1:1: expected \"policy dte;\" or \"policy manifest;\", not the end of the text" },
 	{ "policy\n  x;", "p:2:3: expected \"dte\" or \"manifest\", not \"x\"" },
-	{ "policy dte; # one\r# two\r\n\r@", "p:4:1: an octet that means nothing here" },
+	{ "policy dte; # one\r# two\r\n\r@", "p:4:1: an unexpected character" },
 	{ "\xff\xfep", "p:1:1: the text is UTF-16; save it as UTF-8" },
 	{ "policy\xc2\xa0", "p:1:7: a no-break space; replace it with a plain one" },
 	{ "policy dte; \xe2\x80\x9c",
 	  "p:1:13: a character outside ASCII, which must stand between plain double quotes" },
 	{ "policy dte; \033", "p:1:13: a control character" },
-	{ "policy dte; @", "p:1:13: an octet that means nothing here" },
-	{ "policy dte; domain a = class name=\"x",
-	  "p:1:35: a string that does not end on its line, or holds a control character" },
+	{ "policy dte; @", "p:1:13: an unexpected character" },
+	{ "policy dte; domain a = class name=\"x", "p:1:35: unterminated string, or a control character in a string" },
 	{ "policy dte; domain a = class name=\"x\\\";\n;",
-	  "p:1:35: a string that does not end on its line, or holds a control character" },
-	{ "policy dte; domain a = clas;", "p:1:24: there is no class clas; there are: class, method, field" },
-	{ "policy dte; domain a = principal;", "p:1:24: there is no class principal; there are: class, method, field" },
-	{ "policy dte; domain a = method;", "p:1:24: a method does not act: it cannot be in a" },
-	{ "policy dte; domain a = class title=x;", "p:1:30: class has no fact title; it has: name, signer" },
+	  "p:1:35: unterminated string, or a control character in a string" },
+	{ "policy dte; domain a = clas;", "p:1:24: unknown class 'clas'; expected one of: class, method, field" },
+	{ "policy dte; domain a = principal;",
+	  "p:1:24: unknown class 'principal'; expected one of: class, method, field" },
+	{ "policy dte; domain a = method;", "p:1:24: class method cannot be a subject, so it cannot be in a" },
+	{ "policy dte; domain a = class title=x;",
+	  "p:1:30: class has no attribute title; expected one of: name, signer" },
 	{ "policy dte; domain a = class name x;", "p:1:35: expected \"=\" or \"!=\", not \"x\"" },
 	{ "policy dte; domain a = class name=;", "p:1:35: expected a value, not \";\"" },
 	{ "policy dte; domain a = class name=9..1;", "p:1:35: the range 9..1 is empty" },
-	{ "policy dte; domain a = class\n domain b", "p:2:2: class has no fact domain; it has: name, signer" },
-	{ "policy dte; domain a = class; type a = field;", "p:1:36: a is already there, since line 1" },
-	{ "policy dte; domain self = class;", "p:1:20: self has a meaning of its own" },
-	{ "policy dte; domain a = class; allow a b : call;", "p:1:39: there is no domain or type b above this line" },
-	{ "policy dte; type t = field; allow t t : get;", "p:1:35: t is a type: what is in it does not act" },
+	{ "policy dte; domain a = class\n domain b",
+	  "p:2:2: class has no attribute domain; expected one of: name, signer" },
+	{ "policy dte; domain a = class; type a = field;", "p:1:36: a is already defined on line 1" },
+	{ "policy dte; domain self = class;", "p:1:20: self is a reserved word" },
+	{ "policy dte; domain a = class; allow a b : call;", "p:1:39: undefined domain or type 'b'" },
+	{ "policy dte; type t = field; allow t t : get;", "p:1:35: t is a type and cannot be a subject; use a domain" },
 	{ "policy dte; type t = field; allow any t : get, call;",
-	  "p:1:48: none of the objects has an operation call; they have: get, put" },
+	  "p:1:48: none of the objects has an operation call; expected one of: get, put" },
 	{ "policy dte; type t = field; allow any t get;", "p:1:41: expected \":\", not \"get\"" },
-	{ "policy dte; type t = field; transfer any t -> t;", "p:1:47: t is no domain or manifest of this policy" },
+	{ "policy dte; type t = field; transfer any t -> t;", "p:1:47: undefined domain or manifest 't'" },
 	{ "policy dte; type t = field; transfer any t : get;", "p:1:44: expected \"->\", not \":\"" },
 	{ "policy dte; manifest m = class { }",
 	  "p:1:13: expected domain, type, allow, deny, audit, permissive or transfer, not \"manifest\"" },
 	{ "policy manifest; domain a = class;", "p:1:18: expected capability or manifest, not \"domain\"" },
-	{ "policy manifest; capability c { use c; }", "p:1:37: there is no capability c above this one" },
+	{ "policy manifest; capability c { use c; }", "p:1:37: undefined capability 'c'" },
 	{ "policy manifest; capability c = class { }", "p:1:31: expected \"{\", not \"=\"" },
 	{ "policy manifest; manifest m { }", "p:1:29: expected \"=\", not \"{\"" },
 	{ "policy manifest; manifest m = class { call method }", "p:1:51: expected \";\", not \"}\"" },
@@ -219,7 +221,7 @@ START_TEST(memory_is_bounded)
 	for (int i = 0; i < 4000; i++)
 		keel_buffer_printf(&text, "type t%d = field name=a | b | c | d;", i);
 	ck_assert_int_eq(policy_parse(&vocabulary, "p", (char *)text.data, text.len, &arena, &policy, &error), -ENOMEM);
-	ck_assert_str_eq(keel_buffer_text(&error), "p: the policy needs more memory than there is for it");
+	ck_assert_str_eq(keel_buffer_text(&error), "p: the policy exceeds the memory limit");
 	keel_buffer_free(&text);
 }
 END_TEST
@@ -237,7 +239,7 @@ START_TEST(objects_are_text_and_back)
 	ck_assert_str_eq(keel_buffer_text(&again), text);
 	keel_buffer_free(&again);
 	ck_assert_int_eq(policy_object_parse(&vocabulary, "field title=x", &arena, &object, &error), -EINVAL);
-	ck_assert_str_eq(keel_buffer_text(&error), "column 7: objects of this class have no such fact");
+	ck_assert_str_eq(keel_buffer_text(&error), "column 7: unknown attribute for this class");
 }
 END_TEST
 

@@ -133,7 +133,7 @@ static const struct {
 START_TEST(anything_else_is_refused)
 {
 	ck_assert_int_eq(bind_as(wrong[_i].object, wrong[_i].text), -EINVAL);
-	ck_assert_msg(!strncmp(keel_buffer_text(&error), "it: it is to be bound as it=", 28), "%s",
+	ck_assert_msg(!strncmp(keel_buffer_text(&error), "it: invalid binding; expected it=", 33), "%s",
 		      keel_buffer_text(&error));
 }
 END_TEST

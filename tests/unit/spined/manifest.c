@@ -65,21 +65,21 @@ static const struct {
 	struct spine_note notes[2];
 	const char *said;
 } wrong[] = {
-	{ { { 99 } }, "a kind that is not known" },
-	{ { { SPINE_NOTE_UNSPEC } }, "a kind that is not known" },
-	{ { { SPINE_NOTE_EXTENSION, .name = "sixteen-octets-1" } }, "an extension's name" },
-	{ { { SPINE_NOTE_EXTENSION, .name = "a b" } }, "an extension's name" },
-	{ { { SPINE_NOTE_EXTENSION } }, "an extension's name" },
-	{ { { SPINE_NOTE_SHARE, .name = "fifteen_octets1" } }, "a map that is shared" },
-	{ { { SPINE_NOTE_SHARE, .value = 1ull << 32, .name = "a" } }, "out of its bounds: a" },
-	{ { { SPINE_NOTE_RATE, .value = 0 } }, "out of its bounds" },
-	{ { { SPINE_NOTE_BURST, .value = 1ull << 32 } }, "out of its bounds" },
-	{ { { SPINE_NOTE_PEER, .number = 256, .name = "a" } }, "a handle is 0 to 255: a" },
+	{ { { 99 } }, "unknown record type" },
+	{ { { SPINE_NOTE_UNSPEC } }, "unknown record type" },
+	{ { { SPINE_NOTE_EXTENSION, .name = "sixteen-octets-1" } }, "an extension name must be" },
+	{ { { SPINE_NOTE_EXTENSION, .name = "a b" } }, "an extension name must be" },
+	{ { { SPINE_NOTE_EXTENSION } }, "an extension name must be" },
+	{ { { SPINE_NOTE_SHARE, .name = "fifteen_octets1" } }, "the name of a shared map" },
+	{ { { SPINE_NOTE_SHARE, .value = 1ull << 32, .name = "a" } }, "value out of range: a" },
+	{ { { SPINE_NOTE_RATE, .value = 0 } }, "value out of range" },
+	{ { { SPINE_NOTE_BURST, .value = 1ull << 32 } }, "value out of range" },
+	{ { { SPINE_NOTE_PEER, .number = 256, .name = "a" } }, "a handle must be 0 to 255: a" },
 	{ { { SPINE_NOTE_OWN, .value = 1ull << 32, .name = "a" } }, "32 bits" },
-	{ { { SPINE_NOTE_PEER, .name = "a\nb" } }, "the name of what is bound" },
-	{ { { SPINE_NOTE_PEER, .name = { LONGEST "2" } } }, "the name of what is bound" }, /* no NUL */
-	{ { { SPINE_NOTE_PEER, .name = "a" }, { SPINE_NOTE_REMOTE, .name = "b" } }, "a handle is there twice: b" },
-	{ { { SPINE_NOTE_PEER, .name = "a" }, { SPINE_NOTE_REMOTE, .number = 1, .name = "a" } }, "a name is there twice: a" },
+	{ { { SPINE_NOTE_PEER, .name = "a\nb" } }, "an import name must be" },
+	{ { { SPINE_NOTE_PEER, .name = { LONGEST "2" } } }, "an import name must be" }, /* no NUL */
+	{ { { SPINE_NOTE_PEER, .name = "a" }, { SPINE_NOTE_REMOTE, .name = "b" } }, "duplicate handle: b" },
+	{ { { SPINE_NOTE_PEER, .name = "a" }, { SPINE_NOTE_REMOTE, .number = 1, .name = "a" } }, "duplicate name: a" },
 };
 /* clang-format on */
 

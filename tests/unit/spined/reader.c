@@ -40,8 +40,7 @@ START_TEST(error_names_the_forbidden_call)
 	event_base_dispatch(base);
 	event_base_free(base);
 	ck_assert_int_eq(answer.status, -EPERM);
-	ck_assert_str_eq(answer.said,
-			 "the object's reader was ended: it made a system call that it may not make: getppid");
+	ck_assert_str_eq(answer.said, "the object reader was killed for a forbidden system call: getppid");
 }
 END_TEST
 

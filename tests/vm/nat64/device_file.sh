@@ -44,7 +44,7 @@ file_refused ":3: no earlier line declares the instance 'lab'" 'version 2' "$new
 file_refused ':2: nat0 uses the instance lab; remove it first' 'version 2' 'device nat0 prefix=2001:db8:67::/96'
 file_refused ':3: 198.51.100.0/24 has another route' 'version 2' "$new" 'route new0 198.51.100.0/24'
 file_refused ':3: 192.0.2.1/24 has bits set' 'version 2' "$new" 'route new0 192.0.2.1/24'
-file_refused ":2: 'mut=1400' is no SETTING" 'version 2' "$new mut=1400"
+file_refused ":2: invalid setting 'mut=1400'" 'version 2' "$new mut=1400"
 file_is_active 'after the refused files'
 
 # A route moves and another goes; one that was added by hand stays, and is saved.

@@ -46,10 +46,11 @@ static int take_names(struct policy_parser *p, bool sources, const struct policy
 		if (p->token.kind != POLICY_WORD)
 			return policy_expected(p, sources ? "a domain" : "a domain, a type or \"self\"");
 		if (!group)
-			return policy_fail(p, p->token.place, "there is no domain or type %.*s above this line",
-					   (int)p->token.len, p->token.text);
+			return policy_fail(p, p->token.place, "undefined domain or type '%.*s'", (int)p->token.len,
+					   p->token.text);
 		if (sources && !group->subject)
-			return policy_fail(p, p->token.place, "%s is a type: what is in it does not act", group->name);
+			return policy_fail(p, p->token.place, "%s is a type and cannot be a subject; use a domain",
+					   group->name);
 		ret = policy_list_add(p, group, list);
 		if (!ret)
 			ret = policy_next(p);

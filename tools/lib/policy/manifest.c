@@ -22,8 +22,7 @@ static int take_use(struct policy_parser *p, struct policy_group *holder)
 	if (p->token.kind != POLICY_WORD)
 		return policy_expected(p, "the name of a capability");
 	if (!group || !group->capability || group == holder)
-		return policy_fail(p, p->token.place, "there is no capability %.*s above this one", (int)p->token.len,
-				   p->token.text);
+		return policy_fail(p, p->token.place, "undefined capability '%.*s'", (int)p->token.len, p->token.text);
 	ret = policy_list_add(p, group, &holder->uses);
 	if (!ret)
 		ret = policy_next(p);

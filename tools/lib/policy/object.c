@@ -19,7 +19,7 @@ static int take_fact(struct policy_lexer *lexer, struct policy_token *token, con
 	size_t n = 0;
 
 	if (fact < 0)
-		return fail(error, token, "objects of this class have no such fact");
+		return fail(error, token, "unknown attribute for this class");
 	policy_lexer_next(lexer, token);
 	if (token->kind != POLICY_SYMBOL || token->symbol != '=')
 		return fail(error, token, "expected \"=\"");
@@ -53,7 +53,7 @@ int policy_object_parse(const struct policy_vocabulary *vocabulary, const char *
 	policy_lexer_next(&lexer, &token);
 	class = token.kind == POLICY_WORD ? policy_class_find(vocabulary, token.text, token.len) : -1;
 	if (class < 0)
-		return fail(error, &token, "expected a class of objects");
+		return fail(error, &token, "expected an object class");
 	object.class = (unsigned)class;
 	policy_lexer_next(&lexer, &token);
 	while (token.kind != POLICY_END) {

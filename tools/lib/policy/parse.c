@@ -20,7 +20,7 @@ int policy_fail(struct policy_parser *p, struct policy_place place, const char *
 
 int policy_out_of_memory(struct policy_parser *p)
 {
-	keel_buffer_printf(p->error, "%s: the policy needs more memory than there is for it", p->name);
+	keel_buffer_printf(p->error, "%s: the policy exceeds the memory limit", p->name);
 	return -ENOMEM;
 }
 
@@ -96,10 +96,9 @@ int policy_group_add(struct policy_parser *p, const struct policy_token *name, s
 	struct policy_group *group;
 
 	if (other)
-		return policy_fail(p, name->place, "%s is already there, since line %u", other->name,
-				   other->place.line);
+		return policy_fail(p, name->place, "%s is already defined on line %u", other->name, other->place.line);
 	if (name && (token_is(name, "self") || token_is(name, "any")))
-		return policy_fail(p, name->place, "%.*s has a meaning of its own", (int)name->len, name->text);
+		return policy_fail(p, name->place, "%.*s is a reserved word", (int)name->len, name->text);
 	if (p->policy.n_groups == POLICY_GROUPS_MAX)
 		return policy_fail(p, p->token.place, "more than %d groups", POLICY_GROUPS_MAX);
 	group = keel_arena_zeroed(p->arena, 1, sizeof(*group));
@@ -186,9 +185,10 @@ static int take_test(struct policy_parser *p, const struct policy_class *class, 
 	int ret;
 
 	if (fact < 0) {
-		policy_fail(p, p->token.place, "%s has no fact %.*s", class->name, (int)p->token.len, p->token.text);
+		policy_fail(p, p->token.place, "%s has no attribute %.*s", class->name, (int)p->token.len,
+			    p->token.text);
 		for (unsigned i = 0; i < class->n_facts; i++)
-			keel_buffer_printf(p->error, "%s%s", i ? ", " : "; it has: ", class->facts[i]);
+			keel_buffer_printf(p->error, "%s%s", i ? ", " : "; expected one of: ", class->facts[i]);
 		return -EINVAL;
 	}
 	test = keel_arena_zeroed(p->arena, 1, sizeof(*test));
@@ -220,19 +220,20 @@ int policy_take_matcher(struct policy_parser *p, struct policy_group *group)
 	int class, ret;
 
 	if (p->token.kind != POLICY_WORD)
-		return policy_expected(p, "a class of objects");
+		return policy_expected(p, "an object class");
 	class = policy_class_find(v, p->token.text, p->token.len);
 	/* a domain or manifest holds only the named subject of its own name */
 	if (class < 0 || ((unsigned)class == v->domain && group->subject)) {
-		policy_fail(p, p->token.place, "there is no class %.*s", (int)p->token.len, p->token.text);
+		policy_fail(p, p->token.place, "unknown class '%.*s'", (int)p->token.len, p->token.text);
 		for (unsigned i = 0, n = 0; i < v->n; i++)
 			if (i != v->domain)
-				keel_buffer_printf(p->error, "%s%s", n++ ? ", " : "; there are: ", v->classes[i].name);
+				keel_buffer_printf(p->error, "%s%s",
+						   n++ ? ", " : "; expected one of: ", v->classes[i].name);
 		return -EINVAL;
 	}
 	if (group->subject && !v->classes[class].subject)
-		return policy_fail(p, p->token.place, "a %s does not act: it cannot be in %s", v->classes[class].name,
-				   group->name);
+		return policy_fail(p, p->token.place, "class %s cannot be a subject, so it cannot be in %s",
+				   v->classes[class].name, group->name);
 	matcher = keel_arena_zeroed(p->arena, 1, sizeof(*matcher));
 	if (!matcher)
 		return policy_out_of_memory(p);
@@ -290,7 +291,8 @@ static int no_operation(struct policy_parser *p, const struct policy_token *name
 	for (unsigned i = 0; i < v->n; i++)
 		for (unsigned j = 0; i != v->domain && holds_class(p, targets, i) && j < v->classes[i].n_operations;
 		     j++)
-			keel_buffer_printf(p->error, "%s%s", n++ ? ", " : "; they have: ", v->classes[i].operations[j]);
+			keel_buffer_printf(p->error, "%s%s",
+					   n++ ? ", " : "; expected one of: ", v->classes[i].operations[j]);
 	return -EINVAL;
 }
 
@@ -378,8 +380,8 @@ static int resolve(struct policy_parser *p)
 	for (const struct policy_awaited *a = p->awaited; a; a = a->next) {
 		a->rule->domain = policy_group_find(p, &a->name);
 		if (!a->rule->domain || !a->rule->domain->subject)
-			return policy_fail(p, a->name.place, "%.*s is no domain or manifest of this policy",
-					   (int)a->name.len, a->name.text);
+			return policy_fail(p, a->name.place, "undefined domain or manifest '%.*s'", (int)a->name.len,
+					   a->name.text);
 	}
 	return 0;
 }

@@ -79,7 +79,7 @@ static void take_string(struct policy_lexer *lexer, struct policy_token *token)
 			step(lexer);
 		if (peek(lexer, 0) < ' ' || peek(lexer, 0) == 0x7f) {
 			*lexer = start;
-			bad(token, "a string that does not end on its line, or holds a control character");
+			bad(token, "unterminated string, or a control character in a string");
 			return;
 		}
 		step(lexer);
@@ -99,7 +99,7 @@ static const char *lexer_describe_stray(const struct policy_lexer *lexer)
 		return "a no-break space; replace it with a plain one";
 	if (c >= 0x80)
 		return "a character outside ASCII, which must stand between plain double quotes";
-	return c < ' ' || c == 0x7f ? "a control character" : "an octet that means nothing here";
+	return c < ' ' || c == 0x7f ? "a control character" : "an unexpected character";
 }
 
 void policy_lexer_next(struct policy_lexer *lexer, struct policy_token *token)

@@ -129,7 +129,7 @@ int import_tayga(struct import *import, char *text, const char *file, const char
 		return -EINVAL;
 	}
 	if (!import->stateful) {
-		import_note(import, "tun-device %s: not needed, because netfilter hooks take the packets", name);
+		import_note(import, "tun-device %s: not needed, because netfilter hooks receive the packets", name);
 		return 0;
 	}
 	keel_buffer_puts(&import->settings, " hooks=0");

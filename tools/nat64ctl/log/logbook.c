@@ -52,7 +52,7 @@ int logbook_open(struct logbook *book, const char *folder, unsigned keep, struct
 		return 0;
 	if (errno != EWOULDBLOCK)
 		return complain(error, folder, errno);
-	keel_buffer_printf(error, "%s: another recorder writes there", folder);
+	keel_buffer_printf(error, "%s: already in use by another nat64ctl log record", folder);
 	return -EBUSY;
 }
 

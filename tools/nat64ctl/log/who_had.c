@@ -56,7 +56,7 @@ static int read_day(int folder, int64_t day, struct history *history, struct kee
 	}
 	if (!ferror(file))
 		return 0;
-	keel_buffer_printf(error, "%s: cannot be read", name);
+	keel_buffer_printf(error, "cannot read %s", name);
 	return -EIO;
 }
 
@@ -107,7 +107,7 @@ static void show_holder(const struct history_holder *holder)
 
 	printf("%s %s", holder->name, prefix6_show(&holding->host, holding->length, prefix));
 	if (holding->protocol != RECORD_ANY_PROTOCOL)
-		printf(" by hand, %s port %u", l4_name(holding->protocol), holding->host_port);
+		printf(" static, %s port %u", l4_name(holding->protocol), holding->host_port);
 	printf(" since %s%s", record_time_show(holder->since, since), holder->from_before ? " or before" : "");
 	printf(" until %s%s\n", record_time_show(holder->until, until), holder->open ? " at least" : "");
 }
@@ -116,7 +116,7 @@ static void show_silence(const struct history *history)
 {
 	char time[RECORD_TIME_TEXT];
 
-	printf("unknown: the log does not tell ");
+	printf("unknown: the log has no records ");
 	if (history->silent_from)
 		printf("from %s ", record_time_show(history->silent_from, time));
 	if (history->silent_until)
@@ -148,7 +148,7 @@ static int read_query(char **operands, int n, struct history_query *out, struct 
 		return ret;
 	if (record_time_parse(operands[1], strlen(operands[1]), &query.from)) {
 		keel_buffer_printf(
-			error, "'%s' is no time like 2026-11-30T20:16:34Z, 2026-11-30T21:16:34+01:00 or @1796069794",
+			error, "invalid time '%s': use 2026-11-30T20:16:34Z, 2026-11-30T21:16:34+01:00 or @1796069794",
 			operands[1]);
 		return -EINVAL;
 	}

@@ -285,7 +285,7 @@ static void sync_receive_records(struct sync *sync, const struct osnc_nat64_sync
 static const char *sync_receive_hello(struct sync *sync, const struct sync_hello *hello)
 {
 	if (be64toh(hello->version) != SYNC_VERSION)
-		return "the peer speaks another version of the protocol";
+		return "the peer uses another protocol version";
 	sync->peer.greeted = sync->peer.bulk_due = true;
 	sync->peer.same_configuration = be64toh(hello->fingerprint) == sync->kernel.instance.fingerprint;
 	sync->peer.backlog_max = BACKLOG_MAX;

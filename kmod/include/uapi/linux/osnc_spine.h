@@ -292,7 +292,7 @@ enum osnc_spine_am_flag {
 	X(VERSION,       "version",       "the version is not 1") \
 	X(TYPE,          "type",          "the type is not request, reply, return or credit") \
 	X(FLAGS,         "flags",         "a flag is unknown or invalid for the type") \
-	X(LENGTH,        "length",        "the payload exceeds 256 octets, or a credit has a payload") \
+	X(LENGTH,        "length",        "the payload exceeds 256 bytes, or a credit has a payload") \
 	/* who sends it, and to whom */ \
 	X(ENDPOINT,      "endpoint",      "the destination endpoint does not exist") \
 	X(KEY,           "key",           "the key does not match the destination endpoint") \
