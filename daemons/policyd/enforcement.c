@@ -20,6 +20,7 @@
 
 #include "bpf/lsm/access.skel.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define LIBBPF_TEXT_MAX 700
@@ -430,10 +431,7 @@ void enforcement_drain(struct enforcement *e)
 
 void enforcement_beat(struct enforcement *e)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	__atomic_store_n(&e->state->beat, (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec, __ATOMIC_RELAXED);
+	__atomic_store_n(&e->state->beat, keel_clock_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
 }
 
 bool enforcement_permissive(const struct enforcement *e)

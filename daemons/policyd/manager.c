@@ -13,6 +13,7 @@
 #include "daemons/policyd/lint/lint.h"
 #include "daemons/policyd/saved.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define POLICY_MEMORY (256ul << 20)
@@ -33,23 +34,6 @@ static void free_book(struct book **book)
 	free(b);
 }
 
-static int read_text(const char *path, struct keel_buffer *out)
-{
-	FILE *file = fopen(path, "re");
-	char piece[4096];
-	int ret = 0;
-	size_t n;
-
-	if (!file)
-		return -errno;
-	while (!ret && (n = fread(piece, 1, sizeof(piece), file)) > 0)
-		ret = keel_buffer_append(out, piece, n);
-	if (!ret && ferror(file))
-		ret = -EIO;
-	fclose(file);
-	return ret;
-}
-
 /* Fills in the path and the text from a policy file or, if saved is set, from a saved policy. */
 static int book_read(struct book *book, const char *file, bool saved)
 {
@@ -59,7 +43,7 @@ static int book_read(struct book *book, const char *file, bool saved)
 	int ret;
 
 	keel_buffer_init(&contents, ACCESS_TEXT_MOST + (saved ? PATH_MAX : 0));
-	ret = read_text(file, &contents);
+	ret = keel_disk_read(AT_FDCWD, file, &contents);
 	text = (const char *)contents.data;
 	book->length = contents.len;
 	if (!ret && saved)

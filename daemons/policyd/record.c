@@ -10,6 +10,7 @@
 #include "daemons/policyd/manager.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 static void send_journal(const json_t *event)
 {
@@ -140,8 +141,7 @@ static json_t *module_text(const struct osnc_module_record *r)
 	struct policy_object module = { .class = ACCESS_MODULE };
 
 	name_sanitize(name, r->facts.name, sizeof(name));
-	for (size_t i = 0; i < OSNC_MODULE_DIGEST_SIZE; i++)
-		snprintf(digest + 2 * i, 3, "%02x", r->facts.digest[i]);
+	keel_hex_encode(r->facts.digest, OSNC_MODULE_DIGEST_SIZE, digest);
 	if (*name)
 		module.facts[ACCESS_MODULE_NAME] = name;
 	if (r->facts.has_digest)

@@ -5,6 +5,7 @@
 
 #include "daemons/spined/match.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define SPACE " \t\r\n"
 
@@ -85,6 +86,7 @@ static void parser_take_option(struct parser *parser, char *word)
 	char *equals = strchr(word, '=');
 	const struct argument *option;
 	const char *value;
+	uint64_t number;
 
 	if (equals)
 		*equals = '\0';
@@ -96,10 +98,10 @@ static void parser_take_option(struct parser *parser, char *word)
 		parser_fail(parser, word, "the value is missing");
 	else if (!option->number)
 		parser_set(parser, parser->request, option->member, value);
-	else if (value[strspn(value, "0123456789")] || strtoull(value, NULL, 10) > UINT32_MAX)
+	else if (keel_number_parse(value, KEEL_DECIMAL, UINT32_MAX, &number))
 		parser_fail(parser, word, "expected a decimal number up to 4294967295");
 	else
-		json_object_set_new(parser->request, option->member, json_integer(strtoll(value, NULL, 10)));
+		json_object_set_new(parser->request, option->member, json_integer((json_int_t)number));
 }
 
 static void parser_take_operand(struct parser *parser, char *word, unsigned position)

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/number.h"
+
 /* A text that is taken apart from its front. */
 struct words {
 	char text[128];
@@ -27,17 +29,9 @@ static char *cut(struct words *words, char separator)
 
 static bool read_number(const char *text, uint64_t most, uint64_t *out)
 {
-	char *end;
-	unsigned long long value;
+	const bool hex = text[0] == '0' && text[1] == 'x';
 
-	if (*text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	value = strtoull(text, &end, text[0] == '0' && text[1] == 'x' ? 16 : 10);
-	if (*end || errno || value > most)
-		return false;
-	*out = value;
-	return true;
+	return !keel_number_parse(text, hex ? KEEL_DECIMAL_OR_HEX : KEEL_DECIMAL, most, out);
 }
 
 /* ENDPOINT[/KEY], either of which may be missing where may_lack is set. */
@@ -68,12 +62,8 @@ static bool read_hardware(const char *text, struct binding *out)
 	unsigned i;
 
 	for (i = 0; i < sizeof(out->hardware); i++) {
-		char pair[3] = { text[0], text[0] ? text[1] : '\0' }, *end;
-		const unsigned long value = strtoul(pair, &end, 16);
-
-		if (strspn(pair, "0123456789abcdefABCDEF") != 2 || text[2] != (i < 5 ? ':' : '\0'))
+		if (keel_hex_decode(text, 1, &out->hardware[i]) || text[2] != (i < 5 ? ':' : '\0'))
 			return false;
-		out->hardware[i] = (uint8_t)value;
 		text += 3;
 	}
 	out->hardware_length = sizeof(out->hardware);

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define SPACE " \t\r\n"
 #define CLASS_MAX 256 /* bytes of text */
@@ -29,12 +30,12 @@ static const struct {
 /* Reads a decimal number and returns the text after it, or NULL. */
 static const char *number_parse(const char *text, unsigned long min, unsigned long max, unsigned long *number)
 {
-	char *end;
+	uint64_t value;
 
-	if (!text || *text < '0' || *text > '9')
+	if (!text || keel_number_read(&text, KEEL_DECIMAL, max, &value) || value < min)
 		return NULL;
-	*number = strtoul(text, &end, 10);
-	return *number >= min && *number <= max ? end : NULL;
+	*number = value;
+	return text;
 }
 
 /* The functions that take one term return NULL, or the reason why it is invalid. */

@@ -12,6 +12,7 @@
 
 #include "daemons/spined/confinement.h"
 #include "daemons/spined/masking.h"
+#include "tools/lib/keel/number.h"
 
 static struct object_answer *answer;
 
@@ -108,7 +109,7 @@ static bool object_has_xdp(const struct bpf_object *object)
 /* "spine/am/7" */
 static bool read_section(const char *section, struct object_handler *out)
 {
-	char *end;
+	uint64_t number;
 
 	if (section_is_xdp(section)) {
 		out->event = OSNC_SPINE_ON_PACKET;
@@ -120,11 +121,13 @@ static bool read_section(const char *section, struct object_handler *out)
 		out->event = events[i].event;
 		return true;
 	}
-	if (strncmp(section, "spine/am/", 9) || section[9] < '0' || section[9] > '9')
+	if (strncmp(section, "spine/am/", 9))
+		return false;
+	if (keel_number_parse(section + 9, KEEL_DECIMAL, OSNC_SPINE_MESSAGES_MAX - 1, &number))
 		return false;
 	out->event = OSNC_SPINE_ON_AM;
-	out->number = (uint32_t)strtoul(section + 9, &end, 10);
-	return !*end && out->number < OSNC_SPINE_MESSAGES_MAX;
+	out->number = (uint32_t)number;
+	return true;
 }
 
 /* Sets *chosen to the one packet handler that is loaded, or to NULL if the object has none. */

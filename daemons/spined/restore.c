@@ -13,6 +13,7 @@
 #include "daemons/spined/spined.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define OBJECT_MAX (64u << 20) /* bytes */
@@ -111,13 +112,8 @@ static int request_add_object(json_t *request, struct keel_buffer *error)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { .limit = OBJECT_MAX };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	KEEL_AUTO_CLOSE int fd = open(entry_text(request, "file"), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	int ret = fd < 0 ? -errno : 0;
-	char part[16384];
+	int ret = fd < 0 ? -errno : keel_disk_read_fd(fd, &data);
 
-	for (ssize_t got = 1; !ret && got;) {
-		got = read(fd, part, sizeof(part));
-		ret = got < 0 ? -errno : keel_buffer_append(&data, part, (size_t)got);
-	}
 	if (!ret)
 		ret = keel_base64_write(data.data, data.len, &text);
 	if (!ret)

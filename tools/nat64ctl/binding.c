@@ -11,6 +11,7 @@
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
 
@@ -20,10 +21,9 @@ static const char *const l4_names[] = { "tcp", "udp", "icmp" };
 
 static int parse_port(const char *text, uint16_t *out)
 {
-	char *end;
-	const unsigned long value = strtoul(text, &end, 10);
+	uint64_t value;
 
-	if (*text < '0' || *text > '9' || *end || value > 65535)
+	if (keel_number_parse(text, KEEL_DECIMAL, UINT16_MAX, &value))
 		return -EINVAL;
 	*out = (uint16_t)value;
 	return 0;

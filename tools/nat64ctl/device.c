@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 #include "tools/nat64ctl/device.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/lib/keel/rtnetlink.h"
@@ -20,12 +21,9 @@
 static int put_number(struct nl_msg *message, int type, const char *name, const char *text, unsigned long least,
 		      unsigned long most, struct keel_buffer *error)
 {
-	unsigned long value;
-	char *end;
+	uint64_t value;
 
-	errno = 0;
-	value = strtoul(text, &end, 10);
-	if (*text < '0' || *text > '9' || *end || errno || value < least || value > most) {
+	if (keel_number_parse(text, KEEL_DECIMAL, most, &value) || value < least) {
 		keel_buffer_printf(error, "%s must be %lu to %lu", name, least, most);
 		return -EINVAL;
 	}

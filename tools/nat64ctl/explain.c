@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A packet, from hexadecimal digits or a file of raw octets, through an instance's dry run. */
-#include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -9,15 +8,9 @@
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 #include "tools/nat64ctl/binding.h"
 #include "tools/nat64ctl/command.h"
-
-static int digit(char c)
-{
-	return isdigit((unsigned char)c)    ? c - '0'
-	       : isxdigit((unsigned char)c) ? tolower((unsigned char)c) - 'a' + 10
-					    : -1;
-}
 
 /* Octets, or -1 if text is no row of hexadecimal digits. Blanks and colons may stand between. */
 static int from_hex(const char *text, uint8_t *out, int room)
@@ -25,7 +18,7 @@ static int from_hex(const char *text, uint8_t *out, int room)
 	int n = 0, half = -1;
 
 	for (; *text; text++) {
-		const int value = digit(*text);
+		const int value = keel_hex_digit(*text);
 
 		if (value < 0 && half < 0 && (*text == ' ' || *text == ':'))
 			continue;
@@ -58,12 +51,6 @@ static int read_packet(const char *text, uint8_t *out, int room, struct keel_buf
 		return -EINVAL;
 	}
 	return n;
-}
-
-static void put_hex(const uint8_t *data, int n, char *out)
-{
-	for (int i = 0; i < n; i++)
-		sprintf(out + 2 * i, "%02x", data[i]);
 }
 
 /* What the packet would do to the session table: a word, and what it means. */
@@ -99,7 +86,7 @@ static int show(uint8_t command, struct nlattr **attrs, void *arg)
 	if (fate >= KEEL_COUNT(fates))
 		fate = 0;
 	if (attrs[OSNC_NAT64_ATTR_PACKET] && nla_len(attrs[OSNC_NAT64_ATTR_PACKET]) < (int)sizeof(hex) / 2)
-		put_hex(nla_data(attrs[OSNC_NAT64_ATTR_PACKET]), nla_len(attrs[OSNC_NAT64_ATTR_PACKET]), hex);
+		keel_hex_encode(nla_data(attrs[OSNC_NAT64_ATTR_PACKET]), nla_len(attrs[OSNC_NAT64_ATTR_PACKET]), hex);
 	if (given->json) {
 		show_json(attrs, hex, fate, binding);
 		json_decref(binding);

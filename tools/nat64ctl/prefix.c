@@ -7,21 +7,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/number.h"
+
 static int parse(const char *text, int family, unsigned width, void *address, uint8_t *length,
 		 struct keel_buffer *error)
 {
 	const char *slash = strchr(text, '/');
 	const size_t n = slash ? (size_t)(slash - text) : strlen(text);
 	char copy[INET6_ADDRSTRLEN];
-	unsigned long bits = width;
-	char *end;
+	uint64_t bits = width;
 
-	if (slash) {
-		errno = 0;
-		bits = strtoul(slash + 1, &end, 10);
-		if (slash[1] < '0' || slash[1] > '9' || *end || errno || bits > width)
-			goto wrong;
-	}
+	if (slash && keel_number_parse(slash + 1, KEEL_DECIMAL, width, &bits))
+		goto wrong;
 	if (n >= sizeof(copy))
 		goto wrong;
 	memcpy(copy, text, n);

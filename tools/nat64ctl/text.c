@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define TEXT_MIB_MAX 256 /* three times a file with the largest EAMT that the module accepts */
 #define NO_BREAK_SPACE 0xa0
@@ -19,20 +21,9 @@ const char *text_name(const char *path)
 
 static int text_read_bytes(const char *path, struct keel_buffer *bytes)
 {
-	FILE *file = strcmp(path, "-") ? fopen(path, "re") : stdin;
-	char chunk[16384];
-	int ret = 0;
-
-	if (!file)
-		return -errno;
-	while (!ret && !feof(file)) {
-		const size_t size = fread(chunk, 1, sizeof(chunk), file);
-
-		ret = ferror(file) ? -errno : keel_buffer_append(bytes, chunk, size);
-	}
-	if (file != stdin)
-		fclose(file);
-	return ret;
+	if (!strcmp(path, "-"))
+		return keel_disk_read_fd(STDIN_FILENO, bytes);
+	return keel_disk_read(AT_FDCWD, path, bytes);
 }
 
 /* Statements are ASCII, so other characters need only stay recognizable as errors outside comments. */

@@ -15,6 +15,7 @@
 
 #include "kmod/include/uapi/linux/osnc_access.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define MODULE_NAME_OFFSET 24 /* in struct module of a 64-bit kernel */
 #define SIGNATURE_MARKER "~Module signature appended~\n"
@@ -170,8 +171,7 @@ static const char *image_parse(struct image *image, json_t *facts)
 		return "not a 64-bit ELF file, plain or compressed with gzip, xz or zstd";
 	bpf = image->header.e_machine == EM_BPF;
 	SHA256(image->data, image->size, digest);
-	for (size_t i = 0; i < sizeof(digest); i++)
-		snprintf(hex + 2 * i, 3, "%02x", digest[i]);
+	keel_hex_encode(digest, sizeof(digest), hex);
 	json_object_update_new(facts, json_pack("{s:s, s:s, s:b, s:[]}", "kind", bpf ? "bpf" : "module", "digest", hex,
 						"signature",
 						image_read(image, image->size - sizeof(tail), tail, sizeof(tail)) &&

@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemons/policyd/access/access.h"
 #include "daemons/policyd/lint/lint.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/policyctl/book.h"
 
 #define MEMORY (64u << 20)
@@ -52,21 +54,16 @@ int book_compile(struct book *book, json_t *answer)
 
 int open_book(struct book *book, const char *path, json_t *answer)
 {
-	FILE *file = strcmp(path, "-") ? fopen(path, "re") : stdin;
-	char piece[4096];
-	size_t n;
-	int ret = file ? 0 : -errno;
+	int ret;
 
 	book->path = path;
 	keel_arena_init(&book->arena, MEMORY);
 	keel_buffer_init(&book->error, 0);
 	keel_buffer_init(&book->text, ACCESS_TEXT_MOST);
-	while (!ret && (n = fread(piece, 1, sizeof(piece), file)) > 0)
-		ret = keel_buffer_append(&book->text, piece, n);
-	if (!ret && ferror(file))
-		ret = -EIO;
-	if (file && file != stdin)
-		fclose(file);
+	if (!strcmp(path, "-"))
+		ret = keel_disk_read_fd(STDIN_FILENO, &book->text);
+	else
+		ret = keel_disk_read(AT_FDCWD, path, &book->text);
 	if (!ret)
 		return book_compile(book, answer);
 	keel_buffer_printf(&book->error, "%s: %s", path, strerror(-ret));

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/paths.h"
 
 volatile sig_atomic_t app_stopping;
@@ -148,8 +149,5 @@ void app_print_line(const uint8_t *data, size_t length)
 
 uint64_t app_now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+	return keel_clock_ns(CLOCK_MONOTONIC);
 }

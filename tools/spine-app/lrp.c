@@ -17,6 +17,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
+#include "tools/lib/keel/clock.h"
 #include "tools/spine-app/operand.h"
 
 #define EVENTS_MAX 64
@@ -46,22 +47,14 @@ static bool receiver_is_done(const struct receiver *receiver)
 	return app_stopping || (receiver->options->count && receiver->received >= receiver->options->count);
 }
 
-static uint64_t thread_get_time(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-	return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
 static void receiver_process(struct receiver *receiver, struct in_addr source, __be16 port, const uint8_t *data,
 			     size_t length)
 {
 	receiver->received++;
 	if (receiver->options->work) {
-		const uint64_t end = thread_get_time() + receiver->options->work * 1000;
+		const uint64_t end = keel_clock_ns(CLOCK_THREAD_CPUTIME_ID) + receiver->options->work * 1000;
 
-		while (thread_get_time() < end)
+		while (keel_clock_ns(CLOCK_THREAD_CPUTIME_ID) < end)
 			;
 	}
 	if (receiver->options->quiet)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 static const struct {
 	const char *prefix;
@@ -27,15 +28,12 @@ static bool size_is_integer(size_t size)
 /* The functions that append one field return NULL, or the reason why it is invalid. */
 static const char *integer_append(struct keel_buffer *bytes, const char *text, size_t size, bool big_endian)
 {
-	const bool hex = text[0] == '0' && tolower((unsigned char)text[1]) == 'x';
 	uint64_t value;
-	char *end;
+	const int ret = keel_number_parse(text, KEEL_DECIMAL_OR_HEX, UINT64_MAX, &value);
 
-	errno = 0;
-	value = strtoull(text, &end, hex ? 16 : 10);
-	if (!isdigit((unsigned char)*text) || *end)
+	if (ret == -EINVAL)
 		return "expected an unsigned number";
-	if (errno || (size < 8 && value >> 8 * size))
+	if (ret || (size < 8 && value >> 8 * size))
 		return "the number is too large for the field";
 	for (size_t i = 0; i < size; i++)
 		keel_buffer_putc(bytes,
@@ -46,9 +44,11 @@ static const char *integer_append(struct keel_buffer *bytes, const char *text, s
 static const char *hex_append(struct keel_buffer *bytes, const char *text)
 {
 	for (; *text; text += 2) {
-		if (!isxdigit((unsigned char)text[0]) || !isxdigit((unsigned char)text[1]))
+		uint8_t byte;
+
+		if (keel_hex_decode(text, 1, &byte))
 			return "expected pairs of hexadecimal digits";
-		keel_buffer_putc(bytes, (uint8_t)strtoul((char[]){ text[0], text[1], '\0' }, NULL, 16));
+		keel_buffer_putc(bytes, byte);
 	}
 	return NULL;
 }

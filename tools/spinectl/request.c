@@ -9,6 +9,7 @@
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/spinectl/command.h"
 
 static void set_number(json_t *request, const char *name, uint64_t value)
@@ -43,18 +44,6 @@ int fill_device_add(const struct given *given, char **operands, int n, json_t *r
 	return 0;
 }
 
-static int read_file(const char *path, struct keel_buffer *out)
-{
-	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char part[65536];
-	ssize_t got = fd < 0 ? -1 : 0;
-
-	while (fd >= 0 && (got = read(fd, part, sizeof(part))) > 0)
-		if (keel_buffer_append(out, part, (size_t)got))
-			return out->failed;
-	return got < 0 ? -errno : 0;
-}
-
 /* The whole request is one line, which has a limit. */
 int set_object(const char *path, json_t *request, struct keel_buffer *error)
 {
@@ -63,7 +52,7 @@ int set_object(const char *path, json_t *request, struct keel_buffer *error)
 
 	keel_buffer_init(&data, KEEL_CONTROL_LINE_MOST / 4 * 3 - 16384);
 	keel_buffer_init(&text, 0);
-	ret = read_file(path, &data);
+	ret = keel_disk_read(AT_FDCWD, path, &data);
 	if (!ret)
 		ret = keel_base64_write(data.data, data.len, &text);
 	if (!ret)

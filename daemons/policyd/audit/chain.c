@@ -16,17 +16,6 @@ int chain_step(uint8_t hash[AUDIT_HASH], const char *line, size_t len)
 	return done ? 0 : -EIO;
 }
 
-void chain_hex(const uint8_t *octets, size_t n, char *out)
-{
-	static const char digits[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < n; i++) {
-		*out++ = digits[octets[i] >> 4];
-		*out++ = digits[octets[i] & 15];
-	}
-	*out = '\0';
-}
-
 bool chain_octets(const char *hex, size_t n, uint8_t *out)
 {
 	static const char digits[] = "0123456789abcdef";

@@ -9,7 +9,6 @@
 
 /* hash = SHA-256(hash, line): the line without its own hash. 0 or -EIO. */
 int chain_step(uint8_t hash[AUDIT_HASH], const char *line, size_t len);
-void chain_hex(const uint8_t *octets, size_t n, char *out);
 /* n octets of 2n digits. */
 bool chain_octets(const char *hex, size_t n, uint8_t *out);
 

@@ -13,6 +13,8 @@
 
 #include "daemons/policyd/audit/chain.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/number.h"
 
 #define LINE_MOST 65536
 
@@ -95,7 +97,7 @@ static int write_all(int fd, const char *data, size_t n)
 
 static int append(struct audit *a, json_t *event)
 {
-	struct timespec now;
+	const struct timespec now = keel_clock_read(CLOCK_REALTIME);
 	char time[40], hex[2 * AUDIT_HASH + 1];
 	uint8_t hash[AUDIT_HASH];
 	json_t *line = json_object();
@@ -105,7 +107,6 @@ static int append(struct audit *a, json_t *event)
 	size_t len;
 	int ret;
 
-	clock_gettime(CLOCK_REALTIME, &now);
 	gmtime_r(&now.tv_sec, &tm);
 	len = strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S", &tm);
 	snprintf(time + len, sizeof(time) - len, ".%06ldZ", now.tv_nsec / 1000);
@@ -120,7 +121,7 @@ static int append(struct audit *a, json_t *event)
 	len = strlen(dumped);
 	memcpy(hash, a->hash, sizeof(hash));
 	ret = chain_step(hash, dumped, len);
-	chain_hex(hash, sizeof(hash), hex);
+	keel_hex_encode(hash, sizeof(hash), hex);
 	keel_buffer_append(&text, dumped, len - 1);
 	keel_buffer_printf(&text, ",\"hash\":\"%s\"}\n", hex);
 	free(dumped);
@@ -152,8 +153,8 @@ int audit_checkpoint(struct audit *a)
 	EVP_MD_CTX_free(context);
 	if (!done)
 		return -EIO;
-	chain_hex(octets, sizeof(octets), signature);
-	chain_hex(a->hash, sizeof(a->hash), head);
+	keel_hex_encode(octets, sizeof(octets), signature);
+	keel_hex_encode(a->hash, sizeof(a->hash), head);
 	ret = append(a, json_pack("{s:s, s:s, s:s}", "event", "checkpoint", "head", head, "signature", signature));
 	if (!ret)
 		ret = fdatasync(a->fd) ? -errno : 0;

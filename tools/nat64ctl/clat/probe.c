@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 
 #define ADVERTS_PER_ROUND 64
 #define RECORDS_MAX (2 * CLAT_PREFIXES_MAX)
@@ -22,10 +23,7 @@ _Static_assert(CLAT_PROBE_FDS_MAX >= ARES_GETSOCK_MAXNUM + 1, "the ICMPv6 socket
 
 uint64_t clat_now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (uint64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return keel_clock_ms(CLOCK_BOOTTIME);
 }
 
 int clat_probe_init(struct clat_probe *probe, const char *uplink, struct keel_buffer *error)

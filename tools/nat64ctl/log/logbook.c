@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define WAITING_MAX (1 << 20)
 
@@ -139,17 +140,13 @@ void logbook_put(struct logbook *book, const struct record *record)
 
 int logbook_write(struct logbook *book, struct keel_buffer *error)
 {
-	size_t done = 0;
+	int ret;
 
 	if (book->waiting.failed)
 		return complain(error, "the log", -book->waiting.failed);
-	while (done < book->waiting.len) {
-		const ssize_t n = write(book->file, book->waiting.data + done, book->waiting.len - done);
-
-		if (n < 0 && errno != EINTR)
-			return complain(error, "the log", errno);
-		done += n > 0 ? (size_t)n : 0;
-	}
+	ret = keel_disk_write(book->file, book->waiting.data, book->waiting.len);
+	if (ret)
+		return complain(error, "the log", -ret);
 	keel_buffer_clear(&book->waiting);
 	return 0;
 }

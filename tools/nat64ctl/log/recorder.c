@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/nat64ctl/arrival.h"
 #include "tools/nat64ctl/command.h"
 #include "tools/nat64ctl/log/logbook.h"
@@ -38,11 +39,8 @@ struct recorder {
 /* The clock may be set back a little: lines stay in order. True: it was set back more. */
 static bool tick(struct recorder *recorder)
 {
-	struct timespec time;
-	int64_t now;
+	const int64_t now = (int64_t)keel_clock_ms(CLOCK_REALTIME);
 
-	clock_gettime(CLOCK_REALTIME, &time);
-	now = (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
 	if (now < recorder->now - CLOCK_BACK) {
 		recorder->now = now;
 		return true;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
 #include "tools/nat64ctl/sync/kernel.h"
@@ -65,14 +66,6 @@ struct sync {
 	int result;
 };
 
-static uint64_t clock_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* Ends the daemon if ret is an error. Returns whether it goes on. */
 static bool sync_check(struct sync *sync, int ret)
 {
@@ -88,7 +81,7 @@ static bool sync_check(struct sync *sync, int ret)
 static struct sync_status sync_get_status(const struct sync *sync)
 {
 	const struct sync_peer *peer = &sync->peer;
-	const uint64_t silence = clock_ms() - sync->confirmed_ms;
+	const uint64_t silence = keel_clock_ms(CLOCK_MONOTONIC) - sync->confirmed_ms;
 	struct sync_status status = {
 		.instance = sync->kernel.name,
 		.state = SYNC_SYNCHRONIZED,
@@ -121,8 +114,8 @@ static void sync_report(struct sync *sync)
 {
 	const struct sync_status status = sync_get_status(sync);
 
-	if (!sync->ready &&
-	    (sync->peer.bulk_received || (!sync->peer.greeted && clock_ms() - sync->started_ms >= ALONE_MS))) {
+	if (!sync->ready && (sync->peer.bulk_received ||
+			     (!sync->peer.greeted && keel_clock_ms(CLOCK_MONOTONIC) - sync->started_ms >= ALONE_MS))) {
 		sync->ready = true;
 		sd_notify(0, "READY=1");
 	}
@@ -157,7 +150,7 @@ static void sync_send_records(const struct osnc_nat64_sync_record *records, size
 
 static void sync_send_ping(struct sync *sync)
 {
-	const struct sync_ping ping = { .sent_ms = htobe64(clock_ms()) };
+	const struct sync_ping ping = { .sent_ms = htobe64(keel_clock_ms(CLOCK_MONOTONIC)) };
 
 	sync_link_send(sync->link, SYNC_PING, &ping, sizeof(ping));
 }
@@ -173,7 +166,7 @@ static void sync_send_bulk(struct sync *sync)
 	    !sync_check(sync, sync_kernel_dump(&sync->kernel, sync->error)))
 		return;
 	peer->bulk_due = peer->complete = false;
-	peer->bulk_sent_ms = clock_ms();
+	peer->bulk_sent_ms = keel_clock_ms(CLOCK_MONOTONIC);
 	peer->backlog_max = sync_link_backlog(sync->link) + BACKLOG_MAX;
 	sync->counters.bulks_sent++;
 }
@@ -234,7 +227,7 @@ static void sync_on_tick(int fd, short what, void *arg)
 
 	sync_link_tick(sync->link);
 	if (sync->peer.greeted) {
-		if (sync->peer.retry_at_ms && clock_ms() >= sync->peer.retry_at_ms)
+		if (sync->peer.retry_at_ms && keel_clock_ms(CLOCK_MONOTONIC) >= sync->peer.retry_at_ms)
 			sync_request_bulk(sync);
 		sync_send_bulk(sync);
 		sync_send_ping(sync);
@@ -253,7 +246,7 @@ static void sync_schedule_retry(struct sync_peer *peer)
 	peer->retry_delay_ms = peer->retry_delay_ms ? 2 * peer->retry_delay_ms : RETRY_MIN_MS;
 	if (peer->retry_delay_ms > RETRY_MAX_MS)
 		peer->retry_delay_ms = RETRY_MAX_MS;
-	peer->retry_at_ms = clock_ms() + peer->retry_delay_ms;
+	peer->retry_at_ms = keel_clock_ms(CLOCK_MONOTONIC) + peer->retry_delay_ms;
 }
 
 /* A bulk transfer begins with the first record of a frame and ends with the last record of one. */
@@ -304,7 +297,7 @@ static void sync_receive_ping(struct sync *sync, const struct sync_ping *ping)
 
 static void sync_receive_pong(struct sync *sync, const struct sync_ping *pong)
 {
-	const uint64_t sent_ms = be64toh(pong->sent_ms), now = clock_ms();
+	const uint64_t sent_ms = be64toh(pong->sent_ms), now = keel_clock_ms(CLOCK_MONOTONIC);
 
 	if (sent_ms > now)
 		return;
@@ -372,7 +365,7 @@ static int sync_loop(struct sync *sync, int status_fd)
 	for (size_t i = 0; i < KEEL_COUNT(events); i++)
 		if (!events[i] || event_add(events[i], i ? NULL : &tick))
 			sync->result = -ENOMEM;
-	sync->started_ms = sync->confirmed_ms = clock_ms();
+	sync->started_ms = sync->confirmed_ms = keel_clock_ms(CLOCK_MONOTONIC);
 	sync_link_tick(sync->link);
 	if (!sync->result && event_base_dispatch(sync->base) < 0)
 		sync->result = -EIO;
