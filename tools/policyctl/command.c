@@ -29,18 +29,37 @@ static const struct keel_option json_row = {
 
 /* clang-format off */
 static const struct command rows[] = {
-	{ { "check", "FILE...", "Validate policy files.", NULL, 0, 1, -1 }, run_check },
-	{ { "explain", "SUBJECT OBJECT OPERATION", "Show a decision and its rule.",
-	    policy_rows, 1, 3, 3 }, run_explain },
-	{ { "who-can", "OPERATION OBJECT", "List the allowed subjects.", policy_rows, 1, 2, 2 }, run_who_can },
+	{ { "check", "FILE...", "Validate policy files.", NULL, 0, 1, -1,
+	    .heading = "Policy files" },
+	  run_check },
+	{ { "explain", "SUBJECT OBJECT OPERATION", "Show an access decision and its rule.",
+	    policy_rows, 1, 3, 3,
+	    .details = "The command reads the policy file and does not know about revocations.",
+	    .example = "policyctl explain 'process uid=1000' 'program type=xdp' load" },
+	  run_explain },
+	{ { "who-can", "OPERATION OBJECT", "List the subjects allowed an operation.", policy_rows, 1, 2, 2,
+	    .example = "policyctl who-can load 'program type=lsm'" },
+	  run_who_can },
 	{ { "diff", "OLD NEW", "Compare two policies' decisions.", NULL, 0, 2, 2 }, run_diff },
 	{ { "inspect", "FILE", "Examine a module or BPF object.", inspect_rows, 3, 1, 1 }, run_inspect },
-	{ { "learn", "[AUDIT]", "Learn from a permissive run.", policy_rows, 1, 0, 1 }, run_learn },
-	{ { "status", "", "Show the enforcement status.", socket_rows, 1, 0, 0 }, run_status },
-	{ { "load", "[FILE]", "Activate a policy.", socket_rows, 1, 0, 1 }, run_load },
+	{ { "learn", "[AUDIT]", "Derive a policy from a permissive run.", policy_rows, 1, 0, 1,
+	    .details = "Prints the policy without its permissive rules, extended by the operations that the "
+		       "audit file records as permitted." },
+	  run_learn },
+	{ { "status", "", "Show the enforcement status.", socket_rows, 1, 0, 0,
+	    .heading = "Enforcement" },
+	  run_status },
+	{ { "load", "[FILE]", "Activate a policy.", socket_rows, 1, 0, 1,
+	    .details = "All revocations are lost. The default FILE is policyd's policy setting." },
+	  run_load },
 	{ { "revoke", "SUBJECT OBJECT OPERATION", "Revoke a permission immediately.",
-	    socket_rows, 1, 3, 3 }, run_revoke },
-	{ { "audit follow", "", "Print new audit records.", socket_rows, 1, 0, 0 }, run_follow },
+	    socket_rows, 1, 3, 3,
+	    .details = "The revocation lasts until the next 'policyctl load' or reboot.",
+	    .example = "policyctl revoke 'extension owner=1000' device install" },
+	  run_revoke },
+	{ { "audit follow", "", "Print new audit records.", socket_rows, 1, 0, 0,
+	    .heading = "Audit" },
+	  run_follow },
 	{ { "audit verify", "[FILE]", "Verify the audit file.", key_rows, 1, 0, 1 }, run_verify },
 };
 /* clang-format on */
@@ -50,6 +69,7 @@ static const struct keel_options global = {
 	.synopsis = "COMMAND [ARGUMENT]...",
 	.summary = "Validate and query access policies, and control policyd.",
 	.stop_at_first = true,
+	.manual_section = 1,
 };
 
 const struct keel_subcommands commands = {

@@ -25,7 +25,7 @@ static const struct keel_option common_rows[] = {
 
 static const struct keel_option video_rows[] = {
 	{ "size", 's', KEEL_OPTION_STRING, AT(size), "WxH", "Size of the window (default: 640x480)." },
-	{ "position", 'p', KEEL_OPTION_STRING, AT(position), "X,Y", "Its top left corner (default: 0,0)." },
+	{ "position", 'p', KEEL_OPTION_STRING, AT(position), "X,Y", "Window's top left corner (default: 0,0)." },
 	{ "screen", 'm', KEEL_OPTION_STRING, AT(screen), "WxH", "Display mode (default: 1024x768)." },
 	{ "control", 'c', KEEL_OPTION_STRING, AT(control), "ENDPOINT/KEY", "Accept moves on this endpoint." },
 };
@@ -51,12 +51,20 @@ static const struct keel_option send_rows[] = {
 static const struct keel_option receive_rows[] = { ROW_COUNT };
 
 static const struct command commands[] = {
-	{ { "video play", "IPV4:PORT PCI", "Show an RFC 4175 stream.", ROWS(video_rows), 2, 2 }, video_play },
-	{ { "video move", "[MAC/]ENDPOINT/KEY X,Y", "Move a player's window.", NULL, 0, 2, 2 }, video_move },
+	{ { "video play", "IPV4:PORT PCI", "Show an RFC 4175 video stream.", ROWS(video_rows), 2, 2,
+	    .details = "PCI is the address of a display device without a driver, as 'lspci -D' prints it." },
+	  video_play },
+	{ { "video move", "[MAC/]ENDPOINT/KEY X,Y", "Move a video player's window.", NULL, 0, 2, 2 }, video_move },
 	{ { "lrp", "IPV4:PORT[-PORT]", "Receive datagrams through a ring.", ROWS(lrp_rows), 1, 1 }, lrp_receive },
-	{ { "cache", "IPV4:PORT", "Answer memcached's UDP get.", ROWS(cache_rows), 1, 1 }, cache_serve },
-	{ { "multicast send", "DESTINATION...", "Send each input line to a group.", ROWS(send_rows), 1, MULTICAST_MEMBERS }, multicast_send },
-	{ { "multicast receive", "ADDRESS", "Print a group's messages.", ROWS(receive_rows), 1, 1 }, multicast_receive },
+	{ { "cache", "IPV4:PORT", "Answer memcached get requests over UDP.", ROWS(cache_rows), 1, 1,
+	    .example = "spine-app cache --device spine0 --memcached 127.0.0.1:11211 192.0.2.1:11211" },
+	  cache_serve },
+	{ { "multicast send", "DESTINATION...", "Send each input line to a group.", ROWS(send_rows), 1, MULTICAST_MEMBERS,
+	    .details = "DESTINATION is the group's ENDPOINT/KEY, or with --socket each member's IPV4:PORT." },
+	  multicast_send },
+	{ { "multicast receive", "ADDRESS", "Print a group's messages.", ROWS(receive_rows), 1, 1,
+	    .details = "ADDRESS is ENDPOINT/KEY, or with --socket IPV4:PORT." },
+	  multicast_receive },
 };
 /* clang-format on */
 
@@ -65,6 +73,7 @@ static const struct keel_options program = {
 	.synopsis = "COMMAND {--device NAME | --socket} [ARGUMENT]...",
 	.summary = "Run the host programs of the SPINE applications.",
 	.stop_at_first = true,
+	.manual_section = 8,
 };
 
 static const struct keel_subcommands table = {
