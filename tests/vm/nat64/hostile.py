@@ -151,7 +151,7 @@ def simultaneous(pool):
 	far, near = server(TCP, 7100), client(TCP, 7000)
 	far.setblocking(False)
 	assert far.connect_ex((pool, 7000)) == 115  # EINPROGRESS
-	time.sleep(0.5)
+	time.sleep(0.5)  # time for an answer that must not come: the SYN is held
 	assert not select.select([], [far], [], 0)[1], "the server's connection is made, or refused"
 	near.connect((SERVER6, 7100))
 	assert select.select([], [far], [], 20)[1], "the server's end is not open"

@@ -27,6 +27,7 @@ def probes():
 
 
 def wait(seconds):
+	"""Session timeouts are under test, so the time must pass without traffic."""
 	began = time.monotonic()
 	time.sleep(seconds)
 	print(f"{time.monotonic() - began:.0f} s later: {states()}, {probes()} probes", flush=True)

@@ -104,7 +104,7 @@ def main():
 			connection.echo()
 		assert not wrong, f"after {number} reloads: {wrong[:3]}"
 	connection.echo()
-	time.sleep(0.5)
+	time.sleep(0.5)  # time for a wrongly translated packet of the last reload to arrive; none must
 	stop.set()
 	assert not wrong, wrong[:3]
 	for way in ("64", "46"):

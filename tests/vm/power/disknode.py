@@ -58,7 +58,7 @@ class DiskNode(node.Node):
 	def waits_for_delete(self, client):
 		"""Until a delete was answered +OK."""
 		self.waits_for(client, lambda: not subprocess.run([DELETED] + [os.path.join(self.history, name) for name in os.listdir(self.history)],
-								  check=False).returncode, 0.5)
+								  check=False).returncode, 0.5)  # each poll starts a process
 
 
 def mount(device):

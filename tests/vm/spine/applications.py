@@ -132,7 +132,7 @@ def check_memcached():
 	put(b"odd", b"second")
 	assert b"second" in ask(11211, b"get odd\r\n")
 	put(b"odd", b"third")
-	time.sleep(1.1)
+	time.sleep(1.1)  # the cached reply's lifetime of 1 s must pass
 	while b"third" not in ask(11211, b"get odd\r\n"):  # the extension's clock advances in ticks
 		time.sleep(0.1)
 	server.kill()
