@@ -64,7 +64,8 @@ static const struct command rows[] = {
 	{ { "replace", "DEVICE NAME FILE [IMPORT=BINDING]...", "Replace an extension atomically.", replace_rows, KEEL_COUNT(replace_rows), 3, -1,
 	    .details = "Maps with the same name, type, sizes and flags keep their contents. Other maps, global "
 		       "variables and counters are lost, and options are not inherited.",
-	    .example = "spinectl replace spine0 counter my-counter.bpf.o" },
+	    .example = "spinectl replace spine0 counter my-counter.bpf.o\n"
+		       "spinectl replace spine0 forward forward.bpf.o out=spine1" },
 	  "replace", fill_replace, show_installed },
 	{ { "remove", "DEVICE NAME", "Remove an extension.", NULL, 0, 2, 2,
 	    .details = "The contents of its maps are lost." },
