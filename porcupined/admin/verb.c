@@ -11,6 +11,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 pthread_mutex_t admin_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -223,6 +224,5 @@ bool admin_is_postmaster(const char *canonical)
 
 void admin_id_text(const struct store_id *id, char out[33])
 {
-	for (size_t i = 0; i < sizeof(id->octet); i++)
-		sprintf(out + 2 * i, "%02x", id->octet[i]);
+	keel_hex_encode(id->octet, sizeof(id->octet), out);
 }

@@ -16,6 +16,7 @@
 
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define ROUNDS_MAX 10000000ul
 #define ARGON2_KIB_MAX (1ul << 20)
@@ -67,13 +68,17 @@ static int bytes_decode(struct bytes *out, const char *text, size_t n, enum enco
 static bool number_read(const char **at, const char *name, unsigned long max, char end, unsigned long *out)
 {
 	const size_t n = strlen(name);
-	char *rest;
+	const char *rest;
+	uint64_t value;
 
 	if (strncmp(*at, name, n) != 0 || (*at)[n] < '1' || (*at)[n] > '9')
 		return false;
-	*out = strtoul(*at + n, &rest, 10);
-	*at = rest + (*rest == end);
-	return *rest == end && *out <= max;
+	rest = *at + n;
+	if (keel_number_read(&rest, KEEL_DECIMAL, max, &value) || *rest != end)
+		return false;
+	*out = value;
+	*at = rest + 1;
+	return true;
 }
 
 /* The digest of the password and the salt, then the salt. */

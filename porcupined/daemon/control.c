@@ -24,7 +24,9 @@
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
 
 #define LONG_AT_ONCE 4
 #define THREADS_MAX 32 /* with the status requests, which must not be crowded out by long work */
@@ -171,8 +173,7 @@ static void job_done(struct keel_worker_job *job)
 
 static void run_ended(struct keel_post *post)
 {
-	struct order *o = (struct order *)(void *)((char *)post - offsetof(struct order, ended)),
-		     **at = &o->node->care->first;
+	struct order *o = KEEL_CONTAINER_OF(post, struct order, ended), **at = &o->node->care->first;
 
 	while (*at != o)
 		at = &(*at)->next;
@@ -258,11 +259,11 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->next = node->care->first;
 	node->care->first = o;
 	node->care->n++;
-	ret = pthread_create(&o->thread, NULL, run_thread, o);
+	ret = keel_thread_start(&o->thread, "admin", run_thread, o);
 	if (ret) {
 		node->care->first = o->next;
 		node->care->n--;
-		o->ret = -ret;
+		o->ret = ret;
 		end_order(o);
 	}
 }

@@ -18,6 +18,7 @@
 #include "porcupined/admin/dashboard/page.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
@@ -154,14 +155,14 @@ static bool session_is_valid(const struct dashboard *dashboard, const struct kee
 
 static void status_fetch(struct keel_worker_job *job)
 {
-	struct dashboard *dashboard = (struct dashboard *)job;
+	struct dashboard *dashboard = KEEL_CONTAINER_OF(job, struct dashboard, job);
 
 	dashboard->status = cluster_status_json(dashboard->node);
 }
 
 static void viewers_answer(struct keel_worker_job *job)
 {
-	struct dashboard *dashboard = (struct dashboard *)job;
+	struct dashboard *dashboard = KEEL_CONTAINER_OF(job, struct dashboard, job);
 	struct viewer *viewer;
 
 	while ((viewer = SLIST_FIRST(&dashboard->viewers))) {

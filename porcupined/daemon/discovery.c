@@ -14,6 +14,7 @@
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/site.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/http.h"
 
@@ -126,7 +127,7 @@ struct dns_question {
 
 static void dns_answer(struct mail_call *resolved)
 {
-	KEEL_AUTO_FREE struct dns_question *question = (void *)resolved;
+	KEEL_AUTO_FREE struct dns_question *question = KEEL_CONTAINER_OF(resolved, struct dns_question, domain.call);
 	const char *domain = question->domain.address;
 	struct site site;
 	json_t *exchangers, *answer;

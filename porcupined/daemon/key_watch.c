@@ -9,6 +9,7 @@
 #include "porcupined/node/keyring.h"
 #include "porcupined/outbound/outbound.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/thread.h"
 
 static struct {
 	pthread_t refresher, activator; /* two, since DNS may take long to answer */
@@ -45,7 +46,6 @@ static void *refresher_run(void *arg)
 {
 	struct node *node = arg;
 
-	pthread_setname_np(pthread_self(), "dkim-keys");
 	do {
 		if (node->member || atomic_exchange(&watch.stale, false))
 			key_watch_notify(node);
@@ -70,7 +70,6 @@ static void *activator_run(void *arg)
 {
 	struct node *node = arg;
 
-	pthread_setname_np(pthread_self(), "dkim-dns");
 	while (watch_sleep(watch.dns_period_ms)) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer domains = { 0 };
 
@@ -98,12 +97,12 @@ int key_watch_start(struct node *node)
 
 	watch.stopping = false;
 	watch.dns_period_ms = node->settings->queue_retry_first * 1000;
-	ret = pthread_create(&watch.refresher, NULL, refresher_run, node);
+	ret = keel_thread_start(&watch.refresher, "dkim-keys", refresher_run, node);
 	watch.started = !ret;
 	if (!ret)
-		ret = pthread_create(&watch.activator, NULL, activator_run, node);
+		ret = keel_thread_start(&watch.activator, "dkim-dns", activator_run, node);
 	watch.started += !ret;
-	return -ret;
+	return ret;
 }
 
 void key_watch_stop(struct node *node)

@@ -6,6 +6,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "tools/lib/keel/clock.h"
 
 static struct sampler_counters counters_read(void)
 {
@@ -14,10 +15,8 @@ static struct sampler_counters counters_read(void)
 					     .sent = node_metric.sent,
 					     .deferred = node_metric.sent_later,
 					     .accept_ns = node_metric.accept.sum_ns };
-	struct timespec cpu = { 0 };
 
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpu);
-	counters.cpu_ns = (uint64_t)cpu.tv_sec * 1000000000 + (uint64_t)cpu.tv_nsec;
+	counters.cpu_ns = keel_clock_ns(CLOCK_PROCESS_CPUTIME_ID);
 	for (unsigned i = 0; i < KEEL_HISTOGRAM_BUCKETS; i++)
 		counters.accepts += node_metric.accept.bucket[i];
 	return counters;

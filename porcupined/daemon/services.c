@@ -166,7 +166,9 @@ static int start_workers(struct node *node)
 	const size_t threads = keel_worker_pool_size(node->settings->workers, sysconf(_SC_NPROCESSORS_ONLN));
 	const int ret = keel_worker_pool_new(threads, &node->workers);
 
-	return ret ? ret : keel_worker_pool_new(threads / 2 < 2 ? 2 : threads / 2, &node->script_workers);
+	if (ret)
+		return ret;
+	return keel_worker_pool_new_named("sieve", threads / 2 < 2 ? 2 : threads / 2, &node->script_workers);
 }
 
 static bool healthy(void *arg, struct keel_buffer *text)

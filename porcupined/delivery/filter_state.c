@@ -11,6 +11,7 @@
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define GENERATED_MAX 200u /* messages of an account in an hour */
 #define HOUR_SECONDS 3600
@@ -105,8 +106,7 @@ int owner_script_load(struct owner *owner)
 void owner_key_name(const uint8_t key[SIEVE_KEY_SIZE], char out[OWNER_KEY_SIZE])
 {
 	out += sprintf(out, "sieve/key/");
-	for (size_t i = 0; i < SIEVE_KEY_SIZE; i++)
-		out += sprintf(out, "%02x", key[i]);
+	keel_hex_encode(key, SIEVE_KEY_SIZE, out);
 }
 
 int owner_key_exists(void *arg, const uint8_t key[SIEVE_KEY_SIZE])

@@ -9,6 +9,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define KEY_MARGIN_SECONDS 86400 /* for which a job's own key outlasts the job's last attempt */
 
@@ -115,8 +116,7 @@ int job_once(struct job *job)
 	if (!address)
 		return -EBADMSG;
 	snprintf(key, sizeof(key), "%.*s", (int)(address - rest - 1), rest + 1);
-	for (size_t i = 0; i < sizeof(job->message.id); i++)
-		snprintf(own + strlen(own), 3, "%02x", job->message.id.octet[i]);
+	keel_hex_encode(&job->message.id, sizeof(job->message.id), own + strlen(own));
 	if (seconds)
 		edits[update.n_properties++] =
 			(struct store_property_edit){ { key, "", 0, now + seconds }, STORE_IF_ABSENT };

@@ -11,6 +11,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/thread.h"
 
 #define BATCH_MAX 2048u      /* look-ups whose results are in memory at once */
 #define THREADS_MAX 32u      /* that wait for other nodes during a batch */
@@ -123,7 +124,8 @@ static void batch_run(struct batch *batch)
 	pthread_t threads[THREADS_MAX];
 	size_t started = 0;
 
-	while (started < wanted && started < THREADS_MAX && !pthread_create(&threads[started], NULL, batch_work, batch))
+	while (started < wanted && started < THREADS_MAX &&
+	       !keel_thread_start(&threads[started], "list-lookup", batch_work, batch))
 		started++;
 	batch_work(batch);
 	while (started)

@@ -11,6 +11,7 @@
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 struct fact {
 	const char *name;
@@ -86,7 +87,7 @@ static int fact_compare(const void *a, const void *b)
 static const struct fact *fact_find(struct resolve_source *source, const char *name)
 {
 	static const struct fact absent = { "", -ENOENT, -ENOENT, -ENOENT };
-	struct facts *facts = (void *)source;
+	struct facts *facts = KEEL_CONTAINER_OF(source, struct facts, source);
 	const struct fact **found = (const struct fact **)tfind(&(struct fact){ name }, &facts->tree, fact_compare);
 
 	if (found)

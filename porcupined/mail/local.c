@@ -20,6 +20,7 @@
 #include "porcupined/store/handover.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define INLINE_BODY_MAX (512u << 10) /* bytes that an event loop hashes itself, in about a millisecond */
 
@@ -30,12 +31,12 @@ struct local_watch {
 
 static struct local *local_of(struct mail *mail)
 {
-	return (struct local *)(void *)mail;
+	return KEEL_CONTAINER_OF(mail, struct local, mail);
 }
 
 static struct mail_call *call_of_job(struct keel_worker_job *job)
 {
-	return (struct mail_call *)(void *)((char *)job - offsetof(struct mail_call, job));
+	return KEEL_CONTAINER_OF(job, struct mail_call, job);
 }
 
 /* ---- operations ---- */
@@ -162,7 +163,7 @@ static void local_read_close(struct mail *mail, struct mail_read *request)
 
 static void local_watch_notify(struct store_watch *watch, enum store_event event, const struct store_message *message)
 {
-	struct mail_watch *request = ((struct local_watch *)(void *)watch)->request;
+	struct mail_watch *request = KEEL_CONTAINER_OF(watch, struct local_watch, watch)->request;
 
 	request->notify(request, event, message);
 }
@@ -275,7 +276,8 @@ static void local_job_run(struct keel_worker_job *job)
 	if (mail_now() > call->deadline)
 		call->error = -EAGAIN;
 	else if (call_is_direct(call))
-		call->error = local_command_build(local->store, (void *)call, &txn);
+		call->error =
+			local_command_build(local->store, KEEL_CONTAINER_OF(call, struct mail_submit, call), &txn);
 	else
 		call->error = local->perform(local, call, true);
 	call->state = txn;
@@ -337,7 +339,9 @@ static int local_start(struct mail *mail, struct mail_call *call)
 		return ret;
 	if (call->nowait)
 		return -EAGAIN;
-	return call_is_direct(call) ? local_commit_start(local, (void *)call) : local_job_submit(local, call);
+	if (call_is_direct(call))
+		return local_commit_start(local, KEEL_CONTAINER_OF(call, struct mail_submit, call));
+	return local_job_submit(local, call);
 }
 
 /* ---- bodies and lifetime ---- */

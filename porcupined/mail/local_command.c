@@ -9,38 +9,24 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/quota.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/thread.h"
 
 #define COPY_BATCH 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
-
-struct commit_waiter {
-	sem_t ended;
-	int error;
-};
-
-static void commit_ended(void *arg, int error)
-{
-	struct commit_waiter *waiter = arg;
-
-	waiter->error = error;
-	sem_post(&waiter->ended);
-}
 
 /* Commits *txn unless building it failed with error; frees it either way. */
 static int txn_finish(struct store *store, struct store_txn **txn, int error)
 {
-	struct commit_waiter waiter;
+	struct keel_completion committed;
 
 	if (error) {
 		store_txn_free(txn);
 		return error;
 	}
-	sem_init(&waiter.ended, 0, 0);
-	store_commit(store, txn, commit_ended, &waiter);
-	while (sem_wait(&waiter.ended) && errno == EINTR)
-		;
-	sem_destroy(&waiter.ended);
-	if (waiter.error)
-		return waiter.error;
+	keel_completion_init(&committed);
+	store_commit(store, txn, keel_completion_end, &committed);
+	error = keel_completion_wait(&committed);
+	if (error)
+		return error;
 	/* A change that is durable but not visible is neither done nor refused. */
 	return store_barrier(store) ? -ETIMEDOUT : 0;
 }

@@ -8,13 +8,13 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/backend.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
 
 uint64_t mail_now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+	return keel_clock_ms(CLOCK_MONOTONIC_COARSE);
 }
 
 static enum mail_outcome mail_call_set_result(struct mail_call *call, int error)
@@ -26,7 +26,7 @@ static enum mail_outcome mail_call_set_result(struct mail_call *call, int error)
 
 static void mail_call_posted(struct keel_post *post)
 {
-	struct mail_call *call = (struct mail_call *)(void *)((char *)post - offsetof(struct mail_call, post));
+	struct mail_call *call = KEEL_CONTAINER_OF(post, struct mail_call, post);
 
 	call->done(call);
 }
@@ -35,7 +35,7 @@ void mail_call_end(struct mail_call *call, int error)
 {
 	mail_call_set_result(call, error);
 	if (!call->box) {
-		sem_post(call->waiter);
+		keel_completion_end(call->waiter, error);
 		return;
 	}
 	call->post.run = mail_call_posted;
@@ -50,22 +50,20 @@ void mail_call_end_here(struct mail_call *call, int error)
 
 static enum mail_outcome mail_call_wait(struct mail_call *call)
 {
-	sem_t waiter;
+	struct keel_completion waiter;
 	int ret;
 
-	sem_init(&waiter, 0, 0);
+	keel_completion_init(&waiter);
 	call->waiter = &waiter;
 	ret = call->mail->backend->start(call->mail, call);
 	if (ret == MAIL_STARTED) {
 		keel_worker_wait_begin();
-		while (sem_wait(&waiter) && errno == EINTR)
-			;
+		keel_completion_wait(&waiter);
 		keel_worker_wait_end();
 	} else {
 		mail_call_set_result(call, ret);
 	}
 	call->waiter = NULL;
-	sem_destroy(&waiter);
 	return call->outcome;
 }
 

@@ -9,7 +9,6 @@
 #ifndef PORCUPINED_MAIL_MAIL_H
 #define PORCUPINED_MAIL_MAIL_H
 
-#include <semaphore.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,6 +17,7 @@
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
+#include "tools/lib/keel/thread.h"
 #include "tools/lib/keel/worker.h"
 
 struct keel_buffer;
@@ -80,7 +80,7 @@ struct mail_call {
 	bool visible; /* a command with a callback ends as late as a blocking one */
 	bool kept;    /* the node that serves an account reports its next change */
 	struct keel_worker_pool *workers; /* NULL: the backend's */
-	sem_t *waiter;
+	struct keel_completion *waiter;
 	struct keel_post post;
 	struct keel_worker_job job;
 	void *state;

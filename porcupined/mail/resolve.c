@@ -14,6 +14,7 @@
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define DOMAIN_HOPS_MAX 8 /* of catch-alls that name another domain */
 
@@ -292,7 +293,7 @@ struct store_source {
 /* Returns NULL if the name belongs to another shard. */
 static struct store *source_store(struct resolve_source *source, const char *name)
 {
-	const struct store_source *own = (void *)source;
+	const struct store_source *own = KEEL_CONTAINER_OF(source, struct store_source, source);
 
 	return !source->partial || store_range_has(own->range, address_bucket(name)) ? own->store : NULL;
 }
@@ -321,7 +322,7 @@ static int source_domain(struct resolve_source *source, const char *name)
 static bool source_is_full(struct resolve_source *source, const struct store_account *account,
 			   const struct mail_resolve *request)
 {
-	return quota_full(((struct store_source *)(void *)source)->store, &account->id,
+	return quota_full(KEEL_CONTAINER_OF(source, struct store_source, source)->store, &account->id,
 			  account->quota ? account->quota : request->default_quota, request->size);
 }
 

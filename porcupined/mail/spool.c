@@ -10,6 +10,7 @@
 
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define PIECE_SIZE (64u << 10) /* also the memory of one spool once all together have reached their limit */
 
@@ -63,16 +64,16 @@ static int file_open(const char *directory)
 
 static int spool_flush(struct spool *spool)
 {
+	int ret;
+
 	if (spool->file < 0)
 		spool->file = file_open(spool->area->path);
-	for (size_t at = 0; at < spool->memory.len;) {
-		const ssize_t n = spool->file < 0 ? -1
-						  : write(spool->file, spool->memory.data + at, spool->memory.len - at);
-
-		if (n <= 0 && (spool->file < 0 || !n || errno != EINTR))
-			return n && (errno == ENOSPC || errno == EDQUOT) ? -ENOSPC : -EIO;
-		at += n > 0 ? (size_t)n : 0;
-	}
+	if (spool->file < 0 && spool->memory.len)
+		ret = -errno;
+	else
+		ret = keel_disk_write(spool->file, spool->memory.data, spool->memory.len);
+	if (ret)
+		return ret == -ENOSPC || ret == -EDQUOT ? -ENOSPC : -EIO;
 	spool->in_file += spool->memory.len;
 	keel_buffer_clear(&spool->memory);
 	return 0;

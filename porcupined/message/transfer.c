@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/message/transfer.h"
 
+#include "tools/lib/keel/number.h"
+
 #define BLANKS_MAX 64 /* bits of tabs. More than that is text: a line has 76 octets at most */
 
 enum {
@@ -54,13 +56,6 @@ static void hold_blank(struct message_transfer *t, uint8_t octet, struct keel_bu
 	t->tabs |= (uint64_t)(octet == '\t') << t->blanks++;
 }
 
-static int digit_value(uint8_t octet)
-{
-	const uint8_t letter = octet | 0x20;
-
-	return octet >= '0' && octet <= '9' ? octet - '0' : letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
-
 /* What came behind '=' was no code: it is text. */
 static void release_equals(struct message_transfer *t, struct keel_buffer *out)
 {
@@ -84,7 +79,7 @@ static void release_cr(struct message_transfer *t, bool line_end, struct keel_bu
 /* One octet behind what changed the state. False: it is still to be read, as text. */
 static bool quoted_code(struct message_transfer *t, uint8_t octet, struct keel_buffer *out)
 {
-	const int value = digit_value(octet);
+	const int value = keel_hex_digit(octet);
 
 	if (t->state == SOFT) {
 		t->state = TEXT;
@@ -95,7 +90,7 @@ static bool quoted_code(struct message_transfer *t, uint8_t octet, struct keel_b
 		return false;
 	}
 	if (t->state == DIGIT && value >= 0) {
-		keel_buffer_putc(out, (uint8_t)(digit_value(t->digit) << 4 | value));
+		keel_buffer_putc(out, (uint8_t)(keel_hex_digit(t->digit) << 4 | value));
 		t->state = TEXT;
 		return true;
 	}

@@ -9,13 +9,13 @@
 
 #include "porcupined/net/resolver.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
 
 uint64_t loop_monotonic_ms(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+	return keel_clock_ms(CLOCK_MONOTONIC_COARSE);
 }
 
 static uint64_t seconds(void)
@@ -174,11 +174,9 @@ static void waits_cancel(struct loop *loop)
 
 /* ---- from other threads ---------------------------------------------------------------------------------- */
 
-#define LOOP_OF(post, member) ((struct loop *)(void *)((char *)(post)-offsetof(struct loop, member)))
-
 static void run_drain(struct keel_post *post)
 {
-	struct loop *loop = LOOP_OF(post, drain_post);
+	struct loop *loop = KEEL_CONTAINER_OF(post, struct loop, drain_post);
 	static const struct timeval often = { .tv_usec = 50000 };
 
 	loop->draining = true;
@@ -196,7 +194,7 @@ void loop_drain(struct loop *loop)
 
 static void run_halt(struct keel_post *post)
 {
-	struct loop *loop = LOOP_OF(post, halt_post);
+	struct loop *loop = KEEL_CONTAINER_OF(post, struct loop, halt_post);
 
 	loop->draining = true;
 	stop_listening(loop);
@@ -216,7 +214,7 @@ void loop_halt(struct loop *loop)
 /* A review reads every session's account, so a series of changes gets one review a second. */
 static void review_run(struct keel_post *post)
 {
-	struct loop *loop = LOOP_OF(post, review_post);
+	struct loop *loop = KEEL_CONTAINER_OF(post, struct loop, review_post);
 
 	loop->review_posted = false;
 	loop->review_due = true;
@@ -263,7 +261,7 @@ int loop_set_rules(struct loop *loop, struct rules *rules)
 
 static void run_ended(struct keel_post *post)
 {
-	struct node *node = LOOP_OF(post, ended_post)->node;
+	struct node *node = KEEL_CONTAINER_OF(post, struct loop, ended_post)->node;
 
 	if (!--node->loops_running && node->stopping)
 		keel_service_stopped(node->service);
@@ -272,10 +270,7 @@ static void run_ended(struct keel_post *post)
 static void *run(void *arg)
 {
 	struct loop *loop = arg;
-	char name[16];
 
-	snprintf(name, sizeof(name), "loop %u", loop->index);
-	pthread_setname_np(pthread_self(), name);
 	event_base_dispatch(loop->base);
 	loop->ended_post.run = run_ended;
 	keel_post_send(loop->node->box, &loop->ended_post);
@@ -355,10 +350,13 @@ fail:
 
 int loop_start(struct loop *loop)
 {
-	const int ret = pthread_create(&loop->thread, NULL, run, loop);
+	char name[KEEL_THREAD_NAME_SIZE];
+	int ret;
 
+	snprintf(name, sizeof(name), "loop %u", loop->index);
+	ret = keel_thread_start(&loop->thread, name, run, loop);
 	loop->started = !ret;
-	return -ret;
+	return ret;
 }
 
 void loop_join(struct loop *loop)

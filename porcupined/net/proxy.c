@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/number.h"
+
 #define V1_SIGNATURE "PROXY "
 #define V1_LINE_MAX 107
 #define V2_SIGNATURE "\r\n\r\n\0\r\nQUIT\n"
@@ -23,7 +25,9 @@ static void *client_address_init(struct proxy_header *header, sa_family_t family
 
 static bool port_is_valid(const char *text)
 {
-	return *text && !text[strspn(text, "0123456789")] && strtoul(text, NULL, 10) <= UINT16_MAX;
+	uint64_t port;
+
+	return !keel_number_parse(text, KEEL_DECIMAL, UINT16_MAX, &port);
 }
 
 static enum proxy_result v1_parse(const uint8_t *data, size_t len, struct proxy_header *header)

@@ -16,6 +16,7 @@
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define AT(field) offsetof(struct node_settings, field)
 
@@ -442,10 +443,10 @@ static int unsubscribe_check(const struct node_settings *s, struct keel_buffer *
 bool node_settings_uid(const char *user, uid_t *uid)
 {
 	struct passwd entry, *found = NULL;
-	char texts[4096], *end;
-	const unsigned long number = strtoul(user, &end, 10);
+	char texts[4096];
+	uint64_t number;
 
-	if (*user >= '0' && *user <= '9' && !*end && number < UINT32_MAX) {
+	if (!keel_number_parse(user, KEEL_DECIMAL, UINT32_MAX - 1, &number)) {
 		*uid = (uid_t)number;
 		return true;
 	}

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 struct claim {
@@ -62,7 +63,7 @@ static void claim_finish(struct claim *claim)
 
 static void claim_submitted(struct mail_call *call)
 {
-	struct claim *claim = (struct claim *)(void *)call;
+	struct claim *claim = KEEL_CONTAINER_OF(call, struct claim, submit.call);
 	void (*done)(void *arg) = claim->done;
 	void *arg = claim->arg;
 

@@ -13,12 +13,11 @@
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define HEADER_MAX (64u << 10)  /* bytes of the original header that a DSN returns */
 #define RETURN_MAX (256u << 10) /* bytes of a message up to which RET=FULL is honoured */
-
-#define DSN_OF(at, member) ((struct dsn *)(void *)((char *)(at)-offsetof(struct dsn, member)))
 
 struct dsn {
 	struct outbound *outbound;
@@ -194,7 +193,7 @@ static bool header_take(struct dsn *dsn)
 /* The DSN returns as much of the header as could be read: a damaged message must bounce too. */
 static void header_read(struct mail_call *call)
 {
-	struct dsn *dsn = DSN_OF(call, read);
+	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, read.call);
 	size_t len;
 
 	while (header_take(dsn))
@@ -225,7 +224,7 @@ static void dsn_drop(struct dsn *dsn)
 
 static void sender_resolved(struct mail_call *call)
 {
-	struct dsn *dsn = DSN_OF(call, sender);
+	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, sender.call);
 	const struct mail_resolve *sender = &dsn->sender;
 	const struct store_account *queue = &dsn->item->queue->account;
 	int ret = call->error;

@@ -12,9 +12,8 @@
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
-
-#define INTAKE_OF(at, member) ((struct intake *)(void *)((char *)(at)-offsetof(struct intake, member)))
 
 struct change {
 	struct keel_post post;
@@ -144,7 +143,7 @@ static void intake_run(struct intake *intake)
 
 static void read_done(struct mail_call *call)
 {
-	struct intake *intake = INTAKE_OF(call, read);
+	struct intake *intake = KEEL_CONTAINER_OF(call, struct intake, read.call);
 
 	intake->pending = false;
 	entry_opened(intake);
@@ -155,7 +154,7 @@ static void read_done(struct mail_call *call)
 
 static void change_posted(struct keel_post *post)
 {
-	struct change *change = (struct change *)(void *)post;
+	struct change *change = KEEL_CONTAINER_OF(post, struct change, post);
 
 	STAILQ_INSERT_TAIL(&change->intake->changes, change, link);
 	intake_run(change->intake);
@@ -163,7 +162,7 @@ static void change_posted(struct keel_post *post)
 
 static void watch_notify(struct mail_watch *watch, enum store_event event, const struct store_message *message)
 {
-	struct intake *intake = INTAKE_OF(watch, watch);
+	struct intake *intake = KEEL_CONTAINER_OF(watch, struct intake, watch);
 	struct change *change = message ? malloc(sizeof(*change)) : NULL;
 
 	if (!change) {
@@ -189,12 +188,12 @@ static void list_end(struct intake *intake, int error)
 
 static void list_done(struct mail_call *call)
 {
-	list_end(INTAKE_OF(call, list), call->error);
+	list_end(KEEL_CONTAINER_OF(call, struct intake, list.call), call->error);
 }
 
 static void watch_done(struct mail_call *call)
 {
-	struct intake *intake = INTAKE_OF(call, watch);
+	struct intake *intake = KEEL_CONTAINER_OF(call, struct intake, watch.call);
 
 	if (call->error)
 		list_end(intake, call->error);
@@ -204,7 +203,7 @@ static void watch_done(struct mail_call *call)
 
 static void find_done(struct mail_call *call)
 {
-	struct intake *intake = INTAKE_OF(call, find);
+	struct intake *intake = KEEL_CONTAINER_OF(call, struct intake, find.call);
 
 	intake->watch.mailbox = intake->list.mailbox = intake->read.mailbox = intake->queue->account.id;
 	if (call->error)

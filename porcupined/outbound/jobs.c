@@ -12,6 +12,7 @@
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 struct running_job {
 	struct keel_worker_job work;
@@ -38,7 +39,7 @@ static int job_perform(struct job *job)
 
 static void job_work(struct keel_worker_job *work)
 {
-	struct running_job *running = (struct running_job *)(void *)work;
+	struct running_job *running = KEEL_CONTAINER_OF(work, struct running_job, work);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, recipient = { 0 };
 
 	running->error = -ENOMEM;
@@ -64,7 +65,7 @@ static void job_settle(struct outbound *o, struct item *item, const struct job *
 
 static void job_done(struct keel_worker_job *work)
 {
-	KEEL_AUTO_FREE struct running_job *running = (struct running_job *)(void *)work;
+	KEEL_AUTO_FREE struct running_job *running = KEEL_CONTAINER_OF(work, struct running_job, work);
 	struct outbound *o = running->outbound;
 	struct item *item = running->item;
 
@@ -87,7 +88,8 @@ void job_start(struct outbound *o, struct item *item)
 
 	/* Most nodes never have a job, and need no threads for one. */
 	if (!running ||
-	    (!o->workers && keel_worker_pool_new(DISPATCH_JOBS_MAX + DISPATCH_LIST_JOBS_MAX, &o->workers))) {
+	    (!o->workers &&
+	     keel_worker_pool_new_named("queue-job", DISPATCH_JOBS_MAX + DISPATCH_LIST_JOBS_MAX, &o->workers))) {
 		free(running);
 		dispatch_release(item, dispatch_now() + 1);
 		return;

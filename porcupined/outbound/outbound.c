@@ -3,7 +3,6 @@
 #include "porcupined/outbound/outbound.h"
 
 #include <errno.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +14,9 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
-
-#define OUTBOUND_OF(post, member) ((struct outbound *)(void *)((char *)(post)-offsetof(struct outbound, member)))
+#include "tools/lib/keel/thread.h"
 
 int outbound_account(struct node *node)
 {
@@ -72,7 +71,6 @@ static void *run(void *arg)
 {
 	struct outbound *o = arg;
 
-	pthread_setname_np(pthread_self(), "outbound");
 	queues_review(o);
 	event_base_dispatch(o->base);
 	return NULL;
@@ -81,7 +79,7 @@ static void *run(void *arg)
 /* On the node's main thread: as a loop's end. */
 static void run_ended(struct keel_post *post)
 {
-	struct node *node = OUTBOUND_OF(post, ended_post)->node;
+	struct node *node = KEEL_CONTAINER_OF(post, struct outbound, ended_post)->node;
 
 	if (!--node->loops_running && node->stopping)
 		keel_service_stopped(node->service);
@@ -89,7 +87,7 @@ static void run_ended(struct keel_post *post)
 
 static void run_drain(struct keel_post *post)
 {
-	struct outbound *o = OUTBOUND_OF(post, drain_post);
+	struct outbound *o = KEEL_CONTAINER_OF(post, struct outbound, drain_post);
 
 	o->draining = true;
 	relay_end_idle(o, false);
@@ -106,7 +104,7 @@ void outbound_drain(struct outbound *o)
 
 static void run_halt(struct keel_post *post)
 {
-	struct outbound *o = OUTBOUND_OF(post, halt_post);
+	struct outbound *o = KEEL_CONTAINER_OF(post, struct outbound, halt_post);
 
 	o->draining = true;
 	relay_end_idle(o, true);
@@ -190,7 +188,7 @@ int outbound_start(struct node *node, struct outbound **out)
 	dispatch_init(o);
 	ret = set_up(o);
 	if (!ret)
-		ret = -pthread_create(&o->thread, NULL, run, o);
+		ret = keel_thread_start(&o->thread, "outbound", run, o);
 	if (ret) {
 		outbound_free(&o);
 		return ret;
@@ -251,7 +249,7 @@ struct ask {
 	struct admin_attempt *rows;
 	size_t n;
 	bool retry;
-	sem_t answered;
+	struct keel_completion answered;
 };
 
 static void run_ask(struct keel_post *post)
@@ -278,7 +276,7 @@ static void run_ask(struct keel_post *post)
 	}
 	if (a->retry)
 		dispatch_soon(a->o);
-	sem_post(&a->answered);
+	keel_completion_end(&a->answered, 0);
 }
 
 static void ask(void *arg, struct admin_attempt *rows, size_t n, bool retry)
@@ -286,11 +284,9 @@ static void ask(void *arg, struct admin_attempt *rows, size_t n, bool retry)
 	struct outbound *o = arg;
 	struct ask a = { .post.run = run_ask, .o = o, .rows = rows, .n = n, .retry = retry };
 
-	sem_init(&a.answered, 0, 0);
+	keel_completion_init(&a.answered);
 	keel_post_send(o->box, &a.post);
-	while (sem_wait(&a.answered) && errno == EINTR)
-		;
-	sem_destroy(&a.answered);
+	keel_completion_wait(&a.answered);
 }
 
 struct texts_question {
@@ -298,16 +294,16 @@ struct texts_question {
 	struct outbound *o;
 	const char *name;
 	struct keel_buffer *records;
-	int result;
-	sem_t answered;
+	struct keel_completion answered;
 };
 
 static void texts_answer(void *arg, int result, const struct keel_buffer *records)
 {
 	struct texts_question *question = arg;
 
-	question->result = result ? result : keel_buffer_append(question->records, records->data, records->len);
-	sem_post(&question->answered);
+	if (!result)
+		result = keel_buffer_append(question->records, records->data, records->len);
+	keel_completion_end(&question->answered, result);
 }
 
 static void texts_ask(struct keel_post *post)
@@ -324,12 +320,9 @@ static int texts_find(void *arg, const char *name, struct keel_buffer *records)
 {
 	struct texts_question question = { { .run = texts_ask }, arg, name, records };
 
-	sem_init(&question.answered, 0, 0);
+	keel_completion_init(&question.answered);
 	keel_post_send(question.o->box, &question.post);
-	while (sem_wait(&question.answered) && errno == EINTR)
-		;
-	sem_destroy(&question.answered);
-	return question.result;
+	return keel_completion_wait(&question.answered);
 }
 
 struct admin_queue outbound_admin(struct outbound *o)

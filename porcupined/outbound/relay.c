@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "porcupined/outbound/dispatch.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/node/metrics.h"
@@ -398,7 +399,7 @@ static void connect_to(struct relay *r)
 
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
 {
-	struct relay *r = (struct relay *)(void *)((char *)hosts - offsetof(struct relay, hosts));
+	struct relay *r = KEEL_CONTAINER_OF(hosts, struct relay, hosts);
 
 	if (r->o->draining) {
 		end(r);

@@ -11,6 +11,7 @@
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define DIGESTS_MAX 1024
 #define DIGESTS_BYTES_MAX (8u << 20)
@@ -133,7 +134,7 @@ static int signatures_prepend(struct signing_job *job, const struct dkim_signer 
 
 static void job_sign(struct keel_worker_job *work)
 {
-	struct signing_job *job = (struct signing_job *)(void *)((char *)work - offsetof(struct signing_job, job));
+	struct signing_job *job = KEEL_CONTAINER_OF(work, struct signing_job, job);
 	struct keyring *keyring = job->signing->node->keyring;
 	struct dkim_signer signers[DKIM_ALGORITHMS];
 	int n;
@@ -154,7 +155,7 @@ static void job_sign(struct keel_worker_job *work)
 
 static void job_signed(struct keel_worker_job *work)
 {
-	struct signing_job *job = (struct signing_job *)(void *)((char *)work - offsetof(struct signing_job, job));
+	struct signing_job *job = KEEL_CONTAINER_OF(work, struct signing_job, job);
 
 	job->done(job->arg);
 }
@@ -206,7 +207,7 @@ static int signing_new(struct node *node, struct signing **out)
 		return -ENOMEM;
 	*signing = (struct signing){ .node = node, .lock = PTHREAD_MUTEX_INITIALIZER };
 	TAILQ_INIT(&signing->digests);
-	ret = keel_worker_pool_new(cores > 4 ? (size_t)cores / 2 : 2, &signing->workers);
+	ret = keel_worker_pool_new_named("dkim-sign", cores > 4 ? (size_t)cores / 2 : 2, &signing->workers);
 	if (ret)
 		free(signing);
 	else

@@ -11,11 +11,11 @@
 #include "porcupined/serve/smtp_server.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define HEADER_STEP 8192u /* bytes of a header that are read at a time */
-
-#define FILTERING_OF(at, member) ((struct filtering *)(void *)((char *)(at)-offsetof(struct filtering, member)))
 
 static void filtering_free(struct filtering *f)
 {
@@ -50,7 +50,7 @@ void filtering_fail(struct filtering *f, int error)
 
 static void filtering_cancel(struct loop_wait *wait)
 {
-	filtering_end(FILTERING_OF(wait, wait), SMTP_REASON_SHUTDOWN);
+	filtering_end(KEEL_CONTAINER_OF(wait, struct filtering, wait), SMTP_REASON_SHUTDOWN);
 }
 
 static void filtering_wake(evutil_socket_t fd, short what, void *arg)
@@ -92,12 +92,9 @@ static void call_report(const struct filtering *f)
 	};
 	static struct keel_log_limit limit = { .burst = 20, .interval = 60 };
 	const struct milter_session *session = &f->call.session;
-	struct timespec now;
-	int64_t ns;
+	const uint64_t ns = keel_clock_ns(CLOCK_MONOTONIC) - f->began;
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	ns = (now.tv_sec - f->began.tv_sec) * 1000000000 + now.tv_nsec - f->began.tv_nsec;
-	keel_histogram_observe(&node_metric.milter, (uint64_t)ns);
+	keel_histogram_observe(&node_metric.milter, ns);
 	keel_count(counters[session->verdict]);
 	if (session->verdict == MILTER_VERDICT_FAILURE)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "filter failed", "id", f->in->id, "filter",
@@ -122,7 +119,7 @@ static void filtering_ask(struct filtering *f);
 
 static void call_done(struct filter_call *call)
 {
-	struct filtering *f = FILTERING_OF(call, call);
+	struct filtering *f = KEEL_CONTAINER_OF(call, struct filtering, call);
 	char detail[sizeof(call->socket->text) + sizeof(call->session.text) + 2];
 
 	if (call->error) {
@@ -195,7 +192,7 @@ static void filtering_ask(struct filtering *f)
 					.offset = f->offset,
 					.done = call_done };
 	f->calling = true;
-	clock_gettime(CLOCK_MONOTONIC, &f->began);
+	f->began = keel_clock_ns(CLOCK_MONOTONIC);
 	milter_session_init(&f->call.session, &f->client, &f->draft);
 	filter_call_start(&f->call);
 }

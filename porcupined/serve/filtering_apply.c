@@ -5,6 +5,7 @@
 #include "porcupined/serve/filtering_state.h"
 #include "porcupined/protocol/smtp/path.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define COPY_ROUNDS 4 /* buffers that are copied before the loop serves others */
@@ -110,7 +111,7 @@ static void lookups_run(struct filtering *f, enum smtp_reason reason)
 
 static void lookup_done(struct mail_call *call)
 {
-	struct filtering *f = (struct filtering *)(void *)call;
+	struct filtering *f = KEEL_CONTAINER_OF(call, struct filtering, found.resolve.call);
 
 	if (!recipient_resume(&f->found))
 		lookups_run(f, lookup_take(f));

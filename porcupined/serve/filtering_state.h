@@ -20,7 +20,7 @@ struct filtering {
 	struct client_name *name; /* while it is looked up */
 	struct filter_call call;
 	bool calling;
-	struct timespec began; /* of the call */
+	uint64_t began; /* of the call; monotonic ns */
 
 	struct milter_draft draft;
 	bool has_body;                /* the header ends with an empty line */

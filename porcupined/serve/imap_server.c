@@ -12,6 +12,7 @@
 #include "porcupined/serve/plaintext.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define OUT_KEPT (64u << 10) /* octets of memory a session keeps between two answers of a worker */
 
@@ -39,8 +40,6 @@ struct imap_server {
 	size_t sealed;             /* bytes of the loop's output that are ready for the wire */
 	bool yield;                /* other sessions run before more input is inflated */
 };
-
-#define SERVER_OF(at, member) ((struct imap_server *)(void *)((char *)(at)-offsetof(struct imap_server, member)))
 
 static struct imap_server *server_of(struct connection *c)
 {
@@ -177,7 +176,7 @@ static bool login(struct imap_server *p, struct keel_buffer *out)
 
 static void run_work(struct keel_worker_job *job)
 {
-	struct imap_server *p = SERVER_OF(job, job);
+	struct imap_server *p = KEEL_CONTAINER_OF(job, struct imap_server, job);
 
 	imap_session_work(p->session, &p->out);
 	if (p->compress)
@@ -186,7 +185,7 @@ static void run_work(struct keel_worker_job *job)
 
 static void work_done(struct keel_worker_job *job)
 {
-	struct imap_server *p = SERVER_OF(job, job);
+	struct imap_server *p = KEEL_CONTAINER_OF(job, struct imap_server, job);
 	struct keel_buffer *out = connection_answer(&p->c);
 
 	if (p->out.failed)

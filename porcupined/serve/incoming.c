@@ -15,16 +15,10 @@
 #include "porcupined/serve/signer.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 
 #define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
-
-static uint64_t monotonic_ns(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
 
 static enum smtp_reason reason_of(int error)
 {
@@ -245,7 +239,7 @@ static bool stage_seal(struct incoming *in)
 /* An unknown outcome is a temporary failure, like other errors. */
 static void submit_done(struct mail_call *call)
 {
-	struct incoming *in = (struct incoming *)(void *)call;
+	struct incoming *in = KEEL_CONTAINER_OF(call, struct incoming, submit.call);
 
 	stage_fail(in, call->error);
 	incoming_resume(in);
@@ -288,7 +282,7 @@ static bool stages_run(struct incoming *in)
 
 bool incoming_commit(struct incoming *in, void (*done)(struct incoming *in))
 {
-	in->began = monotonic_ns();
+	in->began = keel_clock_ns(CLOCK_MONOTONIC);
 	in->done = done;
 	return stages_run(in);
 }
@@ -330,7 +324,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		keel_count(&node_metric.received);
 		keel_count_by(&node_metric.received_octets, in->size);
 		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
-		keel_histogram_observe(&node_metric.accept, monotonic_ns() - in->began);
+		keel_histogram_observe(&node_metric.accept, keel_clock_ns(CLOCK_MONOTONIC) - in->began);
 	}
 	smtp_trace_message(in, result);
 	/* That has traced the rejections. */

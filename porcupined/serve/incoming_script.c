@@ -7,6 +7,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/incoming.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 static int body_read(const void *body, uint64_t offset, void *out, size_t n)
@@ -27,7 +28,7 @@ static void scripts_end(struct incoming_scripts *scripts)
 
 static void scripts_done(struct keel_worker_job *job)
 {
-	struct incoming_scripts *scripts = (struct incoming_scripts *)(void *)job;
+	struct incoming_scripts *scripts = KEEL_CONTAINER_OF(job, struct incoming_scripts, job);
 
 	scripts_end(scripts);
 	incoming_resume(scripts->in);
@@ -47,7 +48,7 @@ static bool scripts_submit(struct incoming_scripts *scripts, void (*run)(struct 
 
 static void scripts_work(struct keel_worker_job *job)
 {
-	struct incoming_scripts *scripts = (struct incoming_scripts *)(void *)job;
+	struct incoming_scripts *scripts = KEEL_CONTAINER_OF(job, struct incoming_scripts, job);
 
 	scripts->error = filter_run(&scripts->filter, false);
 }
@@ -79,7 +80,7 @@ bool incoming_scripts_run(struct incoming *in)
 
 static void keys_work(struct keel_worker_job *job)
 {
-	filter_remember(&((struct incoming_scripts *)(void *)job)->filter);
+	filter_remember(&KEEL_CONTAINER_OF(job, struct incoming_scripts, job)->filter);
 }
 
 bool incoming_scripts_remember(struct incoming *in)

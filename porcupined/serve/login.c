@@ -8,17 +8,11 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/user.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define LOGINS_WAITING 1000 /* logins that may wait for hashing; a worker does some 30 a second */
-
-static uint64_t monotonic_ns(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
 
 static void charge_failure(const struct connection *c)
 {
@@ -67,12 +61,10 @@ static int not_now(const struct login *l)
 	return -EAGAIN;
 }
 
-#define LOGIN_OF(at, member) ((struct login *)(void *)((char *)(at)-offsetof(struct login, member)))
-
 /* On a worker. */
 static void login_verify(struct keel_worker_job *job)
 {
-	struct login *l = LOGIN_OF(job, job);
+	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
 	int ret = 0;
 
 	if (!l->cached) {
@@ -89,7 +81,7 @@ static void login_verify(struct keel_worker_job *job)
 
 static void login_verified(struct keel_worker_job *job)
 {
-	struct login *l = LOGIN_OF(job, job);
+	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
 
 	l->checked = true;
 	/* Parallel guesses all passed not_now(). Those beyond the user's limit get one answer, right or wrong. */
@@ -127,7 +119,7 @@ static int login_check(struct login *l, int error)
 
 static void login_looked_up(struct mail_call *call)
 {
-	struct login *l = LOGIN_OF(call, find);
+	struct login *l = KEEL_CONTAINER_OF(call, struct login, find.call);
 	const int ret = login_check(l, call->error);
 
 	if (ret)
@@ -141,7 +133,7 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 	int ret = strchr(user, '@') ? address_parse(user, false, l->user)
 				    : address_canonical(user, c->rules->login_domain, false, l->user);
 
-	l->began = monotonic_ns();
+	l->began = keel_clock_ns(CLOCK_MONOTONIC);
 	l->found = l->cached = l->checked = false;
 	l->password[0] = '\0';
 	l->connection = c;
@@ -171,7 +163,7 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 		return;
 	if (result == -EACCES && !c->dead)
 		charge_failure(c);
-	keel_histogram_observe(&node_metric.login, monotonic_ns() - l->began);
+	keel_histogram_observe(&node_metric.login, keel_clock_ns(CLOCK_MONOTONIC) - l->began);
 	if (!result)
 		keel_count(&node_metric.logins);
 	if (!result && l->cached)

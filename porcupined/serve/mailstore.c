@@ -9,6 +9,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
 
@@ -190,7 +191,7 @@ static void tell(struct mail_watch *watch, enum store_event event, const struct 
 						       [STORE_FLAGS] = IMAP_FLAGS,
 						       [STORE_EXPUNGED] = IMAP_EXPUNGED,
 						       [STORE_MAILBOX_GONE] = IMAP_REMOVED };
-	struct mailstore *m = (struct mailstore *)(void *)((char *)watch - offsetof(struct mailstore, watch));
+	struct mailstore *m = KEEL_CONTAINER_OF(watch, struct mailstore, watch);
 	struct imap_change change = { .kind = kinds[event] };
 
 	if (message)

@@ -11,6 +11,7 @@
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/plaintext.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 _Static_assert(SCRIPT_NAME_MAX == 434 && SCRIPT_COUNT_MAX == 32 && SIEVE_SCRIPT_MAX == 256 << 10,
 	       "protocol/managesieve/reason.h states these limits");
@@ -30,12 +31,12 @@ struct managesieve_server {
 
 static struct managesieve_server *server_of(struct connection *c)
 {
-	return (struct managesieve_server *)(void *)c;
+	return KEEL_CONTAINER_OF(c, struct managesieve_server, c);
 }
 
 static struct managesieve_server *server_of_job(struct keel_worker_job *job)
 {
-	return (struct managesieve_server *)(void *)((char *)job - offsetof(struct managesieve_server, job));
+	return KEEL_CONTAINER_OF(job, struct managesieve_server, job);
 }
 
 static void refusals_count(struct managesieve_server *m)

@@ -14,6 +14,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/protocol/pop3/pop3.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define SLICE (64u << 10) /* octets of a message that become output at a time */
@@ -44,8 +45,6 @@ struct pop3_server {
 	size_t deletes; /* QUIT has moved so many to the front of messages */
 	size_t updated; /* of these, submitted */
 };
-
-#define SERVER_OF(at, member) ((struct pop3_server *)(void *)((char *)(at)-offsetof(struct pop3_server, member)))
 
 static struct pop3_server *server_of(struct connection *c)
 {
@@ -136,14 +135,14 @@ static void login_done(struct pop3_server *p, int result)
 
 static void maildrop_listed(struct mail_call *call)
 {
-	struct pop3_server *p = SERVER_OF(call, list);
+	struct pop3_server *p = KEEL_CONTAINER_OF(call, struct pop3_server, list.call);
 
 	login_done(p, call->error ? call->error : maildrop_show(p));
 }
 
 static void maildrop_locked(struct mail_call *call)
 {
-	struct pop3_server *p = SERVER_OF(call, lock);
+	struct pop3_server *p = KEEL_CONTAINER_OF(call, struct pop3_server, lock.call);
 
 	if (call->error) {
 		login_done(p, call->error);
@@ -236,7 +235,7 @@ static bool take_chunk(struct pop3_server *p, struct keel_buffer *out)
 
 static void read_done(struct mail_call *call)
 {
-	struct pop3_server *p = SERVER_OF(call, read);
+	struct pop3_server *p = KEEL_CONTAINER_OF(call, struct pop3_server, read.call);
 	struct keel_buffer *out = connection_answer(&p->c);
 
 	if (call->op == MAIL_OP_READ_NEXT)
@@ -326,7 +325,7 @@ static bool delete_some(struct pop3_server *p)
 
 static void delete_done(struct mail_call *call)
 {
-	struct pop3_server *p = SERVER_OF(call, expunge);
+	struct pop3_server *p = KEEL_CONTAINER_OF(call, struct pop3_server, expunge.call);
 
 	if (delete_some(p))
 		return;

@@ -10,6 +10,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/incoming.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define PART_SIZE 32768
@@ -139,7 +140,7 @@ static int signer_choose(struct signer *signer)
 
 static void signer_run(struct keel_worker_job *job)
 {
-	struct signer *signer = (struct signer *)(void *)job;
+	struct signer *signer = KEEL_CONTAINER_OF(job, struct signer, job);
 	const int ret = signer_choose(signer);
 
 	if (ret)
@@ -150,7 +151,7 @@ static void signer_run(struct keel_worker_job *job)
 
 static void signer_done(struct keel_worker_job *job)
 {
-	struct incoming *in = ((struct signer *)(void *)job)->in;
+	struct incoming *in = KEEL_CONTAINER_OF(job, struct signer, job)->in;
 
 	free(job);
 	incoming_resume(in);

@@ -17,6 +17,7 @@
 #include "porcupined/serve/submission.h"
 #include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define SCRIPTED_MAX 256 /* accounts with a script, after which a message takes no further one */
@@ -38,8 +39,6 @@ struct lookup {
 	struct smtp_path path;
 	char texts[];
 };
-
-#define SERVER_OF(at, member) ((struct smtp_server *)(void *)((char *)(at)-offsetof(struct smtp_server, member)))
 
 static const char *server_user(const struct smtp_server *s)
 {
@@ -87,7 +86,7 @@ static void message_answer(struct smtp_server *s, struct keel_buffer *out)
 
 static void message_stored(struct incoming *in)
 {
-	struct smtp_server *s = SERVER_OF(in->c, c);
+	struct smtp_server *s = KEEL_CONTAINER_OF(in->c, struct smtp_server, c);
 
 	message_answer(s, connection_answer(&s->c));
 	server_resume(s);
@@ -238,7 +237,7 @@ static enum smtp_reason login_reason(int result)
 
 static void login_done(struct connection *c, int result)
 {
-	struct smtp_server *s = SERVER_OF(c, c);
+	struct smtp_server *s = KEEL_CONTAINER_OF(c, struct smtp_server, c);
 	const enum smtp_reason reason = login_reason(result);
 
 	login_note(&s->submission->login, c, result, smtp_reason_name(reason));

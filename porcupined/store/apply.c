@@ -7,6 +7,7 @@
 #include "porcupined/store/apply.h"
 #include "porcupined/store/property.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64_t total, uint64_t dead)
 {
@@ -63,8 +64,8 @@ int index_rescue_account(struct index *ix, MDB_txn *txn, const struct record *r)
 	if (error ? error != -ENOENT : !memcmp(&row.id, &r->account, sizeof(row.id)))
 		return error;
 	n = strlen(address);
-	for (size_t i = 0; i < sizeof(r->account.octet); i++)
-		n += (size_t)snprintf(address + n, sizeof(address) - n, "%02x", r->account.octet[i]);
+	keel_hex_encode(r->account.octet, sizeof(r->account.octet), address + n);
+	n += 2 * sizeof(r->account.octet);
 	n += (size_t)snprintf(address + n, sizeof(address) - n, "@recovered.invalid");
 	/* LSN 0: any real record of the account supersedes this row. */
 	row = (struct index_account){ .id = r->account, .created = 1, .bucket = r->bucket };

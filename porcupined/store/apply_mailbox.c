@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/store/apply.h"
+#include "tools/lib/keel/number.h"
 
 int mailbox_get(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
 		struct index_mailbox *row)
@@ -56,7 +57,6 @@ int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *accoun
 	const struct index_mailbox_key key = { *account, *mailbox };
 	char name[64] = "Recovered ";
 	struct index_mailbox inbox;
-	size_t n = strlen(name);
 	int r = mailbox_get(ix, txn, account, mailbox, row);
 
 	if (r != -ENOENT || !memcmp(account, mailbox, sizeof(*mailbox)))
@@ -64,8 +64,7 @@ int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *accoun
 	r = mailbox_get(ix, txn, account, account, &inbox);
 	if (r)
 		return r;
-	for (size_t i = 0; i < sizeof(mailbox->octet); i++)
-		n += (size_t)snprintf(name + n, sizeof(name) - n, "%02x", mailbox->octet[i]);
+	keel_hex_encode(mailbox->octet, sizeof(mailbox->octet), name + strlen(name));
 	return make_up(ix, txn, &key, name, 1, row);
 }
 

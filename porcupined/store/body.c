@@ -10,6 +10,7 @@
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define BODY_FIRST 7936u         /* first allocation: most messages fit */
 #define BODY_PRESSED (64u << 10) /* memory a body may keep once all of them hold total_memory */
@@ -100,17 +101,10 @@ static int spill(struct store_body *b)
 	b->crc = crc32c(b->crc, at, n);
 	if (!EVP_DigestUpdate(b->digest, at, n))
 		return -EIO;
-	while (n) {
-		ssize_t put = pwrite(b->spill, at, n, (off_t)b->spilled);
-
-		if (put < 0 && errno == EINTR)
-			continue;
-		if (put <= 0)
-			return put ? -errno : -EIO;
-		at += put;
-		n -= (size_t)put;
-		b->spilled += (uint64_t)put;
-	}
+	r = keel_disk_pwrite(b->spill, at, n, (off_t)b->spilled);
+	if (r)
+		return r;
+	b->spilled += n;
 	b->memory.len = RECORD_HEADER;
 	return 0;
 }

@@ -11,6 +11,7 @@
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define BATCH_OCTETS (16u << 20)
@@ -396,7 +397,7 @@ static void note_removals(struct store *store, const struct store_txn *t)
 static void commit_batch(struct store *store, struct batch *batch)
 {
 	const bool first = store->active_at == SEGMENT_HEADER;
-	uint64_t began = store_monotonic(), now;
+	uint64_t began = keel_clock_ns(CLOCK_MONOTONIC), now;
 	int r = write_batch(store, batch);
 
 	if (r) {
@@ -412,7 +413,7 @@ static void commit_batch(struct store *store, struct batch *batch)
 			manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
 		atomic_store(&store->synced_lsn, store->next_lsn - 1);
 	}
-	now = store_monotonic();
+	now = keel_clock_ns(CLOCK_MONOTONIC);
 	keel_count(&store_metric.commits);
 	keel_count_by(&store_metric.transactions, batch->n);
 	keel_histogram_observe(&store_metric.sync, now - began);
@@ -541,7 +542,7 @@ int commit_start(struct store *store)
 
 	store->queue_end = &store->queue;
 	store->log_clock = atomic_load(&store->hlc);
-	return r ? r : store_thread_start(store, &store->committer, commit_main);
+	return r ? r : store_thread_start(store, &store->committer, "store-commit", commit_main);
 }
 
 void commit_stop(struct store *store)
@@ -570,7 +571,7 @@ void store_commit(struct store *store, struct store_txn **txn, void (*done)(void
 		t->origin = store->origin;
 		t->clock = store_hlc(store);
 	}
-	t->began = store_monotonic();
+	t->began = keel_clock_ns(CLOCK_MONOTONIC);
 	t->next = NULL;
 	pthread_mutex_lock(&store->lock_commit);
 	wake = !store->queue;

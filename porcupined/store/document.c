@@ -3,14 +3,10 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "porcupined/store/crc32c.h"
-#include "tools/lib/keel/cleanup.h"
 
 #define CRC_LINE "crc %08x\n"
 #define CRC_LINE_LENGTH 13
@@ -53,37 +49,4 @@ bool document_line_parse(const char **at, const char *key, uint64_t *numbers, si
 		return false;
 	*at = next + 1;
 	return true;
-}
-
-int document_read(int dir, const char *name, struct keel_buffer *text)
-{
-	KEEL_AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
-	char chunk[16384];
-	ssize_t n;
-
-	if (fd < 0)
-		return -errno;
-	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		if (keel_buffer_append(text, chunk, (size_t)n))
-			return text->failed;
-	return n < 0 ? -errno : 0;
-}
-
-int document_write(int dir, const char *name, const struct keel_buffer *text)
-{
-	KEEL_AUTO_CLOSE int fd = -1;
-	char temporary[NAME_MAX + 1];
-
-	snprintf(temporary, sizeof(temporary), "%s.tmp", name);
-	fd = openat(dir, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -errno;
-	for (size_t at = 0; at < text->len;) {
-		const ssize_t n = write(fd, text->data + at, text->len - at);
-
-		if (n <= 0)
-			return n ? -errno : -EIO;
-		at += (size_t)n;
-	}
-	return fsync(fd) || renameat(dir, temporary, dir, name) || fsync(dir) ? -errno : 0;
 }

@@ -13,9 +13,5 @@ int document_seal(struct keel_buffer *text);
 int document_verify(struct keel_buffer *text);
 /* If the line at *at is key followed by exactly n hexadecimal numbers, stores them, advances *at and returns true. */
 bool document_line_parse(const char **at, const char *key, uint64_t *numbers, size_t n);
-/* Reads a whole file into text. Returns 0 or -errno. */
-int document_read(int dir, const char *name, struct keel_buffer *text);
-/* Replaces a file atomically and durably. Returns 0 or -errno; after an error either version may be in place. */
-int document_write(int dir, const char *name, const struct keel_buffer *text);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 
 void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
 		      void *arg)
@@ -22,7 +23,7 @@ void store_commit_all(struct store *store, struct store_txn **txns, size_t n, vo
 		txn->arg = arg;
 		txn->origin = store->origin;
 		txn->clock = store_hlc(store);
-		txn->began = store_monotonic();
+		txn->began = keel_clock_ns(CLOCK_MONOTONIC);
 		*store->queue_end = txn;
 		store->queue_end = &txn->next;
 	}

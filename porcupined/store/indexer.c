@@ -9,6 +9,7 @@
 #include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define PATIENCE_MS 50      /* how long transactions may gather while nobody waits */
@@ -293,12 +294,7 @@ static void wait_for_work(struct store *store)
 
 	while (!store->pending && !store->index_ending)
 		pthread_cond_wait(&store->wake_index, &store->lock_index);
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += PATIENCE_MS * 1000000l;
-	if (until.tv_nsec >= 1000000000l) {
-		until.tv_nsec -= 1000000000l;
-		until.tv_sec++;
-	}
+	until = keel_clock_deadline(CLOCK_MONOTONIC, PATIENCE_MS);
 	while (!store->waiters && !store->pending_urgent && store->n_pending < ENOUGH && !store->index_ending)
 		if (pthread_cond_timedwait(&store->wake_index, &store->lock_index, &until) == ETIMEDOUT)
 			break;
@@ -378,7 +374,7 @@ int indexer_start(struct store *store)
 {
 	store->pending_end = &store->pending;
 	store->promised_lsn = store->queued_lsn = store->indexed_lsn = store->index.covered;
-	return store_thread_start(store, &store->indexer, index_main);
+	return store_thread_start(store, &store->indexer, "store-index", index_main);
 }
 
 void indexer_stop(struct store *store)

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -19,6 +18,7 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define STAGING "restore.tmp"
@@ -35,25 +35,13 @@ struct store_install {
 	bool committed;
 };
 
-static int staging_remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
-{
-	return remove(path) ? errno : 0;
-}
-
-int directory_remove(const char *path)
-{
-	const int r = nftw(path, staging_remove_entry, 4, FTW_DEPTH | FTW_PHYS);
-
-	return r >= 0 ? -r : errno == ENOENT ? 0 : -errno;
-}
-
 int subdirectory_remove(const char *store_path, const char *name)
 {
 	char path[PATH_MAX];
 
 	if (snprintf(path, sizeof(path), "%s/%s", store_path, name) >= (int)sizeof(path))
 		return -ENAMETOOLONG;
-	return directory_remove(path);
+	return keel_disk_remove(path);
 }
 
 int directory_make(int at, const char *name)

@@ -8,6 +8,7 @@
 
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define COMPACT_EVERY 60u     /* seconds between looks for something to compact */
@@ -200,11 +201,9 @@ static bool keeper_is_idle(struct store *store, uint64_t *seen)
 static unsigned keeper_wait(struct store *store, bool idle)
 {
 	const unsigned seconds = idle ? COMPACT_EVERY : 1;
-	struct timespec until;
+	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, seconds * 1000);
 	int r;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += seconds;
 	store->dozing = idle;
 	r = pthread_cond_timedwait(&store->wake_keeper, &store->lock_keeper, &until);
 	store->dozing = false;
@@ -251,7 +250,7 @@ static void *keeper_main(void *arg)
 int keeper_start(struct store *store)
 {
 	store->seals_end = &store->seals;
-	return store_thread_start(store, &store->keeper, keeper_main);
+	return store_thread_start(store, &store->keeper, "store-maintain", keeper_main);
 }
 
 void keeper_stop(struct store *store)

@@ -13,6 +13,7 @@
 
 #include "porcupined/store/crc32c.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 #define LIFE_VERSION 4u /* of the rows: others are made anew */
 #define LIFE_MAX 256
@@ -60,8 +61,8 @@ static int life_text(int dir, const struct store_id *uuid, bool clean, char out[
 {
 	int state, n = snprintf(out, LIFE_MAX, "osnc-index %u uuid ", LIFE_VERSION);
 
-	for (int i = 0; i < 16; i++)
-		n += snprintf(out + n, LIFE_MAX - (size_t)n, "%02x", uuid->octet[i]);
+	keel_hex_encode(uuid->octet, sizeof(uuid->octet), out + n);
+	n += 2 * sizeof(uuid->octet);
 	state = clean ? life_describe_rows(dir, out + n, LIFE_MAX - (size_t)n)
 		      : life_describe_boot(out + n, LIFE_MAX - (size_t)n);
 	if (state < 0)

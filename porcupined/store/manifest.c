@@ -12,6 +12,7 @@
 #include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define MANIFEST_VERSION 1
@@ -44,7 +45,7 @@ int manifest_write(int dir, const struct manifest_entry *entries, size_t n, cons
 		keel_buffer_printf(&text, "segment %016" PRIx64 " %" PRIx64 "\n", entries[i].id, entries[i].end);
 	for (size_t i = 0; i < n_lost; i++)
 		keel_buffer_printf(&text, "lost %016" PRIx64 "\n", lost_ids[i]);
-	return document_seal(&text) ? text.failed : document_write(dir, MANIFEST_FILE, &text);
+	return document_seal(&text) ? text.failed : keel_disk_replace_in(dir, MANIFEST_FILE, text.data, text.len);
 }
 
 static int manifest_parse(struct manifest *manifest, const char *at, struct segment_table *table)
@@ -145,7 +146,7 @@ int manifest_load(struct store *store, struct keel_buffer *error)
 	/* No reason to refuse the start: the operator may have created the directory as another user. */
 	if (r)
 		keel_log(KEEL_LOG_WARNING, "store: cannot check the names in quarantine/", "error", strerror(-r), NULL);
-	r = document_read(store->dir, MANIFEST_FILE, &text);
+	r = keel_disk_read(store->dir, MANIFEST_FILE, &text);
 	if (!r)
 		r = document_verify(&text);
 	if (!r)

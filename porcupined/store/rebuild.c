@@ -10,6 +10,7 @@
 #include "porcupined/store/apply.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define ROWS_PER_COMMIT 50000u
@@ -266,7 +267,7 @@ static int run_pass(struct rebuild *b, enum pass pass, const uint64_t *ids, size
 int recover_index(struct store *store)
 {
 	struct rebuild b = { .store = store, .range = RANGE_WHOLE };
-	uint64_t *ids, orphans = 0, began = store_monotonic();
+	uint64_t *ids, orphans = 0, began = keel_clock_ns(CLOCK_MONOTONIC);
 	size_t n;
 	int r = segment_ids(&store->segments, &ids, &n);
 
@@ -303,7 +304,7 @@ int recover_index(struct store *store)
 	free(ids);
 	if (!r && n)
 		keel_log(KEEL_LOG_NOTICE, "store: index rebuilt", "segments", KEEL_N(n), "rows", KEEL_N(b.rows),
-			 "unreferenced-bodies", KEEL_N(orphans), "ms", KEEL_N((store_monotonic() - began) / 1000000),
-			 NULL);
+			 "unreferenced-bodies", KEEL_N(orphans), "ms",
+			 KEEL_N((keel_clock_ns(CLOCK_MONOTONIC) - began) / 1000000), NULL);
 	return r;
 }

@@ -11,6 +11,7 @@
 #include "porcupined/store/scan.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define LITTLE_ROOM (1u << 20) /* LMDB calls a short write EIO */
@@ -119,6 +120,7 @@ static void quarantine(struct store *store, const struct unsealed *u, const stru
 	KEEL_AUTO_CLOSE int dir = -1;
 	KEEL_AUTO_CLOSE int fd = -1;
 	char name[64];
+	int r;
 
 	store->quarantined++;
 	keel_count(&store_metric.damaged);
@@ -130,16 +132,12 @@ static void quarantine(struct store *store, const struct unsealed *u, const stru
 		return;
 	dir = openat(store->dir, "quarantine", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	fd = dir < 0 ? -1 : openat(dir, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	for (uint64_t at = 0; fd >= 0 && at < g->length;) {
-		ssize_t put = write(fd, u->data + g->offset + at, g->length - at);
-
-		if (put <= 0) {
-			keel_log(KEEL_LOG_WARNING, "store: quarantine file not written", "file", name, "error",
-				 strerror(errno), NULL);
-			return;
-		}
-		at += (uint64_t)put;
-	}
+	if (fd < 0)
+		return;
+	r = keel_disk_write(fd, u->data + g->offset, g->length);
+	if (r)
+		keel_log(KEEL_LOG_WARNING, "store: quarantine file not written", "file", name, "error", strerror(-r),
+			 NULL);
 }
 
 /* What the rest of the log knows of the LSNs around an unsealed segment. */

@@ -2,13 +2,13 @@
 /* A store as a replica: its changes are proposed as commands, and its log is synced only on demand. */
 #include <errno.h>
 #include <fcntl.h>
-#include <semaphore.h>
 #include <unistd.h>
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
 
 #define WRITEBACK_STEP (4u << 20)
 #define REJOIN "run porcupinectl cluster remove on another node, empty this directory and join again"
@@ -121,34 +121,18 @@ void replica_propose(struct store_txn *txn)
 	proposer->propose(proposer, &command, flags, &call);
 }
 
-struct proposal_waiter {
-	sem_t ended;
-	int error;
-};
-
-static void proposal_ended(void *arg, int error)
-{
-	struct proposal_waiter *waiter = arg;
-
-	waiter->error = error;
-	sem_post(&waiter->ended);
-}
-
 static int proposal_wait(struct store *store, struct keel_buffer *command, const struct store_command_call *call,
-			 struct proposal_waiter *waiter)
+			 struct keel_completion *waiter)
 {
-	sem_init(&waiter->ended, 0, 0);
+	keel_completion_init(waiter);
 	store->proposer->propose(store->proposer, command, 0, call);
-	while (sem_wait(&waiter->ended) && errno == EINTR)
-		;
-	sem_destroy(&waiter->ended);
-	return waiter->error;
+	return keel_completion_wait(waiter);
 }
 
 int store_digest_propose(struct store *store, uint64_t token)
 {
-	struct proposal_waiter waiter;
-	const struct store_command_call call = { .done = proposal_ended, .arg = &waiter };
+	struct keel_completion waiter;
+	const struct store_command_call call = { .done = keel_completion_end, .arg = &waiter };
 	struct keel_buffer command = { 0 };
 	const int r = store_command_encode_digest(store, token, &command);
 
@@ -162,24 +146,26 @@ int replica_propose_change(struct store *store, const struct store_account *acco
 			   const struct store_message *messages, size_t n, const struct store_command_change *change,
 			   struct store_message *reports, uint8_t *outcomes)
 {
-	struct proposal_waiter waiter;
+	struct keel_completion waiter;
 	const struct store_command_call call = { .reports = reports,
 						 .n_reports = reports ? n : 0,
 						 .outcomes = outcomes,
-						 .done = proposal_ended,
+						 .done = keel_completion_end,
 						 .arg = &waiter };
 	struct keel_buffer command = { 0 };
-	const int r = store_writable(store) == -EROFS
-			      ? -EROFS
-			      : store_command_encode_change(store, account, messages, n, change, &command);
+	int r = store_writable(store) == -EROFS
+			? -EROFS
+			: store_command_encode_change(store, account, messages, n, change, &command);
 
 	if (r) {
 		keel_buffer_free(&command);
 		return r;
 	}
-	proposal_wait(store, &command, &call, &waiter);
+	r = proposal_wait(store, &command, &call, &waiter);
+	if (r)
+		return r;
 	/* A change that is applied but not visible is neither done nor refused. */
-	return waiter.error ? waiter.error : store_barrier(store) ? -ETIMEDOUT : 0;
+	return store_barrier(store) ? -ETIMEDOUT : 0;
 }
 
 /* ---- syncs ---- */

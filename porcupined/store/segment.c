@@ -15,6 +15,7 @@
 #include "porcupined/store/crc32c.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define OPEN_MAX_IDLE 512 /* fds kept of segments nobody reads */
@@ -483,18 +484,7 @@ int segment_read(struct segment_table *t, const struct segment *s, uint64_t offs
 
 int segment_write(const struct segment *s, const uint8_t *data, size_t n, uint64_t at)
 {
-	while (n) {
-		ssize_t put = pwrite(s->fd, data, n, (off_t)at);
-
-		if (put < 0 && errno == EINTR)
-			continue;
-		if (put <= 0)
-			return put ? -errno : -EIO;
-		data += put;
-		at += (uint64_t)put;
-		n -= (size_t)put;
-	}
-	return 0;
+	return keel_disk_pwrite(s->fd, data, n, (off_t)at);
 }
 
 int segment_seal(struct segment_table *t, struct segment *s, struct footer_draft *draft)

@@ -13,6 +13,7 @@
 #include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define SNAPSHOT_VERSION 1
 #define COPY_CHUNK (1u << 20)
@@ -83,21 +84,6 @@ void store_snapshot_free(struct store_snapshot *snapshot)
 	*snapshot = (struct store_snapshot){ 0 };
 }
 
-static int chunk_write(int fd, const uint8_t *data, size_t n)
-{
-	while (n) {
-		const ssize_t put = write(fd, data, n);
-
-		if (put < 0 && errno == EINTR)
-			continue;
-		if (put <= 0)
-			return put ? -errno : -EIO;
-		data += put;
-		n -= (size_t)put;
-	}
-	return 0;
-}
-
 int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chunk = { 0 };
@@ -117,7 +103,7 @@ int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct sto
 		at += (uint64_t)n;
 		progress->done += (uint64_t)n;
 		if (to >= 0)
-			r = chunk_write(to, chunk.data, (size_t)n);
+			r = keel_disk_write(to, chunk.data, (size_t)n);
 		if (!r && progress->report && progress->report(progress->done, progress->total, progress->arg))
 			r = -ECANCELED;
 	}

@@ -17,6 +17,7 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define SPLIT_RECORDS 2 /* the command's index and the range */
 
@@ -148,7 +149,7 @@ static int child_fill(const struct split *split, int parent, const char *name)
 	if (!r)
 		r = keel_buffer_append(&note, split->txn->split->note, split->txn->split->note_len);
 	if (!r)
-		r = document_write(dir, STORE_SPLIT_FILE, &note);
+		r = keel_disk_replace_in(dir, STORE_SPLIT_FILE, note.data, note.len);
 	return r ? r : staging_finish(dir, &identity, &listed, store->incompat | FEATURE_RANGE, false);
 }
 

@@ -14,6 +14,7 @@
 #include "porcupined/store/manifest.h"
 #include "porcupined/store/segment.h"
 #include "porcupined/store/split.h"
+#include "tools/lib/keel/disk.h"
 
 /* ---- a body under construction ------------------------------------------------------------------ */
 
@@ -286,8 +287,6 @@ int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsi
 int store_lock_take(int dir, const char *path, int *lock, struct keel_buffer *error);
 /* install.c: switches to a committed snapshot, if there is one. The caller holds the lock. 0, or -errno with error. */
 int install_complete(int dir, const char *path, struct keel_buffer *error);
-/* install.c: removes a directory with its content, if it exists. */
-int directory_remove(const char *path);
 /* install.c: opens the directory name, which is created if necessary. Returns a descriptor or -errno. */
 int directory_make(int at, const char *name);
 /* install.c: completes a staging directory whose log/ has the snapshot's segments in listed. */
@@ -297,7 +296,6 @@ int staging_finish(int staging, const struct store_snapshot *snapshot, const str
 /* snapshot.c: reads size bytes and computes their CRC32C; unless to is -1, writes them there, durably. -EBADMSG: short file. */
 struct store_snapshot_progress;
 int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress);
-uint64_t store_monotonic(void);
 /* Makes durable that the store has these features, before the first record that needs them. 0 or -errno. Commit thread only. */
 int store_need(struct store *store, unsigned incompat);
 /* A clock reading greater than every one before: Unix ms << 16 | counter. */
@@ -409,8 +407,8 @@ void digest_capture(struct store *store, uint64_t token);
 /* On the keeper, with its lock held. Returns false if no digest is waiting. */
 bool digest_compute_next(struct store *store);
 /* store.c */
-int store_thread_start(struct store *store, pthread_t *thread, void *(*run)(void *store));
-/* install.c: directory_remove() for an entry of the directory path. */
+int store_thread_start(struct store *store, pthread_t *thread, const char *name, void *(*run)(void *store));
+/* install.c: keel_disk_remove() for an entry of the directory path. */
 int subdirectory_remove(const char *path, const char *name);
 /* install.c: makes the name of the directory dir durable. */
 int parent_sync(int dir);

@@ -19,7 +19,10 @@
 #include "porcupined/store/document.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
 
 #define STORE_VERSION 1
 #define THREAD_STACK (1u << 20)
@@ -27,21 +30,11 @@
 #define KNOWN_RO_COMPAT 0u
 #define KNOWN_INCOMPAT FEATURES_KNOWN
 
-uint64_t store_monotonic(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
 uint64_t store_hlc(struct store *store)
 {
-	struct timespec t;
 	uint64_t now, last = atomic_load_explicit(&store->hlc, memory_order_relaxed), next;
 
-	clock_gettime(CLOCK_REALTIME, &t);
-	now = ((uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000) << 16;
+	now = keel_clock_ms(CLOCK_REALTIME) << 16;
 	do
 		next = last + 1 > now ? last + 1 : now;
 	while (!atomic_compare_exchange_weak(&store->hlc, &last, next));
@@ -118,7 +111,7 @@ int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsi
 	uuid_text(id, uuid);
 	keel_buffer_printf(&text, "osnc-store %d\nuuid %s\nnode %016" PRIx64 "\ncompat %x\nro-compat 0\nincompat %x\n",
 			   STORE_VERSION, uuid, node, compat, incompat);
-	return document_seal(&text) ? text.failed : document_write(dir, "STORE", &text);
+	return document_seal(&text) ? text.failed : keel_disk_replace_in(dir, "STORE", text.data, text.len);
 }
 
 static int identity_write(const struct store *store, unsigned incompat)
@@ -286,17 +279,9 @@ static int join(const char *path, const char *name, char **out)
 	return asprintf(out, "%s/%s", path, name) < 0 ? -ENOMEM : 0;
 }
 
-int store_thread_start(struct store *store, pthread_t *thread, void *(*run)(void *store))
+int store_thread_start(struct store *store, pthread_t *thread, const char *name, void *(*run)(void *store))
 {
-	pthread_attr_t attributes;
-	int r;
-
-	pthread_attr_init(&attributes);
-	if (store->incompat & FEATURE_RANGE)
-		pthread_attr_setstacksize(&attributes, THREAD_STACK);
-	r = -pthread_create(thread, &attributes, run, store);
-	pthread_attr_destroy(&attributes);
-	return r;
+	return keel_thread_start_sized(thread, name, store->incompat & FEATURE_RANGE ? THREAD_STACK : 0, run, store);
 }
 
 static int start(struct store *store)

@@ -16,6 +16,7 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define CHUNK_MAX (1u << 20)
 
@@ -121,7 +122,7 @@ static int segment_receive(struct stream *stream, int staging, const struct stor
 		if (r)
 			break;
 		crc = crc32c(crc, stream->chunk.data, n);
-		r = segment_write(&(struct segment){ .fd = fd }, stream->chunk.data, n, at);
+		r = keel_disk_pwrite(fd, stream->chunk.data, n, (off_t)at);
 	}
 	if (!r)
 		r = number_receive(stream, &stated);
@@ -134,7 +135,7 @@ static int segments_receive(struct stream *stream, const char *directory, const 
 			    struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 };
-	KEEL_AUTO_CLOSE int staging = directory_make(AT_FDCWD, directory), parent = -1;
+	KEEL_AUTO_CLOSE int staging = directory_make(AT_FDCWD, directory);
 	struct statvfs fs;
 	int r = staging < 0 ? staging : mkdirat(staging, "log", 0700) ? -errno : 0;
 
@@ -156,8 +157,7 @@ static int segments_receive(struct stream *stream, const char *directory, const 
 		r = staging_finish(staging, snapshot, &listed, snapshot->incompat, false);
 	if (r)
 		return r;
-	parent = openat(staging, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return parent < 0 || fsync(parent) ? -errno : 0;
+	return keel_disk_sync_directory(staging, "..");
 }
 
 int store_snapshot_receive(const char *directory, store_stream_fn read, void *arg, struct keel_buffer *error)
@@ -191,5 +191,5 @@ int store_snapshot_discard(const char *directory)
 	/* STORE goes first, so that store_snapshot_adopt() refuses what an interruption leaves. */
 	if (dir >= 0 && !unlinkat(dir, "STORE", 0) && fsync(dir))
 		return -errno;
-	return directory_remove(directory);
+	return keel_disk_remove(directory);
 }

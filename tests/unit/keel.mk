@@ -26,12 +26,12 @@ $(eval $(call unit,keel_netlink,$(T)/netlink.c $(K)/netlink.c $(K)/extack.c $(K)
 $(eval $(call unit,keel_rtnetlink,$(T)/rtnetlink.c $(K)/rtnetlink.c $(K)/extack.c $(K)/buffer.c $(K)/cleanup.c,libnl-genl-3.0,))
 $(eval $(call unit,keel_option,$(T)/option.c $(K)/option.c $(K)/buffer.c,,))
 $(eval $(call unit,keel_subcommand,$(T)/subcommand.c $(wildcard $(K)/subcommand*.c) $(K)/option.c $(K)/buffer.c,,))
-KEEL_SETTING := $(K)/setting.c $(K)/setting_file.c $(K)/buffer.c $(K)/cleanup.c
+KEEL_SETTING := $(K)/setting.c $(K)/setting_file.c $(K)/buffer.c $(K)/cleanup.c $(K)/disk.c
 WRAP_ALLOCATION := -Wl,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=strndup
 $(eval $(call unit,keel_setting,$(T)/setting.c $(KEEL_SETTING),libconfig,$(WRAP_ALLOCATION)))
-$(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup descriptor files files_request),,))
+$(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup descriptor disk files files_request),,))
 KEEL_CONTROL := $(K)/control.c $(K)/control_client.c $(K)/descriptor.c $(K)/buffer.c $(K)/cleanup.c
 $(eval $(call unit,keel_control_client,$(T)/control_client.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
 $(eval $(call unit,keel_control,$(T)/control.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
-KEEL_SERVICE := $(K)/service.c $(patsubst %,$(K)/%.c,service_check service_timeout service_user preflight secret endpoint cleanup) $(K)/log.c $(K)/option.c $(KEEL_SETTING)
+KEEL_SERVICE := $(K)/service.c $(patsubst %,$(K)/%.c,service_check service_timeout service_user preflight secret endpoint cleanup assert thread) $(K)/log.c $(K)/option.c $(KEEL_SETTING)
 $(eval $(call unit,keel_service,$(T)/service.c $(T)/tinyd.c $(KEEL_SERVICE),libevent libevent_pthreads libconfig libsystemd,))

@@ -37,7 +37,9 @@ static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...
 			   "  --socket=PATH    Socket of the node (default: " DEFAULT_SOCKET ").\n"
 			   "  --wait=SECONDS   Time to wait for a node that is down (default: 30).\n"
 			   "  --help           Print this help.\n"
-			   "  --version        Print the version.\n";
+			   "  --version        Print the version.\n"
+			   "\n"
+			   "See porcupine-sendmail(8) for the full manual.\n";
 
 struct invocation {
 	struct job job;

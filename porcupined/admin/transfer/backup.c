@@ -9,6 +9,8 @@
 
 #include "porcupined/admin/transfer/backup_directory.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/disk.h"
 
 static int partial_create(const struct backup_job *job)
 {
@@ -22,13 +24,8 @@ static int description_write(const struct backup_job *job, const struct store_sn
 	KEEL_AUTO_CLOSE int fd = partial_create(job);
 	int r = fd < 0 ? fd : store_snapshot_set_encode(set, &text);
 
-	for (size_t at = 0; !r && at < text.len;) {
-		const ssize_t n = write(fd, text.data + at, text.len - at);
-
-		if (n <= 0)
-			return n ? -errno : -EIO;
-		at += (size_t)n;
-	}
+	if (!r)
+		r = keel_disk_write(fd, text.data, text.len);
 	/* The segments' names must be durable before the description that lists them. */
 	if (!r)
 		r = fsync(fd) ? -errno : keel_files_sync(job->files);
@@ -236,7 +233,7 @@ struct lone_source {
 
 static int lone_get(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error)
 {
-	*store = ((struct lone_source *)(void *)source)->store;
+	*store = KEEL_CONTAINER_OF(source, struct lone_source, source)->store;
 	if (store_range_is_whole(store_range(*store)))
 		return 0;
 	keel_buffer_puts(error, "the store holds only one shard of a cluster's mail");

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 const char *const backup_names[] = { DESCRIPTION, LOCK, PARTIAL, SEGMENTS, (SEGMENTS "/*"), NULL };
 
@@ -71,15 +72,14 @@ int backup_description_read(const struct backup_job *job, struct store_snapshot_
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = DESCRIPTION_SIZE_MAX };
 	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, DESCRIPTION);
-	char chunk[16384];
-	ssize_t n;
+	int r;
 
 	if (fd < 0)
 		return fd;
-	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		if (keel_buffer_append(&text, chunk, (size_t)n))
-			return text.failed;
-	return n < 0 ? -errno : store_snapshot_set_decode(&text, set);
+	r = keel_disk_read_fd(fd, &text);
+	if (r)
+		return r;
+	return store_snapshot_set_decode(&text, set);
 }
 
 void backup_describe(struct backup_job *job, const struct store_snapshot_set *set)

@@ -12,22 +12,16 @@
 #include "porcupined/admin/transfer/folder.h"
 #include "porcupined/admin/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/number.h"
 
 static int put_file(const struct transfer *t, const char *dir, const char *name, const struct keel_buffer *text)
 {
 	KEEL_AUTO_CLOSE int fd = text->failed ? text->failed : keel_files_create(t->files, TRANSFER_JOIN(dir, name));
-	size_t at = 0;
 
 	if (fd < 0)
 		return fd;
-	while (at < text->len) {
-		const ssize_t n = write(fd, text->data + at, text->len - at);
-
-		if (n < 0)
-			return -errno;
-		at += (size_t)n;
-	}
-	return 0;
+	return keel_disk_write(fd, text->data, text->len);
 }
 
 /* The file's time is the message's. */
@@ -105,8 +99,8 @@ static int export_file(const struct transfer *t, const struct store_message *m, 
 	char tmp[160], cur[192], path[PATH_MAX + 1];
 	int r, n = snprintf(tmp, sizeof(tmp), "tmp/%" PRIu64 ".M%08zuQ", now, number);
 
-	for (size_t i = 0; i < sizeof(m->id.octet); i++)
-		n += snprintf(tmp + n, sizeof(tmp) - (size_t)n, "%02x", m->id.octet[i]);
+	keel_hex_encode(m->id.octet, sizeof(m->id.octet), tmp + n);
+	n += 2 * sizeof(m->id.octet);
 	snprintf(tmp + n, sizeof(tmp) - (size_t)n, ".osnc");
 	n = snprintf(cur, sizeof(cur), "cur/%s" TRANSFER_INFO, tmp + strlen("tmp/"));
 	for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)

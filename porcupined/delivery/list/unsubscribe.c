@@ -14,6 +14,7 @@
 #include "porcupined/node/node.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/html.h"
 #include "tools/lib/keel/http.h"
@@ -92,7 +93,7 @@ static int click_apply(const struct click *click)
 
 static void click_run(struct keel_worker_job *job)
 {
-	struct click *click = (struct click *)job;
+	struct click *click = KEEL_CONTAINER_OF(job, struct click, job);
 	unsigned tries = 0;
 
 	do
@@ -102,7 +103,7 @@ static void click_run(struct keel_worker_job *job)
 
 static void click_answer(struct keel_worker_job *job)
 {
-	struct click *click = (struct click *)job;
+	struct click *click = KEEL_CONTAINER_OF(job, struct click, job);
 
 	if (click->ret)
 		failure_reply(click->request, click->ret);

@@ -7,6 +7,7 @@
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/number.h"
 
 #define MAILBOX_MAX 1023 /* bytes, as in the store */
 #define LOCAL_MAX 64
@@ -149,9 +150,10 @@ static struct message_text percent_decode(struct sieve_task *task, struct messag
 		if (c == ' ' || sieve_is_control(c))
 			return (struct message_text){ 0 };
 		if (c == '%') {
-			if (text.len - i < 3 || sieve_hex(text.at[i + 1]) < 0 || sieve_hex(text.at[i + 2]) < 0)
+			if (text.len - i < 3 || keel_hex_digit(text.at[i + 1]) < 0 ||
+			    keel_hex_digit(text.at[i + 2]) < 0)
 				return (struct message_text){ 0 };
-			c = (uint8_t)(sieve_hex(text.at[i + 1]) * 16 + sieve_hex(text.at[i + 2]));
+			c = (uint8_t)(keel_hex_digit(text.at[i + 1]) * 16 + keel_hex_digit(text.at[i + 2]));
 			i += 2;
 		}
 		out[len++] = c;

@@ -2,6 +2,7 @@
 /* The "${...}" sequences of strings: encoded characters (RFC 5228 2.4.2.4) and variable references (RFC 5229 3). */
 #include "porcupined/message/utf8.h"
 #include "porcupined/filter/sieve/script.h"
+#include "tools/lib/keel/number.h"
 
 #define CODE_MAX 0x10ffff
 
@@ -18,8 +19,8 @@ static const uint8_t *encoding_read(struct sieve_compiler *c, const uint8_t *at,
 		at += strspn((const char *)at, " \t\r\n");
 		if (*at == '}' && any)
 			break;
-		for (; sieve_hex(*at) >= 0; at++, digits++)
-			code = code > CODE_MAX ? code : code * 16 + (uint32_t)sieve_hex(*at);
+		for (; keel_hex_digit(*at) >= 0; at++, digits++)
+			code = code > CODE_MAX ? code : code * 16 + (uint32_t)keel_hex_digit(*at);
 		if (!digits || (!unicode && digits > 2))
 			return NULL;
 		if (!unicode)

@@ -99,13 +99,6 @@ static inline bool sieve_is_among(uint8_t c, const char *set)
 	return c && strchr(set, c);
 }
 
-/* Returns the value of a hexadecimal digit, or -1. */
-static inline int sieve_hex(uint8_t c)
-{
-	c = sieve_lower(c);
-	return sieve_is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Returns a copy with a NUL after it. */
 struct message_text sieve_text_copy(struct sieve_task *task, struct message_text text);
 /* Returns a copy of the buffer's content and clears the buffer; records the buffer's failure. */

@@ -6,6 +6,7 @@
 
 #include "porcupined/node/trace/record.h"
 #include "porcupined/node/trace/trace.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define REFUSALS_LOGGED_PER_MINUTE 1000
@@ -32,13 +33,10 @@ void trace_event(struct trace *trace, const struct trace_event *event)
 {
 	const enum trace_stream stream = strcmp(event->kind, "refused") ? TRACE_MESSAGES : TRACE_REFUSALS;
 	char record[TRACE_RECORD_MAX];
-	struct timespec now;
 
 	if (keel_log_on(KEEL_LOG_INFO))
 		event_log(event, stream);
 	if (!trace)
 		return;
-	clock_gettime(CLOCK_REALTIME, &now);
-	trace_append(trace, stream, record,
-		     trace_record_format(record, (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, event));
+	trace_append(trace, stream, record, trace_record_format(record, keel_clock_us(CLOCK_REALTIME), event));
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define FLUSH_DELAY_US 100000
@@ -43,19 +44,16 @@ static int file_append(struct trace *trace, enum trace_stream stream, const uint
 	int fd = openat(trace->directory, names[1], O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	struct stat st;
 	char last;
+	int ret;
 
 	if (fd < 0 || fstat(fd, &st))
 		return -errno;
 	/* After a crash or a full disk the last record may be incomplete. */
 	if (st.st_size && pread(fd, &last, 1, st.st_size - 1) == 1 && last != '\n' && write(fd, "\n", 1) < 0)
 		return -errno;
-	for (size_t done = 0; done < len;) {
-		const ssize_t n = write(fd, data + done, len - done);
-
-		if (n < 0)
-			return -errno;
-		done += (size_t)n;
-	}
+	ret = keel_disk_write(fd, data, len);
+	if (ret)
+		return ret;
 	if ((uint64_t)st.st_size + len >= trace->file_size &&
 	    renameat(trace->directory, names[1], trace->directory, names[0]))
 		return -errno;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/protocol/pop3/session.h"
 
+#include "tools/lib/keel/number.h"
+
 /* A decimal number and the spaces behind it; what does not fit is UINT64_MAX. False if there is none, or something else behind it. */
 static bool number(const uint8_t **at, const uint8_t *end, uint64_t *value)
 {
@@ -57,20 +59,16 @@ POP3_HANDLER(pop3_stat)
 
 static void list_one(const struct pop3_session *s, bool uidl, size_t index, struct keel_buffer *out)
 {
-	static const char digits[] = "0123456789abcdef";
 	const struct pop3_message *m = &s->messages[index];
-	char id[2 * sizeof(m->id)];
+	char id[2 * sizeof(m->id) + 1];
 
 	keel_buffer_decimal(out, index + 1);
 	keel_buffer_putc(out, ' ');
 	if (uidl && m->uidl) {
 		keel_buffer_puts(out, m->uidl);
 	} else if (uidl) {
-		for (unsigned i = 0; i < sizeof(m->id); i++) {
-			id[2 * i] = digits[m->id[i] >> 4];
-			id[2 * i + 1] = digits[m->id[i] & 15];
-		}
-		keel_buffer_append(out, id, sizeof(id));
+		keel_hex_encode(m->id, sizeof(m->id), id);
+		keel_buffer_append(out, id, sizeof(id) - 1);
 	} else {
 		keel_buffer_decimal(out, m->size);
 	}

@@ -3,6 +3,8 @@
 
 #include <strings.h>
 
+#include "tools/lib/keel/number.h"
+
 /* In the order of the bits of enum smtp_notify. */
 static const char *const notify_names[] = { "NEVER", "SUCCESS", "FAILURE", "DELAY" };
 
@@ -47,20 +49,13 @@ void smtp_notify_append(struct keel_buffer *out, uint8_t notify)
 	}
 }
 
-static int hex_value(char digit)
-{
-	if (digit >= '0' && digit <= '9')
-		return digit - '0';
-	return (digit | 0x20) >= 'a' && (digit | 0x20) <= 'f' ? (digit | 0x20) - 'a' + 10 : -1;
-}
-
 int smtp_xtext_octet(const char *text, size_t len)
 {
 	int octet;
 
-	if (len < 3 || *text != '+' || hex_value(text[1]) < 0 || hex_value(text[2]) < 0)
+	if (len < 3 || *text != '+' || keel_hex_digit(text[1]) < 0 || keel_hex_digit(text[2]) < 0)
 		return -1;
-	octet = hex_value(text[1]) * 16 + hex_value(text[2]);
+	octet = keel_hex_digit(text[1]) * 16 + keel_hex_digit(text[2]);
 	return octet < ' ' || octet == 0x7f ? -1 : octet;
 }
 

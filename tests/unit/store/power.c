@@ -13,6 +13,7 @@
 #include "porcupined/store/document.h"
 #include "tests/unit/store/disk.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define SECTOR 512u
 #define SUFFIX 4 /* .seg or .tmp */
@@ -37,7 +38,7 @@ static void segment_keep(const char *path)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer content = { 0 };
 	char partial[PATH_MAX], copy[PATH_MAX];
 
-	if (document_read(AT_FDCWD, path, &content))
+	if (keel_disk_read(AT_FDCWD, path, &content))
 		return;
 	copy_name(path, ".partial", partial);
 	copy_name(path, ".synced", copy);
@@ -89,11 +90,11 @@ static unsigned segment_cut(const char *path, unsigned percent, unsigned *seed)
 	size_t size;
 
 	copy_name(path, ".synced", copy);
-	if (document_read(AT_FDCWD, copy, &synced)) {
+	if (keel_disk_read(AT_FDCWD, copy, &synced)) {
 		ck_assert_int_eq(unlink(path), 0); /* its creation had not ended */
 		return 0;
 	}
-	ck_assert_int_eq(document_read(AT_FDCWD, path, &now), 0);
+	ck_assert_int_eq(keel_disk_read(AT_FDCWD, path, &now), 0);
 	size = rand_r(seed) % 2 ? now.len : synced.len;
 	keel_buffer_append(&now, synced.data + (now.len < size ? now.len : 0), now.len < size ? size - now.len : 0);
 	content_extend(&synced, size);

@@ -7,6 +7,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/descriptor.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/files_request.h"
 
 void keel_files_init(struct keel_files *files, const char *path, enum keel_files_mode mode, int channel)
@@ -133,15 +134,12 @@ int keel_files_stat(struct keel_files *files, const char *name, struct keel_file
 int keel_files_list(struct keel_files *files, const char *name, struct keel_buffer *names)
 {
 	KEEL_AUTO_CLOSE int fd = files_call_open(files, FILES_LIST, name);
-	char chunk[16384];
-	ssize_t n;
+	int r;
 
 	if (fd < 0)
 		return fd;
-	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		if (keel_buffer_append(names, chunk, (size_t)n))
-			return names->failed;
-	if (n < 0)
-		return -errno;
+	r = keel_disk_read_fd(fd, names);
+	if (r)
+		return r;
 	return names->len && names->data[names->len - 1] ? -EPROTO : 0;
 }

@@ -15,6 +15,8 @@
 #define SD_JOURNAL_SUPPRESS_LOCATION
 #include <systemd/sd-journal.h>
 
+#include "tools/lib/keel/clock.h"
+
 /* A line is at most PIPE_BUF octets: then one write(2) to a pipe is atomic. It is built on the stack, so that a node out of
  * memory can still say so. */
 #define LINE_MOST 4096
@@ -265,12 +267,11 @@ static bool write_journal(enum keel_log_level level, const struct line *message,
 
 static void put_prefix(struct line *line, enum keel_log_level level)
 {
-	struct timespec now;
+	const struct timespec now = keel_clock_read(CLOCK_REALTIME);
 	struct tm tm;
 	char text[160];
 	int n;
 
-	clock_gettime(CLOCK_REALTIME, &now);
 	gmtime_r(&now.tv_sec, &tm);
 	n = snprintf(text, sizeof(text), "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ %.64s[%d] %s: ", tm.tm_year + 1900,
 		     tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, now.tv_nsec / 1000000, program,
@@ -337,17 +338,9 @@ void keel_log(enum keel_log_level level, const char *text, ...)
 	va_end(ap);
 }
 
-static uint64_t monotonic(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
-
 static bool limit_admits(struct keel_log_limit *limit, enum keel_log_level level, const char *text)
 {
-	const uint64_t now = monotonic();
+	const uint64_t now = keel_clock_ns(CLOCK_MONOTONIC);
 	uint64_t window, suppressed = 0;
 
 	window = __atomic_load_n(&limit->window, __ATOMIC_RELAXED);

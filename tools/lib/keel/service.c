@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/option.h"
 #include "tools/lib/keel/secret.h"
@@ -160,15 +161,12 @@ static void on_reload(evutil_socket_t number, short what, void *arg)
 	const struct keel_service_face *face = service->face;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
 	const char *was = service->config;
-	struct timespec now;
 	void *settings, *old = service->settings;
 	int ret;
 
 	if (service->stopping)
 		return;
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64,
-		   (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
+	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64, keel_clock_us(CLOCK_MONOTONIC));
 	if (!face->reload) {
 		keel_log(KEEL_LOG_WARNING, "reload is not supported", NULL);
 		sd_notify(0, "READY=1");

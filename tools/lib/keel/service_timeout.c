@@ -10,21 +10,15 @@
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/thread.h"
 
 #define PERIOD_MS 1000
 #define PROGRESS_MIN_NS 100000 /* above the error of reading two clocks in turn */
 
-static int64_t clock_read_ns(clockid_t clock)
-{
-	struct timespec now = { 0 };
-
-	clock_gettime(clock, &now);
-	return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
-}
-
 static int64_t other_threads_cpu_ns(void)
 {
-	return clock_read_ns(CLOCK_PROCESS_CPUTIME_ID) - clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
+	return (int64_t)keel_clock_ns(CLOCK_PROCESS_CPUTIME_ID) - (int64_t)keel_clock_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
 static void *timeout_extend(void *arg)
@@ -53,7 +47,7 @@ void keel_service_timeout_start(struct keel_service_timeout *timeout)
 		return;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	if (pthread_create(&timeout->thread, NULL, timeout_extend, timeout)) {
+	if (keel_thread_start(&timeout->thread, "extend-timeout", timeout_extend, timeout)) {
 		keel_close_at(&timeout->stop);
 		timeout->stop = -1;
 	}

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/number.h"
 #include "tools/lib/keel/setting.h"
 #include "tools/lib/keel/setting_row.h"
 #include "tools/lib/keel/text.h"
@@ -96,11 +98,6 @@ static int pass_comment(struct source *s)
 	return 0;
 }
 
-static int digit_of(char c)
-{
-	return is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : 99;
-}
-
 /* At a digit, or at a dot before one. A whole number past 32 bits gets the L that libconfig wants for it. */
 static int pass_number(struct source *s)
 {
@@ -111,9 +108,9 @@ static int pass_number(struct source *s)
 
 	if (hex)
 		pass(s, 2);
-	for (; whole && digit_of(peek(s, 0)) < (int)base; pass(s, 1))
-		if (__builtin_mul_overflow(v, base, &v) || __builtin_add_overflow(v, (unsigned)digit_of(*s->at), &v) ||
-		    v > INT64_MAX)
+	for (; whole && (unsigned)keel_hex_digit(peek(s, 0)) < base; pass(s, 1))
+		if (__builtin_mul_overflow(v, base, &v) ||
+		    __builtin_add_overflow(v, (unsigned)keel_hex_digit(*s->at), &v) || v > INT64_MAX)
 			return complain(s, "the number does not fit into 63 bits");
 	while (!hex && (peek(s, 0) == '.' || is_digit(peek(s, 0)) || peek(s, 0) == 'e' || peek(s, 0) == 'E' ||
 			(!whole && (peek(s, 0) == '-' || peek(s, 0) == '+')))) {
@@ -372,21 +369,9 @@ int keel_settings_load_text(const struct keel_settings *table, const char *name,
 /* At most FILE_MOST octets; more: -EFBIG. */
 static int read_file(const char *path, struct keel_buffer *text)
 {
-	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	char chunk[4096];
-	ssize_t n;
+	const int ret = keel_disk_read(AT_FDCWD, path, text);
 
-	if (fd < 0)
-		return -errno;
-	for (;;) {
-		n = read(fd, chunk, sizeof(chunk));
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n < 0 ? -errno : 0;
-		if (keel_buffer_append(text, chunk, (size_t)n))
-			return text->failed == -EMSGSIZE ? -EFBIG : text->failed;
-	}
+	return ret == -EMSGSIZE ? -EFBIG : ret;
 }
 
 int keel_settings_load(const struct keel_settings *table, const char *path, void *out, struct keel_buffer *error)

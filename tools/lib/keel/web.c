@@ -15,6 +15,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/html.h"
 #include "tools/lib/keel/http.h"
+#include "tools/lib/keel/number.h"
 
 #define SESSION_SECONDS (12 * 3600)
 #define SESSIONS_MAX 1000
@@ -27,19 +28,13 @@ struct keel_web {
 	json_t *sessions;                  /* by cookie, oldest first: user, credential, expires */
 };
 
-static void hex_write(const unsigned char *bytes, size_t n, char *out)
-{
-	for (size_t i = 0; i < n; i++)
-		snprintf(out + 2 * i, 3, "%02x", bytes[i]);
-}
-
 static void secret_generate(char out[KEEL_WEB_COOKIE_SIZE])
 {
 	unsigned char bytes[KEEL_WEB_COOKIE_SIZE / 2];
 
 	if (getentropy(bytes, sizeof(bytes)))
 		abort();
-	hex_write(bytes, sizeof(bytes), out);
+	keel_hex_encode(bytes, sizeof(bytes), out);
 }
 
 struct keel_web *keel_web_alloc(const char *cookie_name, bool tls)
@@ -118,7 +113,7 @@ static void visit_identify(struct keel_web_visit *visit)
 	if (!HMAC(EVP_sha256(), web->secret, sizeof(web->secret), (const unsigned char *)visit->cookie,
 		  sizeof(visit->cookie), mac, NULL))
 		abort();
-	hex_write(mac, KEEL_WEB_DIGEST_SIZE / 2, visit->token);
+	keel_hex_encode(mac, KEEL_WEB_DIGEST_SIZE / 2, visit->token);
 	session = json_object_get(web->sessions, visit->cookie);
 	if (json_integer_value(json_object_get(session, "expires")) <= time(NULL))
 		return;
@@ -173,7 +168,7 @@ void keel_web_password_hash(const char *password, char hash[KEEL_WEB_DIGEST_SIZE
 	password += strspn(password, " \t");
 	if (!SHA256((const unsigned char *)password, strcspn(password, " \t\r\n"), digest))
 		abort();
-	hex_write(digest, sizeof(digest), hash);
+	keel_hex_encode(digest, sizeof(digest), hash);
 }
 
 void keel_web_login(struct keel_web_visit *visit, const char *user, const char *credential)
