@@ -8,10 +8,11 @@
 #   at_exit COMMAND...     run COMMAND when the test ends, last registered first
 #   wait_for SECONDS COMMAND...
 #                          repeat COMMAND each 50 ms until it succeeds; fails (returns 1) after SECONDS
+#                          times OSNC_TIME_SCALE
 #   free_port              print a TCP port of 127.0.0.1 that nothing listens on
 #   build_targets ARGUMENT...
 #                          make them, unless tests/run has (OSNC_BUILT=1): an idle make of the modules takes seconds
-#   end_process PID        SIGTERM, then SIGKILL after 10 s; reaps PID if it is a child
+#   end_process PID        SIGTERM, then SIGKILL after 10 s (scaled); reaps PID if it is a child
 set -euo pipefail
 
 OSNC_LONG=${OSNC_LONG:-0}
@@ -61,7 +62,7 @@ trap 'exit 143' TERM
 trap 'exit 130' INT
 
 wait_for() {
-	local until=$((${EPOCHREALTIME/[.,]/} + $1 * 1000000))
+	local until=$((${EPOCHREALTIME/[.,]/} + $1 * ${OSNC_TIME_SCALE:-1} * 1000000))
 	shift
 	until "$@"; do
 		((${EPOCHREALTIME/[.,]/} < until)) || return 1
@@ -77,14 +78,13 @@ free_port() {
 	python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
 }
 
+process_has_ended() {
+	kill -0 "$1" 2>/dev/null || return 0
+	[[ $(ps -o stat= -p "$1" 2>/dev/null) == Z* ]]
+}
+
 end_process() {
-	local tries
 	kill -TERM "$1" 2>/dev/null || return 0
-	for ((tries = 0; tries < 200; tries++)); do
-		kill -0 "$1" 2>/dev/null || break
-		[[ $(ps -o stat= -p "$1" 2>/dev/null) != Z* ]] || break
-		sleep 0.05
-	done
-	kill -KILL "$1" 2>/dev/null || true
+	wait_for 10 process_has_ended "$1" || kill -KILL "$1" 2>/dev/null || true
 	wait "$1" 2>/dev/null || true
 }
