@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154,SC2034,SC2004 # it shares its variables and associative arrays with tests/run
+# Starts the jobs of tests/run, the longest first, and keeps the CPUs busy.
+set -euo pipefail
+
+DURATIONS=${XDG_CACHE_HOME:-${HOME:-}/.cache}/osnc/durations
+((!long)) || DURATIONS+=-long
+DURATIONS_MAX=5000
+CPU_TIMES=/proc/stat
+SAMPLE_SECONDS=0.5
+# Many tests wait for timers. One more job than CPUs always runs, and further ones start while CPUs are idle.
+POOL_MIN=$((jobs > 1 ? jobs + 1 : 1))
+POOL_MAX=$((jobs > 1 ? 2 * jobs + 1 : 1))
+
+queue=()           # the jobs that have not started, in order
+declare -A pool=() # name -> process of the running jobs
+busy_loops=()
+
+# queue_sort: the lanes first, since tests wait for them. A test without a recorded duration is judged by its limit.
+queue_sort() {
+	local name seconds
+	local -A duration=()
+	if [[ -r $DURATIONS ]]; then
+		while read -r seconds name; do
+			[[ -z $name || ! $seconds =~ ^[0-9]+\.[0-9]+$ ]] || duration[$name]=$seconds
+		done <"$DURATIONS"
+	fi
+	mapfile -t queue < <(
+		for name in "${planned[@]}"; do
+			seconds=${duration[${name%#*}]:-$((job_limit[$name] / OSNC_TIME_SCALE / 20))}
+			[[ ! -v job_lane[$name] ]] || seconds=1000000000
+			echo "$seconds $name"
+		done | LC_ALL=C sort -s -k 1,1rn | cut -d ' ' -f 2-
+	)
+}
+
+# durations_save: this run's passes, then the older rows. Of two runs that end together, one's figures are lost.
+durations_save() {
+	local timing name new=$DURATIONS.$$
+	mkdir -p "${DURATIONS%/*}" || return 0
+	{
+		for timing in "${timings[@]}"; do
+			name=${timing##* }
+			[[ ${ended[$name]:-} != 0 ]] || echo "${timing%% *} ${name%#*}"
+		done
+		[[ ! -r $DURATIONS ]] || cat "$DURATIONS"
+	} | awk -v max="$DURATIONS_MAX" '!seen[$2]++ && ++rows <= max' >"$new" || return 0
+	mv "$new" "$DURATIONS" || true
+}
+
+# cpus_are_idle: whether a quarter of a CPU went unused since the last sample
+sample_idle=0 sample_all=0
+cpus_are_idle() {
+	local fields idle all cpus=0 line lines
+	mapfile -t lines <"$CPU_TIMES"
+	for line in "${lines[@]}"; do
+		[[ $line != cpu[0-9]* ]] || cpus=$((cpus + 1))
+	done
+	# The idle CPUs may be those that this run must not use.
+	((cpus <= jobs)) || return 1
+	read -ra fields <<<"${lines[0]}"
+	idle=$((fields[4] + fields[5] - sample_idle))
+	all=$((fields[1] + fields[2] + fields[3] + fields[4] + fields[5] - sample_all))
+	((all >= 40 * cpus)) || return 1 # too few ticks of 10 ms
+	sample_idle=$((sample_idle + idle))
+	sample_all=$((sample_all + all))
+	((4 * idle * cpus >= all))
+}
+
+job_is_ready() {
+	local other
+	for other in ${job_after[$1]} ${job_needs[$1]}; do
+		[[ $other != @* ]] || other=${lane_last[${other#@}]:-none}
+		[[ -v job_command[$other] ]] || other+="#$repeat"
+		[[ ! -v job_command[$other] || -v ended[$other] ]] || return 1
+	done
+}
+
+# job_start NAME: a job whose build has failed, or that --resume skips, ends at once
+job_start() {
+	local name=$1 other
+	for other in ${job_needs[$name]}; do
+		[[ ${ended[$other]} != 0 ]] || continue
+		blocked[$other]=$((${blocked[$other]:-0} + 1))
+		ended[$name]=blocked
+		return
+	done
+	# What a build makes depends on the selection, and may be gone.
+	if ((resume)) && [[ ! -v job_is_build[$name] ]] && grep -qs "^0 .* $state\$" "$LOGS/$name.result"; then
+		result_record "$name" 'in an earlier run'
+		return
+	fi
+	mkdir -p "$LOGS/${name%/*}"
+	rm -f -- "$LOGS/$name.result"
+	{
+		job_execute "$name" {wakeup}>&-
+		echo >&"$wakeup"
+	} &
+	pool[$name]=$!
+}
+
+# pool_fill SIZE
+pool_fill() {
+	local index
+	for index in "${!queue[@]}"; do
+		((${#pool[@]} < $1)) || return 0
+		job_is_ready "${queue[index]}" || continue
+		job_start "${queue[index]}"
+		unset "queue[index]"
+	done
+}
+
+# pool_reap: waits until a job ends, or for the time of one sample
+pool_reap() {
+	local name
+	read -r -t "$SAMPLE_SECONDS" -u "$wakeup" || true
+	for name in "${!pool[@]}"; do
+		if [[ ! -s $LOGS/$name.result ]] && kill -0 "${pool[$name]}" 2>/dev/null; then
+			continue
+		fi
+		wait "${pool[$name]}" || job_abort "$name"
+		unset "pool[$name]"
+		result_record "$name"
+	done
+}
+
+# A loop also ends by itself when tests/run is killed.
+busy_loops_start() {
+	while ((${#busy_loops[@]} < busy)); do
+		while kill -0 $$ 2>/dev/null; do :; done &
+		busy_loops+=($!)
+	done
+}
+
+busy_loops_stop() {
+	((${#busy_loops[@]})) || return 0
+	kill "${busy_loops[@]}" 2>/dev/null || true
+	wait "${busy_loops[@]}" 2>/dev/null || true
+}
+
+schedule_abort() {
+	local name
+	trap - INT TERM
+	busy_loops_stop
+	for name in "${!pool[@]}"; do
+		job_abort "$name"
+	done
+	exit 130
+}
+
+schedule_run() {
+	local size waiting
+	namespaces_probe
+	queue_sort
+	exec {wakeup}<> <(:) # a pipe to which each job writes a line as it ends
+	trap schedule_abort INT TERM
+	busy_loops_start
+	cpus_are_idle || true # the first sample begins here
+	while ((${#queue[@]} || ${#pool[@]})); do
+		size=$POOL_MIN
+		if cpus_are_idle && ((${#pool[@]} >= POOL_MIN && ${#pool[@]} < POOL_MAX)); then
+			size=$((${#pool[@]} + 1))
+		fi
+		waiting=${#queue[@]}
+		pool_fill "$size"
+		if ((${#pool[@]})); then
+			pool_reap
+		elif ((${#queue[@]} == waiting)); then
+			die "these jobs wait for each other: ${queue[*]}"
+		fi
+	done
+	busy_loops_stop
+	((busy)) || durations_save 2>/dev/null
+}
