@@ -259,7 +259,7 @@ END_TEST
 START_TEST(nul_octet)
 {
 	ck_assert_int_eq(keel_settings_load_text(&table, "f", "serial = 1;\n\0x = 2;", 18, &v, &error), -EINVAL);
-	ck_assert_str_eq(keel_buffer_text(&error), "f:2: a NUL octet");
+	ck_assert_str_eq(keel_buffer_text(&error), "f:2: a NUL byte");
 }
 END_TEST
 

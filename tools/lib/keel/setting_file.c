@@ -330,7 +330,7 @@ static int load_text(const struct keel_settings *table, const char *name, const 
 	if (nul) {
 		while (source.at < nul)
 			source.line += *source.at++ == '\n';
-		return complain(&source, "a NUL octet");
+		return complain(&source, "a NUL byte");
 	}
 	ret = prepare(&source);
 	prepared = keel_buffer_text(&ready);
