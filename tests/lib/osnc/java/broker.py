@@ -3,12 +3,13 @@
 import http.client
 import json
 import os
+import re
 import signal
 import subprocess
-import time
 
 from osnc import BIN as BUILD, Failure
 from osnc.ports import ports_allocate
+from osnc.wait import wait_for
 
 CONFIG = """user = "";
 hostname = "localhost";
@@ -48,29 +49,33 @@ class Broker:
 		with open(os.path.join(self.folder, "log"), "ab") as log:
 			self.process = subprocess.Popen([os.path.join(BUILD, "jvm-broker"), "--config", os.path.join(self.folder, "conf"), *self.options],
 							stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-		until = time.monotonic() + 60
-		while time.monotonic() < until:
-			if self.process.poll() is not None:
-				raise Failure(f"the broker ended: {self.log()[-2000:]}")
-			try:
-				# it listens before it is ready, and answers then
-				connection = http.client.HTTPConnection("127.0.0.1", self.ports["metrics"], timeout=60)
-				connection.request("GET", "/health")
-				connection.getresponse().read()
-				connection.close()
-				return self
-			except OSError:
-				time.sleep(0.02)
-		raise Failure("the broker does not start")
+		wait_for("the broker to start", self.is_ready, interval=0.02)
+		return self
 
-	def reload(self):
-		before = self.log().count("reloaded")
+	def is_ready(self):
+		if self.process.poll() is not None:
+			raise Failure(f"the broker ended: {self.log()[-2000:]}")
+		# It listens before it is ready, and responds only then.
+		connection = http.client.HTTPConnection("127.0.0.1", self.ports["metrics"], timeout=60)
+		try:
+			connection.request("GET", "/health")
+			connection.getresponse().read()
+		except OSError:
+			return False
+		finally:
+			connection.close()
+		return True
+
+	def reload(self, expected="settings reloaded"):
+		"""Sends SIGHUP; the log must then report the expected outcome."""
+		def outcomes():
+			return re.findall("settings reloaded|reload refused", self.log())
+
+		before = len(outcomes())
 		self.process.send_signal(signal.SIGHUP)
-		until = time.monotonic() + 30
-		while self.log().count("reloaded") == before:
-			if time.monotonic() > until:
-				raise Failure(f"no reload: {self.log()[-2000:]}")
-			time.sleep(0.02)
+		outcome = wait_for("the broker to reload", lambda: outcomes()[before:], interval=0.02)[0]
+		if outcome != expected:
+			raise Failure(f"{outcome}: {self.log()[-2000:]}")
 
 	def stop(self, how=signal.SIGTERM):
 		"""Its exit status"""

@@ -5,10 +5,10 @@ import http.client
 import os
 import shutil
 import subprocess
-import time
 
 from osnc.java.broker_case import read, write
 from osnc.ports import port_allocate
+from osnc.wait import wait_for
 
 HOME = "/usr/share/tomcat10"
 
@@ -25,6 +25,11 @@ class Tomcat:
 	def log(self):
 		return read(f"{self.base}.log").decode(errors="replace")
 
+	def has_started(self, process):
+		if process.poll() is not None:
+			raise AssertionError(f"Tomcat exited with status {process.returncode}: {self.log()[-4000:]}")
+		return "Server startup in" in self.log()
+
 	@contextlib.contextmanager
 	def running(self, command, environment=None):
 		"""Runs the command until the block ends."""
@@ -32,10 +37,7 @@ class Tomcat:
 			process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.base,
 						   env={**os.environ, **(environment or {})})
 		try:
-			while "Server startup in" not in self.log():
-				if process.poll() is not None:
-					raise AssertionError(f"Tomcat exited with status {process.returncode}: {self.log()[-4000:]}")
-				time.sleep(0.05)
+			wait_for("Tomcat to start", lambda: self.has_started(process), limit=600)
 			yield
 		finally:
 			process.terminate()
