@@ -5,7 +5,6 @@ import http.client
 import json
 import os
 import subprocess
-import time
 
 from osnc.java import broker
 from osnc.java.broker_case import BrokerCase, write
@@ -16,16 +15,6 @@ ALLOW_ALL = "policy dte;\ndomain all = code;\ntype world = file, socket, library
 
 def sha256(data):
 	return hashlib.sha256(data).hexdigest()
-
-
-def until(probe, seconds=120):
-	"""The first true result of probe."""
-	end = time.monotonic() + seconds
-	while not (result := probe()):
-		if time.monotonic() > end:
-			raise AssertionError(f"still false after {seconds} s: {probe}")
-		time.sleep(0.02)
-	return result
 
 
 class CentralCase(BrokerCase):
