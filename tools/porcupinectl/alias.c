@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands that create aliases. */
 #include <errno.h>
-#include <fcntl.h>
 #include <unistd.h>
 
-#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/porcupinectl/alias_file.h"
 #include "tools/porcupinectl/command.h"
 
@@ -13,16 +12,13 @@
 
 int input_read(const char *path, size_t max, struct keel_buffer *text)
 {
-	KEEL_AUTO_CLOSE int fd = strcmp(path, "-") != 0 ? open(path, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
-	char chunk[16384];
-	ssize_t n;
+	const size_t limit = text->limit;
+	int ret;
 
-	if (fd < 0)
-		return -errno;
-	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		if (keel_buffer_append(text, chunk, (size_t)n) || text->len > max)
-			return text->failed ? text->failed : -EFBIG;
-	return n < 0 ? -errno : 0;
+	text->limit = max;
+	ret = strcmp(path, "-") != 0 ? keel_disk_read(AT_FDCWD, path, text) : keel_disk_read_fd(STDIN_FILENO, text);
+	text->limit = limit;
+	return ret == -EMSGSIZE ? -EFBIG : ret;
 }
 
 static int file_read(const char *path, struct keel_buffer *text)

@@ -2,11 +2,11 @@
 /* The requests of the commands for accounts, domains, the queue and the store. */
 #include <errno.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "porcupined/auth/password.h"
+#include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
 static int set_address(json_t *request, const char *text)
@@ -92,14 +92,11 @@ int fill_domain(const struct given *given, char **operands, int n, json_t *reque
 /* An entry's number, "all", or a domain. */
 int fill_entries(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
-	char *end;
-	unsigned long long entry;
+	uint64_t entry;
 
 	if (!n)
 		return 0;
-	errno = 0;
-	entry = strtoull(operands[0], &end, 10);
-	if (!*end && !errno && operands[0][0] != '-')
+	if (!keel_number_parse(operands[0], KEEL_DECIMAL, UINT64_MAX, &entry))
 		return json_object_set_new(request, "entry", json_integer((json_int_t)entry)) ? -ENOMEM : 0;
 	if (!strcmp(operands[0], "all"))
 		return json_object_set_new(request, "all", json_true()) ? -ENOMEM : 0;

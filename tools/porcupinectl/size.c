@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
 int size_parse(const char *text, uint64_t *out)
@@ -10,21 +10,16 @@ int size_parse(const char *text, uint64_t *out)
 	static const char units[] = "kMGT";
 	const char *unit;
 	uint64_t v;
-	char *end;
 
 	if (!strcmp(text, "default")) {
 		*out = 0;
 		return 0;
 	}
-	if (*text < '0' || *text > '9')
+	if (keel_number_read(&text, KEEL_DECIMAL, INT64_MAX, &v))
 		return -EINVAL;
-	errno = 0;
-	v = strtoull(text, &end, 10);
-	if (errno)
-		return -EINVAL;
-	if (*end) {
-		unit = strchr(units, *end == 'K' ? 'k' : *end);
-		if (!unit || end[1])
+	if (*text) {
+		unit = strchr(units, *text == 'K' ? 'k' : *text);
+		if (!unit || text[1])
 			return -EINVAL;
 		for (const char *u = units; u <= unit; u++) {
 			if (v > INT64_MAX / 1024)
@@ -32,8 +27,6 @@ int size_parse(const char *text, uint64_t *out)
 			v *= 1024;
 		}
 	}
-	if (v > INT64_MAX)
-		return -EINVAL;
 	*out = v;
 	return 0;
 }

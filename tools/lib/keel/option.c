@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/number.h"
+
 enum { ADDED_JSON, ADDED_HELP, ADDED_VERSION, ADDED };
 
 static const struct keel_option added[ADDED] = {
@@ -58,22 +60,6 @@ static int append_string(const char ***list, const char *value)
 	return 0;
 }
 
-static int parse_number(const char *text, uint64_t *out)
-{
-	uint64_t v = 0;
-
-	if (!*text)
-		return -EINVAL;
-	for (; *text; text++) {
-		if (*text < '0' || *text > '9')
-			return -EINVAL;
-		if (__builtin_mul_overflow(v, 10u, &v) || __builtin_add_overflow(v, (unsigned)(*text - '0'), &v))
-			return -ERANGE;
-	}
-	*out = v;
-	return 0;
-}
-
 static int store(const struct keel_option *row, const char *value, void *out, struct keel_buffer *error)
 {
 	void *field = (char *)out + row->offset;
@@ -92,7 +78,7 @@ static int store(const struct keel_option *row, const char *value, void *out, st
 			keel_buffer_puts(error, "out of memory");
 		break;
 	case KEEL_OPTION_NUMBER:
-		ret = parse_number(value, field);
+		ret = keel_number_parse(value, KEEL_DECIMAL, UINT64_MAX, field);
 		if (ret)
 			keel_buffer_printf(error, "--%s: \"%s\" is not a number%s", row->name, value,
 					   ret == -ERANGE ? " of 64 bits" : "");
