@@ -1,0 +1,1 @@
+void login_begin(struct timespec *now) { clock_gettime(CLOCK_MONOTONIC, now); }

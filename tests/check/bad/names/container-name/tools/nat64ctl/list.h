@@ -1,0 +1,1 @@
+#define container_of(at, type, member) ((type *)(at))

@@ -1,0 +1,1 @@
+#define ORDER_OF(at, member) ((struct order *)(void *)((char *)(at)-offsetof(struct order, member)))
