@@ -410,6 +410,7 @@ int keel_service_main(const struct keel_service_face *face, int argc, char **arg
 	const struct keel_options options = { .program = face->name,
 					      .synopsis = "",
 					      .summary = face->summary,
+					      .manual_section = 8,
 					      .rows = option_rows,
 					      .n = KEEL_COUNT(option_rows) - !face->secrets };
 	struct keel_service service = { .face = face };
