@@ -334,7 +334,7 @@ START_TEST(a_request_has_a_limit)
 			 MSG_NOSIGNAL);
 		ck_assert_int_gt(n, 0);
 	}
-	ck_assert_str_eq(hear(fd, 2), "{\"ok\":false,\"error\":\"a request is at most 1048576 octets\"}\n");
+	ck_assert_str_eq(hear(fd, 2), "{\"ok\":false,\"error\":\"a request is at most 1048576 bytes\"}\n");
 	ck_assert_int_le(recv(fd, text, 1, 0), 0);
 	close(fd);
 	/* the client does not even try */

@@ -262,12 +262,13 @@ START_TEST(one_mailbox)
 			 "subscribed Else/Where\n");
 	ck_assert_int_eq(run(true, &a, place("none"), "Lists", UINT64_MAX, "no mailbox Lists"), -ENOENT);
 	ck_assert_int_ne(access(place("none"), F_OK), 0);
-	ck_assert_int_eq(run(false, &b, place("one"), "a//b", 0, "no mailbox can have the name a//b"), -EINVAL);
+	ck_assert_int_eq(run(false, &b, place("one"), "a//b", 0, "invalid mailbox name a//b"), -EINVAL);
 	/* with all the others it would need a folder, whose name has an end */
 	memset(name, 'x', 300);
 	name[300] = '\0';
 	make_mailbox(name);
-	ck_assert_int_eq(run(true, &a, place("all"), NULL, UINT64_MAX, "xx: rename it, or export it by itself"),
+	ck_assert_int_eq(run(true, &a, place("all"), NULL, UINT64_MAX,
+			     "xx is not a valid Maildir folder name: rename it, or export it by itself"),
 			 -ENAMETOOLONG);
 	ck_assert_int_ne(access(place("all"), F_OK), 0);
 	run(true, &a, place("long"), name, 0, NULL);
@@ -427,10 +428,10 @@ END_TEST
 
 START_TEST(what_is_out_of_reach)
 {
-	static const char *const told[] = { "m/.Lists: holds folders",
-					    "m/.gone: a symbolic link",
-					    "m/.a/cur: a symbolic link",
-					    "m/courierimapkeywords: a symbolic link",
+	static const char *const told[] = { "m/.Lists: contains directories",
+					    "m/.gone: its path contains a symbolic link",
+					    "m/.a/cur: its path contains a symbolic link",
+					    "m/courierimapkeywords: its path contains a symbolic link",
 					    "m/.a/dovecot-keywords: Is a directory",
 					    "m/.b/courierimapkeywords: larger than",
 					    "m/subscriptions: larger than" };

@@ -42,7 +42,7 @@ START_TEST(scripts_are_exported_and_an_import_points_at_them)
 		ck_assert(!store_txn_property(txn, &a, &edits[i], 0));
 	ck_assert(!store_commit_wait(f.store, &txn));
 	ck_assert_int_eq(store_export(f.store, &a, &how, &error, &n), -ENAMETOOLONG);
-	ck_assert(strstr(keel_buffer_text(&error), "the name of the Sieve script xxx"));
+	ck_assert(strstr(keel_buffer_text(&error), "the Sieve script name xxx"));
 	ck_assert(!store_import(f.store, &a, &how, &report.notes, &n));
 	ck_assert(strstr(keel_buffer_text(&report.notes), "porcupinectl sieve import a@example.org"));
 	keel_buffer_free(&report.notes);
