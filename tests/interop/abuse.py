@@ -12,15 +12,12 @@ import threading
 import time
 
 import server
+from osnc import require
+from osnc.wait import SCALE, wait_for
 
 D = server.DOMAIN
 PORTS = ("smtp", "lmtp", "pop3", "pop3s", "imap", "imaps")
 RSS_MORE = 48 << 20  # what abuse may cost in memory
-
-
-def require(holds, what):
-	if not holds:
-		raise server.Failure(what)
 
 
 def rss(node):
@@ -47,6 +44,16 @@ def read_all(sock):
 	except ConnectionResetError:
 		pass
 	return got
+
+
+def take_when_unlocked(node, address, limit):
+	def attempt():
+		try:
+			return [node.take(address)]
+		except poplib.error_proto as error:
+			require(b"IN-USE" in error.args[0], f"{error}")
+
+	return wait_for("the lock of the maildrop", attempt, limit, 0.2)[0]
 
 
 def serves(node, text="still here"):
@@ -221,14 +228,7 @@ def case_never_reads(node):
 		push(pop.sock, b"".join(b"RETR %d\r\n" % (1 + n % 8) for n in range(20000)))
 		small(node, before, "a client that does not read")
 		serves(node)
-	until = time.monotonic() + 20
-	while True:
-		try:
-			require(len(node.take(f"bert@{D}")) == 8, "messages")
-			return
-		except Exception:  # pylint: disable=broad-except
-			require(time.monotonic() < until, "the maildrop stays locked")
-			time.sleep(0.2)
+	require(len(take_when_unlocked(node, f"bert@{D}", 20)) == 8, "messages")
 
 
 def case_imap(node):
@@ -343,17 +343,15 @@ def case_descriptors(node):
 	resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (used + 20, was[1]))
 	try:
 		held = [connect(node, "smtp") for _ in range(40)]
-		time.sleep(0.5)
+		wait_for("a word in the log", lambda: "cannot accept a connection" in node.log())
 		before = cpu(node)
-		time.sleep(2)
+		time.sleep(2)  # the time over which its CPU use is measured
 		spent = cpu(node) - before
 		require(spent < 0.5, f"{spent:.2f} s of CPU in 2 s without descriptors")
-		require("cannot accept a connection" in node.log(), "no word in the log")
 		for sock in held[:30]:
 			sock.close()
-		time.sleep(2.2)
 		for sock in held[30:]:
-			sock.settimeout(10)
+			sock.settimeout(12 * SCALE)
 			require(sock.recv(100).startswith(b"220"), "a connection that waited is not served")
 			sock.close()
 	finally:
@@ -398,14 +396,7 @@ def strict_never_reads(node):
 		pop.expect(f"USER bert@{D}".encode(), b"+OK")
 		pop.expect(b"PASS secret of bert", b"+OK")
 		pop.sock.sendall(b"".join(b"RETR %d\r\n" % (1 + n % 4) for n in range(1000)))
-		until = time.monotonic() + 12
-		while True:
-			try:
-				require(len(node.take(f"bert@{D}")) == 4, "messages")
-				break
-			except poplib.error_proto as error:
-				require(b"IN-USE" in error.args[0] and time.monotonic() < until, f"{error}")
-			time.sleep(0.3)
+		require(len(take_when_unlocked(node, f"bert@{D}", 12)) == 4, "messages")
 
 
 def strict_connections(node):
@@ -422,13 +413,11 @@ def strict_connections(node):
 
 
 def with_room(node):
-	until = time.monotonic() + 10
-	while True:
+	def alone():
 		with Line(node, hello=False) as line:
-			if line.greeting.startswith(b"220") and '"sessions":1,' in node.ask("status", "--json").replace(" ", ""):
-				return
-		require(time.monotonic() < until, "sessions that ended are still counted")
-		time.sleep(0.1)
+			return line.greeting.startswith(b"220") and '"sessions":1,' in node.ask("status", "--json").replace(" ", "")
+
+	wait_for("the end of all other sessions", alone, 10, 0.1)
 
 
 def strict_rate(node):
@@ -465,7 +454,7 @@ def strict_end(node):
 		time.sleep(0.2)
 		begin = time.monotonic()
 		node.end()
-		require(time.monotonic() - begin < 5 * server.SCALE, f"the end took {time.monotonic() - begin:.1f} s")
+		require(time.monotonic() - begin < 5 * SCALE, f"the end took {time.monotonic() - begin:.1f} s")
 	require(idle.answer().startswith(b"421 4.3.2") and inside.answer().startswith(b"421 4.3.2"), "no word to SMTP clients")
 	require(b"shutting down" in reading.answer(), "no word to a POP3 client")
 	for line in (idle, inside, reading):
@@ -476,20 +465,19 @@ def strict_end(node):
 	require(not node.take(f"bert@{D}"), "half a message")
 
 
+def cases_run(folder, build, cases, settings):
+	"""On a lone node: the cases count the memory and descriptors of one process, and edit its files."""
+	with server.Server(folder, build=build, settings=settings, topology="lone") as node:
+		for case in cases:
+			begin = time.monotonic()
+			case(node)
+			print(f"  {case.__name__} {time.monotonic() - begin:.1f} s", flush=True)
+
+
 def run(folder, build):
 	lenient = [case for name, case in globals().items() if name.startswith("case_")]
 	strict = [strict_slow, strict_never_reads, strict_connections, strict_end, strict_rate]
-	impatient = (('timeout = "30s"', 'timeout = "3s"'), ("certificate.pem\";", 'certificate.pem"; timeout = "2s";'))
-	tight = "limits = { connections_per_address = 30; messages_per_minute = 20; exempt_loopback = false; };"
-	for name, cases, more in (("lenient", lenient, {}), ("strict", strict, {"change": impatient, "more": tight, "timeout": "3s"})):
-		os.mkdir(os.path.join(folder, name))
-		node = server.Server(os.path.join(folder, name), build=build, **more)
-		try:
-			for case in cases:
-				begin = time.monotonic()
-				case(node)
-				print(f"  {case.__name__} {time.monotonic() - begin:.1f} s", flush=True)
-			node.end()
-		finally:
-			if node.process.poll() is None:
-				node.kill()
+	impatient = {"smtp.timeout": "3s", "pop3.timeout": "3s", "imap.timeout": "3s", "tls.timeout": "2s"}
+	tight = {"limits.connections_per_address": 30, "limits.messages_per_minute": 20, "limits.exempt_loopback": False}
+	cases_run(os.path.join(folder, "lenient"), build, lenient, {})
+	cases_run(os.path.join(folder, "strict"), build, strict, {**impatient, **tight})

@@ -6,7 +6,7 @@ from osnc.ports import port_allocate
 from osnc.sink import Remote
 from stock import run
 
-QUICK = 'retry_first = "1s"; retry_most = "1s"; '
+QUICK = {"retry_first": "1s", "retry_most": "1s"}
 
 
 def certificate(folder, name, kind="DNS"):
@@ -16,15 +16,30 @@ def certificate(folder, name, kind="DNS"):
 
 
 class World:
-	"""A node, names, and whoever is told to be there. All servers share a port and have an address each; the node's own is 127.0.0.1."""
+	"""
+	A Server with these settings of the queue, names, and whoever is told to be there. All servers share a port and have an address each; the
+	node's own is 127.0.0.1. As a context manager it requires an orderly end.
+	"""
 
-	def __init__(self, folder, settings=QUICK):
+	def __init__(self, folder, queue=QUICK, **options):
 		self.names = Names({})
 		self.addresses = 1
 		self.remotes = []
 		self.port = port_allocate()
-		self.settings = f'dns = [ "{self.names.address}" ]; port = {self.port}; '
-		self.node = server.Server(folder, more=f"queue = {{ {self.settings}{settings} }};", port=self.port)
+		self.settings = {"queue.dns": [self.names.address], "queue.port": self.port}
+		self.node = server.Server(folder, settings={**self.settings, **{f"queue.{name}": value for name, value in queue.items()}},
+					  smtp=("127.0.0.1", self.port), **options)
+
+	def __enter__(self):
+		return self
+
+	def __exit__(self, *error):
+		try:
+			self.node.__exit__(*error)
+		finally:
+			for each in self.remotes:
+				each.close()
+			self.names.close()
 
 	def address(self):
 		self.addresses += 1
@@ -42,8 +57,3 @@ class World:
 		self.remotes.append(remote)
 		self.name(domain, address)
 		return remote
-
-	def close(self):
-		for each in self.remotes:
-			each.close()
-		self.names.close()

@@ -6,16 +6,14 @@ import email
 import email.policy
 import email.utils
 import json
-import os
 import tempfile
 import unittest
 
-from osnc.sink import Remote
-from osnc.cluster import Cluster
 from osnc.node import DOMAIN, PASSWORD, Refused
 from osnc.ports import port_allocate
+from osnc.sink import Remote
+from osnc.topology import TOPOLOGY, Deployment
 
-LONG = bool(os.environ.get("OSNC_LONG"))
 URL = "https://lists.example/leave"
 REFUSALS = {"gone": "550 5.1.1 no such user", "strict": "550 5.7.1 refused by policy"}
 Sent = collections.namedtuple("Sent", "sender recipient raw message")
@@ -39,7 +37,7 @@ def rcpt_answer(line):
 
 
 class ListCase(unittest.TestCase):
-	size, settings, users = 1, {}, ("anna", "ben", "carl")
+	topology, settings, users = TOPOLOGY, {}, ("anna", "ben", "carl")
 	maxDiff = None
 
 	@classmethod
@@ -50,22 +48,17 @@ class ListCase(unittest.TestCase):
 		settings = {
 			"loops": 1, "store.segment_size": "16M", "queue.smarthost": f"127.0.0.1:{cls.sink.port}", "queue.retry_first": "1s",
 			"queue.retry_most": "1s", "unsubscribe.url": URL, "unsubscribe.tls": False, **cls.settings}
-		cls.cluster = cls.enterClassContext(Cluster(cls.directory, cls.size, settings))
+		cls.cluster = cls.enterClassContext(Deployment(cls.directory, settings, cls.topology))
 		cls.nodes = cls.cluster.nodes
 		for node in cls.nodes:
 			node.ports["unsubscribe"] = port_allocate()
 			node.settings["unsubscribe.listen"] = f"127.0.0.1:{node.ports['unsubscribe']}"
-		cls.nodes[0].start()
-		cls.accounts = cls.cluster.accounts_add(*cls.users)
-		if cls.size > 1:
-			cls.cluster.form().wait_balanced()
+		cls.accounts = cls.cluster.start().accounts_add(*cls.users)
 		cls.turn = 0
 
 	@classmethod
 	def tearDownClass(cls):
-		"""An orderly stop lets a build with sanitizers report leaks."""
-		if cls.size == 1 and cls.nodes[0].running():
-			cls.nodes[0].stop()
+		cls.cluster.stop()
 
 	@property
 	def node(self):
@@ -90,16 +83,13 @@ class ListCase(unittest.TestCase):
 	def held(self, address):
 		return self.node.ask("list.held.list", address=address)["held"]
 
-	def total(self, metric):
-		return sum(node.metric(metric) for node in self.nodes if node.running())
-
 	def is_quiet(self):
 		"""A job may move to a queue that has been listed already, but is counted before it leaves its own."""
-		jobs = self.total("porcupined_list_messages_total")
+		jobs = self.cluster.total("porcupined_list_messages_total")
 		with contextlib.suppress(Refused):
 			queue = self.node.ask("queue.list")
 			empty = not queue["total"] and not queue.get("unreadable_queues")
-			return empty and jobs == self.total("porcupined_list_messages_total")
+			return empty and jobs == self.cluster.total("porcupined_list_messages_total")
 
 	def settle(self, limit=120):
 		"""Returns what the smarthost has got since the last call, once all queues are empty."""

@@ -10,12 +10,13 @@ import smtplib
 import socket
 import subprocess
 import threading
-import time
 import urllib.request
 
 import abuse
-import server
-from abuse import D, Line, require
+from abuse import D, Line
+from osnc import require
+from osnc.ports import ports_allocate
+from osnc.wait import wait_for
 
 NOBODY = 65534
 MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "Documentation/man/porcupined-metrics.7")
@@ -33,7 +34,7 @@ def variant(node, name, *changes):
 	"""A copy of the node's configuration, with its own ports, control socket and store but for what changes say."""
 	with open(os.path.join(node.folder, "config"), encoding="ascii") as file:
 		text = file.read()
-	for port, number in server.free_ports(node.ports).items():
+	for port, number in ports_allocate(node.ports).items():
 		text = text.replace(str(node.ports[port]), str(number))
 	text = text.replace(node.folder + "/", f"{node.folder}/{name}-")
 	for old, new in changes:
@@ -79,7 +80,7 @@ def case_broken_settings(node):
 
 def case_port_in_use(node):
 	port = str(node.ports["smtp"])
-	path = variant(node, "port", ('smtp = { listen = [ "127.0.0.1:', f'smtp = {{ listen = [ "127.0.0.1:{port}", "127.0.0.1:'))
+	path = variant(node, "port", ('smtp = { listen = ["127.0.0.1:', f'smtp = {{ listen = ["127.0.0.1:{port}", "127.0.0.1:'))
 	refuses(node, path, [f"127.0.0.1:{port}", "in use", "Address already in use; stop the other server"])
 	require(not os.path.exists(f"{node.folder}/port-store"), "a refused start made a store")
 
@@ -97,7 +98,7 @@ def case_bad_tls(node):
 	path = variant(node, "tls")
 	with open(f"{node.folder}/tls-certificate.pem", "w", encoding="ascii") as file:
 		file.write("no certificate\n")
-	refuses(node, path, ["tls-certificate.pem is there but", "tls-key.pem"])
+	refuses(node, path, ["tls-certificate.pem exists but", "tls-key.pem"])
 	shutil.copy(f"{node.folder}/tls-certificate.pem", f"{node.folder}/tls-key.pem")
 	refuses(node, path, ["tls-certificate.pem"])
 
@@ -111,10 +112,7 @@ def reload(node, text, word):
 	with open(os.path.join(node.folder, "config"), "w", encoding="ascii") as file:
 		file.write(text)
 	node.process.send_signal(signal.SIGHUP)
-	until = time.monotonic() + 20
-	while word not in node.log()[said:]:
-		require(time.monotonic() < until, f"'{word}' is not in the log: {node.log()[said:]}")
-		time.sleep(0.02)
+	wait_for(f"'{word}' in the log", lambda: word in node.log()[said:])
 
 
 def greeting(node):
@@ -331,19 +329,6 @@ def limited_metrics(node):
 
 def run(folder, build):
 	cases = [case for name, case in globals().items() if name.startswith("case_")]
-	metrics = server.free_ports(("metrics",))["metrics"]
-	limited = {"more": "limits = { connections = 25; connections_per_address = 2; messages_per_minute = 1; };",
-		   "change": (('metrics = {{ listen = ""; }}', f'metrics = {{{{ listen = "127.0.0.1:{metrics}"; }}}}'),)}
-	for name, of, more in (("free", cases, {}), ("limited", [limited_exempt, limited_metrics], limited)):
-		os.mkdir(os.path.join(folder, name))
-		node = server.Server(os.path.join(folder, name), build=build, **more)
-		node.ports["metrics"] = metrics
-		try:
-			for case in of:
-				begin = time.monotonic()
-				case(node)
-				print(f"  {case.__name__} {time.monotonic() - begin:.1f} s", flush=True)
-			node.end()
-		finally:
-			if node.process.poll() is None:
-				node.kill()
+	limited = {"limits.connections": 25, "limits.connections_per_address": 2, "limits.messages_per_minute": 1}
+	abuse.cases_run(os.path.join(folder, "free"), build, cases, {})
+	abuse.cases_run(os.path.join(folder, "limited"), build, [limited_exempt, limited_metrics], limited)

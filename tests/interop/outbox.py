@@ -5,27 +5,22 @@ import contextlib
 import email
 import email.policy
 import imaplib
+import inspect
 import json
-import os
 import smtplib
 import subprocess
 import sys
 import tempfile
-import time
 
 import server
 from elsewhere import QUICK, World
-from stock import ANNA, require
+from osnc import require
+from osnc.topology import TOPOLOGY
+from osnc.wait import wait_for
+from stock import ANNA
 
 BERT = f"bert@{server.DOMAIN}"
 TEXT = "Subject: {}\r\nFrom: <{}>\r\n\r\n.\r\n..\r\nGrüße\r\n"
-
-
-def wait_for(what, condition, seconds=20):
-	until = time.monotonic() + seconds
-	while not condition():
-		require(time.monotonic() < until, f"waited in vain: {what}")
-		time.sleep(0.02)
 
 
 def session(node, port="submission", address=ANNA):
@@ -45,11 +40,18 @@ def send(node, recipients, subject="x", sender=ANNA, options=("BODY=8BITMIME",))
 
 
 def queue(node, *more):
-	return json.loads(node.ask("--json", "queue", "list", *more))
+	"""Only the leader of an entry's shard knows its tries, so what the other nodes know is added."""
+	listing = json.loads(node.ask("--json", "queue", "list", *more))
+	for other in node.cluster.others(node.front):
+		if other.running() and not all(entry.get("tries") for entry in listing["entries"]):
+			tried = {entry["entry"]: entry for entry in other.ask("queue.list")["entries"] if entry.get("tries")}
+			listing["entries"] = [tried.get(entry["entry"], entry) for entry in listing["entries"]]
+	require(not listing.get("unreadable_queues"), f"not all queues are listed: {listing}")
+	return listing
 
 
-def empty(node, seconds=20):
-	wait_for("the queue is empty", lambda: queue(node)["total"] == 0, seconds)
+def empty(node):
+	wait_for("an empty queue", lambda: not node.front.ask("queue.list")["total"] and not queue(node)["total"])
 
 
 def await_tries(node):
@@ -68,7 +70,7 @@ def report(node, address=ANNA):
 			found[:] = client.search(None, "ALL")[1][0].split()
 			return found
 
-		wait_for("a report comes", look)
+		wait_for("a report", look)
 		require(len(found) == 1, f"{len(found)} messages instead of one report")
 		text = client.fetch("1", "(BODY[])")[1][0][1]
 		client.store("1", "+FLAGS", r"(\Deleted)")
@@ -82,38 +84,32 @@ def report(node, address=ANNA):
 
 
 @contextlib.contextmanager
-def settled(settings=QUICK):
+def settled(settings=QUICK, **options):
 	"""A world whose node goes by these settings of the queue. It must end well."""
-	with tempfile.TemporaryDirectory(dir=os.environ.get("TMPDIR")) as folder:
-		world = World(folder, settings)
-		try:
-			yield world
-			world.node.end()
-		finally:
-			world.close()
-			if world.node.process.poll() is None:
-				world.node.kill()
+	with tempfile.TemporaryDirectory() as folder, World(folder, settings, **options) as world:
+		yield world
+
+
+def queue_settings(**settings):
+	"""Marks a case whose world has these settings of the queue, instead of QUICK."""
+	def mark(case):
+		case.settings = settings
+		return case
+	return mark
 
 
 def run_case(name, case):
-	"""True if it is good."""
-	began = time.monotonic()
-	with tempfile.TemporaryDirectory(dir=os.environ.get("TMPDIR")) as folder:
-		world = World(folder)
-		try:
-			world.node.ask("alias", "add", f"info@{server.DOMAIN}", ANNA, BERT)
-			case(world)
-			world.node.end()
-			print(f"ok {name} ({time.monotonic() - began:.1f} s)")
+	"""True if it is good. A case without a parameter makes its worlds itself."""
+	if not inspect.signature(case).parameters:
+		case()
+		print(f"ok {name}")
+		return True
+	with settled(getattr(case, "settings", QUICK), topology=getattr(case, "topology", TOPOLOGY)) as world:
+		world.node.ask("alias", "add", f"info@{server.DOMAIN}", ANNA, BERT)
+		if server.attempt(name, case, world, world.node):
 			return True
-		except (server.Failure, smtplib.SMTPException, OSError, subprocess.TimeoutExpired) as error:
-			# the reason last: of a long log the end is what is read
-			print(f"{world.node.log()[-6000:]}\nFAIL {name}: {type(error).__name__}: {str(error).split(chr(10))[0][:300]}")
-			return False
-		finally:
-			world.close()
-			if world.node.process.poll() is None:
-				world.node.kill()
+		world.node.kill()
+		return False
 
 
 def run_alone(name):
@@ -125,8 +121,8 @@ def run_alone(name):
 
 def main(names):
 	"""Runs the functions case_NAME among names: those that the command line wants, or all."""
-	cases = {name[5:]: each for name, each in names.items() if name.startswith("case_")}
-	wanted = sys.argv[1:] or list(cases)
+	cases = server.cases_wanted(names)
+	wanted = list(cases)
 	if len(wanted) == 1:
 		return 0 if run_case(wanted[0], cases[wanted[0]]) else 1
 	with concurrent.futures.ThreadPoolExecutor(4) as pool:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A site for tests of mail routing: one node or a cluster of three, with a smarthost that records what it gets."""
+"""A site for tests of mail routing: the nodes of the run's topology, with a smarthost that records what it gets."""
 import contextlib
 import email
 import email.policy
@@ -9,10 +9,10 @@ import subprocess
 import tempfile
 import unittest
 
-from osnc.sink import Remote
 from osnc import BIN
-from osnc.cluster import Cluster
 from osnc.node import DOMAIN, PASSWORD
+from osnc.sink import Remote
+from osnc.topology import TOPOLOGY, Deployment
 
 OUTSIDER = "sender@client.example"
 TEXT = b"Message-ID: <1@client.example>\r\nSubject: test\r\n\r\ntext\r\n"
@@ -31,7 +31,7 @@ def report_fields(data):
 
 class Site(unittest.TestCase):
 	"""In a cluster, the operator, the senders and the readers each use another node."""
-	size = 1
+	topology, size = TOPOLOGY, None
 	settings = {}
 
 	@classmethod
@@ -39,24 +39,23 @@ class Site(unittest.TestCase):
 		cls.directory = cls.enterClassContext(tempfile.TemporaryDirectory())
 		cls.remote = Remote("127.0.0.1")
 		cls.addClassCleanup(cls.remote.close)
-		cls.cluster = cls.enterClassContext(Cluster(cls.directory, cls.size, {
-			"loops": 1, "cluster.timeout": "60s", "cluster.election_timeout": 5000, "store.segment_size": "1M",
+		cls.cluster = cls.enterClassContext(Deployment(cls.directory, {
+			"loops": 1, "store.segment_size": "1M",
 			"smtp.dsn": True, "smtp.origin": DOMAIN, "smtp.relay_networks": ["127.0.0.8/30"],
-			"queue.smarthost": f"[localhost]:{cls.remote.port}", **cls.settings}))
+			"queue.smarthost": f"[localhost]:{cls.remote.port}", **cls.settings}, cls.topology, cls.size))
 		for node in cls.cluster.nodes:
 			node.settings["sendmail.listen"] = [f"unix:{node.directory}/sendmail"]
 			node.settings["trace.path"] = f"{node.directory}/trace"
-			node.start()
-		if cls.size > 1:
-			cls.cluster.form()
-		cls.cluster.accounts_add()
-		cls.admin, cls.front, cls.back = (cls.cluster.nodes[i % cls.size] for i in range(3))
+		cls.cluster.start().accounts_add()
+		cls.admin, cls.front, cls.back = cls.in_turn(3)
 
 	@classmethod
 	def tearDownClass(cls):
-		"""An orderly exit lets the sanitizers report leaks."""
-		for node in cls.cluster.nodes:
-			node.stop()
+		cls.cluster.stop()
+
+	@classmethod
+	def in_turn(cls, count):
+		return list(itertools.islice(itertools.cycle(cls.cluster.nodes), count))
 
 	def setUp(self):
 		self.sent()
@@ -98,6 +97,7 @@ class Site(unittest.TestCase):
 		return messages
 
 	def inbox(self, account):
+		self.cluster.wait_handed_over()
 		return list(self.back.messages(account).values())
 
 	def sendmail(self, *words, text=b"Subject: test\n\ntext\n", status=0, program=None, **options):

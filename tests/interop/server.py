@@ -1,43 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A porcupined of a test's own, with TLS, and its mailboxes read back. All of it is in one folder."""
+"""A mail site of a test's own, with TLS, in the topology of the run; its mailboxes read back; and the loop over a test's cases."""
+import contextlib
 import os
 import poplib
 import re
-import signal
-import socket
 import ssl
-import subprocess
+import sys
+import tempfile
 import time
+import traceback
 
-from osnc import BIN as BUILD, Failure
-from osnc.cluster import Cluster
-from osnc.node import Endpoint
-from osnc.ports import ports_allocate as free_ports
-from osnc.wait import SCALE
+from osnc import BIN, Failure
+from osnc.ports import ports_allocate
+from osnc.topology import TOPOLOGY, Deployment
 
 DOMAIN = "interop.example"
-REMOTE = os.environ.get("OSNC_REMOTE") == "1"  # the server is a cluster's member without any replica: see remote.test
-
-CONFIG = """
-user = "";
-hostname = "mx.{domain}";
-smtp = {{ listen = [ "{address}:{smtp}" ]; message_size = "{message_size}"; timeout = "30s"; }};
-submission = {{ listen = [ "127.0.0.1:{submission}" ]; plaintext_on_loopback = {plaintext}; }};
-submissions = {{ listen = [ "127.0.0.1:{submissions}" ]; }};
-lmtp = {{ listen = [ "127.0.0.1:{lmtp}" ]; }};
-pop3 = {{ listen = [ "127.0.0.1:{pop3}" ]; plaintext_on_loopback = {plaintext}; timeout = "{timeout}"; }};
-pop3s = {{ listen = [ "127.0.0.1:{pop3s}" ]; }};
-imap = {{ listen = [ "127.0.0.1:{imap}" ]; plaintext_on_loopback = {plaintext}; timeout = "{timeout}"; }};
-imaps = {{ listen = [ "127.0.0.1:{imaps}" ]; }};
-tls = {{ certificate = "{folder}/certificate.pem"; key = "{folder}/key.pem"; }};
-metrics = {{ listen = ""; }};
-control = {{ path = "{folder}/control"; }};
-auth = {{ yescrypt_cost = 1; }};
-store = {{ path = "{folder}/store"; segment_size = "64M"; reserve = "1M"; }};
-{more}
-"""
-
-
+SETTINGS = {"smtp.message_size": "20M", "smtp.timeout": "30s", "pop3.timeout": "10m", "imap.timeout": "10m", "store.segment_size": "64M", "store.reserve": "1M"}
 TRACER = re.compile(r"^==\d+==LeakSanitizer has encountered a fatal error", re.M)
 
 
@@ -49,106 +27,103 @@ def untrusting():
 	return context
 
 
+def tls_enable(node):
+	ports = ports_allocate(("submissions", "pop3s", "imaps"))
+	node.ports.update(ports)
+	node.settings.update({f"{listener}.listen": [f"127.0.0.1:{port}"] for listener, port in ports.items()})
+	node.settings.update({"tls.certificate": f"{node.directory}/certificate.pem", "tls.key": f"{node.directory}/key.pem"})
+
+
 class Server:
-	def __init__(self, folder, people=("anna", "bert"), message_size="20M", plaintext=True, timeout="10m", more="", build=BUILD, change=(),
-		     domain=DOMAIN, address="127.0.0.1", port=None):
-		self.folder = folder
+	"""
+	Clients and the operator talk to one node, front; ports, folder and process are that node's. It is the node farthest from the first account's
+	mail, or the one that listens on smtp, an (address, port). start(), kill() and end() act on all nodes. As a context manager it requires an
+	orderly end.
+	"""
+
+	def __init__(self, folder, people=("anna", "bert"), settings=None, build=BIN, domain=DOMAIN, smtp=None, topology=TOPOLOGY):
+		self.cluster = Deployment(folder, {**SETTINGS, **(settings or {})}, topology)
 		self.build = build
-		self.ports = free_ports(("smtp", "lmtp", "pop3", "pop3s", "imap", "imaps", "submission", "submissions"))
-		self.address = address
-		if port:
-			self.ports["smtp"] = port
 		self.passwords = {f"{person}@{domain}": f"secret of {person}" for person in people}
-		self.process = None
-		config = os.path.join(folder, "config")
-		template = CONFIG
-		if REMOTE:
-			template += 'cluster = {{ listen = "127.0.0.1:{cluster}"; name = "front"; replicas = 1; shards_per_node = 2; timeout = "60s"; }};\n'
-			self.ports.update(free_ports(("cluster",)))
-		self.backs = None
-		for old, new in change:
-			template = template.replace(old, new)
-		with open(config, "w", encoding="ascii") as file:
-			file.write(template.format(domain=domain, address=address, folder=folder, message_size=message_size, plaintext=str(plaintext).lower(),
-						 timeout=timeout, more=more, **self.ports))
-		self.start()
+		for number, node in enumerate(self.cluster.nodes):
+			node.settings["hostname"] = f"mx{number or ''}.{domain}"
+			tls_enable(node)
+		self.front = self.cluster.nodes[0]
+		if smtp:
+			self.front.ports["smtp"] = smtp[1]
+			self.front.settings["smtp.listen"] = ["%s:%d" % smtp]
 		try:
-			if REMOTE:
-				self.drain(message_size)
-			self.ask("domain", "add", domain)
+			self.start()
+			if not smtp:
+				self.front_move(self.cluster.farthest(next(iter(self.passwords))))
+			self.front.ask("domain.add", domain=domain)
 			for address, password in self.passwords.items():
-				self.ask("user", "add", address, text=password + "\n")
+				self.front.ask("user.add", address=address, password=password)
 		except BaseException:
 			self.kill()
-			if self.backs:
-				self.backs.close()
 			raise
+		self.ports, self.folder = self.front.ports, self.front.directory
 
-	def drain(self, message_size):
-		"""Founds a cluster, and moves all its shards to another node."""
-		self.backs = Cluster(self.folder, 1, {"cluster.replicas": 1, "cluster.shards_per_node": 2, "cluster.timeout": "60s", "loops": 1,
-						      "smtp.message_size": message_size, "store.reserve": "1M"})
-		back, front = self.backs.nodes[0], Endpoint("front", self.ports, os.path.join(self.folder, "control"))
-		back.start()
-		self.ask("cluster", "init")
-		back.ctl("cluster", "join", f"127.0.0.1:{self.ports['cluster']}", self.ask("cluster", "token").strip())
-		self.backs.wait("two nodes", lambda: len(front.status().get("nodes", [])) == 2 and front.status()["healthy"])
-		self.ask("cluster", "drain", "front")
-		self.backs.wait("the drain", lambda: self.backs.row(front).get("replicas") == 0 and front.status()["balanced"])
+	def front_move(self, node):
+		"""The front is mx.DOMAIN. The founder began with that name, which made it the cluster's first domain."""
+		if node is self.front:
+			return
+		pair, self.front = (node, self.front), node
+		for each, hostname in zip(pair, [other.settings["hostname"] for other in reversed(pair)]):
+			each.settings["hostname"] = hostname
+			each.reload()
+
+	def __enter__(self):
+		return self
+
+	def __exit__(self, kind, error, trace):
+		try:
+			if not kind:
+				self.end()
+		finally:
+			self.kill()
+
+	@property
+	def process(self):
+		return self.front.process
 
 	def start(self):
-		with open(os.path.join(self.folder, "log"), "ab") as log:
-			said = log.tell()
-			self.process = subprocess.Popen([os.path.join(self.build, "porcupined"), "--config", os.path.join(self.folder, "config")],
-							stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-		try:
-			self.wait_for_greeting(said)
-		except BaseException:
-			self.kill()
-			raise
+		for node in self.cluster.nodes:
+			node.program = os.path.join(self.build, "porcupined")
+		self.cluster.start()
 
 	def kill(self):
-		"""As a power cut would, but for the page cache."""
-		self.process.kill()
-		self.process.wait()
+		"""As a power cut of the whole site would, but for the page cache."""
+		self.cluster.close()
 
-	def tracer_failed(self):
+	def end(self):
 		"""
 		LeakSanitizer looks at a process that has ended well, and now and then fails itself (google/sanitizers issue 1353). That process's leaks are not
 		known then; those of all others are.
 		"""
-		return TRACER.search(self.log()[-2000:]) is not None
+		for node in (self.front, *self.cluster.others(self.front)):
+			try:
+				if node.process:
+					node.stop()
+			except Failure:
+				if not TRACER.search(node.logged()[-2000:]):
+					raise
+				node.kill()
 
 	def log(self):
-		with open(os.path.join(self.folder, "log"), encoding="utf-8", errors="replace") as file:
-			return file.read()
+		"""Of all nodes, the front's last."""
+		return "".join(node.logged() for node in (*self.cluster.others(self.front), self.front))
 
-	def wait_for_greeting(self, said):
-		"""Until the log has the word behind that offset, and the port answers: what answers alone may be another's server."""
-		until = time.monotonic() + 30
-		while True:
-			if self.process.poll() is not None:
-				raise Failure(f"the server ended with status {self.process.returncode} at its start:\n{self.log()}")
-			try:
-				with socket.create_connection((self.address, self.ports["smtp"]), 5) as sock:
-					if sock.recv(3) == b"220" and b" ready version=" in self.log().encode()[said:]:
-						return
-			except OSError:
-				pass
-			if time.monotonic() > until:
-				raise Failure(f"the server does not greet:\n{self.log()}")
-			time.sleep(0.05)
+	def tail(self):
+		return "\n".join(f"--- {node}{' (front)' * (node is self.front)}\n{node.tail(40 if node is self.front else 10)}" for node in self.cluster.nodes)
 
-	def ask(self, *verb, text=None):
+	def ask(self, *verb, text=""):
 		"""porcupinectl; its output."""
-		run = subprocess.run([os.path.join(BUILD, "porcupinectl"), "--socket", os.path.join(self.folder, "control"), *verb], input=text,
-				     capture_output=True, text=True, check=False, timeout=60)
-		if run.returncode != 0:
-			raise Failure(f"porcupinectl {' '.join(verb)}: {run.stderr.strip() or run.stdout.strip()}")
-		return run.stdout
+		return self.front.ctl(*verb, stdin=text).stdout
 
 	def take(self, address):
 		"""All messages of a mailbox, as octets with CRLF, oldest first; they are deleted."""
+		self.cluster.wait_handed_over()
 		pop = poplib.POP3_SSL("127.0.0.1", self.ports["pop3s"], timeout=30, context=untrusting())
 		try:
 			if not address.isascii():
@@ -163,21 +138,46 @@ class Server:
 			pop.quit()
 		return found
 
-	def end(self):
-		try:
-			self.stop()
-		finally:
-			if self.backs:
-				self.backs.check_alive()
-				self.backs.close()
 
-	def stop(self):
-		if self.process and self.process.poll() is None:
-			self.process.send_signal(signal.SIGTERM)
-			try:
-				if self.process.wait(30) != 0 and not self.tracer_failed():
-					raise Failure(f"status {self.process.returncode} after SIGTERM:\n{self.log()}")
-			except subprocess.TimeoutExpired:
-				self.process.kill()
-				self.process.wait()
-				raise Failure(f"the server did not end after SIGTERM:\n{self.log()}") from None
+@contextlib.contextmanager
+def started(**options):
+	"""A Server in a temporary folder."""
+	with tempfile.TemporaryDirectory() as folder, Server(folder, **options) as node:
+		yield node
+
+
+def cases_wanted(names, *prefixes):
+	"""{name: function} of the functions with one of the prefixes that the command line wants, or all. A name has no case_."""
+	cases = {name.removeprefix("case_"): each for name, each in names.items() if name.startswith(prefixes or "case_")}
+	for name in sys.argv[1:]:
+		if name not in cases:
+			sys.exit(f"no such case: {name}")
+	return {name: cases[name] for name in sys.argv[1:] or cases}
+
+
+def attempt(name, case, subject, node):
+	"""True if case(subject) passes."""
+	began = time.monotonic()
+	try:
+		case(subject)
+	except Exception as error:
+		# the reason last: of a long log the end is what is read
+		print(f"{node.tail()}\n{traceback.format_exc()[-3000:]}FAIL {name}: {type(error).__name__}: {str(error).split(chr(10))[0][:300]}", flush=True)
+		return False
+	print(f"ok {name} ({time.monotonic() - began:.1f} s)", flush=True)
+	return True
+
+
+def cases_run(cases, **options):
+	"""Runs the cases one after another on one Server, and those marked as lone on a second; the number of failures."""
+	groups, failed = {}, 0
+	for name, case in cases.items():
+		groups.setdefault(getattr(case, "topology", TOPOLOGY), {})[name] = case
+	for topology, group in groups.items():
+		with started(topology=topology, **options) as node:
+			failed += sum(not attempt(name, case, node, node) for name, case in group.items())
+	return failed
+
+
+def main(names, **options):
+	return 1 if cases_run(cases_wanted(names), **options) else 0

@@ -9,7 +9,7 @@ import subprocess
 import time
 
 import server
-from osnc import require
+from osnc import Failure, require
 
 ANNA = f"anna@{server.DOMAIN}"
 
@@ -64,7 +64,7 @@ def in_terminal(command, seconds=60):
 				shown += part
 		else:
 			os.kill(pid, signal.SIGKILL)
-			raise server.Failure(f"{command[0]} does not end:\n{shown[-1500:].decode('utf-8', 'replace')}")
+			raise Failure(f"{command[0]} does not end:\n{shown[-1500:].decode('utf-8', 'replace')}")
 	finally:
 		os.close(terminal)
 		status = os.waitpid(pid, 0)[1]

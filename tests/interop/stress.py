@@ -15,6 +15,7 @@ import threading
 import time
 
 import server
+from osnc import BIN, Failure
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 LOAD = os.path.join(ROOT, "build/default/bin/mailload")
@@ -28,7 +29,7 @@ def refuse_reports(path):
 		text = file.read()
 	found = REPORT.search(text)
 	if found:
-		raise server.Failure(f"in the log: {text[max(0, found.start() - 200):found.start() + 6000]}")
+		raise Failure(f"in the log: {text[max(0, found.start() - 200):found.start() + 6000]}")
 
 
 def fail_on_reports(node):
@@ -62,9 +63,9 @@ class Crowd:
 		for thread in self.threads:
 			thread.join(60)
 			if thread.is_alive():
-				raise server.Failure("a client hangs")
+				raise Failure("a client hangs")
 		if self.trouble:
-			raise server.Failure(f"{self.trouble[0][0]}: {self.trouble[0][1]!r}") from self.trouble[0][1]
+			raise Failure(f"{self.trouble[0][0]}: {self.trouble[0][1]!r}") from self.trouble[0][1]
 
 
 # ---- clients that vanish ---------------------------------------------------------------------------------
@@ -213,7 +214,7 @@ class Operators:
 		pop.user(name)
 		pop.pass_("two")
 		if pop.stat()[0] != 1:
-			raise server.Failure(f"{name} has {pop.stat()[0]} messages, not 1")
+			raise Failure(f"{name} has {pop.stat()[0]} messages, not 1")
 		ask("user", "remove", name)
 		# The removal ends the session within a second; until then its commands race with that.
 		try:
@@ -240,7 +241,7 @@ class Operators:
 				order = {"verb": "user.passwd", "address": "spare@" + server.DOMAIN, "password": f"secret {number}"}
 				sock.sendall(json.dumps(order).encode() + b"\n")
 				if not json.loads(file.readline())["ok"]:
-					raise server.Failure("user.passwd")
+					raise Failure("user.passwd")
 
 	def care(self):
 		self.cares += 1
@@ -248,7 +249,7 @@ class Operators:
 		self.node.ask("compact")
 		try:
 			self.node.ask("export", "anna@" + server.DOMAIN, folder)
-		except server.Failure as why:  # other clients move her mail: that, and nothing else, may be told
+		except Failure as why:  # other clients move her mail: that, and nothing else, may be told
 			if not all(part.endswith(("may be missing", "were written")) for part in str(why).split("; ")):
 				raise
 		self.node.ask("import", "spare@" + server.DOMAIN, folder)
@@ -313,7 +314,7 @@ def storm(node, seconds):
 		for kind, process in running.items():
 			text = process.communicate(timeout=seconds + 240)[0]
 			if process.returncode:
-				raise server.Failure(f"mailload {kind}: status {process.returncode}\n{text}\n{node.log()[-3000:]}")
+				raise Failure(f"mailload {kind}: status {process.returncode}\n{text}\n{node.log()[-3000:]}")
 	finally:
 		for process in running.values():
 			if process.poll() is None:
@@ -355,11 +356,11 @@ def terminate(node, sig):
 		crowd.add(sender.send)
 
 	def compact():
-		subprocess.run([os.path.join(server.BUILD, "porcupinectl"), "--socket", os.path.join(node.folder, "control"), "compact"],
+		subprocess.run([os.path.join(BIN, "porcupinectl"), "--socket", os.path.join(node.folder, "control"), "compact"],
 			       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=60, check=False)
 
 	crowd.add(compact)
-	time.sleep(1.5)
+	time.sleep(1.5)  # the duration of the load
 	try:
 		if sig == signal.SIGKILL:
 			node.kill()
@@ -372,17 +373,17 @@ def terminate(node, sig):
 	taken = {name for sender in senders for name in sender.taken}
 	texts = [text.split(b"Subject: ")[1].split(b"\r\n")[0].decode() for text in node.take("dora@" + server.DOMAIN)]
 	if len(taken) < 10:
-		raise server.Failure(f"only {len(taken)} messages were acknowledged")
+		raise Failure(f"only {len(taken)} messages were acknowledged")
 	if taken - set(texts) or len(texts) != len(set(texts)):
-		raise server.Failure(f"signal {sig}: lost {sorted(taken - set(texts))[:5]}, {len(texts) - len(set(texts))} twice")
+		raise Failure(f"signal {sig}: lost {sorted(taken - set(texts))[:5]}, {len(texts) - len(set(texts))} twice")
 	if not all(name.startswith(prefix) for name in texts):
-		raise server.Failure(f"signal {sig}: mail that was deleted is back")
+		raise Failure(f"signal {sig}: mail that was deleted is back")
 	print(f"  signal {sig}: {len(taken)} acknowledged, {len(texts)} found")
 
 
 def run(folder, build, seconds):
-	node = server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build)
-	try:
+	"""On a lone node: its operators edit the files of one process and signal it."""
+	with server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build, topology="lone") as node:
 		storm(node, seconds)
 		fail_on_reports(node)
 		for sig in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL, signal.SIGTERM):
@@ -391,6 +392,3 @@ def run(folder, build, seconds):
 		node.end()
 		fail_on_reports(node)
 		return scrub
-	finally:
-		if node.process.poll() is None:
-			node.kill()

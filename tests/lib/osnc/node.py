@@ -209,13 +209,14 @@ class Daemon(Endpoint):
 
 
 class Node(Daemon):
-	"""A daemon with ports of its own. Each start writes its settings, {"group.name": value}, to the settings file."""
+	"""A daemon with ports of its own. A start writes its settings, {"group.name": value}, to the settings file."""
 
 	def __init__(self, directory, name, settings=None, namespace=None):
 		ports = ports_allocate((*LISTENERS, "metrics", "cluster"))
 		super().__init__(directory, name, ports, namespace)
 		self.host = namespace.address if namespace else "127.0.0.1"
 		self.address = f"{self.host}:{ports['cluster']}"
+		self.written = None
 		self.settings = {
 			"user": "", "hostname": f"{name}.{DOMAIN}", "auth.yescrypt_cost": 1,
 			"store.path": self.store, "control.path": self.control, "tls.certificate": "", "tls.key": "",
@@ -240,8 +241,19 @@ class Node(Daemon):
 			self.settings[key] = os.path.join(self.directory, key)
 
 	def settings_write(self):
-		with open(self.config, "w", encoding="utf-8") as file:
-			file.write(settings_format(self.settings))
+		"""Leaves the file alone while the settings are unchanged, so that a test can edit it."""
+		text = settings_format(self.settings)
+		if text != self.written:
+			with open(self.config, "w", encoding="utf-8") as file:
+				file.write(text)
+		self.written = text
+
+	def reload(self):
+		"""Returns when the running node has taken over its changed settings."""
+		self.settings_write()
+		reloads = self.logged().count("settings reloaded")
+		self.ask("reload")
+		wait_for(f"{self.name} to reload", lambda: self.logged().count("settings reloaded") > reloads, interval=0.01)
 
 	def launch(self, **options):
 		self.settings_write()

@@ -6,6 +6,11 @@ import ssl
 import threading
 
 
+def never(_):
+	"""A reply that does not come."""
+	threading.Event().wait()
+
+
 class Remote:
 	"""
 	A mail server. say: {verb: reply}, where the verb is GREETING, EHLO, ..., DATA, BODY (100 kB of a message have come; only if it is there) or END (the

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The nodes that a mail test runs on. OSNC_TOPOLOGY selects them:
+
+lone     one node that is not a member of a cluster
+three    three nodes, each with a replica of the only shard
+sharded  four nodes and four shards, so each shard has one node without a replica; the default
+"""
+import hashlib
+import os
+import unittest
+
+from osnc.cluster import Cluster
+
+SIZES = {"lone": 1, "three": 3, "sharded": 4}
+TOPOLOGY = os.environ.get("OSNC_TOPOLOGY") or "sharded"
+if TOPOLOGY not in SIZES:
+	raise SystemExit(f"OSNC_TOPOLOGY={TOPOLOGY}: expected one of {', '.join(SIZES)}")
+
+# A busy machine must neither start an election nor time a request out.
+SETTINGS = {"cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1}
+
+
+def lone(reason):
+	"""Marks a case or a class that needs a lone node by its nature. It gets one in every topology."""
+	def mark(subject):
+		subject.topology, subject.lone_reason = "lone", reason
+		return subject
+	return mark
+
+
+def only(topology):
+	"""Marks a unittest class or method that tests a property of one topology, and is skipped in the others."""
+	return unittest.skipUnless(TOPOLOGY == topology, f"only with OSNC_TOPOLOGY={topology}")
+
+
+def bucket(name):
+	return int(hashlib.sha256(name.encode()).hexdigest()[:3], 16)
+
+
+class Deployment(Cluster):
+	"""The nodes of a topology, not yet started. A test with a layout of its own gives a size and its settings."""
+
+	def __init__(self, directory, settings=None, topology=TOPOLOGY, size=None):
+		super().__init__(directory, size or SIZES[topology], {**SETTINGS, **(settings or {})})
+		self.topology, self.formed = topology, False
+
+	def start(self):
+		"""Starts the nodes that are down, and waits until all serve and no shard or leadership is about to move."""
+		for node in self.nodes:
+			if not node.running():
+				node.start()
+		if self.topology == "lone":
+			return self
+		if not self.formed:
+			self.form()
+			self.formed = True
+		self.wait_healthy()
+		if self.topology == "sharded":
+			self.wait("several shards", lambda: len(self.shards()) > 1)
+		else:
+			self.wait_balanced()
+		return self
+
+	def stop(self):
+		"""An orderly exit lets the sanitizers report leaks."""
+		self.check_alive()
+		for node in self.nodes:
+			if node.running():
+				node.stop()
+
+	def shards(self):
+		return self.wait_balanced()["shards"]
+
+	def shard(self, name):
+		return next(shard for shard in self.shards() if shard["first"] <= bucket(name) <= shard["last"])
+
+	def named(self, name):
+		return next(node for node in self.nodes if node.name == name)
+
+	def home(self, name):
+		"""Returns the node that leads the shard of an address or domain."""
+		return self.nodes[0] if self.topology == "lone" else self.named(self.shard(name)["leader"])
+
+	def farthest(self, name):
+		"""Returns a node without a replica of the name's shard; failing that, one that does not lead it."""
+		if self.topology == "lone":
+			return self.nodes[0]
+		shard = self.shard(name)
+		holders = {replica["node"] for replica in shard["replicas"]}
+		return min(self.nodes, key=lambda node: (node.name in holders, node.name == shard["leader"]))
+
+	def total(self, metric):
+		return sum(node.metric(metric) for node in self.nodes if node.running())
+
+	def logged(self):
+		return "".join(node.logged() for node in self.nodes)
+
+	def wait_handed_over(self):
+		"""A message for several shards may reach some of them after its acknowledgement."""
+		if self.topology == "sharded":
+			self.wait("empty outboxes", lambda: not self.total("porcupined_handovers_waiting"))
