@@ -25,10 +25,20 @@ def differences(old, new, path):
 		yield f"{path}: was {old!r}, is {new!r}"
 
 
-def releases_check(name, ask, record):
+def version_key(version):
+	return [int(number) for number in version.split(".")]
+
+
+def releases_list(since="0.1.0"):
+	"""Oldest first."""
+	return sorted((name for name in os.listdir(FIXTURES) if version_key(name) >= version_key(since)), key=version_key)
+
+
+def releases_check(name, ask, record, since="0.1.0"):
 	"""Calls ask() in the directory of each release and compares its result with the file `name` there; returns an
-	exit status. With `record`, a release, it writes that release's file instead."""
-	wrong, releases = [], [record] if record else sorted(os.listdir(FIXTURES))
+	exit status. With `record`, a release, it writes that release's file instead. `since` is the first release that had
+	the format."""
+	wrong, releases = [], [record] if record else releases_list(since)
 	for release in releases:
 		os.chdir(os.path.join(FIXTURES, release))
 		answers = ask()

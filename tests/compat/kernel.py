@@ -7,9 +7,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
 from answers import command_json, releases_check
+from osnc.wait import wait_for
 from pins import PINS, map_shape, revocation_write
 
 
@@ -17,23 +17,36 @@ def run(*command):
 	return subprocess.check_output(command, text=True)
 
 
+def saved_lines(*options):
+	return sorted(line for line in run("nat64ctl", "save", *options).splitlines() if not line.startswith("#"))
+
+
 def translator_read():
 	"""Loading the file and saving it again gives the same lines, and the same objects."""
+	run("insmod", f"{sys.argv[2]}/nat64.ko")
 	run("nat64ctl", "load", "nat64.conf")
-	answers = {"saved": sorted(line for line in run("nat64ctl", "save").splitlines() if not line.startswith("#"))}
+	answers = {"saved": saved_lines()}
 	for words in ("instance list", "eamt list siit", "pool4 list office"):
 		answers[words] = command_json("nat64ctl", "--json", *words.split())
+	if os.path.exists("nat64-devices.conf"):
+		run("nat64ctl", "load", "nat64-devices.conf")
+		answers["saved with devices"] = saved_lines("--devices")
+	run("rmmod", "nat64")  # the next release's instances are numbered from 1 again
 	return answers
 
 
 @contextlib.contextmanager
 def policyd_running(state):
 	daemon = subprocess.Popen(["policyd", "--set", "policy=managed.policy", "--set", f"enforcement.pins={PINS}",
-				   "--set", f"audit.path={state}/audit", "--set", f"audit.key={state}/key"])
-	while subprocess.run(["policyctl", "status"], capture_output=True, check=False).returncode:
+				   "--set", f"audit.path={state}/audit", "--set", f"audit.key={state}/key",
+				   "--set", f"saved_policy={state}/saved"])
+
+	def started():
 		if daemon.poll() is not None:
-			sys.exit(f"policyd ended with status {daemon.returncode}")
-		time.sleep(0.5)
+			sys.exit(f"policyd exited with status {daemon.returncode}")
+		return not subprocess.run(["policyctl", "status"], capture_output=True, check=False).returncode
+
+	wait_for("policyd to start", started, interval=0.5)  # polling slows an emulated machine
 	yield
 	while daemon.poll() is None:
 		with contextlib.suppress(BlockingIOError):  # until policyd has labelled this process
@@ -49,8 +62,13 @@ def tenant_creates_map():
 def revocations_read():
 	"""policyd adopts pinned maps only of the same shape; a revocation that the release left in one still holds."""
 	with tempfile.TemporaryDirectory() as state, open("revocation.hex", encoding="ascii") as file:
+		if saved := os.path.exists("saved-policy"):
+			shutil.copy("saved-policy", f"{state}/saved")
 		with policyd_running(state):
 			answers = {path: map_shape(path) for path in sorted(glob.glob(f"{PINS}/map_*"))}
+			if saved:
+				answers["with the saved policy"] = tenant_creates_map()
+				run("policyctl", "load")
 			answers["without the revocation"] = tenant_creates_map()
 			revocation_write(bytes.fromhex(file.read()))
 		with policyd_running(state):
@@ -64,7 +82,6 @@ os.environ["PATH"] = f"{sys.argv[1]}:{os.environ['PATH']}"
 shutil.copy(f"{sys.argv[1]}/../tests/vm/policy/attempt", "/run/attempt")
 os.makedirs("/run/osnc", exist_ok=True)
 run("modprobe", "-a", "nf_conntrack", "nf_defrag_ipv4", "nf_defrag_ipv6")
-for module in ("nat64", "osnc_wait"):
-	run("insmod", f"{sys.argv[2]}/{module}.ko")
+run("insmod", f"{sys.argv[2]}/osnc_wait.ko")
 sys.exit(releases_check("kernel.json", lambda: {"translator": translator_read(), "revocations": revocations_read()},
 			"".join(sys.argv[3:])))
