@@ -21,6 +21,7 @@ TEXT = base64.encodebytes(random.Random(1).randbytes(37000)).replace(b"\n", b"\r
 
 
 def sink_session(connection, arrivals, copies):
+	"""Unlike osnc.sink it neither parses nor keeps a message, so that its own cost stays out of the delays."""
 	with contextlib.suppress(OSError), connection, connection.makefile("rb") as stream:
 		connection.sendall(b"220 sink.example\r\n")
 		for line in stream:
@@ -92,7 +93,7 @@ def posts_time(node, owner, copies, members, posts, pause):
 	idle, busy = [], []
 	for number in range(1, posts + 1):
 		start = time.monotonic()
-		time.sleep(pause)
+		time.sleep(pause)  # the probes measure the idle node
 		idle.append((start + pause / 4, time.monotonic() - pause / 4))
 		start = time.monotonic()
 		node.send(f"all@{DOMAIN}", f"From: {owner}\r\nSubject: News {number}\r\n\r\n".encode() + TEXT)

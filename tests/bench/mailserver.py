@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The two servers that tests/bench/mail and tests/bench/imap compare, and what these read about the machine they run on."""
-import json
+import contextlib
+import glob
 import os
 import re
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 
-TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from osnc import TOP, Failure
+from osnc.node import Daemon
+from osnc.ports import ports_allocate
+from osnc.wait import wait_for
+
 BIN = os.path.join(TOP, "build/default/bin")
 WORK = os.path.join(TOP, "build/bench/mail")
 DOMAIN = "porc.test"
@@ -34,8 +38,14 @@ store = {{ path = "{folder}/store"; }};
 """
 
 
-class Failure(Exception):
-	pass
+def is_traced(pid):
+	"""Whether every thread has a tracer. A process that has exited needs none."""
+	for path in glob.glob(f"/proc/{pid}/task/*/status"):
+		with contextlib.suppress(OSError), open(path, encoding="utf-8") as file:
+			status = file.read()
+			if "TracerPid:\t0\n" in status and "State:\tZ" not in status:
+				return False
+	return True
 
 
 class Group:
@@ -79,7 +89,7 @@ class Group:
 		attach = [word for pid in self.processes() for word in ("-p", pid)]
 		with open(summary + ".log", "wb") as log:
 			tracer = subprocess.Popen(["strace", "-f", "-c", "-o", summary, "-e", "trace=" + ",".join(CALLS)] + attach, stderr=log)
-		time.sleep(2)
+		wait_for("strace to attach", lambda: tracer.poll() is not None or all(map(is_traced, self.processes())))
 		found = act()
 		tracer.send_signal(signal.SIGINT)
 		tracer.wait(60)
@@ -111,16 +121,6 @@ def written(path):
 	return 0, 0
 
 
-def free_ports(count):
-	held = [socket.socket() for _ in range(count)]
-	for each in held:
-		each.bind(("127.0.0.1", 0))
-	ports = [each.getsockname()[1] for each in held]
-	for each in held:
-		each.close()
-	return ports
-
-
 class Node:
 	"""porcupined as it is when nothing is set but where it listens and keeps its things."""
 
@@ -129,7 +129,7 @@ class Node:
 
 	def __init__(self, accounts, folder=os.path.join(WORK, "node")):
 		self.folder = folder
-		self.ports = dict(zip(("smtp", "pop3", "pop3s", "imap"), free_ports(4)))
+		self.ports = ports_allocate(("smtp", "pop3", "pop3s", "imap"))
 		self.smtp, self.pop3, self.pop3s, self.imap = (f"127.0.0.1:{port}" for port in self.ports.values())
 		self.lmtp = f"unix:{folder}/lmtp"
 		self.group = Group("node")
@@ -137,10 +137,10 @@ class Node:
 		os.makedirs(os.path.join(folder, "store"), mode=0o700)
 		with open(os.path.join(folder, "config"), "w", encoding="ascii") as file:
 			file.write(CONFIG.format(folder=folder, **self.ports))
-		self.log = os.path.join(folder, "log")
-		self.start()
+		self.daemon = Daemon(folder, ports=self.ports)
+		self.daemon.program, self.ask = os.path.join(BIN, "porcupined"), self.daemon.ask
 		try:
-			self.ready()
+			self.start()
 			self.ask("domain.add", domain=DOMAIN)
 			for number in range(accounts):
 				self.ask("user.add", address=f"u{number}@{DOMAIN}", password=PASSWORD)
@@ -149,54 +149,19 @@ class Node:
 			raise
 
 	def start(self):
-		with open(self.log, "ab") as log:
-			self.process = subprocess.Popen([os.path.join(BIN, "porcupined"), "--config", os.path.join(self.folder, "config")],
-							stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.group.enter)
+		self.daemon.start(preexec_fn=self.group.enter)
 
 	def restart(self):
-		self.process.terminate()
-		self.process.wait(60)
+		self.daemon.stop()
 		self.start()
-		self.ready()
-
-	def ready(self):
-		for _ in range(600):
-			if self.process.poll() is not None:
-				with open(self.log, encoding="utf-8", errors="replace") as file:
-					raise Failure(f"porcupined ended with status {self.process.returncode}:\n{file.read()[-2000:]}")
-			try:
-				with socket.create_connection(("127.0.0.1", self.ports["smtp"]), 5) as conn, socket.socket(socket.AF_UNIX) as control:
-					control.connect(os.path.join(self.folder, "control"))
-					if conn.recv(100).startswith(b"220"):
-						return
-			except OSError:
-				pass
-			time.sleep(0.05)
-		raise Failure("porcupined does not greet after 30 s: see " + self.log)
-
-	def ask(self, verb, **members):
-		with socket.socket(socket.AF_UNIX) as conn:
-			conn.settimeout(60)
-			conn.connect(os.path.join(self.folder, "control"))
-			conn.sendall(json.dumps({"verb": verb, **members}).encode() + b"\n")
-			for line in conn.makefile("r", encoding="utf-8"):
-				answer = json.loads(line)
-				if "ok" in answer:
-					if not answer["ok"]:
-						raise Failure(f"{verb}: {answer['error']}")
-					return
-		raise Failure(f"{verb}: no answer")
 
 	def end(self):
-		"""SIGTERM, and SIGKILL if that is not enough."""
-		if self.process.poll() is None:
-			self.process.send_signal(signal.SIGTERM)
-			try:
-				self.process.wait(60)
-			except subprocess.TimeoutExpired:
-				self.process.kill()
-				self.process.wait()
-		self.group.remove()
+		try:
+			if self.daemon.running():
+				self.daemon.stop()
+		finally:
+			self.daemon.kill()
+			self.group.remove()
 
 
 class Peer:
