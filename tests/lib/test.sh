@@ -75,7 +75,7 @@ build_targets() {
 }
 
 free_port() {
-	python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
+	python3 -B -c 'from osnc.ports import port_allocate; print(port_allocate())'
 }
 
 process_has_ended() {
