@@ -29,6 +29,8 @@ class World:
 		self.settings = {"queue.dns": [self.names.address], "queue.port": self.port}
 		self.node = server.Server(folder, settings={**self.settings, **{f"queue.{name}": value for name, value in queue.items()}},
 					  smtp=("127.0.0.1", self.port), **options)
+		# The operator is on a node that neither accepts the mail nor sends it, if there is one.
+		self.node.operator = (self.node.cluster.others(self.node.front, self.sender()) or [self.node.front])[0]
 
 	def __enter__(self):
 		return self
@@ -40,6 +42,11 @@ class World:
 			for each in self.remotes:
 				each.close()
 			self.names.close()
+
+	def sender(self):
+		"""The node that sends the front's mail for other servers: with several shards, the front queues it in one that it leads."""
+		cluster = self.node.cluster
+		return self.node.front if cluster.topology == "sharded" else cluster.home("queue@!")
 
 	def address(self):
 		self.addresses += 1

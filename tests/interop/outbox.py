@@ -42,7 +42,7 @@ def send(node, recipients, subject="x", sender=ANNA, options=("BODY=8BITMIME",))
 def queue(node, *more):
 	"""Only the leader of an entry's shard knows its tries, so what the other nodes know is added."""
 	listing = json.loads(node.ask("--json", "queue", "list", *more))
-	for other in node.cluster.others(node.front):
+	for other in node.cluster.others(node.operator):
 		if other.running() and not all(entry.get("tries") for entry in listing["entries"]):
 			tried = {entry["entry"]: entry for entry in other.ask("queue.list")["entries"] if entry.get("tries")}
 			listing["entries"] = [tried.get(entry["entry"], entry) for entry in listing["entries"]]

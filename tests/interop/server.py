@@ -36,19 +36,19 @@ def tls_enable(node):
 
 class Server:
 	"""
-	Clients and the operator talk to one node, front; ports, folder and process are that node's. It is the node farthest from the first account's
-	mail, or the one that listens on smtp, an (address, port). start(), kill() and end() act on all nodes. As a context manager it requires an
-	orderly end.
+	Clients talk to one node, front; ports, folder and process are that node's. It is the node farthest from the first account's mail, or the one
+	that listens on smtp, an (address, port). ask() goes to operator, at first the same node. start(), kill() and end() act on all nodes. As a
+	context manager it requires an orderly end.
 	"""
 
 	def __init__(self, folder, people=("anna", "bert"), settings=None, build=BIN, domain=DOMAIN, smtp=None, topology=TOPOLOGY):
 		self.cluster = Deployment(folder, {**SETTINGS, **(settings or {})}, topology)
 		self.build = build
 		self.passwords = {f"{person}@{domain}": f"secret of {person}" for person in people}
-		for number, node in enumerate(self.cluster.nodes):
-			node.settings["hostname"] = f"mx{number or ''}.{domain}"
+		self.front = self.cluster.nodes[-1 if smtp else 0]
+		for node in self.cluster.nodes:
+			node.settings["hostname"] = f"{'mx' if node is self.front else node.name}.{domain}"
 			tls_enable(node)
-		self.front = self.cluster.nodes[0]
 		if smtp:
 			self.front.ports["smtp"] = smtp[1]
 			self.front.settings["smtp.listen"] = ["%s:%d" % smtp]
@@ -62,7 +62,7 @@ class Server:
 		except BaseException:
 			self.kill()
 			raise
-		self.ports, self.folder = self.front.ports, self.front.directory
+		self.ports, self.folder, self.operator = self.front.ports, self.front.directory, self.front
 
 	def front_move(self, node):
 		"""The front is mx.DOMAIN. The founder began with that name, which made it the cluster's first domain."""
@@ -119,7 +119,7 @@ class Server:
 
 	def ask(self, *verb, text=""):
 		"""porcupinectl; its output."""
-		return self.front.ctl(*verb, stdin=text).stdout
+		return self.operator.ctl(*verb, stdin=text).stdout
 
 	def take(self, address):
 		"""All messages of a mailbox, as octets with CRLF, oldest first; they are deleted."""
