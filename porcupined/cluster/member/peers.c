@@ -192,7 +192,7 @@ void member_peers_tick(struct member *member)
 		struct member_peer *peer = member->peers[i];
 
 		if (peer->link && peer->expect_time && peer->expect_time + LINK_DEAD_MS < member->now)
-			peer_detach(peer, "silent for 5 s");
+			peer_detach(peer, "silent for 4.5 s");
 		if (!peer->link && !peer->dialing && member->now >= peer->dial_time)
 			member_dial(peer);
 	}
