@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node inside the test machine: its store on a disk of the machine, its history and log in the share."""
-import json
 import os
 import subprocess
 import time
 
 from osnc.fault import node
+from osnc.node import Daemon
 
 DISK = "/run/disk"
 DELETED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "deleted")
@@ -15,25 +15,11 @@ class DiskNode(node.Node):
 	"""A node whose store is on the disk and whose history and log outlive the machine. Its folder is the machine's own."""
 
 	def __init__(self, share):  # pylint: disable=super-init-not-called
-		self.folder = "/run/node"
-		self.at = dict(zip(("smtp", "lmtp", "pop3"), (f"127.0.0.1:{port}" for port in node.free_ports(3))))
-		self.store = os.path.join(DISK, "store")
-		self.shadow = self.process = None
-		self.history = os.path.join(share, "history")
-		self.log = os.path.join(share, "node.log")
-		self.control = os.path.join(self.folder, "control")
-		self.accounts = os.path.join(self.folder, "accounts.json")
-		self.config = os.path.join(self.folder, "config")
-		self.restarts = []
-		self.server = node.SERVER
-		self.people = [{"address": f"user{n}@{node.DOMAIN}", "password": f"secret {n}"} for n in range(8)]
-		os.makedirs(self.folder)
-		os.makedirs(self.store, mode=0o700, exist_ok=True)
-		os.makedirs(self.history, exist_ok=True)
-		with open(self.config, "w", encoding="ascii") as file:
-			file.write(node.CONFIG.format(domain=node.DOMAIN, store=self.store, control=self.control, compress="true", reserve="1M", **self.at))
-		with open(self.accounts, "w", encoding="ascii") as file:
-			json.dump(self.people, file)
+		Daemon.__init__(self, "/run/node")
+		self.store, self.log = os.path.join(DISK, "store"), os.path.join(share, "node.log")
+		self.program = node.SERVER
+		os.makedirs(self.directory)
+		self.files_write(os.path.join(share, "history"), accounts=8, compress=True, reserve="1M")
 
 	def settle(self):
 		"""The domain and the accounts, as far as the store has not got them."""
