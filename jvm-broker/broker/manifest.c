@@ -320,7 +320,8 @@ int manifest_sign(const uint8_t *manifest, size_t len, struct keel_buffer *out)
 	size_t at = section_len(manifest, len);
 
 	keel_buffer_puts(out, "Signature-Version: 1.0\r\n");
-	put_text(out, "Created-By", "jvm-broker " OSNC_VERSION);
+	/* Not the release: that would change the digest of every served JAR, which revocations and lock files name. */
+	put_text(out, "Created-By", "jvm-broker 0.1.0");
 	digest_sha256(manifest, len, digest);
 	put_digest(out, DIGEST "-Manifest", digest);
 	digest_sha256(manifest, at, digest);

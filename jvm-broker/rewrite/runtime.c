@@ -125,7 +125,7 @@ static const char certifier[] =
 	"aload 4 | invokevirtual java/lang/Class.isInterface ()Z | ifne done | iload_3 | bipush 73 | if_icmpeq wrong \n"
 	"aload 4 \n" WORD(2) "aload_0 | invokestatic @Certifier.load (" STRING CLASS ")" CLASS "\n"
 	"invokevirtual java/lang/Class.isAssignableFrom (" CLASS ")Z | ifne done \n"
-	"wrong: | new java/lang/VerifyError | dup | aload_0 | invokevirtual java/lang/Class.getName ()" STRING " | ldc_w \" was verified against a different \" \n"
+	"wrong: | new java/lang/VerifyError | dup | aload_0 | invokevirtual java/lang/Class.getName ()" STRING " | ldc_w \" was certified for another \" \n"
 	"invokevirtual java/lang/String.concat (" STRING ")" STRING "\n" WORD(1) "invokevirtual java/lang/String.concat (" STRING ")" STRING "\n"
 	"invokespecial java/lang/VerifyError.<init> (" STRING ")V | athrow \n"
 	"above: | aload_0 \n" WORD(1) "invokestatic @Certifier.above (" CLASS STRING ")" CLASS " | ifnull wrong | return \n"
