@@ -57,7 +57,7 @@ static const struct command rows[] = {
 	{ { "install", "DEVICE FILE [IMPORT=BINDING]...", "Install an extension.", install_rows, KEEL_COUNT(install_rows), 2, -1,
 	    .heading = "Extensions",
 	    .details = "FILE is a BPF object, written for SPINE or for plain XDP.",
-	    .example = "spinectl install spine0 /usr/lib/spine/counter.bpf.o\n"
+	    .example = "spinectl install spine0 counter.bpf.o\n"
 		       "spinectl install spine0 filter.o --name dns --match 'udp port 53'\n"
 		       "spinectl install spine0 forward.bpf.o out=spine1" },
 	  "install", fill_install, show_installed },
