@@ -48,11 +48,11 @@ static int take_selection(json_t *request, bool harmless, struct selection *out,
 	if (json_is_integer(entry) && json_integer_value(entry) > 0)
 		out->entry = (uint64_t)json_integer_value(entry);
 	else if (domain && *domain != '[' && address_domain(domain, out->domain))
-		return admin_say(error, -EINVAL, "%s is neither an entry nor a domain", domain);
+		return admin_say(error, -EINVAL, "\"%s\" is neither an entry nor a domain", domain);
 	else if (domain && *domain == '[')
 		strncpy(out->domain, domain, sizeof(out->domain) - 1);
 	else if (!domain && !harmless && !json_is_true(json_object_get(request, "all")))
-		return admin_say(error, -EINVAL, "\"entry\", \"domain\" or \"all\" is missing");
+		return admin_say(error, -EINVAL, "an entry's number, a domain or \"all\" is required");
 	return 0;
 }
 
@@ -274,7 +274,7 @@ ADMIN_RUN(admin_queue_show)
 	int ret = take_selection(request, false, &s, error);
 
 	if (!ret && !s.entry)
-		ret = admin_say(error, -EINVAL, "\"entry\" is missing");
+		ret = admin_say(error, -EINVAL, "an entry's number is required (see porcupinectl queue list)");
 	if (!ret)
 		ret = find_entries(admin, &s, &e, error);
 	if (!ret)
