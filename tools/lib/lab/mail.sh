@@ -102,7 +102,7 @@ lab_add() {
 	(($# == 0)) || die 'usage: tools/lab add'
 	node_require 1
 	count=$(node_count)
-	((count >= 2)) || die 'a lone node is no cluster yet' 'tools/lab up --nodes 3 makes it one'
+	((count >= 2)) || die 'a lone node is not a cluster' 'tools/lab up --nodes 3 makes it one'
 	((count < 9)) || die 'the lab has 9 nodes, which is its limit'
 	for ((n = 1; n <= count; n++)); do
 		node_pid "$n" >/dev/null || die "node $n is down" "tools/lab start $n starts it"
@@ -129,7 +129,7 @@ lab_down() {
 
 lab_kill() {
 	node_require "$1"
-	node_pid "$1" >/dev/null || say "node $1 does not run"
+	node_pid "$1" >/dev/null || say "node $1 is not running"
 	node_signal "$1" KILL killed
 }
 

@@ -21,7 +21,7 @@ node_count() {
 node_require() {
 	local count
 	count=$(node_count)
-	((count)) || die "there is no lab in $lab" 'tools/lab up creates one'
+	((count)) || die "lab not found in $lab" 'tools/lab up creates one'
 	[[ $1 =~ ^[1-9]$ && $1 -le $count ]] || die "'$1' is not a node: name a number from 1 to $count"
 }
 
