@@ -36,6 +36,8 @@ system_owns() {
 	local name=${2#tests/}
 	[[ $2 != @(${system_paths[$1]:-}) ]] || return 0
 	[[ $2 == tests/* ]] || return 1
+	# Other files with the name of a shared test, such as tests/vm/runvm, are the shared code itself.
+	[[ $1 != shared || $2 == @(*.test|tests/unit/*|tests/fuzz/*) ]] || return 1
 	name=${name/#bench\//bench-smoke/}
 	name=${name/#fuzz\/corpus\//fuzz/}
 	[[ ${name%.test} == @(${system_tests[$1]}) ]]
