@@ -33,7 +33,8 @@ def refuse_reports(path):
 
 
 def fail_on_reports(node):
-	refuse_reports(os.path.join(node.folder, "log"))
+	for each in node.cluster.nodes:
+		refuse_reports(each.log)
 
 
 class Crowd:
@@ -197,6 +198,7 @@ class Operators:
 		self.node = node
 		self.turn = 0
 		self.cares = self.reloads = 0
+		self.importer = node.cluster.home("spare@" + server.DOMAIN)  # an import needs a replica
 		self.config = os.path.join(node.folder, "config")
 		with open(self.config, encoding="ascii") as file:
 			self.text = file.read()
@@ -252,7 +254,7 @@ class Operators:
 		except Failure as why:  # other clients move her mail: that, and nothing else, may be told
 			if not all(part.endswith(("may be missing", "were written")) for part in str(why).split("; ")):
 				raise
-		self.node.ask("import", "spare@" + server.DOMAIN, folder)
+		self.importer.ctl("import", "spare@" + server.DOMAIN, folder)
 		self.node.ask("scrub")
 		shutil.rmtree(folder)
 
@@ -382,8 +384,7 @@ def terminate(node, sig):
 
 
 def run(folder, build, seconds):
-	"""On a lone node: its operators edit the files of one process and signal it."""
-	with server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build, topology="lone") as node:
+	with server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build) as node:
 		storm(node, seconds)
 		fail_on_reports(node)
 		for sig in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL, signal.SIGTERM):
