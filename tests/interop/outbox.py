@@ -41,12 +41,15 @@ def send(node, recipients, subject="x", sender=ANNA, options=("BODY=8BITMIME",))
 
 def queue(node, *more):
 	"""Only the leader of an entry's shard knows its tries, so what the other nodes know is added."""
-	listing = json.loads(node.ask("--json", "queue", "list", *more))
+	def complete():
+		listing = json.loads(node.ask("--json", "queue", "list", *more))
+		return not listing.get("unreadable_queues") and listing
+
+	listing = wait_for("a leader of every queue", complete)
 	for other in node.cluster.others(node.operator):
 		if other.running() and not all(entry.get("tries") for entry in listing["entries"]):
 			tried = {entry["entry"]: entry for entry in other.ask("queue.list")["entries"] if entry.get("tries")}
 			listing["entries"] = [tried.get(entry["entry"], entry) for entry in listing["entries"]]
-	require(not listing.get("unreadable_queues"), f"not all queues are listed: {listing}")
 	return listing
 
 
@@ -108,7 +111,7 @@ def run_case(name, case):
 		world.node.ask("alias", "add", f"info@{server.DOMAIN}", ANNA, BERT)
 		if server.attempt(name, case, world, world.node):
 			return True
-		world.node.kill()
+		world.node.cluster.close()
 		return False
 
 

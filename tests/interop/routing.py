@@ -91,7 +91,11 @@ class Site(unittest.TestCase):
 
 	def sent(self):
 		"""Waits for an empty queue. Returns (sender, recipients, data) of what the smarthost got since the last call."""
-		self.cluster.wait("an empty queue", lambda: not self.admin.ask("queue.list")["total"])
+		def empty():
+			queue = self.admin.ask("queue.list")
+			return not queue["total"] and not queue.get("unreadable_queues")
+
+		self.cluster.wait("an empty queue", empty)
 		messages = [message[:3] for message in self.remote.messages]
 		self.remote.messages.clear()
 		return messages

@@ -60,7 +60,7 @@ class Server:
 			for address, password in self.passwords.items():
 				self.front.ask("user.add", address=address, password=password)
 		except BaseException:
-			self.kill()
+			self.cluster.close()
 			raise
 		self.ports, self.folder, self.operator = self.front.ports, self.front.directory, self.front
 
@@ -81,7 +81,7 @@ class Server:
 			if not kind:
 				self.end()
 		finally:
-			self.kill()
+			self.cluster.close()
 
 	@property
 	def process(self):
@@ -94,6 +94,7 @@ class Server:
 
 	def kill(self):
 		"""As a power cut of the whole site would, but for the page cache."""
+		self.cluster.check_alive()
 		self.cluster.close()
 
 	def end(self):

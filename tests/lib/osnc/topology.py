@@ -16,7 +16,8 @@ TOPOLOGY = os.environ.get("OSNC_TOPOLOGY") or "sharded"
 if TOPOLOGY not in SIZES:
 	raise SystemExit(f"OSNC_TOPOLOGY={TOPOLOGY}: expected one of {', '.join(SIZES)}")
 
-# A busy machine must neither start an election nor time a request out.
+# A busy machine must not time a request out. A longer election timeout would make elections under load rarer still,
+# but forming the sharded cluster takes about four of them.
 SETTINGS = {"cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1}
 
 
@@ -44,8 +45,16 @@ class Deployment(Cluster):
 		super().__init__(directory, size or SIZES[topology], {**SETTINGS, **(settings or {})})
 		self.topology, self.formed = topology, False
 
+	def __exit__(self, kind, error, trace):
+		try:
+			if not kind:
+				self.check_alive()
+		finally:
+			super().__exit__(kind, error, trace)
+
 	def start(self):
 		"""Starts the nodes that are down, and waits until all serve and no shard or leadership is about to move."""
+		self.check_alive()  # a node that has crashed must fail the test
 		for node in self.nodes:
 			if not node.running():
 				node.start()
@@ -91,9 +100,6 @@ class Deployment(Cluster):
 
 	def total(self, metric):
 		return sum(node.metric(metric) for node in self.nodes if node.running())
-
-	def logged(self):
-		return "".join(node.logged() for node in self.nodes)
 
 	def wait_handed_over(self):
 		"""A message for several shards may reach some of them after its acknowledgement."""
