@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Policy text to the gate's table: lines of tab-separated fields. The lexer admits no control character in a value. */
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-#include "jvm-broker/security/security.h"
+#include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ARENA_MAX (256u << 20)
@@ -88,21 +87,6 @@ static void lower_case_write(const char *text, struct keel_buffer *table)
 		keel_buffer_putc(table, (uint8_t)tolower((unsigned char)*text));
 }
 
-/* Addresses are written as InetAddress.getHostAddress() writes them. */
-static void host_write(const char *text, struct keel_buffer *table)
-{
-	struct in6_addr address;
-	const uint8_t *bytes = address.s6_addr;
-
-	if (inet_pton(AF_INET6, text, &address) != 1)
-		lower_case_write(text, table);
-	else if (IN6_IS_ADDR_V4MAPPED(&address) || IN6_IS_ADDR_UNSPECIFIED(&address))
-		keel_buffer_printf(table, "%u.%u.%u.%u", bytes[12], bytes[13], bytes[14], bytes[15]);
-	else
-		for (unsigned i = 0; i < sizeof(address); i += 2)
-			keel_buffer_printf(table, "%s%x", i ? ":" : "", bytes[i] << 8 | bytes[i + 1]);
-}
-
 static void value_write(const char *fact, const struct policy_value *value, struct keel_buffer *table)
 {
 	if (value->range) {
@@ -113,7 +97,7 @@ static void value_write(const char *fact, const struct policy_value *value, stru
 	}
 	keel_buffer_puts(table, "\tp");
 	if (!strcmp(fact, "host"))
-		host_write(value->text, table);
+		pattern_host_normalize(value->text, table);
 	else if (!strcmp(fact, "sha256"))
 		lower_case_write(value->text, table);
 	else

@@ -26,7 +26,19 @@ enum security_class {
 	SECURITY_CLASS_COUNT
 };
 
+/* Indexes of attributes in the classes that have several. */
+enum {
+	SECURITY_CODE_SHA256 = 1,
+	SECURITY_SOCKET_HOST = 0,
+	SECURITY_SOCKET_PORT = 1,
+	SECURITY_SOCKET_PATH = 2,
+	SECURITY_REFLECT_JAR = 1,
+};
+
 extern const struct policy_vocabulary security_vocabulary;
+
+/* The bit of the named operation, or 0 if the class lacks it. */
+uint32_t security_operation(unsigned class, const char *name);
 
 enum security_mode { SECURITY_ENFORCE, SECURITY_AUDIT, SECURITY_LEARN };
 

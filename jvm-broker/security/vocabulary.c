@@ -31,6 +31,13 @@ const struct policy_vocabulary security_vocabulary = {
 	.domain = SECURITY_CLASS_DOMAIN,
 };
 
+uint32_t security_operation(unsigned class, const char *name)
+{
+	const int bit = policy_operation_find(&classes[class], name, strlen(name));
+
+	return bit < 0 ? 0 : 1u << bit;
+}
+
 static const char *const mode_names[] = {
 	[SECURITY_ENFORCE] = "enforce",
 	[SECURITY_AUDIT] = "audit",

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "jvm-broker/security/analysis.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
@@ -28,7 +29,8 @@ struct session {
 	struct session_options options;
 	struct bufferevent *channel;
 	struct event *signals[KEEL_COUNT(handled_signals)];
-	struct keel_buffer pending; /* the newest table, while an older one is still being sent */
+	struct keel_buffer pending;  /* the newest table, while an older one is still being sent */
+	struct keel_buffer findings; /* the warnings about the policy that were printed last */
 	pid_t pid;
 	int status; /* -1 while the JVM runs */
 };
@@ -43,6 +45,7 @@ static void session_free(struct session **session)
 	if ((*session)->channel)
 		bufferevent_free((*session)->channel);
 	keel_buffer_free(&(*session)->pending);
+	keel_buffer_free(&(*session)->findings);
 	free(*session);
 }
 
@@ -206,6 +209,24 @@ static int session_connect(struct session *session, char *java)
 	return session_spawn(session, java, theirs);
 }
 
+/* Only this host knows its symbolic links, so a policy from a broker is checked here too. */
+static void session_check_policy(struct session *session, const struct security_policy *policy)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	const struct policy *parsed;
+
+	if (security_parse(policy, &arena, &parsed, &findings))
+		return;
+	security_check(parsed, "dvm-run: ", policy->name, SECURITY_CHECK_LINKS, &findings);
+	/* Each revocation applies the policy again. */
+	if (!strcmp(keel_buffer_text(&findings) ?: "", keel_buffer_text(&session->findings) ?: ""))
+		return;
+	fputs(keel_buffer_text(&findings) ?: "", stderr);
+	keel_buffer_clear(&session->findings);
+	keel_buffer_append(&session->findings, findings.data, findings.len);
+}
+
 int session_start(struct event_base *base, const struct session_options *options, const struct security_policy *policy,
 		  struct session **out, struct keel_buffer *error)
 {
@@ -225,6 +246,7 @@ int session_start(struct event_base *base, const struct session_options *options
 		ret = jdk_check(options->jdk, java, error);
 	if (ret)
 		return ret;
+	session_check_policy(session, policy);
 	ret = session_connect(session, java);
 	if (ret)
 		keel_buffer_printf(error, "cannot start %s: %s", java, strerror(-ret));
@@ -244,6 +266,7 @@ int session_set_policy(struct session *session, const struct security_policy *po
 		keel_buffer_free(&table);
 		return ret;
 	}
+	session_check_policy(session, policy);
 	keel_buffer_free(&session->pending);
 	session->pending = table;
 	/* An idle JVM reads nothing; only the newest table waits for it. */

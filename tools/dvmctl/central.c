@@ -6,7 +6,9 @@
 
 #include "jvm-broker/wire/wire.h"
 #include "tools/dvmctl/broker.h"
+#include "tools/dvmctl/policy.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/control.h"
 #include "tools/lib/keel/disk.h"
 
 #define POLICY_READ_MAX (512u << 10) /* bytes; above the broker's limit, below that of the control socket */
@@ -38,12 +40,28 @@ static void serial_print(json_t *answer)
 	printf("serial %" JSON_INTEGER_FORMAT "\n", wire_number(answer, "serial"));
 }
 
+/* Reports on standard error: standard output holds only the serial number. */
+static void publication_report(const json_t *previous, const struct security_policy *policy)
+{
+	const char *text = json_string_value(json_object_get(previous, "policy"));
+	const char *mode = security_mode_name(policy->mode);
+
+	fflush(stdout);
+	policy_change_report(text ? &(struct security_policy){ "the previous policy", text, strlen(text) } : NULL,
+			     policy);
+	if (text && strcmp(wire_text(previous, "mode"), mode) != 0)
+		fprintf(stderr, "the mode changes from %s to %s\n", wire_text(previous, "mode"), mode);
+}
+
 int run_broker_publish(const struct given *given, char **operands, int n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = POLICY_READ_MAX };
 	const int ret = strcmp(operands[0], "-") ? keel_disk_read(AT_FDCWD, operands[0], &text)
 						 : keel_disk_read_fd(0, &text);
+	WIRE_AUTO_JSON json_t *query = json_pack("{s:s}", "verb", "published");
+	WIRE_AUTO_JSON json_t *previous = NULL;
 	json_t *string;
+	int status;
 
 	if (ret) {
 		fprintf(stderr, "dvmctl: cannot read %s: %s\n", operands[0], strerror(ret == -EMSGSIZE ? EFBIG : -ret));
@@ -54,10 +72,17 @@ int run_broker_publish(const struct given *given, char **operands, int n)
 		fprintf(stderr, "dvmctl: %s is not UTF-8 text\n", operands[0]);
 		return EXIT_REFUSED;
 	}
-	return request_run(given,
-			   json_pack("{s:s, s:o, s:o, s:b}", "verb", "publish", "name",
-				     wire_printable(operands[0], 200), "text", string, "audit", given->audit),
-			   serial_print);
+	/* If this fails, so does the next request, which reports it. */
+	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, 0, &previous);
+	status = request_run(given,
+			     json_pack("{s:s, s:o, s:o, s:b}", "verb", "publish", "name",
+				       wire_printable(operands[0], 200), "text", string, "audit", given->audit),
+			     serial_print);
+	if (status == EXIT_DONE)
+		publication_report(previous,
+				   &(struct security_policy){ operands[0], keel_buffer_text(&text), text.len,
+							      given->audit ? SECURITY_AUDIT : SECURITY_ENFORCE });
+	return status;
 }
 
 /* The output is a valid policy file. */

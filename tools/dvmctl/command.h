@@ -71,6 +71,10 @@ int run_class_diff(const struct given *given, char **operands, int n);
 int run_class_explain(const struct given *given, char **operands, int n);
 /* jdk.c */
 int run_jdk_secure(const struct given *given, char **operands, int n);
+/* policy.c */
+int run_policy_check(const struct given *given, char **operands, int n);
+int run_policy_diff(const struct given *given, char **operands, int n);
+int run_policy_explain(const struct given *given, char **operands, int n);
 /* rewrite.c */
 int run_class_rewrite(const struct given *given, char **operands, int n);
 /* runtime.c */

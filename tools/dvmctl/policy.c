@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* dvmctl policy: the commands that read a JVM policy without running it. */
+#include "tools/dvmctl/policy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "jvm-broker/security/analysis.h"
+#include "tools/dvmctl/command.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
+struct work {
+	struct keel_arena arena;
+	struct keel_buffer text, out, error;
+};
+
+static void work_exit(struct work *work)
+{
+	keel_arena_free(&work->arena);
+	keel_buffer_free(&work->text);
+	keel_buffer_free(&work->out);
+	keel_buffer_free(&work->error);
+}
+
+/* Prints the output and the error. Returns status, unless the output is incomplete. */
+static int work_finish(struct work *work, FILE *stream, int status)
+{
+	const char *text = keel_buffer_text(&work->out);
+
+	if (work->error.len)
+		fprintf(stderr, "dvmctl: %s\n", keel_buffer_text(&work->error));
+	errno = ENOMEM;
+	if (!text || work->out.failed || fputs(text, stream) < 0 || fflush(stream)) {
+		fprintf(stderr, "dvmctl: cannot write the output: %s\n", strerror(errno));
+		return EXIT_UNREAD;
+	}
+	return status;
+}
+
+/* Each returns an exit status. */
+static int work_read(struct work *work, const char *path, struct security_policy *out)
+{
+	int ret;
+
+	keel_buffer_clear(&work->text);
+	work->text.limit = SECURITY_POLICY_MAX;
+	if (!strcmp(path, "-"))
+		ret = keel_disk_read_fd(0, &work->text);
+	else
+		ret = keel_disk_read(AT_FDCWD, path, &work->text);
+	if (ret) {
+		keel_buffer_printf(&work->error, "cannot read %s: %s", path, strerror(ret == -EMSGSIZE ? EFBIG : -ret));
+		return EXIT_UNREAD;
+	}
+	*out = (struct security_policy){ path, work->text.len ? (const char *)work->text.data : "", work->text.len };
+	return EXIT_DONE;
+}
+
+static int work_load(struct work *work, const char *path, const struct policy **out)
+{
+	struct security_policy policy;
+	const int status = work_read(work, path, &policy);
+
+	if (status)
+		return status;
+	return security_parse(&policy, &work->arena, out, &work->error) ? EXIT_REFUSED : EXIT_DONE;
+}
+
+int run_policy_check(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	const struct policy *policy;
+	int status = work_load(&work, operands[0], &policy);
+
+	if (!status && security_check(policy, "", operands[0], SECURITY_CHECK_LINKS | SECURITY_CHECK_TRUST, &work.out))
+		status = EXIT_REFUSED;
+	return work_finish(&work, stdout, status);
+}
+
+int run_policy_explain(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	const struct security_access access = { operands[1], operands[2], operands[3] };
+	const struct policy *policy;
+	int ret = work_load(&work, operands[0], &policy);
+
+	if (ret)
+		return work_finish(&work, stdout, ret);
+	ret = security_explain(policy, &access, &work.out, &work.error);
+	if (ret < 0)
+		return work_finish(&work, stdout, EXIT_USAGE);
+	return work_finish(&work, stdout, ret ? EXIT_DONE : EXIT_REFUSED);
+}
+
+int run_policy_diff(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	const struct policy *before, *after;
+	int status = work_load(&work, operands[0], &before);
+
+	if (!status)
+		status = work_load(&work, operands[1], &after);
+	if (!status && (security_diff(before, after, &work.out, &work.error) || work.out.len))
+		status = EXIT_REFUSED;
+	return work_finish(&work, stdout, status);
+}
+
+void policy_change_report(const struct security_policy *before, const struct security_policy *after)
+{
+	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	const struct policy *parsed_before, *parsed_after;
+
+	if (!security_parse(after, &work.arena, &parsed_after, &work.error)) {
+		security_check(parsed_after, "", after->name, 0, &work.out);
+		if (before && !security_parse(before, &work.arena, &parsed_before, &work.error))
+			security_diff(parsed_before, parsed_after, &work.out, &work.error);
+	}
+	work_finish(&work, stderr, EXIT_DONE);
+}
