@@ -18,6 +18,8 @@
 
 #define SITE_DEFAULT OSNC_SYSCONFDIR "/jvm-broker/site.json"
 #define LAUNCH_SECONDS 15 /* for the broker's answer, if the cache could start the application */
+#define REVOKED_ELSEWHERE \
+	", but this broker has no record of that; run dvmctl revoke there, and unrevoke to withdraw it"
 
 struct run {
 	struct site site;
@@ -144,12 +146,15 @@ static int state_obtain(struct run *run)
 	const json_int_t announced = wire_number(run->launch, "serial");
 	json_int_t serial;
 
-	run->state = cache_document_load(&run->cache, "state", "state");
-	if (wire_number(run->state, "serial") < announced && run_link(run)) {
-		if (!link_run(&run->link, &request))
+	run->state = cache_state_load(&run->cache);
+	/* The older state of another broker can still revoke, or withdraw a revocation. */
+	if (wire_number(run->state, "serial") != announced && run_link(run)) {
+		if (link_run(&run->link, &request)) {
+			json_decref(run->state);
+			run->state = cache_state_update(&run->cache, &request.response);
+		} else if (wire_number(run->state, "serial") < announced) {
 			return run_fail(run, "cannot download the policy: %s", link_request_cause(&request));
-		json_decref(run->state);
-		run->state = cache_state_update(&run->cache, &request.response);
+		}
 	}
 	serial = wire_number(run->state, "serial");
 	if (!run->state)
@@ -197,7 +202,8 @@ static int files_obtain(struct run *run)
 
 	json_array_foreach(files, i, file)
 		if (file_is_revoked(run->state, file))
-			return run_fail(run, "%s: the file is revoked", wire_text(file, "path"));
+			return run_fail(run, "%s: the file is revoked%s", wire_text(file, "path"),
+					run_link(run) ? REVOKED_ELSEWHERE : "");
 	run->jdk = cache_jdk(&run->cache, run_link(run), json_object_get(run->launch, "jdk"), &run->error);
 	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;
 	if (!run->jars)

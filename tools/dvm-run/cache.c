@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "jvm-broker/wire/tree.h"
+#include "tools/dvm-run/revocation.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
+#define REVOCATIONS_NAME "revocations.json"
 #define MANIFEST_MAX (64u << 20)
 #define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
 
@@ -103,22 +105,68 @@ void cache_document_store(const struct cache *cache, const char *name, const str
 		fprintf(stderr, "dvm-run: cannot write %s: %s\n", path, strerror(-ret));
 }
 
+/* The file needs no signature: its content can only take rights away. Returns NULL if it cannot be used. */
+static json_t *revocations_load(const struct cache *cache)
+{
+	KEEL_AUTO_FREE char *path = wire_printf("%s/" REVOCATIONS_NAME, cache->path);
+	WIRE_AUTO_JSON json_t *file = json_load_file(path, 0, NULL);
+	json_t *known = json_object_get(file, "revoked"), *entry;
+	bool valid = json_is_object(known);
+	const char *sha256;
+
+	json_object_foreach(known, sha256, entry)
+		valid &= wire_is_hex(sha256, WIRE_SHA256_SIZE);
+	if (valid)
+		return json_incref(known);
+	if (!access(path, F_OK))
+		fprintf(stderr, "dvm-run: refusing %s: it is damaged; only the current revocations apply\n", path);
+	return NULL;
+}
+
+static void revocations_store(const struct cache *cache, json_t *known)
+{
+	WIRE_AUTO_JSON json_t *file = json_pack("{s:i, s:O}", "format", WIRE_FORMAT, "revoked", known);
+	KEEL_AUTO_FREE char *text = json_dumps(file, JSON_COMPACT);
+
+	if (text)
+		cache_document_store(cache, REVOCATIONS_NAME,
+				     &(struct keel_buffer){ .data = (uint8_t *)text, .len = strlen(text) });
+}
+
+json_t *cache_state_load(const struct cache *cache)
+{
+	WIRE_AUTO_JSON json_t *state = cache_document_load(cache, "state", "state");
+	WIRE_AUTO_JSON json_t *known = revocations_load(cache) ?: json_object();
+
+	if (!state || revocations_merge(known, state) || json_object_set(state, "revoked", known))
+		return NULL;
+	return keel_take(state);
+}
+
 json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed)
 {
 	WIRE_AUTO_JSON json_t *offered = site_unseal(cache->site, sealed, "state");
+	WIRE_AUTO_JSON json_t *stored = NULL, *known = NULL, *before = NULL;
 	KEEL_AUTO_FREE char *path = wire_printf("%s/state", cache->path);
 	CACHE_AUTO_UNLOCK int lock = -1;
-	json_t *stored;
+	json_t *older, *newer;
 
 	if (!offered)
 		return NULL;
 	lock = lock_take(path);
 	stored = cache_document_load(cache, "state", "state");
-	if (stored && wire_number(stored, "serial") >= wire_number(offered, "serial"))
-		return stored;
-	json_decref(stored);
-	cache_document_store(cache, "state", sealed);
-	return keel_take(offered);
+	newer = stored && wire_number(stored, "serial") >= wire_number(offered, "serial") ? stored : offered;
+	older = newer == stored ? offered : stored;
+	before = revocations_load(cache);
+	known = before ? json_deep_copy(before) : json_object();
+	if (revocations_merge(known, older) || revocations_merge(known, newer))
+		return NULL;
+	/* first, so that a crash cannot lose the revocations of the state that is replaced */
+	if (!json_equal(known, before))
+		revocations_store(cache, known);
+	if (newer == offered)
+		cache_document_store(cache, "state", sealed);
+	return json_object_set(newer, "revoked", known) ? NULL : json_incref(newer);
 }
 
 static bool file_matches(const char *path, const char *sha256)

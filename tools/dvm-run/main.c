@@ -12,18 +12,19 @@ struct arguments {
 	struct local_options local;
 	struct broker_options broker;
 	const char *mode;
+	const char **policies, **urls; /* lists, so that a repetition is not overlooked */
 };
 
 #define AT(field) offsetof(struct arguments, field)
 
 static const struct keel_option option_rows[] = {
 	{ "jdk", 0, KEEL_OPTION_STRING, AT(local.jdk), "DIR", "Run this JDK, created by dvmctl jdk secure." },
-	{ "policy", 'p', KEEL_OPTION_STRING, AT(local.policy), "FILE", "Apply this policy; SIGHUP reloads it." },
+	{ "policy", 'p', KEEL_OPTION_STRINGS, AT(policies), "FILE", "Apply this policy; SIGHUP reloads it." },
 	{ "mode", 'm', KEEL_OPTION_STRING, AT(mode), "MODE", "Choose enforce (default), audit or learn." },
 	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Replace FILE with the learned policy." },
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
-	{ "broker", 'b', KEEL_OPTION_STRING, AT(broker.url), "URL", "Get the JDK, policy and JARs from a broker." },
+	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(urls), "URL", "Get the JDK, policy and JARs from a broker." },
 	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
 	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
 	{ "fetch", 0, KEEL_OPTION_STRINGS, AT(broker.fetch), "PATH", "Also download this file from the broker." },
@@ -62,6 +63,12 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 	struct local_options *local = &arguments->local;
 	const int mode = arguments->mode ? security_mode_parse(arguments->mode) : SECURITY_ENFORCE;
 
+	if (arguments->urls && arguments->urls[1])
+		return usage_fail("--broker may be given only once");
+	if (arguments->policies && arguments->policies[1])
+		return usage_fail("--policy may be given only once");
+	arguments->broker.url = arguments->urls ? arguments->urls[0] : NULL;
+	local->policy = arguments->policies ? arguments->policies[0] : NULL;
 	if (arguments->broker.url)
 		return command_run_broker(arguments, java_arguments);
 	if (arguments->broker.site || arguments->broker.cache || arguments->broker.fetch)

@@ -71,6 +71,10 @@ int state_init(struct state *state, const char *directory, struct keel_buffer *e
 		state->access = json_pack("{s:i, s:{}}", "format", WIRE_FORMAT, "users");
 	if (!state->published || !state->access)
 		return -ENOMEM;
+	if (!json_is_object(json_object_get(state->published, "withdrawn")) &&
+	    json_object_update_new(state->published,
+				   json_pack("{s:{}, s:I}", "withdrawn", "withdrawn_since", state_serial(state))))
+		return -ENOMEM;
 	return *wire_text(state->access, "token") ? 0 : state_token_renew(state, error);
 }
 
@@ -97,9 +101,16 @@ bool state_is_revoked(const struct state *state, const char *sha256)
 }
 
 /* The serial number follows the clock, so a change after restoring a backup is still newer than what clients have. */
-static int state_commit(struct state *state, json_t *next, const char *actor, struct keel_buffer *error)
+static json_int_t state_next_serial(const struct state *state)
 {
-	const json_int_t now = time(NULL), serial = state_serial(state) < now ? now : state_serial(state) + 1;
+	const json_int_t now = time(NULL);
+
+	return state_serial(state) < now ? now : state_serial(state) + 1;
+}
+
+static int state_commit(struct state *state, json_t *next, json_int_t serial, const char *actor,
+			struct keel_buffer *error)
+{
 	int ret;
 
 	if (json_object_set_new(next, "serial", json_integer(serial)) ||
@@ -135,7 +146,7 @@ int state_publish(struct state *state, const char *name, const char *text, bool 
 		keel_buffer_printf(error, "%s is not UTF-8 text", name);
 		return -EINVAL;
 	}
-	ret = policy_check(name, text, error) ?: state_commit(state, next, actor, error);
+	ret = policy_check(name, text, error) ?: state_commit(state, next, state_next_serial(state), actor, error);
 	if (!ret)
 		keel_log(KEEL_LOG_NOTICE, "published a policy", "serial", KEEL_N(state_serial(state)), "mode", mode,
 			 "by", actor, NULL);
@@ -169,16 +180,18 @@ int state_revoke(struct state *state, const char *digest, const char *reason, co
 		 struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	const json_int_t serial = state_next_serial(state);
 	char sha256[WIRE_SHA256_SIZE];
 	int ret = digest_parse(digest, sha256, error);
 
 	if (ret || state_is_revoked(state, sha256))
 		return ret;
 	if (json_object_set_new(json_object_get(next, "revoked"), sha256,
-				json_pack("{s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "by", actor, "reason",
-					  wire_printable(reason, STATE_REASON_MAX))))
+				json_pack("{s:I, s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "serial", serial,
+					  "by", actor, "reason", wire_printable(reason, STATE_REASON_MAX))))
 		return -ENOMEM;
-	ret = state_commit(state, next, actor, error);
+	json_object_del(json_object_get(next, "withdrawn"), sha256);
+	ret = state_commit(state, next, serial, actor, error);
 	if (!ret)
 		keel_log(KEEL_LOG_NOTICE, "revoked a JAR", "sha256", sha256, "by", actor, "reason", reason, NULL);
 	return ret;
@@ -187,6 +200,7 @@ int state_revoke(struct state *state, const char *digest, const char *reason, co
 int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	const json_int_t serial = state_next_serial(state);
 	char sha256[WIRE_SHA256_SIZE];
 	int ret = digest_parse(digest, sha256, error);
 
@@ -196,7 +210,10 @@ int state_unrevoke(struct state *state, const char *digest, const char *actor, s
 		keel_buffer_printf(error, "%s is not revoked", sha256);
 		return -ENOENT;
 	}
-	ret = state_commit(state, next, actor, error);
+	/* Clients keep a revocation until a state names it here. */
+	if (json_object_set_new(json_object_get(next, "withdrawn"), sha256, json_integer(serial)))
+		return -ENOMEM;
+	ret = state_commit(state, next, serial, actor, error);
 	if (!ret)
 		keel_log(KEEL_LOG_NOTICE, "withdrew a revocation", "sha256", sha256, "by", actor, NULL);
 	return ret;

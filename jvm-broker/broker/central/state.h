@@ -14,7 +14,7 @@
 
 struct state {
 	char *directory;
-	json_t *published;          /* type, format, serial, policy (null before the first), mode, revoked */
+	json_t *published;          /* type, format, serial, policy (null before the first), mode, revoked, withdrawn */
 	json_t *access;             /* format, token, users */
 	void (*changed)(void *arg); /* the serial number has grown */
 	void *arg;

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/dvm-run/revocation.h"
+
+#include <errno.h>
+#include <sys/param.h>
+
+#include "jvm-broker/wire/wire.h"
+
+static bool state_withdraws(const json_t *state, const char *sha256, const json_t *entry)
+{
+	const json_t *withdrawn = json_object_get(state, "withdrawn");
+	const json_int_t recorded_since = wire_number(state, withdrawn ? "withdrawn_since" : "serial");
+
+	if (json_object_get(json_object_get(state, "revoked"), sha256))
+		return false;
+	/* A broker of release 0.2.0 withdraws a revocation by leaving it out. */
+	if (wire_number(entry, "seen") < recorded_since)
+		return true;
+	return wire_number(withdrawn, sha256) > wire_number(entry, "serial");
+}
+
+int revocations_merge(json_t *known, const json_t *state)
+{
+	const char *sha256;
+	json_t *entry;
+	void *next;
+
+	json_object_foreach_safe(known, next, sha256, entry)
+		if (state_withdraws(state, sha256, entry))
+			json_object_del(known, sha256);
+	json_object_foreach(json_object_get(state, "revoked"), sha256, entry) {
+		const json_t *old = json_object_get(known, sha256);
+		/* Release 0.2.0 recorded only the time, which is at most the serial number. */
+		const json_int_t serial = wire_number(entry, "serial") ?: wire_number(entry, "time");
+
+		if (json_object_set_new(known, sha256,
+					json_pack("{s:I, s:I}", "serial", MAX(serial, wire_number(old, "serial")),
+						  "seen", MAX(wire_number(state, "serial"), wire_number(old, "seen")))))
+			return -ENOMEM;
+	}
+	return 0;
+}
