@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Finds the parts of a policy that can never take effect. Each warning is certain; not every such part is found. */
-#include <arpa/inet.h>
-#include <stdlib.h>
-
-#include "jvm-broker/security/analysis.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define STEPS_MAX 20000000 /* comparisons; they delay the start of an application by a fraction of a second */
-#define PORT_MAX 65535
 
 struct check {
 	const struct policy *policy;
@@ -124,56 +119,6 @@ static const struct policy_group *part_find_shadow(struct check *check, const st
 	return NULL;
 }
 
-static bool text_ends_with(const char *text, const char *suffix)
-{
-	return strlen(text) >= strlen(suffix) && !strcmp(text + strlen(text) - strlen(suffix), suffix);
-}
-
-static const char *host_mistake(const char *text)
-{
-	const char *colon = strchr(text, ':');
-	struct in6_addr address;
-
-	/* One colon and a wildcard can be the pattern of an IPv6 address, as in "fe80:*". */
-	if (colon && !strchr(colon + 1, ':') && (!strchr(text, '*') || text[strspn(text, "0123456789abcdefABCDEF:*?")]))
-		return "a host has no port; write host=HOST port=PORT";
-	if (colon && !pattern_has_wildcard(text) && inet_pton(AF_INET6, text, &address) != 1)
-		return "it is not an IPv6 address";
-	if (pattern_has_wildcard(text) && strstr(text, "::"))
-		return "a pattern is compared with all eight groups of an IPv6 address; write the zeros instead of ::";
-	if (text_ends_with(text, "."))
-		return "names are compared without a final dot";
-	return NULL;
-}
-
-/* Returns why no object has this value, or NULL. */
-static const char *value_mistake(const char *fact, const struct policy_value *value, unsigned class)
-{
-	const char *text = value->text;
-	const bool is_path = !strcmp(fact, "path") || !strcmp(fact, "jar");
-	const bool is_class = !strcmp(fact, "class") || (class == SECURITY_CLASS_CLASS && !strcmp(fact, "name"));
-
-	if (is_path && text_ends_with(text, "/-"))
-		return "DIRECTORY/- is the syntax of java.policy; write DIRECTORY/*";
-	if (is_path && strstr(text, "${"))
-		return "properties are not expanded";
-	if (is_path && (text_ends_with(text, "/.") || text_ends_with(text, "/..")))
-		return "paths are compared without . and ..";
-	if (!strcmp(fact, "jar") && !strncmp(text, "file:", strlen("file:")))
-		return "local code is named by its path, without file:";
-	if (!strcmp(fact, "jar") && *text == '/' && text[1] && text_ends_with(text, "/"))
-		return "a class directory is named without a final /";
-	if (is_class && strchr(text, '/') && !strstr(text, "/0x") && !strstr(text, "/*"))
-		return "the parts of a class name are separated by dots";
-	if (!strcmp(fact, "host"))
-		return host_mistake(text);
-	if (!strcmp(fact, "port") && (value->range ? value->least : strtoull(text, NULL, 10)) > PORT_MAX)
-		return "the highest port is 65535";
-	if (!strcmp(fact, "port") && !value->range && *text == '0' && text[1] && text[1] != '*')
-		return "a port has no leading zero";
-	return NULL;
-}
-
 static bool list_names(const struct policy_list *list, const struct policy_group *group)
 {
 	while (list && list->group != group)
@@ -230,7 +175,7 @@ static bool part_check_value(struct check *check, const struct part *part)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer resolved = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const char *mistake = value_mistake(part_fact(part), part->value, part->matcher->class);
+	const char *mistake = pattern_mistake(part_fact(part), part->value, part->matcher->class);
 	const bool is_path = *part->value->text == '/' && strcmp(part_fact(part), "name") != 0;
 
 	if (mistake) {
@@ -431,7 +376,8 @@ static void rule_note_trust(struct check *check, const struct policy_rule *rule)
 unsigned security_check(const struct policy *policy, const char *prefix, const char *name, unsigned flags,
 			struct keel_buffer *out)
 {
-	KEEL_AUTO_FREE bool *empty = calloc(policy->n_groups + 1, sizeof(*empty));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	bool *empty = keel_arena_zeroed(&arena, policy->n_groups + 1, sizeof(*empty));
 	struct check check = { policy, prefix, name, flags, .empty = empty, .out = out };
 
 	if (!empty) {

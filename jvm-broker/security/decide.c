@@ -2,7 +2,6 @@
 /* Decisions outside the JVM. They follow DvmPolicy.java, DvmMatcher.java and DvmGate.java. */
 #include <errno.h>
 
-#include "jvm-broker/security/analysis.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 

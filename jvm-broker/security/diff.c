@@ -8,12 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "jvm-broker/security/analysis.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define REGIONS_MAX 100000
-#define PORT_MAX 65535
 #define FILLER '\1' /* no policy has it, so only a wildcard matches it */
 
 enum { BEFORE, AFTER, SIDES };
@@ -31,7 +29,7 @@ struct diff {
 	struct keel_buffer regions; /* of struct region: those of the matchers, then the intersections */
 	struct keel_buffer decided; /* of struct region */
 	struct keel_buffer text;
-	bool boundaries[PORT_MAX + 2]; /* a type may change between this port and the one before */
+	bool boundaries[SECURITY_PORT_MAX + 2]; /* a type may change between this port and the one before */
 };
 
 static void diff_free(struct diff **diff)
@@ -87,11 +85,11 @@ static void boundaries_add(struct diff *diff, const struct policy_value *value)
 		const uint64_t least = value->range ? value->least : strtoull(value->text, NULL, 10);
 		const uint64_t most = value->range ? value->most : least;
 
-		diff->boundaries[least > PORT_MAX ? PORT_MAX + 1 : least] = true;
-		diff->boundaries[most > PORT_MAX ? PORT_MAX + 1 : most + 1] = true;
+		diff->boundaries[least > SECURITY_PORT_MAX ? SECURITY_PORT_MAX + 1 : least] = true;
+		diff->boundaries[most > SECURITY_PORT_MAX ? SECURITY_PORT_MAX + 1 : most + 1] = true;
 		return;
 	}
-	for (unsigned port = 0; port <= PORT_MAX; port++) {
+	for (unsigned port = 0; port <= SECURITY_PORT_MAX; port++) {
 		char text[sizeof("65535")];
 
 		snprintf(text, sizeof(text), "%u", port);
@@ -237,7 +235,7 @@ static void region_sample(struct diff *diff, const struct region *region, struct
 static void region_decide(struct diff *diff, struct region region)
 {
 	const size_t first = regions_count(&diff->decided);
-	const unsigned last = region_has_ports(&region) ? PORT_MAX : 0;
+	const unsigned last = region_has_ports(&region) ? SECURITY_PORT_MAX : 0;
 	struct policy_object sample;
 	char port[sizeof("4294967295")];
 
@@ -246,7 +244,6 @@ static void region_decide(struct diff *diff, struct region region)
 		sample.facts[SECURITY_SOCKET_PORT] = port;
 	for (region.least = 0; region.least <= last; region.least = region.most + 1) {
 		const size_t n = regions_count(&diff->decided);
-		struct region *previous = n > first ? region_at(&diff->decided, n - 1) : NULL;
 
 		region.most = region.least;
 		while (region.most < last && !diff->boundaries[region.most + 1])
@@ -254,8 +251,9 @@ static void region_decide(struct diff *diff, struct region region)
 		snprintf(port, sizeof(port), "%u", region.least);
 		for (unsigned side = 0; side < SIDES; side++)
 			region.groups[side] = security_group_find(diff->policies[side], &sample);
-		if (previous && !memcmp(previous->groups, region.groups, sizeof(region.groups)))
-			previous->most = region.most;
+		if (n > first &&
+		    !memcmp(region_at(&diff->decided, n - 1)->groups, region.groups, sizeof(region.groups)))
+			region_at(&diff->decided, n - 1)->most = region.most;
 		else
 			keel_buffer_append(&diff->decided, &region, sizeof(region));
 	}
@@ -291,7 +289,7 @@ static void region_write(const struct region *region, struct keel_buffer *out)
 			keel_buffer_printf(out, " %s=\"%s\"", class->facts[i], region->object.facts[i]);
 	if (region_has_ports(region) && region->least == region->most)
 		keel_buffer_printf(out, " port=%u", region->least);
-	else if (region_has_ports(region) && (region->least || region->most < PORT_MAX))
+	else if (region_has_ports(region) && (region->least || region->most < SECURITY_PORT_MAX))
 		keel_buffer_printf(out, " port=%u..%u", region->least, region->most);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The two guesses of learn mode: which names differ in the next run, and which directories are used as a whole. */
+/* Learn mode guesses which directories are used as a whole. */
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -8,8 +8,6 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define DIRECTORY_ENTRIES_MIN 4 /* with the same operation, before the whole directory is granted */
-#define GENERATED_DIGITS_MIN 6  /* counting the hyphens of a date */
-#define DIGITS "0123456789"
 
 /* Directories that belong to no single application. */
 static const char *const shared_directories[] = {
@@ -21,79 +19,6 @@ static const char *const shared_directories[] = {
 static const char *need_path(const struct learner_need *need)
 {
 	return need->target.class == SECURITY_CLASS_FILE && !need->type ? need->target.facts[0] : NULL;
-}
-
-static bool need_is(const struct learner_need *need, const char *operation)
-{
-	return !strcmp(security_vocabulary.classes[need->target.class].operations[need->operation], operation);
-}
-
-static int string_compare(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-/* Copies one path component, with '*' for long numbers and dates. Returns the end of the copy. */
-static char *component_mask(char *to, const char *from, const char *end)
-{
-	while (from < end) {
-		size_t run = strchr(DIGITS, *from) ? strspn(from, DIGITS "-") : 0;
-
-		while (run && from[run - 1] == '-')
-			run--;
-		if (run >= GENERATED_DIGITS_MIN) {
-			*to++ = '*';
-			from += run;
-		} else {
-			*to++ = *from++;
-		}
-	}
-	return to;
-}
-
-/* Masks the components that the application created, which are those among the sorted written paths. */
-static const char *path_mask(const char *path, const char **written, size_t n_written, struct keel_arena *arena)
-{
-	const size_t size = strlen(path) + 1;
-	char *masked = keel_arena_take(arena, size), *prefix = keel_arena_take(arena, size), *to = masked;
-
-	if (!masked || !prefix)
-		return NULL;
-	for (const char *from = path, *end; *from; from = end) {
-		end = strchrnul(from + 1, '/');
-		*(char *)mempcpy(prefix, path, (size_t)(end - path)) = '\0';
-		if (bsearch(&prefix, written, n_written, sizeof(*written), string_compare))
-			to = component_mask(to, from, end);
-		else
-			to = mempcpy(to, from, (size_t)(end - from));
-	}
-	*to = '\0';
-	return masked;
-}
-
-static int needs_mask(struct learner_need *needs, size_t n, struct keel_arena *arena)
-{
-	const char **written = keel_arena_zeroed(arena, n + 1, sizeof(*written));
-	size_t n_written = 0;
-
-	if (!written)
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++)
-		if (need_path(&needs[i]) && need_is(&needs[i], "write"))
-			written[n_written++] = need_path(&needs[i]);
-	qsort(written, n_written, sizeof(*written), string_compare);
-	for (struct learner_need *need = needs; need < needs + n; need++) {
-		if (!need->has_domain)
-			need->subject = path_mask(need->subject, written, n_written, arena);
-		if (!need->subject)
-			return -ENOMEM;
-		if (!need_path(need))
-			continue;
-		need->target.facts[0] = path_mask(need_path(need), written, n_written, arena);
-		if (!need->target.facts[0])
-			return -ENOMEM;
-	}
-	return 0;
 }
 
 static size_t directory_len(const char *path)
@@ -213,5 +138,7 @@ static int trees_grant(struct learner_need *needs, size_t n, struct keel_arena *
 
 int learner_generalize(struct learner_need *needs, size_t n, struct keel_arena *arena)
 {
-	return n ? needs_mask(needs, n, arena) ?: directories_grant(needs, n, arena) ?: trees_grant(needs, n, arena) : 0;
+	const int ret = directories_grant(needs, n, arena);
+
+	return ret ? ret : trees_grant(needs, n, arena);
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/security/learner.h"
+#include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NEEDS_MAX 1000000
@@ -16,6 +17,7 @@
 #define MISSING_RULE "missing rule"
 
 struct security_learner {
+	struct security_host host;
 	struct keel_arena arena;
 	struct keel_buffer needs; /* of struct learner_need */
 };
@@ -31,6 +33,7 @@ struct row {
 	uint8_t *rights;                 /* an operation mask for each subject */
 	uint8_t *inherited;              /* the same, from wider patterns */
 	unsigned depth;                  /* how many patterns are wider */
+	uint32_t trusted;                /* the operations that amount to full trust */
 	bool written;
 };
 
@@ -43,11 +46,12 @@ struct matrix {
 	size_t n_subjects, n_rows, n_names;
 };
 
-struct security_learner *security_learner_alloc(void)
+struct security_learner *security_learner_alloc(const struct security_host *host)
 {
 	struct security_learner *learner = malloc(sizeof(*learner));
 
 	if (learner) {
+		learner->host = *host;
 		keel_arena_init(&learner->arena, 0);
 		keel_buffer_init(&learner->needs, NEEDS_MAX * sizeof(struct learner_need));
 	}
@@ -164,6 +168,7 @@ static int matrix_fill(struct matrix *matrix, struct learner_need *needs, size_t
 				return -ENOMEM;
 			row->inherited = row->rights + matrix->n_subjects;
 		}
+		row->trusted |= security_trust_operations(&needs[i].target);
 		row->rights[subject_find(matrix, &needs[i])] |= (uint8_t)(1u << needs[i].operation);
 	}
 	return 0;
@@ -176,12 +181,9 @@ static bool row_covers(const struct row *wide, const struct row *narrow)
 
 	if (wide == narrow || wide->need->type || narrow->need->type || a->class != b->class)
 		return false;
-	for (unsigned i = 0; i < POLICY_FACTS; i++) {
-		const struct policy_value value = { .text = a->facts[i], .len = a->facts[i] ? strlen(a->facts[i]) : 0 };
-
-		if (a->facts[i] && (!b->facts[i] || !policy_value_matches(&value, b->facts[i])))
+	for (unsigned i = 0; i < POLICY_FACTS; i++)
+		if (a->facts[i] && (!b->facts[i] || !pattern_covers(a->facts[i], b->facts[i])))
 			return false;
-	}
 	return true;
 }
 
@@ -195,9 +197,10 @@ static bool row_is_lookup(const struct row *row)
 
 static bool row_is_wide(const struct row *row)
 {
-	const char *first = row->need->target.facts[0];
-
-	return row_is_lookup(row) || (first && strchr(first, '*'));
+	for (unsigned i = 0; i < POLICY_FACTS; i++)
+		if (row->need->target.facts[i] && pattern_has_wildcard(row->need->target.facts[i]))
+			return true;
+	return row_is_lookup(row);
 }
 
 static void matrix_inherit(struct matrix *matrix)
@@ -305,9 +308,13 @@ static void target_write(const struct policy_object *target, struct keel_buffer 
 	const struct policy_class *class = &security_vocabulary.classes[target->class];
 
 	keel_buffer_puts(out, class->name);
-	for (unsigned i = 0; i < class->n_facts; i++)
-		if (target->facts[i])
-			keel_buffer_printf(out, " %s=\"%s\"", class->facts[i], target->facts[i]);
+	for (unsigned i = 0; i < class->n_facts; i++) {
+		const char *fact = target->facts[i];
+		const bool is_range = fact && !strcmp(class->facts[i], "port") && strstr(fact, "..");
+
+		if (fact)
+			keel_buffer_printf(out, is_range ? " %s=%s" : " %s=\"%s\"", class->facts[i], fact);
+	}
 }
 
 /* Writes one rule for each distinct set of operations in the row. */
@@ -323,10 +330,15 @@ static void rules_write(const struct matrix *matrix, const struct row *row, cons
 				keel_buffer_printf(out, "%s%s", n++ ? ", " : "allow ", matrix->subjects[i].name);
 		if (!n)
 			continue;
-		keel_buffer_printf(out, " %s :", type);
-		for (unsigned bit = 0; bit < class->n_operations; bit++)
-			if (mask >> bit & 1)
-				keel_buffer_printf(out, " %s%s", class->operations[bit], mask >> bit > 1 ? "," : ";\n");
+		keel_buffer_printf(out, " %s : ", type);
+		security_operations_write(row->need->target.class, mask, out);
+		keel_buffer_putc(out, ';');
+		if (mask & row->trusted) {
+			keel_buffer_puts(out, " # FULL TRUST: ");
+			security_operations_write(row->need->target.class, mask & row->trusted, out);
+			keel_buffer_puts(out, " can escape the policy");
+		}
+		keel_buffer_putc(out, '\n');
 	}
 }
 
@@ -349,6 +361,7 @@ static int type_write(struct matrix *matrix, struct row *row, struct keel_buffer
 			keel_buffer_puts(out, ",\n\t");
 			target_write(&other->need->target, out);
 			other->written = true;
+			row->trusted |= other->trusted;
 		}
 		keel_buffer_puts(out, ";\n");
 	}
@@ -386,6 +399,8 @@ int security_learner_write(struct security_learner *learner, const struct securi
 		return ret;
 	keel_buffer_append(out, base->text, base->len);
 	ret = learner->needs.failed;
+	if (!ret && n)
+		ret = learner_mask(needs, n, &learner->host, &learner->arena);
 	if (!ret && n)
 		ret = learner_generalize(needs, n, &learner->arena);
 	if (!ret && n)

@@ -124,7 +124,8 @@ static void intersection_walk(struct intersection *walk, size_t i, size_t k, siz
 bool pattern_intersect(const char *a, const char *b, struct keel_buffer *out)
 {
 	const size_t a_len = strlen(a), b_len = strlen(b), width = b_len + 1;
-	KEEL_AUTO_FREE bool *ends = NULL;
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	bool *ends;
 	struct step steps[2];
 
 	if (prefixes_differ(a, b))
@@ -133,7 +134,7 @@ bool pattern_intersect(const char *a, const char *b, struct keel_buffer *out)
 		out->failed = -EMSGSIZE;
 		return true;
 	}
-	ends = calloc(a_len + 1, width);
+	ends = keel_arena_zeroed(&arena, a_len + 1, width);
 	if (!ends) {
 		out->failed = -ENOMEM;
 		return true;

@@ -13,6 +13,8 @@ bool pattern_covers(const char *wide, const char *narrow);
  */
 bool pattern_intersect(const char *a, const char *b, struct keel_buffer *out);
 bool pattern_has_wildcard(const char *pattern);
+/* Returns why no object of the class has this value, or NULL. */
+const char *pattern_mistake(const char *fact, const struct policy_value *value, unsigned class);
 /* Appends the pattern that matches only the text. */
 void pattern_escape(const char *text, struct keel_buffer *out);
 /* Appends a text that the pattern matches, with filler for each wildcard. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * JVM policies (dvm-policy(5)) outside the JVM: their vocabulary, their compilation into the table that the gate reads,
- * and the records that the gate sends back. Documentation/design/dvm-security.md describes both formats.
+ * their analysis, and the records that the gate sends back. Documentation/design/dvm-security.md describes the formats.
  */
 #ifndef JVM_BROKER_SECURITY_H
 #define JVM_BROKER_SECURITY_H
@@ -10,6 +10,7 @@
 
 #define SECURITY_POLICY_MAX (16u << 20) /* bytes of policy text */
 #define SECURITY_DIGEST_LEN 64          /* hexadecimal digits of a SHA-256 */
+#define SECURITY_PORT_MAX 65535
 
 /* The line of a JDK's release file that marks it as secured. The number is the version of the gate's protocol. */
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
@@ -61,6 +62,42 @@ int security_parse(const struct security_policy *policy, struct keel_arena *aren
 /* Appends the gate's table. Returns 0, or -EINVAL or -ENOMEM with a message appended to error. */
 int security_compile(const struct security_policy *policy, struct keel_buffer *table, struct keel_buffer *error);
 
+enum security_check_flags {
+	SECURITY_CHECK_LINKS = 1 << 0, /* the policy is for this host, so its symbolic links count */
+	SECURITY_CHECK_TRUST = 1 << 1, /* add a note for each grant of full trust */
+};
+
+/* Appends lines "PREFIX NAME:LINE:COLUMN: warning: ..." and "... note: ...". Returns the number of warnings. */
+unsigned security_check(const struct policy *policy, const char *prefix, const char *name, unsigned flags,
+			struct keel_buffer *out);
+
+/* The operations of the class that amount to full trust on an object with these attributes, which may be patterns. */
+uint32_t security_trust_operations(const struct policy_object *target);
+
+/* The object's domain or type, as the gate finds it; NULL if it has none. */
+const struct policy_group *security_group_find(const struct policy *policy, const struct policy_object *object);
+bool security_rule_applies(const struct policy_rule *rule, const struct policy_group *domain,
+			   const struct policy_group *type);
+/* The operations of the class that the rules with this effect name. domain and type may be NULL. */
+uint32_t security_operations(const struct policy *policy, enum policy_effect effect, const struct policy_group *domain,
+			     const struct policy_group *type, unsigned class);
+/* Appends the names, separated by commas. */
+void security_operations_write(unsigned class, uint32_t operations, struct keel_buffer *out);
+
+struct security_access {
+	const char *code;      /* a domain, the absolute path of a JAR, or an object of the class code */
+	const char *operation; /* its name */
+	const char *target;    /* an object, or the absolute path of a file */
+};
+
+/* Appends the decision and its reasons. Returns 1 if the access succeeds, 0 if not, or -errno with error. */
+int security_explain(const struct policy *policy, const struct security_access *access, struct keel_buffer *out,
+		     struct keel_buffer *error);
+
+/* Appends a line for each right that code loses or gains. Returns 0, or -E2BIG or -ENOMEM with error. */
+int security_diff(const struct policy *before, const struct policy *after, struct keel_buffer *out,
+		  struct keel_buffer *error);
+
 enum security_verdict {
 	SECURITY_CODE, /* the first class from a JAR or directory was defined */
 	SECURITY_REFUSED,
@@ -86,8 +123,14 @@ int security_record_parse(char *line, struct security_record *out);
 /* Learn mode: collects permitted operations and writes the rules that allow them. */
 struct security_learner;
 
+/* The host on which the JVM runs. */
+struct security_host {
+	char name[256];
+	unsigned least_port, most_port; /* the kernel chooses among these for port 0 */
+};
+
 /* Returns NULL when out of memory. */
-struct security_learner *security_learner_alloc(void);
+struct security_learner *security_learner_alloc(const struct security_host *host);
 void security_learner_free(struct security_learner **learner);
 /* Ignores records that call for no rule. A failure is reported by security_learner_write(). */
 void security_learner_add(struct security_learner *learner, const struct security_record *record);

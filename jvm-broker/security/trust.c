@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The rights with which code can escape a policy: LIMITATIONS in dvm-policy(5). */
-#include "jvm-broker/security/analysis.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -12,6 +12,11 @@
 #include "tools/dvm-run/audit.h"
 #include "tools/dvm-run/session.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
+/* The defaults of Linux */
+#define EPHEMERAL_PORT_LEAST 32768
+#define EPHEMERAL_PORT_MOST 60999
 
 struct local {
 	const struct local_options *options;
@@ -155,6 +160,21 @@ static int local_finish_learning(struct local *local)
 	return ret ? ret : local_write_output(local, &text);
 }
 
+static struct security_learner *learner_alloc(void)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer range = { 0 };
+	struct security_host host = { .least_port = EPHEMERAL_PORT_LEAST, .most_port = EPHEMERAL_PORT_MOST };
+
+	gethostname(host.name, sizeof(host.name) - 1);
+	if (!keel_disk_read(AT_FDCWD, "/proc/sys/net/ipv4/ip_local_port_range", &range) && keel_buffer_text(&range)) {
+		char *end;
+
+		host.least_port = (unsigned)strtoul(keel_buffer_text(&range), &end, 10);
+		host.most_port = (unsigned)strtoul(end, NULL, 10);
+	}
+	return security_learner_alloc(&host);
+}
+
 static int local_start(struct local *local, char *const *arguments)
 {
 	const struct local_options *options = local->options;
@@ -163,7 +183,7 @@ static int local_start(struct local *local, char *const *arguments)
 	int ret = local_read_policy(local, &local->text);
 
 	if (!ret && options->mode == SECURITY_LEARN) {
-		local->learner = security_learner_alloc();
+		local->learner = learner_alloc();
 		ret = local->learner ? local_write_output(local, NULL) : local_fail(local, "start", "java", ENOMEM);
 	}
 	if (ret)

@@ -16,7 +16,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "jvm-broker/security/analysis.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-#include "jvm-broker/security/analysis.h"
 #include "tools/dvmctl/command.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The policies that learn mode writes for one domain's file operations. */
+/* The policies that learn mode writes for one domain. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,6 +7,14 @@
 #include "tests/unit/keel/suite.h"
 
 #define BASE "policy dte; domain app = code;\n"
+
+static const struct security_host host = { "Box", 32768, 60999 };
+
+static void learner_observe(struct security_learner *learner, const char *operation, const char *target)
+{
+	security_learner_add(learner, &(struct security_record){ SECURITY_PERMITTED, "/app.jar", "", "app", operation,
+								 target, "", "missing rule" });
+}
 
 static const struct {
 	const char *operation, *paths[7], *learned;
@@ -29,15 +37,13 @@ static const struct {
 START_TEST(paths_are_generalized)
 {
 	const struct security_policy base = { .name = "base", .text = BASE, .len = strlen(BASE) };
-	struct security_learner *learner = security_learner_alloc();
+	struct security_learner *learner = security_learner_alloc(&host);
 	struct keel_buffer text = { 0 }, paths = { 0 }, table = { 0 }, error = { 0 };
 	char target[100];
 
 	for (const char *const *path = rows[_i].paths; *path; path++) {
 		snprintf(target, sizeof(target), "file path=\"%s\"", *path);
-		security_learner_add(learner,
-				     &(struct security_record){ SECURITY_PERMITTED, "/app.jar", "", "app",
-								rows[_i].operation, target, "", "missing rule" });
+		learner_observe(learner, rows[_i].operation, target);
 	}
 	ck_assert_int_eq(security_learner_write(learner, &base, &text, &error), 0);
 	for (const char *at = keel_buffer_text(&text); (at = strstr(at, "path=\""));) {
@@ -56,10 +62,114 @@ START_TEST(paths_are_generalized)
 }
 END_TEST
 
+#define UUID_A "12345678-9abc-4def-8123-456789abcdef"
+#define UUID_B "fedcbafe-dcba-4abc-abcd-efabcdefabcd"
+#define FILE_AT(path) "file path=\"" path "\""
+#define ANY_PORT "socket host=0.0.0.0 port=0"
+
+/* A run, and targets of its last operation that the learned policy must allow and refuse in a second run. */
+static const struct {
+	struct {
+		const char *operation, *target;
+	} run[3];
+	const char *allowed, *refused;
+} reruns[] = {
+	{ { { "write", FILE_AT("/t/s-1.1.10-" UUID_A "-s.so") }, { "load", FILE_AT("/t/s-1.1.10-" UUID_A "-s.so") } },
+	  FILE_AT("/t/s-1.1.10-" UUID_B "-s.so"),
+	  FILE_AT("/t/s-1.1.10-x-s.so") },
+	{ { { "write", FILE_AT("/t/" UUID_B) } }, FILE_AT("/t/" UUID_A), FILE_AT("/t/other") },
+	{ { { "read", FILE_AT("/t/" UUID_B) } }, FILE_AT("/t/" UUID_B), FILE_AT("/t/" UUID_A) },
+	{ { { "write", FILE_AT("/t/jffi-3fa9c2d17b.so") } }, FILE_AT("/t/jffi-e0a.so"), FILE_AT("/t/x.so") },
+	{ { { "write", FILE_AT("/t/w-k3x9q1zz7a2m") } }, FILE_AT("/t/w-abc"), FILE_AT("/t/x") },
+	{ { { "write", FILE_AT("/t/log4j2config.xml") } }, FILE_AT("/t/log4j2config.xml"), FILE_AT("/t/x.xml") },
+	{ { { "write", FILE_AT("/t/r-2026_01_31T10:20:30.123.log") } },
+	  FILE_AT("/t/r-2027_02_01T11:00:00.7.log"),
+	  FILE_AT("/t/r.log") },
+	{ { { "read", FILE_AT("/v/..2026_01_01_10_20_30.123456789/token") } },
+	  FILE_AT("/v/..2026_01_02_00_00_00.42/token"),
+	  FILE_AT("/v/..2026_01_02_00_00_00.42/key") },
+	{ { { "listen", "socket path=\"/t/s1234567\"" } }, "socket path=\"/t/s7654321\"", "socket path=\"/t/x\"" },
+	{ { { "listen", ANY_PORT }, { "connect", "socket host=127.0.0.1 port=40000" } },
+	  "socket host=127.0.0.1 port=50000",
+	  "socket host=127.0.0.1 port=5432" },
+	{ { { "listen", ANY_PORT }, { "connect", "socket host=box port=40000" } },
+	  "socket host=box port=50000",
+	  "socket host=db port=50000" },
+	{ { { "listen", ANY_PORT }, { "listen", "socket host=0.0.0.0 port=40000" } },
+	  "socket host=0.0.0.0 port=50000",
+	  "socket host=0.0.0.0 port=80" },
+	{ { { "execute", FILE_AT("/bin/daemon") }, { "connect", "socket host=localhost port=40000" } },
+	  "socket host=localhost port=50000",
+	  "socket host=localhost port=61000" },
+	{ { { "listen", ANY_PORT }, { "connect", "socket host=db port=50000" } },
+	  "socket host=db port=50000",
+	  "socket host=db port=50001" },
+	{ { { "connect", "socket host=localhost port=50000" } },
+	  "socket host=localhost port=50000",
+	  "socket host=localhost port=50001" },
+};
+
+START_TEST(second_run_is_admitted)
+{
+	const struct security_policy base = { .name = "base", .text = BASE, .len = strlen(BASE) };
+	struct security_learner *learner = security_learner_alloc(&host);
+	struct keel_buffer text = { 0 }, said = { 0 };
+	struct security_access access = { "app" };
+	struct keel_arena arena = { 0 };
+	const struct policy *policy;
+
+	for (size_t i = 0; reruns[_i].run[i].operation; i++) {
+		access.operation = reruns[_i].run[i].operation;
+		learner_observe(learner, access.operation, reruns[_i].run[i].target);
+	}
+	ck_assert_int_eq(security_learner_write(learner, &base, &text, &said), 0);
+	ck_assert_int_eq(security_parse(&(struct security_policy){ "learned", keel_buffer_text(&text), text.len },
+					&arena, &policy, &said),
+			 0);
+	access.target = reruns[_i].allowed;
+	ck_assert_msg(security_explain(policy, &access, &said, &said) == 1, "%s", keel_buffer_text(&text));
+	access.target = reruns[_i].refused;
+	ck_assert_msg(security_explain(policy, &access, &said, &said) == 0, "%s", keel_buffer_text(&text));
+	security_learner_free(&learner);
+	keel_arena_free(&arena);
+	keel_buffer_free(&text);
+	keel_buffer_free(&said);
+}
+END_TEST
+
+static const struct {
+	const char *operation, *target;
+	bool marked;
+} grants[] = {
+	{ "reflect", "class name=sun.misc.Unsafe", true },
+	{ "reflect", "class name=javax.inject.Named jar=\"/a.jar\"", false },
+	{ "execute", FILE_AT("/bin/sh"), true },
+	{ "read", FILE_AT("/bin/sh"), false },
+	{ "load", "library name=epoll", true },
+	{ "native", "jvm", true },
+	{ "exit", "jvm", false },
+};
+
+START_TEST(full_trust_is_marked)
+{
+	const struct security_policy base = { .name = "base", .text = BASE, .len = strlen(BASE) };
+	struct security_learner *learner = security_learner_alloc(&host);
+	struct keel_buffer text = { 0 };
+
+	learner_observe(learner, grants[_i].operation, grants[_i].target);
+	ck_assert_int_eq(security_learner_write(learner, &base, &text, &text), 0);
+	ck_assert_int_eq(strstr(keel_buffer_text(&text), "; # FULL TRUST: ") != NULL, grants[_i].marked);
+	security_learner_free(&learner);
+	keel_buffer_free(&text);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
 
 	tcase_add_loop_test(tc, paths_are_generalized, 0, sizeof(rows) / sizeof(rows[0]));
+	tcase_add_loop_test(tc, second_run_is_admitted, 0, sizeof(reruns) / sizeof(reruns[0]));
+	tcase_add_loop_test(tc, full_trust_is_marked, 0, sizeof(grants) / sizeof(grants[0]));
 	return suite_run("learn", tc);
 }
