@@ -68,6 +68,11 @@ int security_parse(const struct security_policy *policy, struct keel_arena *aren
 		keel_buffer_printf(error, "%s: the policy is larger than %u bytes", policy->name, SECURITY_POLICY_MAX);
 		return -EINVAL;
 	}
+	if (security_is_java_policy(policy->text, policy->len)) {
+		keel_buffer_printf(error, "%s is a java.policy file; translate it with dvmctl policy import",
+				   policy->name);
+		return -EINVAL;
+	}
 	ret = policy_parse(&security_vocabulary, policy->name, policy->text, policy->len, arena, out, error);
 	if (ret)
 		return ret;

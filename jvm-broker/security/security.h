@@ -11,6 +11,9 @@
 #define SECURITY_POLICY_MAX (16u << 20) /* bytes of policy text */
 #define SECURITY_DIGEST_LEN 64          /* hexadecimal digits of a SHA-256 */
 #define SECURITY_PORT_MAX 65535
+/* The ports that Linux chooses from by default */
+#define SECURITY_EPHEMERAL_LEAST 32768
+#define SECURITY_EPHEMERAL_MOST 60999
 
 /* The line of a JDK's release file that marks it as secured. The number is the version of the gate's protocol. */
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
@@ -97,6 +100,23 @@ int security_explain(const struct policy *policy, const struct security_access *
 /* Appends a line for each right that code loses or gains. Returns 0, or -E2BIG or -ENOMEM with error. */
 int security_diff(const struct policy *before, const struct policy *after, struct keel_buffer *out,
 		  struct keel_buffer *error);
+
+/* Translates a policy file of Java's SecurityManager. */
+struct security_import {
+	const char *const *properties; /* NAME=VALUE; NULL-terminated, or NULL. The last one of a name counts. */
+	const char *prefix;            /* of each line in the reports */
+
+	struct keel_buffer text;      /* the policy */
+	struct keel_buffer omitted;   /* a line for each entry whose rights the policy lacks */
+	struct keel_buffer unchecked; /* a line for each permission that the secured JDK has no check for */
+};
+
+/* Whether the text begins as a java.policy file does. */
+bool security_is_java_policy(const char *text, size_t len);
+
+/* Fills the buffers. Resolves this host's symbolic links. Returns 0, or -EINVAL or -ENOMEM with error. */
+int security_import(struct security_import *import, const struct security_policy *source, struct keel_buffer *error);
+void security_import_exit(struct security_import *import);
 
 enum security_verdict {
 	SECURITY_CODE, /* the first class from a JAR or directory was defined */

@@ -1,3 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(eval $(call fuzzer,manifest,tests/fuzz/manifest.c $(patsubst %,jvm-broker/broker/%.c,digest manifest path) \
 	$(patsubst %,tools/lib/keel/%.c,arena base64 buffer),libcrypto,))
+$(eval $(call fuzzer,broker_java_policy,tests/fuzz/broker_java_policy.c \
+	$(patsubst %,jvm-broker/security/%.c,check compile decide diff import java_name java_policy java_rights mistake \
+		pattern trust vocabulary) \
+	$(patsubst %,tools/lib/policy/%.c,dte manifest match object parse token) \
+	$(patsubst %,tools/lib/keel/%.c,arena buffer cleanup cursor),,))

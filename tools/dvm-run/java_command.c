@@ -45,6 +45,7 @@ void java_command_parse(struct java_command *command, char *const *arguments)
 	for (size_t i = 0; arguments[i] && !*command->application; i++) {
 		const char *word = arguments[i];
 
+		command->n_options = i + 1;
 		jar |= !strcmp(word, "-jar");
 		for (size_t k = 0; k < KEEL_COUNT(archive_prefixes); k++)
 			command->own_archive |= !strncmp(word, archive_prefixes[k], strlen(archive_prefixes[k]));

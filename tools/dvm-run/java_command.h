@@ -14,6 +14,7 @@ struct java_command {
 	const char *application; /* the main class, JAR or module */
 	const char *class_path;  /* NULL if there is none */
 	size_t class_path_at;    /* the argument that ends with it */
+	size_t n_options;        /* the arguments up to the application */
 	bool own_archive;        /* the arguments configure class data sharing */
 };
 

@@ -10,16 +10,14 @@
 #include <unistd.h>
 
 #include "tools/dvm-run/audit.h"
+#include "tools/dvm-run/import.h"
 #include "tools/dvm-run/session.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
-/* The defaults of Linux */
-#define EPHEMERAL_PORT_LEAST 32768
-#define EPHEMERAL_PORT_MOST 60999
-
 struct local {
 	const struct local_options *options;
+	char *const *arguments;  /* of java */
 	struct keel_buffer text; /* of the active policy */
 	struct keel_buffer error;
 	struct session *session;
@@ -64,7 +62,11 @@ static int local_read_policy(struct local *local, struct keel_buffer *text)
 	do
 		n = read(fd, block, sizeof(block));
 	while (n > 0 && !keel_buffer_append(text, block, (size_t)n) && text->len <= SECURITY_POLICY_MAX);
-	return n < 0 || text->failed ? local_fail(local, "read policy", path, n < 0 ? errno : ENOMEM) : 0;
+	if (n < 0 || text->failed)
+		return local_fail(local, "read policy", path, n < 0 ? errno : ENOMEM);
+	if (text->len && text->len <= SECURITY_POLICY_MAX && security_is_java_policy((char *)text->data, text->len))
+		return import_policy(path, local->options->jdk, local->arguments, text, &local->error);
+	return 0;
 }
 
 static struct security_policy local_policy(const struct local *local, const struct keel_buffer *text)
@@ -163,7 +165,7 @@ static int local_finish_learning(struct local *local)
 static struct security_learner *learner_alloc(void)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer range = { 0 };
-	struct security_host host = { .least_port = EPHEMERAL_PORT_LEAST, .most_port = EPHEMERAL_PORT_MOST };
+	struct security_host host = { .least_port = SECURITY_EPHEMERAL_LEAST, .most_port = SECURITY_EPHEMERAL_MOST };
 
 	gethostname(host.name, sizeof(host.name) - 1);
 	if (!keel_disk_read(AT_FDCWD, "/proc/sys/net/ipv4/ip_local_port_range", &range) && keel_buffer_text(&range)) {
@@ -175,10 +177,10 @@ static struct security_learner *learner_alloc(void)
 	return security_learner_alloc(&host);
 }
 
-static int local_start(struct local *local, char *const *arguments)
+static int local_start(struct local *local)
 {
 	const struct local_options *options = local->options;
-	const struct session_options session = { options->jdk, arguments, local_record, local };
+	const struct session_options session = { options->jdk, local->arguments, local_record, local };
 	struct security_policy policy;
 	int ret = local_read_policy(local, &local->text);
 
@@ -203,12 +205,12 @@ static int local_start(struct local *local, char *const *arguments)
 
 int local_run(const struct local_options *options, char *const *arguments)
 {
-	KEEL_CLEANUP(local_free) struct local local = { .options = options, .audit = -1 };
+	KEEL_CLEANUP(local_free) struct local local = { .options = options, .arguments = arguments, .audit = -1 };
 	int status = 0, ret;
 
 	keel_buffer_init(&local.text, 0);
 	keel_buffer_init(&local.error, 0);
-	ret = local_start(&local, arguments);
+	ret = local_start(&local);
 	if (!ret)
 		status = session_wait(local.session);
 	if (!ret && local.learner)

@@ -45,6 +45,10 @@ static const struct keel_option revoke_rows[] = {
 	{ "reason", 0, KEEL_OPTION_STRING, AT(reason), "TEXT", "Record why the JAR is revoked." },
 };
 
+static const struct keel_option import_rows[] = {
+	{ "define", 'D', KEEL_OPTION_STRINGS, AT(properties), "NAME=VALUE", "Set a property that the file uses." },
+};
+
 static const struct keel_option dump_rows[] = {
 	ROWS_SWEEP,
 	{ "identity", 0, KEEL_OPTION_FLAG, AT(identity), NULL, "Check that each class is written back identically." },
@@ -150,6 +154,10 @@ static const struct command rows[] = {
 	    .details = "One file may be - for standard input. The exit status is 1 if a right changes.",
 	    .example = "dvmctl broker published | dvmctl policy diff - site.policy" },
 	  run_policy_diff },
+	{ { "policy import", "FILE", "Translate a java.policy file.", import_rows, KEEL_COUNT(import_rows), 1, 1,
+	    .details = "The policy goes to standard output, and each entry without an equivalent to standard error.",
+	    .example = "dvmctl policy import -Dapp.home=/opt/app java.policy >app.policy" },
+	  run_policy_import },
 	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", NULL, 0, 2, 2,
 	    .heading = "Central control", .details = "JDK must include javac, and OUT must not exist." },
 	  run_jdk_secure },

@@ -39,6 +39,7 @@ struct given {
 	uint64_t jobs;                             /* 0 = one a processor */
 	const char *socket;                        /* of a broker; NULL = BROKER_SOCKET */
 	const char *reason;                        /* of a revocation */
+	const char **properties;                   /* NAME=VALUE; NULL-terminated, or NULL */
 	bool audit, renew, remove;
 };
 
@@ -75,6 +76,7 @@ int run_jdk_secure(const struct given *given, char **operands, int n);
 int run_policy_check(const struct given *given, char **operands, int n);
 int run_policy_diff(const struct given *given, char **operands, int n);
 int run_policy_explain(const struct given *given, char **operands, int n);
+int run_policy_import(const struct given *given, char **operands, int n);
 /* rewrite.c */
 int run_class_rewrite(const struct given *given, char **operands, int n);
 /* runtime.c */

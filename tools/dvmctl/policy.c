@@ -106,6 +106,30 @@ int run_policy_diff(const struct given *given, char **operands, int n)
 	return work_finish(&work, stdout, status);
 }
 
+int run_policy_import(const struct given *given, char **operands, int n)
+{
+	KEEL_CLEANUP(security_import_exit) struct security_import import = { given->properties, "" };
+	KEEL_AUTO_FREE const char **properties = given->properties;
+	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	struct security_policy source;
+	int status = work_read(&work, operands[0], &source);
+
+	for (size_t i = 0; !status && properties && properties[i]; i++) {
+		if (!strchr(properties[i], '=')) {
+			keel_buffer_printf(&work.error, "-D%s has no value; write -DNAME=VALUE", properties[i]);
+			status = EXIT_USAGE;
+		}
+	}
+	if (!status && security_import(&import, &source, &work.error))
+		status = EXIT_REFUSED;
+	if (!status) {
+		fputs(keel_buffer_text(&import.unchecked) ?: "", stderr);
+		fputs(keel_buffer_text(&import.omitted) ?: "", stderr);
+		keel_buffer_append(&work.out, import.text.data, import.text.len);
+	}
+	return work_finish(&work, stdout, status);
+}
+
 void policy_change_report(const struct security_policy *before, const struct security_policy *after)
 {
 	KEEL_CLEANUP(work_exit) struct work work = { 0 };
