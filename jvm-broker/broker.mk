@@ -5,5 +5,6 @@ $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge univ
 $(eval $(call install_program,jvm-broker,$(SBINDIR)))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
 $(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
+BROKER_COMMA := ,
 $(eval $(call install_settings,jvm-broker,jvm-broker,serve.mode=attest verify.image=/usr/lib/jvm/default-java/lib/modules \
-	central.path=/var/lib/jvm-broker/central console.listen=127.0.0.1:8444))
+	access.networks=127.0.0.0/8$(BROKER_COMMA)::1 central.path=/var/lib/jvm-broker/central console.listen=127.0.0.1:8444))

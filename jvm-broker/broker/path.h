@@ -19,7 +19,8 @@
 	X(LONG,      414, "long",      "the path is longer than 1024 bytes") \
 	X(HIDDEN,    404, "hidden",    "a path component begins with a dot") \
 	X(FOLDER,    404, "folder",    "directory listings are not served") \
-	X(DETACHED,  404, "detached",  "the detached signature does not apply to the rewritten JAR")
+	X(DETACHED,  404, "detached",  "the detached signature does not apply to the rewritten JAR") \
+	X(UNAUTHORIZED, 401, "unauthorized", "the client is not in access.networks and has no valid credentials")
 /* clang-format on */
 
 enum path_reason {

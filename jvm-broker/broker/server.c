@@ -285,6 +285,15 @@ static bool request_wants_revalidation(struct evhttp_request *request)
 	return directives && (strcasestr(directives, "no-cache") || strcasestr(directives, "max-age=0"));
 }
 
+static bool visit_is_admitted(const struct visit *v)
+{
+	const char *field = evhttp_find_header(evhttp_request_get_input_headers(v->request), "Authorization");
+
+	if (access_admits(&v->site->access, v->client, field))
+		return true;
+	return v->server->central && central_authorizes(v->server->central, v->request);
+}
+
 static void repository_serve(struct server *server, struct evhttp_request *request, const char *url)
 {
 	struct visit *v = calloc(1, sizeof(*v));
@@ -305,6 +314,11 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 	/* an unchanged JAR still matches its OpenPGP signature */
 	if (reason == PATH_DETACHED && v->site->attest)
 		reason = PATH_NONE;
+	if (!visit_is_admitted(v)) {
+		evhttp_add_header(evhttp_request_get_output_headers(request), "WWW-Authenticate",
+				  "Basic realm=\"jvm-broker\", charset=\"UTF-8\"");
+		reason = PATH_UNAUTHORIZED;
+	}
 	if (reason) {
 		keel_count(&broker_metric.refused[reason]);
 		v->outcome = path_reason_counter(reason);

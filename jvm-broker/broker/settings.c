@@ -37,6 +37,11 @@ static const struct keel_setting rows[] = {
 	{ "https.key", KEEL_SETTING_STRING, AT(tls_key), "/var/lib/jvm-broker/tls/key.pem", .restart = true,
 	  .help = "HTTPS private key (PEM)." },
 
+	{ "access.networks", KEEL_SETTING_STRINGS, AT(access_networks), "",
+	  .help = "Networks whose clients need no credentials: ADDRESS or ADDRESS/LENGTH; if this and access.users are empty, all." },
+	{ "access.users", KEEL_SETTING_STRING, AT(access_users), "",
+	  .help = "File with a line USER:PASSWORD for each client that may use the repository from any address; empty = none." },
+
 	{ "serve.mode", KEEL_SETTING_CHOICE, AT(mode), "rewrite", .choices = modes,
 	  .help = "attest = verify JARs and serve them unchanged, with a signed attestation; rewrite = verify, instrument and sign them." },
 

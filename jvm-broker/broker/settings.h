@@ -19,6 +19,7 @@ struct broker_settings {
 	char **http_listen, **https_listen;
 	char *tls_certificate, *tls_key;
 	uint64_t timeout;
+	char **access_networks, *access_users;
 	char *metrics_listen;
 	char *control_path, *control_group;
 

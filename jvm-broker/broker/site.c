@@ -365,6 +365,8 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	site->tolerated = policy_join(s->tolerated);
 	if (!site->exempted || !site->tolerated)
 		ret = -ENOMEM;
+	if (!ret)
+		ret = access_init(s, &site->access, error);
 	ret = ret ?: signer_new(s->certificate, s->key, &site->signer, error);
 	ret = ret ?: make_world(s, old, &site->world, error) ?: make_files(site, s, error);
 	if (ret) {
@@ -388,6 +390,7 @@ void site_put(struct site **at)
 
 	if (!site || atomic_fetch_sub(&site->references, 1) != 1)
 		return;
+	access_exit(&site->access);
 	upstream_exit(&site->upstream);
 	policy_free(&site->policy);
 	policy_free(&site->exempt);

@@ -3,6 +3,7 @@
 #ifndef JVM_BROKER_BROKER_SITE_H
 #define JVM_BROKER_BROKER_SITE_H
 
+#include "jvm-broker/broker/access.h"
 #include "jvm-broker/broker/domain.h"
 #include "jvm-broker/broker/jar.h"
 #include "jvm-broker/broker/path.h"
@@ -19,6 +20,7 @@ struct site_world;
 
 struct site {
 	_Atomic unsigned references;
+	struct access access;
 	struct upstream upstream;
 	struct policy policy, exempt; /* the second is for jars that match: */
 	char *exempted;               /* owned: patterns of paths, with commas between */

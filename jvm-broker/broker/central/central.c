@@ -240,7 +240,7 @@ static const struct route {
 	{ EVHTTP_REQ_POST, "launch", serve_launch },
 };
 
-static bool request_is_authorized(const struct central *central, struct evhttp_request *request)
+bool central_authorizes(const struct central *central, struct evhttp_request *request)
 {
 	const char *field = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
 
@@ -270,7 +270,7 @@ void central_serve(struct central *central, struct evhttp_request *request, cons
 	struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
 
 	evhttp_add_header(headers, "Cache-Control", "no-store");
-	if (!request_is_authorized(central, request)) {
+	if (!central_authorizes(central, request)) {
 		evhttp_add_header(headers, "WWW-Authenticate", "Bearer");
 		central_reply_text(request, 401,
 				   "the token is not valid; get a new site file with dvmctl broker enroll");

@@ -54,6 +54,8 @@ void central_free(struct central **central);
 
 /* Answers a request whose path begins with WIRE_PREFIX. */
 void central_serve(struct central *central, struct evhttp_request *request, const char *address);
+/* Whether the request carries the site's token. */
+bool central_authorizes(const struct central *central, struct evhttp_request *request);
 /* Is the file of a successful order revoked, by its served or its upstream digest? */
 bool central_revokes(const struct central *central, const struct order_result *result);
 

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "jvm-broker/broker/access.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "jvm-broker/broker/digest.h"
+#include "tools/lib/keel/base64.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/secret.h"
+
+#define USERS_FILE_MAX (1u << 20)
+#define PASSWORD_LEN_MIN 16 /* attempts are not limited, so a password must not be guessable */
+#define BOM "\xef\xbb\xbf"
+
+struct access_network {
+	uint8_t bytes[16];
+	unsigned bits; /* of an address of its family */
+	unsigned long length;
+};
+
+static bool address_parse(const char *text, size_t len, struct access_network *out)
+{
+	char address[INET6_ADDRSTRLEN];
+
+	if (len >= sizeof(address))
+		return false;
+	snprintf(address, sizeof(address), "%.*s", (int)len, text);
+	*out = (struct access_network){ .bits = strchr(address, ':') ? 128 : 32 };
+	out->length = out->bits;
+	return inet_pton(out->bits == 32 ? AF_INET : AF_INET6, address, out->bytes) == 1;
+}
+
+static bool network_contains(const struct access_network *network, struct access_network address)
+{
+	for (unsigned long bit = network->length; bit < address.bits; bit++)
+		address.bytes[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
+	return network->bits == address.bits && !memcmp(network->bytes, address.bytes, sizeof(address.bytes));
+}
+
+/* Returns what is wrong, or NULL. */
+static const char *network_parse(const char *text, struct access_network *out)
+{
+	const char *slash = strchrnul(text, '/');
+
+	if (!address_parse(text, (size_t)(slash - text), out))
+		return "is not ADDRESS or ADDRESS/LENGTH";
+	if (!*slash)
+		return NULL;
+	out->length = strtoul(slash + 1, NULL, 10);
+	if (!slash[1] || slash[1 + strspn(slash + 1, "0123456789")] || out->length > out->bits)
+		return "has an invalid prefix length";
+	return network_contains(out, *out) ? NULL : "has bits set after its prefix length";
+}
+
+/* Returns what is wrong, or NULL. */
+static const char *user_add(struct access *access, const char *line, size_t len)
+{
+	uint8_t digest[DIGEST_SHA256_LEN];
+	const char *colon;
+
+	while (len && strchr(" \t\r", line[len - 1]))
+		len--;
+	while (len && strchr(" \t", *line))
+		line++, len--;
+	if (!len || *line == '#')
+		return NULL;
+	colon = memchr(line, ':', len);
+	if (!colon || colon == line || memchr(line, '\0', len) || memchr(line, '\r', len))
+		return "expected USER:PASSWORD";
+	if (line + len - (colon + 1) < PASSWORD_LEN_MIN)
+		return "the password is shorter than 16 bytes; openssl rand -hex 16 prints a good one";
+	digest_sha256(line, len, digest);
+	keel_buffer_append(&access->credentials, digest, sizeof(digest));
+	return NULL;
+}
+
+static int users_read(struct access *access, const char *path, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_secret_free) struct keel_buffer text = { .limit = USERS_FILE_MAX };
+	const int ret = keel_disk_read(AT_FDCWD, path, &text);
+	unsigned number = 1;
+	size_t at = 0;
+
+	if (ret) {
+		keel_buffer_printf(error, "access.users: cannot read %s: %s", path,
+				   strerror(ret == -EMSGSIZE ? EFBIG : -ret));
+		return ret;
+	}
+	if (text.len >= strlen(BOM) && !memcmp(text.data, BOM, strlen(BOM)))
+		at = strlen(BOM);
+	for (; at < text.len; number++) {
+		const char *line = (const char *)text.data + at, *end = memchr(line, '\n', text.len - at);
+		const size_t len = end ? (size_t)(end - line) : text.len - at;
+		const char *problem = user_add(access, line, len);
+
+		if (problem) {
+			keel_buffer_printf(error, "access.users: %s:%u: %s", path, number, problem);
+			return -EINVAL;
+		}
+		at += len + 1;
+	}
+	return access->credentials.failed;
+}
+
+int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error)
+{
+	*access = (struct access){ .restricted = *s->access_users || (s->access_networks && s->access_networks[0]) };
+	for (char **text = s->access_networks; text && *text; text++) {
+		struct access_network network;
+		const char *problem = network_parse(*text, &network);
+
+		if (problem) {
+			keel_buffer_printf(error, "access.networks: \"%s\" %s", *text, problem);
+			return -EINVAL;
+		}
+		if (keel_buffer_append(&access->networks, &network, sizeof(network)))
+			return -ENOMEM;
+	}
+	return *s->access_users ? users_read(access, s->access_users, error) : 0;
+}
+
+void access_exit(struct access *access)
+{
+	keel_buffer_free(&access->networks);
+	keel_buffer_free(&access->credentials);
+}
+
+static bool address_is_listed(const struct access *access, const char *text)
+{
+	const struct access_network *networks = (const struct access_network *)access->networks.data;
+	struct access_network address;
+
+	if (!address_parse(text, strcspn(text, "%"), &address))
+		return false;
+	for (size_t i = 0; i < access->networks.len / sizeof(*networks); i++)
+		if (network_contains(&networks[i], address))
+			return true;
+	return false;
+}
+
+/* RFC 7617 */
+static bool authorization_is_valid(const struct access *access, const char *field)
+{
+	KEEL_CLEANUP(keel_secret_free) struct keel_buffer given = { 0 };
+	uint8_t digest[DIGEST_SHA256_LEN];
+	bool valid = false;
+
+	if (!field || strncasecmp(field, "Basic ", strlen("Basic ")) != 0)
+		return false;
+	field += strlen("Basic");
+	field += strspn(field, " ");
+	if (keel_base64_read(field, strlen(field), &given) || !given.len)
+		return false;
+	digest_sha256(given.data, given.len, digest);
+	for (size_t at = 0; at < access->credentials.len; at += sizeof(digest))
+		valid |= !CRYPTO_memcmp(access->credentials.data + at, digest, sizeof(digest));
+	return valid;
+}
+
+bool access_admits(const struct access *access, const char *address, const char *authorization)
+{
+	return !access->restricted || address_is_listed(access, address) ||
+	       authorization_is_valid(access, authorization);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The clients that may use the repository: access.networks and access.users. */
+#ifndef JVM_BROKER_BROKER_ACCESS_H
+#define JVM_BROKER_BROKER_ACCESS_H
+
+#include "jvm-broker/broker/settings.h"
+#include "tools/lib/keel/buffer.h"
+
+struct access {
+	bool restricted;
+	struct keel_buffer networks;    /* of struct access_network */
+	struct keel_buffer credentials; /* the SHA-256 of each USER:PASSWORD */
+};
+
+/* Returns 0, or -errno with error. The caller runs access_exit in either case. */
+int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error);
+void access_exit(struct access *access);
+
+/* address is numeric, without the prefix of an IPv4-mapped one; authorization is the request's field, or NULL. */
+bool access_admits(const struct access *access, const char *address, const char *authorization);
+
+#endif
