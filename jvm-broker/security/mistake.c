@@ -13,10 +13,12 @@ static bool text_ends_with(const char *text, const char *suffix)
 static const char *host_mistake(const char *text)
 {
 	const char *colon = strchr(text, ':');
+	/* One colon and a wildcard can be the pattern of an IPv6 address, as in "fe80:*"; "*:80" is Java's syntax. */
+	const bool may_be_address = *text != '*' && strchr(text, '*') &&
+				    !text[strspn(text, "0123456789abcdefABCDEF:*?")];
 	struct in6_addr address;
 
-	/* One colon and a wildcard can be the pattern of an IPv6 address, as in "fe80:*". */
-	if (colon && !strchr(colon + 1, ':') && (!strchr(text, '*') || text[strspn(text, "0123456789abcdefABCDEF:*?")]))
+	if (colon && !strchr(colon + 1, ':') && !may_be_address)
 		return "a host has no port; write host=HOST port=PORT";
 	if (colon && !pattern_has_wildcard(text) && inet_pton(AF_INET6, text, &address) != 1)
 		return "it is not an IPv6 address";
