@@ -94,9 +94,11 @@ static bool part_passes(const struct part *part, const struct policy_test *test)
 			continue;
 		if (test->differs && test_covers_test(own, test, is_host))
 			return true;
-		if (!test->differs && own == part->test && test_covers_value(test, part->value, is_host))
+		if (test->differs)
+			continue;
+		if (own == part->test && test_covers_value(test, part->value, is_host))
 			return true;
-		if (!test->differs && test_covers_test(test, own, is_host))
+		if (own != part->test && test_covers_test(test, own, is_host))
 			return true;
 	}
 	return false;

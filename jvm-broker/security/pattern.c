@@ -33,8 +33,12 @@ static bool token_covers(const char *wide, const char *narrow)
 
 bool pattern_covers(const char *wide, const char *narrow)
 {
+	const size_t literal = strcspn(wide, "*?\\");
 	const char *star = NULL, *retry = NULL;
 
+	/* Most pairs differ before the first wildcard, often after a long common directory. */
+	if (strncmp(wide, narrow, literal) != 0 && !strchr(narrow, '\\'))
+		return false;
 	while (*narrow) {
 		if (*wide == '*') {
 			star = ++wide;
