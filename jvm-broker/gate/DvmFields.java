@@ -21,8 +21,8 @@ final class DvmFields {
 		UNSAFE.putReferenceRelease(object, offset, value);
 	}
 
-	static void setIfNull(Object object, long offset, Object value) {
-		UNSAFE.compareAndSetReference(object, offset, null, value);
+	static boolean setIfNull(Object object, long offset, Object value) {
+		return UNSAFE.compareAndSetReference(object, offset, null, value);
 	}
 
 	/** The offset of a field of the object's class or of a superclass. */

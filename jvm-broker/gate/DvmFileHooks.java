@@ -158,6 +158,18 @@ public final class DvmFileHooks {
 			file == null || DvmFields.getBoolean(view, "followLinks"));
 	}
 
+	/** Replaces ImageIO's choice of a cache file: as under a SecurityManager, code without the rights caches in memory. */
+	public static boolean imageCache(boolean wanted, Object directory) {
+		if (!wanted || isOff())
+			return wanted;
+		Object name = directory == null ? System.getProperty("java.io.tmpdir") : DvmFields.get(directory, FilePath.OFFSET);
+		DvmTarget file = DvmPaths.target(name + "/imageio1234567890.tmp", true);
+		DvmPolicy policy = DvmChannel.policy(System.nanoTime());
+		DvmContext context = DvmStack.capture();
+		return DvmGate.allows(policy, context, READ, file) && DvmGate.allows(policy, context, WRITE, file)
+			&& DvmGate.allows(policy, context, DELETE, file);
+	}
+
 	public static void startProcess(Object command, Object directory) {
 		if (isOff())
 			return;

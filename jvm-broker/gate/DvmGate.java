@@ -18,7 +18,8 @@ public final class DvmGate {
 
 	/** Hook: the module system is ready. */
 	public static void start() {
-		for (String name : new String[] { "jdk.management", "jdk.sctp" }) { // they have hooks, but no export
+		// These modules have hooks, but no export in some release.
+		for (String name : new String[] { "java.logging", "jdk.jfr", "jdk.management", "jdk.sctp" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)
@@ -32,6 +33,7 @@ public final class DvmGate {
 			return;
 		DvmChannel.open(Integer.parseInt(channel));
 		DvmThread.current().launcher = true;
+		DvmLaunch.readProperties();
 		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
 		DvmLabel.labelPreloaded();
 		DvmStack.captureAll();

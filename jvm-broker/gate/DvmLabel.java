@@ -2,6 +2,7 @@
 package jdk.internal.misc;
 
 import java.net.URL;
+import java.net.URLClassLoader;
 import java.security.CodeSource;
 import java.security.ProtectionDomain;
 import java.util.ArrayList;
@@ -68,6 +69,19 @@ final class DvmLabel {
 		return isSystem(type) ? TRANSPARENT : CACHE.get(type);
 	}
 
+	/** Returns null unless the protection domain is that of a defined class. */
+	static DvmLabel known(ProtectionDomain domain) {
+		if (domain == ABSENT)
+			return TRANSPARENT;
+		ClassLoader classLoader = domain.getClassLoader();
+		Loader loader = classLoader == null ? null : (Loader) DvmFields.get(classLoader, LOADER_FIELD);
+		if (loader == null)
+			return null;
+		synchronized (loader) {
+			return loader.labels.get(domain);
+		}
+	}
+
 	/** JDK 17 creates one such loader for each reflective accessor, also while it walks a stack. */
 	private static boolean isAccessorLoader(ClassLoader loader) {
 		return loader.getClass().getClassLoader() == null
@@ -75,8 +89,11 @@ final class DvmLabel {
 	}
 
 	static void loaderCreated(ClassLoader loader) {
-		if (DvmFields.get(loader, LOADER_FIELD) == null && !isAccessorLoader(loader))
-			DvmFields.set(loader, LOADER_FIELD, new Loader(DvmStack.captureCreator(false)));
+		if (DvmFields.get(loader, LOADER_FIELD) != null || isAccessorLoader(loader))
+			return;
+		// The JDK's URLClassLoader gives each class its true location.
+		boolean truthful = loader instanceof URLClassLoader && isSystem(loader.getClass());
+		DvmFields.set(loader, LOADER_FIELD, new Loader(DvmStack.captureCreator(false, truthful)));
 	}
 
 	/** Keeps a loader from passing its classes off as the JDK's by copying their protection domain. */
@@ -92,7 +109,7 @@ final class DvmLabel {
 		DvmLabel label = find(type.getClassLoader(), protectionDomain(type), false);
 		if (!label.generated)
 			return;
-		DvmContext definer = DvmStack.captureCreator(true);
+		DvmContext definer = DvmStack.captureCreator(true, false);
 		synchronized (label) {
 			label.context = label.context.with(definer);
 		}

@@ -94,7 +94,7 @@ final class DvmMatcher {
 	}
 
 	/** Only the last '*' is retried, so the time is bounded by the product of the lengths. */
-	private static boolean glob(String pattern, String text) {
+	static boolean glob(String pattern, String text) {
 		int at = 0, star = -1, retry = 0, end = pattern.length();
 		for (int i = 0; i < text.length();) {
 			if (at < end) {

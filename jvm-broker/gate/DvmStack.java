@@ -3,6 +3,7 @@ package jdk.internal.misc;
 
 import java.lang.StackWalker.Option;
 import java.lang.StackWalker.StackFrame;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.function.Consumer;
@@ -11,19 +12,18 @@ import java.util.function.Consumer;
 final class DvmStack implements Consumer<StackFrame> {
 	private static final StackWalker METHODS = walker(false), CLASSES = walker(true);
 
-	/** JDK classes that read files of their own choice: configuration, devices and kernel statistics. */
-	private static final String[] SYSTEM_READERS = { "java.util.logging.LogManager", "jdk.internal.loader.NativeLibraries",
-		"jdk.internal.platform.", "sun.awt.FontConfiguration", "sun.font.FcFontConfiguration", "sun.net.dns.",
-		"sun.nio.fs.MimeTypesFileTypeDetector", "sun.nio.fs.UnixUriUtils", "sun.security.provider.NativePRNG",
-		"sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager" };
-	/** JDK classes that read classes and resources from a class path. */
-	private static final String[] CLASS_PATH_READERS = { "java.lang.ClassLoader", "java.net.URLClassLoader",
-		"java.util.ResourceBundle", "java.util.ServiceLoader", "jdk.internal.loader." };
-
+	private final DvmThread thread = DvmThread.current();
 	private final DvmPolicy policy;
 	private final ArrayList<StackFrame> frames;
 	private final ArrayList<DvmPolicy.Rule> transfers = new ArrayList<>(0);
 	private Class<?> previous;
+	/** The doPrivileged() of the next mark on the stack, and the one whose caller the walk is looking for. */
+	private DvmPrivilege nextPrivilege = thread.privilege, privilege;
+	/** The last frame since the mark's entry class, or null before that class. */
+	private Class<?> invoker;
+	private DvmTarget target;
+	/** The context is complete. */
+	private boolean ended;
 
 	DvmContext context = DvmContext.EMPTY;
 	/** The walk ended at a frame where the JDK acts on its own behalf. */
@@ -47,16 +47,24 @@ final class DvmStack implements Consumer<StackFrame> {
 	@Override
 	public void accept(StackFrame frame) {
 		Class<?> type = frame.getDeclaringClass();
-		if (frames != null)
+		if (frames != null) {
 			frames.add(frame);
-		else if (type != previous)
-			context = context.with(DvmLabel.of(type).context);
+		} else if (!ended) {
+			if (type != previous)
+				context = context.with(DvmLabel.of(type).context);
+			followPrivilege(type);
+		}
 		previous = type;
 	}
 
-	/** All code on the stack and in the thread's context. It needs no method names, which are expensive. */
+	/** The frames of the current thread, innermost first. */
+	static ArrayList<StackFrame> frames() {
+		return new DvmStack(DvmChannel.policy(System.nanoTime())).frames;
+	}
+
+	/** All code that may take part. It needs no method names, which are expensive, and so applies no transfers. */
 	static DvmContext captureAll() {
-		return new DvmStack(null).context.with(DvmThread.current().context());
+		return new DvmStack(null).finish();
 	}
 
 	/** The context for a new thread or task. */
@@ -67,16 +75,18 @@ final class DvmStack implements Consumer<StackFrame> {
 		DvmStack stack = new DvmStack(policy);
 		for (StackFrame frame : stack.frames)
 			stack.addFrame(frame);
-		stack.add(DvmThread.current().context());
-		return stack.context;
+		return stack.finish();
 	}
 
 	/**
 	 * The context for a new class loader or generated class. Both outlive the call, so code that merely caused the JDK
-	 * to initialize a class, or a loader to load one, is left out.
+	 * to initialize a class, or a loader to load one, is left out. Libraries call doPrivileged() to define the code that
+	 * their callers hand them, so it counts only where the caller of this method rules that out.
 	 */
-	static DvmContext captureCreator(boolean ofClass) {
+	static DvmContext captureCreator(boolean ofClass, boolean endsAtPrivilege) {
 		DvmStack stack = new DvmStack(DvmChannel.policy(System.nanoTime()));
+		if (!endsAtPrivilege)
+			stack.nextPrivilege = null;
 		for (StackFrame frame : stack.frames) {
 			Class<?> type = frame.getDeclaringClass();
 			if (stack.context.isEmpty() ? DvmLabel.isSystem(type) && frame.getMethodName().equals("<clinit>")
@@ -84,60 +94,84 @@ final class DvmStack implements Consumer<StackFrame> {
 				return stack.context;
 			stack.addFrame(frame);
 		}
-		stack.add(DvmThread.current().context());
-		return stack.context;
+		return stack.finish();
 	}
 
 	/** The exact context of an operation, and the operation that it really is. */
 	static DvmStack inspect(DvmPolicy policy, int operation, DvmTarget target) {
 		DvmStack stack = new DvmStack(policy);
-		stack.operation = operation;
-		for (StackFrame frame : stack.frames) {
-			if (stack.context.isEmpty() && target.kind == DvmTarget.FILE
-				&& DvmLabel.isSystem(frame.getDeclaringClass()) && stack.endsAt(frame, target)) {
-				stack.privileged = true;
-				return stack;
-			}
-			stack.addFrame(frame);
+		DvmJdkWork work = new DvmJdkWork(policy, operation, target);
+		DvmContext owner = work.findOwner(stack.frames);
+		stack.operation = work.operation;
+		stack.target = target;
+		if (owner != null) {
+			stack.context = owner;
+			stack.privileged = true;
+			return stack;
 		}
-		stack.add(DvmThread.current().context());
+		for (StackFrame frame : stack.frames)
+			stack.addFrame(frame);
+		stack.privileged = stack.finish().isEmpty() && DvmJdkWork.servesOperator(stack.frames);
 		return stack;
 	}
 
-	private static boolean startsWithAny(String name, String[] prefixes) {
-		for (String prefix : prefixes)
-			if (name.startsWith(prefix))
-				return true;
-		return false;
+	private DvmContext finish() {
+		if (!ended)
+			add(thread.context());
+		return context;
 	}
 
-	/** Examines a JDK frame above all application code. This replaces doPrivileged(), which JDK 24 removed. */
-	private boolean endsAt(StackFrame frame, DvmTarget file) {
-		String type = frame.getDeclaringClass().getName();
-		if (type.startsWith("jdk.internal.misc.Dvm"))
-			return false;
-		if (type.equals("java.io.DeleteOnExitHook")) // File.deleteOnExit() was checked
-			return true;
-		if ((operation & DvmOperation.READ) == 0)
-			return false;
-		String method = frame.getMethodName();
-		if (type.startsWith("sun.nio.fs.")) {
-			if (operation == DvmOperation.STAT && method.equals("implDelete"))
-				operation = DvmOperation.DELETE;
-			else if (operation == DvmOperation.STAT && method.equals("move") || method.equals("setTimes"))
-				operation = DvmOperation.WRITE;
+	/**
+	 * Ends the walk at the caller of doPrivileged(), if that is application code. The JDK's own calls do not count: they
+	 * rely on earlier checks that only a SecurityManager makes.
+	 */
+	private void followPrivilege(Class<?> type) {
+		if (nextPrivilege != null && DvmPrivilege.isMark(type)) {
+			privilege = nextPrivilege;
+			nextPrivilege = privilege.outer;
+			invoker = null;
+			return;
 		}
-		if (method.equals("<clinit>") || startsWithAny(type, SYSTEM_READERS))
-			return true;
-		DvmContext owner = startsWithAny(type, CLASS_PATH_READERS) ? DvmClassPath.owner(policy, file) : null;
-		if (owner != null)
-			context = owner;
-		return owner != null;
+		if (privilege == null || invoker == null && type != privilege.entry)
+			return;
+		boolean direct = invoker == null || invoker == privilege.entry;
+		if (DvmLabel.of(type).context.isEmpty()) {
+			if (!(direct && type == privilege.entry) && !isInvoker(type))
+				privilege = null;
+			invoker = type;
+			return;
+		}
+		// A method handle has a caller only if it is bound to the class that looked it up.
+		if (direct || invoker == Method.class || type.isHidden() && type.getName().contains("$$InjectedInvoker"))
+			applyPrivilege();
+		privilege = null;
+	}
+
+	private static boolean isInvoker(Class<?> type) {
+		return type == Method.class || type.getName().startsWith("java.lang.invoke.")
+			|| type.getName().startsWith("jdk.internal.reflect.");
+	}
+
+	private void applyPrivilege() {
+		DvmContext given = DvmPrivilegeHooks.codeOf(privilege.context);
+		if (given == null)
+			return;
+		add(given);
+		if (!DvmLimits.cover(privilege.limits, operation, target))
+			return;
+		// Tasks that began inside the action take part like frames above it.
+		for (DvmThread.Task task = thread.task; task != null && task != privilege.task; task = task.outer)
+			if (task.submitter != null)
+				add(task.submitter);
+		ended = true;
 	}
 
 	private void addFrame(StackFrame frame) {
+		if (ended)
+			return;
 		DvmLabel label = DvmLabel.of(frame.getDeclaringClass());
 		add(label.context);
+		followPrivilege(frame.getDeclaringClass());
 		if (label.code == null)
 			return;
 		for (DvmPolicy.Rule rule : policy.transfers)

@@ -4,6 +4,7 @@ package jdk.internal.misc;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.nio.channels.CompletionHandler;
 import java.util.TimerTask;
 import java.util.concurrent.CountedCompleter;
 import java.util.concurrent.ForkJoinPool;
@@ -98,6 +99,14 @@ public final class DvmTaskHooks {
 		runTask(task, true);
 	}
 
+	public static Runnable eventCreated(Runnable runnable) {
+		return DvmGate.active && runnable != null ? new DvmCallback.Event(runnable) : runnable;
+	}
+
+	public static CompletionHandler<Object, Object> operationStarting(CompletionHandler<Object, Object> handler) {
+		return DvmGate.active && handler != null ? new DvmCallback.Completion(handler) : handler;
+	}
+
 	/** A virtual thread has its own context, so the tasks that mount it need none. */
 	private static boolean schedulesVirtualThreads(Object pool) {
 		Class<?> factory = DvmFields.get(pool, State.FACTORY_FIELD).getClass();
@@ -113,8 +122,9 @@ public final class DvmTaskHooks {
 	public static void fork(Object task) {
 		if (!DvmGate.active || task == null)
 			return;
-		DvmThread.Task parent = DvmThread.current().task;
-		boolean splits = parent != null && parent.object.getClass() == task.getClass()
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task parent = thread.task;
+		boolean splits = parent != null && parent.privilege == thread.privilege && parent.object.getClass() == task.getClass()
 			&& (task instanceof CountedCompleter || task instanceof RecursiveAction || task instanceof RecursiveTask);
 		if (splits && parent.subtasks == null)
 			parent.subtasks = DvmStack.capture();

@@ -11,19 +11,29 @@ final class DvmThread {
 	boolean launcher;
 	/** The innermost running task, or null. */
 	Task task;
+	/** The innermost running doPrivileged(), or null. */
+	DvmPrivilege privilege;
+	/** The code that each frame of DvmJdkWork.OWNED acts for, outermost first; null where it is unknown. */
+	DvmContext[] owners;
 	private final DvmContext inherited;
 
 	static final class Task {
 		final Object object;
 		final Task outer;
+		/** May be null. */
+		final DvmContext submitter;
 		final DvmContext context;
+		/** The doPrivileged() that was running at the start. */
+		final DvmPrivilege privilege;
 		/** Fork/join: the context for subtasks of the same class; null until it is known. */
 		DvmContext subtasks;
 
-		Task(Object object, Task outer, DvmContext context) {
+		Task(Object object, Task outer, DvmContext submitter, DvmContext context, DvmPrivilege privilege) {
 			this.object = object;
 			this.outer = outer;
+			this.submitter = submitter;
 			this.context = context;
+			this.privilege = privilege;
 		}
 	}
 
@@ -41,8 +51,12 @@ final class DvmThread {
 
 	static void created(Thread thread) {
 		// A native thread that attaches runs its own constructor.
-		if (thread != Thread.currentThread() && DvmFields.get(thread, FIELD) == null)
-			DvmFields.set(thread, FIELD, new DvmThread(DvmStack.capture()));
+		if (thread == Thread.currentThread() || DvmFields.get(thread, FIELD) != null)
+			return;
+		// JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context.
+		boolean relays = thread.getClass().getClassLoader() == null
+			&& thread.getClass().getName().equals("java.util.concurrent.DelayScheduler");
+		DvmFields.set(thread, FIELD, new DvmThread(relays ? DvmContext.EMPTY : DvmStack.capture()));
 	}
 
 	/** The code that takes part in this thread's operations without being on its stack. */
@@ -55,7 +69,12 @@ final class DvmThread {
 	 * code that happened to cause its creation has no part in the task.
 	 */
 	Task enter(Object object, DvmContext submitter, boolean worker) {
-		boolean replaces = worker && task == null && submitter != null && !submitter.isEmpty();
-		return task = new Task(object, task, replaces ? submitter : context().with(submitter));
+		return push(object, submitter, worker && task == null);
+	}
+
+	/** Like enter(), but it can also replace the context of a running task. */
+	Task push(Object object, DvmContext submitter, boolean replace) {
+		boolean replaces = replace && submitter != null && !submitter.isEmpty();
+		return task = new Task(object, task, submitter, replaces ? submitter : context().with(submitter), privilege);
 	}
 }

@@ -18,10 +18,14 @@
 
 #define FILES "DvmFileHooks."
 #define NETWORK "DvmNetworkHooks."
+#define OWNERS "DvmOwnerHooks."
+#define PRIVILEGE "DvmPrivilegeHooks."
 #define RUNTIME "DvmRuntimeHooks."
 #define TASKS "DvmTaskHooks."
 
+#define ACTION "Ljava/security/PrivilegedAction;"
 #define ADDRESS "Ljava/net/InetAddress;"
+#define CONTEXT "Ljava/security/AccessControlContext;"
 #define DESCRIPTOR "Ljava/io/FileDescriptor;"
 #define FAMILY "Ljava/net/ProtocolFamily;"
 #define FORK_JOIN_TASK "Ljava/util/concurrent/ForkJoinTask;"
@@ -29,6 +33,8 @@
 #define PATH "Ljava/nio/file/Path;"
 #define SOCKET_ADDRESS "Ljava/net/SocketAddress;"
 #define STRING "Ljava/lang/String;"
+#define SUBJECT "Ljavax/security/auth/Subject;"
+#define THROWING_ACTION "Ljava/security/PrivilegedExceptionAction;"
 #define UNIX_PATH "Lsun/nio/fs/UnixPath;"
 
 const struct jdk_hook jdk_hooks[] = {
@@ -214,9 +220,14 @@ const struct jdk_hook jdk_hooks[] = {
 	CLASS("java.base/java/lang/ClassLoader"),
 	ADD_FIELD,
 	FIELD("classes"),
+	FIELD("parent"),
 	EXIT("<init>", "(Ljava/lang/Void;", RUNTIME "loaderCreated", "t"),
 	ENTRY("preDefineClass", "(" STRING "Ljava/security/ProtectionDomain;", RUNTIME "classDefining", "t1"),
 	ENTRY("addClass", "(" JAVA_CLASS, RUNTIME "classDefined", "0"),
+	CLASS("java.base/java/net/URLClassLoader"),
+	FIELD("ucp"),
+	CLASS("java.base/jdk/internal/loader/BuiltinClassLoader"),
+	FIELD("ucp"),
 	CLASS("java.base/jdk/internal/loader/URLClassPath"),
 	EXIT("<init>", "(", RUNTIME "classPathConfigured", "t"),
 	ENTRY("addURL", "(", RUNTIME "classPathConfigured", "t"),
@@ -227,12 +238,61 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("privateLookupIn", "(" JAVA_CLASS, RUNTIME "privateLookup", "01"),
 	CLASS("java.base/java/lang/invoke/MethodHandles$Lookup"),
 	ENTRY("defineClass", "([B)", RUNTIME "defineBeside", "t"),
+	ENTRY("maybeBindCaller", "(Ljava/lang/invoke/MemberName;", PRIVILEGE "handleFound", "102"),
 	CLASS("jdk.unsupported/sun/reflect/ReflectionFactory"),
 	ENTRY("getReflectionFactory", "()", RUNTIME "reflectionFactory", ""),
 	CLASS("java.desktop/java/beans/EventHandler"),
 	ENTRY("<init>", "(", RUNTIME "eventHandler", ""),
 
+	/* doPrivileged() and its relatives */
+	CLASS("java.base/java/security/AccessController"),
+	ENTRY("doPrivileged", "(" ACTION ")", PRIVILEGE "plain", "0"),
+	ENTRY("doPrivileged", "(" ACTION CONTEXT ")", PRIVILEGE "plainIn", "01"),
+	ENTRY("doPrivileged", "(" ACTION CONTEXT "[", PRIVILEGE "plainLimited", "012"),
+	ENTRY("doPrivileged", "(" THROWING_ACTION ")", PRIVILEGE "throwing", "0"),
+	ENTRY("doPrivileged", "(" THROWING_ACTION CONTEXT ")", PRIVILEGE "throwingIn", "01"),
+	ENTRY("doPrivileged", "(" THROWING_ACTION CONTEXT "[", PRIVILEGE "throwingLimited", "012"),
+	ENTRY("doPrivilegedWithCombiner", "(" ACTION ")", PRIVILEGE "plain", "0"),
+	ENTRY("doPrivilegedWithCombiner", "(" ACTION CONTEXT "[", PRIVILEGE "plainLimited", "012"),
+	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION ")", PRIVILEGE "throwing", "0"),
+	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION CONTEXT "[", PRIVILEGE "throwingLimited", "012"),
+	EXIT("getContext", "()", PRIVILEGE "contextTaken", "r"),
+	CLASS("java.base/java/security/AccessControlContext"),
+	ADD_FIELD,
+	FIELD("context"),
+	FIELD("combiner"),
+	EXIT("<init>", "([Ljava/security/ProtectionDomain;)", PRIVILEGE "contextBuilt", "t"),
+	EXIT("<init>", "(" CONTEXT "Ljava/security/DomainCombiner;)", PRIVILEGE "contextCopied", "t0"),
+	CLASS("java.base/javax/security/auth/Subject"),
+	ENTRY("doAsPrivileged", "(" SUBJECT ACTION, PRIVILEGE "plainAs", "12"),
+	ENTRY("doAsPrivileged", "(" SUBJECT THROWING_ACTION, PRIVILEGE "throwingAs", "12"),
+
+	/* Files that the JDK opens for itself or for an object's owner */
+	CLASS("java.desktop/com/sun/imageio/spi/InputStreamImageInputStreamSpi"),
+	ENTRY("createInputStreamInstance", "(Ljava/lang/Object;Z", FILES "imageCache", "12"),
+	CLASS("java.desktop/com/sun/imageio/spi/OutputStreamImageOutputStreamSpi"),
+	ENTRY("createOutputStreamInstance", "(Ljava/lang/Object;Z", FILES "imageCache", "12"),
+	CLASS("java.logging/java/util/logging/FileHandler"),
+	ENTRY("openFiles", "()", OWNERS "configured", "t"),
+	ENTRY("rotate", "()", OWNERS "actFor", "t"),
+	CLASS("jdk.jfr/jdk/jfr/internal/PlatformRecording"),
+	EXIT("<init>", "(", OWNERS "configured", "t"),
+	ENTRY("setDestination", "(", OWNERS "configured", "t"),
+	ENTRY("stop", "(", OWNERS "actFor", "t"),
+	CLASS("jdk.jfr/jdk/jfr/internal/Repository"),
+	ENTRY("setBasePath", "(", OWNERS "repositoryMoving", "0"),
+	CLASS("jdk.jfr/jdk/jfr/internal/ShutdownHook"),
+	ENTRY("dump", "(", OWNERS "actFor", "0"),
+
 	/* Threads and tasks */
+	CLASS("java.desktop/java/awt/event/InvocationEvent"),
+	ENTRY("<init>", "(Ljava/lang/Object;ILjava/lang/Runnable;Ljava/lang/Object;Ljava/lang/Runnable;", TASKS "eventCreated", "2"),
+	CLASS("java.base/sun/nio/ch/UnixAsynchronousServerSocketChannelImpl"),
+	ENTRY("implAccept", "(", TASKS "operationStarting", "1"),
+	CLASS("java.base/sun/nio/ch/UnixAsynchronousSocketChannelImpl"),
+	ENTRY("implConnect", "(", TASKS "operationStarting", "2"),
+	ENTRY("implRead", "(", TASKS "operationStarting", "6"),
+	ENTRY("implWrite", "(", TASKS "operationStarting", "6"),
 	CLASS("java.base/java/lang/Thread"),
 	ADD_FIELD,
 	EXIT("<init>", "(", TASKS "threadCreated", "t"),

@@ -11,7 +11,7 @@
 enum jdk_hook_kind {
 	JDK_HOOK_CLASS,    /* the following rows are about this "module/binary name" */
 	JDK_HOOK_ENTRY,    /* call the hook first; a result replaces its first argument */
-	JDK_HOOK_EXIT,     /* call the hook before each return */
+	JDK_HOOK_EXIT,     /* call the hook before each return; a result replaces 'r' */
 	JDK_HOOK_RUN,      /* call the hook in place of each run() */
 	JDK_HOOK_EXEMPT,   /* the method needs no hook */
 	JDK_HOOK_COMPLETE, /* every method with the type in 'parameters' anywhere among its own must have a row */

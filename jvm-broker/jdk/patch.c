@@ -154,15 +154,17 @@ static bool call_build(const struct classfile *class, const struct classfile_mem
 		if (which == row->arguments)
 			first = local;
 		if (*which == 'r') {
-			call->code[call->len++] = CLASSFILE_OP_DUP;
+			if (callee.signature.result.base == 'V')
+				call->code[call->len++] = CLASSFILE_OP_DUP;
 			continue;
 		}
 		call->code[call->len++] = type_is_reference(&given) ? CLASSFILE_OP_ALOAD : CLASSFILE_OP_ILOAD;
 		call->code[call->len++] = (uint8_t)local;
 	}
 	call_invoke(call, callee.constant);
-	if (callee.signature.result.base != 'V') {
-		call->code[call->len++] = CLASSFILE_OP_ASTORE;
+	if (callee.signature.result.base != 'V' && *row->arguments != 'r') {
+		call->code[call->len++] = type_is_reference(&callee.signature.result) ? CLASSFILE_OP_ASTORE
+										      : CLASSFILE_OP_ISTORE;
 		call->code[call->len++] = (uint8_t)first;
 	}
 	return true;
