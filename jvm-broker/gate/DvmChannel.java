@@ -27,7 +27,7 @@ final class DvmChannel {
 	private static byte[] line = new byte[256];
 	private static int lineLength;
 	private static long digestsRequested, digestsReceived;
-	private static String digest;
+	private static String[] digests;
 	private static FileInputStream input;
 	private static FileOutputStream output;
 	private static volatile DvmPolicy policy;
@@ -87,7 +87,7 @@ final class DvmChannel {
 			}
 			String[] fields = new String(line, 0, lineLength - 1, UTF_8.INSTANCE).split("\t", -1);
 			if (fields[0].equals("digest")) {
-				digest = fields[1];
+				digests = Arrays.copyOfRange(fields, 1, fields[1].isEmpty() ? 1 : fields.length);
 				digestsReceived++;
 			} else if (fields[0].equals("end")) {
 				policy = new DvmPolicy(table);
@@ -112,8 +112,8 @@ final class DvmChannel {
 		return text.toString();
 	}
 
-	/** Announces code and returns the SHA-256 of its file, or null. dvm-run hashes faster than a cold JVM. */
-	static synchronized String announce(String location, String file) {
+	/** Announces code and returns the SHA-256 of its file and nested JARs. dvm-run hashes faster than a cold JVM. */
+	static synchronized String[] announce(String location, String file) {
 		try {
 			output.write(format("code", location, "", "", "", file, "", "").getBytes(UTF_8.INSTANCE));
 			digestsRequested++;
@@ -122,7 +122,7 @@ final class DvmChannel {
 		} catch (IOException e) {
 			throw failure(e);
 		}
-		return digest.isEmpty() ? null : digest;
+		return digests;
 	}
 
 	/** Takes the fields of struct security_record. */

@@ -8,22 +8,24 @@ import sun.net.www.ParseUtil;
 /** A JAR or class directory. Contexts hold these rather than domains, so that a new policy applies to them too. */
 final class DvmCode {
 	/** Stands for a thread on which only JDK code runs and which no application code created. */
-	static final DvmCode JDK = new DvmCode("jdk", null, null);
+	static final DvmCode JDK = new DvmCode("jdk", null, new String[0]);
 
 	private static final String[] WRAPPERS = { "jar:", "war:", "nested:", "file:" };
 	private static final String[] ENTRY_SEPARATORS = { "!/", "/!", "*/" };
 	private static final HashMap<String, DvmCode> known = new HashMap<>();
 	private static volatile DvmContext loaded = DvmContext.EMPTY;
 
+	/** The digest is that of the innermost JAR, or null. */
 	final String location, sha256;
 	final DvmTarget target;
 	private final String file; // the JAR, outermost archive or directory; null if it is remote
 
-	private DvmCode(String location, String file, String sha256) {
+	private DvmCode(String location, String file, String[] digests) {
 		this.location = location;
 		this.file = file;
-		this.sha256 = sha256;
+		sha256 = digests.length == 0 ? null : digests[digests.length - 1];
 		target = new DvmTarget(DvmTarget.CODE, location, sha256);
+		target.digests = digests;
 	}
 
 	/** All code from which a class has been defined. */

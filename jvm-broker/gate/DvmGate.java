@@ -29,7 +29,7 @@ public final class DvmGate {
 			}
 		}
 		String channel = System.clearProperty("dvm.channel"), modulePath = System.getProperty("jdk.module.path");
-		if (channel == null)
+		if (channel == null || assemblesAotCache())
 			return;
 		DvmChannel.open(Integer.parseInt(channel));
 		DvmThread.current().launcher = true;
@@ -40,6 +40,16 @@ public final class DvmGate {
 		if (modulePath != null)
 			DvmClassPath.addModulePath(modulePath);
 		active = true;
+	}
+
+	/** With -XX:AOTCacheOutput, the JVM passes its options to a child that assembles the cache and runs no application. */
+	private static boolean assemblesAotCache() {
+		String mode = "";
+		for (String argument : VM.getRuntimeArguments())
+			if (argument.startsWith("-XX:AOTMode="))
+				mode = argument;
+		// An older JVM can be told to ignore the option.
+		return mode.equals("-XX:AOTMode=create") && Runtime.version().feature() >= 25;
 	}
 
 	public static String domainName(Class<?> type) {

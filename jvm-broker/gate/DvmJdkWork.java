@@ -164,6 +164,8 @@ final class DvmJdkWork {
 	}
 
 	private boolean isOwnOperation(String frame) {
+		if (frame.startsWith("jdk.internal.misc.CDS$ProcessLauncher#")) // for -XX:AOTCacheOutput
+			return true;
 		if (operation == RESOLVE)
 			return frame.equals("java.net.InetAddress#getLocalHost");
 		// JDK 17's flight recorder generates a class for each type of event.

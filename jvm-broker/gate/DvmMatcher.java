@@ -55,6 +55,10 @@ final class DvmMatcher {
 			for (Value value : values)
 				if (value.matches(target.values[attribute]) || !value.addressOnly && value.matches(name))
 					return !differs;
+			for (int i = 0; attribute == DvmTarget.SHA256 && i < target.digests.length; i++)
+				for (Value value : values)
+					if (value.matches(target.digests[i]))
+						return !differs;
 			return differs;
 		}
 	}

@@ -134,9 +134,15 @@ final class DvmPolicy {
 	private Membership membership(DvmTarget target) {
 		Membership cached = target.membership;
 		if (cached == null || cached.policy != this)
-			target.membership = cached = new Membership(this, firstMatch(target),
-				target.kind == DvmTarget.CODE && revoked.contains(target.values[1]));
+			target.membership = cached = new Membership(this, firstMatch(target), hasRevokedDigest(target));
 		return cached;
+	}
+
+	private boolean hasRevokedDigest(DvmTarget target) {
+		for (String digest : target.digests)
+			if (revoked.contains(digest))
+				return true;
+		return false;
 	}
 
 	/** Returns null if the target has no type. */

@@ -5,6 +5,8 @@ package jdk.internal.misc;
 final class DvmTarget {
 	static final int CODE = 0, FILE = 1, SOCKET = 2, LIBRARY = 3, CLASS = 4, JVM = 5, METHOD = 6, DOMAIN = 7;
 	static final int HOST = 0; // the first attribute of a socket
+	static final int SHA256 = 1; // the second attribute of code
+	private static final String[] NONE = {};
 
 	static final String[] KINDS = { "code", "file", "socket", "library", "class", "jvm", "method", "domain" };
 	static final String[][] ATTRIBUTES = { { "jar", "sha256" }, { "path" }, { "host", "port", "path" }, { "name" },
@@ -14,6 +16,8 @@ final class DvmTarget {
 	final String[] values;
 	/** SOCKET: the name whose lookup gave the address, or that is being looked up. */
 	String hostName;
+	/** CODE: the SHA-256 of its file and of each nested JAR that holds it. Each of them selects and revokes it. */
+	String[] digests = NONE;
 	/** CLASS: the code that bounds the rights of the class. */
 	DvmContext owners;
 	/** Caches DvmPolicy.typeOf(). */

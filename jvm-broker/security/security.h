@@ -17,6 +17,8 @@
 
 /* The line of a JDK's release file that marks it as secured. The number is the version of the gate's protocol. */
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
+/* The key of the line that names the stock JDK */
+#define SECURITY_RELEASE_SOURCE "DVM_SOURCE"
 
 enum security_class {
 	SECURITY_CLASS_CODE, /* attributes: jar, sha256 */

@@ -200,6 +200,7 @@ static int local_start(struct local *local)
 	if (!local->reload || event_add(local->reload, NULL))
 		return local_fail(local, "start", "java", ENOMEM);
 	policy = local_policy(local, &local->text);
+	session_check_jdk_source(session.jdk);
 	return session_start(local->base, &session, &policy, &local->session, &local->error);
 }
 

@@ -6,18 +6,16 @@
 #include <event2/bufferevent.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <openssl/evp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tools/dvm-run/digest.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/number.h"
 
 #define EXIT_NOT_EXECUTED 126
 
@@ -48,29 +46,6 @@ static void session_free(struct session **session)
 	free(*session);
 }
 
-/* Leaves hex empty unless the path names a readable regular file: a class loader may claim any location. */
-static void file_digest(const char *path, char hex[SECURITY_DIGEST_LEN + 1])
-{
-	KEEL_AUTO_CLOSE int fd = -1;
-	uint8_t block[1 << 16], digest[SECURITY_DIGEST_LEN / 2];
-	EVP_MD_CTX *context;
-	struct stat status;
-	ssize_t n = -1;
-
-	*hex = '\0';
-	if (stat(path, &status) || !S_ISREG(status.st_mode))
-		return;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	context = fd < 0 ? NULL : EVP_MD_CTX_new();
-	if (context && EVP_DigestInit_ex(context, EVP_sha256(), NULL))
-		do
-			n = read(fd, block, sizeof(block));
-		while (n > 0 && EVP_DigestUpdate(context, block, (size_t)n));
-	if (n == 0 && EVP_DigestFinal_ex(context, digest, NULL))
-		keel_hex_encode(digest, sizeof(digest), hex);
-	EVP_MD_CTX_free(context);
-}
-
 static void session_send_pending(struct bufferevent *channel, void *context)
 {
 	struct session *session = context;
@@ -79,22 +54,38 @@ static void session_send_pending(struct bufferevent *channel, void *context)
 		keel_buffer_clear(&session->pending);
 }
 
+static void session_report(struct session *session, const struct security_record *record)
+{
+	if (session->options.record)
+		session->options.record(session->options.context, record);
+}
+
+/* The gate waits for the digests of the file in 'target' and of the JARs in it before the class can run. */
+static void session_handle_code(struct session *session, struct security_record record)
+{
+	struct evbuffer *output = bufferevent_get_output(session->channel);
+	struct digests digests;
+
+	digests_compute(&digests, record.target, record.jar);
+	evbuffer_add_printf(output, "digest\t%s", digests.n ? digests.hex[0] : "");
+	for (size_t i = 1; i < digests.n; i++)
+		evbuffer_add_printf(output, "\t%s", digests.hex[i]);
+	evbuffer_add_printf(output, "\n");
+	record.sha256 = digests.n ? digests.hex[digests.n - 1] : "";
+	record.target = "";
+	session_report(session, &record);
+}
+
 static void session_handle_line(struct session *session, char *line)
 {
-	char digest[SECURITY_DIGEST_LEN + 1];
 	struct security_record record;
 
 	if (security_record_parse(line, &record))
 		return;
-	/* The gate waits for the digest of the file in 'target' before the class can run. */
-	if (record.verdict == SECURITY_CODE) {
-		file_digest(record.target, digest);
-		evbuffer_add_printf(bufferevent_get_output(session->channel), "digest\t%s\n", digest);
-		record.sha256 = digest;
-		record.target = "";
-	}
-	if (session->options.record)
-		session->options.record(session->options.context, &record);
+	if (record.verdict == SECURITY_CODE)
+		session_handle_code(session, record);
+	else
+		session_report(session, &record);
 }
 
 static void session_read(struct bufferevent *channel, void *context)
@@ -140,6 +131,42 @@ static int jdk_check(const char *jdk, const char *java, struct keel_buffer *erro
 	if (!secured)
 		keel_buffer_printf(error, "%s is not a secured JDK; create one with: dvmctl jdk secure JDK OUT", jdk);
 	return secured ? 0 : -EINVAL;
+}
+
+/* Copies the value of a line KEY="value" of the JDK's release file; it is empty if there is none. */
+static void jdk_read_release(const char *jdk, const char *key, char value[PATH_MAX])
+{
+	const size_t len = strlen(key);
+	char line[PATH_MAX];
+	FILE *release;
+
+	*value = '\0';
+	snprintf(line, sizeof(line), "%s/release", jdk);
+	release = fopen(line, "re");
+	if (!release)
+		return;
+	while (fgets(line, sizeof(line), release))
+		if (!strncmp(line, key, len) && !strncmp(line + len, "=\"", 2))
+			snprintf(value, PATH_MAX, "%.*s", (int)strcspn(line + len + 2, "\"\n"), line + len + 2);
+	fclose(release);
+}
+
+void session_check_jdk_source(const char *jdk)
+{
+	static const char *const keys[] = { "JAVA_VERSION", "JAVA_RUNTIME_VERSION" };
+	char source[PATH_MAX], copied[PATH_MAX], current[PATH_MAX];
+
+	jdk_read_release(jdk, SECURITY_RELEASE_SOURCE, source);
+	for (size_t i = 0; *source && i < KEEL_COUNT(keys); i++) {
+		jdk_read_release(jdk, keys[i], copied);
+		jdk_read_release(source, keys[i], current);
+		if (*current && strcmp(copied, current) != 0) {
+			fprintf(stderr,
+				"dvm-run: warning: %s is a copy of Java %s, but its source is now %s; run: dvmctl jdk secure %s %s\n",
+				jdk, copied, current, source, jdk);
+			return;
+		}
+	}
 }
 
 static int session_spawn(struct session *session, char *java, int fd)

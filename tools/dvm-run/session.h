@@ -31,6 +31,9 @@ int session_start(struct event_base *base, const struct session_options *options
  */
 int session_set_policy(struct session *session, const struct security_policy *policy, struct keel_buffer *error);
 
+/* Warns on standard error if the stock JDK from which this one was copied has been updated. */
+void session_check_jdk_source(const char *jdk);
+
 pid_t session_pid(const struct session *session);
 
 /*

@@ -38,9 +38,22 @@ static const char *const archived_classes[] = {
 	"sun/nio/fs/UnixException",
 };
 
+/* The first is always dumped, the others if the stock JDK has them. ZGC and heaps above 32 GiB need "nocoops". */
+static const struct {
+	const char *path;
+	const char *options[2];
+} archives[] = {
+	{ "/lib/server/classes.jsa", { "-XX:+UseCompressedOops" } },
+	{ "/lib/server/classes_nocoops.jsa", { "-XX:-UseCompressedOops" } },
+	{ "/lib/server/classes_coh.jsa", { "-XX:+UseCompressedOops", "-XX:+UseCompactObjectHeaders" } },
+	{ "/lib/server/classes_nocoops_coh.jsa", { "-XX:-UseCompressedOops", "-XX:+UseCompactObjectHeaders" } },
+};
+
 struct job {
 	char from[PATH_MAX]; /* the stock JDK, resolved */
-	char to[PATH_MAX];   /* the directory that becomes OUT */
+	char work[PATH_MAX]; /* a directory beside OUT; a broker does not take it for a JDK */
+	char to[PATH_MAX];   /* the directory in it that becomes OUT */
+	bool replaces;
 	unsigned release;
 	struct keel_arena arena;
 	struct keel_buffer resources; /* of struct jdk_resource */
@@ -49,8 +62,8 @@ struct job {
 
 static void job_free(struct job *job)
 {
-	if (*job->to)
-		keel_disk_remove(job->to);
+	if (*job->work)
+		keel_disk_remove(job->work);
 	keel_arena_free(&job->arena);
 	keel_buffer_free(&job->resources);
 	keel_buffer_free(&job->error);
@@ -93,6 +106,14 @@ static int job_execute(struct job *job, char *const *argv)
 	return status ? -EINVAL : 0;
 }
 
+static bool job_finds_secured(struct job *job, const char *home)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	return !keel_disk_read(AT_FDCWD, job_join(job, home, "/release"), &text) &&
+	       strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
+}
+
 static int job_identify(struct job *job, const char *jdk)
 {
 	static const char version_key[] = "JAVA_VERSION=\"";
@@ -125,21 +146,27 @@ static int job_identify(struct job *job, const char *jdk)
 static int job_create_directory(struct job *job, const char *out)
 {
 	char *path = job_join(job, out, ""), resolved[PATH_MAX];
-	const mode_t mask = umask(0);
 	struct stat status;
 
-	umask(mask);
 	for (size_t len = strlen(path); len > 1 && path[len - 1] == '/';)
 		path[--len] = '\0';
-	if (!lstat(path, &status))
-		return job_fail(job, "create", out, EEXIST);
+	job->replaces = !lstat(path, &status);
+	if (job->replaces && !(S_ISDIR(status.st_mode) && job_finds_secured(job, path))) {
+		keel_buffer_printf(&job->error, "cannot create %s: %s, and is not the directory of a secured JDK", out,
+				   strerror(EEXIST));
+		return -EEXIST;
+	}
 	path = job_join(job, path, ".tmp-XXXXXX");
 	if (!mkdtemp(path))
 		return job_fail(job, "create", out, errno);
-	snprintf(job->to, sizeof(job->to), "%s", path);
-	if (!realpath(path, resolved) || chmod(path, 0755 & ~mask))
+	snprintf(job->work, sizeof(job->work), "%s", path);
+	if (!realpath(path, resolved))
 		return job_fail(job, "create", out, errno);
-	memcpy(job->to, resolved, sizeof(resolved));
+	memcpy(job->work, resolved, sizeof(resolved));
+	path = job_join(job, job->work, "/jdk");
+	if (mkdir(path, 0755))
+		return job_fail(job, "create", out, errno);
+	snprintf(job->to, sizeof(job->to), "%s", path);
 	if (!strncmp(job->to, job_join(job, job->from, "/"), strlen(job->from) + 1)) {
 		keel_buffer_printf(&job->error, "cannot create %s inside the JDK", out);
 		return -EINVAL;
@@ -298,7 +325,8 @@ static int job_dump_archives(struct job *job)
 			 "-Xlog:all=error",
 			 "-XX:+UseG1GC",
 			 "-Xmx128M",
-			 "-XX:+UseCompressedOops",
+			 NULL, /* the options of an archive */
+			 NULL,
 			 NULL };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
 	int ret;
@@ -313,11 +341,12 @@ static int job_dump_archives(struct job *job)
 			keel_buffer_printf(&list, "%.*s\n", (int)(strlen(class) - strlen(".class")), class);
 	}
 	ret = job_extend(job, "/lib/classlist", keel_buffer_text(&list));
-	if (!ret)
+	for (size_t i = 0; i < KEEL_COUNT(archives) && !ret; i++) {
+		if (i > 0 && access(job_join(job, job->from, archives[i].path), F_OK))
+			continue;
+		memcpy(argv + KEEL_COUNT(argv) - 3, archives[i].options, sizeof(archives[i].options));
 		ret = job_execute(job, argv);
-	argv[KEEL_COUNT(argv) - 2] = "-XX:-UseCompressedOops"; /* for ZGC and heaps above 32 GiB */
-	if (!ret && !access(job_join(job, job->from, "/lib/server/classes_nocoops.jsa"), F_OK))
-		ret = job_execute(job, argv);
+	}
 	return ret;
 }
 
@@ -341,9 +370,12 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 	if (!ret)
 		ret = job_dump_archives(job);
 	if (!ret)
-		ret = job_extend(job, "/release", SECURITY_RELEASE_LINE);
-	if (!ret && renameat(AT_FDCWD, job->to, start, out))
-		ret = job_fail(job, "create", out, errno);
+		ret = job_extend(job, "/release",
+				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->from),
+					  "\"\n" SECURITY_RELEASE_LINE));
+	/* OUT is never absent. The old copy is removed with the work directory. */
+	if (!ret && renameat2(AT_FDCWD, job->to, start, out, job->replaces ? RENAME_EXCHANGE : 0))
+		ret = job_fail(job, job->replaces ? "replace" : "create", out, errno);
 	return ret;
 }
 
