@@ -288,7 +288,7 @@ int owner_tell(struct owner *owner)
 	if (notice_append(&text, owner, address) || message_front_append(&front, "", address))
 		return -ENOMEM;
 	delivery.size = front.len + text.len;
-	ret = mail_body_open(node->mail, &body);
+	ret = mail_body_open_accepted(node->mail, &body);
 	if (!ret)
 		ret = mail_body_append(&body, text.data, text.len);
 	if (!ret)

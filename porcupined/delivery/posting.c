@@ -219,7 +219,7 @@ static int posting_submit(const struct posting *posting, const struct posting_me
 			  struct mail_submit *update)
 {
 	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
-	int ret = update->n_deliveries ? mail_body_open(posting->node->mail, &body) : 0;
+	int ret = update->n_deliveries ? mail_body_open_accepted(posting->node->mail, &body) : 0;
 
 	if (!ret && update->n_deliveries)
 		ret = mail_body_append(&body, message->text, message->len);

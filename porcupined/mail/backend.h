@@ -24,6 +24,7 @@ struct mail_backend {
 	int (*body_append)(void *spool, const void *data, size_t n);
 	int (*body_read)(const void *spool, uint64_t offset, void *out, size_t n);
 	void (*body_next)(void *spool);
+	void (*body_exempt)(void *spool);
 	void (*body_close)(void *spool);
 	void (*read_close)(struct mail *mail, struct mail_read *request);
 	void (*unwatch)(struct mail *mail, struct mail_watch *request);

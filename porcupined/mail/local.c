@@ -376,6 +376,11 @@ static void local_body_next(void *spool)
 	store_body_next(spool);
 }
 
+static void local_body_exempt(void *spool)
+{
+	store_body_exempt(spool);
+}
+
 static void local_body_close(void *spool)
 {
 	struct store_body *body = spool;
@@ -413,6 +418,7 @@ const struct mail_backend local_backend = {
 	.body_append = local_body_append,
 	.body_read = local_body_read,
 	.body_next = local_body_next,
+	.body_exempt = local_body_exempt,
 	.body_close = local_body_close,
 	.read_close = local_read_close,
 	.unwatch = local_unwatch,

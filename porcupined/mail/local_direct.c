@@ -29,6 +29,8 @@ int local_body_take(struct store *store, struct mail_submit *request, struct sto
 	}
 	*out = NULL;
 	ret = store_body_new(store, out);
+	if (!ret)
+		store_body_exempt(*out); /* the node that received it has applied its own limit */
 	for (size_t i = 0; !ret && i < n; i++) {
 		const uint64_t len = i + 1 < n ? request->deliveries[i].size : request->body->size - at;
 

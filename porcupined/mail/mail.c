@@ -125,6 +125,15 @@ int mail_body_open(struct mail *mail, struct mail_body *body)
 	return mail->backend->body_open(mail, &body->spool);
 }
 
+int mail_body_open_accepted(struct mail *mail, struct mail_body *body)
+{
+	const int ret = mail_body_open(mail, body);
+
+	if (!ret)
+		mail->backend->body_exempt(body->spool);
+	return ret;
+}
+
 int mail_body_append(struct mail_body *body, const void *data, size_t n)
 {
 	const int ret = body->mail->backend->body_append(body->spool, data, n);

@@ -202,6 +202,8 @@ struct mail_body {
 int mail_writable(struct mail *mail);
 /* Returns 0 or -errno. */
 int mail_body_open(struct mail *mail, struct mail_body *body);
+/* The same for mail that a node has already accepted, or that derives from it: smtp.message_size does not apply. */
+int mail_body_open_accepted(struct mail *mail, struct mail_body *body);
 /* Returns 0, -EFBIG, -ENOSPC, -ENOMEM or -EIO. After an error the body can only be closed. */
 int mail_body_append(struct mail_body *body, const void *data, size_t n);
 /* Copies n bytes of a body that has not been submitted. Returns 0, -EINVAL beyond its end, or -EIO. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@ struct spool {
 	size_t charged;
 	int file, error;
 	uint64_t in_file, message_size;
+	bool exempt;
 };
 
 struct spool *spool_new(struct spool_area *area)
@@ -95,7 +97,7 @@ int spool_write(struct spool *spool, const void *data, size_t n)
 
 int spool_append(struct spool *spool, const void *data, size_t n)
 {
-	if (!spool->error && n > spool->area->message_size - spool->message_size)
+	if (!spool->error && !spool->exempt && n > spool->area->message_size - spool->message_size)
 		spool->error = -EFBIG;
 	if (!spool->error)
 		spool->message_size += n;
@@ -105,6 +107,11 @@ int spool_append(struct spool *spool, const void *data, size_t n)
 void spool_next(struct spool *spool)
 {
 	spool->message_size = 0;
+}
+
+void spool_exempt(struct spool *spool)
+{
+	spool->exempt = true;
 }
 
 int spool_each(const struct spool *spool, uint64_t offset, uint64_t n,

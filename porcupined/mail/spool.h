@@ -25,6 +25,8 @@ int spool_append(struct spool *spool, const void *data, size_t n);
 int spool_write(struct spool *spool, const void *data, size_t n);
 /* Starts a further message, with a size limit of its own. */
 void spool_next(struct spool *spool);
+/* Lifts the limit of spool_append(). */
+void spool_exempt(struct spool *spool);
 /* Copies n bytes. Returns 0, -EINVAL beyond the end, or the error of a read or of an earlier write. */
 int spool_read(const struct spool *spool, uint64_t offset, void *out, size_t n);
 /* The same, but passes the bytes to each() in pieces, until that returns an error. */

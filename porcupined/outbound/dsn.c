@@ -152,7 +152,7 @@ static int dsn_spool(struct dsn *dsn)
 		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
 	if (ret || !dsn->submit->n_deliveries)
 		return ret;
-	ret = mail_body_open(node->mail, &dsn->body);
+	ret = mail_body_open_accepted(node->mail, &dsn->body);
 	if (!ret)
 		ret = mail_body_append(&dsn->body, text.data, text.len);
 	if (ret)

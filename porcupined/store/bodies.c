@@ -32,6 +32,11 @@ void store_body_next(struct store_body *body)
 	body->message_start = body->size;
 }
 
+void store_body_exempt(struct store_body *body)
+{
+	body->exempt = true;
+}
+
 int txn_body_append(struct store_txn *txn, const struct txn_record *row, const void *payload)
 {
 	const int r = txn_record_append(txn, row, payload);
@@ -98,8 +103,10 @@ static int own_message_append(struct store_txn *txn, const struct store_delivery
 	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
 	int r = store_body_new(txn->store, &body);
 
-	if (!r)
-		r = store_body_append(body, delivery->message, delivery->message_len);
+	if (r)
+		return r;
+	store_body_exempt(body);
+	r = store_body_append(body, delivery->message, delivery->message_len);
 	return r ? r : txn_message_append(txn, &body, NULL, delivery, 1);
 }
 
@@ -150,6 +157,8 @@ static int bodies_deliver_one(struct store_txn *txn, const struct store_body *sp
 	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
 	int r = delivery->size > spool->size - at ? -EINVAL : store_body_new(txn->store, &body);
 
+	if (!r)
+		store_body_exempt(body);
 	for (uint64_t done = 0; !r && done < delivery->size; done += chunk.len) {
 		const uint64_t left = delivery->size - done;
 

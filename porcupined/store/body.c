@@ -112,11 +112,12 @@ static int spill(struct store_body *b)
 int store_body_append(struct store_body *b, const void *data, size_t n)
 {
 	const struct store_config *c = &b->store->config;
+	const uint64_t most = b->exempt ? STORE_MESSAGE_MAX : c->message_size;
 	uint64_t limit = c->body_memory;
 
 	if (b->failed)
 		return b->failed;
-	if (n > c->message_size || b->size - b->message_start > c->message_size - n)
+	if (n > most || b->size - b->message_start > most - n)
 		return b->failed = -EFBIG;
 	if (atomic_load_explicit(&body_bytes, memory_order_relaxed) > c->total_memory && limit > BODY_PRESSED)
 		limit = BODY_PRESSED;

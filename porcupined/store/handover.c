@@ -101,6 +101,8 @@ static int copy_append(struct store_txn *txn, struct store_body **spool, const s
 	if (last && origin->length == (*spool)->size)
 		return txn_message_append(txn, spool, NULL, deliveries, n);
 	r = store_body_new(txn->store, &body);
+	if (!r)
+		store_body_exempt(body);
 	for (uint64_t done = 0; !r && done < origin->length; done += chunk.len) {
 		const uint64_t left = origin->length - done;
 

@@ -150,7 +150,8 @@ static int unpack(struct store_reader *r, size_t *n)
 	const int64_t raw = record_octets(r->body.raw); /* below 0 it is too large as well */
 	uint8_t *out;
 
-	if ((uint64_t)raw > r->store->config.message_size + READ_WHOLE)
+	/* Not message_size: the body may come from a node with a higher limit, or be older than the setting. */
+	if ((uint64_t)raw > STORE_MESSAGE_MAX)
 		return damaged(r, "length");
 	out = malloc((size_t)raw + 1);
 	if (!out)

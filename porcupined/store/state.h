@@ -30,6 +30,7 @@ struct store_body {
 	uint32_t crc;           /* of those */
 	EVP_MD_CTX *digest;     /* over those */
 	int failed;
+	bool exempt; /* see store_body_exempt() */
 };
 
 /* ---- a transaction ------------------------------------------------------------------------------- */

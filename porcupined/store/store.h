@@ -72,12 +72,17 @@ int store_each_alias(struct store *store, int (*each)(const char *alias, const c
 
 /* ---- writing ------------------------------------------------------------------------------------ */
 
+/* Above the greatest message_size, with the fields that a node adds. */
+#define STORE_MESSAGE_MAX ((UINT64_C(1) << 30) + (16u << 20))
+
 /* A message body under construction; one thread at a time. */
 int store_body_new(struct store *store, struct store_body **out);
 /* 0, -ENOMEM, -ENOSPC, -EFBIG (over message_size), -EIO. After a failure only free. May write to a spill file. */
 int store_body_append(struct store_body *body, const void *data, size_t n);
 /* Starts a further message in the body, with a size limit of its own. See store_txn_deliver_each(). */
 void store_body_next(struct store_body *body);
+/* Replaces the limit message_size with STORE_MESSAGE_MAX, for mail that a node has already accepted. */
+void store_body_exempt(struct store_body *body);
 /* Copies n bytes. 0, -EINVAL beyond the end, or -EIO. */
 int store_body_read(const struct store_body *body, uint64_t offset, void *out, size_t n);
 uint64_t store_body_size(const struct store_body *body);

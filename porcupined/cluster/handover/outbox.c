@@ -134,7 +134,7 @@ static void batch_finish(struct batch *batch)
 static int batch_new(struct leader *leader, const struct handover_item *items, size_t *n, struct batch **out)
 {
 	KEEL_CLEANUP(batch_free) struct batch *batch = calloc(1, sizeof(*batch));
-	int ret = batch ? mail_body_open(leader->handover->router, &batch->body) : -ENOMEM;
+	int ret = batch ? mail_body_open_accepted(leader->handover->router, &batch->body) : -ENOMEM;
 	size_t taken = 0;
 
 	if (!ret)

@@ -194,6 +194,11 @@ static void router_body_next(void *spool)
 	spool_next(spool);
 }
 
+static void router_body_exempt(void *spool)
+{
+	spool_exempt(spool);
+}
+
 static void router_body_close(void *spool)
 {
 	spool_free(spool);
@@ -248,6 +253,7 @@ static const struct mail_backend router_backend = {
 	.body_append = router_body_append,
 	.body_read = router_body_read,
 	.body_next = router_body_next,
+	.body_exempt = router_body_exempt,
 	.body_close = router_body_close,
 	.read_close = router_read_close,
 	.unwatch = router_unwatch,

@@ -74,7 +74,7 @@ static int update_deliver(struct mail *mail, struct mail_submit *update, struct 
 	int ret = message_front_append(&front, "", delivery.delivered_to);
 
 	if (!ret)
-		ret = mail_body_open(mail, &body);
+		ret = mail_body_open_accepted(mail, &body);
 	if (!ret)
 		ret = mail_body_append(&body, text.at, text.len);
 	if (ret)
