@@ -15,6 +15,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/review.h"
@@ -117,6 +118,7 @@ static void run_order(struct order *o)
 		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
 	else
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
 	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
 		key_watch_notify(o->node);

@@ -9,6 +9,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/postmaster.h"
 #include "porcupined/delivery/script_cache.h"
@@ -181,6 +182,10 @@ static bool healthy(void *arg, struct keel_buffer *text)
 		keel_buffer_printf(text, "%s\n", health.summary);
 		return accepts && cluster_state_serves(health.state);
 	}
+	if (node->empty) {
+		keel_buffer_puts(text, EMPTY_SUMMARY "\n");
+		return false;
+	}
 	keel_buffer_puts(text, accepts ? "ok\n" : "new mail is deferred\n");
 	return accepts;
 }
@@ -259,6 +264,8 @@ int services_start(struct node *node, struct keel_buffer *error)
 				   : mail_local_new(node->store, node->workers, &node->mail);
 	if (!ret && !node->member)
 		ret = first_domain(node, error);
+	if (!ret)
+		ret = empty_init(node, node->member_options->host);
 	if (!ret)
 		ret = services_rules_new(node, node->settings, &node->rules, error);
 	if (!ret)

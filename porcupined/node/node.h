@@ -79,6 +79,7 @@ struct node {
 	struct care *care;     /* long work under way */
 	uint64_t started;      /* Unix seconds */
 	uint64_t message_size; /* what the store was opened with: it stays until a restart */
+	_Atomic bool empty;    /* see daemon/empty.h */
 	bool stopping;
 };
 

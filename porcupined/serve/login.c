@@ -37,6 +37,8 @@ static void login_log_deferred(const struct login *l, int error)
 	const struct connection *c = l->connection;
 	const char *why = "too many pending logins, or the store is unavailable";
 
+	if (c->loop->node->empty)
+		why = "this node has no cluster and no added domain or account";
 	if (error == -EPERM)
 		why = user_may_fail(l, limits_left) ? "limits.failed_logins_per_minute"
 						    : "limits.failed_logins_per_user";
@@ -100,6 +102,9 @@ static int login_check(struct login *l, int error)
 	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
 	int ret = c->dead || (error && error != -ENOENT) ? -EAGAIN : 0;
 
+	/* A client that is told of a wrong password discards the right one. */
+	if (node->empty)
+		ret = -EAGAIN;
 	l->found = !error;
 	if (!ret) {
 		l->cached = l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) && *l->password &&

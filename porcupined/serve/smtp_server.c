@@ -177,13 +177,20 @@ static bool targets_have_script(const struct mail_targets *targets)
 static enum smtp_reason take_recipient(struct smtp_server *s, const struct recipient *found)
 {
 	struct envelope *envelope = &s->incoming->envelope;
+	enum smtp_reason reason;
 
 	if (envelope->scripted >= SCRIPTED_MAX && found->reason == SMTP_REASON_NONE &&
 	    targets_have_script(&found->targets))
 		return SMTP_REASON_TOO_MANY_RECIPIENTS;
 	/* Other clients reach other domains only through aliases. */
-	return recipient_take(found, smtp_session_recipient(s->session),
-			      s->trusted || smtp_session_logged_in(s->session), smtp_session_dsn(s->session), envelope);
+	reason = recipient_take(found, smtp_session_recipient(s->session),
+				s->trusted || smtp_session_logged_in(s->session), smtp_session_dsn(s->session),
+				envelope);
+	/* The address may exist in the store or the cluster that this node lacks (RFC 5321 4.2.1). */
+	if (s->incoming->c->loop->node->empty &&
+	    (reason == SMTP_REASON_NOT_LOCAL || reason == SMTP_REASON_NO_SUCH_USER))
+		return SMTP_REASON_EMPTY_NODE;
+	return reason;
 }
 
 static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
