@@ -161,6 +161,23 @@ int cluster_show_status(json_t *answer, FILE *out)
 	return 0;
 }
 
+/* Whether the only shard has a replica on a node that is down, and none ready on this one, which is to take it over. */
+static bool takeover_is_due(json_t *status, const char *self)
+{
+	json_t *shards = json_object_get(status, "shards"), *replica;
+	bool due = false;
+	size_t i;
+
+	if (integer_get(status, "shard_count") != 1)
+		return false;
+	json_array_foreach(json_object_get(json_array_get(shards, 0), "replicas"), i, replica) {
+		if (!strcmp(text_of(replica, "node"), self))
+			return !strcmp(text_of(replica, "state"), "joining");
+		due |= json_is_false(json_object_get(replica, "up"));
+	}
+	return due;
+}
+
 int cluster_progress(json_t *status)
 {
 	const char *state = text_of(status, "state");
@@ -173,6 +190,7 @@ int cluster_progress(json_t *status)
 		return -1;
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		if (json_is_true(json_object_get(node, "self")))
-			return strcmp(text_of(node, "role"), "joining") != 0;
+			return strcmp(text_of(node, "role"), "joining") != 0 &&
+			       !takeover_is_due(status, text_of(node, "name"));
 	return 0;
 }

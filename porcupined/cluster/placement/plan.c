@@ -8,9 +8,31 @@
 /* Shards never merge, so hot ones may only multiply their number by this. */
 #define HOT_SHARDS_FACTOR 4
 
-static void nodes_judge(struct survey *survey)
+/* Nodes that could hold replicas and have none, as after joining. */
+static unsigned spares_count(const struct survey *survey)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < survey->map->node_count; i++)
+		count += survey_node_accepts(&survey->nodes[i]) && !survey->nodes[i].shard_count;
+	return count;
+}
+
+/* A spare node takes a dead one's place without the wait. */
+static bool node_is_overdue(const struct survey *survey, const struct survey_node *node, unsigned spares)
 {
 	const uint64_t limit = survey->policy->replace_after_ms;
+
+	if (!limit || survey->doubtful)
+		return false;
+	if (node->silent_ms >= limit)
+		return true;
+	return spares && node->eligible && node->shard_count && node->silent_ms >= RESTART_MS;
+}
+
+static void nodes_judge(struct survey *survey)
+{
+	unsigned spares = spares_count(survey);
 
 	for (unsigned i = 0; i < survey->map->node_count; i++) {
 		struct survey_node *node = &survey->nodes[i];
@@ -20,8 +42,9 @@ static void nodes_judge(struct survey *survey)
 			node->eligible = !node->node->leaving && !node->node->draining;
 			survey->eligible += node->eligible;
 			survey->usable += node->eligible;
-		} else if (!replaced && limit && node->silent_ms >= limit && !survey->doubtful &&
+		} else if (!replaced && node_is_overdue(survey, node, spares) &&
 			   cluster_survey_step(survey, CLUSTER_STEP_REPLACE, NULL, node)) {
+			spares -= spares > 0;
 			survey->eligible -= node->eligible;
 			node->eligible = false;
 		}

@@ -3,8 +3,6 @@
 #include "porcupined/cluster/placement/survey.h"
 
 #define VOTERS_MAX 5
-/* A node that is silent for this long is not just restarting. */
-#define RESTART_MS 10000
 
 static unsigned number_min(unsigned a, unsigned b)
 {

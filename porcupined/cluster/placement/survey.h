@@ -10,6 +10,9 @@
 #define PRESSURE_HOT 600  /* from here on, a node well above the mean sheds work */
 #define PRESSURE_MARGIN 40
 
+/* A node that is silent for this long is not just restarting. */
+#define RESTART_MS 10000
+
 #define WEIGHT_UNIT 1024 /* of a replica without data */
 /* Work is counted in commands a second, times these. */
 #define WORK_REPLICA 2

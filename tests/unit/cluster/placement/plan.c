@@ -130,6 +130,36 @@ START_TEST(silent_node_is_replaced_and_returns)
 }
 END_TEST
 
+START_TEST(joiner_takes_the_place_of_a_dead_node)
+{
+	struct model *model = model_settled(_i, 0);
+
+	model->policy.replace_after_ms = 600000;
+	model->nodes[1].down = true;
+	model_run(model, 40);
+	ck_assert(!model->map.nodes[1].replaced);
+	model_join(model, "");
+	model_settle(model, 80);
+	ck_assert(model->map.nodes[1].replaced);
+	ck_assert_uint_eq(model_count_replicas(model, 1), 0);
+	ck_assert_uint_gt(model_count_replicas(model, _i), 0);
+	model_free(model);
+}
+END_TEST
+
+START_TEST(joiner_leaves_a_restarting_node_its_place)
+{
+	struct model *model = model_settled(3, 0);
+
+	model->policy.replace_after_ms = 600000;
+	model->nodes[1].down = true;
+	model_join(model, "");
+	model_run(model, 15);
+	ck_assert_uint_eq(model->steps[CLUSTER_STEP_REPLACE], 0);
+	model_free(model);
+}
+END_TEST
+
 START_TEST(replicas_stay_without_a_destination)
 {
 	struct model *model = model_settled(3, 0);
@@ -492,6 +522,8 @@ int main(void)
 	tcase_add_test(tc, joiner_takes_its_share_and_no_more);
 	tcase_add_test(tc, map_of_encoding_1_gets_placed);
 	tcase_add_loop_test(tc, silent_node_is_replaced_and_returns, 3, 6);
+	tcase_add_loop_test(tc, joiner_takes_the_place_of_a_dead_node, 3, 7);
+	tcase_add_test(tc, joiner_leaves_a_restarting_node_its_place);
 	tcase_add_test(tc, replicas_stay_without_a_destination);
 	tcase_add_test(tc, silent_majority_changes_nothing);
 	tcase_add_test(tc, drain_empties_and_cancel_refills);
