@@ -259,6 +259,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 		return ret;
 	}
 	node->settings = settings;
+	cluster_options_reload(node);
 	return 0;
 }
 

@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <event2/event.h>
+#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
@@ -17,6 +17,19 @@
 #define TOKEN_LIFETIME_MAX 2592000
 
 /* ---- options ---- */
+
+/* A reload changes the names in node->member_options, which the threads of verbs read. */
+static pthread_mutex_t options_lock = PTHREAD_MUTEX_INITIALIZER;
+
+struct member_options cluster_options_get(const struct node *node)
+{
+	struct member_options options;
+
+	pthread_mutex_lock(&options_lock);
+	options = *node->member_options;
+	pthread_mutex_unlock(&options_lock);
+	return options;
+}
 
 static void member_wants_restart(void *arg, bool failed)
 {
@@ -37,6 +50,11 @@ static void member_answer(void *node, const char *question, struct keel_buffer *
 		trace_verb_answer(node, question, answer);
 }
 
+static void address_from_host(struct member_options *options)
+{
+	snprintf(options->address, sizeof(options->address), "%s%.8s", options->host, strrchr(options->listen, ':'));
+}
+
 static void address_derive(struct member_options *options, const struct node_settings *s)
 {
 	const char *listen = s->cluster_listen, *port = strrchr(listen, ':');
@@ -44,9 +62,19 @@ static void address_derive(struct member_options *options, const struct node_set
 	if (*s->cluster_address)
 		snprintf(options->address, sizeof(options->address), "%s", s->cluster_address);
 	else if (port && (*listen == '*' || !strncmp(listen, "0.0.0.0:", 8) || !strncmp(listen, "[::]:", 5)))
-		snprintf(options->address, sizeof(options->address), "%s%.8s", options->host, port);
+		options->address_from_host = true;
 	else
 		snprintf(options->address, sizeof(options->address), "%s", listen);
+	if (options->address_from_host)
+		address_from_host(options);
+}
+
+static void host_derive(struct member_options *options, const struct node_settings *s)
+{
+	if (*s->hostname)
+		snprintf(options->host, sizeof(options->host), "%s", s->hostname);
+	else
+		gethostname(options->host, sizeof(options->host) - 1);
 }
 
 int cluster_options_init(struct node *node)
@@ -74,15 +102,31 @@ int cluster_options_init(struct node *node)
 		.answer = member_answer,
 		.arg = node,
 	};
-	if (*s->hostname)
-		snprintf(options->host, sizeof(options->host), "%s", s->hostname);
-	else
-		gethostname(options->host, sizeof(options->host) - 1);
+	host_derive(options, s);
 	snprintf(options->name, sizeof(options->name), "%s", *s->cluster_name ? s->cluster_name : options->host);
 	snprintf(options->zone, sizeof(options->zone), "%s", s->cluster_zone);
-	address_derive(options, s);
 	node->member_options = options;
-	return options->path && options->listen ? 0 : -ENOMEM;
+	if (!options->path || !options->listen)
+		return -ENOMEM;
+	address_derive(options, s);
+	return 0;
+}
+
+void cluster_options_reload(struct node *node)
+{
+	struct member_options *options = node->member_options;
+	const struct node_settings *s = node->settings;
+
+	pthread_mutex_lock(&options_lock);
+	host_derive(options, s);
+	/* A member keeps the name under which it joined. */
+	if (!node->member && !*s->cluster_name)
+		memcpy(options->name, options->host, sizeof(options->name));
+	if (options->address_from_host)
+		address_from_host(options);
+	pthread_mutex_unlock(&options_lock);
+	if (node->member)
+		member_rename(node->member, options);
 }
 
 void cluster_options_free(struct node *node)
@@ -142,9 +186,10 @@ static int require_empty(struct store *store, struct keel_buffer *error)
 static int init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
+	const struct member_options options = cluster_options_get(node);
 	const int ret = require_lone(node, error);
 
-	return ret ? ret : member_stage_init(node->member_options, node->store, error);
+	return ret ? ret : member_stage_init(&options, node->store, error);
 }
 
 static int init_commit(struct node *node, struct keel_buffer *error)
@@ -157,11 +202,12 @@ static int join_run(const struct admin *admin, json_t *request, json_t **result,
 	const char *address = json_string_value(json_object_get(request, "address"));
 	const char *token = json_string_value(json_object_get(request, "token"));
 	const struct node *node = admin->node;
+	const struct member_options options = cluster_options_get(node);
 	int ret = address && token ? require_lone(node, error) : refuse(error, "\"address\" or \"token\" is missing");
 
 	if (!ret)
 		ret = require_empty(node->store, error);
-	return ret ? ret : member_stage_join(node->member_options, address, token, error);
+	return ret ? ret : member_stage_join(&options, address, token, error);
 }
 
 /* Mail may have arrived since the first check. */
@@ -177,19 +223,19 @@ static int token_run(const struct admin *admin, json_t *request, json_t **result
 	const json_t *given = json_object_get(request, "lifetime");
 	const json_int_t lifetime = given ? json_integer_value(given) : TOKEN_LIFETIME_DEFAULT;
 	const struct node *node = admin->node;
+	const struct member_options options = cluster_options_get(node);
 	char token[MEMBER_TOKEN_SIZE];
-	json_int_t expires;
+	uint64_t expires;
 	int ret = require_member(node, error);
 
 	if (ret)
 		return ret;
 	if (lifetime < 1 || lifetime > TOKEN_LIFETIME_MAX)
 		return refuse(error, "a token's lifetime is from 1 to 2592000 seconds (30 days)");
-	expires = time(NULL) + lifetime;
-	ret = member_token_create(node->member, (uint64_t)expires, token, error);
+	ret = member_token_create(node->member, (uint64_t)lifetime, &expires, token, error);
 	if (!ret)
-		*result = json_pack("{s:s, s:I, s:s}", "token", token, "expires", expires, "address",
-				    node->member_options->address);
+		*result = json_pack("{s:s, s:I, s:s}", "token", token, "expires", (json_int_t)expires, "address",
+				    options.address);
 	return ret;
 }
 
@@ -259,6 +305,7 @@ const struct cluster_verb *cluster_verb_find(const char *name)
 
 json_t *cluster_status_json(struct node *node)
 {
+	const struct member_options options = cluster_options_get(node);
 	json_t *status =
 		node->member ? member_describe(node->member)
 			     : json_pack("{s:s, s:b, s:i, s:s, s:n, s:b, s:[], s:i, s:[], s:[]}", "state", "single",
@@ -266,6 +313,6 @@ json_t *cluster_status_json(struct node *node)
 					 "single: this node is not in a cluster; survives 0 more failures", "leader",
 					 "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
-	json_object_set_new(status, "name", json_string(node->member_options->name));
+	json_object_set_new(status, "name", json_string(options.name));
 	return status;
 }

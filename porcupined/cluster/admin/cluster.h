@@ -21,8 +21,12 @@ extern const size_t cluster_verbs_n;
 
 /* NULL if there is none. */
 const struct cluster_verb *cluster_verb_find(const char *name);
-/* Sets node->member_options, which keep their values until the daemon ends. Returns 0 or -ENOMEM. */
+/* Sets node->member_options. Returns 0 or -ENOMEM. */
 int cluster_options_init(struct node *node);
+/* Takes over a changed host name, and announces it to the cluster. The other options stay until the daemon ends. */
+void cluster_options_reload(struct node *node);
+/* For other threads than the main one. */
+struct member_options cluster_options_get(const struct node *node);
 void cluster_options_free(struct node *node);
 /* The answer to cluster.status, or NULL if the node is stopping. May wait for another node. */
 json_t *cluster_status_json(struct node *node);

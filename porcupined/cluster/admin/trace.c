@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/cluster/member/member.h"
+#include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/trace/record.h"
 #include "porcupined/node/trace/trace.h"
@@ -119,7 +119,7 @@ int trace_verb_run(const struct admin *admin, json_t *request, json_t **result, 
 	}
 	merge.missing = json_array();
 	trace_verb_answer(node, text, &own);
-	merge_answer(&merge, node->member_options->name, &own);
+	merge_answer(&merge, cluster_options_get(node).name, &own);
 	for (unsigned i = 0; i < others.n; i++)
 		merge_answer(&merge, others.of[i].name, &others.of[i].text);
 	*result = merge_finish(&merge, limit > 0 ? (size_t)limit : EVENTS_DEFAULT);

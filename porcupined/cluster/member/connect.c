@@ -20,7 +20,8 @@ struct connection_task {
 	LIST_ENTRY(connection_task) link;
 
 	uint64_t id;
-	char address[PEER_ADDRESS_SIZE]; /* to dial, or as announced by the peer that has dialed */
+	char address[PEER_ADDRESS_SIZE];     /* to dial, or as announced by the peer that has dialed */
+	char own_address[PEER_ADDRESS_SIZE]; /* to announce */
 	int error;
 };
 
@@ -87,7 +88,7 @@ static void dial_run(struct member_task *task)
 {
 	struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
-	const char *own = task->member->options.address;
+	const char *own = work->own_address;
 
 	work->error = member_connect(task->member, &work->stream, work->id, work->address, PEER_SERVICE_LINK);
 	if (!work->error)
@@ -128,6 +129,7 @@ void member_dial(struct member_peer *peer)
 		return;
 	*work = (struct connection_task){ { .run = dial_run, .done = dial_done }, .id = peer->id };
 	snprintf(work->address, sizeof(work->address), "%s", member_peer_address(peer));
+	snprintf(work->own_address, sizeof(work->own_address), "%s", peer->member->options.address);
 	peer_stream_init(&work->stream, peer->member->cancel, HANDSHAKE_MS / 2);
 	peer->dialing = member_task_start(peer->member, &work->task, "peer-dial");
 	if (!peer->dialing)

@@ -36,18 +36,18 @@ static bool secret_digest(const uint8_t secret[TOKEN_SECRET_SIZE], uint8_t diges
 	return EVP_Digest(secret, TOKEN_SECRET_SIZE, digest, NULL, EVP_sha256(), NULL);
 }
 
-int member_token_create(struct member *member, uint64_t expires, char text[MEMBER_TOKEN_SIZE],
+int member_token_create(struct member *member, uint64_t lifetime, uint64_t *expires, char text[MEMBER_TOKEN_SIZE],
 			struct keel_buffer *error)
 {
-	struct cluster_command command = { .type = CLUSTER_TOKEN,
-					   .time = (uint64_t)time(NULL),
-					   .token.expires = expires };
+	const uint64_t now = member_time(member);
+	struct cluster_command command = { .type = CLUSTER_TOKEN, .time = now, .token.expires = now + lifetime };
 	uint8_t pin[PEER_DIGEST_SIZE];
 	struct token token;
 
 	if (RAND_bytes(token.secret, sizeof(token.secret)) != 1 || !secret_digest(token.secret, command.token.digest) ||
 	    !peer_key_digest(member->credentials.ca_key, pin))
 		return -ENOMEM;
+	*expires = command.token.expires;
 	memcpy(token.pin, pin, sizeof(token.pin));
 	text += snprintf(text, MEMBER_TOKEN_SIZE, TOKEN_PREFIX);
 	keel_hex_encode(&token, sizeof(token), text);
@@ -96,7 +96,7 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	if (!cluster_command_decode(&command, frame.data + PEER_HEADER_SIZE, frame.len - PEER_HEADER_SIZE) ||
 	    command.type != CLUSTER_JOIN || !secret_digest(command.token.digest, command.token.digest))
 		return peer_stream_fail(stream, -EPROTO, "%s", peer_result_text(PEER_MALFORMED));
-	command.time = (uint64_t)time(NULL);
+	command.time = 0; /* only a known token is worth asking for the cluster's time */
 	/*
 	 * A stranger must not write to the log, so the request is tried on this node's map first. That map may lack a
 	 * token made a moment ago on another node, which sends its map with its next status.
@@ -104,6 +104,10 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	result = join_try(member, &command);
 	if (result != CLUSTER_OK) {
 		nanosleep(&(struct timespec){ .tv_sec = 1, .tv_nsec = SLOW_TICK_MS * 1000000L }, NULL);
+		result = join_try(member, &command);
+	}
+	if (result == CLUSTER_OK) {
+		command.time = member_time(member);
 		result = join_try(member, &command);
 	}
 	if (result == CLUSTER_OK)

@@ -6,7 +6,7 @@
 
 #define BEATS_PER_ELECTION 6
 #define DRAIN_MS 2000
-#define RENEWAL_CHECK_MS 3600000
+#define RENEWAL_CHECK_MS 2000 /* a corrected clock can invalidate the certificate at any time */
 
 void member_fail(struct member *member, const char *format, ...)
 {
@@ -37,12 +37,13 @@ static void member_slow_tick(struct member *member)
 	if (member->listener)
 		event_add(member->listener, NULL); /* it pauses when descriptors run out */
 	if (member->now >= member->renewal_time) {
+		static struct keel_log_limit limit = { .burst = 1, .interval = 3600 };
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
 		member->renewal_time = member->now + RENEWAL_CHECK_MS;
 		if (member_credentials_refresh(member, &error))
-			keel_log(KEEL_LOG_ERROR, "cluster: certificate not renewed", "why", keel_buffer_text(&error),
-				 NULL);
+			keel_log_limited(&limit, KEEL_LOG_ERROR, "cluster: certificate not renewed", "why",
+					 keel_buffer_text(&error), NULL);
 	}
 	if (member->error[0] && !member->full && !member->restarting &&
 	    member->now >= member->failed_time + member->options.retry_ms) {

@@ -24,6 +24,7 @@ struct member_options {
 	char name[CLUSTER_NAME_SIZE];
 	char host[CLUSTER_NAME_SIZE];
 	char address[CLUSTER_ADDRESS_SIZE];
+	bool address_from_host; /* it is 'host' with the port of 'listen' */
 	char zone[CLUSTER_ZONE_SIZE];
 	struct cluster_policy policy;
 	unsigned spread;     /* buckets that may hold an account's bodies */
@@ -71,6 +72,8 @@ void member_route(struct member *member, uint16_t bucket, struct mail_route *rou
 
 /* Both return false after member_halt(). 'hosts' may be NULL; else it receives the host name of each node. */
 bool member_health(struct member *member, struct cluster_health *health, json_t *hosts);
+/* Takes over the host name and the address. The map follows once the node reaches a majority. */
+void member_rename(struct member *member, struct member_options *options);
 /* Takes the local replica of that group out of service, and has the cluster replace it. */
 bool member_replica_damaged(struct member *member, uint64_t group);
 /* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */
@@ -79,7 +82,8 @@ json_t *member_describe(struct member *member);
 int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
 			  struct keel_buffer *error);
 #define MEMBER_TOKEN_SIZE 72
-int member_token_create(struct member *member, uint64_t expires, char token[MEMBER_TOKEN_SIZE],
+/* 'lifetime' is in seconds; *expires is in Unix seconds, by the cluster's time. */
+int member_token_create(struct member *member, uint64_t lifetime, uint64_t *expires, char token[MEMBER_TOKEN_SIZE],
 			struct keel_buffer *error);
 int member_remove(struct member *member, const char *name, struct keel_buffer *error);
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);

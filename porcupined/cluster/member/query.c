@@ -153,7 +153,7 @@ static void answer_run(struct member_task *at)
 				   task->question.len - sizeof(uint64_t), &task->answer);
 	else if (task->type == PEER_VIEW)
 		member_describe_answer(at->member, &task->answer);
-	else
+	else if (!member_time_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
 		options->answer(options->arg, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);
 }
 

@@ -279,6 +279,19 @@ void member_describe_self(const struct member_options *options, struct cluster_n
 	memcpy(node->zone, options->zone, sizeof(node->zone));
 }
 
+static void names_set(struct member *member, void *arg)
+{
+	const struct member_options *options = arg;
+
+	memcpy(member->options.host, options->host, sizeof(options->host));
+	memcpy(member->options.address, options->address, sizeof(options->address));
+}
+
+void member_rename(struct member *member, struct member_options *options)
+{
+	member_call(member, names_set, options);
+}
+
 static void upkeep_done(void *arg, int result)
 {
 	struct member *member = arg;

@@ -283,6 +283,12 @@ int member_install(void *group, uint64_t index);
 void member_fetch_start(struct member_group *group);
 int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_t peer);
 
+/* clock.c */
+/* Any other thread: the median of the clocks of this node and the root group's reachable nodes, in Unix seconds. */
+uint64_t member_time(struct member *member);
+/* Returns false if the question of a PEER_QUERY is another one. */
+bool member_time_answer(const char *question, struct keel_buffer *answer);
+
 /* join.c */
 int member_join_serve(struct member *member, struct peer_stream *stream);
 

@@ -41,9 +41,10 @@ static bool certificate_constrain(X509 *certificate, bool ca)
 	return added;
 }
 
-/* It is valid from the day before, for peers whose clocks are behind. */
+/* A node's is valid from the day before, for peers whose clocks are behind. A CA's outlasts any wrong clock. */
 static X509 *certificate_sign(struct certificate_request *request)
 {
+	const time_t start = request->issuer ? request->now - DAY : 0;
 	X509 *certificate = X509_new();
 	uint64_t serial;
 
@@ -53,7 +54,7 @@ static X509 *certificate_sign(struct certificate_request *request)
 	    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), "CN", MBSTRING_ASC,
 				       (const unsigned char *)request->name, -1, -1, 0) &&
 	    X509_set_issuer_name(certificate, X509_get_subject_name(request->issuer ? request->issuer : certificate)) &&
-	    X509_time_adj_ex(X509_getm_notBefore(certificate), -1, 0, &request->now) &&
+	    ASN1_TIME_set(X509_getm_notBefore(certificate), start) &&
 	    X509_time_adj_ex(X509_getm_notAfter(certificate), request->days, 0, &request->now) &&
 	    X509_set_pubkey(certificate, request->key) && certificate_constrain(certificate, !request->issuer) &&
 	    X509_sign(certificate, request->issuer_key, EVP_sha256()))

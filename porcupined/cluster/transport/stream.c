@@ -59,6 +59,8 @@ SSL_CTX *peer_context_new(const struct peer_credentials *credentials)
 	if (!context)
 		return NULL;
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, verdict_defer);
+	/* The CA's dates say only what the founder's clock showed. peer_stream_identify() checks the node's. */
+	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_NO_CHECK_TIME);
 	SSL_CTX_set_alpn_select_cb(context, protocol_select, NULL);
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF); /* frames carry their own length */
@@ -253,12 +255,14 @@ int peer_stream_identify(struct peer_stream *stream, uint64_t *id, uint8_t key[P
 
 	if (!certificate)
 		return peer_stream_fail(stream, -EACCES, "no certificate");
-	if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID)
-		return peer_stream_fail(stream, -EACCES, "%s; compare the clocks of the nodes",
-					X509_verify_cert_error_string(verdict));
 	*id = peer_certificate_id(certificate);
 	if (verdict != X509_V_OK || !*id || !peer_key_digest(X509_get0_pubkey(certificate), key))
 		return peer_stream_fail(stream, -EACCES, "the certificate belongs to another cluster");
+	if (X509_cmp_current_time(X509_get0_notBefore(certificate)) >= 0)
+		return peer_stream_fail(stream, -EACCES,
+					"certificate is not yet valid; compare the clocks of the nodes");
+	if (X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0)
+		return peer_stream_fail(stream, -EACCES, "certificate has expired; compare the clocks of the nodes");
 	return 0;
 }
 

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The cluster's time of day, by which tokens expire. One node's wrong clock does not change it. */
+#include <inttypes.h>
+
+#include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/number.h"
+
+/* Release 0.2.0 takes the question for the key of a trace, which matches nothing. */
+#define CLOCK_QUESTION "\tclock"
+#define CLOCK_ANSWER "clock "
+
+bool member_time_answer(const char *question, struct keel_buffer *answer)
+{
+	if (strcmp(question, CLOCK_QUESTION) != 0)
+		return false;
+	keel_buffer_printf(answer, CLOCK_ANSWER "%" PRIu64, (uint64_t)time(NULL));
+	return true;
+}
+
+/* Gives the seconds by which the node's clock is ahead of this one. Returns false without an answer. */
+static bool offset_ask(struct member *member, uint64_t node, int64_t *offset)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = { 0 };
+	const char *text;
+	uint64_t seconds;
+
+	if (member_query_node(member, node, CLOCK_QUESTION, &answer))
+		return false;
+	text = keel_buffer_text(&answer);
+	if (!text || strncmp(text, CLOCK_ANSWER, strlen(CLOCK_ANSWER)) != 0)
+		return false;
+	if (keel_number_parse(text + strlen(CLOCK_ANSWER), KEEL_DECIMAL, INT64_MAX / 2, &seconds))
+		return false;
+	*offset = (int64_t)seconds - time(NULL);
+	return true;
+}
+
+static int offset_compare(const void *one, const void *other)
+{
+	const int64_t a = *(const int64_t *)one, b = *(const int64_t *)other;
+
+	return (a > b) - (a < b);
+}
+
+uint64_t member_time(struct member *member)
+{
+	uint64_t nodes[CLUSTER_REPLICAS_MAX];
+	int64_t offsets[CLUSTER_REPLICAS_MAX + 1] = { 0 }; /* the first is this node's */
+	const unsigned node_count = member_root_nodes(member, nodes);
+	unsigned count = 1;
+
+	for (unsigned i = 0; i < node_count; i++)
+		if (offset_ask(member, nodes[i], &offsets[count]))
+			count++;
+	qsort(offsets, count, sizeof(*offsets), offset_compare);
+	/* Of two the earlier: if it is the wrong one, its correction ends a token early instead of prolonging it. */
+	return (uint64_t)(time(NULL) + offsets[(count - 1) / 2]);
+}
