@@ -2,6 +2,7 @@
 /* Requests and output of the cluster commands. */
 #include <errno.h>
 #include <string.h>
+#include <time.h>
 
 #include "tools/porcupinectl/command.h"
 
@@ -20,6 +21,11 @@ int cluster_fill_token(const struct given *given, char **operands, int n, json_t
 	if (given->lifetime)
 		json_object_set_new(request, "lifetime", json_integer((json_int_t)given->lifetime));
 	return 0;
+}
+
+int cluster_fill_revoke(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	return operand_set(request, "id", operands[0], error);
 }
 
 int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
@@ -49,6 +55,24 @@ int cluster_show_token(json_t *answer, FILE *out)
 static long long integer_get(json_t *object, const char *key)
 {
 	return json_integer_value(json_object_get(object, key));
+}
+
+int cluster_show_tokens(json_t *answer, FILE *out)
+{
+	json_t *token;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "tokens"), i, token) {
+		const time_t expires = (time_t)integer_get(token, "expires");
+		const char *node = json_string_value(json_object_get(token, "node"));
+		char date[32] = "";
+		struct tm tm;
+
+		if (gmtime_r(&expires, &tm))
+			strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S UTC", &tm);
+		fprintf(out, "%s  %s  %s\n", text_of(token, "id"), date, node ? node : "-");
+	}
+	return 0;
 }
 
 static int column_width(json_t *rows, const char *key, const char *heading)

@@ -146,10 +146,12 @@ int script_show_import(json_t *answer, FILE *out);
 /* Sets a text member. Returns 0, or -EINVAL with error. */
 int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error);
 int cluster_fill_token(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int cluster_fill_revoke(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_remove(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_fill_drain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_show_token(json_t *answer, FILE *out);
+int cluster_show_tokens(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
 /* Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there. */
 int cluster_progress(json_t *status);

@@ -224,19 +224,43 @@ static int token_run(const struct admin *admin, json_t *request, json_t **result
 	const json_int_t lifetime = given ? json_integer_value(given) : TOKEN_LIFETIME_DEFAULT;
 	const struct node *node = admin->node;
 	const struct member_options options = cluster_options_get(node);
-	char token[MEMBER_TOKEN_SIZE];
-	uint64_t expires;
+	struct member_token token;
 	int ret = require_member(node, error);
 
 	if (ret)
 		return ret;
 	if (lifetime < 1 || lifetime > TOKEN_LIFETIME_MAX)
 		return refuse(error, "a token's lifetime is from 1 to 2592000 seconds (30 days)");
-	ret = member_token_create(node->member, (uint64_t)lifetime, &expires, token, error);
+	ret = member_token_create(node->member, (uint64_t)lifetime, &token, error);
 	if (!ret)
-		*result = json_pack("{s:s, s:I, s:s}", "token", token, "expires", (json_int_t)expires, "address",
-				    options.address);
+		*result = json_pack("{s:s, s:s, s:I, s:s}", "token", token.text, "id", token.id, "expires",
+				    (json_int_t)token.expires, "address", options.address);
 	return ret;
+}
+
+static int token_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const struct node *node = admin->node;
+	int ret = require_member(node, error);
+	json_t *rows;
+
+	if (ret)
+		return ret;
+	rows = json_array();
+	ret = member_tokens_list(node->member, rows, error);
+	if (!ret)
+		*result = json_pack("{s:O}", "tokens", rows);
+	json_decref(rows);
+	return ret;
+}
+
+static int token_revoke_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *id = json_string_value(json_object_get(request, "id"));
+	const struct node *node = admin->node;
+	const int ret = id ? require_member(node, error) : refuse(error, "\"id\" is missing");
+
+	return ret ? ret : member_token_revoke(node->member, id, error);
 }
 
 static int remove_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
@@ -286,6 +310,8 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.status", status_run, true, false, "the health of the cluster and its nodes" } },
 	{ { "cluster.init", init_run, true, false, "make this node, with its mail, a cluster of one" }, init_commit },
 	{ { "cluster.token", token_run, true, false, "create a one-time token for joining: lifetime in seconds" } },
+	{ { "cluster.token.list", token_list_run, true, false, "list the unused tokens" } },
+	{ { "cluster.token.revoke", token_revoke_run, true, false, "invalidate an unused token: id" } },
 	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token" }, join_commit },
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
 	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel" } },

@@ -36,21 +36,23 @@ static bool secret_digest(const uint8_t secret[TOKEN_SECRET_SIZE], uint8_t diges
 	return EVP_Digest(secret, TOKEN_SECRET_SIZE, digest, NULL, EVP_sha256(), NULL);
 }
 
-int member_token_create(struct member *member, uint64_t lifetime, uint64_t *expires, char text[MEMBER_TOKEN_SIZE],
+int member_token_create(struct member *member, uint64_t lifetime, struct member_token *created,
 			struct keel_buffer *error)
 {
 	const uint64_t now = member_time(member);
-	struct cluster_command command = { .type = CLUSTER_TOKEN, .time = now, .token.expires = now + lifetime };
+	struct cluster_command command = {
+		.type = CLUSTER_TOKEN, .time = now, .node.id = member->id, .token.expires = now + lifetime
+	};
 	uint8_t pin[PEER_DIGEST_SIZE];
 	struct token token;
 
 	if (RAND_bytes(token.secret, sizeof(token.secret)) != 1 || !secret_digest(token.secret, command.token.digest) ||
 	    !peer_key_digest(member->credentials.ca_key, pin))
 		return -ENOMEM;
-	*expires = command.token.expires;
+	created->expires = command.token.expires;
+	member_token_id(&command.token, created->id);
 	memcpy(token.pin, pin, sizeof(token.pin));
-	text += snprintf(text, MEMBER_TOKEN_SIZE, TOKEN_PREFIX);
-	keel_hex_encode(&token, sizeof(token), text);
+	keel_hex_encode(&token, sizeof(token), stpcpy(created->text, TOKEN_PREFIX));
 	return member_root_explain(member_root_submit(member, &command), "create a token", error);
 }
 

@@ -82,9 +82,18 @@ json_t *member_describe(struct member *member);
 int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
 			  struct keel_buffer *error);
 #define MEMBER_TOKEN_SIZE 72
-/* 'lifetime' is in seconds; *expires is in Unix seconds, by the cluster's time. */
-int member_token_create(struct member *member, uint64_t lifetime, uint64_t *expires, char token[MEMBER_TOKEN_SIZE],
+#define MEMBER_TOKEN_ID_SIZE 13
+struct member_token {
+	char text[MEMBER_TOKEN_SIZE];
+	char id[MEMBER_TOKEN_ID_SIZE];
+	uint64_t expires; /* Unix seconds, by the cluster's time */
+};
+/* 'lifetime' is in seconds. */
+int member_token_create(struct member *member, uint64_t lifetime, struct member_token *token,
 			struct keel_buffer *error);
+/* Appends an object for each token that is neither used nor expired. */
+int member_tokens_list(struct member *member, json_t *rows, struct keel_buffer *error);
+int member_token_revoke(struct member *member, const char *id, struct keel_buffer *error);
 int member_remove(struct member *member, const char *name, struct keel_buffer *error);
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */

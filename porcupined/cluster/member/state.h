@@ -292,6 +292,9 @@ bool member_time_answer(const char *question, struct keel_buffer *answer);
 /* join.c */
 int member_join_serve(struct member *member, struct peer_stream *stream);
 
+/* token.c */
+void member_token_id(const struct cluster_token *token, char id[MEMBER_TOKEN_ID_SIZE]);
+
 /* remove.c: turns a result of member_root_submit() into 0, or -errno with a message. */
 int member_root_explain(int result, const char *operation, struct keel_buffer *error);
 

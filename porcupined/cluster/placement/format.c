@@ -11,13 +11,22 @@
 
 enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_FLAGS = 7 };
 
-/* Version 2 adds placements. */
-static bool version_decode(struct keel_cursor *in, bool *placed)
-{
-	const unsigned version = keel_cursor_le16(in);
+/* Maps and commands have the lowest version that can express them. */
+enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS };
 
-	*placed = version == 2;
-	return version == 1 || version == 2;
+static unsigned map_encoding(const struct cluster_map *map)
+{
+	for (unsigned i = 0; i < map->token_count; i++)
+		if (map->tokens[i].issuer)
+			return ENCODING_TOKENS;
+	return map->placed ? ENCODING_PLACED : ENCODING_FIRST;
+}
+
+static unsigned command_encoding(const struct cluster_command *command)
+{
+	if (command->type == CLUSTER_REVOKE)
+		return ENCODING_TOKENS;
+	return cluster_command_is_placing(command) ? ENCODING_PLACED : ENCODING_FIRST;
 }
 
 static void text_encode(struct keel_buffer *out, const char *text)
@@ -121,10 +130,11 @@ static bool shard_decode(struct keel_cursor *in, const struct cluster_map *map, 
 
 int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 {
+	const unsigned encoding = map_encoding(map);
 	const size_t start = out->len;
 
 	keel_buffer_puts(out, MAP_MAGIC);
-	keel_buffer_le16(out, 1 + map->placed);
+	keel_buffer_le16(out, (uint16_t)encoding);
 	keel_buffer_le64(out, map->index);
 	keel_buffer_le64(out, map->store_base);
 	if (map->placed)
@@ -134,8 +144,11 @@ int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 	keel_buffer_putc(out, (uint8_t)map->token_count);
 	for (unsigned i = 0; i < map->node_count; i++)
 		node_encode(out, &map->nodes[i], map->placed);
-	for (unsigned i = 0; i < map->token_count; i++)
+	for (unsigned i = 0; i < map->token_count; i++) {
 		token_encode(out, &map->tokens[i]);
+		if (encoding == ENCODING_TOKENS)
+			keel_buffer_le64(out, map->tokens[i].issuer);
+	}
 	if (map->placed) {
 		keel_buffer_le64(out, map->next_group);
 		keel_buffer_le16(out, (uint16_t)map->shard_count);
@@ -170,11 +183,15 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 {
 	char magic[sizeof(MAP_MAGIC) - 1];
 	struct keel_cursor in;
+	unsigned encoding;
 
 	keel_cursor_init(&in, data, len);
-	if (!keel_cursor_copy(&in, magic, sizeof(magic)) || memcmp(magic, MAP_MAGIC, sizeof(magic)) != 0 ||
-	    !version_decode(&in, &map->placed))
+	if (!keel_cursor_copy(&in, magic, sizeof(magic)) || memcmp(magic, MAP_MAGIC, sizeof(magic)) != 0)
 		return false;
+	encoding = keel_cursor_le16(&in);
+	if (encoding < ENCODING_FIRST || encoding > ENCODING_TOKENS)
+		return false;
+	map->placed = encoding >= ENCODING_PLACED;
 	map->index = keel_cursor_le64(&in);
 	map->store_base = keel_cursor_le64(&in);
 	map->node_count = map->placed ? keel_cursor_le16(&in) : keel_cursor_u8(&in);
@@ -192,8 +209,18 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 		    node->id > UINT32_MAX || node->id <= (i ? node[-1].id : 0))
 			return false;
 	}
-	for (unsigned i = 0; i < map->token_count; i++)
-		token_decode(&in, &map->tokens[i]);
+	for (unsigned i = 0; i < map->token_count; i++) {
+		struct cluster_token *token = &map->tokens[i];
+		const struct cluster_node *issuer;
+
+		token_decode(&in, token);
+		token->issuer = encoding == ENCODING_TOKENS ? keel_cursor_le64(&in) : 0;
+		issuer = cluster_map_find(map, token->issuer);
+		if (token->issuer && (!issuer || issuer->leaving))
+			return false;
+	}
+	if (encoding != map_encoding(map))
+		return false;
 	return (map->placed ? placement_decode(&in, map) : !cluster_map_imply(map)) &&
 	       keel_cursor_left(&in) == sizeof(uint32_t) &&
 	       keel_cursor_le32(&in) == crc32c(0, data, len - sizeof(uint32_t));
@@ -212,7 +239,7 @@ int cluster_command_encode(const struct cluster_command *command, struct keel_bu
 {
 	const bool placing = cluster_command_is_placing(command);
 
-	keel_buffer_le16(out, 1 + placing);
+	keel_buffer_le16(out, (uint16_t)command_encoding(command));
 	keel_buffer_putc(out, command->type);
 	keel_buffer_le64(out, command->time);
 	if (command->type != CLUSTER_STEPS) {
@@ -254,18 +281,18 @@ static bool steps_decode(struct keel_cursor *in, struct cluster_command *command
 bool cluster_command_decode(struct cluster_command *command, const void *data, size_t len)
 {
 	struct keel_cursor in;
-	unsigned type;
+	unsigned encoding, type;
 	bool placing;
 
 	keel_cursor_init(&in, data, len);
-	if (!version_decode(&in, &placing))
-		return false;
+	encoding = keel_cursor_le16(&in);
+	placing = encoding >= ENCODING_PLACED;
 	type = keel_cursor_u8(&in);
-	if (type < CLUSTER_TOKEN || type > CLUSTER_STEPS || type == COMMAND_RESERVED)
+	if (type < CLUSTER_TOKEN || type > CLUSTER_REVOKE || type == COMMAND_RESERVED)
 		return false;
 	*command = (struct cluster_command){ .type = type, .time = keel_cursor_le64(&in) };
 	if (type != CLUSTER_STEPS)
 		token_decode(&in, &command->token);
 	return (type == CLUSTER_STEPS ? steps_decode(&in, command) : node_decode(&in, &command->node, placing)) &&
-	       keel_cursor_ok(&in) && !keel_cursor_left(&in) && placing == cluster_command_is_placing(command);
+	       keel_cursor_ok(&in) && !keel_cursor_left(&in) && encoding == command_encoding(command);
 }

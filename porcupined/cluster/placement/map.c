@@ -162,16 +162,57 @@ bool cluster_node_valid(const struct cluster_node *node)
 
 /* ---- commands ---- */
 
-static enum cluster_result token_add(struct cluster_map *map, const struct cluster_command *command)
+/* Older nodes apply the same commands, and must arrive at the same map. */
+static bool map_tracks_tokens(const struct cluster_map *map)
+{
+	return map->placed && cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
+}
+
+/* Returns token_count if there is none. */
+static unsigned token_find(const struct cluster_map *map, const uint8_t *digest)
+{
+	unsigned at = 0;
+
+	while (at < map->token_count && memcmp(map->tokens[at].digest, digest, CLUSTER_DIGEST_SIZE) != 0)
+		at++;
+	return at;
+}
+
+static enum cluster_result token_revoke(struct cluster_map *map, const struct cluster_command *command)
+{
+	const unsigned at = token_find(map, command->token.digest);
+
+	if (at == map->token_count)
+		return CLUSTER_BAD_TOKEN;
+	map->tokens[at] = map->tokens[--map->token_count];
+	return CLUSTER_OK;
+}
+
+static void tokens_drop(struct cluster_map *map, uint64_t issuer)
 {
 	unsigned kept = 0;
 
+	for (unsigned i = 0; i < map->token_count; i++)
+		if (map->tokens[i].issuer != issuer)
+			map->tokens[kept++] = map->tokens[i];
+	map->token_count = kept;
+}
+
+static enum cluster_result token_add(struct cluster_map *map, const struct cluster_command *command)
+{
+	const uint64_t issuer = map_tracks_tokens(map) ? command->node.id : 0;
+	const struct cluster_node *node = cluster_map_find(map, issuer);
+	unsigned kept = 0;
+
+	if (issuer && (!node || node->leaving))
+		return CLUSTER_NO_NODE;
 	for (unsigned i = 0; i < map->token_count; i++)
 		if (map->tokens[i].expires > command->time)
 			map->tokens[kept++] = map->tokens[i];
 	if (kept == CLUSTER_TOKENS_MAX)
 		return CLUSTER_TOKENS;
 	map->tokens[kept] = command->token;
+	map->tokens[kept].issuer = issuer;
 	map->token_count = kept + 1;
 	return CLUSTER_OK;
 }
@@ -179,11 +220,9 @@ static enum cluster_result token_add(struct cluster_map *map, const struct clust
 static enum cluster_result node_join(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
 {
 	const struct cluster_node *node = &command->node;
+	const unsigned at = token_find(map, command->token.digest);
 	struct cluster_node *nodes;
-	unsigned at = 0;
 
-	while (at < map->token_count && memcmp(map->tokens[at].digest, command->token.digest, CLUSTER_DIGEST_SIZE) != 0)
-		at++;
 	if (at == map->token_count || map->tokens[at].expires <= command->time)
 		return CLUSTER_BAD_TOKEN;
 	if (!cluster_node_valid(node))
@@ -227,6 +266,7 @@ static enum cluster_result node_leave(struct cluster_map *map, struct cluster_no
 	for (unsigned i = 0; i < map->node_count; i++) {
 		if (&map->nodes[i] != node && !map->nodes[i].leaving) {
 			node->leaving = true;
+			tokens_drop(map, node->id);
 			return CLUSTER_OK;
 		}
 	}
@@ -275,6 +315,8 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 
 	if (command->type == CLUSTER_TOKEN)
 		result = token_add(map, command);
+	else if (command->type == CLUSTER_REVOKE)
+		result = token_revoke(map, command);
 	else if (command->type == CLUSTER_JOIN)
 		result = node_join(map, index, command);
 	else if (command->type == CLUSTER_STEPS)

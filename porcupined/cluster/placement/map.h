@@ -16,7 +16,8 @@
 #define CLUSTER_ADDRESS_SIZE 264
 #define CLUSTER_FOUNDER_ID 1
 #define CLUSTER_ROOT_GROUP 1
-#define CLUSTER_FIRST_GROUP 2 /* the shard that a cluster starts with */
+#define CLUSTER_FIRST_GROUP 2    /* the shard that a cluster starts with */
+#define CLUSTER_VERSION_TOKENS 5 /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */
@@ -34,6 +35,7 @@ struct cluster_node {
 struct cluster_token {
 	uint8_t digest[CLUSTER_DIGEST_SIZE]; /* SHA-256 of its secret */
 	uint64_t expires;                    /* Unix seconds */
+	uint64_t issuer;                     /* a node of the map, or 0 if unknown; not part of a command */
 };
 
 /* The values are stored. A node keeps a replica for as long as the map lists it, in whichever state. */
@@ -100,12 +102,13 @@ struct cluster_step {
 
 /* The values are stored in the journal; 5 is reserved. */
 enum cluster_command_type {
-	CLUSTER_TOKEN = 1,  /* adds token */
+	CLUSTER_TOKEN = 1,  /* adds token, which node.id has issued */
 	CLUSTER_JOIN = 2,   /* uses up token, and adds node under a new id */
 	CLUSTER_UPDATE = 3, /* replaces the version, host, address and zone of node.id */
-	CLUSTER_LEAVE = 4,  /* sets 'leaving' of node.id */
+	CLUSTER_LEAVE = 4,  /* sets 'leaving' of node.id, and drops its tokens */
 	CLUSTER_DRAIN = 6,  /* gives node.id the value of node.draining */
 	CLUSTER_STEPS = 7,  /* all steps, in order, or none */
+	CLUSTER_REVOKE = 8, /* drops token */
 };
 
 struct cluster_command {
@@ -122,7 +125,7 @@ struct cluster_command {
 #define CLUSTER_RESULTS(X) \
 	X(OK, "done") \
 	X(BAD_TOKEN, "the token is unknown, used or expired; create another with porcupinectl cluster token") \
-	X(TOKENS, "32 tokens are unused; wait until one expires") \
+	X(TOKENS, "32 tokens are unused; revoke one (porcupinectl cluster token list), or wait until one expires") \
 	X(NODES, "the cluster has 1024 nodes, which is the limit") \
 	X(NAME_TAKEN, "the cluster has a node of that name; remove it first (porcupinectl cluster remove), or set cluster.name") \
 	X(ADDRESS_TAKEN, "the cluster has a node at that address; remove it first (porcupinectl cluster remove), or set cluster.address") \
@@ -174,7 +177,7 @@ bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id);
 /* The greatest version of store commands that every node applies. */
 unsigned cluster_map_version(const struct cluster_map *map);
 bool cluster_node_valid(const struct cluster_node *node);
-/* Whether the command needs encoding 2, and makes the map placed. */
+/* Whether the command needs encoding 2 or 3, and makes the map placed. */
 bool cluster_command_is_placing(const struct cluster_command *command);
 /* Applies the command at a later index. Any result but CLUSTER_OK leaves the map unchanged. */
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command);

@@ -227,6 +227,47 @@ START_TEST(verdict_names_the_worst_trouble)
 }
 END_TEST
 
+static enum cluster_result token_issue(unsigned node, uint8_t digest)
+{
+	return apply((struct cluster_command){
+		.type = CLUSTER_TOKEN, .token = { { digest }, .expires = 1 }, .node.id = map.nodes[node].id });
+}
+
+/* While one node is older, the map stays as that node would make it, and in an encoding that it reads. */
+START_TEST(tokens_have_issuers_once_all_nodes_know_them)
+{
+	map_found(_i ? CLUSTER_VERSION_TOKENS : VERSION);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_TOKENS), CLUSTER_OK);
+	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
+	ck_assert_int_eq(token_issue(1, 2), CLUSTER_OK);
+	ck_assert_uint_eq(map_round_trip(), _i ? 3 : 2);
+	ck_assert_int_eq(apply((struct cluster_command){ .type = CLUSTER_LEAVE, .node.id = map.nodes[1].id }),
+			 CLUSTER_OK);
+	ck_assert_uint_eq(map.token_count, _i ? 1 : 2);
+	ck_assert_uint_eq(map.tokens[0].digest[0], 1);
+	ck_assert_int_eq(token_issue(1, 3), _i ? CLUSTER_NO_NODE : CLUSTER_OK);
+}
+END_TEST
+
+START_TEST(revoked_token_is_gone)
+{
+	const struct cluster_command revoke = { .type = CLUSTER_REVOKE, .token.digest = { 1 } };
+	struct keel_buffer data = { 0 };
+	struct cluster_command decoded;
+
+	map_found(CLUSTER_VERSION_TOKENS);
+	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
+	ck_assert_int_eq(cluster_command_encode(&revoke, &data), 0);
+	ck_assert(cluster_command_decode(&decoded, data.data, data.len));
+	ck_assert_int_eq(apply(decoded), CLUSTER_OK);
+	ck_assert_int_eq(apply(decoded), CLUSTER_BAD_TOKEN);
+	ck_assert_uint_eq(map_round_trip(), 2);
+	data.data[0] = 2;
+	ck_assert(!cluster_command_decode(&decoded, data.data, data.len));
+	keel_buffer_free(&data);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("cluster_map");
@@ -241,6 +282,8 @@ int main(void)
 	tcase_add_test(tc, reserved_command_is_refused);
 	tcase_add_test(tc, steps_keep_the_map_sound);
 	tcase_add_loop_test(tc, verdict_names_the_worst_trouble, 0, sizeof(verdicts) / sizeof(verdicts[0]));
+	tcase_add_loop_test(tc, tokens_have_issuers_once_all_nodes_know_them, 0, 2);
+	tcase_add_test(tc, revoked_token_is_gone);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
