@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <libgen.h>
 #include <limits.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -88,22 +90,27 @@ static int job_fail(struct job *job, const char *action, const char *path, int c
 	return -EIO;
 }
 
-static int job_execute(struct job *job, char *const *argv)
+static int job_execute_to(struct job *job, char *const *argv, int output)
 {
 	posix_spawn_file_actions_t actions;
 	int code, status;
 	pid_t pid;
 
-	/* -Xshare:dump reports on standard output, also its errors. */
 	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-	code = posix_spawn(&pid, argv[0], &actions, NULL, argv, environ);
+	posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+	code = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	if (code || waitpid(pid, &status, 0) < 0)
 		return job_fail(job, "run", argv[0], code ? code : errno);
 	if (status)
 		keel_buffer_printf(&job->error, "%s failed", argv[0]);
 	return status ? -EINVAL : 0;
+}
+
+/* -Xshare:dump reports on standard output, also its errors. */
+static int job_execute(struct job *job, char *const *argv)
+{
+	return job_execute_to(job, argv, STDERR_FILENO);
 }
 
 static bool job_finds_secured(struct job *job, const char *home)
@@ -181,6 +188,58 @@ static bool path_is_replaced(const char *path)
 
 	return !strcmp(path, "lib/modules") || !strcmp(path, "lib/classlist") || !strcmp(path, "release") ||
 	       !strcmp(path, "jmods") || (suffix && !strcmp(suffix, ".jsa"));
+}
+
+/* Takes a line of ldd, "\tNAME => PATH (ADDRESS)". */
+static int job_link_library(struct job *job, char *line)
+{
+	char *path = strstr(line, job_join(job, " => ", job_join(job, job->from, "/")));
+	char *end = strrchr(line, '('), *name, directory[PATH_MAX];
+	const char *link;
+
+	if (!path || !end || end < path)
+		return 0;
+	path += strlen(" => ");
+	end[-1] = '\0';
+	name = strrchr(path, '/');
+	if (!realpath(dirname(job_join(job, path, "")), directory))
+		return job_fail(job, "open", path, errno);
+	if (!strncmp(job_join(job, directory, "/"), job_join(job, job->from, "/"), strlen(job->from) + 1))
+		return 0;
+	link = job_join(job, job_join(job, job->to, "/lib"), name);
+	if (symlink(job_join(job, directory, name), link) && errno != EEXIST)
+		return job_fail(job, "create", link, errno);
+	return 0;
+}
+
+/*
+ * A JDK from conda finds libjpeg and others by a relative path that leaves the JDK, and would leave the copy for another
+ * place. Its libraries also search their own directory, so the copy gets links there.
+ */
+static int job_link_libraries(struct job *job)
+{
+	/* ldd fails on a file that is not a shared library. */
+	char *const argv[] = { "sh", "-c", "command -v ldd && { ldd \"$0\"/lib/*.so 2>&1 || :; }", job->from, NULL };
+	KEEL_AUTO_CLOSE int output = memfd_create("ldd", MFD_CLOEXEC);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char *rest;
+	int ret;
+
+	if (output < 0)
+		return job_fail(job, "run", "ldd", errno);
+	if (job_execute_to(job, argv, output)) {
+		keel_buffer_clear(&job->error);
+		fputs("dvmctl: warning: cannot run ldd; the copy may not find libraries that lie beside the JDK\n",
+		      stderr);
+		return 0;
+	}
+	ret = lseek(output, 0, SEEK_SET) < 0 ? -errno : keel_disk_read_fd(output, &text);
+	if (ret)
+		return job_fail(job, "read", "the output of ldd", -ret);
+	rest = job_join(job, keel_buffer_text(&text) ?: "", "");
+	for (char *line; !ret && (line = strsep(&rest, "\n"));)
+		ret = job_link_library(job, line);
+	return ret;
 }
 
 static int job_add_class(struct job *job, const char *path, const char *relative)
@@ -363,6 +422,8 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 		ret = job_create_directory(job, out);
 	if (!ret)
 		ret = tree_copy(job->from, job->to, path_is_replaced, &job->error);
+	if (!ret)
+		ret = job_link_libraries(job);
 	if (!ret)
 		ret = job_compile_gate(job);
 	if (!ret)

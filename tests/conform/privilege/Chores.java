@@ -18,6 +18,7 @@ public class Chores extends Tenant {
 		BufferedImage image = new BufferedImage(40, 40, BufferedImage.TYPE_INT_RGB);
 		ByteArrayOutputStream png = new ByteArrayOutputStream();
 		done("ImageIO.write", () -> ImageIO.write(image, "png", png));
+		done("JPEG", () -> ImageIO.write(image, "jpeg", new ByteArrayOutputStream()));
 		done("ImageIO.read", () -> ImageIO.read(new ByteArrayInputStream(png.toByteArray())).getWidth());
 		refused("ImageIO's cache file", () -> new javax.imageio.stream.FileCacheImageOutputStream(png, null));
 		done("drawString", () -> image.createGraphics().drawString("a", 1, 20));
