@@ -89,13 +89,7 @@ public class Privileges extends Tenant {
 		} catch (UncheckedIOException expected) {
 		}
 		refused("after the host's action failed", SECRET::run);
-		refused("in a subtask after a privileged one", () -> {
-			Server.Split task = new Server.Split(0);
-			Server.POOL.execute(task);
-			while (!task.isDone())
-				Thread.sleep(1);
-			task.get();
-		});
+		refused("in a subtask after a privileged one", () -> new Server.Split(0).invoke());
 		byte[] code = getClass().getResourceAsStream("Tenant$Reader.class").readAllBytes();
 		refused("in a generated class", () -> ((Function<String, Object>) Server.generate("Tenant$Reader", code))
 			.apply(Server.SECRET));
