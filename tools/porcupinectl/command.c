@@ -137,13 +137,13 @@ static const struct command rows[] = {
 	  "cluster.init", NULL, cluster_show_status, false, true },
 	{ { "cluster token", "", "Create a token that lets one node join.", token_rows, KEEL_COUNT(token_rows), 0, 0 },
 	  "cluster.token", cluster_fill_token, cluster_show_token, false },
-	{ { "cluster token list", "", "List the unused tokens.", NULL, 0, 0, 0,
+	{ { "cluster tokens list", "", "List the unused tokens.", NULL, 0, 0, 0,
 	    .details = "Each line has a token's ID, its expiry, and the node that created it. The node is - for a token "
 	               "that was created while any node ran release 0.2.0." },
-	  "cluster.token.list", NULL, cluster_show_tokens, false },
-	{ { "cluster token revoke", "ID", "Invalidate an unused token.", NULL, 0, 1, 1,
-	    .details = "ID is from 'porcupinectl cluster token list'. No node may run release 0.2.0." },
-	  "cluster.token.revoke", cluster_fill_revoke, NULL, false },
+	  "cluster.tokens.list", NULL, cluster_show_tokens, false },
+	{ { "cluster tokens revoke", "ID", "Invalidate an unused token.", NULL, 0, 1, 1,
+	    .details = "ID is from 'porcupinectl cluster tokens list'. No node may run release 0.2.0." },
+	  "cluster.tokens.revoke", cluster_fill_revoke, NULL, false },
 	{ { "cluster join", "ADDRESS TOKEN", "Add this empty node to a cluster.", NULL, 0, 2, 2,
 	    .details = "ADDRESS is the HOST:PORT of any node of the cluster, and TOKEN is the output of "
 	               "'porcupinectl cluster token' there. This node must have no mail, and no account but "

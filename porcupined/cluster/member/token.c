@@ -66,6 +66,6 @@ int member_token_revoke(struct member *member, const char *id, struct keel_buffe
 	}
 	/* The text is not repeated, since it may be a token's secret. */
 	keel_buffer_puts(error,
-			 "cannot revoke the token: no unused token has that id (see porcupinectl cluster token list)");
+			 "cannot revoke the token: no unused token has that id (see porcupinectl cluster tokens list)");
 	return -ENOENT;
 }

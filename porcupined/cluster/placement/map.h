@@ -125,7 +125,7 @@ struct cluster_command {
 #define CLUSTER_RESULTS(X) \
 	X(OK, "done") \
 	X(BAD_TOKEN, "the token is unknown, used or expired; create another with porcupinectl cluster token") \
-	X(TOKENS, "32 tokens are unused; revoke one (porcupinectl cluster token list), or wait until one expires") \
+	X(TOKENS, "32 tokens are unused; revoke one (porcupinectl cluster tokens list), or wait until one expires") \
 	X(NODES, "the cluster has 1024 nodes, which is the limit") \
 	X(NAME_TAKEN, "the cluster has a node of that name; remove it first (porcupinectl cluster remove), or set cluster.name") \
 	X(ADDRESS_TAKEN, "the cluster has a node at that address; remove it first (porcupinectl cluster remove), or set cluster.address") \
