@@ -80,18 +80,29 @@ static enum outcome file_translate(struct translation *translation, const char *
 {
 	static const char *const names[] = { "read", "write", "delete", "execute", "readlink" };
 	const unsigned found = actions_parse(actions, names, KEEL_COUNT(names));
+	const uint32_t delete = security_operation(SECURITY_CLASS_FILE, "delete");
 	struct java_right right = { .target = { SECURITY_CLASS_FILE, JAVA_ALL, "" } };
 
 	if (!found)
 		return translation_omit(translation, "its actions are not valid");
-	if (strcmp(name, "<<ALL FILES>>") != 0 && !java_file_parse(&translation->names, name, &right.target))
+	if (strcmp(name, "<<ALL FILES>>") != 0 && !java_file_parse(&translation->names, name, true, &right.target))
 		return OUTCOME_OMITTED;
 	for (size_t i = 0; i < KEEL_COUNT(names); i++)
 		if (found >> i & 1)
 			right.operations |= security_operation(SECURITY_CLASS_FILE, names[i]);
 	if (!right.operations)
 		return translation_omit(translation, "reading a link needs read, which would also open the file");
-	right_add(translation, right);
+	/* Deleting a symbolic link leaves the file that it points to. */
+	if (right.target.extent == JAVA_EXACT && (right.operations & delete)) {
+		struct java_right entry = { .operations = delete };
+
+		if (!java_file_parse(&translation->names, name, false, &entry.target))
+			return OUTCOME_OMITTED;
+		right_add(translation, entry);
+		right.operations &= ~delete;
+	}
+	if (right.operations)
+		right_add(translation, right);
 	return OUTCOME_DONE;
 }
 
@@ -148,7 +159,7 @@ static enum outcome library_translate(struct translation *translation, const cha
 
 	if (strchr(library, '*'))
 		return translation_omit(translation, "only loadLibrary.* may have a wildcard");
-	if (*library == '/' && !java_file_parse(&translation->names, library, &right.target))
+	if (*library == '/' && !java_file_parse(&translation->names, library, true, &right.target))
 		return OUTCOME_OMITTED;
 	if (right.target.extent != JAVA_EXACT)
 		return translation_omit(translation, "it names no library");
@@ -163,7 +174,9 @@ static enum outcome runtime_translate(struct translation *translation, const cha
 
 	if (all || !strcmp(name, "exitVM") || !strncmp(name, "exitVM.", strlen("exitVM.")))
 		right_add_class(translation, SECURITY_CLASS_JVM, "exit");
-	if (all || !strcmp(name, "manageProcess"))
+	if (!strcmp(name, "manageProcess"))
+		return translation_omit(translation, "stopping a process needs manage, which is full trust");
+	if (all)
 		right_add_class(translation, SECURITY_CLASS_JVM, "manage");
 	if (all || !strcmp(name, "loadLibrary.*")) {
 		right_add_class(translation, SECURITY_CLASS_LIBRARY, "load");
@@ -184,6 +197,8 @@ static enum outcome reflect_translate(struct translation *translation, const cha
 
 static enum outcome link_translate(struct translation *translation, const char *name, const char *actions)
 {
+	if (strcmp(name, "hard") != 0 && strcmp(name, "symbolic") != 0)
+		return translation_omit(translation, "its name is not valid");
 	right_add_class(translation, SECURITY_CLASS_FILE, "link");
 	return OUTCOME_DONE;
 }
@@ -192,6 +207,8 @@ static enum outcome attach_translate(struct translation *translation, const char
 {
 	if (!strcmp(name, "createAttachProvider"))
 		return OUTCOME_UNCHECKED;
+	if (strcmp(name, "attachVirtualMachine") != 0)
+		return translation_omit(translation, "its name is not valid");
 	right_add_class(translation, SECURITY_CLASS_JVM, "manage");
 	return OUTCOME_DONE;
 }

@@ -128,8 +128,20 @@ static bool path_is_directory(struct keel_buffer *path)
 	return !stat(keel_buffer_text(path) ?: "", &status) && S_ISDIR(status.st_mode);
 }
 
+static void path_resolve_directory(const char *path, struct keel_buffer *out)
+{
+	const char *name = strrchr(path, '/') ?: path;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer directory = { 0 };
+
+	keel_buffer_append(&directory, path, (size_t)(name - path));
+	pattern_path_resolve(keel_buffer_text(&directory) ?: "", out);
+	if (directory.failed)
+		out->failed = directory.failed;
+	keel_buffer_puts(out, name);
+}
+
 /* Java follows the links before ".." in a code base, but not in a FilePermission. */
-static bool scope_set_path(struct java_names *names, const char *name, struct java_scope *scope)
+static bool scope_set_path(struct java_names *names, const char *name, bool follow, struct java_scope *scope)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer other = { 0 };
@@ -141,8 +153,10 @@ static bool scope_set_path(struct java_names *names, const char *name, struct ja
 	for (unsigned pass = scope->class == SECURITY_CLASS_CODE ? 0 : 1; pass < 3; pass++) {
 		if (pass == 1)
 			keel_buffer_append(&other, path.data, path.len);
-		else
+		else if (follow)
 			pattern_path_resolve(keel_buffer_text(&path) ?: "", &other);
+		else
+			path_resolve_directory(keel_buffer_text(&path) ?: "", &other);
 		names->failed |= path.failed || other.failed;
 		keel_buffer_clear(&path);
 		path_append(&path, keel_buffer_text(&other) ?: "");
@@ -156,14 +170,14 @@ static bool scope_set_path(struct java_names *names, const char *name, struct ja
 	return scope->text != NULL;
 }
 
-bool java_file_parse(struct java_names *names, const char *name, struct java_scope *scope)
+bool java_file_parse(struct java_names *names, const char *name, bool follow, struct java_scope *scope)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
 
 	keel_buffer_puts(&path, name);
 	*scope = (struct java_scope){ SECURITY_CLASS_FILE, extent_take(&path) };
 	names->failed |= !keel_buffer_text(&path) || path.failed;
-	return scope_set_path(names, keel_buffer_text(&path) ?: "", scope);
+	return scope_set_path(names, keel_buffer_text(&path) ?: "", follow, scope);
 }
 
 static void url_decode(const char *text, size_t len, struct keel_buffer *out)
@@ -212,7 +226,7 @@ bool java_code_base_parse(struct java_names *names, const char *url, struct java
 	if (remote && scope->extent >= JAVA_CHILDREN)
 		path.len--;
 	scope->text = names_keep(names, &path);
-	return scope->text && (remote || scope_set_path(names, scope->text, scope));
+	return scope->text && (remote || scope_set_path(names, scope->text, true, scope));
 }
 
 /* Reads "", "*", "N", "N-", "-N" or "N-M". */

@@ -59,7 +59,8 @@ struct java_names {
 void java_names_set_defaults(struct java_names *names);
 /* Replaces each ${property}. */
 const char *java_expand(struct java_names *names, const char *text);
-bool java_file_parse(struct java_names *names, const char *name, struct java_scope *scope);
+/* Without follow, a symbolic link in the last component stands for itself. */
+bool java_file_parse(struct java_names *names, const char *name, bool follow, struct java_scope *scope);
 bool java_code_base_parse(struct java_names *names, const char *url, struct java_scope *scope);
 /* Sets the target and the ports. */
 bool java_socket_parse(struct java_names *names, const char *name, struct java_right *right);
