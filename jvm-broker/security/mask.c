@@ -61,12 +61,36 @@ static size_t random_word_len(const char *text)
 	return len >= WORD_LEN_MIN && changes >= WORD_CHANGES_MIN ? len : 0;
 }
 
+/* Masks a name that is generated as a whole, and keeps its shape: a lone '*' would grant the whole directory. */
+static bool name_mask(char *name)
+{
+	const size_t len = strlen(name);
+	char *to = name;
+
+	if (random_word_len(name) == len) {
+		memset(name, '?', len);
+		return true;
+	}
+	if (number_len(name) != len)
+		return false;
+	for (const char *from = name; *from;) {
+		const size_t digits = strspn(from, DIGITS);
+
+		*to++ = digits ? '*' : *from;
+		from += digits ? digits : 1;
+	}
+	*to = '\0';
+	return true;
+}
+
 /* Replaces the generated parts of a path component, which begins with its slash, in place. */
 static void component_mask(char *component)
 {
 	bool in_word = false;
 	char *to = component;
 
+	if (name_mask(component + 1))
+		return;
 	/* first, because a version number before a UUID would run into it */
 	for (char *at = component; *at; at++)
 		if (uuid_starts(at))

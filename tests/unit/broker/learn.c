@@ -80,6 +80,8 @@ static const struct {
 	{ { { "write", FILE_AT("/t/" UUID_B) } }, FILE_AT("/t/" UUID_A), FILE_AT("/t/other") },
 	{ { { "read", FILE_AT("/t/" UUID_B) } }, FILE_AT("/t/" UUID_B), FILE_AT("/t/" UUID_A) },
 	{ { { "write", FILE_AT("/t/jffi-3fa9c2d17b.so") } }, FILE_AT("/t/jffi-e0a.so"), FILE_AT("/t/x.so") },
+	{ { { "write", FILE_AT("/t/3fa9c2d17b") } }, FILE_AT("/t/0123abcdef"), FILE_AT("/t/keys/a") },
+	{ { { "write", FILE_AT("/t/2026_01_31") } }, FILE_AT("/t/2026_2_1"), FILE_AT("/t/keys/a") },
 	{ { { "write", FILE_AT("/t/w-k3x9q1zz7a2m") } }, FILE_AT("/t/w-abc"), FILE_AT("/t/x") },
 	{ { { "write", FILE_AT("/t/log4j2config.xml") } }, FILE_AT("/t/log4j2config.xml"), FILE_AT("/t/x.xml") },
 	{ { { "write", FILE_AT("/t/r-2026_01_31T10:20:30.123.log") } },
