@@ -16,6 +16,7 @@
 
 #define USERS_FILE_MAX (1u << 20)
 #define PASSWORD_LEN_MIN 16 /* attempts are not limited, so a password must not be guessable */
+#define MAPPED_PREFIX "\0\0\0\0\0\0\0\0\0\0\xff\xff"
 #define BOM "\xef\xbb\xbf"
 
 struct access_network {
@@ -50,12 +51,25 @@ static const char *network_parse(const char *text, struct access_network *out)
 
 	if (!address_parse(text, (size_t)(slash - text), out))
 		return "is not ADDRESS or ADDRESS/LENGTH";
+	if (out->bits == 128 && !memcmp(out->bytes, MAPPED_PREFIX, sizeof(MAPPED_PREFIX) - 1))
+		return "is IPv4-mapped and would match no client; write the IPv4 address";
 	if (!*slash)
 		return NULL;
 	out->length = strtoul(slash + 1, NULL, 10);
 	if (!slash[1] || slash[1 + strspn(slash + 1, "0123456789")] || out->length > out->bits)
 		return "has an invalid prefix length";
 	return network_contains(out, *out) ? NULL : "has bits set after its prefix length";
+}
+
+/* The file looks like one of htpasswd, whose hashes would become the passwords. */
+static bool password_is_hash(const char *password, size_t len)
+{
+	static const char *const prefixes[] = { "$apr1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "{SHA}" };
+
+	for (size_t i = 0; i < KEEL_COUNT(prefixes); i++)
+		if (len >= strlen(prefixes[i]) && !memcmp(password, prefixes[i], strlen(prefixes[i])))
+			return true;
+	return false;
 }
 
 /* Returns what is wrong, or NULL. */
@@ -75,6 +89,8 @@ static const char *user_add(struct access *access, const char *line, size_t len)
 		return "expected USER:PASSWORD";
 	if (line + len - (colon + 1) < PASSWORD_LEN_MIN)
 		return "the password is shorter than 16 bytes; openssl rand -hex 16 prints a good one";
+	if (password_is_hash(colon + 1, (size_t)(line + len - (colon + 1))))
+		return "the password is a hash, as htpasswd writes it; write the password itself";
 	digest_sha256(line, len, digest);
 	keel_buffer_append(&access->credentials, digest, sizeof(digest));
 	return NULL;
