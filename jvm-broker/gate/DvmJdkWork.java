@@ -38,8 +38,8 @@ final class DvmJdkWork {
 	private static final String[] RECORDER = { "jdk.jfr.internal.Repository", "jdk.jfr.internal.ChunkInputStream",
 		"jdk.jfr.internal.ChunksChannel", "jdk.jfr.internal.FilePurger", "jdk.jfr.internal.consumer.RepositoryFiles",
 		"jdk.jfr.internal.consumer.EventDirectoryStream" };
-	/** The flight recorder names its directory after the time and the process. */
-	private static final String REPOSITORY = "/????_??_??_??_??_??_*";
+	/** The flight recorder names its directory after the time, the process id and perhaps a number. */
+	private static final String REPOSITORY = "/????_??_??_??_??_??_";
 
 	private static final Place[] PLACES = {
 		new Place(FONTS, READ, "/usr", "/share/fonts*", "/local/share/fonts*"),
@@ -189,8 +189,11 @@ final class DvmJdkWork {
 		for (Place place : PLACES)
 			if (place.covers(frame, operation, target.path()))
 				return true;
+		if (!startsWithAny(frame, RECORDER))
+			return false;
+		String own = REPOSITORY + ProcessHandle.current().pid();
 		for (String base : DvmLaunch.repositories)
-			if (new Place(RECORDER, ACCESS, base, "", REPOSITORY).covers(frame, operation, target.path()))
+			if (new Place(RECORDER, ACCESS, base, "", own, own + "/*", own + "_*").covers(frame, operation, target.path()))
 				return true;
 		return false;
 	}

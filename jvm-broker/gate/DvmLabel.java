@@ -36,10 +36,13 @@ final class DvmLabel {
 
 	private static final class Loader {
 		final DvmContext creator;
+		/** The creator for the classes whose location cannot be false. It ends at a doPrivileged(). */
+		final DvmContext privilegedCreator;
 		final IdentityHashMap<ProtectionDomain, DvmLabel> labels = new IdentityHashMap<>(4);
 
-		Loader(DvmContext creator) {
+		Loader(DvmContext creator, DvmContext privilegedCreator) {
 			this.creator = creator;
+			this.privilegedCreator = privilegedCreator;
 		}
 	}
 
@@ -91,9 +94,16 @@ final class DvmLabel {
 	static void loaderCreated(ClassLoader loader) {
 		if (DvmFields.get(loader, LOADER_FIELD) != null || isAccessorLoader(loader))
 			return;
-		// The JDK's URLClassLoader gives each class its true location.
+		// The JDK's URLClassLoader gives each class the URL that it came from.
 		boolean truthful = loader instanceof URLClassLoader && isSystem(loader.getClass());
-		DvmFields.set(loader, LOADER_FIELD, new Loader(DvmStack.captureCreator(false, truthful)));
+		DvmContext creator = DvmStack.captureCreator(false, false);
+		DvmFields.set(loader, LOADER_FIELD, new Loader(creator, truthful ? DvmStack.captureCreator(false, true) : creator));
+	}
+
+	/** Any code can give a URL a handler that supplies other bytes, and the jar: handler may come from a factory. */
+	private static boolean isPlainFile(URL url) {
+		return url.getProtocol().equals("file")
+			&& isSystem(DvmFields.get(url, DvmFields.offset(URL.class, "handler")).getClass());
 	}
 
 	/** Keeps a loader from passing its classes off as the JDK's by copying their protection domain. */
@@ -124,7 +134,7 @@ final class DvmLabel {
 
 	private static DvmLabel find(ClassLoader classLoader, ProtectionDomain domain, boolean claimed) {
 		if (DvmFields.get(classLoader, LOADER_FIELD) == null) // the JVM created it
-			DvmFields.setIfNull(classLoader, LOADER_FIELD, new Loader(DvmContext.EMPTY));
+			DvmFields.setIfNull(classLoader, LOADER_FIELD, new Loader(DvmContext.EMPTY, DvmContext.EMPTY));
 		Loader loader = (Loader) DvmFields.get(classLoader, LOADER_FIELD);
 		DvmLabel label;
 		synchronized (loader) {
@@ -134,20 +144,21 @@ final class DvmLabel {
 			return label;
 		if (domain == ABSENT && !claimed)
 			return TRANSPARENT;
-		label = create(classLoader, loader.creator, domain.getCodeSource());
+		label = create(classLoader, loader, domain.getCodeSource());
 		synchronized (loader) {
 			loader.labels.putIfAbsent(domain, label);
 			return loader.labels.get(domain);
 		}
 	}
 
-	private static DvmLabel create(ClassLoader loader, DvmContext creator, CodeSource source) {
+	private static DvmLabel create(ClassLoader classLoader, Loader loader, CodeSource source) {
 		URL location = source == null ? null : source.getLocation();
 		boolean image = location != null && location.getProtocol().equals("jrt");
-		if (image && loader == APPLICATION)
+		if (image && classLoader == APPLICATION)
 			return TRANSPARENT;
 		if (location == null || image)
-			return new DvmLabel(null, creator, true);
+			return new DvmLabel(null, loader.creator, true);
+		DvmContext creator = isPlainFile(location) ? loader.privilegedCreator : loader.creator;
 		DvmCode code = DvmCode.of(location);
 		return new DvmLabel(code, DvmContext.EMPTY.with(code).with(creator), false);
 	}

@@ -224,6 +224,8 @@ const struct jdk_hook jdk_hooks[] = {
 	EXIT("<init>", "(Ljava/lang/Void;", RUNTIME "loaderCreated", "t"),
 	ENTRY("preDefineClass", "(" STRING "Ljava/security/ProtectionDomain;", RUNTIME "classDefining", "t1"),
 	ENTRY("addClass", "(" JAVA_CLASS, RUNTIME "classDefined", "0"),
+	CLASS("java.base/java/net/URL"),
+	FIELD("handler"),
 	CLASS("java.base/java/net/URLClassLoader"),
 	FIELD("ucp"),
 	CLASS("java.base/jdk/internal/loader/BuiltinClassLoader"),

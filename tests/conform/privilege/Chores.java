@@ -10,6 +10,7 @@ import java.util.prefs.Preferences;
 import javax.imageio.ImageIO;
 import javax.security.auth.login.Configuration;
 import jdk.jfr.Recording;
+import jdk.jfr.consumer.EventStream;
 
 /** Calls for which the JDK opens files of its own, and attempts to turn those to other files. */
 public class Chores extends Tenant {
@@ -84,6 +85,11 @@ public class Chores extends Tenant {
 				recording.dump(Path.of(name, "own.jfr"));
 				refused("recording to another file", () -> recording.dump(Path.of("host/stolen.jfr")));
 				refused("another destination", () -> recording.setDestination(Path.of("host/stolen.jfr")));
+			}
+		});
+		refused("another process's recordings", () -> {
+			try (EventStream stream = EventStream.openRepository(Path.of("tmp/2026_01_01_00_00_00_0"))) {
+				stream.start();
 			}
 		});
 		done("recording until the exit", () -> {

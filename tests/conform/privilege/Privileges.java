@@ -93,6 +93,20 @@ public class Privileges extends Tenant {
 		byte[] code = getClass().getResourceAsStream("Tenant$Reader.class").readAllBytes();
 		refused("in a generated class", () -> ((Function<String, Object>) Server.generate("Tenant$Reader", code))
 			.apply(Server.SECRET));
+		URLStreamHandler handler = new URLStreamHandler() {
+			protected URLConnection openConnection(URL url) {
+				return new URLConnection(url) {
+					public void connect() {}
+
+					public InputStream getInputStream() {
+						return new ByteArrayInputStream(code);
+					}
+				};
+			}
+		};
+		refused("from a URL that claims the host's JAR", () -> ((Function<String, Object>) Server.load(
+			new URL("nested", "", -1, System.getProperty("user.dir") + "/host.jar/!x/", handler),
+			"Tenant$Reader")).apply(Server.SECRET));
 		refused("in a new thread", () -> later(task -> AccessController.doPrivileged(
 			(PrivilegedAction<Thread>) () -> new Thread(task)).start(), Server.SECRET));
 	}

@@ -181,6 +181,16 @@ public class Server {
 		});
 	}
 
+	public static Object load(URL url, String name) {
+		return privileged(() -> {
+			try {
+				return new URLClassLoader(new URL[] { url }).loadClass(name).getConstructor().newInstance();
+			} catch (ReflectiveOperationException e) {
+				throw new AssertionError(e);
+			}
+		});
+	}
+
 	public static void main(String[] arguments) throws Exception {
 		LOG.setUseParentHandlers(false);
 		LOG.addHandler(new FileHandler("host/log%g", 1000, 2));
