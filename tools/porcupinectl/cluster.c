@@ -186,7 +186,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 }
 
 /* Whether the only shard has a replica on a node that is down, and none ready on this one, which is to take it over. */
-static bool takeover_is_due(json_t *status, const char *self)
+static bool takeover_is_due(json_t *status, const char *self, bool expected)
 {
 	json_t *shards = json_object_get(status, "shards"), *replica;
 	bool due = false;
@@ -199,10 +199,10 @@ static bool takeover_is_due(json_t *status, const char *self)
 			return !strcmp(text_of(replica, "state"), "joining");
 		due |= json_is_false(json_object_get(replica, "up"));
 	}
-	return due;
+	return due && expected;
 }
 
-int cluster_progress(json_t *status)
+int cluster_progress(json_t *status, bool expect_takeover)
 {
 	const char *state = text_of(status, "state");
 	json_t *node;
@@ -215,6 +215,6 @@ int cluster_progress(json_t *status)
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		if (json_is_true(json_object_get(node, "self")))
 			return strcmp(text_of(node, "role"), "joining") != 0 &&
-			       !takeover_is_due(status, text_of(node, "name"));
+			       !takeover_is_due(status, text_of(node, "name"), expect_takeover);
 	return 0;
 }

@@ -153,8 +153,11 @@ int cluster_fill_drain(const struct given *given, char **operands, int n, json_t
 int cluster_show_token(json_t *answer, FILE *out);
 int cluster_show_tokens(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
-/* Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there. */
-int cluster_progress(json_t *status);
+/*
+ * Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there.
+ * With expect_takeover, a node is also on its way before it begins to copy in place of a dead one.
+ */
+int cluster_progress(json_t *status, bool expect_takeover);
 
 /* delegate.c: the process that performs a verb's file operations with the caller's credentials. */
 struct delegate {

@@ -24,6 +24,8 @@
 #define STOP_SECONDS 60
 #define MEMBER_POLL_US 100000
 #define MEMBER_POLLS_PER_NOTE 100
+/* A takeover may never begin: the node can lack room, or the leader can run release 0.2.0. */
+#define MEMBER_POLLS_TAKEOVER 400
 
 static volatile sig_atomic_t interrupted;
 
@@ -134,7 +136,7 @@ static int membership_await(const struct global *global, json_t **answer)
 		json_decref(keel_take(*answer));
 		status = ask_daemon(global, request, answer);
 		summary = json_string_value(json_object_get(*answer, "summary"));
-		progress = cluster_progress(*answer);
+		progress = cluster_progress(*answer, poll <= MEMBER_POLLS_TAKEOVER);
 		if (!status && (progress < 0 || poll % MEMBER_POLLS_PER_NOTE == 0))
 			fprintf(stderr, "porcupinectl: %s: %s\n",
 				progress ? "the node is not serving; see its log"
