@@ -299,7 +299,7 @@ START_TEST(garbage_fails_and_changes_nothing)
 	}
 	negotiate(6, 0);
 	reply('h', "Too|early|");
-	ck_assert_str_eq(run(), "failed [unexpected reply 0x68 of 11 octets to connect] " ENVELOPE);
+	ck_assert_str_eq(run(), "failed [unexpected reply 0x68 of 11 bytes to connect] " ENVELOPE);
 	negotiate(7, 0);
 	ck_assert_str_eq(run(), "failed [milter protocol version 7 is not supported] " ENVELOPE);
 	keel_buffer_clear(&replies);
