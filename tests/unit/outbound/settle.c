@@ -67,7 +67,7 @@ void mail_read_close(struct mail_read *request)
 {
 }
 
-int mail_body_open(struct mail *mail, struct mail_body *body)
+int mail_body_open_accepted(struct mail *mail, struct mail_body *body)
 {
 	return 0;
 }
