@@ -114,7 +114,7 @@ class ChangingFaults(Faults):
 	def slow(self, victim):
 		"""A slow disk sends bodies to other shards, and a node loses power while their references are in flight."""
 		others = self.cluster.others(victim)
-		self.disks[victim].syncs_delay(120)
+		self.disks[victim].slow(120)
 		for _ in range(SLOW_MESSAGES):
 			accounts = [*self.rng.sample(self.load.accounts, 2), self.load.archive]
 			self.rng.shuffle(accounts)
@@ -123,7 +123,7 @@ class ChangingFaults(Faults):
 			self.dwell(0.4)
 		second = self.rng.choice(others)
 		second.kill()
-		self.disks[victim].syncs_delay(0)
+		self.disks[victim].heal()
 		self.power_restore([second])
 
 	def storm(self, victim):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A node's disk that can fill up and lose power: a tmpfs beneath the I/O shim, liar.c. Needs a mount namespace.
+"""A node's disk that can stall, fill up and lose power: a tmpfs beneath the I/O shim, liar.c. Needs a mount namespace.
 
 disk.py identifies a directory by its path. A replica renames directories when it installs a snapshot, so this model
 follows inodes: after a cut, each inode has either its synced names or its current ones.
@@ -8,23 +8,23 @@ import collections
 import contextlib
 import os
 import shutil
-import struct
 import subprocess
 
 from osnc.fault import disk, trial
+from osnc.fault.machine import SlowDisk
 
 SHIM = os.path.join(trial.BUILD, "fault/liar.so")
 INDEX = "index"  # never synced, and not tracked by the shim
 CAPACITY = 2 << 30
-SYNC_DELAY_OFFSET = 48  # in struct orders
 
 
-class Disk:
+class Disk(SlowDisk):
 	def __init__(self, node):
 		self.top, self.shadow = node.store, os.path.join(node.directory, "shadow")
 		self.ballast = os.path.join(self.top, "ballast")
 		subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={CAPACITY},mode=700", "tmpfs", self.top], check=True)
 		node.environment.update(LD_PRELOAD=SHIM, LIAR_DIR=self.top, LIAR_SHADOW=self.shadow, LIAR_SKIP=INDEX)
+		super().__init__(node)
 		self.shadow_reset()
 
 	def unmount(self):
@@ -52,11 +52,6 @@ class Disk:
 	def order(self, **orders):
 		disk.order(self.shadow, **orders)
 
-	def syncs_delay(self, milliseconds):
-		with open(os.path.join(self.shadow, "orders"), "r+b") as file:
-			file.seek(SYNC_DELAY_OFFSET)
-			file.write(struct.pack("=I", milliseconds))
-
 	def walk(self, path):
 		"""Yields (directory's inode, name, inode, path), children first. The name of a directory ends with a slash."""
 		parent = os.stat(path).st_ino
@@ -72,6 +67,7 @@ class Disk:
 		with open(os.path.join(self.shadow, "orders"), "wb") as file:
 			file.write(bytes(4096))
 		disk.new_boot(self.shadow)
+		self.heal()
 		for parent, name, inode, path in self.walk(self.top):
 			with open(os.path.join(self.shadow, f"tree.{parent}"), "a", encoding="utf-8") as file:
 				file.write(f"{inode} {name}\n")

@@ -112,8 +112,7 @@ class Faults:
 		"""Two nodes lose each other, and both still reach the rest."""
 		other = self.rng.choice(self.cluster.others(victim))
 		with self.stale_read_invited(victim):
-			self.cluster.drop([victim], [other])
-			self.cluster.drop([other], [victim])
+			self.cluster.link_break(victim, other)
 			self.dwell(1.5)
 			self.service_require(self.cluster.others(victim, other))
 		self.cluster.heal()
@@ -168,7 +167,7 @@ class Faults:
 		"""Slow syncs widen the window in which an early acknowledgement would lose mail."""
 		delay = self.rng.choice((0, 20, 100, 5000))
 		for victim in victims:
-			self.disks[victim].syncs_delay(delay)
+			self.disks[victim].slow(delay)
 		self.dwell()
 		if delay < 100:
 			self.disks[victims[0]].order(kill_in=self.rng.randrange(1, 40))

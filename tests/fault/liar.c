@@ -299,8 +299,6 @@ static int sync_file(int fd, int (*real)(int))
 	count(&orders->syncs);
 	if (lies(LIE_NOSYNC))
 		return 0;
-	if (orders->sync_delay_ms)
-		usleep(orders->sync_delay_ms * 1000);
 	if (f->directory)
 		return sync_directory(fd, f, real);
 	pthread_mutex_lock(&lock);

@@ -21,7 +21,6 @@ struct orders {
 	uint32_t lie, lie_every;
 	/* counts */
 	uint32_t steps, syncs, writes, lies, eios, enospcs;
-	uint32_t sync_delay_ms; /* an order: every sync waits this long before it takes effect */
 };
 
 /* X(result, name, parameters): the calls of libc that are stood in for. */

@@ -146,6 +146,10 @@ class Cluster:
 			raise Failure("partitions need Cluster(namespaces=True)")
 		self.network.drop((one.host, other.host) for one in sources for other in destinations if one is not other)
 
+	def link_break(self, one, other):
+		"""Drops the packets between two nodes in both directions."""
+		self.drop([one, other], [one, other])
+
 	def isolate(self, *nodes):
 		self.drop(nodes, self.others(*nodes))
 		self.drop(self.others(*nodes), nodes)

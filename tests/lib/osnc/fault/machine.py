@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Faults of a node's machine: a slow or stalled disk, and a wrong clock.
+
+Create each object before the start of its node. Its methods then take effect while the node runs.
+"""
+import glob
+import os
+import struct
+
+from osnc import TOP, require
+
+SLOW_DISK = os.path.join(TOP, "build/default/fault/slow_disk.so")
+STALLED = 0xffffffff  # milliseconds
+
+
+def preload_add(node, library):
+	"""The library sees each call before those that were added earlier."""
+	require(os.path.exists(library), f"{library} is not built")
+	preloaded = node.environment.get("LD_PRELOAD", "").split()
+	if library not in preloaded:
+		node.environment["LD_PRELOAD"] = " ".join([library, *preloaded])
+
+
+class SlowDisk:
+	"""Delays the node's syncs, in steps of 10 ms, through tests/fault/slow_disk.c."""
+
+	def __init__(self, node):
+		self.path = os.path.join(node.directory, "disk-delays")
+		with open(self.path, "wb") as file:
+			file.write(bytes(8))
+		node.environment["OSNC_DISK_DELAYS"] = self.path
+		preload_add(node, SLOW_DISK)
+
+	def slow(self, sync_ms, write_ms=0):
+		with open(self.path, "r+b") as file:
+			file.write(struct.pack("=II", sync_ms, write_ms))
+
+	def stall(self, writes=False):
+		"""No sync returns, as on a hung controller. With writes, no write does either, as on a frozen file system."""
+		self.slow(STALLED, STALLED if writes else 0)
+
+	def heal(self):
+		"""The waiting calls complete."""
+		self.slow(0)
+
+
+class Clock:
+	"""Shifts the node's calendar time through libfaketime; its monotonic clock stays right."""
+
+	def __init__(self, node):
+		self.node, self.path = node, os.path.join(node.directory, "clock")
+		self.library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+		self.shift(0)
+		# With its fix for old C libraries, libfaketime makes the timed waits of a member spin.
+		node.environment.update(FAKETIME_TIMESTAMP_FILE=self.path, FAKETIME_CACHE_DURATION="1",
+					FAKETIME_DONT_FAKE_MONOTONIC="1", FAKETIME_FORCE_MONOTONIC_FIX="0")
+		preload_add(node, self.library)
+
+	def shift(self, seconds):
+		"""Puts the clock ahead of the true time; a running node follows within a second."""
+		with open(self.path + ".new", "w", encoding="ascii") as file:
+			file.write(f"{seconds:+}\n")
+		os.rename(self.path + ".new", self.path)
+
+	def remove(self):
+		"""From its next start, the node runs without the library, which slows every reading of a clock."""
+		preloaded = self.node.environment["LD_PRELOAD"].split()
+		preloaded.remove(self.library)
+		self.node.environment["LD_PRELOAD"] = " ".join(preloaded)
