@@ -316,6 +316,8 @@ vm_plan() {
 mutate_plan() {
 	local lane=mutate after=${planned[*]} limit=$((long ? $1 * 10 : $1))
 	! wanted mutate mutate || test_add mutate/mutate "$limit" tests/check/mutate
+	! wanted mutate cluster || test_add mutate/cluster "$limit" tests/check/mutate --only porcupined/cluster/
+	! wanted mutate guards || test_add mutate/guards "$limit" tests/check/guards --remove
 	! wanted mutate nat64 || test_add mutate/nat64 "$limit" tests/check/mutate --only kmod/nat64/core/ --need 20
 }
 
