@@ -252,10 +252,22 @@ bool member_is_root(struct member *member)
 	return root;
 }
 
+static bool command_supported(struct member *member, const struct cluster_command *command)
+{
+	bool supported;
+
+	pthread_mutex_lock(&member->lock);
+	supported = cluster_map_supports(&member->map, command);
+	pthread_mutex_unlock(&member->lock);
+	return supported;
+}
+
 int member_root_submit(struct member *member, const struct cluster_command *command)
 {
 	const uint64_t deadline = member_clock() + member->options.timeout_ms;
 
+	if (command && !command_supported(member, command))
+		return CLUSTER_UPGRADING;
 	for (unsigned attempt = 0; !member_is_root(member); attempt++) {
 		uint64_t nodes[CLUSTER_REPLICAS_MAX];
 		const unsigned count = member_root_nodes(member, nodes);

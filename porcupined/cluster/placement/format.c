@@ -12,10 +12,12 @@
 enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_FLAGS = 7 };
 
 /* Maps and commands have the lowest version that can express them. */
-enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS };
+enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS, ENCODING_RECORDS };
 
 static unsigned map_encoding(const struct cluster_map *map)
 {
+	if (map->records.count)
+		return ENCODING_RECORDS;
 	for (unsigned i = 0; i < map->token_count; i++)
 		if (map->tokens[i].issuer)
 			return ENCODING_TOKENS;
@@ -24,6 +26,8 @@ static unsigned map_encoding(const struct cluster_map *map)
 
 static unsigned command_encoding(const struct cluster_command *command)
 {
+	if (command->type >= CLUSTER_PUT)
+		return ENCODING_RECORDS;
 	if (command->type == CLUSTER_REVOKE)
 		return ENCODING_TOKENS;
 	return cluster_command_is_placing(command) ? ENCODING_PLACED : ENCODING_FIRST;
@@ -128,6 +132,47 @@ static bool shard_decode(struct keel_cursor *in, const struct cluster_map *map, 
 	return true;
 }
 
+static void record_encode(struct keel_buffer *out, const char *key, const void *value, size_t len)
+{
+	text_encode(out, key);
+	keel_buffer_le16(out, (uint16_t)len);
+	keel_buffer_append(out, value, len);
+}
+
+static bool record_decode(struct keel_cursor *in, char key[CLUSTER_KEY_SIZE], uint8_t value[CLUSTER_VALUE_MAX],
+			  size_t *len)
+{
+	memset(key, 0, CLUSTER_KEY_SIZE);
+	if (!text_decode(in, key, CLUSTER_KEY_SIZE))
+		return false;
+	*len = keel_cursor_le16(in);
+	return *len <= CLUSTER_VALUE_MAX && keel_cursor_copy(in, value, *len);
+}
+
+static void records_encode(struct keel_buffer *out, const struct cluster_records *records)
+{
+	keel_buffer_le16(out, (uint16_t)records->count);
+	for (unsigned i = 0; i < records->count; i++)
+		record_encode(out, records->of[i].key, records->of[i].value, records->of[i].len);
+}
+
+static bool records_decode(struct keel_cursor *in, struct cluster_records *records)
+{
+	const unsigned count = keel_cursor_le16(in);
+	uint8_t value[CLUSTER_VALUE_MAX];
+	char key[CLUSTER_KEY_SIZE];
+	size_t len;
+
+	for (unsigned i = 0; i < count; i++) {
+		if (!record_decode(in, key, value, &len) ||
+		    (i && memcmp(records->of[i - 1].key, key, sizeof(key)) >= 0))
+			return false;
+		if (cluster_records_put(records, key, value, len))
+			return false;
+	}
+	return true;
+}
+
 int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 {
 	const unsigned encoding = map_encoding(map);
@@ -146,7 +191,7 @@ int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 		node_encode(out, &map->nodes[i], map->placed);
 	for (unsigned i = 0; i < map->token_count; i++) {
 		token_encode(out, &map->tokens[i]);
-		if (encoding == ENCODING_TOKENS)
+		if (encoding >= ENCODING_TOKENS)
 			keel_buffer_le64(out, map->tokens[i].issuer);
 	}
 	if (map->placed) {
@@ -156,6 +201,8 @@ int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 		for (unsigned i = 0; i < map->shard_count; i++)
 			shard_encode(out, &map->shards[i]);
 	}
+	if (encoding == ENCODING_RECORDS)
+		records_encode(out, &map->records);
 	return out->failed ? out->failed : keel_buffer_le32(out, crc32c(0, out->data + start, out->len - start));
 }
 
@@ -189,7 +236,7 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 	if (!keel_cursor_copy(&in, magic, sizeof(magic)) || memcmp(magic, MAP_MAGIC, sizeof(magic)) != 0)
 		return false;
 	encoding = keel_cursor_le16(&in);
-	if (encoding < ENCODING_FIRST || encoding > ENCODING_TOKENS)
+	if (encoding < ENCODING_FIRST || encoding > ENCODING_RECORDS)
 		return false;
 	map->placed = encoding >= ENCODING_PLACED;
 	map->index = keel_cursor_le64(&in);
@@ -214,15 +261,18 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 		const struct cluster_node *issuer;
 
 		token_decode(&in, token);
-		token->issuer = encoding == ENCODING_TOKENS ? keel_cursor_le64(&in) : 0;
+		token->issuer = encoding >= ENCODING_TOKENS ? keel_cursor_le64(&in) : 0;
 		issuer = cluster_map_find(map, token->issuer);
 		if (token->issuer && (!issuer || issuer->leaving))
 			return false;
 	}
-	if (encoding != map_encoding(map))
+	if (map->placed && !placement_decode(&in, map))
 		return false;
-	return (map->placed ? placement_decode(&in, map) : !cluster_map_imply(map)) &&
-	       keel_cursor_left(&in) == sizeof(uint32_t) &&
+	if (!map->placed && cluster_map_imply(map))
+		return false;
+	if (encoding == ENCODING_RECORDS && !records_decode(&in, &map->records))
+		return false;
+	return encoding == map_encoding(map) && keel_cursor_left(&in) == sizeof(uint32_t) &&
 	       keel_cursor_le32(&in) == crc32c(0, data, len - sizeof(uint32_t));
 }
 
@@ -245,8 +295,11 @@ int cluster_command_encode(const struct cluster_command *command, struct keel_bu
 	if (command->type != CLUSTER_STEPS) {
 		token_encode(out, &command->token);
 		node_encode(out, &command->node, placing);
-		return out->failed;
 	}
+	if (command->type >= CLUSTER_PUT)
+		record_encode(out, command->key, command->value, command->value_len);
+	else if (command->type != CLUSTER_STEPS)
+		return out->failed;
 	keel_buffer_le64(out, command->planned);
 	keel_buffer_putc(out, (uint8_t)command->step_count);
 	for (unsigned i = 0; i < command->step_count; i++) {
@@ -288,11 +341,17 @@ bool cluster_command_decode(struct cluster_command *command, const void *data, s
 	encoding = keel_cursor_le16(&in);
 	placing = encoding >= ENCODING_PLACED;
 	type = keel_cursor_u8(&in);
-	if (type < CLUSTER_TOKEN || type > CLUSTER_REVOKE || type == COMMAND_RESERVED)
+	if (type < CLUSTER_TOKEN || type >= CLUSTER_COMMAND_END || type == COMMAND_RESERVED)
 		return false;
 	*command = (struct cluster_command){ .type = type, .time = keel_cursor_le64(&in) };
-	if (type != CLUSTER_STEPS)
+	if (type != CLUSTER_STEPS) {
 		token_decode(&in, &command->token);
-	return (type == CLUSTER_STEPS ? steps_decode(&in, command) : node_decode(&in, &command->node, placing)) &&
-	       keel_cursor_ok(&in) && !keel_cursor_left(&in) && encoding == command_encoding(command);
+		if (!node_decode(&in, &command->node, placing))
+			return false;
+	}
+	if (type >= CLUSTER_PUT && !record_decode(&in, command->key, command->value, &command->value_len))
+		return false;
+	if ((type == CLUSTER_STEPS || type >= CLUSTER_PUT) && !steps_decode(&in, command))
+		return false;
+	return keel_cursor_ok(&in) && !keel_cursor_left(&in) && encoding == command_encoding(command);
 }

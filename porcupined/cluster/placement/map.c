@@ -57,7 +57,7 @@ int cluster_map_copy(struct cluster_map *copy, const struct cluster_map *map)
 	*copy = *map;
 	copy->nodes = malloc(map->node_count * sizeof(*map->nodes));
 	copy->shards = malloc(map->shard_count * sizeof(*map->shards));
-	if (!copy->nodes || !copy->shards) {
+	if (cluster_records_copy(&copy->records, &map->records) || !copy->nodes || !copy->shards) {
 		cluster_map_free(copy);
 		return -ENOMEM;
 	}
@@ -70,6 +70,7 @@ void cluster_map_free(struct cluster_map *map)
 {
 	free(map->nodes);
 	free(map->shards);
+	cluster_records_free(&map->records);
 	*map = (struct cluster_map){ 0 };
 }
 
@@ -304,6 +305,31 @@ static enum cluster_result steps_apply(struct cluster_map *map, uint64_t index, 
 	return result;
 }
 
+static enum cluster_result record_edit(struct cluster_map *map, const struct cluster_command *command)
+{
+	int err;
+
+	if (command->planned && command->planned != map->index)
+		return CLUSTER_OUTDATED;
+	if (command->type == CLUSTER_DELETE) {
+		cluster_records_delete(&map->records, command->key);
+		return CLUSTER_OK;
+	}
+	err = cluster_records_put(&map->records, command->key, command->value, command->value_len);
+	if (err == -EINVAL)
+		return CLUSTER_BAD_RECORD;
+	if (err == -ENOSPC)
+		return CLUSTER_RECORDS;
+	return err ? CLUSTER_NO_MEMORY : CLUSTER_OK;
+}
+
+bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command)
+{
+	if (command->type >= CLUSTER_PUT)
+		return cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
+	return command->type != CLUSTER_REVOKE || cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
+}
+
 bool cluster_command_is_placing(const struct cluster_command *command)
 {
 	return command->type >= CLUSTER_DRAIN || command->node.zone[0];
@@ -321,6 +347,8 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 		result = node_join(map, index, command);
 	else if (command->type == CLUSTER_STEPS)
 		result = steps_apply(map, index, command);
+	else if (command->type == CLUSTER_PUT || command->type == CLUSTER_DELETE)
+		result = record_edit(map, command);
 	else
 		result = node_edit(map, command);
 	if (result != CLUSTER_OK)

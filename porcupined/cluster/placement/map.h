@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_CLUSTER_PLACEMENT_MAP_H
 #define PORCUPINED_CLUSTER_PLACEMENT_MAP_H
 
+#include "porcupined/cluster/placement/record.h"
 #include "tools/lib/keel/buffer.h"
 
 #define CLUSTER_NODES_MAX 1024
@@ -16,8 +17,9 @@
 #define CLUSTER_ADDRESS_SIZE 264
 #define CLUSTER_FOUNDER_ID 1
 #define CLUSTER_ROOT_GROUP 1
-#define CLUSTER_FIRST_GROUP 2    /* the shard that a cluster starts with */
-#define CLUSTER_VERSION_TOKENS 5 /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
+#define CLUSTER_FIRST_GROUP 2     /* the shard that a cluster starts with */
+#define CLUSTER_VERSION_TOKENS 5  /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
+#define CLUSTER_VERSION_RECORDS 6 /* of nodes that know encoding 4: records, and the commands from CLUSTER_PUT on */
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */
@@ -78,6 +80,7 @@ struct cluster_map {
 	struct cluster_shard *shards; /* by rising bucket; they cover all buckets */
 	struct cluster_shard root;
 	struct cluster_token tokens[CLUSTER_TOKENS_MAX];
+	struct cluster_records records;
 };
 
 /* The values are stored in the journal. */
@@ -109,6 +112,9 @@ enum cluster_command_type {
 	CLUSTER_DRAIN = 6,  /* gives node.id the value of node.draining */
 	CLUSTER_STEPS = 7,  /* all steps, in order, or none */
 	CLUSTER_REVOKE = 8, /* drops token */
+	CLUSTER_PUT = 9,    /* gives the record 'key' the value; if 'planned' is not 0, only on the map of that index */
+	CLUSTER_DELETE = 10, /* drops the record 'key', if there is one; 'planned' as for CLUSTER_PUT */
+	CLUSTER_COMMAND_END
 };
 
 struct cluster_command {
@@ -119,6 +125,9 @@ struct cluster_command {
 	uint64_t planned; /* the index of the map that the steps were made for; any other refuses them */
 	unsigned step_count;
 	struct cluster_step steps[CLUSTER_STEPS_MAX];
+	char key[CLUSTER_KEY_SIZE];
+	size_t value_len;
+	uint8_t value[CLUSTER_VALUE_MAX];
 };
 
 /* X(name, text) */
@@ -136,6 +145,8 @@ struct cluster_command {
 	X(UPGRADING, "a node runs a release that cannot do this; upgrade all nodes first (see porcupinectl cluster status)") \
 	X(OUTDATED, "the map was changed concurrently") \
 	X(BAD_STEP, "a step does not fit the map") \
+	X(BAD_RECORD, "the name is empty or has spaces or control characters") \
+	X(RECORDS, "the cluster's settings would exceed 128 KiB; unset one (porcupinectl cluster settings)") \
 	X(NO_MEMORY, "out of memory")
 
 enum cluster_result {
@@ -177,8 +188,10 @@ bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id);
 /* The greatest version of store commands that every node applies. */
 unsigned cluster_map_version(const struct cluster_map *map);
 bool cluster_node_valid(const struct cluster_node *node);
-/* Whether the command needs encoding 2 or 3, and makes the map placed. */
+/* Whether the command needs encoding 2 or later, and makes the map placed. */
 bool cluster_command_is_placing(const struct cluster_command *command);
+/* Whether every node can read the command. One that cannot would stop at it, so it must not be proposed. */
+bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command);
 /* Applies the command at a later index. Any result but CLUSTER_OK leaves the map unchanged. */
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command);
 /* Applies one step in place, as the command at that index would. A failure leaves the map unchanged. */

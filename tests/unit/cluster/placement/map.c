@@ -268,6 +268,68 @@ START_TEST(revoked_token_is_gone)
 }
 END_TEST
 
+/* Applies the command as a peer would receive it. A NULL value deletes. */
+static enum cluster_result record_set(const char *key, const char *value, size_t len, uint64_t planned)
+{
+	struct cluster_command command = { .type = value ? CLUSTER_PUT : CLUSTER_DELETE, .planned = planned };
+	struct keel_buffer data = { 0 };
+	struct cluster_command decoded;
+
+	snprintf(command.key, sizeof(command.key), "%s", key);
+	command.value_len = len;
+	if (value)
+		memcpy(command.value, value, len);
+	ck_assert_int_eq(cluster_command_encode(&command, &data), 0);
+	ck_assert(!cluster_command_decode(&decoded, data.data, data.len - 1));
+	ck_assert(cluster_command_decode(&decoded, data.data, data.len));
+	keel_buffer_free(&data);
+	return apply(decoded);
+}
+
+START_TEST(records_are_kept_by_key)
+{
+	map_found(CLUSTER_VERSION_RECORDS);
+	ck_assert_int_eq(record_set("b", "x\0y", 3, 0), CLUSTER_OK);
+	ck_assert_int_eq(record_set("a", "", 0, 0), CLUSTER_OK);
+	ck_assert_int_eq(record_set("a", "late", 4, map.index - 1), CLUSTER_OUTDATED);
+	ck_assert_int_eq(record_set("a", "new", 3, map.index), CLUSTER_OK);
+	ck_assert_int_eq(record_set("a b", "", 0, 0), CLUSTER_BAD_RECORD);
+	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
+	ck_assert_int_eq(step(CLUSTER_STEP_LEAD, CLUSTER_FIRST_GROUP, 0, 0), CLUSTER_OK);
+	ck_assert_uint_eq(map_round_trip(), 4);
+	ck_assert_str_eq(cluster_records_find(&map.records, "a")->value, "new");
+	ck_assert_mem_eq(cluster_records_find(&map.records, "b")->value, "x\0y", 3);
+	ck_assert_int_eq(record_set("a", NULL, 0, 0), CLUSTER_OK);
+	ck_assert_int_eq(record_set("a", NULL, 0, 0), CLUSTER_OK);
+	ck_assert_ptr_nonnull(cluster_records_find(&map.records, "b"));
+	ck_assert_int_eq(record_set("b", NULL, 0, 0), CLUSTER_OK);
+	ck_assert_uint_eq(map_round_trip(), 3);
+}
+END_TEST
+
+START_TEST(records_are_bounded)
+{
+	static const char value[CLUSTER_VALUE_MAX];
+	char key[] = "a";
+
+	map_found(CLUSTER_VERSION_RECORDS);
+	for (; *key < 'a' + CLUSTER_RECORDS_BYTES_MAX / (CLUSTER_KEY_SIZE + CLUSTER_VALUE_MAX); ++*key)
+		ck_assert_int_eq(record_set(key, value, sizeof(value), 0), CLUSTER_OK);
+	ck_assert_int_eq(record_set(key, value, sizeof(value), 0), CLUSTER_RECORDS);
+	ck_assert_int_eq(record_set("a", value, sizeof(value), 0), CLUSTER_OK);
+}
+END_TEST
+
+START_TEST(records_need_every_node)
+{
+	const struct cluster_command put = { .type = CLUSTER_PUT };
+
+	map_found(CLUSTER_VERSION_RECORDS - _i);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_RECORDS), CLUSTER_OK);
+	ck_assert(cluster_map_supports(&map, &put) == !_i);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("cluster_map");
@@ -284,6 +346,9 @@ int main(void)
 	tcase_add_loop_test(tc, verdict_names_the_worst_trouble, 0, sizeof(verdicts) / sizeof(verdicts[0]));
 	tcase_add_loop_test(tc, tokens_have_issuers_once_all_nodes_know_them, 0, 2);
 	tcase_add_test(tc, revoked_token_is_gone);
+	tcase_add_test(tc, records_are_kept_by_key);
+	tcase_add_test(tc, records_are_bounded);
+	tcase_add_loop_test(tc, records_need_every_node, 0, 2);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
