@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/access.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
@@ -16,50 +15,7 @@
 
 #define USERS_FILE_MAX (1u << 20)
 #define PASSWORD_LEN_MIN 16 /* attempts are not limited, so a password must not be guessable */
-#define MAPPED_PREFIX "\0\0\0\0\0\0\0\0\0\0\xff\xff"
 #define BOM "\xef\xbb\xbf"
-
-struct access_network {
-	uint8_t bytes[16];
-	unsigned bits; /* of an address of its family */
-	unsigned long length;
-};
-
-static bool address_parse(const char *text, size_t len, struct access_network *out)
-{
-	char address[INET6_ADDRSTRLEN];
-
-	if (len >= sizeof(address))
-		return false;
-	snprintf(address, sizeof(address), "%.*s", (int)len, text);
-	*out = (struct access_network){ .bits = strchr(address, ':') ? 128 : 32 };
-	out->length = out->bits;
-	return inet_pton(out->bits == 32 ? AF_INET : AF_INET6, address, out->bytes) == 1;
-}
-
-static bool network_contains(const struct access_network *network, struct access_network address)
-{
-	for (unsigned long bit = network->length; bit < address.bits; bit++)
-		address.bytes[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
-	return network->bits == address.bits && !memcmp(network->bytes, address.bytes, sizeof(address.bytes));
-}
-
-/* Returns what is wrong, or NULL. */
-static const char *network_parse(const char *text, struct access_network *out)
-{
-	const char *slash = strchrnul(text, '/');
-
-	if (!address_parse(text, (size_t)(slash - text), out))
-		return "is not ADDRESS or ADDRESS/LENGTH";
-	if (out->bits == 128 && !memcmp(out->bytes, MAPPED_PREFIX, sizeof(MAPPED_PREFIX) - 1))
-		return "is IPv4-mapped and would match no client; write the IPv4 address";
-	if (!*slash)
-		return NULL;
-	out->length = strtoul(slash + 1, NULL, 10);
-	if (!slash[1] || slash[1 + strspn(slash + 1, "0123456789")] || out->length > out->bits)
-		return "has an invalid prefix length";
-	return network_contains(out, *out) ? NULL : "has bits set after its prefix length";
-}
 
 /* The file looks like one of htpasswd, whose hashes would become the passwords. */
 static bool password_is_hash(const char *password, size_t len)
@@ -126,38 +82,19 @@ static int users_read(struct access *access, const char *path, struct keel_buffe
 
 int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error)
 {
-	*access = (struct access){ .restricted = *s->access_users || (s->access_networks && s->access_networks[0]) };
-	for (char **text = s->access_networks; text && *text; text++) {
-		struct access_network network;
-		const char *problem = network_parse(*text, &network);
+	int ret;
 
-		if (problem) {
-			keel_buffer_printf(error, "access.networks: \"%s\" %s", *text, problem);
-			return -EINVAL;
-		}
-		if (keel_buffer_append(&access->networks, &network, sizeof(network)))
-			return -ENOMEM;
-	}
+	*access = (struct access){ .restricted = *s->access_users || (s->access_networks && s->access_networks[0]) };
+	ret = keel_networks_parse(s->access_networks, &access->networks, "access.networks", error);
+	if (ret)
+		return ret;
 	return *s->access_users ? users_read(access, s->access_users, error) : 0;
 }
 
 void access_exit(struct access *access)
 {
-	keel_buffer_free(&access->networks);
+	keel_networks_free(&access->networks);
 	keel_buffer_free(&access->credentials);
-}
-
-static bool address_is_listed(const struct access *access, const char *text)
-{
-	const struct access_network *networks = (const struct access_network *)access->networks.data;
-	struct access_network address;
-
-	if (!address_parse(text, strcspn(text, "%"), &address))
-		return false;
-	for (size_t i = 0; i < access->networks.len / sizeof(*networks); i++)
-		if (network_contains(&networks[i], address))
-			return true;
-	return false;
 }
 
 /* RFC 7617 */
@@ -181,6 +118,8 @@ static bool authorization_is_valid(const struct access *access, const char *fiel
 
 bool access_admits(const struct access *access, const char *address, const char *authorization)
 {
-	return !access->restricted || address_is_listed(access, address) ||
+	const struct in6_addr client = keel_networks_address_parse(address);
+
+	return !access->restricted || keel_networks_contain(&access->networks, &client) ||
 	       authorization_is_valid(access, authorization);
 }

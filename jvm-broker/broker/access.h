@@ -4,11 +4,11 @@
 #define JVM_BROKER_BROKER_ACCESS_H
 
 #include "jvm-broker/broker/settings.h"
-#include "tools/lib/keel/buffer.h"
+#include "tools/lib/keel/networks.h"
 
 struct access {
 	bool restricted;
-	struct keel_buffer networks;    /* of struct access_network */
+	struct keel_networks networks;
 	struct keel_buffer credentials; /* the SHA-256 of each USER:PASSWORD */
 };
 
@@ -16,7 +16,7 @@ struct access {
 int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error);
 void access_exit(struct access *access);
 
-/* address is numeric, without the prefix of an IPv4-mapped one; authorization is the request's field, or NULL. */
+/* address is numeric; authorization is the request's field, or NULL. */
 bool access_admits(const struct access *access, const char *address, const char *authorization);
 
 #endif

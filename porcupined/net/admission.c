@@ -19,8 +19,8 @@ void admission_report(const struct connection *c, const char *reason)
 static void client_identify(struct connection *c, const struct sockaddr *address, bool via_local)
 {
 	c->local = keel_endpoint_peer(address, c->peer, &c->key) && via_local;
-	c->address = networks_address(address);
-	c->exempt = (c->local && c->rules->exempt_loopback) || networks_contain(&c->rules->trusted, &c->address);
+	c->address = keel_networks_address(address);
+	c->exempt = (c->local && c->rules->exempt_loopback) || keel_networks_contain(&c->rules->trusted, &c->address);
 }
 
 static enum admission client_count(struct connection *c, uint64_t per_address)
@@ -40,7 +40,7 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 enum admission admission_start(struct connection *c, const struct sockaddr *peer)
 {
 	client_identify(c, peer, true);
-	if (!networks_contain(&c->rules->proxies, &c->address))
+	if (!keel_networks_contain(&c->rules->proxies, &c->address))
 		return client_count(c, c->rules->connections_per_address);
 	return client_count(c, 0) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
 }

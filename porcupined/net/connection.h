@@ -69,7 +69,7 @@ struct connection {
 	struct keel_buffer output;          /* what the socket did not take */
 	struct connection *next, *previous; /* of its timeout list */
 	uint64_t active;                    /* loop seconds */
-	struct in6_addr address;            /* of the client, for networks_contain() */
+	struct in6_addr address;            /* of the client, for keel_networks_contain() */
 	uint64_t key;                       /* for limits */
 	uint64_t slot;                      /* under which the session is counted: key, or its user's */
 	struct connection_user *user;       /* owned; NULL before a login */

@@ -33,7 +33,7 @@ static int take_dkim(const struct node_settings *s, struct rules *r)
 	for (size_t i = 0; s->dkim_users && s->dkim_users[i]; i++)
 		if (node_settings_uid(s->dkim_users[i], &uid) && keel_buffer_append(&r->dkim_users, &uid, sizeof(uid)))
 			return -ENOMEM;
-	return networks_parse(s->dkim_networks, &r->dkim_networks, NULL, NULL);
+	return keel_networks_parse(s->dkim_networks, &r->dkim_networks, NULL, NULL);
 }
 
 static int take_queue(const struct node_settings *s, struct rules_queue *q)
@@ -92,13 +92,13 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = milter_rules_fill(s, &r->milter);
 	if (!ret)
-		ret = networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
+		ret = keel_networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
 	if (!ret)
 		ret = take_dkim(s, r);
 	if (!ret)
-		ret = networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
+		ret = keel_networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
 	if (!ret)
-		ret = networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
+		ret = keel_networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
 	r->references = 1;
 	if (ret) {
 		rules_put(&r);
@@ -187,10 +187,10 @@ void rules_put(struct rules **at)
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
 	tls_free(&r->tls);
-	networks_free(&r->relay_networks);
-	networks_free(&r->dkim_networks);
+	keel_networks_free(&r->relay_networks);
+	keel_networks_free(&r->dkim_networks);
 	keel_buffer_free(&r->dkim_users);
-	networks_free(&r->trusted);
-	networks_free(&r->proxies);
+	keel_networks_free(&r->trusted);
+	keel_networks_free(&r->proxies);
 	free(r);
 }

@@ -12,12 +12,12 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
-#include "porcupined/node/networks.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/protocol/managesieve/managesieve.h"
 #include "porcupined/protocol/pop3/pop3.h"
 #include "porcupined/protocol/smtp/smtp.h"
 #include "porcupined/store/types.h"
+#include "tools/lib/keel/networks.h"
 
 struct tls;
 
@@ -31,8 +31,8 @@ struct rules {
 	bool postmaster_pending;  /* own_postmaster is not known yet */
 	char unsubscribe_url[NODE_URL_MAX + 1];
 	struct smtp_config smtp, lmtp, submission, sendmail;
-	struct networks relay_networks;
-	struct networks dkim_networks;
+	struct keel_networks relay_networks;
+	struct keel_networks dkim_networks;
 	struct keel_buffer dkim_users; /* uid_t */
 	struct pop3_config pop3;
 	struct managesieve_config managesieve; /* without the limits of Sieve */
@@ -42,7 +42,7 @@ struct rules {
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
-	struct networks trusted, proxies;
+	struct keel_networks trusted, proxies;
 	uint64_t quota;
 	uint64_t cache_seconds;
 	unsigned auth_cost;

@@ -11,11 +11,11 @@
 #include "porcupined/auth/password.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
-#include "porcupined/node/networks.h"
 #include "porcupined/node/smarthost.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/networks.h"
 #include "tools/lib/keel/number.h"
 
 #define AT(field) offsetof(struct node_settings, field)
@@ -390,8 +390,8 @@ static int clients_check(const struct node_settings *s, struct keel_buffer *erro
 {
 	char *const autoconfig[] = { s->autoconfig_listen, NULL };
 
-	return networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
-	       networks_check(s->proxy_networks, "proxy.networks", error) ||
+	return keel_networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
+	       keel_networks_check(s->proxy_networks, "proxy.networks", error) ||
 	       domain_check("auth.default_domain", s->default_domain, error) ||
 	       domain_check("autoconfig.host", s->autoconfig_host, error) ||
 	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
@@ -503,9 +503,9 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_printf(error, "postmaster: \"%s\" is not an address", s->postmaster);
 		return -EINVAL;
 	}
-	if (networks_check(s->relay_networks, "smtp.relay_networks", error) ||
-	    networks_check(s->dkim_networks, "dkim.trusted_networks", error) || users_check(s->dkim_users, error) ||
-	    sendmail_check(s->sendmail_listen, error))
+	if (keel_networks_check(s->relay_networks, "smtp.relay_networks", error) ||
+	    keel_networks_check(s->dkim_networks, "dkim.trusted_networks", error) ||
+	    users_check(s->dkim_users, error) || sendmail_check(s->sendmail_listen, error))
 		return -EINVAL;
 	if (*s->origin && address_domain(s->origin, canonical)) {
 		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);

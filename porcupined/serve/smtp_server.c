@@ -300,9 +300,9 @@ static bool open_submitting(struct connection *c, bool refuse, const struct smtp
 
 static bool open_smtp(struct connection *c, bool refuse, struct keel_buffer *out)
 {
-	if (networks_contain(&c->rules->relay_networks, &c->address))
+	if (keel_networks_contain(&c->rules->relay_networks, &c->address))
 		return open_submitting(c, refuse, &c->rules->smtp,
-				       networks_contain(&c->rules->dkim_networks, &c->address), out);
+				       keel_networks_contain(&c->rules->dkim_networks, &c->address), out);
 	return open_session(c, refuse, &c->rules->smtp, out);
 }
 

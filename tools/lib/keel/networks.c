@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/node/networks.h"
+#include "tools/lib/keel/networks.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -8,7 +8,7 @@
 
 #define MAPPED_PREFIX_BITS 96
 
-struct network {
+struct keel_network {
 	struct in6_addr address;
 	unsigned long length;
 };
@@ -21,7 +21,7 @@ static struct in6_addr address_map(struct in_addr v4)
 	return mapped;
 }
 
-struct in6_addr networks_address(const struct sockaddr *address)
+struct in6_addr keel_networks_address(const struct sockaddr *address)
 {
 	if (address->sa_family == AF_INET)
 		return address_map(((const struct sockaddr_in *)(const void *)address)->sin_addr);
@@ -30,7 +30,7 @@ struct in6_addr networks_address(const struct sockaddr *address)
 	return in6addr_any;
 }
 
-static bool network_contains(const struct network *network, const struct in6_addr *address)
+static bool network_contains(const struct keel_network *network, const struct in6_addr *address)
 {
 	struct in6_addr masked = *address;
 
@@ -41,7 +41,7 @@ static bool network_contains(const struct network *network, const struct in6_add
 }
 
 /* Returns NULL, or what is wrong. */
-static const char *network_parse(const char *text, struct network *out)
+static const char *network_parse(const char *text, struct keel_network *out)
 {
 	static const char syntax[] = "is not ADDRESS or ADDRESS/LENGTH";
 	const size_t len = strcspn(text, "/");
@@ -73,11 +73,20 @@ static const char *network_parse(const char *text, struct network *out)
 	return network_contains(out, &out->address) ? NULL : "has bits set after its prefix length";
 }
 
-int networks_parse(char *const *texts, struct networks *out, const char *setting, struct keel_buffer *error)
+struct in6_addr keel_networks_address_parse(const char *text)
+{
+	char address[INET6_ADDRSTRLEN];
+	struct keel_network network;
+
+	snprintf(address, sizeof(address), "%.*s", (int)strcspn(text, "%"), text);
+	return network_parse(address, &network) ? in6addr_any : network.address;
+}
+
+int keel_networks_parse(char *const *texts, struct keel_networks *out, const char *setting, struct keel_buffer *error)
 {
 	size_t n = 0;
 
-	*out = (struct networks){ 0 };
+	*out = (struct keel_networks){ 0 };
 	while (texts && texts[n])
 		n++;
 	if (!n)
@@ -92,28 +101,28 @@ int networks_parse(char *const *texts, struct networks *out, const char *setting
 			continue;
 		if (error)
 			keel_buffer_printf(error, "%s: \"%s\" %s", setting, texts[out->n], problem);
-		networks_free(out);
+		keel_networks_free(out);
 		return -EINVAL;
 	}
 	return 0;
 }
 
-int networks_check(char *const *texts, const char *setting, struct keel_buffer *error)
+int keel_networks_check(char *const *texts, const char *setting, struct keel_buffer *error)
 {
-	struct networks networks;
-	const int ret = networks_parse(texts, &networks, setting, error);
+	struct keel_networks networks;
+	const int ret = keel_networks_parse(texts, &networks, setting, error);
 
-	networks_free(&networks);
+	keel_networks_free(&networks);
 	return ret;
 }
 
-void networks_free(struct networks *networks)
+void keel_networks_free(struct keel_networks *networks)
 {
 	free(networks->list);
-	*networks = (struct networks){ 0 };
+	*networks = (struct keel_networks){ 0 };
 }
 
-bool networks_contain(const struct networks *networks, const struct in6_addr *address)
+bool keel_networks_contain(const struct keel_networks *networks, const struct in6_addr *address)
 {
 	for (size_t i = 0; i < networks->n && !IN6_IS_ADDR_UNSPECIFIED(address); i++)
 		if (network_contains(&networks->list[i], address))
