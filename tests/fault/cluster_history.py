@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Checks what concurrent clients saw of a cluster's INBOXes. It knows nothing of the nodes.
 
-usage: python3 cluster_history.py FILE
+usage: PYTHONPATH=tests/lib python3 tests/fault/cluster_history.py FILE
 
 A history has one JSON object per operation, with its kind in "op", its "node", and the times "begin" and "end" of one
 monotonic clock. A message has a unique "id"; a "key" is its UIDL or UID, as "protocol" says.
@@ -17,6 +17,8 @@ monotonic clock. A message has a unique "id"; a "key" is its UIDL or UID, as "pr
 
 An operation with an unknown outcome may take effect at any time after its begin, or never. Once a client has seen its
 effect, every later operation must see it too.
+
+A history may also have the events of osnc.fault.availability, which judges how long clients waited.
 """
 import bisect
 import collections
@@ -24,6 +26,8 @@ import itertools
 import json
 import math
 import sys
+
+from osnc.fault import availability
 
 VERDICTS = {
 	"LOST": "an acknowledged or listed message is gone without a deletion",
@@ -38,6 +42,7 @@ VERDICTS = {
 	"UIDVALIDITY": "a mailbox has two UIDVALIDITYs",
 	"MODSEQ": "a MODSEQ falls, or differs between nodes for one state",
 	"WRONG": "a valid request got a permanent failure",
+	**availability.VERDICTS,
 }
 SERVER_FLAGS = {"\\Seen", "\\Recent"}
 
@@ -226,6 +231,7 @@ class Result:
 	def __init__(self):
 		self.violations = collections.defaultdict(list)
 		self.count = collections.Counter()
+		self.outages = []
 
 	def report(self, verdict, text):
 		self.violations[verdict].append(text)
@@ -237,6 +243,10 @@ class Result:
 		lines.append(f"deliveries: {count['ok']} acknowledged, {count['refused']} refused, {count['unknown']} unknown "
 			     f"({count['arrived']} of them arrived); {count['list']} listings, {count['delete']} deletions, "
 			     f"{count['flag']} flag changes")
+		if self.outages:
+			worst = max(self.outages, key=lambda outage: outage.longest("healthy"))
+			lines.append(f"availability: {count['request']} requests; the worst of {count['fault']} faults, "
+				     f"{worst.name()}: {worst}")
 		lines.append(f"verdict: {sum(map(len, self.violations.values())) or 'no'} violations")
 		return "\n".join(lines)
 
@@ -246,6 +256,8 @@ def history_check(events):
 	result, accounts = Result(), collections.defaultdict(list)
 	for event in events:
 		result.count[event["op"]] += 1
+		if event["op"] in availability.OPS:
+			continue
 		for account in event["outcomes"] if event["op"] == "send" else [event["account"]]:
 			accounts[account].append(dict(event))
 	if not accounts:
@@ -260,6 +272,10 @@ def history_check(events):
 		result.count["arrived"] += sum(arrived)
 		if any(arrived) and not all(arrived):
 			result.report("PARTIAL", f"{send['id']}: {describe(send).strip()}")
+	result.outages = availability.outages_find(events)
+	for outage in result.outages:
+		for verdict, text in outage.violations():
+			result.report(verdict, text)
 	return result
 
 

@@ -154,5 +154,11 @@ class Cluster:
 		self.drop(nodes, self.others(*nodes))
 		self.drop(self.others(*nodes), nodes)
 
+	def power_cut(self, node):
+		"""The node vanishes: its peers get no FIN or RST before heal()."""
+		node.pause()
+		self.isolate(node)
+		node.kill()
+
 	def heal(self):
 		self.network.heal()

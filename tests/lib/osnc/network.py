@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Network namespaces around a router that can drop the packets between any two of them. Needs root.
+"""Network namespaces around a router that can drop or delay the packets between them. Needs root.
 
 Only file descriptors refer to the namespaces, so they end with the test and the caller's network does not change.
 """
@@ -7,6 +7,8 @@ import contextlib
 import ctypes
 import os
 import subprocess
+
+from osnc.delay import DelayLine
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
@@ -87,6 +89,19 @@ class Network:
 		rules = {f"from {source} to {destination} blackhole" for source, destination in pairs} - set(self.rules)
 		self.router.ip(*("rule add " + rule for rule in rules))
 		self.rules += rules
+
+	@contextlib.contextmanager
+	def delayed(self, seconds):
+		"""Every packet between two hosts takes that long."""
+		with self.router.entered():
+			line = DelayLine("delay", seconds)
+			for device in "all", "delay":
+				with open(f"/proc/sys/net/ipv4/conf/{device}/rp_filter", "w", encoding="ascii") as file:
+					file.write("0")
+		with contextlib.closing(line):
+			self.router.ip("link set delay up", "route add default dev delay table 1", "rule add not iif delay table 1")
+			yield
+			self.router.ip("rule delete not iif delay table 1")
 
 	def heal(self):
 		self.router.ip(*("rule delete " + rule for rule in self.rules))

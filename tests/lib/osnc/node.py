@@ -69,10 +69,10 @@ class Endpoint:
 		except (OSError, Refused):
 			return {}
 
-	def get(self, path):
+	def get(self, path, limit=LIMIT):
 		"""Returns the status and the text of a page of the metrics listener."""
 		with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.ports["metrics"])) as connection:
-			connection.timeout = LIMIT
+			connection.timeout = limit
 			with self.entered():
 				connection.request("GET", path)
 			response = connection.getresponse()
