@@ -12,6 +12,7 @@
 #include "jvm-broker/broker/signature.h"
 #include "jvm-broker/change/crew.h"
 #include "jvm-broker/change/entry.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ENTRIES_MOST 200000
@@ -272,6 +273,7 @@ static int nested_process(struct hand *h, const struct archive_entry *e, struct 
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
 	struct entry_content content;
 	enum archive_reason reason = entry_read(&h->entry, &m->archive, e, &content);
+	char upstream[WIRE_SHA256_SIZE], served[WIRE_SHA256_SIZE];
 	size_t mark;
 	int ret = 0;
 
@@ -300,8 +302,14 @@ static int nested_process(struct hand *h, const struct archive_entry *e, struct 
 		report_refused(m->report, e, reason);
 		return 0;
 	}
-	if (rewritten.len)
+	wire_sha256(content.octets, content.size, upstream);
+	if (rewritten.len) {
 		content = (struct entry_content){ rewritten.data, rewritten.len, true };
+		wire_sha256(content.octets, content.size, served);
+	}
+	ret = report_nested_digests(m->report, e, upstream, rewritten.len ? served : upstream);
+	if (ret)
+		return ret;
 	return piece_keep(h, e, &content, piece);
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/release.h"
 #include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -47,12 +48,49 @@ static bool jdk_is_secured(const char *home)
 	return !keel_disk_read(AT_FDCWD, path, &text) && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
 }
 
+/* Differs for each copy that dvmctl jdk secure creates; 0 if the JDK is gone. */
+static json_int_t jdk_generation(const char *home)
+{
+	KEEL_AUTO_FREE char *path = wire_printf("%s/release", home);
+	struct stat status;
+
+	return stat(path, &status) ? 0 : (json_int_t)status.st_ctim.tv_sec * 1000000000 + status.st_ctim.tv_nsec;
+}
+
+static void jdk_read_release(json_t *jdk)
+{
+	WIRE_AUTO_JSON json_t *known = json_incref(json_object_get(jdk, "update"));
+	struct wire_release release;
+
+	wire_release_read(wire_text(jdk, "path"), &release);
+	json_object_set_new(jdk, "version", wire_printable(release.version, sizeof(release.version)));
+	json_object_set_new(jdk, "source", wire_printable(release.source, sizeof(release.source)));
+	json_object_set_new(jdk, "update", wire_printable(release.update, sizeof(release.update)));
+	if (*release.update && !json_equal(known, json_object_get(jdk, "update")))
+		keel_log(KEEL_LOG_WARNING, "a secured JDK is outdated; replace it with dvmctl jdk secure SOURCE PATH",
+			 "path", wire_text(jdk, "path"), "version", release.version, "source", release.source, "update",
+			 release.update, NULL);
+}
+
+static void index_read_releases(struct jdk_index *index)
+{
+	const char *name;
+	json_t *jdk;
+
+	index->outdated = 0;
+	json_object_foreach(index->jdks, name, jdk) {
+		jdk_read_release(jdk);
+		index->outdated += *wire_text(jdk, "update") != '\0';
+	}
+}
+
 static int jdk_add(struct scan *scan, const char *home, const char *name)
 {
 	const json_t *known = json_object_get(scan->previous, name);
 	char stamp[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
 	KEEL_AUTO_FREE char *manifest = NULL;
 	WIRE_AUTO_JSON json_t *files = NULL;
+	const json_int_t generation = jdk_generation(home);
 	int ret = wire_tree_stamp(home, stamp);
 	json_t *file;
 	size_t i;
@@ -74,8 +112,8 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 		json_object_set_new(scan->index->files, wire_text(file, "sha256"),
 				    json_sprintf("%s/%s", home, wire_text(file, "path")));
 	if (json_object_set_new(scan->index->jdks, name,
-				json_pack("{s:s, s:s, s:s, s:O, s:s}", "name", name, "path", home, "stamp", stamp,
-					  "files", files, "sha256", sha256)))
+				json_pack("{s:s, s:s, s:s, s:O, s:s, s:I}", "name", name, "path", home, "stamp", stamp,
+					  "files", files, "sha256", sha256, "generation", generation)))
 		return -EILSEQ;
 	return 0;
 }
@@ -108,6 +146,46 @@ void jdk_index_scan(struct jdk_index *index, const char *directory)
 	if (ret)
 		keel_log(KEEL_LOG_WARNING, "cannot list the JDKs", "path", root, "why", strerror(-ret), NULL);
 	jdk_index_exit(&previous);
+	index_read_releases(index);
+}
+
+void jdk_index_refresh(struct jdk_index *index, const char *directory)
+{
+	const char *name;
+	json_t *jdk;
+
+	json_object_foreach(index->jdks, name, jdk) {
+		const json_int_t generation = jdk_generation(wire_text(jdk, "path"));
+
+		/* A copy that is removed may be about to be created again, so it stays listed. */
+		if (generation && generation != wire_number(jdk, "generation")) {
+			jdk_index_scan(index, directory);
+			return;
+		}
+	}
+	index_read_releases(index);
+}
+
+json_t *jdk_index_list(const struct jdk_index *index)
+{
+	json_t *list = json_array(), *jdk;
+	const char *name;
+
+	json_object_foreach(index->jdks, name, jdk)
+		json_array_append_new(list,
+				      json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", name, "path",
+						wire_text(jdk, "path"), "version", wire_text(jdk, "version"), "source",
+						wire_text(jdk, "source"), "update", wire_text(jdk, "update")));
+	return list;
+}
+
+const char *jdk_index_update(const struct jdk_index *index, const json_t *client)
+{
+	const json_t *jdk = json_object_get(index->jdks, wire_text(client, "jdk"));
+	const char *newest = wire_text(jdk, *wire_text(jdk, "update") ? "update" : "version");
+	const char *version = wire_text(client, "jdk_version");
+
+	return *version && strcmp(version, newest) != 0 ? newest : "";
 }
 
 void jdk_index_exit(struct jdk_index *index)

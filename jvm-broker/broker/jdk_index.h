@@ -6,15 +6,22 @@
 #include "jvm-broker/wire/wire.h"
 
 struct jdk_index {
-	json_t *jdks;      /* by name: name, path, stamp, files, and sha256 of the manifest */
+	json_t *jdks; /* by name: name, path, stamp, files, sha256 of the manifest, and the keys of jdk_index_list */
 	json_t *manifests; /* by digest: the text, a JSON array of path, sha256, size and executable */
 	json_t *files;     /* by digest: the path */
+	unsigned outdated; /* JDKs whose source has been updated */
 };
 
 /* Builds the index, zeroed or in use, again. An unchanged JDK is not read; an unusable one is logged and left out. */
 void jdk_index_scan(struct jdk_index *index, const char *directory);
+/* Scans again if dvmctl jdk secure has replaced a JDK, and notices updates of their sources. */
+void jdk_index_refresh(struct jdk_index *index, const char *directory);
 void jdk_index_exit(struct jdk_index *index);
 /* For the name "", the last JDK in version order. NULL if there is none. */
 json_t *jdk_index_find(const struct jdk_index *index, const char *name);
+/* A new array. Each JDK has name, path, version, source, and update: the version of the source if that has changed, or "". */
+json_t *jdk_index_list(const struct jdk_index *index);
+/* The version that a client should have instead of the one that it reports; "" if it is current or unknown. */
+const char *jdk_index_update(const struct jdk_index *index, const json_t *client);
 
 #endif

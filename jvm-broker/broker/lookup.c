@@ -26,6 +26,7 @@ struct lookup {
 	enum order_outcome outcome;
 	struct cache_name record;
 	struct cached object;
+	json_t *nested;
 
 	struct gradle_module module;
 	size_t module_file;
@@ -50,6 +51,7 @@ static void lookup_end(void *arg, struct order_result *result)
 
 	l->done(l->arg, result);
 	cached_close(&l->object);
+	json_decref(l->nested);
 	gradle_module_exit(&l->module);
 	keel_buffer_free(&l->attestation);
 	free(l);
@@ -66,6 +68,7 @@ static void lookup_keep_subject(struct lookup *l, struct order_result *result)
 	l->record = *result->record;
 	if (result->object == &l->object)
 		return;
+	l->nested = json_incref(result->nested);
 	l->object = *result->object;
 	result->object->fd = -1;
 }
@@ -80,7 +83,7 @@ static void lookup_send(struct lookup *l, const void *data, size_t len, order_do
 	cached_close(&l->object);
 	l->object = object;
 	if (written)
-		next(l, &(struct order_result){ l->outcome, "", &l->object, &l->record });
+		next(l, &(struct order_result){ l->outcome, "", &l->object, &l->record, .nested = l->nested });
 	else
 		lookup_fail(l, ORDER_FAILED);
 }
@@ -100,7 +103,7 @@ static void module_continue(struct lookup *l)
 			return;
 		}
 	if (!l->module.changed) {
-		l->on_subject(l, &(struct order_result){ l->outcome, "", &l->object, &l->record });
+		l->on_subject(l, &(struct order_result){ l->outcome, "", &l->object, &l->record, .nested = l->nested });
 		return;
 	}
 	text = json_dumps(l->module.root, JSON_INDENT(2));

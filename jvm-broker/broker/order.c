@@ -57,6 +57,7 @@ struct order {
 	struct cache_name record;
 	struct upstream_download download;
 	struct cached object;
+	json_t *nested;
 };
 
 struct orders {
@@ -118,12 +119,35 @@ static void order_fail(struct order *o, int error, struct keel_buffer *why)
 
 /* ---- on other threads ---------------------------------------------------------------------------------------------------------------------- */
 
+/* A file is not served without this list, which revocations need. */
+static int order_read_nested(struct order *o)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_t *report = NULL;
+
+	json_decref(keel_take(o->nested));
+	if (o->record.product != PRODUCT_ARCHIVE)
+		return 0;
+	if (!cached_report(&o->object, &text))
+		report = json_loadb((const char *)text.data, text.len, JSON_ALLOW_NUL, NULL);
+	o->nested = json_incref(json_object_get(report, "nested_digests"));
+	json_decref(report);
+	if (o->nested)
+		return 0;
+	cached_close(&o->object);
+	return -EIO;
+}
+
 static int order_open_cached(struct order *o)
 {
 	uint8_t key[DIGEST_SHA256_LEN];
+	int ret;
 
 	site_key(o->site, &o->path, o->record.product, o->record.input, key);
-	return cache_find(o->all->cache, key, &o->object);
+	ret = cache_find(o->all->cache, key, &o->object);
+	if (ret)
+		return ret;
+	return order_read_nested(o);
 }
 
 static void order_run_lookup(struct keel_worker_job *job)
@@ -209,6 +233,8 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 		order_settle(o, ORDER_CACHED);
 	} else {
 		ret = product_build(o->site, o->all->cache, &o->path, &o->record, data, len, &o->object, why);
+		if (!ret)
+			ret = order_read_nested(o);
 		if (ret)
 			return ret;
 		order_settle(o, product_is_verified(o->record.product) ? ORDER_MADE : ORDER_PASSED);
@@ -241,11 +267,12 @@ static void order_run_build(struct keel_worker_job *job)
 
 static void order_end(struct order *o)
 {
-	struct order_result result = { o->outcome, o->why, &o->object, &o->record, o->download.retry_after };
+	struct order_result result = { o->outcome, o->why, &o->object, &o->record, o->download.retry_after, o->nested };
 
 	o->done(o->arg, &result);
 	keel_close_at(&o->download.fd);
 	cached_close(&o->object);
+	json_decref(o->nested);
 	site_put(&o->site);
 	free(o);
 }
@@ -278,6 +305,8 @@ static void order_on_built(struct keel_worker_job *job)
 		waiting->download.retry_after = o->download.retry_after;
 		memcpy(waiting->why, o->why, sizeof(o->why));
 		if (order_status(o->outcome) == 200) {
+			json_decref(waiting->nested);
+			waiting->nested = json_incref(o->nested);
 			waiting->object = o->object;
 			waiting->object.fd = dup(o->object.fd);
 			if (waiting->object.fd < 0)

@@ -43,6 +43,7 @@ struct order_result {
 	struct cached *object;           /* if the status is 200; whoever takes its descriptor sets it to -1 */
 	const struct cache_name *record; /* if the status is 200: the upstream file */
 	unsigned retry_after;            /* seconds; 0 = none */
+	json_t *nested;                  /* nested_digests of the file's report; NULL = none */
 };
 
 typedef void order_done(void *arg, struct order_result *result);

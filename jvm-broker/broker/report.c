@@ -11,7 +11,10 @@
 
 void report_init(struct report *r)
 {
-	*r = (struct report){ .notes = json_array(), .nested = json_array(), .upstream_signature = "none" };
+	*r = (struct report){ .notes = json_array(),
+			      .nested = json_array(),
+			      .nested_digests = json_object(),
+			      .upstream_signature = "none" };
 	keel_buffer_init(&r->signatures, SIGNATURES_MOST);
 }
 
@@ -19,6 +22,7 @@ void report_free(struct report *r)
 {
 	json_decref(r->notes);
 	json_decref(r->nested);
+	json_decref(r->nested_digests);
 	keel_buffer_free(&r->prefix);
 	keel_buffer_free(&r->signatures);
 }
@@ -59,6 +63,19 @@ size_t report_nested_enter(struct report *r, const struct archive_entry *e)
 void report_nested_leave(struct report *r, size_t mark)
 {
 	r->prefix.len = mark;
+}
+
+int report_nested_digests(struct report *r, const struct archive_entry *e, const char *upstream, const char *served)
+{
+	json_t *name;
+
+	if (json_object_get(r->nested_digests, upstream))
+		return 0;
+	/* A revocation must find every archive, so only the names are limited. */
+	name = json_object_size(r->nested_digests) < REPORT_NESTED_MAX ? report_entry_name(r, e) : json_string("?");
+	if (json_object_set_new(r->nested_digests, upstream, json_pack("{s:s, s:o}", "sha256", served, "path", name)))
+		return -ENOMEM;
+	return 0;
 }
 
 void report_describe_failures(const struct report *r, struct keel_buffer *out)
@@ -114,10 +131,11 @@ int report_finish(struct report *r, json_t **out)
 				   r->notes);
 
 	if (json_object_update_new(report,
-				   json_pack("{s:I, s:I, s:I, s:I, s:s, s:O}", "failures", (json_int_t)r->failures,
+				   json_pack("{s:I, s:I, s:I, s:I, s:s, s:O, s:O}", "failures", (json_int_t)r->failures,
 					     "deferred_link_checks", (json_int_t)r->deferred, "newer_classes",
 					     (json_int_t)r->newer, "shadowed_entries", (json_int_t)r->shadowed,
-					     "upstream_signature", r->upstream_signature, "nested", r->nested))) {
+					     "upstream_signature", r->upstream_signature, "nested", r->nested,
+					     "nested_digests", r->nested_digests))) {
 		json_decref(report);
 		return -ENOMEM;
 	}

@@ -20,6 +20,7 @@ struct report {
 	const char *upstream_signature;
 	struct keel_buffer prefix; /* owned: "lib/a.jar!/" while a nested archive is processed */
 	json_t *nested;            /* owned: names of nested archives */
+	json_t *nested_digests;    /* owned: by upstream digest, the served sha256 and the path */
 	uint64_t outcomes[CHANGE_OUTCOMES_N], counts[CHANGE_COUNTS_N];
 	json_t *notes;                 /* owned: of classes that do not verify, and entries that were left out */
 	struct keel_buffer signatures; /* owned: names of signature files, with blanks between */
@@ -33,6 +34,8 @@ void report_refused(struct report *r, const struct archive_entry *e, enum archiv
 /* Entries reported between these two calls belong to the nested archive e. The first returns the second's argument. */
 size_t report_nested_enter(struct report *r, const struct archive_entry *e);
 void report_nested_leave(struct report *r, size_t mark);
+/* Notes the digests of a nested archive, as it came and as it is served. Returns 0 or -ENOMEM. */
+int report_nested_digests(struct report *r, const struct archive_entry *e, const char *upstream, const char *served);
 /* Appends how many failures there are, and the first. */
 void report_describe_failures(const struct report *r, struct keel_buffer *out);
 /* NULL: there were none. */

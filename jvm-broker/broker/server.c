@@ -210,12 +210,15 @@ static int add_object(struct evbuffer *body, struct cached *object)
 static void on_ordered(void *arg, struct order_result *result)
 {
 	struct visit *v = arg;
-	struct order_result revoked = { ORDER_REVOKED, "" };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	struct order_result revoked = { ORDER_REVOKED };
 	struct evbuffer *body;
 
 	if (v->server->central && order_status(result->outcome) == HTTP_OK &&
-	    central_revokes(v->server->central, result))
+	    central_revokes(v->server->central, result, &why)) {
+		revoked.why = keel_buffer_text(&why) ?: "";
 		result = &revoked;
+	}
 	keel_count(&broker_metric.outcomes[result->outcome]);
 	v->outcome = order_counter(result->outcome);
 	if (order_status(result->outcome) != HTTP_OK) {

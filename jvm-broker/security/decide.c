@@ -18,6 +18,20 @@ static bool host_matches(const struct policy_value *value, const char *host)
 		&(struct policy_value){ .text = keel_buffer_text(&pattern) ?: "", .len = pattern.len }, host);
 }
 
+/* Nested code has the digest of each JAR around it, with commas between. */
+static bool digest_matches(const struct policy_value *value, const char *digests)
+{
+	for (const char *end = digests; *end; digests = end + 1) {
+		char digest[SECURITY_DIGEST_LEN + 2]; /* a longer text stays too long */
+
+		end = strchrnul(digests, ',');
+		snprintf(digest, sizeof(digest), "%.*s", (int)(end - digests), digests);
+		if (!strcasecmp(value->text, digest) || policy_value_matches(value, digest))
+			return true;
+	}
+	return false;
+}
+
 static bool test_passes(const struct policy_test *test, const struct policy_object *object)
 {
 	const char *fact = object->facts[test->fact];
@@ -29,7 +43,7 @@ static bool test_passes(const struct policy_test *test, const struct policy_obje
 	for (const struct policy_value *value = test->values; value; value = value->next) {
 		if (is_host && host_matches(value, fact))
 			return !test->differs;
-		if (is_digest && (!strcasecmp(value->text, fact) || policy_value_matches(value, fact)))
+		if (is_digest && digest_matches(value, fact))
 			return !test->differs;
 	}
 	return test->differs;
@@ -158,8 +172,9 @@ static int object_parse(struct question *question, const char *text, unsigned pa
 	return ret;
 }
 
-static int code_parse(struct question *question, const char *text, struct keel_buffer *error)
+static int code_parse(struct question *question, const struct security_access *access, struct keel_buffer *error)
 {
+	const char *text = access->code;
 	int ret;
 
 	for (question->domain = question->policy->groups; question->domain; question->domain = question->domain->next)
@@ -172,6 +187,8 @@ static int code_parse(struct question *question, const char *text, struct keel_b
 		keel_buffer_printf(error, "'%s' is not of the class code", text);
 		return -EINVAL;
 	}
+	if (access->digests)
+		question->code.facts[SECURITY_CODE_SHA256] = access->digests;
 	ret = object_normalize(&question->code, true, &question->arena);
 	question->domain = security_group_find(question->policy, &question->code);
 	return ret;
@@ -279,7 +296,7 @@ int security_explain(const struct policy *policy, const struct security_access *
 		     struct keel_buffer *error)
 {
 	KEEL_CLEANUP(question_exit) struct question question = { .policy = policy };
-	int ret = code_parse(&question, access->code, error);
+	int ret = code_parse(&question, access, error);
 
 	if (!ret)
 		ret = target_parse(&question, access, error);

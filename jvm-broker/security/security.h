@@ -93,6 +93,7 @@ struct security_access {
 	const char *code;      /* a domain, the absolute path of a JAR, or an object of the class code */
 	const char *operation; /* its name */
 	const char *target;    /* an object, or the absolute path of a file */
+	const char *digests;   /* of the JAR at that path and those around it, with commas between; NULL = unknown */
 };
 
 /* Appends the decision and its reasons. Returns 1 if the access succeeds, 0 if not, or -errno with error. */

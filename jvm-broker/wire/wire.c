@@ -95,6 +95,17 @@ void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE])
 	wire_sha256(text, strlen(text), out);
 }
 
+const char *wire_nested_find(json_t *nested, const json_t *revoked)
+{
+	const char *upstream;
+	json_t *archive;
+
+	json_object_foreach(nested, upstream, archive)
+		if (json_object_get(revoked, upstream) || json_object_get(revoked, wire_text(archive, "sha256")))
+			return upstream;
+	return NULL;
+}
+
 void wire_random(char out[WIRE_RANDOM_SIZE])
 {
 	unsigned char bytes[WIRE_RANDOM_SIZE / 2];

@@ -41,6 +41,11 @@ bool wire_is_hex(const char *text, size_t size);
 void wire_sha256(const void *data, size_t len, char out[WIRE_SHA256_SIZE]);
 /* Identifies the JDK and the files that a launch request names. The signed answer repeats it. */
 void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE]);
+/*
+ * nested maps the upstream digest of each archive in a file to its path and its served sha256. Returns the key of the
+ * first one that has either digest among the keys of revoked, or NULL.
+ */
+const char *wire_nested_find(json_t *nested, const json_t *revoked);
 /* 128 random bits. Aborts if the system has no randomness. */
 void wire_random(char out[WIRE_RANDOM_SIZE]);
 /* Compares in a time that does not depend on the content. */

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/wire.h"
+#include "jvm-broker/wire/release.h"
 #include "tools/dvm-run/spool.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
@@ -32,6 +32,7 @@ struct agent {
 	struct agent_options options;
 	char id[WIRE_RANDOM_SIZE];
 	struct spool spool;
+	struct wire_release release;
 	pthread_t threads[2];
 	size_t threads_n;
 	int stop, arrived; /* event descriptors */
@@ -44,6 +45,7 @@ struct agent {
 	json_t *identity;      /* id, host, user, application */
 	json_t *jars;          /* by digest: the path */
 	size_t jars_size;
+	bool jars_truncated;
 	json_t *state; /* not yet passed to the event loop */
 	time_t started;
 };
@@ -65,9 +67,10 @@ static json_t *agent_describe(struct agent *agent)
 		json_array_append_new(jars, json_pack("{s:s, s:s}", "path", json_string_value(path), "sha256", sha256));
 	pthread_mutex_unlock(&agent->mutex);
 	json_object_update_new(
-		description, json_pack("{s:i, s:I, s:I, s:s, s:o}", "pid", (int)agent->options.pid, "started",
+		description, json_pack("{s:i, s:I, s:I, s:s, s:o, s:o}", "pid", (int)agent->options.pid, "started",
 				       (json_int_t)agent->started, "serial", (json_int_t)agent->serial, "jdk",
-				       wire_text(json_object_get(agent->options.launch, "jdk"), "name"), "jars", jars));
+				       wire_text(json_object_get(agent->options.launch, "jdk"), "name"), "jdk_version",
+				       wire_printable(agent->release.version, AGENT_NAME_MAX), "jars", jars));
 	return description;
 }
 
@@ -201,22 +204,54 @@ static void jar_add(struct agent *agent, const char *path, const char *sha256)
 	const size_t size = json_dumpb(name, NULL, 0, JSON_ENCODE_ANY) + AGENT_JAR_OVERHEAD;
 
 	pthread_mutex_lock(&agent->mutex);
-	if (*sha256 && !json_object_get(agent->jars, sha256) && agent->jars_size + size < WIRE_BODY_MAX - 8192) {
+	if (!*sha256 || json_object_get(agent->jars, sha256)) {
+		pthread_mutex_unlock(&agent->mutex);
+		return;
+	}
+	if (agent->jars_size + size < WIRE_BODY_MAX - 8192) {
 		json_object_set(agent->jars, sha256, name);
 		agent->jars_size += size;
 		agent->changed = true;
+	} else if (!agent->jars_truncated) {
+		fprintf(stderr, "dvm-run: the broker will list only the first %zu JARs; revocations apply to all\n",
+			json_object_size(agent->jars));
+		agent->jars_truncated = true;
 	}
 	pthread_mutex_unlock(&agent->mutex);
 }
 
-static bool jar_is_served(const struct agent *agent, const char *sha256)
+/* A rewritten JAR's own digest changes with the broker's settings, so a revocation of it would lapse. */
+static void jars_add_served(struct agent *agent)
 {
-	json_t *file;
+	const json_t *files = json_object_get(agent->options.launch, "files");
+	json_t *file, *nested;
+	const char *sha256;
 	size_t i;
 
-	json_array_foreach(json_object_get(agent->options.launch, "files"), i, file)
+	json_array_foreach(files, i, file)
+		jar_add(agent, wire_text(file, "path"), wire_text(file, "upstream_sha256"));
+	json_array_foreach(files, i, file)
+		json_object_foreach(json_object_get(file, "nested"), sha256, nested) {
+			KEEL_AUTO_FREE char *path =
+				wire_printf("%s!/%s", wire_text(file, "path"), wire_text(nested, "path"));
+
+			jar_add(agent, path, sha256);
+		}
+}
+
+static bool jar_is_served(const struct agent *agent, const char *sha256)
+{
+	json_t *file, *nested;
+	const char *upstream;
+	size_t i;
+
+	json_array_foreach(json_object_get(agent->options.launch, "files"), i, file) {
 		if (!strcmp(wire_text(file, "sha256"), sha256))
 			return true;
+		json_object_foreach(json_object_get(file, "nested"), upstream, nested)
+			if (!strcmp(wire_text(nested, "sha256"), sha256))
+				return true;
+	}
 	return false;
 }
 
@@ -277,8 +312,6 @@ static void threads_start(struct agent *agent)
 struct agent *agent_start(struct event_base *base, const struct agent_options *options)
 {
 	struct agent *agent = malloc(sizeof(*agent));
-	json_t *file;
-	size_t i;
 
 	if (!agent)
 		return NULL;
@@ -292,9 +325,8 @@ struct agent *agent_start(struct event_base *base, const struct agent_options *o
 	wire_random(agent->id);
 	agent->identity = identity_build(agent);
 	spool_init(&agent->spool, options->cache->path);
-	/* A rewritten JAR's own digest changes with the broker's settings, so a revocation of it would lapse. */
-	json_array_foreach(json_object_get(options->launch, "files"), i, file)
-		jar_add(agent, wire_text(file, "path"), wire_text(file, "upstream_sha256"));
+	wire_release_read(options->jdk, &agent->release);
+	jars_add_served(agent);
 	agent->changed = false;
 	agent->event = event_new(base, agent->arrived, EV_READ | EV_PERSIST, state_deliver, agent);
 	if (agent->identity && agent->stop >= 0 && agent->arrived >= 0 && agent->event &&

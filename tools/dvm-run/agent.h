@@ -20,6 +20,7 @@ struct agent_options {
 	const json_t *launch;   /* the signed document */
 	const json_t *request;  /* that it answers */
 	const char *class_list; /* the file that the JVM writes for the broker; NULL = none */
+	const char *jdk;        /* its directory */
 	/* A newer state has arrived. */
 	void (*update)(void *context, const json_t *state);
 	void *context;

@@ -176,6 +176,20 @@ static bool file_is_revoked(const json_t *state, const json_t *file)
 	       json_object_get(revoked, wire_text(file, "upstream_sha256"));
 }
 
+static int file_check_revocations(struct run *run, const json_t *file)
+{
+	json_t *nested = json_object_get(file, "nested");
+	const char *sha256 = wire_nested_find(nested, json_object_get(run->state, "revoked"));
+	const char *remedy = run_link(run) ? REVOKED_ELSEWHERE : "";
+
+	if (file_is_revoked(run->state, file))
+		return run_fail(run, "%s: the file is revoked%s", wire_text(file, "path"), remedy);
+	if (sha256)
+		return run_fail(run, "%s: the nested JAR with SHA-256 %s is revoked%s", wire_text(file, "path"), sha256,
+				remedy);
+	return 0;
+}
+
 /* An archive only saves time, so the application starts without one that is unusable. */
 static void archive_obtain(struct run *run)
 {
@@ -201,9 +215,8 @@ static int files_obtain(struct run *run)
 	size_t i;
 
 	json_array_foreach(files, i, file)
-		if (file_is_revoked(run->state, file))
-			return run_fail(run, "%s: the file is revoked%s", wire_text(file, "path"),
-					run_link(run) ? REVOKED_ELSEWHERE : "");
+		if (file_check_revocations(run, file))
+			return -EINVAL;
 	run->jdk = cache_jdk(&run->cache, run_link(run), json_object_get(run->launch, "jdk"), &run->error);
 	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;
 	if (!run->jars)
@@ -249,32 +262,44 @@ static void run_on_record(void *context, const struct security_record *record)
 		agent_record(run->agent, record);
 }
 
+/* The revoked digests as the JVM knows them: those of rewritten JARs are the ones of what was served. */
+static void revoked_list(const struct run *run, const json_t *state, struct keel_buffer *digests)
+{
+	json_t *revoked = json_object_get(state, "revoked"), *file, *value;
+	const char *sha256, *served;
+	size_t i;
+
+	json_object_foreach(revoked, sha256, value)
+		keel_buffer_append(digests, &sha256, sizeof(sha256));
+	json_array_foreach(json_object_get(run->launch, "files"), i, file) {
+		served = wire_text(file, "sha256");
+		if (file_is_revoked(state, file))
+			keel_buffer_append(digests, &served, sizeof(served));
+		json_object_foreach(json_object_get(file, "nested"), sha256, value) {
+			served = wire_text(value, "sha256");
+			if (json_object_get(revoked, sha256))
+				keel_buffer_append(digests, &served, sizeof(served));
+		}
+	}
+}
+
 /* Starts the JVM, or updates it, with the policy of one state and the revocations of another. */
 static int policy_apply(struct run *run, const json_t *state, const json_t *revocations)
 {
 	const struct session_options options = { run->jdk, run->arguments, run_on_record, run };
-	const json_t *files = json_object_get(run->launch, "files");
-	json_t *revoked = json_object_get(revocations, "revoked"), *value;
-	KEEL_AUTO_FREE const char **digests =
-		calloc(json_object_size(revoked) + json_array_size(files) + 1, sizeof(char *));
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digests = { 0 };
 	struct security_policy policy = {
 		.name = "the broker's policy",
 		.text = wire_text(state, "policy"),
 		.len = strlen(wire_text(state, "policy")),
 		.mode = strcmp(wire_text(state, "mode"), "audit") ? SECURITY_ENFORCE : SECURITY_AUDIT,
-		.revoked = digests,
 	};
-	const char *sha256;
-	size_t i;
 
-	if (!digests)
+	revoked_list(run, revocations, &digests);
+	if (digests.failed)
 		return -ENOMEM;
-	json_object_foreach(revoked, sha256, value)
-		digests[policy.n_revoked++] = sha256;
-	/* the JVM knows a rewritten JAR only by the digest of what was served */
-	json_array_foreach(files, i, value)
-		if (file_is_revoked(revocations, value))
-			digests[policy.n_revoked++] = wire_text(value, "sha256");
+	policy.revoked = (const char *const *)digests.data;
+	policy.n_revoked = digests.len / sizeof(*policy.revoked);
 	return run->session ? session_set_policy(run->session, &policy, &run->error)
 			    : session_start(run->base, &options, &policy, &run->session, &run->error);
 }
@@ -317,7 +342,7 @@ static int jvm_start(struct run *run)
 	run->agent = agent_start(
 		run->base, &(struct agent_options){ &run->cache, run->command.application, session_pid(run->session),
 						    wire_number(run->state, "serial"), run->launch, run->request,
-						    run->class_list, run_on_state, run });
+						    run->class_list, run->jdk, run_on_state, run });
 	if (run->agent)
 		return 0;
 	kill(session_pid(run->session), SIGKILL);

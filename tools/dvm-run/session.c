@@ -14,7 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tools/dvm-run/digest.h"
+#include "jvm-broker/wire/location.h"
+#include "jvm-broker/wire/release.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define EXIT_NOT_EXECUTED 126
@@ -64,9 +65,12 @@ static void session_report(struct session *session, const struct security_record
 static void session_handle_code(struct session *session, struct security_record record)
 {
 	struct evbuffer *output = bufferevent_get_output(session->channel);
-	struct digests digests;
+	struct wire_digests digests;
+	const char *why = wire_location_digests(&digests, record.target, record.jar);
 
-	digests_compute(&digests, record.target, record.jar);
+	if (why)
+		fprintf(stderr, "dvm-run: cannot compute the digest of %s: %s; a revocation of it has no effect\n",
+			record.jar, why);
 	evbuffer_add_printf(output, "digest\t%s", digests.n ? digests.hex[0] : "");
 	for (size_t i = 1; i < digests.n; i++)
 		evbuffer_add_printf(output, "\t%s", digests.hex[i]);
@@ -133,40 +137,15 @@ static int jdk_check(const char *jdk, const char *java, struct keel_buffer *erro
 	return secured ? 0 : -EINVAL;
 }
 
-/* Copies the value of a line KEY="value" of the JDK's release file; it is empty if there is none. */
-static void jdk_read_release(const char *jdk, const char *key, char value[PATH_MAX])
-{
-	const size_t len = strlen(key);
-	char line[PATH_MAX];
-	FILE *release;
-
-	*value = '\0';
-	snprintf(line, sizeof(line), "%s/release", jdk);
-	release = fopen(line, "re");
-	if (!release)
-		return;
-	while (fgets(line, sizeof(line), release))
-		if (!strncmp(line, key, len) && !strncmp(line + len, "=\"", 2))
-			snprintf(value, PATH_MAX, "%.*s", (int)strcspn(line + len + 2, "\"\n"), line + len + 2);
-	fclose(release);
-}
-
 void session_check_jdk_source(const char *jdk)
 {
-	static const char *const keys[] = { "JAVA_VERSION", "JAVA_RUNTIME_VERSION" };
-	char source[PATH_MAX], copied[PATH_MAX], current[PATH_MAX];
+	struct wire_release release;
 
-	jdk_read_release(jdk, SECURITY_RELEASE_SOURCE, source);
-	for (size_t i = 0; *source && i < KEEL_COUNT(keys); i++) {
-		jdk_read_release(jdk, keys[i], copied);
-		jdk_read_release(source, keys[i], current);
-		if (*current && strcmp(copied, current) != 0) {
-			fprintf(stderr,
-				"dvm-run: warning: %s is a copy of Java %s, but its source is now %s; run: dvmctl jdk secure %s %s\n",
-				jdk, copied, current, source, jdk);
-			return;
-		}
-	}
+	wire_release_read(jdk, &release);
+	if (*release.update)
+		fprintf(stderr,
+			"dvm-run: warning: %s is a copy of Java %s, but its source is now %s; run: dvmctl jdk secure %s %s\n",
+			jdk, release.version, release.update, release.source, jdk);
 }
 
 static int session_spawn(struct session *session, char *java, int fd)

@@ -121,16 +121,26 @@ int run_unrevoke(const struct given *given, char **operands, int n)
 			   serial_print);
 }
 
+static void client_print(const json_t *client)
+{
+	printf("%s@%s pid %" JSON_INTEGER_FORMAT " %s: %s", wire_text(client, "user"), wire_text(client, "host"),
+	       wire_number(client, "pid"), wire_text(client, "application"), wire_text(client, "status"));
+}
+
 static void clients_print(json_t *answer)
 {
 	json_t *client, *jar;
 	size_t i, k;
 
 	json_array_foreach(json_object_get(answer, "clients"), i, client) {
-		printf("%s@%s pid %" JSON_INTEGER_FORMAT " %s: %s, JDK %s, serial %" JSON_INTEGER_FORMAT "%s\n",
-		       wire_text(client, "user"), wire_text(client, "host"), wire_number(client, "pid"),
-		       wire_text(client, "application"), wire_text(client, "status"), wire_text(client, "jdk"),
-		       wire_number(client, "serial"),
+		client_print(client);
+		printf(", JDK %s", wire_text(client, "jdk"));
+		if (*wire_text(client, "jdk_update"))
+			printf(" (%s, outdated by %s)", wire_text(client, "jdk_version"),
+			       wire_text(client, "jdk_update"));
+		else if (*wire_text(client, "jdk_version"))
+			printf(" (%s)", wire_text(client, "jdk_version"));
+		printf(", serial %" JSON_INTEGER_FORMAT "%s\n", wire_number(client, "serial"),
 		       wire_number(client, "serial") == wire_number(answer, "serial") ? " (current)" : "");
 		json_array_foreach(json_object_get(client, "jars"), k, jar)
 			printf("  %s  %s\n", wire_text(jar, "sha256"), wire_text(jar, "path"));
@@ -140,6 +150,50 @@ static void clients_print(json_t *answer)
 int run_broker_clients(const struct given *given, char **operands, int n)
 {
 	return request_run(given, json_pack("{s:s}", "verb", "clients"), clients_print);
+}
+
+static void uses_print(json_t *answer)
+{
+	const json_t *uses = json_object_get(answer, "uses");
+	json_t *use;
+	size_t i;
+
+	json_array_foreach(uses, i, use) {
+		client_print(use);
+		printf("\n  %s  %s\n", wire_text(use, "sha256"), wire_text(use, "path"));
+	}
+	fflush(stdout);
+	if (!i)
+		fputs("dvmctl: no registered client has such a JAR\n", stderr);
+	else if ((json_int_t)i < wire_number(answer, "total"))
+		fprintf(stderr, "dvmctl: showing %zu of %" JSON_INTEGER_FORMAT "; give a longer name\n", i,
+			wire_number(answer, "total"));
+}
+
+int run_broker_library(const struct given *given, char **operands, int n)
+{
+	return request_run(given,
+			   json_pack("{s:s, s:o}", "verb", "library", "library", wire_printable(operands[0], 1024)),
+			   uses_print);
+}
+
+static void jdks_print(json_t *answer)
+{
+	json_t *jdk;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "jdks"), i, jdk) {
+		printf("%s: Java %s", wire_text(jdk, "name"), wire_text(jdk, "version"));
+		if (*wire_text(jdk, "update"))
+			printf(", outdated by %s; run: dvmctl jdk secure %s %s", wire_text(jdk, "update"),
+			       wire_text(jdk, "source"), wire_text(jdk, "path"));
+		putchar('\n');
+	}
+}
+
+int run_broker_jdks(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s}", "verb", "jdks"), jdks_print);
 }
 
 static void records_print(json_t *answer)

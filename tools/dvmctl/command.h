@@ -59,6 +59,8 @@ int run_broker_status(const struct given *given, char **operands, int n);
 int run_broker_audit(const struct given *given, char **operands, int n);
 int run_broker_clients(const struct given *given, char **operands, int n);
 int run_broker_enroll(const struct given *given, char **operands, int n);
+int run_broker_jdks(const struct given *given, char **operands, int n);
+int run_broker_library(const struct given *given, char **operands, int n);
 int run_broker_password(const struct given *given, char **operands, int n);
 int run_broker_publish(const struct given *given, char **operands, int n);
 int run_broker_published(const struct given *given, char **operands, int n);

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 
+#include "jvm-broker/wire/location.h"
 #include "tools/dvmctl/command.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -78,10 +79,27 @@ int run_policy_check(const struct given *given, char **operands, int n)
 	return work_finish(&work, stdout, status);
 }
 
+/* Hashes "JAR" or "JAR!/NESTED" as dvm-run would. Returns NULL if the operand is not a JAR on this host. */
+static const char *code_digests(const char *code, struct keel_buffer *out)
+{
+	const char *end = strstr(code, "!/") ?: code + strlen(code);
+	KEEL_AUTO_FREE char *file = wire_printf("%.*s", (int)(end - code), code);
+	struct wire_digests digests = { 0 };
+	const char *why = *code == '/' ? wire_location_digests(&digests, file, code) : NULL;
+
+	if (why)
+		fprintf(stderr, "dvmctl: warning: cannot compute the digest of %s: %s\n", code, why);
+	for (size_t i = 0; i < digests.n; i++)
+		keel_buffer_printf(out, "%s%s", i ? "," : "", digests.hex[i]);
+	return out->len ? keel_buffer_text(out) : NULL;
+}
+
 int run_policy_explain(const struct given *given, char **operands, int n)
 {
 	KEEL_CLEANUP(work_exit) struct work work = { 0 };
-	const struct security_access access = { operands[1], operands[2], operands[3] };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digests = { 0 };
+	const struct security_access access = { operands[1], operands[2], operands[3],
+						code_digests(operands[1], &digests) };
 	const struct policy *policy;
 	int ret = work_load(&work, operands[0], &policy);
 

@@ -13,6 +13,7 @@
 
 #include "jvm-broker/broker/central/cds.h"
 #include "jvm-broker/broker/central/launch.h"
+#include "jvm-broker/broker/metrics.h"
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
@@ -110,12 +111,14 @@ void central_broadcast(struct central *central)
 		state_send(central, poll_take(central));
 }
 
-/* libevent keeps the request of a client that has gone until it is answered, so this also frees those. */
-static void polls_expire(evutil_socket_t fd, short what, void *arg)
+/* libevent keeps the request of a client that has gone until it is answered, so expiring polls also frees those. */
+static void central_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct central *central = arg;
 	struct poll *poll;
 
+	jdk_index_refresh(&central->jdks, central->state.directory);
+	keel_gauge_set(&broker_metric.jdks_outdated, central->jdks.outdated);
 	STAILQ_FOREACH(poll, &central->polls, link)
 	poll->seconds++;
 	while (!STAILQ_EMPTY(&central->polls) && STAILQ_FIRST(&central->polls)->seconds >= central->poll_seconds)
@@ -184,7 +187,7 @@ static void serve_jdk(struct call *call)
 		return;
 	}
 	keel_close_at(&fd);
-	central_reply_text(call->request, HTTP_NOTFOUND, "file not found; reload the broker after changing a JDK");
+	central_reply_text(call->request, HTTP_NOTFOUND, "file not found; the JDK has changed");
 }
 
 static void serve_archive(struct call *call)
@@ -223,6 +226,7 @@ static void serve_audit(struct call *call)
 
 static void serve_launch(struct call *call)
 {
+	jdk_index_refresh(&call->central->jdks, call->central->state.directory);
 	launch_serve(call->central, call->request, call->body);
 }
 
@@ -288,10 +292,19 @@ void central_serve(struct central *central, struct evhttp_request *request, cons
 	central_reply_text(request, HTTP_NOTFOUND, "unknown operation");
 }
 
-bool central_revokes(const struct central *central, const struct order_result *result)
+bool central_revokes(const struct central *central, const struct order_result *result, struct keel_buffer *why)
 {
+	const json_t *revoked = json_object_get(central->state.published, "revoked");
+	const char *nested = wire_nested_find(result->nested, revoked);
 	char served[WIRE_SHA256_SIZE], upstream[WIRE_SHA256_SIZE];
 
+	if (nested) {
+		WIRE_AUTO_JSON json_t *name =
+			wire_printable(wire_text(json_object_get(result->nested, nested), "path"), 300);
+
+		keel_buffer_printf(why, "it contains %s, SHA-256 %s", json_string_value(name) ?: "?", nested);
+		return true;
+	}
 	digest_text_of(&result->object->digests, DIGEST_SHA256, served);
 	keel_hex_encode(result->record->input, DIGEST_SHA256_LEN, upstream);
 	return state_is_revoked(&central->state, served) || state_is_revoked(&central->state, upstream);
@@ -313,7 +326,7 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 
 int central_start(struct central *central, struct event_base *base)
 {
-	central->timer = event_new(base, -1, EV_PERSIST, polls_expire, central);
+	central->timer = event_new(base, -1, EV_PERSIST, central_tick, central);
 	return !central->timer || event_add(central->timer, &(struct timeval){ .tv_sec = 1 }) ? -ENOMEM : 0;
 }
 

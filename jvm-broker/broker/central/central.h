@@ -56,8 +56,8 @@ void central_free(struct central **central);
 void central_serve(struct central *central, struct evhttp_request *request, const char *address);
 /* Whether the request carries the site's token. */
 bool central_authorizes(const struct central *central, struct evhttp_request *request);
-/* Is the file of a successful order revoked, by its served or its upstream digest? */
-bool central_revokes(const struct central *central, const struct order_result *result);
+/* Is the file of a successful order, or an archive in it, revoked by its served or upstream digest? Names the archive. */
+bool central_revokes(const struct central *central, const struct order_result *result, struct keel_buffer *why);
 
 void central_reply_text(struct evhttp_request *request, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

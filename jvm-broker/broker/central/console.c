@@ -125,6 +125,7 @@ static const struct route {
 	{ "/logout", NULL, form_logout },
 	{ "/", page_clients },
 	{ "/client", page_client },
+	{ "/libraries", page_libraries },
 	{ "/refusals", page_refusals },
 	{ "/policy", page_policy, form_policy },
 	{ "/revocations", page_revocations, form_revoke },
@@ -160,6 +161,7 @@ void console_serve(struct console *console, struct evhttp_request *request, cons
 	keel_web_visit_init(&visit.web, console->web, request);
 	visit.page = (struct page){ .state = &console->central->state,
 				    .roster = &console->central->roster,
+				    .jdks = &console->central->jdks,
 				    .token = visit.web.token,
 				    .id = visit_field(&visit, "id"),
 				    .search = visit_field(&visit, "search") };

@@ -9,6 +9,8 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
 
+#define LIBRARY_USES_MAX 20000
+
 struct verb_call {
 	const struct broker *broker;
 	struct state *state;
@@ -55,10 +57,31 @@ static int verb_clients(struct verb_call *call)
 		json_t *copy = json_copy(client);
 
 		json_object_set_new(copy, "status", json_string(roster_status(client)));
+		json_object_set_new(copy, "jdk_update",
+				    json_string(jdk_index_update(&call->broker->central->jdks, client)));
 		json_array_append_new(list, copy);
 	}
 	call->result = json_pack("{s:I, s:o}", "serial", state_serial(call->state), "clients", list);
 	return 0;
+}
+
+static int verb_library(struct verb_call *call)
+{
+	size_t total;
+	json_t *uses = roster_find_library(&call->broker->central->roster, wire_text(call->request, "library"),
+					   LIBRARY_USES_MAX, &total);
+
+	call->result = json_pack("{s:I, s:o}", "total", (json_int_t)total, "uses", uses);
+	return call->result ? 0 : -ENOMEM;
+}
+
+static int verb_jdks(struct verb_call *call)
+{
+	struct central *central = call->broker->central;
+
+	jdk_index_refresh(&central->jdks, central->state.directory);
+	call->result = json_pack("{s:o}", "jdks", jdk_index_list(&central->jdks));
+	return call->result ? 0 : -ENOMEM;
 }
 
 static int verb_audit(struct verb_call *call)

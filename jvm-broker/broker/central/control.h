@@ -12,6 +12,8 @@
 	X(revoke,    "Revoke a JAR: sha256, reason.") \
 	X(unrevoke,  "Withdraw a revocation: sha256.") \
 	X(clients,   "The registered clients.") \
+	X(library,   "The clients that run a JAR: library, part of a path or a digest.") \
+	X(jdks,      "The secured JDKs and their versions.") \
 	X(audit,     "The newest audit records.") \
 	X(enroll,    "The site file for clients: renew.") \
 	X(password,  "Generate a console user's password: user, remove.")

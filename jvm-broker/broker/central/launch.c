@@ -13,7 +13,7 @@
 
 struct launch_file {
 	struct launch *launch;
-	json_t *description; /* path; later sha256, upstream_sha256 and size */
+	json_t *description; /* path; later sha256, upstream_sha256, size and nested */
 };
 
 struct launch {
@@ -127,21 +127,26 @@ static void file_on_ordered(void *arg, struct order_result *result)
 	struct launch_file *file = arg;
 	struct launch *launch = file->launch;
 	const size_t index = (size_t)(file - launch->files);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer revoked = { 0 };
 	enum order_outcome outcome = result->outcome;
+	const char *why = result->why;
 
-	if (order_status(outcome) == HTTP_OK && central_revokes(launch->central, result))
+	if (order_status(outcome) == HTTP_OK && central_revokes(launch->central, result, &revoked)) {
 		outcome = ORDER_REVOKED;
+		why = keel_buffer_text(&revoked) ?: "";
+	}
 	if (order_status(outcome) != HTTP_OK) {
 		/* 403 and 404 are verdicts; after any other status the client may start from its cache */
 		const bool verdict = outcome == ORDER_CORRUPT || outcome == ORDER_REJECTED ||
 				     outcome == ORDER_UNREADABLE;
 
 		launch_fail(launch, verdict ? 403 : order_status(outcome), wire_text(file->description, "path"),
-			    order_text(outcome),
-			    outcome == ORDER_MISSING || outcome == ORDER_FAILED ? "" : result->why);
+			    order_text(outcome), outcome == ORDER_MISSING || outcome == ORDER_FAILED ? "" : why);
 	} else {
 		description_fill(file->description, &result->object->digests, result->record->input,
 				 result->object->size);
+		if (json_object_size(result->nested))
+			json_object_set(file->description, "nested", result->nested);
 		if (launch->objects && index < launch->class_path_n) {
 			launch->objects[index] = *result->object;
 			result->object->fd = -1;

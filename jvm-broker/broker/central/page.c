@@ -24,6 +24,7 @@ static void html(struct page *page, const char *markup, ...)
 static void page_begin(struct page *page, const char *title)
 {
 	static const char *const links[][2] = { { "/", "Clients" },
+						{ "/libraries", "Libraries" },
 						{ "/refusals", "Refusals" },
 						{ "/policy", "Policy" },
 						{ "/revocations", "Revocations" } };
@@ -115,12 +116,45 @@ static void client_serial(struct page *page, const json_t *client)
 		     serial < current ? "older" : "newer than the broker's", serial);
 }
 
+static void client_jdk(struct page *page, const json_t *client)
+{
+	const char *update = jdk_index_update(page->jdks, client);
+
+	html(page, "%s", wire_text(client, "jdk"));
+	if (*wire_text(client, "jdk_version"))
+		html(page, " (%s)", wire_text(client, "jdk_version"));
+	if (*update && !json_object_get(client, "exit_status"))
+		html(page, " <span class=outdated>outdated by %s</span>", update);
+}
+
+static void client_cells(struct page *page, const json_t *client)
+{
+	html(page, "<td><a href='/client?id=%s'>%s</a><td>%s<td>%s", wire_text(client, "id"),
+	     *wire_text(client, "application") ? wire_text(client, "application") : "unnamed",
+	     wire_text(client, "host"), wire_text(client, "user"));
+}
+
+static void jdks_warn(struct page *page)
+{
+	const char *name;
+	json_t *jdk;
+
+	json_object_foreach(page->jdks->jdks, name, jdk)
+		if (*wire_text(jdk, "update"))
+			html(page,
+			     "<p class=outdated>The secured JDK %s is a copy of Java %s, but its source is now %s. "
+			     "Run <code>dvmctl jdk secure %s %s</code>.</p>",
+			     name, wire_text(jdk, "version"), wire_text(jdk, "update"), wire_text(jdk, "source"),
+			     wire_text(jdk, "path"));
+}
+
 static void client_row(struct page *page, const json_t *client)
 {
-	html(page, "<tr><td><a href='/client?id=%s'>%s</a><td>%s<td>%s<td>%s<td>%d<td>", wire_text(client, "id"),
-	     *wire_text(client, "application") ? wire_text(client, "application") : "unnamed",
-	     wire_text(client, "host"), wire_text(client, "user"), wire_text(client, "jdk"),
-	     (json_int_t)json_array_size(json_object_get(client, "jars")));
+	html(page, "<tr>");
+	client_cells(page, client);
+	html(page, "<td>");
+	client_jdk(page, client);
+	html(page, "<td>%d<td>", (json_int_t)json_array_size(json_object_get(client, "jars")));
 	client_status(page, client);
 	html(page, "<td>");
 	client_serial(page, client);
@@ -138,6 +172,7 @@ void page_clients(struct page *page)
 		if (value_matches(client, page->search))
 			json_array_append(matching, client);
 	page_begin(page, "Clients");
+	jdks_warn(page);
 	search_form(page);
 	html(page, "<table><tr><th>Application<th>Host<th>User<th>JDK<th>JARs<th>Status<th>Policy<th>Last seen (UTC)");
 	/* newest first, and those that have exited last */
@@ -181,6 +216,21 @@ void page_refusals(struct page *page)
 	page_end(page);
 }
 
+static void jar_cells(struct page *page, const json_t *jar)
+{
+	const char *sha256 = wire_text(jar, "sha256");
+
+	html(page, "<td>%s<td><a href='/libraries?search=%s'><code>%s</code></a><td>", wire_text(jar, "path"), sha256,
+	     sha256);
+	if (state_is_revoked(page->state, sha256))
+		html(page, "<span class=revoked>revoked</span>");
+	else
+		html(page,
+		     "<form method=post action=/revocations>%f<input type=hidden name=sha256 value='%s'>"
+		     "<input name=reason placeholder=Reason aria-label=Reason required> <button>Revoke</button></form>",
+		     sha256);
+}
+
 static void jars_table(struct page *page, const json_t *jars)
 {
 	json_t *jar;
@@ -188,18 +238,31 @@ static void jars_table(struct page *page, const json_t *jars)
 
 	html(page, "<h2>JARs</h2><table><tr><th>Path<th>SHA-256<th>Revocation");
 	json_array_foreach(jars, i, jar) {
-		const char *sha256 = wire_text(jar, "sha256");
-
-		html(page, "<tr><td>%s<td><code>%s</code><td>", wire_text(jar, "path"), sha256);
-		if (state_is_revoked(page->state, sha256))
-			html(page, "<span class=revoked>revoked</span>");
-		else
-			html(page,
-			     "<form method=post action=/revocations>%f<input type=hidden name=sha256 value='%s'>"
-			     "<input name=reason placeholder=Reason aria-label=Reason required> <button>Revoke</button></form>",
-			     sha256);
+		html(page, "<tr>");
+		jar_cells(page, jar);
 	}
 	html(page, "</table>");
+}
+
+void page_libraries(struct page *page)
+{
+	size_t total, i;
+	WIRE_AUTO_JSON json_t *uses = roster_find_library(page->roster, page->search, PAGE_ROWS_MAX, &total);
+	json_t *use;
+
+	page_begin(page, "Libraries");
+	html(page, "<p>Search for part of a JAR's path or for its SHA-256, to see the clients that run it.</p>");
+	search_form(page);
+	html(page, "<table><tr><th>Application<th>Host<th>User<th>Status<th>JAR<th>SHA-256<th>Revocation");
+	json_array_foreach(uses, i, use) {
+		html(page, "<tr>");
+		client_cells(page, use);
+		html(page, "<td>");
+		client_status(page, use);
+		jar_cells(page, use);
+	}
+	table_end(page, total, "No client has reported a JAR.");
+	page_end(page);
 }
 
 void page_client(struct page *page)
@@ -209,10 +272,11 @@ void page_client(struct page *page)
 	page_begin(page, "Client");
 	if (client) {
 		html(page,
-		     "<dl><dt>Application<dd>%s<dt>Host<dd>%s<dt>Address<dd>%s<dt>User<dd>%s<dt>Process<dd>%d<dt>JDK<dd>%s"
-		     "<dt>Started (UTC)<dd>%t<dt>Last seen (UTC)<dd>%t<dt>Status<dd>",
+		     "<dl><dt>Application<dd>%s<dt>Host<dd>%s<dt>Address<dd>%s<dt>User<dd>%s<dt>Process<dd>%d<dt>JDK<dd>",
 		     wire_text(client, "application"), wire_text(client, "host"), wire_text(client, "address"),
-		     wire_text(client, "user"), wire_number(client, "pid"), wire_text(client, "jdk"),
+		     wire_text(client, "user"), wire_number(client, "pid"));
+		client_jdk(page, client);
+		html(page, "<dt>Started (UTC)<dd>%t<dt>Last seen (UTC)<dd>%t<dt>Status<dd>",
 		     wire_number(client, "started"), wire_number(client, "seen"));
 		client_status(page, client);
 		html(page, "<dt>Policy<dd>");
@@ -272,7 +336,7 @@ void page_revocations(struct page *page)
 		   "<table><tr><th>SHA-256<th>Reason<th>By<th>Time (UTC)<th>Action");
 	json_object_foreach(revoked, sha256, entry)
 		html(page,
-		     "<tr><td><a href='/?search=%s'><code>%s</code></a><td>%s<td>%s<td>%t<td><form method=post action=/unrevoke>"
+		     "<tr><td><a href='/libraries?search=%s'><code>%s</code></a><td>%s<td>%s<td>%t<td><form method=post action=/unrevoke>"
 		     "%f<input type=hidden name=sha256 value='%s'><button>Withdraw</button></form>",
 		     sha256, sha256, wire_text(entry, "reason"), wire_text(entry, "by"), wire_number(entry, "time"),
 		     sha256);

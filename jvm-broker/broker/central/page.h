@@ -5,10 +5,12 @@
 
 #include "jvm-broker/broker/central/roster.h"
 #include "jvm-broker/broker/central/state.h"
+#include "jvm-broker/broker/jdk_index.h"
 
 struct page {
 	const struct state *state;
 	const struct roster *roster;
+	const struct jdk_index *jdks;
 	const char *user;  /* NULL: not logged in */
 	const char *token; /* for forms */
 	const char *error; /* "" = none */
@@ -23,6 +25,7 @@ extern const char page_style[];
 void page_login(struct page *page);
 void page_clients(struct page *page);
 void page_client(struct page *page);
+void page_libraries(struct page *page);
 void page_refusals(struct page *page);
 void page_policy(struct page *page);
 void page_revocations(struct page *page);

@@ -14,6 +14,7 @@
 
 #define ROSTER_NAME_MAX 256
 #define ROSTER_TEXT_MAX 1024
+#define ROSTER_DIGEST_MIN 8   /* digits of an abbreviated digest */
 #define ROSTER_TAIL (2 << 20) /* bytes of the audit file that are read at start */
 #define ROSTER_SILENCE_SECONDS (2 * WIRE_POLL_SECONDS + 10)
 
@@ -137,6 +138,8 @@ int roster_register(struct roster *roster, const json_t *description, const char
 			   wire_printable(wire_text(description, "jdk"), ROSTER_NAME_MAX), "jars",
 			   jars_copy(json_object_get(description, "jars")));
 	texts_copy(client, description, client_keys, ROSTER_NAME_MAX);
+	json_object_set_new(client, "jdk_version",
+			    wire_printable(wire_text(description, "jdk_version"), ROSTER_NAME_MAX));
 	if (exit_status)
 		json_object_set_new(client, "exit_status", json_integer(json_integer_value(exit_status)));
 	if (json_object_set_new(roster->clients, id, client))
@@ -156,6 +159,47 @@ bool roster_touch(struct roster *roster, const char *id, json_int_t serial)
 	json_integer_set(json_object_get(client, "seen"), time(NULL));
 	json_integer_set(json_object_get(client, "serial"), serial);
 	return true;
+}
+
+/* Digests are pasted in either case, between blanks, after "sha256:". A short word such as "db" is part of a name. */
+static bool jar_matches(const json_t *jar, const char *library)
+{
+	const size_t len = strlen(library);
+
+	if (len >= ROSTER_DIGEST_MIN && !strncasecmp(wire_text(jar, "sha256"), library, len))
+		return true;
+	return strcasestr(wire_text(jar, "path"), library) != NULL;
+}
+
+static json_t *use_describe(const json_t *client, json_t *jar)
+{
+	json_t *use = json_copy((json_t *)client);
+
+	json_object_del(use, "jars");
+	json_object_set_new(use, "status", json_string(roster_status(client)));
+	json_object_update(use, jar);
+	return use;
+}
+
+json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total)
+{
+	const char *start = text + strspn(text, " \t"), *id;
+	json_t *uses = json_array(), *client, *jar;
+	KEEL_AUTO_FREE char *library = wire_printf("%s", strncasecmp(start, "sha256:", 7) ? start : start + 7);
+	size_t i;
+
+	for (size_t len = strlen(library); len && strchr(" \t\r\n", library[len - 1]); len--)
+		library[len - 1] = '\0';
+	*total = 0;
+	for (int exited = 0; exited < 2; exited++)
+		json_object_foreach(roster->clients, id, client) {
+			if (!!json_object_get(client, "exit_status") != exited)
+				continue;
+			json_array_foreach(json_object_get(client, "jars"), i, jar)
+				if (jar_matches(jar, library) && ++*total <= max)
+					json_array_append_new(uses, use_describe(client, jar));
+		}
+	return uses;
 }
 
 static int audit_append(const struct roster *roster, const struct keel_buffer *lines)

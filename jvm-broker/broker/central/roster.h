@@ -31,6 +31,11 @@ int roster_register(struct roster *roster, const json_t *description, const char
 bool roster_touch(struct roster *roster, const char *id, json_int_t serial);
 /* "running", "exited" or "unreachable" */
 const char *roster_status(const json_t *client);
+/*
+ * The JARs of all clients whose path contains the text, or whose digest begins with it; those of exited clients last.
+ * Returns a new array of at most max. Each has the path and sha256 of the JAR, and the keys and status of its client.
+ */
+json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total);
 /* Stores a batch of audit records. Returns 0, -EINVAL, or -errno from the file. */
 int roster_record(struct roster *roster, const json_t *batch, const char *address);
 

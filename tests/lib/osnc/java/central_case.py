@@ -4,7 +4,10 @@ import hashlib
 import http.client
 import json
 import os
+import re
 import subprocess
+import urllib.parse
+import urllib.request
 
 from osnc.java import broker
 from osnc.java.broker_case import BrokerCase, write
@@ -82,3 +85,22 @@ class CentralCase(BrokerCase):
 				      text=True, timeout=300, check=False)
 		self.assertEqual(status, done.returncode, done.stdout + done.stderr)
 		return done
+
+	@classmethod
+	def jdk_write(cls, name, script="", release=""):
+		"""A secured JDK with a shell script in place of java. The broker finds a new name at its next reload."""
+		os.chmod(write(f"{cls.central}/jdk/{name}/bin/java", f"#!/bin/bash\n{script}\n"), 0o755)
+		write(f"{cls.central}/jdk/{name}/release", f'{release}DVM_GATE="1"\n')
+
+	def console(self, path):
+		"""A page of the console, after a login"""
+		opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
+
+		def visit(page, form=None):
+			with opener.open(f"http://127.0.0.1:{self.broker.ports['console']}{page}", form) as response:
+				return response.read().decode()
+
+		form = {"token": re.search(r"name=token value='?(\w+)", visit("/login"))[1], "user": "ada",
+			"password": self.dvmctl("broker", "password", "ada").strip()}
+		visit("/login", urllib.parse.urlencode(form).encode())
+		return visit(path)
