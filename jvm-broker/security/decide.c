@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Decisions outside the JVM. They follow DvmPolicy.java, DvmMatcher.java and DvmGate.java. */
 #include <errno.h>
+#include <stdio.h>
 
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
