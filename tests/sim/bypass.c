@@ -20,6 +20,7 @@ WRAP(higher_term);
 WRAP(clip_append);
 WRAP(outdated_rejection);
 WRAP(contact_window);
+WRAP(busy_follower);
 
 const char *bypassed_rule;
 
@@ -84,4 +85,10 @@ void bypass_contact_window(struct raft *raft, uint64_t elected, uint64_t now)
 {
 	if (rule_active("contact-window"))
 		real_contact_window(raft, elected, now);
+}
+
+bool bypass_busy_follower(const struct raft *raft, const struct replica_append *append, uint64_t last_index,
+			  uint64_t unanswered_ms)
+{
+	return rule_active("busy-follower") && real_busy_follower(raft, append, last_index, unanswered_ms);
 }

@@ -156,6 +156,18 @@ static void chaos_transfer(struct sim *sim)
 			status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)].id);
 }
 
+/* Delayed elections must never be unsafe. They last until the replica starts again. */
+static void chaos_pace(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+	struct sim_replica *replica = &node->replicas[random_range(&sim->random, 0, sim->settings.groups - 1)];
+
+	if (!replica->replica || !node_responds(node))
+		return;
+	replica_pace(replica->replica, chaos_pick(sim, 0, 0, 1000), chaos_pick(sim, 0, 400, 1000));
+	node_settle(replica, 0);
+}
+
 static void chaos_crash(struct sim *sim)
 {
 	struct sim_node *node = victim_pick(sim);
@@ -219,9 +231,9 @@ static void chaos_wipe(struct sim *sim)
 }
 
 static const struct chaos_action chaos_actions[] = {
-	{ chaos_compact, 60 }, { chaos_change, 80 },    { chaos_transfer, 8 },
-	{ chaos_crash, 15 },   { chaos_blackout, 1 },   { chaos_disk_error, 10 },
-	{ chaos_pause, 5 },    { chaos_partition, 10 }, { chaos_wipe, 2 },
+	{ chaos_compact, 60 }, { chaos_change, 80 },     { chaos_transfer, 8 }, { chaos_crash, 15 },
+	{ chaos_blackout, 1 }, { chaos_disk_error, 10 }, { chaos_pause, 5 },    { chaos_partition, 10 },
+	{ chaos_wipe, 2 },     { chaos_pace, 10 },
 };
 
 #define ACTION_COUNT (sizeof(chaos_actions) / sizeof(chaos_actions[0]))

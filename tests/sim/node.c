@@ -110,7 +110,8 @@ static void node_commit(struct sim_node *node)
 	if (node->committing || node->disk_stalled || !journal_commit_begin(node->journal))
 		return;
 	node->committing = true;
-	sim_schedule(node->sim, disk_delay(node->sim), (struct sim_event){ .type = SIM_COMMIT_WRITE, .node = node });
+	sim_schedule(node->sim, node->sync_ms + disk_delay(node->sim),
+		     (struct sim_event){ .type = SIM_COMMIT_WRITE, .node = node });
 }
 
 void node_settle(struct sim_replica *replica, int result)

@@ -215,6 +215,56 @@ static void script_contact_window(struct sim *sim)
 	}
 }
 
+/* All disks take a second, under a load that leaves no gap for a heartbeat. */
+static void script_busy_follower(struct sim *sim)
+{
+	uint64_t committed;
+
+	REQUIRE(sim, script_begin(sim, 3));
+	committed = group_committed(&sim->groups[0]);
+	for (unsigned node = A; node <= C; node++)
+		sim->nodes[node].sync_ms = 1000;
+	for (unsigned i = 0; i < 200 && sim_ok(sim); i++) {
+		if (client_submit(on(sim, A), 1, 16))
+			sim_violate(sim, "slow disks have deposed the leader");
+		sim_run(sim, 20);
+	}
+	REQUIRE(sim, group_committed(&sim->groups[0]) > committed);
+}
+
+/* A leader whose journal is stalled, and too full for requests, hands over. The others go on without it. */
+static void script_stalled_leader(struct sim *sim)
+{
+	uint64_t committed;
+
+	REQUIRE(sim, script_begin(sim, 3));
+	sim->nodes[A].disk_stalled = true;
+	while (!client_submit(on(sim, A), REPLICA_BATCH_MAX, 0))
+		sim_run(sim, 20);
+	REQUIRE(sim, client_barrier(on(sim, A)) == -EAGAIN && client_transfer(on(sim, A), on(sim, B)->id) == 0);
+	sim_run(sim, 200);
+	committed = group_committed(&sim->groups[0]);
+	REQUIRE(sim, client_leader(sim, 0) == on(sim, B) && client_submit(on(sim, B), 1, 16) == 0);
+	sim_run(sim, 50);
+	REQUIRE(sim, group_committed(&sim->groups[0]) > committed);
+	sim->nodes[A].disk_stalled = false;
+	client_expect_recovery(sim);
+}
+
+/* The majority needs C, whose vote takes longer than an election. B leads only once it waits for that. */
+static void script_slow_voter(struct sim *sim)
+{
+	REQUIRE(sim, script_begin(sim, 3));
+	sim->nodes[C].sync_ms = 2000;
+	replica_pace(on(sim, C)->replica, 3000, 8000);
+	node_crash(&sim->nodes[A], false);
+	sim_run(sim, 10000);
+	REQUIRE(sim, !client_leader(sim, 0));
+	replica_pace(on(sim, B)->replica, 0, 8000);
+	sim_run(sim, 8000);
+	REQUIRE(sim, client_leader(sim, 0) == on(sim, B));
+}
+
 /* A leader that hears no majority steps down within two election timeouts. */
 static void script_isolated_leader(struct sim *sim)
 {
@@ -332,6 +382,9 @@ const struct sim_script sim_scripts[] = {
 	{ "outdated-rejection", script_outdated_rejection, "below the match index" },
 	{ "clip-append", script_clip_append, "does not catch up" },
 	{ "contact-window", script_contact_window, "waits for a heartbeat" },
+	{ "busy-follower", script_busy_follower, "deposed the leader" },
+	{ "stalled-leader", script_stalled_leader },
+	{ "slow-voter", script_slow_voter },
 	{ "isolated-leader", script_isolated_leader },
 	{ "silent-follower", script_silent_follower },
 	{ "transfer", script_transfer },

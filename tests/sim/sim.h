@@ -103,6 +103,7 @@ struct sim_node {
 	uint64_t paused_until;
 	bool committing;
 	bool disk_stalled;
+	unsigned sync_ms;     /* added to every commit */
 	uint64_t map_version; /* that the node knows */
 	struct sim_replica replicas[SIM_GROUPS];
 };

@@ -2,7 +2,7 @@
 SIM := $(patsubst %,tests/sim/%.c,bypass chaos client disk invariant ledger machine main member network node roster script world)
 # The driver's rules that bypass.c can disable.
 SIM_WRAP := $(patsubst %,-Xlinker --wrap=replica_rule_%,stale_reply sole_voter split_batch settle_configuration \
-	standby_vote higher_term clip_append outdated_rejection contact_window)
+	standby_vote higher_term clip_append outdated_rejection contact_window busy_follower)
 # member.c observes the entries that a shard applies.
 SIM_WRAP += -Xlinker --wrap=replica_start
 $(eval $(call unit,cluster_sim,$(SIM) $(SHARD) $(REPLICA) $(PEER) $(JOURNAL) $(JOURNAL_USES),,$(SIM_WRAP) $(RAFT_LIBS)))

@@ -42,6 +42,9 @@ struct replica {
 
 	uint64_t elected_time; /* when this replica last became the leader */
 	uint64_t leader_time;  /* of the last message from a leader */
+	uint64_t answer_time;  /* of the last message to a leader */
+	uint64_t vote_time;    /* of the last change of the term or the vote */
+	unsigned reluctance_ms, vote_ms;
 	struct replica_contact contacts[REPLICA_MEMBERS_MAX];
 
 	bool fetching;

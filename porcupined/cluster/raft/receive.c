@@ -58,6 +58,14 @@ static int append_receive(struct replica *replica, const struct replica_message 
 	replica_rule_clip_append(&rest, replica->state->snapshot_index, replica->state->snapshot_term);
 	if (journal_backlog(replica->journal) > REPLICA_BACKLOG_MAX)
 		rest.count = 0;
+	if (replica_rule_busy_follower(&replica->raft, &rest, replica->state->last,
+				       replica->now - replica->answer_time)) {
+		struct replica_append heartbeat = rest;
+
+		heartbeat.count = 0;
+		if (append_deliver(replica, message, &heartbeat))
+			return -ESHUTDOWN;
+	}
 	for (;;) {
 		struct replica_append part = rest;
 		bool matches = message->term >= replica->raft.current_term &&

@@ -239,11 +239,27 @@ void replica_status(struct replica *replica, struct replica_status *status)
 	}
 }
 
+void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms)
+{
+	replica->reluctance_ms = reluctance_ms;
+	replica->vote_ms = vote_ms;
+}
+
+static uint64_t timeout_get(const struct replica *replica)
+{
+	const uint64_t timeout = raft_timeout(&replica->raft);
+	const bool voting = replica->vote_time >= replica->raft.election_timer_start;
+
+	if (replica->raft.state == RAFT_LEADER)
+		return timeout;
+	return timeout + replica->reluctance_ms + (voting ? replica->vote_ms : 0);
+}
+
 uint64_t replica_deadline(const struct replica *replica)
 {
 	if (replica->error[0])
 		return UINT64_MAX;
-	return replica->apply_unfinished ? replica->now : raft_timeout(&replica->raft);
+	return replica->apply_unfinished ? replica->now : timeout_get(replica);
 }
 
 static int timeout_run(struct replica *replica)
@@ -267,7 +283,7 @@ int replica_poll(struct replica *replica, uint64_t now)
 	/* Durable entries are reported first: a follower with unreported ones lets its election timer pass. */
 	if (replica_enter(replica, now) || replica_advance(replica))
 		return -ESHUTDOWN;
-	if (replica->now < raft_timeout(&replica->raft))
+	if (replica->now < timeout_get(replica))
 		return 0;
 	return timeout_run(replica) ? -ESHUTDOWN : replica_advance(replica);
 }

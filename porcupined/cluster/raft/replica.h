@@ -115,6 +115,11 @@ int replica_poll(struct replica *replica, uint64_t now);
 uint64_t replica_deadline(const struct replica *replica);
 /* Returns -EBADMSG, and changes nothing, for a message that is invalid or meant for another replica. */
 int replica_receive(struct replica *replica, const struct replica_message *message, uint64_t now);
+/*
+ * Delays this replica's elections, which is always safe. 'reluctance_ms' is added to every election timeout, and
+ * 'vote_ms' to one that a vote has started, for disks that need that long to record the votes.
+ */
+void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms);
 
 /* ---- Requests to the leader. -EPERM: this replica is not the leader. -EAGAIN: try again later. ---- */
 
@@ -132,7 +137,7 @@ int replica_change(struct replica *replica, enum replica_change change, uint64_t
 		   struct replica_position *position);
 /*
  * Starts transferring leadership to a voter; -EINVAL for any other id. Other requests return -EAGAIN until the transfer
- * succeeds or is abandoned after a few election timeouts.
+ * succeeds or is abandoned after a few election timeouts. It needs neither this replica's journal nor its machine.
  */
 int replica_transfer(struct replica *replica, uint64_t id, uint64_t now);
 

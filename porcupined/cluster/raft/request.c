@@ -5,14 +5,22 @@
 /* The library abandons an attempt after one election timeout. */
 #define TRANSFER_ATTEMPTS 3
 
-static int request_admit(struct replica *replica, uint64_t now, size_t bytes)
+static int leader_admit(struct replica *replica, uint64_t now)
 {
 	if (replica_enter(replica, now))
 		return -ESHUTDOWN;
 	if (replica->raft.state != RAFT_LEADER)
 		return -EPERM;
-	if (replica->transferee || raft_transferee(&replica->raft) ||
-	    journal_backlog(replica->journal) + bytes > REPLICA_BACKLOG_MAX ||
+	return replica->transferee || raft_transferee(&replica->raft) ? -EAGAIN : 0;
+}
+
+static int request_admit(struct replica *replica, uint64_t now, size_t bytes)
+{
+	const int err = leader_admit(replica, now);
+
+	if (err)
+		return err;
+	if (journal_backlog(replica->journal) + bytes > REPLICA_BACKLOG_MAX ||
 	    replica->state->last - replica->applied >= REPLICA_UNAPPLIED_MAX)
 		return -EAGAIN;
 	return 0;
@@ -143,7 +151,7 @@ int replica_transfer(struct replica *replica, uint64_t id, uint64_t now)
 {
 	const struct replica_member *member;
 	struct replica_status status;
-	int err = request_admit(replica, now, 0);
+	int err = leader_admit(replica, now);
 
 	if (err)
 		return err;

@@ -123,3 +123,13 @@ void replica_rule_contact_window(struct raft *raft, uint64_t elected, uint64_t n
 {
 	raft->election_timer_start = now - elected > raft->election_timeout ? now - raft->election_timeout : elected;
 }
+
+/*
+ * A follower answers entries after its sync, and a leader that sends entries sends no heartbeats. Under steady load,
+ * slow syncs would therefore look like silence, and depose the leader.
+ */
+bool replica_rule_busy_follower(const struct raft *raft, const struct replica_append *append, uint64_t last_index,
+				uint64_t unanswered_ms)
+{
+	return append->count && raft->last_stored < last_index && unanswered_ms >= raft->election_timeout / 3;
+}

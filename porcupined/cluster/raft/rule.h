@@ -45,4 +45,8 @@ bool replica_rule_outdated_rejection(const struct raft *raft, const struct repli
 /* contact-window: prepares a timeout step of a replica that has been the leader since 'elected'. */
 void replica_rule_contact_window(struct raft *raft, uint64_t elected, uint64_t now);
 
+/* busy-follower: whether the library must first receive the append without its entries, which it answers at once. */
+bool replica_rule_busy_follower(const struct raft *raft, const struct replica_append *append, uint64_t last_index,
+				uint64_t unanswered_ms);
+
 #endif

@@ -136,6 +136,7 @@ int replica_send(struct replica *replica, struct raft_message *in)
 	case RAFT_APPEND_ENTRIES:
 		return append_send(replica, &out, &in->append_entries);
 	case RAFT_APPEND_ENTRIES_RESULT:
+		replica->answer_time = replica->now;
 		out.type = REPLICA_APPEND_RESULT;
 		out.term = in->append_entries_result.term;
 		out.append_result.rejected = in->append_entries_result.rejected;

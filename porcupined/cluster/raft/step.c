@@ -53,6 +53,7 @@ static int step_save_vote(struct replica *replica)
 	state = *replica->state;
 	state.term = replica->raft.current_term;
 	state.vote = replica->raft.voted_for;
+	replica->vote_time = replica->now;
 	return replica_state_save(replica, &state);
 }
 

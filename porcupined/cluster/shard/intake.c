@@ -3,7 +3,7 @@
 #include "porcupined/cluster/shard/state.h"
 
 #define INBOX_READY_MAX (4u << 20)
-/* Bounds the batch that a follower must sync before it answers; a longer silence would depose the leader. */
+/* Bounds the batch that a follower must sync before the group can commit. */
 #define UNAPPLIED_MAX (4u << 20)
 
 static void inbox_reset(struct shard_inbox *inbox, uint64_t origin, uint64_t session)

@@ -261,6 +261,11 @@ void shard_abandon(struct shard *shard)
 	shard_proposer_expire(shard, UINT64_MAX);
 }
 
+void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms)
+{
+	replica_pace(shard->replica, reluctance_ms, vote_ms);
+}
+
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now)
 {
 	return shard_error(shard) ? -ESHUTDOWN : replica_receive(shard->replica, message, now);

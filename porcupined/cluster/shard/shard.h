@@ -86,6 +86,8 @@ void shard_status(struct shard *shard, struct replica_status *status);
 void shard_submit(struct shard *shard, struct shard_request *request);
 /* Ends all requests now, as their deadlines would. */
 void shard_abandon(struct shard *shard);
+/* As replica_pace(). */
+void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms);
 /* Both return -EBADMSG, and change nothing, for a message that is invalid or meant for another member. */
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now);
 int shard_receive_forward(struct shard *shard, const struct shard_message *message, uint64_t now);
