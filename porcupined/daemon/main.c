@@ -17,6 +17,7 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/health.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
 #include "tools/lib/keel/endpoint.h"
@@ -33,8 +34,6 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
 #include "tools/lib/keel/service_timeout.h"
-
-#define BEAT_LATE 10 /* seconds without a tick after which a loop is called stuck */
 
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 60000
@@ -263,23 +262,6 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	return 0;
 }
 
-static bool on_alive(struct keel_service *service, void *state)
-{
-	const struct node *node = state;
-	const uint64_t now = loop_monotonic_ms() / 1000;
-
-	for (size_t i = 0; i < node->n_loops; i++) {
-		const uint64_t beat = atomic_load_explicit(&node->loops[i]->beat, memory_order_relaxed);
-
-		if (beat + BEAT_LATE < now) {
-			keel_log(KEEL_LOG_ERROR, "an event loop is stuck", "loop", KEEL_N(i), "seconds",
-				 KEEL_N(now - beat), NULL);
-			return false;
-		}
-	}
-	return true;
-}
-
 /* ---- the end -------------------------------------------------------------------------------------------- */
 
 static void on_stop(struct keel_service *service, void *state)
@@ -343,7 +325,7 @@ int main(int argc, char **argv)
 		.stop = on_stop,
 		.end = on_end,
 		.stop_seconds = 20,
-		.alive = on_alive,
+		.alive = health_is_alive,
 	};
 	struct keel_service_face with_table = face;
 	int status;

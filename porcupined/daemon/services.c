@@ -10,6 +10,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/health.h"
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/postmaster.h"
 #include "porcupined/delivery/script_cache.h"
@@ -172,24 +173,6 @@ static int start_workers(struct node *node)
 	return keel_worker_pool_new_named("sieve", threads / 2 < 2 ? 2 : threads / 2, &node->script_workers);
 }
 
-static bool healthy(void *arg, struct keel_buffer *text)
-{
-	struct node *node = arg;
-	const bool accepts = !node->stopping && !mail_writable(node->mail);
-	struct cluster_health health;
-
-	if (!node->stopping && node->member && member_health(node->member, &health, NULL)) {
-		keel_buffer_printf(text, "%s\n", health.summary);
-		return accepts && cluster_state_serves(health.state);
-	}
-	if (node->empty) {
-		keel_buffer_puts(text, EMPTY_SUMMARY "\n");
-		return false;
-	}
-	keel_buffer_puts(text, accepts ? "ok\n" : "new mail is deferred\n");
-	return accepts;
-}
-
 static int start_rest(struct node *node)
 {
 	int ret = limits_new(&node->limits);
@@ -210,10 +193,12 @@ static int start_rest(struct node *node)
 		ret = key_watch_start(node);
 	if (!ret)
 		ret = start_loops(node);
+	if (!ret)
+		ret = health_start(node);
 	if (!ret && node->metrics_fd >= 0) {
 		node->metrics_port = keel_endpoint_port(node->metrics_fd);
 		evutil_make_socket_nonblocking(node->metrics_fd);
-		ret = metrics_serve(node->base, node->metrics_fd, healthy, node, &node->metrics);
+		ret = metrics_serve(node->base, node->metrics_fd, health_answer, node, &node->metrics);
 		if (!ret)
 			node->metrics_fd = -1;
 	}
@@ -275,6 +260,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 
 void services_halt(struct node *node)
 {
+	health_stop();
 	control_cancel(node);
 	for (size_t i = 0; i < node->n_loops; i++) {
 		loop_halt(node->loops[i]);

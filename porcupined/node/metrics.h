@@ -75,6 +75,11 @@
 	X(GAUGE,     cluster_shards_unavailable, "porcupined_cluster_shards_unavailable", NULL, "Shards without a leader or a majority.") \
 	X(GAUGE,     cluster_repairs, "porcupined_cluster_repairs", NULL, "Replicas that the cluster is adding, to repair or to balance.") \
 	X(GAUGE,     cluster_replicas, "porcupined_cluster_replicas", NULL, "Replicas of shards on this node.") \
+	X(COUNTER,   cluster_leader_changes, "porcupined_cluster_leader_changes_total", NULL, "Times that a replica of this node has become its group's leader.") \
+	X(GAUGE,     cluster_disks_slow, "porcupined_cluster_disks_slow", NULL, "Nodes with a slow or stalled disk, as this node sees them.") \
+	X(GAUGE,     cluster_peers_relayed, "porcupined_cluster_peers_relayed", NULL, "Nodes that this node reaches only through a third one.") \
+	X(GAUGE,     disk_slow,        "porcupined_disk_slow", NULL, "1 if this node has stepped back because its disk is far slower than those of its peers.") \
+	X(GAUGE,     stalled,          "porcupined_stalled", NULL, "1 if this node's disk or one of its threads has made no progress for 10 seconds.") \
 	X(COUNTER,   cluster_sent_frames, "porcupined_cluster_sent_frames_total", NULL, "Frames sent on the links to other nodes.") \
 	X(COUNTER,   cluster_sent_bytes, "porcupined_cluster_sent_bytes_total", NULL, "Bytes of those frames, without TLS.") \
 	X(COUNTER,   handover_copies,  "porcupined_handovers_total", "kind=\"copy\"", "Recipients handed over to their shard, with a copy of the body or a reference to it.") \

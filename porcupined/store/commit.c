@@ -526,10 +526,12 @@ static void *commit_main(void *arg)
 		if (!queue)
 			break;
 		while (queue) {
+			store->commit_began = keel_clock_ms(CLOCK_MONOTONIC);
 			gather_batch(store, &queue, &batch);
 			if (batch.n)
 				commit_batch(store, &batch);
 		}
+		store->commit_began = 0;
 	}
 	if (store->active)
 		segment_leave(store);

@@ -323,7 +323,9 @@ static void *index_main(void *arg)
 				return NULL;
 		}
 		pthread_mutex_lock(&store->lock_rows);
+		store->index_began = keel_clock_ms(CLOCK_MONOTONIC);
 		r = apply_all(store, first, lsn);
+		store->index_began = 0;
 		pthread_mutex_unlock(&store->lock_rows);
 		if (!r) {
 			arrive(store, first, true);

@@ -205,6 +205,7 @@ struct store {
 	struct store_txn *queue, **queue_end;
 	bool ending;
 	pthread_t committer;
+	_Atomic uint64_t commit_began, index_began; /* monotonic ms of the threads' batches, or 0; see progress.h */
 	/* the commit thread's own */
 	struct segment *active;
 	struct footer_draft draft;

@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		data += frame.size;
 		size -= frame.size;
 	}
-	if (result == PEER_INCOMPLETE && (frame.size <= size || frame.size > PEER_HEADER_SIZE + PEER_BODY_MAX))
+	if (result == PEER_INCOMPLETE && (frame.size <= size || frame.size > PEER_HEADER_SIZE + PEER_RELAY_MAX))
 		abort();
 	keel_buffer_free(&again);
 	return 0;

@@ -97,6 +97,10 @@ static void node_show(json_t *node, int width, int address_width, FILE *out)
 		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size));
 	if (*text_of(node, "zone"))
 		fprintf(out, "  zone %s", text_of(node, "zone"));
+	if (*text_of(node, "disk") && strcmp(text_of(node, "disk"), "ok") != 0)
+		fprintf(out, "  disk %s", text_of(node, "disk"));
+	if (json_is_string(json_object_get(node, "unreachable")))
+		fprintf(out, "  no link to %s", text_of(node, "unreachable"));
 	state = text_of(node, "state");
 	if (*state && strcmp(state, "active") != 0)
 		fprintf(out, "  %s", !strcmp(state, "draining") && !integer_get(node, "replicas") ? "drained" : state);

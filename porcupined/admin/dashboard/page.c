@@ -105,6 +105,10 @@ static void node_append(struct dashboard_page *page, const json_t *node)
 	if (flag_get(node, "self"))
 		page_append(page, " <small>(this node)</small>");
 	page_append(page, "<td><span class=%s>%s</span>", link, link);
+	if (*text_get(node, "disk") && strcmp(text_get(node, "disk"), "ok") != 0)
+		page_append(page, ", <span class=degraded>disk %s</span>", text_get(node, "disk"));
+	if (json_is_string(json_object_get(node, "unreachable")))
+		page_append(page, ", <span class=degraded>no link to %s</span>", text_get(node, "unreachable"));
 	if (*state && strcmp(state, "active") != 0)
 		page_append(page, ", <span class='%s'>%s</span>", state, state);
 	page_append(page, "<td>%s<td>%s<td class=number>%d<td class=number>%d", text_get(node, "address"),

@@ -99,6 +99,7 @@ static void checkpoint_start(struct member_group *group, uint64_t index)
 	}
 	group->tasks++;
 	group->checkpoint_bytes = 0;
+	group->checkpoint_began = group->member->now;
 }
 
 static void barrier_ended(void *store, int error)

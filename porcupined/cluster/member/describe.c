@@ -35,6 +35,15 @@ static json_t *node_describe(const struct cluster_node *node, const struct clust
 		report->delay_us / 1e6, "rate", (json_int_t)health->rate);
 }
 
+static json_t *faults_describe(const struct cluster_view *view, uint64_t node)
+{
+	const struct cluster_sighting *sighting = cluster_view_sighting(view, node);
+	const struct cluster_node *far = cluster_view_unreachable(view, node);
+
+	return json_pack("{s:s, s:f, s:s?}", "disk", cluster_disk_state_name(cluster_sighting_disk(sighting)),
+			 "disk_delay_seconds", sighting->report->disk_ms / 1e3, "unreachable", far ? far->name : NULL);
+}
+
 static json_t *shard_describe(const struct cluster_view *view, const struct cluster_shard *shard,
 			      const struct cluster_shard_health *health)
 {
@@ -116,11 +125,16 @@ static void cluster_describe(struct member *member, void *result)
 	struct cluster_view view;
 
 	member->now = member_clock();
+	member_health_publish(member); /* so that /health agrees */
 	view = member_view(member);
 	cluster_shard_assess(&first, &view, map->shard_count == 1 ? map->shards : &map->root, 1);
 	cluster_health_assess(&health, nodes, &view);
-	for (unsigned i = 0; i < map->node_count; i++)
-		json_array_append_new(rows, node_describe(&map->nodes[i], &nodes[i], &view.sightings[i], first.leader));
+	for (unsigned i = 0; i < map->node_count; i++) {
+		json_t *row = node_describe(&map->nodes[i], &nodes[i], &view.sightings[i], first.leader);
+
+		json_object_update_new(row, faults_describe(&view, map->nodes[i].id));
+		json_array_append_new(rows, row);
+	}
 	shards_describe(shards, repairs, &view);
 	*(json_t **)result = json_pack("{s:s?, s:b, s:o, s:i, s:o, s:o}", "leader", node_name(map, first.leader),
 				       "balanced",

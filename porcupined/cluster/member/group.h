@@ -87,8 +87,11 @@ struct member_group {
 	bool reopening; /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */
+	uint64_t led_term;     /* the last that it has led */
+	uint64_t back_time;    /* since when it leaves its calls to others because of a slow disk, or 0 */
 	uint64_t serving_time; /* when it last had a leader */
 	uint64_t checkpoint_bytes, checkpoint_time;
+	uint64_t checkpoint_began;
 
 	uint64_t fetch_from;  /* the leader whose state is to be copied, until that starts */
 	uint64_t fetch_time;  /* of the next attempt, at the earliest */

@@ -52,35 +52,51 @@ void member_replica_put(struct member *member, struct mail_replica *replica)
 	keel_assert(refs);
 }
 
-/* 0 is best; ROUTE_RANKS is no candidate. */
-#define ROUTE_RANKS 4
-static unsigned replica_rank(const struct member *member, const struct cluster_shard *shard,
-			     const struct cluster_replica *replica)
+/* Best first. A route has the ranks from RANK_SLOW on only if it needs them. */
+enum rank { RANK_LEADER, RANK_FOLLOWER, RANK_FULL_LEADER, RANK_FULL, RANK_SLOW, RANK_UNANSWERED, RANK_NONE };
+
+static enum rank replica_rank(const struct member *member, const struct cluster_shard *shard,
+			      const struct cluster_replica *replica)
 {
 	const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
 	const struct cluster_sighting *sighting = &member->loads.sightings[node - member->map.nodes];
+	const unsigned flags = sighting->report->flags;
 
-	if (node->id == member->id || replica->state != CLUSTER_REPLICA_READY)
-		return ROUTE_RANKS;
-	if (!sighting->up || (sighting->report->flags & CLUSTER_NODE_FAILED))
-		return ROUTE_RANKS;
-	return (sighting->report->flags & CLUSTER_NODE_FULL ? 2 : 0) + (node->id != shard->leader);
+	if (replica->state != CLUSTER_REPLICA_READY || !sighting->up || sighting->relayed)
+		return RANK_NONE;
+	if (flags & CLUSTER_NODE_FAILED)
+		return RANK_NONE;
+	if (sighting->unanswered)
+		return RANK_UNANSWERED;
+	if (flags & CLUSTER_NODE_SLOW)
+		return RANK_SLOW;
+	if (flags & CLUSTER_NODE_FULL)
+		return node->id == shard->leader ? RANK_FULL_LEADER : RANK_FULL;
+	return node->id == shard->leader ? RANK_LEADER : RANK_FOLLOWER;
 }
 
 void member_route(struct member *member, uint16_t bucket, struct mail_route *route)
 {
-	unsigned ranks[CLUSTER_REPLICAS_MAX];
+	enum rank ranks[CLUSTER_REPLICAS_MAX];
 	const struct cluster_shard *shard;
+	unsigned ready = 0, working = 0;
 
 	pthread_mutex_lock(&member->lock);
 	shard = cluster_map_find_bucket(&member->map, bucket);
 	*route = (struct mail_route){ .group = shard->group, .first = shard->first, .last = shard->last };
-	for (unsigned i = 0; i < shard->count; i++)
+	for (unsigned i = 0; i < shard->count; i++) {
 		ranks[i] = replica_rank(member, shard, &shard->replicas[i]);
-	for (unsigned rank = 0; rank < ROUTE_RANKS; rank++)
+		ready += shard->replicas[i].state == CLUSTER_REPLICA_READY;
+		working += ranks[i] < RANK_SLOW;
+	}
+	for (enum rank rank = 0; rank < RANK_NONE; rank++) {
+		/* A slow replica goes on serving if the majority needs it. */
+		if (route->count && (rank == RANK_UNANSWERED || (rank == RANK_SLOW && working > ready / 2)))
+			break;
 		for (unsigned i = 0; i < shard->count; i++)
-			if (ranks[i] == rank)
+			if (ranks[i] == rank && cluster_replica_node(shard->replicas[i].id) != member->id)
 				route->nodes[route->count++] = cluster_replica_node(shard->replicas[i].id);
+	}
 	pthread_mutex_unlock(&member->lock);
 }
 
@@ -168,9 +184,18 @@ static int host_send(struct mail_host *host, uint64_t node, const void *data, si
 		return -ENOTCONN;
 	if (peer_link_backlog(peer->link) > MAIL_BACKLOG_MAX)
 		return -EAGAIN;
-	member_peer_send(peer, PEER_MAIL, data, len);
+	member_peer_send_through(peer, NULL, PEER_MAIL, data, len);
 	member_peer_expect(peer);
 	return 0;
+}
+
+static enum mail_peer host_await(struct mail_host *host, uint64_t node)
+{
+	struct member_peer *peer = member_peer_find(member_of(host), node);
+
+	if (!peer || !member_peer_await(peer))
+		return MAIL_PEER_SILENT;
+	return peer->report.flags & CLUSTER_NODE_SLOW ? MAIL_PEER_SLOW : MAIL_PEER_WORKING;
 }
 
 void member_host_init(struct member *member)
@@ -187,5 +212,6 @@ void member_host_init(struct member *member)
 					   .has_room = host_has_room,
 					   .writable = host_writable,
 					   .has_node = host_has_node,
-					   .send = host_send };
+					   .send = host_send,
+					   .await = host_await };
 }

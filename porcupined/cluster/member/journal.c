@@ -13,6 +13,7 @@ static void journal_written(struct keel_post *post)
 	journal_commit_end(writer->journal, writer->result);
 	member->commit_us += member_clock_us() - writer->started_us;
 	member->commit_count++;
+	member_progress_commit(member);
 	for (unsigned i = 0; i < member->group_count; i++)
 		member->groups[i]->dirty |= member->groups[i]->journaling;
 	if (writer->result)
@@ -29,7 +30,9 @@ static void *journal_main(void *arg)
 			;
 		if (writer->ending)
 			return NULL;
+		writer->began_time = member_clock();
 		writer->result = journal_commit_write(writer->journal);
+		writer->end_time = member_clock();
 		keel_post_send(member->box, &writer->written);
 	}
 }
@@ -49,11 +52,15 @@ int member_journal_start(struct member *member)
 
 void member_journal_flush(struct member *member)
 {
+	const size_t bytes = journal_backlog(member->journal.journal);
+
 	member_check_thread(member);
 	if (!journal_commit_begin(member->journal.journal))
 		return;
 	keel_assert(!member->journal.writing);
 	member->journal.writing = true;
+	member->journal.bytes = bytes;
+	member->journal.began_time = member->journal.end_time = 0;
 	member->journal.started_us = member_clock_us();
 	sem_post(&member->journal.wake);
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* What a group's leader does about its placement. */
+/* Which replica leads a group, and what the leader does about its placement. */
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/cluster/placement/successor.h"
+#include "porcupined/node/metrics.h"
+
+/* By so many election timeouts a node with a slow disk lets the others go first. */
+#define RELUCTANCE_ELECTIONS 10
 
 static bool replica_is_fit(const struct cluster_view *view, const struct cluster_shard *placement,
 			   const struct cluster_replica *replica)
@@ -8,7 +13,7 @@ static bool replica_is_fit(const struct cluster_view *view, const struct cluster
 	const struct cluster_sighting *node = cluster_view_sighting(view, cluster_replica_node(replica->id));
 	const struct cluster_row *row = cluster_view_row(view, placement, replica);
 
-	if (!node->up || (node->report->flags & CLUSTER_NODE_FAILED))
+	if (!node->up || (node->report->flags & (CLUSTER_NODE_FAILED | CLUSTER_NODE_STALLED)))
 		return false;
 	return row && !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED));
 }
@@ -24,6 +29,37 @@ static bool replica_is_in_use(const struct cluster_view *view, const struct clus
 	       cluster_view_sighting(view, cluster_replica_node(replica->id))->up;
 }
 
+bool member_group_steps_back(struct member_group *group)
+{
+	struct member *member = group->member;
+	const struct cluster_shard *placement = member_placement(member, group->id);
+	struct cluster_view view;
+
+	if (!member->progress.disk.slow || !placement)
+		return false;
+	view = member_view(member);
+	return cluster_shard_spares(&view, placement, member->id);
+}
+
+static void group_pace(struct member_group *group, const struct replica_status *status)
+{
+	struct member *member = group->member;
+	const struct cluster_shard *placement = member_placement(member, group->id);
+	const unsigned reluctance_ms = member->progress.disk.slow ? RELUCTANCE_ELECTIONS * member->options.election_ms
+								  : 0;
+	unsigned vote_ms = 0;
+
+	if (!status->leader && placement) {
+		const struct cluster_view view = member_view(member);
+
+		vote_ms = cluster_disk_vote_ms(&member->progress.disk, cluster_shard_disk_ms(&view, placement));
+	}
+	shard_pace(group->shard, reluctance_ms, vote_ms);
+	/* The timeout may have become shorter. */
+	if (status->role != REPLICA_LEADER && shard_deadline(group->shard) < group->deadline)
+		group->dirty = true;
+}
+
 void member_group_lead(struct member_group *group)
 {
 	struct member *member = group->member;
@@ -35,10 +71,16 @@ void member_group_lead(struct member_group *group)
 
 	member_check_thread(member);
 	shard_status(group->shard, &status);
+	group_pace(group, &status);
+	if (status.role == REPLICA_LEADER && status.term != group->led_term) {
+		group->led_term = status.term;
+		keel_count(&node_metric.cluster_leader_changes);
+	}
 	if (status.role != REPLICA_LEADER || !listed)
 		return;
 	view = member_view(member);
 	placement = *listed;
+	placement.leader = cluster_shard_successor(&view, listed, member->id);
 	group->yielding = false;
 	for (unsigned i = 0; i < placement.count; i++) {
 		struct cluster_replica *replica = &placement.replicas[i];

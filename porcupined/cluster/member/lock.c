@@ -5,12 +5,14 @@
  */
 #include "porcupined/cluster/member/state.h"
 
+#define REPEAT_MS 250
+
 struct member_lock {
 	struct keel_post post;
 	struct member *member;
 	LIST_ENTRY(member_lock) link;
 	struct store_id account;
-	uint64_t group, number, deadline;
+	uint64_t group, number, deadline, sent_time;
 	uint64_t awaited[CLUSTER_REPLICAS_MAX]; /* nodes; 0 once they have answered */
 	mail_cluster_done_fn done;
 	void *arg;
@@ -23,18 +25,41 @@ static void lock_end(struct member_lock *lock, int error)
 	free(lock);
 }
 
-/* Ends the request if no node that is up has still to answer. */
+/* A peer that is heard through a relay still answers. */
+static bool peer_may_answer(struct member_peer *peer)
+{
+	if (!peer || !member_peer_is_up(peer))
+		return false;
+	return member_peer_await(peer) || peer->contact.relayed;
+}
+
+static void lock_send(const struct member_lock *lock, struct member_peer *peer)
+{
+	uint8_t body[sizeof(uint64_t) + sizeof(lock->account)];
+
+	memcpy(body, &lock->number, sizeof(lock->number));
+	memcpy(body + sizeof(lock->number), &lock->account, sizeof(lock->account));
+	member_peer_send(peer, PEER_LOCK, body, sizeof(body));
+}
+
+/* Ends the request if no node may still answer. The question is repeated, because a relay can lose it. */
 static void lock_review(struct member_lock *lock)
 {
+	const bool repeats = lock->member->now >= lock->sent_time + REPEAT_MS;
 	bool waits = false;
 
+	if (repeats)
+		lock->sent_time = lock->member->now;
 	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++) {
-		const struct member_peer *peer = member_peer_find(lock->member, lock->awaited[i]);
+		struct member_peer *peer = member_peer_find(lock->member, lock->awaited[i]);
 
-		if (peer && member_peer_is_up(peer))
-			waits = true;
-		else
+		if (!peer_may_answer(peer)) {
 			lock->awaited[i] = 0;
+			continue;
+		}
+		waits = true;
+		if (repeats)
+			lock_send(lock, peer);
 	}
 	if (!waits || lock->member->now >= lock->deadline)
 		lock_end(lock, waits ? -EAGAIN : 0);
@@ -45,22 +70,13 @@ static void lock_start(struct keel_post *post)
 	struct member_lock *lock = KEEL_CONTAINER_OF(post, struct member_lock, post);
 	struct member *member = lock->member;
 	const struct cluster_shard *placement = member_placement(member, lock->group);
-	uint8_t body[sizeof(uint64_t) + sizeof(lock->account)];
 
 	member_check_thread(member);
 	lock->number = ++member->lock_number; /* opaque to the peer */
 	lock->deadline = member->now + member->options.timeout_ms;
-	memcpy(body, &lock->number, sizeof(lock->number));
-	memcpy(body + sizeof(lock->number), &lock->account, sizeof(lock->account));
 	LIST_INSERT_HEAD(&member->locks, lock, link);
-	for (unsigned i = 0; placement && i < placement->count; i++) {
-		struct member_peer *peer = member_peer_find(member, cluster_replica_node(placement->replicas[i].id));
-
-		if (peer && member_peer_is_up(peer)) {
-			member_peer_send(peer, PEER_LOCK, body, sizeof(body));
-			lock->awaited[i] = peer->id;
-		}
-	}
+	for (unsigned i = 0; placement && i < placement->count; i++)
+		lock->awaited[i] = cluster_replica_node(placement->replicas[i].id);
 	lock_review(lock);
 }
 

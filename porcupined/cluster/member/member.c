@@ -60,6 +60,8 @@ static void member_tick(struct member *member)
 	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
 	if ((member->map_changed || member->removed) && member_peers_update(member))
 		member_fail(member, "cannot follow the cluster map: out of memory");
+	member_progress_tick(member);
+	member_peers_tick(member);
 	if (slow)
 		member_slow_tick(member);
 	member_groups_follow(member);
@@ -68,7 +70,6 @@ static void member_tick(struct member *member)
 	member_loads_publish(member);
 	if (slow || changed)
 		member_health_publish(member);
-	member_peers_tick(member);
 	member_status_tick(member, changed);
 	member_locks_review(member);
 	member_queries_review(member);
@@ -180,6 +181,8 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 	member->router = router;
 	member->workers = workers;
 	member->now = member_clock();
+	member->progress.tick_time = member->now;
+	member->progress.disk.unit_ms = member->options.election_ms;
 	member->spread_index[0] = member->spread_index[1] = member->map.index;
 	member->timer = evtimer_new(member->base, timer_expired, NULL);
 	if (!err)
@@ -200,6 +203,7 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 		member_report_update(member);
 		member_stores_review(member);
 		member_loads_publish(member);
+		snprintf(member->progress.summary, sizeof(member->progress.summary), "unavailable: starting");
 		err = member_journal_start(member);
 	}
 	if (!err)

@@ -72,6 +72,10 @@ void member_route(struct member *member, uint16_t bucket, struct mail_route *rou
 
 /* Both return false after member_halt(). 'hosts' may be NULL; else it receives the host name of each node. */
 bool member_health(struct member *member, struct cluster_health *health, json_t *hosts);
+/* Never waits for the member's thread. Returns whether clients should come to this node, and appends the reason. */
+bool member_is_ready(struct member *member, struct keel_buffer *summary);
+/* Never waits either. Names the part of the member that has made no progress for 10 s, or returns NULL. */
+const char *member_stall_find(struct member *member);
 /* Takes over the host name and the address. The map follows once the node reaches a majority. */
 void member_rename(struct member *member, struct member_options *options);
 /* Takes the local replica of that group out of service, and has the cluster replace it. */

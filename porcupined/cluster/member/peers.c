@@ -30,10 +30,15 @@ struct member_peer *member_peer_find(struct member *member, uint64_t id)
 	return NULL;
 }
 
-bool member_peer_is_up(const struct member_peer *peer)
+bool member_peer_is_linked(const struct member_peer *peer)
 {
 	member_check_thread(peer->member);
 	return peer->link && (!peer->expect_time || peer->expect_time + PEER_SILENT_MS > peer->member->now);
+}
+
+bool member_peer_is_up(const struct member_peer *peer)
+{
+	return member_peer_is_linked(peer) || peer->contact.relayed;
 }
 
 void member_peer_expect(struct member_peer *peer)
@@ -62,8 +67,11 @@ static void peer_detach(struct member_peer *peer, const char *why)
 void member_peers_close(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++)
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		member->peers[i]->contact.relayed = false;
 		peer_detach(member->peers[i], NULL);
+	}
+	member_locks_review(member);
 	member_queries_review(member);
 }
 
@@ -119,6 +127,7 @@ int member_peers_update(struct member *member)
 		if (!peer)
 			return -ENOMEM;
 		*peer = (struct member_peer){ .member = member, .id = id, .heard_time = member->now };
+		peer->contact.unit_ms = member->options.election_ms;
 		peers[member->peer_count++] = peer;
 	}
 	member->map_changed = false;
@@ -128,53 +137,55 @@ int member_peers_update(struct member *member)
 
 /* ---- sending ---- */
 
-static struct keel_buffer *replica_output(const struct member_group *group, uint64_t replica)
+void member_peer_send_through(struct member_peer *peer, struct member_peer *relay, enum peer_type type,
+			      const void *body, size_t len)
 {
-	struct member_peer *peer = member_peer_find(group->member, cluster_replica_node(replica));
+	struct member_frame frame;
+	size_t start;
 
-	return peer ? peer_link_output(peer->link) : NULL;
-}
-
-static void frame_count(const struct keel_buffer *out, size_t start)
-{
-	keel_count(&node_metric.cluster_sent_frames);
-	keel_count_by(&node_metric.cluster_sent_bytes, out->len - start);
+	if (!member_frame_begin(&frame, peer, relay))
+		return;
+	start = peer_frame_begin(frame.out, type);
+	keel_buffer_append(frame.out, body, len);
+	peer_frame_end(frame.out, start);
+	member_frame_end(&frame);
 }
 
 void member_peer_send(struct member_peer *peer, enum peer_type type, const void *body, size_t len)
 {
-	struct keel_buffer *out = peer_link_output(peer->link);
-	size_t start;
+	member_peer_send_through(peer, member_peer_relay(peer), type, body, len);
+}
 
-	member_check_thread(peer->member);
-	if (!out)
-		return;
-	start = peer_frame_begin(out, type);
-	keel_buffer_append(out, body, len);
-	peer_frame_end(out, start);
-	frame_count(out, start);
+static struct member_peer *replica_peer(const struct member_group *group, uint64_t replica)
+{
+	return member_peer_find(group->member, cluster_replica_node(replica));
 }
 
 void member_send_raft(void *group, const struct replica_message *message)
 {
-	struct keel_buffer *out = replica_output(group, message->to);
-	const size_t start = out ? out->len : 0;
+	struct member_peer *peer = replica_peer(group, message->to);
+	struct member_frame frame;
 
-	if (out && !peer_frame_encode(out, message))
-		frame_count(out, start);
+	if (!peer || !member_frame_begin(&frame, peer, member_peer_relay(peer)))
+		return;
+	if (message->type == REPLICA_APPEND || message->type == REPLICA_VOTE)
+		member_peer_await(peer);
+	peer_frame_encode(frame.out, message);
+	member_frame_end(&frame);
 }
 
 void member_send_forward(void *group, const struct shard_message *message)
 {
-	struct keel_buffer *out = replica_output(group, message->to);
+	struct member_peer *peer = replica_peer(group, message->to);
+	struct member_frame frame;
 	size_t start;
 
-	if (!out)
+	if (!peer || !member_frame_begin(&frame, peer, member_peer_relay(peer)))
 		return;
-	start = peer_frame_begin(out, PEER_SHARD);
-	shard_message_encode(message, out);
-	peer_frame_end(out, start);
-	frame_count(out, start);
+	start = peer_frame_begin(frame.out, PEER_SHARD);
+	shard_message_encode(message, frame.out);
+	peer_frame_end(frame.out, start);
+	member_frame_end(&frame);
 }
 
 void member_peers_flush(struct member *member)
@@ -195,6 +206,7 @@ void member_peers_tick(struct member *member)
 			peer_detach(peer, "silent for 4.5 s");
 		if (!peer->link && !peer->dialing && member->now >= peer->dial_time)
 			member_dial(peer);
+		member_contact_tick(peer);
 	}
 }
 
@@ -230,13 +242,15 @@ static bool raft_receive(struct member_peer *peer, const struct replica_message 
 	       (!shard || shard_receive(shard, message, peer->heard_time) != -EBADMSG);
 }
 
-static bool frame_receive(struct member_peer *peer, const struct peer_frame *frame)
+bool member_frame_receive(struct member_peer *peer, const struct peer_frame *frame)
 {
 	switch (frame->type) {
 	case PEER_SHARD:
 		return forward_receive(peer, frame);
 	case PEER_MAIL:
 		return mail_router_receive(peer->member->router, peer->id, frame->body, frame->len);
+	case PEER_RELAY:
+		return member_relay_receive(peer, frame);
 	case PEER_STATUS:
 		return member_status_receive(peer, frame);
 	case PEER_MAP:
@@ -261,7 +275,8 @@ static const char *link_on_frame(void *arg, const struct peer_frame *frame)
 	member_check_thread(peer->member);
 	peer->heard_time = peer->member->now = member_clock();
 	peer->expect_time = 0;
-	return frame_receive(peer, frame) ? NULL : "frame is malformed, or not meant for this link";
+	cluster_contact_hear(&peer->contact);
+	return member_frame_receive(peer, frame) ? NULL : "frame is malformed, or not meant for this link";
 }
 
 static void link_on_close(void *arg, const char *why, bool refused)
@@ -293,7 +308,8 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	peer->expect_time = peer->map_time = 0;
 	member->routes_changed = true;
 	member->tick_time = 0;
-	member_status_send(peer, false);
+	cluster_contact_hear(&peer->contact);
+	member_status_send(peer, NULL, false);
 	if (!replaces)
 		keel_log(KEEL_LOG_NOTICE, "cluster: peer connected", "name", node->name, NULL);
 }

@@ -48,6 +48,18 @@ void member_queries_review(struct member *member)
 	}
 }
 
+void member_queries_forget(struct member_peer *peer)
+{
+	struct member_query *query;
+
+	member_check_thread(peer->member);
+	LIST_FOREACH(query, &peer->member->queries, link)
+	{
+		for (unsigned i = 0; i < query->answers->n; i++)
+			query->answers->of[i].awaited &= query->answers->of[i].node != peer->id;
+	}
+}
+
 static void query_start(struct keel_post *post)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };

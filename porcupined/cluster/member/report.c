@@ -102,6 +102,26 @@ static unsigned progress_flags(struct member_group *group)
 	return group->caught_up && status.applied >= group->newest[0] ? 0 : CLUSTER_ROW_BEHIND;
 }
 
+static bool placement_is_relayed(struct member *member, const struct cluster_shard *placement)
+{
+	for (unsigned i = 0; i < placement->count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(member, cluster_replica_node(placement->replicas[i].id));
+
+		if (peer && cluster_contact_is_doubtful(&peer->contact, member->now))
+			return true;
+	}
+	return false;
+}
+
+static uint64_t unreachable_find(const struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++)
+		if (member->peers[i]->contact.relayed)
+			return member->peers[i]->id;
+	return 0;
+}
+
 static struct cluster_row row_build(struct member_group *group)
 {
 	const struct member *member = group->member;
@@ -117,6 +137,8 @@ static struct cluster_row row_build(struct member_group *group)
 	if (group->shard)
 		shard_row_fill(group->shard, placement, &row);
 	row.flags |= group->shard ? progress_flags(group) : CLUSTER_ROW_EMPTY;
+	if (placement && placement_is_relayed(group->member, placement))
+		row.flags |= CLUSTER_ROW_RELAYED;
 	row.bytes = row.flags & CLUSTER_ROW_EMPTY ? group->fetched : group->bytes;
 	if (listed && listed->state == CLUSTER_REPLICA_LEAVING && group->quiet_time &&
 	    member->now >= group->quiet_time + RELEASE_MS)
@@ -133,10 +155,12 @@ static bool row_differs(const struct cluster_row *row, const struct cluster_row 
 bool member_report_update(struct member *member)
 {
 	struct cluster_report *report = &member->report;
-	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0);
+	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
+			       cluster_disk_flags(&member->progress.disk);
+	const uint64_t unreachable = unreachable_find(member);
 	struct cluster_row *rows = malloc((member->group_count + 1) * sizeof(*rows));
 	bool changed = flags != report->flags || member->group_count != report->count ||
-		       member->map.index != report->map_index;
+		       member->map.index != report->map_index || unreachable != report->unreachable;
 
 	member_check_thread(member);
 	if (!rows)
@@ -149,6 +173,8 @@ bool member_report_update(struct member *member)
 	report->rows = rows;
 	report->count = member->group_count;
 	report->flags = flags;
+	report->disk_ms = member->progress.disk.delay_ms;
+	report->unreachable = unreachable;
 	report->map_index = member->map.index;
 	return changed;
 }

@@ -46,7 +46,9 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 	member_check_thread(member);
 	if (map->index <= member->map.index)
 		return 0;
-	err = member_map_save(member->options.path, MEMBER_DIRECTORY, map);
+	err = member_map_persist(member, map);
+	if (err == -EAGAIN)
+		return err;
 	if (!err)
 		err = member_view_switch(member, map);
 	if (err) {

@@ -9,6 +9,8 @@
 #include "porcupined/cluster/member/files.h"
 #include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
+#include "porcupined/cluster/placement/contact.h"
+#include "porcupined/cluster/placement/disk.h"
 #include "porcupined/cluster/transport/link.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -39,7 +41,10 @@ struct member_peer {
 	bool dialed; /* by this node */
 	uint64_t linked_time, heard_time;
 	uint64_t expect_time; /* since when it owes a frame, or 0 */
+	struct cluster_contact contact;
+	unsigned search_turn; /* selects the nodes that are next asked to relay */
 	uint64_t status_time, map_time;
+	uint64_t report_time; /* of its last status */
 	unsigned status_interval;
 	bool dialing;
 	uint64_t dial_time;
@@ -65,7 +70,24 @@ struct member_journal {
 	atomic_bool ending;
 	int result;
 	uint64_t started_us;
+	size_t bytes;                          /* of the running commit */
+	_Atomic uint64_t began_time, end_time; /* of its I/O; 0 until the journal's thread gets there */
 	struct keel_post written;
+};
+
+/* Whether the node's disk and thread make progress. */
+struct member_progress {
+	struct cluster_disk disk;
+	struct cluster_disk_sample sample; /* that is being collected */
+	uint64_t resumed_time;             /* when the thread last ran again after a long pause */
+	_Atomic uint64_t tick_time;
+	atomic_bool stalled;
+	unsigned announced; /* the CLUSTER_NODE_IMPAIRED flags that all peers have been sent */
+	bool map_saving;
+	uint64_t map_saved; /* the index of the map that a task has made durable, or 0 */
+	/* Under the member's lock. */
+	bool ready;
+	char summary[CLUSTER_SUMMARY_SIZE];
 };
 
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): there is one, and its fields are grouped by their lock */
@@ -103,6 +125,7 @@ struct member {
 	_Atomic uint64_t directory_count;       /* changes of the directory that local stores have applied */
 
 	struct member_journal journal;
+	struct member_progress progress;
 	struct member_peer **peers; /* by rising id */
 	unsigned peer_count;
 	struct cluster_sighting *sightings; /* parallel to the map's nodes; see member_view() */
@@ -183,7 +206,36 @@ int member_store_attach(struct member_store *store);
 void member_stores_review(struct member *member);
 
 /* lead.c */
+/* Paces the replica's elections and, on a leader, follows the placement. */
 void member_group_lead(struct member_group *group);
+/* Whether this node's disk is slow, and the group's other replicas have a majority without it. */
+bool member_group_steps_back(struct member_group *group);
+
+/* progress.c */
+void member_progress_tick(struct member *member);
+/* Records the commit that has just ended. */
+void member_progress_commit(struct member *member);
+/* As member_map_save(), but a task waits for a slow disk: -EAGAIN means that the map must be offered again. */
+int member_map_persist(struct member *member, const struct cluster_map *map);
+
+/* relay.c */
+/* A frame that is being appended to a link. */
+struct member_frame {
+	struct keel_buffer *out;
+	size_t start;
+	bool relayed;
+};
+/* The peer through which frames for this one go, or NULL if they take its own link. */
+struct member_peer *member_peer_relay(struct member_peer *peer);
+/* Returns false if the frame must be dropped. Otherwise the caller appends it to frame->out, and ends it. */
+bool member_frame_begin(struct member_frame *frame, struct member_peer *peer, struct member_peer *relay);
+void member_frame_end(struct member_frame *frame);
+/* Returns false for a malformed frame. */
+bool member_relay_receive(struct member_peer *relay, const struct peer_frame *frame);
+/* Notes that something waits for the peer's answer. Returns false if that is overdue. */
+bool member_peer_await(struct member_peer *peer);
+/* Pings the peer, or looks for a relay, if that is due. */
+void member_contact_tick(struct member_peer *peer);
 
 /* host.c */
 void member_host_init(struct member *member);
@@ -253,6 +305,8 @@ void member_describe_self(const struct member_options *options, struct cluster_n
 
 /* peers.c */
 struct member_peer *member_peer_find(struct member *member, uint64_t id);
+/* The first counts only the peer's own link, the second also a relay. */
+bool member_peer_is_linked(const struct member_peer *peer);
 bool member_peer_is_up(const struct member_peer *peer);
 /* Brings the table of peers in line with the map. Returns 0 or -ENOMEM. */
 int member_peers_update(struct member *member);
@@ -260,6 +314,11 @@ int member_peers_update(struct member *member);
 void member_peer_expect(struct member_peer *peer);
 void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bool dialed);
 void member_peer_send(struct member_peer *peer, enum peer_type type, const void *body, size_t len);
+/* The same through 'relay', or on the peer's own link if that is NULL. */
+void member_peer_send_through(struct member_peer *peer, struct member_peer *relay, enum peer_type type,
+			      const void *body, size_t len);
+/* Returns false for a malformed frame. */
+bool member_frame_receive(struct member_peer *peer, const struct peer_frame *frame);
 void member_peers_tick(struct member *member);
 void member_peers_flush(struct member *member);
 void member_peers_close(struct member *member);
@@ -314,6 +373,8 @@ int member_ask(struct member *member, uint64_t node, enum peer_type type, const 
 bool member_query_receive(struct member_peer *peer, const struct peer_frame *frame);
 /* Ends the queries that have no answer left to wait for. */
 void member_queries_review(struct member *member);
+/* Stops waiting for the peer's answers to the queries so far. */
+void member_queries_forget(struct member_peer *peer);
 
 /* report.c */
 /* Measures the node's load, and the rates and lag of its replicas. */
@@ -326,7 +387,9 @@ bool member_report_update(struct member *member);
 void member_status_plan(struct member *member);
 /* Sends the statuses that are due; with 'urgent', to every peer that follows this node's replicas. */
 void member_status_tick(struct member *member, bool urgent);
-void member_status_send(struct member_peer *peer, bool ping);
+/* 'relay' as for member_peer_send_through(). */
+void member_status_send(struct member_peer *peer, struct member_peer *relay, bool ping);
+bool member_peer_shares_group(const struct member_peer *peer);
 /* Returns false for a malformed frame. */
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame);
 

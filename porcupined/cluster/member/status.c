@@ -11,7 +11,8 @@
 #define INTERVAL_OTHER_MS 30000
 #define PING_AFTER_MS 700 /* of owing a frame */
 #define MAP_PAUSE_MS 1000
-#define RESERVED_SIZE 16 /* bytes after the map's index; sent as zeros, and ignored */
+#define INTERVAL_ASKED_MS 200 /* to a peer that compares its disk with this node's */
+#define RESERVED_SIZE 10      /* bytes; sent as zeros, and ignored */
 
 enum { STATUS_PING = 1, STATUS_VERDICT = 2 };
 
@@ -43,6 +44,11 @@ void member_status_plan(struct member *member)
 		shard_mark_peers(member, &member->map.shards[i]);
 }
 
+bool member_peer_shares_group(const struct member_peer *peer)
+{
+	return peer->status_interval == INTERVAL_SHARED_MS;
+}
+
 static bool row_is_shared(const struct cluster_row *row, void *arg)
 {
 	const struct member_peer *peer = arg;
@@ -51,7 +57,7 @@ static bool row_is_shared(const struct cluster_row *row, void *arg)
 	return placement && cluster_shard_find_node(placement, peer->id);
 }
 
-void member_status_send(struct member_peer *peer, bool ping)
+void member_status_send(struct member_peer *peer, struct member_peer *relay, bool ping)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
 	struct member *member = peer->member;
@@ -60,29 +66,52 @@ void member_status_send(struct member_peer *peer, bool ping)
 
 	member_check_thread(member);
 	keel_buffer_le64(&body, member->map.index);
+	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
+	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
 	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
 	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
 	if (verdict)
 		cluster_health_encode(&member->health, &body);
 	if (!cluster_report_encode(&member->report, to_root ? NULL : row_is_shared, peer, &body))
-		member_peer_send(peer, PEER_STATUS, body.data, body.len);
-	peer->status_time = member->now;
+		member_peer_send_through(peer, relay, PEER_STATUS, body.data, body.len);
+	if (!relay)
+		peer->status_time = member->now;
+}
+
+static unsigned status_interval(const struct member_peer *peer, bool overdue)
+{
+	if ((peer->report.flags & CLUSTER_NODE_ASKING) && member_peer_shares_group(peer))
+		return INTERVAL_ASKED_MS;
+	return overdue ? INTERVAL_SHARED_MS : peer->status_interval;
+}
+
+/* Every node routes calls, and so must learn at once of one that steps back or returns. */
+static bool status_is_news(struct member *member)
+{
+	const unsigned flags = member->report.flags & CLUSTER_NODE_IMPAIRED;
+	const bool news = flags != member->progress.announced;
+
+	member->progress.announced = flags;
+	return news;
 }
 
 void member_status_tick(struct member *member, bool urgent)
 {
+	const bool news = status_is_news(member);
+
 	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++) {
 		struct member_peer *peer = member->peers[i];
 		const unsigned usual = peer->status_interval == INTERVAL_OTHER_MS ? 0 : peer->status_interval;
 		const bool overdue = peer->expect_time && member->now >= peer->expect_time + PING_AFTER_MS &&
 				     member->now >= peer->heard_time + usual + TICK_MS;
-		const unsigned interval = overdue ? INTERVAL_SHARED_MS : peer->status_interval;
-		const bool follows = peer->status_interval == INTERVAL_SHARED_MS || node_is_root(member, peer->id);
+		const unsigned interval = status_interval(peer, overdue);
+		const bool follows = member_peer_shares_group(peer) || node_is_root(member, peer->id);
+		const bool due = member->now + TICK_MS / 2 >= peer->status_time + interval;
 
-		if (!peer->link || (member->now + TICK_MS / 2 < peer->status_time + interval && !(urgent && follows)))
+		if (!peer->link || !(due || news || (urgent && follows)))
 			continue;
-		member_status_send(peer, overdue);
+		member_status_send(peer, NULL, overdue);
 		member_peer_expect(peer);
 	}
 }
@@ -102,7 +131,9 @@ static void map_offer(struct member_peer *peer, uint64_t known)
 
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame)
 {
-	uint64_t map_index;
+	const unsigned before = peer->report.flags;
+	uint64_t map_index, unreachable;
+	uint32_t disk_ms;
 	struct keel_cursor in;
 	unsigned flags;
 	size_t left;
@@ -110,6 +141,8 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	member_check_thread(peer->member);
 	keel_cursor_init(&in, frame->body, frame->len);
 	map_index = keel_cursor_le64(&in);
+	unreachable = keel_cursor_le32(&in);
+	disk_ms = keel_cursor_le16(&in);
 	keel_cursor_take(&in, RESERVED_SIZE);
 	flags = keel_cursor_u8(&in);
 	if (!keel_cursor_ok(&in))
@@ -119,8 +152,17 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	if (peer->has_verdict && !cluster_health_decode(&peer->verdict, &in))
 		return false;
 	if (flags & STATUS_PING)
-		member_status_send(peer, false);
+		member_status_send(peer, member_peer_relay(peer), false);
+	/* The link must show that it works again, too. */
+	if ((flags & STATUS_PING) && member_peer_relay(peer))
+		member_status_send(peer, NULL, false);
 	peer->member->plan_due = true;
 	left = keel_cursor_left(&in);
-	return cluster_report_decode(&peer->report, keel_cursor_take(&in, left), left);
+	if (!cluster_report_decode(&peer->report, keel_cursor_take(&in, left), left))
+		return false;
+	peer->report.unreachable = unreachable;
+	peer->report.disk_ms = disk_ms;
+	peer->report_time = peer->member->now;
+	peer->member->routes_changed |= ((before ^ peer->report.flags) & CLUSTER_NODE_IMPAIRED) != 0;
+	return true;
 }

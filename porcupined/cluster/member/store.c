@@ -11,6 +11,7 @@
 
 /* A shard that is split off continues its parent's command indexes, and has a higher group id. */
 #define GROUP_INDEX_BITS 40
+#define ABANDON_ELECTIONS 2
 
 static bool index_matches(const char *text, uint64_t index)
 {
@@ -137,13 +138,30 @@ static bool store_should_serve(const struct member_group *group)
 		return false;
 	if (!placement || (placement->count == 1 && listed))
 		return true;
+	if (group->back_time)
+		return false;
 	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&
 	       !(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED));
+}
+
+/* The requests that a slow disk holds get a last chance. Then their callers go elsewhere, or learn nothing. */
+static void store_step_back(struct member_group *group)
+{
+	const struct member *member = group->member;
+
+	if (!group->shard || !group->store || !member_group_steps_back(group))
+		group->back_time = 0;
+	else if (!group->back_time)
+		group->back_time = member->now;
+	else if (member->now >= group->back_time + (uint64_t)ABANDON_ELECTIONS * member->options.election_ms)
+		shard_abandon(group->shard);
 }
 
 void member_stores_review(struct member *member)
 {
 	member_check_thread(member);
+	for (unsigned i = 0; i < member->group_count; i++)
+		store_step_back(member->groups[i]);
 	for (unsigned i = 0; i < member->group_count; i++) {
 		struct member_group *group = member->groups[i];
 		const struct cluster_row *row = cluster_report_find(&member->report, group->id);

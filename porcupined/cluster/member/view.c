@@ -18,7 +18,8 @@ struct cluster_view member_view(struct member *member)
 		else if (peer)
 			member->sightings[i] = (struct cluster_sighting){
 				member_peer_is_up(peer),
-				member->now > peer->heard_time ? member->now - peer->heard_time : 0, &peer->report
+				member->now > peer->heard_time ? member->now - peer->heard_time : 0, &peer->report,
+				peer->contact.unanswered, peer->contact.relayed
 			};
 	}
 	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas };
@@ -156,6 +157,59 @@ static void room_publish(struct member *member, const struct cluster_view *view)
 	member->writable = member->full || !any ? -ENOSPC : 0;
 }
 
+/* Calls take no relay, so a shard is out of reach if this node has a link to none of the replicas that are up. */
+static bool shard_is_cut_off(const struct cluster_view *view, const struct cluster_shard *shard)
+{
+	bool relayed = false;
+
+	for (unsigned i = 0; i < shard->count; i++) {
+		const struct cluster_sighting *node =
+			cluster_view_sighting(view, cluster_replica_node(shard->replicas[i].id));
+
+		if (node->up && !node->relayed && shard->replicas[i].state == CLUSTER_REPLICA_READY)
+			return false;
+		relayed |= node->relayed;
+	}
+	return relayed;
+}
+
+static void readiness_publish(struct member *member, const struct cluster_view *view)
+{
+	bool ready = cluster_state_serves(member->health.state);
+
+	for (unsigned i = 0; i < member->group_count; i++)
+		ready &= !member->groups[i]->back_time;
+	for (unsigned i = 0; member->report.unreachable && i < member->map.shard_count; i++)
+		ready &= !shard_is_cut_off(view, &member->map.shards[i]);
+	pthread_mutex_lock(&member->lock);
+	member->progress.ready = ready;
+	memcpy(member->progress.summary, member->health.summary, sizeof(member->progress.summary));
+	pthread_mutex_unlock(&member->lock);
+}
+
+bool member_is_ready(struct member *member, struct keel_buffer *summary)
+{
+	bool ready;
+
+	pthread_mutex_lock(&member->lock);
+	ready = member->progress.ready && !member->closed;
+	keel_buffer_puts(summary, member->progress.summary);
+	pthread_mutex_unlock(&member->lock);
+	return ready;
+}
+
+static void faults_publish(const struct cluster_view *view)
+{
+	unsigned disks = 0, relayed = 0;
+
+	for (unsigned i = 0; i < view->map->node_count; i++) {
+		disks += cluster_sighting_disk(&view->sightings[i]) != CLUSTER_DISK_OK;
+		relayed += view->sightings[i].relayed;
+	}
+	keel_gauge_set(&node_metric.cluster_disks_slow, disks);
+	keel_gauge_set(&node_metric.cluster_peers_relayed, relayed);
+}
+
 static void metrics_publish(const struct member *member)
 {
 	const struct cluster_health *health = &member->health;
@@ -188,6 +242,8 @@ void member_health_publish(struct member *member)
 		verdict_borrow(member, health);
 	member_health_localize(member, health);
 	room_publish(member, &view);
+	readiness_publish(member, &view);
+	faults_publish(&view);
 	metrics_publish(member);
 	if (health->state != before)
 		keel_log(health->state == CLUSTER_FAILED    ? KEEL_LOG_ERROR

@@ -9,6 +9,8 @@
 
 #define ROW_LATE (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED)
 
+#define FAULTS_NAMED_MAX 3
+
 struct tally {
 	unsigned shards_full;
 	bool majority_lost;
@@ -32,7 +34,7 @@ static size_t node_index(const struct cluster_map *map, uint64_t id)
 
 static bool sighting_is_up(const struct cluster_sighting *sighting)
 {
-	return sighting->up && !(sighting->report->flags & CLUSTER_NODE_FAILED);
+	return sighting->up && !(sighting->report->flags & (CLUSTER_NODE_FAILED | CLUSTER_NODE_STALLED));
 }
 
 const struct cluster_sighting *cluster_view_sighting(const struct cluster_view *view, uint64_t node)
@@ -131,11 +133,62 @@ static void nodes_credit(struct cluster_node_health *nodes, const struct cluster
 			nodes[i].joining |= view->map->shard_count == 1 || shard->group == CLUSTER_ROOT_GROUP;
 }
 
+enum cluster_disk_state cluster_sighting_disk(const struct cluster_sighting *sighting)
+{
+	if (!sighting->up)
+		return CLUSTER_DISK_OK;
+	if (sighting->report->flags & CLUSTER_NODE_STALLED)
+		return CLUSTER_DISK_STALLED;
+	return sighting->report->flags & CLUSTER_NODE_SLOW ? CLUSTER_DISK_SLOW : CLUSTER_DISK_OK;
+}
+
+const char *cluster_disk_state_name(enum cluster_disk_state state)
+{
+	static const char *const names[] = { "ok", "slow", "stalled" };
+
+	return names[state];
+}
+
+const struct cluster_node *cluster_view_unreachable(const struct cluster_view *view, uint64_t node)
+{
+	const struct cluster_sighting *sighting = cluster_view_sighting(view, node);
+
+	return sighting->up ? cluster_map_find(view->map, sighting->report->unreachable) : NULL;
+}
+
+/* Appends the first few slow disks and broken links. Returns whether there is any. */
+static bool faults_describe(char *text, size_t size, const struct cluster_view *view)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < view->map->node_count && count < FAULTS_NAMED_MAX; i++) {
+		const struct cluster_node *node = &view->map->nodes[i];
+		const struct cluster_node *far = cluster_view_unreachable(view, node->id);
+		const enum cluster_disk_state disk = cluster_sighting_disk(&view->sightings[i]);
+		size_t len = strlen(text);
+
+		if (disk != CLUSTER_DISK_OK) {
+			snprintf(text + len, size - len, "; %s has a %s disk", node->name,
+				 cluster_disk_state_name(disk));
+			count++;
+		}
+		/* Both ends report a link. */
+		if (!far || (far < node && cluster_view_unreachable(view, far->id) == node))
+			continue;
+		len = strlen(text);
+		snprintf(text + len, size - len, "; the link between %.128s and %.128s is down", node->name, far->name);
+		count++;
+	}
+	return count > 0;
+}
+
 static const char *node_trouble(const struct cluster_node *node, const struct cluster_node_health *health,
 				const struct cluster_sighting *sighting)
 {
 	if (!node->leaving && !cluster_node_is_usable(node) && !health->replicas)
 		return NULL;
+	if (cluster_sighting_disk(sighting) != CLUSTER_DISK_OK)
+		return NULL; /* see faults_describe() */
 	if (!sighting_is_up(sighting))
 		return node->replaced ? "is down and is being replaced" : "is down";
 	if (sighting->report->flags & CLUSTER_NODE_FULL)
@@ -170,7 +223,7 @@ static void cause_describe(char *cause, size_t size, const struct cluster_health
 				snprintf(cause, size, "; %s %s", node->name, trouble);
 		}
 	}
-	if (!*cause && health->shards_degraded)
+	if (!faults_describe(cause, size, view) && !*cause && health->shards_degraded)
 		snprintf(cause, size, "; too few replicas in %u of %u shards", health->shards_degraded, shards);
 }
 
@@ -181,7 +234,7 @@ void cluster_health_assess(struct cluster_health *health, struct cluster_node_he
 	const unsigned wanted = cluster_view_wanted(view, CLUSTER_FIRST_GROUP);
 	const unsigned root_wanted = cluster_view_wanted(view, CLUSTER_ROOT_GROUP);
 	struct cluster_shard_health shard;
-	char cause[CLUSTER_NAME_SIZE + 64];
+	char cause[CLUSTER_SUMMARY_SIZE - 96];
 	struct tally tally = { 0 };
 
 	*health = (struct cluster_health){ .survives = UINT_MAX };

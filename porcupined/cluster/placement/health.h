@@ -21,6 +21,8 @@ enum cluster_state {
 #undef X
 };
 
+enum cluster_disk_state { CLUSTER_DISK_OK, CLUSTER_DISK_SLOW, CLUSTER_DISK_STALLED };
+
 struct cluster_view {
 	const struct cluster_map *map;
 	const struct cluster_sighting *sightings;
@@ -59,6 +61,10 @@ const struct cluster_row *cluster_view_row(const struct cluster_view *view, cons
 bool cluster_view_votes(const struct cluster_view *view, const struct cluster_shard *shard,
 			const struct cluster_replica *replica);
 const struct cluster_sighting *cluster_view_sighting(const struct cluster_view *view, uint64_t node);
+/* The node that this one reaches only through a third, or NULL. */
+const struct cluster_node *cluster_view_unreachable(const struct cluster_view *view, uint64_t node);
+enum cluster_disk_state cluster_sighting_disk(const struct cluster_sighting *sighting);
+const char *cluster_disk_state_name(enum cluster_disk_state state);
 /* 'wanted' is from cluster_view_wanted(). */
 void cluster_shard_assess(struct cluster_shard_health *health, const struct cluster_view *view,
 			  const struct cluster_shard *shard, unsigned wanted);

@@ -5,7 +5,7 @@
 static bool replica_can_lead(const struct survey *survey, const struct survey_group *group,
 			     const struct survey_replica *replica)
 {
-	return replica && replica->state == CLUSTER_REPLICA_READY && replica->good &&
+	return replica && replica->state == CLUSTER_REPLICA_READY && replica->good && !replica->relayed &&
 	       cluster_repair_keeps(survey, replica) && replica->node != group->surplus;
 }
 
@@ -67,7 +67,7 @@ static struct survey_node *leader_revise(const struct survey *survey, const stru
 	const struct survey_replica *leader = cluster_survey_find(group, group->leader);
 	struct survey_node *preferred = group->preferred, *best;
 
-	if (!leader || (group_is_copying(group) && !leader->damaged))
+	if (!leader || (group_is_copying(group) && !leader->damaged && !leader->relayed))
 		return NULL;
 	if (!replica_can_lead(survey, group, cluster_survey_find(group, preferred)))
 		return leader_choose(survey, group);

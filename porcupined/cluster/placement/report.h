@@ -5,7 +5,16 @@
 
 #include "porcupined/cluster/placement/map.h"
 
-enum { CLUSTER_NODE_FULL = 1, CLUSTER_NODE_FAILED = 2 /* a local error has stopped its replicas */ };
+enum {
+	CLUSTER_NODE_FULL = 1,
+	CLUSTER_NODE_FAILED = 2,  /* a local error has stopped its replicas */
+	CLUSTER_NODE_SLOW = 4,    /* its disk is far slower than those of its peers */
+	CLUSTER_NODE_STALLED = 8, /* its disk has completed nothing for CLUSTER_STALL_MS */
+	CLUSTER_NODE_ASKING = 16, /* its peers are to probe their disks, for comparison */
+	CLUSTER_NODE_PROBED = 32, /* it has done so for long enough that disk_ms is current */
+	/* Any of these: it is given no work that another node can do. */
+	CLUSTER_NODE_IMPAIRED = CLUSTER_NODE_FAILED | CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED,
+};
 
 enum {
 	CLUSTER_ROW_LEADER = 1,
@@ -15,6 +24,7 @@ enum {
 	CLUSTER_ROW_VOTER = 16,    /* in its own configuration */
 	CLUSTER_ROW_BEHIND = 32,   /* lacks commands that other replicas had seconds ago */
 	CLUSTER_ROW_RELEASED = 64, /* is leaving, and no request depends on it any more */
+	CLUSTER_ROW_RELAYED = 128, /* the link to another replica of the group is down, or has just been */
 };
 
 struct cluster_row {
@@ -38,6 +48,9 @@ struct cluster_report {
 	uint32_t delay_us; /* of a journal commit plus that of applying a command, queueing included, smoothed */
 	unsigned count;
 	struct cluster_row *rows; /* by rising group */
+	/* These two travel in the header of a status, and are not part of the report's encoding. */
+	uint32_t disk_ms;     /* of a write or a sync, without queueing, smoothed */
+	uint64_t unreachable; /* a node that it reaches only through a third one, or 0 */
 };
 
 /* What an observer knows of a node. An array of these is parallel to the map's nodes. */
@@ -45,6 +58,8 @@ struct cluster_sighting {
 	bool up;
 	uint64_t silent_ms;                  /* as far as the observer has been watching */
 	const struct cluster_report *report; /* the last one; empty if there was none */
+	bool unanswered;                     /* up, but it has let a call wait, or its link is down */
+	bool relayed;                        /* up, but only through a third node */
 };
 
 /* NULL if there is none. */

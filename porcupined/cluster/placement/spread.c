@@ -45,7 +45,7 @@ static unsigned holder_cost(const struct cluster_map *map, const struct cluster_
 		if (shard->replicas[i].state != CLUSTER_REPLICA_READY)
 			continue;
 		count++;
-		if (!report || !sighting->up || !report->map_index || (report->flags & CLUSTER_NODE_FAILED))
+		if (!report || !sighting->up || !report->map_index || (report->flags & CLUSTER_NODE_IMPAIRED))
 			continue;
 		heard++;
 		full += (report->flags & CLUSTER_NODE_FULL) || report->free_bytes < size;

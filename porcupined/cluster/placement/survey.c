@@ -56,7 +56,7 @@ static void nodes_survey(struct survey *survey, const struct cluster_sighting *s
 		node->node = &survey->map->nodes[i];
 		node->report = report;
 		node->silent_ms = sightings[i].up ? 0 : sightings[i].silent_ms;
-		node->up = sightings[i].up && report->map_index && !(report->flags & CLUSTER_NODE_FAILED);
+		node->up = sightings[i].up && report->map_index && !(report->flags & CLUSTER_NODE_IMPAIRED);
 		node->eligible = !node->node->leaving && !node->node->draining && !node->node->replaced;
 		node->full = report->flags & CLUSTER_NODE_FULL;
 		node->pressure = value_cap(report->busy, 1000);
@@ -131,6 +131,7 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		if ((row->flags & CLUSTER_ROW_LEADER) && row->term > term)
 			term = row->term;
 		replica->damaged = row->flags & CLUSTER_ROW_DAMAGED;
+		replica->relayed = row->flags & CLUSTER_ROW_RELAYED;
 		if (row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED))
 			continue;
 		replica->good = replica->node->up;

@@ -49,6 +49,7 @@ struct survey_replica {
 	enum cluster_replica_state state;
 	struct survey_node *node;
 	bool damaged;
+	bool relayed;       /* lacks the link to another replica */
 	bool good;          /* its node is up, and it has the state undamaged */
 	bool member, voter; /* in the group's configuration, if the group is 'settled' */
 };

@@ -62,6 +62,12 @@ int router_replica_start(struct mail_replica *replica, struct mail_call *call)
 	return mail_call_run(replica->mail, call) == MAIL_PENDING ? MAIL_STARTED : call->error;
 }
 
+enum mail_peer router_await(struct router *router, uint64_t node)
+{
+	router_check_thread(router);
+	return router->host->await ? router->host->await(router->host, node) : MAIL_PEER_WORKING;
+}
+
 bool router_replica_serves(struct router *router, const struct mail_replica *replica, uint16_t bucket)
 {
 	struct mail_replica *current = router->host->replica_get(router->host, bucket);

@@ -27,6 +27,12 @@ struct mail_route {
 	uint64_t nodes[MAIL_ROUTE_NODES_MAX]; /* the other nodes with a replica that are up, best first */
 };
 
+enum mail_peer {
+	MAIL_PEER_WORKING,
+	MAIL_PEER_SLOW,   /* its disk holds up the calls that it has taken */
+	MAIL_PEER_SILENT, /* its answer is overdue */
+};
+
 /* The member as the router sees it. Unless stated otherwise, every function is thread-safe and returns at once. */
 struct mail_host {
 	struct keel_post_box *box; /* to the host's thread; see post() */
@@ -54,6 +60,8 @@ struct mail_host {
 	 * Returns 0; or, with nothing sent, -ENOTCONN, or -EAGAIN while more than 8 MiB wait on the link.
 	 */
 	int (*send)(struct mail_host *host, uint64_t node, const void *data, size_t len);
+	/* Optional; on the host's thread. Tells the host that something depends on the node, so that it is watched. */
+	enum mail_peer (*await)(struct mail_host *host, uint64_t node);
 };
 
 struct mail_router_options {
@@ -72,7 +80,7 @@ bool mail_router_receive(struct mail *router, uint64_t node, const void *data, s
 /* The link has closed. The other node's router gets the same event before any message of the next link. */
 void mail_router_disconnect(struct mail *router, uint64_t node);
 /*
- * The map has changed, or a local replica has split, or has started or stopped serving. Watches and locks, also those
+ * The map or a route has changed, or a local replica has split, or has started or stopped serving. Watches and locks, also those
  * of other nodes, must leave a replica that replica_get() no longer returns for their bucket.
  */
 void mail_router_review(struct mail *router);

@@ -8,8 +8,9 @@
 
 #define CALL_AGAIN (MAIL_STARTED + 2)
 #define DELAY_MAX_MS 100
-#define RECHECK_MS 250 /* between looks at the deadline and the route of a call that waits */
+#define RECHECK_MS 100 /* between looks at the deadline and the route of a call that waits */
 #define STALL_MS 1000
+#define SLOW_PEER_MS 2000 /* for which a command may still succeed at a node with a slow disk */
 #define STALLED_MAX (KEEL_WORKER_SPARES_MAX / 2)
 #define BUSY_TRIES 5 /* of a lock, whose release by the previous session may be on its way */
 
@@ -385,15 +386,21 @@ static void call_cancel(struct router_call *call, int error)
 }
 
 /* The map reports a node as down before its link closes. */
-static bool call_is_astray(const struct router_call *call)
+static bool call_is_astray(const struct router_call *call, uint64_t now)
 {
+	const enum mail_peer peer = router_await(call->router, call->entry.node);
 	struct mail_route route;
 
 	call->router->host->route(call->router->host, call->request.call.bucket, &route);
 	for (unsigned i = 0; i < route.count; i++)
 		if (route.nodes[i] == call->entry.node)
 			return false;
-	return route.count && (!router_call_changes(call) || call->message);
+	if (!route.count)
+		return false;
+	if (!router_call_changes(call) || call->message)
+		return true;
+	/* A command that has left cannot be repeated, so it is given up only if its reply is unlikely to come. */
+	return peer == MAIL_PEER_SILENT || (peer == MAIL_PEER_SLOW && now >= call->sent_time + SLOW_PEER_MS);
 }
 
 static void call_expired(evutil_socket_t fd, short what, void *arg)
@@ -412,7 +419,7 @@ static void call_expired(evutil_socket_t fd, short what, void *arg)
 	router_timer_set(&call->timer, deadline - now < RECHECK_MS ? deadline - now : RECHECK_MS);
 	if (call->state == CALL_DUE)
 		call_dispatch(call);
-	else if (call->state == CALL_REMOTE && call_is_astray(call))
+	else if (call->state == CALL_REMOTE && call_is_astray(call, now))
 		router_call_tried(call, router_try_abandon(call, -ENOTCONN, true));
 }
 

@@ -20,6 +20,8 @@ int router_try_remote(struct router_call *call, uint64_t node)
 	if (ret)
 		return ret;
 	call->state = CALL_REMOTE;
+	call->sent_time = now;
+	router_await(router, node);
 	router_table_add(&router->call_table, &call->entry, node, router->last_id);
 	return MAIL_STARTED;
 }

@@ -358,12 +358,21 @@ bool router_serve_is_busy(struct router *router)
 	return served;
 }
 
+/* The lock of a silent node would keep its user out of all others. If the node is alive, it takes the lock again. */
+static bool served_is_orphan(const struct router_served *served)
+{
+	return served->request.call.op == MAIL_OP_LOCK && !served->running &&
+	       router_await(served->router, served->entry.node) == MAIL_PEER_SILENT;
+}
+
 void router_serve_review(struct router *router)
 {
 	router_check_thread(router);
 	for (struct router_served *served = TAILQ_FIRST(&router->served), *next; served; served = next) {
 		next = TAILQ_NEXT(served, link);
-		if (!served->running &&
+		if (served->running)
+			continue;
+		if (served_is_orphan(served) ||
 		    !router_replica_serves(router, served->stream.replica, served->request.call.bucket))
 			served_lose(served);
 	}
@@ -380,6 +389,10 @@ void router_serve_tick(struct router *router)
 		struct store_account now;
 
 		next = TAILQ_NEXT(served, link);
+		if (served_is_orphan(served)) {
+			served_lose(served);
+			continue;
+		}
 		if (request->call.op != MAIL_OP_ACCOUNT || served->running)
 			continue;
 		n++;

@@ -95,6 +95,7 @@ void router_timer_set(struct event *timer, uint64_t ms);
 struct keel_worker_pool *router_workers(struct router *router);
 /* Starts a request at a local replica, and returns as start() of a backend. Any thread. */
 int router_replica_start(struct mail_replica *replica, struct mail_call *call);
+enum mail_peer router_await(struct router *router, uint64_t node);
 bool router_replica_serves(struct router *router, const struct mail_replica *replica, uint16_t bucket);
 /* Runs a function that makes blocking calls: at once if the call blocks, else on a worker. Any thread. */
 int router_run_blocking(struct mail_call *call, int (*run)(struct mail_call *call));
@@ -139,7 +140,8 @@ struct router_call {
 	bool trailing; /* the call is done, and request is now a barrier that orders it before later calls */
 	unsigned tries, refusals;
 	uint64_t started, search_end;
-	size_t lengths[2]; /* of the buffers to which a try appends */
+	uint64_t sent_time; /* of the current try at another node */
+	size_t lengths[2];  /* of the buffers to which a try appends */
 	struct keel_buffer rows;
 	struct keel_post post;
 	struct event timer;

@@ -1,3 +1,4 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(eval $(call unit,cluster_map,tests/unit/cluster/placement/map.c $(CLUSTER) $(CLUSTER_USES),,))
 $(eval $(call unit,cluster_plan,tests/unit/cluster/placement/plan.c tests/sim/cluster/model.c $(CLUSTER) $(CLUSTER_USES),,))
+$(eval $(call unit,cluster_progress,tests/unit/cluster/placement/progress.c $(CLUSTER) $(CLUSTER_USES),,))

@@ -23,6 +23,7 @@
 #include "tools/lib/keel/service_check.h"
 #include "tools/lib/keel/service_timeout.h"
 
+#define WATCHDOG_RETRIES 16 /* in one period, after a ping was withheld */
 #define STOP_SECONDS 10
 
 enum { ON_TERM, ON_INT, ON_HUP, ON_USR1, ON_USR2, ON_STOP, ON_WATCHDOG, ON_LIMIT, EVENTS };
@@ -45,6 +46,7 @@ struct keel_service {
 	struct event *events[EVENTS];
 	char **names; /* of the inherited sockets, from SD_LISTEN_FDS_START on */
 	size_t inherited;
+	uint64_t watchdog_usec;
 	bool stopping;
 };
 
@@ -243,9 +245,13 @@ static void on_level(evutil_socket_t number, short what, void *arg)
 static void on_watchdog(evutil_socket_t number, short what, void *arg)
 {
 	struct keel_service *service = arg;
+	const bool alive = !service->face->alive || service->face->alive(service, service->state);
+	/* The next regular ping would come too late, so that a short stall at this moment would end the daemon. */
+	const struct timeval period = keel_service_period(service->watchdog_usec / (alive ? 1 : WATCHDOG_RETRIES));
 
-	if (!service->face->alive || service->face->alive(service, service->state))
+	if (alive)
 		sd_notify(0, "WATCHDOG=1");
+	event_add(service->events[ON_WATCHDOG], &period);
 }
 
 static int prepare_events(struct keel_service *service)
@@ -300,6 +306,7 @@ static int loop(struct keel_service *service)
 	if (sd_watchdog_enabled(0, &usec) > 0 && usec >= 2) {
 		const struct timeval period = keel_service_period(usec);
 
+		service->watchdog_usec = usec;
 		if (event_add(service->events[ON_WATCHDOG], &period))
 			return -ENOMEM;
 		on_watchdog(-1, 0, service);

@@ -12,6 +12,9 @@
 #define PEER_HEADER_SIZE 8
 /* The largest valid body is an append with the most entries and the most data. */
 #define PEER_BODY_MAX (REPLICA_COMMAND_MAX + REPLICA_BATCH_MAX * 13 + 58)
+/* A relay frame has a sender, a recipient and flags, and then another frame. */
+#define PEER_RELAY_HEADER_SIZE 17
+#define PEER_RELAY_MAX (PEER_RELAY_HEADER_SIZE + PEER_HEADER_SIZE + PEER_BODY_MAX)
 
 /* X(name, text) */
 #define PEER_RESULTS(X) \
@@ -48,6 +51,7 @@ enum peer_type {
 	PEER_ROOT = 29,
 	PEER_VIEW = 30,
 	PEER_CHANGE = 31,
+	PEER_RELAY = 32,
 };
 
 struct peer_frame {
