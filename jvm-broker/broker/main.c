@@ -165,7 +165,7 @@ static int serve(struct broker *b, struct keel_buffer *error)
 			 NULL);
 	}
 	if (!ret && b->metrics_fd >= 0) {
-		ret = metrics_serve(keel_service_base(b->service), b->metrics_fd, b->cache, &b->metrics);
+		ret = metrics_serve(keel_service_base(b->service), b->metrics_fd, b->cache, b->server, &b->metrics);
 		if (!ret)
 			b->metrics_fd = -1;
 	}

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <event2/http.h>
 
+#include "jvm-broker/broker/server.h"
+#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
 
@@ -43,6 +45,14 @@ static const struct keel_metric class_rows[] = {
 	CHANGE_OUTCOMES(X)
 #undef X
 };
+
+static const struct keel_metric closed_rows[] = {
+#define X(reason_) \
+	{ .name = "jvm_broker_closed_total", .label = "reason=\"" #reason_ "\"", .help = "Connections closed by a limit.", \
+	  .kind = KEEL_COUNTER, .counter = &broker_metric.closed_##reason_ },
+	X(share) X(slow) X(full)
+#undef X
+};
 /* clang-format on */
 
 void metrics_jar(const json_t *report)
@@ -61,6 +71,7 @@ int metrics_write(struct cache *cache, struct keel_buffer *out)
 	keel_gauge_set(&broker_metric.octets, (int64_t)octets);
 	return keel_metric_write(rows, KEEL_COUNT(rows), out) ?:
 	       keel_metric_write(outcome_rows, KEEL_COUNT(outcome_rows), out) ?:
+	       keel_metric_write(closed_rows, KEEL_COUNT(closed_rows), out) ?:
 	       /* NONE is no reason */
 	       keel_metric_write(refused_rows + 1, KEEL_COUNT(refused_rows) - 1, out) ?:
 	       keel_metric_write(class_rows, KEEL_COUNT(class_rows), out);
@@ -79,17 +90,19 @@ static void on_metrics(struct evhttp_request *request, void *arg)
 
 static void on_health(struct evhttp_request *request, void *arg)
 {
-	(void)arg;
-	keel_http_reply(request, HTTP_OK, "text/plain", "ok\n", 3);
+	const char *problem = server_find_problem(arg);
+	KEEL_AUTO_FREE char *text = wire_printf("%s\n", problem ?: "ok");
+
+	keel_http_reply(request, problem ? HTTP_SERVUNAVAIL : HTTP_OK, "text/plain", text, strlen(text));
 }
 
-int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct evhttp **out)
+int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct server *server, struct evhttp **out)
 {
 	struct evhttp *http = keel_http_new(base, 30);
 
 	if (!http)
 		return -ENOMEM;
-	if (evhttp_set_cb(http, "/metrics", on_metrics, cache) || evhttp_set_cb(http, "/health", on_health, NULL) ||
+	if (evhttp_set_cb(http, "/metrics", on_metrics, cache) || evhttp_set_cb(http, "/health", on_health, server) ||
 	    !keel_http_add_socket(http, fd)) {
 		keel_http_free(http);
 		return -ENOMEM;

@@ -28,6 +28,7 @@ struct broker_metrics {
 #define X(kind, field, name, label, help) BROKER_FIELD_##kind(field)
 	BROKER_METRICS(X)
 #undef X
+	_Atomic uint64_t closed_share, closed_slow, closed_full;
 	_Atomic uint64_t outcomes[ORDER_OUTCOMES_N];
 	_Atomic uint64_t refused[PATH_REASONS_N];
 	_Atomic uint64_t classes[CHANGE_OUTCOMES_N];
@@ -42,7 +43,8 @@ int metrics_write(struct cache *cache, struct keel_buffer *out);
 
 struct event_base;
 struct evhttp;
-/* Serves /metrics and /health on fd (taken over). The cache is borrowed. 0 or -errno. */
-int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct evhttp **out);
+struct server;
+/* Serves /metrics and /health on fd (taken over). The cache and the server are borrowed. 0 or -errno. */
+int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct server *server, struct evhttp **out);
 
 #endif

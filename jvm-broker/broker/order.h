@@ -23,6 +23,7 @@
 	X(SILENT,      504, "silent",      "upstream timed out") \
 	X(THROTTLED,   429, "throttled",   "upstream asks to retry later") \
 	X(BUSY,        503, "busy",        "too many requests in flight (limits.waiting)") \
+	X(SHARE,       429, "share",       "too many requests in flight from this address (limits.client_requests)") \
 	X(FAILED,      500, "failed",      "internal error; see the broker's log")
 /* clang-format on */
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <openssl/err.h>
@@ -13,11 +14,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/broker/admission.h"
 #include "jvm-broker/broker/central/console.h"
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/key_pair.h"
 #include "tools/lib/keel/log.h"
@@ -39,7 +42,7 @@ struct server {
 	char *tls_certificate, *tls_key; /* paths, as at the start */
 	struct orders *orders;
 	struct site *site;
-	uint64_t waiting; /* most requests at one time */
+	struct admission *admission;
 	uint64_t open;
 	bool stopping;
 	void (*drained)(void *arg);
@@ -50,7 +53,7 @@ struct server {
 struct visit {
 	struct server *server;
 	struct evhttp_request *request;
-	struct evhttp_connection *connection;
+	struct admission_ticket ticket;
 	struct site *site; /* owned: a reference */
 	struct path path;
 	char client[64];
@@ -72,29 +75,23 @@ static void leave(struct visit *v)
 	keel_log(KEEL_LOG_INFO, "request completed", "client", v->client, "path", v->path.name, "status",
 		 KEEL_N(v->status), "outcome", v->outcome, "octets", KEEL_N(v->size), "ms",
 		 KEEL_N(elapsed_ns / 1000000), NULL);
+	admission_ticket_put(server->admission, &v->ticket);
 	site_put(&v->site);
 	free(v);
 	if (!--server->open && server->stopping)
 		server->drained(server->arg);
 }
 
-static void on_sent(struct evhttp_request *request, void *arg)
+static void visit_on_ended(struct admission_ticket *ticket, bool sent)
 {
-	struct visit *v = arg;
+	struct visit *v = KEEL_CONTAINER_OF(ticket, struct visit, ticket);
 
-	(void)request;
-	evhttp_connection_set_closecb(v->connection, NULL, NULL);
-	keel_count_by(&broker_metric.sent, v->size);
-	leave(v);
-}
-
-static void on_gone(struct evhttp_connection *connection, void *arg)
-{
-	struct visit *v = arg;
-
-	(void)connection;
-	v->outcome = "broken off";
-	keel_count(&broker_metric.broken_off);
+	if (sent) {
+		keel_count_by(&broker_metric.sent, v->size);
+	} else {
+		v->outcome = "broken off";
+		keel_count(&broker_metric.broken_off);
+	}
 	leave(v);
 }
 
@@ -118,14 +115,12 @@ static void reply(struct visit *v, int status, const char *type, struct evbuffer
 		evbuffer_drain(body, v->size);
 		v->size = 0;
 	}
-	v->connection = evhttp_request_get_connection(v->request);
-	if (!v->connection) { /* the client is gone; this frees the request */
+	if (!admission_respond(v->server->admission, &v->ticket, v->request)) {
+		/* the client is gone; this frees the request */
 		evhttp_send_reply(v->request, status, NULL, NULL);
 		v->outcome = "broken off";
 		leave(v);
 	} else {
-		evhttp_connection_set_closecb(v->connection, on_gone, v);
-		evhttp_request_set_on_complete_cb(v->request, on_sent, v);
 		evhttp_send_reply(v->request, status, NULL, body);
 	}
 	if (body)
@@ -297,6 +292,23 @@ static bool visit_is_admitted(const struct visit *v)
 	return v->server->central && central_authorizes(v->server->central, v->request);
 }
 
+static void visit_order(struct visit *v)
+{
+	struct server *server = v->server;
+
+	switch (admission_ticket_get(server->admission, &v->ticket, v->client)) {
+	case KEEL_SHARE_GRANTED:
+		lookup_start(server->orders, v->site, &v->path, request_wants_revalidation(v->request), on_ordered, v);
+		break;
+	case KEEL_SHARE_EXCEEDED:
+		on_ordered(v, &(struct order_result){ ORDER_SHARE, "", .retry_after = 5 });
+		break;
+	case KEEL_SHARE_FULL:
+		on_ordered(v, &(struct order_result){ ORDER_BUSY, "", .retry_after = 5 });
+		break;
+	}
+}
+
 static void repository_serve(struct server *server, struct evhttp_request *request, const char *url)
 {
 	struct visit *v = calloc(1, sizeof(*v));
@@ -308,6 +320,7 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 	}
 	*v = (struct visit){ .server = server,
 			     .request = request,
+			     .ticket.ended = visit_on_ended,
 			     .site = site_get(server->site),
 			     .began = keel_clock_ns(CLOCK_MONOTONIC) };
 	name_client(request, v->client);
@@ -329,10 +342,8 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 		reply_text(v, path_reason_status(reason), path_reason_text(reason), "");
 	} else if (site_file(v->site, v->path.kind)) {
 		answer_file(v, site_file(v->site, v->path.kind));
-	} else if (server->open > server->waiting) {
-		on_ordered(v, &(struct order_result){ ORDER_BUSY, "", .retry_after = 5 });
 	} else {
-		lookup_start(server->orders, v->site, &v->path, request_wants_revalidation(request), on_ordered, v);
+		visit_order(v);
 	}
 }
 
@@ -343,6 +354,7 @@ static void on_request(struct evhttp_request *request, void *arg)
 	struct server *server = arg;
 	char client[64];
 
+	admission_begin(server->admission, request);
 	if (server->central && url && !strncmp(url, WIRE_PREFIX, strlen(WIRE_PREFIX))) {
 		name_client(request, client);
 		central_serve(server->central, request, client);
@@ -358,6 +370,7 @@ static void on_console_request(struct evhttp_request *request, void *arg)
 	const struct server *server = arg;
 	char client[64];
 
+	admission_begin(server->admission, request);
 	name_client(request, client);
 	console_serve(server->console, request, client);
 }
@@ -368,7 +381,15 @@ static struct bufferevent *on_secure(struct event_base *base, void *arg)
 {
 	const struct server *server = arg;
 
-	return keel_web_stream_alloc(base, SSL_new(server->tls));
+	return admission_watch(server->admission, keel_web_stream_alloc(base, SSL_new(server->tls)));
+}
+
+static struct bufferevent *on_plain(struct event_base *base, void *arg)
+{
+	const struct server *server = arg;
+
+	return admission_watch(server->admission,
+			       keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE)));
 }
 
 static struct evhttp *new_http(struct server *server, uint64_t timeout)
@@ -379,6 +400,7 @@ static struct evhttp *new_http(struct server *server, uint64_t timeout)
 		return NULL;
 	evhttp_set_default_content_type(http, NULL);
 	evhttp_set_gencb(http, on_request, server);
+	evhttp_set_bevcb(http, on_plain, server);
 	return http;
 }
 
@@ -422,12 +444,12 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 	if (!server)
 		return -ENOMEM;
 	*server = (struct server){ .base = base, .orders = orders, .drained = drained, .arg = arg };
-	server_set_site(server, s, site);
+	server->admission = admission_alloc(base);
 	server->plain = new_http(server, s->timeout);
 	server->secure = new_http(server, s->timeout);
 	server->tls_certificate = strdup(s->tls_certificate);
 	server->tls_key = strdup(s->tls_key);
-	if (!server->plain || !server->secure || !server->tls_certificate || !server->tls_key)
+	if (!server->admission || !server->plain || !server->secure || !server->tls_certificate || !server->tls_key)
 		ret = -ENOMEM;
 	else if (broker_uses_tls(s))
 		ret = load_tls(s->tls_certificate, s->tls_key, &server->tls, error);
@@ -435,6 +457,7 @@ int server_new(struct event_base *base, const struct broker_settings *s, struct 
 		server_free(&server);
 		return ret;
 	}
+	server_set_site(server, s, site);
 	evhttp_set_bevcb(server->secure, on_secure, server);
 	*out = server;
 	return 0;
@@ -485,7 +508,12 @@ int server_accept_console(struct server *server, int fd, const struct broker_set
 void server_set_site(struct server *server, const struct broker_settings *s, struct site *site)
 {
 	server->site = site;
-	server->waiting = s->waiting;
+	admission_configure(server->admission, s);
+}
+
+const char *server_find_problem(const struct server *server)
+{
+	return server->stopping ? "the broker is stopping" : admission_find_problem(server->admission);
 }
 
 void server_stop(struct server *server)
@@ -509,6 +537,7 @@ void server_free(struct server **at)
 	keel_http_free(server->plain);
 	keel_http_free(server->secure);
 	keel_http_free(server->console_http);
+	admission_free(&server->admission);
 	SSL_CTX_free(server->tls);
 	free(server->tls_certificate);
 	free(server->tls_key);

@@ -26,6 +26,8 @@ void server_set_central(struct server *server, struct central *central);
 int server_accept_console(struct server *server, int fd, const struct broker_settings *s, struct console *console);
 /* Requests from now on are the new site's. */
 void server_set_site(struct server *server, const struct broker_settings *s, struct site *site);
+/* Why a new client would not be served now, or NULL. */
+const char *server_find_problem(const struct server *server);
 /* No new connections. */
 void server_stop(struct server *server);
 /* When no order of it is under way. */

@@ -9,6 +9,7 @@
 #include "jvm-broker/broker/policy.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/networks.h"
 
 #define AT(field) offsetof(struct broker_settings, field)
 
@@ -49,6 +50,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Upstream repository: a directory, or an http:// or https:// URL." },
 	{ "upstream.fallback", KEEL_SETTING_STRINGS, AT(fallback), "",
 	  .help = "Further directories or URLs, searched in order for a file that the earlier repositories do not have." },
+	{ "upstream.routes", KEEL_SETTING_STRINGS, AT(routes), "",
+	  .help = "Maven groups that only one repository is asked for, each as GROUP REPOSITORY; subgroups are included." },
 	{ "upstream.roots", KEEL_SETTING_STRINGS, AT(roots), "",
 	  .help = "Further directories that symbolic links in an upstream directory may lead to." },
 	{ "upstream.netrc", KEEL_SETTING_STRING, AT(netrc), "",
@@ -134,6 +137,16 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum unpacked size of a JAR in bytes." },
 	{ "limits.waiting", KEEL_SETTING_NUMBER, AT(waiting), "1000", 1, 1000000,
 	  .help = "Maximum number of requests in flight; further requests get status 503." },
+	{ "limits.client_requests", KEEL_SETTING_NUMBER, AT(client_requests), "0", 0, 1000000,
+	  .help = "Maximum number of requests in flight from one address or IPv6 /64; further ones get status 429; 0 = no limit." },
+	{ "limits.client_connections", KEEL_SETTING_NUMBER, AT(client_connections), "0", 0, 1000000,
+	  .help = "Maximum number of connections from one address or IPv6 /64; further ones are closed; 0 = no limit." },
+	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "",
+	  .help = "Networks, such as those of proxies, that are exempt from the two limits for one address." },
+	{ "limits.least_rate", KEEL_SETTING_SIZE, AT(least_rate), "0",
+	  .help = "Bytes per second that a client must keep up while it sends a request or reads a response; 0 = no limit." },
+	{ "limits.rate_grace", KEEL_SETTING_SECONDS, AT(rate_grace), "30s", 1, 3600,
+	  .help = "Time by which a client may fall behind limits.least_rate before its connection is closed." },
 
 	{ "metrics.listen", KEEL_SETTING_STRING, AT(metrics_listen), "127.0.0.1:9728", .restart = true,
 	  .help = "HTTP listen address for /metrics and /health; empty = disabled." },
@@ -271,6 +284,8 @@ int broker_settings_validate(const void *settings, struct keel_buffer *error)
 	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
 		return -EINVAL;
 	if (upstream_settings_check(s, error) || mode_check(s, error) || central_check(s, error))
+		return -EINVAL;
+	if (keel_networks_check(s->trusted_networks, "limits.trusted_networks", error))
 		return -EINVAL;
 	if (*s->cache_path != '/') {
 		keel_buffer_puts(error, "cache.path must be an absolute path");

@@ -26,7 +26,7 @@ struct broker_settings {
 	int mode; /* enum broker_mode */
 
 	char *upstream, *authority, *netrc, *proxy, *no_proxy;
-	char **fallback, **roots;
+	char **fallback, **roots, **routes;
 	uint64_t fresh, fresh_missing, upstream_timeout, downloads;
 	bool checksums;
 
@@ -49,6 +49,8 @@ struct broker_settings {
 	uint64_t cache_size;
 
 	uint64_t file_size, unpacked, waiting;
+	uint64_t client_requests, client_connections, least_rate, rate_grace;
+	char **trusted_networks;
 };
 
 extern const struct keel_settings broker_settings_table;

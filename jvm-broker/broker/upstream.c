@@ -46,12 +46,55 @@ static int source_init(struct upstream_source *source, const char *location)
 	return source->label ? 0 : -ENOMEM;
 }
 
+static bool source_is_named(const struct upstream_source *source, const char *name)
+{
+	size_t len = strlen(name);
+
+	while (len > 1 && strchr("/ \t", name[len - 1]))
+		len--;
+	if (len == strlen(source->label) && !strncmp(source->label, name, len))
+		return true;
+	return len == strlen(source->location) && !strncmp(source->location, name, len);
+}
+
+/* The routes are part of the id, so that a copy from a repository that is now excluded is not served. */
+static int routes_init(struct upstream *u, char *const *texts, struct keel_buffer *id, struct keel_buffer *error)
+{
+	u->routes = calloc(list_length(texts) + 1, sizeof(*u->routes));
+	if (!u->routes)
+		return -ENOMEM;
+	for (; u->routes_n < list_length(texts); u->routes_n++) {
+		struct upstream_route *route = &u->routes[u->routes_n];
+		const char *repository = route_parse(texts[u->routes_n], route);
+
+		if (!repository) {
+			keel_buffer_printf(
+				error,
+				"upstream.routes: entry %zu is not GROUP REPOSITORY, such as \"com.example /srv/jars\"",
+				u->routes_n + 1);
+			return -EINVAL;
+		}
+		while (route->source < u->n && !source_is_named(&u->sources[route->source], repository))
+			route->source++;
+		if (route->source == u->n) {
+			keel_buffer_printf(
+				error,
+				"upstream.routes: the repository of %s is not in upstream.from or upstream.fallback",
+				route->prefix);
+			return -EINVAL;
+		}
+		keel_buffer_printf(id, "%s %zu\n", route->prefix, route->source);
+	}
+	return 0;
+}
+
 int upstream_init(const struct broker_settings *s, struct upstream *u, struct keel_buffer *error)
 {
 	const size_t n = 1 + list_length(s->fallback), roots_n = list_length(s->roots);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
 	uint8_t digest[DIGEST_SHA256_LEN];
 	bool remote = false;
+	int ret;
 
 	*u = (struct upstream){ .sources = calloc(n, sizeof(*u->sources)),
 				.roots = calloc(roots_n + 1, sizeof(*u->roots)),
@@ -72,6 +115,9 @@ int upstream_init(const struct broker_settings *s, struct upstream *u, struct ke
 		if (!u->roots[i])
 			return -ENOMEM;
 	}
+	ret = routes_init(u, s->routes, &all, error);
+	if (ret)
+		return ret;
 	u->from = u->sources[0].label;
 	digest_sha256(all.data, all.len, digest);
 	keel_hex_encode(digest, sizeof(digest), u->id);
@@ -88,6 +134,7 @@ void upstream_exit(struct upstream *u)
 		free(u->roots[i]);
 	free(u->sources);
 	free(u->roots);
+	free(u->routes);
 	fetcher_free(&u->fetcher);
 }
 
@@ -106,6 +153,8 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
 		struct stat st;
 		int fd;
 
+		if (!routes_allow(u->routes, u->routes_n, name, i))
+			continue;
 		if (u->sources[i].remote) {
 			if (!fresh || record->source == i)
 				return fresh ? 0 : -ESTALE;
@@ -306,6 +355,7 @@ int upstream_get(const struct upstream *u, struct upstream_download *d, struct k
 	d->mismatch = DIGEST_KINDS;
 	/* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
 	for (uint32_t i = 0; i < u->n && ret == -ENOENT; i++)
-		ret = source_get(u, i, d, error);
+		if (routes_allow(u->routes, u->routes_n, d->name, i))
+			ret = source_get(u, i, d, error);
 	return ret;
 }

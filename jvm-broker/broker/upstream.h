@@ -4,6 +4,7 @@
 #define JVM_BROKER_BROKER_UPSTREAM_H
 
 #include "jvm-broker/broker/fetch.h"
+#include "jvm-broker/broker/route.h"
 
 #define UPSTREAM_NO_SOURCE UINT32_MAX
 
@@ -16,8 +17,10 @@ struct upstream_source {
 struct upstream {
 	struct upstream_source *sources;
 	size_t n;
+	struct upstream_route *routes;
+	size_t routes_n;
 	const char *from;                   /* label of the first source */
-	char id[2 * DIGEST_SHA256_LEN + 1]; /* hash of all locations, which scopes names in the cache */
+	char id[2 * DIGEST_SHA256_LEN + 1]; /* hash of all locations and routes, which scopes names in the cache */
 	char **roots;
 	struct fetcher *fetcher;
 	uint64_t size_max;
