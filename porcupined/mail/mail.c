@@ -79,11 +79,20 @@ enum mail_outcome mail_call_run(struct mail *mail, struct mail_call *call)
 	return ret == MAIL_STARTED ? MAIL_PENDING : mail_call_set_result(call, ret);
 }
 
+static uint32_t mail_call_timeout(const struct mail_call *call)
+{
+	if (call->timeout_ms)
+		return call->timeout_ms;
+	if (call->op == MAIL_OP_SUBMIT && mail_body_may_wait(KEEL_CONTAINER_OF(call, struct mail_submit, call)->body))
+		return MAIL_BODY_TIMEOUT_MS;
+	return MAIL_TIMEOUT_MS;
+}
+
 static enum mail_outcome mail_call_start(struct mail *mail, struct mail_call *call, enum mail_op op, uint16_t bucket)
 {
 	call->op = op;
 	call->bucket = bucket;
-	call->deadline = mail_now() + (call->timeout_ms ? call->timeout_ms : MAIL_TIMEOUT_MS);
+	call->deadline = mail_now() + mail_call_timeout(call);
 	return mail_call_run(mail, call);
 }
 

@@ -27,6 +27,8 @@ struct mail;
 /* ---- calls ---- */
 
 #define MAIL_TIMEOUT_MS 60000
+/* For a command whose body may wait for memory; half of what an SMTP client allows (RFC 5321 4.5.3.2.6). */
+#define MAIL_BODY_TIMEOUT_MS 300000
 #define MAIL_BUCKET_ALL STORE_BUCKETS /* of a call that concerns the whole directory */
 
 enum mail_outcome {
@@ -63,7 +65,7 @@ struct mail_call {
 	void (*done)(struct mail_call *call);
 	bool nowait;
 	bool synced; /* read this node's state as it is: the caller has used mail_sync(), or accepts a stale answer */
-	uint32_t timeout_ms; /* 0 selects MAIL_TIMEOUT_MS */
+	uint32_t timeout_ms; /* 0 selects MAIL_TIMEOUT_MS or MAIL_BODY_TIMEOUT_MS */
 
 	/* Set when the call starts. */
 	struct mail *mail;
@@ -197,6 +199,14 @@ struct mail_body {
 	void *spool; /* NULL: closed */
 	uint64_t size;
 };
+
+#define MAIL_BODY_SMALL (256u << 10)
+
+/* Whether a member of a cluster counts the body, which may be NULL, against store.total_memory. */
+static inline bool mail_body_may_wait(const struct mail_body *body)
+{
+	return body && body->size > MAIL_BODY_SMALL;
+}
 
 /* Returns 0 if new mail is accepted, else -ENOSPC or -EROFS. */
 int mail_writable(struct mail *mail);

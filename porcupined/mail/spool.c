@@ -2,10 +2,7 @@
 #include "porcupined/mail/spool.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -50,28 +47,14 @@ void spool_free(struct spool *spool)
 	free(spool);
 }
 
-static int file_open(const char *directory)
-{
-	char path[PATH_MAX];
-	int file = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-
-	if (file >= 0 || (errno != EOPNOTSUPP && errno != EISDIR))
-		return file;
-	snprintf(path, sizeof(path), "%s/spill-XXXXXX", directory);
-	file = mkostemp(path, O_CLOEXEC);
-	if (file >= 0)
-		unlink(path);
-	return file;
-}
-
 static int spool_flush(struct spool *spool)
 {
 	int ret;
 
 	if (spool->file < 0)
-		spool->file = file_open(spool->area->path);
+		spool->file = keel_disk_open_unnamed(spool->area->path);
 	if (spool->file < 0 && spool->memory.len)
-		ret = -errno;
+		ret = spool->file;
 	else
 		ret = keel_disk_write(spool->file, spool->memory.data, spool->memory.len);
 	if (ret)

@@ -82,6 +82,7 @@
 	X(GAUGE,     stalled,          "porcupined_stalled", NULL, "1 if this node's disk or one of its threads has made no progress for 10 seconds.") \
 	X(COUNTER,   cluster_sent_frames, "porcupined_cluster_sent_frames_total", NULL, "Frames sent on the links to other nodes.") \
 	X(COUNTER,   cluster_sent_bytes, "porcupined_cluster_sent_bytes_total", NULL, "Bytes of those frames, without TLS.") \
+	X(COUNTER,   spilled_commands, "porcupined_cluster_spilled_commands_total", NULL, "Large commands that a replica has collected in a file, because store.total_memory was short.") \
 	X(COUNTER,   handover_copies,  "porcupined_handovers_total", "kind=\"copy\"", "Recipients handed over to their shard, with a copy of the body or a reference to it.") \
 	X(COUNTER,   handover_references, "porcupined_handovers_total", "kind=\"reference\"", "Recipients handed over to their shard, with a copy of the body or a reference to it.") \
 	X(COUNTER,   handover_failures, "porcupined_handover_failures_total", NULL, "Batches of hand-overs that had to be sent again.") \

@@ -7,6 +7,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/spill.h"
 #include "porcupined/cluster/member/state.h"
 
 /* Heartbeats wait for a common beat, a sixth of the election timeout, so they must be due before the next one. */
@@ -198,6 +199,7 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 		.journal = member->journal.journal,
 		.group = group->id,
 		.ops = root ? &root_ops : &mail_ops,
+		.spill = &member_spill_ops,
 		.context = group,
 		.progress = root           ? member->map.index
 			    : group->store ? group->store->applier.skip

@@ -240,7 +240,9 @@ static int try_local(struct router_call *call)
 {
 	call->state = CALL_LOCAL;
 	call->request.call.done = request_returned;
-	return call->ops->local ? call->ops->local(call) : router_replica_start(call->replica, &call->request.call);
+	if (call->ops->local)
+		return call->ops->local(call);
+	return router_admission_start(call->router, call->replica, &call->request.call);
 }
 
 static void call_arrive(struct keel_post *post)

@@ -50,8 +50,10 @@ static void served_release(struct router_served *served)
 	if (!served_is_released(served))
 		TAILQ_REMOVE(&served->router->served, served, link);
 	router_table_remove(&served->entry);
-	if (served->running)
+	if (served->running) {
+		router_admission_abandon(served->router, &served->request.call);
 		return;
+	}
 	if (served->request.call.op == MAIL_OP_WATCH)
 		mail_unwatch(&served->request.watch);
 	else if (served->request.call.op == MAIL_OP_LOCK)
@@ -275,7 +277,7 @@ static int served_start(struct router_served *served)
 	if (call->op == MAIL_OP_LIST && request->list.rows)
 		rows_collect(&request->list, request->list.rows);
 	if (call->op != MAIL_OP_PART)
-		return router_replica_start(served->stream.replica, call);
+		return router_admission_start(router, served->stream.replica, call);
 	call->job = (struct keel_worker_job){ .run = part_job_run, .done = part_job_done, .back = call->box };
 	keel_worker_submit(call->workers, KEEL_WORKER_QUICK, &call->job);
 	return MAIL_STARTED;

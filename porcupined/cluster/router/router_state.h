@@ -14,6 +14,7 @@
 #include "porcupined/mail/mirror.h"
 #include "porcupined/cluster/router/request.h"
 #include "porcupined/cluster/router/router.h"
+#include "porcupined/cluster/router/router_admission.h"
 #include "porcupined/mail/spool.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -65,6 +66,7 @@ struct router {
 	pthread_mutex_t lock;
 	atomic_bool stopped, halted; /* set under the lock */
 	struct router_binding bindings[STORE_BUCKETS];
+	struct router_admission admission;
 
 	bool draining; /* refuses the calls of other nodes */
 	uint64_t last_id;

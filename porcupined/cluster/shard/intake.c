@@ -8,6 +8,7 @@
 
 static void inbox_reset(struct shard_inbox *inbox, uint64_t origin, uint64_t session)
 {
+	shard_spill_clear(&inbox->spill);
 	keel_buffer_free(&inbox->stream.buffer);
 	*inbox = (struct shard_inbox){ .origin = origin, .session = session };
 }
@@ -41,9 +42,8 @@ static struct shard_inbox *inbox_find(struct shard_intake *intake, const struct 
 	return unused;
 }
 
-static struct replica_command inbox_peek(const struct shard_inbox *inbox, size_t at)
+static struct replica_command entry_peek(const uint8_t *data)
 {
-	const uint8_t *data = inbox->stream.buffer.data + inbox->stream.head + at;
 	uint32_t len;
 
 	memcpy(&len, data, sizeof(len));
@@ -53,10 +53,11 @@ static struct replica_command inbox_peek(const struct shard_inbox *inbox, size_t
 /* Advances over the parts that have arrived whole. Returns false if one is invalid. */
 static bool inbox_scan(struct shard_inbox *inbox)
 {
-	const size_t len = shard_stream_len(&inbox->stream);
+	const uint8_t *stream = inbox->stream.buffer.data + inbox->stream.head;
+	const size_t len = inbox->spill.len + shard_stream_len(&inbox->stream);
 
 	while (len - inbox->scanned >= SHARD_LENGTH_SIZE) {
-		const struct replica_command entry = inbox_peek(inbox, inbox->scanned);
+		const struct replica_command entry = entry_peek(stream + (inbox->scanned - inbox->spill.len));
 		struct shard_part part;
 
 		if (entry.len > SHARD_PART_HEADER + SHARD_PART_DATA_MAX)
@@ -102,6 +103,7 @@ bool shard_intake_receive(struct shard *shard, const struct replica_status *stat
 			return false;
 		}
 		inbox->received += message->len - known;
+		shard_inbox_spill(shard, inbox);
 	}
 	*received = inbox->received;
 	return inbox->received != UINT64_MAX;
@@ -110,18 +112,22 @@ bool shard_intake_receive(struct shard *shard, const struct replica_status *stat
 /* Submits one batch of an inbox. *inside tells whether the batch ends within a request. */
 static int inbox_submit(struct shard *shard, struct shard_inbox *inbox, uint64_t now, bool *inside)
 {
+	__attribute__((cleanup(keel_buffer_free))) struct keel_buffer scratch = { 0 };
 	struct replica_command entries[REPLICA_BATCH_MAX];
 	struct replica_position position;
 	struct shard_part last;
-	size_t at = 0, bytes = 0;
+	const uint8_t *front;
+	size_t at = 0, bytes = 0, ready;
 	unsigned count = 0;
-	int err;
+	int err = shard_inbox_front(inbox, &scratch, &front, &ready);
 
+	if (err)
+		return shard_fail(shard, "read a spilled command", err);
 	do {
-		entries[count] = inbox_peek(inbox, at);
+		entries[count] = entry_peek(front + at);
 		bytes += entries[count].len;
 		at += SHARD_LENGTH_SIZE + entries[count++].len;
-	} while (at < inbox->ready && count < REPLICA_BATCH_MAX && bytes < REPLICA_COMMAND_MAX);
+	} while (at < ready && count < REPLICA_BATCH_MAX && bytes < REPLICA_COMMAND_MAX);
 	keel_assert(at <= inbox->ready && inbox->ready <= inbox->scanned);
 	shard_part_decode(&last, entries[count - 1].data, entries[count - 1].len);
 	err = replica_submit(shard->replica, entries, count, now, &position);
@@ -132,9 +138,7 @@ static int inbox_submit(struct shard *shard, struct shard_inbox *inbox, uint64_t
 	if (!inbox->unannounced_first)
 		inbox->unannounced_first = position.index;
 	inbox->unannounced_last = position.index + count - 1;
-	inbox->ready -= at;
-	inbox->scanned -= at;
-	shard_stream_consume(&inbox->stream, at);
+	shard_inbox_consume(inbox, at);
 	return 0;
 }
 

@@ -63,6 +63,7 @@ static int record_save(struct shard *shard, uint64_t progress)
 static void assembly_end(struct shard *shard)
 {
 	shard->assembly_term = 0;
+	shard_spill_clear(&shard->assembly_spill);
 	keel_buffer_free(&shard->assembly);
 }
 
@@ -81,6 +82,10 @@ static int part_apply(struct shard *shard, uint64_t index, const struct replica_
 		return 0;
 	if (part.flags == (SHARD_PART_FIRST | SHARD_PART_LAST))
 		return shard_proposer_apply(shard, index, &part);
+	if (!(part.flags & SHARD_PART_LAST))
+		shard_assembly_spill(shard);
+	else if (shard_spill_prepend(&shard->assembly_spill, &shard->assembly))
+		return -EIO;
 	before = shard->assembly.len;
 	err = keel_buffer_append(&shard->assembly, part.data, part.len);
 	shard->assembly_term = entry->term;
@@ -245,7 +250,7 @@ void shard_stop(struct shard *shard)
 	replica_stop(shard->replica);
 	shard_intake_reset(&shard->intake, 0);
 	keel_buffer_free(&shard->proposer.stream.buffer);
-	keel_buffer_free(&shard->assembly);
+	assembly_end(shard);
 	free(shard);
 }
 

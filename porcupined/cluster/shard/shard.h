@@ -11,6 +11,7 @@
 
 #include "porcupined/cluster/raft/replica.h"
 #include "porcupined/cluster/shard/message.h"
+#include "porcupined/cluster/shard/spill.h"
 
 #define SHARD_COMMAND_MAX ((1u << 30) + (64u << 20))
 #define SHARD_VOTERS_MAX 5
@@ -55,6 +56,7 @@ struct shard_options {
 	struct journal *journal;
 	uint64_t group; /* below 2^63 */
 	const struct shard_ops *ops;
+	const struct shard_spill_ops *spill; /* may be NULL */
 	void *context;
 	/* The machine's own measure of its progress; it must not be below that of the last checkpoint or copy. */
 	uint64_t progress;
@@ -80,6 +82,8 @@ int shard_start(struct shard **shard, const struct shard_options *options, uint6
 void shard_stop(struct shard *shard);
 const char *shard_error(const struct shard *shard);
 void shard_status(struct shard *shard, struct replica_status *status);
+/* The bytes in memory of the commands that it has received and has not yet appended or applied. */
+size_t shard_collected(const struct shard *shard);
 
 /* ---- Events. Each must be followed by shard_poll(), which does the work for all of them together. ---- */
 

@@ -69,10 +69,11 @@ struct shard_proposer {
 struct shard_inbox {
 	uint64_t origin;
 	uint64_t session;
-	uint64_t received; /* offset */
+	uint64_t received;        /* offset */
+	struct shard_spill spill; /* whole parts, which precede the stream */
 	struct shard_stream stream;
-	size_t scanned; /* bytes of the stream that are valid parts */
-	size_t ready;   /* bytes of the stream that are whole requests */
+	size_t scanned; /* bytes of both that are valid parts */
+	size_t ready;   /* bytes of both that are whole requests */
 	/* The origin's entries whose commit it has not been told; first is 0 if there are none. */
 	uint64_t unannounced_first, unannounced_last;
 };
@@ -90,8 +91,9 @@ struct shard {
 	uint64_t id;
 	struct shard_proposer proposer;
 	struct shard_intake intake;
-	struct keel_buffer assembly; /* the parts so far of the command that is being applied */
-	uint64_t assembly_term;      /* 0: between commands */
+	struct keel_buffer assembly;       /* the parts so far of the command that is being applied */
+	uint64_t assembly_term;            /* 0: between commands */
+	struct shard_spill assembly_spill; /* precedes the assembly */
 	uint64_t boundary;
 	uint64_t salvaged; /* the last index that shard_salvage() has applied */
 	bool busy;         /* shard_poll() has left work for the next one */
@@ -100,6 +102,14 @@ struct shard {
 
 /* Stops the shard. Returns -ESHUTDOWN. */
 int shard_fail(struct shard *shard, const char *operation, int error);
+
+/* spill.c */
+/* Both move the parts of an incomplete command to a file, if memory is short. */
+void shard_inbox_spill(struct shard *shard, struct shard_inbox *inbox);
+void shard_assembly_spill(struct shard *shard);
+/* Points *data at the first *len ready bytes, of which at least one batch can be read. Returns 0 or -errno. */
+int shard_inbox_front(const struct shard_inbox *inbox, struct keel_buffer *scratch, const uint8_t **data, size_t *len);
+void shard_inbox_consume(struct shard_inbox *inbox, size_t len);
 
 /* proposer.c */
 void shard_proposer_init(struct shard_proposer *proposer);

@@ -48,6 +48,37 @@ int keel_disk_pwrite(int fd, const void *data, size_t len, off_t offset)
 	return disk_write_all(fd, data, len, offset);
 }
 
+int keel_disk_pread(int fd, void *out, size_t len, off_t offset)
+{
+	for (size_t done = 0; done < len;) {
+		const ssize_t n = pread(fd, (char *)out + done, len - done, offset + (off_t)done);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return n ? -errno : -ENODATA;
+		done += (size_t)n;
+	}
+	return 0;
+}
+
+int keel_disk_open_unnamed(const char *directory)
+{
+	char path[PATH_MAX];
+	int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		return fd;
+	if (errno != EOPNOTSUPP && errno != EISDIR)
+		return -errno;
+	snprintf(path, sizeof(path), "%s/spill-XXXXXX", directory);
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	unlink(path);
+	return fd;
+}
+
 int keel_disk_read_fd(int fd, struct keel_buffer *out)
 {
 	char chunk[READ_CHUNK];

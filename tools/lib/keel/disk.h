@@ -14,6 +14,10 @@
 /* Writes all of data. After a failure, a part of it may have been written. */
 int keel_disk_write(int fd, const void *data, size_t len);
 int keel_disk_pwrite(int fd, const void *data, size_t len, off_t offset);
+/* Reads exactly len bytes. -ENODATA: the file ends before. */
+int keel_disk_pread(int fd, void *out, size_t len, off_t offset);
+/* Returns the descriptor of a new file without a name, on the file system of the directory; or -errno. */
+int keel_disk_open_unnamed(const char *directory);
 
 /*
  * Appends the rest of the file to out. The bound is out->limit: a longer file gives -EMSGSIZE. After a failure, out
