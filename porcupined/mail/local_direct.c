@@ -133,10 +133,13 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 	*txn = NULL;
 	if (!ret)
 		ret = store_txn_new(store, txn);
-	if (!ret && delivers && request->body)
+	if (!ret && delivers && request->body && !request->defers)
 		ret = local_body_take(store, request, &body);
 	if (!ret && delivers) {
-		if (request->command == MAIL_HANDOVER)
+		if (request->defers)
+			ret = store_txn_handover_defer(*txn, request->source, request->deliveries,
+						       request->n_deliveries);
+		else if (request->command == MAIL_HANDOVER)
 			ret = store_txn_handover(*txn, &body, request->source, request->deliveries,
 						 request->n_deliveries);
 		else

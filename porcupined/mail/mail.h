@@ -302,6 +302,7 @@ struct mail_submit {
 	bool skips_lease; /* private: the router waits for the leases itself, once for all shards */
 
 	uint16_t source; /* bucket */
+	bool defers;     /* MAIL_HANDOVER only lets later hand-overs pass these; see store_txn_handover_defer() */
 
 	/* For MAIL_UPDATE; also for MAIL_DIRECTORY with one edit, of an account, to which they then belong. */
 	const struct store_property_edit *properties;

@@ -88,6 +88,7 @@
 	X(COUNTER,   handover_failures, "porcupined_handover_failures_total", NULL, "Batches of hand-overs that had to be sent again.") \
 	X(COUNTER,   handover_late,    "porcupined_handover_late_total", NULL, "Messages acknowledged before all their hand-overs were confirmed.") \
 	X(GAUGE,     handover_waiting, "porcupined_handovers_waiting", NULL, "Hand-overs waiting in the shards that this node leads.") \
+	X(GAUGE,     handover_stuck,   "porcupined_handovers_stuck", NULL, "Hand-overs that have been failing for 5 s, or wait behind such a one, in the shards that this node leads.") \
 	X(GAUGE,     handover_age,     "porcupined_handover_oldest_seconds", NULL, "Age of the oldest waiting hand-over in the shards that this node leads.") \
 	X(GAUGE,     holds,            "porcupined_holds", NULL, "Bodies held for accounts of other shards, in the shards that this node leads.") \
 	X(GAUGE,     held_bytes,       "porcupined_held_bytes", NULL, "Size of the messages held for accounts of other shards.") \

@@ -15,8 +15,14 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 	keel_buffer_le64(out, store_hlc(store));
 }
 
-static unsigned txn_version(const struct txn_record *rows, size_t n)
+static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
+	if (txn->defers)
+		return 6;
+	if (txn->filtering)
+		return 4;
+	if (txn->hidden)
+		return 3;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].record.type == RECORD_ATTRIBUTE || (i && rows[i].record.type == RECORD_BODY))
 			return 2;
@@ -54,11 +60,7 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 	int r = n > COMMAND_RECORDS_MAX ? -E2BIG : 0;
 
 	if (!r)
-		header_encode(txn->store,
-			      txn->filtering ? 4
-			      : txn->hidden  ? 3
-					     : txn_version(rows, n),
-			      COMMAND_TXN, n, out);
+		header_encode(txn->store, txn_version(txn, rows, n), COMMAND_TXN, n, out);
 	for (size_t i = 0; !r && i < n; i++)
 		r = row_encode(txn, &rows[i], !i, out);
 	return r ? r : out->failed;

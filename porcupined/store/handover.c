@@ -12,25 +12,35 @@
 #define HANDOVER_CHUNK (64u << 10)
 #define HANDOVER_RESERVE (32u << 20)
 
+#define MARK_UNUSED 1
+
 /* The hand-overs of one transaction to one bucket. */
 struct bucket_span {
 	uint64_t mark; /* 0: not read yet */
 	uint64_t first, last;
+	uint16_t slot; /* the last one that the transaction takes */
 };
 
-static struct store_id mark_id(uint16_t source, uint16_t bucket)
-{
-	struct store_id id = store_hidden_id(STORE_MARK, bucket);
+/* Sets a mark to 'value'; the commit fails if it has reached 'limit'. */
+struct mark_change {
+	struct store_id id;
+	uint64_t limit, value;
+};
 
-	id.octet[11] = (uint8_t)(source >> 8);
-	id.octet[12] = (uint8_t)source;
-	return id;
-}
+/* What the marks leave of a transaction's deliveries. */
+struct selection {
+	struct store *store;
+	uint16_t source;
+	bool defers;
+	struct bucket_span *spans; /* of the buckets low to high, during selection_fill() */
+	uint16_t low, high;
+	struct keel_buffer fresh;   /* struct store_delivery */
+	struct keel_buffer changes; /* struct mark_change */
+};
 
 /* Marks only rise, so an index that lags can miss a repeat but never invent one. */
-static int mark_read(struct store *store, uint16_t source, uint16_t bucket, uint64_t *mark)
+static int mark_read(struct store *store, struct store_id id, uint64_t *mark)
 {
-	const struct store_id id = mark_id(source, bucket);
 	MDB_txn *txn = index_read(&store->index);
 	struct index_mailbox row;
 	int r;
@@ -44,18 +54,17 @@ static int mark_read(struct store *store, uint16_t source, uint16_t bucket, uint
 	return r;
 }
 
-static int mark_append(struct store_txn *txn, uint16_t source, uint16_t bucket, const struct bucket_span *span)
+static int mark_append(struct store_txn *txn, const struct mark_change *change)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
-	const struct store_id id = mark_id(source, bucket);
-	const int r = record_put_counter(&payload, &(struct record_counter){ 1, 1, span->last });
+	const int r = record_put_counter(&payload, &(struct record_counter){ 1, 1, change->value });
 	const struct txn_record row = { .record = { .type = RECORD_COUNTER,
-						    .bucket = bucket,
+						    .bucket = store_hidden_bucket(&change->id),
 						    .length = (uint32_t)payload.len,
-						    .account = id,
-						    .object = id },
+						    .account = change->id,
+						    .object = change->id },
 					.guard = TXN_GUARD_MARK,
-					.expected = span->first };
+					.expected = change->limit };
 
 	return r ? r : txn_record_append(txn, &row, payload.data);
 }
@@ -144,55 +153,145 @@ static int deliveries_append(struct store_txn *txn, struct store_body **spool, c
 	return r;
 }
 
-/* Copies the deliveries that are no repeats to fresh, and fills the spans, which begin at bucket base. */
-static int deliveries_filter(struct store *store, uint16_t source, const struct store_delivery *deliveries, size_t n,
-			     struct bucket_span *spans, uint16_t base, struct keel_buffer *fresh)
+static void selection_exit(struct selection *selection)
 {
-	for (size_t i = 0; i < n; i++) {
-		const struct store_delivery *delivery = &deliveries[i];
-		struct bucket_span *span = &spans[delivery->bucket - base];
-		const int r = span->mark ? 0 : mark_read(store, source, delivery->bucket, &span->mark);
+	keel_buffer_free(&selection->fresh);
+	keel_buffer_free(&selection->changes);
+}
+
+static int selection_change(struct selection *selection, struct store_id id, uint64_t limit, uint64_t value)
+{
+	return keel_buffer_append(&selection->changes, &(struct mark_change){ id, limit, value },
+				  sizeof(struct mark_change));
+}
+
+/* Takes the next slot that is unused, or whose hand-over has arrived. */
+static int selection_defer(struct selection *selection, const struct store_delivery *delivery, struct bucket_span *span)
+{
+	while (span->slot < STORE_DEFERRED_MAX) {
+		const struct store_id id = store_mark_id(selection->source, delivery->bucket, ++span->slot);
+		uint64_t value;
+		const int r = mark_read(selection->store, id, &value);
 
 		if (r)
 			return r;
-		if (delivery->mailbox || (i && delivery->origin.lsn <= deliveries[i - 1].origin.lsn))
-			return -EINVAL;
-		if (delivery->origin.lsn <= span->mark)
-			continue;
-		if (!span->first)
-			span->first = delivery->origin.lsn;
-		span->last = delivery->origin.lsn;
-		keel_buffer_append(fresh, delivery, sizeof(*delivery));
+		if (value % 2)
+			return selection_change(selection, id, value + 1, store_mark_deferred(delivery->origin.lsn));
 	}
-	return fresh->failed;
+	return -EMLINK;
+}
+
+/* A delivery that the mark covers is a repeat, unless a slot has it. One transaction has raised the two together. */
+static int selection_add_covered(struct selection *selection, const struct store_delivery *delivery)
+{
+	const uint64_t deferred = store_mark_deferred(delivery->origin.lsn);
+	uint64_t value = 0;
+
+	for (uint16_t slot = 1; value != MARK_UNUSED && slot <= STORE_DEFERRED_MAX; slot++) {
+		const struct store_id id = store_mark_id(selection->source, delivery->bucket, slot);
+		const int r = mark_read(selection->store, id, &value);
+
+		if (r)
+			return r;
+		if (value != deferred)
+			continue;
+		keel_buffer_append(&selection->fresh, delivery, sizeof(*delivery));
+		return selection_change(selection, id, deferred + 1, deferred + 1);
+	}
+	return 0;
+}
+
+static int selection_add(struct selection *selection, const struct store_delivery *delivery)
+{
+	struct bucket_span *span = &selection->spans[delivery->bucket - selection->low];
+
+	if (!span->mark) {
+		const int r =
+			mark_read(selection->store, store_mark_id(selection->source, delivery->bucket, 0), &span->mark);
+
+		if (r)
+			return r;
+	}
+	if (delivery->origin.lsn <= span->mark && selection->defers)
+		return 0;
+	if (delivery->origin.lsn <= span->mark)
+		return selection_add_covered(selection, delivery);
+	if (!span->first)
+		span->first = delivery->origin.lsn;
+	span->last = delivery->origin.lsn;
+	if (selection->defers)
+		return selection_defer(selection, delivery, span);
+	return keel_buffer_append(&selection->fresh, delivery, sizeof(*delivery));
+}
+
+static int selection_fill(struct selection *selection, const struct store_delivery *deliveries, size_t n)
+{
+	int r = 0;
+
+	selection->low = UINT16_MAX;
+	for (size_t i = 0; i < n; i++) {
+		if (deliveries[i].mailbox || (i && deliveries[i].origin.lsn <= deliveries[i - 1].origin.lsn))
+			return -EINVAL;
+		if (deliveries[i].bucket < selection->low)
+			selection->low = deliveries[i].bucket;
+		if (deliveries[i].bucket > selection->high)
+			selection->high = deliveries[i].bucket;
+	}
+	if (!n || n > STORE_HANDOVERS_MAX || selection->high >= STORE_BUCKETS || selection->source >= STORE_BUCKETS)
+		return -EINVAL;
+	selection->spans = calloc(selection->high - selection->low + 1u, sizeof(*selection->spans));
+	if (!selection->spans)
+		return -ENOMEM;
+	for (size_t i = 0; !r && i < n; i++)
+		r = selection_add(selection, &deliveries[i]);
+	for (uint16_t bucket = selection->low; !r && bucket <= selection->high; bucket++) {
+		const struct bucket_span *span = &selection->spans[bucket - selection->low];
+
+		if (span->first)
+			r = selection_change(selection, store_mark_id(selection->source, bucket, 0), span->first,
+					     span->last);
+	}
+	free(keel_take(selection->spans));
+	return r ? r : selection->fresh.failed;
+}
+
+static int marks_append(struct store_txn *txn, const struct selection *selection)
+{
+	const struct mark_change *changes = (const void *)selection->changes.data;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < selection->changes.len / sizeof(*changes); i++)
+		r = mark_append(txn, &changes[i]);
+	return r;
 }
 
 int store_txn_handover(struct store_txn *txn, struct store_body **body, uint16_t source,
 		       const struct store_delivery *deliveries, size_t n)
 {
 	KEEL_CLEANUP(store_body_free) struct store_body *spool = keel_take(*body);
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fresh = { 0 };
-	uint16_t low = UINT16_MAX, high = 0;
-	struct bucket_span *spans;
+	KEEL_CLEANUP(selection_exit) struct selection selection = { .store = txn->store, .source = source };
 	int r;
 
-	for (size_t i = 0; i < n; i++) {
-		low = deliveries[i].bucket < low ? deliveries[i].bucket : low;
-		high = deliveries[i].bucket > high ? deliveries[i].bucket : high;
-	}
-	if (!n || n > STORE_HANDOVERS_MAX || high >= STORE_BUCKETS || source >= STORE_BUCKETS || txn->records.len)
+	if (txn->records.len)
 		return -EINVAL;
-	spans = calloc(high - low + 1u, sizeof(*spans));
-	r = !spans ? -ENOMEM : spool ? spool->failed : 0;
+	if (spool && spool->failed)
+		return spool->failed;
+	r = selection_fill(&selection, deliveries, n);
 	if (!r)
-		r = deliveries_filter(txn->store, source, deliveries, n, spans, low, &fresh);
-	if (!r)
-		r = deliveries_append(txn, &spool, (const void *)fresh.data, fresh.len / sizeof(*deliveries));
-	for (uint16_t bucket = low; !r && bucket <= high; bucket++)
-		if (spans[bucket - low].first)
-			r = mark_append(txn, source, bucket, &spans[bucket - low]);
-	free(spans);
-	return r;
+		r = deliveries_append(txn, &spool, (const void *)selection.fresh.data,
+				      selection.fresh.len / sizeof(*deliveries));
+	return r ? r : marks_append(txn, &selection);
+}
+
+int store_txn_handover_defer(struct store_txn *txn, uint16_t source, const struct store_delivery *deliveries, size_t n)
+{
+	KEEL_CLEANUP(selection_exit)
+	struct selection selection = { .store = txn->store, .source = source, .defers = true };
+	const int r = selection_fill(&selection, deliveries, n);
+
+	/* An older node would take a deferred hand-over for a repeat. */
+	txn->defers = true;
+	return r ? r : marks_append(txn, &selection);
 }
 
 bool txn_may_use_reserve(const struct store_txn *txn)

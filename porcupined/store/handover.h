@@ -17,6 +17,14 @@
 int store_txn_handover(struct store_txn *txn, struct store_body **body, uint16_t source,
 		       const struct store_delivery *deliveries, size_t n);
 
+#define STORE_DEFERRED_MAX 1024 /* outstanding, from one outbox to one bucket */
+
+/*
+ * Raises the marks as store_txn_handover() would, but records the deliveries as outstanding instead of adding them. Later
+ * ones can then arrive, and store_txn_handover() still adds each of these once, in any order. -EMLINK: STORE_DEFERRED_MAX.
+ */
+int store_txn_handover_defer(struct store_txn *txn, uint16_t source, const struct store_delivery *deliveries, size_t n);
+
 /* Counts the messages with LSNs from first to last. No barrier; -EBUSY: readers do not see that LSN yet. */
 int store_mailbox_count_between(struct store *store, const struct store_id *mailbox, uint64_t first, uint64_t last,
 				size_t *n);

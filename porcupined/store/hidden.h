@@ -58,6 +58,37 @@ static inline uint16_t store_hidden_bucket(const struct store_id *id)
 	return (uint16_t)(id->octet[9] << 8 | id->octet[10]);
 }
 
+/*
+ * Slot 0 is the mark of an outbox at a bucket. Each further slot, from 1 on without gaps, records one hand-over that
+ * this mark has passed but that was deferred. Marks only rise, and an unused one is 1.
+ */
+static inline struct store_id store_mark_id(uint16_t source, uint16_t bucket, uint16_t slot)
+{
+	struct store_id id = store_hidden_id(STORE_MARK, bucket);
+
+	id.octet[11] = (uint8_t)(source >> 8);
+	id.octet[12] = (uint8_t)source;
+	id.octet[13] = (uint8_t)(slot >> 8);
+	id.octet[14] = (uint8_t)slot;
+	return id;
+}
+
+static inline uint16_t store_mark_source(const struct store_id *id)
+{
+	return (uint16_t)(id->octet[11] << 8 | id->octet[12]);
+}
+
+static inline uint16_t store_mark_slot(const struct store_id *id)
+{
+	return (uint16_t)(id->octet[13] << 8 | id->octet[14]);
+}
+
+/* The value of a slot while that hand-over is outstanding. Its arrival adds 1. */
+static inline uint64_t store_mark_deferred(uint64_t lsn)
+{
+	return 2 * lsn;
+}
+
 /* Names a hold: the entry with that LSN in STORE_HOLDS of that bucket. */
 struct store_reference {
 	uint16_t bucket;

@@ -4,11 +4,16 @@
 
 #include "porcupined/store/merge.h"
 
-/* The last hand-over from an outbox that a bucket has taken. */
+/* The value of a mark or of a slot; see store_mark_id(). */
 struct merge_mark {
-	uint64_t buckets; /* source << 16 | destination */
+	uint64_t buckets; /* see mark_key() */
 	uint64_t lsn;     /* in the source */
 };
+
+static uint64_t mark_key(uint16_t source, uint16_t bucket, uint16_t slot)
+{
+	return (uint64_t)source << 32 | (uint64_t)bucket << 16 | slot;
+}
 
 /* Every row begins with its key, a number or an id. */
 static int number_compare(const void *a, const void *b)
@@ -106,7 +111,6 @@ static int entry_survey(struct merge_survey *survey, const struct record *record
 int merge_survey_add(struct merge_survey *survey, const struct record *record, const uint8_t *payload, uint64_t base,
 		     const char *queue_address)
 {
-	const uint8_t *id = record->account.octet;
 	struct record_account account;
 	struct record_counter counter;
 	struct record_expunge expunge;
@@ -118,7 +122,8 @@ int merge_survey_add(struct merge_survey *survey, const struct record *record, c
 		return keel_buffer_le64(&survey->expunged, base + expunge.target);
 	if (record->type == RECORD_COUNTER && store_id_has_kind(&record->account, STORE_MARK) &&
 	    !record_get_counter(payload, record->length, &counter)) {
-		const struct merge_mark mark = { (uint64_t)(id[11] << 8 | id[12]) << 16 | record->bucket,
+		const struct merge_mark mark = { mark_key(store_mark_source(&record->account), record->bucket,
+							  store_mark_slot(&record->account)),
 						 counter.modseq };
 
 		return keel_buffer_append(&survey->marks, &mark, sizeof(mark));
@@ -133,12 +138,24 @@ int merge_survey_add(struct merge_survey *survey, const struct record *record, c
 	return 0;
 }
 
+static const struct merge_mark *mark_find(const struct merge_survey *survey, const struct merge_entry *row,
+					  uint16_t slot)
+{
+	const uint64_t key = mark_key(row->bucket, row->account_bucket, slot);
+
+	return rows_find(&survey->marks, &key, sizeof(struct merge_mark), number_compare);
+}
+
 static bool handover_has_arrived(const struct merge_survey *survey, const struct merge_entry *row)
 {
-	const uint64_t buckets = (uint64_t)row->bucket << 16 | row->account_bucket;
-	const struct merge_mark *mark = rows_find(&survey->marks, &buckets, sizeof(*mark), number_compare);
+	const struct merge_mark *mark = mark_find(survey, row, 0);
 
-	return mark && mark->lsn >= row->shard_lsn;
+	if (!mark || mark->lsn < row->shard_lsn)
+		return false;
+	for (uint16_t slot = 1; (mark = mark_find(survey, row, slot)); slot++)
+		if (mark->lsn == store_mark_deferred(row->shard_lsn))
+			return false;
+	return true;
 }
 
 static void entries_filter(struct merge_survey *survey, struct keel_buffer *rows)

@@ -128,13 +128,12 @@ static void quarantine(struct store *store, const struct unsealed *u, const stru
 	keel_log(KEEL_LOG_ERROR, "store: acknowledged records are damaged; their bytes are in quarantine/", "file",
 		 name, "first-lsn", KEEL_N(g->first), "last-lsn", KEEL_N(g->last == UINT64_MAX ? 0 : g->last), "octets",
 		 KEEL_N(g->length), NULL);
-	if (!g->length || (mkdirat(store->dir, "quarantine", 0700) && errno != EEXIST))
+	if (!g->length)
 		return;
-	dir = openat(store->dir, "quarantine", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (!mkdirat(store->dir, "quarantine", 0700) || errno == EEXIST)
+		dir = openat(store->dir, "quarantine", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	fd = dir < 0 ? -1 : openat(dir, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return;
-	r = keel_disk_write(fd, u->data + g->offset, g->length);
+	r = fd < 0 ? -errno : keel_disk_write(fd, u->data + g->offset, g->length);
 	if (r)
 		keel_log(KEEL_LOG_WARNING, "store: quarantine file not written", "file", name, "error", strerror(-r),
 			 NULL);

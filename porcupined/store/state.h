@@ -109,6 +109,7 @@ struct store_txn {
 	bool guarded;               /* a record has a guard that needs all before it in the index */
 	bool placed;                /* one has TXN_GUARD_PLACE */
 	bool marked;                /* one has TXN_GUARD_MARK */
+	bool defers;                /* one defers a hand-over, which needs version 6 as a command */
 	bool filed;                 /* one has TXN_GUARD_FILING */
 	bool renames;               /* one changes what a filing resolves to */
 	bool filtering;             /* needs FEATURE_PROPERTIES, and version 4 as a command */

@@ -186,6 +186,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 	shards_show(answer, out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
+	stuck_show(answer, out);
 	return 0;
 }
 

@@ -159,6 +159,9 @@ int cluster_show_status(json_t *answer, FILE *out);
  */
 int cluster_progress(json_t *status, bool expect_takeover);
 
+/* stuck.c */
+void stuck_show(json_t *status, FILE *out);
+
 /* delegate.c: the process that performs a verb's file operations with the caller's credentials. */
 struct delegate {
 	const char *path; /* borrowed from the request */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -46,7 +47,7 @@ static void member_changed_directory(void *arg)
 
 static void member_answer(void *node, const char *question, struct keel_buffer *answer)
 {
-	if (!replica_answer(node, question, answer))
+	if (!replica_answer(node, question, answer) && !stuck_answer(node, question, answer))
 		trace_verb_answer(node, question, answer);
 }
 
@@ -303,6 +304,7 @@ static int recover_commit(struct node *node, struct keel_buffer *error)
 static int status_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	*result = cluster_status_json(admin->node);
+	stuck_describe(admin->node, *result);
 	return *result ? 0 : refuse(error, "the node is stopping");
 }
 

@@ -160,6 +160,7 @@ static void handover_destroy(struct handover *handover)
 		event_free(handover->tick);
 	if (handover->base)
 		event_base_free(handover->base);
+	keel_buffer_free(&handover->stuck);
 	pthread_mutex_destroy(&handover->lock);
 	free(handover);
 }

@@ -17,6 +17,23 @@
  */
 int handover_new(struct mail_host *host, struct mail *router, uint64_t message_size, struct mail **out);
 
+#define HANDOVER_STUCK_MS 5000 /* of failed attempts, after which a hand-over is stuck */
+#define HANDOVER_STUCK_MAX 20  /* rows that a node reports */
+
+/* A hand-over that fails again and again. */
+struct handover_stuck {
+	char recipient[STORE_ADDRESS_MAX];
+	uint16_t bucket;
+	uint64_t size, date; /* of the message; Unix seconds */
+	uint64_t count;      /* of the hand-overs that wait with it, itself included */
+	int error;
+};
+
+/* Appends a struct handover_stuck for each one in the shards that this node leads. Returns 0 or -ENOMEM. Any thread. */
+int handover_stuck_list(struct mail *mail, struct keel_buffer *rows);
+/* The cause of such an error, for operators. */
+const char *handover_strerror(int error);
+
 struct handover_findings {
 	uint64_t holds, references; /* checked */
 	uint64_t leaked;            /* holds that no reference will release */

@@ -15,6 +15,7 @@ void leader_put(struct leader *leader)
 	if (--leader->users)
 		return;
 	keel_assert(!leader->replica && !leader->confirm_pending && !leader->pass.pending);
+	keel_assert(TAILQ_EMPTY(&leader->deferred));
 	handover_schedule_exit(&leader->schedule);
 	keel_buffer_free(&leader->sent);
 	keel_buffer_free(&leader->confirming);
@@ -22,14 +23,18 @@ void leader_put(struct leader *leader)
 	free(leader);
 }
 
-static void leader_notify(struct store_watch *watch, enum store_event event, const struct store_message *message)
+void leader_wake(struct leader *leader)
 {
-	struct leader *leader = KEEL_CONTAINER_OF(watch, struct leader, watch);
 	struct handover *handover = leader->handover;
 
-	if (event == STORE_ARRIVED && !atomic_exchange(&leader->arrived, true) &&
-	    !atomic_exchange(&handover->woken, true))
+	if (!atomic_exchange(&leader->arrived, true) && !atomic_exchange(&handover->woken, true))
 		keel_post_send(handover->box, &handover->wake_post);
+}
+
+static void leader_notify(struct store_watch *watch, enum store_event event, const struct store_message *message)
+{
+	if (event == STORE_ARRIVED)
+		leader_wake(KEEL_CONTAINER_OF(watch, struct leader, watch));
 }
 
 void leaders_wake(struct keel_post *post)
@@ -56,6 +61,7 @@ static void leader_add(struct handover *handover, uint16_t first, struct mail_re
 	leader->handover = handover;
 	leader->replica = replica;
 	leader->users = 1;
+	TAILQ_INIT(&leader->deferred);
 	handover->users++;
 	leader->outbox = store_hidden_account(STORE_OUTBOX, first);
 	leader->watch = (struct store_watch){ .mailbox = leader->outbox.id, .tell = leader_notify };
@@ -70,6 +76,7 @@ static void leader_retire(struct leader **link)
 	struct mail_host *host = leader->handover->host;
 
 	*link = leader->next;
+	deferred_drop(leader);
 	store_unwatch(leader->replica->store, &leader->watch);
 	host->replica_put(host, keel_take(leader->replica));
 	leader_put(leader);
@@ -162,6 +169,7 @@ static void leaders_publish(struct handover *handover)
 	keel_gauge_set(&node_metric.holds, (int64_t)holds);
 	keel_gauge_set(&node_metric.held_bytes, (int64_t)held);
 	keel_gauge_set(&node_metric.references, (int64_t)references);
+	stuck_publish(handover);
 }
 
 void leaders_tick(struct handover *handover)

@@ -116,6 +116,8 @@ void handover_lane_advance(struct handover_lane *lane, size_t n)
 	keel_assert(lane->head + n <= lane->items.len / sizeof(struct handover_item));
 	lane->failures = 0;
 	lane->due = 0;
+	lane->trouble = (struct handover_trouble){ 0 };
+	lane->refused = false;
 	lane->head += n;
 	/* Moving the rest only when it is the smaller part keeps a long backlog linear. */
 	if (2 * lane->head * sizeof(struct handover_item) < lane->items.len)

@@ -14,6 +14,13 @@
 struct handover_item {
 	uint64_t lsn;
 	uint16_t bucket;
+	bool large; /* its copy would delay the items behind it */
+};
+
+/* Why the attempts at a batch fail. A zeroed one has no failure. */
+struct handover_trouble {
+	int error;      /* of the last attempt */
+	uint64_t since; /* the start of the first one */
 };
 
 struct handover_lane {
@@ -21,6 +28,8 @@ struct handover_lane {
 	bool busy;            /* set by the caller while a batch is in flight */
 	unsigned failures;    /* in a row */
 	uint64_t due;         /* milliseconds */
+	struct handover_trouble trouble;
+	bool refused; /* the cause may be the first message, so that one is to be deferred */
 	struct keel_buffer items;
 	size_t head; /* so many items have been sent */
 };

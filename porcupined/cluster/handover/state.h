@@ -25,6 +25,11 @@ struct release_pass {
 	unsigned pending; /* releases */
 };
 
+struct stuck_list {
+	struct keel_buffer rows; /* struct handover_stuck */
+	uint64_t count;          /* of hand-overs, also beyond HANDOVER_STUCK_MAX rows */
+};
+
 /* The work for one shard that this node leads. */
 struct leader {
 	struct leader *next;
@@ -41,6 +46,8 @@ struct leader {
 	struct keel_buffer confirming; /* those of the pending command */
 	struct mail_submit confirm;
 	bool confirm_pending;
+	TAILQ_HEAD(, deferred) deferred;
+	uint64_t defer_time; /* before it, no hand-over is deferred, because that was refused */
 
 	struct release_pass pass;
 
@@ -75,6 +82,8 @@ struct handover {
 	atomic_bool queue_known; /* from then on any thread may read the account */
 	struct store_account queue;
 
+	struct keel_buffer stuck; /* struct handover_stuck; under the lock */
+
 	struct leader *leaders;
 	LIST_HEAD(, accept) accepts; /* those that this thread has taken over */
 };
@@ -103,9 +112,28 @@ void leaders_tick(struct handover *handover);
 void leaders_wake(struct keel_post *post);
 void leaders_stop(struct handover *handover);
 void leader_put(struct leader *leader);
+/* Has outbox_run() called after the other work of the thread. Any thread. */
+void leader_wake(struct leader *leader);
 
 /* outbox.c: loads new entries, starts the batches that are due, and expunges the entries that have been sent. */
 void outbox_run(struct leader *leader);
+
+/* deferred.c: the hand-overs that their destination has agreed to take out of order. */
+/* Takes the items of one message. Returns 0 or -ENOMEM. */
+int deferred_add(struct leader *leader, const struct handover_item *items, size_t n);
+void deferred_run(struct leader *leader);
+/* Frees those that have no call pending, and closes their readers; the others are freed when it ends. */
+void deferred_drop(struct leader *leader);
+void deferred_report(const struct leader *leader, struct stuck_list *list);
+
+/* stuck.c */
+/* Counts and logs a failed attempt that began at 'started'. */
+void trouble_note(struct handover_trouble *trouble, const struct leader *leader, uint16_t bucket, int error,
+		  uint64_t started);
+/* Adds the items, if the trouble has lasted. */
+void stuck_add(struct stuck_list *list, const struct leader *leader, const struct handover_trouble *trouble,
+	       const struct handover_item *items, size_t n);
+void stuck_publish(struct handover *handover);
 
 /* release.c: continues or starts a pass. */
 void release_run(struct leader *leader);

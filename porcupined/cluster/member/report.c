@@ -4,6 +4,7 @@
 #include <sys/statvfs.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
 
 /* Lets a call that took a reference just before its store stopped serving reach the shard. */
 #define RELEASE_MS 150
@@ -156,7 +157,8 @@ bool member_report_update(struct member *member)
 {
 	struct cluster_report *report = &member->report;
 	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
-			       cluster_disk_flags(&member->progress.disk);
+			       cluster_disk_flags(&member->progress.disk) |
+			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0);
 	const uint64_t unreachable = unreachable_find(member);
 	struct cluster_row *rows = malloc((member->group_count + 1) * sizeof(*rows));
 	bool changed = flags != report->flags || member->group_count != report->count ||

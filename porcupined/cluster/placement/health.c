@@ -223,7 +223,12 @@ static void cause_describe(char *cause, size_t size, const struct cluster_health
 				snprintf(cause, size, "; %s %s", node->name, trouble);
 		}
 	}
-	if (!faults_describe(cause, size, view) && !*cause && health->shards_degraded)
+	if (faults_describe(cause, size, view))
+		return;
+	for (unsigned i = 0; !*cause && i < view->map->node_count; i++)
+		if (sighting_is_up(&view->sightings[i]) && (view->sightings[i].report->flags & CLUSTER_NODE_STUCK))
+			snprintf(cause, size, "; mail is stuck on %s", view->map->nodes[i].name);
+	if (!*cause && health->shards_degraded)
 		snprintf(cause, size, "; too few replicas in %u of %u shards", health->shards_degraded, shards);
 }
 

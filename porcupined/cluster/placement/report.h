@@ -16,6 +16,8 @@ enum {
 	CLUSTER_NODE_IMPAIRED = CLUSTER_NODE_FAILED | CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED,
 };
 
+enum { CLUSTER_NODE_STUCK = 128 /* hand-overs of a shard that it leads keep failing */ };
+
 enum {
 	CLUSTER_ROW_LEADER = 1,
 	CLUSTER_ROW_EMPTY = 2,     /* needs a copy of the state */

@@ -115,6 +115,8 @@ static void submit_code_properties(struct codec *c, struct mail_submit *r)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	if (request->defers)
+		return 3;
 	for (size_t i = 0; i < request->n_deliveries; i++)
 		if (request->deliveries[i].filing || request->deliveries[i].message)
 			return 2;
@@ -154,6 +156,9 @@ void request_code_submit(struct codec *c, union mail_request *request)
 	codec_bucket(c, &r->source);
 	if (c->version >= 2)
 		submit_code_properties(c, r);
+	if (c->version >= 3)
+		codec_bool(c, &r->defers);
+	codec_require(c, !r->defers || r->command == MAIL_HANDOVER);
 	codec_require(c, r->account || r->command == MAIL_DIRECTORY || (delivers && !r->n_messages));
 	codec_require(c, r->body || !delivers || (r->command == MAIL_DELIVER && r->n_deliveries));
 	codec_require(c, r->outcomes || r->command != MAIL_FLAGS);

@@ -166,6 +166,57 @@ START_TEST(repeats_are_left_out)
 }
 END_TEST
 
+static int defer(const struct store_delivery *deliveries, size_t n)
+{
+	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
+	int ret;
+
+	ck_assert(!store_txn_new(f.store, &txn));
+	ret = store_txn_handover_defer(txn, SOURCE, deliveries, n);
+	return ret ? ret : store_commit_wait(f.store, &txn);
+}
+
+START_TEST(deferred_ones_arrive_once_in_any_order)
+{
+	const struct store_delivery all[] = { copy(&anna, 10, 0), copy(&anna, 11, 0), copy(&anna, 12, 5),
+					      copy(&anna, 13, 0), copy(&anna, 14, 5) };
+	struct store_txn *late;
+
+	ck_assert_int_eq(build(SOURCE, all, 1, &late), 0);
+	ck_assert_int_eq(defer(all, 2), 0);
+	ck_assert_uint_eq(version, 6);
+	ck_assert_int_eq(store_commit_wait(f.store, &late), -EEXIST);
+	ck_assert_int_eq(hand_over(SOURCE, &all[2], 1), 0);
+	ck_assert_int_eq(defer(all, 3), 0);
+	ck_assert_uint_eq(fixture_count(&f, &anna), 1);
+	restart(_i);
+	ck_assert_int_eq(build(SOURCE, all, 1, &late), 0);
+	ck_assert_int_eq(hand_over(SOURCE, all, 1), 0);
+	ck_assert_int_eq(store_commit_wait(f.store, &late), -EEXIST);
+	ck_assert_int_eq(defer(&all[3], 1), 0); /* in the slot of the first */
+	ck_assert_uint_eq(fixture_count(&f, &anna), 2);
+	for (int repeat = 0; repeat < 2; repeat++) {
+		restart(_i);
+		ck_assert_int_eq(hand_over(SOURCE, all, 5), 0);
+		ck_assert_uint_eq(fixture_count(&f, &anna), 5);
+	}
+}
+END_TEST
+
+START_TEST(the_deferred_are_limited)
+{
+	KEEL_AUTO_FREE struct store_delivery *many = calloc(STORE_DEFERRED_MAX + 1, sizeof(*many));
+
+	for (size_t i = 0; i <= STORE_DEFERRED_MAX; i++)
+		many[i] = copy(&anna, 10 + i, 0);
+	ck_assert_int_eq(defer(many, STORE_DEFERRED_MAX), 0);
+	ck_assert_int_eq(defer(&many[STORE_DEFERRED_MAX], 1), -EMLINK);
+	ck_assert_int_eq(hand_over(SOURCE, &many[STORE_DEFERRED_MAX - 1], 1), 0);
+	ck_assert_int_eq(defer(&many[STORE_DEFERRED_MAX], 1), 0);
+	ck_assert_uint_eq(fixture_count(&f, &anna), 1);
+}
+END_TEST
+
 static void committed(void *result, int error)
 {
 	*(int *)result = error;
@@ -284,6 +335,8 @@ int main(void)
 		keel_log_to_fd(open("/dev/null", O_WRONLY | O_CLOEXEC));
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_loop_test(tc, repeats_are_left_out, 0, 4);
+	tcase_add_loop_test(tc, deferred_ones_arrive_once_in_any_order, 0, 4);
+	tcase_add_test(tc, the_deferred_are_limited);
 	tcase_add_test(tc, a_racing_batch_is_refused_whole);
 	tcase_add_loop_test(tc, a_reference_outlives_its_messages, 0, 4);
 	tcase_add_loop_test(tc, mail_for_a_removed_account_leaves_no_body, 0, 4);

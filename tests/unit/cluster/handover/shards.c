@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/handover/state.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/handover.h"
@@ -19,6 +20,7 @@
 #define ACCOUNTS 24
 #define QUEUE ACCOUNTS /* the index of the queue among the accounts */
 #define MESSAGES 400
+#define LARGE_LINES 400000
 #define BIT(i) (1u << (i))
 
 struct message {
@@ -37,6 +39,7 @@ static struct store_account accounts[ACCOUNTS + 1];
 static struct message messages[MESSAGES];
 static size_t sent, pending[SITE_NODES];
 static unsigned seed, removed;
+static size_t large_lines; /* if set, of every 50th message */
 
 static unsigned roll(unsigned sides)
 {
@@ -76,7 +79,7 @@ static void start(unsigned first_seed, unsigned shards)
 	ck_assert_int_eq(keel_post_box_new(base, &box), 0);
 	memset(messages, 0, sizeof(messages));
 	memset(accounts, 0, sizeof(accounts));
-	sent = removed = 0;
+	sent = removed = large_lines = 0;
 	for (size_t i = 0; i <= ACCOUNTS; i++) {
 		snprintf(accounts[i].address, STORE_ADDRESS_MAX, i == QUEUE ? QUEUE_ADDRESS : "user%zu@example.org", i);
 		account_edit(i, MAIL_EDIT_ACCOUNT);
@@ -114,7 +117,11 @@ static size_t first_of(size_t shard)
 /* Some are empty, and some go through a spill file. */
 static void text_make(size_t number, struct keel_buffer *text)
 {
-	for (size_t lines = number % 23 == 22 ? 9000 : number % 29 == 28 ? 0 : 1 + number % 50; lines; lines--)
+	size_t lines = number % 23 == 22 ? 9000 : number % 29 == 28 ? 0 : 1 + number % 50;
+
+	if (large_lines && number % 50 == 0)
+		lines = large_lines;
+	for (; lines; lines--)
 		keel_buffer_printf(text, "message %zu\r\n", number);
 }
 
@@ -148,7 +155,7 @@ static struct message *message_new(size_t node, size_t first, unsigned to)
 							 .return_path = message->sender,
 							 .delivered_to = accounts[i].address,
 							 .queued = i == QUEUE };
-	ck_assert(!mail_body_open(site.mail[node], &message->body));
+	ck_assert(!mail_body_open_accepted(site.mail[node], &message->body));
 	ck_assert(!mail_body_append(&message->body, text.data, text.len));
 	return message;
 }
@@ -280,6 +287,7 @@ static void site_verify(void)
 	struct handover_findings findings;
 
 	site.faults = site.down = 0;
+	site.refusal = 0;
 	site.leads[0] = UINT32_MAX;
 	site_publish();
 	await(!pending[0] && !pending[1]);
@@ -346,6 +354,51 @@ START_TEST(a_dead_destination_delays_no_other)
 	await(node_metric.handover_waiting == 30);
 	ck_assert(!messages->submit.call.error && !inbox_count(first_of(1)));
 	site_verify();
+}
+END_TEST
+
+/* A small message that its destination refuses, and a large one that only times out. */
+START_TEST(a_stuck_message_delays_no_other)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rows = { 0 };
+	const struct handover_stuck *stuck;
+
+	start(0, 2);
+	large_lines = _i ? LARGE_LINES : 0;
+	site.refusal = _i ? -ETIMEDOUT : -EINVAL;
+	for (size_t i = 0; i < 10; i++)
+		message_submit(message_new(0, first_of(0), BIT(first_of(1))));
+	await(!pending[0] && inbox_count(first_of(1)) == 9 && hidden_count(STORE_OUTBOX) == 1);
+	await(!handover_stuck_list(site.mail[0], &rows) && rows.len);
+	stuck = (const void *)rows.data;
+	ck_assert_str_eq(stuck->recipient, accounts[first_of(1)].address);
+	ck_assert(rows.len == sizeof(*stuck) && stuck->count == 1 && stuck->error == site.refusal);
+	site_restart(0, node_await);
+	message_deliver(message_new(0, first_of(0), BIT(first_of(1))));
+	await(inbox_count(first_of(1)) == 10);
+	site_split(accounts[first_of(1)].bucket);
+	site_verify();
+}
+END_TEST
+
+START_TEST(a_large_message_goes_in_order_before_the_upgrade)
+{
+	start(0, 2);
+	large_lines = LARGE_LINES;
+	site.old = true;
+	message_deliver(message_new(0, first_of(0), accounts_of(1)));
+	site_verify();
+}
+END_TEST
+
+START_TEST(a_repeat_is_no_trouble)
+{
+	struct handover_trouble trouble = { 0 };
+
+	start(0, 1);
+	trouble_note(&trouble, NULL, 0, -EEXIST, 1);
+	trouble_note(&trouble, NULL, 0, -EEXIST, 2);
+	ck_assert_int_eq(trouble.error, 0);
 }
 END_TEST
 
@@ -533,6 +586,7 @@ START_TEST(each_recipient_gets_one_copy_through_faults)
 {
 	start((unsigned)_i, 1 + _i % 4);
 	site.faults = 20;
+	large_lines = _i % 2 ? 0 : LARGE_LINES;
 	site.leads[1] = UINT32_MAX;
 	site.busy = BIT(1);
 	while (sent < MESSAGES) {
@@ -568,6 +622,9 @@ int main(void)
 	tcase_add_test(tc, one_shard_uses_no_new_command);
 	tcase_add_test(tc, each_shard_stores_one_copy);
 	tcase_add_test(tc, a_dead_destination_delays_no_other);
+	tcase_add_loop_test(tc, a_stuck_message_delays_no_other, 0, 2);
+	tcase_add_test(tc, a_large_message_goes_in_order_before_the_upgrade);
+	tcase_add_test(tc, a_repeat_is_no_trouble);
 	tcase_add_test(tc, a_dsn_commits_with_its_expunge);
 	tcase_add_loop_test(tc, filings_are_resolved_at_the_home, 0, 2);
 	tcase_add_test(tc, one_of_two_updates_delivers);
