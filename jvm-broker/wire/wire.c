@@ -106,6 +106,16 @@ const char *wire_nested_find(json_t *nested, const json_t *revoked)
 	return NULL;
 }
 
+json_int_t wire_policy_serial(const json_t *state)
+{
+	return wire_number(state, "policy_serial") ?: wire_number(state, "serial");
+}
+
+const char *wire_mode(const json_t *state)
+{
+	return json_is_true(json_object_get(state, "learn")) ? "learn" : wire_text(state, "mode");
+}
+
 void wire_random(char out[WIRE_RANDOM_SIZE])
 {
 	unsigned char bytes[WIRE_RANDOM_SIZE / 2];

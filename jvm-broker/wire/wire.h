@@ -46,6 +46,10 @@ void wire_launch_digest(const json_t *request, char out[WIRE_SHA256_SIZE]);
  * first one that has either digest among the keys of revoked, or NULL.
  */
 const char *wire_nested_find(json_t *nested, const json_t *revoked);
+/* The serial number at which a state's policy was published. Release 0.2.0 recorded only that of the last change. */
+json_int_t wire_policy_serial(const json_t *state);
+/* The mode of a state: enforce, audit or learn. */
+const char *wire_mode(const json_t *state);
 /* 128 random bits. Aborts if the system has no randomness. */
 void wire_random(char out[WIRE_RANDOM_SIZE]);
 /* Compares in a time that does not depend on the content. */

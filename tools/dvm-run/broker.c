@@ -288,11 +288,12 @@ static int policy_apply(struct run *run, const json_t *state, const json_t *revo
 {
 	const struct session_options options = { run->jdk, run->arguments, run_on_record, run };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digests = { 0 };
+	const int mode = security_mode_parse(wire_mode(state));
 	struct security_policy policy = {
 		.name = "the broker's policy",
 		.text = wire_text(state, "policy"),
 		.len = strlen(wire_text(state, "policy")),
-		.mode = strcmp(wire_text(state, "mode"), "audit") ? SECURITY_ENFORCE : SECURITY_AUDIT,
+		.mode = mode < 0 ? SECURITY_ENFORCE : (enum security_mode)mode,
 	};
 
 	revoked_list(run, revocations, &digests);

@@ -106,6 +106,9 @@ json_t *site_unseal(const struct site *site, const struct keel_buffer *sealed, c
 	document = json_loadb((const char *)end + 1, len, 0, NULL);
 	if (strcmp(wire_text(document, "type"), type) != 0 || wire_number(document, "format") != WIRE_FORMAT)
 		return NULL;
+	/* The site signs the states of all groups. */
+	if (!strcmp(type, "state") && strcmp(wire_text(document, "group"), wire_text(site->file, "group")) != 0)
+		return NULL;
 	return keel_take(document);
 }
 

@@ -38,7 +38,7 @@ struct link_request {
 /* Returns 0, or -errno with error. The caller runs site_exit in either case. */
 int site_init(struct site *site, const char *url, const char *path, struct keel_buffer *error);
 void site_exit(struct site *site);
-/* The document, if the site has signed it and it has this type; else NULL. */
+/* The document, if the site has signed it for this group and it has this type; else NULL. */
 json_t *site_unseal(const struct site *site, const struct keel_buffer *sealed, const char *type);
 
 /* True for a 2xx response. */

@@ -24,6 +24,16 @@ static int request_run(const struct given *given, json_t *request, void (*print)
 	return status;
 }
 
+/* A request with the verb for the site, or for the group of --group. */
+static json_t *request_for(const struct given *given, const char *verb, json_t *members)
+{
+	json_object_set_new(members, "verb", json_sprintf("%s%s", given->group ? "group_" : "", verb));
+	/* An empty name, as from an unset variable, must not select the whole site. */
+	if (given->group)
+		json_object_set_new(members, "group", wire_printable(*given->group ? given->group : " ", 200));
+	return members;
+}
+
 static void time_print(json_int_t seconds)
 {
 	const time_t time = (time_t)seconds;
@@ -49,8 +59,8 @@ static void publication_report(const json_t *previous, const struct security_pol
 	fflush(stdout);
 	policy_change_report(text ? &(struct security_policy){ "the previous policy", text, strlen(text) } : NULL,
 			     policy);
-	if (text && strcmp(wire_text(previous, "mode"), mode) != 0)
-		fprintf(stderr, "the mode changes from %s to %s\n", wire_text(previous, "mode"), mode);
+	if (text && strcmp(wire_mode(previous), mode) != 0)
+		fprintf(stderr, "the mode changes from %s to %s\n", wire_mode(previous), mode);
 }
 
 int run_broker_publish(const struct given *given, char **operands, int n)
@@ -58,11 +68,18 @@ int run_broker_publish(const struct given *given, char **operands, int n)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = POLICY_READ_MAX };
 	const int ret = strcmp(operands[0], "-") ? keel_disk_read(AT_FDCWD, operands[0], &text)
 						 : keel_disk_read_fd(0, &text);
-	WIRE_AUTO_JSON json_t *query = json_pack("{s:s}", "verb", "published");
+	WIRE_AUTO_JSON json_t *query = request_for(given, "published", json_object());
+	enum security_mode mode = given->audit ? SECURITY_AUDIT : SECURITY_ENFORCE;
 	WIRE_AUTO_JSON json_t *previous = NULL;
 	json_t *string;
 	int status;
 
+	if (given->learn && (given->audit || !given->group)) {
+		fputs("dvmctl: --learn needs --group, and excludes --audit\n", stderr);
+		return EXIT_USAGE;
+	}
+	if (given->learn)
+		mode = SECURITY_LEARN;
 	if (ret) {
 		fprintf(stderr, "dvmctl: cannot read %s: %s\n", operands[0], strerror(ret == -EMSGSIZE ? EFBIG : -ret));
 		return EXIT_UNREAD;
@@ -75,13 +92,13 @@ int run_broker_publish(const struct given *given, char **operands, int n)
 	/* If this fails, so does the next request, which reports it. */
 	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, 0, &previous);
 	status = request_run(given,
-			     json_pack("{s:s, s:o, s:o, s:b}", "verb", "publish", "name",
-				       wire_printable(operands[0], 200), "text", string, "audit", given->audit),
+			     request_for(given, "publish",
+					 json_pack("{s:o, s:o, s:b, s:b}", "name", wire_printable(operands[0], 200),
+						   "text", string, "audit", given->audit, "learn", given->learn)),
 			     serial_print);
 	if (status == EXIT_DONE)
 		publication_report(previous,
-				   &(struct security_policy){ operands[0], keel_buffer_text(&text), text.len,
-							      given->audit ? SECURITY_AUDIT : SECURITY_ENFORCE });
+				   &(struct security_policy){ operands[0], keel_buffer_text(&text), text.len, mode });
 	return status;
 }
 
@@ -93,7 +110,7 @@ static void published_print(json_t *answer)
 
 	fputs(wire_text(answer, "policy"), stdout);
 	printf("\n# serial %" JSON_INTEGER_FORMAT ", %s\n", wire_number(answer, "serial"),
-	       json_is_string(json_object_get(answer, "policy")) ? wire_text(answer, "mode") : "no policy");
+	       json_is_string(json_object_get(answer, "policy")) ? wire_mode(answer) : "no policy");
 	json_object_foreach(json_object_get(answer, "revoked"), sha256, entry) {
 		printf("# revoked %s by %s at ", sha256, wire_text(entry, "by"));
 		time_print(wire_number(entry, "time"));
@@ -103,7 +120,44 @@ static void published_print(json_t *answer)
 
 int run_broker_published(const struct given *given, char **operands, int n)
 {
-	return request_run(given, json_pack("{s:s}", "verb", "published"), published_print);
+	return request_run(given, request_for(given, "published", json_object()), published_print);
+}
+
+static void learned_print(json_t *answer)
+{
+	fputs(wire_text(answer, "policy"), stdout);
+}
+
+int run_broker_learned(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s, s:o}", "verb", "learned", "group", wire_printable(operands[0], 200)),
+			   learned_print);
+}
+
+static void groups_print(json_t *answer)
+{
+	json_t *group;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "groups"), i, group)
+		printf("%s: %s, %" JSON_INTEGER_FORMAT " running\n", wire_text(group, "name"),
+		       json_string_value(json_object_get(group, "mode")) ?: "the site's policy",
+		       wire_number(group, "running"));
+}
+
+int run_broker_groups(const struct given *given, char **operands, int n)
+{
+	return request_run(given, json_pack("{s:s}", "verb", "groups"), groups_print);
+}
+
+int run_broker_unenroll(const struct given *given, char **operands, int n)
+{
+	int status;
+
+	json_decref(broker_ask(
+		given, json_pack("{s:s, s:o}", "verb", "group_remove", "group", wire_printable(operands[0], 200)),
+		&status));
+	return status;
 }
 
 int run_revoke(const struct given *given, char **operands, int n)
@@ -125,6 +179,8 @@ static void client_print(const json_t *client)
 {
 	printf("%s@%s pid %" JSON_INTEGER_FORMAT " %s: %s", wire_text(client, "user"), wire_text(client, "host"),
 	       wire_number(client, "pid"), wire_text(client, "application"), wire_text(client, "status"));
+	if (*wire_text(client, "group"))
+		printf(", group %s", wire_text(client, "group"));
 }
 
 static void clients_print(json_t *answer)
@@ -133,6 +189,8 @@ static void clients_print(json_t *answer)
 	size_t i, k;
 
 	json_array_foreach(json_object_get(answer, "clients"), i, client) {
+		const json_int_t current = wire_number(client, "current_serial") ?: wire_number(answer, "serial");
+
 		client_print(client);
 		printf(", JDK %s", wire_text(client, "jdk"));
 		if (*wire_text(client, "jdk_update"))
@@ -141,7 +199,7 @@ static void clients_print(json_t *answer)
 		else if (*wire_text(client, "jdk_version"))
 			printf(" (%s)", wire_text(client, "jdk_version"));
 		printf(", serial %" JSON_INTEGER_FORMAT "%s\n", wire_number(client, "serial"),
-		       wire_number(client, "serial") == wire_number(answer, "serial") ? " (current)" : "");
+		       wire_number(client, "serial") == current ? " (current)" : "");
 		json_array_foreach(json_object_get(client, "jars"), k, jar)
 			printf("  %s  %s\n", wire_text(jar, "sha256"), wire_text(jar, "path"));
 	}
@@ -223,7 +281,7 @@ static void site_print(json_t *answer)
 
 int run_broker_enroll(const struct given *given, char **operands, int n)
 {
-	return request_run(given, json_pack("{s:s, s:b}", "verb", "enroll", "renew", given->renew), site_print);
+	return request_run(given, request_for(given, "enroll", json_pack("{s:b}", "renew", given->renew)), site_print);
 }
 
 static void password_print(json_t *answer)

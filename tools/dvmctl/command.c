@@ -17,6 +17,8 @@
 #define ROWS_BROKER \
 	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Use this control socket." }, \
 	{ "json", 'j', KEEL_OPTION_FLAG, AT(json), NULL, "Print the response as JSON." }
+#define ROW_GROUP \
+	{ "group", 'g', KEEL_OPTION_STRING, AT(group), "NAME", "Select a group of clients." }
 #define ROW_RUNTIME \
 	{ "runtime", 0, KEEL_OPTION_STRING, AT(runtime), "PACKAGE", "Name the runtime package (default: dvm)." }
 /* clang-format on */
@@ -25,8 +27,14 @@ static const struct keel_option broker_rows[] = {
 	ROWS_BROKER,
 };
 
+static const struct keel_option published_rows[] = {
+	ROWS_BROKER,
+	ROW_GROUP,
+};
+
 static const struct keel_option enroll_rows[] = {
 	ROWS_BROKER,
+	ROW_GROUP,
 	{ "renew", 0, KEEL_OPTION_FLAG, AT(renew), NULL, "Replace the token; clients need the new site file." },
 };
 
@@ -37,6 +45,8 @@ static const struct keel_option password_rows[] = {
 
 static const struct keel_option publish_rows[] = {
 	ROWS_BROKER,
+	ROW_GROUP,
+	{ "learn", 0, KEEL_OPTION_FLAG, AT(learn), NULL, "Permit everything, and learn the group's policy." },
 	{ "audit", 0, KEEL_OPTION_FLAG, AT(audit), NULL, "Record violations without refusing them." },
 };
 
@@ -162,17 +172,28 @@ static const struct command rows[] = {
 	    .heading = "Central control", .details = "JDK must include javac. A secured JDK at OUT is replaced." },
 	  run_jdk_secure },
 	{ { "broker enroll", "", "Print the site file that clients need.", enroll_rows, KEEL_COUNT(enroll_rows), 0, 0,
-	    .details = "The file holds the clients' secret token. After --renew, running clients get no updates "
-		       "until they restart with the new file." },
+	    .details =
+		    "The file holds the clients' secret token. A new group is created. After --renew, running clients get no updates "
+		    "until they restart with the new file." },
 	  run_broker_enroll },
 	{ { "broker publish", "FILE", "Send a security policy to all clients.", publish_rows, KEEL_COUNT(publish_rows),
 	    1, 1,
 	    .details = "The previous policy is replaced and not kept; 'dvmctl broker published' prints it. FILE "
 		       "may be - for standard input. Warnings and the rights that change go to standard error." },
 	  run_broker_publish },
-	{ { "broker published", "", "Show the security policy and revocations.", broker_rows, KEEL_COUNT(broker_rows),
-	    0, 0 },
+	{ { "broker published", "", "Show the security policy and revocations.", published_rows,
+	    KEEL_COUNT(published_rows), 0, 0 },
 	  run_broker_published },
+	{ { "broker learned", "GROUP", "Print the policy that a group has learned.", broker_rows,
+	    KEEL_COUNT(broker_rows), 1, 1,
+	    .details =
+		    "Learning begins afresh with each 'broker publish --learn'. Review the policy before you publish it." },
+	  run_broker_learned },
+	{ { "broker groups", "", "List the groups of clients.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
+	  run_broker_groups },
+	{ { "broker unenroll", "GROUP", "Remove a group of clients.", broker_rows, KEEL_COUNT(broker_rows), 1, 1,
+	    .details = "Its token and its policy are lost. Its running clients keep their policy and get no updates." },
+	  run_broker_unenroll },
 	{ { "broker clients", "", "List the clients and their JARs.", broker_rows, KEEL_COUNT(broker_rows), 0, 0 },
 	  run_broker_clients },
 	{ { "broker library", "NAME|SHA256", "List the clients that run a JAR.", broker_rows, KEEL_COUNT(broker_rows),

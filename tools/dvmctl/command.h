@@ -40,7 +40,8 @@ struct given {
 	const char *socket;                        /* of a broker; NULL = BROKER_SOCKET */
 	const char *reason;                        /* of a revocation */
 	const char **properties;                   /* NAME=VALUE; NULL-terminated, or NULL */
-	bool audit, renew, remove;
+	const char *group;                         /* of clients; NULL = the site */
+	bool audit, learn, renew, remove;
 };
 
 struct command {
@@ -59,6 +60,9 @@ int run_broker_status(const struct given *given, char **operands, int n);
 int run_broker_audit(const struct given *given, char **operands, int n);
 int run_broker_clients(const struct given *given, char **operands, int n);
 int run_broker_enroll(const struct given *given, char **operands, int n);
+int run_broker_groups(const struct given *given, char **operands, int n);
+int run_broker_learned(const struct given *given, char **operands, int n);
+int run_broker_unenroll(const struct given *given, char **operands, int n);
 int run_broker_jdks(const struct given *given, char **operands, int n);
 int run_broker_library(const struct given *given, char **operands, int n);
 int run_broker_password(const struct given *given, char **operands, int n);

@@ -13,6 +13,7 @@
 
 #include "jvm-broker/broker/central/cds.h"
 #include "jvm-broker/broker/central/launch.h"
+#include "jvm-broker/broker/central/learning.h"
 #include "jvm-broker/broker/metrics.h"
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
@@ -27,13 +28,20 @@
 struct poll {
 	STAILQ_ENTRY(poll) link;
 	struct evhttp_request *request;
+	json_int_t serial;
 	unsigned seconds;
+};
+
+struct sealed_state {
+	SLIST_ENTRY(sealed_state) link;
+	struct evbuffer *bytes;
+	char group[];
 };
 
 struct call {
 	struct central *central;
 	struct evhttp_request *request;
-	const char *address;
+	const char *address, *group;
 	struct evkeyvalq query;
 	json_t *body; /* of a POST */
 };
@@ -86,11 +94,50 @@ void central_reply_sealed(const struct central *central, struct evhttp_request *
 		evbuffer_free(sealed);
 }
 
-static void state_send(struct central *central, struct evhttp_request *request)
+static const char *request_group(const struct central *central, struct evhttp_request *request)
 {
-	if (!central->sealed)
-		central->sealed = document_seal(central->site->signer, central->state.published);
-	sealed_send(request, central->sealed);
+	const char *field = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+
+	return field && !strncasecmp(field, "Bearer ", 7) ? group_authenticate(&central->state, field + 7) : NULL;
+}
+
+static void request_refuse_token(struct evhttp_request *request)
+{
+	evhttp_add_header(evhttp_request_get_output_headers(request), "WWW-Authenticate", "Bearer");
+	central_reply_text(request, 401, "the token is not valid; get a new site file with dvmctl broker enroll");
+}
+
+static struct evbuffer *state_seal(struct central *central, const char *group)
+{
+	WIRE_AUTO_JSON json_t *view = NULL;
+	struct sealed_state *sealed;
+
+	for (sealed = SLIST_FIRST(&central->sealed); sealed; sealed = SLIST_NEXT(sealed, link))
+		if (!strcmp(sealed->group, group))
+			return sealed->bytes;
+	sealed = malloc(sizeof(*sealed) + strlen(group) + 1);
+	if (!sealed)
+		return NULL;
+	view = group_view(&central->state, group);
+	sealed->bytes = document_seal(central->site->signer, view);
+	if (!sealed->bytes) {
+		free(sealed);
+		return NULL;
+	}
+	memcpy(sealed->group, group, strlen(group) + 1);
+	SLIST_INSERT_HEAD(&central->sealed, sealed, link);
+	return sealed->bytes;
+}
+
+static void sealed_clear(struct central *central)
+{
+	while (!SLIST_EMPTY(&central->sealed)) {
+		struct sealed_state *sealed = SLIST_FIRST(&central->sealed);
+
+		SLIST_REMOVE_HEAD(&central->sealed, link);
+		evbuffer_free(sealed->bytes);
+		free(sealed);
+	}
 }
 
 static struct evhttp_request *poll_take(struct central *central)
@@ -105,10 +152,24 @@ static struct evhttp_request *poll_take(struct central *central)
 
 void central_broadcast(struct central *central)
 {
-	if (central->sealed)
-		evbuffer_free(keel_take(central->sealed));
-	while (!STAILQ_EMPTY(&central->polls))
-		state_send(central, poll_take(central));
+	struct poll *poll = STAILQ_FIRST(&central->polls);
+
+	sealed_clear(central);
+	STAILQ_INIT(&central->polls);
+	for (struct poll *next; poll; poll = next) {
+		const char *group = request_group(central, poll->request);
+
+		next = STAILQ_NEXT(poll, link);
+		if (group && poll->serial == group_serial(&central->state, group)) {
+			STAILQ_INSERT_TAIL(&central->polls, poll, link);
+			continue;
+		}
+		if (group)
+			sealed_send(poll->request, state_seal(central, group));
+		else
+			request_refuse_token(poll->request);
+		free(poll);
+	}
 }
 
 /* libevent keeps the request of a client that has gone until it is answered, so expiring polls also frees those. */
@@ -132,21 +193,23 @@ static const char *call_parameter(const struct call *call, const char *name)
 
 static void serve_state(struct call *call)
 {
-	state_send(call->central, call->request);
+	sealed_send(call->request, state_seal(call->central, call->group));
 }
 
 static void serve_poll(struct call *call)
 {
 	const json_int_t serial = strtoll(call_parameter(call, "serial"), NULL, 10);
+	/* A client of several brokers may have its policy from another one. */
+	const json_int_t applied = strtoll(call_parameter(call, "applied"), NULL, 10) ?: serial;
 	struct central *central = call->central;
 	struct poll *poll;
 
-	if (!roster_touch(&central->roster, call_parameter(call, "id"), serial)) {
+	if (!roster_touch(&central->roster, call_parameter(call, "id"), applied)) {
 		central_reply_text(call->request, HTTP_NOTFOUND, "the client is not registered");
 		return;
 	}
-	if (serial < state_serial(&central->state)) {
-		state_send(central, call->request);
+	if (serial < group_serial(&central->state, call->group)) {
+		serve_state(call);
 		return;
 	}
 	poll = calloc(1, sizeof(*poll));
@@ -155,6 +218,7 @@ static void serve_poll(struct call *call)
 		return;
 	}
 	poll->request = call->request;
+	poll->serial = group_serial(&central->state, call->group);
 	STAILQ_INSERT_TAIL(&central->polls, poll, link);
 }
 
@@ -216,18 +280,23 @@ static void call_end(struct call *call, int ret)
 
 static void serve_register(struct call *call)
 {
-	call_end(call, roster_register(&call->central->roster, call->body, call->address));
+	call_end(call, roster_register(&call->central->roster, call->body, call->address, call->group));
 }
 
 static void serve_audit(struct call *call)
 {
-	call_end(call, roster_record(&call->central->roster, call->body, call->address));
+	struct central *central = call->central;
+	int ret = learning_add(central->learned, &central->state, call->group, json_object_get(call->body, "records"));
+
+	if (!ret)
+		ret = roster_record(&central->roster, call->body, call->address, call->group);
+	call_end(call, ret);
 }
 
 static void serve_launch(struct call *call)
 {
 	jdk_index_refresh(&call->central->jdks, call->central->state.directory);
-	launch_serve(call->central, call->request, call->body);
+	launch_serve(call->central, call->request, call->body, call->group);
 }
 
 static const struct route {
@@ -246,10 +315,7 @@ static const struct route {
 
 bool central_authorizes(const struct central *central, struct evhttp_request *request)
 {
-	const char *field = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
-
-	return field && !strncasecmp(field, "Bearer ", 7) &&
-	       wire_secret_equal(field + 7, wire_text(central->state.access, "token"));
+	return request_group(central, request) != NULL;
 }
 
 static void route_run(const struct route *route, struct call *call)
@@ -271,13 +337,11 @@ static void route_run(const struct route *route, struct call *call)
 void central_serve(struct central *central, struct evhttp_request *request, const char *address)
 {
 	const char *name = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) + strlen(WIRE_PREFIX);
-	struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+	const char *group = request_group(central, request);
 
-	evhttp_add_header(headers, "Cache-Control", "no-store");
-	if (!central_authorizes(central, request)) {
-		evhttp_add_header(headers, "WWW-Authenticate", "Bearer");
-		central_reply_text(request, 401,
-				   "the token is not valid; get a new site file with dvmctl broker enroll");
+	evhttp_add_header(evhttp_request_get_output_headers(request), "Cache-Control", "no-store");
+	if (!group) {
+		request_refuse_token(request);
 		return;
 	}
 	if (central->stopping) {
@@ -286,7 +350,7 @@ void central_serve(struct central *central, struct evhttp_request *request, cons
 	}
 	for (size_t i = 0; i < KEEL_COUNT(routes); i++)
 		if (routes[i].method == evhttp_request_get_command(request) && !strcmp(routes[i].name, name)) {
-			route_run(&routes[i], &(struct call){ central, request, address });
+			route_run(&routes[i], &(struct call){ central, request, address, group });
 			return;
 		}
 	central_reply_text(request, HTTP_NOTFOUND, "unknown operation");
@@ -318,6 +382,7 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 	if (!central)
 		return -ENOMEM;
 	STAILQ_INIT(&central->polls);
+	central->learned = json_object();
 	/* an answer must come before the connection's idle timeout */
 	central->poll_seconds = settings->timeout / 2 < WIRE_POLL_SECONDS ? settings->timeout / 2 : WIRE_POLL_SECONDS;
 	return state_init(&central->state, settings->central_path, error)
@@ -337,8 +402,7 @@ void central_configure(struct central *central, const struct broker_settings *se
 	central->roster.size_max = settings->audit_size;
 	json_decref(central->unarchivable);
 	central->unarchivable = json_object();
-	if (central->sealed)
-		evbuffer_free(keel_take(central->sealed));
+	sealed_clear(central);
 	jdk_index_scan(&central->jdks, central->state.directory);
 }
 
@@ -357,8 +421,8 @@ void central_free(struct central **at)
 		return;
 	if (central->timer)
 		event_free(central->timer);
-	if (central->sealed)
-		evbuffer_free(central->sealed);
+	sealed_clear(central);
+	json_decref(central->learned);
 	json_decref(central->unarchivable);
 	jdk_index_exit(&central->jdks);
 	roster_exit(&central->roster);

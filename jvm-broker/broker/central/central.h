@@ -8,6 +8,7 @@
 
 #include "jvm-broker/broker/jdk_index.h"
 #include "jvm-broker/broker/order.h"
+#include "jvm-broker/broker/central/group.h"
 #include "jvm-broker/broker/central/roster.h"
 #include "jvm-broker/broker/central/state.h"
 
@@ -20,6 +21,7 @@ struct central {
 	struct state state;
 	struct roster roster;
 	struct jdk_index jdks;
+	json_t *learned; /* for learning.h */
 
 	/* borrowed; set before central_start */
 	struct orders *orders;
@@ -28,8 +30,8 @@ struct central {
 	struct keel_post_box *box;
 	struct site *site;
 
-	struct evbuffer *sealed;   /* the signed state; NULL until a client needs it */
-	STAILQ_HEAD(, poll) polls; /* oldest first */
+	SLIST_HEAD(, sealed_state) sealed; /* of the groups whose clients have needed it since the last change */
+	STAILQ_HEAD(, poll) polls;         /* oldest first */
 	struct event *timer;
 	unsigned poll_seconds;
 	size_t launch_files; /* of the launches that are not answered yet */
@@ -54,7 +56,7 @@ void central_free(struct central **central);
 
 /* Answers a request whose path begins with WIRE_PREFIX. */
 void central_serve(struct central *central, struct evhttp_request *request, const char *address);
-/* Whether the request carries the site's token. */
+/* Whether the request carries the token of the site or of a group. */
 bool central_authorizes(const struct central *central, struct evhttp_request *request);
 /* Is the file of a successful order, or an archive in it, revoked by its served or upstream digest? Names the archive. */
 bool central_revokes(const struct central *central, const struct order_result *result, struct keel_buffer *why);

@@ -73,6 +73,8 @@ static void form_policy(struct visit *visit)
 {
 	struct state *state = &visit->console->central->state;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct publication publication = { visit->page.group, "policy", .mode = "enforce", .actor = visit->page.user };
+	const char *mode = visit_field(visit, "mode");
 	char version[WIRE_SHA256_SIZE];
 	int status = HTTP_BADREQUEST;
 
@@ -81,15 +83,20 @@ static void form_policy(struct visit *visit)
 		if (c[0] != '\r' || c[1] != '\n')
 			keel_buffer_putc(&text, (uint8_t)*c);
 	visit->page.draft = keel_buffer_text(&text) ?: "";
-	visit->page.draft_audit = !strcmp(visit_field(visit, "mode"), "audit");
-	page_policy_version(state, version);
+	publication.text = visit->page.draft;
+	if (!strcmp(mode, "audit") || !strcmp(mode, "learn"))
+		publication.mode = mode;
+	visit->page.draft_mode = publication.mode;
+	page_policy_version(&visit->page, version);
 	if (strcmp(version, visit_field(visit, "version")) != 0) {
 		keel_buffer_puts(&visit->error, "The policy has changed since you opened it. Your text is below and is "
 						"not published; publishing it again replaces the other change.");
 		status = HTTP_CONFLICT;
-	} else if (!state_publish(state, "policy", visit->page.draft, visit->page.draft_audit, visit->page.user,
-				  &visit->error)) {
-		keel_web_redirect(&visit->web, "/policy");
+	} else if (!group_publish(state, &publication, &visit->error)) {
+		KEEL_AUTO_FREE char *path =
+			wire_printf("/policy%s%s", *publication.group ? "?group=" : "", publication.group);
+
+		keel_web_redirect(&visit->web, path);
 		return;
 	}
 	visit_show(visit, status, page_policy);
@@ -144,6 +151,8 @@ static void visit_route(struct visit *visit, const char *path, bool post)
 	} else if (!route) {
 		keel_buffer_puts(&visit->error, "Page not found.");
 		visit_show(visit, HTTP_NOTFOUND, page_failure);
+	} else if (visit->page.user && group_check(visit->page.state, visit->page.group, &visit->error)) {
+		visit_show(visit, HTTP_NOTFOUND, page_failure);
 	} else if (!post) {
 		visit_show(visit, HTTP_OK, route->render);
 	} else if (!keel_web_form_is_own(&visit->web)) {
@@ -164,6 +173,7 @@ void console_serve(struct console *console, struct evhttp_request *request, cons
 				    .jdks = &console->central->jdks,
 				    .token = visit.web.token,
 				    .id = visit_field(&visit, "id"),
+				    .group = visit_field(&visit, "group"),
 				    .search = visit_field(&visit, "search") };
 	visit_identify(&visit);
 	if (!strcmp(visit.web.path, "/console.css"))

@@ -5,6 +5,7 @@
 #include <pwd.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/central/learning.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
@@ -16,7 +17,8 @@ struct verb_call {
 	struct state *state;
 	const json_t *request;
 	const char *actor;
-	json_t *result; /* NULL: the serial number */
+	const char *group; /* "" = the site */
+	json_t *result;    /* NULL: the serial number */
 	struct keel_buffer error;
 };
 
@@ -27,14 +29,69 @@ static bool call_flag(const struct verb_call *call, const char *name)
 
 static int verb_publish(struct verb_call *call)
 {
-	return state_publish(call->state, wire_text(call->request, "name"), wire_text(call->request, "text"),
-			     call_flag(call, "audit"), call->actor, &call->error);
+	struct publication publication = { call->group, wire_text(call->request, "name"),
+					   wire_text(call->request, "text"),
+					   call_flag(call, "audit") ? "audit" : "enforce", call->actor };
+
+	if (call_flag(call, "learn"))
+		publication.mode = "learn";
+	return group_publish(call->state, &publication, &call->error);
 }
 
 static int verb_published(struct verb_call *call)
 {
-	call->result = json_deep_copy(call->state->published);
-	return 0;
+	const int ret = group_check(call->state, call->group, &call->error);
+
+	if (ret)
+		return ret;
+	call->result = group_view(call->state, call->group);
+	return call->result ? 0 : -ENOMEM;
+}
+
+/* Groups have their own verbs, because an older broker would ignore the member and change the whole site. */
+static int verb_group_publish(struct verb_call *call)
+{
+	return verb_publish(call);
+}
+
+static int verb_group_published(struct verb_call *call)
+{
+	return verb_published(call);
+}
+
+static int verb_group_remove(struct verb_call *call)
+{
+	return group_remove(call->state, call->group, call->actor, &call->error);
+}
+
+static int verb_groups(struct verb_call *call)
+{
+	json_t *list = json_array(), *group, *client;
+	const char *name, *id;
+
+	json_object_foreach(groups_get(call->state), name, group) {
+		json_int_t running = 0;
+
+		json_object_foreach(call->broker->central->roster.clients, id, client)
+			running += !strcmp(wire_text(client, "group"), name) &&
+				   !strcmp(roster_status(client), "running");
+		json_array_append_new(list, json_pack("{s:s, s:O?, s:I, s:I}", "name", name, "mode",
+						      json_object_get(group, "mode"), "serial",
+						      group_serial(call->state, name), "running", running));
+	}
+	call->result = json_pack("{s:o}", "groups", list);
+	return call->result ? 0 : -ENOMEM;
+}
+
+static int verb_learned(struct verb_call *call)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = learning_write(call->broker->central->learned, call->state, call->group, &text, &call->error);
+
+	if (ret)
+		return ret;
+	call->result = json_pack("{s:s}", "policy", keel_buffer_text(&text));
+	return call->result ? 0 : -ENOMEM;
 }
 
 static int verb_revoke(struct verb_call *call)
@@ -59,6 +116,8 @@ static int verb_clients(struct verb_call *call)
 		json_object_set_new(copy, "status", json_string(roster_status(client)));
 		json_object_set_new(copy, "jdk_update",
 				    json_string(jdk_index_update(&call->broker->central->jdks, client)));
+		json_object_set_new(copy, "current_serial",
+				    json_integer(group_serial(call->state, wire_text(client, "group"))));
 		json_array_append_new(list, copy);
 	}
 	call->result = json_pack("{s:I, s:o}", "serial", state_serial(call->state), "clients", list);
@@ -121,6 +180,21 @@ static int verb_enroll(struct verb_call *call)
 	return call->result ? 0 : -ENOMEM;
 }
 
+/* Clients name their cache by the certificate's text, so the line before it keeps the groups' policies apart there. */
+static int verb_group_enroll(struct verb_call *call)
+{
+	const struct keel_buffer *pem = signer_certificate(call->broker->site->signer);
+	const int ret = group_enroll(call->state, call->group, call_flag(call, "renew"), call->actor, &call->error);
+
+	if (ret)
+		return ret;
+	call->result = json_pack("{s:i, s:s, s:s, s:o, s:o*}", "format", WIRE_FORMAT, "group", call->group, "token",
+				 group_token(call->state, call->group), "certificate",
+				 json_sprintf("Group: %s\n%.*s", call->group, (int)pem->len, (const char *)pem->data),
+				 "https_certificate", tls_certificate_read(call->broker->settings));
+	return call->result ? 0 : -ENOMEM;
+}
+
 static int verb_password(struct verb_call *call)
 {
 	const char *user = wire_text(call->request, "user");
@@ -148,7 +222,7 @@ static const struct {
 void central_control_run(struct keel_control_call *control, json_t *request, void *arg)
 {
 	const struct passwd *account = getpwuid(keel_control_uid(control));
-	struct verb_call call = { .broker = arg, .request = request };
+	struct verb_call call = { .broker = arg, .request = request, .group = wire_text(request, "group") };
 	struct keel_log_number uid;
 	int ret = -ENOSYS;
 
@@ -164,6 +238,7 @@ void central_control_run(struct keel_control_call *control, json_t *request, voi
 	if (ret)
 		keel_control_fail(control, "%s", call.error.len ? keel_buffer_text(&call.error) : strerror(-ret));
 	else
-		keel_control_ok(control, call.result ?: json_pack("{s:I}", "serial", state_serial(call.state)));
+		keel_control_ok(control,
+				call.result ?: json_pack("{s:I}", "serial", group_serial(call.state, call.group)));
 	keel_buffer_free(&call.error);
 }

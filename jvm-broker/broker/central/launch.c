@@ -19,6 +19,7 @@ struct launch_file {
 struct launch {
 	struct central *central;
 	struct evhttp_request *request;
+	char *group;
 	json_t *body, *jdk, *descriptions;
 	struct launch_file *files;
 	struct cached *objects; /* of the class path, kept open for an archive build */
@@ -85,8 +86,9 @@ static void launch_reply(struct launch *launch)
 	wire_launch_digest(launch->body, request);
 	document = json_pack("{s:s, s:i, s:s, s:s, s:I, s:{s:s, s:s}, s:O}", "type", "launch", "format", WIRE_FORMAT,
 			     "request", request, "nonce", wire_text(launch->body, "nonce"), "serial",
-			     state_serial(&central->state), "jdk", "name", wire_text(launch->jdk, "name"), "sha256",
-			     wire_text(launch->jdk, "sha256"), "files", launch->descriptions);
+			     group_serial(&central->state, launch->group), "jdk", "name",
+			     wire_text(launch->jdk, "name"), "sha256", wire_text(launch->jdk, "sha256"), "files",
+			     launch->descriptions);
 	launch_add_archive(launch, document);
 	central_reply_sealed(central, launch->request, document);
 }
@@ -106,6 +108,7 @@ static void launch_put(struct launch *launch)
 	json_decref(launch->jdk);
 	json_decref(launch->descriptions);
 	keel_buffer_free(&launch->error);
+	free(launch->group);
 	free(launch->objects);
 	free(launch->files);
 	free(launch);
@@ -225,7 +228,7 @@ static void launch_order(struct launch *launch, const json_t *names)
 		file_order(launch, &launch->files[i]);
 }
 
-void launch_serve(struct central *central, struct evhttp_request *request, json_t *body)
+void launch_serve(struct central *central, struct evhttp_request *request, json_t *body, const char *group)
 {
 	const json_t *names = json_object_get(body, "files");
 	const size_t class_path_n = (size_t)wire_number(body, "class_path");
@@ -238,7 +241,7 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 				   WIRE_JARS_MAX);
 		return;
 	}
-	if (!state_policy(&central->state)) {
+	if (!group_has_policy(&central->state, group)) {
 		central_reply_text(request, HTTP_NOTFOUND, "no policy is published; run dvmctl broker publish FILE");
 		return;
 	}
@@ -260,6 +263,7 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 	}
 	*launch = (struct launch){ .central = central,
 				   .request = request,
+				   .group = wire_printf("%s", group),
 				   .body = json_incref(body),
 				   .jdk = json_incref(jdk),
 				   .descriptions = json_array(),

@@ -6,6 +6,6 @@
 #include "jvm-broker/broker/central/central.h"
 
 /* Answers the request, now or later. If body has a class list, also starts to build the archive. */
-void launch_serve(struct central *central, struct evhttp_request *request, json_t *body);
+void launch_serve(struct central *central, struct evhttp_request *request, json_t *body, const char *group);
 
 #endif

@@ -106,8 +106,12 @@ static void client_status(struct page *page, const json_t *client)
 
 static void client_serial(struct page *page, const json_t *client)
 {
-	const json_int_t serial = wire_number(client, "serial"), current = state_serial(page->state);
+	const json_int_t serial = wire_number(client, "serial"),
+			 current = group_serial(page->state, wire_text(client, "group"));
 
+	if (*wire_text(client, "group"))
+		html(page, "<a href='/policy?group=%s'>%s</a>, ", wire_text(client, "group"),
+		     wire_text(client, "group"));
 	if (serial == current)
 		html(page, "current");
 	else
@@ -291,36 +295,56 @@ void page_client(struct page *page)
 	page_end(page);
 }
 
-void page_policy_version(const struct state *state, char out[WIRE_SHA256_SIZE])
+void page_policy_version(const struct page *page, char out[WIRE_SHA256_SIZE])
 {
-	KEEL_AUTO_FREE char *text =
-		wire_printf("%s\n%s", wire_text(state->published, "mode"), state_policy(state) ?: "");
+	WIRE_AUTO_JSON json_t *view = group_view(page->state, page->group);
+	KEEL_AUTO_FREE char *text = wire_printf("%s\n%s", wire_mode(view), wire_text(view, "policy"));
 
 	wire_sha256(text, strlen(text), out);
 }
 
+static void groups_link(struct page *page)
+{
+	json_t *groups = groups_get(page->state), *group;
+	const char *name;
+
+	if (!json_object_size(groups))
+		return;
+	html(page, "<p><a href=/policy>Site</a>");
+	json_object_foreach(groups, name, group)
+		html(page, " &middot; <a href='/policy?group=%s'>%s</a>", name, name);
+	html(page, "</p><h2>%s%s</h2>", *page->group ? "Group " : "Site", page->group);
+	if (*page->group && !json_object_get(json_object_get(groups, page->group), "policy"))
+		html(page, "<p>This group follows the site's policy until you publish one here.</p>");
+}
+
 void page_policy(struct page *page)
 {
-	const bool audit = page->draft ? page->draft_audit
-				       : !strcmp(wire_text(page->state->published, "mode"), "audit");
+	WIRE_AUTO_JSON json_t *view = group_view(page->state, page->group);
+	const char *mode = page->draft ? page->draft_mode : wire_mode(view);
 	char version[WIRE_SHA256_SIZE];
 
-	page_policy_version(page->state, version);
+	page_policy_version(page, version);
 	page_begin(page, "Policy");
-	if (state_policy(page->state))
+	groups_link(page);
+	if (group_has_policy(page->state, page->group))
 		html(page, "<p>Serial %d. The last change of policy or revocations was made by %s at %t UTC.</p>",
-		     state_serial(page->state), wire_text(page->state->published, "changed_by"),
-		     state_serial(page->state));
+		     wire_number(view, "serial"), wire_text(view, "changed_by"), wire_number(view, "serial"));
 	else
 		html(page,
 		     "<p>No policy is published, so clients cannot start. dvm-policy(5) describes the language.</p>");
 	/* the parser drops a newline after the start tag */
 	html(page,
 	     "<form method=post action=/policy>%f<input type=hidden name=version value='%s'>"
+	     "<input type=hidden name=group value='%s'>"
 	     "<textarea name=policy rows=16 spellcheck=false aria-label=Policy>\n%s</textarea>"
 	     "<label>Mode <select name=mode><option value=enforce>enforce: refuse and record"
-	     "<option value=audit%s>audit: only record</select></label><button>Publish</button></form>",
-	     version, page->draft ?: state_policy(page->state) ?: "", audit ? " selected" : "");
+	     "<option value=audit%s>audit: only record",
+	     version, page->group, page->draft ?: wire_text(view, "policy"), strcmp(mode, "audit") ? "" : " selected");
+	if (*page->group)
+		html(page, "<option value=learn%s>learn: permit everything, and learn afresh",
+		     strcmp(mode, "learn") ? "" : " selected");
+	html(page, "</select></label><button>Publish</button></form>");
 	page_end(page);
 }
 

@@ -3,6 +3,7 @@
 #ifndef JVM_BROKER_BROKER_CENTRAL_PAGE_H
 #define JVM_BROKER_BROKER_CENTRAL_PAGE_H
 
+#include "jvm-broker/broker/central/group.h"
 #include "jvm-broker/broker/central/roster.h"
 #include "jvm-broker/broker/central/state.h"
 #include "jvm-broker/broker/jdk_index.h"
@@ -14,9 +15,9 @@ struct page {
 	const char *user;  /* NULL: not logged in */
 	const char *token; /* for forms */
 	const char *error; /* "" = none */
-	const char *id, *search;
+	const char *id, *search, *group;
 	const char *draft; /* a policy that was not published; NULL = none */
-	bool draft_audit;
+	const char *draft_mode;
 	struct keel_buffer html;
 };
 
@@ -32,6 +33,6 @@ void page_revocations(struct page *page);
 void page_failure(struct page *page);
 
 /* Identifies the published policy and mode, so that the policy form detects a concurrent change. */
-void page_policy_version(const struct state *state, char out[WIRE_SHA256_SIZE]);
+void page_policy_version(const struct page *page, char out[WIRE_SHA256_SIZE]);
 
 #endif

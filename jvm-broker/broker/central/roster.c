@@ -117,7 +117,7 @@ static json_t *jars_copy(const json_t *jars)
 	return copy;
 }
 
-int roster_register(struct roster *roster, const json_t *description, const char *address)
+int roster_register(struct roster *roster, const json_t *description, const char *address, const char *group)
 {
 	const json_t *exit_status = json_object_get(description, "exit_status");
 	const char *id = wire_text(description, "id");
@@ -140,6 +140,8 @@ int roster_register(struct roster *roster, const json_t *description, const char
 	texts_copy(client, description, client_keys, ROSTER_NAME_MAX);
 	json_object_set_new(client, "jdk_version",
 			    wire_printable(wire_text(description, "jdk_version"), ROSTER_NAME_MAX));
+	if (*group)
+		json_object_set_new(client, "group", json_string(group));
 	if (exit_status)
 		json_object_set_new(client, "exit_status", json_integer(json_integer_value(exit_status)));
 	if (json_object_set_new(roster->clients, id, client))
@@ -221,7 +223,7 @@ static int audit_append(const struct roster *roster, const struct keel_buffer *l
 	return keel_disk_write(fd, lines->data, lines->len);
 }
 
-int roster_record(struct roster *roster, const json_t *batch, const char *address)
+int roster_record(struct roster *roster, const json_t *batch, const char *address, const char *group)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
 	const json_t *records = json_object_get(batch, "records");
@@ -240,6 +242,8 @@ int roster_record(struct roster *roster, const json_t *batch, const char *addres
 
 		texts_copy(record, given, client_keys, ROSTER_NAME_MAX);
 		texts_copy(record, given, record_keys, ROSTER_TEXT_MAX);
+		if (*group)
+			json_object_set_new(record, "group", json_string(group));
 		line = json_dumps(record, JSON_COMPACT);
 		if (json_array_append_new(accepted, record) || !line)
 			return -ENOMEM;

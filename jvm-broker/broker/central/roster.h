@@ -26,7 +26,7 @@ int roster_init(struct roster *roster, const char *directory);
 void roster_exit(struct roster *roster);
 
 /* Adds or updates a client from its own description. Returns 0, -EINVAL or -ENOMEM. */
-int roster_register(struct roster *roster, const json_t *description, const char *address);
+int roster_register(struct roster *roster, const json_t *description, const char *address, const char *group);
 /* Notes that a client is alive and enforces this serial number. False if it is not registered. */
 bool roster_touch(struct roster *roster, const char *id, json_int_t serial);
 /* "running", "exited" or "unreachable" */
@@ -37,6 +37,6 @@ const char *roster_status(const json_t *client);
  */
 json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total);
 /* Stores a batch of audit records. Returns 0, -EINVAL, or -errno from the file. */
-int roster_record(struct roster *roster, const json_t *batch, const char *address);
+int roster_record(struct roster *roster, const json_t *batch, const char *address, const char *group);
 
 #endif

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "jvm-broker/security/security.h"
@@ -14,6 +15,7 @@
 
 #define STATE_PUBLISHED "published.json"
 #define STATE_ACCESS "access.json"
+#define STATE_GROUPS "groups.json"
 #define STATE_REASON_MAX 200
 #define STATE_USER_MAX 64
 
@@ -62,14 +64,18 @@ int state_init(struct state *state, const char *directory, struct keel_buffer *e
 	*state = (struct state){ .directory = wire_printf("%s", directory) };
 	ret = file_load(state, STATE_PUBLISHED, "revoked", &state->published, error)
 		      ?: file_load(state, STATE_ACCESS, "users", &state->access, error);
+	if (!ret)
+		ret = file_load(state, STATE_GROUPS, "groups", &state->groups, error);
 	if (ret)
 		return ret;
+	if (!state->groups)
+		state->groups = json_pack("{s:i, s:{}}", "format", WIRE_FORMAT, "groups");
 	if (!state->published)
 		state->published = json_pack("{s:s, s:i, s:i, s:n, s:s, s:{}}", "type", "state", "format", WIRE_FORMAT,
 					     "serial", 0, "policy", "mode", "enforce", "revoked");
 	if (!state->access)
 		state->access = json_pack("{s:i, s:{}}", "format", WIRE_FORMAT, "users");
-	if (!state->published || !state->access)
+	if (!state->published || !state->access || !state->groups)
 		return -ENOMEM;
 	if (!json_is_object(json_object_get(state->published, "withdrawn")) &&
 	    json_object_update_new(state->published,
@@ -82,6 +88,7 @@ void state_exit(struct state *state)
 {
 	json_decref(state->published);
 	json_decref(state->access);
+	json_decref(state->groups);
 	free(state->directory);
 }
 
@@ -101,11 +108,12 @@ bool state_is_revoked(const struct state *state, const char *sha256)
 }
 
 /* The serial number follows the clock, so a change after restoring a backup is still newer than what clients have. */
-static json_int_t state_next_serial(const struct state *state)
+json_int_t state_next_serial(const struct state *state)
 {
 	const json_int_t now = time(NULL);
+	const json_int_t last = MAX(state_serial(state), wire_number(state->groups, "serial"));
 
-	return state_serial(state) < now ? now : state_serial(state) + 1;
+	return last < now ? now : last + 1;
 }
 
 static int state_commit(struct state *state, json_t *next, json_int_t serial, const char *actor,
@@ -113,7 +121,8 @@ static int state_commit(struct state *state, json_t *next, json_int_t serial, co
 {
 	int ret;
 
-	if (json_object_set_new(next, "serial", json_integer(serial)) ||
+	if (json_object_set_new(next, "policy_serial", json_integer(wire_policy_serial(next))) ||
+	    json_object_set_new(next, "serial", json_integer(serial)) ||
 	    json_object_set_new(next, "changed_by", json_string(actor)))
 		return -ENOMEM;
 	ret = file_store(state, STATE_PUBLISHED, &state->published, next, error);
@@ -130,23 +139,42 @@ static int policy_check(const char *name, const char *text, struct keel_buffer *
 				error);
 }
 
-int state_publish(struct state *state, const char *name, const char *text, bool audit, const char *actor,
-		  struct keel_buffer *error)
+int state_policy_set(json_t *holder, const char *name, const char *text, const char *mode, struct keel_buffer *error)
 {
-	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
-	const char *mode = audit ? "audit" : "enforce";
-	int ret;
-
 	if (strlen(text) > STATE_POLICY_MAX) {
 		keel_buffer_printf(error, "%s has %zu bytes; the limit is %u", name, strlen(text), STATE_POLICY_MAX);
 		return -EFBIG;
 	}
-	if (json_object_set_new(next, "policy", json_string(text)) ||
-	    json_object_set_new(next, "mode", json_string(mode))) {
+	if (json_object_set_new(holder, "policy", json_string(text)) ||
+	    json_object_set_new(holder, "mode", json_string(mode))) {
 		keel_buffer_printf(error, "%s is not UTF-8 text", name);
 		return -EINVAL;
 	}
-	ret = policy_check(name, text, error) ?: state_commit(state, next, state_next_serial(state), actor, error);
+	return policy_check(name, text, error);
+}
+
+int state_groups_store(struct state *state, json_t *next, struct keel_buffer *error)
+{
+	const int ret = file_store(state, STATE_GROUPS, &state->groups, next, error);
+
+	if (!ret && state->changed)
+		state->changed(state->arg);
+	return ret;
+}
+
+int state_publish(struct state *state, const char *name, const char *text, bool audit, const char *actor,
+		  struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	const json_int_t serial = state_next_serial(state);
+	const char *mode = audit ? "audit" : "enforce";
+	int ret = state_policy_set(next, name, text, mode, error);
+
+	if (ret)
+		return ret;
+	if (json_object_set_new(next, "policy_serial", json_integer(serial)))
+		return -ENOMEM;
+	ret = state_commit(state, next, serial, actor, error);
 	if (!ret)
 		keel_log(KEEL_LOG_NOTICE, "published a policy", "serial", KEEL_N(state_serial(state)), "mode", mode,
 			 "by", actor, NULL);

@@ -14,8 +14,9 @@
 
 struct state {
 	char *directory;
-	json_t *published;          /* type, format, serial, policy (null before the first), mode, revoked, withdrawn */
+	json_t *published; /* type, format, serial, policy (null before the first), policy_serial, mode, revoked, withdrawn */
 	json_t *access;             /* format, token, users */
+	json_t *groups;             /* format, serial, groups: group.h */
 	void (*changed)(void *arg); /* the serial number has grown */
 	void *arg;
 };
@@ -35,6 +36,13 @@ int state_publish(struct state *state, const char *name, const char *text, bool 
 int state_revoke(struct state *state, const char *digest, const char *reason, const char *actor,
 		 struct keel_buffer *error);
 int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error);
+
+/* For group.c: the serial number of the next change, in any group. */
+json_int_t state_next_serial(const struct state *state);
+/* For group.c: validates the text, and sets the members policy and mode. */
+int state_policy_set(json_t *holder, const char *name, const char *text, const char *mode, struct keel_buffer *error);
+/* For group.c: replaces the groups. */
+int state_groups_store(struct state *state, json_t *next, struct keel_buffer *error);
 
 /* Replaces the clients' token. */
 int state_token_renew(struct state *state, struct keel_buffer *error);
