@@ -27,10 +27,11 @@ struct admin {
 	const struct store_mailbox_names *mailboxes;               /* of new accounts; may be NULL */
 	int (*progress)(uint64_t done, uint64_t total, void *arg); /* of long verbs; may be NULL */
 	void *arg;
-	const int *channel;     /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
-	struct node *node;      /* for the daemon's own verbs; NULL offline */
-	uint64_t default_quota; /* bytes; 0 is unlimited */
-	const char *store_path; /* for restore, which also works with store == NULL */
+	const int *channel;        /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
+	struct node *node;         /* for the daemon's own verbs; NULL offline */
+	uint64_t default_quota;    /* bytes; 0 is unlimited */
+	const char *store_path;    /* for backup, and for restore, which also works with store == NULL */
+	const char *password_file; /* of the dashboard; NULL offline */
 };
 
 struct admin_verb {

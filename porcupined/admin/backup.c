@@ -34,6 +34,8 @@ ADMIN_RUN(admin_backup)
 	ret = admin->shards ? backup_write_shards(admin->shards, &job, error) : backup_write(admin->store, &job, error);
 	if (ret == -ENODATA && !error->len)
 		return admin_say(error, ret, "cannot back up");
+	if (!ret && !job.kept && admin->store_path)
+		ret = backup_settings_write(admin->store_path, &job, error);
 	if (ret)
 		return ret;
 	*result = job_result(&job);
@@ -75,6 +77,8 @@ ADMIN_RUN(admin_restore)
 		return ret;
 	keel_files_init(&files, path, KEEL_FILES_READ, admin->channel ? *admin->channel : -1);
 	ret = backup_restore(admin->store, admin->store_path, &job, error);
+	if (!ret && admin->store_path)
+		ret = backup_settings_restore(admin->store_path, &job, error);
 	if (!ret && !admin->store)
 		ret = restore_complete(admin->store_path, error);
 	if (ret)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -52,6 +53,7 @@ struct order {
 	uint64_t default_quota;
 	unsigned cost; /* of password hashes; the rules are the main thread's */
 	struct store_mailbox_names mailboxes;
+	char password_file[PATH_MAX];
 	bool threaded;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
@@ -111,6 +113,8 @@ static void run_order(struct order *o)
 		.default_quota = o->default_quota,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
+		.store_path = o->node->member_options->path,
+		.password_file = o->password_file,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 
@@ -232,6 +236,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->cost = node->rules->auth_cost;
 	o->mailboxes = node->rules->default_mailboxes;
 	o->default_quota = node->settings->quota;
+	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
 	o->cluster = cluster_verb_find(name);
 	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
 	o->request = json_incref(request);
@@ -369,7 +374,6 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 
 static const struct keel_control_verb own[] = {
 	{ "status", run_status, "report the node's state" },
-	{ "dashboard.password", dashboard_password_run, "replace the dashboard's password with a generated one" },
 	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
 	{ "metrics", run_metrics, "report all metrics as Prometheus text" },
 	{ "reload", run_reload, "reload the settings and the certificate" },

@@ -5,17 +5,16 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <openssl/crypto.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/auth/password.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/sampler.h"
 #include "porcupined/admin/dashboard/page.h"
+#include "porcupined/node/configuration.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -66,47 +65,15 @@ static int hash_read(const char *path, char hash[KEEL_WEB_DIGEST_SIZE])
 	return 0;
 }
 
-static int hash_write(const char *path, const char *hash)
+/* The cluster's password overrides the file. */
+static int hash_get(const struct node *node, char hash[KEEL_WEB_DIGEST_SIZE])
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	char staged[PATH_MAX];
-	int ret = 0;
+	const char *stored = json_string_value(json_object_get(node->configuration->stored, NODE_PASSWORD_NAME));
 
-	if (snprintf(staged, sizeof(staged), "%s.new", path) >= (int)sizeof(staged))
-		return -ENAMETOOLONG;
-	fd = open(staged, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -errno;
-	if (dprintf(fd, "%s\n", hash) < 0 || fsync(fd) || rename(staged, path)) {
-		ret = -errno;
-		unlink(staged);
-	}
-	return ret;
-}
-
-void dashboard_password_run(struct keel_control_call *call, json_t *request, void *arg)
-{
-	const struct node *node = arg;
-	const char *path = node->settings->dashboard_password_file;
-	char password[PASSWORD_GENERATED], hash[KEEL_WEB_DIGEST_SIZE];
-	int ret;
-
-	if (!node->dashboard) {
-		keel_control_fail(call, "the dashboard is off; set dashboard.listen and restart the node");
-		return;
-	}
-	ret = password_generate(password);
-	if (!ret) {
-		keel_web_password_hash(password, hash);
-		ret = hash_write(path, hash);
-	}
-	if (ret) {
-		keel_control_fail(call, "cannot write dashboard.password_file %s: %s", path, strerror(-ret));
-	} else {
-		keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", "dashboard.password", NULL);
-		keel_control_ok(call, json_pack("{s:s}", "password", password));
-	}
-	password_wipe(password, sizeof(password));
+	if (!stored || strlen(stored) != HASH_LENGTH)
+		return hash_read(node->settings->dashboard_password_file, hash);
+	memcpy(hash, stored, KEEL_WEB_DIGEST_SIZE);
+	return 0;
 }
 
 static void login_show(const struct dashboard *dashboard, const struct keel_web_visit *visit, const char *error)
@@ -123,7 +90,7 @@ static void login_submit(const struct dashboard *dashboard, struct keel_web_visi
 	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
 	const char *path = dashboard->node->settings->dashboard_password_file;
 	char given[KEEL_WEB_DIGEST_SIZE], hash[KEEL_WEB_DIGEST_SIZE], client[KEEL_ENDPOINT_TEXT];
-	const int ret = hash_read(path, hash);
+	const int ret = hash_get(dashboard->node, hash);
 	uint64_t key;
 
 	keel_endpoint_peer(evhttp_connection_get_addr(evhttp_request_get_connection(visit->request)), client, &key);
@@ -149,8 +116,7 @@ static bool session_is_valid(const struct dashboard *dashboard, const struct kee
 {
 	char hash[KEEL_WEB_DIGEST_SIZE];
 
-	return visit->user && !hash_read(dashboard->node->settings->dashboard_password_file, hash) &&
-	       !strcmp(hash, visit->credential);
+	return visit->user && !hash_get(dashboard->node, hash) && !strcmp(hash, visit->credential);
 }
 
 static void status_fetch(struct keel_worker_job *job)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The dashboard's HTTPS server and its password. Main thread only. */
+/* The dashboard's HTTPS server. Main thread only. */
 #ifndef PORCUPINED_DAEMON_DASHBOARD_H
 #define PORCUPINED_DAEMON_DASHBOARD_H
 
@@ -13,6 +13,5 @@ int dashboard_start(struct node *node);
 void dashboard_free(struct node *node);
 /* Returns 0 if there is no dashboard. */
 unsigned dashboard_port(const struct node *node);
-void dashboard_password_run(struct keel_control_call *call, json_t *request, void *node);
 
 #endif

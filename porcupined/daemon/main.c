@@ -14,6 +14,7 @@
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
@@ -110,10 +111,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 		return -ENOMEM;
 	*state = node;
 	node->service = service;
-	node->settings = settings;
+	node->settings = node->file = settings;
 	node->control_fd = node->metrics_fd = node->autoconfig_fd = -1;
 	node->started = (uint64_t)time(NULL);
-	node->message_size = node->settings->message_size;
 	ret = give_directories(node->settings, &error);
 	if (!ret)
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
@@ -185,8 +185,10 @@ static void on_refresh(evutil_socket_t fd, short what, void *arg)
 {
 	struct node *node = arg;
 
-	if (!node->stopping)
+	if (!node->stopping && !node->broken) {
+		configuration_follow(node);
 		node_refresh(node);
+	}
 	review_start(node);
 }
 
@@ -240,7 +242,6 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct node *node = state;
-	struct rules *rules;
 	int ret;
 
 	keel_buffer_init(&error, 0);
@@ -249,15 +250,9 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 		keel_buffer_puts(&error, "queue.smarthost has changed: restart the node to apply it");
 		return services_fail("reload", -EINVAL, &error);
 	}
-	ret = services_rules_new(node, settings, &rules, &error);
+	ret = configuration_reload(node, settings, &error);
 	if (ret)
 		return services_fail("reload", ret, &error);
-	ret = services_rules_set(node, rules);
-	if (ret) {
-		rules_put(&rules);
-		return ret;
-	}
-	node->settings = settings;
 	cluster_options_reload(node);
 	return 0;
 }
@@ -304,6 +299,7 @@ static void on_end(struct keel_service *service, void *state)
 		event_free(node->refresh);
 	cluster_options_free(node);
 	listeners_free(node);
+	configuration_free(node);
 	free(node);
 }
 

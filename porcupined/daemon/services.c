@@ -8,6 +8,7 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
@@ -113,11 +114,11 @@ int services_rules_set(struct node *node, struct rules *rules)
 	return 0;
 }
 
-static int rules_renew(struct node *node)
+int services_rules_renew(struct node *node, const struct node_settings *s)
 {
 	struct tls *tls = tls_get(node->rules->tls);
 	struct rules *rules = NULL;
-	int ret = rules_new(node->settings, node->message_size, tls, &rules);
+	int ret = rules_new(s, node->message_size, tls, &rules);
 
 	if (ret)
 		tls_free(&tls);
@@ -130,6 +131,11 @@ static int rules_renew(struct node *node)
 		keel_log(KEEL_LOG_ERROR, "cannot refresh the rules", "why", strerror(-ret), NULL);
 	}
 	return ret;
+}
+
+static int rules_renew(struct node *node)
+{
+	return services_rules_renew(node, node->settings);
 }
 
 int node_refresh(struct node *node)
@@ -239,8 +245,10 @@ static int router_start(struct node *node, struct keel_buffer *error)
 
 int services_start(struct node *node, struct keel_buffer *error)
 {
-	int ret = open_store(node, error);
+	int ret = configuration_start(node);
 
+	if (!ret)
+		ret = open_store(node, error);
 	if (ret)
 		return services_fail("cannot open the store", ret, error);
 	ret = start_workers(node);

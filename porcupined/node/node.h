@@ -25,6 +25,7 @@ struct loop;
 struct mail;
 struct member;
 struct member_options;
+struct node_configuration;
 struct outbound;
 struct parse_cache;
 struct script_cache;
@@ -34,17 +35,19 @@ struct unsubscribe;
 
 struct node {
 	struct keel_service *service;
-	const struct node_settings *settings; /* main thread only */
-	struct event_base *base;              /* of the main thread */
-	struct keel_post_box *box;            /* to the main thread */
-	struct store *store;                  /* of a lone node, for daemon/ only: all others use mail */
+	const struct node_settings *settings;     /* main thread only, like the next two */
+	const struct node_settings *file;         /* the settings without the cluster's stored values */
+	struct node_configuration *configuration; /* owns 'settings' */
+	struct event_base *base;                  /* of the main thread */
+	struct keel_post_box *box;                /* to the main thread */
+	struct store *store;                      /* of a lone node, for daemon/ only: all others use mail */
 	struct mail *mail;
 	struct member *member; /* NULL on a lone node; for daemon/ only */
 	struct mail *router;   /* of a member: the backend behind mail */
 	struct member_options *member_options;
 	/* Events of the main thread, which any thread may activate. */
 	struct event *restart; /* closes all sessions, and opens the store and the member again */
-	struct event *refresh; /* the directory has changed */
+	struct event *refresh; /* the directory or a stored setting has changed */
 	int (*restart_commit)(struct node *node, struct keel_buffer *error); /* see struct cluster_verb */
 	_Atomic bool restart_failed;                                         /* the restart follows a local error */
 	uint64_t restart_time;                                               /* monotonic ms */

@@ -75,6 +75,13 @@ struct node_settings {
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 enum queue_tls { QUEUE_TLS_MAY, QUEUE_TLS_NEEDED, QUEUE_TLS_VERIFIED };
 
+/* The flags of a row. Without any, the setting belongs to the machine, and only its file sets it. */
+enum {
+	NODE_SETTING_CLUSTER = 1, /* cluster set stores it for all nodes; its check must not involve another setting */
+	NODE_SETTING_ALIKE = 2,   /* cluster status warns if nodes differ */
+	NODE_SETTING_LIVE = 4,    /* a stored value applies at once, although a change of the file needs a restart */
+};
+
 extern const struct keel_settings node_settings_table;
 
 /* What rows cannot express. 0, or -EINVAL with error. */

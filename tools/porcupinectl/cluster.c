@@ -187,6 +187,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
 	stuck_show(answer, out);
+	settings_show_warnings(answer, out);
 	return 0;
 }
 

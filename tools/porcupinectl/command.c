@@ -128,8 +128,8 @@ static const struct command rows[] = {
 	{ { "stop", "", "Stop the node and wait until it has exited.", NULL, 0, 0, 0 },
 	  "stop", NULL, NULL, false },
 	{ { "dashboard password", "", "Generate and print a new dashboard password.", NULL, 0, 0, 0,
-	    .details = "The new password applies to this node, and closes the dashboard's sessions." },
-	  "dashboard.password", NULL, show_password, false },
+	    .details = "The new password applies to all nodes of the cluster, and closes the dashboard's sessions." },
+	  "dashboard.password", NULL, settings_show_password, false },
 
 	{ { "cluster init", "", "Create a cluster from this node and its mail.", NULL, 0, 0, 0,
 	    .heading = "Cluster",
@@ -152,6 +152,19 @@ static const struct command rows[] = {
 	  "cluster.join", cluster_fill_join, cluster_show_status, false, true },
 	{ { "cluster status", "", "Show the health of nodes and shards.", NULL, 0, 0, 0 },
 	  "cluster.status", NULL, cluster_show_status, false },
+	{ { "cluster settings", "", "List the settings that belong to the cluster.", NULL, 0, 0, 0,
+	    .details = "Each line has a setting, its source (cluster or file) and its value on this node. Warnings "
+	               "about differences between nodes follow." },
+	  "cluster.settings", NULL, settings_show, false },
+	{ { "cluster set", "NAME VALUE", "Store a setting for all nodes.", NULL, 0, 2, 2,
+	    .details = "The value overrides the settings file of every node, also of nodes that return or join later. "
+	               "It applies at once, unless the command names nodes to restart. A list is written as A,B. "
+	               "The command also works on a node that is not in a cluster.\n\n"
+	               "A lower cluster.replicas deletes copies of the mail.",
+	    .example = "porcupinectl cluster set quota.default 5G" },
+	  "cluster.set", settings_fill, settings_show_change, false },
+	{ { "cluster unset", "NAME", "Let each node use its file for a setting.", NULL, 0, 1, 1 },
+	  "cluster.unset", settings_fill, settings_show_change, false },
 	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1,
 	    .details = "The command returns at once; 'porcupinectl cluster status' shows the node as drained when "
 	               "it is empty. The node keeps serving clients." },

@@ -101,7 +101,6 @@ int show_user_import(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
-int show_password(json_t *answer, FILE *out);
 
 /* sieve_test.c */
 int sieve_test_fill(const struct given *given, char **operands, int n, json_t *answer, struct keel_buffer *error);
@@ -161,6 +160,15 @@ int cluster_progress(json_t *status, bool expect_takeover);
 
 /* stuck.c */
 void stuck_show(json_t *status, FILE *out);
+
+/* settings.c */
+int settings_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int settings_show(json_t *answer, FILE *out);
+int settings_show_change(json_t *answer, FILE *out);
+int settings_show_password(json_t *answer, FILE *out);
+void settings_show_warnings(json_t *answer, FILE *out);
+/* Prints an array of names as a line between two texts, unless it is empty. */
+void names_show(json_t *names, const char *before, const char *after, FILE *out);
 
 /* delegate.c: the process that performs a verb's file operations with the caller's credentials. */
 struct delegate {

@@ -55,12 +55,6 @@ int show_status(json_t *answer, FILE *out)
 	return 0;
 }
 
-int show_password(json_t *answer, FILE *out)
-{
-	fprintf(out, "%s\n", text_of(answer, "password"));
-	return 0;
-}
-
 int show_users(json_t *answer, FILE *out)
 {
 	json_t *user;

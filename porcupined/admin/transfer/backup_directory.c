@@ -11,7 +11,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
-const char *const backup_names[] = { DESCRIPTION, LOCK, PARTIAL, SEGMENTS, (SEGMENTS "/*"), NULL };
+const char *const backup_names[] = { DESCRIPTION, SETTINGS, LOCK, PARTIAL, SEGMENTS, (SEGMENTS "/*"), NULL };
 
 /* The name identifies the content, so a new backup never overwrites a file of the previous one with other bytes. */
 void backup_segment_name(const struct store_snapshot_segment *segment, char name[NAME_SIZE])

@@ -9,6 +9,7 @@
 #define DESCRIPTION "BACKUP"
 #define DESCRIPTION_SIZE_MAX (256u << 20)
 #define SEGMENTS "segments"
+#define SETTINGS "SETTINGS"
 #define LOCK "lock"
 #define PARTIAL "partial.tmp" /* the file being written */
 #define NAME_SIZE 80

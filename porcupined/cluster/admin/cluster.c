@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
+#include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -19,7 +21,7 @@
 
 /* ---- options ---- */
 
-/* A reload changes the names in node->member_options, which the threads of verbs read. */
+/* A reload changes node->member_options, which the threads of verbs read. */
 static pthread_mutex_t options_lock = PTHREAD_MUTEX_INITIALIZER;
 
 struct member_options cluster_options_get(const struct node *node)
@@ -47,6 +49,8 @@ static void member_changed_directory(void *arg)
 
 static void member_answer(void *node, const char *question, struct keel_buffer *answer)
 {
+	if (settings_report_answer(question, answer))
+		return;
 	if (!replica_answer(node, question, answer) && !stuck_answer(node, question, answer))
 		trace_verb_answer(node, question, answer);
 }
@@ -92,12 +96,6 @@ int cluster_options_init(struct node *node)
 		.election_ms = (unsigned)s->cluster_election_timeout,
 		.journal_size = s->cluster_journal_size,
 		.reserve = s->store_reserve,
-		.policy = { .replicas = (unsigned)s->cluster_replicas,
-			    .shards_per_node = (unsigned)s->cluster_shards_per_node,
-			    .copies_per_node = COPIES_PER_NODE,
-			    .replace_after_ms = s->cluster_replace_after * 1000 },
-		.spread = (unsigned)s->cluster_spread,
-		.copy_rate = s->cluster_copy_rate,
 		.restart = member_wants_restart,
 		.directory_changed = member_changed_directory,
 		.answer = member_answer,
@@ -111,6 +109,26 @@ int cluster_options_init(struct node *node)
 		return -ENOMEM;
 	address_derive(options, s);
 	return 0;
+}
+
+void cluster_options_tune(struct node *node)
+{
+	struct member_options *options = node->member_options;
+	const struct node_settings *s = node->settings;
+	const uint64_t digest = settings_report_digest();
+
+	pthread_mutex_lock(&options_lock);
+	options->replicas = (unsigned)s->cluster_replicas;
+	options->policy = (struct cluster_policy){ .replicas = options->replicas,
+						   .shards_per_node = (unsigned)s->cluster_shards_per_node,
+						   .copies_per_node = COPIES_PER_NODE,
+						   .replace_after_ms = s->cluster_replace_after * 1000 };
+	options->spread = (unsigned)s->cluster_spread;
+	options->copy_rate = s->cluster_copy_rate;
+	options->settings_digest = digest;
+	pthread_mutex_unlock(&options_lock);
+	if (node->member)
+		member_tune(node->member, options);
 }
 
 void cluster_options_reload(struct node *node)
@@ -188,8 +206,11 @@ static int init_run(const struct admin *admin, json_t *request, json_t **result,
 {
 	const struct node *node = admin->node;
 	const struct member_options options = cluster_options_get(node);
-	const int ret = require_lone(node, error);
+	json_auto_t *stored = NULL;
+	int ret = require_lone(node, error);
 
+	if (!ret)
+		ret = member_settings_read(options.path, &stored, error); /* or the cluster would lack them */
 	return ret ? ret : member_stage_init(&options, node->store, error);
 }
 
@@ -319,6 +340,11 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel" } },
 	{ { "cluster.recover", recover_run, true, false, "create a new cluster from this node alone: force" },
 	  recover_commit },
+	{ { "cluster.set", settings_set_run, true, false, "store a setting for all nodes: name, value" } },
+	{ { "cluster.unset", settings_unset_run, true, false, "let each node use its file for a setting: name" } },
+	{ { "cluster.settings", settings_list_run, true, false, "list the cluster's settings" } },
+	{ { "dashboard.password", settings_password_run, true, false,
+	    "replace the dashboard's password with a generated one" } },
 	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },
 };
 const size_t cluster_verbs_n = KEEL_COUNT(cluster_verbs);
@@ -342,5 +368,6 @@ json_t *cluster_status_json(struct node *node)
 					 "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
 	json_object_set_new(status, "name", json_string(options.name));
+	json_object_set_new(status, "warnings", settings_warnings(node));
 	return status;
 }

@@ -23,6 +23,8 @@ extern const size_t cluster_verbs_n;
 const struct cluster_verb *cluster_verb_find(const char *name);
 /* Sets node->member_options. Returns 0 or -ENOMEM. */
 int cluster_options_init(struct node *node);
+/* Takes over the options that are settings of the cluster. They must be set before the member opens. */
+void cluster_options_tune(struct node *node);
 /* Takes over a changed host name, and announces it to the cluster. The other options stay until the daemon ends. */
 void cluster_options_reload(struct node *node);
 /* For other threads than the main one. */

@@ -26,10 +26,12 @@ struct member_options {
 	char address[CLUSTER_ADDRESS_SIZE];
 	bool address_from_host; /* it is 'host' with the port of 'listen' */
 	char zone[CLUSTER_ZONE_SIZE];
-	struct cluster_policy policy;
-	unsigned spread;     /* buckets that may hold an account's bodies */
-	uint64_t copy_rate;  /* bytes a second, in each direction; 0 is unlimited */
-	unsigned timeout_ms; /* of a request */
+	struct cluster_policy policy; /* a running member replaces its 'replicas' with the cluster's number */
+	unsigned replicas;            /* by this node's settings */
+	uint64_t settings_digest;     /* announced to the peers */
+	_Atomic unsigned spread;      /* buckets that may hold an account's bodies */
+	_Atomic uint64_t copy_rate;   /* bytes a second, in each direction; 0 is unlimited */
+	unsigned timeout_ms;          /* of a request */
 	unsigned election_ms;
 	unsigned retry_ms; /* from a local error until restart() */
 	uint64_t journal_size;
@@ -37,7 +39,7 @@ struct member_options {
 
 	/* Both run on the member's thread. */
 	void (*restart)(void *arg, bool failed); /* the store and the member must be closed and opened again */
-	void (*directory_changed)(void *arg);
+	void (*directory_changed)(void *arg);    /* or a stored setting */
 	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
 	void (*answer)(void *arg, const char *question, struct keel_buffer *answer);
 	void *arg;
@@ -78,6 +80,8 @@ bool member_is_ready(struct member *member, struct keel_buffer *summary);
 const char *member_stall_find(struct member *member);
 /* Takes over the host name and the address. The map follows once the node reaches a majority. */
 void member_rename(struct member *member, struct member_options *options);
+/* Takes over the options that a stored setting changes at once, and the digest. */
+void member_tune(struct member *member, struct member_options *options);
 /* Takes the local replica of that group out of service, and has the cluster replace it. */
 bool member_replica_damaged(struct member *member, uint64_t group);
 /* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */

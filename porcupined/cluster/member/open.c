@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/settings.h"
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/endpoint.h"
@@ -223,6 +224,7 @@ int member_stage_init(const struct member_options *options, struct store *store,
 	    peer_credentials_issue(&credentials, CLUSTER_FOUNDER_ID, now) ||
 	    !peer_key_digest(credentials.key, self.key) || cluster_map_found(&map, REPLICA_BOOTSTRAP_INDEX, &self))
 		return -ENOMEM;
+	member_settings_found(options->path, &map);
 	err = store_command_applied(store, &map.store_base);
 	return err ? err : member_identity_stage(options->path, &map, &credentials, error);
 }

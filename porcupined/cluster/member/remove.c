@@ -7,17 +7,20 @@
 #define REMOVAL_WAIT_MS 240000
 #define REMOVAL_POLL_US 50000
 
+const char *member_root_cause(int result)
+{
+	if (result == -EAGAIN)
+		return "this node reaches no majority of the cluster (see porcupinectl cluster status)";
+	if (result == -ETIMEDOUT)
+		return "the change could not be confirmed, and may still take effect";
+	return result > 0 ? cluster_result_text(result) : strerror(-result);
+}
+
 int member_root_explain(int result, const char *operation, struct keel_buffer *error)
 {
-	const char *why = result > 0 ? cluster_result_text(result) : strerror(-result);
-
 	if (!result)
 		return 0;
-	if (result == -EAGAIN)
-		why = "this node reaches no majority of the cluster (see porcupinectl cluster status)";
-	else if (result == -ETIMEDOUT)
-		why = "the change could not be confirmed, and may still take effect";
-	keel_buffer_printf(error, "cannot %s: %s", operation, why);
+	keel_buffer_printf(error, "cannot %s: %s", operation, member_root_cause(result));
 	return result > 0 ? -EINVAL : result;
 }
 
@@ -110,13 +113,19 @@ int member_remove(struct member *member, const char *name, struct keel_buffer *e
 	return member_root_explain(result, "remove the node", error);
 }
 
+static void replicas_get(struct member *member, void *replicas)
+{
+	*(unsigned *)replicas = member->options.policy.replicas;
+}
+
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	const struct cluster_node *node = NULL;
 	int result = member_root_submit(member, NULL);
-	unsigned others = 0;
+	unsigned others = 0, replicas = 0;
 
+	member_call(member, replicas_get, &replicas);
 	if (!result)
 		result = member_map_copy(member, &map);
 	if (!result)
@@ -125,11 +134,11 @@ int member_drain(struct member *member, const char *name, bool draining, struct 
 		result = CLUSTER_NO_NODE;
 	for (unsigned i = 0; i < map.node_count; i++)
 		others += &map.nodes[i] != node && cluster_node_is_usable(&map.nodes[i]);
-	if (!result && draining && others < member->options.policy.replicas) {
+	if (!result && draining && others < replicas) {
 		keel_buffer_printf(error,
 				   "cannot drain %s: %u other nodes cannot hold %u replicas; add a node first, or use "
 				   "porcupinectl cluster remove",
-				   name, others, member->options.policy.replicas);
+				   name, others, replicas);
 		return -EINVAL;
 	}
 	if (!result)

@@ -2,6 +2,7 @@
 /* The root group's machine, the way of the map to all nodes, and the leader's plans. */
 #include <unistd.h>
 
+#include "porcupined/cluster/member/settings.h"
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/cursor.h"
 
@@ -56,6 +57,8 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 		return err;
 	}
 	map_log_changes(map, &member->map);
+	if (member_settings_differ(map, &member->map))
+		member->options.directory_changed(member->options.arg);
 	member->map_changed = member->routes_changed = true;
 	member->tick_time = 0;
 	return 0;
@@ -368,12 +371,17 @@ void member_root_tick(struct member *member)
 	member_check_thread(member);
 	if (!member->error[0] && member->now >= member->update_time)
 		self_update(member);
+	member_redundancy_review(member);
 	if (!root || member->root_busy || !member->plan_due || member->now < member->plan_time)
 		return;
 	member->plan_due = false;
 	shard_status(root->shard, &status);
 	if (status.role != REPLICA_LEADER)
 		return;
+	if (member_redundancy_record(member, &command)) {
+		upkeep_submit(member, &command);
+		return;
+	}
 	member->plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
 	if (cluster_plan(&member->map, member_view(member).sightings, &member->options.policy, &command))
 		return;

@@ -52,6 +52,8 @@ struct member_peer {
 	struct cluster_report report;
 	bool has_verdict; /* it is a member of the root group, and has sent its own */
 	struct cluster_health verdict;
+	unsigned replicas; /* these two are from its options, or 0 if it has not announced them */
+	uint64_t settings_digest;
 };
 
 /* What other threads know of the nodes: arrays parallel to the map's. The reports have no rows. */
@@ -141,6 +143,7 @@ struct member {
 	bool root_busy;                /* with a request of the member's own */
 	bool map_changed;              /* the table of peers has not followed yet */
 	bool routes_changed;           /* the router does not know yet */
+	bool leading;                  /* the root group, at the last member_redundancy_review() */
 	bool plan_due, splits_due;
 	uint64_t plan_time, update_time;
 	uint64_t spread_index[2]; /* the map's index at the last two slow ticks, oldest first */
@@ -356,6 +359,13 @@ void member_token_id(const struct cluster_token *token, char id[MEMBER_TOKEN_ID_
 
 /* remove.c: turns a result of member_root_submit() into 0, or -errno with a message. */
 int member_root_explain(int result, const char *operation, struct keel_buffer *error);
+const char *member_root_cause(int result);
+
+/* redundancy.c */
+/* Sets the number of replicas in options.policy. */
+void member_redundancy_review(struct member *member);
+/* Fills a command that stores this number in the map. Returns false if none is due. */
+bool member_redundancy_record(const struct member *member, struct cluster_command *command);
 
 /* lock.c */
 void member_lock_ask(struct mail_cluster *cluster, const struct store_id *account, mail_cluster_done_fn done,

@@ -12,7 +12,7 @@
 #define PING_AFTER_MS 700 /* of owing a frame */
 #define MAP_PAUSE_MS 1000
 #define INTERVAL_ASKED_MS 200 /* to a peer that compares its disk with this node's */
-#define RESERVED_SIZE 10      /* bytes; sent as zeros, and ignored */
+#define RESERVED_SIZE 1       /* bytes; sent as zeros, and ignored */
 
 enum { STATUS_PING = 1, STATUS_VERDICT = 2 };
 
@@ -69,6 +69,8 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
 	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
 	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
+	keel_buffer_putc(&body, (uint8_t)member->options.replicas);
+	keel_buffer_le64(&body, member->options.settings_digest);
 	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
 	if (verdict)
 		cluster_health_encode(&member->health, &body);
@@ -144,6 +146,8 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	unreachable = keel_cursor_le32(&in);
 	disk_ms = keel_cursor_le16(&in);
 	keel_cursor_take(&in, RESERVED_SIZE);
+	peer->replicas = keel_cursor_u8(&in);
+	peer->settings_digest = keel_cursor_le64(&in);
 	flags = keel_cursor_u8(&in);
 	if (!keel_cursor_ok(&in))
 		return false;

@@ -396,6 +396,72 @@ static void put_value(struct keel_buffer *out, const struct keel_setting *row, c
 	}
 }
 
+const struct keel_setting *keel_settings_row(const struct keel_settings *table, const char *name,
+					     struct keel_buffer *error)
+{
+	const struct keel_setting *row = keel_setting_find(table, name, strlen(name));
+
+	if (row)
+		return row;
+	keel_setting_say(error, "unknown setting");
+	keel_setting_guess(table, name, error);
+	return NULL;
+}
+
+int keel_setting_parse(const struct keel_setting *row, void *settings, const char *text, struct keel_buffer *error)
+{
+	return keel_setting_take_text(row, settings, text, error);
+}
+
+void keel_setting_format(const struct keel_setting *row, const void *settings, struct keel_buffer *out)
+{
+	const void *field = keel_setting_field(row, settings);
+
+	switch (row->type) {
+	case KEEL_SETTING_BOOL:
+		put_value(out, row, settings);
+		break;
+	case KEEL_SETTING_STRING:
+		keel_buffer_puts(out, *(char *const *)field);
+		break;
+	case KEEL_SETTING_STRINGS:
+		for (char *const *list = *(char **const *)field, *const *at = list; *at; at++)
+			keel_buffer_printf(out, "%s%s", at == list ? "" : ",", *at);
+		break;
+	case KEEL_SETTING_CHOICE:
+		keel_buffer_puts(out, row->choices[*(const int *)field]);
+		break;
+	default:
+		put_number(out, row, *(const uint64_t *)field, false);
+	}
+}
+
+int keel_setting_copy(const struct keel_setting *row, void *to, const void *from)
+{
+	const void *field = keel_setting_field(row, from);
+	const char *const *list;
+	size_t count = 0;
+
+	switch (row->type) {
+	case KEEL_SETTING_BOOL:
+		*(bool *)keel_setting_field(row, to) = *(const bool *)field;
+		return 0;
+	case KEEL_SETTING_CHOICE:
+		*(int *)keel_setting_field(row, to) = *(const int *)field;
+		return 0;
+	case KEEL_SETTING_STRING:
+		return keel_setting_take_string(row, to, *(char *const *)field, NULL);
+	case KEEL_SETTING_STRINGS:
+		list = *(const char **const *)field;
+		while (list[count])
+			count++;
+		return keel_setting_take_strings(row, to, list, count, NULL);
+	default:
+		*(uint64_t *)keel_setting_field(row, to) = *(const uint64_t *)field;
+		return 0;
+	}
+}
+
 static void put_row(struct keel_buffer *out, const struct keel_setting *row, const char *name, const void *settings,
 		    int depth)
 {

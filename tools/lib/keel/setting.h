@@ -32,6 +32,7 @@ struct keel_setting {
 	const char *const *choices; /* CHOICE: NULL-terminated */
 	bool restart;               /* a change takes effect at restart only */
 	const char *help;           /* one sentence; the manual has the same words */
+	unsigned flags;             /* defined by the daemon */
 };
 
 struct keel_settings {
@@ -59,5 +60,15 @@ int keel_settings_dump(const struct keel_settings *table, const void *settings, 
 /* Appends the names of rows that differ between a and b and need a restart, comma separated. */
 int keel_settings_need_restart(const struct keel_settings *table, const void *a, const void *b,
 			       struct keel_buffer *out);
+
+/* Returns NULL, and appends the cause to error, if the table has no such row. error may be NULL. */
+const struct keel_setting *keel_settings_row(const struct keel_settings *table, const char *name,
+					     struct keel_buffer *error);
+/* Sets a row from the VALUE of --set. Returns 0; or -errno with error, which may be NULL, and without a change. */
+int keel_setting_parse(const struct keel_setting *row, void *settings, const char *text, struct keel_buffer *error);
+/* Appends a row's value in that syntax. */
+void keel_setting_format(const struct keel_setting *row, const void *settings, struct keel_buffer *out);
+/* Replaces a row's value; 'to' may be zeroed. Returns 0 or -ENOMEM. */
+int keel_setting_copy(const struct keel_setting *row, void *to, const void *from);
 
 #endif

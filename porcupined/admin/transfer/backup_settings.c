@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The cluster's stored settings in a backup: a copy of the store's file, which cluster/member/settings.c maintains. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "porcupined/admin/transfer/backup_directory.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
+#define STORE_FILE "settings"
+#define FILE_MAX (1u << 20)
+
+static int copy_write(const struct backup_job *job, const struct keel_buffer *text)
+{
+	KEEL_AUTO_CLOSE int lock = -1;
+	KEEL_AUTO_CLOSE int fd = -1;
+	int err = backup_lock(job, LOCK_EX, &lock);
+
+	if (err)
+		return err;
+	keel_files_unlink(job->files, PARTIAL);
+	fd = keel_files_create(job->files, PARTIAL);
+	if (fd < 0)
+		return fd;
+	err = keel_disk_write(fd, text->data, text->len);
+	if (!err && fsync(fd))
+		err = -errno;
+	if (!err)
+		err = keel_files_rename(job->files, PARTIAL, SETTINGS);
+	return err ? err : keel_files_sync(job->files);
+}
+
+int backup_settings_write(const char *store_path, const struct backup_job *job, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = FILE_MAX };
+	char path[PATH_MAX];
+	int err;
+
+	snprintf(path, sizeof(path), "%s/" STORE_FILE, store_path);
+	err = keel_disk_read(AT_FDCWD, path, &text);
+	if (err == -ENOENT)
+		return 0;
+	if (err) {
+		keel_buffer_printf(error, "the mail is saved, but not %s: %s", path, strerror(-err));
+		return err;
+	}
+	err = copy_write(job, &text);
+	return err ? backup_fail(job, "write", SETTINGS, err, error) : 0;
+}
+
+int backup_settings_restore(const char *store_path, const struct backup_job *job, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = FILE_MAX };
+	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, SETTINGS);
+	char path[PATH_MAX];
+	int err;
+
+	if (fd == -ENOENT)
+		return 0;
+	snprintf(path, sizeof(path), "%s/" STORE_FILE, store_path);
+	err = fd < 0 ? fd : keel_disk_read_fd(fd, &text);
+	if (!err)
+		err = keel_disk_replace(path, text.data, text.len, true);
+	if (err)
+		keel_buffer_printf(error,
+				   "the mail is restored, but not the stored settings; cannot copy %s/" SETTINGS
+				   " to %s: %s",
+				   job->files->path, path, strerror(-err));
+	return err;
+}

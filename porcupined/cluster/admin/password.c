@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verb dashboard.password. A cluster stores the hash with its settings; a lone node has it in a file. */
+#include <errno.h>
+
+#include "porcupined/auth/password.h"
+#include "porcupined/cluster/admin/settings.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/log.h"
+#include "tools/lib/keel/web.h"
+
+static int hash_write(const char *path, const char *hash, struct keel_buffer *error)
+{
+	char line[KEEL_WEB_DIGEST_SIZE + 1];
+	const int len = snprintf(line, sizeof(line), "%s\n", hash);
+	const int err = keel_disk_replace(path, line, (size_t)len, true);
+
+	if (err)
+		keel_buffer_printf(error, "cannot write dashboard.password_file %s: %s", path, strerror(-err));
+	return err;
+}
+
+static int hash_store(const struct admin *admin, const char *hash, json_t *answer, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	json_auto_t *report = settings_report_get();
+	const bool overridden = json_object_get(json_object_get(report, "stored"), NODE_PASSWORD_NAME);
+	int err;
+
+	if (!admin->node->member && !overridden)
+		return hash_write(admin->password_file, hash, error);
+	err = settings_store(admin->node, NODE_PASSWORD_NAME, hash, answer, &why);
+	if (!err) {
+		/* The old password must not return with cluster unset, and scripts copy this file. */
+		if (hash_write(admin->password_file, hash, &why))
+			json_object_set_new(answer, "note", json_string(keel_buffer_text(&why)));
+		return 0;
+	}
+	if (overridden || (err != -EPROTONOSUPPORT && err != -EAGAIN)) {
+		keel_buffer_printf(error, "cannot store the password: %s",
+				   why.len ? keel_buffer_text(&why) : strerror(-err));
+		return err;
+	}
+	/* The operator needs the dashboard most when the cluster is in trouble. */
+	json_object_set_new(answer, "note",
+			    json_sprintf("the password applies only to this node: %s", keel_buffer_text(&why)));
+	return hash_write(admin->password_file, hash, error);
+}
+
+int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	char password[PASSWORD_GENERATED], hash[KEEL_WEB_DIGEST_SIZE];
+	json_auto_t *answer = NULL;
+	int err;
+
+	if (!admin->node->dashboard) {
+		keel_buffer_puts(error, "the dashboard is off; set dashboard.listen and restart the node");
+		return -EINVAL;
+	}
+	err = password_generate(password);
+	if (err)
+		return err;
+	keel_web_password_hash(password, hash);
+	answer = json_pack("{s:s}", "password", password);
+	password_wipe(password, sizeof(password));
+	err = answer ? hash_store(admin, hash, answer, error) : -ENOMEM;
+	if (err)
+		return err;
+	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", "dashboard.password", NULL);
+	*result = json_incref(answer);
+	return 0;
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verbs cluster.set, cluster.unset and cluster.settings. They work alike on a lone node. */
+#include "porcupined/cluster/admin/settings.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#include "porcupined/cluster/member/settings.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/log.h"
+
+#define CONFIRM_MS 5000
+#define CONFIRM_POLL_US 20000
+
+static int lone_edit(const char *store, const char *name, const char *value, struct keel_buffer *error)
+{
+	json_auto_t *values = NULL;
+	const int err = member_settings_read(store, &values, error);
+
+	if (err)
+		return err;
+	if (!value)
+		json_object_del(values, name);
+	else if (json_object_set_new(values, name, json_string(value)))
+		return -ENOMEM;
+	return member_settings_write(store, values, error);
+}
+
+static int lone_put(struct node *node, const char *name, const char *value, struct keel_buffer *error)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	int err;
+
+	pthread_mutex_lock(&lock);
+	err = lone_edit(node->member_options->path, name, value, error);
+	pthread_mutex_unlock(&lock);
+	event_active(node->refresh, 0, 0);
+	return err;
+}
+
+/* Fills in "restart" and "unconfirmed". Returns false while a node that answers has another value. */
+static bool change_survey(struct node *node, const char *name, const char *value, json_t *result)
+{
+	json_auto_t *reports = settings_reports_gather(node);
+	json_auto_t *wanted = json_string(value);
+	json_t *restart = json_array(), *unconfirmed = json_array(), *report;
+	const char *node_name;
+	bool settled = true;
+
+	json_object_foreach(reports, node_name, report) {
+		json_t *stored = json_object_get(json_object_get(report, "stored"), name);
+		const bool matches = stored == wanted || json_equal(stored, wanted);
+
+		if (json_is_null(report) || !matches)
+			json_array_append_new(unconfirmed, json_string(node_name));
+		else if (json_object_get(json_object_get(report, "waiting"), name))
+			json_array_append_new(restart, json_string(node_name));
+		settled &= json_is_null(report) || matches;
+	}
+	json_object_set_new(result, "restart", restart);
+	json_object_set_new(result, "unconfirmed", unconfirmed);
+	return settled;
+}
+
+int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error)
+{
+	uint64_t deadline;
+	int err;
+
+	if (node->member)
+		err = member_setting_put(node->member, name, value, error);
+	else
+		err = lone_put(node, name, value, error);
+	if (err)
+		return err;
+	deadline = keel_clock_ms(CLOCK_MONOTONIC) + CONFIRM_MS;
+	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline)
+		usleep(CONFIRM_POLL_US);
+	return 0;
+}
+
+static int change_run(struct node *node, const char *name, const char *value, json_t **result,
+		      struct keel_buffer *error)
+{
+	json_auto_t *answer = json_pack("{s:s, s:s?}", "name", name, "value", value);
+	const int err = answer ? settings_store(node, name, value, answer, error) : -ENOMEM;
+
+	if (err)
+		return err;
+	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", value ? "cluster.set" : "cluster.unset", "what",
+		 name, NULL);
+	*result = json_incref(answer);
+	return 0;
+}
+
+int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
+	const char *name = json_string_value(json_object_get(request, "name"));
+	const char *value = json_string_value(json_object_get(request, "value"));
+	int err;
+
+	if (!name || !value) {
+		keel_buffer_puts(error, "\"name\" or \"value\" is missing, or is not a string");
+		return -EINVAL;
+	}
+	keel_buffer_printf(error, "cannot set %s: ", name);
+	if (strlen(value) > CLUSTER_VALUE_MAX) {
+		keel_buffer_printf(error, "the value is longer than %d bytes", CLUSTER_VALUE_MAX);
+		return -EINVAL;
+	}
+	err = node_configuration_check(name, value, &canonical, error);
+	if (err)
+		return err;
+	value = keel_buffer_text(&canonical);
+	return value ? change_run(admin->node, name, value, result, error) : -ENOMEM;
+}
+
+int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const char *name = json_string_value(json_object_get(request, "name"));
+	json_auto_t *report = settings_report_get();
+	bool stored;
+
+	if (!name) {
+		keel_buffer_puts(error, "\"name\" is missing");
+		return -EINVAL;
+	}
+	keel_buffer_printf(error, "cannot unset %s: ", name);
+	/* That covers the names of other releases. */
+	stored = json_object_get(json_object_get(report, "stored"), name) || !strcmp(name, NODE_PASSWORD_NAME);
+	if (!stored && !node_configuration_row(name, error))
+		return -EINVAL;
+	return change_run(admin->node, name, NULL, result, error);
+}
+
+/* The password's hash has no active value, so it is never shown. */
+static json_t *setting_describe(json_t *report, const char *name)
+{
+	json_t *stored = json_object_get(json_object_get(report, "stored"), name);
+	json_t *active = json_object_get(json_object_get(report, "active"), name);
+	const bool ignored = json_object_get(json_object_get(report, "ignored"), name);
+
+	return json_pack("{s:s, s:O?, s:O?, s:s}", "name", name, "value", active, "stored", active ? stored : NULL,
+			 "source", stored && !ignored ? "cluster" : "file");
+}
+
+int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	json_auto_t *report = settings_report_get();
+	json_t *rows = json_array(), *value;
+	const char *name;
+
+	json_object_foreach(json_object_get(report, "active"), name, value)
+		json_array_append_new(rows, setting_describe(report, name));
+	json_array_append_new(rows, setting_describe(report, NODE_PASSWORD_NAME));
+	*result = json_pack("{s:o, s:o}", "settings", rows, "warnings", settings_warnings(admin->node));
+	return *result ? 0 : -ENOMEM;
+}

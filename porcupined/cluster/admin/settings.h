@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The verbs for the cluster's settings, and the comparison of the nodes' settings. Any thread. */
+#ifndef PORCUPINED_CLUSTER_ADMIN_SETTINGS_H
+#define PORCUPINED_CLUSTER_ADMIN_SETTINGS_H
+
+#include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/node/configuration.h"
+
+/* settings_report.c. A node's report has the objects of its struct node_configuration, and may have a "problem". */
+/* Replaces this node's report. 'problem' is why the stored values could not be read or written, or NULL. */
+void settings_report_publish(const struct node_configuration *configuration, const char *problem);
+void settings_report_withdraw(void);
+/* Never 0 once a report is published. */
+uint64_t settings_report_digest(void);
+/* Returns this node's, or NULL. */
+json_t *settings_report_get(void);
+/* Returns false if the question of a peer is another one. */
+bool settings_report_answer(const char *question, struct keel_buffer *answer);
+/* Returns the reports by node name, with null for a node that is down or has sent none. May wait for a peer. */
+json_t *settings_reports_gather(struct node *node);
+/* Returns an array of objects with "setting", "nodes" and "text". */
+json_t *settings_warnings(struct node *node);
+
+/* settings.c */
+/*
+ * Stores a value, or removes it if it is NULL, and gives the nodes a moment to apply it. Adds to 'result' the nodes that
+ * need a restart, and those that have not confirmed. Returns as member_setting_put(), with the cause in 'error'.
+ */
+int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error);
+int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+
+/* password.c */
+int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+
+#endif

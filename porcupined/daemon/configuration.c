@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/configuration.h"
+
+#include <errno.h>
+
+#include "porcupined/cluster/admin/settings.h"
+#include "porcupined/cluster/member/settings.h"
+#include "porcupined/daemon/services.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+static struct keel_buffer problem; /* with the file of the stored values, at the last attempt */
+static bool copy_due;
+
+/* An unreadable file leaves the values as they are. Returns NULL if memory is short. */
+static json_t *stored_get(struct node *node)
+{
+	json_t *stored = NULL;
+
+	keel_buffer_clear(&problem);
+	if (node->member)
+		return member_settings_get(node->member);
+	if (!member_settings_load(node->member_options->path, &stored, &problem))
+		return stored;
+	return node->configuration ? json_incref(node->configuration->stored) : json_object();
+}
+
+static void changes_log(const struct node_configuration *old, const struct node_configuration *new)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(new->active, name, value) {
+		const bool stored = json_object_get(new->stored, name);
+		const bool was_stored = old && json_object_get(old->stored, name);
+		const bool changed = !old || !json_equal(value, json_object_get(old->active, name));
+
+		if (changed && (stored || was_stored))
+			keel_log(KEEL_LOG_NOTICE, "setting applied", "name", name, "value", json_string_value(value),
+				 "source", stored ? "cluster" : "file", NULL);
+		if (json_object_get(new->waiting, name) && (stored || was_stored))
+			keel_log(KEEL_LOG_WARNING, "setting takes effect at the next start", "name", name, NULL);
+	}
+	json_object_foreach(new->ignored, name, value)
+		keel_log(KEEL_LOG_WARNING, "stored setting ignored", "name", name, "why", json_string_value(value),
+			 NULL);
+}
+
+/* A backup and a forced recovery read a member's values from the file. */
+static void copy_write(struct node *node)
+{
+	if (node->member)
+		member_settings_write(node->member_options->path, node->configuration->stored, &problem);
+}
+
+static void configuration_publish(struct node *node)
+{
+	if (problem.len)
+		keel_log(KEEL_LOG_ERROR, "stored settings", "why", keel_buffer_text(&problem), NULL);
+	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL);
+	cluster_options_tune(node);
+}
+
+/* Takes over 'next'. */
+static void configuration_switch(struct node *node, struct node_configuration *next)
+{
+	changes_log(node->configuration, next);
+	node_configuration_free(&node->configuration);
+	node->configuration = next;
+	node->settings = &next->settings;
+	copy_write(node);
+	configuration_publish(node);
+}
+
+int configuration_start(struct node *node)
+{
+	json_auto_t *stored = stored_get(node);
+	struct node_configuration *next = stored ? node_configuration_new(node->file, stored, NULL) : NULL;
+
+	if (!next)
+		return -ENOMEM;
+	configuration_switch(node, next);
+	node->message_size = node->settings->message_size;
+	copy_due = true;
+	return 0;
+}
+
+int configuration_reload(struct node *node, const struct node_settings *file, struct keel_buffer *error)
+{
+	json_auto_t *stored = stored_get(node);
+	struct node_configuration *next = stored ? node_configuration_new(file, stored, node->configuration) : NULL;
+	struct rules *rules = NULL;
+	int err = next ? services_rules_new(node, &next->settings, &rules, error) : -ENOMEM;
+
+	if (!err)
+		err = services_rules_set(node, rules);
+	if (err) {
+		rules_put(&rules);
+		node_configuration_free(&next);
+		return err;
+	}
+	node->file = file;
+	configuration_switch(node, next);
+	return 0;
+}
+
+void configuration_follow(struct node *node)
+{
+	const bool had_problem = problem.len;
+	json_auto_t *stored = stored_get(node);
+	struct node_configuration *next;
+
+	if (!stored)
+		return;
+	if (json_equal(stored, node->configuration->stored)) {
+		/* The copy is also out of date after a join, or a crash. */
+		if (copy_due || had_problem)
+			copy_write(node);
+		copy_due = false;
+		if (had_problem != (problem.len > 0))
+			configuration_publish(node);
+		return;
+	}
+	/* The next refresh repeats a failed attempt. */
+	next = node_configuration_new(node->file, stored, node->configuration);
+	if (next && !services_rules_renew(node, &next->settings))
+		configuration_switch(node, next);
+	else
+		node_configuration_free(&next);
+}
+
+void configuration_free(struct node *node)
+{
+	node_configuration_free(&node->configuration);
+	settings_report_withdraw();
+	keel_buffer_free(&problem);
+}
