@@ -18,7 +18,8 @@ final class DvmCode {
 	/** The digest is that of the innermost JAR, or null. */
 	final String location, sha256;
 	final DvmTarget target;
-	private final String file; // the JAR, outermost archive or directory; null if it is remote
+	/** The JAR, outermost archive or directory; null if it is remote. */
+	final String file;
 
 	private DvmCode(String location, String file, String[] digests) {
 		this.location = location;

@@ -181,6 +181,17 @@ final class DvmPolicy {
 		return operations;
 	}
 
+	/** Whether the rules give two domains the same rights, and no record but that of a refusal could tell them apart. */
+	boolean treatsAlike(Group one, Group other) {
+		for (Rule rule : rules)
+			if (!rule.effect.equals("allow") && (rule.hasSource(one) || rule.hasSource(other)))
+				return false;
+		for (Group type : groups)
+			if (rights(one, type).allowed != rights(other, type).allowed)
+				return false;
+		return enforcing;
+	}
+
 	/** Returns the line of a deny rule for the operation, or null. */
 	String denyingLine(Group domain, Group type, int operation) {
 		for (Rule rule : rules)

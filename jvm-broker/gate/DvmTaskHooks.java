@@ -20,14 +20,6 @@ public final class DvmTaskHooks {
 		static final long FUTURE_FIELD = DvmFields.offset(FutureTask.class, DvmFields.ADDED);
 		static final long FORK_JOIN_FIELD = DvmFields.offset(ForkJoinTask.class, DvmFields.ADDED);
 		static final long FACTORY_FIELD = DvmFields.offset(ForkJoinPool.class, "factory");
-		/** Tasks without a field for it. Wrapping them would break remove() and priority queues. */
-		static final DvmWeakMap<Queued> queued = new DvmWeakMap<>();
-	}
-
-	/** One Runnable may be queued several times; until all have started, it has the contexts of all. */
-	private static final class Queued {
-		DvmContext context = DvmContext.EMPTY;
-		int count;
 	}
 
 	private DvmTaskHooks() {}
@@ -47,32 +39,33 @@ public final class DvmTaskHooks {
 		DvmFields.set(task, field, context.with((DvmContext) DvmFields.get(task, field)));
 	}
 
-	public static void submit(Object task) {
-		if (!DvmGate.active || task == null)
-			return;
-		DvmContext context = DvmStack.capture();
-		if (task instanceof FutureTask) {
+	private static void enqueue(Object task, DvmContext context) {
+		if (task instanceof FutureTask)
 			addToField(task, State.FUTURE_FIELD, context);
-			return;
-		}
-		synchronized (State.queued) {
-			Queued entry = State.queued.get(task);
-			if (entry == null)
-				State.queued.put(task, entry = new Queued());
-			entry.context = context.with(entry.context);
-			entry.count++;
-		}
+		else
+			DvmQueued.add(task, context);
+	}
+
+	public static void submit(Object task) {
+		if (DvmGate.active && task != null)
+			enqueue(task, DvmSubmitter.capture());
+	}
+
+	/** A delayed or periodic task is likely to see another policy, so it always gets its exact context. */
+	public static void schedule(Object task) {
+		if (DvmGate.active && task != null)
+			enqueue(task, DvmStack.capture());
+	}
+
+	public static void scheduleForkJoin(Object task, Object pool) {
+		if (DvmGate.active && !schedulesVirtualThreads(pool))
+			addToField(task, State.FORK_JOIN_FIELD, DvmStack.capture());
 	}
 
 	private static DvmContext submitter(Runnable task, boolean repeats) {
 		if (task instanceof FutureTask)
 			return (DvmContext) DvmFields.get(task, State.FUTURE_FIELD);
-		synchronized (State.queued) {
-			Queued entry = State.queued.get(task);
-			if (entry != null && !repeats && --entry.count == 0)
-				State.queued.remove(task);
-			return entry == null ? null : entry.context;
-		}
+		return DvmQueued.take(task, repeats);
 	}
 
 	private static void runTask(Runnable runnable, boolean repeats) {
@@ -128,7 +121,7 @@ public final class DvmTaskHooks {
 			&& (task instanceof CountedCompleter || task instanceof RecursiveAction || task instanceof RecursiveTask);
 		if (splits && parent.subtasks == null)
 			parent.subtasks = DvmStack.capture();
-		addToField(task, State.FORK_JOIN_FIELD, splits ? parent.subtasks : DvmStack.capture());
+		addToField(task, State.FORK_JOIN_FIELD, splits ? parent.subtasks : DvmSubmitter.capture());
 	}
 
 	public static void forkJoinStart(Object task) {

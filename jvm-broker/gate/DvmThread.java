@@ -15,6 +15,9 @@ final class DvmThread {
 	DvmPrivilege privilege;
 	/** The code that each frame of DvmJdkWork.OWNED acts for, outermost first; null where it is unknown. */
 	DvmContext[] owners;
+	/** DvmSubmitter's count of stack walks, and the time of the first. */
+	int walks;
+	long windowStart;
 	private final DvmContext inherited;
 
 	static final class Task {
@@ -53,10 +56,17 @@ final class DvmThread {
 		// A native thread that attaches runs its own constructor.
 		if (thread == Thread.currentThread() || DvmFields.get(thread, FIELD) != null)
 			return;
+		DvmFields.set(thread, FIELD, new DvmThread(inheritance(thread.getClass())));
+	}
+
+	private static DvmContext inheritance(Class<?> type) {
+		String name = type.getClassLoader() == null ? type.getName() : "";
+		if (name.equals("java.lang.VirtualThread"))
+			return DvmSubmitter.capture();
 		// JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context.
-		boolean relays = thread.getClass().getClassLoader() == null
-			&& thread.getClass().getName().equals("java.util.concurrent.DelayScheduler");
-		DvmFields.set(thread, FIELD, new DvmThread(relays ? DvmContext.EMPTY : DvmStack.capture()));
+		if (name.equals("java.util.concurrent.DelayScheduler"))
+			return DvmContext.EMPTY;
+		return DvmStack.capture();
 	}
 
 	/** The code that takes part in this thread's operations without being on its stack. */

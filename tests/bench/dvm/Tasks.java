@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.*;
+
+/**
+ * Prints the process's CPU microseconds for an empty task that is submitted 50 frames deep, the median of five rounds
+ * after two that warm up. Arguments: executor, forkjoin or virtual; the tasks of a round; and the classes to load first.
+ */
+public class Tasks {
+	static final int DEPTH = 50, BATCH = 1000;
+
+	static void submit(Executor executor, int depth, int count) throws Exception {
+		if (depth > 2) { // main() and this frame
+			submit(executor, depth - 1, count);
+			return;
+		}
+		for (int done = 0; done < count; done += BATCH) {
+			CountDownLatch left = new CountDownLatch(BATCH);
+			for (int i = 0; i < BATCH; i++)
+				executor.execute(left::countDown);
+			left.await();
+		}
+	}
+
+	public static void main(String[] arguments) throws Exception {
+		ExecutorService executor = switch (arguments[0]) {
+		case "executor" -> Executors.newFixedThreadPool(2);
+		case "forkjoin" -> new ForkJoinPool(2);
+		default -> (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+		};
+		int count = Integer.parseInt(arguments[1]);
+		for (int i = 2; i < arguments.length; i++)
+			Class.forName(arguments[i]);
+		OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+		double[] rounds = new double[5];
+		for (int round = -2; round < rounds.length; round++) {
+			long start = system.getProcessCpuTime();
+			submit(executor, DEPTH, count);
+			rounds[Math.max(round, 0)] = (system.getProcessCpuTime() - start) / 1e3 / count;
+		}
+		java.util.Arrays.sort(rounds);
+		System.out.println(rounds[rounds.length / 2]);
+		executor.shutdown();
+	}
+}
+
+/** Stands for a second JAR. */
+class Other {}
