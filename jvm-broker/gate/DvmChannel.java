@@ -64,6 +64,8 @@ final class DvmChannel {
 		} catch (IOException e) {
 			throw failure(e);
 		}
+		if (policy != null)
+			policy = policy.refresh();
 		polled = now;
 	}
 

@@ -67,6 +67,27 @@ final class DvmMatcher {
 		kind = DvmTarget.indexOf(DvmTarget.KINDS, kindName);
 	}
 
+	private DvmMatcher(int kind) {
+		this.kind = kind;
+	}
+
+	/** A copy in which the paths have their symbolic links resolved. */
+	DvmMatcher resolve(DvmLinks links, boolean follow) {
+		DvmMatcher copy = new DvmMatcher(kind);
+		for (Test test : tests) {
+			Test resolved = new Test();
+			resolved.attribute = test.attribute;
+			resolved.differs = test.differs;
+			resolved.values = test.values.clone();
+			boolean isPath = DvmTarget.ATTRIBUTES[kind][test.attribute].equals("path");
+			for (int i = 0; isPath && i < test.values.length; i++)
+				if (test.values[i].pattern != null)
+					resolved.values[i] = new Value("p" + links.resolve(test.values[i].pattern, follow));
+			copy.tests.add(resolved);
+		}
+		return copy;
+	}
+
 	/** Takes the fields of a table line: test, attribute, operator, values. */
 	void addTest(String[] fields) {
 		Test test = new Test();

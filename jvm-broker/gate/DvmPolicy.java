@@ -2,6 +2,7 @@
 package jdk.internal.misc;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 
@@ -12,6 +13,10 @@ final class DvmPolicy {
 	private final ArrayList<Group> groups = new ArrayList<>();
 	private final ArrayList<Rule> rules = new ArrayList<>();
 	private final HashSet<String> revoked = new HashSet<>();
+	private final List<String[]> lines;
+	/** The types that deny rules name. */
+	private final ArrayList<Group> denied = new ArrayList<>();
+	private final DvmLinks links;
 
 	/** A domain or a type. */
 	static final class Group {
@@ -21,11 +26,27 @@ final class DvmPolicy {
 		final ArrayList<DvmMatcher> matchers = new ArrayList<>();
 		private Rights[] rights; // of a domain, by type
 		private Common common; // of a type
+		/** Set for the objects of the type 'base' to which a path of the type 'linked' leads through a symbolic link. */
+		private Group base, linked;
+		private HashMap<Group, Group> parts; // by 'linked'
 
 		Group(String name, int index, boolean isDomain) {
 			this.name = name;
 			this.index = index;
 			this.isDomain = isDomain;
+		}
+
+		private synchronized Group part(Group linked) {
+			if (parts == null)
+				parts = new HashMap<>();
+			Group part = parts.get(linked);
+			if (part == null) {
+				part = new Group(name, index, false);
+				part.base = this;
+				part.linked = linked;
+				parts.put(linked, part);
+			}
+			return part;
 		}
 	}
 
@@ -94,6 +115,13 @@ final class DvmPolicy {
 			default -> throw new IllegalArgumentException("unknown line in the policy table: " + fields[0]);
 			}
 		}
+		this.lines = lines;
+		links = new DvmLinks(denied);
+	}
+
+	/** Returns this policy, or one with empty caches if a link in the path of a denied type has changed. */
+	DvmPolicy refresh() {
+		return denied.isEmpty() || links.isSame(new DvmLinks(denied)) ? this : new DvmPolicy(lines);
 	}
 
 	private HashSet<Group> parseGroups(String field) {
@@ -119,6 +147,11 @@ final class DvmPolicy {
 		for (int i = 5; i < fields.length; i++)
 			rule.operations |= DvmOperation.parse(fields[i]);
 		rules.add(rule);
+		if (!rule.effect.equals("deny") || rule.targets == null)
+			return;
+		for (Group type : groups)
+			if (rule.targets.contains(type) && !denied.contains(type))
+				denied.add(type);
 	}
 
 	private Group firstMatch(DvmTarget target) {
@@ -126,9 +159,17 @@ final class DvmPolicy {
 			Group group = groups.get(i);
 			for (int j = 0; j < group.matchers.size(); j++)
 				if (group.matchers.get(j).matches(target))
-					return group;
+					return followLinks(group, target);
 		}
 		return null;
+	}
+
+	/** Adds the denials of the earlier types that would hold the object if their paths had no links. */
+	private Group followLinks(Group type, DvmTarget target) {
+		for (int i = 0; i < links.types.size(); i++)
+			if (links.types.get(i).index < type.index && links.matchers.get(i).matches(target))
+				type = type.part(links.types.get(i));
+		return type;
 	}
 
 	private Membership membership(DvmTarget target) {
@@ -163,6 +204,10 @@ final class DvmPolicy {
 	Rights rights(Group domain, Group type) {
 		if (domain == null || type == null)
 			return Rights.NONE;
+		if (type.base != null) {
+			Rights base = rights(domain, type.base);
+			return new Rights(base.allowed & ~mask("deny", domain, type.linked), base.audited, base.permissive);
+		}
 		Rights[] row = domain.rights;
 		if (row == null)
 			domain.rights = row = new Rights[groups.size()];
@@ -194,6 +239,10 @@ final class DvmPolicy {
 
 	/** Returns the line of a deny rule for the operation, or null. */
 	String denyingLine(Group domain, Group type, int operation) {
+		if (type != null && type.base != null) {
+			String line = denyingLine(domain, type.linked, operation);
+			return line != null ? line : denyingLine(domain, type.base, operation);
+		}
 		for (Rule rule : rules)
 			if (rule.effect.equals("deny") && rule.hasSource(domain) && rule.hasTarget(type)
 				&& (rule.operations & operation) != 0)

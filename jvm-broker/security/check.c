@@ -128,35 +128,26 @@ static bool list_names(const struct policy_list *list, const struct policy_group
 	return list != NULL;
 }
 
-static bool type_is_restricted(const struct policy *policy, const struct policy_group *type)
+/* A bit for each effect of the rules that name the type. */
+static unsigned type_effects(const struct policy *policy, const struct policy_group *type)
 {
+	unsigned effects = 0;
+
 	for (const struct policy_rule *rule = policy->rules; rule; rule = rule->next)
-		if ((rule->effect == POLICY_DENY || rule->effect == POLICY_AUDIT) && list_names(rule->targets, type))
-			return true;
-	return false;
+		if (list_names(rule->targets, type))
+			effects |= 1u << rule->effect;
+	return effects;
 }
 
 /* Appends the value with the links before its first wildcard resolved. Returns whether there is one. */
 static bool part_resolve(const struct check *check, const struct part *part, struct keel_buffer *out)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer literal = { 0 };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer resolved = { 0 };
-	const char *text = part->value->text;
-	size_t len = strcspn(text, "*?\\");
+	const unsigned restricting = 1u << POLICY_DENY | 1u << POLICY_AUDIT;
 	/* A link itself can be deleted, renamed and read as a link, so an allow rule may well mean it. */
 	const bool follows = part->matcher->class != SECURITY_CLASS_FILE || part->test->differs ||
-			     type_is_restricted(check->policy, part->group);
+			     (type_effects(check->policy, part->group) & restricting);
 
-	if (text[len] || !follows)
-		while (len && text[len] != '/')
-			len--;
-	keel_buffer_append(&literal, text, len);
-	pattern_path_resolve(keel_buffer_text(&literal) ?: "", &resolved);
-	if (!strcmp(keel_buffer_text(&literal) ?: "", keel_buffer_text(&resolved) ?: ""))
-		return false;
-	pattern_escape(keel_buffer_text(&resolved) ?: "", out);
-	keel_buffer_puts(out, text + len);
-	return true;
+	return pattern_links_resolve(part->value->text, follows, out);
 }
 
 /* Whether the group names both sides of a link, as a policy for several kinds of hosts does. */
@@ -170,6 +161,44 @@ static bool group_has_value(const struct part *part, const char *pattern)
 			    test->differs == part->test->differs && test_covers_value(test, &value, false))
 				return true;
 	return false;
+}
+
+/* Warns and returns true if an earlier group takes all objects of the part. */
+static bool part_check_order(struct check *check, const struct part *part)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const struct policy_group *shadow = part_find_shadow(check, part);
+
+	if (!shadow)
+		return false;
+	keel_buffer_printf(&cause, "%s %s in line %u matches first; move %s above it", group_kind(shadow), shadow->name,
+			   shadow->place.line, part->group->name);
+	part_warn(check, part, keel_buffer_text(&cause));
+	return true;
+}
+
+/* Deny rules follow a link, and the others do not. Returns true if none of them takes effect on the part. */
+static bool part_check_denied_link(struct check *check, const struct part *part, const char *resolved)
+{
+	const struct policy_value value = { .text = resolved, .len = strlen(resolved) };
+
+	if (!part->test->differs &&
+	    part_check_order(check, &(struct part){ part->group, part->matcher, part->test, &value }))
+		return true;
+	if (type_effects(check->policy, part->group) == 1u << POLICY_DENY)
+		return false;
+	finding_start(check, part->group->place, "warning");
+	keel_buffer_printf(check->out,
+			   "type %s: only deny rules follow the symbolic link in \"%s\"; for the others write \"%s\"\n",
+			   part->group->name, part->value->text, resolved);
+	return false;
+}
+
+static bool part_is_denied_path(const struct check *check, const struct part *part)
+{
+	if ((check->flags & SECURITY_CHECK_OLD) || strcmp(part_fact(part), "path") != 0)
+		return false;
+	return type_effects(check->policy, part->group) & 1u << POLICY_DENY;
 }
 
 /* Warns and returns true if no object has the part's value. */
@@ -188,21 +217,9 @@ static bool part_check_value(struct check *check, const struct part *part)
 		return false;
 	if (group_has_value(part, keel_buffer_text(&resolved) ?: ""))
 		return false;
+	if (part_is_denied_path(check, part))
+		return part_check_denied_link(check, part, keel_buffer_text(&resolved) ?: "");
 	keel_buffer_printf(&cause, "it leads through a symbolic link; write \"%s\"", keel_buffer_text(&resolved));
-	part_warn(check, part, keel_buffer_text(&cause));
-	return true;
-}
-
-/* Warns and returns true if an earlier group takes all objects of the part. */
-static bool part_check_order(struct check *check, const struct part *part)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const struct policy_group *shadow = part_find_shadow(check, part);
-
-	if (!shadow)
-		return false;
-	keel_buffer_printf(&cause, "%s %s in line %u matches first; move %s above it", group_kind(shadow), shadow->name,
-			   shadow->place.line, part->group->name);
 	part_warn(check, part, keel_buffer_text(&cause));
 	return true;
 }

@@ -216,13 +216,64 @@ static int target_parse(struct question *question, const struct security_access 
 	return ret;
 }
 
-static const struct policy_rule *rule_find(const struct question *question, enum policy_effect effect)
+static const struct policy_rule *rule_find_for(const struct question *question, enum policy_effect effect,
+					       const struct policy_group *type)
 {
 	for (const struct policy_rule *rule = question->policy->rules; rule; rule = rule->next)
-		if (rule->effect == effect && security_rule_applies(rule, question->domain, question->type) &&
+		if (rule->effect == effect && security_rule_applies(rule, question->domain, type) &&
 		    (rule->operations[question->target.class] & question->operation))
 			return rule;
 	return NULL;
+}
+
+static const struct policy_rule *rule_find(const struct question *question, enum policy_effect effect)
+{
+	return rule_find_for(question, effect, question->type);
+}
+
+static bool test_passes_resolved(const struct policy_test *test, const struct policy_object *object, bool follow)
+{
+	const char *fact = object->facts[test->fact];
+
+	if (!fact || strcmp(security_vocabulary.classes[object->class].facts[test->fact], "path") != 0)
+		return test_passes(test, object);
+	for (const struct policy_value *value = test->values; value; value = value->next) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer pattern = { 0 };
+
+		pattern_links_resolve(value->text, follow, &pattern);
+		if (policy_value_matches(
+			    &(struct policy_value){ .text = keel_buffer_text(&pattern) ?: "", .len = pattern.len }, fact))
+			return !test->differs;
+	}
+	return test->differs;
+}
+
+/* Whether the group would hold the object if its paths had no symbolic links. See DvmLinks.java. */
+static bool group_leads_to(const struct policy_group *group, const struct policy_object *object, bool follow)
+{
+	for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next) {
+		bool matches = matcher->class == object->class;
+
+		for (const struct policy_test *test = matcher->tests; test && matches; test = test->next)
+			matches = test_passes_resolved(test, object, follow);
+		if (matches)
+			return true;
+	}
+	return false;
+}
+
+static const struct policy_rule *denial_find(const struct question *question)
+{
+	const struct policy_group *earlier = question->policy->groups;
+
+	for (; question->type && earlier != question->type; earlier = earlier->next) {
+		const struct policy_rule *rule = rule_find_for(question, POLICY_DENY, earlier);
+
+		if (rule && (group_leads_to(earlier, &question->target, true) ||
+			     group_leads_to(earlier, &question->target, false)))
+			return rule;
+	}
+	return rule_find(question, POLICY_DENY);
 }
 
 static bool host_is_reachable(const struct question *question)
@@ -273,7 +324,7 @@ static void membership_write(const struct policy_object *object, const char *kin
 
 static bool verdict_write(const struct question *question, const char *operation, struct keel_buffer *out)
 {
-	const struct policy_rule *allow = rule_find(question, POLICY_ALLOW), *deny = rule_find(question, POLICY_DENY);
+	const struct policy_rule *allow = rule_find(question, POLICY_ALLOW), *deny = denial_find(question);
 	const struct policy_rule *permissive = rule_find(question, POLICY_PERMISSIVE);
 	const char *implied = question_implied(question, operation);
 

@@ -210,6 +210,23 @@ void pattern_path_resolve(const char *path, struct keel_buffer *out)
 	keel_buffer_puts(out, path + len);
 }
 
+bool pattern_links_resolve(const char *pattern, bool follow, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer literal = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer resolved = { 0 };
+	size_t len = strcspn(pattern, "*?\\");
+
+	if (pattern[len] || !follow)
+		while (len && pattern[len] != '/')
+			len--;
+	keel_buffer_append(&literal, pattern, len);
+	pattern_path_resolve(keel_buffer_text(&literal) ?: "", &resolved);
+	if (!pattern[len] || strcmp(keel_buffer_text(&resolved) ?: "", "/") != 0)
+		pattern_escape(keel_buffer_text(&resolved) ?: "", out);
+	keel_buffer_puts(out, pattern + len);
+	return strcmp(keel_buffer_text(&literal) ?: "", keel_buffer_text(&resolved) ?: "") != 0;
+}
+
 void pattern_host_normalize(const char *host, struct keel_buffer *out)
 {
 	struct in6_addr address;

@@ -24,6 +24,11 @@ const char *pattern_keep(const struct keel_buffer *text, struct keel_arena *aren
 
 /* Appends the absolute path with the symbolic links of its existing part resolved, as the gate names a file. */
 void pattern_path_resolve(const char *path, struct keel_buffer *out);
+/*
+ * Appends the pattern with the links before its first wildcard resolved. Without follow, the last component stays.
+ * Returns whether it has such a link.
+ */
+bool pattern_links_resolve(const char *pattern, bool follow, struct keel_buffer *out);
 /* Appends a host as the gate names it: in lower case, and an address as InetAddress.getHostAddress() writes it. */
 void pattern_host_normalize(const char *host, struct keel_buffer *out);
 /* Whether the gate compares the host pattern only with addresses, so that "10.*" does not match 10.example.org. */

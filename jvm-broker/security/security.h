@@ -17,6 +17,8 @@
 
 /* The line of a JDK's release file that marks it as secured. The number is the version of the gate's protocol. */
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
+/* The line of a copy whose gate follows links in deny rules, checks settings and keeps child JVMs under the policy */
+#define SECURITY_RELEASE_LEVEL_LINE "DVM_LEVEL=\"2\"\n"
 /* The key of the line that names the stock JDK */
 #define SECURITY_RELEASE_SOURCE "DVM_SOURCE"
 
@@ -70,6 +72,7 @@ int security_compile(const struct security_policy *policy, struct keel_buffer *t
 enum security_check_flags {
 	SECURITY_CHECK_LINKS = 1 << 0, /* the policy is for this host, so its symbolic links count */
 	SECURITY_CHECK_TRUST = 1 << 1, /* add a note for each grant of full trust */
+	SECURITY_CHECK_OLD = 1 << 2,   /* the JDK lacks SECURITY_RELEASE_LEVEL_LINE, so no rule follows a link */
 };
 
 /* Appends lines "PREFIX NAME:LINE:COLUMN: warning: ..." and "... note: ...". Returns the number of warnings. */

@@ -433,7 +433,7 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 	if (!ret)
 		ret = job_extend(job, "/release",
 				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->from),
-					  "\"\n" SECURITY_RELEASE_LINE));
+					  "\"\n" SECURITY_RELEASE_LEVEL_LINE SECURITY_RELEASE_LINE));
 	/* OUT is never absent. The old copy is removed with the work directory. */
 	if (!ret && renameat2(AT_FDCWD, job->to, start, out, job->replaces ? RENAME_EXCHANGE : 0))
 		ret = job_fail(job, job->replaces ? "replace" : "create", out, errno);
