@@ -33,6 +33,9 @@ final class DvmChannel {
 	private static volatile DvmPolicy policy;
 	private static volatile long polled;
 
+	/** The thread that is reading a message, or null. */
+	static volatile Thread receiver;
+
 	private DvmChannel() {}
 
 	static synchronized void open(int number) {
@@ -69,11 +72,20 @@ final class DvmChannel {
 		polled = now;
 	}
 
+	private static void receive() throws IOException {
+		try {
+			receiver = Thread.currentThread();
+			readMessage();
+		} finally {
+			receiver = null;
+		}
+	}
+
 	/**
 	 * Reads one message. All progress is in fields, and a line is consumed only after it has been handled: a caller
 	 * that runs out of stack here must not make the JVM lose a table.
 	 */
-	private static void receive() throws IOException {
+	private static void readMessage() throws IOException {
 		do {
 			while (lineLength == 0 || line[lineLength - 1] != '\n') {
 				if (position == limit) {

@@ -71,7 +71,7 @@ public final class DvmGate {
 			checkStack(policy, operation, target);
 	}
 
-	private static void checkStack(DvmPolicy policy, int operation, DvmTarget target) {
+	static void checkStack(DvmPolicy policy, int operation, DvmTarget target) {
 		DvmContext context = DvmStack.captureAll();
 		if (context.isEmpty() ? DvmThread.current().launcher : allows(policy, context, operation, target))
 			return;
@@ -95,6 +95,8 @@ public final class DvmGate {
 	/** The rights that need no rule. */
 	private static boolean isImplied(DvmPolicy policy, DvmCode code, int operation, DvmTarget target) {
 		Group domain = policy.domainOf(code);
+		if (target.kind == DvmTarget.PROPERTY && operation == DvmOperation.READ)
+			return policy.isStandard(target) && policy.denyingLine(domain, policy.typeOf(target), operation) == null;
 		if ((operation & DvmOperation.READ) != 0)
 			return code.contains(target.path());
 		if (operation == DvmOperation.RESOLVE)

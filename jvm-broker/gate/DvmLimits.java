@@ -8,6 +8,7 @@ import java.nio.file.LinkPermission;
 import java.security.AllPermission;
 import java.security.Permission;
 import java.util.Locale;
+import java.util.PropertyPermission;
 
 /** Compares an operation with the permissions of a limited doPrivileged(). It calls only final JDK classes. */
 @SuppressWarnings("removal")
@@ -25,6 +26,11 @@ final class DvmLimits {
 	}
 
 	private static boolean covers(Permission limit, int operation, DvmTarget target) {
+		if (target.kind == DvmTarget.PROPERTY)
+			return limit instanceof PropertyPermission && !target.values[0].isEmpty()
+				&& limit.implies(new PropertyPermission(target.values[0], DvmOperation.name(operation)));
+		if (target.kind == DvmTarget.ENVIRONMENT)
+			return limit instanceof RuntimePermission && limit.implies(new RuntimePermission("getenv." + target.values[0]));
 		if (limit instanceof FilePermission)
 			return hasAction(limit, operation) && coversFile(limit.getName(), target.path());
 		if (limit instanceof SocketPermission)

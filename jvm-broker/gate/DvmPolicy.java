@@ -13,6 +13,10 @@ final class DvmPolicy {
 	private final ArrayList<Group> groups = new ArrayList<>();
 	private final ArrayList<Rule> rules = new ArrayList<>();
 	private final HashSet<String> revoked = new HashSet<>();
+	/** The properties that need no rule to be read. */
+	private final HashSet<String> standard = new HashSet<>();
+	/** A bit for each kind of target that a type can hold. */
+	private final int kinds;
 	private final List<String[]> lines;
 	/** The types that deny rules name. */
 	private final ArrayList<Group> denied = new ArrayList<>();
@@ -34,6 +38,13 @@ final class DvmPolicy {
 			this.name = name;
 			this.index = index;
 			this.isDomain = isDomain;
+		}
+
+		private int kinds() {
+			int kinds = 0;
+			for (DvmMatcher matcher : matchers)
+				kinds |= 1 << matcher.kind;
+			return kinds;
 		}
 
 		private synchronized Group part(Group linked) {
@@ -111,10 +122,15 @@ final class DvmPolicy {
 			case "match" -> group.matchers.add(matcher = new DvmMatcher(fields[1]));
 			case "test" -> matcher.addTest(fields);
 			case "rule" -> addRule(fields);
+			case "standard" -> standard.add(fields[1]);
 			case "revoked" -> revoked.add(fields[1]);
 			default -> throw new IllegalArgumentException("unknown line in the policy table: " + fields[0]);
 			}
 		}
+		int held = 0;
+		for (Group type : groups)
+			held |= type.kinds();
+		kinds = held;
 		this.lines = lines;
 		links = new DvmLinks(denied);
 	}
@@ -184,6 +200,28 @@ final class DvmPolicy {
 			if (revoked.contains(digest))
 				return true;
 		return false;
+	}
+
+	/** For the kinds of DvmSettingHooks. */
+	boolean checks(int kind) {
+		return (kinds & 1 << kind) != 0;
+	}
+
+	boolean isStandard(DvmTarget property) {
+		return standard.contains(property.values[0]);
+	}
+
+	/** A target with this name for each type that can hold one of the kind. */
+	ArrayList<DvmTarget> members(int kind, String name) {
+		ArrayList<DvmTarget> members = new ArrayList<>();
+		for (Group type : groups) {
+			if ((type.kinds() & 1 << kind) == 0)
+				continue;
+			DvmTarget member = new DvmTarget(kind, name);
+			member.membership = new Membership(this, type, false);
+			members.add(member);
+		}
+		return members;
 	}
 
 	/** Returns null if the target has no type. */

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /** Finds the code that takes part in an operation. Hidden frames count: a method reference has no other. */
 final class DvmStack implements Consumer<StackFrame> {
-	private static final StackWalker METHODS = walker(false), CLASSES = walker(true);
+	static final StackWalker METHODS = walker(false), CLASSES = walker(true);
 
 	private final DvmThread thread = DvmThread.current();
 	private final DvmPolicy policy;

@@ -4,13 +4,15 @@ package jdk.internal.misc;
 /** An object of the policy language: a class and its attributes, of which null is unknown. */
 final class DvmTarget {
 	static final int CODE = 0, FILE = 1, SOCKET = 2, LIBRARY = 3, CLASS = 4, JVM = 5, METHOD = 6, DOMAIN = 7;
+	static final int PROPERTY = 8, ENVIRONMENT = 9, TLS = 10;
 	static final int HOST = 0; // the first attribute of a socket
 	static final int SHA256 = 1; // the second attribute of code
 	private static final String[] NONE = {};
 
-	static final String[] KINDS = { "code", "file", "socket", "library", "class", "jvm", "method", "domain" };
+	static final String[] KINDS = { "code", "file", "socket", "library", "class", "jvm", "method", "domain", "property",
+		"environment", "tls" };
 	static final String[][] ATTRIBUTES = { { "jar", "sha256" }, { "path" }, { "host", "port", "path" }, { "name" },
-		{ "name", "jar" }, {}, { "class", "name" }, { "name" } };
+		{ "name", "jar" }, {}, { "class", "name" }, { "name" }, { "name" }, { "name" }, { "name" } };
 
 	final int kind;
 	final String[] values;

@@ -7,6 +7,8 @@ final class DvmThread {
 
 	/** The gate itself is examining files. */
 	boolean busy;
+	/** A hook of DvmSettingHooks is running. */
+	boolean checksSetting;
 	/** The launcher's thread, on which the JDK alone acts for the user. */
 	boolean launcher;
 	/** The innermost running task, or null. */

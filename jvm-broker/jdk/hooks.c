@@ -21,6 +21,7 @@
 #define OWNERS "DvmOwnerHooks."
 #define PRIVILEGE "DvmPrivilegeHooks."
 #define RUNTIME "DvmRuntimeHooks."
+#define SETTINGS "DvmSettingHooks."
 #define TASKS "DvmTaskHooks."
 
 #define ACTION "Ljava/security/PrivilegedAction;"
@@ -187,9 +188,33 @@ const struct jdk_hook jdk_hooks[] = {
 	CLASS("java.net.http/jdk/internal/net/http/ResponseSubscribers$PathSubscriber"),
 	ENTRY("create", "(" PATH, FILES "write", "0"),
 
-	/* Processes, native code and the JVM */
+	/* Settings of the whole JVM. DvmCaller.RELAYS names the same methods. */
 	CLASS("java.base/java/lang/System"),
 	ENTRY("initPhase3", "()", "DvmGate.start", ""),
+	ENTRY("getProperty", "(" STRING, SETTINGS "readProperty", "0"),
+	ENTRY("setProperty", "(" STRING, SETTINGS "writeProperty", "0"),
+	ENTRY("clearProperty", "(" STRING, SETTINGS "writeProperty", "0"),
+	ENTRY("getProperties", "()", SETTINGS "takeProperties", ""),
+	ENTRY("setProperties", "(", SETTINGS "takeProperties", ""),
+	ENTRY("getenv", "(" STRING, SETTINGS "readVariable", "0"),
+	ENTRY("getenv", "()", SETTINGS "readVariables", ""),
+	CLASS("java.base/java/util/Locale"),
+	ENTRY("setDefault", "(Ljava/util/Locale$Category;", SETTINGS "setLocale", ""),
+	CLASS("java.base/java/util/TimeZone"),
+	ENTRY("setDefault", "(", SETTINGS "setTimeZone", ""),
+	CLASS("java.base/javax/net/ssl/SSLContext"),
+	ENTRY("setDefault", "(", SETTINGS "setTlsContext", ""),
+	CLASS("java.base/javax/net/ssl/HttpsURLConnection"),
+	ENTRY("setDefaultSSLSocketFactory", "(", SETTINGS "setTlsFactory", ""),
+	ENTRY("setDefaultHostnameVerifier", "(", SETTINGS "setTlsVerifier", ""),
+	CLASS("java.base/java/security/Security"),
+	ENTRY("insertProviderAt", "(", SETTINGS "insertProvider", ""),
+	ENTRY("removeProvider", "(", SETTINGS "removeProvider", ""),
+	ENTRY("setProperty", "(" STRING, SETTINGS "setSecurityProperty", "0"),
+
+	/* Processes, native code and the JVM */
+	CLASS("java.base/java/lang/ProcessBuilder"),
+	ENTRY("environment", "()", SETTINGS "readVariables", ""),
 	CLASS("java.base/java/lang/ProcessImpl"),
 	ENTRY("start", "([" STRING "Ljava/util/Map;" STRING, FILES "startProcess", "02"),
 	CLASS("java.base/java/lang/ProcessHandleImpl"),

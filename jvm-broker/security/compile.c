@@ -170,6 +170,10 @@ int security_compile(const struct security_policy *policy, struct keel_buffer *t
 	for (const struct policy_rule *rule = parsed->rules; rule; rule = rule->next)
 		if (!rule->self)
 			rule_write(rule, table);
+	/* The gate of release 0.2.0 rejects this line, and the classes of settings. */
+	if (security_class_is_checked(parsed, SECURITY_CLASS_PROPERTY))
+		for (const char *const *name = security_standard_properties; *name; name++)
+			keel_buffer_printf(table, "standard\t%s\n", *name);
 	for (size_t i = 0; i < policy->n_revoked; i++) {
 		keel_buffer_puts(table, "revoked\t");
 		lower_case_write(policy->revoked[i], table);

@@ -132,7 +132,7 @@ static int object_normalize(struct policy_object *object, bool follow, struct ke
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 		const char *fact = object->facts[i];
 
-		if (!fact)
+		if (!fact || security_class_is_setting(object->class))
 			continue;
 		if (!strcmp(class->facts[i], "host")) {
 			pattern_host_normalize(fact, &text);
@@ -295,11 +295,27 @@ static bool host_is_reachable(const struct question *question)
 	return false;
 }
 
+static const char *setting_implied(const struct question *question, const char *operation)
+{
+	const char *name = question->target.facts[0];
+
+	if (!security_class_is_checked(question->policy, question->target.class))
+		return "the policy has no type of this class";
+	if (question->target.class != SECURITY_CLASS_PROPERTY || strcmp(operation, "read") != 0)
+		return NULL;
+	for (const char *const *standard = security_standard_properties; name && *standard; standard++)
+		if (!strcmp(*standard, name) && !rule_find(question, POLICY_DENY))
+			return "all code may read this property";
+	return NULL;
+}
+
 /* Returns why the access needs no rule, or NULL. */
 static const char *question_implied(const struct question *question, const char *operation)
 {
 	const char *jar = question->code.facts[0], *first = question->target.facts[0];
 
+	if (security_class_is_setting(question->target.class))
+		return setting_implied(question, operation);
 	if (!strcmp(operation, "read") && jar && first && !strncmp(jar, first, strlen(jar)) &&
 	    strchr("/", first[strlen(jar)]))
 		return "code may read its own files";

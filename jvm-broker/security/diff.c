@@ -183,6 +183,11 @@ static void regions_collect(struct diff *diff)
 	size_t ends[SIDES];
 
 	region_add(diff, (struct region){ .object = { SECURITY_CLASS_SOCKET, { [SECURITY_SOCKET_PATH] = "*" } } });
+	/* The first type of a class of settings takes away those that have none. */
+	for (unsigned class = 0; class < SECURITY_CLASS_COUNT; class ++)
+		if (security_class_is_checked(diff->policies[BEFORE], class) !=
+		    security_class_is_checked(diff->policies[AFTER], class))
+			region_add(diff, (struct region){ .object.class = class });
 	for (unsigned side = 0; side < SIDES; side++) {
 		for (const struct policy_group *group = diff->policies[side]->groups; group; group = group->next)
 			for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
@@ -333,6 +338,8 @@ static uint32_t rights_find(const struct policy *policy, const struct policy_gro
 	const uint32_t allowed = security_operations(policy, POLICY_ALLOW, domain, type, class);
 	const uint32_t denied = security_operations(policy, POLICY_DENY, domain, type, class);
 
+	if (!security_class_is_checked(policy, class))
+		return (1u << security_vocabulary.classes[class].n_operations) - 1;
 	return (allowed & ~denied) | security_operations(policy, POLICY_PERMISSIVE, domain, type, class);
 }
 

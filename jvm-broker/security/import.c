@@ -167,6 +167,82 @@ static enum outcome library_translate(struct translation *translation, const cha
 	return OUTCOME_DONE;
 }
 
+/* As for a BasicPermission, only "*" and a final ".*" are wildcards. */
+static enum outcome setting_add(struct translation *translation, unsigned class, const char *name, uint32_t operations)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct java_right right = { .target = { class, JAVA_EXACT }, .operations = operations };
+	size_t len = strlen(name);
+
+	if (!len)
+		return translation_omit(translation, "its name is not valid");
+	if (!strcmp(name, "*"))
+		right.target.extent = JAVA_ALL;
+	else if (len >= 2 && !strcmp(name + len - 2, ".*"))
+		right.target.extent = JAVA_PREFIX;
+	len -= right.target.extent != JAVA_EXACT;
+	keel_buffer_append(&text, name, len);
+	right.target.text = pattern_keep(&text, &translation->arena);
+	if (right.target.text)
+		right_add(translation, right);
+	else
+		translation->names.failed = true;
+	return OUTCOME_DONE;
+}
+
+static enum outcome tls_add(struct translation *translation, const char *name)
+{
+	return setting_add(translation, SECURITY_CLASS_TLS, name, security_operation(SECURITY_CLASS_TLS, "write"));
+}
+
+static enum outcome property_translate(struct translation *translation, const char *name, const char *actions)
+{
+	const struct policy_class *class = &security_vocabulary.classes[SECURITY_CLASS_PROPERTY];
+	const unsigned found = actions_parse(actions, class->operations, class->n_operations);
+
+	if (!found)
+		return translation_omit(translation, "its actions are not valid");
+	return setting_add(translation, SECURITY_CLASS_PROPERTY, name, found);
+}
+
+static enum outcome ssl_translate(struct translation *translation, const char *name, const char *actions)
+{
+	const bool all = !strcmp(name, "*");
+	enum outcome outcome = OUTCOME_UNCHECKED;
+
+	if (all || !strcmp(name, "setDefaultSSLContext"))
+		outcome = tls_add(translation, "context");
+	if (all || !strcmp(name, "setHostnameVerifier"))
+		outcome = tls_add(translation, "verifier");
+	return outcome;
+}
+
+static bool text_begins(const char *text, const char *prefix)
+{
+	return !strncmp(text, prefix, strlen(prefix));
+}
+
+static enum outcome security_translate(struct translation *translation, const char *name, const char *actions)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer property = { 0 };
+
+	if (!strcmp(name, "*")) {
+		tls_add(translation, "provider.*");
+		return tls_add(translation, "property.*");
+	}
+	if (!strcmp(name, "insertProvider") || !strcmp(name, "insertProvider.*"))
+		return tls_add(translation, "provider.insert");
+	if (!strcmp(name, "removeProvider.*"))
+		return tls_add(translation, "provider.remove");
+	if (text_begins(name, "insertProvider.") || text_begins(name, "removeProvider."))
+		return translation_omit(translation, "the rights on tls name=provider.* cover every provider");
+	if (!text_begins(name, "setProperty."))
+		return OUTCOME_UNCHECKED;
+	keel_buffer_printf(&property, "property.%s", name + strlen("setProperty."));
+	translation->names.failed |= property.failed != 0;
+	return tls_add(translation, keel_buffer_text(&property) ?: "");
+}
+
 static enum outcome runtime_translate(struct translation *translation, const char *name, const char *actions)
 {
 	const bool all = !strcmp(name, "*");
@@ -176,8 +252,15 @@ static enum outcome runtime_translate(struct translation *translation, const cha
 		right_add_class(translation, SECURITY_CLASS_JVM, "exit");
 	if (!strcmp(name, "manageProcess"))
 		return translation_omit(translation, "stopping a process needs manage, which is full trust");
-	if (all)
+	if (text_begins(name, "getenv."))
+		return setting_add(translation, SECURITY_CLASS_ENVIRONMENT, name + strlen("getenv."),
+				   security_operation(SECURITY_CLASS_ENVIRONMENT, "read"));
+	if (all || !strcmp(name, "setFactory"))
+		tls_add(translation, "factory");
+	if (all) {
 		right_add_class(translation, SECURITY_CLASS_JVM, "manage");
+		right_add_class(translation, SECURITY_CLASS_ENVIRONMENT, "read");
+	}
 	if (all || !strcmp(name, "loadLibrary.*")) {
 		right_add_class(translation, SECURITY_CLASS_LIBRARY, "load");
 		right_add_class(translation, SECURITY_CLASS_FILE, "load");
@@ -246,6 +329,9 @@ static const struct {
 	{ "java.net.URLPermission", url_translate },
 	{ "java.lang.management.ManagementPermission", management_translate },
 	{ "java.net.NetPermission", net_translate },
+	{ "java.util.PropertyPermission", property_translate },
+	{ "javax.net.ssl.SSLPermission", ssl_translate },
+	{ "java.security.SecurityPermission", security_translate },
 };
 
 static enum outcome permission_translate(struct translation *translation, const struct java_permission *permission)

@@ -30,6 +30,7 @@ enum java_extent {
 	JAVA_CHILDREN,        /* of a directory, without their descendants */
 	JAVA_DESCENDANTS,
 	JAVA_DOMAIN, /* the hosts whose names end with the text */
+	JAVA_PREFIX, /* the settings whose names begin with the text */
 	JAVA_ALL,
 };
 

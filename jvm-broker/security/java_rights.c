@@ -44,6 +44,8 @@ static bool scope_covers(const struct java_scope *wide, const struct java_scope 
 		return narrow_len >= len && !strcmp(narrow->text + narrow_len - len, wide->text);
 	if (strncmp(wide->text, narrow->text, len) != 0)
 		return false;
+	if (security_class_is_setting(wide->class))
+		return wide->extent == JAVA_PREFIX || !*rest;
 	/* A code base includes the classes in its own directory; a FilePermission excludes the directory. */
 	if (!*rest)
 		return wide->extent == narrow->extent || narrow->extent != JAVA_EXACT ||
@@ -75,15 +77,20 @@ static int group_compare(const void *left, const void *right)
 /* Lists the distinct scopes of the code or of the targets, in the order of the policy. */
 static struct group *groups_collect(const struct writer *writer, bool code, struct keel_arena *arena, size_t *n)
 {
-	struct group *groups = keel_arena_zeroed(arena, writer->n_rights + 1, sizeof(*groups));
+	struct group *groups = keel_arena_zeroed(arena, writer->n_rights + SECURITY_CLASS_COUNT, sizeof(*groups));
+	size_t count = writer->n_rights;
 
 	if (!groups)
 		return NULL;
 	for (size_t i = 0; i < writer->n_rights; i++)
 		groups[i].scope = code ? writer->rights[i].code : writer->rights[i].target;
-	qsort(groups, writer->n_rights, sizeof(*groups), group_compare);
+	/* Java refuses the settings that no grant names; here that takes a type. */
+	for (unsigned class = 0; class < SECURITY_CLASS_COUNT && !code; class ++)
+		if (security_class_is_setting(class))
+			groups[count++].scope = (struct java_scope){ class, JAVA_ALL, "" };
+	qsort(groups, count, sizeof(*groups), group_compare);
 	*n = 0;
-	for (size_t i = 0; i < writer->n_rights; i++) {
+	for (size_t i = 0; i < count; i++) {
 		/* With and without the final slash, a directory is one domain. */
 		if (*n && !group_compare(&groups[*n - 1], &groups[i])) {
 			if (groups[i].scope.extent > groups[*n - 1].scope.extent)
@@ -133,6 +140,9 @@ static const char *scope_form(const struct java_scope *scope)
 					  [JAVA_DESCENDANTS] = " path=\"@/?*\"" },
 		[SECURITY_CLASS_SOCKET] = { [JAVA_EXACT] = " host=\"@\"", [JAVA_DOMAIN] = " host=\"*@\"" },
 		[SECURITY_CLASS_LIBRARY] = { [JAVA_EXACT] = " name=\"@\"" },
+		[SECURITY_CLASS_PROPERTY] = { [JAVA_EXACT] = " name=\"@\"", [JAVA_PREFIX] = " name=\"@*\"" },
+		[SECURITY_CLASS_ENVIRONMENT] = { [JAVA_EXACT] = " name=\"@\"", [JAVA_PREFIX] = " name=\"@*\"" },
+		[SECURITY_CLASS_TLS] = { [JAVA_EXACT] = " name=\"@\"", [JAVA_PREFIX] = " name=\"@*\"" },
 	};
 
 	if (scope->extent == JAVA_ALL)

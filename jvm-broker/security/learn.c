@@ -109,6 +109,9 @@ void security_learner_add(struct security_learner *learner, const struct securit
 	for (unsigned i = 0; i < POLICY_FACTS; i++)
 		if (need.target.facts[i])
 			need.target.facts[i] = learner_escape(learner, need.target.facts[i]);
+	/* System.getProperties() and System.getenv() need the right on every name. */
+	if (security_class_is_setting(need.target.class) && !strcmp(need.target.facts[0] ?: "", "\\*"))
+		need.target.facts[0] = "*";
 	keel_buffer_append(&learner->needs, &need, sizeof(need));
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/security/pattern.h"
+#include "tools/lib/keel/cleanup.h"
 
 static bool text_ends_with(const char *text, const char *suffix)
 {
@@ -29,6 +30,17 @@ static const char *host_mistake(const char *text)
 	return NULL;
 }
 
+static const char *tls_mistake(const char *pattern)
+{
+	static const char *const names[] = { "context", "factory", "verifier", "property.*", "provider.insert", "provider.remove" };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer common = { 0 };
+
+	for (size_t i = 0; i < KEEL_COUNT(names); i++)
+		if (pattern_intersect(names[i], pattern, &common))
+			return NULL;
+	return "the names are context, factory, verifier, provider.insert, provider.remove and property.NAME";
+}
+
 const char *pattern_mistake(const char *fact, const struct policy_value *value, unsigned class)
 {
 	const char *text = value->text;
@@ -47,6 +59,8 @@ const char *pattern_mistake(const char *fact, const struct policy_value *value, 
 		return "a class directory is named without a final /";
 	if (is_class && strchr(text, '/') && !strstr(text, "/0x") && !strstr(text, "/*"))
 		return "the parts of a class name are separated by dots";
+	if (class == SECURITY_CLASS_TLS)
+		return tls_mistake(text);
 	if (!strcmp(fact, "host"))
 		return host_mistake(text);
 	if (!strcmp(fact, "port") && (value->range ? value->least : strtoull(text, NULL, 10)) > SECURITY_PORT_MAX)

@@ -31,6 +31,9 @@ enum security_class {
 	SECURITY_CLASS_JVM,
 	SECURITY_CLASS_METHOD,
 	SECURITY_CLASS_DOMAIN,
+	SECURITY_CLASS_PROPERTY, /* this and the rest are settings: checked only if the policy has a type for them */
+	SECURITY_CLASS_ENVIRONMENT,
+	SECURITY_CLASS_TLS,
 	SECURITY_CLASS_COUNT
 };
 
@@ -47,6 +50,17 @@ extern const struct policy_vocabulary security_vocabulary;
 
 /* The bit of the named operation, or 0 if the class lacks it. */
 uint32_t security_operation(unsigned class, const char *name);
+
+/* The system properties that code may read without a rule, as under the JDK's own java.policy; NULL-terminated. */
+extern const char *const security_standard_properties[];
+
+static inline bool security_class_is_setting(unsigned class)
+{
+	return class >= SECURITY_CLASS_PROPERTY;
+}
+
+/* False for a class of settings for which the policy has no type. */
+bool security_class_is_checked(const struct policy *policy, unsigned class);
 
 enum security_mode { SECURITY_ENFORCE, SECURITY_AUDIT, SECURITY_LEARN };
 

@@ -23,7 +23,20 @@ static const struct policy_class classes[SECURITY_CLASS_COUNT] = {
 	[SECURITY_CLASS_JVM] = { .name = "jvm", OPERATIONS("exit", "native", "manage") },
 	[SECURITY_CLASS_METHOD] = { .name = "method", FACTS("class", "name") },
 	[SECURITY_CLASS_DOMAIN] = { .name = "domain", FACTS("name") },
+	[SECURITY_CLASS_PROPERTY] = { .name = "property", FACTS("name"), OPERATIONS("read", "write") },
+	[SECURITY_CLASS_ENVIRONMENT] = { .name = "environment", FACTS("name"), OPERATIONS("read") },
+	[SECURITY_CLASS_TLS] = { .name = "tls", FACTS("name"), OPERATIONS("write") },
 };
+
+/* clang-format off */
+const char *const security_standard_properties[] = {
+	"file.separator", "line.separator", "path.separator", "os.arch", "os.name", "os.version",
+	"java.class.version", "java.vendor", "java.vendor.url", "java.version",
+	"java.specification.maintenance.version", "java.specification.name", "java.specification.vendor",
+	"java.specification.version", "java.vm.name", "java.vm.vendor", "java.vm.version",
+	"java.vm.specification.name", "java.vm.specification.vendor", "java.vm.specification.version", NULL,
+};
+/* clang-format on */
 
 const struct policy_vocabulary security_vocabulary = {
 	.classes = classes,
@@ -36,6 +49,17 @@ uint32_t security_operation(unsigned class, const char *name)
 	const int bit = policy_operation_find(&classes[class], name, strlen(name));
 
 	return bit < 0 ? 0 : 1u << bit;
+}
+
+bool security_class_is_checked(const struct policy *policy, unsigned class)
+{
+	if (!security_class_is_setting(class))
+		return true;
+	for (const struct policy_group *group = policy->groups; group; group = group->next)
+		for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
+			if (matcher->class == class)
+				return true;
+	return false;
 }
 
 static const char *const mode_names[] = {
