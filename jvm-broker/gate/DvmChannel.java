@@ -30,6 +30,7 @@ final class DvmChannel {
 	private static String[] digests;
 	private static FileInputStream input;
 	private static FileOutputStream output;
+	private static boolean isChild;
 	private static volatile DvmPolicy policy;
 	private static volatile long polled;
 
@@ -48,6 +49,20 @@ final class DvmChannel {
 			throw new SecurityException("dvm.channel is set, but dvm-run did not start this JVM");
 	}
 
+	static synchronized void openChild() {
+		try {
+			FileDescriptor descriptor = DvmChildren.connect();
+			input = new FileInputStream(descriptor);
+			output = new FileOutputStream(descriptor);
+			receive();
+		} catch (IOException | ReflectiveOperationException e) {
+			throw new SecurityException("cannot get the policy from dvm-run, which " + DvmChildren.VARIABLE
+				+ " names: it has exited, refuses this JVM, or is in another network namespace", e);
+		}
+		isChild = true;
+		poll();
+	}
+
 	/** Takes System.nanoTime(). */
 	static DvmPolicy policy(long now) {
 		if (now - polled >= POLL_NANOS)
@@ -56,12 +71,17 @@ final class DvmChannel {
 	}
 
 	private static SecurityException failure(IOException cause) {
+		if (isChild)
+			DvmChildren.halt();
 		return new SecurityException("lost the connection to dvm-run", cause);
 	}
 
 	private static synchronized void poll() {
 		long now = System.nanoTime();
 		try {
+			// The kernel kills only the first JVM with dvm-run, and available() does not report a closed socket.
+			if (isChild)
+				output.write('\n');
 			while (lineLength > 0 || table != null || position < limit || input.available() > 0)
 				receive();
 		} catch (IOException e) {

@@ -29,9 +29,15 @@ public final class DvmGate {
 			}
 		}
 		String channel = System.clearProperty("dvm.channel"), modulePath = System.getProperty("jdk.module.path");
-		if (channel == null || assemblesAotCache())
+		String offered = System.clearProperty("dvm.children"), inherited = System.getenv(DvmChildren.VARIABLE);
+		if (channel == null && inherited == null || runsNoApplication(inherited != null))
 			return;
-		DvmChannel.open(Integer.parseInt(channel));
+		// Build tools copy their own options to their children, so the variable counts first.
+		DvmChildren.socket = inherited != null ? inherited : offered;
+		if (inherited != null)
+			DvmChannel.openChild();
+		else
+			DvmChannel.open(Integer.parseInt(channel));
 		DvmThread.current().launcher = true;
 		DvmLaunch.readProperties();
 		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
@@ -42,14 +48,21 @@ public final class DvmGate {
 		active = true;
 	}
 
+	private static String lastOption(String prefix) {
+		String value = "";
+		String[] arguments = VM.getRuntimeArguments(); // null if there are none
+		for (int i = 0; arguments != null && i < arguments.length; i++)
+			if (arguments[i].startsWith(prefix))
+				value = arguments[i].substring(prefix.length());
+		return value;
+	}
+
 	/** With -XX:AOTCacheOutput, the JVM passes its options to a child that assembles the cache and runs no application. */
-	private static boolean assemblesAotCache() {
-		String mode = "";
-		for (String argument : VM.getRuntimeArguments())
-			if (argument.startsWith("-XX:AOTMode="))
-				mode = argument;
+	private static boolean runsNoApplication(boolean isChild) {
+		if (isChild && lastOption("-Xshare:").equals("dump"))
+			return true;
 		// An older JVM can be told to ignore the option.
-		return mode.equals("-XX:AOTMode=create") && Runtime.version().feature() >= 25;
+		return lastOption("-XX:AOTMode=").equals("create") && Runtime.version().feature() >= 25;
 	}
 
 	public static String domainName(Class<?> type) {

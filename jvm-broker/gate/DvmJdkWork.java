@@ -42,7 +42,9 @@ final class DvmJdkWork {
 	private static final String REPOSITORY = "/????_??_??_??_??_??_";
 
 	private static final Place[] PLACES = {
-		new Place(FONTS, READ, "/usr", "/share/fonts*", "/local/share/fonts*"),
+		new Place(FONTS, READ, "/usr", "/share/fonts*", "/share/*/fonts*", "/local/share/fonts*",
+			"/X11R6/lib/X11/fonts*"),
+		new Place(FONTS, READ, "/var", "/lib/defoma/*"),
 		new Place(FONTS, READ, DvmLaunch.home, "/.fonts*", "/.local/share/fonts*"),
 		new Place(FONTS, ACCESS, DvmLaunch.home, "/.java", "/.java/fonts", "/.java/fonts/*"),
 		new Place(PREFERENCES, READ, DvmLaunch.userPreferences, "", "/.java/.userPrefs/*"),

@@ -215,6 +215,7 @@ const struct jdk_hook jdk_hooks[] = {
 	/* Processes, native code and the JVM */
 	CLASS("java.base/java/lang/ProcessBuilder"),
 	ENTRY("environment", "()", SETTINGS "readVariables", ""),
+	ENTRY("start", "([", "DvmChildren.starting", "t"),
 	CLASS("java.base/java/lang/ProcessImpl"),
 	ENTRY("start", "([" STRING "Ljava/util/Map;" STRING, FILES "startProcess", "02"),
 	CLASS("java.base/java/lang/ProcessHandleImpl"),

@@ -241,8 +241,9 @@ static bool test_passes_resolved(const struct policy_test *test, const struct po
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer pattern = { 0 };
 
 		pattern_links_resolve(value->text, follow, &pattern);
-		if (policy_value_matches(
-			    &(struct policy_value){ .text = keel_buffer_text(&pattern) ?: "", .len = pattern.len }, fact))
+		if (policy_value_matches(&(struct policy_value){ .text = keel_buffer_text(&pattern) ?: "",
+								 .len = pattern.len },
+					 fact))
 			return !test->differs;
 	}
 	return test->differs;

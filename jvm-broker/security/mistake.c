@@ -32,7 +32,8 @@ static const char *host_mistake(const char *text)
 
 static const char *tls_mistake(const char *pattern)
 {
-	static const char *const names[] = { "context", "factory", "verifier", "property.*", "provider.insert", "provider.remove" };
+	static const char *const names[] = { "context",    "factory",         "verifier",
+					     "property.*", "provider.insert", "provider.remove" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer common = { 0 };
 
 	for (size_t i = 0; i < KEEL_COUNT(names); i++)

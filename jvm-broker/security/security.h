@@ -121,6 +121,23 @@ int security_explain(const struct policy *policy, const struct security_access *
 int security_diff(const struct policy *before, const struct policy *after, struct keel_buffer *out,
 		  struct keel_buffer *error);
 
+/* Among the operations on a file: creating a Unix socket */
+#define SECURITY_REACH_BIND (1u << 7)
+
+/* The union of all domains' rights on files and ports: what the process as a whole may need */
+struct security_reach {
+	struct keel_buffer files; /* entries: a byte of operations of the class file, a pattern, and NUL */
+	struct keel_buffer ports; /* a byte of operations of the class socket for each port */
+};
+
+/*
+ * Fills a zeroed reach, which is wider than the rights where an earlier type or an exclusion narrows a pattern. Returns
+ * 0 or -ENOMEM.
+ */
+int security_reach_init(struct security_reach *reach, const struct policy *policy);
+void security_reach_exit(struct security_reach *reach);
+bool security_reach_equal(const struct security_reach *a, const struct security_reach *b);
+
 /* Translates a policy file of Java's SecurityManager. */
 struct security_import {
 	const char *const *properties; /* NAME=VALUE; NULL-terminated, or NULL. The last one of a name counts. */
@@ -154,6 +171,7 @@ struct security_record {
 	const char *target; /* in policy syntax; for SECURITY_CODE, empty */
 	const char *type;   /* "" if the target has none */
 	const char *reason;
+	int pid; /* of the JVM; set by dvm-run */
 };
 
 const char *security_verdict_name(enum security_verdict verdict);

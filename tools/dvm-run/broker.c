@@ -32,6 +32,7 @@ struct run {
 	char *jdk, *jars, *class_list;
 	char *jars_option, *archive_option, *class_path;
 	char **arguments;
+	enum landlock_scope landlock;
 	struct event_base *base;
 	struct event *hangup;
 	struct session *session;
@@ -286,7 +287,7 @@ static void revoked_list(const struct run *run, const json_t *state, struct keel
 /* Starts the JVM, or updates it, with the policy of one state and the revocations of another. */
 static int policy_apply(struct run *run, const json_t *state, const json_t *revocations)
 {
-	const struct session_options options = { run->jdk, run->arguments, run_on_record, run };
+	const struct session_options options = { run->jdk, run->arguments, run_on_record, run, run->landlock };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digests = { 0 };
 	const int mode = security_mode_parse(wire_mode(state));
 	struct security_policy policy = {
@@ -356,6 +357,7 @@ int broker_run(const struct broker_options *options, char *const *arguments)
 	struct run run = { .link = { &run.site, -1 } };
 	int ret, status;
 
+	run.landlock = options->landlock;
 	signal(SIGPIPE, SIG_IGN);
 	java_command_parse(&run.command, arguments);
 	ret = site_init(&run.site, options->url, options->site ?: SITE_DEFAULT, &run.error);

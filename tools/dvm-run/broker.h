@@ -3,12 +3,15 @@
 #ifndef DVM_RUN_BROKER_H
 #define DVM_RUN_BROKER_H
 
+#include "tools/dvm-run/landlock.h"
+
 struct broker_options {
 	const char *url;
 	const char *site;  /* NULL: the default file */
 	const char *cache; /* NULL: the default directory */
 	const char *jdk;   /* NULL: the broker's choice */
 	const char **fetch;
+	enum landlock_scope landlock;
 };
 
 /* Returns the exit status of dvm-run. */

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-DVM_RUN := $(patsubst %,tools/dvm-run/%.c,agent audit broker cache import java_command link local main revocation session spool)
+DVM_RUN := $(patsubst %,tools/dvm-run/%.c,agent audit broker cache channel children import java_command landlock \
+	link local main revocation session spool)
 $(eval $(call program,dvm-run,$(DVM_RUN),wire archive security policy keel,libevent libcrypto libcurl libdeflate jansson,))
 $(eval $(call install_program,dvm-run,$(BINDIR)))

@@ -115,7 +115,7 @@ static void local_record(void *context, const struct security_record *record)
 	if (local->learner)
 		security_learner_add(local->learner, record);
 	if (local->audit >= 0)
-		ret = audit_append(local->audit, session_pid(local->session), record);
+		ret = audit_append(local->audit, record->pid, record);
 	if (ret && !local->audit_failing)
 		fprintf(stderr, "dvm-run: cannot write to %s: %s\n", local->options->audit, strerror(-ret));
 	local->audit_failing = ret != 0;
@@ -180,7 +180,8 @@ static struct security_learner *learner_alloc(void)
 static int local_start(struct local *local)
 {
 	const struct local_options *options = local->options;
-	const struct session_options session = { options->jdk, local->arguments, local_record, local };
+	const struct session_options session = { options->jdk, local->arguments, local_record, local,
+						 options->landlock };
 	struct security_policy policy;
 	int ret = local_read_policy(local, &local->text);
 

@@ -3,7 +3,7 @@
 #ifndef DVM_RUN_LOCAL_H
 #define DVM_RUN_LOCAL_H
 
-#include "jvm-broker/security/security.h"
+#include "tools/dvm-run/landlock.h"
 
 /* As env(1): a status that applications rarely use. */
 #define EXIT_LAUNCHER 125
@@ -15,6 +15,7 @@ struct local_options {
 	const char *output;   /* of learn mode */
 	const char **revoked; /* NULL-terminated, or NULL */
 	enum security_mode mode;
+	enum landlock_scope landlock;
 };
 
 /* Runs java with the arguments. Returns its exit status, or EXIT_LAUNCHER after printing an error. */

@@ -11,7 +11,7 @@
 struct arguments {
 	struct local_options local;
 	struct broker_options broker;
-	const char *mode;
+	const char *mode, *landlock;
 	const char **policies, **urls; /* lists, so that a repetition is not overlooked */
 };
 
@@ -24,6 +24,7 @@ static const struct keel_option option_rows[] = {
 	{ "output", 'o', KEEL_OPTION_STRING, AT(local.output), "FILE", "Replace FILE with the learned policy." },
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
+	{ "landlock", 0, KEEL_OPTION_STRING, AT(landlock), "SCOPE", "Confine the process too: all, or only files." },
 	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(urls), "URL", "Get the JDK, policy and JARs from a broker." },
 	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
 	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
@@ -62,7 +63,11 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 {
 	struct local_options *local = &arguments->local;
 	const int mode = arguments->mode ? security_mode_parse(arguments->mode) : SECURITY_ENFORCE;
+	const int landlock = arguments->landlock ? landlock_scope_parse(arguments->landlock) : LANDLOCK_OFF;
 
+	if (landlock < 0)
+		return usage_fail("--landlock must be all or files");
+	local->landlock = arguments->broker.landlock = (enum landlock_scope)landlock;
 	if (arguments->urls && arguments->urls[1])
 		return usage_fail("--broker may be given only once");
 	if (arguments->policies && arguments->policies[1])

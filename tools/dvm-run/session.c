@@ -2,8 +2,6 @@
 #include "tools/dvm-run/session.h"
 
 #include <errno.h>
-#include <event2/buffer.h>
-#include <event2/bufferevent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -14,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/location.h"
 #include "jvm-broker/wire/release.h"
+#include "tools/dvm-run/children.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define EXIT_NOT_EXECUTED 126
@@ -25,10 +23,14 @@ static const int handled_signals[] = { SIGCHLD, SIGTERM, SIGINT, SIGQUIT };
 struct session {
 	struct event_base *base;
 	struct session_options options;
-	struct bufferevent *channel;
+	struct channel channel;
+	struct children *children; /* NULL if the JDK is old */
 	struct event *signals[KEEL_COUNT(handled_signals)];
-	struct keel_buffer pending;  /* the newest table, while an older one is still being sent */
+	struct keel_buffer table;    /* of the active policy */
 	struct keel_buffer findings; /* the warnings about the policy that were printed last */
+	struct security_reach reach; /* that Landlock admits */
+	int ruleset;                 /* of Landlock, or -1 */
+	bool old;                    /* release 0.2.0 secured the JDK */
 	pid_t pid;
 	int status; /* -1 while the JVM runs */
 };
@@ -37,69 +39,16 @@ static void session_free(struct session **session)
 {
 	if (!*session)
 		return;
+	children_stop((*session)->children);
 	for (size_t i = 0; i < KEEL_COUNT(handled_signals); i++)
 		if ((*session)->signals[i])
 			event_free((*session)->signals[i]);
-	if ((*session)->channel)
-		bufferevent_free((*session)->channel);
-	keel_buffer_free(&(*session)->pending);
+	channel_exit(&(*session)->channel);
+	keel_buffer_free(&(*session)->table);
 	keel_buffer_free(&(*session)->findings);
+	security_reach_exit(&(*session)->reach);
+	keel_close_at(&(*session)->ruleset);
 	free(*session);
-}
-
-static void session_send_pending(struct bufferevent *channel, void *context)
-{
-	struct session *session = context;
-
-	if (session->pending.len && !bufferevent_write(channel, session->pending.data, session->pending.len))
-		keel_buffer_clear(&session->pending);
-}
-
-static void session_report(struct session *session, const struct security_record *record)
-{
-	if (session->options.record)
-		session->options.record(session->options.context, record);
-}
-
-/* The gate waits for the digests of the file in 'target' and of the JARs in it before the class can run. */
-static void session_handle_code(struct session *session, struct security_record record)
-{
-	struct evbuffer *output = bufferevent_get_output(session->channel);
-	struct wire_digests digests;
-	const char *why = wire_location_digests(&digests, record.target, record.jar);
-
-	if (why)
-		fprintf(stderr, "dvm-run: cannot compute the digest of %s: %s; a revocation of it has no effect\n",
-			record.jar, why);
-	evbuffer_add_printf(output, "digest\t%s", digests.n ? digests.hex[0] : "");
-	for (size_t i = 1; i < digests.n; i++)
-		evbuffer_add_printf(output, "\t%s", digests.hex[i]);
-	evbuffer_add_printf(output, "\n");
-	record.sha256 = digests.n ? digests.hex[digests.n - 1] : "";
-	record.target = "";
-	session_report(session, &record);
-}
-
-static void session_handle_line(struct session *session, char *line)
-{
-	struct security_record record;
-
-	if (security_record_parse(line, &record))
-		return;
-	if (record.verdict == SECURITY_CODE)
-		session_handle_code(session, record);
-	else
-		session_report(session, &record);
-}
-
-static void session_read(struct bufferevent *channel, void *context)
-{
-	char *line;
-
-	while ((line = evbuffer_readln(bufferevent_get_input(channel), NULL, EVBUFFER_EOL_LF))) {
-		session_handle_line(context, line);
-		free(line);
-	}
 }
 
 static void session_handle_signal(evutil_socket_t signal, short events, void *context)
@@ -116,7 +65,7 @@ static void session_handle_signal(evutil_socket_t signal, short events, void *co
 }
 
 /* A stock JDK would ignore the policy without any sign. */
-static int jdk_check(const char *jdk, const char *java, struct keel_buffer *error)
+static int jdk_check(const char *jdk, const char *java, bool *old, struct keel_buffer *error)
 {
 	char path[PATH_MAX], line[256];
 	bool secured = false;
@@ -128,8 +77,11 @@ static int jdk_check(const char *jdk, const char *java, struct keel_buffer *erro
 	}
 	snprintf(path, sizeof(path), "%s/release", jdk);
 	release = fopen(path, "re");
-	while (release && !secured && fgets(line, sizeof(line), release))
-		secured = !strcmp(line, SECURITY_RELEASE_LINE);
+	*old = true;
+	while (release && fgets(line, sizeof(line), release)) {
+		secured |= !strcmp(line, SECURITY_RELEASE_LINE);
+		*old &= strcmp(line, SECURITY_RELEASE_LEVEL_LINE) != 0;
+	}
 	if (release)
 		fclose(release);
 	if (!secured)
@@ -148,63 +100,68 @@ void session_check_jdk_source(const char *jdk)
 			jdk, release.version, release.update, release.source, jdk);
 }
 
+/* Runs between fork() and exec(). */
+static int session_prepare_child(const struct session *session, pid_t parent, int fd)
+{
+	/* Without its parent the JVM would miss revocations. */
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != parent)
+		return -1;
+	if (session->ruleset >= 0 && landlock_enter(session->ruleset))
+		return -1;
+	signal(SIGPIPE, SIG_DFL);
+	return fcntl(fd, F_SETFD, 0);
+}
+
 static int session_spawn(struct session *session, char *java, int fd)
 {
 	char *const *arguments = session->options.arguments;
-	char **argv;
 	const pid_t parent = getpid();
-	char property[32];
-	size_t n = 0;
+	char channel[32], children[128];
+	size_t n = 0, at = 0;
+	char **argv;
 
 	while (arguments[n])
 		n++;
-	argv = calloc(n + 3, sizeof(*argv));
+	argv = calloc(n + 4, sizeof(*argv));
 	if (!argv)
 		return -ENOMEM;
-	snprintf(property, sizeof(property), "-Ddvm.channel=%d", fd);
-	argv[0] = java;
-	argv[1] = property;
-	memcpy(argv + 2, arguments, n * sizeof(*argv));
-	session->pid = fork();
+	snprintf(channel, sizeof(channel), "-Ddvm.channel=%d", fd);
+	argv[at++] = java;
+	argv[at++] = channel;
+	if (session->children) {
+		snprintf(children, sizeof(children), "-Ddvm.children=%s", children_socket(session->children));
+		argv[at++] = children;
+	}
+	memcpy(argv + at, arguments, n * sizeof(*argv));
+	session->channel.pid = session->pid = fork();
 	if (session->pid) {
 		const int ret = session->pid < 0 ? -errno : 0;
 
 		free(argv);
 		return ret;
 	}
-	/* Without its parent the JVM would miss revocations. */
-	if (!prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent && !fcntl(fd, F_SETFD, 0)) {
-		signal(SIGPIPE, SIG_DFL);
+	/* Below another dvm-run, the JVM would take that one's policy instead of ours. */
+	unsetenv(CHILDREN_VARIABLE);
+	if (!session_prepare_child(session, parent, fd))
 		execv(java, argv);
-	}
 	perror(java);
 	_exit(EXIT_NOT_EXECUTED);
 }
 
 static int session_connect(struct session *session, char *java)
 {
+	const struct channel_sink sink = { session->options.record, session->options.context };
 	KEEL_AUTO_CLOSE int theirs = -1;
-	int pair[2];
-	ssize_t sent;
+	int pair[2], ret;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return -errno;
 	theirs = pair[1];
-	evutil_make_socket_nonblocking(pair[0]);
-	session->channel = bufferevent_socket_new(session->base, pair[0], BEV_OPT_CLOSE_ON_FREE);
-	if (!session->channel) {
-		close(pair[0]);
-		return -ENOMEM;
-	}
-	/* The gate refuses to start unless the table's first bytes are waiting. */
-	sent = write(pair[0], session->pending.data, session->pending.len);
-	if (sent < 0)
-		return -errno;
-	keel_buffer_drop(&session->pending, (size_t)sent);
-	session_send_pending(session->channel, session);
-	bufferevent_setcb(session->channel, session_read, session_send_pending, NULL, session);
-	if (session->pending.len || bufferevent_enable(session->channel, EV_READ | EV_WRITE))
-		return -ENOMEM;
+	ret = channel_init(&session->channel, session->base, pair[0], &session->table, sink);
+	if (!ret && !session->old)
+		ret = children_start(session->base, &session->table, sink, &session->children);
+	if (ret)
+		return ret;
 	for (size_t i = 0; i < KEEL_COUNT(handled_signals); i++) {
 		session->signals[i] = evsignal_new(session->base, handled_signals[i], session_handle_signal, session);
 		if (!session->signals[i] || event_add(session->signals[i], NULL))
@@ -214,22 +171,87 @@ static int session_connect(struct session *session, char *java)
 	return session_spawn(session, java, theirs);
 }
 
+/* An old gate would fail on the table. */
+static int session_check_classes(const struct session *session, const struct policy *parsed, const char *name,
+				 struct keel_buffer *error)
+{
+	for (unsigned i = 0; i < SECURITY_CLASS_COUNT && session->old; i++) {
+		if (!security_class_is_setting(i) || !security_class_is_checked(parsed, i))
+			continue;
+		keel_buffer_printf(
+			error,
+			"%s has a type of the class %s, but %s is a copy of an earlier release; renew it with dvmctl jdk secure",
+			name, security_vocabulary.classes[i].name, session->options.jdk);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+static int session_confine(struct session *session, const struct policy *parsed, enum security_mode mode,
+			   struct keel_buffer *error)
+{
+	const struct session_options *options = &session->options;
+	int ret;
+
+	if (mode != SECURITY_ENFORCE) {
+		keel_buffer_printf(error, "cannot confine the JVM: Landlock always enforces, but the mode is %s",
+				   security_mode_name(mode));
+		return -EINVAL;
+	}
+	if (security_reach_init(&session->reach, parsed)) {
+		keel_buffer_puts(error, "out of memory");
+		return -ENOMEM;
+	}
+	ret = landlock_build(options->landlock, &session->reach, options->jdk, options->arguments, error);
+	if (ret < 0)
+		return ret;
+	session->ruleset = ret;
+	return 0;
+}
+
+static void session_check_reach(const struct session *session, const struct policy *parsed, enum security_mode mode,
+				struct keel_buffer *findings)
+{
+	KEEL_CLEANUP(security_reach_exit) struct security_reach reach = { 0 };
+
+	if (mode != SECURITY_ENFORCE || security_reach_init(&reach, parsed) ||
+	    !security_reach_equal(&reach, &session->reach))
+		keel_buffer_puts(
+			findings,
+			"dvm-run: warning: Landlock keeps the files and ports of the first policy until a restart\n");
+}
+
 /* Only this host knows its symbolic links, so a policy from a broker is checked here too. */
-static void session_check_policy(struct session *session, const struct security_policy *policy)
+static void session_warn(struct session *session, const struct policy *parsed, const struct security_policy *policy)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
-	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
-	const struct policy *parsed;
 
-	if (security_parse(policy, &arena, &parsed, &findings))
-		return;
-	security_check(parsed, "dvm-run: ", policy->name, SECURITY_CHECK_LINKS, &findings);
+	security_check(parsed, "dvm-run: ", policy->name,
+		       SECURITY_CHECK_LINKS | (session->old ? SECURITY_CHECK_OLD : 0), &findings);
+	if (session->ruleset >= 0)
+		session_check_reach(session, parsed, policy->mode, &findings);
 	/* Each revocation applies the policy again. */
 	if (!strcmp(keel_buffer_text(&findings) ?: "", keel_buffer_text(&session->findings) ?: ""))
 		return;
 	fputs(keel_buffer_text(&findings) ?: "", stderr);
 	keel_buffer_clear(&session->findings);
 	keel_buffer_append(&session->findings, findings.data, findings.len);
+}
+
+static int session_check_policy(struct session *session, const struct security_policy *policy,
+				struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	const struct policy *parsed;
+	int ret = security_parse(policy, &arena, &parsed, error);
+
+	if (!ret)
+		ret = session_check_classes(session, parsed, policy->name, error);
+	if (!ret && session->options.landlock != LANDLOCK_OFF && session->ruleset < 0)
+		ret = session_confine(session, parsed, policy->mode, error);
+	if (!ret)
+		session_warn(session, parsed, policy);
+	return ret;
 }
 
 int session_start(struct event_base *base, const struct session_options *options, const struct security_policy *policy,
@@ -243,15 +265,15 @@ int session_start(struct event_base *base, const struct session_options *options
 		keel_buffer_puts(error, "out of memory");
 		return -ENOMEM;
 	}
-	*session = (struct session){ .base = base, .options = *options, .status = -1 };
-	keel_buffer_init(&session->pending, 0);
+	*session = (struct session){ .base = base, .options = *options, .ruleset = -1, .status = -1 };
 	snprintf(java, sizeof(java), "%s/bin/java", options->jdk);
-	ret = security_compile(policy, &session->pending, error);
+	ret = security_compile(policy, &session->table, error);
 	if (!ret)
-		ret = jdk_check(options->jdk, java, error);
+		ret = jdk_check(options->jdk, java, &session->old, error);
+	if (!ret)
+		ret = session_check_policy(session, policy, error);
 	if (ret)
 		return ret;
-	session_check_policy(session, policy);
 	ret = session_connect(session, java);
 	if (ret)
 		keel_buffer_printf(error, "cannot start %s: %s", java, strerror(-ret));
@@ -262,21 +284,22 @@ int session_start(struct event_base *base, const struct session_options *options
 
 int session_set_policy(struct session *session, const struct security_policy *policy, struct keel_buffer *error)
 {
-	struct keel_buffer table;
-	int ret;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer table = { 0 };
+	int ret = security_compile(policy, &table, error);
 
-	keel_buffer_init(&table, 0);
-	ret = security_compile(policy, &table, error);
-	if (ret) {
-		keel_buffer_free(&table);
+	if (!ret)
+		ret = session_check_policy(session, policy, error);
+	if (ret)
 		return ret;
+	if (channel_send(&session->channel, &table)) {
+		keel_buffer_printf(error, "%s: out of memory", policy->name);
+		return -ENOMEM;
 	}
-	session_check_policy(session, policy);
-	keel_buffer_free(&session->pending);
-	session->pending = table;
-	/* An idle JVM reads nothing; only the newest table waits for it. */
-	if (!evbuffer_get_length(bufferevent_get_output(session->channel)))
-		session_send_pending(session->channel, session);
+	keel_buffer_free(&session->table);
+	session->table = table;
+	table = (struct keel_buffer){ 0 };
+	if (session->children)
+		children_update(session->children);
 	return 0;
 }
 
@@ -287,15 +310,12 @@ pid_t session_pid(const struct session *session)
 
 int session_wait(struct session *session)
 {
-	struct evbuffer *input = bufferevent_get_input(session->channel);
 	int status;
 
 	while (session->status < 0)
 		if (event_base_loop(session->base, EVLOOP_ONCE) < 0)
 			break;
-	evbuffer_unfreeze(input, 0);
-	while (evbuffer_read(input, bufferevent_getfd(session->channel), -1) > 0)
-		session_read(session->channel, session);
+	channel_drain(&session->channel);
 	status = session->status < 0 ? EXIT_NOT_EXECUTED : session->status;
 	session_free(&session);
 	return status;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One secured JVM as a child process, and the socket that carries policies to its gate and records back. */
+/* One secured JVM as a child process, the JVMs that it starts, and the policy of them all. */
 #ifndef DVM_RUN_SESSION_H
 #define DVM_RUN_SESSION_H
 
 #include <event2/event.h>
 #include <sys/types.h>
 
-#include "jvm-broker/security/security.h"
+#include "tools/dvm-run/landlock.h"
 
 struct session;
 
@@ -16,6 +16,7 @@ struct session_options {
 	/* Called on the event loop. The JVM's threads wait while it blocks. May be NULL. */
 	void (*record)(void *context, const struct security_record *record);
 	void *context;
+	enum landlock_scope landlock;
 };
 
 /*
@@ -37,8 +38,9 @@ void session_check_jdk_source(const char *jdk);
 pid_t session_pid(const struct session *session);
 
 /*
- * Runs the event loop until the JVM has exited and its records are delivered, and frees the session. SIGTERM, SIGINT
- * and SIGQUIT are forwarded. Returns the JVM's exit status, or 128 plus the signal that killed it.
+ * Runs the event loop until the JVM has exited and its records are delivered, stops its child JVMs, and frees the
+ * session. SIGTERM, SIGINT and SIGQUIT are forwarded. Returns the JVM's exit status, or 128 plus the signal that killed
+ * it.
  */
 int session_wait(struct session *session);
 
