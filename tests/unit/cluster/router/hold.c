@@ -235,6 +235,22 @@ START_TEST(the_lock_of_a_lost_node_is_released)
 }
 END_TEST
 
+START_TEST(the_lock_of_a_silent_node_is_released)
+{
+	struct mail_lock lock = { .account = &anna };
+
+	ck_assert(mail_lock(site_mail(0), &lock) == MAIL_DONE);
+	site_mute(0, 1);
+	site_mute(0, 2);
+	ck_assert_int_eq(lock_try(2), -EBUSY);
+	site_avoid(0, MAIL_PEER_SILENT);
+	AWAIT(!lock_try(2));
+	site_cut(0, 1);
+	site_cut(0, 2);
+	mail_unlock(&lock);
+}
+END_TEST
+
 static int account_peek(struct store_account *out)
 {
 	struct mail_account find = { { .nowait = true, .synced = true }, anna.address, out };
@@ -270,6 +286,7 @@ int main(void)
 	tcase_add_test(tc, a_view_stays_right_while_routes_change_at_random);
 	tcase_add_loop_test(tc, a_lock_follows_its_bucket, 0, MOVES);
 	tcase_add_test(tc, the_lock_of_a_lost_node_is_released);
+	tcase_add_test(tc, the_lock_of_a_silent_node_is_released);
 	tcase_add_test(tc, a_remote_account_is_cached_until_it_changes);
 	return suite_run("mail_hold", tc);
 }

@@ -202,9 +202,19 @@ START_TEST(a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read)
 	ck_assert(mail_submit(site_mail(0), &create) == MAIL_PENDING &&
 		  mail_usage(site_mail(0), &usage) == MAIL_PENDING);
 	AWAIT(site_requests(0) >= before + 2);
-	site_cut(0, 1);
-	ck_assert_int_eq(call_await(MAIL_PENDING, &create.call), -ETIMEDOUT);
+	if (_i)
+		site_avoid(1, MAIL_PEER_WORKING);
+	else
+		site_cut(0, 1);
 	ck_assert_int_eq(call_await(MAIL_PENDING, &usage.call), 0);
+	if (_i) {
+		/* A node that has only left the route may still answer. */
+		ck_assert(create.call.outcome == MAIL_PENDING);
+		site_avoid(1, _i == 1 ? MAIL_PEER_SLOW : MAIL_PEER_SILENT);
+	}
+	ck_assert_int_eq(call_await(MAIL_PENDING, &create.call), -ETIMEDOUT);
+	ck_assert_uint_lt(mail_now(), create.call.deadline);
+	site_cut(0, 1);
 }
 END_TEST
 
@@ -563,7 +573,7 @@ int main(void)
 	tcase_add_test(tc, a_delivery_takes_two_requests);
 	tcase_add_test(tc, a_large_read_continues_at_other_replicas);
 	tcase_add_test(tc, reads_in_order_share_requests);
-	tcase_add_test(tc, a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read);
+	tcase_add_loop_test(tc, a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read, 0, 3);
 	tcase_add_test(tc, a_node_that_is_stopping_refuses_commands_without_effect);
 	tcase_add_test(tc, a_synced_read_never_goes_back);
 	tcase_add_test(tc, a_message_known_from_elsewhere_is_found_at_a_replica_that_lags);

@@ -52,7 +52,8 @@ static struct {
 	struct keel_buffer logs[SHARDS][LOG_MAX];
 	size_t lengths[SHARDS];
 	atomic_uint serving[SHARDS], epochs[SITE_NODES][SITE_NODES];
-	atomic_bool mapped, cut[SITE_NODES][SITE_NODES], muted[SITE_NODES][SITE_NODES];
+	atomic_bool mapped, cut[SITE_NODES][SITE_NODES], muted[SITE_NODES][SITE_NODES], avoided[SITE_NODES];
+	_Atomic int states[SITE_NODES];
 	atomic_size_t message_max;
 } site;
 
@@ -199,8 +200,13 @@ static void host_route(struct mail_host *host, uint16_t bucket, struct mail_rout
 	*route = (struct mail_route){ 2 + upper, upper ? SITE_SPLIT : 0,
 				      mapped && !upper ? SITE_SPLIT - 1 : STORE_BUCKETS - 1 };
 	for (unsigned i = 0; i < SITE_NODES; i++)
-		if (i != own && site.serving[upper] >> i & 1 && !site.cut[own][i])
+		if (i != own && site.serving[upper] >> i & 1 && !site.cut[own][i] && !site.avoided[i])
 			route->nodes[route->count++] = i + 1;
+}
+
+static enum mail_peer host_await(struct mail_host *host, uint64_t id)
+{
+	return site.states[id - 1];
 }
 
 static void errand_run(struct keel_post *post)
@@ -291,7 +297,8 @@ void site_start(unsigned serving, unsigned timeout_ms)
 						 .replica_get = host_replica_get,
 						 .replica_put = host_replica_put,
 						 .route = host_route,
-						 .send = host_send };
+						 .send = host_send,
+						 .await = host_await };
 		ck_assert(!keel_post_box_new(node->host.base, &node->host.box));
 		ck_assert(!keel_worker_pool_new(SITE_WORKERS, &node->workers));
 		options.workers = node->workers;
@@ -376,6 +383,12 @@ void site_split(void)
 void site_lag(unsigned node, bool lags)
 {
 	site.nodes[node].lags = lags;
+}
+
+void site_avoid(unsigned node, enum mail_peer state)
+{
+	site.avoided[node] = true;
+	site.states[node] = state;
 }
 
 void site_mute(unsigned from, unsigned to)

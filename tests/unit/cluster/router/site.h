@@ -6,6 +6,7 @@
 #ifndef TESTS_UNIT_CLUSTER_ROUTER_SITE_H
 #define TESTS_UNIT_CLUSTER_ROUTER_SITE_H
 
+#include "porcupined/cluster/router/router.h"
 #include "porcupined/mail/mail.h"
 
 #define SITE_NODES 3
@@ -27,6 +28,8 @@ void site_split(void);
 void site_lag(unsigned node, bool lags);
 /* A muted link loses the messages from one node to the other; site_cut() must follow. */
 void site_mute(unsigned from, unsigned to);
+/* The other nodes' routes omit the node, whose links stay. */
+void site_avoid(unsigned node, enum mail_peer state);
 void site_cut(unsigned a, unsigned b);
 void site_connect(unsigned a, unsigned b);
 /* Waits until no router has a call running at a replica. */
