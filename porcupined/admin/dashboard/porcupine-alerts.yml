@@ -28,6 +28,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} shards have no majority; their users get temporary failures."
+      - alert: PorcupineNodeStalled
+        expr: porcupined_stalled == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk or a thread of {{ $labels.instance }} makes no progress; /health names it."
+      - alert: PorcupineDiskSlow
+        expr: porcupined_disk_slow == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes, which do its work."
+      - alert: PorcupineLinkDown
+        expr: porcupined_cluster_peers_relayed > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reaches {{ $value }} nodes only through a third; see porcupinectl cluster status."
       - alert: PorcupineShardsDegraded
         expr: max by (job) (porcupined_cluster_shards_degraded) > 0 unless max by (job) (porcupined_cluster_repairs) > 0
         for: 15m

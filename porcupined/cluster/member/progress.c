@@ -6,6 +6,7 @@
 
 #define BYTES_PER_MS 20000 /* that any working disk takes; the time for them is not a delay */
 #define PAUSE_MIN_MS (3 * TICK_MS)
+#define SYNCS_PER_MAP 2
 
 struct save_task {
 	struct member_task task;
@@ -29,16 +30,20 @@ static uint64_t pause_limit(const struct member *member)
 	return member->options.election_ms > PAUSE_MIN_MS ? member->options.election_ms : PAUSE_MIN_MS;
 }
 
-void member_progress_commit(struct member *member)
+static void completed_add(struct cluster_disk_sample *sample, uint32_t delay_ms)
 {
-	const struct member_journal *writer = &member->journal;
-	struct cluster_disk_sample *sample = &member->progress.sample;
-	const uint32_t delay_ms = delay_get(member, writer->began_time, writer->end_time, writer->bytes / BYTES_PER_MS);
-
-	member_check_thread(member);
 	sample->completed = true;
 	if (delay_ms > sample->completed_ms)
 		sample->completed_ms = delay_ms;
+}
+
+void member_progress_commit(struct member *member)
+{
+	const struct member_journal *writer = &member->journal;
+
+	member_check_thread(member);
+	completed_add(&member->progress.sample,
+		      delay_get(member, writer->began_time, writer->end_time, writer->bytes / BYTES_PER_MS));
 }
 
 static void pending_add(struct cluster_disk_sample *sample, uint32_t delay_ms)
@@ -122,11 +127,11 @@ void member_progress_tick(struct member *member)
 		progress->resumed_time = member->now;
 		for (unsigned i = 0; i < member->peer_count; i++)
 			cluster_contact_resume(&member->peers[i]->contact, member->now);
-	} else {
-		progress->sample.elapsed_ms = (uint32_t)elapsed_ms;
-		disk_sample(member, &progress->sample);
-		disk_judge(member);
 	}
+	/* The pause may have been a wait for the disk, so the operations that have completed still count. */
+	progress->sample.elapsed_ms = (uint32_t)(elapsed_ms < pause_limit(member) ? elapsed_ms : pause_limit(member));
+	disk_sample(member, &progress->sample);
+	disk_judge(member);
 	progress->sample = (struct cluster_disk_sample){ 0 };
 	if (cluster_disk_needs_probe(&progress->disk) && !member->journal.writing && !member->error[0] && !member->full)
 		journal_confirm(member->journal.journal);
@@ -188,6 +193,8 @@ static int save_start(struct member *member, const struct cluster_map *map)
 int member_map_persist(struct member *member, const struct cluster_map *map)
 {
 	struct member_progress *progress = &member->progress;
+	const uint64_t began = member_clock();
+	int err;
 
 	member_check_thread(member);
 	if (progress->map_saving)
@@ -195,7 +202,9 @@ int member_map_persist(struct member *member, const struct cluster_map *map)
 	if (map->index == progress->map_saved)
 		return 0;
 	progress->map_saved = 0;
-	if ((progress->disk.slow || cluster_disk_is_sluggish(&progress->disk)) && !save_start(member, map))
+	if (cluster_disk_may_block(&progress->disk, &progress->sample) && !save_start(member, map))
 		return -EAGAIN;
-	return member_map_save(member->options.path, MEMBER_DIRECTORY, map);
+	err = member_map_save(member->options.path, MEMBER_DIRECTORY, map);
+	completed_add(&progress->sample, delay_get(member, began, member_clock(), 0) / SYNCS_PER_MAP);
+	return err;
 }

@@ -189,8 +189,14 @@ static void readiness_publish(struct member *member, const struct cluster_view *
 
 bool member_is_ready(struct member *member, struct keel_buffer *summary)
 {
+	const uint64_t tick_time = member->progress.tick_time;
 	bool ready;
 
+	/* By now the peers count this node as down. */
+	if (member_clock() > tick_time + PEER_SILENT_MS + (uint64_t)2 * member->options.election_ms) {
+		keel_buffer_puts(summary, "stalled: the cluster thread is blocked");
+		return false;
+	}
 	pthread_mutex_lock(&member->lock);
 	ready = member->progress.ready && !member->closed;
 	keel_buffer_puts(summary, member->progress.summary);

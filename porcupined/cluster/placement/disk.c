@@ -60,6 +60,11 @@ static void disk_measure(struct cluster_disk *disk, const struct cluster_disk_sa
 		disk->debt_ms -= disk->debt_ms < sample->elapsed_ms ? disk->debt_ms : sample->elapsed_ms;
 }
 
+static bool disk_is_sluggish(const struct cluster_disk *disk)
+{
+	return disk->debt_ms >= tenths(disk, DEBT_ASKING);
+}
+
 static void disk_step_back(struct cluster_disk *disk)
 {
 	const bool relapse = disk->hold_ms && disk->calm_ms < RELAPSE_MS;
@@ -83,7 +88,7 @@ void cluster_disk_update(struct cluster_disk *disk, const struct cluster_disk_sa
 	if (!disk->slow) {
 		if (disk->debt_ms == tenths(disk, DEBT_FULL) && 2 * peers->fast > peers->count)
 			disk_step_back(disk);
-	} else if (cluster_disk_is_sluggish(disk) && !disk->shared) {
+	} else if (disk_is_sluggish(disk) && !disk->shared) {
 		disk->calm_ms = 0;
 	} else if (disk->calm_ms >= disk->hold_ms) {
 		disk->slow = false;
@@ -97,9 +102,9 @@ bool cluster_disk_needs_probe(const struct cluster_disk *disk)
 	return disk->slow || disk->asked || (disk->debt_ms && !disk->shared);
 }
 
-bool cluster_disk_is_sluggish(const struct cluster_disk *disk)
+bool cluster_disk_may_block(const struct cluster_disk *disk, const struct cluster_disk_sample *sample)
 {
-	return disk->debt_ms >= tenths(disk, DEBT_ASKING);
+	return disk->slow || disk->debt_ms || sample->completed_ms >= tenths(disk, SLOW_OPERATION);
 }
 
 unsigned cluster_disk_flags(const struct cluster_disk *disk)
@@ -110,7 +115,7 @@ unsigned cluster_disk_flags(const struct cluster_disk *disk)
 		flags |= CLUSTER_NODE_SLOW;
 	if (disk->stalled)
 		flags |= CLUSTER_NODE_STALLED;
-	if (!disk->slow && !disk->shared && cluster_disk_is_sluggish(disk))
+	if (!disk->slow && !disk->shared && disk_is_sluggish(disk))
 		flags |= CLUSTER_NODE_ASKING;
 	if (disk->probed_ms >= tenths(disk, PROBE_TIME))
 		flags |= CLUSTER_NODE_PROBED;

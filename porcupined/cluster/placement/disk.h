@@ -47,8 +47,8 @@ void cluster_disk_update(struct cluster_disk *disk, const struct cluster_disk_sa
 			 const struct cluster_disk_peers *peers);
 /* Whether an idle disk must be given something to sync. */
 bool cluster_disk_needs_probe(const struct cluster_disk *disk);
-/* Whether a sync is likely to take long, whatever the other disks do. */
-bool cluster_disk_is_sluggish(const struct cluster_disk *disk);
+/* Whether the next sync may take long, whatever the other disks do. 'sample' is the one that is being collected. */
+bool cluster_disk_may_block(const struct cluster_disk *disk, const struct cluster_disk_sample *sample);
 /* The CLUSTER_NODE_ flags for the node's report. */
 unsigned cluster_disk_flags(const struct cluster_disk *disk);
 /* The time that an election needs for its syncs, on disks with that delay; 0 for ordinary disks. */

@@ -124,6 +124,18 @@ START_TEST(single_slow_syncs_are_tolerated)
 	}
 }
 
+START_TEST(one_slow_sync_moves_writes_off_the_thread)
+{
+	const struct cluster_disk_sample quick = { .completed = true, .completed_ms = FAST_MS };
+	const struct cluster_disk_sample slow = { .completed = true, .completed_ms = 1000 };
+
+	ck_assert(!cluster_disk_may_block(&machines[0].disk, &quick));
+	ck_assert(cluster_disk_may_block(&machines[0].disk, &slow));
+	machines[0].sync_ms = NEVER;
+	machines_run(2 * TICK_MS);
+	ck_assert(cluster_disk_may_block(&machines[0].disk, &quick));
+}
+
 START_TEST(relapses_delay_the_return)
 {
 	static const uint32_t holds[] = { 5000, 10000, 20000, 40000, 60000, 60000, 5000 };
@@ -291,6 +303,7 @@ int main(void)
 	tcase_add_test(tc, slow_majority_stays);
 	tcase_add_test(tc, starved_peers_prove_nothing);
 	tcase_add_test(tc, single_slow_syncs_are_tolerated);
+	tcase_add_test(tc, one_slow_sync_moves_writes_off_the_thread);
 	tcase_add_test(tc, relapses_delay_the_return);
 	tcase_add_test(tc, silent_peer_is_pinged_and_then_avoided);
 	tcase_add_test(tc, own_pause_blames_no_peer);
