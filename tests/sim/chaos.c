@@ -165,6 +165,7 @@ static void chaos_pace(struct sim *sim)
 	if (!replica->replica || !node_responds(node))
 		return;
 	replica_pace(replica->replica, chaos_pick(sim, 0, 0, 1000), chaos_pick(sim, 0, 400, 1000));
+	replica_resume(replica->replica, chaos_pick(sim, 0, 100, 1000), node_now(node));
 	node_settle(replica, 0);
 }
 

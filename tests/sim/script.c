@@ -265,6 +265,26 @@ static void script_slow_voter(struct sim *sim)
 	REQUIRE(sim, client_leader(sim, 0) == on(sim, B));
 }
 
+/* The machine of all replicas stops for a second. The followers run again before their leader does. */
+static void script_common_pause(struct sim *sim)
+{
+	uint64_t term;
+
+	REQUIRE(sim, script_begin(sim, 3));
+	term = status_on(sim, A).term;
+	for (unsigned node = A; node <= C; node++)
+		sim->nodes[node].paused_until = SIM_NEVER - 1;
+	sim_run(sim, 1000);
+	for (unsigned node = C + 1; node-- > A;) {
+		sim->nodes[node].paused_until = 0;
+		replica_resume(on(sim, node)->replica, 1000, node_now(&sim->nodes[node]));
+		node_poll(on(sim, node));
+		sim_run(sim, 30);
+	}
+	sim_run(sim, 1000);
+	REQUIRE(sim, client_leader(sim, 0) == on(sim, A) && status_on(sim, A).term == term);
+}
+
 /* A leader that hears no majority steps down within two election timeouts. */
 static void script_isolated_leader(struct sim *sim)
 {
@@ -385,6 +405,7 @@ const struct sim_script sim_scripts[] = {
 	{ "busy-follower", script_busy_follower, "deposed the leader" },
 	{ "stalled-leader", script_stalled_leader },
 	{ "slow-voter", script_slow_voter },
+	{ "common-pause", script_common_pause },
 	{ "isolated-leader", script_isolated_leader },
 	{ "silent-follower", script_silent_follower },
 	{ "transfer", script_transfer },

@@ -123,6 +123,10 @@ void member_progress_tick(struct member *member)
 	if (elapsed_ms < TICK_MS / 2)
 		return;
 	progress->tick_time = member->now;
+	/* Even a pause that is short for a call can use up an election timeout. */
+	for (unsigned i = 0; elapsed_ms > TICK_MS + member->options.election_ms / 3 && i < member->group_count; i++)
+		if (member->groups[i]->shard)
+			shard_resume(member->groups[i]->shard, elapsed_ms - TICK_MS, member->now);
 	if (elapsed_ms > pause_limit(member)) {
 		progress->resumed_time = member->now;
 		for (unsigned i = 0; i < member->peer_count; i++)

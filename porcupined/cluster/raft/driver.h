@@ -40,7 +40,7 @@ struct replica {
 	struct keel_buffer held;            /* messages that wait for their state_ticket */
 	const struct raft_message *request; /* during a step: the message being received */
 
-	uint64_t elected_time; /* when this replica last became the leader */
+	uint64_t elected_time; /* when this replica last became the leader, or resumed as one */
 	uint64_t leader_time;  /* of the last message from a leader */
 	uint64_t answer_time;  /* of the last message to a leader */
 	uint64_t vote_time;    /* of the last change of the term or the vote */

@@ -245,6 +245,22 @@ void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote
 	replica->vote_ms = vote_ms;
 }
 
+void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now)
+{
+	struct raft *raft = &replica->raft;
+	const uint64_t start = raft->election_timer_start + pause_ms;
+
+	if (replica_enter(replica, now))
+		return;
+	if (raft->state == RAFT_LEADER) {
+		replica->elected_time = replica->now;
+		return;
+	}
+	if (replica->vote_time >= raft->election_timer_start)
+		replica->vote_time = replica->now;
+	raft->election_timer_start = start < replica->now ? start : replica->now;
+}
+
 static uint64_t timeout_get(const struct replica *replica)
 {
 	const uint64_t timeout = raft_timeout(&replica->raft);

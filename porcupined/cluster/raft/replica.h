@@ -120,6 +120,8 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
  * 'vote_ms' to one that a vote has started, for disks that need that long to record the votes.
  */
 void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms);
+/* The caller has not run for 'pause_ms' before 'now'. Peers on the same machine may not have either, so they get that time again. */
+void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now);
 
 /* ---- Requests to the leader. -EPERM: this replica is not the leader. -EAGAIN: try again later. ---- */
 

@@ -271,6 +271,11 @@ void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms)
 	replica_pace(shard->replica, reluctance_ms, vote_ms);
 }
 
+void shard_resume(struct shard *shard, uint64_t pause_ms, uint64_t now)
+{
+	replica_resume(shard->replica, pause_ms, now);
+}
+
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now)
 {
 	return shard_error(shard) ? -ESHUTDOWN : replica_receive(shard->replica, message, now);
