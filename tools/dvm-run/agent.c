@@ -16,6 +16,7 @@
 #include "tools/dvm-run/spool.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/thread.h"
 
@@ -23,22 +24,33 @@
 #define AGENT_REPORT_MS 500
 #define AGENT_REQUEST_SECONDS 15
 #define AGENT_EXIT_SECONDS 10
+#define AGENT_EXIT_GRACE_MS 200   /* for the other brokers, once one has answered */
 #define AGENT_TRAINING_SECONDS 60 /* after which a JVM that still runs has finished starting */
 #define AGENT_NAME_MAX 256
 #define AGENT_TEXT_MAX 1024
 #define AGENT_JAR_OVERHEAD 100 /* bytes of JSON for a JAR besides its path */
 
+/* One for each broker */
+struct contact {
+	struct agent *agent;
+	size_t broker;
+	atomic_bool online;
+	atomic_bool changed; /* the broker lacks the current list of JARs */
+};
+
 struct agent {
 	struct agent_options options;
+	const struct site *site;
+	struct contact contacts[SITE_BROKERS_MAX];
+	pthread_mutex_t view_mutex;
 	char id[WIRE_RANDOM_SIZE];
 	struct spool spool;
 	struct wire_release release;
-	pthread_t threads[2];
+	pthread_t threads[2 * SITE_BROKERS_MAX];
 	size_t threads_n;
 	int stop, arrived; /* event descriptors */
 	struct event *event;
 	_Atomic json_int_t serial; /* the newest that has arrived */
-	atomic_bool online, changed;
 	bool classes_sent;
 
 	pthread_mutex_t mutex; /* of the rest */
@@ -74,63 +86,105 @@ static json_t *agent_describe(struct agent *agent)
 	return description;
 }
 
-/* status: the JVM's exit status, or -1 while it runs */
-static bool agent_register(struct agent *agent, struct link *link, int status)
+static bool agent_register(struct agent *agent, struct link *link)
 {
 	WIRE_AUTO_JSON json_t *description = agent_describe(agent);
 	KEEL_CLEANUP(link_request_exit)
-	struct link_request request = { WIRE_PREFIX "register", description,
-					status < 0 ? AGENT_REQUEST_SECONDS : AGENT_EXIT_SECONDS };
+	struct link_request request = { WIRE_PREFIX "register", description, AGENT_REQUEST_SECONDS };
 
-	if (status >= 0)
-		json_object_set_new(description, "exit_status", json_integer(status));
 	return link_run(link, &request);
 }
 
-/* Passes an authentic, newer state to the event loop. */
-static bool state_accept(struct agent *agent, const struct keel_buffer *sealed)
+/* Returns the first broker that has taken the report, or the number of brokers. */
+static size_t agent_report_exit(struct agent *agent, struct link *link, int status, bool *answered)
 {
-	json_t *state = cache_state_update(agent->options.cache, sealed);
-	const json_int_t serial = wire_number(state, "serial");
+	WIRE_AUTO_JSON json_t *description = agent_describe(agent);
+	struct link_request requests[SITE_BROKERS_MAX];
+	const size_t n = agent->site->n;
+	uint64_t deadline_ms = UINT64_MAX;
+	size_t first = n;
+	bool pending;
 
-	if (serial <= agent->serial) {
-		json_decref(state);
-		return false;
+	json_object_set_new(description, "exit_status", json_integer(status));
+	for (size_t i = 0; i < n; i++) {
+		requests[i] = (struct link_request){ WIRE_PREFIX "register", description, AGENT_EXIT_SECONDS };
+		link_start(link, i, &requests[i]);
 	}
-	agent->serial = serial;
-	pthread_mutex_lock(&agent->mutex);
-	json_decref(agent->state);
-	agent->state = state;
-	pthread_mutex_unlock(&agent->mutex);
-	eventfd_write(agent->arrived, 1);
-	return true;
+	do {
+		pending = false;
+		for (size_t i = n; i--;) {
+			pending |= requests[i].transfer != NULL;
+			answered[i] = link_request_succeeded(&requests[i]);
+			first = answered[i] ? i : first;
+		}
+		if (first < n && deadline_ms == UINT64_MAX)
+			deadline_ms = keel_clock_ms(CLOCK_MONOTONIC) + AGENT_EXIT_GRACE_MS;
+	} while (pending && keel_clock_ms(CLOCK_MONOTONIC) < deadline_ms && link_wait(link, AGENT_EXIT_GRACE_MS / 4));
+	for (size_t i = 0; i < n; i++)
+		link_request_exit(&requests[i]);
+	return first;
+}
+
+/* Passes the effect of an authentic state to the event loop. Returns the state's serial number, or 0. */
+static json_int_t state_accept(struct agent *agent, size_t broker, const struct keel_buffer *sealed)
+{
+	struct view *view = agent->options.view;
+	json_int_t serial = 0;
+
+	pthread_mutex_lock(&agent->view_mutex);
+	if (view_update(view, broker, sealed)) {
+		serial = wire_number(view->offered[broker], "serial");
+		agent->serial = wire_number(view->state, "serial");
+		pthread_mutex_lock(&agent->mutex);
+		json_decref(agent->state);
+		agent->state = json_deep_copy(view->state);
+		pthread_mutex_unlock(&agent->mutex);
+		eventfd_write(agent->arrived, 1);
+	}
+	pthread_mutex_unlock(&agent->view_mutex);
+	return serial;
+}
+
+/* The serial number of the broker's last state. Another broker's says nothing about this one's revocations. */
+static json_int_t contact_serial(const struct contact *contact)
+{
+	struct agent *agent = contact->agent;
+	json_int_t serial;
+
+	pthread_mutex_lock(&agent->view_mutex);
+	serial = wire_number(agent->options.view->offered[contact->broker], "serial");
+	pthread_mutex_unlock(&agent->view_mutex);
+	return serial || agent->site->n > 1 ? serial : agent->serial;
 }
 
 static void *poller_run(void *arg)
 {
-	struct agent *agent = arg;
-	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, agent->stop };
+	struct contact *contact = arg;
+	struct agent *agent = contact->agent;
+	KEEL_CLEANUP(link_exit) struct link link = { agent->site, agent->stop, contact->broker };
 	bool warned = false, registered = false;
 
 	for (int delay = 0; agent_wait(agent, delay);) {
-		KEEL_AUTO_FREE char *path = wire_printf(WIRE_PREFIX "poll?id=%s&serial=%" JSON_INTEGER_FORMAT,
-							agent->id, (json_int_t)agent->serial);
+		const json_int_t serial = contact_serial(contact);
+		KEEL_AUTO_FREE char *path = wire_printf(WIRE_PREFIX "poll?id=%s&serial=%" JSON_INTEGER_FORMAT
+								    "&applied=%" JSON_INTEGER_FORMAT,
+							agent->id, serial, (json_int_t)agent->serial);
 		KEEL_CLEANUP(link_request_exit)
 		struct link_request request = { path, NULL, WIRE_POLL_SECONDS + AGENT_REQUEST_SECONDS };
 		const char *trouble = NULL;
 
-		registered = registered || agent_register(agent, &link, -1);
-		agent->online = registered;
+		registered = registered || agent_register(agent, &link);
+		contact->online = registered;
 		if (!link_run(&link, &request)) {
 			trouble = link_request_cause(&request);
-			agent->online = registered = false;
-		} else if (request.status == 200 && !state_accept(agent, &request.response)) {
+			contact->online = registered = false;
+		} else if (request.status == 200 && state_accept(agent, contact->broker, &request.response) <= serial) {
 			trouble = "the policy is not signed by the site, or is not newer";
 		}
 		/* 404: the broker has restarted */
 		if (trouble && !warned && request.status != 404 && agent_wait(agent, 0))
 			fprintf(stderr, "dvm-run: no updates from %s: %s; the current policy stays active\n",
-				link.site->url, trouble);
+				link_url(&link), trouble);
 		warned = trouble != NULL;
 		delay = trouble ? AGENT_RETRY_MS : 0;
 	}
@@ -166,18 +220,31 @@ static void classes_send(struct agent *agent, struct link *link, long seconds)
 		link_run(link, &request);
 }
 
+/* Records go to the first broker that is online, so that one of them has them all. */
+static bool contact_takes_records(const struct contact *contact)
+{
+	for (size_t i = 0; i < contact->broker; i++)
+		if (contact->agent->contacts[i].online)
+			return false;
+	return true;
+}
+
 static void *reporter_run(void *arg)
 {
-	struct agent *agent = arg;
-	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, agent->stop };
+	struct contact *contact = arg;
+	struct agent *agent = contact->agent;
+	KEEL_CLEANUP(link_exit) struct link link = { agent->site, agent->stop, contact->broker };
+	const bool has_deputy = contact->broker + 1 < agent->site->n;
 
 	while (agent_wait(agent, AGENT_REPORT_MS)) {
-		if (!agent->online)
+		if (!contact->online)
 			continue;
-		if (atomic_exchange(&agent->changed, false) && !agent_register(agent, &link, -1))
-			agent->changed = true;
-		spool_send(&agent->spool, &link, AGENT_REQUEST_SECONDS);
-		if (time(NULL) - agent->started >= AGENT_TRAINING_SECONDS)
+		if (atomic_exchange(&contact->changed, false) && !agent_register(agent, &link))
+			contact->changed = true;
+		if (contact_takes_records(contact) && !spool_send(&agent->spool, &link, AGENT_REQUEST_SECONDS) &&
+		    has_deputy)
+			contact->online = false;
+		if (contact->broker == agent->options.broker && time(NULL) - agent->started >= AGENT_TRAINING_SECONDS)
 			classes_send(agent, &link, AGENT_REQUEST_SECONDS);
 	}
 	return NULL;
@@ -211,7 +278,8 @@ static void jar_add(struct agent *agent, const char *path, const char *sha256)
 	if (agent->jars_size + size < WIRE_BODY_MAX - 8192) {
 		json_object_set(agent->jars, sha256, name);
 		agent->jars_size += size;
-		agent->changed = true;
+		for (size_t i = 0; i < agent->site->n; i++)
+			agent->contacts[i].changed = true;
 	} else if (!agent->jars_truncated) {
 		fprintf(stderr, "dvm-run: the broker will list only the first %zu JARs; revocations apply to all\n",
 			json_object_size(agent->jars));
@@ -301,8 +369,11 @@ static void threads_start(struct agent *agent)
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &saved);
-	for (size_t i = 0; i < KEEL_COUNT(threads); i++) {
-		if (keel_thread_start(&agent->threads[i], threads[i].name, threads[i].run, agent))
+	for (size_t i = 0; i < KEEL_COUNT(threads) * agent->site->n; i++) {
+		const size_t kind = i % KEEL_COUNT(threads);
+
+		if (keel_thread_start(&agent->threads[i], threads[kind].name, threads[kind].run,
+				      &agent->contacts[i / KEEL_COUNT(threads)]))
 			break;
 		agent->threads_n++;
 	}
@@ -318,21 +389,24 @@ struct agent *agent_start(struct event_base *base, const struct agent_options *o
 	*agent = (struct agent){ .options = *options,
 				 .stop = eventfd(0, EFD_CLOEXEC),
 				 .arrived = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-				 .serial = options->serial,
+				 .site = options->view->cache->site,
+				 .serial = wire_number(options->view->state, "serial"),
+				 .view_mutex = PTHREAD_MUTEX_INITIALIZER,
 				 .mutex = PTHREAD_MUTEX_INITIALIZER,
 				 .jars = json_object(),
 				 .started = time(NULL) };
 	wire_random(agent->id);
 	agent->identity = identity_build(agent);
-	spool_init(&agent->spool, options->cache->path);
+	spool_init(&agent->spool, options->view->cache->path);
 	wire_release_read(options->jdk, &agent->release);
 	jars_add_served(agent);
-	agent->changed = false;
+	for (size_t i = 0; i < agent->site->n; i++)
+		agent->contacts[i] = (struct contact){ agent, i };
 	agent->event = event_new(base, agent->arrived, EV_READ | EV_PERSIST, state_deliver, agent);
 	if (agent->identity && agent->stop >= 0 && agent->arrived >= 0 && agent->event &&
 	    !event_add(agent->event, NULL))
 		threads_start(agent);
-	if (agent->threads_n == KEEL_COUNT(agent->threads))
+	if (agent->threads_n == 2 * agent->site->n)
 		return agent;
 	agent_stop(agent, 128 + SIGKILL);
 	return NULL;
@@ -340,17 +414,20 @@ struct agent *agent_start(struct event_base *base, const struct agent_options *o
 
 void agent_stop(struct agent *agent, int status)
 {
-	KEEL_CLEANUP(link_exit) struct link link = { agent->options.cache->site, -1 };
+	KEEL_CLEANUP(link_exit) struct link link = { agent->site, -1 };
+	/* an application that fails has not loaded its usual classes */
+	const bool succeeded = !status || status == 128 + SIGTERM || status == 128 + SIGINT;
+	bool answered[SITE_BROKERS_MAX] = { 0 };
 
 	eventfd_write(agent->stop, 1);
 	for (size_t i = 0; i < agent->threads_n; i++)
 		pthread_join(agent->threads[i], NULL);
-	if (agent_register(agent, &link, status)) {
+	link.broker = agent_report_exit(agent, &link, status, answered);
+	if (link.broker < agent->site->n)
 		spool_send(&agent->spool, &link, AGENT_EXIT_SECONDS);
-		/* an application that fails has not loaded its usual classes */
-		if (!status || status == 128 + SIGTERM || status == 128 + SIGINT)
-			classes_send(agent, &link, AGENT_EXIT_SECONDS);
-	}
+	link.broker = agent->options.broker;
+	if (succeeded && answered[link.broker])
+		classes_send(agent, &link, AGENT_EXIT_SECONDS);
 	if (agent->event)
 		event_free(agent->event);
 	keel_close_at(&agent->stop);

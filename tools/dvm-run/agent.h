@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps a running JVM in touch with the broker. One thread waits for a new state; another sends the registration, the
- * audit records and the class list. Functions are for the event loop's thread.
+ * Keeps a running JVM in touch with its brokers. For each, one thread waits for a new state; another sends the
+ * registration, the audit records and the class list. Functions are for the event loop's thread.
  */
 #ifndef DVM_RUN_AGENT_H
 #define DVM_RUN_AGENT_H
 
 #include "jvm-broker/security/security.h"
-#include "tools/dvm-run/cache.h"
+#include "tools/dvm-run/view.h"
 
 struct agent;
 struct event_base;
 
 struct agent_options {
-	const struct cache *cache;
+	struct view *view; /* only the agent may use it until agent_stop */
 	const char *application;
 	pid_t pid;
-	json_int_t serial;      /* of the state that the JVM started with */
+	size_t broker;          /* that has asked for the class list */
 	const json_t *launch;   /* the signed document */
 	const json_t *request;  /* that it answers */
 	const char *class_list; /* the file that the JVM writes for the broker; NULL = none */
 	const char *jdk;        /* its directory */
-	/* A newer state has arrived. */
+	/* The policy or the revocations have changed. */
 	void (*update)(void *context, const json_t *state);
 	void *context;
 };
@@ -29,7 +29,7 @@ struct agent_options {
 /* The options' pointers are borrowed. NULL if out of resources. */
 struct agent *agent_start(struct event_base *base, const struct agent_options *options);
 void agent_record(struct agent *agent, const struct security_record *record);
-/* Reports the exit and the last records, if the broker answers at once, and frees the agent. */
+/* Reports the exit and the last records, if a broker answers at once, and frees the agent. */
 void agent_stop(struct agent *agent, int status);
 
 #endif

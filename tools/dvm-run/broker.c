@@ -12,12 +12,14 @@
 #include "tools/dvm-run/audit.h"
 #include "tools/dvm-run/java_command.h"
 #include "tools/dvm-run/local.h"
+#include "tools/dvm-run/race.h"
+#include "tools/dvm-run/revocation.h"
 #include "tools/dvm-run/session.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/paths.h"
 
 #define SITE_DEFAULT OSNC_SYSCONFDIR "/jvm-broker/site.json"
-#define LAUNCH_SECONDS 15 /* for the broker's answer, if the cache could start the application */
+#define FAILOVER_SECONDS 5 /* of a stalled download, if another broker could take over */
 #define REVOKED_ELSEWHERE \
 	", but this broker has no record of that; run dvmctl revoke there, and unrevoke to withdraw it"
 
@@ -25,6 +27,8 @@ struct run {
 	struct site site;
 	struct cache cache;
 	struct link link;
+	struct view view; /* the agent's threads take it over */
+	struct race race;
 	struct java_command command;
 	json_t *request, *launch, *state;
 	struct keel_buffer sealed_launch; /* empty if the broker is down */
@@ -58,6 +62,7 @@ static void run_exit(struct run *run)
 	json_decref(run->state);
 	keel_buffer_free(&run->sealed_launch);
 	keel_buffer_free(&run->error);
+	view_exit(&run->view);
 	link_exit(&run->link);
 	cache_exit(&run->cache);
 	site_exit(&run->site);
@@ -88,49 +93,30 @@ static int request_build(struct run *run, const struct broker_options *options)
 	return run->request && leading >= 0 ? 0 : run_fail(run, "the name of a JDK or a JAR is not UTF-8");
 }
 
-static bool launch_answers(const json_t *launch, const char *digest)
-{
-	return !strcmp(wire_text(launch, "request"), digest);
-}
-
-/* A broker that refuses a launch may know of a revocation, which must also hold for later starts from the cache. */
-static void state_refresh(struct run *run)
-{
-	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "state", NULL, LAUNCH_SECONDS };
-
-	if (link_run(&run->link, &request))
-		json_decref(cache_state_update(&run->cache, &request.response));
-}
-
-/* Asks the broker; if it is down, takes the answer of the last start. A refusal is final. */
+/* Asks the brokers; if they are down, takes the answer of the last start. A refusal is final. */
 static int launch_obtain(struct run *run)
 {
-	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "launch", run->request };
-	WIRE_AUTO_JSON json_t *cached = NULL;
-	char digest[WIRE_SHA256_SIZE];
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer causes = { 0 };
+	WIRE_AUTO_JSON json_t *cached = cache_document_load(&run->cache, run->launch_name, "launch");
+	enum race_outcome outcome;
+	const char *cause;
 
-	wire_launch_digest(run->request, digest);
-	run->launch_name = wire_printf("launches/%s", digest);
-	cached = cache_document_load(&run->cache, run->launch_name, "launch");
-	request.seconds = cached ? LAUNCH_SECONDS : 0;
-	if (link_run(&run->link, &request)) {
-		run->launch = site_unseal(&run->site, &request.response, "launch");
-		if (!launch_answers(run->launch, digest) ||
-		    strcmp(wire_text(run->launch, "nonce"), wire_text(run->request, "nonce")) != 0)
-			return run_fail(run, "refusing the response of %s: %s", run->site.url,
-					run->launch
-						? "the response belongs to another request"
-						: "the response is not signed with the certificate in the site file");
-		return keel_buffer_append(&run->sealed_launch, request.response.data, request.response.len);
+	json_decref(keel_take(run->launch));
+	keel_buffer_clear(&run->sealed_launch);
+	run->race.request = run->request;
+	run->race.cached = race_matches(run->request, cached);
+	run->link.idle_seconds = 0;
+	outcome = race_run(&run->race, &run->link, &run->view, &run->sealed_launch, &causes);
+	if (outcome == RACE_ANSWERED) {
+		run->launch = site_unseal(&run->site, &run->sealed_launch, "launch");
+		return run->launch ? 0 : -ENOMEM;
 	}
-	if (request.status && cached)
-		state_refresh(run);
-	if (request.status / 100 == 4 && request.status != 429)
-		return run_fail(run, "%s: %s", run->site.url, link_request_cause(&request));
-	if (!launch_answers(cached, digest))
-		return run_fail(run, "%s: %s; the cache cannot start this application", run->site.url,
-				link_request_cause(&request));
-	fprintf(stderr, "dvm-run: %s: %s; starting from the cache\n", run->site.url, link_request_cause(&request));
+	cause = causes.len ? keel_buffer_text(&causes) : "every broker has failed";
+	if (outcome == RACE_REFUSED)
+		return run_fail(run, "%s", cause);
+	if (!run->race.cached)
+		return run_fail(run, "%s; the cache cannot start this application", cause);
+	fprintf(stderr, "dvm-run: %s; starting from the cache\n", cause);
 	run->launch = keel_take(cached);
 	return 0;
 }
@@ -143,29 +129,34 @@ static struct link *run_link(struct run *run)
 /* The state is at least as new as the launch document says, and as any that this cache has seen. */
 static int state_obtain(struct run *run)
 {
-	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "state", NULL, LAUNCH_SECONDS };
+	KEEL_CLEANUP(link_request_exit) struct link_request request = { WIRE_PREFIX "state", NULL, RACE_SECONDS };
 	const json_int_t announced = wire_number(run->launch, "serial");
+	struct view *view = &run->view;
+	json_t *const *offered = &view->offered[run->link.broker];
 	json_int_t serial;
 
-	run->state = cache_state_load(&run->cache);
-	/* The older state of another broker can still revoke, or withdraw a revocation. */
-	if (wire_number(run->state, "serial") != announced && run_link(run)) {
+	/* A state that is older than the cache's can still revoke, or withdraw a revocation. */
+	if (run_link(run) && wire_number(*offered ?: view->state, "serial") != announced) {
 		if (link_run(&run->link, &request)) {
-			json_decref(run->state);
-			run->state = cache_state_update(&run->cache, &request.response);
-		} else if (wire_number(run->state, "serial") < announced) {
+			if (!view_update(view, run->link.broker, &request.response))
+				return run_fail(run, "no policy with the site's signature is available from %s",
+						link_url(&run->link));
+		} else if (wire_number(view->state, "serial") < announced) {
 			return run_fail(run, "cannot download the policy: %s", link_request_cause(&request));
 		}
 	}
+	json_decref(run->state);
+	run->state = json_deep_copy(view->state);
 	serial = wire_number(run->state, "serial");
 	if (!run->state)
 		return run_fail(run, "no policy with the site's signature is available");
 	if (serial < announced)
 		return run_fail(run, "refusing the policy with serial %lld: the site has published %lld", serial,
 				announced);
-	if (serial > announced && run_link(run))
+	/* The serial numbers of several brokers differ all the time. */
+	if (run->site.n == 1 && *offered && state_supersedes(run->state, *offered))
 		fprintf(stderr, "dvm-run: %s offers the older serial %lld; keeping the policy with serial %lld\n",
-			run->site.url, announced, serial);
+			link_url(&run->link), wire_policy_serial(*offered), wire_policy_serial(run->state));
 	return 0;
 }
 
@@ -181,13 +172,24 @@ static int file_check_revocations(struct run *run, const json_t *file)
 {
 	json_t *nested = json_object_get(file, "nested");
 	const char *sha256 = wire_nested_find(nested, json_object_get(run->state, "revoked"));
-	const char *remedy = run_link(run) ? REVOKED_ELSEWHERE : "";
+	const char *remedy = run_link(run) && run->site.n == 1 ? REVOKED_ELSEWHERE : "";
 
 	if (file_is_revoked(run->state, file))
 		return run_fail(run, "%s: the file is revoked%s", wire_text(file, "path"), remedy);
 	if (sha256)
 		return run_fail(run, "%s: the nested JAR with SHA-256 %s is revoked%s", wire_text(file, "path"), sha256,
 				remedy);
+	return 0;
+}
+
+static int files_check_revocations(struct run *run)
+{
+	json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(run->launch, "files"), i, file)
+		if (file_check_revocations(run, file))
+			return -EINVAL;
 	return 0;
 }
 
@@ -212,12 +214,8 @@ static int files_obtain(struct run *run)
 {
 	const json_t *files = json_object_get(run->launch, "files");
 	KEEL_AUTO_CLOSE int directory = -1;
-	json_t *file;
-	size_t i;
 
-	json_array_foreach(files, i, file)
-		if (file_check_revocations(run, file))
-			return -EINVAL;
+	free(run->jdk);
 	run->jdk = cache_jdk(&run->cache, run_link(run), json_object_get(run->launch, "jdk"), &run->error);
 	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;
 	if (!run->jars)
@@ -230,6 +228,41 @@ static int files_obtain(struct run *run)
 	if (fcntl(WIRE_JARS_FD, F_GETFD) < 0)
 		dup2(directory, WIRE_JARS_FD);
 	return 0;
+}
+
+static bool run_can_fail_over(const struct run *run)
+{
+	for (size_t i = 0; i < run->site.n; i++)
+		if (i != run->link.broker && !run->race.excluded[i])
+			return true;
+	return false;
+}
+
+/* Brokers need not have the same JDK, so a start that loses its broker asks the others from the beginning. */
+static int run_prepare(struct run *run)
+{
+	char digest[WIRE_SHA256_SIZE];
+
+	wire_launch_digest(run->request, digest);
+	run->launch_name = wire_printf("launches/%s", digest);
+	view_init(&run->view, &run->cache);
+	for (;;) {
+		int ret = launch_obtain(run);
+
+		if (ret)
+			return ret;
+		run->link.idle_seconds = run_can_fail_over(run) ? FAILOVER_SECONDS : 0;
+		ret = state_obtain(run);
+		if (!ret && files_check_revocations(run))
+			return -EINVAL;
+		if (!ret)
+			ret = files_obtain(run);
+		if (!ret || run->site.n == 1 || !run_link(run))
+			return ret;
+		fprintf(stderr, "dvm-run: %s; going on without that broker\n", keel_buffer_text(&run->error));
+		keel_buffer_clear(&run->error);
+		run->race.excluded[run->link.broker] = true;
+	}
 }
 
 static int arguments_build(struct run *run)
@@ -341,10 +374,10 @@ static int jvm_start(struct run *run)
 		return ret;
 	/* after the fork, so that the JVM inherits nohup's disposition */
 	event_add(run->hangup, NULL);
-	run->agent = agent_start(
-		run->base, &(struct agent_options){ &run->cache, run->command.application, session_pid(run->session),
-						    wire_number(run->state, "serial"), run->launch, run->request,
-						    run->class_list, run->jdk, run_on_state, run });
+	run->agent = agent_start(run->base,
+				 &(struct agent_options){ &run->view, run->command.application,
+							  session_pid(run->session), run->link.broker, run->launch,
+							  run->request, run->class_list, run->jdk, run_on_state, run });
 	if (run->agent)
 		return 0;
 	kill(session_pid(run->session), SIGKILL);
@@ -360,9 +393,9 @@ int broker_run(const struct broker_options *options, char *const *arguments)
 	run.landlock = options->landlock;
 	signal(SIGPIPE, SIG_IGN);
 	java_command_parse(&run.command, arguments);
-	ret = site_init(&run.site, options->url, options->site ?: SITE_DEFAULT, &run.error);
+	ret = site_init(&run.site, options->urls, options->site ?: SITE_DEFAULT, &run.error);
 	ret = ret ?: cache_init(&run.cache, &run.site, options->cache, &run.error);
-	ret = ret ?: request_build(&run, options) ?: launch_obtain(&run) ?: state_obtain(&run) ?: files_obtain(&run);
+	ret = ret ?: request_build(&run, options) ?: run_prepare(&run);
 	link_exit(&run.link);
 	ret = ret ?: arguments_build(&run) ?: jvm_start(&run);
 	if (ret) {

@@ -6,7 +6,7 @@
 #include "tools/dvm-run/landlock.h"
 
 struct broker_options {
-	const char *url;
+	const char **urls; /* NULL-terminated */
 	const char *site;  /* NULL: the default file */
 	const char *cache; /* NULL: the default directory */
 	const char *jdk;   /* NULL: the broker's choice */

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "jvm-broker/wire/tree.h"
@@ -105,8 +106,8 @@ void cache_document_store(const struct cache *cache, const char *name, const str
 		fprintf(stderr, "dvm-run: cannot write %s: %s\n", path, strerror(-ret));
 }
 
-/* The file needs no signature: its content can only take rights away. Returns NULL if it cannot be used. */
-static json_t *revocations_load(const struct cache *cache)
+/* The file needs no signature: its list can only take rights away. Returns NULL if it cannot be used. */
+static json_t *revocations_load(const struct cache *cache, json_int_t *serial)
 {
 	KEEL_AUTO_FREE char *path = wire_printf("%s/" REVOCATIONS_NAME, cache->path);
 	WIRE_AUTO_JSON json_t *file = json_load_file(path, 0, NULL);
@@ -116,6 +117,7 @@ static json_t *revocations_load(const struct cache *cache)
 
 	json_object_foreach(known, sha256, entry)
 		valid &= wire_is_hex(sha256, WIRE_SHA256_SIZE);
+	*serial = valid ? wire_number(file, "serial") : 0;
 	if (valid)
 		return json_incref(known);
 	if (!access(path, F_OK))
@@ -123,9 +125,10 @@ static json_t *revocations_load(const struct cache *cache)
 	return NULL;
 }
 
-static void revocations_store(const struct cache *cache, json_t *known)
+static void revocations_store(const struct cache *cache, json_t *known, json_int_t serial)
 {
-	WIRE_AUTO_JSON json_t *file = json_pack("{s:i, s:O}", "format", WIRE_FORMAT, "revoked", known);
+	WIRE_AUTO_JSON json_t *file =
+		json_pack("{s:i, s:I, s:O}", "format", WIRE_FORMAT, "serial", serial, "revoked", known);
 	KEEL_AUTO_FREE char *text = json_dumps(file, JSON_COMPACT);
 
 	if (text)
@@ -136,10 +139,15 @@ static void revocations_store(const struct cache *cache, json_t *known)
 json_t *cache_state_load(const struct cache *cache)
 {
 	WIRE_AUTO_JSON json_t *state = cache_document_load(cache, "state", "state");
-	WIRE_AUTO_JSON json_t *known = revocations_load(cache) ?: json_object();
+	json_int_t merged;
+	WIRE_AUTO_JSON json_t *known = revocations_load(cache, &merged) ?: json_object();
 
 	if (!state || revocations_merge(known, state) || json_object_set(state, "revoked", known))
 		return NULL;
+	/* A later state had an older policy, so only its revocations were kept. */
+	if (merged > wire_number(state, "serial"))
+		json_object_update_new(state, json_pack("{s:I, s:I}", "policy_serial", wire_policy_serial(state),
+							"serial", merged));
 	return keel_take(state);
 }
 
@@ -149,7 +157,8 @@ json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *
 	WIRE_AUTO_JSON json_t *stored = NULL, *known = NULL, *before = NULL;
 	KEEL_AUTO_FREE char *path = wire_printf("%s/state", cache->path);
 	CACHE_AUTO_UNLOCK int lock = -1;
-	json_t *older, *newer;
+	json_t *older, *newer, *kept;
+	json_int_t merged;
 
 	if (!offered)
 		return NULL;
@@ -157,16 +166,17 @@ json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *
 	stored = cache_document_load(cache, "state", "state");
 	newer = stored && wire_number(stored, "serial") >= wire_number(offered, "serial") ? stored : offered;
 	older = newer == stored ? offered : stored;
-	before = revocations_load(cache);
+	before = revocations_load(cache, &merged);
 	known = before ? json_deep_copy(before) : json_object();
 	if (revocations_merge(known, older) || revocations_merge(known, newer))
 		return NULL;
 	/* first, so that a crash cannot lose the revocations of the state that is replaced */
-	if (!json_equal(known, before))
-		revocations_store(cache, known);
-	if (newer == offered)
+	if (!json_equal(known, before) || merged < wire_number(newer, "serial"))
+		revocations_store(cache, known, MAX(merged, wire_number(newer, "serial")));
+	kept = stored && !state_supersedes(offered, stored) ? stored : offered;
+	if (kept == offered)
 		cache_document_store(cache, "state", sealed);
-	return json_object_set(newer, "revoked", known) ? NULL : json_incref(newer);
+	return json_object_set(kept, "revoked", known) ? NULL : json_incref(kept);
 }
 
 static bool file_matches(const char *path, const char *sha256)
@@ -189,11 +199,11 @@ static int file_download(struct link *link, const char *url, const char *path, c
 		return path_fail(error, "create", path, ret ?: -errno);
 	request.fd = fd;
 	if (!link_run(link, &request)) {
-		keel_buffer_printf(error, "cannot download %s%s: %s", link->site->url, url,
+		keel_buffer_printf(error, "cannot download %s%s: %s", link_url(link), url,
 				   link_request_cause(&request));
 		ret = -EIO;
 	} else if (!file_matches(partial, wire_text(file, "sha256"))) {
-		keel_buffer_printf(error, "refusing %s%s: it does not have the signed SHA-256 %s", link->site->url, url,
+		keel_buffer_printf(error, "refusing %s%s: it does not have the signed SHA-256 %s", link_url(link), url,
 				   wire_text(file, "sha256"));
 		ret = -EBADMSG;
 	} else if (fchmod(fd, json_is_true(json_object_get(file, "executable")) ? 0500 : 0400) ||

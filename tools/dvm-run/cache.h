@@ -18,7 +18,7 @@ void cache_exit(struct cache *cache);
 json_t *cache_document_load(const struct cache *cache, const char *name, const char *type);
 /* A failure is only a warning. */
 void cache_document_store(const struct cache *cache, const char *name, const struct keel_buffer *sealed);
-/* The newest state, or NULL. Its "revoked" has the revocations of all states seen: revocation.h. */
+/* The state with the newest policy, or NULL. Its "revoked" has the revocations of all states seen: revocation.h. */
 json_t *cache_state_load(const struct cache *cache);
 /* Merges a state from the broker into the cache. Returns the result as above; NULL for a bad signature. */
 json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed);

@@ -19,7 +19,9 @@
 #define LINK_IDLE_SECONDS 600L /* the broker may have to download and verify many JARs before it answers */
 
 struct transfer {
+	CURLM *multi;
 	CURL *curl;
+	char detail[CURL_ERROR_SIZE];
 	struct link_request *request;
 	uint64_t size;
 	int write_error;
@@ -30,20 +32,37 @@ static void bio_free(BIO **bio)
 	BIO_free(*bio);
 }
 
-int site_init(struct site *site, const char *url, const char *path, struct keel_buffer *error)
+static int site_add_url(struct site *site, const char *url, struct keel_buffer *error)
+{
+	size_t len = strlen(url);
+
+	if ((strncasecmp(url, "http://", 7) != 0 && strncasecmp(url, "https://", 8) != 0) || strpbrk(url, "@?# ,")) {
+		keel_buffer_puts(
+			error,
+			"--broker needs a URL of the form http://HOST:PORT or https://HOST:PORT; repeat it for several");
+		return -EINVAL;
+	}
+	if (site->n == SITE_BROKERS_MAX) {
+		keel_buffer_printf(error, "--broker may be given at most %d times", SITE_BROKERS_MAX);
+		return -EINVAL;
+	}
+	while (url[len - 1] == '/')
+		len--;
+	site->urls[site->n++] = wire_printf("%.*s", (int)len, url);
+	return 0;
+}
+
+int site_init(struct site *site, const char *const *urls, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = LINK_RESPONSE_MAX };
 	KEEL_CLEANUP(bio_free) BIO *pem = NULL;
 	KEEL_AUTO_FREE char *authorization = NULL;
 	const int ret = keel_disk_read(AT_FDCWD, path, &text);
 
-	*site = (struct site){ .url = wire_printf("%s", url) };
-	if ((strncasecmp(url, "http://", 7) != 0 && strncasecmp(url, "https://", 8) != 0) || strpbrk(url, "@?# ")) {
-		keel_buffer_puts(error, "--broker needs a URL of the form http://HOST:PORT or https://HOST:PORT");
-		return -EINVAL;
-	}
-	for (size_t len = strlen(url); site->url[len - 1] == '/'; len--)
-		site->url[len - 1] = '\0';
+	*site = (struct site){ 0 };
+	for (; *urls; urls++)
+		if (site_add_url(site, *urls, error))
+			return -EINVAL;
 	if (ret) {
 		keel_buffer_printf(error, "cannot read the site file %s: %s; dvmctl broker enroll prints one", path,
 				   strerror(-ret));
@@ -71,7 +90,8 @@ void site_exit(struct site *site)
 	curl_slist_free_all(site->headers);
 	X509_free(site->certificate);
 	json_decref(site->file);
-	free(site->url);
+	for (size_t i = 0; i < site->n; i++)
+		free(site->urls[i]);
 }
 
 /* The certificate is pinned: those in the signature are ignored, and no chain is built. */
@@ -129,10 +149,11 @@ static size_t transfer_write(char *data, size_t size, size_t n, void *arg)
 	return transfer->write_error ? 0 : n;
 }
 
-static void transfer_configure(struct transfer *transfer, const struct site *site, const char *body)
+static void transfer_configure(struct transfer *transfer, const struct link *link, size_t broker, const char *body)
 {
+	const struct site *site = link->site;
 	const char *authority = wire_text(site->file, "https_certificate");
-	KEEL_AUTO_FREE char *url = wire_printf("%s%s", site->url, transfer->request->path);
+	KEEL_AUTO_FREE char *url = wire_printf("%s%s", site->urls[broker], transfer->request->path);
 	CURL *curl = transfer->curl;
 
 	curl_easy_setopt(curl, CURLOPT_URL, url);
@@ -143,34 +164,19 @@ static void transfer_configure(struct transfer *transfer, const struct site *sit
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, LINK_CONNECT_SECONDS);
 	curl_easy_setopt(curl, CURLOPT_TIMEOUT, transfer->request->seconds);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, LINK_IDLE_SECONDS);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, link->idle_seconds ?: LINK_IDLE_SECONDS);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, transfer_write);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
+	curl_easy_setopt(curl, CURLOPT_PRIVATE, transfer);
+	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->detail);
+	/* Abandoning a request must not wait for a name server. */
+	curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
 	if (body)
-		curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body);
+		curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, body);
 	/* in addition to the system's directory of authorities */
 	if (*authority)
 		curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB,
 				 (&(struct curl_blob){ (void *)authority, strlen(authority), CURL_BLOB_COPY }));
-}
-
-static CURLcode transfer_run(struct link *link, CURL *curl)
-{
-	struct curl_waitfd cancel = { link->cancel, CURL_WAIT_POLLIN };
-	CURLcode code = CURLE_ABORTED_BY_CALLBACK;
-	const CURLMsg *message;
-	int n;
-
-	if (curl_multi_add_handle(link->multi, curl))
-		return CURLE_OUT_OF_MEMORY;
-	while (!curl_multi_perform(link->multi, &n) && n && !cancel.revents)
-		if (curl_multi_poll(link->multi, &cancel, link->cancel >= 0, 1000, NULL))
-			break;
-	message = curl_multi_info_read(link->multi, &n);
-	if (message)
-		code = message->data.result;
-	curl_multi_remove_handle(link->multi, curl);
-	return code;
 }
 
 static void cause_set(struct link_request *request, const char *text)
@@ -184,30 +190,95 @@ static void cause_set(struct link_request *request, const char *text)
 		keel_buffer_printf(&request->response, " (HTTP status %ld)", request->status);
 }
 
-bool link_run(struct link *link, struct link_request *request)
+static void transfer_free(struct transfer *transfer)
+{
+	transfer->request->transfer = NULL;
+	curl_multi_remove_handle(transfer->multi, transfer->curl);
+	curl_easy_cleanup(transfer->curl);
+	free(transfer);
+}
+
+static void transfer_end(struct transfer *transfer, CURLcode code)
+{
+	struct link_request *request = transfer->request;
+
+	if (!code)
+		curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &request->status);
+	if (transfer->write_error)
+		cause_set(request, strerror(-transfer->write_error));
+	else if (code)
+		cause_set(request, *transfer->detail ? transfer->detail : curl_easy_strerror(code));
+	else if (!link_request_succeeded(request))
+		cause_set(request, link_request_cause(request));
+	transfer_free(transfer);
+}
+
+void link_start(struct link *link, size_t broker, struct link_request *request)
 {
 	KEEL_AUTO_FREE char *body = request->body ? json_dumps(request->body, JSON_COMPACT) : NULL;
-	struct transfer transfer = { curl_easy_init(), request };
-	CURLcode code = CURLE_OUT_OF_MEMORY;
-	char detail[CURL_ERROR_SIZE] = "";
+	struct transfer *transfer = malloc(sizeof(*transfer));
 
 	request->response.limit = LINK_RESPONSE_MAX;
 	link->multi = link->multi ?: curl_multi_init();
-	if (link->multi && transfer.curl && (body || !request->body)) {
-		transfer_configure(&transfer, link->site, body);
-		curl_easy_setopt(transfer.curl, CURLOPT_ERRORBUFFER, detail);
-		code = transfer_run(link, transfer.curl);
+	if (!transfer) {
+		cause_set(request, strerror(ENOMEM));
+		return;
 	}
-	if (!code)
-		curl_easy_getinfo(transfer.curl, CURLINFO_RESPONSE_CODE, &request->status);
-	curl_easy_cleanup(transfer.curl);
-	if (code)
-		cause_set(request, transfer.write_error ? strerror(-transfer.write_error)
-				   : *detail            ? detail
-							: curl_easy_strerror(code));
-	else if (request->status / 100 != 2)
-		cause_set(request, link_request_cause(request));
+	*transfer = (struct transfer){ .multi = link->multi, .curl = curl_easy_init(), .request = request };
+	request->transfer = transfer;
+	if (link->multi && transfer->curl && (body || !request->body)) {
+		transfer_configure(transfer, link, broker, body);
+		if (!curl_multi_add_handle(link->multi, transfer->curl))
+			return;
+	}
+	transfer_end(transfer, CURLE_OUT_OF_MEMORY);
+}
+
+/* Returns how many requests have ended, or -1. */
+static int link_advance(struct link *link)
+{
+	int n, ended = 0;
+
+	if (curl_multi_perform(link->multi, &n))
+		return -1;
+	for (const CURLMsg *message; (message = curl_multi_info_read(link->multi, &n)); ended++) {
+		char *transfer;
+
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
+		transfer_end((void *)transfer, message->data.result);
+	}
+	return ended;
+}
+
+bool link_wait(struct link *link, int milliseconds)
+{
+	struct curl_waitfd cancel = { link->cancel, CURL_WAIT_POLLIN };
+	const int ended = link_advance(link);
+
+	if (ended)
+		return ended > 0;
+	if (curl_multi_poll(link->multi, &cancel, link->cancel >= 0, milliseconds, NULL))
+		return false;
+	return link_advance(link) >= 0 && !cancel.revents;
+}
+
+bool link_request_succeeded(const struct link_request *request)
+{
 	return request->status / 100 == 2;
+}
+
+bool link_run(struct link *link, struct link_request *request)
+{
+	link_start(link, link->broker, request);
+	while (request->transfer)
+		if (!link_wait(link, 1000) && request->transfer)
+			transfer_end(request->transfer, CURLE_ABORTED_BY_CALLBACK);
+	return link_request_succeeded(request);
+}
+
+const char *link_url(const struct link *link)
+{
+	return link->site->urls[link->broker];
 }
 
 void link_exit(struct link *link)
@@ -222,5 +293,7 @@ const char *link_request_cause(struct link_request *request)
 
 void link_request_exit(struct link_request *request)
 {
+	if (request->transfer)
+		transfer_free(request->transfer);
 	keel_buffer_free(&request->response);
 }

@@ -12,7 +12,7 @@ struct arguments {
 	struct local_options local;
 	struct broker_options broker;
 	const char *mode, *landlock;
-	const char **policies, **urls; /* lists, so that a repetition is not overlooked */
+	const char **policies; /* a list, so that a repetition is not overlooked */
 };
 
 #define AT(field) offsetof(struct arguments, field)
@@ -25,7 +25,7 @@ static const struct keel_option option_rows[] = {
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
 	{ "landlock", 0, KEEL_OPTION_STRING, AT(landlock), "SCOPE", "Confine the process too: all, or only files." },
-	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(urls), "URL", "Get the JDK, policy and JARs from a broker." },
+	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(broker.urls), "URL", "Get the JDK, policy and JARs from a broker." },
 	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
 	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
 	{ "fetch", 0, KEEL_OPTION_STRINGS, AT(broker.fetch), "PATH", "Also download this file from the broker." },
@@ -68,13 +68,10 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 	if (landlock < 0)
 		return usage_fail("--landlock must be all or files");
 	local->landlock = arguments->broker.landlock = (enum landlock_scope)landlock;
-	if (arguments->urls && arguments->urls[1])
-		return usage_fail("--broker may be given only once");
 	if (arguments->policies && arguments->policies[1])
 		return usage_fail("--policy may be given only once");
-	arguments->broker.url = arguments->urls ? arguments->urls[0] : NULL;
 	local->policy = arguments->policies ? arguments->policies[0] : NULL;
-	if (arguments->broker.url)
+	if (arguments->broker.urls)
 		return command_run_broker(arguments, java_arguments);
 	if (arguments->broker.site || arguments->broker.cache || arguments->broker.fetch)
 		return usage_fail("--site, --cache and --fetch need --broker");

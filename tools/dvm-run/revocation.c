@@ -14,9 +14,15 @@ static bool state_withdraws(const json_t *state, const char *sha256, const json_
 	if (json_object_get(json_object_get(state, "revoked"), sha256))
 		return false;
 	/* A broker of release 0.2.0 withdraws a revocation by leaving it out. */
-	if (wire_number(entry, "seen") < recorded_since)
+	if (wire_number(entry, "seen") < recorded_since && !json_is_true(json_object_get(entry, "explicit")))
 		return true;
 	return wire_number(withdrawn, sha256) > wire_number(entry, "serial");
+}
+
+/* Release 0.2.0 recorded only the time, which is at most the serial number. */
+static json_int_t entry_serial(const json_t *entry)
+{
+	return wire_number(entry, "serial") ?: wire_number(entry, "time");
 }
 
 int revocations_merge(json_t *known, const json_t *state)
@@ -30,13 +36,39 @@ int revocations_merge(json_t *known, const json_t *state)
 			json_object_del(known, sha256);
 	json_object_foreach(json_object_get(state, "revoked"), sha256, entry) {
 		const json_t *old = json_object_get(known, sha256);
-		/* Release 0.2.0 recorded only the time, which is at most the serial number. */
-		const json_int_t serial = wire_number(entry, "serial") ?: wire_number(entry, "time");
+		const bool explicit = json_object_get(entry, "serial") ||
+				      json_is_true(json_object_get(old, "explicit"));
 
 		if (json_object_set_new(known, sha256,
-					json_pack("{s:I, s:I}", "serial", MAX(serial, wire_number(old, "serial")),
-						  "seen", MAX(wire_number(state, "serial"), wire_number(old, "seen")))))
+					json_pack("{s:b, s:I, s:I}", "explicit", explicit, "serial",
+						  MAX(entry_serial(entry), wire_number(old, "serial")), "seen",
+						  MAX(wire_number(state, "serial"), wire_number(old, "seen")))))
 			return -ENOMEM;
 	}
 	return 0;
+}
+
+int revocations_keep(json_t *known, json_t *const *states, size_t n)
+{
+	const char *sha256;
+	json_t *entry;
+
+	for (size_t i = 0; i < n; i++)
+		json_object_foreach(json_object_get(states[i], "revoked"), sha256, entry) {
+			bool withdrawn = false;
+
+			for (size_t k = 0; k < n; k++)
+				withdrawn |= wire_number(json_object_get(states[k], "withdrawn"), sha256) >
+					     entry_serial(entry);
+			if (!withdrawn && !json_object_get(known, sha256) && json_object_set(known, sha256, entry))
+				return -ENOMEM;
+		}
+	return 0;
+}
+
+bool state_supersedes(const json_t *state, const json_t *other)
+{
+	if (wire_policy_serial(state) != wire_policy_serial(other))
+		return wire_policy_serial(state) > wire_policy_serial(other);
+	return wire_number(state, "serial") > wire_number(other, "serial");
 }

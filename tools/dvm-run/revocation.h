@@ -4,11 +4,16 @@
 #define DVM_RUN_REVOCATION_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /*
- * known maps a digest to {"serial": of the revocation, "seen": of the newest state that listed it}. Adds the state's
- * revocations, and removes those that it withdraws. Returns 0 or -ENOMEM.
+ * known maps a digest to {"serial": of the revocation, "seen": of the newest state that listed it, "explicit":
+ * true if only a recorded withdrawal counts}. Adds the state's revocations, and removes those that it withdraws. Returns 0 or -ENOMEM.
  */
 int revocations_merge(json_t *known, const json_t *state);
+/* Adds the revocations that one of the brokers' current states lists and none has withdrawn. States may be NULL. */
+int revocations_keep(json_t *known, json_t *const *states, size_t n);
+/* Whether the state's policy replaces the other's. A revocation on a broker with an old policy does not revive that. */
+bool state_supersedes(const json_t *state, const json_t *other);
 
 #endif

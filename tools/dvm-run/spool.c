@@ -103,10 +103,10 @@ static int file_send(void *arg, const char *path, const char *name, const struct
 	return 1;
 }
 
-void spool_send(struct spool *spool, struct link *link, long seconds)
+bool spool_send(struct spool *spool, struct link *link, long seconds)
 {
 	pthread_mutex_lock(&spool->mutex);
 	keel_close_at(&spool->fd);
 	pthread_mutex_unlock(&spool->mutex);
-	wire_tree_walk(spool->directory, file_send, &(struct delivery){ link, seconds });
+	return wire_tree_walk(spool->directory, file_send, &(struct delivery){ link, seconds }) != -EIO;
 }

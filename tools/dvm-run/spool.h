@@ -22,7 +22,7 @@ void spool_init(struct spool *spool, const char *cache);
 void spool_exit(struct spool *spool);
 /* A record that cannot be stored is dropped, with one warning. */
 void spool_append(struct spool *spool, const json_t *record);
-/* Sends the waiting files, oldest first, until one fails. seconds limits each request. */
-void spool_send(struct spool *spool, struct link *link, long seconds);
+/* Sends the waiting files, oldest first, until one fails; false then. seconds limits each request. */
+bool spool_send(struct spool *spool, struct link *link, long seconds);
 
 #endif
