@@ -52,6 +52,28 @@ int cluster_show_token(json_t *answer, FILE *out)
 	return 0;
 }
 
+int cluster_show_removal(json_t *answer, FILE *out)
+{
+	json_t *secrets = json_object_get(answer, "rotate"), *row;
+	size_t i;
+
+	if (json_array_size(secrets))
+		fprintf(out, "%s is removed, but its disk keeps mail and secrets. Unless you erase it, replace:\n",
+			text_of(answer, "name"));
+	json_array_foreach(secrets, i, row) {
+		fprintf(out, "- %s\n", text_of(row, "secret"));
+		if (*text_of(row, "command"))
+			fprintf(out, "    %s\n", text_of(row, "command"));
+	}
+	return 0;
+}
+
+int cluster_show_rotation(json_t *answer, FILE *out)
+{
+	fputs("The CA is replaced, and all earlier tokens are invalid.\n", out);
+	return 0;
+}
+
 static long long integer_get(json_t *object, const char *key)
 {
 	return json_integer_value(json_object_get(object, key));

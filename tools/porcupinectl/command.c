@@ -171,8 +171,13 @@ static const struct command rows[] = {
 	  "cluster.drain", cluster_fill_drain, NULL, false },
 	{ { "cluster remove", "NODE", "Remove another node from the cluster.", NULL, 0, 1, 1,
 	    .details = "The cluster needs a majority before and after. The command returns when other nodes have "
-	               "taken over the node's shards. The node's unused tokens become invalid." },
-	  "cluster.remove", cluster_fill_remove, NULL, false },
+	               "taken over the node's shards. The node's unused tokens become invalid. The output names "
+	               "the secrets that the node keeps, and the commands that replace them." },
+	  "cluster.remove", cluster_fill_remove, cluster_show_removal, false },
+	{ { "cluster ca rotate", "", "Replace the cluster's CA.", NULL, 0, 0, 0,
+	    .details = "Run it after removing a node that may be in other hands. The cluster keeps serving, and a node "
+	               "that is down gets the new CA when it returns. All unused tokens become invalid." },
+	  "cluster.ca.rotate", NULL, cluster_show_rotation, false },
 	{ { "cluster recover", "", "Continue without a majority; can lose mail.",
 	    recover_rows, KEEL_COUNT(recover_rows), 0, 0,
 	    .details = "This node becomes a new cluster of one. Acknowledged mail and other changes that only the "

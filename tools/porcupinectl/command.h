@@ -151,6 +151,8 @@ int cluster_fill_remove(const struct given *given, char **operands, int n, json_
 int cluster_fill_drain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int cluster_show_token(json_t *answer, FILE *out);
 int cluster_show_tokens(json_t *answer, FILE *out);
+int cluster_show_removal(json_t *answer, FILE *out);
+int cluster_show_rotation(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
 /*
  * Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there.

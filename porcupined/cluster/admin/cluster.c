@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/secrets.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
@@ -289,9 +290,26 @@ static int remove_run(const struct admin *admin, json_t *request, json_t **resul
 {
 	const char *name = json_string_value(json_object_get(request, "name"));
 	const struct node *node = admin->node;
-	const int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
+	int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
 
-	return ret ? ret : member_remove(node->member, name, error);
+	if (!ret)
+		ret = member_remove(node->member, name, error);
+	if (!ret)
+		*result = json_pack("{s:s, s:o}", "name", name, "rotate", secrets_list(admin));
+	return ret;
+}
+
+static int rotate_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const struct node *node = admin->node;
+	char digest[MEMBER_DIGEST_TEXT_SIZE];
+	int ret = require_member(node, error);
+
+	if (!ret)
+		ret = member_authority_rotate(node->member, digest, error);
+	if (!ret)
+		*result = json_pack("{s:s}", "key_sha256", digest);
+	return ret;
 }
 
 static int drain_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
@@ -337,6 +355,7 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.tokens.revoke", token_revoke_run, true, false, "invalidate an unused token: id" } },
 	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token" }, join_commit },
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
+	{ { "cluster.ca.rotate", rotate_run, true, false, "replace the cluster's CA, and invalidate all tokens" } },
 	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel" } },
 	{ { "cluster.recover", recover_run, true, false, "create a new cluster from this node alone: force" },
 	  recover_commit },

@@ -42,7 +42,7 @@ static int stream_authorize(struct member *member, struct peer_stream *stream, u
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	const struct cluster_node *node;
 	uint8_t key[PEER_DIGEST_SIZE];
-	int err = peer_stream_identify(stream, id, key);
+	int err = member_peer_identify(member, stream, id, key);
 
 	if (!err)
 		err = member_map_copy(member, &map);

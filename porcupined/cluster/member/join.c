@@ -43,17 +43,24 @@ int member_token_create(struct member *member, uint64_t lifetime, struct member_
 	struct cluster_command command = {
 		.type = CLUSTER_TOKEN, .time = now, .node.id = member->id, .token.expires = now + lifetime
 	};
+	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials authority = { 0 };
 	uint8_t pin[PEER_DIGEST_SIZE];
 	struct token token;
+	int err;
 
-	if (RAND_bytes(token.secret, sizeof(token.secret)) != 1 || !secret_digest(token.secret, command.token.digest) ||
-	    !peer_key_digest(member->credentials.ca_key, pin))
+	if (RAND_bytes(token.secret, sizeof(token.secret)) != 1 || !secret_digest(token.secret, command.token.digest))
+		return -ENOMEM;
+	err = member_root_explain(member_root_submit(member, &command), "create a token", error);
+	if (err)
+		return err;
+	/* Only now has this node's map every earlier replacement of the CA. A later one drops the token. */
+	if (member_authority_get(member, &authority) || !peer_key_digest(authority.ca_key, pin))
 		return -ENOMEM;
 	created->expires = command.token.expires;
 	member_token_id(&command.token, created->id);
 	memcpy(token.pin, pin, sizeof(token.pin));
 	keel_hex_encode(&token, sizeof(token), stpcpy(created->text, TOKEN_PREFIX));
-	return member_root_explain(member_root_submit(member, &command), "create a token", error);
+	return 0;
 }
 
 /* ---- the member ---- */
@@ -63,15 +70,18 @@ static int welcome_send(struct member *member, struct peer_stream *stream)
 	static const enum peer_pem shared[] = { PEER_PEM_CA, PEER_PEM_CA_KEY };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials authority = { 0 };
 	int err = member_map_copy(member, &map);
 
+	if (!err)
+		err = member_authority_get(member, &authority);
 	if (!err)
 		err = cluster_map_encode(&map, &data);
 	if (!err)
 		err = peer_stream_send(stream, PEER_MAP, data.data, data.len);
 	for (size_t i = 0; !err && i < KEEL_COUNT(shared); i++) {
 		keel_buffer_clear(&data);
-		err = peer_credentials_encode(&member->credentials, shared[i], &data);
+		err = peer_credentials_encode(&authority, shared[i], &data);
 		if (!err)
 			err = peer_stream_send(stream, PEER_PEM, data.data, data.len);
 	}

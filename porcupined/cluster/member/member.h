@@ -102,6 +102,10 @@ int member_token_create(struct member *member, uint64_t lifetime, struct member_
 /* Appends an object for each token that is neither used nor expired. */
 int member_tokens_list(struct member *member, json_t *rows, struct keel_buffer *error);
 int member_token_revoke(struct member *member, const char *id, struct keel_buffer *error);
+#define MEMBER_DIGEST_TEXT_SIZE 65
+/* Replaces the CA, and invalidates all tokens. Gives the SHA-256 of the new public key. */
+int member_authority_rotate(struct member *member, char digest_text[MEMBER_DIGEST_TEXT_SIZE],
+			    struct keel_buffer *error);
 int member_remove(struct member *member, const char *name, struct keel_buffer *error);
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */

@@ -15,10 +15,15 @@
 
 int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 {
-	const bool due = peer_credentials_need_renewal(&member->credentials, time(NULL));
+	const int err = member_authority_follow(member);
+	const bool due = !member->authority.saving && peer_credentials_need_renewal(&member->credentials, time(NULL));
 	SSL_CTX *tls = NULL;
 
 	member_check_thread(member);
+	if (err) {
+		keel_buffer_printf(error, "cannot use the CA in the cluster map: %s", strerror(-err));
+		return err;
+	}
 	if (!due && member->tls)
 		return 0;
 	pthread_mutex_lock(&member->lock);

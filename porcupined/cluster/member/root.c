@@ -57,6 +57,7 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 		return err;
 	}
 	map_log_changes(map, &member->map);
+	member_authority_review(member, map);
 	if (member_settings_differ(map, &member->map))
 		member->options.directory_changed(member->options.arg);
 	member->map_changed = member->routes_changed = true;
@@ -371,6 +372,7 @@ void member_root_tick(struct member *member)
 	member_check_thread(member);
 	if (!member->error[0] && member->now >= member->update_time)
 		self_update(member);
+	member_authority_tick(member);
 	member_redundancy_review(member);
 	if (!root || member->root_busy || !member->plan_due || member->now < member->plan_time)
 		return;

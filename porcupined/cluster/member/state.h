@@ -151,6 +151,10 @@ struct member {
 	uint64_t cpu_us, load_time;
 	uint64_t commit_us, commit_count; /* of the journal, since the last slow tick */
 	uint64_t renewal_time;
+	struct {
+		bool due;             /* the map has a CA that the credentials may lack */
+		bool unsaved, saving; /* the credentials' files */
+	} authority;
 	bool full, removed, stopping, restarting;
 	uint64_t drain_end; /* not 0: the thread ends by then */
 	uint64_t failed_time;
@@ -353,6 +357,19 @@ bool member_time_answer(const char *question, struct keel_buffer *answer);
 
 /* join.c */
 int member_join_serve(struct member *member, struct peer_stream *stream);
+
+/* authority.c. Functions that return int return 0 or -errno. */
+/* Any thread: gives the CA's certificate and key, in empty credentials. */
+int member_authority_get(struct member *member, struct peer_credentials *authority);
+/* Switches to the map's CA, if it is not in use yet. */
+int member_authority_follow(struct member *member);
+/* Starts to write the files after that. */
+void member_authority_tick(struct member *member);
+/* After each change of the map. */
+void member_authority_review(struct member *member, const struct cluster_map *before);
+/* For tasks: like peer_stream_identify(), but accepts a node of the map with a certificate of any CA. */
+int member_peer_identify(struct member *member, struct peer_stream *stream, uint64_t *id,
+			 uint8_t key[PEER_DIGEST_SIZE]);
 
 /* token.c */
 void member_token_id(const struct cluster_token *token, char id[MEMBER_TOKEN_ID_SIZE]);

@@ -305,22 +305,38 @@ static enum cluster_result steps_apply(struct cluster_map *map, uint64_t index, 
 	return result;
 }
 
-static enum cluster_result record_edit(struct cluster_map *map, const struct cluster_command *command)
+static enum cluster_result record_put(struct cluster_map *map, const char *key, const struct cluster_command *command)
 {
-	int err;
+	const int err = cluster_records_put(&map->records, key, command->value, command->value_len);
 
-	if (command->planned && command->planned != map->index)
-		return CLUSTER_OUTDATED;
-	if (command->type == CLUSTER_DELETE) {
-		cluster_records_delete(&map->records, command->key);
-		return CLUSTER_OK;
-	}
-	err = cluster_records_put(&map->records, command->key, command->value, command->value_len);
 	if (err == -EINVAL)
 		return CLUSTER_BAD_RECORD;
 	if (err == -ENOSPC)
 		return CLUSTER_RECORDS;
 	return err ? CLUSTER_NO_MEMORY : CLUSTER_OK;
+}
+
+static enum cluster_result record_edit(struct cluster_map *map, const struct cluster_command *command)
+{
+	if (command->planned && command->planned != map->index)
+		return CLUSTER_OUTDATED;
+	if (command->type == CLUSTER_PUT)
+		return record_put(map, command->key, command);
+	cluster_records_delete(&map->records, command->key);
+	return CLUSTER_OK;
+}
+
+static enum cluster_result authority_replace(struct cluster_map *map, const struct cluster_command *command)
+{
+	enum cluster_result result;
+
+	for (unsigned i = 0; i < map->node_count; i++)
+		if (map->nodes[i].leaving)
+			return CLUSTER_LEAVING;
+	result = record_put(map, CLUSTER_KEY_AUTHORITY, command);
+	if (result == CLUSTER_OK)
+		map->token_count = 0;
+	return result;
 }
 
 bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command)
@@ -349,6 +365,8 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 		result = steps_apply(map, index, command);
 	else if (command->type == CLUSTER_PUT || command->type == CLUSTER_DELETE)
 		result = record_edit(map, command);
+	else if (command->type == CLUSTER_AUTHORITY)
+		result = authority_replace(map, command);
 	else
 		result = node_edit(map, command);
 	if (result != CLUSTER_OK)

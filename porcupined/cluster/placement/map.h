@@ -15,6 +15,7 @@
 #define CLUSTER_NAME_SIZE 256
 #define CLUSTER_ZONE_SIZE 64
 #define CLUSTER_ADDRESS_SIZE 264
+#define CLUSTER_KEY_AUTHORITY "ca" /* the record with the CA, once it has been replaced */
 #define CLUSTER_FOUNDER_ID 1
 #define CLUSTER_ROOT_GROUP 1
 #define CLUSTER_FIRST_GROUP 2     /* the shard that a cluster starts with */
@@ -113,7 +114,8 @@ enum cluster_command_type {
 	CLUSTER_STEPS = 7,  /* all steps, in order, or none */
 	CLUSTER_REVOKE = 8, /* drops token */
 	CLUSTER_PUT = 9,    /* gives the record 'key' the value; if 'planned' is not 0, only on the map of that index */
-	CLUSTER_DELETE = 10, /* drops the record 'key', if there is one; 'planned' as for CLUSTER_PUT */
+	CLUSTER_DELETE = 10,    /* drops the record 'key', if there is one; 'planned' as for CLUSTER_PUT */
+	CLUSTER_AUTHORITY = 11, /* makes the value the record CLUSTER_KEY_AUTHORITY, and drops all tokens */
 	CLUSTER_COMMAND_END
 };
 
@@ -147,6 +149,7 @@ struct cluster_command {
 	X(BAD_STEP, "a step does not fit the map") \
 	X(BAD_RECORD, "the name is empty or has spaces or control characters") \
 	X(RECORDS, "the cluster's settings would exceed 128 KiB; unset one (porcupinectl cluster settings)") \
+	X(LEAVING, "a node is still leaving, and would receive the new key; wait until it is gone (see porcupinectl cluster status)") \
 	X(NO_MEMORY, "out of memory")
 
 enum cluster_result {

@@ -248,22 +248,44 @@ int peer_stream_accept(struct peer_stream *stream, SSL_CTX *context, int fd)
 	return stream_handshake(stream, context, NULL);
 }
 
-int peer_stream_identify(struct peer_stream *stream, uint64_t *id, uint8_t key[PEER_DIGEST_SIZE])
+bool peer_stream_is_foreign(const struct peer_stream *stream)
+{
+	return SSL_get0_peer_certificate(stream->ssl) && SSL_get_verify_result(stream->ssl) != X509_V_OK;
+}
+
+int peer_stream_claim(struct peer_stream *stream, uint64_t *id, uint8_t key[PEER_DIGEST_SIZE])
 {
 	const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
-	const long verdict = SSL_get_verify_result(stream->ssl);
 
 	if (!certificate)
 		return peer_stream_fail(stream, -EACCES, "no certificate");
 	*id = peer_certificate_id(certificate);
-	if (verdict != X509_V_OK || !*id || !peer_key_digest(X509_get0_pubkey(certificate), key))
+	if (!*id || !peer_key_digest(X509_get0_pubkey(certificate), key))
 		return peer_stream_fail(stream, -EACCES, "the certificate belongs to another cluster");
+	return 0;
+}
+
+int peer_stream_check_dates(struct peer_stream *stream)
+{
+	const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
+
 	if (X509_cmp_current_time(X509_get0_notBefore(certificate)) >= 0)
 		return peer_stream_fail(stream, -EACCES,
 					"certificate is not yet valid; compare the clocks of the nodes");
 	if (X509_cmp_current_time(X509_get0_notAfter(certificate)) <= 0)
 		return peer_stream_fail(stream, -EACCES, "certificate has expired; compare the clocks of the nodes");
 	return 0;
+}
+
+int peer_stream_identify(struct peer_stream *stream, uint64_t *id, uint8_t key[PEER_DIGEST_SIZE])
+{
+	const int err = peer_stream_claim(stream, id, key);
+
+	if (err)
+		return err;
+	if (peer_stream_is_foreign(stream))
+		return peer_stream_fail(stream, -EACCES, "the certificate belongs to another cluster");
+	return peer_stream_check_dates(stream);
 }
 
 int peer_stream_check_pin(struct peer_stream *stream, const uint8_t *pin, size_t len)
@@ -276,7 +298,10 @@ int peer_stream_check_pin(struct peer_stream *stream, const uint8_t *pin, size_t
 	    X509_verify(SSL_get0_peer_certificate(stream->ssl), ca_key) == 1)
 		return 0;
 	ERR_clear_error();
-	return peer_stream_fail(stream, -EACCES, "the token belongs to another cluster");
+	return peer_stream_fail(
+		stream, -EACCES,
+		"the token belongs to another cluster, or is older than the replacement of this cluster's CA; "
+		"create another with porcupinectl cluster token");
 }
 
 /* ---- data ---- */

@@ -46,6 +46,10 @@ int peer_stream_connect(struct peer_stream *stream, SSL_CTX *context, const char
 int peer_stream_accept(struct peer_stream *stream, SSL_CTX *context, int fd);
 /* Requires a valid certificate of this cluster's CA, and gives the node that it names. */
 int peer_stream_identify(struct peer_stream *stream, uint64_t *id, uint8_t key[PEER_DIGEST_SIZE]);
+/* Its parts: whether another CA has issued the certificate; its id, and the key that the peer has proved to hold; its dates. */
+bool peer_stream_is_foreign(const struct peer_stream *stream);
+int peer_stream_claim(struct peer_stream *stream, uint64_t *id, uint8_t key[PEER_DIGEST_SIZE]);
+int peer_stream_check_dates(struct peer_stream *stream);
 /* For a node that has no CA yet: requires a certificate from a CA whose key's digest begins with 'pin'. */
 int peer_stream_check_pin(struct peer_stream *stream, const uint8_t *pin, size_t len);
 

@@ -330,6 +330,25 @@ START_TEST(records_need_every_node)
 }
 END_TEST
 
+START_TEST(new_ca_drops_tokens_and_waits_for_leaving_nodes)
+{
+	const struct cluster_command rotate = { .type = CLUSTER_AUTHORITY, .value = "pem", .value_len = 3 };
+
+	map_found(CLUSTER_VERSION_RECORDS);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_RECORDS), CLUSTER_OK);
+	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
+	ck_assert_int_eq(apply((struct cluster_command){ .type = CLUSTER_LEAVE, .node.id = map.nodes[1].id }),
+			 CLUSTER_OK);
+	ck_assert_int_eq(apply(rotate), CLUSTER_LEAVING);
+	ck_assert_uint_eq(map.token_count, 1);
+	ck_assert_uint_eq(map.records.count, 0);
+	ck_assert_int_eq(step(CLUSTER_STEP_FORGET, 0, 1, 0), CLUSTER_OK);
+	ck_assert_int_eq(apply(rotate), CLUSTER_OK);
+	ck_assert_uint_eq(map.token_count, 0);
+	ck_assert_str_eq(cluster_records_find(&map.records, CLUSTER_KEY_AUTHORITY)->value, "pem");
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("cluster_map");
@@ -349,6 +368,7 @@ int main(void)
 	tcase_add_test(tc, records_are_kept_by_key);
 	tcase_add_test(tc, records_are_bounded);
 	tcase_add_loop_test(tc, records_need_every_node, 0, 2);
+	tcase_add_test(tc, new_ca_drops_tokens_and_waits_for_leaving_nodes);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
