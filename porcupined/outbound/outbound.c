@@ -61,6 +61,8 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
+	/* A leader that was just deposed would connect beside its successor. */
+	queues_follow_leaders(o);
 	for (struct outbound_queue *queue = &o->queue; queue; queue = queue->next)
 		queue->ready = intake_complete(queue->intake);
 	resolver_refresh(o->resolver);

@@ -54,16 +54,21 @@ static void shard_queues_review(struct outbound *outbound)
 			queue_add(outbound, firsts[i]);
 }
 
-void queues_review(struct outbound *outbound)
+void queues_follow_leaders(struct outbound *outbound)
 {
 	struct mail *mail = outbound->node->mail;
 
-	outbound->reviewed = dispatch_now();
 	outbound->sharded = mail_shard_last(mail, 0) < STORE_BUCKETS - 1;
 	if (outbound->sharded) {
 		dispatch_park(outbound, &outbound->queue, !mail_owns_queue(mail));
 		shard_queues_review(outbound);
 	}
+}
+
+void queues_review(struct outbound *outbound)
+{
+	outbound->reviewed = dispatch_now();
+	queues_follow_leaders(outbound);
 	for (struct outbound_queue *queue = &outbound->queue; queue; queue = queue->next)
 		intake_review(queue->intake);
 }

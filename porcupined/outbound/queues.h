@@ -12,7 +12,9 @@ struct outbound;
 int queues_init(struct outbound *outbound);
 /* After the post box has run for the last time. */
 void queues_exit(struct outbound *outbound);
-/* On the outbound thread, once a second: takes up the queues that this node has gained, and parks the others. */
+/* On the outbound thread: takes up the queues that this node has gained, and parks the others. */
+void queues_follow_leaders(struct outbound *outbound);
+/* The same once a second, when each queue's intake also repeats what has failed. */
 void queues_review(struct outbound *outbound);
 /* After the outbound thread has ended and its post box has run. */
 void queues_stop(struct outbound *outbound);
