@@ -143,7 +143,7 @@ static void end_order(struct order *o)
 		node_refresh(o->node);
 	if (!order_is_status(o))
 		review_start(o->node);
-	if (!o->ret && o->cluster && o->cluster->commit) {
+	if (!o->ret && o->cluster && o->cluster->commit && !json_object_get(o->result, "recovery")) {
 		o->node->restart_commit = o->cluster->commit;
 		event_active(o->node->restart, 0, 0);
 	}

@@ -210,6 +210,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 		repair_show(row, out);
 	stuck_show(answer, out);
 	settings_show_warnings(answer, out);
+	recover_advise(answer, out);
 	return 0;
 }
 

@@ -78,7 +78,8 @@ static const struct keel_option drain_rows[] = {
 	{ "cancel", 0, KEEL_OPTION_FLAG, AT(cancel), NULL, "Stop draining, and place replicas on the node again." },
 };
 static const struct keel_option recover_rows[] = {
-	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the other nodes and their mail." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the nodes that are down." },
+	{ "discard", 0, KEEL_OPTION_FLAG, AT(discard), NULL, "Give up the shards without a surviving replica." },
 };
 #define ROW_TRANSFER                                                                                                   \
 	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },         \
@@ -180,12 +181,17 @@ static const struct command rows[] = {
 	  "cluster.ca.rotate", NULL, cluster_show_rotation, false },
 	{ { "cluster recover", "", "Continue without a majority; can lose mail.",
 	    recover_rows, KEEL_COUNT(recover_rows), 0, 0,
-	    .details = "This node becomes a new cluster of one. Acknowledged mail and other changes that only the "
-	               "other nodes have are lost. Every mailbox gets a new UIDVALIDITY, so IMAP clients download "
-	               "their mail again.\n\n"
-	               "Use it only if the other nodes are permanently lost, and never start them with their old "
-	               "stores. A cluster with several shards needs a backup and a restore instead." },
-	  "cluster.recover", fill_domain, cluster_show_status, false, true },
+	    .details = "Without --force, the command lists the affected accounts and changes nothing. With it, each "
+	               "shard without a majority continues from its best surviving replica. Acknowledged mail and "
+	               "other changes that only the lost nodes have are lost. The mailboxes of those shards get a "
+	               "new UIDVALIDITY, so IMAP clients download their mail again.\n\n"
+	               "Use it only if the nodes that are down are stopped for good." },
+	  "cluster.recover", recover_fill, recover_show, false, true },
+	{ { "cluster reconnect", "ADDRESS...", "Find nodes at their new addresses.", NULL, 0, 1, -1,
+	    .details = "ADDRESS is the HOST or HOST:PORT of another node. The command needs no majority, and one "
+	               "node passes the addresses on to the others.",
+	    .example = "porcupinectl cluster reconnect 192.0.2.12 192.0.2.13" },
+	  "cluster.reconnect", reconnect_fill, reconnect_show, false },
 
 	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1,
 	    .heading = "Accounts",

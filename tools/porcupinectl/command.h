@@ -31,6 +31,7 @@ struct given {
 	const char *quota;
 	bool force;
 	bool cancel;
+	bool discard;
 	bool verify;
 	bool activate;
 	bool rotate, ed25519, status;
@@ -101,6 +102,18 @@ int show_user_import(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
+
+/* join.c */
+/* Returns true, after a message, if the cluster's status shows that this node lacks the space to complete its join. */
+bool join_lacks_space(json_t *status);
+
+/* recover.c */
+int recover_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int recover_show(json_t *answer, FILE *out);
+int reconnect_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int reconnect_show(json_t *answer, FILE *out);
+/* Names the remedies if the cluster's status lacks a majority. */
+void recover_advise(json_t *status, FILE *out);
 
 /* sieve_test.c */
 int sieve_test_fill(const struct given *given, char **operands, int n, json_t *answer, struct keel_buffer *error);

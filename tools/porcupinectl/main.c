@@ -137,6 +137,8 @@ static int membership_await(const struct global *global, json_t **answer)
 		status = ask_daemon(global, request, answer);
 		summary = json_string_value(json_object_get(*answer, "summary"));
 		progress = cluster_progress(*answer, poll <= MEMBER_POLLS_TAKEOVER);
+		if (!status && !progress && join_lacks_space(*answer))
+			status = 1;
 		if (!status && (progress < 0 || poll % MEMBER_POLLS_PER_NOTE == 0))
 			fprintf(stderr, "porcupinectl: %s: %s\n",
 				progress ? "the node is not serving; see its log"
@@ -264,7 +266,8 @@ static int run_command(const struct global *global, const struct command *comman
 	if (!status && command->verb)
 		status = global->store ? ask_store(global, command, request, &answer)
 				       : ask_daemon(global, request, &answer);
-	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")))
+	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")) &&
+	    !json_object_get(answer, "recovery"))
 		status = membership_await(global, &answer);
 	if (!status && given->generate && json_is_true(json_object_get(answer, "ok")))
 		json_object_set(answer, "password", json_object_get(request, "password"));

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/cluster/admin/secrets.h"
 #include "porcupined/cluster/admin/settings.h"
@@ -321,20 +322,6 @@ static int drain_run(const struct admin *admin, json_t *request, json_t **result
 	return ret ? ret : member_drain(node->member, name, !json_is_true(json_object_get(request, "cancel")), error);
 }
 
-static int recover_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
-{
-	const struct node *node = admin->node;
-	const int ret = require_member(node, error);
-
-	if (ret)
-		return ret;
-	if (!json_is_true(json_object_get(request, "force")))
-		return refuse(error,
-			      "recovery abandons all other nodes and any mail that only they have, and makes IMAP "
-			      "clients download everything again; stop those nodes permanently, then add --force");
-	return member_recover(node->member, error);
-}
-
 static int recover_commit(struct node *node, struct keel_buffer *error)
 {
 	return 0; /* member_open() finds the request */
@@ -357,8 +344,10 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name" } },
 	{ { "cluster.ca.rotate", rotate_run, true, false, "replace the cluster's CA, and invalidate all tokens" } },
 	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel" } },
-	{ { "cluster.recover", recover_run, true, false, "create a new cluster from this node alone: force" },
+	{ { "cluster.recover", recover_verb_run, true, false,
+	    "continue without lost nodes: force or preview, discard" },
 	  recover_commit },
+	{ { "cluster.reconnect", reconnect_verb_run, true, false, "find nodes at their new addresses: addresses" } },
 	{ { "cluster.set", settings_set_run, true, false, "store a setting for all nodes: name, value" } },
 	{ { "cluster.unset", settings_unset_run, true, false, "let each node use its file for a setting: name" } },
 	{ { "cluster.settings", settings_list_run, true, false, "list the cluster's settings" } },

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/cluster/admin/recover.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -217,5 +218,5 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 	for (size_t i = 0; i < KEEL_COUNT(verbs); i++)
 		if (!strcmp(verbs[i].name, verb->name))
 			return verbs[i].run(admin, request, result, error);
-	return verb->run(admin, request, result, error);
+	return outage_verb_run(verb, admin, request, result, error);
 }

@@ -83,7 +83,7 @@ static int replica_choose(struct shards *shards, uint16_t bucket, struct choice 
 	struct mail_route route;
 	int ret;
 
-	while (((ret = replica_choose_once(shards, bucket, choice)) || (!choice->current && !shards->stale[bucket])) &&
+	while (((ret = replica_choose_once(shards, bucket, choice)) || !choice->current) && !shards->stale[bucket] &&
 	       mail_now() < deadline && !replicas_cancelled(&shards->progress))
 		usleep(ATTEMPT_PAUSE_US);
 	if (replicas_cancelled(&shards->progress)) {
@@ -215,8 +215,11 @@ int replicas_backup(const struct admin *admin, json_t *request, json_t **result,
 	static _Atomic unsigned runs;
 	struct shards shards = { .source = { shard_get, shard_put }, .progress.admin = admin, .node = admin->node };
 	struct admin all = *admin;
+	struct member_outage outage;
 	int ret = -EBUSY;
 
+	if (member_outage_find(admin->node->member, NULL, &outage))
+		memcpy(shards.stale, outage.buckets, sizeof(shards.stale));
 	snprintf(shards.scratch, sizeof(shards.scratch), "%s/" SCRATCH, admin->node->member_options->path);
 	all.shards = &shards.source;
 	if (runs++)
@@ -226,5 +229,9 @@ int replicas_backup(const struct admin *admin, json_t *request, json_t **result,
 	runs--;
 	if (!ret)
 		result_complete(&shards, *result);
+	if (outage.shards && !ret)
+		json_array_append_new(json_object_get(*result, "notes"), json_string(outage.cause));
+	else if (outage.shards)
+		keel_buffer_printf(error, "; %s", outage.cause);
 	return ret;
 }

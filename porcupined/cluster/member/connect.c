@@ -17,6 +17,7 @@ struct connection_task {
 	/* Of an accepted connection. */
 	int fd;
 	uint64_t source;
+	bool authorized;
 	LIST_ENTRY(connection_task) link;
 
 	uint64_t id;
@@ -36,7 +37,7 @@ static SSL_CTX *context_get(struct member *member)
 	return context;
 }
 
-/* Requires that the peer is a node of the map. -EIDRM: it has been removed. */
+/* Requires that the peer is a node of the map. -EIDRM: it has been removed; -ENOENT: it is too new; -EALREADY: it is this node. */
 static int stream_authorize(struct member *member, struct peer_stream *stream, uint64_t *id)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
@@ -52,16 +53,19 @@ static int stream_authorize(struct member *member, struct peer_stream *stream, u
 	if (cluster_map_has_removed(&map, *id))
 		return peer_stream_fail(stream, -EIDRM, "node %" PRIu64 " was removed from the cluster", *id);
 	if (!node)
-		return peer_stream_fail(stream, -EACCES, "node %" PRIu64 " is not in the cluster map yet", *id);
-	if (*id == member->id || memcmp(node->key, key, sizeof(key)) != 0)
+		return peer_stream_fail(stream, -ENOENT, "node %" PRIu64 " is not in the cluster map yet", *id);
+	if (memcmp(node->key, key, sizeof(key)) != 0)
 		return peer_stream_fail(stream, -EACCES, "the certificate does not belong to node %s", node->name);
+	if (*id == member->id)
+		return peer_stream_fail(stream, -EALREADY, "the certificate is this node's own");
 	return 0;
 }
 
 /* ---- outgoing ---- */
 
-int member_connect(struct member *member, struct peer_stream *stream, uint64_t id, const char *address,
-		   enum peer_service service)
+/* An *id of 0 accepts any other node of the map, and receives its id. */
+static int stream_open(struct member *member, struct peer_stream *stream, uint64_t *id, const char *address,
+		       enum peer_service service)
 {
 	SSL_CTX *context = context_get(member);
 	int err = peer_stream_connect(stream, context, address, service);
@@ -71,9 +75,24 @@ int member_connect(struct member *member, struct peer_stream *stream, uint64_t i
 	if (err)
 		return err;
 	/* Only an authorized peer may report this node's removal, so its own is another error. */
-	if (stream_authorize(member, stream, &found))
+	err = stream_authorize(member, stream, &found);
+	if (err == -EALREADY && !*id) {
+		*id = found;
+		return err;
+	}
+	if (err)
 		return -EACCES;
-	return found == id ? 0 : peer_stream_fail(stream, -EACCES, "another node of the cluster has this address");
+	if (*id && found != *id)
+		return peer_stream_fail(stream, -EACCES, "another node of the cluster has this address");
+	*id = found;
+	return 0;
+}
+
+int member_connect(struct member *member, struct peer_stream *stream, uint64_t id, const char *address,
+		   enum peer_service service)
+{
+	keel_assert(id);
+	return stream_open(member, stream, &id, address, service);
 }
 
 const char *member_peer_address(const struct member_peer *peer)
@@ -90,7 +109,7 @@ static void dial_run(struct member_task *task)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
 	const char *own = work->own_address;
 
-	work->error = member_connect(task->member, &work->stream, work->id, work->address, PEER_SERVICE_LINK);
+	work->error = stream_open(task->member, &work->stream, &work->id, work->address, PEER_SERVICE_LINK);
 	if (!work->error)
 		work->error = peer_stream_send(&work->stream, PEER_HELLO, own, strlen(own));
 	if (!work->error)
@@ -104,18 +123,21 @@ static void dial_done(struct member_task *task)
 	struct member *member = task->member;
 	struct member_peer *peer = member->stopping ? NULL : member_peer_find(member, work->id);
 
-	if (work->error == -EIDRM) {
-		member->removed = true;
-		member->tick_time = 0;
-	}
+	if (work->error == -EIDRM)
+		member_fence_removed(member);
 	if (peer) {
 		peer->dialing = false;
 		peer->dial_time = member->now + (work->error == -EACCES ? REDIAL_REFUSED_MS : REDIAL_MS);
-		if (!work->error)
-			member_peer_attach(peer, &work->stream, true);
-		else if (!peer->link)
-			keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot connect to a peer", "address",
-					 work->address, "why", work->stream.error, NULL);
+	}
+	if (peer && !work->error) {
+		member_address_confirm(peer, work->address);
+		member_peer_attach(peer, &work->stream, true);
+	} else if (peer && !peer->link) {
+		peer->search.dial_failed = true;
+		member_address_rotate(peer);
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot connect to a peer", "address",
+				 work->address, "why", work->stream.error, "hint",
+				 "if its address has changed, run porcupinectl cluster reconnect NEW-ADDRESS", NULL);
 	}
 	peer_stream_close(&work->stream);
 }
@@ -134,6 +156,81 @@ void member_dial(struct member_peer *peer)
 	peer->dialing = member_task_start(peer->member, &work->task, "peer-dial");
 	if (!peer->dialing)
 		free(work);
+}
+
+/* ---- the operator's address ---- */
+
+struct reconnection {
+	struct connection_task work;
+	char name[CLUSTER_NAME_SIZE];
+};
+
+static void reconnection_prepare(struct member *member, void *arg)
+{
+	struct connection_task *work = arg;
+
+	snprintf(work->own_address, sizeof(work->own_address), "%s", member->options.address);
+}
+
+static void reconnection_end(struct member *member, void *arg)
+{
+	struct reconnection *reconnection = arg;
+	struct connection_task *work = &reconnection->work;
+	const struct cluster_node *node = cluster_map_find(&member->map, work->id);
+	struct member_peer *peer = member_peer_find(member, work->id);
+
+	if (work->error == -EIDRM)
+		member_fence_removed(member);
+	if (work->error || !node)
+		return;
+	memcpy(reconnection->name, node->name, sizeof(node->name));
+	if (!peer)
+		return;
+	member_address_confirm(peer, work->address);
+	member_peer_attach(peer, &work->stream, true);
+}
+
+/* Without a port, the peer is expected at that of this node. */
+static bool address_complete(char address[PEER_ADDRESS_SIZE], const char *given, const char *own)
+{
+	const char *own_port = strrchr(own, ':');
+	const bool bare_ipv6 = *given != '[' && strchr(given, ':') != strrchr(given, ':');
+	const bool has_port = !bare_ipv6 && strchr(given, ':') && given[strlen(given) - 1] != ']';
+	char host[PEER_ADDRESS_SIZE];
+	unsigned port;
+	int len;
+
+	if (strpbrk(given, " \t\r\n"))
+		return false;
+	if (bare_ipv6)
+		len = snprintf(address, PEER_ADDRESS_SIZE, "[%s]%s", given, own_port ? own_port : "");
+	else
+		len = snprintf(address, PEER_ADDRESS_SIZE, "%s%s", given, own_port && !has_port ? own_port : "");
+	return len < PEER_ADDRESS_SIZE && peer_address_split(address, host, &port);
+}
+
+int member_reconnect(struct member *member, const char *address, char name[CLUSTER_NAME_SIZE],
+		     struct keel_buffer *error)
+{
+	struct reconnection reconnection = { .work.task.member = member };
+	struct connection_task *work = &reconnection.work;
+
+	peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS / 2);
+	if (!member_call(member, reconnection_prepare, work))
+		work->error = peer_stream_fail(&work->stream, -ECANCELED, "the node is stopping");
+	else if (!address_complete(work->address, address, work->own_address))
+		work->error = peer_stream_fail(&work->stream, -EINVAL, "the address is not HOST or HOST:PORT");
+	else
+		dial_run(&work->task);
+	/* The same list of addresses may be given to every node, so a node's own is no error. */
+	if (work->error == -EALREADY)
+		work->error = 0;
+	member_call(member, reconnection_end, &reconnection);
+	memcpy(name, reconnection.name, sizeof(reconnection.name));
+	if (work->error)
+		keel_buffer_puts(error, *work->stream.error ? work->stream.error : strerror(-work->error));
+	peer_stream_close(&work->stream);
+	return work->error;
 }
 
 /* ---- incoming ---- */
@@ -169,7 +266,26 @@ static int accept_serve(struct connection_task *work)
 	err = stream_authorize(member, stream, &work->id);
 	if (err)
 		return err;
+	work->authorized = true;
 	return stream->service == PEER_SERVICE_COPY ? member_copy_serve(member, stream, work->id) : hello_answer(work);
+}
+
+/*
+ * Nodes of this cluster cause other failures in ordinary operation: one has joined a moment ago, stops in the middle of a
+ * handshake or a copy, or asks for a copy during an election.
+ */
+static bool failure_is_refusal(const struct connection_task *work)
+{
+	switch (-work->error) {
+	case ENOENT:
+	case EAGAIN:
+	case ECONNRESET:
+	case EPIPE:
+	case EALREADY: /* porcupinectl cluster reconnect with this node's address */
+		return false;
+	default:
+		return !work->authorized || work->error == -EPROTO;
+	}
 }
 
 static void accept_run(struct member_task *task)
@@ -179,7 +295,11 @@ static void accept_run(struct member_task *task)
 	work->error = accept_serve(work);
 	if (!work->error || work->error == -ECANCELED)
 		return;
-	member_log_refusal(work->stream.address, work->stream.error);
+	if (failure_is_refusal(work))
+		member_log_refusal(work->stream.address, work->stream.error);
+	else
+		keel_log(KEEL_LOG_INFO, "cluster: connection not served", "address", work->stream.address, "why",
+			 work->stream.error, NULL);
 	peer_stream_refuse(&work->stream, work->error == -EIDRM);
 }
 
@@ -192,7 +312,7 @@ static void accept_done(struct member_task *task)
 
 	LIST_REMOVE(work, link);
 	if (peer) {
-		memcpy(peer->address, work->address, sizeof(peer->address));
+		member_address_confirm(peer, work->address);
 		member_peer_attach(peer, &work->stream, false);
 	}
 	peer_stream_close(&work->stream);

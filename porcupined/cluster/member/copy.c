@@ -354,19 +354,35 @@ int member_install(void *context, uint64_t index)
 	return -EAGAIN;
 }
 
+struct location {
+	uint64_t node;
+	char address[PEER_ADDRESS_SIZE];
+};
+
+static void location_find(struct member *member, void *arg)
+{
+	struct location *location = arg;
+	const struct member_peer *peer = member_peer_find(member, location->node);
+
+	snprintf(location->address, sizeof(location->address), "%s", peer ? member_peer_address(peer) : "");
+}
+
 int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
 			  struct keel_buffer *error)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	KEEL_CLEANUP(peer_stream_close) struct peer_stream stream;
+	struct location location = { .node = node };
 	const struct cluster_node *listed;
 	uint64_t progress;
 	int err = member_map_copy(member, &map);
 
 	peer_stream_init(&stream, member->cancel, HANDSHAKE_MS);
 	listed = err ? NULL : cluster_map_find(&map, node);
+	if (listed && !member_call(member, location_find, &location))
+		err = -ECANCELED;
 	if (!err)
-		err = listed ? member_connect(member, &stream, node, listed->address, PEER_SERVICE_COPY) : -ENOENT;
+		err = listed ? member_connect(member, &stream, node, location.address, PEER_SERVICE_COPY) : -ENOENT;
 	stream.timeout_ms = COPY_TIMEOUT_MS;
 	if (!err)
 		err = number_send(&stream, group | COPY_PLAIN);

@@ -14,9 +14,11 @@
 #define MEMBER_ABANDONED "cluster.lost" /* its presence continues a forced recovery */
 
 /* In those. */
+#define MEMBER_ADDRESSES "addresses" /* of peers that are not where the map says */
 #define MEMBER_JOURNAL "journal"
 #define MEMBER_MAP "map"
 #define MEMBER_RECOVER "recover" /* requests a forced recovery */
+#define MEMBER_REMOVED "removed" /* a peer has reported this node's removal */
 #define MEMBER_SHARDS "shards"
 
 /* Where the files of one shard are. */

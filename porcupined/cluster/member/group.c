@@ -363,6 +363,8 @@ void member_group_advance(struct member_group *group)
 		group->phase = GROUP_CLOSED;
 	if (group->phase == GROUP_CLOSING && !group->tasks && !group->store->refs)
 		store_task_start(group, "shard-close", close_run, close_done);
+	if (group->phase == GROUP_CLOSED && !listed && member_refound_start(group))
+		return;
 	if (group->phase == GROUP_CLOSED && !listed)
 		store_task_start(group, "shard-erase", erase_run, erase_done);
 	else if (group->phase == GROUP_CLOSED &&
@@ -394,8 +396,11 @@ static void replica_provide(struct member *member, const struct cluster_shard *s
 {
 	const struct cluster_replica *listed = cluster_shard_find_node(shard, member->id);
 
-	if (listed && listed->state != CLUSTER_REPLICA_LEAVING && !member_group_find(member, shard->group) &&
-	    (shard->group == CLUSTER_ROOT_GROUP || !shard_is_covered(member, shard)))
+	if (!listed || listed->state == CLUSTER_REPLICA_LEAVING || member_group_find(member, shard->group))
+		return;
+	if (member_refound_provide(member, shard->group))
+		return;
+	if (shard->group == CLUSTER_ROOT_GROUP || !shard_is_covered(member, shard))
 		member_group_create(member, shard->group, listed->id, NULL);
 }
 

@@ -60,6 +60,9 @@ static void member_tick(struct member *member)
 	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
 	if ((member->map_changed || member->removed) && member_peers_update(member))
 		member_fail(member, "cannot follow the cluster map: out of memory");
+	member_fence_tick(member);
+	member_refound_tick(member);
+	member_locate_tick(member);
 	member_progress_tick(member);
 	member_peers_tick(member);
 	if (slow)
@@ -187,8 +190,10 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 	member->timer = evtimer_new(member->base, timer_expired, NULL);
 	if (!err)
 		err = member->timer && !member_peers_update(member) ? member_listen(member, error) : -ENOMEM;
-	if (!err)
+	if (!err) {
+		member_addresses_load(member);
 		member_splits_adopt(member, true);
+	}
 	for (unsigned i = 0; !err && i < member->group_count; i++) {
 		struct member_group *group = member->groups[i];
 

@@ -110,6 +110,25 @@ int member_remove(struct member *member, const char *name, struct keel_buffer *e
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */
 int member_recover(struct member *member, struct keel_buffer *error);
+/* False for a removed node, and for one shard with older nodes: member_recover() is then the only way. */
+bool member_recovers_in_place(struct member *member);
+/*
+ * Describes the recovery of the groups without a majority, and with 'force' performs it. With 'discard', shards without
+ * a surviving replica continue empty.
+ */
+int member_recover_shards(struct member *member, bool force, bool discard, json_t **report, struct keel_buffer *error);
+/* Links this node with the peer at HOST[:PORT], whichever it is, and remembers the address. */
+int member_reconnect(struct member *member, const char *address, char name[CLUSTER_NAME_SIZE],
+		     struct keel_buffer *error);
+
+struct member_outage {
+	unsigned shards;
+	bool buckets[CLUSTER_BUCKETS];        /* of those shards */
+	char cause[CLUSTER_SUMMARY_SIZE * 4]; /* with the remedy */
+};
+
+/* Whether shards have lost their majority. With a node's name: whether the root group or one of its shards has. */
+bool member_outage_find(struct member *member, const char *node, struct member_outage *outage);
 
 struct member_answers {
 	unsigned n;

@@ -174,6 +174,7 @@ static int member_load(struct member *member, const struct store_config *config,
 		return err;
 	member->id = peer_certificate_id(member->credentials.certificate);
 	member->store_base = member->map.store_base;
+	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
 	member->store_config = *config;
 	member->store_config.create = false;
 	memcpy(&member->store_config.origin, key, sizeof(member->store_config.origin));

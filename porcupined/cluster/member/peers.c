@@ -166,6 +166,8 @@ void member_send_raft(void *group, const struct replica_message *message)
 	struct member_peer *peer = replica_peer(group, message->to);
 	struct member_frame frame;
 
+	if (!member_fence_passes(((struct member_group *)group)->member, message))
+		return;
 	if (!peer || !member_frame_begin(&frame, peer, member_peer_relay(peer)))
 		return;
 	if (message->type == REPLICA_APPEND || message->type == REPLICA_VOTE)
@@ -238,6 +240,7 @@ static bool raft_receive(struct member_peer *peer, const struct replica_message 
 {
 	struct shard *shard = addressee_find(peer->member, message->group, message->to);
 
+	member_fence_receive(peer, message);
 	return cluster_replica_node(message->from) == peer->id &&
 	       (!shard || shard_receive(shard, message, peer->heard_time) != -EBADMSG);
 }

@@ -165,6 +165,9 @@ static void answer_run(struct member_task *at)
 				   task->question.len - sizeof(uint64_t), &task->answer);
 	else if (task->type == PEER_VIEW)
 		member_describe_answer(at->member, &task->answer);
+	else if (member_recovery_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t),
+					&task->answer))
+		return;
 	else if (!member_time_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
 		options->answer(options->arg, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);
 }

@@ -86,8 +86,14 @@ int member_remove(struct member *member, const char *name, struct keel_buffer *e
 	const uint64_t deadline = member_clock() + REMOVAL_WAIT_MS;
 	struct removal removal = { .name = name };
 	struct removal_wait wait = { 0 };
-	int result = member_root_submit(member, NULL);
+	struct member_outage outage;
+	int result;
 
+	if (member_outage_find(member, name, &outage)) {
+		keel_buffer_printf(error, "cannot remove %s: %s", name, outage.cause);
+		return -EINVAL;
+	}
+	result = member_root_submit(member, NULL);
 	if (!result && !member_call(member, removal_check, &removal))
 		result = -ECANCELED;
 	if (removal.obstacle) {

@@ -9,6 +9,7 @@
 #include "porcupined/cluster/member/files.h"
 #include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
+#include "porcupined/cluster/member/recovery.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"
 #include "porcupined/cluster/transport/link.h"
@@ -48,7 +49,8 @@ struct member_peer {
 	unsigned status_interval;
 	bool dialing;
 	uint64_t dial_time;
-	char address[PEER_ADDRESS_SIZE]; /* as last announced by the peer, or "" */
+	char address[PEER_ADDRESS_SIZE]; /* to dial next, or "" for the map's */
+	struct member_peer_search search;
 	struct cluster_report report;
 	bool has_verdict; /* it is a member of the root group, and has sent its own */
 	struct cluster_health verdict;
@@ -155,6 +157,7 @@ struct member {
 		bool due;             /* the map has a CA that the credentials may lack */
 		bool unsaved, saving; /* the credentials' files */
 	} authority;
+	struct member_recovery recovery;
 	bool full, removed, stopping, restarting;
 	uint64_t drain_end; /* not 0: the thread ends by then */
 	uint64_t failed_time;

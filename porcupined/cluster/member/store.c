@@ -136,8 +136,11 @@ static bool store_should_serve(const struct member_group *group)
 
 	if (!group->shard || !row)
 		return false;
-	if (!placement || (placement->count == 1 && listed))
+	if (!placement)
 		return true;
+	/* A sole voter commits without sending a request, so the fence would not stop it. */
+	if (placement->count == 1 && listed)
+		return !member->peer_count || member->recovery.fence.probed;
 	if (group->back_time)
 		return false;
 	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "porcupined/cluster/placement/recovery.h"
+
 const char *cluster_result_text(enum cluster_result result)
 {
 	static const char *const texts[] = {
@@ -341,6 +343,8 @@ static enum cluster_result authority_replace(struct cluster_map *map, const stru
 
 bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command)
 {
+	if (command->type == CLUSTER_RECOVER) /* lost nodes cannot be upgraded; its plan has checked the others */
+		return true;
 	if (command->type >= CLUSTER_PUT)
 		return cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
 	return command->type != CLUSTER_REVOKE || cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
@@ -363,6 +367,8 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 		result = node_join(map, index, command);
 	else if (command->type == CLUSTER_STEPS)
 		result = steps_apply(map, index, command);
+	else if (command->type == CLUSTER_RECOVER)
+		result = cluster_recovery_apply(map, index, command);
 	else if (command->type == CLUSTER_PUT || command->type == CLUSTER_DELETE)
 		result = record_edit(map, command);
 	else if (command->type == CLUSTER_AUTHORITY)

@@ -116,6 +116,7 @@ enum cluster_command_type {
 	CLUSTER_PUT = 9,    /* gives the record 'key' the value; if 'planned' is not 0, only on the map of that index */
 	CLUSTER_DELETE = 10,    /* drops the record 'key', if there is one; 'planned' as for CLUSTER_PUT */
 	CLUSTER_AUTHORITY = 11, /* makes the value the record CLUSTER_KEY_AUTHORITY, and drops all tokens */
+	CLUSTER_RECOVER = 12,   /* the actions in 'value', on the map 'planned'; see recovery.h */
 	CLUSTER_COMMAND_END
 };
 

@@ -10,7 +10,13 @@
 
 int replica_create(struct journal *journal, uint64_t group, uint64_t id, const struct replica_configuration *founders)
 {
-	struct replica_snapshot snapshot = { .index = REPLICA_BOOTSTRAP_INDEX, .term = 1 };
+	return replica_found(journal, group, id, founders, REPLICA_BOOTSTRAP_INDEX);
+}
+
+int replica_found(struct journal *journal, uint64_t group, uint64_t id, const struct replica_configuration *founders,
+		  uint64_t index)
+{
+	struct replica_snapshot snapshot = { .index = index, .term = 1 };
 	struct journal_state state = { .replica = id, .first = 1 };
 	int err = 0;
 

@@ -95,6 +95,9 @@ enum replica_change { REPLICA_ADD_STANDBY, REPLICA_PROMOTE, REPLICA_REMOVE };
  * REPLICA_BOOTSTRAP_INDEX and must be durable. A replica that joins later passes NULL and starts without state.
  */
 int replica_create(struct journal *journal, uint64_t group, uint64_t id, const struct replica_configuration *founders);
+/* The same for founders whose state counts as applied up to a later index. */
+int replica_found(struct journal *journal, uint64_t group, uint64_t id, const struct replica_configuration *founders,
+		  uint64_t index);
 /*
  * Starts the replica from the journal; callbacks may run before it returns. On failure 'error' gives the cause.
  * -EAGAIN: the journal must first commit the group's changes, such as its creation.

@@ -84,6 +84,8 @@ void mail_router_disconnect(struct mail *router, uint64_t node);
  * of other nodes, must leave a replica that replica_get() no longer returns for their bucket.
  */
 void mail_router_review(struct mail *router);
+/* Those buckets have lost changes and have new UIDVALIDITYs: their watches end, as if the mailboxes were gone. */
+void mail_router_revoke(struct mail *router, uint16_t first, uint16_t last);
 /*
  * The node is about to stop: from now on the calls of other nodes are refused, and go to other replicas. Returns true once
  * no command's reply is outstanding, so that stopping leaves no outcome unknown.

@@ -96,7 +96,8 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 	const struct imap_change *c = (const struct imap_change *)(const void *)changes->data;
 	int ret = 0;
 
-	for (size_t i = 0; i < changes->len / sizeof(*c) && !ret; i++) {
+	/* After a forced recovery, later changes may have UIDs of another UIDVALIDITY. */
+	for (size_t i = 0; i < changes->len / sizeof(*c) && !ret && !v->removed; i++) {
 		const struct imap_message *m = &c[i].message;
 		struct imap_entry *e = c[i].kind == IMAP_ARRIVED ? NULL : imap_view_find(v, m->key);
 

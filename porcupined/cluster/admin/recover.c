@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/admin/recover.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "porcupined/cluster/admin/cluster.h"
+#include "tools/lib/keel/cleanup.h"
+
+static int request_refuse(struct keel_buffer *error, const char *why)
+{
+	keel_buffer_puts(error, why);
+	return -EINVAL;
+}
+
+static bool request_has(json_t *request, const char *flag)
+{
+	return json_is_true(json_object_get(request, flag));
+}
+
+int recover_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	struct member *member = admin->node->member;
+	const bool force = request_has(request, "force");
+	json_t *report;
+	bool in_place;
+	int ret;
+
+	if (!member)
+		return request_refuse(error,
+				      "this node is not in a cluster; create one with porcupinectl cluster init");
+	in_place = member_recovers_in_place(member);
+	if (!force && !(in_place && request_has(request, "preview")))
+		return request_refuse(error,
+				      "recovery abandons the lost nodes and any mail that only they have, and "
+				      "makes IMAP clients download mail again; stop those nodes permanently, then "
+				      "add --force");
+	if (!in_place)
+		return member_recover(member, error);
+	ret = member_recover_shards(member, force, request_has(request, "discard"), &report, error);
+	if (ret)
+		return ret;
+	json_object_set_new(report, "done", json_boolean(force));
+	*result = force ? cluster_status_json(admin->node) : NULL;
+	if (!*result)
+		*result = json_object();
+	return json_object_set_new(*result, "recovery", report) ? -ENOMEM : 0;
+}
+
+int reconnect_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	json_t *addresses = json_object_get(request, "addresses"), *address, *rows;
+	size_t i;
+
+	if (!admin->node->member)
+		return request_refuse(error, "this node is not in a cluster; add it with porcupinectl cluster join");
+	if (!json_array_size(addresses) || json_array_size(addresses) > CLUSTER_NODES_MAX)
+		return request_refuse(error, "\"addresses\" must be an array of 1 to 1024 strings");
+	json_array_foreach(addresses, i, address)
+		if (!json_is_string(address))
+			return request_refuse(error, "\"addresses\" must be an array of 1 to 1024 strings");
+	rows = json_array();
+	json_array_foreach(addresses, i, address) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+		char name[CLUSTER_NAME_SIZE];
+		const int ret = member_reconnect(admin->node->member, json_string_value(address), name, &why);
+
+		json_array_append_new(rows, json_pack("{s:O, s:s?, s:s?}", "address", address, "node",
+						      ret ? NULL : name, "error", ret ? keel_buffer_text(&why) : NULL));
+	}
+	*result = json_pack("{s:o}", "peers", rows);
+	return *result ? 0 : -ENOMEM;
+}
+
+static bool verb_lists_all_shards(const char *name)
+{
+	static const char *const names[] = { "user.list", "domain.list", "alias.list", "list.list" };
+
+	for (size_t i = 0; i < KEEL_COUNT(names); i++)
+		if (!strcmp(names[i], name))
+			return true;
+	return false;
+}
+
+int outage_verb_run(const struct admin_verb *verb, const struct admin *admin, json_t *request, json_t **result,
+		    struct keel_buffer *error)
+{
+	struct member *member = admin->node->member;
+	struct member_outage outage;
+	int ret;
+
+	if (verb_lists_all_shards(verb->name) && member_outage_find(member, NULL, &outage)) {
+		keel_buffer_printf(error, "cannot list all shards: %s", outage.cause);
+		return -EAGAIN;
+	}
+	ret = verb->run(admin, request, result, error);
+	if (ret == -EAGAIN && member_outage_find(member, NULL, &outage))
+		keel_buffer_printf(error, "%s%s", error->len ? "; " : "", outage.cause);
+	return ret;
+}

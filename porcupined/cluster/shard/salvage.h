@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Forced recovery of a stopped shard: reading its log, and starting its group again. */
+#ifndef PORCUPINED_CLUSTER_SHARD_SALVAGE_H
+#define PORCUPINED_CLUSTER_SHARD_SALVAGE_H
+
+#include "porcupined/cluster/shard/shard.h"
+
+/*
+ * Replaces 'command' with the first whole command after *index, committed or not, and advances *index to it. Returns 0,
+ * -ENOENT at the end of the log, or another -errno.
+ */
+int shard_log_next(const struct journal *journal, uint64_t group, uint64_t *index, struct keel_buffer *command);
+/*
+ * Replaces the group in the journal with one whose only member is 'id', and whose durable state counts as applied up to
+ * 'index'. The next commit makes both changes or none. Returns 0 or -errno.
+ */
+int shard_refound(struct journal *journal, uint64_t group, uint64_t id, uint64_t index);
+
+#endif
