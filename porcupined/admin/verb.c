@@ -73,6 +73,8 @@ const struct admin_verb admin_verbs[] = {
 	{ "accept_loss", admin_accept_loss, false, false, "continue without the missing segments from the next start" },
 	{ "backup", admin_backup, true, false, "create or update a backup of the store: path, verify" },
 	{ "restore", admin_restore, true, false, "replace the store with a backup at the next start: path, force" },
+	{ "restore.accounts", admin_restore_accounts, true, true,
+	  "add what is missing from a backup: path; address with optional mailbox, or all; force" },
 	{ "export", admin_export, true, false,
 	  "export an account's mail: address, format (maildir or mbox), path, mailbox (default: all; mbox: INBOX)" },
 	{ "import", admin_import, true, false,

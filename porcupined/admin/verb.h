@@ -84,6 +84,7 @@ ADMIN_RUN(admin_compact);
 ADMIN_RUN(admin_accept_loss);
 ADMIN_RUN(admin_backup);
 ADMIN_RUN(admin_restore);
+ADMIN_RUN(admin_restore_accounts);
 ADMIN_RUN(admin_export);
 ADMIN_RUN(admin_import);
 

@@ -40,7 +40,9 @@ static int messages_append(struct store *store, struct mail_submit *request)
 	if (ret)
 		return ret;
 	ret = local_body_take(store, request, &body);
-	if (!ret)
+	if (!ret && request->command == MAIL_RESTORE)
+		ret = store_txn_deliver_placed(txn, &body, request->deliveries, request->n_deliveries);
+	else if (!ret)
 		ret = store_txn_deliver_each(txn, &body, request->deliveries, request->n_deliveries);
 	if (request->reports)
 		store_txn_report(txn, request->reports, request->n_deliveries);
@@ -164,6 +166,22 @@ static int mailbox_set_recent(struct store *store, const struct mail_submit *req
 	if (ret)
 		return ret;
 	ret = store_txn_attribute(txn, request->account, &request->mailbox, STORE_ATTRIBUTE_FIRST_RECENT, request->uid);
+	return txn_finish(store, &txn, ret);
+}
+
+static int mailbox_set_uids(struct store *store, const struct mail_submit *request)
+{
+	struct store_txn *txn;
+	int ret = store_txn_new(store, &txn);
+
+	if (ret)
+		return ret;
+	if (request->command == MAIL_MAILBOX_ADOPT)
+		ret = store_txn_mailbox_import(txn, request->account, &request->mailbox, request->uid, 1);
+	else if (request->command == MAIL_MAILBOX_RAISE)
+		ret = store_txn_mailbox_raise(txn, request->account, &request->mailbox, request->uid);
+	else
+		ret = store_txn_mailbox_renew(txn, request->account, &request->mailbox);
 	return txn_finish(store, &txn, ret);
 }
 
@@ -296,6 +314,7 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_UPDATE:
 		return txn_finish(store, &txn, local_command_build(store, request, &txn));
 	case MAIL_APPEND:
+	case MAIL_RESTORE:
 		return messages_append(store, request);
 	case MAIL_FLAGS:
 		return store_change_keywords(store, request->account, request->messages, request->n_messages,
@@ -315,6 +334,10 @@ int local_command_run(struct store *store, struct mail_submit *request)
 		return mailbox_remove(store, request);
 	case MAIL_MAILBOX_RECENT:
 		return mailbox_set_recent(store, request);
+	case MAIL_MAILBOX_ADOPT:
+	case MAIL_MAILBOX_RAISE:
+	case MAIL_MAILBOX_RENEW:
+		return mailbox_set_uids(store, request);
 	case MAIL_SUBSCRIBE:
 	case MAIL_UNSUBSCRIBE:
 		return subscription_set(store, request, request->command == MAIL_SUBSCRIBE);

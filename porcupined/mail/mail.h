@@ -253,6 +253,11 @@ enum mail_command {
 	 * there is one, to any accounts. -ENOENT: one of the messages, or the account, is gone. -EEXIST, -ESTALE.
 	 */
 	MAIL_UPDATE,
+	/* For a restore; see store_txn_mailbox_import(), store_txn_mailbox_raise() and store_txn_mailbox_renew(). */
+	MAIL_RESTORE,       /* as MAIL_APPEND, but origin gives each message's place in body */
+	MAIL_MAILBOX_ADOPT, /* gives the unused mailbox the UIDVALIDITY uid. -ENOTEMPTY, -ESTALE */
+	MAIL_MAILBOX_RAISE, /* raises the UIDNEXT of mailbox to uid */
+	MAIL_MAILBOX_RENEW, /* gives mailbox a new UIDVALIDITY */
 };
 
 /* The directory is the set of domains, accounts and aliases. */
@@ -299,7 +304,7 @@ struct mail_submit {
 
 	struct mail_edit *edits;
 	size_t n_edits;
-	bool skips_lease; /* private: the router waits for the leases itself, once for all shards */
+	bool skips_lease; /* other nodes may answer from the previous directory for up to MAIL_LEASE_MS */
 
 	uint16_t source; /* bucket */
 	bool defers;     /* MAIL_HANDOVER only lets later hand-overs pass these; see store_txn_handover_defer() */

@@ -150,17 +150,17 @@ int store_body_read(const struct store_body *body, uint64_t offset, void *out, s
 }
 
 /* Adds the delivery of the message that starts at that offset of the spool to an empty transaction. */
-static int bodies_deliver_one(struct store_txn *txn, const struct store_body *spool, uint64_t at,
+static int bodies_deliver_one(struct store_txn *txn, const struct store_body *spool, uint64_t at, uint64_t len,
 			      const struct store_delivery *delivery)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chunk = { 0 };
 	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
-	int r = delivery->size > spool->size - at ? -EINVAL : store_body_new(txn->store, &body);
+	int r = at > spool->size || len > spool->size - at ? -EINVAL : store_body_new(txn->store, &body);
 
 	if (!r)
 		store_body_exempt(body);
-	for (uint64_t done = 0; !r && done < delivery->size; done += chunk.len) {
-		const uint64_t left = delivery->size - done;
+	for (uint64_t done = 0; !r && done < len; done += chunk.len) {
+		const uint64_t left = len - done;
 
 		keel_buffer_clear(&chunk);
 		r = body_read(spool, at + done, left < BODIES_CHUNK ? left : BODIES_CHUNK, &chunk);
@@ -170,7 +170,7 @@ static int bodies_deliver_one(struct store_txn *txn, const struct store_body *sp
 	return r ? r : store_txn_deliver(txn, &body, delivery, 1);
 }
 
-static int bodies_deliver_further(struct store_txn *txn, const struct store_body *spool, uint64_t at,
+static int bodies_deliver_further(struct store_txn *txn, const struct store_body *spool, uint64_t at, uint64_t len,
 				  const struct store_delivery *delivery)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
@@ -180,7 +180,7 @@ static int bodies_deliver_further(struct store_txn *txn, const struct store_body
 	int r = store_txn_new(txn->store, &one);
 
 	if (!r)
-		r = bodies_deliver_one(one, spool, at, delivery);
+		r = bodies_deliver_one(one, spool, at, len, delivery);
 	if (r)
 		return r;
 	rows = txn_records(one, &n);
@@ -202,6 +202,21 @@ int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, cons
 	int r = n ? spool->failed : -EINVAL;
 
 	for (size_t i = 0; !r && i < n; at += deliveries[i++].size)
-		r = (i ? bodies_deliver_further : bodies_deliver_one)(txn, spool, at, &deliveries[i]);
+		r = (i ? bodies_deliver_further : bodies_deliver_one)(txn, spool, at, deliveries[i].size,
+								      &deliveries[i]);
+	return r;
+}
+
+int store_txn_deliver_placed(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			     size_t n)
+{
+	KEEL_CLEANUP(store_body_free) struct store_body *spool = keel_take(*body);
+	int r = n ? spool->failed : -EINVAL;
+
+	if (!r)
+		r = bodies_deliver_one(txn, spool, deliveries->origin.start, deliveries->origin.length, deliveries);
+	for (size_t i = 1; !r && i < n; i++)
+		r = bodies_deliver_further(txn, spool, deliveries[i].origin.start, deliveries[i].origin.length,
+					   &deliveries[i]);
 	return r;
 }

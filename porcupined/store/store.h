@@ -99,6 +99,9 @@ int store_txn_deliver(struct store_txn *txn, struct store_body **body, const str
 /* The same for a body that holds n messages in a row: each delivery gets the next size bytes. Holds them in memory. */
 int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
 			   size_t n);
+/* The same, but each delivery gets the bytes that its origin names. */
+int store_txn_deliver_placed(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			     size_t n);
 /* Removes a message from its mailbox. */
 int store_txn_expunge(struct store_txn *txn, const struct store_account *account, const struct store_message *message);
 /* The same, but the commit fails with -ENOENT if the message is gone. */

@@ -62,6 +62,9 @@ static const struct keel_option backup_rows[] = {
 	{ "verify", 0, KEEL_OPTION_FLAG, AT(verify), NULL, "Also check and repair the files already in DIR." },
 };
 static const struct keel_option restore_rows[] = {
+	{ "account", 0, KEEL_OPTION_STRING, AT(account), "ADDRESS", "Only add what this account or list lacks." },
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "With --account, restore only this mailbox." },
+	{ "all", 0, KEEL_OPTION_FLAG, AT(all), NULL, "Only add the missing accounts and other data." },
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Restore the intact part of a damaged backup." },
 };
 static const struct keel_option token_rows[] = {
@@ -206,8 +209,9 @@ static const struct command rows[] = {
 	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.", NULL, 0, 0, 1 },
 	  "user.list", fill_domain, show_users, true },
 	{ { "user remove", "ADDRESS", "Delete an account and all its mail.", NULL, 0, 1, 1,
-	    .details = "The mail is permanently lost; 'porcupinectl export' saves it first." },
-	  "user.remove", fill_address, show_removed, true },
+	    .details = "The mail is permanently lost, unless a backup has it: see 'porcupinectl restore --help'. "
+	               "'porcupinectl export' saves it first." },
+	  "user.remove", fill_address, restore_show_user_removed, true },
 	{ { "user passwd", "ADDRESS", "Set an account's password.",
 	    user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1,
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
@@ -357,14 +361,19 @@ static const struct command rows[] = {
 	    .details = "An earlier backup in DIR is lost once the new one is complete, so keep older generations in "
 	               "other directories. The node keeps serving clients." },
 	  "backup", fill_backup, show_backup, true },
-	{ { "restore", "DIR", "Replace all mail and accounts with a backup.",
+	{ { "restore", "DIR", "Restore an account, or replace all with a backup.",
 	    restore_rows, KEEL_COUNT(restore_rows), 1, 1,
-	    .details = "Mail and other changes since the backup are lost; the previous store is kept in "
+	    .details = "With --account or --all, the command works on any running node, removes nothing, and can be "
+	               "repeated. --all adds the missing domains, accounts, lists, aliases and DKIM keys, and into a "
+	               "new store or cluster also the queued mail.\n\n"
+	               "Without them, it replaces the store of a node that is not in a cluster. "
+	               "Mail and other changes since the backup are lost; the previous store is kept in "
 	               "replaced-TIME inside the store's directory. Every mailbox gets a new UIDVALIDITY, and mail "
 	               "that was queued in the backup is sent again. A running node switches to the restored store "
 	               "at its next start.",
-	    .example = "porcupinectl --store /var/lib/porcupine/store restore /var/backups/porcupine" },
-	  "restore", fill_backup, show_restore, true },
+	    .example = "porcupinectl restore /var/backups/porcupine --account=anna@example.org\n"
+	               "porcupinectl --store /var/lib/porcupine/store restore /var/backups/porcupine" },
+	  "restore", restore_fill, restore_show, true },
 
 	{ { "export", "ADDRESS PATH", "Export an account's mail as Maildir or mbox.",
 	    transfer_rows, KEEL_COUNT(transfer_rows), 2, 2,

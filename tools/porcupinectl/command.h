@@ -38,6 +38,8 @@ struct given {
 	const char *key_file, *selector, *retire;
 	const char *format;
 	const char *mailbox;
+	const char *account;
+	bool all;
 	const char *domain;
 	const char *scheme;
 	const char *add;
@@ -172,6 +174,11 @@ int cluster_show_status(json_t *answer, FILE *out);
  * With expect_takeover, a node is also on its way before it begins to copy in place of a dead one.
  */
 int cluster_progress(json_t *status, bool expect_takeover);
+
+/* restore.c */
+int restore_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int restore_show(json_t *answer, FILE *out);
+int restore_show_user_removed(json_t *answer, FILE *out);
 
 /* stuck.c */
 void stuck_show(json_t *status, FILE *out);

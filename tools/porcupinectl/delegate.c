@@ -18,9 +18,13 @@ static const struct {
 	enum keel_files_mode mode;
 	const char *const *names;
 } modes[] = {
-	{ "backup", KEEL_FILES_UPDATE, backup_names }, { "restore", KEEL_FILES_READ, backup_names },
-	{ "user.import", KEEL_FILES_READ, NULL },      { "export", KEEL_FILES_CREATE, NULL },
-	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL }, { "sieve.import", KEEL_FILES_READ_UNTRUSTED, NULL },
+	{ "backup", KEEL_FILES_UPDATE, backup_names },
+	{ "restore", KEEL_FILES_READ, backup_names },
+	{ "user.import", KEEL_FILES_READ, NULL },
+	{ "export", KEEL_FILES_CREATE, NULL },
+	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL },
+	{ "sieve.import", KEEL_FILES_READ_UNTRUSTED, NULL },
+	{ "restore.accounts", KEEL_FILES_READ, backup_names },
 };
 
 bool delegate_init(struct delegate *delegate, json_t *request)

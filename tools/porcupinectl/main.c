@@ -182,7 +182,7 @@ static int delegate_locally(struct delegate *delegate, json_t *request, int *cha
 
 static int ask_store(const struct global *global, const struct command *command, json_t *request, json_t **answer)
 {
-	const struct admin_verb *verb = admin_find(command->verb);
+	const struct admin_verb *verb = admin_find(text_of(request, "verb"));
 	struct admin admin = { .progress = on_local_progress, .store_path = global->store };
 	/* In this order: closing the channel ends the delegate, which its parent may no longer signal. */
 	KEEL_CLEANUP(delegate_exit) struct delegate delegate = { 0 };

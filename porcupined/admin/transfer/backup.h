@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ADMIN_TRANSFER_BACKUP_H
 #define PORCUPINED_ADMIN_TRANSFER_BACKUP_H
 
-#include "porcupined/store/store.h"
+#include "porcupined/store/saved.h"
 #include "tools/lib/keel/files.h"
 
 struct backup_job {
@@ -46,5 +46,19 @@ int backup_restore(struct store *store, const char *store_path, struct backup_jo
 /* Copy the cluster's stored settings into a written backup, and back. Without that file they do nothing. */
 int backup_settings_write(const char *store_path, const struct backup_job *job, struct keel_buffer *error);
 int backup_settings_restore(const char *store_path, const struct backup_job *job, struct keel_buffer *error);
+
+/* A backup that is open for reading accounts, and locked against a new backup. */
+struct backup_reader {
+	struct backup_job *job;
+	struct keel_buffer *error; /* gets the reason when a file is damaged */
+	int lock;
+	struct store_snapshot_set set;
+	struct store_saved *saved;
+	bool has_settings; /* of a cluster */
+};
+
+/* backup_reader_exit() must follow, also after a failure. */
+int backup_reader_init(struct backup_reader *reader, struct backup_job *job, struct keel_buffer *error);
+void backup_reader_exit(struct backup_reader *reader);
 
 #endif

@@ -201,8 +201,8 @@ static int replicas_restore(const struct admin *admin, json_t *request, json_t *
 {
 	keel_buffer_printf(
 		error,
-		"cannot restore into %s: the node is a member of a cluster; restore into an empty directory, "
-		"start a node there and run porcupinectl cluster init",
+		"cannot restore into %s: the node is a member of a cluster; --account or --all adds what is missing; "
+		"or restore into an empty directory, start a node there and run porcupinectl cluster init",
 		admin->node->member_options->path);
 	return -EPERM;
 }

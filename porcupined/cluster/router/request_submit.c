@@ -115,7 +115,7 @@ static void submit_code_properties(struct codec *c, struct mail_submit *r)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
-	if (request->defers)
+	if (request->defers || request->command > MAIL_UPDATE)
 		return 3;
 	for (size_t i = 0; i < request->n_deliveries; i++)
 		if (request->deliveries[i].filing || request->deliveries[i].message)
@@ -133,8 +133,9 @@ void request_code_submit(struct codec *c, union mail_request *request)
 	struct mail_submit *r = &request->submit;
 	bool delivers;
 
-	CODEC_NUMBER(c, r->command, MAIL_UPDATE);
-	delivers = r->command == MAIL_DELIVER || r->command == MAIL_APPEND || r->command == MAIL_HANDOVER;
+	CODEC_NUMBER(c, r->command, MAIL_MAILBOX_RENEW);
+	delivers = r->command == MAIL_DELIVER || r->command == MAIL_APPEND || r->command == MAIL_HANDOVER ||
+		   r->command == MAIL_RESTORE;
 	if (codec_flag(c, r->account))
 		codec_owner(c, &r->account);
 	if (codec_optional(c, (void *)&r->body, 1, sizeof(*r->body)))

@@ -148,7 +148,7 @@ int router_directory_edit(struct mail_call *call)
 {
 	struct mail_submit *request = KEEL_CONTAINER_OF(call, struct mail_submit, call);
 	const size_t n = request->n_edits;
-	const bool revokes = mail_edits_revoke(request->edits, n);
+	const bool revokes = !request->skips_lease && mail_edits_revoke(request->edits, n);
 	struct edit_run run = { request, malloc(n + 1), calloc(n + 1, sizeof(*run.batch)),
 				calloc(n + 1, sizeof(*run.indexes)) };
 	int ret = run.phases && run.batch && run.indexes ? 0 : -ENOMEM;

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verb restore.accounts: one account, one mailbox or everything that is missing, from a backup. */
+#include "porcupined/admin/restore.h"
+
+#include <errno.h>
+#include <stdarg.h>
+
+#include "porcupined/admin/transfer/backup.h"
+#include "porcupined/auth/address.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define STEP_BUCKETS 128 /* whose rows are in memory together */
+
+void restore_note(struct restore *restore, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	keel_buffer_vprintf(&restore->notes, format, arguments);
+	va_end(arguments);
+	keel_buffer_putc(&restore->notes, '\n');
+}
+
+int restore_progress(const struct restore *restore)
+{
+	const struct admin *admin = restore->admin;
+
+	return admin->progress && admin->progress(restore->done, restore->total, admin->arg) ? -ECANCELED : 0;
+}
+
+static int property_take(const struct store_property *property, void *value)
+{
+	return keel_buffer_append(value, property->value, property->len);
+}
+
+int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
+			  struct keel_buffer *value)
+{
+	struct mail_list list = {
+		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = property_take, .arg = value
+	};
+	const int ret = admin_list(restore->admin->mail, &list);
+
+	return ret == -ENOENT ? 0 : ret;
+}
+
+int restore_body_append(void *body, const void *data, size_t n)
+{
+	return mail_body_append(body, data, n);
+}
+
+struct store_delivery restore_delivery(const struct store_account *account, const struct store_saved_message *message)
+{
+	return (struct store_delivery){ .account = account->id,
+					.bucket = account->bucket,
+					.date = message->entry.date,
+					.dated = true,
+					.size = message->entry.size,
+					.flags = message->entry.flags,
+					.return_path = message->return_path,
+					.delivered_to = message->delivered_to };
+}
+
+static int restore_one(struct restore *restore)
+{
+	const uint16_t bucket = address_bucket(restore->address);
+	const struct store_saved_query query = { { bucket, bucket }, restore->address };
+	const int ret = store_saved_each_account(restore->saved, &query, restore_account, restore);
+
+	if (ret || restore->found)
+		return ret;
+	return admin_say(restore->error, -ENOENT, "the backup has no account or list %s", restore->address);
+}
+
+static int part_restore(struct restore *restore, struct store_range range)
+{
+	int ret = 0;
+
+	for (unsigned first = range.first; !ret && first <= range.last; first += STEP_BUCKETS) {
+		const unsigned last = first + STEP_BUCKETS - 1;
+		const struct store_saved_query query = { { (uint16_t)first,
+							   (uint16_t)(last < range.last ? last : range.last) } };
+
+		restore->done = first;
+		ret = restore_progress(restore);
+		if (!ret)
+			ret = store_saved_each_account(restore->saved, &query, restore_account, restore);
+	}
+	return ret;
+}
+
+/* The queue comes last, because it is sent at once, and may have mail for the accounts and aliases. */
+static int restore_all(struct restore *restore)
+{
+	int ret = restore_domains(restore, NULL);
+
+	restore->total = STORE_BUCKETS;
+	for (size_t i = 0; !ret && i < restore->set->n; i++)
+		ret = part_restore(restore, restore->set->parts[i].range);
+	if (!ret)
+		ret = restore_aliases(restore, NULL);
+	return ret ? ret : restore_site(restore);
+}
+
+static int restore_fail(const struct restore *restore, int ret)
+{
+	const char *cause = strerror(-ret);
+
+	if (restore->error->len)
+		return ret;
+	if (ret == -EOPNOTSUPP)
+		cause = "a node runs release 0.2.0; upgrade it";
+	else if (ret == -EAGAIN || ret == -ETIMEDOUT)
+		cause = "a shard does not answer (see porcupinectl cluster status)";
+	return admin_say(restore->error, ret, "cannot finish the restore: %s; repeat the command to continue", cause);
+}
+
+static json_t *restore_result(struct restore *restore, const struct backup_job *job)
+{
+	json_t *result = json_pack("{s:s, s:s*}", "path", job->files->path, "address", restore->address);
+	const struct {
+		const char *key;
+		uint64_t value;
+	} numbers[] = {
+		{ "time", job->time },
+		{ "accounts", restore->accounts },
+		{ "accounts_present", restore->accounts_present },
+		{ "messages", restore->messages },
+		{ "messages_present", restore->messages_present },
+		{ "messages_damaged", restore->messages_damaged },
+		{ "domains", restore->domains },
+		{ "aliases", restore->aliases },
+		{ "dkim_domains", restore->keys },
+		{ "queued", restore->queued },
+		{ "damaged_segments", job->damaged_segments },
+		{ "read_bytes", store_saved_bytes_read(restore->saved) },
+	};
+
+	for (size_t i = 0; i < KEEL_COUNT(numbers); i++)
+		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
+	json_object_set_new(result, "notes", admin_findings(&restore->notes));
+	json_object_set_new(result, "changed", json_boolean(restore->domains || restore->keys));
+	return result;
+}
+
+static int restore_run(struct restore *restore, struct backup_job *job, json_t **result)
+{
+	KEEL_CLEANUP(backup_reader_exit) struct backup_reader reader;
+	int ret = backup_reader_init(&reader, job, restore->error);
+
+	if (ret)
+		return ret;
+	restore->set = &reader.set;
+	restore->saved = reader.saved;
+	ret = restore->address ? restore_one(restore) : restore_all(restore);
+	if (ret)
+		return restore_fail(restore, ret);
+	if (!restore->address && reader.has_settings)
+		restore_note(restore,
+			     "the cluster's settings in %s/SETTINGS are not applied; see porcupinectl cluster set",
+			     job->files->path);
+	*result = restore_result(restore, job);
+	return 0;
+}
+
+static int request_parse(struct restore *restore, json_t *request, char address[STORE_ADDRESS_MAX])
+{
+	int ret;
+
+	if (json_is_true(json_object_get(request, "all"))) {
+		if (json_object_get(request, "address") || json_object_get(request, "mailbox"))
+			return admin_say(restore->error, -EINVAL, "\"all\" excludes \"address\" and \"mailbox\"");
+		return 0;
+	}
+	restore->address = address;
+	ret = admin_address(request, address, restore->error);
+	if (!ret && json_object_get(request, "mailbox"))
+		ret = admin_text(request, "mailbox", &restore->mailbox, restore->error);
+	return ret;
+}
+
+ADMIN_RUN(admin_restore_accounts)
+{
+	/* Two runs would both find the same messages missing. */
+	static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
+	struct restore restore = { .admin = admin, .error = error, .notes.limit = ADMIN_FINDINGS_MAX };
+	struct backup_job job = { .files = &files, .force = json_is_true(json_object_get(request, "force")) };
+	char address[STORE_ADDRESS_MAX];
+	const char *path;
+	int ret = admin_path(request, &path, error);
+
+	if (!ret)
+		ret = request_parse(&restore, request, address);
+	if (ret)
+		return ret;
+	if (pthread_mutex_trylock(&running))
+		return admin_say(error, -EBUSY, "another restore is running on this node");
+	keel_files_init(&files, path, KEEL_FILES_READ, admin->channel ? *admin->channel : -1);
+	ret = restore_run(&restore, &job, result);
+	pthread_mutex_unlock(&running);
+	keel_buffer_free(&restore.notes);
+	return ret;
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Restoring into a running node, through the mail interface. Every step adds only what is missing, so a run can be
+ * repeated. Functions that return int return 0 or -errno. See Documentation/design/restore.md.
+ */
+#ifndef PORCUPINED_ADMIN_RESTORE_H
+#define PORCUPINED_ADMIN_RESTORE_H
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/store/saved.h"
+
+#define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
+
+struct restore {
+	const struct admin *admin;
+	struct keel_buffer *error;
+	const struct store_snapshot_set *set;
+	struct store_saved *saved;
+	const char *address; /* NULL: everything that is missing */
+	const char *mailbox; /* NULL: all */
+	bool found;          /* the backup has that address */
+	uint64_t done, total;
+
+	struct keel_buffer notes; /* lines */
+	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
+	uint64_t messages, messages_present, messages_damaged;
+};
+
+/* ---- restore.c ---- */
+
+void restore_note(struct restore *restore, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Reports progress. -ECANCELED: the client or the node has given the command up. */
+int restore_progress(const struct restore *restore);
+/* Appends the property's value. An absent one is no error. */
+int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
+			  struct keel_buffer *value);
+int restore_body_append(void *body, const void *data, size_t n);
+/* With the account and the envelope of the message; the strings are borrowed. */
+struct store_delivery restore_delivery(const struct store_account *account, const struct store_saved_message *message);
+
+/* ---- restore_account.c ---- */
+
+/* A visitor of store_saved_each_account(), whose arg is the restore. */
+int restore_account(const struct store_saved_account *saved, void *arg);
+
+/* ---- restore_mail.c ---- */
+
+/* Adds the missing mailboxes and messages. 'whole': the account is being restored whole, empty mailboxes included. */
+int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		 bool whole);
+
+/* ---- restore_match.c ---- */
+
+/* Sets present[i] for each message of the backup that the account has, in any of its n mailboxes. */
+int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		  const struct store_mailbox *mailboxes, size_t n, bool *present);
+
+/* ---- restore_site.c: what belongs to no account ---- */
+
+/* Both add the missing one of that name or, for NULL, all. */
+int restore_domains(struct restore *restore, const char *name);
+int restore_aliases(struct restore *restore, const char *name);
+/* The DKIM keys, the SRS secret and the outbound queue. */
+int restore_site(struct restore *restore);
+
+#endif

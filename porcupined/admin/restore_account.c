@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * An account's record and properties. An account that is restored whole refuses logins until its mail is there, because
+ * a synchronizing client would delete its copies of the rest. A property tells a later run how far this one has come.
+ */
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/admin/restore.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/script/script.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define STATE_KEY RESTORE_KEY_PREFIX "state"
+#define STATE_PENDING "pending"
+#define STATE_DONE "done"
+#define BATCH_PROPERTIES 50000
+#define BATCH_BYTES (16u << 20)
+
+enum target_kind {
+	TARGET_ABSENT,
+	TARGET_BLANK,    /* the postmaster that came with its domain */
+	TARGET_PENDING,  /* an earlier restore was interrupted */
+	TARGET_ORIGINAL, /* the backup's own account, or one that was restored before */
+	TARGET_OTHER,    /* created anew since */
+};
+
+struct target {
+	struct restore *restore;
+	const struct store_saved_account *saved;
+	struct store_account account;
+	enum target_kind kind;
+};
+
+static int target_find(struct target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
+	const struct store_account *saved = &target->saved->account;
+	int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
+
+	if (ret == -ENOENT) {
+		target->kind = TARGET_ABSENT;
+		return 0;
+	}
+	if (!ret)
+		ret = restore_property_read(target->restore, &target->account, STATE_KEY, &state);
+	if (!strcmp(keel_buffer_text(&state), STATE_PENDING))
+		target->kind = TARGET_PENDING;
+	else if (state.len || !memcmp(&saved->id, &target->account.id, sizeof(saved->id)))
+		target->kind = TARGET_ORIGINAL;
+	else if (admin_is_postmaster(saved->address) && !*target->account.hash && !target->account.flags)
+		target->kind = TARGET_BLANK;
+	else
+		target->kind = TARGET_OTHER;
+	return ret;
+}
+
+/* Sets *conflict to the reason why the address cannot get the account, or NULL. */
+static int target_check(const struct target *target, const char **conflict)
+{
+	const struct store_account *saved = &target->saved->account;
+	struct mail_resolve found;
+	int ret;
+
+	*conflict = NULL;
+	if (target->kind != TARGET_ABSENT) {
+		if ((saved->flags ^ target->account.flags) & STORE_ACCOUNT_LIST)
+			*conflict = saved->flags & STORE_ACCOUNT_LIST
+					    ? "it is now a user, not a list; remove that first"
+					    : "it is now a list, not a user; remove that first";
+		return 0;
+	}
+	ret = admin_resolve(target->restore->admin->mail, saved->address, &found);
+	if (target->restore->mailbox)
+		*conflict = "the account does not exist; omit --mailbox to restore all of it";
+	else if (found.alias)
+		*conflict = "it is now an alias; remove that first (porcupinectl alias remove)";
+	return ret;
+}
+
+/* Appends the edits of one command, from the property *next on. */
+static int properties_gather(const struct store_saved_account *saved, size_t *next, struct keel_buffer *edits)
+{
+	const uint64_t now = (uint64_t)time(NULL);
+	size_t bytes = 0;
+
+	for (size_t n = 0; *next < saved->n_properties && n < BATCH_PROPERTIES && bytes < BATCH_BYTES; n++) {
+		const struct store_property_edit edit = { saved->properties[(*next)++] };
+		const bool expired = edit.property.expires && edit.property.expires <= now;
+
+		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
+			continue;
+		bytes += edit.property.len + strlen(edit.property.key);
+		keel_buffer_append(edits, &edit, sizeof(edit));
+	}
+	return edits->failed;
+}
+
+/* Stores the account's record together with its state, and with the other edits. */
+static int target_put(struct target *target, const char *state, struct keel_buffer *edits)
+{
+	const struct store_property_edit mark = { { STATE_KEY, state, strlen(state) } };
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, target->account };
+	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
+	int ret = keel_buffer_append(edits, &mark, sizeof(mark));
+
+	/* With many accounts the waits would add up, and a lease only refuses logins for a moment longer. */
+	submit.skips_lease = !target->restore->address;
+	submit.properties = (const void *)edits->data;
+	submit.n_properties = edits->len / sizeof(mark);
+	if (!ret)
+		ret = admin_submit(target->restore->admin->mail, &submit);
+	target->account = edit.account;
+	return ret;
+}
+
+static int target_begin(struct target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
+	const struct store_account *saved = &target->saved->account;
+	size_t next = 0;
+	int ret = properties_gather(target->saved, &next, &edits);
+
+	if (target->kind != TARGET_PENDING) {
+		memcpy(target->account.address, saved->address, sizeof(saved->address));
+		memcpy(target->account.hash, saved->hash, sizeof(saved->hash));
+		target->account.quota = saved->quota;
+	}
+	target->account.flags = saved->flags | STORE_ACCOUNT_DISABLED;
+	if (!ret)
+		ret = target_put(target, STATE_PENDING, &edits);
+	while (!ret && next < target->saved->n_properties) {
+		struct mail_submit update = { .command = MAIL_UPDATE, .account = &target->account };
+
+		keel_buffer_clear(&edits);
+		ret = properties_gather(target->saved, &next, &edits);
+		update.properties = (const void *)edits.data;
+		update.n_properties = edits.len / sizeof(*update.properties);
+		if (!ret)
+			ret = admin_submit(target->restore->admin->mail, &update);
+	}
+	return ret;
+}
+
+/* The record is read again, because an operator may have changed it meanwhile. */
+static int target_finish(struct target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
+	const struct store_account *saved = &target->saved->account;
+	const struct store_id id = target->account.id;
+	const int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
+
+	if (ret)
+		return ret;
+	if (memcmp(&id, &target->account.id, sizeof(id)) != 0)
+		return -ESTALE;
+	target->account.created = saved->created;
+	if (!(saved->flags & STORE_ACCOUNT_DISABLED))
+		target->account.flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
+	return target_put(target, STATE_DONE, &edits);
+}
+
+static int target_subscribe(const struct target *target)
+{
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < target->saved->n_subscriptions; i++)
+		ret = admin_submit(target->restore->admin->mail,
+				   &(struct mail_submit){ .command = MAIL_SUBSCRIBE,
+							  .account = &target->account,
+							  .name = target->saved->subscriptions[i] });
+	return ret;
+}
+
+static int target_restore_whole(struct target *target)
+{
+	struct restore *restore = target->restore;
+	int ret = 0;
+
+	if (restore->address)
+		ret = restore_domains(restore, strrchr(restore->address, '@') + 1);
+	if (!ret)
+		ret = target_begin(target);
+	if (!ret && restore->address)
+		ret = restore_aliases(restore, restore->address);
+	if (!ret)
+		ret = restore_mail(restore, target->saved, &target->account, true);
+	if (!ret)
+		ret = target_subscribe(target);
+	if (!ret)
+		ret = target_finish(target);
+	restore->accounts += !ret;
+	return ret;
+}
+
+/* An account in use keeps its settings. Its missing scripts come back inactive. */
+static int target_add_scripts(const struct target *target)
+{
+	const size_t prefix = strlen(SCRIPT_KEY_PREFIX);
+
+	for (size_t i = 0; i < target->saved->n_properties; i++) {
+		const struct store_property *script = &target->saved->properties[i];
+		struct sieve_error invalid;
+		int ret;
+
+		if (strncmp(script->key, SCRIPT_KEY_PREFIX, prefix) != 0)
+			continue;
+		ret = script_put(target->restore->admin->mail, &target->account, script->key + prefix, script->value,
+				 script->len, SCRIPT_EXCLUSIVE, &invalid);
+		if (!ret)
+			restore_note(target->restore, "%s: the script %s is restored, but not active",
+				     target->account.address, script->key + prefix);
+		else if (ret == -EMLINK)
+			restore_note(target->restore, "%s: the script %s is not restored: the account has %d scripts",
+				     target->account.address, script->key + prefix, SCRIPT_COUNT_MAX);
+		else if (ret != -EEXIST)
+			return ret;
+	}
+	return 0;
+}
+
+static int target_restore(struct target *target)
+{
+	struct restore *restore = target->restore;
+	int ret;
+
+	if (target->kind <= TARGET_PENDING && !restore->mailbox)
+		return target_restore_whole(target);
+	restore->accounts_present++;
+	/* Its owner has deleted the mail that it lacks, so only a restore that names it brings that back. */
+	if (target->kind == TARGET_ORIGINAL && !restore->address)
+		return 0;
+	ret = restore_mail(restore, target->saved, &target->account, false);
+	if (ret || restore->mailbox)
+		return ret;
+	if (target->kind == TARGET_OTHER)
+		restore_note(restore,
+			     "%s: was created again after the backup, and keeps its current password and settings",
+			     target->account.address);
+	return target_add_scripts(target);
+}
+
+int restore_account(const struct store_saved_account *saved, void *arg)
+{
+	struct target target = { .restore = arg, .saved = saved };
+	struct restore *restore = arg;
+	const char *conflict;
+	int ret;
+
+	if (!strcmp(saved->account.address, QUEUE_ADDRESS))
+		return 0;
+	restore->found = true;
+	ret = restore_progress(restore);
+	if (!ret)
+		ret = target_find(&target);
+	if (!ret)
+		ret = target_check(&target, &conflict);
+	if (ret)
+		return ret;
+	if (!conflict)
+		return target_restore(&target);
+	if (restore->address)
+		return admin_say(restore->error, -EEXIST, "cannot restore %s: %s", saved->account.address, conflict);
+	restore_note(restore, "%s is not restored: %s", saved->account.address, conflict);
+	return 0;
+}

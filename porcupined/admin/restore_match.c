@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Which messages of the backup an account has. Each of its messages stands for at most one of them, with the same date
+ * and size: first the one with its UIDL, which a restore keeps; else one with its bytes, since a move changes the UIDL.
+ */
+#include <errno.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+
+#include "porcupined/admin/restore.h"
+#include "tools/lib/keel/arena.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+
+struct candidate {
+	struct store_message message;
+	const char *uidl;
+	const uint8_t *digest; /* NULL: not read yet */
+	bool taken;            /* or unreadable */
+};
+
+struct matcher {
+	struct restore *restore;
+	const struct store_account *account;
+	struct keel_arena arena;
+	struct keel_buffer candidates; /* by date and size */
+};
+
+static void matcher_exit(struct matcher *matcher)
+{
+	keel_arena_free(&matcher->arena);
+	keel_buffer_free(&matcher->candidates);
+}
+
+static int candidate_add(struct matcher *matcher, const struct store_message *message, const char *uidl)
+{
+	char *text = keel_arena_take(&matcher->arena, *uidl ? strlen(uidl) + 1 : 2 * sizeof(message->id) + 1);
+
+	if (!text)
+		return -ENOMEM;
+	if (*uidl)
+		memcpy(text, uidl, strlen(uidl) + 1);
+	else
+		keel_hex_encode(message->id.octet, sizeof(message->id.octet), text);
+	return keel_buffer_append(&matcher->candidates, &(struct candidate){ *message, text },
+				  sizeof(struct candidate));
+}
+
+static int matcher_load(struct matcher *matcher, const struct store_id *mailbox)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uidls = { 0 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_MESSAGES, .account = matcher->account, .mailbox = *mailbox, .uidls = &uidls
+	};
+	int ret = admin_list(matcher->restore->admin->mail, &list);
+	const char *uidl = (const char *)uidls.data;
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; !ret && i < list.n; i++, uidl += strlen(uidl) + 1)
+		ret = candidate_add(matcher, &list.messages[i], uidl);
+	free(list.messages);
+	return ret;
+}
+
+static int message_compare(const void *a, const void *b)
+{
+	const struct store_message *x = a, *y = b;
+
+	if (x->date != y->date)
+		return x->date < y->date ? -1 : 1;
+	return (x->size > y->size) - (x->size < y->size);
+}
+
+/* Sets *n to the number of the candidates with the message's date and size, and returns the first. */
+static struct candidate *matcher_find(const struct matcher *matcher, const struct store_message *message, size_t *n)
+{
+	struct candidate *all = (void *)matcher->candidates.data;
+	const size_t count = matcher->candidates.len / sizeof(*all);
+	struct candidate *first = bsearch(message, all, count, sizeof(*all), message_compare);
+
+	while (first && first > all && !message_compare(message, first - 1))
+		first--;
+	*n = 0;
+	while (first && first + *n < all + count && !message_compare(message, first + *n))
+		++*n;
+	return first;
+}
+
+static int read_digest(struct mail_read *read, uint8_t *digest)
+{
+	EVP_MD_CTX *context = EVP_MD_CTX_new();
+	bool hashed = context && EVP_DigestInit_ex(context, EVP_sha256(), NULL);
+
+	while (hashed && mail_read_next(read) == MAIL_DONE && read->len)
+		hashed = EVP_DigestUpdate(context, read->data, read->len);
+	hashed = hashed && EVP_DigestFinal_ex(context, digest, NULL);
+	EVP_MD_CTX_free(context);
+	return hashed ? read->call.error : -ENOMEM;
+}
+
+static int candidate_digest(struct matcher *matcher, struct candidate *candidate)
+{
+	struct mail_read read = { .account = matcher->account,
+				  .mailbox = candidate->message.mailbox,
+				  .lsn = candidate->message.lsn };
+	uint8_t *digest = keel_arena_take(&matcher->arena, STORE_SAVED_DIGEST_SIZE);
+	int ret;
+
+	if (!digest)
+		return -ENOMEM;
+	mail_read_open(matcher->restore->admin->mail, &read);
+	ret = read.call.error ? read.call.error : read_digest(&read, digest);
+	mail_read_close(&read);
+	candidate->digest = digest;
+	/* A message that is gone or damaged is no reason to withhold the backup's. */
+	candidate->taken = ret == -ENOENT || ret == -EBADMSG;
+	return candidate->taken ? 0 : ret;
+}
+
+static bool matcher_take_uidl(const struct matcher *matcher, const struct store_saved_message *message)
+{
+	size_t n;
+	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!candidates[i].taken && !strcmp(candidates[i].uidl, message->uidl)) {
+			candidates[i].taken = true;
+			return true;
+		}
+	}
+	return false;
+}
+
+static int candidate_compare(struct matcher *matcher, struct candidate *candidate,
+			     const struct store_saved_message *message, bool *same)
+{
+	uint8_t digest[STORE_SAVED_DIGEST_SIZE];
+	int ret;
+
+	*same = !memcmp(&candidate->message.body, &message->entry.body, sizeof(message->entry.body));
+	if (*same)
+		return 0;
+	ret = store_saved_digest(matcher->restore->saved, &message->body, digest);
+	if (ret == -EBADMSG) /* reported when its bytes are read */
+		return 0;
+	if (!ret && !candidate->digest)
+		ret = candidate_digest(matcher, candidate);
+	*same = !ret && !candidate->taken && !memcmp(digest, candidate->digest, sizeof(digest));
+	return ret;
+}
+
+static int matcher_take_bytes(struct matcher *matcher, const struct store_saved_message *message, bool *present)
+{
+	size_t n;
+	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
+	int ret = restore_progress(matcher->restore);
+
+	for (size_t i = 0; !ret && !*present && i < n; i++) {
+		if (candidates[i].taken)
+			continue;
+		ret = candidate_compare(matcher, &candidates[i], message, present);
+		candidates[i].taken |= *present;
+	}
+	return ret;
+}
+
+int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		  const struct store_mailbox *mailboxes, size_t n, bool *present)
+{
+	KEEL_CLEANUP(matcher_exit) struct matcher matcher = { .restore = restore, .account = account };
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < n; i++)
+		if (mailboxes[i].usage.messages)
+			ret = matcher_load(&matcher, &mailboxes[i].id);
+	if (ret || !matcher.candidates.len)
+		return ret;
+	qsort(matcher.candidates.data, matcher.candidates.len / sizeof(struct candidate), sizeof(struct candidate),
+	      message_compare);
+	for (size_t i = 0; i < saved->n_messages; i++)
+		present[i] = matcher_take_uidl(&matcher, &saved->messages[i]);
+	for (size_t i = 0; !ret && i < saved->n_messages; i++)
+		if (!present[i])
+			ret = matcher_take_bytes(&matcher, &saved->messages[i], &present[i]);
+	return ret;
+}
