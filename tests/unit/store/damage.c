@@ -180,7 +180,27 @@ static void check_quarantine(const uint8_t *octets, size_t n)
 	globfree(&found);
 }
 
-/* The same in a segment that was being written when the process ended. _i: payload; header; the whole record zeroed; the entry. */
+START_TEST(unwritable_quarantine)
+{
+	FILE *log = tmpfile();
+	char path[128], text[4096] = "";
+	struct image *im;
+	size_t at;
+
+	fill(true);
+	im = victim(&at);
+	im->data[at] ^= 0x40;
+	image_store(im);
+	snprintf(path, sizeof(path), "%s/quarantine", f.path);
+	ck_assert_int_eq(symlink("absent", path), 0);
+	keel_log_to_fd(fileno(log));
+	fixture_open(&f);
+	ck_assert_int_gt(pread(fileno(log), text, sizeof(text) - 1, 0), 0);
+	ck_assert_ptr_nonnull(strstr(text, "quarantine file not written"));
+}
+END_TEST
+
+/* Damage in a segment that was being written when the process ended. _i: payload; header; the whole record zeroed; the entry. */
 START_TEST(unsealed_record)
 {
 	struct store_status status;
@@ -400,6 +420,7 @@ int main(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_loop_test(t, sealed_record, 0, 2);
 	tcase_add_loop_test(t, unsealed_record, 0, 4);
+	tcase_add_test(t, unwritable_quarantine);
 	tcase_add_loop_test(t, footer_part, 0, FOOTER_BAD);
 	tcase_add_loop_test(t, footer_part, FOOTER_SECTIONS, FOOTER_SECTIONS + 1);
 	tcase_add_test(t, header_page);
