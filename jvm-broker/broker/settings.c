@@ -121,6 +121,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Size in bytes at which the audit file is rotated; one older file is kept." },
 	{ "central.archives", KEEL_SETTING_BOOL, AT(archives), "true",
 	  .help = "Build class-data archives for the applications that dvm-run starts." },
+	{ "central.aot", KEEL_SETTING_BOOL, AT(aot), "false",
+	  .help = "Build those archives as AOT caches, with their classes loaded and linked, for Java 25 and later." },
 	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
 	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
 	{ "console.tls", KEEL_SETTING_BOOL, AT(console_tls), "true", .restart = true,

@@ -43,7 +43,7 @@ struct broker_settings {
 
 	char *central_path, *console_listen;
 	uint64_t audit_size;
-	bool archives, console_tls;
+	bool archives, aot, console_tls;
 
 	char *cache_path;
 	uint64_t cache_size;

@@ -88,8 +88,9 @@ static int request_build(struct run *run, const struct broker_options *options)
 		if (json_array_append_new(files, json_string(options->fetch[i] + (*options->fetch[i] == '/'))))
 			leading = -1;
 	wire_random(nonce);
-	run->request = json_pack("{s:s, s:o, s:i, s:s}", "jdk", options->jdk ?: "", "files", files, "class_path",
-				 run->command.own_archive ? 0 : leading, "nonce", nonce);
+	run->request = json_pack("{s:s, s:o, s:i, s:s, s:b}", "jdk", options->jdk ?: "", "files", files, "class_path",
+				 run->command.own_archive ? 0 : leading, "nonce", nonce, "aot",
+				 run->command.allows_aot);
 	return run->request && leading >= 0 ? 0 : run_fail(run, "the name of a JDK or a JAR is not UTF-8");
 }
 
@@ -198,10 +199,16 @@ static void archive_obtain(struct run *run)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const json_t *archive = json_object_get(run->launch, "archive");
-	KEEL_AUTO_FREE char *path = archive ? cache_archive(&run->cache, run_link(run), archive, &error) : NULL;
+	const bool aot = json_is_true(json_object_get(archive, "aot"));
+	KEEL_AUTO_FREE char *path = NULL;
 
+	/* A stored launch document may be from a start with other options. */
+	if (aot && !run->command.allows_aot)
+		return;
+	if (archive)
+		path = cache_archive(&run->cache, run_link(run), archive, &error);
 	if (path) {
-		run->archive_option = wire_printf("-XX:SharedArchiveFile=%s", path);
+		run->archive_option = wire_printf("-XX:%s=%s", aot ? "AOTCache" : "SharedArchiveFile", path);
 	} else if (archive) {
 		fprintf(stderr, "dvm-run: %s; starting without the archive\n", keel_buffer_text(&error));
 	} else if (run_link(run) && json_is_true(json_object_get(run->launch, "wants_classes"))) {

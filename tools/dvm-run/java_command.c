@@ -29,6 +29,56 @@ static const char *const operand_options[] = {
 static const char *const archive_prefixes[] = { "-Xshare:", "-XX:SharedArchiveFile", "-XX:ArchiveClassesAtExit",
 						"-XX:DumpLoadedClassList", "-XX:AOT" };
 
+/*
+ * A JVM that rejects an AOT cache runs without any archive. It does so if the module graph, the class loaders or the
+ * heap's layout differ, or if an agent may change classes.
+ */
+static const char *const aot_excluding_prefixes[] = {
+	"@",
+	"--",
+	"-p",
+	"-m",
+	"-agent",
+	"-javaagent",
+	"-Xbootclasspath",
+	"-Xrun",
+	"-Djava.security.manager",
+	"-Djava.system.class.loader",
+	"-Djdk.module.",
+	"-Dcom.sun.management",
+	"-XX:+UseZGC",
+	"-XX:StartFlightRecording",
+	"-XX:FlightRecorderOptions",
+	"-XX:+EnableJVMCI",
+	"-XX:+UseJVMCI",
+	"-XX:Flags",
+	"-XX:VMOptionsFile",
+	NULL,
+};
+static const char *const option_variables[] = { "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS" };
+
+static bool option_allows_aot(const char *word)
+{
+	if (!strncmp(word, "--class-path", strlen("--class-path")))
+		return true;
+	for (const char *const *prefix = aot_excluding_prefixes; *prefix; prefix++)
+		if (!strncmp(word, *prefix, strlen(*prefix)))
+			return false;
+	return true;
+}
+
+static bool environment_allows_aot(void)
+{
+	for (size_t i = 0; i < KEEL_COUNT(option_variables); i++) {
+		KEEL_AUTO_FREE char *words = wire_printf("%s", getenv(option_variables[i]) ?: "");
+
+		for (char *rest = words; rest;)
+			if (!option_allows_aot(strsep(&rest, " \t\n\"'")))
+				return false;
+	}
+	return true;
+}
+
 static bool list_has(const char *const *list, const char *word)
 {
 	for (; *list; list++)
@@ -41,11 +91,14 @@ void java_command_parse(struct java_command *command, char *const *arguments)
 {
 	bool jar = false;
 
-	*command = (struct java_command){ .arguments = arguments, .application = "" };
+	*command = (struct java_command){ .arguments = arguments,
+					  .application = "",
+					  .allows_aot = environment_allows_aot() };
 	for (size_t i = 0; arguments[i] && !*command->application; i++) {
 		const char *word = arguments[i];
 
 		command->n_options = i + 1;
+		command->allows_aot &= option_allows_aot(word);
 		jar |= !strcmp(word, "-jar");
 		for (size_t k = 0; k < KEEL_COUNT(archive_prefixes); k++)
 			command->own_archive |= !strncmp(word, archive_prefixes[k], strlen(archive_prefixes[k]));

@@ -16,6 +16,7 @@ struct java_command {
 	size_t class_path_at;    /* the argument that ends with it */
 	size_t n_options;        /* the arguments up to the application */
 	bool own_archive;        /* the arguments configure class data sharing */
+	bool allows_aot;         /* no option is known to make the JVM reject an AOT cache */
 };
 
 void java_command_parse(struct java_command *command, char *const *arguments);

@@ -26,6 +26,7 @@ struct cds_job {
 	struct central *central;
 	char *key, *java, *classes, *directory;
 	json_t *files;
+	bool aot;
 	int result;
 	struct keel_buffer error;
 	size_t n;
@@ -112,6 +113,8 @@ static int class_path_write(struct cds_job *job)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer options = { 0 };
 	KEEL_AUTO_FREE char *options_path = wire_printf("%s/options", job->directory);
 
+	if (job->aot)
+		keel_buffer_puts(&options, "-XX:+AOTClassLinking\n");
 	keel_buffer_puts(&options, "-cp \"");
 	for (size_t i = 0; i < job->n; i++) {
 		const char *name = wire_text(json_array_get(job->files, i), "path");
@@ -210,7 +213,8 @@ static void job_done(struct keel_worker_job *worker_job)
 		keel_log(KEEL_LOG_WARNING, "cannot build a class-data archive", "path", first, "why",
 			 job->error.len ? keel_buffer_text(&job->error) : strerror(-job->result), NULL);
 	} else {
-		keel_log(KEEL_LOG_NOTICE, "built a class-data archive", "path", first, "key", job->key, NULL);
+		keel_log(KEEL_LOG_NOTICE, "built a class-data archive", "path", first, "key", job->key, "aot",
+			 job->aot ? "yes" : "no", NULL);
 	}
 	for (size_t i = 0; i < job->n; i++)
 		cached_close(&job->objects[i]);
@@ -239,6 +243,7 @@ void cds_build(struct central *central, const struct cds_input *input)
 				 .classes = wire_printf("%s", input->classes),
 				 .directory = wire_printf("%s/build", central->state.directory),
 				 .files = json_deep_copy(input->files),
+				 .aot = input->aot,
 				 .n = input->n };
 	for (size_t i = 0; i < input->n; i++) {
 		job->objects[i] = input->objects[i];

@@ -12,6 +12,7 @@ struct cds_input {
 	struct cached *objects; /* their content; the build takes the descriptors */
 	size_t n;
 	const char *classes; /* the client's class list, deflated, in base64 */
+	bool aot;            /* link the classes ahead of time (JEP 483) */
 };
 
 /* Starts a build on a worker, unless one is running. The result is logged. */

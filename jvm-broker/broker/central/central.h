@@ -37,6 +37,7 @@ struct central {
 	size_t launch_files; /* of the launches that are not answered yet */
 
 	bool archives;        /* central.archives */
+	bool aot;             /* central.aot */
 	bool archive_busy;    /* one archive is built at a time */
 	json_t *unarchivable; /* keys of archives whose build has failed */
 	atomic_bool stopping;

@@ -10,6 +10,7 @@
 #include "tools/lib/keel/number.h"
 
 #define LAUNCH_FILES_MAX 100000 /* of all launches in flight */
+#define LAUNCH_AOT_RELEASE 25
 
 struct launch_file {
 	struct launch *launch;
@@ -39,31 +40,45 @@ static void launch_fail(struct launch *launch, int status, const char *subject, 
 }
 
 /* An archive depends on the JDK and on the name and content of each JAR of the class path. */
-static void launch_archive_key(const struct launch *launch, char key[WIRE_SHA256_SIZE])
+static void launch_archive_key(const struct launch *launch, bool aot, char key[WIRE_SHA256_SIZE])
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
-	keel_buffer_printf(&text, "archive %s\n", wire_text(launch->jdk, "sha256"));
+	keel_buffer_printf(&text, "%s %s\n", aot ? "aot" : "archive", wire_text(launch->jdk, "sha256"));
 	for (size_t i = 0; i < launch->class_path_n; i++)
 		keel_buffer_printf(&text, "%s %s\n", wire_text(launch->files[i].description, "sha256"),
 				   wire_text(launch->files[i].description, "path"));
 	wire_sha256(text.data, text.len, key);
 }
 
+/* Only the client knows whether its options allow an AOT cache. A plain archive stands in for one that cannot be built. */
+static bool launch_takes_aot(const struct launch *launch)
+{
+	char key[WIRE_SHA256_SIZE];
+
+	if (!launch->central->aot || !json_is_true(json_object_get(launch->body, "aot")))
+		return false;
+	if (strtol(wire_text(launch->jdk, "version"), NULL, 10) < LAUNCH_AOT_RELEASE)
+		return false;
+	launch_archive_key(launch, true, key);
+	return !json_object_get(launch->central->unarchivable, key);
+}
+
 static void launch_add_archive(struct launch *launch, json_t *document)
 {
 	struct central *central = launch->central;
 	char key[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
+	const bool aot = launch_takes_aot(launch);
 	struct cached archive;
 
 	/* HotSpot does not archive the classes of signed JARs, which rewrite mode serves */
 	if (!central->archives || !launch->attest || !launch->class_path_n)
 		return;
-	launch_archive_key(launch, key);
+	launch_archive_key(launch, aot, key);
 	if (cds_find(central, key, &archive)) {
 		digest_text_of(&archive.digests, DIGEST_SHA256, sha256);
 		json_object_set_new(document, "archive",
-				    json_pack("{s:s, s:s, s:I}", "key", key, "sha256", sha256, "size",
+				    json_pack("{s:b, s:s, s:s, s:I}", "aot", aot, "key", key, "sha256", sha256, "size",
 					      (json_int_t)archive.size));
 		cached_close(&archive);
 	} else if (json_object_get(central->unarchivable, key)) {
@@ -71,7 +86,7 @@ static void launch_add_archive(struct launch *launch, json_t *document)
 	} else if (launch->objects) {
 		cds_build(central, &(struct cds_input){ key, wire_text(launch->jdk, "path"), launch->descriptions,
 							launch->objects, launch->class_path_n,
-							wire_text(launch->body, "classes") });
+							wire_text(launch->body, "classes"), aot });
 	} else {
 		json_object_set_new(document, "wants_classes", json_true());
 	}
