@@ -2,18 +2,28 @@
 """The faults of cluster.test. Each begins with a healthy cluster under load and removes its cause before it returns."""
 import collections
 import contextlib
+import os
+import shutil
 import time
 
 from cluster_load import LARGE, Imap, Pop3
 from osnc import Failure
-from osnc.wait import wait_for
+from osnc.fault.machine import Clock
+from osnc.fault.probe import Probes
+from osnc.wait import SCALE, wait_for
 
 JOURNAL_SIZE = 4 << 20
 SNAPSHOTS = "porcupined_cluster_snapshots_received_total"
+# Seconds that a client may wait. A cluster that does not notice a fault makes it wait for as long as the fault lasts.
+WAIT_LIMIT = 30 * SCALE
+PROBE_RATE = 60  # requests per second
+LATENCY = 0.01  # seconds in each direction
+HOUR, YEAR = 3600, 365 * 86400
 
 
 class Faults:
-	KINDS = ("kill", "pause", "partition", "deaf", "mute", "link", "split", "lag", "full", "wipe", "power", "blackout")
+	KINDS = ("kill", "pause", "partition", "deaf", "mute", "link", "one_way", "split", "lag", "full", "wipe", "power",
+		 "blackout", "vanish", "stall", "freeze", "slow_disk", "slower_disk", "latency", "clock", "empty")
 	SIZE, ACCOUNTS = 3, 3
 	ROUND = 60  # faults that one cluster suffers
 	PAUSE = 0.15  # mean seconds between the sessions of a client
@@ -21,6 +31,7 @@ class Faults:
 
 	def __init__(self, cluster, disks, load, rng):
 		self.cluster, self.disks, self.load, self.rng = cluster, disks, load, rng
+		self.probed = cluster.accounts_add(*(f"probe{number}" for number in range(4 * self.ACCOUNTS)))
 		self.count = collections.Counter()
 		self.account = load.accounts[0]
 
@@ -37,6 +48,7 @@ class Faults:
 	def inject(self, kind, victim):
 		self.account = self.rng.choice(self.load.accounts)
 		getattr(self, kind)(victim)
+		self.count[f"faults on {len(self.cluster.nodes)} nodes"] += 1
 		self.cluster.wait_healthy()
 		self.service_require(self.cluster.nodes)
 
@@ -55,6 +67,20 @@ class Faults:
 	def refusal_require(self, node):
 		if self.deliver(node):
 			raise Failure(f"{node} acknowledged a message without a majority")
+
+	@contextlib.contextmanager
+	def availability_required(self, kind, victims=(), suspects=()):
+		"""The body causes a fault. The context ends when the clients of the other nodes are served again."""
+		with Probes(self.cluster.nodes, self.probed, self.load.events, self.rng.random(), WAIT_LIMIT, PROBE_RATE) as probes:
+			self.dwell(0.3)
+			probes.fault_begin(kind, victims, suspects)
+			yield
+			outage = probes.fault_end()
+		print(f" [{outage}]", end="", flush=True)
+		self.cluster.check_alive()
+		if violations := [" ".join(violation) for violation in outage.violations()]:
+			raise Failure("\n".join((f"{len(violations)} violations of availability:", *violations[:10])))
+		self.count["faults with timed clients"] += 1
 
 	@contextlib.contextmanager
 	def stale_read_invited(self, node):
@@ -85,15 +111,17 @@ class Faults:
 
 	def pause(self, victim):
 		with self.stale_read_invited(victim):
-			victim.pause()
+			with self.availability_required("pause", [victim]):
+				victim.pause()
 			self.service_require(self.cluster.others(victim))
 		victim.resume()
 
 	def packets_drop(self, victim, incoming, outgoing):
 		others = self.cluster.others(victim)
 		with self.stale_read_invited(victim):
-			self.cluster.drop(others if incoming else [], [victim])
-			self.cluster.drop([victim], others if outgoing else [])
+			with self.availability_required("partition", [victim]):
+				self.cluster.drop(others if incoming else [], [victim])
+				self.cluster.drop([victim], others if outgoing else [])
 			self.service_require(others)
 		if incoming and outgoing:
 			self.refusal_require(victim)
@@ -108,14 +136,20 @@ class Faults:
 	def mute(self, victim):
 		self.packets_drop(victim, incoming=False, outgoing=True)
 
-	def link(self, victim):
+	def link(self, victim, both_ways=True):
 		"""Two nodes lose each other, and both still reach the rest."""
 		other = self.rng.choice(self.cluster.others(victim))
 		with self.stale_read_invited(victim):
-			self.cluster.link_break(victim, other)
-			self.dwell(1.5)
+			with self.availability_required("link", suspects=[victim, other]):
+				if both_ways:
+					self.cluster.link_break(victim, other)
+				else:
+					self.cluster.drop(*self.rng.sample(([victim], [other]), 2))
 			self.service_require(self.cluster.others(victim, other))
 		self.cluster.heal()
+
+	def one_way(self, victim):
+		self.link(victim, both_ways=False)
 
 	def split(self, victim):
 		"""No two nodes reach each other."""
@@ -152,11 +186,9 @@ class Faults:
 		self.disks[victim].free()
 
 	def wipe(self, victim):
-		"""Until it has joined, an empty node is a lone node that knows no account; the guide keeps clients from it."""
 		victim.wipe()
 		self.disks[victim].shadow_reset()
-		with self.load.node_withdrawn(victim):
-			self.cluster.replace(victim)
+		self.cluster.replace(victim)
 
 	def death_await(self, victim):
 		wait_for(f"the I/O shim to kill {victim}", lambda: not victim.running(), interval=0.002)
@@ -197,3 +229,77 @@ class Faults:
 		self.power_restore(self.cluster.others(late))
 		self.service_require(self.cluster.others(late))
 		self.power_restore([late])
+
+	def vanish(self, victim):
+		"""A power cut as the peers of a real machine see it: no connection is closed."""
+		with self.availability_required("vanish", [victim]):
+			self.cluster.power_cut(victim)
+		self.cluster.heal()
+		self.power_restore([victim])
+
+	def stall(self, victim, writes=False):
+		"""The mail exceeds what a leader keeps unapplied, so it cannot go on without its disk."""
+		with self.stale_read_invited(victim), self.availability_required("stall", [victim]):
+			self.disks[victim].stall(writes)
+			for _ in range(JOURNAL_SIZE // LARGE + 1):
+				self.deliver(self.rng.choice(self.cluster.others(victim)), LARGE)
+		if self.rng.random() < 0.3:
+			self.power_restore([victim])
+		else:
+			self.disks[victim].heal()
+
+	def freeze(self, victim):
+		self.stall(victim, writes=True)
+
+	def slow_disk(self, victim, sync_ms=200):
+		"""A busy machine blurs the waits that such a disk causes, so the cluster must also show that it avoids it."""
+		with self.availability_required("slow_disk", [victim]):
+			self.disks[victim].slow(sync_ms)
+		witness = self.rng.choice(self.cluster.others(victim))
+
+		def stepped_back():
+			row = self.cluster.row(victim, witness)
+			# The disk of a drained node has no work to be slow at.
+			return row.get("leaders") == 0 and (row.get("disk") == "slow" or row["replicas"] == 0)
+
+		self.cluster.wait(f"{witness} to report that {victim} has a slow disk and leads no shard", stepped_back)
+		self.disks[victim].heal()
+
+	def slower_disk(self, victim):
+		self.slow_disk(victim, self.rng.choice((1000, 2000)))
+
+	def latency(self, victim):
+		"""All nodes are far apart, and one of them falls silent."""
+		with self.cluster.network.delayed(LATENCY):
+			with self.availability_required("latency"):
+				pass
+			self.pause(victim)
+
+	def clock(self, victim):
+		"""A node starts with a wrong clock, or its clock jumps. Its peers refuse a certificate that is a year off."""
+		victim.stop()
+		clock, seconds = Clock(victim), self.rng.choice((HOUR, -HOUR, YEAR, -YEAR))
+		clock.shift(self.rng.choice((0, seconds)))
+		victim.start()
+		with self.availability_required("clock", [victim]):
+			clock.shift(seconds)
+			time.sleep(1)  # the node reads the new shift
+		clock.shift(0)
+		clock.remove()
+
+	def empty(self, victim):
+		"""A member restarts without its volume, and later with it."""
+		mount_point = os.path.join(victim.directory, "unmounted")
+		os.mkdir(mount_point, 0o700)
+		with self.availability_required("empty", [victim]):
+			victim.kill()
+			victim.settings["store.path"] = mount_point
+			victim.start()
+		# The probes avoid a node that is not ready; the history shows whether these clients get a permanent failure.
+		self.refusal_require(victim)
+		for kind in Pop3, Imap:
+			self.load.mailbox_read(kind, victim, self.account)
+		victim.stop()
+		shutil.rmtree(mount_point)
+		victim.settings["store.path"] = victim.store
+		victim.start()

@@ -52,13 +52,7 @@ class Session:
 	def __enter__(self):
 		return self
 
-	def admit(self):
-		self.load.sessions.add(self)
-		if self.node is self.load.withdrawn:
-			raise Ended
-
 	def __exit__(self, kind, error, trace):
-		self.load.sessions.discard(self)
 		if self.client:
 			with contextlib.suppress(OSError):
 				self.close()
@@ -91,7 +85,6 @@ class Smtp(Session):
 	protocol = "smtp"
 
 	def open(self):
-		self.admit()
 		self.client = self.node.smtp(limit=LIMIT)
 		self.client.ehlo()
 
@@ -127,7 +120,6 @@ class Pop3(Session):
 	protocol = "pop3"
 
 	def open(self, **fields):
-		self.admit()
 		begin = time.monotonic()
 		with self.node.entered():
 			self.client = wire.Mailbox(f"127.0.0.1:{self.node.ports['pop3']}", self.account, self.load.password, LIMIT)
@@ -175,7 +167,6 @@ class Imap(Session):
 		return reply[1]
 
 	def open(self, **fields):
-		self.admit()
 		self.client = self.node.imap(limit=LIMIT)
 		self.client.login(self.account, self.load.password)
 		self.require(self.client.enable("CONDSTORE"))
@@ -242,7 +233,6 @@ class Load:
 		self.archive, *self.accounts = accounts
 		self.path, self.seed = path, seed
 		self.events, self.crashes, self.threads = [], [], []
-		self.sessions, self.withdrawn = set(), None
 		self.acknowledged = 0
 		self.serial = itertools.count()
 		self.stopping = threading.Event()
@@ -269,14 +259,6 @@ class Load:
 
 		self.threads.append(threading.Thread(target=run, daemon=True))
 		self.threads[-1].start()
-
-	@contextlib.contextmanager
-	def node_withdrawn(self, node):
-		"""Keeps the clients away from a node."""
-		self.withdrawn = node
-		wait_for(f"the sessions of {node} to end", lambda: all(each.node is not node for each in self.sessions.copy()))
-		yield
-		self.withdrawn = None
 
 	def note(self, event):
 		self.events.append(event)

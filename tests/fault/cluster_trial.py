@@ -25,6 +25,15 @@ from osnc.fault import trial
 
 SETTINGS = {"cluster.timeout": "2s", "cluster.journal_size": JOURNAL_SIZE, "store.segment_size": "2M",
 	    "store.reserve": "8M", "loops": 1}
+GRAY = ("stall", "freeze", "slow_disk", "slower_disk", "link", "one_way")  # the first of each hits a shard's leader
+
+
+def leader_find(faults, kind):
+	"""Returns the leader of the root group or of a shard."""
+	leader = faults.cluster.leader()
+	names = [shard.get("leader") for shard in leader.status().get("shards", [])]
+	name = faults.rng.choice(names) if names and (kind in GRAY or faults.rng.random() < 0.5) else leader.name
+	return next((node for node in faults.cluster.nodes if node.name == name), leader)
 
 
 def faults_run(faults, plan):
@@ -33,7 +42,7 @@ def faults_run(faults, plan):
 		print(f"{time.strftime('%T', time.gmtime())} ({begin:.3f})", end="", flush=True)
 		try:
 			print(faults.prepare(kind, len(plan) - number), end="", flush=True)
-			leader = faults.cluster.leader()
+			leader = leader_find(faults, kind)
 			victim = leader if hits_leader else faults.rng.choice(faults.cluster.others(leader))
 			print(f" {kind} {victim}, leader {leader}", end="", flush=True)
 			faults.inject(kind, victim)
@@ -75,7 +84,8 @@ def plan_run(directory, seed, faults_class, long_total, short_kinds):
 	total = int(sys.argv[2]) if len(sys.argv) > 2 else long_total if trial.LONG else len(kinds)
 	plan, count, rng = [], collections.Counter(), random.Random(seed)
 	while len(plan) < total:
-		plan += [(kind, rng.random() < 1.8 / faults_class.SIZE) for kind in rng.sample(kinds, len(kinds))]
+		aimed = () if plan else GRAY
+		plan += [(kind, kind in aimed or rng.random() < 1.8 / faults_class.SIZE) for kind in rng.sample(kinds, len(kinds))]
 	del plan[total:]
 	try:
 		for first in range(0, total, faults_class.ROUND):

@@ -7,7 +7,7 @@ The events, which osnc.fault.probe records, have their kind in "op", and the tim
                                                    "node" is null for a client behind the load balancer; a failure
                                                    is {"node", "text", "permanent"}
   health   node ready                              /health became 200 ("ready"), or ceased to be, at "end"
-  fault    kind victims suspects limit pace        the victims cannot work; the suspects are the ends of a broken link
+  fault    kind victims suspects limit             the victims cannot work; the suspects are the ends of a broken link
 
 A request waits from its begin until it is served. On a victim or a suspect the wait also ends when /health is not 200.
 """
@@ -17,7 +17,7 @@ import math
 VERDICTS = {
 	"WAITED": "a client of a healthy node, or of the load balancer, waited longer than the limit",
 	"MISLED": "/health stayed 200 on a node whose client waited longer than the limit",
-	"UNSETTLED": "the clients of healthy nodes did not stop failing, or waiting for the victim",
+	"UNSETTLED": "the clients of healthy nodes did not stop failing",
 	"REJECTED": "a client got a permanent failure",
 }
 OPS = ("request", "health", "fault")
@@ -73,13 +73,12 @@ class Outage:
 		return [request for request in self.requests[client] if request["failures"]]
 
 	def is_settled(self):
-		"""Whether a series of requests at healthy nodes was served at the first attempt, each faster than the pace."""
+		"""Whether a series of requests at healthy nodes was served at the first attempt."""
 		series = 0
 		for request in self.requests["healthy"]:
 			if request["begin"] < self.fault["begin"] or (self.is_excusable(request) and not request["served"]):
 				continue
-			is_prompt = self.wait(request) < (self.fault["pace"] or math.inf)
-			series = series + 1 if request["served"] and is_prompt and not request["failures"] else 0
+			series = series + 1 if request["served"] and not request["failures"] else 0
 			if series == SETTLED_REQUESTS:
 				return True
 		return False

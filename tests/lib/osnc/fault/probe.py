@@ -177,17 +177,20 @@ class Probes:
 				connection.close()
 		return None
 
-	def fault_begin(self, kind, victims=(), suspects=(), pace=None):
-		"""Call it just before the fault strikes. With a pace, the cluster must get back to serving within those seconds."""
+	def fault_begin(self, kind, victims=(), suspects=()):
+		"""Call it just before the fault strikes."""
 		self.excusable = {*victims, *suspects}
 		self.fault = {"op": "fault", "kind": kind, "victims": [node.name for node in victims], "limit": self.limit,
-			      "suspects": [node.name for node in suspects], "pace": pace, "begin": time.monotonic()}
+			      "suspects": [node.name for node in suspects], "begin": time.monotonic()}
 
-	def fault_end(self):
-		"""Waits until the clients are served again, or have waited for the limit, and returns the Outage."""
-		fault, struck = self.fault, time.monotonic()
+	def fault_end(self, struck=None):
+		"""Waits until the clients are served again, or have waited for the limit, and returns the Outage.
+
+		Only the requests from the time struck on (default: now) can show that they are served again.
+		"""
+		fault, struck = self.fault, struck or time.monotonic()
 		while not self.overdue and not self.crashes and time.monotonic() < struck + SETTLE_LIMITS * self.limit:
-			# A series must begin after the whole fault has struck, and pass no request that is still waiting.
+			# A series must not pass a request that is still waiting.
 			fault["end"] = min((time.monotonic(), *self.open.copy().values()))
 			later = [event for event in self.events if event["begin"] >= struck or event["op"] == "health"]
 			if Outage(fault, later).is_settled():
