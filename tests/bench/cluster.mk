@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three porcupined nodes; BENCH_STAGES="failover idle" selects stages, which tests/bench/cluster-bench --help lists.
+# A cluster of porcupined; BENCH_STAGES="failover idle" selects stages, which tests/bench/cluster-bench --help lists.
 BENCHES += bench-cluster
 
 MAPSIZE := build/default/bench/mapsize.so
@@ -12,7 +12,7 @@ ifeq ($(VARIANT),default)
 PROGRAMS += $(MAPSIZE)
 endif
 
-bench-cluster: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) $(MAPSIZE)
+bench-cluster: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) $(MAPSIZE) build/default/fault/slow_disk.so
 	$(Q)tools/setup bench
 	$(Q)tests/bench/cluster-bench $(BENCH_STAGES)
 

@@ -17,6 +17,7 @@ from osnc.node import DOMAIN, PASSWORD
 PEER = "Postfix + Dovecot (sdbox)"
 SETTINGS = {"auth.yescrypt_cost": None}
 LONE = {"cluster.listen": None, "cluster.name": None}
+MAY_BE_ZERO = ("changes", "requests")  # units of events that should not happen
 
 
 class Server:
@@ -59,8 +60,8 @@ class Server:
 
 
 @contextlib.contextmanager
-def cluster_open(work, size=3, settings=SETTINGS):
-	with tempfile.TemporaryDirectory(dir=work) as directory, Cluster(directory, size, settings) as cluster:
+def cluster_open(work, size=3, settings=SETTINGS, namespaces=False):
+	with tempfile.TemporaryDirectory(dir=work) as directory, Cluster(directory, size, settings, namespaces) as cluster:
 		yield cluster
 
 
@@ -135,7 +136,7 @@ def stages_run(stages, selected, work):
 		if stage in selected:
 			print(f"{stage}:", flush=True)
 			rows = measure(work)
-			if not all(row[1] > 0 for row in rows):
+			if not all(row[1] > 0 or row[2] in MAY_BE_ZERO for row in rows):
 				raise Failure(f"implausible result: {rows}")
 			with open(path, "w", encoding="ascii") as file:
 				file.writelines("\t".join(map(str, row)) + "\n" for row in rows)
