@@ -155,10 +155,10 @@ void jdk_index_refresh(struct jdk_index *index, const char *directory)
 	json_t *jdk;
 
 	json_object_foreach(index->jdks, name, jdk) {
-		const json_int_t generation = jdk_generation(wire_text(jdk, "path"));
+		const char *home = wire_text(jdk, "path");
 
-		/* A copy that is removed may be about to be created again, so it stays listed. */
-		if (generation && generation != wire_number(jdk, "generation")) {
+		/* A copy that is missing or incomplete may be about to return, so it stays listed. */
+		if (jdk_generation(home) != wire_number(jdk, "generation") && jdk_is_secured(home)) {
 			jdk_index_scan(index, directory);
 			return;
 		}
