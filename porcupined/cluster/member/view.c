@@ -17,9 +17,11 @@ struct cluster_view member_view(struct member *member)
 			member->sightings[i].report = &member->report;
 		else if (peer)
 			member->sightings[i] = (struct cluster_sighting){
-				member_peer_is_up(peer),
-				member->now > peer->heard_time ? member->now - peer->heard_time : 0, &peer->report,
-				peer->contact.unanswered, peer->contact.relayed
+				.up = member_peer_is_up(peer),
+				.unanswered = peer->contact.unanswered,
+				.relayed = peer->contact.relayed,
+				.silent_ms = member->now > peer->heard_time ? member->now - peer->heard_time : 0,
+				.report = &peer->report,
 			};
 	}
 	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas };

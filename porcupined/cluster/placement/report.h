@@ -58,10 +58,10 @@ struct cluster_report {
 /* What an observer knows of a node. An array of these is parallel to the map's nodes. */
 struct cluster_sighting {
 	bool up;
-	uint64_t silent_ms;                  /* as far as the observer has been watching */
-	const struct cluster_report *report; /* the last one; empty if there was none */
 	bool unanswered;                     /* up, but it has let a call wait, or its link is down */
 	bool relayed;                        /* up, but only through a third node */
+	uint64_t silent_ms;                  /* as far as the observer has been watching */
+	const struct cluster_report *report; /* the last one; empty if there was none */
 };
 
 /* NULL if there is none. */

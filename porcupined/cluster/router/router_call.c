@@ -10,7 +10,7 @@
 #define DELAY_MAX_MS 100
 #define RECHECK_MS 100 /* between looks at the deadline and the route of a call that waits */
 #define STALL_MS 1000
-#define SLOW_PEER_MS 2000 /* for which a command may still succeed at a node with a slow disk */
+#define SLOW_PEER_MS 1500 /* for which a command may still succeed at a node with a slow disk */
 #define STALLED_MAX (KEEL_WORKER_SPARES_MAX / 2)
 #define BUSY_TRIES 5 /* of a lock, whose release by the previous session may be on its way */
 

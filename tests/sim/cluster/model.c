@@ -264,7 +264,9 @@ void model_report(struct model *model)
 
 		if (!node->down)
 			node_report(model, node);
-		model->sightings[i] = (struct cluster_sighting){ !node->down, node->silent_ms, &node->report };
+		model->sightings[i] = (struct cluster_sighting){ .up = !node->down,
+								 .silent_ms = node->silent_ms,
+								 .report = &node->report };
 	}
 }
 

@@ -41,9 +41,10 @@ const struct cluster_sighting *status_view(struct world_node *node)
 		const unsigned number = world_node(node->world, node->map->map.nodes[i].id)->number;
 		const struct world_peer *peer = &node->peers[number];
 
-		node->world->sightings[i] = (struct cluster_sighting){ status_peer_is_up(node, number),
-								       peer->listed ? node->now - peer->heard_time : 0,
-								       report_of(node, number) };
+		node->world->sightings[i] =
+			(struct cluster_sighting){ .up = status_peer_is_up(node, number),
+						   .silent_ms = peer->listed ? node->now - peer->heard_time : 0,
+						   .report = report_of(node, number) };
 	}
 	return node->world->sightings;
 }

@@ -210,7 +210,7 @@ START_TEST(verdict_names_the_worst_trouble)
 	shards_make();
 	for (unsigned i = 0; i < NODES; i++) {
 		reports[i] = (struct cluster_report){ .rows = rows[i] };
-		sightings[i] = (struct cluster_sighting){ !(verdicts[_i].down >> i & 1), 0, &reports[i] };
+		sightings[i] = (struct cluster_sighting){ .up = !(verdicts[_i].down >> i & 1), .report = &reports[i] };
 		for (unsigned j = 0; j < map.shard_count; j++) {
 			const struct cluster_replica *replica =
 				cluster_shard_find_node(&map.shards[j], map.nodes[i].id);
