@@ -2,7 +2,7 @@
 /*
  * Small bodies never wait. Medium ones share a quarter of store.total_memory and large ones the rest, so that neither
  * class waits for the other. Within a class the order is that of fair queueing: a smaller body overtakes larger ones,
- * but not for ever. There is no timer, because every admitted command ends within cluster.timeout.
+ * but not for ever. There is no timer, because every admitted command ends by its deadline in the shard.
  */
 #include "porcupined/cluster/router/router_state.h"
 
@@ -10,7 +10,7 @@
 #define MEDIUM_SHARE 4       /* 1/4 of the limit is for medium bodies, */
 #define MEDIUM_SIZE_SHARE 16 /* which have up to 1/16 of it */
 /* A command that starts later than this before its deadline would risk an unknown outcome. */
-#define DEADLINE_MARGIN_MS 30000
+#define DEADLINE_MARGIN_MS 45000
 
 struct admission {
 	struct mail_submit submit; /* a copy of the caller's, with another done() */

@@ -6,6 +6,10 @@
 #include "porcupined/cluster/shard/state.h"
 
 #define WINDOW (2u << 20) /* unacknowledged bytes at which the stream takes no more requests */
+/* A deadline moves by EXTRA_MS for each EXTRA_BYTES of the command. */
+#define EXTRA_BYTES (8u << 20)
+#define EXTRA_MS 5000
+#define EXTRA_MS_MAX 30000
 
 static void queue_init(struct shard_queue *queue)
 {
@@ -43,10 +47,27 @@ void shard_proposer_init(struct shard_proposer *proposer)
 	queue_init(&proposer->sent);
 }
 
+/* A large command needs time in proportion to its size, and the requests behind it cannot end before it. */
+static void deadline_extend(const struct shard_proposer *proposer, struct shard_request *request)
+{
+	const struct shard_queue *queue = proposer->waiting.first ? &proposer->waiting : &proposer->sent;
+	const uint64_t extra = request->len / EXTRA_BYTES * EXTRA_MS;
+
+	request->deadline += extra < EXTRA_MS_MAX ? extra : EXTRA_MS_MAX;
+	if (queue->first) {
+		const struct shard_request *last =
+			(const void *)((const char *)queue->end - offsetof(struct shard_request, next));
+
+		if (request->deadline < last->deadline)
+			request->deadline = last->deadline;
+	}
+}
+
 void shard_submit(struct shard *shard, struct shard_request *request)
 {
 	keel_assert(request->deadline >= shard->proposer.last_deadline);
 	shard->proposer.last_deadline = request->deadline;
+	deadline_extend(&shard->proposer, request);
 	request->pending = true;
 	if (shard_error(shard))
 		request_end(shard, request, -EAGAIN);

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+$(eval $(call unit,shard_proposer,tests/unit/cluster/shard/proposer.c tests/sim/disk.c $(SHARD) $(REPLICA) $(JOURNAL) \
+	$(JOURNAL_USES),,$(RAFT_LIBS)))
