@@ -143,6 +143,18 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 	return result;
 }
 
+static void restore_settings(struct restore *restore, const struct backup_job *job)
+{
+	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, "SETTINGS");
+
+	if (fd >= 0 && restore->admin->settings_restore)
+		restore->admin->settings_restore(restore->admin, fd, &restore->notes);
+	else
+		restore_note(restore,
+			     "the cluster's settings in %s/SETTINGS are not applied; see porcupinectl cluster set",
+			     job->files->path);
+}
+
 static int restore_run(struct restore *restore, struct backup_job *job, json_t **result)
 {
 	KEEL_CLEANUP(backup_reader_exit) struct backup_reader reader;
@@ -156,9 +168,7 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	if (ret)
 		return restore_fail(restore, ret);
 	if (!restore->address && reader.has_settings)
-		restore_note(restore,
-			     "the cluster's settings in %s/SETTINGS are not applied; see porcupinectl cluster set",
-			     job->files->path);
+		restore_settings(restore, job);
 	*result = restore_result(restore, job);
 	return 0;
 }

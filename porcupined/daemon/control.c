@@ -14,6 +14,7 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/admin/settings.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/empty.h"
@@ -115,6 +116,7 @@ static void run_order(struct order *o)
 		.arg = o,
 		.store_path = o->node->member_options->path,
 		.password_file = o->password_file,
+		.settings_restore = settings_restore,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 

@@ -5,13 +5,16 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <pthread.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "porcupined/cluster/member/settings.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
+#define BACKUP_FILE_MAX (1u << 20)
 #define CONFIRM_MS 5000
 #define CONFIRM_POLL_US 20000
 
@@ -135,6 +138,48 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 	if (!stored && !node_configuration_row(name, error))
 		return -EINVAL;
 	return change_run(admin->node, name, NULL, result, error);
+}
+
+/* Returns 0, or -errno with the cause. */
+static int setting_restore(struct node *node, json_t *report, const char *name, const char *value,
+			   struct keel_buffer *why)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
+	const char *active = json_string_value(json_object_get(json_object_get(report, "active"), name));
+	json_auto_t *outcome = json_object();
+
+	if (strcmp(name, NODE_PASSWORD_NAME) != 0 && node_configuration_check(name, value, &canonical, why))
+		return -EINVAL;
+	/* A restore must not delete copies of the mail. */
+	if (!strcmp(name, "cluster.replicas") && active && strtoul(value, NULL, 10) < strtoul(active, NULL, 10)) {
+		keel_buffer_printf(why, "%s would lower the number; see porcupinectl cluster set", value);
+		return -EINVAL;
+	}
+	return settings_store(node, name, value, outcome, why);
+}
+
+void settings_restore(const struct admin *admin, int fd, struct keel_buffer *notes)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = BACKUP_FILE_MAX };
+	json_auto_t *report = settings_report_get();
+	json_auto_t *values = NULL;
+	const char *name;
+	json_t *value;
+
+	if (keel_disk_read_fd(fd, &text) || member_settings_decode(&text, &values))
+		keel_buffer_puts(notes, "the backup's file SETTINGS is unreadable, so no setting is restored\n");
+	json_object_foreach(values, name, value) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+
+		if (json_object_get(json_object_get(report, "stored"), name))
+			continue;
+		if (setting_restore(admin->node, report, name, json_string_value(value), &why))
+			keel_buffer_printf(notes, "the setting %s is not restored: %s\n", name,
+					   why.len ? keel_buffer_text(&why) : "out of memory");
+		else
+			keel_buffer_printf(notes, "the setting %s is restored; see porcupinectl cluster settings\n",
+					   name);
+	}
 }
 
 /* The password's hash has no active value, so it is never shown. */

@@ -30,6 +30,8 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+/* As in struct admin. */
+void settings_restore(const struct admin *admin, int fd, struct keel_buffer *notes);
 
 /* password.c */
 int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);

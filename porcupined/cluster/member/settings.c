@@ -55,7 +55,7 @@ json_t *member_settings_get(struct member *member)
 
 /* ---- the file ---- */
 
-static int file_decode(const struct keel_buffer *text, json_t **values)
+int member_settings_decode(const struct keel_buffer *text, json_t **values)
 {
 	json_auto_t *file = json_loadb((const char *)text->data, text->len, 0, NULL);
 	json_t *settings = json_object_get(file, "settings"), *value;
@@ -81,7 +81,7 @@ int member_settings_read(const char *store, json_t **values, struct keel_buffer 
 		return *values ? 0 : -ENOMEM;
 	}
 	if (!err)
-		err = file_decode(&text, values);
+		err = member_settings_decode(&text, values);
 	if (err)
 		keel_buffer_printf(error, "cannot read %s: %s; repair or delete the file", path,
 				   err == -EBADMSG ? "it is damaged, or from a newer release" : strerror(-err));

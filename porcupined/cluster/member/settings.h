@@ -13,6 +13,8 @@
 
 /* Reads the map of a member, or else the file, before the store is open. */
 int member_settings_load(const char *store, json_t **values, struct keel_buffer *error);
+/* Parses the text of the file. */
+int member_settings_decode(const struct keel_buffer *text, json_t **values);
 /* A missing file has no values. */
 int member_settings_read(const char *store, json_t **values, struct keel_buffer *error);
 /* Replaces the file durably, unless it has these values. One writer at a time. */
