@@ -4,8 +4,8 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.*;
 
 /**
- * Prints the process's CPU microseconds for an empty task that is submitted 50 frames deep, the median of five rounds
- * after two that warm up. Arguments: executor, forkjoin or virtual; the tasks of a round; and the classes to load first.
+ * Prints the process's CPU microseconds for an empty task that is submitted 50 frames deep, after as many that warm
+ * up. Arguments: executor, forkjoin or virtual; the number of tasks; and the classes to load first.
  */
 public class Tasks {
 	static final int DEPTH = 50, BATCH = 1000;
@@ -33,14 +33,11 @@ public class Tasks {
 		for (int i = 2; i < arguments.length; i++)
 			Class.forName(arguments[i]);
 		OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-		double[] rounds = new double[5];
-		for (int round = -2; round < rounds.length; round++) {
-			long start = system.getProcessCpuTime();
-			submit(executor, DEPTH, count);
-			rounds[Math.max(round, 0)] = (system.getProcessCpuTime() - start) / 1e3 / count;
-		}
-		java.util.Arrays.sort(rounds);
-		System.out.println(rounds[rounds.length / 2]);
+		for (int round = 0; round < 4; round++)
+			submit(executor, DEPTH, count / 4);
+		long start = system.getProcessCpuTime();
+		submit(executor, DEPTH, count);
+		System.out.println((system.getProcessCpuTime() - start) / 1e3 / count);
 		executor.shutdown();
 	}
 }
