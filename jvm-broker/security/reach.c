@@ -29,11 +29,12 @@ static const struct policy_value *matcher_values(const struct policy_matcher *ma
 	return NULL;
 }
 
-static void file_add(struct security_reach *reach, uint32_t operations, const char *pattern, size_t len)
+static void file_add(struct security_reach *reach, uint32_t operations, const char *pattern, size_t len,
+		     const char *suffix)
 {
 	keel_buffer_putc(&reach->files, (uint8_t)operations);
 	keel_buffer_append(&reach->files, pattern, len);
-	keel_buffer_putc(&reach->files, '\0');
+	keel_buffer_append(&reach->files, suffix, strlen(suffix) + 1);
 }
 
 static void files_add(struct security_reach *reach, const struct policy_matcher *matcher, uint32_t operations)
@@ -41,12 +42,12 @@ static void files_add(struct security_reach *reach, const struct policy_matcher 
 	const struct policy_value *value = matcher_values(matcher, 0);
 
 	if (operations && !value)
-		file_add(reach, operations, "*", 1);
+		file_add(reach, operations, "*", 1, "");
 	for (; operations && value; value = value->next)
-		file_add(reach, operations, value->text, value->len);
+		file_add(reach, operations, value->text, value->len, "");
 }
 
-/* Code may read its own files. A pattern without a directory says nothing about where they are. */
+/* Code may read its JAR, or what is below its directory. A pattern without a directory says nothing about those. */
 static void code_add(struct security_reach *reach, const struct policy_matcher *matcher)
 {
 	for (const struct policy_value *value = matcher_values(matcher, 0); value; value = value->next) {
@@ -54,7 +55,7 @@ static void code_add(struct security_reach *reach, const struct policy_matcher *
 
 		if (*value->text == '/' && memchr(value->text + 1, '/', strcspn(value->text + 1, "*?")))
 			file_add(reach, security_operation(SECURITY_CLASS_FILE, "read"), value->text,
-				 entry ? (size_t)(entry - value->text) : value->len);
+				 entry ? (size_t)(entry - value->text) : value->len, "/*");
 	}
 }
 
@@ -94,7 +95,7 @@ static void sockets_add(struct security_reach *reach, const struct policy_matche
 		return;
 	for (const struct policy_value *value = matcher_values(matcher, SECURITY_SOCKET_PATH); value;
 	     value = value->next)
-		file_add(reach, SECURITY_REACH_BIND, value->text, value->len);
+		file_add(reach, SECURITY_REACH_BIND, value->text, value->len, "");
 }
 
 int security_reach_init(struct security_reach *reach, const struct policy *policy)

@@ -211,9 +211,14 @@ static void ruleset_add_jdk(struct ruleset *ruleset, const char *jdk)
 static void ruleset_add_arguments(struct ruleset *ruleset, char *const *arguments)
 {
 	struct java_command command;
+	const char *class_path;
 
 	java_command_parse(&command, arguments);
-	ruleset_add_list(ruleset, command.class_path ?: getenv("CLASSPATH"), FS_READ);
+	class_path = command.class_path ?: getenv("CLASSPATH");
+	/* The default for a main class; MODULE/CLASS needs none. */
+	if (!class_path && *command.application && !strchr(command.application, '/'))
+		class_path = ".";
+	ruleset_add_list(ruleset, class_path, FS_READ);
 	for (size_t i = 0; i < command.n_options; i++) {
 		if (!strcmp(arguments[i], "-p") || !strcmp(arguments[i], "--module-path"))
 			ruleset_add_list(ruleset, arguments[i + 1], FS_READ);

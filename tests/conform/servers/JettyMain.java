@@ -12,7 +12,7 @@ public class JettyMain {
 		ContextHandlerCollection applications = new ContextHandlerCollection();
 		for (String name : new String[] { "shop", "blog" }) {
 			WebAppContext application = new WebAppContext(applications, base + "/webapps/" + name, "/" + name);
-			application.setTempDirectory(new java.io.File(base + "/work/" + name));
+			application.setTempDirectory(new java.io.File(base + "/temp/" + name));
 		}
 		server.setHandler(applications);
 		server.start();

@@ -39,8 +39,8 @@ def guide_command(title):
 
 
 def compile_java(directory, class_path, *sources):
-	subprocess.run(["javac", *(f"-J{flag}" for flag in QUICK), "--release", "17", "-cp", class_path, "-d", directory, *sources],
-		       check=True)
+	subprocess.run(["javac", *(f"-J{flag}" for flag in QUICK), "--release", "17", "-cp", class_path, "-d", directory,
+			*sources], check=True)
 
 
 def probe_compile(top, api, package):
