@@ -33,9 +33,13 @@ final class DvmSubmitter {
 		long now = System.nanoTime();
 		DvmThread thread = DvmThread.current();
 		if (thread.walks == 0 || now - thread.windowStart >= WINDOW_NANOS) {
+			// A thread that has kept up the rate walks once in each window.
+			boolean steady = thread.walks == WALKS_MAX && thread.tasks * WINDOW_NANOS / WALKS_MAX >= now - thread.windowStart;
+			thread.walks = steady ? WALKS_MAX - 1 : 0;
+			thread.tasks = 0;
 			thread.windowStart = now;
-			thread.walks = 0;
 		}
+		thread.tasks++;
 		if (thread.walks == WALKS_MAX) {
 			DvmPolicy policy = DvmChannel.policy(now);
 			DvmContext loaded = DvmCode.loaded();

@@ -17,8 +17,8 @@ final class DvmThread {
 	DvmPrivilege privilege;
 	/** The code that each frame of DvmJdkWork.OWNED acts for, outermost first; null where it is unknown. */
 	DvmContext[] owners;
-	/** DvmSubmitter's count of stack walks, and the time of the first. */
-	int walks;
+	/** DvmSubmitter's counts of stack walks and of tasks, and the time of the first task. */
+	int walks, tasks;
 	long windowStart;
 	private final DvmContext inherited;
 
