@@ -109,6 +109,7 @@ enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_v
 				 const struct nat64_request *request, struct nat64_visit *aimed)
 {
 	*aimed = *visit;
+	aimed->take_held = 0;
 	aimed->remote = request->key.remote;
 	aimed->remote_port = request->key.remote_port;
 	if (!visit->policy->automatic)
@@ -140,7 +141,7 @@ struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_v
 	*verdict = NAT64_SUBSCRIBER_SESSIONS;
 	if (!nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), 0))
 		goto no_port;
-	*verdict = nat64_subscriber_take(table, bib->subscriber, &aimed, bib->l4, &bib->pool, &bib->pool_port);
+	*verdict = nat64_subscriber_take(table, bib, &aimed);
 	if (*verdict != NAT64_OK)
 		goto no_port;
 	bib_insert(table, bib);
@@ -197,7 +198,7 @@ void nat64_bib_end(struct nat64_table *table, struct nat64_bib *bib, const struc
 	if (bib->fixed)
 		atomic_dec(&table->fixed);
 	else
-		nat64_subscriber_release(table, bib->subscriber, policy, bib->l4, bib->pool, bib->pool_port, now);
+		nat64_subscriber_release(table, bib, policy, now);
 	atomic_dec(&table->bibs);
 	bib_event(table, bib, 1);
 	nat64_subscriber_put(table, bib->subscriber);

@@ -6,6 +6,8 @@
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
+#define NAT64_RECLAIM_TRIES 4 /* for one SYN; other CPUs can take the reclaimed ports first */
+
 static struct kmem_cache *sessions;
 
 int nat64_binding_module_init(void)
@@ -133,12 +135,31 @@ static int peer_known(struct nat64_table *table, const struct nat64_request *req
 	return 0;
 }
 
+static void nat64_sibling_insert(struct nat64_session *session)
+{
+	struct nat64_bib *bib = session->bib;
+
+	session->sibling_next = bib->first_session;
+	session->sibling_link = &bib->first_session;
+	if (session->sibling_next)
+		session->sibling_next->sibling_link = &session->sibling_next;
+	bib->first_session = session;
+}
+
+static void nat64_sibling_remove(struct nat64_session *session)
+{
+	*session->sibling_link = session->sibling_next;
+	if (session->sibling_next)
+		session->sibling_next->sibling_link = session->sibling_link;
+}
+
 static void session_insert(struct nat64_table *table, struct nat64_session *session, u32 now)
 {
 	const struct nat64_key6 *key = &session->key;
 
 	session->id = atomic64_inc_return(&table->next_id);
 	WRITE_ONCE(session->bib->sessions, session->bib->sessions + 1);
+	nat64_sibling_insert(session);
 	peer_insert(table, session);
 	nat64_hash_insert(&table->by4,
 			  nat64_hash4(table, session->l4, session->pool, session->pool_port, key->remote,
@@ -216,6 +237,7 @@ void nat64_session_end_locked(struct nat64_table *table, struct nat64_session *s
 				      key->remote_port),
 			  &session->by4);
 	peer_remove(table, session);
+	nat64_sibling_remove(session);
 	session_event(table, session, now, 1);
 	count_out(table, bib->subscriber);
 	if (session->alg)
@@ -441,8 +463,35 @@ static enum nat64_verdict open4(struct nat64_table *table, const struct nat64_vi
 	return verdict;
 }
 
+/* Repeats a refused request with the ports of closed connections. Those have other binding locks, so none is held. */
+static enum nat64_verdict nat64_binding_reopen(struct nat64_table *table, const struct nat64_visit *visit,
+					       struct nat64_request *request, enum nat64_verdict verdict)
+{
+	int tries;
+
+	for (tries = 0; tries < NAT64_RECLAIM_TRIES; tries++) {
+		const enum nat64_reuse reuse = nat64_reclaim(table, visit, request, verdict, false);
+
+		if (reuse == NAT64_REUSE_NO)
+			return verdict;
+		if (reuse == NAT64_REUSE_SOON)
+			break;
+		verdict = open6(table, visit, request);
+		if (verdict == NAT64_OK)
+			return verdict;
+	}
+	return NAT64_PORTS_CLOSING;
+}
+
 enum nat64_verdict nat64_binding_open(struct nat64_table *table, const struct nat64_visit *visit,
 				      struct nat64_request *request)
 {
-	return request->from6 ? open6(table, visit, request) : open4(table, visit, request);
+	enum nat64_verdict verdict;
+
+	if (!request->from6)
+		return open4(table, visit, request);
+	verdict = open6(table, visit, request);
+	if (likely(verdict == NAT64_OK))
+		return verdict;
+	return nat64_binding_reopen(table, visit, request, verdict);
 }

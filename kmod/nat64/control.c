@@ -177,13 +177,7 @@ static enum nat64_verdict take_through(const struct visit *visit, struct control
 	struct nat64_ftp_call call = { .expect = expect, .owner = (void *)visit };
 	enum nat64_ftp_verdict verdict;
 
-	if (visit->family == 6) {
-		call.client = outer->source.v6;
-		call.server = pass->map.outer.destination.v4;
-	} else {
-		call.client = pass->map.outer.destination.v6;
-		call.server = outer->source.v4;
-	}
+	call.client = visit->family == 6 ? outer->source.v6 : pass->map.outer.destination.v6;
 	spin_lock_bh(&control->lock);
 	verdict = nat64_ftp_segment(&control->ftp, &call, visit->family == 6, segment);
 	spin_unlock_bh(&control->lock);

@@ -24,6 +24,7 @@ struct datagram {
 	u8 first; /* has come: upper and ports */
 	u8 bad;   /* fragments overlapped: what still comes is dropped */
 	u8 upper;
+	u8 udp_zero; /* UDP without a checksum, which only the first fragment shows */
 	__be16 source_port, destination_port;
 	u16 total;                                /* octets of all of it; 0: the last fragment has not come */
 	u16 waiting, waiting_last, waiting_count; /* slots */
@@ -254,12 +255,15 @@ static enum nat64_verdict see(struct nat64_datagrams *datagrams, struct datagram
 	if (!from) {
 		datagram->first = 1;
 		datagram->upper = upper_of(flow);
+		datagram->udp_zero = !!(half->flags & NAT64_F_UDP_ZERO);
 		datagram->source_port = half->source_port;
 		datagram->destination_port = half->destination_port;
 	}
 	if (!datagram->first || (datagram->upper == NAT64_ECHO && !datagram->total))
 		return hold(datagrams, datagram, arrival) ? NAT64_FRAGMENT_LIMIT : NAT64_FRAGMENT_HELD;
 	half->upper = datagram->upper;
+	if (datagram->udp_zero)
+		half->flags |= NAT64_F_UDP_ZERO;
 	half->source_port = datagram->source_port;
 	half->destination_port = datagram->destination_port;
 	half->total = datagram->upper == NAT64_ECHO ? datagram->total : 0;

@@ -38,7 +38,7 @@ struct nat64_waiting {
 };
 
 /*
- * NAT64_OK: it can go. flow->outer has upper (never NAT64_FRAGMENT: see its fragment_offset), ports and total of its datagram; what is in waiting can
+ * NAT64_OK: it can go. flow->outer has upper (never NAT64_FRAGMENT: see its fragment_offset), ports, total and NAT64_F_UDP_ZERO of its datagram; what is in waiting can
  * go now too, by the same way. NAT64_FRAGMENT_HELD: packet is kept. Others: it is to be dropped, and what is in waiting.
  */
 enum nat64_verdict nat64_datagram_see(struct nat64_datagrams *datagrams, struct nat64_flow *flow,

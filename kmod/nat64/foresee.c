@@ -86,5 +86,13 @@ enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct na
 		bib = NULL;
 	verdict = foresee(table, visit, request, bib, ending, foresight);
 	spin_unlock_bh(lock);
+	switch (nat64_reclaim(table, visit, request, verdict, true)) {
+	case NAT64_REUSE_NOW:
+		return NAT64_OK;
+	case NAT64_REUSE_SOON:
+		return NAT64_PORTS_CLOSING;
+	case NAT64_REUSE_NO:
+		break;
+	}
 	return verdict;
 }

@@ -7,6 +7,7 @@
 #include <linux/slab.h>
 
 #include "kmod/compat/queue.h"
+#include "kmod/nat64/bridge.h"
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/path.h"
 
@@ -14,16 +15,17 @@
 static noinline unsigned int enter6(const struct nat64_front_view *view, struct sk_buff *skb,
 				    const struct nf_hook_state *state, nat64_path_fn *path)
 {
-	return nat64_filter6(&view->filter6, &ipv6_hdr(skb)->daddr) ? path(view->snapshot, &view->entries, skb, state)
-								    : NF_ACCEPT;
+	if (!nat64_filter6(&view->filter6, &ipv6_hdr(skb)->daddr) || nat64_bridge_in_transit(skb, state))
+		return NF_ACCEPT;
+	return path(view->snapshot, &view->entries, skb, state);
 }
 
 static noinline unsigned int enter4(const struct nat64_front_view *view, struct sk_buff *skb,
 				    const struct nf_hook_state *state)
 {
-	return nat64_filter4(&view->filter4, ip_hdr(skb)->daddr)
-		       ? nat64_path46(view->snapshot, &view->entries, skb, state)
-		       : NF_ACCEPT;
+	if (!nat64_filter4(&view->filter4, ip_hdr(skb)->daddr) || nat64_bridge_in_transit(skb, state))
+		return NF_ACCEPT;
+	return nat64_path46(view->snapshot, &view->entries, skb, state);
 }
 
 static unsigned int from6(void *private, struct sk_buff *skb, const struct nf_hook_state *state)

@@ -158,6 +158,12 @@ enum nat64_verdict nat64_path_find4(const struct nat64_snapshot *snapshot, const
 	return nat64_path_find(snapshot, span, skb, 4, pass);
 }
 
+/* RFC 6146 3.4: a stateful instance discards UDP without a checksum silently. An error would fail the sender's socket. */
+static bool nat64_path_is_silent(const struct nat64_rules *rules, enum nat64_verdict verdict)
+{
+	return rules->mode == OSNC_NAT64_STATEFUL && (verdict == NAT64_UDP_ZERO || verdict == NAT64_UDP_ZERO_FRAGMENT);
+}
+
 unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 family, enum nat64_verdict verdict)
 {
 	const struct nat64_instance *instance = pass->entry->instance;
@@ -169,7 +175,8 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 	if (unlikely(pass->device))
 		dev_core_stats_tx_dropped_inc(pass->in);
 	pass->fault.device = pass->device;
-	nat64_error_send(skb, family, instance, verdict, &pass->fault);
+	if (!nat64_path_is_silent(pass->entry->rules, verdict))
+		nat64_error_send(skb, family, instance, verdict, &pass->fault);
 	kfree_skb(skb);
 	return NF_STOLEN;
 }

@@ -13,6 +13,7 @@
 #include <net/xfrm.h>
 
 #include "kmod/nat64/core/identification.h"
+#include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/native.h"
@@ -112,20 +113,9 @@ static u16 identification(void)
 }
 
 /* The firewall has had its say: the flow's entry is confirmed, as IPv6's POSTROUTING would, and stays on this side. */
-static bool confirm(struct sk_buff *skb)
+static bool confirm(const struct nat64_pass *pass, struct sk_buff *skb)
 {
-#if IS_ENABLED(CONFIG_NF_CONNTRACK)
-	if (unlikely(skb_nfct(skb))) {
-		enum ip_conntrack_info info;
-		const struct nf_conn *ct = nf_ct_get(skb, &info);
-		const struct nf_ct_hook *hook = rcu_dereference(nf_ct_hook);
-
-		if (ct && hook && !nf_ct_is_template(ct) && !nf_ct_is_confirmed(ct) && hook->confirm(skb) != NF_ACCEPT)
-			return false;
-		nf_reset_ct(skb);
-	}
-#endif
-	return true;
+	return likely(!skb_nfct(skb)) || nat64_conntrack_finish(pass, skb);
 }
 
 /* What the core cannot know: segments short enough to be fragmented on their way, and pieces that conntrack had put together. */
@@ -242,7 +232,7 @@ static unsigned int leave(struct nat64_pass *pass, struct sk_buff *skb, struct r
 	};
 	enum nat64_verdict verdict = NAT64_NO_MEMORY;
 
-	if (!confirm(skb)) {
+	if (!confirm(pass, skb)) {
 		verdict = NAT64_UNCONFIRMED;
 		goto refuse;
 	}
@@ -275,8 +265,11 @@ refuse:
 static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *route)
 {
 	if (nat64_control_concerns(pass, pass->flow.outer.destination_port)) {
-		const enum nat64_verdict verdict = nat64_control_pass(pass, skb, 6);
+		enum nat64_verdict verdict = NAT64_UNCONFIRMED;
 
+		/* Conntrack's FTP helper must read EPRT before the ALG turns it into PORT. */
+		if (confirm(pass, skb))
+			verdict = nat64_control_pass(pass, skb, 6);
 		if (verdict != NAT64_OK) {
 			if (route)
 				ip_rt_put(route);

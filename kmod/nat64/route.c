@@ -6,6 +6,7 @@
 #include <net/addrconf.h>
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
+#include <net/nexthop.h>
 
 #include "kmod/compat/route.h"
 #include "kmod/nat64/dstcache.h"
@@ -78,6 +79,35 @@ static __always_inline struct rtable *nat64_route4_next_hop(struct net *net, str
 	return dst_hold_safe(&route->dst) ? route : NULL;
 }
 
+/*
+ * Providers drop each other's source addresses. If the source is the router's address on one path of a multipath route,
+ * this sets that path's device in wanted, whichever path the flow's hash selects.
+ */
+static void nat64_route4_pin_uplink(struct net *net, const struct net_device *in, struct flowi4 *wanted)
+{
+	const struct net_device *uplink;
+	struct flowi4 flow = *wanted;
+	struct fib_result result;
+	unsigned int paths, i;
+
+	if (!READ_ONCE(nat64_net(net)->address_shared))
+		return;
+	flow.flowi4_oif = 0;
+	flow.flowi4_iif = in->ifindex;
+	if (fib_lookup(net, &flow, &result, 0) || result.type != RTN_UNICAST)
+		return;
+	paths = fib_info_num_path(result.fi);
+	if (paths < 2)
+		return;
+	uplink = __ip_dev_find(net, wanted->saddr, false);
+	for (i = 0; uplink && i < paths; i++) {
+		const struct fib_nh_common *path = fib_info_nhc(result.fi, i);
+
+		if (path && path->nhc_dev == uplink && !(path->nhc_flags & RTNH_F_DEAD))
+			wanted->flowi4_oif = uplink->ifindex;
+	}
+}
+
 static noinline struct rtable *nat64_route4_output(struct net *net, const struct net_device *in, struct flowi4 *wanted)
 {
 	struct rtable *route;
@@ -88,6 +118,7 @@ static noinline struct rtable *nat64_route4_output(struct net *net, const struct
 	if (likely(route))
 		return route;
 	asked = *wanted; /* the lookup fills in what was left open */
+	nat64_route4_pin_uplink(net, in, &asked);
 	route = ip_route_output_key(net, &asked);
 	if (!IS_ERR(route))
 		nat64_dstcache_put4(nat64_net(net), wanted, route);
@@ -111,6 +142,8 @@ struct rtable *nat64_route4_local(struct net *net, const struct sk_buff *skb, co
 		wanted.flowi4_oif = READ_ONCE(sk->sk_bound_dev_if);
 		wanted.flowi4_uid = sock_net_uid(net, sk);
 	}
+	if (!wanted.flowi4_oif)
+		nat64_route4_pin_uplink(net, net->loopback_dev, &wanted);
 	return ip_route_output_key(net, &wanted);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table's objects and their locks. Only table.c, bib.c, binding.c, expect.c, foresee.c, subscriber.c, held.c, replica.c and upkeep.c include this.
+ * The table's objects and their locks. Only table.c, bib.c, binding.c, expect.c, foresee.c, subscriber.c, fairness.c, reclaim.c, held.c,
+ * replica.c and upkeep.c include this.
  *
  * Locks, outermost first:
  *	binding lock	chosen by IPv6 host and port: all that makes or ends mappings and sessions of it
@@ -43,7 +44,12 @@ struct nat64_session {
 	/* Sessions of one mapping with one remote address are a ring; one of them is in the hash peers (address-dependent filtering). */
 	struct nat64_link peer;
 	struct nat64_session *ring_next, *ring_previous;
-	struct rcu_head rcu;
+	union {
+		struct { /* the sessions of its BIB entry, under the binding lock */
+			struct nat64_session *sibling_next, **sibling_link;
+		};
+		struct rcu_head rcu; /* once it has ended */
+	};
 };
 
 /* A mapping that was made for one connection from one peer, which is not there yet: a session with the peer's port 0 stands for it. */
@@ -62,13 +68,17 @@ struct nat64_bib {
 	__be16 port;
 	__be16 pool_port;
 	u8 l4;
-	u8 fixed;    /* by hand: lives without sessions */
-	u8 dying;    /* its block has gone: no new sessions */
-	u8 expected; /* enum nat64_expectation */
+	u8 fixed : 1;   /* by hand: lives without sessions */
+	u8 counted : 1; /* in its subscriber's hosts */
+	u8 dying;       /* its block has gone: no new sessions */
+	u8 expected;    /* enum nat64_expectation */
 	u32 sessions;
 	struct nat64_subscriber *subscriber;
 	u64 id;
-	struct rcu_head rcu;
+	union {
+		struct nat64_session *first_session; /* under the binding lock */
+		struct rcu_head rcu;                 /* once it has ended */
+	};
 };
 
 struct nat64_block {
@@ -83,12 +93,21 @@ struct nat64_block {
 	struct nat64_ports ports;
 };
 
+/* The last scan for ports of closed connections. */
+struct nat64_reclaim_state {
+	u32 time, mark;
+	u32 position : 30; /* in the list of blocks, where the next scan starts */
+	u32 result : 2;    /* enum nat64_reuse */
+};
+
 struct nat64_subscriber {
 	struct nat64_subscriber *next;
 	struct nat64_in6 prefix;
 	atomic_t sessions;
 	u32 bibs;
 	struct nat64_block *block;
+	struct nat64_host_counts *hosts; /* fairness.c; NULL until the subscriber is busy */
+	struct nat64_reclaim_state reclaim;
 };
 
 /* A port of a mapping by hand: no block gives it out. */
@@ -283,6 +302,24 @@ void nat64_session_free(struct nat64_session *session);
 enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct nat64_visit *visit,
 				      struct nat64_request *request, struct nat64_foresight *foresight);
 
+/* ---- reclaim.c -------------------------------------------------------------------------------- */
+
+/*
+ * With no lock held, after a request from IPv6 was refused: ends BIB entries of its subscriber whose connections are all
+ * closed, unless this is a dry run. NAT64_REUSE_NOW: there were some, so the request is worth repeating.
+ */
+enum nat64_reuse nat64_reclaim(struct nat64_table *table, const struct nat64_visit *visit,
+			       const struct nat64_request *request, enum nat64_verdict refusal, bool dry_run);
+
+/* ---- fairness.c; with the subscriber's lock held ---------------------------------------------- */
+
+/* Whether the host may have another port of its subscriber. */
+bool nat64_fairness_allows(struct nat64_table *table, struct nat64_subscriber *subscriber,
+			   const struct nat64_visit *visit, const struct nat64_in6 *host, enum nat64_l4 l4);
+/* Counts a dynamic BIB entry for its host, before it is in the hashes; and removes it from that count. */
+void nat64_fairness_add(const struct nat64_table *table, const struct nat64_policy *policy, struct nat64_bib *bib);
+void nat64_fairness_remove(const struct nat64_table *table, const struct nat64_bib *bib);
+
 /* ---- replica.c -------------------------------------------------------------------------------- */
 
 /* Reports the session's state and lifetime to the peer, with these NAT64_SYNC_* flags. */
@@ -301,10 +338,11 @@ struct nat64_subscriber *nat64_subscriber_get(struct nat64_table *table, const s
 void nat64_subscriber_put(struct nat64_table *table, struct nat64_subscriber *subscriber);
 /* The same of a mapping that came to nothing. Who has nothing else is freed at once: forged sources must not pile up until the next sweep. */
 void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber *subscriber);
-/* A port for a new mapping, in one of its blocks with this mark or a new one. */
-enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_subscriber *subscriber,
-					 const struct nat64_visit *visit, enum nat64_l4 l4, __be32 *address,
-					 __be16 *port);
+/* Gives a new mapping its address and port, in one of its subscriber's blocks with this mark or a new one. */
+enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_bib *bib,
+					 const struct nat64_visit *visit);
+/* With the subscriber's lock held: its blocks of this mark, counted in blocks of full size. */
+u32 nat64_subscriber_count_blocks(const struct nat64_subscriber *subscriber, u32 mark);
 /* What making a mapping for host would come to: its subscriber's limits (ending sessions are not counted), and whether there is a port. Takes and gives back. */
 enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const struct nat64_in6 *host,
 					    const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending);
@@ -312,9 +350,8 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *subscriber, u32 address, u16 port,
 			   u32 now, struct nat64_block **out);
 u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_subscriber *subscriber);
-/* Gives a port back. */
-void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber *subscriber,
-			      const struct nat64_policy *policy, enum nat64_l4 l4, __be32 address, __be16 port,
+/* Gives a mapping's port back. */
+void nat64_subscriber_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,
 			      u32 now);
 
 /* Over the subscribers of a bucket, and their blocks. */
@@ -354,13 +391,10 @@ void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_po
 int nat64_subscriber_lost(struct nat64_table *table, struct nat64_subscriber *subscriber, __be32 address, __be16 port);
 /* Frees blocks of this bucket on which nothing is, and subscribers without any. */
 void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct nat64_policy *policy, u32 now);
-/* Takes the blocks of this bucket over into the table's pool, which is new; those that it has not are dying. */
-void nat64_subscriber_move(struct nat64_table *table, u32 bucket);
 /* Frees dying blocks, on which nothing is any more. */
 void nat64_subscriber_drop_dying(struct nat64_table *table, u32 bucket);
 /* 1: event is the block of this bucket with the highest id below this one (0: of all). */
 int nat64_subscriber_block_below(struct nat64_table *table, u32 bucket, u64 id, struct nat64_event *event);
-void nat64_subscriber_free_all(struct nat64_table *table);
 
 /* ---- held.c: SYNs that wait -------------------------------------------------------------------- */
 

@@ -24,7 +24,7 @@
 	X(ftp_followed,   "ftp_followed",   "FTP control connections tracked by ftp-alg") \
 	X(ftp_unfollowed, "ftp_unfollowed", "FTP control connections not tracked: ftp-connections reached, or out of memory") \
 	X(ftp_rewritten,  "ftp_rewritten",  "FTP commands and replies rewritten") \
-	X(ftp_refused,    "ftp_refused",    "PASV replies turned into 425: they named another host than the server, or no port") \
+	X(ftp_refused,    "ftp_refused",    "PASV replies turned into 425: they named no port") \
 	X(ftp_unexpected, "ftp_unexpected", "EPRT commands that got no mapping: subscriber limit reached, or no port on this address")
 /* clang-format on */
 

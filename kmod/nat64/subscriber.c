@@ -254,7 +254,10 @@ static int take_of_block(struct nat64_table *table, struct nat64_block *block, c
 	u32 hold_down = visit->policy->lifetimes.hold_down;
 
 	for (tries = 0; tries < BOUND_TRIES; tries++) {
-		index = nat64_ports_take(&block->ports, l4, get_random_u32(), visit->now, hold_down);
+		if (unlikely(visit->take_held))
+			index = nat64_ports_take_held(&block->ports, l4, get_random_u32());
+		else
+			index = nat64_ports_take(&block->ports, l4, get_random_u32(), visit->now, hold_down);
 		if (index < 0 || !nat64_port_unavailable(table, visit, l4, cpu_to_be32(block->place.address),
 							 cpu_to_be16(block->first + index)))
 			break;
@@ -267,7 +270,7 @@ static int take_of_block(struct nat64_table *table, struct nat64_block *block, c
 }
 
 /* In blocks of full size, so that the quota allows as many ports where the pool has smaller blocks. */
-static u32 count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
+u32 nat64_subscriber_count_blocks(const struct nat64_subscriber *subscriber, u32 mark)
 {
 	const struct nat64_block *block;
 	u32 count = 0;
@@ -336,7 +339,7 @@ static enum nat64_verdict take_port(struct nat64_table *table, struct nat64_subs
 	*index = nat64_subscriber_take_owned(table, subscriber, visit, l4, of);
 	if (*index >= 0)
 		return NAT64_OK;
-	count = count_blocks(subscriber, visit->mark);
+	count = nat64_subscriber_count_blocks(subscriber, visit->mark);
 	last = count + visit->policy->max_blocks;
 	/* A block of which the host or mappings by hand have all ports helps nobody: try the next, but not for ever. */
 	for (; count < last && nat64_quota_allows_block(table, visit, count); count++) {
@@ -350,20 +353,36 @@ static enum nat64_verdict take_port(struct nat64_table *table, struct nat64_subs
 	return NAT64_SUBSCRIBER_PORTS;
 }
 
-enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_subscriber *subscriber,
-					 const struct nat64_visit *visit, enum nat64_l4 l4, __be32 *address,
-					 __be16 *port)
+/* With the subscriber's lock held: the last resort after a refusal. Returns the port's index in *of, or -1. */
+static int nat64_subscriber_take_held(struct nat64_table *table, struct nat64_subscriber *subscriber,
+				      const struct nat64_visit *visit, struct nat64_block **of)
 {
+	struct nat64_visit urgent = *visit;
+
+	urgent.take_held = 1;
+	return nat64_subscriber_take_owned(table, subscriber, &urgent, NAT64_L4_TCP, of);
+}
+
+enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_bib *bib,
+					 const struct nat64_visit *visit)
+{
+	struct nat64_subscriber *subscriber = bib->subscriber;
 	spinlock_t *lock = lock_of(table, subscriber);
+	enum nat64_verdict verdict = NAT64_HOST_PORTS;
 	struct nat64_block *block = NULL;
-	enum nat64_verdict verdict;
-	int index;
+	int index = -1;
 
 	spin_lock_bh(lock);
-	verdict = take_port(table, subscriber, visit, l4, &block, &index);
-	if (verdict == NAT64_OK) {
-		*address = cpu_to_be32(block->place.address);
-		*port = cpu_to_be16(block->first + index);
+	if (nat64_fairness_allows(table, subscriber, visit, &bib->host, bib->l4)) {
+		verdict = take_port(table, subscriber, visit, bib->l4, &block, &index);
+		if (nat64_quota_reuses_ports(visit->policy, bib->l4, verdict))
+			index = nat64_subscriber_take_held(table, subscriber, visit, &block);
+	}
+	if (index >= 0) {
+		bib->pool = cpu_to_be32(block->place.address);
+		bib->pool_port = cpu_to_be16(block->first + index);
+		nat64_fairness_add(table, visit->policy, bib);
+		verdict = NAT64_OK;
 	}
 	spin_unlock_bh(lock);
 	return verdict;
@@ -419,31 +438,41 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 	subscriber = find(table, bucket, &prefix);
 	if (subscriber) {
 		sessions = atomic_read(&subscriber->sessions);
-		blocks = count_blocks(subscriber, visit->mark);
+		blocks = nat64_subscriber_count_blocks(subscriber, visit->mark);
 	}
 	if (!nat64_quota_allows_session(table, visit->policy, sessions, subscriber ? ending : 0))
 		verdict = NAT64_SUBSCRIBER_SESSIONS;
+	else if (subscriber && !nat64_fairness_allows(table, subscriber, visit, host, l4))
+		verdict = NAT64_HOST_PORTS;
 	else if (subscriber && has_port(table, subscriber, visit, l4))
 		verdict = NAT64_OK;
 	else if (!nat64_quota_allows_block(table, visit, blocks))
 		verdict = NAT64_SUBSCRIBER_PORTS;
 	else if (!has_block(table, subscriber, visit))
 		verdict = NAT64_POOL_EXHAUSTED;
+	if (subscriber && verdict != NAT64_HOST_PORTS && nat64_quota_reuses_ports(visit->policy, l4, verdict)) {
+		struct nat64_visit urgent = *visit;
+
+		urgent.take_held = 1;
+		if (has_port(table, subscriber, &urgent, l4))
+			verdict = NAT64_OK;
+	}
 	spin_unlock_bh(lock);
 	return verdict;
 }
 
-void nat64_subscriber_release(struct nat64_table *table, struct nat64_subscriber *subscriber,
-			      const struct nat64_policy *policy, enum nat64_l4 l4, __be32 address, __be16 port, u32 now)
+void nat64_subscriber_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,
+			      u32 now)
 {
-	spinlock_t *lock = lock_of(table, subscriber);
+	spinlock_t *lock = lock_of(table, bib->subscriber);
+	const u16 port = be16_to_cpu(bib->pool_port);
 	struct nat64_block *block;
 
 	spin_lock_bh(lock);
-	block = nat64_subscriber_block(subscriber, be32_to_cpu(address), be16_to_cpu(port));
+	block = nat64_subscriber_block(bib->subscriber, be32_to_cpu(bib->pool), port);
 	if (block)
-		nat64_ports_release(&block->ports, l4, be16_to_cpu(port) - block->first, now,
-				    policy->lifetimes.hold_down);
+		nat64_ports_release(&block->ports, bib->l4, port - block->first, now, policy->lifetimes.hold_down);
+	nat64_fairness_remove(table, bib);
 	spin_unlock_bh(lock);
 }
 
@@ -494,6 +523,7 @@ static int forget(struct nat64_table *table, struct nat64_subscriber **at)
 		return 0;
 	*at = subscriber->next;
 	atomic_dec(&table->subscriber_count);
+	kfree(subscriber->hosts);
 	kfree(subscriber);
 	return 1;
 }
@@ -526,24 +556,6 @@ void nat64_subscriber_sweep(struct nat64_table *table, u32 bucket, const struct 
 	spin_unlock_bh(lock);
 }
 
-void nat64_subscriber_move(struct nat64_table *table, u32 bucket)
-{
-	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
-	struct nat64_subscriber *subscriber;
-	struct nat64_block *block;
-
-	spin_lock_bh(lock);
-	spin_lock_bh(&table->pool_lock);
-	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next)
-		for (block = subscriber->block; block; block = block->next) {
-			block->dying = !!nat64_pool_claim(table->pool, block->place.address, block->first,
-							  block->ports.count, block->mark, &block->place);
-			block->foreign = nat64_pool_foreign(table->pool, block->place.address, block->place.block);
-		}
-	spin_unlock_bh(&table->pool_lock);
-	spin_unlock_bh(lock);
-}
-
 void nat64_subscriber_drop_dying(struct nat64_table *table, u32 bucket)
 {
 	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
@@ -553,30 +565,4 @@ void nat64_subscriber_drop_dying(struct nat64_table *table, u32 bucket)
 	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next)
 		free_blocks(table, subscriber, NULL, 0);
 	spin_unlock_bh(lock);
-}
-
-void nat64_subscriber_free_all(struct nat64_table *table)
-{
-	u32 bucket;
-
-	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
-		struct nat64_subscriber *subscriber;
-
-		while ((subscriber = table->subscribers[bucket])) {
-			struct nat64_block *block;
-
-			table->subscribers[bucket] = subscriber->next;
-			while ((block = subscriber->block)) {
-				subscriber->block = block->next;
-				kfree(block);
-			}
-			kfree(subscriber);
-		}
-	}
-	while (table->reserved) {
-		struct nat64_reserved *reserved = table->reserved;
-
-		table->reserved = reserved->next;
-		kfree(reserved);
-	}
 }

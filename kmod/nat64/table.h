@@ -118,6 +118,7 @@ struct nat64_visit {
 	u32 mark;     /* of the packet: chooses the pool's lines for a new mapping */
 	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
 	/* The table sets these in its own copy while it chooses a port. */
+	u8 take_held; /* ports in hold-down count as free */
 	__be16 remote_port;
 	__be32 remote;
 };

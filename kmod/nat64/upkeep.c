@@ -195,6 +195,25 @@ int nat64_table_pool_fits(struct nat64_table *table, const struct nat64_pool *po
 	return !fixed_outside(table, pool);
 }
 
+/* Takes the blocks of this bucket over into the table's pool, which is new; those that it has not are dying. */
+static void nat64_subscriber_move(struct nat64_table *table, u32 bucket)
+{
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
+	struct nat64_subscriber *subscriber;
+	struct nat64_block *block;
+
+	spin_lock_bh(lock);
+	spin_lock_bh(&table->pool_lock);
+	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next)
+		for (block = subscriber->block; block; block = block->next) {
+			block->dying = !!nat64_pool_claim(table->pool, block->place.address, block->first,
+							  block->ports.count, block->mark, &block->place);
+			block->foreign = nat64_pool_foreign(table->pool, block->place.address, block->place.block);
+		}
+	spin_unlock_bh(&table->pool_lock);
+	spin_unlock_bh(lock);
+}
+
 int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *policy, struct nat64_pool *pool, u32 now)
 {
 	struct nat64_pool *old = table->pool;
@@ -390,6 +409,33 @@ void nat64_table_leave(struct nat64_table *table)
 	if (table->share)
 		atomic_sub(atomic_read(&table->sessions), &table->share->sessions);
 	table->share = NULL;
+}
+
+static void nat64_subscriber_free_all(struct nat64_table *table)
+{
+	u32 bucket;
+
+	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
+		struct nat64_subscriber *subscriber;
+
+		while ((subscriber = table->subscribers[bucket])) {
+			struct nat64_block *block;
+
+			table->subscribers[bucket] = subscriber->next;
+			while ((block = subscriber->block)) {
+				subscriber->block = block->next;
+				kfree(block);
+			}
+			kfree(subscriber->hosts);
+			kfree(subscriber);
+		}
+	}
+	while (table->reserved) {
+		struct nat64_reserved *reserved = table->reserved;
+
+		table->reserved = reserved->next;
+		kfree(reserved);
+	}
 }
 
 void nat64_table_destroy(struct nat64_table *table)

@@ -111,6 +111,30 @@ int nat64_ports_take(struct nat64_ports *ports, enum nat64_l4 l4, __u32 random, 
 	return index;
 }
 
+int nat64_ports_take_held(struct nat64_ports *ports, enum nat64_l4 l4, __u32 random)
+{
+	const __u64 *map = taken(ports, l4);
+	const int index = nat64_bits_pick(&map, 1, ports->count, random);
+
+	if (index >= 0)
+		nat64_ports_reserve(ports, l4, index);
+	return index;
+}
+
+__u32 nat64_ports_count_free(struct nat64_ports *ports, enum nat64_l4 l4, __u32 now, __u32 hold_down)
+{
+	__u32 words = NAT64_WORDS(ports->count), count = ports->count - ports->used[l4], word;
+
+	turn(ports, now, hold_down);
+	for (word = 0; ports->held && word < words; word++) {
+		__u64 resting = (held(ports, l4, 0)[word] | held(ports, l4, 1)[word]) & ~taken(ports, l4)[word];
+
+		for (; resting; resting &= resting - 1)
+			count--;
+	}
+	return count;
+}
+
 int nat64_ports_reserve(struct nat64_ports *ports, enum nat64_l4 l4, __u16 index)
 {
 	if (nat64_bit(taken(ports, l4), index))

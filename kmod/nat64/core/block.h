@@ -87,6 +87,10 @@ static inline __u32 nat64_ports_size(__u32 count)
 void nat64_ports_init(struct nat64_ports *ports, __u16 count, __u32 now);
 /* Takes a random free port: its index in the block, or -1. */
 int nat64_ports_take(struct nat64_ports *ports, enum nat64_l4 l4, __u32 random, __u32 now, __u32 hold_down);
+/* The same, but the port may be in hold-down. */
+int nat64_ports_take_held(struct nat64_ports *ports, enum nat64_l4 l4, __u32 random);
+/* Ports that are neither taken nor in hold-down. */
+__u32 nat64_ports_count_free(struct nat64_ports *ports, enum nat64_l4 l4, __u32 now, __u32 hold_down);
 /* Takes this one, held or not: 0, or -1 if it is taken. */
 int nat64_ports_reserve(struct nat64_ports *ports, enum nat64_l4 l4, __u16 index);
 /* Gives a taken port back; hold 0: it may be taken again at once (it was never used). */

@@ -271,7 +271,8 @@ static __u32 reply_text(struct passage *p, __u8 *text)
 
 	if (kind != NAT64_FTP_227)
 		return nat64_ftp_put_answer(text, kind);
-	if (nat64_ftp_227(p->stream->line, p->stream->size, &address, &port) && address == p->call->server)
+	/* A server behind NAT names a private or stale address. 229 has none, so the client connects to the server. */
+	if (nat64_ftp_227(p->stream->line, p->stream->size, &address, &port))
 		return nat64_ftp_put_229(text, port);
 	p->call->refused++;
 	return nat64_ftp_put_answer(text, NAT64_FTP_ANSWER_NO_DATA);

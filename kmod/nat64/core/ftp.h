@@ -72,13 +72,12 @@ struct nat64_ftp {
 /* What the connection is about, and what a command may need from outside. */
 struct nat64_ftp_call {
 	struct nat64_in6 client;
-	__be32 server;
 	/* A mapping for a connection from the server to this port of the client. 0: *address and *pool_port are what the server may connect to. */
 	int (*expect)(void *owner, __be16 port, __be32 *address, __be16 *pool_port);
 	void *owner;
 	/* what happened */
 	__u32 rewritten; /* lines that are others now */
-	__u32 refused;   /* replies to PASV that name another host than the server, or nothing useful */
+	__u32 refused;   /* replies to PASV that name no port */
 };
 
 /* One segment, in and out. */

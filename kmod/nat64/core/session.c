@@ -23,6 +23,12 @@ static __u32 plain_lifetime(enum nat64_l4 l4, const struct nat64_lifetimes *life
 	return l4 == NAT64_L4_UDP ? lifetimes->udp : lifetimes->icmp;
 }
 
+/* Whether these are the flags of a connection's first segment. */
+static int tcp_opens(__u8 flags)
+{
+	return (flags & (NAT64_TCP_SYN | NAT64_TCP_ACK | NAT64_TCP_FIN | NAT64_TCP_RST)) == NAT64_TCP_SYN;
+}
+
 /*
  * RFC 6146 3.5.2.2. A RST moves ESTABLISHED to TRANS; in the FIN states, of which 6146 says nothing, it shortens what is left to RFC 7857 2.2's four
  * minutes, and any other packet takes that back. It never prolongs: who shoots RSTs off the path keeps nothing alive (RFC 7857 7.1).
@@ -65,7 +71,17 @@ static void tcp_step(__u8 state, int from6, __u8 flags, const struct nat64_lifet
 		} else if (flags & NAT64_TCP_RST) {
 			step->lifetime = lifetimes->tcp_closing;
 		} else {
+			/* A new connection forgets the FIN. Not INIT: a stray SYN would then end a half-closed one. */
+			if (tcp_opens(flags))
+				step->state = NAT64_STATE_ESTABLISHED;
 			step->lifetime = lifetimes->tcp_established;
+		}
+		break;
+	case NAT64_STATE_BOTH_FIN:
+		/* A new connection between the same ports (RFC 5382 REQ-2), which RFC 6146 omits. */
+		if (tcp_opens(flags)) {
+			step->state = from6 ? NAT64_STATE_V6_INIT : NAT64_STATE_V4_INIT;
+			step->lifetime = lifetimes->tcp_opening;
 		}
 		break;
 	case NAT64_STATE_TRANS:
@@ -132,5 +148,32 @@ void nat64_session_expire(__u8 state, enum nat64_l4 l4, const struct nat64_lifet
 	if (l4 == NAT64_L4_TCP && state == NAT64_STATE_ESTABLISHED) {
 		step->state = NAT64_STATE_TRANS;
 		step->lifetime = lifetimes->tcp_closing;
+	}
+}
+
+static enum nat64_reuse reuse_after(__u32 lifetime, __u32 left)
+{
+	if (left > lifetime)
+		return NAT64_REUSE_NO;
+	return lifetime - left >= NAT64_REUSE_DELAY ? NAT64_REUSE_NOW : NAT64_REUSE_SOON;
+}
+
+enum nat64_reuse nat64_session_reuse(__u8 state, __u32 left, const struct nat64_lifetimes *lifetimes)
+{
+	switch (state) {
+	case NAT64_STATE_V6_INIT:
+		/* Refused or unanswered. A retransmitted SYN would get a new mapping. */
+		return reuse_after(lifetimes->tcp_opening, left);
+	case NAT64_STATE_V4_FIN:
+	case NAT64_STATE_V6_FIN:
+		/* Only its short lifetime tells a reset connection from a half-closed one. */
+		if (lifetimes->tcp_closing > lifetimes->tcp_established / 2)
+			return NAT64_REUSE_NO;
+		return reuse_after(lifetimes->tcp_closing, left);
+	case NAT64_STATE_BOTH_FIN:
+	case NAT64_STATE_TRANS:
+		return reuse_after(lifetimes->tcp_closing, left);
+	default:
+		return NAT64_REUSE_NO;
 	}
 }

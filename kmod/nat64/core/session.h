@@ -103,4 +103,13 @@ enum nat64_open nat64_session_open(const struct nat64_opening *opening, const st
 void nat64_session_expire(__u8 state, enum nat64_l4 l4, const struct nat64_lifetimes *lifetimes,
 			  struct nat64_step *step);
 
+/* Seconds for which a closed connection keeps its port even in a shortage, for its last segments. */
+#define NAT64_REUSE_DELAY 4
+
+/* Whether a session's port can serve another connection; in ascending order. */
+enum nat64_reuse { NAT64_REUSE_NO, NAT64_REUSE_SOON, NAT64_REUSE_NOW };
+
+/* For a TCP session with left seconds to live, when its subscriber has run out of ports. */
+enum nat64_reuse nat64_session_reuse(__u8 state, __u32 left, const struct nat64_lifetimes *lifetimes);
+
 #endif

@@ -63,7 +63,7 @@
 	X(FORWARDING_OFF,      "forwarding_off",      "the input device or its namespace does not forward both families") \
 	X(LRO,                 "lro",                 "merged by large receive offload, which must be off on a router") \
 	X(XFRM,                "xfrm",                "rejected by an IPsec policy") \
-	X(UNCONFIRMED,         "unconfirmed",         "conntrack refused to confirm the flow") \
+	X(UNCONFIRMED,         "unconfirmed",         "conntrack refused to confirm the flow, or its helper dropped the packet") \
 	/* fragments on their way through a session table (RFC 6146 3.4) */ \
 	X(FRAGMENT_HELD,       "fragment_held",       "a fragment that arrived before its first fragment: queued") \
 	X(FRAGMENT_OVERLAP,    "fragment_overlap",    "a duplicate fragment; or overlapping fragments or too many gaps (RFC 5722), which drops the rest of the datagram") \
@@ -71,7 +71,10 @@
 	/* FTP control connections (RFC 6384) */ \
 	X(FTP_REORDERED,       "ftp_reordered",       "an out-of-order segment of an FTP control connection: the sender retransmits it") \
 	X(FTP_CHECKSUM,        "ftp_checksum",        "a segment of an FTP control connection with a bad checksum") \
-	X(FTP_FRAGMENT,        "ftp_fragment",        "a fragmented segment of an FTP control connection")
+	X(FTP_FRAGMENT,        "ftp_fragment",        "a fragmented segment of an FTP control connection") \
+	/* port shortage within a subscriber */ \
+	X(HOST_PORTS,          "host_ports",          "the host has its share of the subscriber's ports; the rest is kept for other hosts") \
+	X(PORTS_CLOSING,       "ports_closing",       "a SYN that must wait up to 4 seconds for the port of a closed connection: the sender retransmits it")
 /* clang-format on */
 
 enum nat64_verdict {

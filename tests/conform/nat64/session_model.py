@@ -13,7 +13,7 @@ from osnc.nat64 import oracle, wire
 from osnc.nat64.oracle_config import Config, Drop
 from osnc.nat64.wire import number
 
-FIN, SYN, RST = 1, 2, 4
+FIN, SYN, RST, ACK = 1, 2, 4, 16
 CLOSED, V4_INIT, V6_INIT, ESTABLISHED, V4_FIN, V6_FIN, BOTH_FIN, TRANS = range(8)
 LIFETIMES = {"udp": 300, "icmp": 60, "established": 7440, "opening": 240, "closing": 240, "incoming-syn": 6}
 
@@ -210,7 +210,7 @@ class Model:
 				session.until = now + life[l4]
 			return
 		state, syn, fin, rst = session.state, flags & SYN, flags & FIN, flags & RST
-		new, lifetime = state, None
+		new, lifetime, opens = state, None, flags & (FIN | SYN | RST | ACK) == SYN
 		if state == CLOSED:
 			new, lifetime = (V6_INIT if from6 else V4_INIT), "opening"
 		elif state in (V4_INIT, V6_INIT):
@@ -231,7 +231,9 @@ class Model:
 			elif rst:
 				new, lifetime = TRANS, "closing"
 			else:
-				lifetime = "established"
+				new, lifetime = (ESTABLISHED if opens else state), "established"
+		elif state == BOTH_FIN and opens:  # RFC 5382 REQ-2
+			new, lifetime = (V6_INIT if from6 else V4_INIT), "opening"
 		elif state == TRANS and not rst:
 			new, lifetime = ESTABLISHED, "established"
 		session.state = new

@@ -189,11 +189,10 @@ static int expect(void *owner, __be16 port, __be32 *address, __be16 *pool_port)
 
 void control_begin(struct control *c)
 {
-	static const uint8_t client[16] = { 0x20, 1, 0xd, 0xb8, 0, 2, [15] = 0x31 }, server[] = { 198, 51, 100, 2 };
+	static const uint8_t client[16] = { 0x20, 1, 0xd, 0xb8, 0, 2, [15] = 0x31 };
 
 	memset(c, 0, sizeof(*c));
 	memcpy(&c->call.client, client, 16);
-	memcpy(&c->call.server, server, 4);
 	c->call.expect = expect;
 	c->call.owner = c;
 	c->client.first = c->server.peer_first = 0xffffffe0;

@@ -351,6 +351,21 @@ START_TEST(many_pieces)
 }
 END_TEST
 
+START_TEST(a_missing_checksum_marks_every_fragment)
+{
+	struct nat64_flow later = fragment(1, 800, 100), other = fragment(2, 800, 100);
+
+	begin();
+	ck_assert_int_eq(seen(1, 0, 800, 0, "first", NAT64_F_MORE | NAT64_F_UDP_ZERO), NAT64_OK);
+	ck_assert_int_eq(first(2, 800, 0), NAT64_OK);
+	ck_assert_int_eq(see(&later, "later", 100, 0), NAT64_OK);
+	ck_assert_int_eq(see(&other, "other", 100, 0), NAT64_OK);
+	ck_assert(later.outer.flags & NAT64_F_UDP_ZERO);
+	ck_assert(!(other.outer.flags & NAT64_F_UDP_ZERO));
+	end();
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("nat64_datagram");
@@ -369,6 +384,7 @@ int main(void)
 	tcase_add_test(tests, it_is_bounded);
 	tcase_add_test(tests, all_are_bounded);
 	tcase_add_test(tests, many_pieces);
+	tcase_add_test(tests, a_missing_checksum_marks_every_fragment);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);

@@ -60,8 +60,10 @@ static const struct {
 	{ "EPSV\n", "PASV\r\n", "227-Wait\r\n1,2,3,4,5,6\r\n" PASV_227, EPSV_229 },
 	{ "EPSV\r\n", "PASV\r\n", "530 Log in\r\n", NULL },
 	{ "EPSV\r\n", "PASV\r\n", "530-Log\r\n 227 in\r\n530 now\r\n", NULL },
-	/* a third host, and what is no address */
-	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (198,51,100,3,237,19)\r\n", NO_DATA },
+	/* a server behind NAT */
+	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (172,31,0,7,237,19)\r\n", EPSV_229 },
+	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (198,51,100,3,237,19)\r\n", EPSV_229 },
+	/* what is no address */
 	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (198,51,100,2,237)\r\n", NO_DATA },
 	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (198,51,100,2,0,0)\r\n", NO_DATA },
 	{ "EPSV\r\n", "PASV\r\n", "227 Entering Passive Mode (198,51,100,2,256,1)\r\n", NO_DATA },
@@ -333,7 +335,7 @@ START_TEST(numbers)
 		uint8_t *line = memcpy(malloc(size), lines[i].line, size);
 		__be32 address = 0;
 		__be16 port = 0;
-		const int right = nat64_ftp_227(line, (uint32_t)size, &address, &port) && address == c.call.server;
+		const int right = nat64_ftp_227(line, (uint32_t)size, &address, &port) && address == htonl(0xc6336402);
 
 		ck_assert_msg(right == lines[i].right, "'%s'", lines[i].line);
 		ck_assert(!right || port == htons(lines[i].port));

@@ -31,7 +31,8 @@ static void quota_world_destroy(void)
 
 static enum nat64_verdict quota_open(unsigned int subscriber, unsigned int port)
 {
-	const struct ends ends = { subscriber, 1, 0x08080808, (unsigned short)port, 53 };
+	/* Many hosts, so that none reaches its own share of the subscriber's ports. */
+	const struct ends ends = { subscriber, port, 0x08080808, (unsigned short)port, 53 };
 	struct mapped mapped;
 
 	return world_6(&world, &ends, UDP, 0, &mapped);

@@ -19,6 +19,7 @@ static struct nat64_policy policy;
 static const u32 share_max = 100000;
 static struct nat64_share share = { .max = &share_max };
 static unsigned int now = 1000, rounds, balance[3], stop, through, probes, released;
+static unsigned int ports; /* of a host */
 
 static void on_event(void *owner, const struct nat64_event *event)
 {
@@ -63,7 +64,7 @@ static void packets(unsigned int *seed)
 	out.outer.source.v6 =
 		(struct nat64_in6){ { cpu_to_be32(0x20010db8), cpu_to_be32(host / 4), 0, cpu_to_be32(host) } };
 	nat64_embed(&config.pool6, cpu_to_be32(SERVER + rand_r(seed) % REMOTES), &out.outer.destination.v6);
-	out.outer.source_port = cpu_to_be16(rand_r(seed) % 8);
+	out.outer.source_port = cpu_to_be16(rand_r(seed) % ports);
 	out.outer.destination_port = out.outer.upper == NAT64_ECHO ? out.outer.source_port : cpu_to_be16(80);
 	rcu_read_lock();
 	if (nat64_table_64(table, &visit, &out, &map) == NAT64_OK) {
@@ -137,15 +138,20 @@ static void *keeper(void *argument)
 
 START_TEST(together)
 {
-	struct nat64_shape shape = { .max_sessions = 1024, .subscriber_length = 64, .block_size = 32 };
+	struct nat64_shape shape = { .max_sessions = _i ? 4096 : 1024, .subscriber_length = 64, .block_size = 32 };
 	struct nat64_counts counts;
 	pthread_t senders[THREADS], keeps;
 	unsigned int i;
 
 	ck_assert_int_eq(nat64_table_module_init(), 0);
 	nat64_lifetimes_default(&policy.lifetimes);
-	policy.max_per_subscriber = 150;
+	/* The second run is short of ports, so that SYNs reclaim those of closed connections. */
+	ports = _i ? 200 : 8;
+	policy.elastic_blocks = _i;
+	policy.max_per_subscriber = _i ? 1000 : 150;
 	policy.max_blocks = 4;
+	stop = 0;
+	through = 0;
 	policy.hold_syn = 1;
 	policy.filtering = NAT64_FILTER_ADDRESS_DEPENDENT;
 	config.pool6.address.word[0] = cpu_to_be32(0x0064ff9b);
@@ -164,7 +170,7 @@ START_TEST(together)
 	ck_assert_uint_eq(balance[NAT64_EVENT_BIB], counts.bibs);
 	ck_assert_uint_eq(balance[NAT64_EVENT_BLOCK], counts.blocks);
 	ck_assert_int_eq(atomic_read(&share.sessions), counts.sessions);
-	ck_assert_uint_gt(through, rounds / 10);
+	ck_assert_uint_gt(through, _i ? 100 : rounds / 10);
 	nat64_table_flush(table, &policy, now);
 	nat64_table_gc(table, &policy, now, 256);
 	nat64_table_gc(table, &policy, now + 1000, 256);
@@ -190,7 +196,7 @@ int main(void)
 
 	rounds = getenv("OSNC_LONG") ? 300000 : 15000;
 	tcase_set_timeout(tests, 600);
-	tcase_add_test(tests, together);
+	tcase_add_loop_test(tests, together, 0, 2);
 	suite_add_tcase(suite, tests);
 	/* TSan's report is made at the end of the process that it is about. */
 	srunner_set_fork_status(runner, CK_NOFORK);

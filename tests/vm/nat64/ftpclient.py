@@ -15,7 +15,7 @@ import time
 
 from osnc.vm.netns import opened
 
-SERVER6, LIAR6, CLIENT6 = "2001:db8:64::c633:6402", "2001:db8:64::c633:6403", "2001:db8:1::2"
+SERVER6, NATTED6, CLIENT6 = "2001:db8:64::c633:6402", "2001:db8:64::c633:6403", "2001:db8:1::2"
 SECOND4 = "198.51.100.3"
 LOG = "/run/ftp/log"
 
@@ -113,10 +113,10 @@ def auth():
 	ftp.quit()
 
 
-def liar():
-	"""A server whose 227 names a third host."""
-	ftp = login(host=LIAR6)
-	refused(ftp, "EPSV", "425")
+def behind_nat():
+	"""A server whose 227 names its private address."""
+	ftp = login(host=NATTED6)
+	transfer(ftp, 1000, "behind-nat")
 	ftp.quit()
 
 
@@ -205,5 +205,5 @@ def hold(size):
 	ftp.quit()
 
 
-CHECKS = {check.__name__: check for check in (both, words, auth, liar, plain, crowd, nowhere, mapping, raw, hold)}
+CHECKS = {check.__name__: check for check in (both, words, auth, behind_nat, plain, crowd, nowhere, mapping, raw, hold)}
 CHECKS[sys.argv[1]](*sys.argv[2:])

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/nat64/conntrack.h"
+
+#include <net/netfilter/nf_conntrack.h>
+#include <net/netfilter/nf_conntrack_helper.h>
+
+#if IS_ENABLED(CONFIG_NF_CONNTRACK)
+
+/* On Linux 6.1, nfct_help() would make this module depend on nf_conntrack, for a check of unconfirmed entries. */
+static const struct nf_conntrack_helper *nat64_conntrack_helper(const struct nf_conn *ct)
+{
+	const struct nf_ct_ext *extensions = ct->ext;
+	const struct nf_conn_help *help;
+
+	if (!nf_ct_ext_exist(ct, NF_CT_EXT_HELPER) || !nf_ct_is_confirmed(ct))
+		return NULL;
+	help = (const void *)extensions + extensions->offset[NF_CT_EXT_HELPER];
+	return rcu_dereference(help->helper);
+}
+
+static bool nat64_conntrack_run_helper(const struct nat64_half *outer, struct sk_buff *skb)
+{
+	const struct nf_conntrack_helper *helper;
+	enum ip_conntrack_info info;
+	struct nf_conn *ct = nf_ct_get(skb, &info);
+
+	if (!ct || (outer->upper != NAT64_TCP && outer->upper != NAT64_UDP) || outer->flags & NAT64_F_FRAGMENTED)
+		return true;
+	helper = nat64_conntrack_helper(ct);
+	if (!helper || info == IP_CT_RELATED_REPLY)
+		return true;
+	/* A helper in user space asks for a queue, which the packet bypasses. */
+	return (helper->help(skb, outer->l4, ct, info) & NF_VERDICT_MASK) != NF_DROP;
+}
+
+bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
+{
+	const struct nf_ct_hook *hook = rcu_dereference(nf_ct_hook);
+	enum ip_conntrack_info info;
+	const struct nf_conn *ct = nf_ct_get(skb, &info);
+
+	if (ct && hook && !nf_ct_is_template(ct)) {
+		/* Confirmation can replace the entry with that of a concurrent packet. */
+		if (!nf_ct_is_confirmed(ct) && hook->confirm(skb) != NF_ACCEPT)
+			return false;
+		/* A packet that was routed into a device has been through POSTROUTING. */
+		if (!pass->device && !nat64_conntrack_run_helper(&pass->flow.outer, skb))
+			return false;
+	}
+	nf_reset_ct(skb);
+	return true;
+}
+
+#else
+
+bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
+{
+	return true;
+}
+
+#endif
