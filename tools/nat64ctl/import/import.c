@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -38,14 +39,32 @@ int import_set_pool6(struct import *import, const char *prefix, struct keel_buff
 int import_add_eam(struct import *import, const char *v4, const char *v6, struct keel_buffer *error)
 {
 	char text4[PREFIX_TEXT], text6[PREFIX_TEXT];
-	struct eam eam;
-	const int ret = eam_parse(v4, v6, &eam, error);
+	struct entry entry = { .line = (unsigned)import->eamt.count + 1 };
+	const struct eam *eam = &entry.eam;
 
-	if (!ret)
-		keel_buffer_printf(&import->statements, "eamt %s %s %s\n", import->name,
-				   prefix4_show(&eam.v4.address, eam.v4.length, text4),
-				   prefix6_show(&eam.v6.address, eam.v6.length, text6));
-	return ret;
+	if (eam_parse(v4, v6, &entry.eam, error) || entries_check_eam(&entry, error))
+		return -EINVAL;
+	keel_buffer_printf(&import->statements, "eamt %s %s %s\n", import->name,
+			   prefix4_show(&eam->v4.address, eam->v4.length, text4),
+			   prefix6_show(&eam->v6.address, eam->v6.length, text6));
+	return entries_add(&import->eamt, &entry);
+}
+
+/* Both translators let the longest prefix win. */
+static int import_allow_nesting(struct import *import, const char *file, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	unsigned faulty;
+
+	if (!import->eamt.count || !entries_check_overlap(&import->eamt, &(const bool){ false }, &why))
+		return 0;
+	faulty = entries_check_overlap(&import->eamt, &(const bool){ true }, &why);
+	if (faulty) {
+		keel_buffer_printf(error, "%s: address mapping %u has a prefix of another mapping", file, faulty);
+		return -EINVAL;
+	}
+	keel_buffer_puts(&import->settings, " eamt-overlap=1");
+	return 0;
 }
 
 void import_note(struct import *import, const char *format, ...)
@@ -89,7 +108,10 @@ static int import_run(typeof(import_jool) *convert, const char *path, const char
 	if (!ret)
 		ret = convert(&import, text.len ? (char *)text.data : empty, text_name(path), mode, error);
 	if (!ret)
+		ret = import_allow_nesting(&import, text_name(path), error);
+	if (!ret)
 		ret = import_print(&import);
+	free(import.eamt.entry);
 	keel_buffer_free(&import.settings);
 	keel_buffer_free(&import.statements);
 	keel_buffer_free(&import.notes);

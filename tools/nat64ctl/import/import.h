@@ -4,11 +4,13 @@
 #define NAT64CTL_IMPORT_IMPORT_H
 
 #include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/entries.h"
 
 struct import {
 	char name[OSNC_NAT64_NAME_MAX];
 	bool stateful;
 	bool has_device;               /* the statements need version 2 */
+	struct entries eamt;           /* of the eamt statements */
 	struct keel_buffer settings;   /* " NAME=VALUE" for the instance statement */
 	struct keel_buffer statements; /* lines after it */
 	struct keel_buffer notes;      /* one line for each option without an exact equivalent */

@@ -9,8 +9,10 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/import/import.h"
+#include "tools/nat64ctl/import/pool4.h"
 
 #define JOOL_DEFAULT_PORTS "61001-65535"
+#define JOOL_PLATEAU_MIN 68 /* RFC 791 */
 
 enum jool_kind { JOOL_FLAG, JOOL_NUMBER, JOOL_TIMEOUT, JOOL_CHOICE, JOOL_POOL6, JOOL_LIST, JOOL_SOURCE4, JOOL_SOURCE6 };
 enum jool_mode { JOOL_ANY, JOOL_SIIT, JOOL_NAT64 };
@@ -122,15 +124,34 @@ static bool jool_convert_timeout(struct import *import, const struct jool_global
 	return true;
 }
 
+/* Jool sorts its plateaus itself. */
 static bool jool_convert_list(struct import *import, const json_t *list)
 {
-	for (size_t i = 0; i < json_array_size(list); i++) {
+	json_int_t previous = 65536;
+	size_t printed = 0;
+
+	for (size_t i = 0; i < json_array_size(list); i++)
 		if (!json_is_integer(json_array_get(list, i)))
 			return false;
-		keel_buffer_printf(&import->settings, "%s%lld", i ? "," : "",
-				   (long long)json_integer_value(json_array_get(list, i)));
+	for (;; printed++) {
+		json_int_t next = 0;
+
+		for (size_t i = 0; i < json_array_size(list); i++) {
+			const json_int_t mtu = json_integer_value(json_array_get(list, i));
+
+			if (mtu < previous && mtu > next)
+				next = mtu;
+		}
+		if (!next)
+			break;
+		if (next < JOOL_PLATEAU_MIN || printed == OSNC_NAT64_PLATEAUS_MAX) {
+			import_note(import, "mtu-plateaus: %lld and lower values are left out", (long long)next);
+			break;
+		}
+		keel_buffer_printf(&import->settings, "%s%lld", printed ? "," : "", (long long)next);
+		previous = next;
 	}
-	return json_is_array(list);
+	return printed > 0;
 }
 
 static bool jool_convert_prefix(struct import *import, const struct jool_global *global, const char *text)
@@ -144,6 +165,9 @@ static bool jool_convert_prefix(struct import *import, const struct jool_global 
 		return false;
 	if (global->kind == JOOL_POOL6) {
 		keel_buffer_puts(&import->settings, prefix6_show(&v6.address, v6.length, shown));
+		/* Jool translates private addresses within the well-known prefix too. */
+		if (!strcmp(shown, "64:ff9b::/96"))
+			keel_buffer_puts(&import->settings, " wkp-non-global=1");
 		return true;
 	}
 	if (v4.length < 30 || v6.length < 128)
@@ -212,28 +236,6 @@ static int jool_convert_globals(struct import *import, json_t *globals, struct k
 	return 0;
 }
 
-/* One entry serves all three protocols here, so Jool's entries for the same prefix and mark are merged. */
-static int jool_merge_pool4(struct entries *pool4, const struct entry *entry)
-{
-	struct pool4_entry merged = entry->pool4;
-	size_t kept = 0;
-
-	for (size_t i = 0; i < pool4->count; i++) {
-		const struct pool4_entry *old = &pool4->entry[i].pool4;
-
-		if (old->prefix.address.s_addr != merged.prefix.address.s_addr ||
-		    old->prefix.length != merged.prefix.length || old->mark != merged.mark ||
-		    old->first > merged.last || merged.first > old->last) {
-			pool4->entry[kept++] = pool4->entry[i];
-			continue;
-		}
-		merged.first = old->first < merged.first ? old->first : merged.first;
-		merged.last = old->last > merged.last ? old->last : merged.last;
-	}
-	pool4->count = kept;
-	return entries_add(pool4, &(struct entry){ .line = 1, .pool4 = merged });
-}
-
 static int jool_read_pool4(struct import *import, json_t *item, struct entries *pool4, struct keel_buffer *error)
 {
 	static const char *const known[] = { "protocol", "prefix", "port range", "mark", NULL };
@@ -253,40 +255,25 @@ static int jool_read_pool4(struct import *import, json_t *item, struct entries *
 	jool_note_rest(import, "pool4.", item, known);
 	/* ICMP identifier ranges often span all numbers, which must not widen the TCP and UDP ports. */
 	if (l4 != OSNC_NAT64_L4_ICMP)
-		return jool_merge_pool4(pool4, &entry);
+		return import_pool4_add(pool4, &entry.pool4);
 	import_note(import, "pool4 ICMP %s %s: ICMP uses the TCP and UDP entries", words[0], ports);
 	return 0;
 }
 
-static void jool_print_pool4(struct import *import, const struct entries *pool4)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer overlap = { 0 };
-	char prefix[PREFIX_TEXT];
-
-	if (entries_check_pool4(pool4, &overlap))
-		import_note(import, "pool4: each entry serves all protocols; remove the overlaps before loading");
-	for (size_t i = 0; i < pool4->count; i++) {
-		const struct pool4_entry *entry = &pool4->entry[i].pool4;
-
-		keel_buffer_printf(&import->statements, "pool4 %s %s %u-%u", import->name,
-				   prefix4_show(&entry->prefix.address, entry->prefix.length, prefix),
-				   entry->first ? entry->first : 1, entry->last);
-		keel_buffer_printf(&import->statements, entry->mark ? " %u\n" : "\n", entry->mark);
-	}
-}
-
-static int jool_read_bib(struct import *import, json_t *item, struct entries *unused, struct keel_buffer *error)
+static int jool_read_bib(struct import *import, json_t *item, struct entries *bib, struct keel_buffer *error)
 {
 	static const char *const known[] = { "protocol", "ipv6 address", "ipv4 address", NULL };
+	struct entry entry = { .line = (unsigned)bib->count + 1 };
 	char *words[3];
-	struct fixed bib;
 
 	for (size_t i = 0; i < KEEL_COUNT(words); i++)
 		words[i] = (char *)jool_get_string(item, known[i]);
-	if (fixed_parse(words, &bib, error))
+	if (fixed_parse(words, &entry.bib, error))
 		return -EINVAL;
 	jool_note_rest(import, "bib.", item, known);
-	keel_buffer_printf(&import->statements, "bib %s %s %s %s\n", import->name, l4_name(bib.l4), words[1], words[2]);
+	if (entry.bib.pool_port)
+		return entries_add(bib, &entry);
+	import_note(import, "no equivalent: bib %s %s %s, because pool4 has no port 0", words[0], words[1], words[2]);
 	return 0;
 }
 
@@ -320,7 +307,8 @@ static int jool_read_table(struct import *import, json_t *root, const char *name
 }
 
 /* The file does not name its mode: Jool takes it from the program that reads the file. */
-static int jool_find_mode(struct import *import, json_t *root, const char *mode, struct keel_buffer *error)
+static int jool_find_mode(struct import *import, json_t *root, const char *file, const char *mode,
+			  struct keel_buffer *error)
 {
 	bool siit = jool_get(root, "eamt") || jool_get(root, "denylist4") || jool_get(root, "blacklist4");
 	bool nat64 = jool_get(root, "pool4") || jool_get(root, "bib");
@@ -333,6 +321,13 @@ static int jool_find_mode(struct import *import, json_t *root, const char *mode,
 	}
 	siit |= mode && !strcmp(mode, "stateless");
 	nat64 |= mode && !strcmp(mode, "stateful");
+	if (!siit && !nat64) {
+		const char *slash = strrchr(file, '/'), *name = slash ? slash + 1 : file;
+
+		/* These are the files of Jool's two units. Only SIIT works without a pool6. */
+		siit = !strcmp(name, "jool_siit.conf") || !jool_get(jool_get(root, "global"), "pool6");
+		nat64 = !siit && !strcmp(name, "jool.conf");
+	}
 	import->stateful = nat64;
 	if (siit != nat64)
 		return 0;
@@ -342,11 +337,12 @@ static int jool_find_mode(struct import *import, json_t *root, const char *mode,
 	return -EINVAL;
 }
 
-static int jool_convert(struct import *import, json_t *root, const char *mode, struct keel_buffer *error)
+static int jool_convert(struct import *import, json_t *root, const char *file, const char *mode,
+			struct keel_buffer *error)
 {
 	static const char *const known[] = { "instance", "framework", "global", "pool4", "bib", "eamt", NULL };
 	json_t *globals = jool_get(root, "global");
-	struct entries pool4 = { 0 };
+	struct entries pool4 = { 0 }, bib = { 0 };
 	int ret;
 
 	if (!jool_get(root, "instance") || (globals && !json_is_object(globals))) {
@@ -355,7 +351,7 @@ static int jool_convert(struct import *import, json_t *root, const char *mode, s
 		return -EINVAL;
 	}
 	if (import_set_name(import, jool_get_string(root, "instance"), error) ||
-	    jool_find_mode(import, root, mode, error) || jool_convert_globals(import, globals, error))
+	    jool_find_mode(import, root, file, mode, error) || jool_convert_globals(import, globals, error))
 		return -EINVAL;
 	if (!strcasecmp(jool_get_string(root, "framework"), "iptables"))
 		import_note(import, "no equivalent: framework iptables; select packets with mark and mark-mask");
@@ -364,9 +360,12 @@ static int jool_convert(struct import *import, json_t *root, const char *mode, s
 		return jool_read_table(import, root, "eamt", jool_read_eam, NULL, error);
 	ret = jool_read_table(import, root, "pool4", jool_read_pool4, &pool4, error);
 	if (!ret)
-		jool_print_pool4(import, &pool4);
+		ret = jool_read_table(import, root, "bib", jool_read_bib, &bib, error);
+	if (!ret)
+		ret = import_pool4_print(import, &pool4, &bib, error);
 	free(pool4.entry);
-	return ret ? ret : jool_read_table(import, root, "bib", jool_read_bib, NULL, error);
+	free(bib.entry);
+	return ret;
 }
 
 int import_jool(struct import *import, char *text, const char *file, const char *mode, struct keel_buffer *error)
@@ -380,7 +379,7 @@ int import_jool(struct import *import, char *text, const char *file, const char 
 		keel_buffer_printf(error, "%s:%d: invalid JSON: %s", file, syntax.line, syntax.text);
 		return -EINVAL;
 	}
-	ret = jool_convert(import, root, mode, &why);
+	ret = jool_convert(import, root, file, mode, &why);
 	if (ret)
 		keel_buffer_printf(error, "%s: %s", file, keel_buffer_text(&why));
 	json_decref(root);
