@@ -18,6 +18,8 @@ static const struct keel_option clat_rows[] = {
 	  "NAT64 prefix; default: discover it." },
 	{ "address", 'A', KEEL_OPTION_STRING, offsetof(struct given, address), "IPV6",
 	  "IPv6 address of the CLAT; default: a random one." },
+	{ "share-address", 'S', KEEL_OPTION_FLAG, offsetof(struct given, share_address), NULL,
+	  "Use the host's IPv6 address, by masquerading." },
 };
 
 static const struct keel_option follow_rows[] = {

@@ -221,6 +221,30 @@ START_TEST(machine_follows_changes)
 }
 END_TEST
 
+START_TEST(machine_follows_metrics)
+{
+	struct clat_machine machine = { 0 };
+	struct clat_observation seen = machine_start(&machine);
+
+	seen.metric6 = 600;
+	ck_assert_uint_eq(clat_machine_step(&machine, &seen, 0, 0), CLAT_ROUTE);
+	ck_assert_uint_eq(machine.config.metric, 2648);
+	seen.has_link_local_route = true;
+	seen.link_local_metric = 1001002;
+	ck_assert_uint_eq(clat_machine_step(&machine, &seen, 0, 0), 0);
+	seen.link_local_metric = 1002;
+	ck_assert_uint_eq(clat_machine_step(&machine, &seen, 0, 0), CLAT_ROUTE);
+	ck_assert_uint_eq(machine.config.metric, 1001);
+	seen.link_local_metric = 0;
+	ck_assert_uint_eq(clat_machine_step(&machine, &seen, 0, 0), CLAT_ROUTE);
+	ck_assert_uint_eq(machine.config.metric, 0);
+	seen.has_link_local_route = false;
+	seen.metric6 = UINT32_MAX;
+	ck_assert_uint_eq(clat_machine_step(&machine, &seen, 0, 0), CLAT_ROUTE);
+	ck_assert_uint_eq(machine.config.metric, UINT32_MAX);
+}
+END_TEST
+
 START_TEST(machine_backs_off)
 {
 	struct clat_machine machine = { .fixed_address = ip6(_i ? "2001:db8:9::9" : "::") };
@@ -252,6 +276,7 @@ int main(void)
 	tcase_add_test(tcase, discovery_follows_dns);
 	tcase_add_loop_test(tcase, machine_stands_down_and_returns, CLAT_NO_LINK, CLAT_NO_ROUTE + 1);
 	tcase_add_test(tcase, machine_follows_changes);
+	tcase_add_test(tcase, machine_follows_metrics);
 	tcase_add_loop_test(tcase, machine_backs_off, 0, 2);
 	suite_add_tcase(suite, tcase);
 	srunner_run_all(runner, CK_ENV);

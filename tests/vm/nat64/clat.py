@@ -141,6 +141,43 @@ def test_native(clat, before):
 	assert clat.active(PREFIX, "ra")["ipv6"] == before["ipv6"]
 
 
+def test_metrics(clat):
+	"""The route follows the metric of IPv6's, and undercuts those that dhcpcd and avahi add for 169.254.0.0/16."""
+	def metric_is(metric):
+		clat.active(PREFIX, "ra")
+		routes = run("host", "ip route show default dev clat-h0")
+		assert re.findall(r"metric (\d+)", routes) == [str(metric)], routes
+
+	run("host", f"ip route add {PREFIX} via fe80::1 dev h0 metric 100")
+	metric_is(2148)
+	run("host", "ip address add 169.254.7.7/16 dev h0")
+	run("host", "ip route add default dev h0 src 169.254.7.7 metric 1500")
+	metric_is(1499)
+	run("host", "ip route add default dev h0 metric 1002")
+	metric_is(1001)
+	run("host", "ip address del 169.254.7.7/16 dev h0")
+	until(lambda: "metric 2148" in run("host", "ip route show default"))
+	run("host", f"ip route del {PREFIX}")
+	until(lambda: "metric 3072" in run("host", "ip route show default"))
+
+
+def test_shared_address():
+	"""The network passes only the host's own address. The host forwards since test_point_to_point()."""
+	run("host", "ip -6 address flush dev h0 scope global")
+	run("host", "ip address add 2001:db8:2::2/128 dev h0 nodad")
+	run("host", f"ip route replace {PREFIX} via fe80::1 dev h0")
+	run("client", "nft add table ip6 guard { chain forward { type filter hook forward priority 0 ; "
+	    "iifname a0 ip6 saddr != 2001:db8:2::2 drop ; } ; }")
+	clat = Clat(f"--prefix={PREFIX}", "h0")
+	clat.logged("use --share-address")
+	clat.stop()
+	clat = Clat(f"--prefix={PREFIX}", "--share-address", "h0")
+	clat.active(PREFIX, "option")
+	transfer(connect())
+	clat.stop()
+	assert not run("host", "nft list tables")
+
+
 def test_repair(clat):
 	for damage in ("route del default", "link del clat-h0"):
 		run("host", f"ip {damage}")
@@ -241,6 +278,7 @@ def main():
 
 	clat = Clat("h0")
 	clat.active(PREFIX, "ra")
+	test_metrics(clat)
 	clat.process.send_signal(signal.SIGKILL)
 	until(lambda: host_state() == untouched)
 
@@ -251,6 +289,7 @@ def main():
 	test_options()
 	test_beside_macvlan()
 	test_point_to_point()
+	test_shared_address()
 
 
 main()

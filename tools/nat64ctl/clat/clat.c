@@ -48,6 +48,10 @@ static int clat_parse_options(struct clat *clat, const struct given *given, stru
 			return -EINVAL;
 		}
 	}
+	if (given->address && given->share_address) {
+		keel_buffer_puts(error, "--address and --share-address exclude each other");
+		return -EINVAL;
+	}
 	if (given->address && (inet_pton(AF_INET6, given->address, address) != 1 || !address->s6_addr32[0] ||
 			       IN6_IS_ADDR_MULTICAST(address) || IN6_IS_ADDR_LINKLOCAL(address))) {
 		keel_buffer_printf(error, "--address: '%s' is not a global IPv6 address", given->address);
@@ -76,6 +80,16 @@ static void clat_report(struct clat *clat)
 	keel_log(KEEL_LOG_INFO, state, "uplink", clat->path.uplink, "prefix", prefix, "origin", origin, "device",
 		 clat->path.device, "ipv4", address4, "ipv6", address6, "namespace", namespace, NULL);
 	sd_notifyf(0, "STATUS=%s: %s is %s, prefix %s", state, address4, address6, prefix);
+}
+
+/* The CLAT cannot tell whether its packets arrive, but a network without SLAAC often passes only what it assigned. */
+static void clat_warn_about_address(const struct clat *clat, const struct clat_observation *seen)
+{
+	if (!IN6_IS_ADDR_UNSPECIFIED(&clat->machine.fixed_address) || !clat_observe_single_address(&seen->source))
+		return;
+	keel_log(KEEL_LOG_WARNING,
+		 "the network assigns single addresses and may drop the CLAT's; if so, use --share-address", "uplink",
+		 clat->path.uplink, NULL);
 }
 
 static int clat_observe(struct clat *clat, struct clat_observation *seen, struct keel_buffer *error)
@@ -125,6 +139,8 @@ static int clat_step(struct clat *clat, struct keel_buffer *error)
 		clat->reported = CLAT_FAILED;
 	} else if (actions || clat->reported != (int)clat->machine.state) {
 		clat_report(clat);
+		if (actions & CLAT_CREATE)
+			clat_warn_about_address(clat, &seen);
 	}
 	return 0;
 }
@@ -174,6 +190,8 @@ int run_clat(struct keel_netlink *kernel, const struct given *given, char **oper
 	}
 	keel_log_open("nat64ctl");
 	ret = clat_path_init(&clat.path, operands[0], error);
+	if (!ret && given->share_address)
+		ret = clat_share_start(&clat.path, &clat.machine.fixed_address, error);
 	if (!ret)
 		ret = clat_probe_init(&clat.probe, operands[0], error);
 	if (!ret)

@@ -105,7 +105,7 @@ int clat_path_init(struct clat_path *path, const char *uplink, struct keel_buffe
 	KEEL_AUTO_CLOSE int host = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC);
 	int ret;
 
-	*path = (struct clat_path){ .uplink = uplink, .namespace = -1, .events = { -1, -1 } };
+	*path = (struct clat_path){ .uplink = uplink, .namespace = -1, .events = { -1, -1 }, .sharing = -1 };
 	if (host < 0)
 		return clat_fail(error, "open " OWN_NAMESPACE);
 	ret = clat_sockets_open(&path->host, &path->events[0], error);
@@ -128,6 +128,7 @@ void clat_path_exit(struct clat_path *path)
 	nl_socket_free(path->inner);
 	keel_close_at(&path->events[0]);
 	keel_close_at(&path->events[1]);
+	keel_close_at(&path->sharing);
 	keel_close_at(&path->namespace);
 }
 

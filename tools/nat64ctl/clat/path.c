@@ -15,7 +15,6 @@
 #define LAST_ADDRESS4 0xc0000006
 #define GATEWAY4 0xc0000008 /* the dummy address of RFC 7600 */
 #define HEADER_GROWTH 20
-#define ROUTE_METRIC 2048 /* above those of DHCP clients, so that native IPv4 on another device wins */
 
 static const struct in6_addr clat_host_link_local = { .s6_addr = { 0xfe, 0x80, [15] = 1 } };
 
@@ -103,7 +102,8 @@ static int clat_path_create_routed(struct clat_path *path, const struct clat_con
 	int ret;
 
 	if (number_in("/proc/sys/net/ipv6/conf/all/forwarding") < 1) {
-		keel_buffer_puts(error, "a device other than Ethernet or Wi-Fi needs net.ipv6.conf.all.forwarding=1");
+		keel_buffer_printf(error, "%s needs net.ipv6.conf.all.forwarding=1",
+				   path->sharing >= 0 ? "--share-address" : "a device other than Ethernet or Wi-Fi");
 		return -EOPNOTSUPP;
 	}
 	clat_path_name(path, "clat6", config->link, name);
@@ -122,13 +122,14 @@ static int clat_path_create_wan(struct clat_path *path, const struct clat_config
 
 	keel_buffer_printf(error, "cannot attach to %s: ", path->uplink);
 	if (link_address_flags(path->host, 0, AF_INET6, &config->address) >= 0) {
-		keel_buffer_puts(error, "the host has the CLAT's IPv6 address; choose an unused one");
+		keel_buffer_puts(error,
+				 "the host has the CLAT's IPv6 address; choose an unused one, or use --share-address");
 		return -EADDRINUSE;
 	}
 	ret = link_get(path->host, path->uplink, &uplink, error);
 	if (ret)
 		return ret;
-	path->routed = uplink.type != ARPHRD_ETHER;
+	path->routed = uplink.type != ARPHRD_ETHER || path->sharing >= 0;
 	ret = path->routed ? clat_path_create_routed(path, config, error)
 			   : link_add_child(path->host, config->link, CLAT_WAN, path->namespace, error);
 	if (!ret)
@@ -171,13 +172,25 @@ static int clat_path_set_gateway(struct clat_path *path, const struct clat_confi
 
 static int clat_path_add_route(struct clat_path *path, const struct clat_config *config, struct keel_buffer *error)
 {
-	const struct fib_route route = { .family = AF_INET,
-					 .gateway = clat_pad4(GATEWAY4),
-					 .device = path->device_index,
-					 .metric = ROUTE_METRIC + ntohl(path->address4.s_addr) - FIRST_ADDRESS4 };
+	struct fib_route route = { .family = AF_INET,
+				   .gateway = clat_pad4(GATEWAY4),
+				   .device = path->device_index,
+				   .metric = config->metric };
+	int ret;
 
 	keel_buffer_puts(error, "cannot add the IPv4 default route: ");
-	return fib_add(path->host, &route, NLM_F_APPEND, error);
+	/* Metric 0 cannot be undercut, so that route goes before its equals. */
+	ret = fib_add(path->host, &route, route.metric ? NLM_F_APPEND : 0, error);
+	if (ret)
+		return ret;
+	/* The old route goes last, so that no packet finds none. Another program may have removed it. */
+	if (path->has_route && path->metric != config->metric) {
+		route.metric = path->metric;
+		fib_remove(path->host, &route, NULL);
+	}
+	path->has_route = true;
+	path->metric = config->metric;
+	return 0;
 }
 
 static int clat_path_create(struct clat_path *path, const struct clat_config *config, struct keel_buffer *error)
@@ -195,6 +208,7 @@ static void clat_path_destroy(struct clat_path *path)
 	link_remove(path->inner, CLAT_LAN, NULL);
 	link_remove(path->inner, CLAT_WAN, NULL);
 	path->device[0] = '\0';
+	path->has_route = false;
 	path->device_index = path->wan_index = 0;
 }
 

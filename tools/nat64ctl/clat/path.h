@@ -20,7 +20,10 @@ struct clat_path {
 	char device[IF_NAMESIZE];         /* the host's IPv4 device; empty while there is none */
 	unsigned device_index, wan_index; /* of that device, and of the namespace's IPv6 device */
 	struct in_addr address4;
-	bool routed; /* the uplink is not Ethernet, so the host forwards the IPv6 packets */
+	bool routed;     /* the host forwards the IPv6 packets: it shares its address, or the uplink is not Ethernet */
+	int sharing;     /* the socket that owns the masquerading rule, or -1 */
+	bool has_route;  /* an IPv4 default route was added to the device, */
+	uint32_t metric; /* with this metric */
 };
 
 /* clat_namespace.c. Init creates the namespace and drops CAP_SYS_ADMIN. Call exit even if init fails. */
@@ -32,15 +35,20 @@ void clat_path_drain(const struct clat_path *path);
 /* clat_defrag.c. Has the current namespace reassemble fragments. Returns 0 or -errno. */
 int clat_defrag_enable(void);
 
+/* share.c. Chooses an address for the CLAT and has the host masquerade it until clat_path_exit(). */
+int clat_share_start(struct clat_path *path, struct in6_addr *address, struct keel_buffer *error);
+
 /* clat_path.c. Performs the actions of clat_machine_step(). After a failure, the devices are removed. */
 int clat_path_apply(struct clat_path *path, unsigned actions, const struct clat_config *config,
 		    struct keel_buffer *error);
 
-/* clat_observe.c. Fills link, mtu, native and has_default_route. *attachment changes whenever the carrier does. */
+/* clat_observe.c. Fills link, mtu and all about IPv4 routes. *attachment changes whenever the carrier does. */
 int clat_observe_uplink(const struct clat_path *path, struct clat_observation *seen, uint64_t *attachment,
 			struct keel_buffer *error);
 /* Fills the rest, for seen->prefix and the CLAT's address. */
 void clat_observe_path(const struct clat_path *path, const struct in6_addr *address, struct clat_observation *seen);
+/* Whether the host has this address as a /128, as DHCPv6 assigns it. */
+bool clat_observe_single_address(const struct in6_addr *address);
 
 #define CLAT_INSTANCE "clat"
 #define CLAT_LAN "lan" /* the namespace's devices */

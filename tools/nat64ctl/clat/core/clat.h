@@ -113,12 +113,16 @@ struct clat_observation {
 	struct in6_addr gateway, source; /* of that route; :: if it has none */
 	enum clat_address_state address; /* MISSING also if one of the CLAT's devices is gone or down */
 	bool has_default_route;          /* IPv4, through the CLAT */
+	uint32_t metric6;                /* of the route to the prefix */
+	bool has_link_local_route;       /* an IPv4 default route whose only source is link-local, on any device */
+	uint32_t link_local_metric;      /* the lowest of those */
 };
 
 struct clat_config {
 	unsigned link, mtu;
 	struct in6_addr address, gateway;
 	struct clat_prefix prefix;
+	uint32_t metric; /* of the IPv4 default route, as last added */
 };
 
 /* Zero it, then set fixed_address if the user gave one. */
@@ -134,7 +138,7 @@ struct clat_machine {
 #define CLAT_DESTROY 0x1 /* remove the devices */
 #define CLAT_CREATE 0x2  /* create the devices and addresses */
 #define CLAT_UPDATE 0x4  /* set the prefix and the gateway */
-#define CLAT_ROUTE 0x8   /* add the IPv4 default route */
+#define CLAT_ROUTE 0x8   /* add the IPv4 default route, or change its metric */
 
 /* Returns the actions that bring the system to the new machine->state. random is used for a new address. */
 unsigned clat_machine_step(struct clat_machine *machine, const struct clat_observation *seen, uint64_t random,

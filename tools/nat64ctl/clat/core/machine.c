@@ -7,6 +7,7 @@
 #define RETRY_DELAY_MIN 1000
 #define RETRY_DELAY_MAX 64000
 #define SUBNET_BYTES 8
+#define ROUTE_METRIC 2048 /* above those of DHCP clients, so that native IPv4 on another device wins */
 
 const char *clat_state_text(enum clat_state state)
 {
@@ -69,6 +70,16 @@ static struct in6_addr clat_machine_address(const struct clat_machine *machine, 
 	return address;
 }
 
+/* IPv4 prefers the uplink that IPv6 prefers. A link-local default route reaches nothing, so it must lose. */
+static uint32_t clat_machine_metric(const struct clat_observation *seen)
+{
+	const uint32_t metric = ROUTE_METRIC + MIN(seen->metric6, UINT32_MAX - ROUTE_METRIC);
+
+	if (!seen->has_link_local_route || metric < seen->link_local_metric)
+		return metric;
+	return seen->link_local_metric ? seen->link_local_metric - 1 : 0;
+}
+
 static unsigned clat_machine_converge(struct clat_machine *machine, const struct clat_observation *seen,
 				      uint64_t random)
 {
@@ -77,7 +88,8 @@ static unsigned clat_machine_converge(struct clat_machine *machine, const struct
 					 .mtu = seen->mtu,
 					 .address = clat_machine_address(machine, &seen->source, random),
 					 .gateway = seen->gateway,
-					 .prefix = seen->prefix };
+					 .prefix = seen->prefix,
+					 .metric = old.metric };
 	unsigned actions = 0;
 
 	machine->config = new;
@@ -93,7 +105,8 @@ static unsigned clat_machine_converge(struct clat_machine *machine, const struct
 	if (seen->address != CLAT_ADDRESS_READY)
 		return actions;
 	machine->state = CLAT_ACTIVE;
-	if (!seen->has_default_route)
+	machine->config.metric = clat_machine_metric(seen);
+	if (!seen->has_default_route || machine->config.metric != old.metric)
 		return actions | CLAT_ROUTE;
 	machine->retry_delay = 0;
 	return actions;
