@@ -50,6 +50,9 @@ int parse_end(const char *text, int family, void *address, uint16_t *port, struc
 	const char *mark = strchr(text, '#');
 	char host[INET6_ADDRSTRLEN];
 
+	/* Server logs and abuse reports write 192.0.2.16:1100. */
+	if (!mark && family == AF_INET)
+		mark = strchr(text, ':');
 	if (mark && (size_t)(mark - text) < sizeof(host)) {
 		memcpy(host, text, (size_t)(mark - text));
 		host[mark - text] = 0;

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -86,16 +87,33 @@ static bool take_fraction(struct text *text, int *milliseconds)
 	return text->at != begin;
 }
 
+static bool take_utc(struct text *text)
+{
+	if (text->end - text->at < 3 || (strncasecmp(text->at, "UTC", 3) && strncasecmp(text->at, "GMT", 3)))
+		return false;
+	text->at += 3;
+	return true;
+}
+
+/* Z, UTC, GMT, +01, +0100 or +01:00, after an optional space. Other names of zones are ambiguous. */
 static bool take_zone(struct text *text, int *minutes)
 {
-	const bool behind = text->at < text->end && *text->at == '-';
-	int hour, minute;
+	int hour, minute = 0;
+	bool behind;
 
 	*minutes = 0;
-	if (take_octet(text, "Zz"))
+	take_octet(text, " ");
+	if (take_octet(text, "Zz") || take_utc(text))
 		return true;
-	if (!take_octet(text, "+-") || !take_digits(text, 2, &hour) || !take_octet(text, ":") ||
-	    !take_digits(text, 2, &minute) || hour > 23 || minute > 59)
+	behind = text->at < text->end && *text->at == '-';
+	if (!take_octet(text, "+-") || !take_digits(text, 2, &hour))
+		return false;
+	if (text->at < text->end) {
+		take_octet(text, ":");
+		if (!take_digits(text, 2, &minute))
+			return false;
+	}
+	if (hour > 23 || minute > 59)
 		return false;
 	*minutes = (behind ? -1 : 1) * (hour * 60 + minute);
 	return true;

@@ -20,6 +20,7 @@
 #include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
+#include "tools/nat64ctl/sync/address.h"
 #include "tools/nat64ctl/text.h"
 
 #define PSK_IDENTITY "osnc-nat64-sync"
@@ -283,17 +284,21 @@ void sync_link_tick(struct sync_link *link)
 
 static int sync_link_listen(struct sync_link *link, struct keel_buffer *error)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	const int ret = keel_endpoint_listen(link->options.address, &fd, error);
+	const struct sockaddr *address = &link->endpoint.address.any;
+	unsigned flags = LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_REUSEABLE;
+	int code;
 
-	if (ret)
-		return ret;
-	link->listener = evconnlistener_new(link->base, sync_link_accept, link,
-					    LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, 0, fd);
-	if (!link->listener)
-		return -ENOMEM;
-	fd = -1;
-	return 0;
+	if (address->sa_family == AF_INET6)
+		flags |= LEV_OPT_BIND_IPV6ONLY;
+	link->listener = evconnlistener_new_bind(link->base, sync_link_accept, link, flags, -1, address,
+						 (int)link->endpoint.len);
+	if (link->listener)
+		return 0;
+	code = errno;
+	keel_buffer_printf(error, "cannot listen on %s: %s", link->options.address, strerror(code));
+	if (code == EADDRNOTAVAIL)
+		keel_buffer_puts(error, ": this machine does not have that address");
+	return -code;
 }
 
 int sync_link_open(struct event_base *base, const struct sync_link_options *options, struct sync_link **out,
@@ -308,12 +313,9 @@ int sync_link_open(struct event_base *base, const struct sync_link_options *opti
 	link->options = *options;
 	link->base = base;
 	link->log_limit = (struct keel_log_limit){ .burst = 10, .interval = 60 };
-	if (keel_endpoint_parse(options->address, &link->endpoint) || link->endpoint.wildcard ||
-	    link->endpoint.address.any.sa_family == AF_UNIX) {
-		keel_buffer_printf(error, "'%s' is not IPV4:PORT or [IPV6]:PORT of the router with failover=first",
-				   options->address);
-		return -EINVAL;
-	}
+	ret = sync_address_parse(options->address, &link->endpoint, error);
+	if (ret)
+		return ret;
 	ret = sync_key_load(options->key_path, link->key, error);
 	if (ret)
 		return ret;
