@@ -9,6 +9,7 @@
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/nat64ctl/check_pool4.h"
+#include "tools/nat64ctl/check_setup.h"
 #include "tools/nat64ctl/command.h"
 
 #define INSTANCES_MAX 256   /* upper bound of net.nat64.max_instances */
@@ -142,6 +143,8 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	snprintf(own->name, sizeof(own->name), "%s", nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
 	own->stateless = nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATELESS;
 	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
+	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
+	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);
@@ -205,6 +208,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 			found++;
 		else
 			check_own(kernel, own);
+		check_setup(kernel, own);
 	}
 	return found ? EXIT_FOUND : 0;
 }

@@ -64,14 +64,6 @@ static const char *pool4_owner(const struct pool4_check *check, const struct poo
 	return NULL;
 }
 
-/* RFC 1918 */
-static bool pool4_is_private(const struct pool4_entry *entry)
-{
-	const uint32_t address = pool4_address(entry);
-
-	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
-}
-
 /* The number of unprivileged ports of an address that are not in pool4. */
 static unsigned pool4_count_spare_ports(const struct pool4_check *check, uint32_t address)
 {
@@ -121,7 +113,7 @@ static unsigned pool4_check_private(const struct pool4_check *check, const struc
 {
 	const char *name = check->instance->name;
 
-	if (!pool4_is_private(entry) || pool4_owner(check, entry) || !check->uplink[0])
+	if (!prefix4_is_private(pool4_address(entry)) || pool4_owner(check, entry) || !check->uplink[0])
 		return 0;
 	for (size_t i = 0; i < check->rule_count; i++) {
 		if (!nft_snat_matches_device(&check->rules[i], check->uplink))

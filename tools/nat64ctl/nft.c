@@ -141,18 +141,82 @@ static int nft_parse_rule(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
-size_t nft_snat_list(struct nft_snat rules[NFT_SNAT_MAX])
+static void nft_dump(int command, int (*parse)(struct nl_msg *message, void *arg), void *arg)
 {
 	const struct nfgenmsg header = { .nfgen_family = NFPROTO_UNSPEC, .version = NFNETLINK_V0 };
-	const int type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETRULE;
+	const int type = NFNL_SUBSYS_NFTABLES << 8 | command;
 	struct nl_sock *socket = nl_socket_alloc();
-	struct nft_dump dump = { .rules = rules };
 
 	if (socket && !nl_connect(socket, NETLINK_NETFILTER))
-		keel_rtnetlink_ask(socket, keel_rtnetlink_message(type, NLM_F_DUMP, &header, sizeof(header)),
-				   nft_parse_rule, &dump, NULL);
+		keel_rtnetlink_ask(socket, keel_rtnetlink_message(type, NLM_F_DUMP, &header, sizeof(header)), parse,
+				   arg, NULL);
 	nl_socket_free(socket);
+}
+
+size_t nft_snat_list(struct nft_snat rules[NFT_SNAT_MAX])
+{
+	struct nft_dump dump = { .rules = rules };
+
+	nft_dump(NFT_MSG_GETRULE, nft_parse_rule, &dump);
 	return dump.count;
+}
+
+/* An attribute of a message about an ip6 or inet table, or NULL. */
+static struct nlattr *nft_find6(struct nl_msg *message, int type)
+{
+	const struct nfgenmsg *header = nlmsg_data(nlmsg_hdr(message));
+
+	if (header->nfgen_family != NFPROTO_IPV6 && header->nfgen_family != NFPROTO_INET)
+		return NULL;
+	return nlmsg_find_attr(nlmsg_hdr(message), sizeof(*header), type);
+}
+
+static int nft_forward_parse_chain(struct nl_msg *message, void *arg)
+{
+	const struct nlattr *policy = nft_find6(message, NFTA_CHAIN_POLICY);
+	struct nft_forward *forward = arg;
+
+	if (policy && nft_get_u32(nft_find6(message, NFTA_CHAIN_HOOK), NFTA_HOOK_HOOKNUM) == NF_INET_FORWARD)
+		forward->drops |= ntohl(nla_get_u32(policy)) == NF_DROP;
+	return NL_OK;
+}
+
+static void nft_forward_parse_expression(struct nft_forward *forward, const struct nlattr *expression)
+{
+	const struct nlattr *name = nft_find(expression, NFTA_EXPR_NAME), *data = nft_find(expression, NFTA_EXPR_DATA);
+
+	if (!name)
+		return;
+	if (!nla_strcmp(name, "objref")) {
+		forward->assigns_helper |= nft_get_u32(data, NFTA_OBJREF_IMM_TYPE) == NFT_OBJECT_CT_HELPER;
+	} else if (!nla_strcmp(name, "target")) {
+		const struct nlattr *target = nft_find(data, NFTA_TARGET_NAME);
+
+		forward->assigns_helper |= target && !nla_strcmp(target, "CT");
+	} else if (!nla_strcmp(name, "meta")) {
+		forward->reads_mark |= nft_get_u32(data, NFTA_META_KEY) == NFT_META_MARK &&
+				       nft_find(data, NFTA_META_DREG);
+	}
+}
+
+static int nft_forward_parse_rule(struct nl_msg *message, void *arg)
+{
+	struct nlattr *list = nft_find6(message, NFTA_RULE_EXPRESSIONS), *expression;
+	int left;
+
+	if (!list)
+		return NL_OK;
+	nla_for_each_nested(expression, list, left) nft_forward_parse_expression(arg, expression);
+	return NL_OK;
+}
+
+struct nft_forward nft_forward_read(void)
+{
+	struct nft_forward forward = { 0 };
+
+	nft_dump(NFT_MSG_GETCHAIN, nft_forward_parse_chain, &forward);
+	nft_dump(NFT_MSG_GETRULE, nft_forward_parse_rule, &forward);
+	return forward;
 }
 
 bool nft_snat_matches_device(const struct nft_snat *rule, const char *device)

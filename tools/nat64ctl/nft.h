@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The namespace's IPv4 source NAT rules, read from nftables (which also holds the rules of iptables-nft). */
+/* The namespace's IPv4 source NAT rules and IPv6 firewall, read from nftables (which also holds the rules of iptables-nft). */
 #ifndef NAT64CTL_NFT_H
 #define NAT64CTL_NFT_H
 
@@ -21,5 +21,15 @@ struct nft_snat {
 size_t nft_snat_list(struct nft_snat rules[NFT_SNAT_MAX]);
 
 bool nft_snat_matches_device(const struct nft_snat *rule, const char *device);
+
+/* What the ip6 and inet tables do to forwarded packets. */
+struct nft_forward {
+	bool drops;          /* a forward chain has the policy drop */
+	bool assigns_helper; /* a rule assigns a conntrack helper */
+	bool reads_mark;     /* a rule looks at the packet's mark */
+};
+
+/* All false if nftables cannot be read. */
+struct nft_forward nft_forward_read(void);
 
 #endif

@@ -4,6 +4,7 @@
 #define NAT64CTL_PREFIX_H
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "tools/lib/keel/buffer.h"
@@ -26,5 +27,11 @@ int prefix6_parse(const char *text, struct prefix6 *out, struct keel_buffer *err
 /* Into out, which is returned. */
 const char *prefix4_show(const void *address, uint8_t length, char out[PREFIX_TEXT]);
 const char *prefix6_show(const void *address, uint8_t length, char out[PREFIX_TEXT]);
+
+/* RFC 1918; address is in host order. */
+static inline bool prefix4_is_private(uint32_t address)
+{
+	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
+}
 
 #endif

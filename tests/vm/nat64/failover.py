@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -22,8 +23,8 @@ PATIENCE = 300
 GUIDE = Path("Documentation/guide/nat64-failover.md").read_text()
 
 
-def example(name):
-	return re.search(f"<!-- example: {name} -->\n```\\w*\n(.*?)```", GUIDE, re.S).group(1)
+def example(name, guide=GUIDE):
+	return re.search(f"<!-- example: {name} -->\n```\\w*\n(.*?)```", guide, re.S).group(1)
 
 
 def command(namespace, *words):
@@ -55,14 +56,17 @@ class Router:
 			ip("switch", f"link add {role}-{device} up master {bridge} type veth peer name {device} netns {role}")
 		ip(role, "link set n6 up", "link set n4 up", "link set sync0 up",
 		   f"address add 2001:db8:1::{9 + number:x}/64 dev n6",
-		   f"address add 198.51.100.{10 + number}/24 dev n4", f"address add 10.64.0.{number}/24 dev sync0")
+		   f"address add 198.51.100.{10 + number}/24 dev n4", f"address add 10.64.0.{number}/24 dev sync0",
+		   f"address add fe80::{number}/64 dev sync0")
 		run(role, "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
+		office = Path("Documentation/guide/nat64.md").read_text()
+		run(role, "sh", "-ec", example("firewall", office) + example("firewall"))
 
 	def ctl(self, *words, **options):
 		return run(self.role, NAT64CTL, *words, **options)
 
-	def start_sync(self, *options):
-		address = example("default").strip().split("=")[1]
+	def start_sync(self, *options, address=None):
+		address = address or example("default").strip().split("=")[1]
 		self.daemon = subprocess.Popen(
 			command(self.role, NAT64CTL, "sync", "--socket", self.socket, *options, "lan", address))
 
@@ -157,6 +161,7 @@ def build_network():
 	   "link add server up master outside type veth peer name s4 netns server")
 	ip("client", "link set c6 up", "address add 2001:db8:1::2/64 dev c6", "route add ::/0 via 2001:db8:1::1")
 	ip("server", "link set s4 up", f"address add {SERVER4}/24 dev s4", "route add 192.0.2.16/30 via 198.51.100.1")
+	shutil.copy(NAT64CTL, "/usr/sbin")
 	Path("/run/keepalived.conf").write_text(example("keepalived.conf"))
 	subprocess.run(["sh", "-ec", example("key")], check=True)
 	return Router("first", 1), Router("second", 2)
@@ -178,6 +183,20 @@ def open_sessions(server, ports):
 def synchronized(what, *routers):
 	until(what, lambda: all(router.status().get("state") == "synchronized" for router in routers))
 	until("the same sessions", lambda: routers[0].listing("session", 4) == routers[1].listing("session", 4))
+
+
+def stopped_translator(active, standby, transfers):
+	"""The routers reconnect by link-local addresses. Then the active one loses its instance, but not its links."""
+	standby.links("up")
+	standby.load()
+	active.stop_sync()
+	for router in (active, standby):
+		router.start_sync(address="[fe80::1%sync0]:6464")
+	synchronized("connected by link-local addresses", active, standby)
+	standby.start_keepalived()
+	active.ctl("load", "/dev/null")
+	until("the addresses have moved", lambda: standby.active() and not active.active())
+	progress("transfers survive a stopped translator", transfers)
 
 
 def main():
@@ -239,6 +258,7 @@ def main():
 	idle.step()
 	assert first.status()["conflicts"] == first.status()["rejected"] == 0, first.status()
 	until("the lag grows without a peer", lambda: first.status()["lag_seconds"] > 2)
+	stopped_translator(first, second, transfers)
 	print("failover: done")
 
 

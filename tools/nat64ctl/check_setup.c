@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/nat64ctl/check_setup.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/nft.h"
+#include "tools/nat64ctl/prefix.h"
+#include "tools/nat64ctl/text.h"
+
+#define KEEPALIVED_FILE "/etc/keepalived/keepalived.conf"
+
+/* Drop counters whose cause is the configuration. */
+static const struct {
+	const char *counter, *cause;
+} setup_drops[] = {
+	{ "wkp_non_global",
+	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
+	{ "pool_exhausted", "no free port: add to pool4, or lower uplink-first-port" },
+	{ "subscriber_ports", "a subscriber's port quota: add to pool4, lower uplink-first-port or raise max-blocks" },
+	{ "host_ports", "one host's share of the ports: find it with nat64ctl bib list, or add ports" },
+};
+
+static int setup_note_drops(uint8_t command, struct nlattr **attrs, void *name)
+{
+	struct nlattr *fields[OSNC_NAT64_COUNTER_MAX + 1] = { NULL };
+	uint64_t count;
+
+	if (!attrs[OSNC_NAT64_ATTR_COUNTER] ||
+	    nla_parse_nested(fields, OSNC_NAT64_COUNTER_MAX, attrs[OSNC_NAT64_ATTR_COUNTER], NULL) ||
+	    !fields[OSNC_NAT64_COUNTER_NAME] || !fields[OSNC_NAT64_COUNTER_VALUE])
+		return 0;
+	count = nla_get_u64(fields[OSNC_NAT64_COUNTER_VALUE]);
+	for (size_t i = 0; count && i < KEEL_COUNT(setup_drops); i++)
+		if (!nla_strcmp(fields[OSNC_NAT64_COUNTER_NAME], setup_drops[i].counter))
+			printf("note: instance %s has dropped %" PRIu64 " packets because of %s\n", (const char *)name,
+			       count, setup_drops[i].cause);
+	return 0;
+}
+
+static int setup_find_private_eam(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct nlattr *fields[OSNC_NAT64_EAM_MAX + 1] = { NULL };
+	struct in_addr *found = arg;
+
+	if (found->s_addr || !attrs[OSNC_NAT64_ATTR_EAM] ||
+	    nla_parse_nested(fields, OSNC_NAT64_EAM_MAX, attrs[OSNC_NAT64_ATTR_EAM], NULL) ||
+	    !fields[OSNC_NAT64_EAM_V4])
+		return 0;
+	if (prefix4_is_private(ntohl(nla_get_u32(fields[OSNC_NAT64_EAM_V4]))))
+		found->s_addr = nla_get_u32(fields[OSNC_NAT64_EAM_V4]);
+	return 0;
+}
+
+static void setup_note_private_eam(struct keel_netlink *kernel, const char *name, struct keel_buffer *error)
+{
+	struct nft_snat rules[NFT_SNAT_MAX];
+	struct in_addr address = { 0 };
+	char text[INET_ADDRSTRLEN];
+
+	if (keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_EAMT_GET, NLM_F_DUMP, name),
+			     OSNC_NAT64_ATTR_MAX, setup_find_private_eam, &address, error))
+		return;
+	if (address.s_addr && nft_snat_list(rules))
+		printf("note: instance %s maps the private address %s, and source NAT does not apply to packets that hooks "
+		       "translate: to masquerade them, set hooks=0 and route them through a device\n",
+		       name, inet_ntop(AF_INET, &address, text, sizeof(text)));
+}
+
+static void setup_note_firewall(const struct own *instance)
+{
+	const struct nft_forward forward = nft_forward_read();
+
+	if (!forward.drops)
+		return;
+	if (instance->ftp_alg && !forward.assigns_helper)
+		printf("note: instance %s has ftp-alg, but the forward chain drops active FTP unless a rule assigns "
+		       "conntrack's FTP helper\n",
+		       instance->name);
+	if (instance->failover && !forward.reads_mark)
+		printf("note: instance %s: after a fail-over, the forward chain drops replies that conntrack does not "
+		       "know: run conntrackd, or accept translated packets by mark as the fail-over guide shows\n",
+		       instance->name);
+}
+
+static void setup_note_keepalived(const struct own *instance, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer file = { 0 };
+	const char *text;
+
+	if (text_read(KEEPALIVED_FILE, &file, error))
+		return;
+	text = keel_buffer_text(&file);
+	if (text && !strstr(text, "track_script") && !strstr(text, "include"))
+		printf("note: instance %s: " KEEPALIVED_FILE
+		       " has no track_script, so the addresses stay here when the "
+		       "translator stops: track \"nat64ctl pool4 list %s\"\n",
+		       instance->name, instance->name);
+}
+
+void check_setup(struct keel_netlink *kernel, const struct own *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+
+	keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_STATS_GET, NLM_F_DUMP, instance->name),
+			 OSNC_NAT64_ATTR_MAX, setup_note_drops, (void *)instance->name, &ignored);
+	if (instance->stateless && instance->hooks)
+		setup_note_private_eam(kernel, instance->name, &ignored);
+	if (instance->ftp_alg || instance->failover)
+		setup_note_firewall(instance);
+	if (instance->failover)
+		setup_note_keepalived(instance, &ignored);
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Notes of "nat64ctl check" about parts of a router that do not fit an instance. */
+#ifndef NAT64CTL_CHECK_SETUP_H
+#define NAT64CTL_CHECK_SETUP_H
+
+#include "tools/nat64ctl/command.h"
+
+/* Prints a note for each. What cannot be read yields none. */
+void check_setup(struct keel_netlink *kernel, const struct own *instance);
+
+#endif
