@@ -42,12 +42,12 @@ struct way {
 	int iif;
 };
 
-#define WAY_ORDER 8
+#define WAY_ORDER 14 /* a provider has a route for each subscriber */
+#define WAY_SET 4    /* adjacent places in which a route may be */
 #define WAY_LEAST HZ /* what is younger, and stands, is not put out for another */
 
 struct nat64_ways {
 	struct way __rcu *way[1 << WAY_ORDER];
-	spinlock_t lock;
 };
 
 /* ---- beginning and end ----------------------------------------------------------------------------------------- */
@@ -75,7 +75,6 @@ int nat64_dstcache_begin(struct nat64_net *nn)
 		nn->ways = kvzalloc(sizeof(*nn->ways), GFP_KERNEL_ACCOUNT);
 		if (!nn->ways)
 			return -ENOMEM;
-		spin_lock_init(&nn->ways->lock);
 	}
 	caches = alloc_percpu_gfp(struct nat64_dstcache *, GFP_KERNEL_ACCOUNT | __GFP_ZERO);
 	if (!caches)
@@ -268,39 +267,53 @@ struct dst_entry *nat64_dstcache_way(struct nat64_net *nn, u64 number, int iif)
 	return dst_check(way->dst, way->cookie);
 }
 
-u64 nat64_dstcache_keep_way(struct nat64_net *nn, struct dst_entry *dst, int iif)
+/* Puts the route in the place of old. Returns its number, or 0 without memory or if another CPU was faster. */
+static u64 nat64_dstcache_replace_way(struct nat64_ways *ways, u32 at, struct way *old, struct dst_entry *dst,
+				      u32 cookie, int iif)
 {
 	/* of all namespaces: a device, and its sessions with it, may go to another */
 	static atomic64_t last_number = ATOMIC64_INIT(0);
+	struct way *way = kmalloc(sizeof(*way), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	u64 number;
+
+	if (!way || !dst_hold_safe(dst)) {
+		kfree(way);
+		return 0;
+	}
+	number = (u64)atomic64_inc_return(&last_number) << WAY_ORDER | at;
+	*way = (struct way){ .dst = dst, .number = number, .born = jiffies, .cookie = cookie, .iif = iif };
+	if (unrcu_pointer(cmpxchg(&ways->way[at], RCU_INITIALIZER(old), RCU_INITIALIZER(way))) != old) {
+		way_free(&way->rcu);
+		return 0;
+	}
+	if (old)
+		call_rcu(&old->rcu, way_free);
+	return number;
+}
+
+u64 nat64_dstcache_keep_way(struct nat64_net *nn, struct dst_entry *dst, int iif)
+{
 	struct rt6_info *route = (struct rt6_info *)dst;
-	const u32 place = hash_ptr(dst, 32) + (u32)iif * GOLDEN_RATIO_32, at = place >> (32 - WAY_ORDER);
+	const u32 home = (hash_ptr(dst, 32) + (u32)iif * GOLDEN_RATIO_32) >> (32 - WAY_ORDER);
 	struct nat64_ways *ways = nn->ways;
-	struct way *way, *old;
-	u64 number = 0;
-	u32 cookie;
+	struct way *way;
+	u32 cookie, i;
 
 	if (!ways || dst->error || decides_more6(nn->net) || one_of_several(route))
 		return 0;
 	cookie = rt6_get_cookie(route);
-	spin_lock_bh(&ways->lock);
-	old = rcu_dereference_protected(ways->way[at], lockdep_is_held(&ways->lock));
-	if (old && old->dst == dst && old->cookie == cookie && old->iif == iif)
-		number = old->number;
-	else if (!old || !dst_check(old->dst, old->cookie) || time_after(jiffies, old->born + WAY_LEAST))
-		number = (u64)atomic64_inc_return(&last_number) << WAY_ORDER | at;
-	if (!number || (old && number == old->number))
-		goto out;
-	way = kmalloc(sizeof(*way), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
-	if (!way || !dst_hold_safe(dst)) {
-		kfree(way);
-		number = 0;
-		goto out;
+	for (i = 0; i < WAY_SET; i++) {
+		way = rcu_dereference(ways->way[home ^ i]);
+		if (way && way->dst == dst && way->cookie == cookie && way->iif == iif)
+			return way->number;
 	}
-	*way = (struct way){ .dst = dst, .number = number, .born = jiffies, .cookie = cookie, .iif = iif };
-	rcu_assign_pointer(ways->way[at], way);
-	if (old)
-		call_rcu(&old->rcu, way_free);
-out:
-	spin_unlock_bh(&ways->lock);
-	return number;
+	for (i = 0; i < WAY_SET; i++) {
+		way = rcu_dereference(ways->way[home ^ i]);
+		if (!way || !dst_check(way->dst, way->cookie))
+			return nat64_dstcache_replace_way(ways, home ^ i, way, dst, cookie, iif);
+	}
+	way = rcu_dereference(ways->way[home]);
+	if (!time_after(jiffies, way->born + WAY_LEAST))
+		return 0;
+	return nat64_dstcache_replace_way(ways, home, way, dst, cookie, iif);
 }

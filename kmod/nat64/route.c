@@ -70,7 +70,7 @@ static __always_inline struct rtable *nat64_route4_next_hop(struct net *net, str
 	struct rtable *route;
 
 	if (!nat64_route4_is_plain(net, wanted) || fib_lookup(net, wanted, &result, 0) || result.type != RTN_UNICAST ||
-	    result.fi->nh || result.fi->fib_nhs != 1 || (!result.prefixlen && result.table->tb_num_default > 1) ||
+	    fib_info_num_path(result.fi) != 1 || (!result.prefixlen && result.table->tb_num_default > 1) ||
 	    rcu_access_pointer(result.nhc->nhc_exceptions))
 		return NULL;
 	route = rcu_dereference(*raw_cpu_ptr(result.nhc->nhc_pcpu_rth_output));
