@@ -9,6 +9,7 @@
 #include "kmod/compat/genl.h"
 #include "kmod/nat64/attribute.h"
 #include "kmod/nat64/netlink.h"
+#include "kmod/nat64/stateful.h"
 #include "kmod/nat64/stats.h"
 
 struct cursor {
@@ -64,6 +65,33 @@ int nat64_dump_put_instance(struct sk_buff *message, const struct nat64_snapshot
 	return nat64_attribute_put_settings(message, &entry->rules->settings);
 }
 
+/* Requires the namespace's lock, under which a table is replaced. */
+static int nat64_dump_put_usage(struct sk_buff *message, const struct nat64_stateful *stateful)
+{
+	u32 values[OSNC_NAT64_USAGE_MAX + 1];
+	struct nat64_counts counts;
+	struct nlattr *nest;
+	int type;
+
+	if (!stateful)
+		return 0;
+	nat64_table_counts(stateful->table, &counts);
+	values[OSNC_NAT64_USAGE_SESSIONS] = counts.sessions;
+	values[OSNC_NAT64_USAGE_MAX_SESSIONS] = stateful->shape.max_sessions;
+	values[OSNC_NAT64_USAGE_BIB_ENTRIES] = counts.bibs;
+	values[OSNC_NAT64_USAGE_SUBSCRIBERS] = counts.subscribers;
+	values[OSNC_NAT64_USAGE_ASSIGNED_BLOCKS] = counts.blocks;
+	values[OSNC_NAT64_USAGE_POOL_BLOCKS] = counts.pool_blocks;
+	nest = nla_nest_start(message, OSNC_NAT64_ATTR_USAGE);
+	if (!nest)
+		return -EMSGSIZE;
+	for (type = 1; type <= OSNC_NAT64_USAGE_MAX; type++)
+		if (nla_put_u32(message, type, values[type]))
+			return -EMSGSIZE;
+	nla_nest_end(message, nest);
+	return 0;
+}
+
 static int put_instance(struct sk_buff *message, struct netlink_callback *cb, const struct nat64_net *nn,
 			const struct nat64_snapshot *snapshot, const struct nat64_entry *entry)
 {
@@ -71,7 +99,8 @@ static int put_instance(struct sk_buff *message, struct netlink_callback *cb, co
 
 	if (!header)
 		return -EMSGSIZE;
-	if (nat64_dump_put_instance(message, snapshot, entry)) {
+	if (nat64_dump_put_instance(message, snapshot, entry) ||
+	    nat64_dump_put_usage(message, entry->instance->stateful)) {
 		genlmsg_cancel(message, header);
 		return -EMSGSIZE;
 	}

@@ -8,6 +8,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/binding.h"
 #include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/gauge.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/setting.h"
 
@@ -229,5 +230,7 @@ int run_stats(struct keel_netlink *kernel, const struct given *given, char **ope
 	if (!ret)
 		show_prometheus(dump.array, stdout);
 	json_decref(dump.array);
-	return ret;
+	if (ret)
+		return ret;
+	return gauge_print(kernel, n ? operands[0] : NULL, error);
 }

@@ -79,6 +79,7 @@ enum osnc_nat64_attribute {
 	OSNC_NAT64_ATTR_SYNC_RECORDS,   /* array of struct osnc_nat64_sync_record */
 	OSNC_NAT64_ATTR_SYNC_CONFLICTS, /* u32: records whose port, block or host endpoint is in other use */
 	OSNC_NAT64_ATTR_SYNC_REJECTED,  /* u32: records that are invalid, outside pool4 or over a limit */
+	OSNC_NAT64_ATTR_USAGE,          /* nest, in dumps of instances: enum osnc_nat64_usage_attribute */
 	__OSNC_NAT64_ATTR_END,
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
@@ -161,6 +162,19 @@ enum osnc_nat64_fate {
 	OSNC_NAT64_FATE_NEW_SESSION, /* makes a session on a BIB entry */
 	OSNC_NAT64_FATE_NEW_MAPPING, /* makes a BIB entry with a port that is chosen then, and a session */
 };
+
+/* How full a stateful instance is; each is a u32. */
+enum osnc_nat64_usage_attribute {
+	OSNC_NAT64_USAGE_UNSPEC,
+	OSNC_NAT64_USAGE_SESSIONS,
+	OSNC_NAT64_USAGE_MAX_SESSIONS,
+	OSNC_NAT64_USAGE_BIB_ENTRIES,
+	OSNC_NAT64_USAGE_SUBSCRIBERS,
+	OSNC_NAT64_USAGE_ASSIGNED_BLOCKS,
+	OSNC_NAT64_USAGE_POOL_BLOCKS,
+	__OSNC_NAT64_USAGE_END,
+};
+#define OSNC_NAT64_USAGE_MAX (__OSNC_NAT64_USAGE_END - 1)
 
 enum osnc_nat64_counter_attribute {
 	OSNC_NAT64_COUNTER_UNSPEC,
