@@ -53,6 +53,7 @@ static void run_exit(struct run *run)
 		unlink(run->class_list);
 	for (size_t i = 0; i < KEEL_COUNT(owned); i++)
 		free(owned[i]);
+	session_free(&run->session);
 	if (run->hangup)
 		event_free(run->hangup);
 	if (run->base)
@@ -368,6 +369,28 @@ static void run_on_hangup(evutil_socket_t signal, short events, void *context)
 	kill(session_pid(run->session), SIGHUP);
 }
 
+static bool run_start_agent(struct run *run, pid_t pid)
+{
+	run->agent = agent_start(run->base, &(struct agent_options){ &run->view, run->command.application, pid,
+								     run->link.broker, run->launch, run->request,
+								     run->class_list, run->jdk, run_on_state, run });
+	return run->agent != NULL;
+}
+
+/* The keeper is a client of its own, so that detached JVMs get policies and revocations. */
+static void run_keep(struct run *run)
+{
+	free(keel_take(run->class_list));
+	event_del(run->hangup);
+	signal(SIGHUP, SIG_IGN);
+	/* The first agent may have stopped before it passed this on. */
+	run_on_state(run, run->view.state);
+	if (!run_start_agent(run, getpid()))
+		return;
+	session_keep(run->session);
+	agent_stop(keel_take(run->agent), 0);
+}
+
 static int jvm_start(struct run *run)
 {
 	int ret;
@@ -381,11 +404,7 @@ static int jvm_start(struct run *run)
 		return ret;
 	/* after the fork, so that the JVM inherits nohup's disposition */
 	event_add(run->hangup, NULL);
-	run->agent = agent_start(run->base,
-				 &(struct agent_options){ &run->view, run->command.application,
-							  session_pid(run->session), run->link.broker, run->launch,
-							  run->request, run->class_list, run->jdk, run_on_state, run });
-	if (run->agent)
+	if (run_start_agent(run, session_pid(run->session)))
 		return 0;
 	kill(session_pid(run->session), SIGKILL);
 	session_wait(run->session);
@@ -411,7 +430,9 @@ int broker_run(const struct broker_options *options, char *const *arguments)
 		return EXIT_LAUNCHER;
 	}
 	status = session_wait(run.session);
-	agent_stop(run.agent, status);
+	agent_stop(keel_take(run.agent), status);
+	if (session_detach(run.session))
+		run_keep(&run);
 	run_exit(&run);
 	return status;
 }

@@ -155,11 +155,28 @@ void children_update(struct children *children)
 	}
 }
 
-static void children_drain(struct children *children)
+size_t children_drain(struct children *children)
 {
 	for (size_t i = 0; i < children->n; i++)
 		channel_drain(children->channels[i]);
 	children_sweep(children);
+	return children->n;
+}
+
+static void children_stop_listening(struct children *children)
+{
+	if (children->listener)
+		event_free(keel_take(children->listener));
+	keel_close_at(&children->fd);
+}
+
+void children_abandon(struct children *children)
+{
+	children_stop_listening(children);
+	for (size_t i = 0; i < children->n; i++)
+		children->channels[i]->closed = true;
+	children_sweep(children);
+	free(children);
 }
 
 /* Their shutdown hooks still need digests and write records. */
@@ -179,9 +196,7 @@ void children_stop(struct children *children)
 {
 	if (!children)
 		return;
-	if (children->listener)
-		event_free(children->listener);
-	keel_close_at(&children->fd);
+	children_stop_listening(children);
 	children_drain(children);
 	for (size_t i = 0; i < children->n; i++) {
 		fprintf(stderr,
@@ -192,10 +207,7 @@ void children_stop(struct children *children)
 	if (children->n)
 		children_wait(children);
 	children_drain(children);
-	for (size_t i = 0; i < children->n; i++) {
+	for (size_t i = 0; i < children->n; i++)
 		child_signal(children->channels[i], SIGKILL);
-		children->channels[i]->closed = true;
-	}
-	children_sweep(children);
-	free(children);
+	children_abandon(children);
 }

@@ -18,6 +18,10 @@ int children_start(struct event_base *base, const struct keel_buffer *table, str
 const char *children_socket(const struct children *children);
 /* Sends the table, which has changed, to every JVM. */
 void children_update(struct children *children);
+/* Delivers the records that have arrived, and returns the number of JVMs that still run. */
+size_t children_drain(struct children *children);
+/* Frees this process's copy of the object, after a fork(). */
+void children_abandon(struct children *children);
 /* Delivers the last records, stops the JVMs that still run, and frees the object, which may be NULL. */
 void children_stop(struct children *children);
 

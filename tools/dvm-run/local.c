@@ -30,6 +30,7 @@ struct local {
 
 static void local_free(struct local *local)
 {
+	session_free(&local->session);
 	if (local->reload)
 		event_free(local->reload);
 	if (local->base)
@@ -92,7 +93,7 @@ static void local_reload(evutil_socket_t signal, short events, void *context)
 
 	keel_buffer_init(&text, 0);
 	/* Learned rules refer to the names of one policy. */
-	if (local->learner) {
+	if (local->options->mode == SECURITY_LEARN) {
 		fputs("dvm-run: the policy is not reloaded in learn mode\n", stderr);
 		return;
 	}
@@ -215,6 +216,11 @@ int local_run(const struct local_options *options, char *const *arguments)
 	ret = local_start(&local);
 	if (!ret)
 		status = session_wait(local.session);
+	if (!ret && session_detach(local.session)) {
+		/* The caller takes the learned policy when the first process exits. */
+		security_learner_free(&local.learner);
+		session_keep(local.session);
+	}
 	if (!ret && local.learner)
 		ret = local_finish_learning(&local);
 	if (ret)

@@ -14,9 +14,11 @@
 
 #include "jvm-broker/wire/release.h"
 #include "tools/dvm-run/children.h"
+#include "tools/dvm-run/keeper.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define EXIT_NOT_EXECUTED 126
+#define KEEPER_IDLE_SECONDS 10 /* for a JVM that an orphan has started just before its own exit */
 
 static const int handled_signals[] = { SIGCHLD, SIGTERM, SIGINT, SIGQUIT };
 
@@ -33,9 +35,12 @@ struct session {
 	bool old;                    /* release 0.2.0 secured the JDK */
 	pid_t pid;
 	int status; /* -1 while the JVM runs */
+	struct keeper keeper;
+	unsigned idle_seconds; /* of the keeper */
+	bool stopping;         /* a signal has asked the keeper to */
 };
 
-static void session_free(struct session **session)
+void session_free(struct session **session)
 {
 	if (!*session)
 		return;
@@ -48,7 +53,8 @@ static void session_free(struct session **session)
 	keel_buffer_free(&(*session)->findings);
 	security_reach_exit(&(*session)->reach);
 	keel_close_at(&(*session)->ruleset);
-	free(*session);
+	keeper_exit(&(*session)->keeper);
+	free(keel_take(*session));
 }
 
 static void session_handle_signal(evutil_socket_t signal, short events, void *context)
@@ -56,12 +62,18 @@ static void session_handle_signal(evutil_socket_t signal, short events, void *co
 	struct session *session = context;
 	int status;
 
-	if (session->status >= 0)
+	if (session->status >= 0) {
+		session->stopping |= signal == SIGTERM || signal == SIGINT;
 		return;
-	if (signal != SIGCHLD)
+	}
+	if (signal != SIGCHLD) {
 		kill(session->pid, signal);
-	else if (waitpid(session->pid, &status, WNOHANG) == session->pid)
-		session->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		return;
+	}
+	/* The others are orphans among its descendants. */
+	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+		if (pid == session->pid)
+			session->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
 /* A stock JDK would ignore the policy without any sign. */
@@ -167,6 +179,8 @@ static int session_connect(struct session *session, char *java)
 		if (!session->signals[i] || event_add(session->signals[i], NULL))
 			return -ENOMEM;
 	}
+	if (session->children && prctl(PR_SET_CHILD_SUBREAPER, 1))
+		return -errno;
 	signal(SIGPIPE, SIG_IGN);
 	return session_spawn(session, java, theirs);
 }
@@ -310,13 +324,49 @@ pid_t session_pid(const struct session *session)
 
 int session_wait(struct session *session)
 {
-	int status;
-
 	while (session->status < 0)
 		if (event_base_loop(session->base, EVLOOP_ONCE) < 0)
 			break;
 	channel_drain(&session->channel);
-	status = session->status < 0 ? EXIT_NOT_EXECUTED : session->status;
-	session_free(&session);
-	return status;
+	if (session->children)
+		children_drain(session->children);
+	return session->status < 0 ? EXIT_NOT_EXECUTED : session->status;
+}
+
+bool session_detach(struct session *session)
+{
+	pid_t pid;
+
+	if (!session->children || !keeper_is_needed())
+		return false;
+	session->stopping = false;
+	pid = keeper_fork(&session->keeper, session->base);
+	if (pid < 0)
+		fprintf(stderr, "dvm-run: cannot continue in the background: %s\n", strerror(-pid));
+	if (pid <= 0)
+		return !pid;
+	fprintf(stderr, "dvm-run: process %d keeps the policy for the programs that still run\n", (int)pid);
+	children_abandon(keel_take(session->children));
+	return false;
+}
+
+static void session_handle_second(evutil_socket_t unused, short events, void *context)
+{
+	struct session *session = context;
+	const bool needed = children_drain(session->children) || keeper_has_orphans(&session->keeper);
+
+	session->idle_seconds = needed ? 0 : session->idle_seconds + 1;
+}
+
+void session_keep(struct session *session)
+{
+	struct event *timer = event_new(session->base, -1, EV_PERSIST, session_handle_second, session);
+	int ret = timer ? event_add(timer, &(struct timeval){ .tv_sec = 1 }) : -ENOMEM;
+
+	while (ret >= 0 && !session->stopping && session->idle_seconds < KEEPER_IDLE_SECONDS)
+		ret = event_base_loop(session->base, EVLOOP_ONCE);
+	if (timer)
+		event_free(timer);
+	children_stop(session->children);
+	session->children = NULL;
 }

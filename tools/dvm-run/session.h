@@ -38,10 +38,19 @@ void session_check_jdk_source(const char *jdk);
 pid_t session_pid(const struct session *session);
 
 /*
- * Runs the event loop until the JVM has exited and its records are delivered, stops its child JVMs, and frees the
- * session. SIGTERM, SIGINT and SIGQUIT are forwarded. Returns the JVM's exit status, or 128 plus the signal that killed
- * it.
+ * Runs the event loop until the JVM has exited and its records are delivered. SIGTERM, SIGINT and SIGQUIT are forwarded.
+ * Returns the JVM's exit status, or 128 plus the signal that killed it.
  */
 int session_wait(struct session *session);
+
+/*
+ * After session_wait(), and with no other thread running: forks a keeper (keeper.h) if the JVM has left programs
+ * running. Returns true in the keeper, which goes on to session_keep().
+ */
+bool session_detach(struct session *session);
+/* Runs the event loop until those programs have exited, or SIGTERM or SIGINT arrives. Then stops the child JVMs. */
+void session_keep(struct session *session);
+/* Stops the child JVMs that no keeper has taken over. The session may be NULL. */
+void session_free(struct session **session);
 
 #endif
