@@ -45,9 +45,15 @@ int restore_account(const struct store_saved_account *saved, void *arg);
 
 /* ---- restore_mail.c ---- */
 
-/* Adds the missing mailboxes and messages. 'whole': the account is being restored whole, empty mailboxes included. */
+enum restore_extent {
+	RESTORE_MISSING,     /* into an account that is in use */
+	RESTORE_WHOLE,       /* empty mailboxes included, and with the backup's UIDs */
+	RESTORE_WHOLE_AGAIN, /* the same with new UIDs */
+};
+
+/* Adds the missing mailboxes and messages. */
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
-		 bool whole);
+		 enum restore_extent extent);
 
 /* ---- restore_match.c ---- */
 

@@ -14,6 +14,7 @@
 #define STATE_KEY RESTORE_KEY_PREFIX "state"
 #define STATE_PENDING "pending"
 #define STATE_DONE "done"
+#define REVIVAL_KEY RESTORE_KEY_PREFIX "revived/" /* and the account's id in the backup */
 #define BATCH_PROPERTIES 50000
 #define BATCH_BYTES (16u << 20)
 
@@ -172,21 +173,69 @@ static int target_subscribe(const struct target *target)
 	return ret;
 }
 
+/*
+ * A restored account continues the UIDs of the backup, and nothing tells how far it had come once it is removed again. So
+ * only one restore may do that. The queue's account, which outlasts the others, remembers it.
+ */
+struct revival {
+	struct store_account keeper;
+	char key[STORE_PROPERTY_KEY_MAX];
+	bool has_keeper, repeated;
+};
+
+static int revival_find(const struct target *target, struct revival *revival)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	char id[33];
+	int ret = admin_account_find(target->restore->admin->mail, QUEUE_ADDRESS, &revival->keeper);
+
+	admin_id_text(&target->saved->account.id, id);
+	snprintf(revival->key, sizeof(revival->key), REVIVAL_KEY "%s", id);
+	if (ret == -ENOENT) /* no node has run on this store yet */
+		return 0;
+	revival->has_keeper = true;
+	if (!ret)
+		ret = restore_property_read(target->restore, &revival->keeper, revival->key, &value);
+	revival->repeated = value.len > 0;
+	return ret;
+}
+
+static int revival_record(const struct target *target, const struct revival *revival)
+{
+	const struct store_property_edit mark = { { revival->key, STATE_DONE, strlen(STATE_DONE) } };
+	struct mail_submit update = {
+		.command = MAIL_UPDATE, .account = &revival->keeper, .properties = &mark, .n_properties = 1
+	};
+
+	if (revival->repeated) {
+		restore_note(target->restore,
+			     "%s: was restored before, so its mailboxes got a new UIDVALIDITY; "
+			     "IMAP clients will download them again",
+			     target->account.address);
+		return 0;
+	}
+	return revival->has_keeper ? admin_submit(target->restore->admin->mail, &update) : 0;
+}
+
 static int target_restore_whole(struct target *target)
 {
 	struct restore *restore = target->restore;
-	int ret = 0;
+	struct revival revival = { 0 };
+	int ret = revival_find(target, &revival);
 
-	if (restore->address)
+	if (!ret && restore->address)
 		ret = restore_domains(restore, strrchr(restore->address, '@') + 1);
 	if (!ret)
 		ret = target_begin(target);
 	if (!ret && restore->address)
 		ret = restore_aliases(restore, restore->address);
 	if (!ret)
-		ret = restore_mail(restore, target->saved, &target->account, true);
+		ret = restore_mail(restore, target->saved, &target->account,
+				   revival.repeated ? RESTORE_WHOLE_AGAIN : RESTORE_WHOLE);
 	if (!ret)
 		ret = target_subscribe(target);
+	if (!ret)
+		ret = revival_record(target, &revival);
 	if (!ret)
 		ret = target_finish(target);
 	restore->accounts += !ret;
@@ -230,7 +279,7 @@ static int target_restore(struct target *target)
 	/* Its owner has deleted the mail that it lacks, so only a restore that names it brings that back. */
 	if (target->kind == TARGET_ORIGINAL && !restore->address)
 		return 0;
-	ret = restore_mail(restore, target->saved, &target->account, false);
+	ret = restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
 	if (ret || restore->mailbox)
 		return ret;
 	if (target->kind == TARGET_OTHER)

@@ -24,7 +24,7 @@ struct copier {
 	struct mail *mail;
 	const struct store_saved_account *saved;
 	const struct store_account *account;
-	bool whole;
+	bool whole, may_keep_uids;
 	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's, at the start */
 	bool *present;                     /* for each saved message */
 	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
@@ -182,9 +182,7 @@ static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *s
 	int ret;
 
 	*keeps = false;
-	if (!memcmp(&target->id, &saved->id, sizeof(saved->id)) || saved->uidnext > UID_KEPT_MAX)
-		return 0;
-	if (!saved->uidvalidity || saved->uidvalidity > STORE_IMPORTED_MAX)
+	if (saved->uidnext > UID_KEPT_MAX || !saved->uidvalidity || saved->uidvalidity > STORE_IMPORTED_MAX)
 		return 0;
 	if (target->uidnext != 1) {
 		*keeps = target->uidvalidity == saved->uidvalidity && target->uidnext < saved->uidnext + UID_GAP;
@@ -296,8 +294,7 @@ static int mailbox_restore(struct copier *copier, const struct store_saved_mailb
 	}
 	if (!exists)
 		ret = target_create(copier, saved);
-	/* An empty mailbox that clients are using keeps its UIDVALIDITY, unless it gets mail. */
-	if (!ret && (copier->whole || saved->n))
+	if (!ret && copier->may_keep_uids)
 		ret = uids_adopt(copier, saved, &keeps_uids);
 	if (!ret)
 		ret = messages_copy(copier, saved->messages, numbered, keeps_uids);
@@ -346,7 +343,7 @@ static int copier_run(struct copier *copier)
 }
 
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
-		 bool whole)
+		 enum restore_extent extent)
 {
 	struct copier *copier = calloc(1, sizeof(*copier));
 	int ret;
@@ -357,7 +354,12 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 	copier->mail = restore->admin->mail;
 	copier->saved = saved;
 	copier->account = account;
-	copier->whole = whole;
+	copier->whole = extent != RESTORE_MISSING;
+	/*
+	 * Only while logins are refused. A client that knows the old UIDVALIDITY would take a partial mailbox for deletions,
+	 * never ask for those UIDs again, and could meet new mail under one of them.
+	 */
+	copier->may_keep_uids = extent == RESTORE_WHOLE;
 	copier->present = calloc(saved->n_messages + 1, sizeof(*copier->present));
 	if (restore->address)
 		restore->total = saved->n_messages;

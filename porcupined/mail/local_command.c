@@ -177,7 +177,7 @@ static int mailbox_set_uids(struct store *store, const struct mail_submit *reque
 	if (ret)
 		return ret;
 	if (request->command == MAIL_MAILBOX_ADOPT)
-		ret = store_txn_mailbox_import(txn, request->account, &request->mailbox, request->uid, 1);
+		ret = store_txn_mailbox_restore(txn, request->account, &request->mailbox, request->uid);
 	else if (request->command == MAIL_MAILBOX_RAISE)
 		ret = store_txn_mailbox_raise(txn, request->account, &request->mailbox, request->uid);
 	else

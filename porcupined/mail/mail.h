@@ -253,7 +253,7 @@ enum mail_command {
 	 * there is one, to any accounts. -ENOENT: one of the messages, or the account, is gone. -EEXIST, -ESTALE.
 	 */
 	MAIL_UPDATE,
-	/* For a restore; see store_txn_mailbox_import(), store_txn_mailbox_raise() and store_txn_mailbox_renew(). */
+	/* For a restore; see store_txn_mailbox_restore(), store_txn_mailbox_raise() and store_txn_mailbox_renew(). */
 	MAIL_RESTORE,       /* as MAIL_APPEND, but origin gives each message's place in body */
 	MAIL_MAILBOX_ADOPT, /* gives the unused mailbox the UIDVALIDITY uid. -ENOTEMPTY, -ESTALE */
 	MAIL_MAILBOX_RAISE, /* raises the UIDNEXT of mailbox to uid */

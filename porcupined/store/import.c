@@ -7,6 +7,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 
+#define MODSEQS_PER_MS 1000 /* more than a mailbox assigns; the result stays below 2^53 */
+
 void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
 		      void *arg)
 {
@@ -31,8 +33,8 @@ void store_commit_all(struct store *store, struct store_txn **txns, size_t n, vo
 	pthread_mutex_unlock(&store->lock_commit);
 }
 
-int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
-			    uint32_t uidnext)
+static int counter_append(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			  const struct record_counter *counter)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
 	struct txn_record row = {
@@ -42,12 +44,29 @@ int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *a
 			    .object = *mailbox },
 		.guard = TXN_GUARD_PLACE,
 	};
-	const int ret = uidnext > STORE_IMPORTED_MAX
-				? -EINVAL
-				: record_put_counter(&payload, &(struct record_counter){ .uidnext = uidnext });
+	const int ret = record_put_counter(&payload, counter);
 
 	row.record.length = (uint32_t)payload.len;
 	return ret ? ret : txn_record_append(txn, &row, payload.data);
+}
+
+int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			    uint32_t uidnext)
+{
+	if (uidnext > STORE_IMPORTED_MAX)
+		return -EINVAL;
+	return counter_append(txn, account, mailbox, &(struct record_counter){ .uidnext = uidnext });
+}
+
+/* The mailbox may have been imported or restored before, so clients can know MODSEQs above any fixed number. */
+int store_txn_mailbox_restore(struct store_txn *txn, const struct store_account *account,
+			      const struct store_id *mailbox, uint32_t uidvalidity)
+{
+	const struct record_counter counter = { .uidnext = 1,
+						.modseq = keel_clock_ms(CLOCK_REALTIME) * MODSEQS_PER_MS };
+	const int ret = store_txn_mailbox_import(txn, account, mailbox, uidvalidity, 1);
+
+	return ret ? ret : counter_append(txn, account, mailbox, &counter);
 }
 
 int store_txn_mailbox_renew(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox)

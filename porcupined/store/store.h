@@ -178,6 +178,9 @@ void store_commit_all(struct store *store, struct store_txn **txns, size_t n, vo
 /* Raises the mailbox's UIDNEXT, unless it is higher. The commit fails with -ENOENT if the mailbox is gone. */
 int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
 			    uint32_t uidnext);
+/* As store_txn_mailbox_import(), with MODSEQs above all that the mailbox has had under that UIDVALIDITY. [blocks] */
+int store_txn_mailbox_restore(struct store_txn *txn, const struct store_account *account,
+			      const struct store_id *mailbox, uint32_t uidvalidity);
 /* Gives the mailbox a new UIDVALIDITY. -ENOENT, here or from the commit. [blocks] */
 int store_txn_mailbox_renew(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox);
 
