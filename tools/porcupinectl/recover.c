@@ -63,20 +63,26 @@ static void consequences_show(const struct tally *tally, long long shards, FILE 
 			tally->waiting, shards);
 	if (tally->emptied)
 		fprintf(out,
-			"given up: %zu of %lld shards, with their accounts, aliases, domains, queued mail, and\n"
-			"  bodies kept for other shards. Mail to those addresses bounces until they exist\n"
-			"  again: use porcupinectl restore DIR --account ADDRESS, and porcupinectl scrub.\n",
+			"given up: %zu of %lld shards, with their accounts, aliases, domains, queued mail,\n"
+			"  bodies kept for other shards, and possibly the DKIM keys. Mail to those addresses\n"
+			"  and domains bounces until they exist again: use porcupinectl restore DIR --all,\n"
+			"  and porcupinectl scrub.\n",
 			tally->emptied, shards);
 }
 
 int recover_show(json_t *answer, FILE *out)
 {
 	json_t *recovery = json_object_get(answer, "recovery"), *shard;
+	const bool done = json_is_true(json_object_get(recovery, "done"));
 	struct tally tally = { 0 };
+	int status = 0;
 	size_t i;
 
 	if (!recovery)
 		return cluster_show_status(answer, out);
+	/* Scripts take the first line for the summary. */
+	if (done)
+		status = cluster_show_status(answer, out);
 	json_array_foreach(json_object_get(recovery, "shards"), i, shard)
 		shard_show(shard, &tally, out);
 	if (*text_of(recovery, "root"))
@@ -84,8 +90,8 @@ int recover_show(json_t *answer, FILE *out)
 	names_show(json_object_get(recovery, "removed"), "nodes that lose their membership: ", "", out);
 	names_show(json_object_get(recovery, "kept"), "nodes that keep only the waiting shards: ", "", out);
 	consequences_show(&tally, integer_get(recovery, "shard_count"), out);
-	if (json_is_true(json_object_get(recovery, "done")))
-		return cluster_show_status(answer, out);
+	if (done)
+		return status;
 	json_object_set_new(answer, "ok", json_false());
 	json_object_set_new(answer, "error", json_string(PREVIEW_ERROR));
 	fflush(out);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int request_refuse(struct keel_buffer *error, const char *why)
@@ -18,10 +19,26 @@ static bool request_has(json_t *request, const char *flag)
 	return json_is_true(json_object_get(request, flag));
 }
 
+/* It keeps the DKIM keys and the SRS secret. Only a lone node creates it at its start. */
+static int queue_account_provide(const struct admin *admin, struct keel_buffer *error)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
+	struct mail_submit create = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
+
+	if (mail_submit(admin->mail, &create) == MAIL_DONE || create.call.error == -EEXIST)
+		return 0;
+	keel_buffer_printf(error,
+			   "the shards serve again, but the account for DKIM keys may be missing: %s; "
+			   "porcupinectl restore DIR --all creates it",
+			   strerror(-create.call.error));
+	return create.call.error;
+}
+
 int recover_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	struct member *member = admin->node->member;
 	const bool force = request_has(request, "force");
+	const bool discard = request_has(request, "discard");
 	json_t *report;
 	bool in_place;
 	int ret;
@@ -37,9 +54,13 @@ int recover_verb_run(const struct admin *admin, json_t *request, json_t **result
 				      "add --force");
 	if (!in_place)
 		return member_recover(member, error);
-	ret = member_recover_shards(member, force, request_has(request, "discard"), &report, error);
-	if (ret)
+	ret = member_recover_shards(member, force, discard, &report, error);
+	if (!ret && force && discard)
+		ret = queue_account_provide(admin, error);
+	if (ret) {
+		json_decref(report);
 		return ret;
+	}
 	json_object_set_new(report, "done", json_boolean(force));
 	*result = force ? cluster_status_json(admin->node) : NULL;
 	if (!*result)
