@@ -32,8 +32,8 @@ struct admin {
 	uint64_t default_quota;    /* bytes; 0 is unlimited */
 	const char *store_path;    /* for backup, and for restore, which also works with store == NULL */
 	const char *password_file; /* of the dashboard; NULL offline */
-	/* Stores the settings of that file of a backup which are not stored yet, with lines for 'notes'. NULL offline. */
-	void (*settings_restore)(const struct admin *admin, int fd, struct keel_buffer *notes);
+	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */
+	void (*settings_restore)(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 };
 
 struct admin_verb {

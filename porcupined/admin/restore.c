@@ -7,6 +7,7 @@
 
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/auth/address.h"
+#include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define STEP_BUCKETS 128 /* whose rows are in memory together */
@@ -143,12 +144,26 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 	return result;
 }
 
+static int account_is_added(const struct store_account *account, const struct store_usage *usage, void *arg)
+{
+	return strcmp(account->address, QUEUE_ADDRESS) != 0 &&
+	       strncmp(account->address, "postmaster@", strlen("postmaster@")) != 0;
+}
+
+static bool site_is_new(struct mail *mail)
+{
+	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = account_is_added };
+
+	return !admin_list(mail, &list);
+}
+
 static void restore_settings(struct restore *restore, const struct backup_job *job)
 {
 	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, "SETTINGS");
 
 	if (fd >= 0 && restore->admin->settings_restore)
-		restore->admin->settings_restore(restore->admin, fd, &restore->notes);
+		restore->admin->settings_restore(restore->admin, fd, site_is_new(restore->admin->mail),
+						 &restore->notes);
 	else
 		restore_note(restore,
 			     "the cluster's settings in %s/SETTINGS are not applied; see porcupinectl cluster set",
@@ -164,11 +179,12 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 		return ret;
 	restore->set = &reader.set;
 	restore->saved = reader.saved;
+	/* First, because only a site without accounts takes them, and a run may be interrupted. */
+	if (!restore->address && reader.has_settings)
+		restore_settings(restore, job);
 	ret = restore->address ? restore_one(restore) : restore_all(restore);
 	if (ret)
 		return restore_fail(restore, ret);
-	if (!restore->address && reader.has_settings)
-		restore_settings(restore, job);
 	*result = restore_result(restore, job);
 	return 0;
 }

@@ -158,7 +158,17 @@ static int setting_restore(struct node *node, json_t *report, const char *name, 
 	return settings_store(node, name, value, outcome, why);
 }
 
-void settings_restore(const struct admin *admin, int fd, struct keel_buffer *notes)
+/* A site in use lacks a value of its backup because the operator has unset it, perhaps to close a relay. */
+static void setting_skip(const char *name, const char *value, struct keel_buffer *notes)
+{
+	if (strcmp(name, NODE_PASSWORD_NAME) != 0)
+		keel_buffer_printf(notes,
+				   "the setting %s is not restored, because the site has accounts; the backup has "
+				   "\"%s\" (see porcupinectl cluster set)\n",
+				   name, value);
+}
+
+void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = BACKUP_FILE_MAX };
 	json_auto_t *report = settings_report_get();
@@ -173,7 +183,9 @@ void settings_restore(const struct admin *admin, int fd, struct keel_buffer *not
 
 		if (json_object_get(json_object_get(report, "stored"), name))
 			continue;
-		if (setting_restore(admin->node, report, name, json_string_value(value), &why))
+		if (!is_new)
+			setting_skip(name, json_string_value(value), notes);
+		else if (setting_restore(admin->node, report, name, json_string_value(value), &why))
 			keel_buffer_printf(notes, "the setting %s is not restored: %s\n", name,
 					   why.len ? keel_buffer_text(&why) : "out of memory");
 		else

@@ -31,7 +31,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 /* As in struct admin. */
-void settings_restore(const struct admin *admin, int fd, struct keel_buffer *notes);
+void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 
 /* password.c */
 int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
