@@ -129,6 +129,12 @@ void configuration_follow(struct node *node)
 		node_configuration_free(&next);
 }
 
+void configuration_copy_check(struct node *node)
+{
+	copy_due = true;
+	configuration_follow(node);
+}
+
 void configuration_free(struct node *node)
 {
 	node_configuration_free(&node->configuration);

@@ -11,6 +11,8 @@ int configuration_start(struct node *node);
 int configuration_reload(struct node *node, const struct node_settings *file, struct keel_buffer *error);
 /* Applies the stored values if they have changed. */
 void configuration_follow(struct node *node);
+/* The same, and rewrites a member's file of stored values if it is damaged, missing or out of date. */
+void configuration_copy_check(struct node *node);
 void configuration_free(struct node *node);
 
 #endif

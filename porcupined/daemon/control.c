@@ -15,6 +15,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
+#include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/empty.h"
@@ -250,6 +251,8 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 		end_order(o);
 		return;
 	}
+	if (!strcmp(name, "backup"))
+		configuration_copy_check(node);
 	if (!o->verb->is_long) {
 		o->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = node->box };
 		keel_worker_submit(node->workers, KEEL_WORKER_SLOW, &o->job);
