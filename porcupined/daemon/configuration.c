@@ -9,7 +9,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-static struct keel_buffer problem; /* with the file of the stored values, at the last attempt */
+static struct keel_buffer problem; /* with the stored values or their file, at the last attempt */
 static bool copy_due;
 
 /* An unreadable file leaves the values as they are. Returns NULL if memory is short. */
@@ -109,6 +109,7 @@ void configuration_follow(struct node *node)
 	const bool had_problem = problem.len;
 	json_auto_t *stored = stored_get(node);
 	struct node_configuration *next;
+	int err;
 
 	if (!stored)
 		return;
@@ -123,10 +124,18 @@ void configuration_follow(struct node *node)
 	}
 	/* The next refresh repeats a failed attempt. */
 	next = node_configuration_new(node->file, stored, node->configuration);
-	if (next && !services_rules_renew(node, &next->settings))
+	err = next ? services_rules_renew(node, &next->settings) : -ENOMEM;
+	if (!err) {
 		configuration_switch(node, next);
-	else
-		node_configuration_free(&next);
+		return;
+	}
+	node_configuration_free(&next);
+	keel_buffer_clear(&problem);
+	keel_buffer_printf(&problem,
+			   "cannot apply the stored settings: %s; remove the cause that its log names, and run "
+			   "porcupinectl reload there",
+			   strerror(-err));
+	configuration_publish(node);
 }
 
 void configuration_copy_check(struct node *node)

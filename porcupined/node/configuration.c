@@ -21,6 +21,14 @@ const struct keel_setting *node_configuration_row(const char *name, struct keel_
 	return NULL;
 }
 
+/* A bracket may also enclose an IPv6 address, or part of a mailbox's name. */
+static bool list_has_file_syntax(const char *text)
+{
+	if (strchr(text, '"'))
+		return true;
+	return *text == '[' && (strchr(" ]", text[1]) || text[strcspn(text, ",]")] == ',');
+}
+
 /* Returns why the text cannot be meant as it is written, or NULL. */
 static const char *text_fault(const struct keel_setting *row, const char *text)
 {
@@ -29,7 +37,7 @@ static const char *text_fault(const struct keel_setting *row, const char *text)
 			return "the value has a control character";
 	if (*text == '"')
 		return "write the value without the settings file's quotes";
-	if (row->type == KEEL_SETTING_STRINGS && *text == '[' && strchr(" \"]", text[1]))
+	if (row->type == KEEL_SETTING_STRINGS && list_has_file_syntax(text))
 		return "write a list as A,B without brackets and quotes, and an empty list as ''";
 	return NULL;
 }

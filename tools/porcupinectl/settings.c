@@ -35,18 +35,19 @@ void names_show(json_t *names, const char *before, const char *after, FILE *out)
 
 int settings_show_change(json_t *answer, FILE *out)
 {
+	if (*text_of(answer, "note"))
+		fprintf(stderr, "porcupinectl: %s\n", text_of(answer, "note"));
 	names_show(json_object_get(answer, "restart"),
 		   "The change takes effect at the next start; restart one at a time: ", "", out);
 	names_show(json_object_get(answer, "unconfirmed"),
 		   "Not reached yet: ", ". A node gets the change when it returns.", out);
+	names_show(json_object_get(answer, "failed"), "Not applied yet: ", ". See porcupinectl cluster status.", out);
 	return 0;
 }
 
 int settings_show_password(json_t *answer, FILE *out)
 {
 	fprintf(out, "%s\n", text_of(answer, "password"));
-	if (*text_of(answer, "note"))
-		fprintf(stderr, "porcupinectl: %s\n", text_of(answer, "note"));
 	return settings_show_change(answer, stderr);
 }
 

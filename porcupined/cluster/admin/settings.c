@@ -13,9 +13,10 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define BACKUP_FILE_MAX (1u << 20)
-#define CONFIRM_MS 5000
+#define BARE_NUMBER_SUSPECT_MAX 1023
 #define CONFIRM_POLL_US 20000
 
 static int lone_edit(const char *store, const char *name, const char *value, struct keel_buffer *error)
@@ -44,27 +45,31 @@ static int lone_put(struct node *node, const char *name, const char *value, stru
 	return err;
 }
 
-/* Fills in "restart" and "unconfirmed". Returns false while a node that answers has another value. */
+/* Fills in "restart", "unconfirmed" and "failed". Returns false while a node that answers is about to change. */
 static bool change_survey(struct node *node, const char *name, const char *value, json_t *result)
 {
 	json_auto_t *reports = settings_reports_gather(node);
 	json_auto_t *wanted = json_string(value);
-	json_t *restart = json_array(), *unconfirmed = json_array(), *report;
+	json_t *restart = json_array(), *unconfirmed = json_array(), *failures = json_array(), *report;
 	const char *node_name;
 	bool settled = true;
 
 	json_object_foreach(reports, node_name, report) {
 		json_t *stored = json_object_get(json_object_get(report, "stored"), name);
 		const bool matches = stored == wanted || json_equal(stored, wanted);
+		const bool failed = !matches && json_object_get(report, "problem");
 
-		if (json_is_null(report) || !matches)
+		if (failed)
+			json_array_append_new(failures, json_string(node_name));
+		else if (json_is_null(report) || !matches)
 			json_array_append_new(unconfirmed, json_string(node_name));
 		else if (json_object_get(json_object_get(report, "waiting"), name))
 			json_array_append_new(restart, json_string(node_name));
-		settled &= json_is_null(report) || matches;
+		settled &= json_is_null(report) || matches || failed;
 	}
 	json_object_set_new(result, "restart", restart);
 	json_object_set_new(result, "unconfirmed", unconfirmed);
+	json_object_set_new(result, "failed", failures);
 	return settled;
 }
 
@@ -79,24 +84,66 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 		err = lone_put(node, name, value, error);
 	if (err)
 		return err;
-	deadline = keel_clock_ms(CLOCK_MONOTONIC) + CONFIRM_MS;
+	deadline = keel_clock_ms(CLOCK_MONOTONIC) + cluster_options_get(node).timeout_ms;
 	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline)
 		usleep(CONFIRM_POLL_US);
 	return 0;
+}
+
+/* The greatest cluster.replicas of the nodes that are up; 0 on a lone node, and for any other setting. */
+static unsigned long replicas_survey(struct node *node, const char *name)
+{
+	const bool concerned = node->member && !strcmp(name, "cluster.replicas");
+	json_auto_t *reports = concerned ? settings_reports_gather(node) : NULL;
+	unsigned long greatest = 0;
+	const char *node_name;
+	json_t *report;
+
+	json_object_foreach(reports, node_name, report) {
+		const char *active = json_string_value(json_object_get(json_object_get(report, "active"), name));
+		const unsigned long replicas = active ? strtoul(active, NULL, 10) : 0;
+
+		if (replicas > greatest)
+			greatest = replicas;
+	}
+	return greatest;
 }
 
 static int change_run(struct node *node, const char *name, const char *value, json_t **result,
 		      struct keel_buffer *error)
 {
 	json_auto_t *answer = json_pack("{s:s, s:s?}", "name", name, "value", value);
+	const unsigned long before = replicas_survey(node, name);
 	const int err = answer ? settings_store(node, name, value, answer, error) : -ENOMEM;
+	unsigned long after;
 
 	if (err)
 		return err;
+	after = value && before ? strtoul(value, NULL, 10) : replicas_survey(node, name);
+	if (after && after < before)
+		json_object_set_new(answer, "note",
+				    json_sprintf("cluster.replicas falls from %lu to %lu, so copies of the mail are "
+						 "deleted; set it to %lu to undo that",
+						 before, after, before));
 	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", value ? "cluster.set" : "cluster.unset", "what",
 		 name, NULL);
 	*result = json_incref(answer);
 	return 0;
+}
+
+/* "5" for a setting whose default is "5d" would bounce the queue of every node at once. */
+static int unit_check(const struct keel_setting *row, const char *value, struct keel_buffer *error)
+{
+	const bool has_units = row->type == KEEL_SETTING_SECONDS || row->type == KEEL_SETTING_SIZE;
+	uint64_t number;
+
+	if (!has_units || !strpbrk(row->default_value, "hdMG"))
+		return 0;
+	if (keel_number_parse(value, KEEL_DECIMAL, BARE_NUMBER_SUSPECT_MAX, &number) || !number)
+		return 0;
+	keel_buffer_printf(error, "%s would mean %s; add a unit, as in the default %s", value,
+			   row->type == KEEL_SETTING_SIZE ? "bytes" : "seconds", row->default_value);
+	return -EINVAL;
 }
 
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
@@ -116,6 +163,8 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 		return -EINVAL;
 	}
 	err = node_configuration_check(name, value, &canonical, error);
+	if (!err)
+		err = unit_check(node_configuration_row(name, error), value, error);
 	if (err)
 		return err;
 	value = keel_buffer_text(&canonical);

@@ -7,7 +7,7 @@
 #include "porcupined/node/configuration.h"
 
 /* settings_report.c. A node's report has the objects of its struct node_configuration, and may have a "problem". */
-/* Replaces this node's report. 'problem' is why the stored values could not be read or written, or NULL. */
+/* Replaces this node's report. 'problem' is why the stored values could not be read, written or applied, or NULL. */
 void settings_report_publish(const struct node_configuration *configuration, const char *problem);
 void settings_report_withdraw(void);
 /* Never 0 once a report is published. */
@@ -24,7 +24,7 @@ json_t *settings_warnings(struct node *node);
 /* settings.c */
 /*
  * Stores a value, or removes it if it is NULL, and gives the nodes a moment to apply it. Adds to 'result' the nodes that
- * need a restart, and those that have not confirmed. Returns as member_setting_put(), with the cause in 'error'.
+ * need a restart, have not confirmed, or have a problem. Returns as member_setting_put(), with the cause in 'error'.
  */
 int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error);
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
