@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <event2/http.h>
-#include <fcntl.h>
 #include <openssl/crypto.h>
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/admin/settings.h"
 #include "porcupined/daemon/sampler.h"
 #include "porcupined/admin/dashboard/page.h"
 #include "porcupined/node/configuration.h"
@@ -21,7 +21,6 @@
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/text.h"
 #include "tools/lib/keel/web.h"
 
 #define HTTP_TIMEOUT_SECONDS 30
@@ -48,30 +47,13 @@ struct dashboard {
 	struct sampler sampler;
 };
 
-/* Read for each request, so that a file copied from another node takes effect at once. Returns 0 or -errno. */
-static int hash_read(const char *path, char hash[KEEL_WEB_DIGEST_SIZE])
-{
-	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char text[2 * KEEL_WEB_DIGEST_SIZE] = "";
-	const char *start;
-
-	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0)
-		return -errno;
-	start = text + keel_text_bom(text, sizeof(text));
-	start += strspn(start, " \t\r\n");
-	if (strspn(start, "0123456789abcdef") != HASH_LENGTH)
-		return -EBADMSG;
-	snprintf(hash, KEEL_WEB_DIGEST_SIZE, "%.*s", HASH_LENGTH, start);
-	return 0;
-}
-
-/* The cluster's password overrides the file. */
+/* The cluster's password overrides the file, which is read for each request so that a copy takes effect at once. */
 static int hash_get(const struct node *node, char hash[KEEL_WEB_DIGEST_SIZE])
 {
 	const char *stored = json_string_value(json_object_get(node->configuration->stored, NODE_PASSWORD_NAME));
 
 	if (!stored || strlen(stored) != HASH_LENGTH)
-		return hash_read(node->settings->dashboard_password_file, hash);
+		return settings_password_read(node->settings->dashboard_password_file, hash);
 	memcpy(hash, stored, KEEL_WEB_DIGEST_SIZE);
 	return 0;
 }

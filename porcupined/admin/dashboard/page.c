@@ -248,6 +248,15 @@ static void history_append(struct dashboard_page *page, const struct history *hi
 	page_append(page, "</div>");
 }
 
+static void warnings_append(struct dashboard_page *page, const json_t *warnings)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(warnings, i, warning)
+		page_append(page, "<p class=error>Warning: %s</p>", text_get(warning, "text"));
+}
+
 void dashboard_page_overview(struct dashboard_page *page, const json_t *status, const struct history *history,
 			     int64_t now)
 {
@@ -262,6 +271,7 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
 		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
 		    refuses ? "; its store is full or read-only" : "");
+	warnings_append(page, json_object_get(status, "warnings"));
 	if (json_array_size(nodes))
 		nodes_append(page, nodes);
 	if (json_array_size(repairs))

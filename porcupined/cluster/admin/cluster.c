@@ -213,6 +213,8 @@ static int init_run(const struct admin *admin, json_t *request, json_t **result,
 
 	if (!ret)
 		ret = member_settings_read(options.path, &stored, error); /* or the cluster would lack them */
+	if (!ret)
+		ret = settings_password_adopt(admin, stored, error);
 	return ret ? ret : member_stage_init(&options, node->store, error);
 }
 

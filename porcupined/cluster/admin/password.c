@@ -1,13 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verb dashboard.password. A cluster stores the hash with its settings; a lone node has it in a file. */
 #include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include "porcupined/auth/password.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/web.h"
+#include "tools/lib/keel/text.h"
+
+#define HASH_LENGTH (KEEL_WEB_DIGEST_SIZE - 1)
+
+int settings_password_read(const char *path, char hash[KEEL_WEB_DIGEST_SIZE])
+{
+	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char text[2 * KEEL_WEB_DIGEST_SIZE] = "";
+	const char *start;
+
+	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0)
+		return -errno;
+	start = text + keel_text_bom(text, sizeof(text));
+	start += strspn(start, " \t\r\n");
+	if (strspn(start, "0123456789abcdef") != HASH_LENGTH)
+		return -EBADMSG;
+	snprintf(hash, KEEL_WEB_DIGEST_SIZE, "%.*s", HASH_LENGTH, start);
+	return 0;
+}
 
 static int hash_write(const char *path, const char *hash, struct keel_buffer *error)
 {
@@ -45,6 +65,18 @@ static int hash_store(const struct admin *admin, const char *hash, json_t *answe
 	json_object_set_new(answer, "note",
 			    json_sprintf("the password applies only to this node: %s", keel_buffer_text(&why)));
 	return hash_write(admin->password_file, hash, error);
+}
+
+int settings_password_adopt(const struct admin *admin, json_t *stored, struct keel_buffer *error)
+{
+	json_auto_t *outcome = json_object();
+	char hash[KEEL_WEB_DIGEST_SIZE];
+
+	if (!admin->node->dashboard || json_object_get(stored, NODE_PASSWORD_NAME))
+		return 0;
+	if (settings_password_read(admin->password_file, hash))
+		return 0;
+	return settings_store(admin->node, NODE_PASSWORD_NAME, hash, outcome, error);
 }
 
 int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)

@@ -5,6 +5,7 @@
 
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/node/configuration.h"
+#include "tools/lib/keel/web.h"
 
 /* settings_report.c. A node's report has the objects of its struct node_configuration, and may have a "problem". */
 /* Replaces this node's report. 'problem' is why the stored values could not be read, written or applied, or NULL. */
@@ -33,7 +34,10 @@ int settings_list_run(const struct admin *admin, json_t *request, json_t **resul
 /* As in struct admin. */
 void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 
-/* password.c */
+/* password.c. Functions return 0 or -errno. */
+int settings_password_read(const char *path, char hash[KEEL_WEB_DIGEST_SIZE]);
+/* Before cluster init: stores the password of the node's file, if there is one and 'stored' has none. */
+int settings_password_adopt(const struct admin *admin, json_t *stored, struct keel_buffer *error);
 int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 
 #endif
