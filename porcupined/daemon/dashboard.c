@@ -47,15 +47,10 @@ struct dashboard {
 	struct sampler sampler;
 };
 
-/* The cluster's password overrides the file, which is read for each request so that a copy takes effect at once. */
+/* The file is read for each request, so that a copy from another node takes effect at once. */
 static int hash_get(const struct node *node, char hash[KEEL_WEB_DIGEST_SIZE])
 {
-	const char *stored = json_string_value(json_object_get(node->configuration->stored, NODE_PASSWORD_NAME));
-
-	if (!stored || strlen(stored) != HASH_LENGTH)
-		return settings_password_read(node->settings->dashboard_password_file, hash);
-	memcpy(hash, stored, KEEL_WEB_DIGEST_SIZE);
-	return 0;
+	return settings_password_get(node->settings->dashboard_password_file, node->configuration->stored, hash);
 }
 
 static void login_show(const struct dashboard *dashboard, const struct keel_web_visit *visit, const char *error)

@@ -35,7 +35,8 @@ int settings_list_run(const struct admin *admin, json_t *request, json_t **resul
 void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 
 /* password.c. Functions return 0 or -errno. */
-int settings_password_read(const char *path, char hash[KEEL_WEB_DIGEST_SIZE]);
+/* Gives the valid hash: that in 'stored', unless the file was written without a majority to override it. */
+int settings_password_get(const char *path, json_t *stored, char hash[KEEL_WEB_DIGEST_SIZE]);
 /* Before cluster init: stores the password of the node's file, if there is one and 'stored' has none. */
 int settings_password_adopt(const struct admin *admin, json_t *stored, struct keel_buffer *error);
 int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
