@@ -181,7 +181,13 @@ class Faults:
 			node = self.rng.choice(self.cluster.others(victim))
 			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, LARGE))
 		self.deliver(victim)
-		self.cluster.wait(f"the cluster to notice that {victim} is full", lambda: not node.status().get("healthy", True))
+
+		def noticed():
+			row = self.cluster.row(victim, node)
+			# A drained node has no replicas, so its disk does not affect the cluster's health.
+			return row.get("full") and (row["replicas"] == 0 or not node.status().get("healthy", True))
+
+		self.cluster.wait(f"the cluster to notice that {victim} is full", noticed)
 		self.service_require(self.cluster.others(victim))
 		self.disks[victim].free()
 
