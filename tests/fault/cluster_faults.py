@@ -17,6 +17,7 @@ SNAPSHOTS = "porcupined_cluster_snapshots_received_total"
 # Seconds that a client may wait. A cluster that does not notice a fault makes it wait for as long as the fault lasts.
 WAIT_LIMIT = 30 * SCALE
 PROBE_RATE = 60  # requests per second
+PROBES_MAX = 24  # in flight; without a bound, a machine too busy for that rate would fall ever further behind
 LATENCY = 0.01  # seconds in each direction
 HOUR, YEAR = 3600, 365 * 86400
 
@@ -71,7 +72,9 @@ class Faults:
 	@contextlib.contextmanager
 	def availability_required(self, kind, victims=(), suspects=()):
 		"""The body causes a fault. The context ends when the clients of the other nodes are served again."""
-		with Probes(self.cluster.nodes, self.probed, self.load.events, self.rng.random(), WAIT_LIMIT, PROBE_RATE) as probes:
+		probes = Probes(self.cluster.nodes, self.probed, self.load.events, self.rng.random(), WAIT_LIMIT, PROBE_RATE,
+				PROBES_MAX)
+		with probes:
 			self.dwell(0.3)
 			probes.fault_begin(kind, victims, suspects)
 			yield

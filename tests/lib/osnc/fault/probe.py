@@ -7,6 +7,7 @@ is repeated until it succeeds: on one node, or behind a load balancer that follo
 import collections
 import contextlib
 import http.client
+import math
 import random
 import re
 import socket
@@ -50,12 +51,12 @@ def commands_build(protocol, accounts, rng):
 class Probes:
 	"""Runs the clients while it is entered, and appends to events. No other client may use the accounts.
 
-	A client gives up after limit seconds.
+	A client gives up after limit seconds. No request arrives while concurrency of them are in flight.
 	"""
 
-	def __init__(self, nodes, accounts, events, seed, limit, rate):
+	def __init__(self, nodes, accounts, events, seed, limit, rate, concurrency=math.inf):
 		self.nodes, self.accounts, self.events, self.limit, self.rate = list(nodes), accounts, events, limit, rate
-		self.rng = random.Random(seed)
+		self.rng, self.concurrency = random.Random(seed), concurrency
 		self.maildrops = collections.deque(accounts)  # not in use by a POP3 request
 		self.ready = dict.fromkeys(self.nodes, True)
 		self.fault, self.excusable = None, set()
@@ -122,6 +123,8 @@ class Probes:
 
 	def requests_start(self):
 		while not self.arrivals_end.wait(1 / self.rate):
+			if len(self.open) >= self.concurrency:
+				continue
 			protocol = self.rng.choice(tuple(REPLIES) if self.maildrops else ("smtp", "imap"))
 			if protocol == "pop3":
 				accounts = [self.maildrops.popleft()]
