@@ -76,6 +76,7 @@
 	X(GAUGE,     cluster_repairs, "porcupined_cluster_repairs", NULL, "Replicas that the cluster is adding, to repair or to balance.") \
 	X(GAUGE,     cluster_replicas, "porcupined_cluster_replicas", NULL, "Replicas of shards on this node.") \
 	X(COUNTER,   cluster_leader_changes, "porcupined_cluster_leader_changes_total", NULL, "Times that a replica of this node has become its group's leader.") \
+	X(COUNTER,   cluster_leader_transfers, "porcupined_cluster_leader_transfers_total", NULL, "Changes of leader to this node that the former leader asked for; the others follow a timeout or a new group.") \
 	X(GAUGE,     cluster_disks_slow, "porcupined_cluster_disks_slow", NULL, "Nodes with a slow or stalled disk, as this node sees them.") \
 	X(GAUGE,     cluster_peers_relayed, "porcupined_cluster_peers_relayed", NULL, "Nodes that this node reaches only through a third one.") \
 	X(GAUGE,     disk_slow,        "porcupined_disk_slow", NULL, "1 if this node has stepped back because its disk is far slower than those of its peers.") \

@@ -75,6 +75,8 @@ void member_group_lead(struct member_group *group)
 	if (status.role == REPLICA_LEADER && status.term != group->led_term) {
 		group->led_term = status.term;
 		keel_count(&node_metric.cluster_leader_changes);
+		if (status.invited)
+			keel_count(&node_metric.cluster_leader_transfers);
 	}
 	if (status.role != REPLICA_LEADER || !listed)
 		return;

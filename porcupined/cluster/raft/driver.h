@@ -52,6 +52,7 @@ struct replica {
 
 	uint64_t transferee;
 	uint64_t transfer_deadline;
+	uint64_t invited_term; /* for which a leader has last told this replica to stand */
 
 	struct keel_buffer scratch; /* entry data for one callback */
 	char error[REPLICA_ERROR_SIZE];

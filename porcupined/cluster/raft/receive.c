@@ -164,6 +164,8 @@ static int timeout_now_receive(struct replica *replica, const struct replica_mes
 	out.timeout_now.term = message->term;
 	out.timeout_now.last_log_index = message->timeout_now.last_index;
 	out.timeout_now.last_log_term = message->timeout_now.last_term;
+	if (message->term >= replica->raft.current_term)
+		replica->invited_term = message->term + 1;
 	return replica_deliver(replica, message->from, &out, NULL);
 }
 

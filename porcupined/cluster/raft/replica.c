@@ -224,6 +224,7 @@ void replica_status(struct replica *replica, struct replica_status *status)
 		.role = REPLICA_FOLLOWER,
 		.term = raft->current_term,
 		.leader = leader,
+		.invited = replica->invited_term == raft->current_term,
 		.snapshot_index = replica->state->snapshot_index,
 		.applied = replica->applied,
 		.commit = replica->commit,

@@ -76,6 +76,7 @@ struct replica_status {
 	enum replica_role role; /* a deposed leader may not know yet: reads need a barrier */
 	uint64_t term;
 	uint64_t leader; /* a hint; 0 if unknown */
+	bool invited;    /* the former leader told this replica to stand in this term */
 	uint64_t snapshot_index;
 	uint64_t applied;
 	uint64_t commit;
