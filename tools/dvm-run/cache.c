@@ -15,6 +15,7 @@
 #include "tools/lib/keel/disk.h"
 
 #define REVOCATIONS_NAME "revocations.json"
+#define NEWEST_NAME "newest-state" /* by serial number; "state" has the newest policy */
 #define MANIFEST_MAX (64u << 20)
 #define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
 
@@ -136,25 +137,35 @@ static void revocations_store(const struct cache *cache, json_t *known, json_int
 				     &(struct keel_buffer){ .data = (uint8_t *)text, .len = strlen(text) });
 }
 
+/* An older state may list a revocation that the newest has withdrawn. */
+static int revocations_merge_newest(json_t *known, const json_t *newest, const json_t *merged)
+{
+	return wire_number(newest, "serial") > wire_number(merged, "serial") ? revocations_merge(known, newest) : 0;
+}
+
 json_t *cache_state_load(const struct cache *cache)
 {
-	WIRE_AUTO_JSON json_t *state = cache_document_load(cache, "state", "state");
+	WIRE_AUTO_JSON json_t *state = cache_document_load(cache, "state", "state"), *newest = NULL;
 	json_int_t merged;
 	WIRE_AUTO_JSON json_t *known = revocations_load(cache, &merged) ?: json_object();
 
 	if (!state || revocations_merge(known, state) || json_object_set(state, "revoked", known))
 		return NULL;
-	/* A later state had an older policy, so only its revocations were kept. */
-	if (merged > wire_number(state, "serial"))
-		json_object_update_new(state, json_pack("{s:I, s:I}", "policy_serial", wire_policy_serial(state),
-							"serial", merged));
+	if (merged <= wire_number(state, "serial"))
+		return keel_take(state);
+	/* A later state had an older policy, so only its revocations and withdrawals count. */
+	newest = cache_document_load(cache, NEWEST_NAME, "state");
+	if (revocations_merge_newest(known, newest, state))
+		return NULL;
+	json_object_update_new(state,
+			       json_pack("{s:I, s:I}", "policy_serial", wire_policy_serial(state), "serial", merged));
 	return keel_take(state);
 }
 
 json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed)
 {
 	WIRE_AUTO_JSON json_t *offered = site_unseal(cache->site, sealed, "state");
-	WIRE_AUTO_JSON json_t *stored = NULL, *known = NULL, *before = NULL;
+	WIRE_AUTO_JSON json_t *stored = NULL, *newest = NULL, *known = NULL, *before = NULL;
 	KEEL_AUTO_FREE char *path = wire_printf("%s/state", cache->path);
 	CACHE_AUTO_UNLOCK int lock = -1;
 	json_t *older, *newer, *kept;
@@ -164,15 +175,19 @@ json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *
 		return NULL;
 	lock = lock_take(path);
 	stored = cache_document_load(cache, "state", "state");
+	newest = cache_document_load(cache, NEWEST_NAME, "state");
 	newer = stored && wire_number(stored, "serial") >= wire_number(offered, "serial") ? stored : offered;
 	older = newer == stored ? offered : stored;
 	before = revocations_load(cache, &merged);
 	known = before ? json_deep_copy(before) : json_object();
-	if (revocations_merge(known, older) || revocations_merge(known, newer))
+	if (revocations_merge(known, older) || revocations_merge(known, newer) ||
+	    revocations_merge_newest(known, newest, newer))
 		return NULL;
 	/* first, so that a crash cannot lose the revocations of the state that is replaced */
 	if (!json_equal(known, before) || merged < wire_number(newer, "serial"))
 		revocations_store(cache, known, MAX(merged, wire_number(newer, "serial")));
+	if (wire_number(offered, "serial") > wire_number(newest, "serial"))
+		cache_document_store(cache, NEWEST_NAME, sealed);
 	kept = stored && !state_supersedes(offered, stored) ? stored : offered;
 	if (kept == offered)
 		cache_document_store(cache, "state", sealed);

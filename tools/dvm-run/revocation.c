@@ -66,8 +66,18 @@ int revocations_keep(json_t *known, json_t *const *states, size_t n)
 	return 0;
 }
 
+static bool state_has_policy(const json_t *state)
+{
+	return json_is_string(json_object_get(state, "policy"));
+}
+
 bool state_supersedes(const json_t *state, const json_t *other)
 {
+	if (state_has_policy(state) != state_has_policy(other))
+		return state_has_policy(state);
+	/* A broker that has missed a group's publication offers the site's policy, however new that is. */
+	if (wire_number(state, "group_serial") != wire_number(other, "group_serial"))
+		return wire_number(state, "group_serial") > wire_number(other, "group_serial");
 	if (wire_policy_serial(state) != wire_policy_serial(other))
 		return wire_policy_serial(state) > wire_policy_serial(other);
 	return wire_number(state, "serial") > wire_number(other, "serial");

@@ -79,22 +79,23 @@ json_t *group_view(const struct state *state, const char *name)
 	const json_t *group = group_find(state, name);
 	const bool learns = !strcmp(wire_text(group, "mode"), "learn");
 	WIRE_AUTO_JSON json_t *view = json_copy(state->published);
-	json_int_t policy_serial = wire_number(group, "serial");
+	const bool has_policy = json_object_get(group, "policy");
+	const json_int_t own_serial = wire_number(group, "serial");
 	int ret = 0;
 
 	if (!group)
 		return keel_take(view);
-	if (json_object_get(group, "policy"))
+	if (has_policy)
 		/* Clients of release 0.2.0 do not know learn mode, but report the same in audit mode. */
 		ret = json_object_update_new(view,
 					     json_pack("{s:s, s:s, s:b}", "policy", wire_text(group, "policy"), "mode",
 						       learns ? "audit" : wire_text(group, "mode"), "learn", learns));
-	else
-		policy_serial = MAX(policy_serial, wire_policy_serial(state->published));
-	if (wire_number(group, "serial") > state_serial(state))
+	if (own_serial > state_serial(state))
 		ret |= json_object_set(view, "changed_by", json_object_get(group, "changed_by"));
-	ret |= json_object_update_new(view, json_pack("{s:s, s:I, s:I}", "group", name, "serial",
-						      group_serial(state, name), "policy_serial", policy_serial));
+	ret |= json_object_update_new(view,
+				      json_pack("{s:s, s:I, s:I, s:I}", "group", name, "serial",
+						group_serial(state, name), "group_serial", own_serial, "policy_serial",
+						has_policy ? own_serial : wire_policy_serial(state->published)));
 	return ret ? NULL : keel_take(view);
 }
 

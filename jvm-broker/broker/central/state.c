@@ -210,13 +210,17 @@ int state_revoke(struct state *state, const char *digest, const char *reason, co
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
 	const json_int_t serial = state_next_serial(state);
 	char sha256[WIRE_SHA256_SIZE];
+	json_t *revoked = json_object_get(next, "revoked");
 	int ret = digest_parse(digest, sha256, error);
 
-	if (ret || state_is_revoked(state, sha256))
+	if (ret)
 		return ret;
-	if (json_object_set_new(json_object_get(next, "revoked"), sha256,
-				json_pack("{s:I, s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "serial", serial,
-					  "by", actor, "reason", wire_printable(reason, STATE_REASON_MAX))))
+	if (!state_is_revoked(state, sha256))
+		json_object_set_new(revoked, sha256,
+				    json_pack("{s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "by", actor, "reason",
+					      wire_printable(reason, STATE_REASON_MAX)));
+	/* A repetition gets a new number too, to outlast a withdrawal that this broker has missed. */
+	if (json_object_set_new(json_object_get(revoked, sha256), "serial", json_integer(serial)))
 		return -ENOMEM;
 	json_object_del(json_object_get(next, "withdrawn"), sha256);
 	ret = state_commit(state, next, serial, actor, error);
