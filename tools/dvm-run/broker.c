@@ -29,6 +29,7 @@ struct run {
 	struct link link;
 	struct view view; /* the agent's threads take it over */
 	struct race race;
+	bool last_round; /* no broker could replace one that failed, so each is asked again, with patience */
 	struct java_command command;
 	json_t *request, *launch, *state;
 	struct keel_buffer sealed_launch; /* empty if the broker is down */
@@ -240,10 +241,28 @@ static int files_obtain(struct run *run)
 
 static bool run_can_fail_over(const struct run *run)
 {
+	if (run->last_round)
+		return false;
 	for (size_t i = 0; i < run->site.n; i++)
 		if (i != run->link.broker && !run->race.excluded[i])
 			return true;
 	return false;
+}
+
+/* A broker that was given up for being slow may be the only one that works. */
+static bool run_begin_last_round(struct run *run)
+{
+	bool excluded = false;
+
+	for (size_t i = 0; i < run->site.n; i++)
+		excluded |= run->race.excluded[i];
+	if (!excluded || run->last_round)
+		return false;
+	fprintf(stderr, "dvm-run: %s; asking all brokers again\n", keel_buffer_text(&run->error) ?: "");
+	keel_buffer_clear(&run->error);
+	memset(run->race.excluded, 0, sizeof(run->race.excluded));
+	run->last_round = true;
+	return true;
 }
 
 /* Brokers need not have the same JDK, so a start that loses its broker asks the others from the beginning. */
@@ -257,6 +276,8 @@ static int run_prepare(struct run *run)
 	for (;;) {
 		int ret = launch_obtain(run);
 
+		if (ret && run_begin_last_round(run))
+			continue;
 		if (ret)
 			return ret;
 		run->link.idle_seconds = run_can_fail_over(run) ? FAILOVER_SECONDS : 0;

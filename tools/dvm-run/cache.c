@@ -17,6 +17,7 @@
 #define REVOCATIONS_NAME "revocations.json"
 #define NEWEST_NAME "newest-state" /* by serial number; "state" has the newest policy */
 #define MANIFEST_MAX (64u << 20)
+#define SHARE_RETRIES 60                                          /* a second apart */
 #define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
 
 /* A directory that must hold exactly the listed files */
@@ -201,6 +202,21 @@ static bool file_matches(const char *path, const char *sha256)
 	return !wire_file_sha256(path, actual) && !strcmp(actual, sha256);
 }
 
+/* Hosts behind one address share its requests. Waiting is pointless if another broker could take over. */
+static bool download_run(struct link *link, struct link_request *request)
+{
+	for (int retries = 0; !link_run(link, request); retries++) {
+		if (request->status != 429 || link->idle_seconds || retries == SHARE_RETRIES)
+			return false;
+		if (!retries)
+			fprintf(stderr, "dvm-run: %s: %s; waiting\n", link_url(link), link_request_cause(request));
+		keel_buffer_clear(&request->response);
+		request->status = 0;
+		sleep(1);
+	}
+	return true;
+}
+
 /* The file gets its name only if it has the digest. */
 static int file_download(struct link *link, const char *url, const char *path, const json_t *file, uint64_t size_max,
 			 struct keel_buffer *error)
@@ -213,7 +229,7 @@ static int file_download(struct link *link, const char *url, const char *path, c
 	if (fd < 0)
 		return path_fail(error, "create", path, ret ?: -errno);
 	request.fd = fd;
-	if (!link_run(link, &request)) {
+	if (!download_run(link, &request)) {
 		keel_buffer_printf(error, "cannot download %s%s: %s", link_url(link), url,
 				   link_request_cause(&request));
 		ret = -EIO;
