@@ -22,7 +22,9 @@ final class DvmJdkWork {
 	private static final String[] SYSTEM_READERS = { "java.util.logging.LogManager", "jdk.internal.loader.NativeLibraries",
 		"jdk.internal.platform.", "sun.awt.FontConfiguration", "sun.font.FcFontConfiguration", "sun.net.dns.",
 		"sun.nio.fs.LinuxFileStore#findMountEntry", "sun.nio.fs.MimeTypesFileTypeDetector", "sun.nio.fs.UnixUriUtils",
-		"sun.security.provider.NativePRNG", "sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager" };
+		"sun.security.provider.NativePRNG", "sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager",
+		// The JVM resolves the JAR of a class from a class-data archive, before any loader has opened it.
+		"jdk.internal.loader.ClassLoaders#toFileURL" };
 	/** Frames that read classes and resources from a class path. */
 	private static final String[] CLASS_PATH_READERS = { "java.lang.ClassLoader", "java.net.URLClassLoader",
 		"java.util.ResourceBundle", "java.util.ServiceLoader", "jdk.internal.loader." };
