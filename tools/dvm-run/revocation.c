@@ -48,21 +48,36 @@ int revocations_merge(json_t *known, const json_t *state)
 	return 0;
 }
 
-int revocations_keep(json_t *known, json_t *const *states, size_t n)
+static int entry_keep(json_t *known, const char *sha256, json_t *entry, json_t *const *states, size_t n)
+{
+	if (json_object_get(known, sha256))
+		return 0;
+	for (size_t i = 0; i < n; i++)
+		if (wire_number(json_object_get(states[i], "withdrawn"), sha256) > entry_serial(entry))
+			return 0;
+	return json_object_set(known, sha256, entry);
+}
+
+/* The entry is a merged one, or as a broker has sent it. */
+static bool entry_is_explicit(const json_t *entry)
+{
+	const json_t *explicit = json_object_get(entry, "explicit");
+
+	return explicit ? json_is_true(explicit) : json_object_get(entry, "serial") != NULL;
+}
+
+int revocations_keep(json_t *known, json_t *previous, json_t *const *states, size_t n)
 {
 	const char *sha256;
 	json_t *entry;
 
 	for (size_t i = 0; i < n; i++)
-		json_object_foreach(json_object_get(states[i], "revoked"), sha256, entry) {
-			bool withdrawn = false;
-
-			for (size_t k = 0; k < n; k++)
-				withdrawn |= wire_number(json_object_get(states[k], "withdrawn"), sha256) >
-					     entry_serial(entry);
-			if (!withdrawn && !json_object_get(known, sha256) && json_object_set(known, sha256, entry))
+		json_object_foreach(json_object_get(states[i], "revoked"), sha256, entry)
+			if (entry_keep(known, sha256, entry, states, n))
 				return -ENOMEM;
-		}
+	json_object_foreach(previous, sha256, entry)
+		if (entry_is_explicit(entry) && entry_keep(known, sha256, entry, states, n))
+			return -ENOMEM;
 	return 0;
 }
 

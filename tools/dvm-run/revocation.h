@@ -11,8 +11,11 @@
  * true if only a recorded withdrawal counts}. Adds the state's revocations, and removes those that it withdraws. Returns 0 or -ENOMEM.
  */
 int revocations_merge(json_t *known, const json_t *state);
-/* Adds the revocations that one of the brokers' current states lists and none has withdrawn. States may be NULL. */
-int revocations_keep(json_t *known, json_t *const *states, size_t n);
+/*
+ * Adds the revocations that one of the brokers' current states lists, and the explicit ones of 'previous', unless a state
+ * has withdrawn them. States and 'previous' may be NULL.
+ */
+int revocations_keep(json_t *known, json_t *previous, json_t *const *states, size_t n);
 /* Whether the state's policy replaces the other's. A revocation on a broker with an old policy does not revive that. */
 bool state_supersedes(const json_t *state, const json_t *other);
 

@@ -32,12 +32,12 @@ bool view_update(struct view *view, size_t broker, const struct keel_buffer *sea
 		return false;
 	json_decref(view->offered[broker]);
 	view->offered[broker] = json_incref(offered);
-	/* A cache that is full or read-only has not kept what the other brokers sent. */
+	/* A cache that is full, read-only or deleted has not kept what the brokers sent before. */
 	state = json_copy(state_supersedes(view->state, cached) ? view->state : cached);
 	revoked = json_object_get(cached, "revoked");
 	serial = MAX(wire_number(cached, "serial"), wire_number(offered, "serial"));
 	serial = MAX(serial, wire_number(view->state, "serial"));
-	if (revocations_keep(revoked, view->offered, SITE_BROKERS_MAX) ||
+	if (revocations_keep(revoked, json_object_get(view->state, "revoked"), view->offered, SITE_BROKERS_MAX) ||
 	    json_object_update_new(state, json_pack("{s:I, s:I, s:O}", "policy_serial", wire_policy_serial(state),
 						    "serial", serial, "revoked", revoked)))
 		return false;
