@@ -5,24 +5,19 @@
 
 #define STREAM_KEPT (1u << 20) /* bytes of memory that an empty stream keeps */
 
-int shard_parts_encode(const struct shard_part *command, struct keel_buffer *out)
+size_t shard_part_encode(const struct shard_part *command, size_t at, struct keel_buffer *out)
 {
-	size_t at = 0;
+	const size_t left = command->len - at, len = left < SHARD_PART_DATA_MAX ? left : SHARD_PART_DATA_MAX;
 
-	do {
-		const size_t left = command->len - at, len = left < SHARD_PART_DATA_MAX ? left : SHARD_PART_DATA_MAX;
-
-		keel_buffer_le32(out, (uint32_t)(SHARD_PART_HEADER + len));
-		keel_buffer_putc(out, SHARD_PART_VERSION);
-		keel_buffer_putc(out, (at ? 0 : SHARD_PART_FIRST) | (len == left ? SHARD_PART_LAST : 0));
-		keel_buffer_le64(out, command->origin);
-		keel_buffer_le64(out, command->session);
-		keel_buffer_le64(out, command->number);
-		if (len)
-			keel_buffer_append(out, command->data + at, len);
-		at += len;
-	} while (at < command->len);
-	return out->failed;
+	keel_buffer_le32(out, (uint32_t)(SHARD_PART_HEADER + len));
+	keel_buffer_putc(out, SHARD_PART_VERSION);
+	keel_buffer_putc(out, (at ? 0 : SHARD_PART_FIRST) | (len == left ? SHARD_PART_LAST : 0));
+	keel_buffer_le64(out, command->origin);
+	keel_buffer_le64(out, command->session);
+	keel_buffer_le64(out, command->number);
+	if (len)
+		keel_buffer_append(out, command->data + at, len);
+	return at + len;
 }
 
 bool shard_part_decode(struct shard_part *part, const void *data, size_t len)

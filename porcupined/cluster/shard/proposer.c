@@ -77,10 +77,41 @@ void shard_submit(struct shard *shard, struct shard_request *request)
 		queue_push(&shard->proposer.waiting, request);
 }
 
+/* Appends the part of the newest request that begins at 'at'. Returns its end. */
+static size_t stream_write(struct shard *shard, const void *command, size_t len, size_t at)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	const struct shard_part part = { .origin = shard->id,
+					 .session = proposer->session,
+					 .number = proposer->number,
+					 .data = command,
+					 .len = len };
+
+	return shard_part_encode(&part, at, &proposer->stream.buffer);
+}
+
+static void partial_continue(struct shard *shard)
+{
+	struct shard_proposer *proposer = &shard->proposer;
+	const struct shard_request *request = proposer->partial;
+
+	proposer->written = stream_write(shard, request->command, request->len, proposer->written);
+	if (proposer->written == request->len)
+		proposer->partial = NULL;
+}
+
+static bool stream_wants_more(const struct shard_proposer *proposer)
+{
+	return (proposer->partial || proposer->waiting.first) && shard_stream_len(&proposer->stream) < WINDOW;
+}
+
 static void sent_abandon(struct shard *shard)
 {
 	struct shard_request *request = queue_pop(&shard->proposer.sent);
 
+	/* The leader takes no further request before this one is whole. */
+	while (shard->proposer.partial == request)
+		partial_continue(shard);
 	request_end(shard, request, request->len ? -ETIMEDOUT : -EAGAIN);
 }
 
@@ -112,6 +143,7 @@ void shard_proposer_term(struct shard_proposer *proposer, uint64_t term)
 		queue_init(&proposer->sent);
 	}
 	shard_stream_consume(&proposer->stream, shard_stream_len(&proposer->stream));
+	proposer->partial = NULL;
 	proposer->term = term;
 	proposer->acked = proposer->transmitted = 0;
 	proposer->probing = false;
@@ -149,34 +181,32 @@ int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard
 	return 0;
 }
 
-static int stream_write(struct shard *shard, const void *command, size_t len)
-{
-	struct shard_proposer *proposer = &shard->proposer;
-	const struct shard_part part = { .origin = shard->id,
-					 .session = proposer->session,
-					 .number = ++proposer->number,
-					 .data = command,
-					 .len = len };
-
-	return shard_parts_encode(&part, &proposer->stream.buffer);
-}
-
+/* A large command enters in slices: copying it at once would stop the heartbeats for an election timeout. */
 static int stream_fill(struct shard *shard)
 {
 	struct shard_proposer *proposer = &shard->proposer;
 	bool barrier = false;
-	int err = 0;
 
-	while (!err && proposer->waiting.first && shard_stream_len(&proposer->stream) < WINDOW) {
-		struct shard_request *request = queue_pop(&proposer->waiting);
+	while (!proposer->stream.buffer.failed && stream_wants_more(proposer)) {
+		if (!proposer->partial) {
+			struct shard_request *request = queue_pop(&proposer->waiting);
 
-		request->number = proposer->number + 1;
-		queue_push(&proposer->sent, request);
-		barrier = !request->len;
-		if (!barrier)
-			err = stream_write(shard, request->command, request->len);
+			request->number = proposer->number + 1;
+			queue_push(&proposer->sent, request);
+			barrier = !request->len;
+			if (barrier)
+				continue;
+			proposer->number++;
+			proposer->partial = request;
+			proposer->written = 0;
+		}
+		partial_continue(shard);
 	}
-	return !err && barrier ? stream_write(shard, NULL, 0) : err;
+	if (barrier) {
+		proposer->number++;
+		stream_write(shard, NULL, 0, 0);
+	}
+	return proposer->stream.buffer.failed;
 }
 
 static void stream_acknowledge(struct shard *shard, uint64_t offset, uint64_t now)
@@ -257,7 +287,7 @@ int shard_proposer_flush(struct shard *shard, const struct replica_status *statu
 	if (err)
 		return shard_fail(shard, "queue a request", err);
 	stream_transmit(shard, status, now);
-	shard->busy |= proposer->waiting.first && shard_stream_len(&proposer->stream) < WINDOW;
+	shard->busy |= stream_wants_more(proposer);
 	return 0;
 }
 

@@ -75,7 +75,7 @@ size_t shard_collected(const struct shard *shard)
 	return bytes;
 }
 
-/* This member's own commands arrive in one piece, and have been admitted against the limit. */
+/* This member's own commands have been admitted against the limit. */
 void shard_inbox_spill(struct shard *shard, struct shard_inbox *inbox)
 {
 	const size_t len = inbox->scanned - inbox->spill.len;

@@ -26,8 +26,8 @@ struct shard_part {
 	size_t len;
 };
 
-/* Appends the parts of a command, each with its length. Returns 0 or out->failed. */
-int shard_parts_encode(const struct shard_part *command, struct keel_buffer *out);
+/* Appends the command's part that begins at byte 'at', with its length. Returns its end; out->failed tells errors. */
+size_t shard_part_encode(const struct shard_part *command, size_t at, struct keel_buffer *out);
 /* Returns false unless 'data' is a part of this version. */
 bool shard_part_decode(struct shard_part *part, const void *data, size_t len);
 
@@ -59,6 +59,8 @@ struct shard_proposer {
 	uint64_t number;         /* of the last request that entered a stream */
 	uint64_t last_deadline;  /* of the last request that was submitted */
 	uint64_t term;
+	struct shard_request *partial; /* the last of 'sent', while the stream has got only 'written' bytes of it */
+	size_t written;
 	struct shard_stream stream; /* from offset 'acked' on */
 	uint64_t acked;
 	uint64_t transmitted; /* offset */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The deadlines of a shard's requests, on a member that never finds a leader. */
+/* A shard's large requests: their deadlines, and the work that they cause in one poll. */
 #include <errno.h>
 
 #include "porcupined/cluster/shard/shard.h"
@@ -54,10 +54,64 @@ START_TEST(a_large_command_gets_more_time)
 }
 END_TEST
 
+static size_t applied_bytes;
+
+static int command_apply(void *context, uint64_t index, const void *command, size_t len, struct shard_request *own)
+{
+	for (size_t i = 0; i < len; i += 4099)
+		ck_assert_uint_eq(((const uint8_t *)command)[i], i % 251);
+	applied_bytes += len;
+	return 0;
+}
+
+static void request_abandoned(void *context, struct shard_request *request, int error)
+{
+	ck_assert_int_eq(error, -ETIMEDOUT);
+	ended++;
+}
+
+/* With _i, its caller gives it up half-way, and the next command must still be applied. */
+START_TEST(a_large_command_is_copied_in_slices)
+{
+	enum { LARGE = 12 << 20, SMALL = 10, SLICE_MAX = 3 << 20 };
+	static const struct shard_ops ops = { .apply = command_apply, .end = request_abandoned };
+	struct shard_options options = { .group = GROUP, .ops = &ops, .heartbeat_ms = 50, .election_ms = 300 };
+	static uint8_t text[LARGE];
+	struct shard_request large = { text, LARGE, 100000 }, small = { text, SMALL, 100000 };
+	char error[JOURNAL_ERROR_SIZE + REPLICA_ERROR_SIZE];
+	struct sim_disk disk;
+	const struct journal_options journal = { .disk = &disk.disk, .create_id = 1, .segment_bytes = 1 << 20 };
+	struct shard *shard;
+	uint64_t now = 0;
+
+	for (size_t i = 0; i < LARGE; i++)
+		text[i] = i % 251;
+	sim_disk_init(&disk, 1);
+	ck_assert(!journal_open(&options.journal, &journal, error));
+	ck_assert(!shard_create(options.journal, GROUP, MEMBER, true) && !journal_commit(options.journal));
+	ck_assert(!shard_start(&shard, &options, now, error));
+	shard_submit(shard, &large);
+	while (!shard_collected(shard))
+		ck_assert(!journal_commit(options.journal) && !shard_poll(shard, now += 10));
+	ck_assert_uint_le(shard_collected(shard), SLICE_MAX);
+	ck_assert_uint_eq(shard_deadline(shard), 0);
+	if (_i)
+		shard_abandon(shard);
+	shard_submit(shard, &small);
+	while (applied_bytes < LARGE + SMALL)
+		ck_assert(!journal_commit(options.journal) && !shard_poll(shard, now += 10));
+	ck_assert_uint_eq(ended, _i);
+	shard_stop(shard);
+	journal_close(options.journal);
+	sim_disk_erase(&disk);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("proposer");
 
 	tcase_add_test(tc, a_large_command_gets_more_time);
+	tcase_add_loop_test(tc, a_large_command_is_copied_in_slices, 0, 2);
 	return suite_run("shard_proposer", tc);
 }
