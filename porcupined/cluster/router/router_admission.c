@@ -5,6 +5,7 @@
  * but not for ever. There is no timer, because every admitted command ends by its deadline in the shard.
  */
 #include "porcupined/cluster/router/router_state.h"
+#include "tools/lib/keel/log.h"
 
 #define COPIES 2             /* of a body, while its command is replicated and applied */
 #define MEDIUM_SHARE 4       /* 1/4 of the limit is for medium bodies, */
@@ -50,21 +51,30 @@ static void queue_admit(struct admission_queue *queue, struct admission *admissi
 	LIST_REMOVE(admission, link);
 }
 
-/* Returns true if the command is admitted at once; otherwise it is woken later. */
-static bool admission_enter(struct admission *admission)
+/* Returns 0 if the command is admitted at once, -EINPROGRESS if it is woken later, or -EAGAIN if it is refused. */
+static int admission_enter(struct admission *admission)
 {
+	struct router_admission *all = &admission->router->admission;
 	struct admission_queue *queue = admission->queue;
-	bool admitted;
+	const bool blocks = mail_call_blocks(admission->outer);
+	int ret = -EINPROGRESS;
 
 	pthread_mutex_lock(&admission->router->lock);
 	admission->finish = queue->clock + admission->bytes;
 	LIST_INSERT_HEAD(&queue->waiting, admission, link);
 	queue->count++;
-	admitted = admission_fits(admission) && queue_first(queue) == admission;
-	if (admitted)
+	if (admission_fits(admission) && queue_first(queue) == admission) {
 		queue_admit(queue, admission);
+		ret = 0;
+	} else if (blocks && all->blocked == ADMISSION_BLOCKED_MAX) {
+		LIST_REMOVE(admission, link);
+		queue->count--;
+		ret = -EAGAIN;
+	} else {
+		all->blocked += blocks;
+	}
 	pthread_mutex_unlock(&admission->router->lock);
-	return admitted;
+	return ret;
 }
 
 static void admission_free(struct admission *admission)
@@ -77,10 +87,12 @@ static void admission_free(struct admission *admission)
 	queue->used -= admission->bytes;
 	while ((next = queue_first(queue)) && admission_fits(next)) {
 		queue_admit(queue, next);
-		if (next->submit.call.box)
+		if (next->submit.call.box) {
 			keel_post_send(next->submit.call.box, &next->post);
-		else
+		} else {
+			admission->router->admission.blocked--;
 			keel_completion_end(&next->turn, 0);
+		}
 	}
 	pthread_mutex_unlock(&admission->router->lock);
 	free(admission);
@@ -154,6 +166,15 @@ static struct admission *admission_new(struct router *router, struct mail_replic
 	return admission;
 }
 
+static int admission_refuse(void)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "too many large messages wait for store.total_memory", "waiting",
+			 KEEL_N(ADMISSION_BLOCKED_MAX), NULL);
+	return -EAGAIN;
+}
+
 int router_admission_start(struct router *router, struct mail_replica *replica, struct mail_call *call)
 {
 	struct mail_submit *request = KEEL_CONTAINER_OF(call, struct mail_submit, call);
@@ -165,7 +186,12 @@ int router_admission_start(struct router *router, struct mail_replica *replica, 
 	admission = admission_new(router, replica, request);
 	if (!admission)
 		return -ENOMEM;
-	if (admission_enter(admission))
+	ret = admission_enter(admission);
+	if (ret == -EAGAIN) {
+		free(admission);
+		return admission_refuse();
+	}
+	if (!ret)
 		ret = router_replica_start(replica, &admission->submit.call);
 	else if (mail_call_blocks(call))
 		ret = admission_wait(admission);

@@ -20,9 +20,16 @@ struct admission_queue {
 /* Under the router's lock. A zeroed one is empty. */
 struct router_admission {
 	struct admission_queue medium, large;
+	unsigned blocked; /* waiting commands that hold their caller's thread */
 };
 
-/* As router_replica_start(), but a command with a body may first wait for memory. Any thread. */
+/* Admitted commands need workers too, so the waiting ones must never hold them all. */
+#define ADMISSION_BLOCKED_MAX (KEEL_WORKER_SPARES_MAX / 2)
+
+/*
+ * As router_replica_start(), but a command with a body may first wait for memory. Any thread.
+ * -EAGAIN: the call blocks, and ADMISSION_BLOCKED_MAX such calls are waiting.
+ */
 int router_admission_start(struct router *router, struct mail_replica *replica, struct mail_call *call);
 /* If the call is still waiting, it will end without effect. Any thread. */
 void router_admission_abandon(struct router *router, const struct mail_call *call);
