@@ -19,7 +19,8 @@
 static struct event *timer;
 /* An empty job that shows whether the workers take any. */
 static struct keel_worker_job probe;
-static uint64_t probe_time; /* of its submission, or 0 */
+static uint64_t probe_time; /* since when it has waited while no other job started; 0 once it is done */
+static uint64_t jobs_taken; /* at the last tick */
 
 static void probe_run(struct keel_worker_job *job)
 {
@@ -50,6 +51,16 @@ static const char *stall_find(struct node *node)
 	return probe_time && now >= probe_time + STALL_MS ? "the worker pool" : NULL;
 }
 
+/* A long queue is no stall, and a restart would only lengthen it. */
+static void probe_review(struct node *node)
+{
+	const uint64_t taken = keel_worker_taken(node->workers);
+
+	if (probe_time && taken != jobs_taken)
+		probe_time = loop_monotonic_ms();
+	jobs_taken = taken;
+}
+
 static void health_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct node *node = arg;
@@ -57,6 +68,7 @@ static void health_tick(evutil_socket_t fd, short what, void *arg)
 
 	if (node->stopping)
 		return;
+	probe_review(node);
 	part = stall_find(node);
 	if (part && !node_metric.stalled)
 		keel_log(KEEL_LOG_ERROR, "no progress for 10 s", "part", part, NULL);

@@ -9,6 +9,7 @@
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/progress.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -481,7 +482,9 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		if (!r && t->split) {
 			if (store->active)
 				segment_leave(store);
+			progress_pause(store);
 			r = split_apply(store, t);
+			progress_resume(store);
 		} else if (!r && t->digest) {
 			digest_capture(store, t->digest);
 		} else if (!r && !batch->n) {
@@ -526,12 +529,12 @@ static void *commit_main(void *arg)
 		if (!queue)
 			break;
 		while (queue) {
-			store->commit_began = keel_clock_ms(CLOCK_MONOTONIC);
+			progress_batch_begin(store);
 			gather_batch(store, &queue, &batch);
 			if (batch.n)
 				commit_batch(store, &batch);
 		}
-		store->commit_began = 0;
+		progress_batch_end(store);
 	}
 	if (store->active)
 		segment_leave(store);

@@ -7,6 +7,7 @@
 
 #include "porcupined/store/apply.h"
 #include "porcupined/store/command.h"
+#include "porcupined/store/progress.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -251,6 +252,8 @@ static int apply_all(struct store *store, const struct store_txn *first, uint64_
 		size_t n;
 		const struct txn_record *rows = txn_records(t, &n);
 
+		if (n_txns % ENOUGH == ENOUGH - 1)
+			store->index_began = keel_clock_ms(CLOCK_MONOTONIC); /* a long backlog is no stall */
 		if (t->segment != segment) {
 			if (segment)
 				r = index_count_segment(ix, txn, segment, octets, 0);
@@ -322,8 +325,8 @@ static void *index_main(void *arg)
 			if (!first)
 				return NULL;
 		}
-		pthread_mutex_lock(&store->lock_rows);
 		store->index_began = keel_clock_ms(CLOCK_MONOTONIC);
+		pthread_mutex_lock(&store->lock_rows);
 		r = apply_all(store, first, lsn);
 		store->index_began = 0;
 		pthread_mutex_unlock(&store->lock_rows);
@@ -364,8 +367,10 @@ int store_barrier(struct store *store)
 	if (store->indexed_lsn < lsn) {
 		store->waiters++;
 		pthread_cond_signal(&store->wake_index);
+		progress_pause(store);
 		while (store->indexed_lsn < lsn && !(r = store->index_error))
 			pthread_cond_wait(&store->indexed, &store->lock_index);
+		progress_resume(store);
 		store->waiters--;
 	}
 	pthread_mutex_unlock(&store->lock_index);

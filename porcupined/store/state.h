@@ -207,6 +207,7 @@ struct store {
 	bool ending;
 	pthread_t committer;
 	_Atomic uint64_t commit_began, index_began; /* monotonic ms of the threads' batches, or 0; see progress.h */
+	atomic_bool commit_paused;
 	/* the commit thread's own */
 	struct segment *active;
 	struct footer_draft draft;

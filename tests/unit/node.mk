@@ -3,3 +3,5 @@ $(eval $(call unit,node_settings,tests/unit/node/settings.c porcupined/node/sett
 	porcupined/protocol/imap/name.c porcupined/protocol/imap/string.c porcupined/message/utf7.c porcupined/message/utf8.c tools/lib/keel/credential.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c tools/lib/keel/disk.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libconfig libidn2 libcrypto,-lunistring))
 $(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto,))
+$(eval $(call unit,node_health,tests/unit/node/health.c porcupined/daemon/health.c \
+	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))

@@ -57,14 +57,13 @@ static void pending_add(struct cluster_disk_sample *sample, uint32_t delay_ms)
 static void store_sample(struct member_group *group, struct cluster_disk_sample *sample)
 {
 	const struct member *member = group->member;
-	const struct cluster_shard *placement = member_placement(member, group->id);
 	struct member_applier *applier = &group->store->applier;
 	const struct store_progress busy = store_progress_get(group->store->replica.store);
 	uint64_t allowed_ms = member->options.election_ms;
 
-	/* A split takes time in proportion to the store, on every replica. */
-	if (placement && placement->split_group)
-		return;
+	/* A checkpoint waits for the commit thread. */
+	if (busy.paused)
+		group->checkpoint_began = member->now;
 	if (busy.commit_ms > allowed_ms) {
 		pthread_mutex_lock(&applier->lock);
 		allowed_ms += applier->bytes / BYTES_PER_MS;

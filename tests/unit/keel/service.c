@@ -269,6 +269,27 @@ START_TEST(watchdog_is_fed)
 }
 END_TEST
 
+static void with_long_watchdog(void)
+{
+	setenv("WATCHDOG_USEC", "32000000", 1);
+}
+
+/* After 1 s; the regular ping would take 16 s. */
+START_TEST(withheld_ping_is_repeated)
+{
+	struct pollfd notice = { .events = POLLIN };
+
+	plan.late_ping = true;
+	launch_with(with_long_watchdog, NULL, NULL);
+	notice.fd = notified;
+	do
+		ck_assert_int_eq(poll(&notice, 1, 12000), 1);
+	while (strcmp(told(), "WATCHDOG=1") != 0);
+	kill(child, SIGTERM);
+	ck_assert_int_eq(ended(), 0);
+}
+END_TEST
+
 static void with_sockets(void)
 {
 	char pid[16];
@@ -429,6 +450,7 @@ int main(void)
 	tcase_add_test(tc, reload_that_is_not_supported);
 	tcase_add_test(tc, signals_change_the_level);
 	tcase_add_loop_test(tc, watchdog_is_fed, 0, 2);
+	tcase_add_test(tc, withheld_ping_is_repeated);
 	tcase_add_test(tc, inherited_sockets_have_names);
 	tcase_add_test(tc, root_becomes_the_user_for_good);
 	tcase_add_test(tc, unknown_user);

@@ -117,7 +117,10 @@ void end(struct keel_service *service, void *state)
 
 static bool alive(struct keel_service *service, void *state)
 {
-	return !plan.no_ping;
+	const bool late = plan.late_ping;
+
+	plan.late_ping = false;
+	return !plan.no_ping && !late;
 }
 
 struct keel_service_face face = {

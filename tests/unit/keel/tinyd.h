@@ -33,6 +33,7 @@ struct plan {
 	bool busy_in_stop; /* stop() does not return */
 	bool thread_stops;
 	bool no_ping;
+	bool late_ping; /* alive() fails only the first time */
 	unsigned start_ms;
 	unsigned stop_seconds;
 	bool no_reload;

@@ -20,6 +20,7 @@ struct keel_worker_pool {
 	pthread_cond_t wake;
 	struct queue queues[KEEL_WORKER_KINDS];
 	size_t waiting, slow; /* slow: threads that run such a job */
+	uint64_t taken;
 	bool ending;
 	size_t n;       /* jobs that may run at once */
 	size_t running; /* jobs, without those between keel_worker_wait_begin() and its end */
@@ -43,6 +44,7 @@ static struct keel_worker_job *take(struct keel_worker_pool *pool)
 		if (!q->first)
 			q->end = &q->first;
 		pool->waiting--;
+		pool->taken++;
 		pool->running++;
 		if (kind == KEEL_WORKER_SLOW)
 			pool->slow++;
@@ -209,4 +211,14 @@ size_t keel_worker_waiting(struct keel_worker_pool *pool)
 	n = pool->waiting;
 	pthread_mutex_unlock(&pool->lock);
 	return n;
+}
+
+uint64_t keel_worker_taken(struct keel_worker_pool *pool)
+{
+	uint64_t taken;
+
+	pthread_mutex_lock(&pool->lock);
+	taken = pool->taken;
+	pthread_mutex_unlock(&pool->lock);
+	return taken;
 }

@@ -43,5 +43,7 @@ void keel_worker_wait_begin(void);
 void keel_worker_wait_end(void);
 /* Jobs that wait for a thread. */
 size_t keel_worker_waiting(struct keel_worker_pool *pool);
+/* Jobs that have got a thread so far. */
+uint64_t keel_worker_taken(struct keel_worker_pool *pool);
 
 #endif
