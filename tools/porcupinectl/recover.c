@@ -135,10 +135,23 @@ int reconnect_show(json_t *answer, FILE *out)
 
 /* ---- cluster status ---- */
 
+static bool any_node_is_down(json_t *status)
+{
+	json_t *node;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "nodes"), i, node)
+		if (!json_is_true(json_object_get(node, "up")))
+			return true;
+	return false;
+}
+
 /* The summary is the only field that tells a lost majority from an election. */
 void recover_advise(json_t *status, FILE *out)
 {
 	if (!strstr(text_of(status, "summary"), "; no majority"))
+		return;
+	if (strstr(text_of(status, "summary"), "has a stalled disk") && !any_node_is_down(status))
 		return;
 	fputs("If the nodes that are down have new addresses: porcupinectl cluster reconnect ADDRESS...\n"
 	      "If they are lost for good: porcupinectl cluster recover\n",

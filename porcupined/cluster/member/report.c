@@ -99,7 +99,10 @@ static unsigned progress_flags(struct member_group *group)
 		return CLUSTER_ROW_EMPTY;
 	if (!status.leader)
 		return 0;
-	group->caught_up = group->caught_up || status.applied >= group_newest(group);
+	if (status.applied >= group_newest(group)) {
+		group->caught_up = true;
+		*group->fetch_error = '\0'; /* a later leader may have had the entries that made a copy needless */
+	}
 	return group->caught_up && status.applied >= group->newest[0] ? 0 : CLUSTER_ROW_BEHIND;
 }
 
