@@ -4,6 +4,7 @@
  * Terms never fall along the log, so a request that has not come back before an entry of a later term never will.
  */
 #include "porcupined/cluster/shard/state.h"
+#include "tools/lib/keel/container.h"
 
 #define WINDOW (2u << 20) /* unacknowledged bytes at which the stream takes no more requests */
 /* A deadline moves by EXTRA_MS for each EXTRA_BYTES of the command. */
@@ -55,8 +56,7 @@ static void deadline_extend(const struct shard_proposer *proposer, struct shard_
 
 	request->deadline += extra < EXTRA_MS_MAX ? extra : EXTRA_MS_MAX;
 	if (queue->first) {
-		const struct shard_request *last =
-			(const void *)((const char *)queue->end - offsetof(struct shard_request, next));
+		const struct shard_request *last = KEEL_CONTAINER_OF(queue->end, struct shard_request, next);
 
 		if (request->deadline < last->deadline)
 			request->deadline = last->deadline;
