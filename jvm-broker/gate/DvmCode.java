@@ -2,13 +2,16 @@
 package jdk.internal.misc;
 
 import java.net.URL;
+import java.security.Permission;
 import java.util.HashMap;
 import sun.net.www.ParseUtil;
 
 /** A JAR or class directory. Contexts hold these rather than domains, so that a new policy applies to them too. */
 final class DvmCode {
 	/** Stands for a thread on which only JDK code runs and which no application code created. */
-	static final DvmCode JDK = new DvmCode("jdk", null, new String[0]);
+	static final DvmCode JDK = new DvmCode("jdk", null, new String[0], null);
+	/** Stands for all sandboxes among the loaded code. */
+	private static final DvmCode SANDBOX = new DvmCode("sandbox", null, new String[0], new Permission[0]);
 
 	private static final String[] WRAPPERS = { "jar:", "war:", "nested:", "file:" };
 	private static final String[] ENTRY_SEPARATORS = { "!/", "/!", "*/" };
@@ -20,8 +23,11 @@ final class DvmCode {
 	final DvmTarget target;
 	/** The JAR, outermost archive or directory; null if it is remote. */
 	final String file;
+	/** Null, except for a sandbox: a ProtectionDomain of no class, which has these rights and none from the policy. */
+	final Permission[] permissions;
 
-	private DvmCode(String location, String file, String[] digests) {
+	private DvmCode(String location, String file, String[] digests, Permission[] permissions) {
+		this.permissions = permissions;
 		this.location = location;
 		this.file = file;
 		sha256 = digests.length == 0 ? null : digests[digests.length - 1];
@@ -75,12 +81,19 @@ final class DvmCode {
 		synchronized (known) {
 			DvmCode code = known.get(key);
 			if (code == null) {
-				code = new DvmCode(location, file, DvmChannel.announce(location, file));
+				code = new DvmCode(location, file, DvmChannel.announce(location, file), null);
 				loaded = loaded.with(code);
 				known.put(key, code);
 			}
 			return code;
 		}
+	}
+
+	static DvmCode sandbox(Permission[] permissions) {
+		synchronized (known) {
+			loaded = loaded.with(SANDBOX); // no right is common to all code any more
+		}
+		return new DvmCode(SANDBOX.location, null, SANDBOX.target.digests, permissions);
 	}
 
 	/** Whether the path is this code's own file, or lies in its directory. */

@@ -107,6 +107,8 @@ public final class DvmGate {
 
 	/** The rights that need no rule. */
 	private static boolean isImplied(DvmPolicy policy, DvmCode code, int operation, DvmTarget target) {
+		if (code.permissions != null)
+			return DvmLimits.cover(code.permissions, operation, target);
 		Group domain = policy.domainOf(code);
 		if (target.kind == DvmTarget.PROPERTY && operation == DvmOperation.READ)
 			return policy.isStandard(target) && policy.denyingLine(domain, policy.typeOf(target), operation) == null;
@@ -134,7 +136,7 @@ public final class DvmGate {
 					addOncePerDomain(policy, audited, code);
 			} else if (policy.enforcing && (rights.permissive & operation) == 0) {
 				throw refuse(policy, code, operation, target, reason(policy, code, operation, target));
-			} else {
+			} else if (code.permissions == null || !policy.learning) { // no rule can help a sandbox
 				addOncePerDomain(policy, lacking, code);
 			}
 		}
@@ -152,6 +154,8 @@ public final class DvmGate {
 	}
 
 	private static String reason(DvmPolicy policy, DvmCode code, int operation, DvmTarget target) {
+		if (code.permissions != null)
+			return "a ProtectionDomain in the context of doPrivileged() lacks the permission";
 		Group domain = policy.domainOf(code), type = policy.typeOf(target);
 		String line = policy.denyingLine(domain, type, operation);
 		if (line != null)

@@ -10,7 +10,7 @@ import java.security.Permission;
 import java.util.Locale;
 import java.util.PropertyPermission;
 
-/** Compares an operation with the permissions of a limited doPrivileged(). It calls only final JDK classes. */
+/** Compares an operation with the permissions of a limited doPrivileged() or a sandbox. It calls only final JDK classes. */
 @SuppressWarnings("removal")
 final class DvmLimits {
 	private DvmLimits() {}

@@ -231,6 +231,8 @@ final class DvmPolicy {
 
 	/** Returns null if the code has no domain. */
 	Group domainOf(DvmCode code) {
+		if (code.permissions != null)
+			return null;
 		Group group = membership(code.target).group;
 		return group != null && group.isDomain ? group : null;
 	}

@@ -97,9 +97,9 @@ public final class DvmPrivilegeHooks {
 		DvmContext code = DvmContext.EMPTY;
 		for (int i = 0; domains != null && i < domains.length; i++) {
 			DvmLabel label = DvmLabel.known(domains[i]);
-			if (label == null)
+			if (label == null && DvmSandbox.isBuiltByJdk())
 				return;
-			code = code.with(label.context);
+			code = code.with(label == null ? DvmSandbox.contextOf(domains[i]) : label.context);
 		}
 		DvmFields.set(context, State.FIELD, code);
 	}

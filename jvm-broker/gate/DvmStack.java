@@ -147,7 +147,7 @@ final class DvmStack implements Consumer<StackFrame> {
 		privilege = null;
 	}
 
-	private static boolean isInvoker(Class<?> type) {
+	static boolean isInvoker(Class<?> type) {
 		return type == Method.class || type.getName().startsWith("java.lang.invoke.")
 			|| type.getName().startsWith("jdk.internal.reflect.");
 	}

@@ -20,9 +20,26 @@ public class Privileges extends Tenant {
 	}
 
 	void cases() throws Throwable {
+		sandboxes();
 		hostPrivileges();
 		ownPrivileges();
 		sharedThreads();
+	}
+
+	void sandboxes() {
+		Permission read = new FilePermission("host/-", "read");
+		refused("sandbox: empty", () -> Server.confine(SECRET, Server.sandbox()));
+		refused("sandbox: a file of all code", () -> Server.confine(new Server.Read("common"), Server.sandbox()));
+		refused("sandbox: copied", () -> Server.confine(SECRET, Server.combined(Server.sandbox())));
+		refused("sandbox: write", () -> Server.confine(SECRET, Server.sandbox(new FilePermission("host/-", "write"))));
+		done("sandbox: read", () -> Server.confine(SECRET, Server.sandbox(read)));
+		done("sandbox: all", () -> Server.confine(SECRET, Server.sandbox(new AllPermission())));
+		refused("sandbox: new thread", () -> Server.confine(Server.READ_ON_THREAD, Server.sandbox()));
+		done("sandbox: new thread, read", () -> Server.confine(Server.READ_ON_THREAD, Server.sandbox(read)));
+		done("sandbox: the host's location", () -> Server.confine(SECRET, Server.sandboxLike(Server.class)));
+		refused("sandbox: the tenant's location", () -> Server.confine(SECRET, Server.sandboxLike(getClass())));
+		refused("sandbox: the tenant's own", () -> AccessController.doPrivileged(SECRET, Server.sandbox(read)));
+		done("after a sandbox", () -> new Server.Read("common").run());
 	}
 
 	void hostPrivileges() {

@@ -105,6 +105,36 @@ public class Server {
 		return new AccessControlContext(new ProtectionDomain[] { type.getProtectionDomain() });
 	}
 
+	public static AccessControlContext sandbox(Permission... granted) {
+		Permissions permissions = new Permissions();
+		for (Permission permission : granted)
+			permissions.add(permission);
+		return new AccessControlContext(new ProtectionDomain[] { new ProtectionDomain(null, permissions) });
+	}
+
+	/** A domain that has what the policy grants to the location of the class. */
+	public static AccessControlContext sandboxLike(Class<?> type) {
+		CodeSource source = type.getProtectionDomain().getCodeSource();
+		return new AccessControlContext(new ProtectionDomain[] { new ProtectionDomain(source, null, null, null) });
+	}
+
+	/** Calls a sandbox with no tenant's rights in play. */
+	public static Object confine(PrivilegedAction<Object> action, AccessControlContext context) {
+		return privileged(() -> AccessController.doPrivileged(action, context));
+	}
+
+	public static Object readOnThread() {
+		FutureTask<Object> task = new FutureTask<>(new Read(SECRET));
+		new Thread(task).start();
+		try {
+			return task.get();
+		} catch (InterruptedException | ExecutionException e) {
+			throw new IllegalStateException(e);
+		}
+	}
+
+	public static final PrivilegedAction<Object> READ_ON_THREAD = Server::readOnThread;
+
 	public static AccessControlContext combined(AccessControlContext context) {
 		return AccessController.doPrivileged(
 			(PrivilegedAction<AccessControlContext>) () -> new AccessControlContext(context, null));
