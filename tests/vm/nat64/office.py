@@ -5,8 +5,9 @@ import errno
 import select
 import socket
 import sys
+import time
 
-from osnc.vm.netns import opened
+from osnc.vm.netns import inside, opened
 
 POOL6, HOST, NEIGHBOUR, SERVER = "2001:db8:64::", "2001:db8:1::2", "2001:db8:1::3", "198.51.100.2"
 IPV6_RECVERR, SO_NO_CHECK = 25, 11
@@ -42,10 +43,18 @@ def burst(count):
 	close(*connect(listener, 0, NEIGHBOUR)[:2])
 
 
+def client_has_port(port):
+	"""A closed connection keeps its port until the last ACK has arrived."""
+	with inside("client"), open("/proc/thread-self/net/tcp6", encoding="ascii") as table:
+		return any(line.split()[1].endswith(f":{port:04X}") for line in table)
+
+
 def reuse():
 	"""Two connections between the same ports. The second one stays open."""
 	listener = listen()
 	close(*connect(listener, 9006)[:2])
+	while client_has_port(9006):
+		time.sleep(0.1)
 	client, server, _ = connect(listener, 9006)
 	for end in (client, server):
 		end.setsockopt(socket.IPPROTO_TCP, 19, 1)  # TCP_REPAIR: closing sends nothing
