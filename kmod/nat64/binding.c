@@ -366,6 +366,10 @@ enum nat64_open nat64_binding_weigh(struct nat64_table *table, const struct nat6
 		.mapped = !!bib,
 	};
 
+	/* A late segment for the port's previous owner must not reach the new one. */
+	if (bib && bib->reused && !request->from6 &&
+	    (visit->tcp_flags & (NAT64_TCP_SYN | NAT64_TCP_ACK)) != NAT64_TCP_SYN)
+		return NAT64_OPEN_FILTER;
 	if (bib && bib->expected && !request->from6) {
 		if (bib->expected == NAT64_EXPECTED_TAKEN)
 			return NAT64_OPEN_FILTER;

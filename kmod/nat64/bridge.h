@@ -11,7 +11,12 @@
 
 static inline int nat64_bridge_match_upper(struct net_device *upper, struct netdev_nested_priv *priv)
 {
-	return upper->addr_len == ETH_ALEN && ether_addr_equal_unaligned(upper->dev_addr, priv->data);
+	const struct sk_buff *skb = priv->data;
+
+	/* A macvlan in another namespace is a container's. */
+	if (!(upper->flags & IFF_UP) || !net_eq(dev_net(upper), dev_net(skb->dev)))
+		return 0;
+	return upper->addr_len == ETH_ALEN && ether_addr_equal_unaligned(upper->dev_addr, eth_hdr(skb)->h_dest);
 }
 
 /* Whether the packet is only passing through a bridge. Requires rcu_read_lock(). */
@@ -23,7 +28,7 @@ static inline bool nat64_bridge_in_transit(const struct sk_buff *skb, const stru
 	if (likely(!bridge) || !bridge->pkt_otherhost || state->hook != NF_INET_PRE_ROUTING)
 		return false;
 	/* A frame for a macvlan on the bridge is the router's, and br_netfilter suppresses its second PREROUTING. */
-	priv.data = eth_hdr(skb)->h_dest;
+	priv.data = (void *)skb;
 	return !netdev_walk_all_upper_dev_rcu(state->in, nat64_bridge_match_upper, &priv);
 }
 

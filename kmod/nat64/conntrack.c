@@ -27,7 +27,8 @@ static bool nat64_conntrack_run_helper(const struct nat64_half *outer, struct sk
 	if (!ct || (outer->upper != NAT64_TCP && outer->upper != NAT64_UDP) || outer->flags & NAT64_F_FRAGMENTED)
 		return true;
 	helper = nat64_conntrack_helper(ct);
-	if (!helper || info == IP_CT_RELATED_REPLY)
+	/* Under IPv6 NAT, a helper would resize the payload, which has been parsed already. */
+	if (!helper || info == IP_CT_RELATED_REPLY || ct->status & IPS_NAT_MASK)
 		return true;
 	/* A helper in user space asks for a queue, which the packet bypasses. */
 	return (helper->help(skb, outer->l4, ct, info) & NF_VERDICT_MASK) != NF_DROP;

@@ -94,6 +94,7 @@ bool nat64_fairness_allows(struct nat64_table *table, struct nat64_subscriber *s
 	struct nat64_block *block;
 	u32 *counter[2], reserve;
 	u64 available;
+	bool reuses;
 
 	if (likely(!subscriber->hosts) || !nat64_fairness_applies(table, visit->policy))
 		return true;
@@ -101,12 +102,13 @@ bool nat64_fairness_allows(struct nat64_table *table, struct nat64_subscriber *s
 	reserve = (*counter[0] < *counter[1] ? *counter[0] : *counter[1]) / NAT64_FAIRNESS_RATIO;
 	if (!reserve)
 		return true;
+	reuses = l4 == NAT64_L4_TCP && nat64_quota_cuts_timeouts(visit->policy);
 	available = nat64_fairness_pool_ports(table, subscriber, visit, reserve);
 	for (block = subscriber->block; block && available <= reserve; block = block->next) {
 		if (!nat64_block_serves(block, visit->mark))
 			continue;
 		/* TCP ports in hold-down are reused when no others are left. */
-		if (l4 == NAT64_L4_TCP)
+		if (reuses)
 			available += block->ports.count - block->ports.used[l4];
 		else
 			available += nat64_ports_count_free(&block->ports, l4, visit->now,

@@ -40,16 +40,29 @@ static inline bool nat64_quota_allows_block(struct nat64_table *table, const str
 	return !nat64_quota_scarce(used, capacity);
 }
 
+/* An administrator who has set max-blocks, or raised a timeout above its default, gets every timeout in full. */
+static inline bool nat64_quota_cuts_timeouts(const struct nat64_policy *policy)
+{
+	const struct nat64_lifetimes *set = &policy->lifetimes;
+	struct nat64_lifetimes standard;
+
+	if (!policy->elastic_blocks)
+		return false;
+	nat64_lifetimes_default(&standard);
+	return set->hold_down <= standard.hold_down && set->tcp_closing <= standard.tcp_closing &&
+	       set->tcp_opening <= standard.tcp_opening;
+}
+
 /*
  * Whether a request that was refused for this reason may take a port of the subscriber's that is in hold-down or belongs
- * to closed connections. RFC 6888 REQ-8 allows that for tracked TCP sessions. A strict quota keeps every timeout.
+ * to closed connections. RFC 6888 REQ-8 allows that for tracked TCP sessions.
  */
 static inline bool nat64_quota_reuses_ports(const struct nat64_policy *policy, enum nat64_l4 l4,
 					    enum nat64_verdict refusal)
 {
 	if (refusal != NAT64_SUBSCRIBER_PORTS && refusal != NAT64_POOL_EXHAUSTED && refusal != NAT64_HOST_PORTS)
 		return false;
-	return l4 == NAT64_L4_TCP && policy->elastic_blocks;
+	return l4 == NAT64_L4_TCP && nat64_quota_cuts_timeouts(policy);
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include "kmod/nat64/state.h"
 
 #define NAT64_RECLAIM_PORTS 8192 /* examined for one SYN, at most */
+#define NAT64_RECLAIM_STEPS 16   /* along the list of blocks that cost as much as one port */
 
 struct nat64_reclaim_scan {
 	struct nat64_table *table;
@@ -40,7 +41,7 @@ static enum nat64_reuse nat64_reclaim_bib_state(const struct nat64_bib *bib, con
 	enum nat64_reuse least = NAT64_REUSE_NOW;
 	const struct nat64_session *session;
 
-	if (bib->fixed)
+	if (bib->fixed || bib->expected)
 		return NAT64_REUSE_NO;
 	for (session = bib->first_session; session && least != NAT64_REUSE_NO; session = session->sibling_next) {
 		const enum nat64_reuse reuse = nat64_reclaim_session_state(session, visit);
@@ -115,9 +116,12 @@ static enum nat64_reuse nat64_reclaim_blocks(struct nat64_reclaim_scan *scan, sp
 	struct nat64_reclaim_range range;
 	u32 examined = 0, i;
 
-	while (best != NAT64_REUSE_NOW && examined < NAT64_RECLAIM_PORTS) {
+	while (best != NAT64_REUSE_NOW) {
 		if (scan->wraps > 1 || (scan->wraps && scan->position >= start))
 			break;
+		/* Closed connections may lie further on, where the scan for the retransmitted SYN continues. */
+		if (examined >= NAT64_RECLAIM_PORTS)
+			return NAT64_REUSE_SOON;
 		if (!nat64_reclaim_next_range(scan, lock, &range)) {
 			scan->wraps++;
 			continue;
@@ -129,7 +133,7 @@ static enum nat64_reuse nat64_reclaim_blocks(struct nat64_reclaim_scan *scan, sp
 			if (reuse > best)
 				best = reuse;
 		}
-		examined += range.count;
+		examined += range.count + scan->position / NAT64_RECLAIM_STEPS;
 	}
 	return best;
 }
@@ -144,8 +148,8 @@ static enum nat64_reuse nat64_reclaim_subscriber(struct nat64_reclaim_scan *scan
 	state = subscriber->reclaim;
 	spin_unlock_bh(lock);
 	/* Ports become reusable only when the clock ticks, so a flood of SYNs pays for one vain scan per second. */
-	if (state.time == scan->visit->now && state.mark == scan->visit->mark && state.result != NAT64_REUSE_NOW)
-		return (enum nat64_reuse)state.result;
+	if (state.time == scan->visit->now && state.result != NAT64_REUSE_NOW)
+		return state.mark == scan->visit->mark ? (enum nat64_reuse)state.result : NAT64_REUSE_SOON;
 	scan->position = state.position;
 	state.result = nat64_reclaim_blocks(scan, lock);
 	if (scan->dry_run)

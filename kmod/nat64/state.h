@@ -69,6 +69,7 @@ struct nat64_bib {
 	__be16 pool_port;
 	u8 l4;
 	u8 fixed : 1;   /* by hand: lives without sessions */
+	u8 reused : 1;  /* its port skipped the hold-down */
 	u8 counted : 1; /* in its subscriber's hosts */
 	u8 dying;       /* its block has gone: no new sessions */
 	u8 expected;    /* enum nat64_expectation */

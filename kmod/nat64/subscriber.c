@@ -375,7 +375,8 @@ enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64
 	spin_lock_bh(lock);
 	if (nat64_fairness_allows(table, subscriber, visit, &bib->host, bib->l4)) {
 		verdict = take_port(table, subscriber, visit, bib->l4, &block, &index);
-		if (nat64_quota_reuses_ports(visit->policy, bib->l4, verdict))
+		bib->reused = nat64_quota_reuses_ports(visit->policy, bib->l4, verdict);
+		if (bib->reused)
 			index = nat64_subscriber_take_held(table, subscriber, visit, &block);
 	}
 	if (index >= 0) {

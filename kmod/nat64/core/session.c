@@ -161,8 +161,9 @@ static enum nat64_reuse reuse_after(__u32 lifetime, __u32 left)
 enum nat64_reuse nat64_session_reuse(__u8 state, __u32 left, const struct nat64_lifetimes *lifetimes)
 {
 	switch (state) {
+	case NAT64_STATE_V4_INIT:
 	case NAT64_STATE_V6_INIT:
-		/* Refused or unanswered. A retransmitted SYN would get a new mapping. */
+		/* Refused or unanswered, as by a port scan. A host's retransmitted SYN would get a new mapping. */
 		return reuse_after(lifetimes->tcp_opening, left);
 	case NAT64_STATE_V4_FIN:
 	case NAT64_STATE_V6_FIN:

@@ -182,12 +182,53 @@ START_TEST(other_subscribers_and_strict_quotas_reclaim_nothing)
 	office_create(61015);
 	office_fill(16, "SsAfFa");
 	world.now += NAT64_REUSE_DELAY;
-	if (_i)
-		ends.subscriber++;
-	else
-		world.policy.elastic_blocks = 0;
+	ends.subscriber += _i == 0;
+	world.policy.elastic_blocks = _i != 1;
+	world.policy.lifetimes.hold_down += _i == 2;
+	world.policy.lifetimes.tcp_closing += _i == 3;
+	world.policy.lifetimes.tcp_opening += _i == 4;
 	ck_assert_int_eq(office_send(ends, "S"), NAT64_POOL_EXHAUSTED);
 	ck_assert_uint_eq(world.sessions_gone, 0);
+	office_destroy();
+}
+END_TEST
+
+START_TEST(late_segments_and_port_scans_do_no_harm)
+{
+	struct ends scanner = office_ends(1, 1), late = office_ends(2, 1);
+
+	office_create(61000);
+	office_fill(1, "SsAfFa");
+	scanner.remote++;
+	ck_assert_int_eq(world_4(&world, &scanner, TCP, SYN, &mapped), NAT64_OK);
+	world.now += NAT64_REUSE_DELAY;
+	late.remote_port++;
+	ck_assert_int_eq(office_send(late, "SsA"), NAT64_OK);
+	late.remote_port--;
+	ck_assert_int_eq(office_send(late, "a"), NAT64_FILTERED);
+	ck_assert_int_eq(office_send(late, "s"), NAT64_FILTERED);
+	ck_assert_int_eq(world_4(&world, &late, TCP, SYN, &mapped), NAT64_OK);
+	office_destroy();
+}
+END_TEST
+
+/* The steps along 1024 blocks exceed one scan's budget. */
+START_TEST(long_scans_are_cut_without_an_error)
+{
+	const struct nat64_pool_line line = { POOL, 1, 61000, 62023, 0 };
+
+	ck_assert_int_eq(nat64_table_module_init(), 0);
+	world_defaults(&world);
+	world.shape.block_size = 1;
+	world.policy.max_blocks = 1024;
+	world.policy.max_per_subscriber = 4096;
+	ck_assert_int_eq(world_create(&world, &line, 1), 0);
+	office_fill(1024, "Ss");
+	world.policy.elastic_blocks = 1;
+	ck_assert_int_eq(office_send(office_ends(2, 1), "S"), NAT64_PORTS_CLOSING);
+	ck_assert_int_eq(office_send(office_ends(1, 1), "R"), NAT64_OK);
+	for (int seconds = 0; office_send(office_ends(2, 1), "S") != NAT64_OK; seconds++, world.now++)
+		ck_assert_int_lt(seconds, 20);
 	office_destroy();
 }
 END_TEST
@@ -227,7 +268,9 @@ int main(void)
 	tcase_add_test(cases, long_closing_timeout_spares_half_closed_connections);
 	tcase_add_test(cases, one_living_session_keeps_the_mapping);
 	tcase_add_test(cases, only_tcp_skips_the_hold_down);
-	tcase_add_loop_test(cases, other_subscribers_and_strict_quotas_reclaim_nothing, 0, 2);
+	tcase_add_loop_test(cases, other_subscribers_and_strict_quotas_reclaim_nothing, 0, 5);
+	tcase_add_test(cases, late_segments_and_port_scans_do_no_harm);
+	tcase_add_test(cases, long_scans_are_cut_without_an_error);
 	tcase_add_loop_test(cases, busy_hosts_leave_ports_to_their_neighbours, 0, NAT64_L4_COUNT);
 	tcase_add_test(cases, ports_in_hold_down_are_not_counted_as_free);
 	suite_add_tcase(suite, cases);
