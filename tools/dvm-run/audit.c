@@ -4,10 +4,23 @@
 #include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+
+/* The start of a line would make the next record unreadable too. Other processes may append to the same file. */
+static void audit_remove_fragment(int fd, off_t len)
+{
+	const off_t end = lseek(fd, 0, SEEK_CUR);
+	struct stat status;
+
+	if (fstat(fd, &status) || status.st_size != end)
+		return;
+	if (ftruncate(fd, end - len))
+		fprintf(stderr, "dvm-run: the audit file ends in half a record: %s\n", strerror(errno));
+}
 
 int audit_append(int fd, pid_t pid, const struct security_record *record)
 {
@@ -33,7 +46,10 @@ int audit_append(int fd, pid_t pid, const struct security_record *record)
 	written = write(fd, line, len);
 	if (written < 0)
 		return -errno;
-	return (size_t)written == len ? 0 : -ENOSPC;
+	if ((size_t)written == len)
+		return 0;
+	audit_remove_fragment(fd, written);
+	return -ENOSPC;
 }
 
 void audit_print(const struct security_record *record)
