@@ -122,8 +122,11 @@ void member_contact_tick(struct member_peer *peer)
 			 node->name, "address", member_peer_address(peer), NULL);
 	if (actions & CLUSTER_CONTACT_LOST)
 		member_queries_forget(peer);
-	if ((actions & CLUSTER_CONTACT_PING) && peer->link)
+	if ((actions & CLUSTER_CONTACT_PING) && peer->link) {
 		member_status_send(peer, NULL, true);
+		/* Each ping postpones the regular status, which would otherwise start the wait for a silent peer. */
+		member_peer_expect(peer);
+	}
 	if (actions & CLUSTER_CONTACT_RELAY)
 		member_status_send(peer, member_peer_relay(peer), false);
 	/* An older node would close the link on which a relay frame arrives. */
