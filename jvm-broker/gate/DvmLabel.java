@@ -32,7 +32,7 @@ final class DvmLabel {
 	/** Null for generated classes. */
 	final DvmCode code;
 	volatile DvmContext context;
-	private final boolean generated;
+	final boolean generated;
 
 	private static final class Loader {
 		final DvmContext creator;

@@ -97,9 +97,15 @@ public final class DvmPrivilegeHooks {
 		DvmContext code = DvmContext.EMPTY;
 		for (int i = 0; domains != null && i < domains.length; i++) {
 			DvmLabel label = DvmLabel.known(domains[i]);
-			if (label == null && DvmSandbox.isBuiltByJdk())
+			if (label != null)
+				code = code.with(label.context);
+			// A script's classes may have the sandbox's domain, and their label has only the host that defined them.
+			if (label != null && !label.generated)
+				continue;
+			if (!DvmSandbox.isBuiltByJdk())
+				code = code.with(DvmSandbox.contextOf(domains[i]));
+			else if (label == null)
 				return;
-			code = code.with(label == null ? DvmSandbox.contextOf(domains[i]) : label.context);
 		}
 		DvmFields.set(context, State.FIELD, code);
 	}

@@ -39,6 +39,7 @@ public class Privileges extends Tenant {
 		done("sandbox: the host's location", () -> Server.confine(SECRET, Server.sandboxLike(Server.class)));
 		refused("sandbox: the tenant's location", () -> Server.confine(SECRET, Server.sandboxLike(getClass())));
 		refused("sandbox: the tenant's own", () -> AccessController.doPrivileged(SECRET, Server.sandbox(read)));
+		refused("sandbox: a script's domain", () -> Server.confine(SECRET, Server.SCRIPT));
 		done("after a sandbox", () -> new Server.Read("common").run());
 	}
 

@@ -118,6 +118,18 @@ public class Server {
 		return new AccessControlContext(new ProtectionDomain[] { new ProtectionDomain(source, null, null, null) });
 	}
 
+	/** The domain of a class without a location or permissions, as a script engine defines it. */
+	public static final AccessControlContext SCRIPT = new ClassLoader() {
+		AccessControlContext define() {
+			try (InputStream input = Server.class.getResourceAsStream("Server$Lazy.class")) {
+				byte[] code = input.readAllBytes();
+				return contextOf(defineClass(null, code, 0, code.length, new ProtectionDomain(null, null, this, null)));
+			} catch (IOException e) {
+				throw new UncheckedIOException(e);
+			}
+		}
+	}.define();
+
 	/** Calls a sandbox with no tenant's rights in play. */
 	public static Object confine(PrivilegedAction<Object> action, AccessControlContext context) {
 		return privileged(() -> AccessController.doPrivileged(action, context));
