@@ -56,7 +56,7 @@
 	/* the server */ \
 	X(TRY_AGAIN,       "NO",  "UNAVAILABLE",         "Try again later",                          "try_again",         "a temporary failure in the server or its store") \
 	X(NO_MEMORY,       "BYE", "UNAVAILABLE",         "Out of memory",                            "no_memory",         "out of memory for the session state") \
-	X(DELETED,         "BYE", "",                    "Mailbox deleted, or has a new UIDVALIDITY", "deleted",          "another session deleted the selected mailbox, or cluster recover renewed it") \
+	X(DELETED,         "BYE", "",                    "The mailbox has a new UIDVALIDITY, or was deleted", "deleted", "another session deleted the selected mailbox, or cluster recover renewed it") \
 	X(BEHIND,          "BYE", "UNAVAILABLE",         "Too many changes at once: connect again",  "behind",            "too many changes to the selected mailbox accumulated while the client did not poll") \
 	X(UNKNOWN_OUTCOME, "BYE", "UNAVAILABLE",         "Outcome unknown: connect again",           "unknown_outcome",   "the mail store could not confirm whether the command took effect") \
 	X(NO_MAJORITY,     "BYE", "UNAVAILABLE",         "Mail store unreachable: connect again",    "no_majority",       "the node could not reach a majority of its cluster") \

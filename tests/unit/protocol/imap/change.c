@@ -48,9 +48,9 @@ static const struct dialogue dialogues[] = {
 { "3501-5.2 a message that came and went between two commands",
 	BEGIN "X: arrive x\nX: expunge 4\nC: a NOOP\nS: a OK Done\nX: arrive x\nX: expunge 5\nX: arrive y\nX: expunge 1\nC: a NOOP\nS: * 1 EXPUNGE\nS: * 3 EXISTS\nS: a OK Done\n" LOGOUT },
 { "3501-6.3.4 the open mailbox is deleted by another session: BYE",
-	BEGIN "X: remove\nC: a NOOP\nS: a OK Done\nS: * BYE Mailbox deleted, or has a new UIDVALIDITY\nE: CLOSE\n" },
+	BEGIN "X: remove\nC: a NOOP\nS: a OK Done\nS: * BYE The mailbox has a new UIDVALIDITY, or was deleted\nE: CLOSE\n" },
 { "3501-6.3.4 the same within IDLE",
-	BEGIN "C: a IDLE\nS: + Idling\nX: remove\nS: * BYE Mailbox deleted, or has a new UIDVALIDITY\nE: CLOSE\n" },
+	BEGIN "C: a IDLE\nS: + Idling\nX: remove\nS: * BYE The mailbox has a new UIDVALIDITY, or was deleted\nE: CLOSE\n" },
 { "changes: more than are kept end the session", BEGIN "X: overflow\nC: a FETCH 1 UID\n" FETCHED("1", "UID 1") "S: a OK Fetched\nS: * BYE [UNAVAILABLE] Too many changes at once: connect again\nE: CLOSE\n" },
 };
 /* clang-format on */
