@@ -160,7 +160,14 @@ static int local_finish_learning(struct local *local)
 
 	keel_buffer_init(&text, 0);
 	ret = security_learner_write(local->learner, &policy, &text, &local->error);
-	return ret ? ret : local_write_output(local, &text);
+	if (ret)
+		return ret;
+	ret = local_write_output(local, &text);
+	/* The run may have taken days. */
+	if (ret)
+		fprintf(stderr, "dvm-run: the learned policy could not be saved, and follows:\n%s",
+			keel_buffer_text(&text));
+	return ret;
 }
 
 static struct security_learner *learner_alloc(void)
