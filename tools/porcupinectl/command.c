@@ -170,6 +170,7 @@ static const struct command rows[] = {
 	{ { "cluster unset", "NAME", "Let each node use its file for a setting.", NULL, 0, 1, 1 },
 	  "cluster.unset", settings_fill, settings_show_change, false },
 	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1,
+	    .heading = "Cluster repair",
 	    .details = "The command returns at once; 'porcupinectl cluster status' shows the node as drained when "
 	               "it is empty. The node keeps serving clients." },
 	  "cluster.drain", cluster_fill_drain, NULL, false },
@@ -363,14 +364,14 @@ static const struct command rows[] = {
 	  "backup", fill_backup, show_backup, true },
 	{ { "restore", "DIR", "Restore an account, or replace all with a backup.",
 	    restore_rows, KEEL_COUNT(restore_rows), 1, 1,
-	    .details = "With --account or --all, the command works on any running node, removes nothing, and can be "
-	               "repeated. --all adds the missing domains, accounts, lists, aliases and DKIM keys, and into a "
-	               "new store or cluster also the queued mail.\n\n"
-	               "Without them, it replaces the store of a node that is not in a cluster. "
+	    .details = "Without --account or --all, the command replaces the store of a node that is not in a cluster. "
 	               "Mail and other changes since the backup are lost; the previous store is kept in "
 	               "replaced-TIME inside the store's directory. Every mailbox gets a new UIDVALIDITY, and mail "
 	               "that was queued in the backup is sent again. A running node switches to the restored store "
-	               "at its next start.",
+	               "at its next start.\n\n"
+	               "With either option, it works on any running node, removes nothing, and can be repeated. "
+	               "--all adds the missing domains, accounts, lists, aliases and DKIM keys, and into a new store "
+	               "or cluster also the queued mail.",
 	    .example = "porcupinectl restore /var/backups/porcupine --account=anna@example.org\n"
 	               "porcupinectl --store /var/lib/porcupine/store restore /var/backups/porcupine" },
 	  "restore", restore_fill, restore_show, true },

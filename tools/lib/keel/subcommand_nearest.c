@@ -47,7 +47,7 @@ static size_t word_distance(const char *a, size_t a_len, const char *b, size_t b
 	return d[a_len][b_len];
 }
 
-/* The edits that turn `typed` into the word, or FAR if they exceed a third of it. An abbreviation is one edit. */
+/* The edits that turn `typed` into the word, or FAR above both one and a third of it. An abbreviation is one edit. */
 static size_t word_edits(const char *typed, const char *word, size_t len)
 {
 	const size_t typed_len = strlen(typed);
@@ -58,7 +58,7 @@ static size_t word_edits(const char *typed, const char *word, size_t len)
 	if (typed_len >= 2 && typed_len < len && !strncasecmp(typed, word, typed_len))
 		return 1;
 	edits = word_distance(typed, typed_len, word, len);
-	return edits <= len / 3 ? edits : FAR;
+	return edits <= 1 || edits <= len / 3 ? edits : FAR;
 }
 
 static struct fit row_fit(const struct keel_subcommand *row, struct keel_words typed)
