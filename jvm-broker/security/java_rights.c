@@ -192,7 +192,9 @@ static uint32_t domains_grant(struct writer *writer, const struct java_scope *ta
 
 	for (size_t i = 0; i < writer->n_domains; i++)
 		writer->domains[i].operations = 0;
-	for (const struct java_right *right = writer->rights; right < writer->rights + writer->n_rights; right++) {
+	for (size_t at = 0; at < writer->n_rights; at++) {
+		const struct java_right *right = &writer->rights[at];
+
 		if (right->all || least < right->least || most > right->most || !scope_covers(&right->target, target))
 			continue;
 		for (struct group *domain = writer->domains; domain < writer->domains + writer->n_domains; domain++) {
@@ -233,7 +235,9 @@ static unsigned ports_end(const struct writer *writer, const struct java_scope *
 {
 	unsigned most = SECURITY_PORT_MAX;
 
-	for (const struct java_right *right = writer->rights; right < writer->rights + writer->n_rights; right++) {
+	for (size_t at = 0; at < writer->n_rights; at++) {
+		const struct java_right *right = &writer->rights[at];
+
 		if (right->all || !scope_covers(&right->target, host))
 			continue;
 		if (right->least > least && right->least <= most)
