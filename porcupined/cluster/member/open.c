@@ -177,7 +177,6 @@ static int member_load(struct member *member, const struct store_config *config,
 	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
 	member->store_config = *config;
 	member->store_config.create = false;
-	memcpy(&member->store_config.origin, key, sizeof(member->store_config.origin));
 	memcpy(&member->random, key, sizeof(member->random));
 	member_host_init(member);
 	err = shards_prepare(member, error);

@@ -75,9 +75,13 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 	member_applier_init(store);
 	member_paths_init(&paths, member->options.path, group->id);
 	config.proposer = &store->proposer;
-	/* Each store has a clock of its own, and ids must differ between shards: a restore merges them. */
-	config.origin += group->id - CLUSTER_FIRST_GROUP;
-	err = incoming_settle(member->options.path, &paths, index, error);
+	/*
+	 * An id is the store's clock and this origin. The clock alone can repeat: a power cut loses the store's tail, the
+	 * replica serves before it has replayed that, and the time of day is no help after a clock that was ahead.
+	 */
+	err = getentropy(&config.origin, sizeof(config.origin)) ? -errno : 0;
+	if (!err)
+		err = incoming_settle(member->options.path, &paths, index, error);
 	if (!err && index == REPLICA_BOOTSTRAP_INDEX)
 		err = split_settle(config.split_path, &paths, error);
 	if (!err)
