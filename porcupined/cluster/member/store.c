@@ -166,9 +166,14 @@ static void store_step_back(struct member_group *group)
 
 void member_stores_review(struct member *member)
 {
+	bool stepped_back = false;
+
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count; i++)
+	for (unsigned i = 0; i < member->group_count; i++) {
 		store_step_back(member->groups[i]);
+		stepped_back |= member->groups[i]->back_time != 0;
+	}
+	mail_router_step_back(member->router, stepped_back);
 	for (unsigned i = 0; i < member->group_count; i++) {
 		struct member_group *group = member->groups[i];
 		const struct cluster_row *row = cluster_report_find(&member->report, group->id);

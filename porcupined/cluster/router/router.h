@@ -84,6 +84,11 @@ void mail_router_disconnect(struct mail *router, uint64_t node);
  * of other nodes, must leave a replica that replica_get() no longer returns for their bucket.
  */
 void mail_router_review(struct mail *router);
+/*
+ * Whether this node leaves calls to others because of its disk. A session that waits for that disk may never end, so
+ * meanwhile the node keeps no POP3 lock at other nodes.
+ */
+void mail_router_step_back(struct mail *router, bool stepped_back);
 /* Those buckets have lost changes and have new UIDVALIDITYs: their watches end, as if the mailboxes were gone. */
 void mail_router_revoke(struct mail *router, uint16_t first, uint16_t last);
 /*

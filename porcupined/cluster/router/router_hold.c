@@ -212,12 +212,23 @@ static struct router_call *lock_call(struct router_hold *hold)
 	return call;
 }
 
+void mail_router_step_back(struct mail *mail, bool stepped_back)
+{
+	router_check_thread(router_of(mail));
+	router_of(mail)->stepped_back = stepped_back;
+}
+
+static bool hold_is_suspended(const struct router_hold *hold)
+{
+	return hold->op == MAIL_OP_LOCK && hold->router->stepped_back && !hold->replica;
+}
+
 void router_hold_restore(struct router_hold *hold)
 {
 	struct router_call *call;
 
 	router_check_thread(hold->router);
-	if (hold->generation || hold->restoring || hold->watch)
+	if (hold->generation || hold->restoring || hold->watch || hold_is_suspended(hold))
 		return;
 	call = hold->op == MAIL_OP_LOCK ? lock_call(hold) : router_account_call(hold);
 	hold->restoring = call;
@@ -251,6 +262,8 @@ static void bucket_tick(struct router *router, uint16_t bucket, struct router_ho
 			router_hold_put(hold);
 			continue;
 		}
+		if (hold->generation && hold_is_suspended(hold))
+			router_hold_detach(hold);
 		detached |= hold->watch && !hold->generation;
 		router_hold_restore(hold);
 	}

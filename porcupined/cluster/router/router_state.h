@@ -68,7 +68,8 @@ struct router {
 	struct router_binding bindings[STORE_BUCKETS];
 	struct router_admission admission;
 
-	bool draining; /* refuses the calls of other nodes */
+	bool draining;     /* refuses the calls of other nodes */
+	bool stepped_back; /* see mail_router_step_back() */
 	uint64_t last_id;
 	size_t active;  /* calls and jobs at local replicas that end on the host's thread */
 	size_t stalled; /* threads that have been blocked for long */
