@@ -13,9 +13,9 @@
  * The greatest version that this release applies. Propose a command only if every replica supports its version, which
  * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction;
  * version 3 adds what a cluster of several shards needs; version 4 adds properties, filings and conditional expunges.
- * Versions 5 and 6 add commands of the cluster map (CLUSTER_VERSION_*), which nodes announce with the same number.
+ * Versions 5 to 7 add commands of the cluster map and frames (CLUSTER_VERSION_*); nodes announce the same number.
  */
-#define STORE_COMMAND_VERSION 6u
+#define STORE_COMMAND_VERSION 7u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 

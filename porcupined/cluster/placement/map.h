@@ -21,6 +21,7 @@
 #define CLUSTER_FIRST_GROUP 2     /* the shard that a cluster starts with */
 #define CLUSTER_VERSION_TOKENS 5  /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
 #define CLUSTER_VERSION_RECORDS 6 /* of nodes that know encoding 4: records, and the commands from CLUSTER_PUT on */
+#define CLUSTER_VERSION_READS 7   /* of nodes that know the read index, and the other additions of that version */
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */
