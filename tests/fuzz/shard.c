@@ -51,9 +51,10 @@ static void run_send(void *context, const struct replica_message *message)
 
 static void run_forward(void *context, const struct shard_message *message)
 {
-	if (message->type != SHARD_ACK || message->offset > REPLICA_NUMBER_MAX)
+	if (message->type == SHARD_DATA || message->offset > REPLICA_NUMBER_MAX)
 		abort();
-	((struct run *)context)->acknowledged = message->offset;
+	if (message->type == SHARD_ACK)
+		((struct run *)context)->acknowledged = message->offset;
 }
 
 static void run_settle(struct run *run)
@@ -83,6 +84,7 @@ static void request_submit(struct run *run, const uint8_t *data, size_t len)
 	if (!request)
 		abort();
 	*request = (struct shard_request){ .command = data, .len = len, .deadline = run->now + 200 };
+	request->read = !len && run->now % 2;
 	run->open_requests++;
 	shard_submit(run->shard, request);
 }

@@ -3,7 +3,8 @@
  * Disables one driver rule. sim.mk links with --wrap, so the driver's calls of replica_rule_X() arrive here; the
  * product's objects are unchanged.
  */
-#include "porcupined/cluster/raft/rule.h"
+#include "porcupined/cluster/raft/driver.h"
+#include "porcupined/cluster/shard/quorum.h"
 #include "tests/sim/sim.h"
 
 /* Declares real_X() and bypass_X() under the names that the linker expects. */
@@ -91,4 +92,28 @@ bool bypass_busy_follower(const struct raft *raft, const struct replica_append *
 			  uint64_t unanswered_ms)
 {
 	return rule_active("busy-follower") && real_busy_follower(raft, append, last_index, unanswered_ms);
+}
+
+/* ---- the conditions of a read ---- */
+
+typeof(shard_quorum_round) __real_shard_quorum_round, __wrap_shard_quorum_round;
+typeof(replica_read_index) __real_replica_read_index, __wrap_replica_read_index;
+
+uint64_t __wrap_shard_quorum_round(const struct shard_quorum *quorum, const struct shard_witness *self)
+{
+	const struct shard_witness *leader = &quorum->claim.leader;
+
+	if (!rule_active("read-confirmation"))
+		return leader->round;
+	/* A follower and its leader are a majority of three, but not of five. */
+	if (!rule_active("read-minority") && self->id != leader->id && self->term == leader->term)
+		return leader->round;
+	return __real_shard_quorum_round(quorum, self);
+}
+
+uint64_t __wrap_replica_read_index(const struct replica *replica)
+{
+	if (!rule_active("read-own-term") && replica->raft.state == RAFT_LEADER)
+		return replica->commit;
+	return __real_replica_read_index(replica);
 }

@@ -71,6 +71,8 @@ static void chaos_request_shard(struct sim *sim)
 
 	for (unsigned i = 0; member->shard && node_responds(node) && i < count; i++) {
 		if (random_permille(&sim->random, 300))
+			ledger_read(member);
+		else if (random_permille(&sim->random, 150))
 			ledger_submit(member, 0);
 		else
 			ledger_submit(member, random_range(&sim->random, 8, large ? sim->settings.large_bytes : 100));

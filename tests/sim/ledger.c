@@ -77,7 +77,7 @@ static struct ledger_request *command_identify(struct sim *sim, const uint8_t *c
 	return request;
 }
 
-void ledger_submit(struct sim_replica *member, size_t len)
+static void request_submit(struct sim_replica *member, size_t len, bool read)
 {
 	struct ledger_request *request = malloc(sizeof(*request));
 	struct sim *sim = member->node->sim;
@@ -85,7 +85,7 @@ void ledger_submit(struct sim_replica *member, size_t len)
 	if (!request)
 		abort();
 	*request = (struct ledger_request){
-		.request = { .len = len, .deadline = node_now(member->node) + sim->settings.request_ms },
+		.request = { .len = len, .read = read, .deadline = node_now(member->node) + sim->settings.request_ms },
 		.number = sim->requests.len / sizeof(void *),
 		.member = member->id,
 		.preceding = ledger_length(member->group),
@@ -100,6 +100,16 @@ void ledger_submit(struct sim_replica *member, size_t len)
 		  member->id, request->number, len);
 	shard_submit(member->shard, &request->request);
 	node_settle(member, 0);
+}
+
+void ledger_submit(struct sim_replica *member, size_t len)
+{
+	request_submit(member, len, false);
+}
+
+void ledger_read(struct sim_replica *member)
+{
+	request_submit(member, 0, true);
 }
 
 /* The command is freed, so that the sanitizer sees any later use. */
@@ -119,6 +129,7 @@ static void request_close(struct sim_replica *member, struct ledger_request *req
 	if (outcome == LEDGER_NO_EFFECT && request->index)
 		sim_violate(sim, "request %" PRIu64 " is reported as without effect, but was applied", request->number);
 	request->outcome = outcome;
+	sim->counters.reads += outcome == LEDGER_DONE && request->request.read;
 	free((void *)request->request.command);
 	memset(&request->request, 0xa5, sizeof(request->request));
 	sim->open_requests--;

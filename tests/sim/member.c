@@ -95,11 +95,12 @@ static void member_send(void *context, const struct replica_message *message)
 
 static void forward_trace(struct sim *sim, const char *action, const struct shard_message *m)
 {
+	static const char *const names[] = { NULL, "data", "ack", "read", "read result" };
+
 	sim_trace(sim,
 		  "group %" PRIu64 " %s %" PRIu64 " > %" PRIu64 " term %" PRIu64 " session %" PRIu64 " %s %" PRIu64
 		  "+%zu",
-		  m->group, action, m->from, m->to, m->term, m->session, m->type == SHARD_DATA ? "data" : "ack",
-		  m->offset, m->len);
+		  m->group, action, m->from, m->to, m->term, m->session, names[m->type], m->offset, m->len);
 }
 
 static void member_forward(void *context, const struct shard_message *message)

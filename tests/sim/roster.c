@@ -167,6 +167,7 @@ void roster_expect_progress(struct sim *sim)
 		for (unsigned g = 0; g < sim->settings.groups; g++) {
 			ledger_submit(&sim->nodes[n].replicas[g], 16);
 			ledger_submit(&sim->nodes[n].replicas[g], 0);
+			ledger_read(&sim->nodes[n].replicas[g]);
 		}
 	}
 	roster_expect_settled(sim);

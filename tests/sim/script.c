@@ -7,14 +7,6 @@
 
 enum { A, B, C, D, E };
 
-#define REQUIRE(sim, condition) \
-	do { \
-		if (!(condition)) \
-			sim_violate(sim, "script: line %d: %s", __LINE__, #condition); \
-		if (!sim_ok(sim)) \
-			return; \
-	} while (0)
-
 static struct sim_replica *on(struct sim *sim, unsigned node)
 {
 	return &sim->nodes[node].replicas[0];
@@ -403,6 +395,11 @@ const struct sim_script sim_scripts[] = {
 	{ "clip-append", script_clip_append, "does not catch up" },
 	{ "contact-window", script_contact_window, "waits for a heartbeat" },
 	{ "busy-follower", script_busy_follower, "deposed the leader" },
+	{ "read-confirmation", script_read_confirmation, "stale read" },
+	{ "read-minority", script_read_minority, "stale read" },
+	{ "read-own-term", script_read_own_term, "stale read" },
+	{ "read-cost", script_read_cost },
+	{ "read-silent-voter", script_read_silent_voter },
 	{ "stalled-leader", script_stalled_leader },
 	{ "slow-voter", script_slow_voter },
 	{ "common-pause", script_common_pause },

@@ -21,6 +21,8 @@ uint64_t ledger_length(const struct sim_group *group);
 uint64_t ledger_progress(const struct sim_group *group, uint64_t commands);
 /* A length of 0 makes a barrier. */
 void ledger_submit(struct sim_replica *member, size_t len);
+/* A barrier without a log entry. */
+void ledger_read(struct sim_replica *member);
 void ledger_apply(struct sim_replica *member, uint64_t index, const void *command, size_t len,
 		  struct shard_request *request);
 void ledger_end(struct sim_replica *member, struct shard_request *request, int error);

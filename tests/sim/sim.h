@@ -47,6 +47,7 @@
 /* Of the scenario with shards only. */
 #define SIM_SHARD_COUNTERS(X) \
 	X(forwards) \
+	X(reads) \
 	X(large_commands) \
 	X(skipped_commands) \
 	X(without_effect) \
@@ -279,12 +280,27 @@ void chaos_run(struct sim *sim);
 void chaos_run_shards(struct sim *sim);
 
 /* script.c: fixed scenarios */
+#define REQUIRE(sim, condition) \
+	do { \
+		if (!(condition)) \
+			sim_violate(sim, "script: line %d: %s", __LINE__, #condition); \
+		if (!sim_ok(sim)) \
+			return; \
+	} while (0)
+
 struct sim_script {
 	const char *name; /* of the rule that it needs, if 'violation' is set */
 	void (*run)(struct sim *sim);
 	const char *violation; /* part of the report when that rule is disabled */
 };
 extern const struct sim_script sim_scripts[]; /* ends with a NULL name */
+
+/* read.c: those of reads */
+void script_read_confirmation(struct sim *sim);
+void script_read_minority(struct sim *sim);
+void script_read_own_term(struct sim *sim);
+void script_read_cost(struct sim *sim);
+void script_read_silent_voter(struct sim *sim);
 
 /* bypass.c: the name of the driver rule that is disabled, or NULL */
 extern const char *bypassed_rule;

@@ -205,7 +205,7 @@ static void cluster_barrier(struct mail_cluster *cluster, mail_cluster_done_fn d
 {
 	struct member_store *store = KEEL_CONTAINER_OF(cluster, struct member_store, cluster);
 
-	member_submit(store->member, store, NULL, &(struct store_command_call){ .done = done, .arg = arg });
+	member_read(store, &(struct store_command_call){ .done = done, .arg = arg });
 }
 
 static uint64_t cluster_directory_version(struct mail_cluster *cluster)

@@ -182,6 +182,9 @@ void member_send_forward(void *group, const struct shard_message *message)
 	struct member_frame frame;
 	size_t start;
 
+	/* Abandoned nodes would confirm each other's reads. */
+	if (peer && shard_message_is_read(message) && !peer->member->recovery.fence.confirmed)
+		return;
 	if (!peer || !member_frame_begin(&frame, peer, member_peer_relay(peer)))
 		return;
 	start = peer_frame_begin(frame.out, PEER_SHARD);

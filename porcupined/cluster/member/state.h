@@ -270,6 +270,8 @@ bool member_task_start(struct member *member, struct member_task *task, const ch
  */
 void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
 		   const struct store_command_call *call);
+/* The same for a barrier that needs no log entry, once all nodes know the read index. */
+void member_read(struct member_store *store, const struct store_command_call *call);
 /* Reports a request's result and frees it. */
 void member_request_end(struct member_request *request, int error);
 

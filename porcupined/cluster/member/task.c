@@ -135,13 +135,14 @@ static void request_arrive(struct keel_post *post)
 						   .deadline = now + member->options.timeout_ms };
 	request->request.announce = request->store && request->command.len &&
 				    (request->command.data[request->command.len - 1] & STORE_PROPOSAL_AWAITED);
+	request->request.read = request->reads && member->version >= CLUSTER_VERSION_READS;
 	request->started = now;
 	group->dirty = true;
 	shard_submit(group->shard, &request->request);
 }
 
-void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
-		   const struct store_command_call *call)
+static void request_post(struct member *member, struct member_store *store, struct keel_buffer *command,
+			 const struct store_command_call *call, bool reads)
 {
 	struct member_request *request = calloc(1, sizeof(*request));
 
@@ -155,6 +156,7 @@ void member_submit(struct member *member, struct member_store *store, struct kee
 	request->member = member;
 	request->store = store;
 	request->call = *call;
+	request->reads = reads;
 	if (store)
 		store->waiting++;
 	if (command) {
@@ -163,4 +165,15 @@ void member_submit(struct member *member, struct member_store *store, struct kee
 	}
 	if (!member_post(member, &request->post))
 		member_request_end(request, -EAGAIN);
+}
+
+void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
+		   const struct store_command_call *call)
+{
+	request_post(member, store, command, call, false);
+}
+
+void member_read(struct member_store *store, const struct store_command_call *call)
+{
+	request_post(store->member, store, NULL, call, true);
 }

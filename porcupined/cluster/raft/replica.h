@@ -73,7 +73,7 @@ enum replica_role { REPLICA_FOLLOWER, REPLICA_CANDIDATE, REPLICA_LEADER };
 
 struct replica_status {
 	uint64_t id;
-	enum replica_role role; /* a deposed leader may not know yet: reads need a barrier */
+	enum replica_role role; /* a deposed leader may not know yet: reads need a majority's word */
 	uint64_t term;
 	uint64_t leader; /* a hint; 0 if unknown */
 	bool invited;    /* the former leader told this replica to stand in this term */
@@ -146,6 +146,16 @@ int replica_change(struct replica *replica, enum replica_change change, uint64_t
  * succeeds or is abandoned after a few election timeouts. It needs neither this replica's journal nor its machine.
  */
 int replica_transfer(struct replica *replica, uint64_t id, uint64_t now);
+
+/* ---- Reads ---- */
+
+/*
+ * The commit index of a leader that has committed an entry of its term; else 0. It covers every commit before some
+ * moment only if a majority of the voters has no later term after that moment.
+ */
+uint64_t replica_read_index(const struct replica *replica);
+/* Reports a committed entry. A follower that has it applies its log up to there. */
+int replica_commit_learn(struct replica *replica, const struct replica_position *position, uint64_t now);
 
 /* ---- Snapshots ---- */
 

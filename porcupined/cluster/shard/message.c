@@ -16,6 +16,15 @@ int shard_message_encode(const struct shard_message *message, struct keel_buffer
 	return keel_buffer_append(out, message->data, message->len);
 }
 
+/* An index, and at least one voter. */
+static bool claim_is_valid(const struct shard_message *message)
+{
+	const size_t fields = message->len / sizeof(uint64_t);
+
+	return message->term && message->len % sizeof(uint64_t) == 0 && fields >= 2 &&
+	       fields <= 1 + REPLICA_MEMBERS_MAX;
+}
+
 bool shard_message_decode(struct shard_message *message, const void *data, size_t len)
 {
 	struct keel_cursor in;
@@ -23,7 +32,9 @@ bool shard_message_decode(struct shard_message *message, const void *data, size_
 
 	keel_cursor_init(&in, data, len);
 	type = keel_cursor_u8(&in);
-	message->type = type == SHARD_DATA ? SHARD_DATA : SHARD_ACK;
+	if (type < SHARD_DATA || type > SHARD_READ_RESULT)
+		return false;
+	message->type = type;
 	message->group = keel_cursor_le64(&in);
 	message->from = keel_cursor_le64(&in);
 	message->to = keel_cursor_le64(&in);
@@ -36,5 +47,7 @@ bool shard_message_decode(struct shard_message *message, const void *data, size_
 		return false;
 	if (type == SHARD_DATA)
 		return message->len && message->len <= SHARD_DATA_MAX;
-	return type == SHARD_ACK && !message->len;
+	if (type == SHARD_READ_RESULT && message->len)
+		return claim_is_valid(message);
+	return !message->len;
 }

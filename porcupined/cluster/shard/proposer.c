@@ -12,40 +12,10 @@
 #define EXTRA_MS 5000
 #define EXTRA_MS_MAX 30000
 
-static void queue_init(struct shard_queue *queue)
-{
-	queue->first = NULL;
-	queue->end = &queue->first;
-}
-
-static void queue_push(struct shard_queue *queue, struct shard_request *request)
-{
-	request->next = NULL;
-	*queue->end = request;
-	queue->end = &request->next;
-}
-
-static struct shard_request *queue_pop(struct shard_queue *queue)
-{
-	struct shard_request *request = queue->first;
-
-	queue->first = request->next;
-	if (!queue->first)
-		queue->end = &queue->first;
-	return request;
-}
-
-static void request_end(struct shard *shard, struct shard_request *request, int error)
-{
-	keel_assert(request->pending);
-	request->pending = false;
-	shard->options.ops->end(shard->options.context, request, error);
-}
-
 void shard_proposer_init(struct shard_proposer *proposer)
 {
-	queue_init(&proposer->waiting);
-	queue_init(&proposer->sent);
+	shard_queue_init(&proposer->waiting);
+	shard_queue_init(&proposer->sent);
 }
 
 /* A large command needs time in proportion to its size, and the requests behind it cannot end before it. */
@@ -67,14 +37,16 @@ void shard_submit(struct shard *shard, struct shard_request *request)
 {
 	keel_assert(request->deadline >= shard->proposer.last_deadline);
 	shard->proposer.last_deadline = request->deadline;
-	deadline_extend(&shard->proposer, request);
+	keel_assert(!request->read || !request->len);
+	if (!request->read)
+		deadline_extend(&shard->proposer, request);
 	request->pending = true;
 	if (shard_error(shard))
-		request_end(shard, request, -EAGAIN);
+		shard_request_end(shard, request, -EAGAIN);
 	else if (request->len > SHARD_COMMAND_MAX)
-		request_end(shard, request, -EFBIG);
+		shard_request_end(shard, request, -EFBIG);
 	else
-		queue_push(&shard->proposer.waiting, request);
+		shard_queue_push(request->read ? &shard->reader.waiting : &shard->proposer.waiting, request);
 }
 
 /* Appends the part of the newest request that begins at 'at'. Returns its end. */
@@ -107,12 +79,12 @@ static bool stream_wants_more(const struct shard_proposer *proposer)
 
 static void sent_abandon(struct shard *shard)
 {
-	struct shard_request *request = queue_pop(&shard->proposer.sent);
+	struct shard_request *request = shard_queue_pop(&shard->proposer.sent);
 
 	/* The leader takes no further request before this one is whole. */
 	while (shard->proposer.partial == request)
 		partial_continue(shard);
-	request_end(shard, request, request->len ? -ETIMEDOUT : -EAGAIN);
+	shard_request_end(shard, request, request->len ? -ETIMEDOUT : -EAGAIN);
 }
 
 void shard_proposer_expire(struct shard *shard, uint64_t now)
@@ -122,7 +94,7 @@ void shard_proposer_expire(struct shard *shard, uint64_t now)
 	while (proposer->sent.first && proposer->sent.first->deadline <= now)
 		sent_abandon(shard);
 	while (proposer->waiting.first && proposer->waiting.first->deadline <= now)
-		request_end(shard, queue_pop(&proposer->waiting), -EAGAIN);
+		shard_request_end(shard, shard_queue_pop(&proposer->waiting), -EAGAIN);
 }
 
 void shard_proposer_skip(struct shard *shard)
@@ -140,7 +112,7 @@ void shard_proposer_term(struct shard_proposer *proposer, uint64_t term)
 		if (!proposer->waiting.first)
 			proposer->waiting.end = proposer->sent.end;
 		proposer->waiting.first = proposer->sent.first;
-		queue_init(&proposer->sent);
+		shard_queue_init(&proposer->sent);
 	}
 	shard_stream_consume(&proposer->stream, shard_stream_len(&proposer->stream));
 	proposer->partial = NULL;
@@ -158,7 +130,7 @@ int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard
 
 	/* Barriers share the number of the request that follows them. */
 	while (own && (request = proposer->sent.first) && !request->len && request->number <= command->number)
-		request_end(shard, queue_pop(&proposer->sent), 0);
+		shard_request_end(shard, shard_queue_pop(&proposer->sent), 0);
 	if (!command->len)
 		return 0;
 	request = proposer->sent.first;
@@ -189,10 +161,10 @@ static int stream_fill(struct shard *shard)
 
 	while (!proposer->stream.buffer.failed && stream_wants_more(proposer)) {
 		if (!proposer->partial) {
-			struct shard_request *request = queue_pop(&proposer->waiting);
+			struct shard_request *request = shard_queue_pop(&proposer->waiting);
 
 			request->number = proposer->number + 1;
-			queue_push(&proposer->sent, request);
+			shard_queue_push(&proposer->sent, request);
 			barrier = !request->len;
 			if (barrier)
 				continue;

@@ -29,6 +29,12 @@ const char *shard_error(const struct shard *shard)
 	return shard->replica ? replica_error(shard->replica) : NULL;
 }
 
+static void requests_expire(struct shard *shard, uint64_t now)
+{
+	shard_proposer_expire(shard, now);
+	shard_reader_expire(shard, now);
+}
+
 /* ---- the record ---- */
 
 static struct shard_record record_load(const struct journal *journal, uint64_t group)
@@ -231,6 +237,7 @@ int shard_start(struct shard **result, const struct shard_options *options, uint
 	}
 	shard->options = *options;
 	shard_proposer_init(&shard->proposer);
+	shard_reader_init(&shard->reader);
 	err = shard_open(shard, now);
 	if (err) {
 		memcpy(error, shard->error, REPLICA_ERROR_SIZE);
@@ -245,7 +252,7 @@ void shard_stop(struct shard *shard)
 {
 	if (!shard)
 		return;
-	shard_proposer_expire(shard, UINT64_MAX);
+	requests_expire(shard, UINT64_MAX);
 	keel_assert(!shard->proposer.sent.first && !shard->proposer.waiting.first);
 	replica_stop(shard->replica);
 	shard_intake_reset(&shard->intake, 0);
@@ -263,7 +270,7 @@ void shard_status(struct shard *shard, struct replica_status *status)
 
 void shard_abandon(struct shard *shard)
 {
-	shard_proposer_expire(shard, UINT64_MAX);
+	requests_expire(shard, UINT64_MAX);
 }
 
 void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms)
@@ -291,40 +298,60 @@ int shard_receive_forward(struct shard *shard, const struct shard_message *messa
 		return -ESHUTDOWN;
 	if (message->group != shard->options.group || message->to != shard->id || message->from == shard->id)
 		return -EBADMSG;
-	if (message->type == SHARD_ACK) {
+	switch (message->type) {
+	case SHARD_DATA:
+		replica_status(shard->replica, &status);
+		if (shard_intake_receive(shard, &status, message, &ack.offset))
+			shard->options.ops->forward(shard->options.context, &ack);
+		break;
+	case SHARD_ACK:
 		shard_proposer_ack(shard, message, now);
-		return 0;
+		break;
+	case SHARD_READ:
+		shard_reader_answer(shard, message);
+		break;
+	case SHARD_READ_RESULT:
+		shard_reader_receive(shard, message);
+		break;
 	}
-	replica_status(shard->replica, &status);
-	if (shard_intake_receive(shard, &status, message, &ack.offset))
-		shard->options.ops->forward(shard->options.context, &ack);
 	return 0;
+}
+
+/* A failure shows in shard_error(). */
+static void requests_advance(struct shard *shard, uint64_t now)
+{
+	struct replica_status status;
+
+	requests_expire(shard, now);
+	replica_status(shard->replica, &status);
+	if (shard_reader_flush(shard, &status, now))
+		return;
+	if (shard_proposer_flush(shard, &status, now))
+		return;
+	shard_intake_flush(shard, now);
 }
 
 int shard_poll(struct shard *shard, uint64_t now)
 {
-	struct replica_status status;
-
 	shard->busy = false;
-	if (!shard_error(shard) && !replica_poll(shard->replica, now)) {
-		shard_proposer_expire(shard, now);
-		replica_status(shard->replica, &status);
-		if (!shard_proposer_flush(shard, &status, now))
-			shard_intake_flush(shard, now);
-	}
+	if (!shard_error(shard) && !replica_poll(shard->replica, now))
+		requests_advance(shard, now);
 	if (!shard_error(shard))
 		return 0;
-	shard_proposer_expire(shard, UINT64_MAX);
+	requests_expire(shard, UINT64_MAX);
 	return -ESHUTDOWN;
 }
 
 uint64_t shard_deadline(const struct shard *shard)
 {
 	const uint64_t replica = replica_deadline(shard->replica), proposer = shard_proposer_deadline(&shard->proposer);
+	const uint64_t reader = shard_reader_deadline(&shard->reader), requests = reader < proposer ? reader : proposer;
 
 	if (shard_error(shard))
 		return UINT64_MAX;
-	return shard->busy ? 0 : replica < proposer ? replica : proposer;
+	if (shard->busy)
+		return 0;
+	return replica < requests ? replica : requests;
 }
 
 /* ---- checkpoints and copies ---- */

@@ -26,10 +26,11 @@ struct shard_request {
 	size_t len;        /* 0: a barrier */
 	uint64_t deadline; /* must not fall from one request to the next */
 	bool announce;     /* on the leader: members that forward requests learn of its commit at once */
+	bool read;         /* a barrier without a log entry; all members must know SHARD_READ */
 	/* Private. */
 	struct shard_request *next;
-	uint64_t number;
-	bool pending; /* submitted, and not handed back */
+	uint64_t number; /* of a read: its round, and then its index */
+	bool pending;    /* submitted, and not handed back */
 };
 
 /* A callback may call only shard_status(). */

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 
+#include "porcupined/cluster/shard/quorum.h"
 #include "porcupined/cluster/shard/shard.h"
 #include "tools/lib/keel/assert.h"
 
@@ -51,6 +52,29 @@ struct shard_queue {
 	struct shard_request *first, **end;
 };
 
+static inline void shard_queue_init(struct shard_queue *queue)
+{
+	queue->first = NULL;
+	queue->end = &queue->first;
+}
+
+static inline void shard_queue_push(struct shard_queue *queue, struct shard_request *request)
+{
+	request->next = NULL;
+	*queue->end = request;
+	queue->end = &request->next;
+}
+
+static inline struct shard_request *shard_queue_pop(struct shard_queue *queue)
+{
+	struct shard_request *request = queue->first;
+
+	queue->first = request->next;
+	if (!queue->first)
+		queue->end = &queue->first;
+	return request;
+}
+
 struct shard_proposer {
 	struct shard_queue waiting; /* not in any stream: without effect so far */
 	struct shard_queue sent;    /* in the stream of 'term' */
@@ -87,12 +111,28 @@ struct shard_intake {
 	size_t unapplied; /* bytes submitted in this term */
 };
 
+/* ---- Reads without a log entry ---- */
+
+struct shard_reader {
+	struct shard_queue waiting;   /* for a round to start */
+	struct shard_queue asked;     /* for the answers to their round or a later one */
+	struct shard_queue confirmed; /* for their index to be applied */
+	uint64_t round;               /* the last that has started */
+	uint64_t term;                /* in which it has */
+	uint64_t repeat_time;
+	struct shard_quorum quorum;
+	uint64_t survey_round; /* the last round that has asked all voters */
+	uint64_t survey_time;  /* from which the next one does */
+	unsigned surveyed;     /* answers to it */
+};
+
 struct shard {
 	struct shard_options options;
 	struct replica *replica;
 	uint64_t id;
 	struct shard_proposer proposer;
 	struct shard_intake intake;
+	struct shard_reader reader;
 	struct keel_buffer assembly;       /* the parts so far of the command that is being applied */
 	uint64_t assembly_term;            /* 0: between commands */
 	struct shard_spill assembly_spill; /* precedes the assembly */
@@ -101,6 +141,13 @@ struct shard {
 	bool busy;         /* shard_poll() has left work for the next one */
 	char error[REPLICA_ERROR_SIZE];
 };
+
+static inline void shard_request_end(struct shard *shard, struct shard_request *request, int error)
+{
+	keel_assert(request->pending);
+	request->pending = false;
+	shard->options.ops->end(shard->options.context, request, error);
+}
 
 /* Stops the shard. Returns -ESHUTDOWN. */
 int shard_fail(struct shard *shard, const char *operation, int error);
@@ -126,6 +173,16 @@ void shard_proposer_term(struct shard_proposer *proposer, uint64_t term);
 void shard_proposer_skip(struct shard *shard);
 /* Applies a whole command or barrier, and ends the requests that wait for it. Returns like apply(). */
 int shard_proposer_apply(struct shard *shard, uint64_t index, const struct shard_part *command);
+
+/* reader.c */
+void shard_reader_init(struct shard_reader *reader);
+/* Ends every read whose deadline is not after 'now'. */
+void shard_reader_expire(struct shard *shard, uint64_t now);
+uint64_t shard_reader_deadline(const struct shard_reader *reader);
+void shard_reader_answer(struct shard *shard, const struct shard_message *question);
+void shard_reader_receive(struct shard *shard, const struct shard_message *answer);
+/* Starts a round for the new reads, and ends those that are ready. Keeps 'status' up to date. */
+int shard_reader_flush(struct shard *shard, struct replica_status *status, uint64_t now);
 
 /* intake.c */
 /* Takes a piece of a stream. Returns true with the offset to acknowledge, or false if the piece is not for this leader. */

@@ -93,11 +93,12 @@ void link_send_forward(void *context, const struct shard_message *message)
 {
 	struct world_replica *replica = context;
 	struct world *world = replica->node->world;
+	const bool has_commands = message->type == SHARD_DATA && replica->group != CLUSTER_ROOT_GROUP;
 	const uint8_t *data = message->data;
 	size_t padding = 0;
 	uint32_t len;
 
-	for (size_t at = 0; replica->group != CLUSTER_ROOT_GROUP && at + SHARD_LENGTH_SIZE <= message->len; at += len) {
+	for (size_t at = 0; has_commands && at + SHARD_LENGTH_SIZE <= message->len; at += len) {
 		memcpy(&len, data + at, sizeof(len));
 		len = le32toh(len);
 		at += SHARD_LENGTH_SIZE;

@@ -102,6 +102,7 @@ static void request_submit(struct world_replica *replica, const struct world_req
 	*request = *pattern;
 	request->started = replica->node->now;
 	request->request = (struct shard_request){ request->command, len, request->started + CALL_TIMEOUT_MS };
+	request->request.read = !len;
 	request->seen_group = world->writes[request->bucket].group;
 	request->seen_position = world->writes[request->bucket].position;
 	if (len) {
