@@ -13,6 +13,7 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define BATCH_OCTETS (16u << 20)
@@ -512,51 +513,50 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 	}
 }
 
-static void *commit_main(void *arg)
+/* Commits the transactions that are waiting now. Returns false if there are none. */
+static bool commit_waiting(struct store *store, bool pooled)
 {
-	struct store *store = arg;
 	struct store_txn *queue;
 	struct batch batch;
 
-	for (;;) {
-		pthread_mutex_lock(&store->lock_commit);
-		while (!store->queue && !store->ending)
-			pthread_cond_wait(&store->wake_commit, &store->lock_commit);
-		queue = store->queue;
-		store->queue = NULL;
-		store->queue_end = &store->queue;
-		pthread_mutex_unlock(&store->lock_commit);
-		if (!queue)
-			break;
-		while (queue) {
-			progress_batch_begin(store);
-			gather_batch(store, &queue, &batch);
-			if (batch.n)
-				commit_batch(store, &batch);
+	pthread_mutex_lock(&store->lock_commit);
+	queue = keel_take(store->queue);
+	store->queue_end = &store->queue;
+	pthread_mutex_unlock(&store->lock_commit);
+	if (!queue)
+		return false;
+	while (queue) {
+		progress_batch_begin(store);
+		gather_batch(store, &queue, &batch);
+		if (batch.n) {
+			commit_batch(store, &batch);
+			indexer_schedule(store, pooled && !queue);
 		}
-		progress_batch_end(store);
 	}
-	if (store->active)
-		segment_leave(store);
-	return NULL;
+	progress_batch_end(store);
+	return true;
+}
+
+static void commit_run(struct keel_work *work)
+{
+	commit_waiting(KEEL_CONTAINER_OF(work, struct store, committer), true);
 }
 
 int commit_start(struct store *store)
 {
-	const int r = command_applied_read(store, &store->last_command);
-
 	store->queue_end = &store->queue;
 	store->log_clock = atomic_load(&store->hlc);
-	return r ? r : store_thread_start(store, &store->committer, "store-commit", commit_main);
+	store->committer = (struct keel_work){ .queue = store->config.workqueue, .run = commit_run };
+	return command_applied_read(store, &store->last_command);
 }
 
 void commit_stop(struct store *store)
 {
-	pthread_mutex_lock(&store->lock_commit);
-	store->ending = true;
-	pthread_cond_signal(&store->wake_commit);
-	pthread_mutex_unlock(&store->lock_commit);
-	pthread_join(store->committer, NULL);
+	keel_work_stop(&store->committer);
+	while (commit_waiting(store, false))
+		;
+	if (store->active)
+		segment_leave(store);
 }
 
 /* ---- the callers' side --------------------------------------------------------------------------------- */
@@ -582,7 +582,8 @@ void store_commit(struct store *store, struct store_txn **txn, void (*done)(void
 	wake = !store->queue;
 	*store->queue_end = t;
 	store->queue_end = &t->next;
+	/* Under the lock: once the transaction is done, its caller may close the store. */
 	if (wake)
-		pthread_cond_signal(&store->wake_commit);
+		keel_work_queue(&store->committer);
 	pthread_mutex_unlock(&store->lock_commit);
 }

@@ -98,8 +98,8 @@ void digest_capture(struct store *store, uint64_t token)
 		store->digests[store->digests_taken++ % DIGESTS] = (struct digest_slot){
 			.token = token, .rows = index_read(&store->index), .error = -EINPROGRESS
 		};
-	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
+	keel_work_queue(&store->keeper);
 }
 
 bool digest_compute_next(struct store *store)

@@ -29,7 +29,7 @@ void store_commit_all(struct store *store, struct store_txn **txns, size_t n, vo
 		*store->queue_end = txn;
 		store->queue_end = &txn->next;
 	}
-	pthread_cond_signal(&store->wake_commit);
+	keel_work_queue(&store->committer);
 	pthread_mutex_unlock(&store->lock_commit);
 }
 

@@ -3,17 +3,19 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "porcupined/store/apply.h"
 #include "porcupined/store/command.h"
 #include "porcupined/store/progress.h"
 #include "porcupined/store/state.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define PATIENCE_MS 50      /* how long transactions may gather while nobody waits */
+#define RETRY_MS 1000       /* after a failure */
 #define ENOUGH 2048u        /* transactions that are worth a run of their own */
 #define BACKLOG_MAX 200000u /* transactions: above, the index is broken or too slow to take more mail */
 
@@ -221,20 +223,43 @@ void indexer_promise(struct store *store, const struct store_txn *first, uint64_
 
 void indexer_push(struct store *store, struct store_txn *first, struct store_txn **end, size_t n, uint64_t lsn)
 {
-	bool wake;
-
 	pthread_mutex_lock(&store->lock_index);
 	for (const struct store_txn *t = first; t; t = t->next)
 		store->pending_urgent |= t->urgent;
-	wake = !store->pending || store->waiters || store->pending_urgent || store->n_pending + n >= ENOUGH;
 	*store->pending_end = first;
 	store->pending_end = end;
 	store->n_pending += n;
 	store->queued_lsn = lsn;
-	if (wake)
-		pthread_cond_signal(&store->wake_index);
 	if (store->n_pending > BACKLOG_MAX)
 		atomic_compare_exchange_strong(&store->writable, &(int){ 0 }, -ENOSPC); /* the keeper lifts it */
+	pthread_mutex_unlock(&store->lock_index);
+}
+
+/* The caller holds the lock. */
+static void pending_schedule(struct store *store, bool last)
+{
+	const bool awaited = store->waiters || !STAILQ_EMPTY(&store->barriers) || store->pending_urgent;
+
+	if (!store->pending || store->indexing)
+		return;
+	if (store->index_error) {
+		/* A full disk may become free; the rows must not be skipped. */
+		keel_work_queue_after(&store->indexer, RETRY_MS);
+	} else if (awaited || store->n_pending >= ENOUGH) {
+		if (last)
+			keel_work_queue_next(&store->indexer);
+		else
+			keel_work_queue(&store->indexer);
+	} else if (!store->index_timed) {
+		store->index_timed = true;
+		keel_work_queue_after(&store->indexer, PATIENCE_MS);
+	}
+}
+
+void indexer_schedule(struct store *store, bool last)
+{
+	pthread_mutex_lock(&store->lock_index);
+	pending_schedule(store, last);
 	pthread_mutex_unlock(&store->lock_index);
 }
 
@@ -290,71 +315,79 @@ static void free_all(struct store_txn *t)
 	}
 }
 
-/* Waits, with the lock held, until there is something to do now. */
-static void wait_for_work(struct store *store)
+/* Ends the barriers that the index has reached, or all after its failure. Releases the lock. */
+static void barriers_end(struct store *store)
 {
-	struct timespec until;
+	STAILQ_HEAD(, store_waiter) ended = STAILQ_HEAD_INITIALIZER(ended);
+	const int error = store->index_error;
+	struct store_waiter *waiter, *next;
 
-	while (!store->pending && !store->index_ending)
-		pthread_cond_wait(&store->wake_index, &store->lock_index);
-	until = keel_clock_deadline(CLOCK_MONOTONIC, PATIENCE_MS);
-	while (!store->waiters && !store->pending_urgent && store->n_pending < ENOUGH && !store->index_ending)
-		if (pthread_cond_timedwait(&store->wake_index, &store->lock_index, &until) == ETIMEDOUT)
-			break;
+	while ((waiter = STAILQ_FIRST(&store->barriers)) && (error || waiter->lsn <= store->indexed_lsn)) {
+		STAILQ_REMOVE_HEAD(&store->barriers, link);
+		STAILQ_INSERT_TAIL(&ended, waiter, link);
+	}
+	pending_schedule(store, false);
+	if (store->waiters)
+		pthread_cond_broadcast(&store->indexed);
+	pthread_mutex_unlock(&store->lock_index);
+	for (waiter = STAILQ_FIRST(&ended); waiter; waiter = next) {
+		next = STAILQ_NEXT(waiter, link);
+		waiter->done(waiter, error);
+	}
 }
 
-static void *index_main(void *arg)
+/* Applies what is pending, unless another thread is at it. The caller holds the lock, which this releases. */
+static void pending_apply(struct store *store)
 {
-	struct store *store = arg;
-	struct store_txn *first = NULL;
-	uint64_t lsn = 0;
+	struct store_txn *first = store->pending, **end = store->pending_end;
+	const uint64_t lsn = store->queued_lsn;
+	int r;
 
-	for (;;) {
-		int r;
-
-		if (!first) {
-			pthread_mutex_lock(&store->lock_index);
-			wait_for_work(store);
-			first = store->pending;
-			store->pending = NULL;
-			store->pending_end = &store->pending;
-			store->n_pending = 0;
-			store->pending_urgent = false;
-			lsn = store->queued_lsn;
-			pthread_mutex_unlock(&store->lock_index);
-			if (!first)
-				return NULL;
-		}
-		store->index_began = keel_clock_ms(CLOCK_MONOTONIC);
-		pthread_mutex_lock(&store->lock_rows);
-		r = apply_all(store, first, lsn);
-		store->index_began = 0;
-		pthread_mutex_unlock(&store->lock_rows);
-		if (!r) {
-			arrive(store, first, true);
-			watch_end(store);
-		}
-		pthread_mutex_lock(&store->lock_index);
-		if (r && !store->index_error)
-			keel_log(KEEL_LOG_ERROR, "store: the index cannot follow the log", "error", strerror(-r), NULL);
-		store->index_error = store_command_is_refusal(r) ? -EIO : r; /* a guard returns it as its own */
-		if (!r)
-			store->indexed_lsn = lsn;
-		pthread_cond_broadcast(&store->indexed);
-		bool ending = store->index_ending;
+	if (!first || store->indexing) {
 		pthread_mutex_unlock(&store->lock_index);
-		if (!r) {
-			free_all(keel_take(first));
-		} else if (ending) {
-			/* They are in the log: the next start applies them, if no later ones are in the rows. */
-			free_all(first);
-			free_all(keel_take(store->pending)); /* the commit thread has ended */
-			return NULL;
-		} else {
-			/* A full disk may become free; the rows must not be skipped. */
-			nanosleep(&(struct timespec){ .tv_sec = 1 }, NULL);
-		}
+		return;
 	}
+	store->pending = NULL;
+	store->pending_end = &store->pending;
+	store->n_pending = 0;
+	store->pending_urgent = store->index_timed = false;
+	store->indexing = true;
+	pthread_mutex_unlock(&store->lock_index);
+
+	store->index_began = keel_clock_ms(CLOCK_MONOTONIC);
+	pthread_mutex_lock(&store->lock_rows);
+	r = apply_all(store, first, lsn);
+	store->index_began = 0;
+	pthread_mutex_unlock(&store->lock_rows);
+	if (!r) {
+		arrive(store, first, true);
+		watch_end(store);
+	}
+
+	pthread_mutex_lock(&store->lock_index);
+	store->indexing = false;
+	if (r && !store->index_error)
+		keel_log(KEEL_LOG_ERROR, "store: the index cannot follow the log", "error", strerror(-r), NULL);
+	store->index_error = store_command_is_refusal(r) ? -EIO : r; /* a guard returns it as its own */
+	if (r) {
+		*end = store->pending;
+		if (!store->pending)
+			store->pending_end = end;
+		store->pending = keel_take(first);
+	} else {
+		store->indexed_lsn = lsn;
+	}
+	barriers_end(store);
+	free_all(first);
+}
+
+static void index_run(struct keel_work *work)
+{
+	struct store *store = KEEL_CONTAINER_OF(work, struct store, indexer);
+
+	pthread_mutex_lock(&store->lock_index);
+	store->index_timed = false;
+	pending_apply(store);
 }
 
 int store_barrier(struct store *store)
@@ -364,31 +397,54 @@ int store_barrier(struct store *store)
 
 	pthread_mutex_lock(&store->lock_index);
 	lsn = store->promised_lsn;
-	if (store->indexed_lsn < lsn) {
-		store->waiters++;
-		pthread_cond_signal(&store->wake_index);
+	while (store->indexed_lsn < lsn && !(r = store->index_error)) {
 		progress_pause(store);
-		while (store->indexed_lsn < lsn && !(r = store->index_error))
+		/* The caller would wait as long for another thread, which would have to wake first. */
+		if (store->pending && !store->indexing) {
+			pending_apply(store);
+			pthread_mutex_lock(&store->lock_index);
+		} else {
+			store->waiters++;
 			pthread_cond_wait(&store->indexed, &store->lock_index);
+			store->waiters--;
+		}
 		progress_resume(store);
-		store->waiters--;
 	}
 	pthread_mutex_unlock(&store->lock_index);
 	return r;
 }
 
-int indexer_start(struct store *store)
+void store_barrier_start(struct store *store, struct store_waiter *waiter)
+{
+	int error = 0;
+
+	pthread_mutex_lock(&store->lock_index);
+	waiter->lsn = store->promised_lsn;
+	if (store->indexed_lsn >= waiter->lsn || (error = store->index_error)) {
+		pthread_mutex_unlock(&store->lock_index);
+		waiter->done(waiter, error);
+		return;
+	}
+	STAILQ_INSERT_TAIL(&store->barriers, waiter, link);
+	/* Otherwise the commit thread is between its promise and its push, and schedules the index itself. */
+	if (store->queued_lsn >= waiter->lsn)
+		pending_schedule(store, false);
+	pthread_mutex_unlock(&store->lock_index);
+}
+
+void indexer_start(struct store *store)
 {
 	store->pending_end = &store->pending;
+	STAILQ_INIT(&store->barriers);
 	store->promised_lsn = store->queued_lsn = store->indexed_lsn = store->index.covered;
-	return store_thread_start(store, &store->indexer, "store-index", index_main);
+	store->indexer = (struct keel_work){ .queue = store->config.workqueue, .run = index_run };
 }
 
 void indexer_stop(struct store *store)
 {
-	pthread_mutex_lock(&store->lock_index);
-	store->index_ending = true;
-	pthread_cond_signal(&store->wake_index);
-	pthread_mutex_unlock(&store->lock_index);
-	pthread_join(store->indexer, NULL);
+	keel_work_stop(&store->indexer);
+	index_run(&store->indexer);
+	keel_assert(!store->indexing && STAILQ_EMPTY(&store->barriers));
+	/* After a failure they are in the log: the next start applies them, if no later ones are in the rows. */
+	free_all(keel_take(store->pending));
 }

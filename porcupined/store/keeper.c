@@ -4,15 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <time.h>
 
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
-#define COMPACT_EVERY 60u     /* seconds between looks for something to compact */
-#define ENOUGH_BEHIND 100000u /* transactions the index may lag before mail is refused */
+#define TICK_MS 1000
+#define COMPACT_EVERY_MS 60000u /* between looks for something to compact */
+#define ENOUGH_BEHIND 100000u   /* transactions the index may lag before mail is refused */
 #define SEGMENT_FIRST (2u << 20)
 
 void keeper_seal(struct store *store, struct segment *segment, struct footer_draft *draft)
@@ -31,8 +32,8 @@ void keeper_seal(struct store *store, struct segment *segment, struct footer_dra
 	*store->seals_end = job;
 	store->seals_end = &job->next;
 	store->filled = true;
-	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
+	keel_work_queue(&store->keeper);
 }
 
 struct segment *keeper_spare(struct store *store, uint64_t size)
@@ -42,8 +43,8 @@ struct segment *keeper_spare(struct store *store, uint64_t size)
 	pthread_mutex_lock(&store->lock_keeper);
 	if (store->spare && store->spare->size >= size)
 		s = keel_take(store->spare);
-	pthread_cond_signal(&store->wake_keeper);
 	pthread_mutex_unlock(&store->lock_keeper);
+	keel_work_queue(&store->keeper);
 	return s;
 }
 
@@ -75,19 +76,14 @@ void keeper_request_compaction(struct store *store)
 {
 	if (!(store->incompat & FEATURE_RANGE) || !store->config.background_compaction)
 		return;
-	pthread_mutex_lock(&store->lock_keeper);
 	store->compaction_due = true;
-	pthread_cond_signal(&store->wake_keeper);
-	pthread_mutex_unlock(&store->lock_keeper);
+	keel_work_queue_after(&store->ticker, TICK_MS);
 }
 
 void keeper_wake(struct store *store)
 {
-	if (!store->dozing)
-		return;
-	pthread_mutex_lock(&store->lock_keeper);
-	pthread_cond_signal(&store->wake_keeper);
-	pthread_mutex_unlock(&store->lock_keeper);
+	if (store->dozing && atomic_exchange(&store->dozing, false))
+		keel_work_queue_after(&store->ticker, TICK_MS);
 }
 
 static void seal(struct store *store, struct seal_job *job)
@@ -186,79 +182,75 @@ static void prepare_spare(struct store *store)
 	pthread_mutex_unlock(&store->lock_keeper);
 }
 
-/* True for one of a node's many stores if it is healthy and its last LSN is still *seen. */
-static bool keeper_is_idle(struct store *store, uint64_t *seen)
+/* The caller holds the keeper's lock. */
+static bool spare_is_due(const struct store *store)
 {
-	const uint64_t before = *seen;
-
-	pthread_mutex_lock(&store->lock_index);
-	*seen = store->promised_lsn;
-	pthread_mutex_unlock(&store->lock_index);
-	return *seen == before && store->incompat & FEATURE_RANGE && !store_writable(store);
+	return !store->spare && !store->keeper_ending && (store->filled || !(store->incompat & FEATURE_RANGE));
 }
 
-/* Waits for a signal or the next tick. Returns the seconds to count; a signal counts as a tick only when idle. */
-static unsigned keeper_wait(struct store *store, bool idle)
+static void keeper_run(struct keel_work *work)
 {
-	const unsigned seconds = idle ? COMPACT_EVERY : 1;
-	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, seconds * 1000);
-	int r;
-
-	store->dozing = idle;
-	r = pthread_cond_timedwait(&store->wake_keeper, &store->lock_keeper, &until);
-	store->dozing = false;
-	return r == ETIMEDOUT ? seconds : idle;
-}
-
-static void *keeper_main(void *arg)
-{
-	struct store *store = arg;
-	unsigned ticks = 0, waited;
-	uint64_t seen = 0;
-	bool idle = false;
+	struct store *store = KEEL_CONTAINER_OF(work, struct store, keeper);
+	bool due;
 
 	pthread_mutex_lock(&store->lock_keeper);
-	for (;;) {
-		if (keeper_seal_next(store) || digest_compute_next(store))
-			continue;
-		if (store->keeper_ending)
-			break;
-		if (!store->spare && (store->filled || !(store->incompat & FEATURE_RANGE))) {
-			pthread_mutex_unlock(&store->lock_keeper);
-			prepare_spare(store);
-			pthread_mutex_lock(&store->lock_keeper);
-			if (store->seals || store->keeper_ending || store->digests_done != store->digests_taken)
-				continue;
-		}
-		waited = keeper_wait(store, idle && !store->compaction_due);
-		if (!waited || store->keeper_ending)
-			continue;
-		pthread_mutex_unlock(&store->lock_keeper);
-		watch_space(store);
-		idle = !manifest_flush(store) && keeper_is_idle(store, &seen);
-		ticks += waited;
-		if (store->compaction_due || (ticks >= COMPACT_EVERY && store->config.background_compaction)) {
-			ticks = 0;
-			compact_in_background(store);
-		}
-		pthread_mutex_lock(&store->lock_keeper);
-	}
+	while (keeper_seal_next(store) || digest_compute_next(store))
+		;
+	due = spare_is_due(store);
 	pthread_mutex_unlock(&store->lock_keeper);
-	return NULL;
+	if (due)
+		prepare_spare(store);
 }
 
-int keeper_start(struct store *store)
+/* True for one of a node's many stores if it is healthy, and has committed nothing since the last tick. */
+static bool keeper_is_idle(struct store *store)
+{
+	const uint64_t before = store->tick_lsn;
+
+	pthread_mutex_lock(&store->lock_index);
+	store->tick_lsn = store->promised_lsn;
+	pthread_mutex_unlock(&store->lock_index);
+	return store->tick_lsn == before && store->incompat & FEATURE_RANGE && !store_writable(store);
+}
+
+static void keeper_tick(struct keel_work *work)
+{
+	struct store *store = KEEL_CONTAINER_OF(work, struct store, ticker);
+	const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC);
+	bool idle;
+
+	watch_space(store);
+	pthread_mutex_lock(&store->lock_keeper);
+	if (spare_is_due(store))
+		keel_work_queue(&store->keeper); /* the last attempt has failed */
+	pthread_mutex_unlock(&store->lock_keeper);
+	/* Before the check, so that keeper_wake() sees it after any later commit. */
+	store->dozing = true;
+	idle = !manifest_flush(store) && keeper_is_idle(store);
+	if (!idle)
+		store->dozing = false;
+	if (store->compaction_due || (now >= store->compact_ms && store->config.background_compaction)) {
+		store->compact_ms = now + COMPACT_EVERY_MS;
+		compact_in_background(store);
+	}
+	keel_work_queue_after(work, idle && !store->compaction_due ? COMPACT_EVERY_MS : TICK_MS);
+}
+
+void keeper_start(struct store *store)
 {
 	store->seals_end = &store->seals;
-	return store_thread_start(store, &store->keeper, "store-maintain", keeper_main);
+	store->compact_ms = keel_clock_ms(CLOCK_MONOTONIC) + COMPACT_EVERY_MS;
+	store->keeper = (struct keel_work){ store->config.workqueue, keeper_run, KEEL_WORK_BACKGROUND };
+	store->ticker = (struct keel_work){ store->config.workqueue, keeper_tick, KEEL_WORK_BACKGROUND };
+	keel_work_queue(&store->keeper);
+	keel_work_queue_after(&store->ticker, TICK_MS);
 }
 
 void keeper_stop(struct store *store)
 {
-	pthread_mutex_lock(&store->lock_keeper);
 	store->keeper_ending = true;
-	pthread_cond_signal(&store->wake_keeper);
-	pthread_mutex_unlock(&store->lock_keeper);
-	pthread_join(store->keeper, NULL);
+	keel_work_stop(&store->ticker);
+	keel_work_stop(&store->keeper);
+	keeper_run(&store->keeper);
 	keeper_shrink(store);
 }

@@ -25,6 +25,7 @@ void progress_batch_begin(struct store *store)
 
 void progress_batch_end(struct store *store)
 {
+	own_store = NULL;
 	store->commit_began = 0;
 }
 

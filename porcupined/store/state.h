@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The store from inside. Four threads besides the callers: the commit thread owns the active segment and all LSNs; the index thread
- * applies what is durable; the keeper seals, prepares the next segment and compacts. Queues join them.
+ * The store from inside. Its work runs on a workqueue, in four items that each act as one thread: the commit thread owns
+ * the active segment and all LSNs; the index thread applies what is durable; the keeper seals and prepares the next
+ * segment; and its tick watches free space and compacts. Queues join them.
  */
 #ifndef PORCUPINED_STORE_STATE_H
 #define PORCUPINED_STORE_STATE_H
@@ -15,6 +16,7 @@
 #include "porcupined/store/segment.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/workqueue.h"
 
 /* ---- a body under construction ------------------------------------------------------------------ */
 
@@ -199,13 +201,12 @@ struct store {
 	_Atomic int writable;   /* 0, -ENOSPC, -EROFS */
 	uint64_t open_octets;
 	uint64_t quarantined;
+	struct keel_workqueue *own_workqueue; /* if the configuration names none */
 
 	/* commit queue */
 	pthread_mutex_t lock_commit;
-	pthread_cond_t wake_commit;
 	struct store_txn *queue, **queue_end;
-	bool ending;
-	pthread_t committer;
+	struct keel_work committer;
 	_Atomic uint64_t commit_began, index_began; /* monotonic ms of the threads' batches, or 0; see progress.h */
 	atomic_bool commit_paused;
 	/* the commit thread's own */
@@ -229,17 +230,19 @@ struct store {
 
 	/* index queue */
 	pthread_mutex_t lock_index;
-	pthread_cond_t wake_index, indexed;
+	pthread_cond_t indexed;
 	struct store_txn *pending, **pending_end;
 	size_t n_pending;
 	bool pending_urgent;
-	uint64_t promised_lsn; /* last LSN acknowledged: barriers wait for it */
-	uint64_t queued_lsn;   /* last LSN handed to the index thread */
-	uint64_t indexed_lsn;  /* last LSN in committed rows */
-	unsigned waiters;
+	uint64_t promised_lsn;                /* last LSN acknowledged: barriers wait for it */
+	uint64_t queued_lsn;                  /* last LSN handed to the index thread */
+	uint64_t indexed_lsn;                 /* last LSN in committed rows */
+	unsigned waiters;                     /* threads in store_barrier() */
+	STAILQ_HEAD(, store_waiter) barriers; /* by rising LSN */
 	int index_error;
-	bool index_ending;
-	pthread_t indexer;
+	bool indexing;    /* a thread applies transactions, and is the index thread meanwhile */
+	bool index_timed; /* the timer of the next item runs for the pending transactions */
+	struct keel_work indexer;
 	pthread_mutex_t lock_rows; /* one LMDB writer: index thread or compaction */
 	/* watches by mailbox; events: struct told, of the rows under way */
 	pthread_mutex_t lock_watch;
@@ -253,17 +256,19 @@ struct store {
 
 	/* keeper */
 	pthread_mutex_t lock_keeper;
-	pthread_cond_t wake_keeper, sealed;
+	pthread_cond_t sealed;
 	struct seal_job *seals, **seals_end;
 	unsigned sealing;
 	struct segment *spare;
 	bool filled;         /* a segment has been filled since the start */
-	_Atomic bool dozing; /* the store is idle, and the keeper sleeps until keeper_wake() */
+	_Atomic bool dozing; /* the store is idle, and its ticks are rare until keeper_wake() */
 	struct digest_slot digests[DIGESTS];
 	unsigned digests_taken, digests_done;
 	_Atomic bool keeper_ending;
 	_Atomic bool compaction_due; /* a split may have left most of the segments dead */
-	pthread_t keeper;
+	struct keel_work keeper, ticker;
+	uint64_t tick_lsn;         /* promised_lsn at the last tick */
+	uint64_t compact_ms;       /* monotonic time of the next look for something to compact */
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
 	pthread_mutex_t lock_compact;
 	/* Excludes a split and a run of compaction. lock_turn is held while waiting, so that runs cannot starve a split. */
@@ -410,8 +415,6 @@ int merge_run(const struct store_merge *merge, struct segment_table *table, stru
 void digest_capture(struct store *store, uint64_t token);
 /* On the keeper, with its lock held. Returns false if no digest is waiting. */
 bool digest_compute_next(struct store *store);
-/* store.c */
-int store_thread_start(struct store *store, pthread_t *thread, const char *name, void *(*run)(void *store));
 /* install.c: keel_disk_remove() for an entry of the directory path. */
 int subdirectory_remove(const char *path, const char *name);
 /* install.c: makes the name of the directory dir durable. */
@@ -420,11 +423,13 @@ int parent_sync(int dir);
 int commit_start(struct store *store);
 void commit_stop(struct store *store);
 /* indexer.c */
-int indexer_start(struct store *store);
+void indexer_start(struct store *store);
 void indexer_stop(struct store *store);
 /* lsn is durable and about to be acknowledged, with all transactions from first on; they follow by indexer_push. */
 void indexer_promise(struct store *store, const struct store_txn *first, uint64_t lsn);
 void indexer_push(struct store *store, struct store_txn *first, struct store_txn **end, size_t n, uint64_t lsn);
+/* Follows the pushes of the commit thread. 'last': that ends its run now. */
+void indexer_schedule(struct store *store, bool last);
 int uid_next(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
 	     bool take, uint32_t *uid, uint64_t *modseq);
 /* Makes the mailbox' next UID at least uidnext, as of the record lsn. 0, or -ENOENT: no such mailbox. */
@@ -445,7 +450,7 @@ void uid_free(struct uid_table *t);
 void watch_begin(struct store *store);
 void watch_end(struct store *store);
 /* keeper.c */
-int keeper_start(struct store *store);
+void keeper_start(struct store *store);
 void keeper_stop(struct store *store);
 /* Hands a full segment over to be sealed; takes the pin and the draft's memory. */
 void keeper_seal(struct store *store, struct segment *segment, struct footer_draft *draft);

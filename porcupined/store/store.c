@@ -22,10 +22,8 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/thread.h"
 
 #define STORE_VERSION 1
-#define THREAD_STACK (1u << 20)
 /* Feature bits this version knows. Unknown compat bits are ignored; unknown ro-compat or incompat bits refuse the store. */
 #define KNOWN_RO_COMPAT 0u
 #define KNOWN_INCOMPAT FEATURES_KNOWN
@@ -249,20 +247,13 @@ static int open_dir(struct store *store, struct keel_buffer *error)
 
 static void init_locks(struct store *store)
 {
-	pthread_condattr_t monotonic;
-
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
 	pthread_mutex_init(&store->lock_commit, NULL);
-	pthread_cond_init(&store->wake_commit, NULL);
 	pthread_mutex_init(&store->lock_index, NULL);
-	pthread_cond_init(&store->wake_index, &monotonic);
 	pthread_cond_init(&store->indexed, NULL);
 	pthread_mutex_init(&store->lock_rows, NULL);
 	pthread_mutex_init(&store->lock_sync, NULL);
 	pthread_mutex_init(&store->lock_keeper, NULL);
 	pthread_mutex_init(&store->lock_room, NULL);
-	pthread_cond_init(&store->wake_keeper, &monotonic);
 	pthread_cond_init(&store->sealed, NULL);
 	pthread_mutex_init(&store->lock_compact, NULL);
 	pthread_mutex_init(&store->lock_layout, NULL);
@@ -271,7 +262,6 @@ static void init_locks(struct store *store)
 	pthread_mutex_init(&store->manifest.lock, NULL);
 	for (size_t i = 0; i < FLAG_LOCKS; i++)
 		pthread_mutex_init(&store->lock_flags[i], NULL);
-	pthread_condattr_destroy(&monotonic);
 }
 
 static int join(const char *path, const char *name, char **out)
@@ -279,28 +269,21 @@ static int join(const char *path, const char *name, char **out)
 	return asprintf(out, "%s/%s", path, name) < 0 ? -ENOMEM : 0;
 }
 
-int store_thread_start(struct store *store, pthread_t *thread, const char *name, void *(*run)(void *store))
-{
-	return keel_thread_start_sized(thread, name, store->incompat & FEATURE_RANGE ? THREAD_STACK : 0, run, store);
-}
-
 static int start(struct store *store)
 {
-	int r = indexer_start(store);
+	int r = 0;
 
+	if (!store->config.workqueue) {
+		r = keel_workqueue_new("store", 0, &store->own_workqueue);
+		store->config.workqueue = store->own_workqueue;
+	}
+	if (!r)
+		r = commit_start(store);
 	if (r)
 		return r;
-	r = keeper_start(store);
-	if (r) {
-		indexer_stop(store);
-		return r;
-	}
-	r = commit_start(store);
-	if (r) {
-		keeper_stop(store);
-		indexer_stop(store);
-	}
-	return r;
+	indexer_start(store);
+	keeper_start(store);
+	return 0;
 }
 
 int store_open(const char *path, const struct store_config *config, struct keel_buffer *error, struct store **out)
@@ -372,6 +355,7 @@ void store_close(struct store **at)
 		manifest_flush(store);
 		clean = !store->index_error && store->indexed_lsn == store->queued_lsn;
 	}
+	keel_workqueue_free(&store->own_workqueue);
 	manifest_free(&store->manifest);
 	uid_free(&store->uids);
 	keel_buffer_free(&store->events);

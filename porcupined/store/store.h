@@ -10,12 +10,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 #include <sys/types.h>
 
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
 
+struct keel_workqueue;
 struct store;
 struct store_body;
 struct store_txn;
@@ -35,6 +37,7 @@ struct store_config {
 	uint64_t origin;        /* with proposer: the node in new ids, since all replicas share the file STORE */
 	const char *split_path; /* directory for the stores that splits create, see split.h; copied */
 	bool partial;           /* without proposer: also open a store that has only a range of the buckets */
+	struct keel_workqueue *workqueue; /* shared with other stores, and outlives them; NULL: the store has its own */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */
@@ -169,6 +172,15 @@ void store_commit(struct store *store, struct store_txn **txn, void (*done)(void
 int store_commit_wait(struct store *store, struct store_txn **txn);
 /* Returns when everything that was durable before the call is visible to readers. Short, but may take the index lock. [blocks] */
 int store_barrier(struct store *store);
+
+/* The caller sets done(), and keeps the memory until then. */
+struct store_waiter {
+	void (*done)(struct store_waiter *waiter, int error);
+	STAILQ_ENTRY(store_waiter) link;
+	uint64_t lsn;
+};
+/* store_barrier() without blocking. done() runs before this returns, or on the thread that indexes; it must not block. */
+void store_barrier_start(struct store *store, struct store_waiter *waiter);
 
 /* ---- importing ---------------------------------------------------------------------------------- */
 

@@ -72,6 +72,7 @@ void member_free(struct member **at)
 		free(member->groups[i]);
 	}
 	free((void *)member->groups);
+	keel_workqueue_free(&member->store_config.workqueue);
 	member_peers_free(member);
 	member_view_free(member);
 	cluster_report_free(&member->report);
@@ -179,7 +180,9 @@ static int member_load(struct member *member, const struct store_config *config,
 	member->store_config.create = false;
 	memcpy(&member->random, key, sizeof(member->random));
 	member_host_init(member);
-	err = shards_prepare(member, error);
+	err = keel_workqueue_new("store", 0, &member->store_config.workqueue);
+	if (!err)
+		err = shards_prepare(member, error);
 	return err ? err : member_groups_load(member, error);
 }
 

@@ -19,6 +19,7 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/thread.h"
+#include "tools/lib/keel/workqueue.h"
 
 #define TICK_MS 100
 #define SLOW_TICK_MS 500

@@ -9,6 +9,7 @@
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/proposer.h"
+#include "tools/lib/keel/thread.h"
 
 #define AWAIT(condition) \
 	while (!(condition)) \
@@ -16,6 +17,7 @@
 
 static struct fixture f;
 static atomic_bool stalled;
+static atomic_uint barriers_done;
 
 static void sync_stall(int fd)
 {
@@ -98,6 +100,35 @@ START_TEST(a_split_and_the_index_do_not_count)
 }
 END_TEST
 
+static void waiter_done(struct store_waiter *waiter, int error)
+{
+	ck_assert_int_eq(error, 0);
+	ck_assert_uint_ge(f.store->index.covered, f.store->next_lsn - 1);
+	barriers_done++;
+}
+
+START_TEST(a_barrier_with_a_callback_waits_for_the_index)
+{
+	struct store_account anna = fixture_account(&f, "anna@example.org");
+	struct store_waiter waiter = { .done = waiter_done };
+	struct keel_completion committed;
+	struct store_txn *txn;
+
+	store_barrier_start(f.store, &waiter);
+	ck_assert_uint_eq(barriers_done, 1);
+	pthread_mutex_lock(&f.store->lock_rows);
+	ck_assert(!store_txn_new(f.store, &txn) && !store_txn_subscribe(txn, &anna, "Sent", true));
+	keel_completion_init(&committed);
+	store_commit(f.store, &txn, keel_completion_end, &committed);
+	ck_assert_int_eq(keel_completion_wait(&committed), 0);
+	store_barrier_start(f.store, &waiter);
+	AWAIT(progress().index_ms >= 20);
+	ck_assert_uint_eq(barriers_done, 1);
+	pthread_mutex_unlock(&f.store->lock_rows);
+	AWAIT(barriers_done == 2);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("progress");
@@ -105,5 +136,6 @@ int main(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_stalled_sync_counts);
 	tcase_add_loop_test(tc, a_split_and_the_index_do_not_count, 0, 2);
+	tcase_add_test(tc, a_barrier_with_a_callback_waits_for_the_index);
 	return suite_run("store_progress", tc);
 }
