@@ -334,6 +334,7 @@ static void group_stop(struct member_group *group)
 	group->phase = GROUP_CLOSING;
 	group->cancelled = true;
 	group->fetch_from = 0;
+	member_group_wake(group);
 	shard_stop(keel_take(group->shard));
 }
 

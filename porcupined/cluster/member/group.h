@@ -72,6 +72,14 @@ enum group_phase {
 	GROUP_BROKEN,  /* its store cannot be opened; waits to be replaced */
 };
 
+/* See idle.c. */
+struct member_idle {
+	uint64_t active_time;         /* of the last sign of work */
+	uint64_t term, index, leader; /* of the replica, when it was last looked at */
+	bool agreed;                  /* the node's status calls the replica idle */
+	bool suspended;               /* and its timer is stopped */
+};
+
 /* The local replica of the root group or of a shard. */
 struct member_group {
 	struct member *member;
@@ -85,6 +93,8 @@ struct member_group {
 	bool dirty;                 /* an event awaits shard_poll() */
 	bool journaling;            /* the journal had uncommitted changes at the last one */
 	uint64_t deadline;
+	struct member_idle idle;
+	bool placed;    /* it leads, and its placement asks for no change */
 	bool reopening; /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */

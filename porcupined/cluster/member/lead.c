@@ -60,28 +60,30 @@ static void group_pace(struct member_group *group, const struct replica_status *
 		group->dirty = true;
 }
 
-void member_group_lead(struct member_group *group)
+/* Whether the leader has nothing to do for this placement. */
+static bool placement_is_reached(const struct member_group *group, const struct cluster_shard *placement,
+				 const struct replica_status *status)
+{
+	if (placement->split_group || placement->count != status->configuration.count)
+		return false;
+	for (unsigned i = 0; i < placement->count; i++) {
+		const struct cluster_replica *replica = &placement->replicas[i];
+		const struct replica_member *member = replica_configuration_find(&status->configuration, replica->id);
+
+		if (replica->state != CLUSTER_REPLICA_READY || !member || !member->voter)
+			return false;
+	}
+	return !placement->leader || placement->leader == group->member->id;
+}
+
+static void leader_follow(struct member_group *group, const struct cluster_shard *listed,
+			  const struct replica_status *status)
 {
 	struct member *member = group->member;
-	const struct cluster_shard *listed = member_group_placement(group);
-	struct cluster_shard placement;
-	struct replica_status status;
-	struct cluster_view view;
+	const struct cluster_view view = member_view(member);
+	struct cluster_shard placement = *listed;
 	unsigned fit = 0;
 
-	member_check_thread(member);
-	shard_status(group->shard, &status);
-	group_pace(group, &status);
-	if (status.role == REPLICA_LEADER && status.term != group->led_term) {
-		group->led_term = status.term;
-		keel_count(&node_metric.cluster_leader_changes);
-		if (status.invited)
-			keel_count(&node_metric.cluster_leader_transfers);
-	}
-	if (status.role != REPLICA_LEADER || !listed)
-		return;
-	view = member_view(member);
-	placement = *listed;
 	placement.leader = cluster_shard_successor(&view, listed, member->id);
 	group->yielding = false;
 	for (unsigned i = 0; i < placement.count; i++) {
@@ -91,12 +93,38 @@ void member_group_lead(struct member_group *group)
 		/* Copies come from the leader. Without a successor, a damaged one is better than none. */
 		if (group->damaged && replica->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
 			placement.leader = cluster_replica_node(replica->id);
-			group->yielding = status.configuration.index <= status.commit; /* that may need a copy, too */
+			group->yielding = status->configuration.index <= status->commit; /* that may need a copy, too */
 		}
-		if (replica->state == CLUSTER_REPLICA_LEAVING && replica_is_in_use(&view, listed, replica, &status))
+		if (replica->state == CLUSTER_REPLICA_LEAVING && replica_is_in_use(&view, listed, replica, status))
 			replica->state = CLUSTER_REPLICA_READY;
 	}
+	group->placed = !group->damaged && placement_is_reached(group, listed, status) &&
+			placement.leader == listed->leader;
+	if (group->placed && group->idle.suspended)
+		return;
+	if (group->idle.suspended)
+		member_group_wake(group);
 	group->dirty = true;
 	if (!shard_follow(group->shard, &member->map, &placement, fit, member->now) && listed->split_group)
 		member_split_propose(group, listed);
+}
+
+void member_group_lead(struct member_group *group)
+{
+	const struct cluster_shard *listed = member_group_placement(group);
+	struct replica_status status;
+
+	member_check_thread(group->member);
+	shard_status(group->shard, &status);
+	group_pace(group, &status);
+	if (status.role == REPLICA_LEADER && status.term != group->led_term) {
+		group->led_term = status.term;
+		keel_count(&node_metric.cluster_leader_changes);
+		if (status.invited)
+			keel_count(&node_metric.cluster_leader_transfers);
+	}
+	group->placed = false;
+	if (status.role == REPLICA_LEADER && listed)
+		leader_follow(group, listed, &status);
+	member_idle_review(group, &status);
 }

@@ -26,7 +26,7 @@ static void member_slow_tick(struct member *member)
 {
 	const uint64_t directory_count = member->directory_count;
 
-	member->slow_time = member->now + SLOW_TICK_MS - TICK_MS / 2;
+	member->slow_time = member->now - member->now % SLOW_TICK_MS + SLOW_TICK_MS;
 	member->spread_index[0] = member->spread_index[1];
 	member->spread_index[1] = member->map.index;
 	member->plan_due = true;
@@ -52,19 +52,21 @@ static void member_slow_tick(struct member *member)
 	}
 }
 
-static void member_tick(struct member *member)
+/* Whether nothing is going on that the work for the groups would have to notice before the next slow tick. */
+static bool member_is_idle(const struct member *member)
 {
-	const bool slow = member->now >= member->slow_time;
+	if (member->suspended_count < member->group_count || member->health.state != CLUSTER_HEALTHY)
+		return false;
+	return !member->routes_changed && !member->error[0] && !member->report.flags &&
+	       !cluster_disk_flags(&member->progress.disk);
+}
+
+static void member_groups_tick(struct member *member, bool slow)
+{
 	bool changed;
 
-	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
-	if ((member->map_changed || member->removed) && member_peers_update(member))
-		member_fail(member, "cannot follow the cluster map: out of memory");
-	member_fence_tick(member);
 	member_refound_tick(member);
 	member_locate_tick(member);
-	member_progress_tick(member);
-	member_peers_tick(member);
 	if (slow)
 		member_slow_tick(member);
 	member_groups_follow(member);
@@ -74,11 +76,29 @@ static void member_tick(struct member *member)
 	if (slow || changed)
 		member_health_publish(member);
 	member_status_tick(member, changed);
-	member_locks_review(member);
-	member_queries_review(member);
 	member->plan_due |= changed;
 	member_root_tick(member);
 	member_checkpoints_start(member);
+}
+
+static void member_tick(struct member *member)
+{
+	const bool slow = member->now >= member->slow_time, requested = !member->tick_time;
+
+	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
+	if ((member->map_changed || member->removed) && member_peers_update(member))
+		member_fail(member, "cannot follow the cluster map: out of memory");
+	member_fence_tick(member);
+	/* Before the next step, which takes a pause of this node off the timers that this one starts. */
+	member_idle_tick(member);
+	member_progress_tick(member);
+	member_peers_tick(member);
+	if (slow || requested || !member_is_idle(member))
+		member_groups_tick(member, slow);
+	else
+		member_status_tick(member, false);
+	member_locks_review(member);
+	member_queries_review(member);
 	if (member->routes_changed)
 		mail_router_review(member->router);
 	member->routes_changed = false;
@@ -91,9 +111,13 @@ static void group_poll(struct member_group *group)
 	const unsigned beat = member->options.election_ms / BEATS_PER_ELECTION;
 	const struct journal *journal = member->journal.journal;
 
+	/* Only a read that has got no answer gives a suspended shard a deadline. */
+	if (group->idle.suspended && member->now >= group->deadline)
+		member_group_wake(group);
 	group->dirty = false;
 	if (shard_poll(group->shard, member->now))
 		member_fail(member, "%s", shard_error(group->shard));
+	member_idle_polled(group);
 	group->deadline = shard_deadline(group->shard);
 	if (group->store && group->store->leads && group->deadline > member->now && group->deadline != UINT64_MAX)
 		group->deadline += (beat - group->deadline % beat) % beat;
@@ -124,6 +148,7 @@ static uint64_t member_round(struct member *member)
 	if (member->error[0] || member->removed)
 		member_groups_stop(member);
 	member_journal_flush(member);
+	member_status_flush(member);
 	member_peers_flush(member);
 	return deadline < member->tick_time ? deadline : member->tick_time;
 }

@@ -236,6 +236,8 @@ static bool forward_receive(struct member_peer *peer, const struct peer_frame *f
 	if (!shard_message_decode(&message, frame->body, frame->len) || cluster_replica_node(message.from) != peer->id)
 		return false;
 	shard = addressee_find(peer->member, message.group, message.to);
+	if (shard && !shard_message_is_read(&message))
+		member_group_wake(member_group_find(peer->member, message.group));
 	return !shard || shard_receive_forward(shard, &message, peer->heard_time) != -EBADMSG;
 }
 
@@ -244,6 +246,8 @@ static bool raft_receive(struct member_peer *peer, const struct replica_message 
 	struct shard *shard = addressee_find(peer->member, message->group, message->to);
 
 	member_fence_receive(peer, message);
+	if (shard)
+		member_idle_receive(member_group_find(peer->member, message->group), message);
 	return cluster_replica_node(message->from) == peer->id &&
 	       (!shard || shard_receive(shard, message, peer->heard_time) != -EBADMSG);
 }

@@ -16,6 +16,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/thread.h"
@@ -23,7 +24,8 @@
 
 #define TICK_MS 100
 #define SLOW_TICK_MS 500
-#define PEER_SILENT_MS 2000 /* after which a peer that owes a frame counts as down */
+#define STATUS_SHARED_MS 500 /* between statuses to a peer that shares a group */
+#define PEER_SILENT_MS 2000  /* after which a peer that owes a frame counts as down */
 #define HANDSHAKE_MS 10000
 #define COPY_TIMEOUT_MS 60000
 
@@ -48,6 +50,7 @@ struct member_peer {
 	uint64_t status_time, map_time;
 	uint64_t report_time; /* of its last status */
 	unsigned status_interval;
+	bool status_due; /* at the end of this round */
 	bool dialing;
 	uint64_t dial_time;
 	char address[PEER_ADDRESS_SIZE]; /* to dial next, or "" for the map's */
@@ -148,6 +151,8 @@ struct member {
 	bool routes_changed;           /* the router does not know yet */
 	bool leading;                  /* the root group, at the last member_redundancy_review() */
 	bool plan_due, splits_due;
+	bool statuses_due;        /* a peer has status_due */
+	unsigned suspended_count; /* of the groups */
 	uint64_t plan_time, update_time;
 	uint64_t spread_index[2]; /* the map's index at the last two slow ticks, oldest first */
 	uint64_t directory_reported;
@@ -221,6 +226,20 @@ void member_stores_review(struct member *member);
 void member_group_lead(struct member_group *group);
 /* Whether this node's disk is slow, and the group's other replicas have a majority without it. */
 bool member_group_steps_back(struct member_group *group);
+
+/* idle.c */
+/* Restarts the replica's timer, if it is stopped, and has the group's other nodes do the same. */
+void member_group_wake(struct member_group *group);
+/* Lets the replica become idle, or wakes it. */
+void member_idle_review(struct member_group *group, const struct replica_status *status);
+/* These wake the groups that need it: for a late status, before a message, after a poll, and before a new report. */
+void member_idle_tick(struct member *member);
+void member_idle_receive(struct member_group *group, const struct replica_message *message);
+void member_idle_polled(struct member_group *group);
+void member_idle_compare(struct member_peer *peer, const struct cluster_report *next);
+/* The ids of the idle groups that this node shares with the peer; they set CLUSTER_ROW_IDLE in its report. */
+void member_idle_encode(const struct member_peer *peer, struct keel_buffer *out);
+void member_idle_decode(struct cluster_report *report, struct keel_cursor *groups);
 
 /* progress.c */
 void member_progress_tick(struct member *member);
@@ -420,6 +439,8 @@ bool member_report_update(struct member *member);
 void member_status_plan(struct member *member);
 /* Sends the statuses that are due; with 'urgent', to every peer that follows this node's replicas. */
 void member_status_tick(struct member *member, bool urgent);
+/* Sends those that status_due asks for. */
+void member_status_flush(struct member *member);
 /* 'relay' as for member_peer_send_through(). */
 void member_status_send(struct member_peer *peer, struct member_peer *relay, bool ping);
 bool member_peer_shares_group(const struct member_peer *peer);

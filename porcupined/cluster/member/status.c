@@ -6,7 +6,6 @@
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/cursor.h"
 
-#define INTERVAL_SHARED_MS 500
 #define INTERVAL_ROOT_MS 1000
 #define INTERVAL_OTHER_MS 30000
 #define PING_AFTER_MS 700 /* of owing a frame */
@@ -14,7 +13,7 @@
 #define INTERVAL_ASKED_MS 200 /* to a peer that compares its disk with this node's */
 #define RESERVED_SIZE 1       /* bytes; sent as zeros, and ignored */
 
-enum { STATUS_PING = 1, STATUS_VERDICT = 2 };
+enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4 };
 
 static bool node_is_root(const struct member *member, uint64_t node)
 {
@@ -27,7 +26,7 @@ static void shard_mark_peers(struct member *member, const struct cluster_shard *
 		struct member_peer *peer = member_peer_find(member, cluster_replica_node(shard->replicas[i].id));
 
 		if (peer)
-			peer->status_interval = INTERVAL_SHARED_MS;
+			peer->status_interval = STATUS_SHARED_MS;
 	}
 }
 
@@ -46,7 +45,7 @@ void member_status_plan(struct member *member)
 
 bool member_peer_shares_group(const struct member_peer *peer)
 {
-	return peer->status_interval == INTERVAL_SHARED_MS;
+	return peer->status_interval == STATUS_SHARED_MS;
 }
 
 static bool row_is_shared(const struct cluster_row *row, void *arg)
@@ -59,32 +58,54 @@ static bool row_is_shared(const struct cluster_row *row, void *arg)
 
 void member_status_send(struct member_peer *peer, struct member_peer *relay, bool ping)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 }, idle = { 0 };
 	struct member *member = peer->member;
 	const bool to_root = node_is_root(member, peer->id);
 	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
 
 	member_check_thread(member);
+	if (member_peer_shares_group(peer) && member->version >= CLUSTER_VERSION_READS)
+		member_idle_encode(peer, &idle);
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
 	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
 	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
 	keel_buffer_putc(&body, (uint8_t)member->options.replicas);
 	keel_buffer_le64(&body, member->options.settings_digest);
-	keel_buffer_putc(&body, (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0));
+	keel_buffer_putc(&body,
+			 (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0) | (idle.len ? STATUS_IDLE : 0));
 	if (verdict)
 		cluster_health_encode(&member->health, &body);
+	if (idle.len) {
+		keel_buffer_le32(&body, (uint32_t)idle.len);
+		keel_buffer_append(&body, idle.data, idle.len);
+	}
 	if (!cluster_report_encode(&member->report, to_root ? NULL : row_is_shared, peer, &body))
 		member_peer_send_through(peer, relay, PEER_STATUS, body.data, body.len);
-	if (!relay)
-		peer->status_time = member->now;
+	if (relay)
+		return;
+	peer->status_time = member->now;
+	peer->status_due = false;
+}
+
+void member_status_flush(struct member *member)
+{
+	member_check_thread(member);
+	for (unsigned i = 0; member->statuses_due && i < member->peer_count; i++) {
+		struct member_peer *peer = member->peers[i];
+
+		if (peer->status_due)
+			member_status_send(peer, member_peer_relay(peer), false);
+		peer->status_due = false;
+	}
+	member->statuses_due = false;
 }
 
 static unsigned status_interval(const struct member_peer *peer, bool overdue)
 {
 	if ((peer->report.flags & CLUSTER_NODE_ASKING) && member_peer_shares_group(peer))
 		return INTERVAL_ASKED_MS;
-	return overdue ? INTERVAL_SHARED_MS : peer->status_interval;
+	return overdue ? STATUS_SHARED_MS : peer->status_interval;
 }
 
 /* Every node routes calls, and so must learn at once of one that steps back or returns. */
@@ -109,7 +130,8 @@ void member_status_tick(struct member *member, bool urgent)
 				     member->now >= peer->heard_time + usual + TICK_MS;
 		const unsigned interval = status_interval(peer, overdue);
 		const bool follows = member_peer_shares_group(peer) || node_is_root(member, peer->id);
-		const bool due = member->now + TICK_MS / 2 >= peer->status_time + interval;
+		/* On a common beat, so that the peers of a silent node miss it at the same time. */
+		const bool due = member->now / interval != peer->status_time / interval;
 
 		if (!peer->link || !(due || news || (urgent && follows)))
 			continue;
@@ -136,9 +158,10 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	const unsigned before = peer->report.flags;
 	uint64_t map_index, unreachable;
 	uint32_t disk_ms;
-	struct keel_cursor in;
+	struct cluster_report report = { 0 };
+	struct keel_cursor in, idle;
 	unsigned flags;
-	size_t left;
+	size_t left, idle_len;
 
 	member_check_thread(peer->member);
 	keel_cursor_init(&in, frame->body, frame->len);
@@ -155,6 +178,10 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	peer->has_verdict = (flags & STATUS_VERDICT) != 0;
 	if (peer->has_verdict && !cluster_health_decode(&peer->verdict, &in))
 		return false;
+	idle_len = flags & STATUS_IDLE ? keel_cursor_le32(&in) : 0;
+	keel_cursor_init(&idle, keel_cursor_take(&in, idle_len), idle_len);
+	if (!keel_cursor_ok(&in))
+		return false;
 	if (flags & STATUS_PING)
 		member_status_send(peer, member_peer_relay(peer), false);
 	/* The link must show that it works again, too. */
@@ -162,8 +189,12 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 		member_status_send(peer, NULL, false);
 	peer->member->plan_due = true;
 	left = keel_cursor_left(&in);
-	if (!cluster_report_decode(&peer->report, keel_cursor_take(&in, left), left))
+	if (!cluster_report_decode(&report, keel_cursor_take(&in, left), left))
 		return false;
+	member_idle_decode(&report, &idle);
+	member_idle_compare(peer, &report);
+	cluster_report_free(&peer->report);
+	peer->report = report;
 	peer->report.unreachable = unreachable;
 	peer->report.disk_ms = disk_ms;
 	peer->report_time = peer->member->now;

@@ -27,6 +27,7 @@ enum {
 	CLUSTER_ROW_BEHIND = 32,   /* lacks commands that other replicas had seconds ago */
 	CLUSTER_ROW_RELEASED = 64, /* is leaving, and no request depends on it any more */
 	CLUSTER_ROW_RELAYED = 128, /* the link to another replica of the group is down, or has just been */
+	CLUSTER_ROW_IDLE = 256,    /* needs no heartbeats; travels in the header of a status */
 };
 
 struct cluster_row {

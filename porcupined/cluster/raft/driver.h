@@ -45,6 +45,7 @@ struct replica {
 	uint64_t answer_time;  /* of the last message to a leader */
 	uint64_t vote_time;    /* of the last change of the term or the vote */
 	unsigned reluctance_ms, vote_ms;
+	bool suspended;
 	struct replica_contact contacts[REPLICA_MEMBERS_MAX];
 
 	bool fetching;

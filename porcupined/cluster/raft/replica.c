@@ -273,6 +273,8 @@ static uint64_t timeout_get(const struct replica *replica)
 	const uint64_t timeout = raft_timeout(&replica->raft);
 	const bool voting = replica->vote_time >= replica->raft.election_timer_start;
 
+	if (replica->suspended)
+		return UINT64_MAX;
 	if (replica->raft.state == RAFT_LEADER)
 		return timeout;
 	return timeout + replica->reluctance_ms + (voting ? replica->vote_ms : 0);

@@ -126,6 +126,9 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
 void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms);
 /* The caller has not run for 'pause_ms' before 'now'. Peers on the same machine may not have either, so they get that time again. */
 void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now);
+/* Stops heartbeats and the election timer, which is always safe. A follower wakes with 'silent_ms' on its timer. */
+void replica_suspend(struct replica *replica);
+void replica_wake(struct replica *replica, unsigned silent_ms, uint64_t now);
 
 /* ---- Requests to the leader. -EPERM: this replica is not the leader. -EAGAIN: try again later. ---- */
 
