@@ -9,6 +9,7 @@
 
 #include "porcupined/mail/mail.h"
 #include "porcupined/serve/incoming.h"
+#include "porcupined/serve/lookup.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/plaintext.h"
@@ -27,17 +28,9 @@ struct smtp_server {
 	struct smtp_session *session;
 	struct submission *submission; /* NULL unless the client logs in, or may relay without a login */
 	struct incoming *incoming;     /* from the first RCPT of a transaction on */
-	bool trusted;                  /* the client may relay without a login */
-	char user[16];                 /* on the sendmail socket: "uid N" */
-};
-
-/* The look-up for one MAIL or RCPT. It and struct incoming are allocated on demand, to keep idle sessions small. */
-struct lookup {
-	struct recipient found; /* MAIL uses only its resolve and targets */
-	struct smtp_server *server;
-	/* Copies for the call, since the transaction may end while that is pending. */
-	struct smtp_path path;
-	char texts[];
+	struct lookup_queue lookups;
+	bool trusted;  /* the client may relay without a login */
+	char user[16]; /* on the sendmail socket: "uid N" */
 };
 
 static const char *server_user(const struct smtp_server *s)
@@ -106,32 +99,6 @@ static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 
 /* ---- senders and recipients ---------------------------------------------------------------------------- */
 
-static struct lookup *lookup_new(struct smtp_server *s, const struct smtp_path *path, const char *sender,
-				 void (*done)(struct mail_call *call))
-{
-	const size_t local = strlen(path->local) + 1, domain = strlen(path->domain) + 1, rest = strlen(sender) + 1;
-	struct lookup *lookup = calloc(1, sizeof(*lookup) + local + domain + rest);
-
-	if (!lookup)
-		return NULL;
-	lookup->path.local = memcpy(lookup->texts, path->local, local);
-	lookup->path.domain = memcpy(lookup->texts + local, path->domain, domain);
-	lookup->found.resolve.sender = memcpy(lookup->texts + local + domain, sender, rest);
-	lookup->server = s;
-	lookup->found.mail = s->c.loop->node->mail;
-	lookup->found.rules = s->c.rules;
-	lookup->found.resolve.call = (struct mail_call){ .box = s->c.loop->box, .done = done };
-	lookup->found.resolve.targets = &lookup->found.targets;
-	return lookup;
-}
-
-static void lookup_free(struct lookup *lookup)
-{
-	if (lookup)
-		mail_targets_free(&lookup->found.targets);
-	free(lookup);
-}
-
 static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
 {
 	const struct smtp_path *from = smtp_session_sender(s->session);
@@ -145,7 +112,7 @@ static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct k
 static void sender_done(struct mail_call *call)
 {
 	struct lookup *lookup = (struct lookup *)(void *)call;
-	struct smtp_server *s = lookup->server;
+	struct smtp_server *s = KEEL_CONTAINER_OF(lookup->queue, struct smtp_server, lookups);
 
 	sender_answer(s, lookup, connection_answer(&s->c));
 	server_resume(s);
@@ -154,7 +121,7 @@ static void sender_done(struct mail_call *call)
 /* True: the answer will come. */
 static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 {
-	struct lookup *lookup = lookup_new(s, smtp_session_sender(s->session), "", sender_done);
+	struct lookup *lookup = lookup_new(&s->lookups, &s->c, smtp_session_sender(s->session), "", sender_done);
 
 	if (lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve)) {
 		connection_hold(&s->c);
@@ -193,8 +160,10 @@ static enum smtp_reason take_recipient(struct smtp_server *s, const struct recip
 	return reason;
 }
 
-static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
+static void recipient_answer(struct smtp_server *s, struct keel_buffer *out)
 {
+	struct lookup *lookup = lookup_queue_take(&s->lookups, smtp_session_command(s->session));
+
 	smtp_session_rcpt(s->session, lookup && s->incoming ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE,
 			  out);
 	lookup_free(lookup);
@@ -203,33 +172,29 @@ static void recipient_answer(struct smtp_server *s, struct lookup *lookup, struc
 		incoming_free(&s->incoming);
 }
 
-static void recipient_done(struct mail_call *call)
+static void recipient_done(struct lookup_queue *lookups)
 {
-	struct lookup *lookup = (struct lookup *)(void *)call;
-	struct smtp_server *s = lookup->server;
+	struct smtp_server *s = KEEL_CONTAINER_OF(lookups, struct smtp_server, lookups);
 
-	if (recipient_resume(&lookup->found))
-		return;
-	recipient_answer(s, lookup, connection_answer(&s->c));
+	recipient_answer(s, connection_answer(&s->c));
 	server_resume(s);
 }
 
 /* True: the answer will come. */
-static bool recipient_start(struct smtp_server *s, struct keel_buffer *out)
+static bool recipient_start(struct smtp_server *s, const uint8_t *at, const uint8_t *end, struct keel_buffer *out)
 {
-	const struct smtp_path *path = smtp_session_recipient(s->session);
-	struct lookup *lookup;
+	struct lookup_origin origin = { &s->c, s->session, NULL, *s->user, { .at = at, .end = end } };
 
 	if (!s->incoming)
 		s->incoming = incoming_new(&s->c, s->session, s->submission, server_user(s));
-	lookup = s->incoming ? lookup_new(s, path, (const char *)s->incoming->sender.data, recipient_done) : NULL;
-	if (lookup)
-		lookup->found.from_program = *s->user;
-	if (lookup && recipient_find(&lookup->found, &lookup->path, smtp_session_declared_size(s->session))) {
+	if (s->incoming)
+		origin.sender = (const char *)s->incoming->sender.data;
+	s->lookups.done = recipient_done;
+	if (s->incoming && lookup_queue_start(&s->lookups, &origin)) {
 		connection_hold(&s->c);
 		return true;
 	}
-	recipient_answer(s, lookup, out);
+	recipient_answer(s, out);
 	return false;
 }
 
@@ -338,6 +303,8 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 	for (;;) {
 		switch (smtp_session_step(s->session, at, end, out)) {
 		case SMTP_EVENT_INPUT:
+			if (s->lookups.first)
+				lookup_queue_clear(&s->lookups);
 			return CONNECTION_READ;
 		case SMTP_EVENT_WAIT:
 			return CONNECTION_WAIT;
@@ -350,7 +317,7 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_RCPT:
-			if (recipient_start(s, out))
+			if (recipient_start(s, *at, end, out))
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_BEGIN:
@@ -396,6 +363,7 @@ static void close_session(struct connection *c)
 {
 	struct smtp_server *s = server_of(c);
 
+	lookup_queue_clear(&s->lookups);
 	incoming_free(&s->incoming);
 	smtp_session_free(&s->session);
 	submission_free(&s->submission);

@@ -174,6 +174,7 @@ enum smtp_event smtp_command(struct smtp_session *s, const uint8_t *line, size_t
 	struct keel_cursor c = { .at = line, .end = line + len };
 	const struct verb *verb;
 
+	s->command++;
 	/* RFC 5321 4.1.1: white space before CRLF is tolerated */
 	while (c.end > c.at && smtp_is_blank(c.end[-1]))
 		c.end--;

@@ -232,3 +232,31 @@ enum smtp_event smtp_rcpt(struct smtp_session *s, struct keel_cursor *c, struct 
 	s->mode = SMTP_MODE_RCPT;
 	return SMTP_EVENT_RCPT;
 }
+
+/* Takes a line that the engine is certain to read as one command, without its CRLF. */
+static bool line_peek(struct keel_cursor *input, struct keel_cursor *line)
+{
+	const uint8_t *lf = input->at < input->end ? memchr(input->at, '\n', (size_t)(input->end - input->at)) : NULL;
+
+	if (!lf || lf + 1 - input->at > SMTP_COMMAND_LINE)
+		return false;
+	*line = (struct keel_cursor){ .at = input->at, .end = memchr(input->at, '\r', (size_t)(lf - input->at)) };
+	input->at = lf + 1;
+	return line->end && line->end + 1 == lf;
+}
+
+bool smtp_session_peek_recipient(const struct smtp_session *s, unsigned ahead, struct keel_cursor *input,
+				 struct keel_buffer *store, struct smtp_path *path)
+{
+	struct keel_cursor line;
+
+	if (s->config->recipients && s->accepted + ahead >= s->config->recipients)
+		return false;
+	if (!line_peek(input, &line))
+		return false;
+	while (line.end > line.at && smtp_is_blank(line.end[-1]))
+		line.end--;
+	if (!keyword(&line, "RCPT ") || !keyword(&line, "TO:"))
+		return false;
+	return smtp_path_parse(&line, SMTP_PATH_FORWARD, store, path) == SMTP_REASON_NONE;
+}

@@ -330,6 +330,11 @@ const struct smtp_path *smtp_session_recipient(const struct smtp_session *s)
 	return &s->recipient;
 }
 
+unsigned smtp_session_command(const struct smtp_session *s)
+{
+	return s->command;
+}
+
 const struct smtp_dsn *smtp_session_dsn(const struct smtp_session *s)
 {
 	return &s->dsn;

@@ -53,6 +53,7 @@ struct smtp_session {
 
 	unsigned messages; /* accepted */
 	unsigned commands; /* since the last accepted message */
+	unsigned command;  /* number of the last one */
 	unsigned errors;
 	unsigned logins;   /* failed */
 	unsigned accepted; /* recipients of this transaction */

@@ -20,6 +20,7 @@
 
 #include "porcupined/protocol/smtp/dsn.h"
 #include "tools/lib/keel/buffer.h"
+#include "tools/lib/keel/cursor.h"
 
 enum smtp_protocol { SMTP_PROTOCOL_SMTP, SMTP_PROTOCOL_LMTP };
 
@@ -139,6 +140,14 @@ bool smtp_session_logged_in(const struct smtp_session *s);
 /* Valid at RCPT; the reverse-path also until COMMIT has been answered. Both are empty while there is no transaction. */
 const struct smtp_path *smtp_session_sender(const struct smtp_session *s);
 const struct smtp_path *smtp_session_recipient(const struct smtp_session *s);
+/* The number of the last command line. It wraps around. */
+unsigned smtp_session_command(const struct smtp_session *s);
+/*
+ * At RCPT: reads the command that is 'ahead' places after this one from the start of 'input', and advances that. Returns
+ * false unless it is a whole RCPT with a valid path, for which the transaction has room. The path points into 'store'.
+ */
+bool smtp_session_peek_recipient(const struct smtp_session *s, unsigned ahead, struct keel_cursor *input,
+				 struct keel_buffer *store, struct smtp_path *path);
 /* Valid at RCPT; ret and envid also until COMMIT has been answered. */
 const struct smtp_dsn *smtp_session_dsn(const struct smtp_session *s);
 /* SIZE= of MAIL FROM, 0 if absent. */

@@ -231,6 +231,51 @@ START_TEST(a_message_without_an_id)
 }
 END_TEST
 
+static const struct {
+	const char *input;
+	unsigned count;
+} peeks[] = {
+	{ "RCPT TO:<b@x>\r\nrcpt  to: c@x NOTIFY=NEVER \r\nDATA\r\nRCPT TO:<d@x>\r\n", 2 },
+	{ "RCPT TO:<b@x>\r\nRSET\r\nRCPT TO:<d@x>\r\n", 1 },
+	{ "RCPT TO:<b@x>\r\nRCPT TO:<c@x>", 1 },
+	{ "RCPT TO:<b@x>\r\nRCPT TO:<c@x>\r\nRCPT TO:<d@x>\r\nRCPT TO:<e@x>\r\n", 3 },
+	{ "RCPT TO:<b@x>\nRCPT TO:<c@x>\r\n", 0 },
+	{ "RCPT TO:<b@x> \rX\r\n", 0 },
+	{ "RCPT TO:<b@>\r\nRCPT TO:<c@x>\r\n", 0 },
+	{ "\r\n", 0 },
+	{ "", 0 },
+};
+
+/* The engine later reads each recipient that was peeked at, under the predicted number. */
+START_TEST(recipients_are_peeked_at)
+{
+	static const struct smtp_config config = { .hostname = "mx.example", .recipients = 4, .dsn = true };
+	const uint8_t *first = (const uint8_t *)"RCPT TO:<a@x>\r\n", *at = (const uint8_t *)peeks[_i].input;
+	const uint8_t *end = at + strlen(peeks[_i].input);
+	struct keel_cursor input = { .at = at, .end = end };
+	struct smtp_session *s = smtp_session_new(&config);
+	struct keel_buffer out = { 0 }, text = { 0 };
+	unsigned count = 0, command;
+	struct smtp_path path;
+
+	feed(s, "EHLO c\r\nMAIL FROM:<>\r\n", &out);
+	ck_assert_int_eq(smtp_session_step(s, &first, first + strlen((const char *)first), &out), SMTP_EVENT_RCPT);
+	command = smtp_session_command(s);
+	for (; smtp_session_peek_recipient(s, count + 1, &input, &text, &path); count++)
+		ck_assert(path.local[0] == 'b' + (int)count && !strcmp(path.domain, "x"));
+	ck_assert_uint_eq(count, peeks[_i].count);
+	for (unsigned i = 0; i < count; i++) {
+		smtp_session_rcpt(s, SMTP_REASON_NONE, &out);
+		ck_assert_int_eq(smtp_session_step(s, &at, end, &out), SMTP_EVENT_RCPT);
+		ck_assert_uint_eq(smtp_session_command(s), command + 1 + i);
+		ck_assert_int_eq(smtp_session_recipient(s)->local[0], 'b' + (int)i);
+	}
+	keel_buffer_free(&text);
+	keel_buffer_free(&out);
+	smtp_session_free(&s);
+}
+END_TEST
+
 static void refusal_note(void *notes, const struct smtp_refusal *refusal)
 {
 	keel_buffer_printf(notes, "%s|%s|%s|", smtp_reason_name(refusal->reason),
@@ -403,6 +448,7 @@ int main(void)
 	tcase_set_timeout(tc, 60);
 	tcase_add_test(tc, dialogues_hold);
 	tcase_add_test(tc, a_message_without_an_id);
+	tcase_add_loop_test(tc, recipients_are_peeked_at, 0, KEEL_COUNT(peeks));
 	tcase_add_test(tc, refusals_are_counted);
 	tcase_add_test(tc, an_idle_session_is_small);
 	tcase_add_test(tc, nothing_is_kept_too_long);
