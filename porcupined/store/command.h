@@ -28,6 +28,14 @@ struct store_command_change {
 	uint64_t unchanged_since;                 /* MODSEQ; UINT64_MAX matches all */
 };
 
+/*
+ * For a lone store: creates a transaction that applies change to at most STORE_COMMAND_MESSAGES_MAX messages. Its
+ * commit fills outcomes, which may be NULL; store_txn_report() gives each message that is not gone. 0 or -ENOMEM.
+ */
+int store_txn_change_new(struct store *store, const struct store_account *account, const struct store_message *messages,
+			 size_t n, const struct store_command_change *change, uint8_t *outcomes,
+			 struct store_txn **out);
+
 /* Both append a command to out and return 0, -E2BIG or -errno. They change no store, and txn stays the caller's. */
 int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *out);
 /* messages are identified by mailbox and lsn. */

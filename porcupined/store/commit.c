@@ -471,6 +471,8 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 
 		if (!r && t->filed && (r = filing_resolve(store, t, !batch->n)) > 0)
 			return;
+		if (!r && t->change && !t->command && (r = flags_resolve(store, t, !batch->n)) > 0)
+			return;
 		if (!r && t->edits)
 			properties_prepare(store, t);
 		if (!r && batch->n &&
@@ -488,7 +490,7 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			progress_resume(store);
 		} else if (!r && t->digest) {
 			digest_capture(store, t->digest);
-		} else if (!r && !batch->n) {
+		} else if (!r && !batch->n && (t->records.len || !t->change)) {
 			r = segment_ready(store, t->space, refusable);
 			if (r && r != -ENOSPC && r != -EROFS)
 				keel_log(KEEL_LOG_ERROR, "store: cannot create a segment", "error", strerror(-r), NULL);
@@ -498,12 +500,14 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 			command_stop(store, r);
 			r = store_command_is_refusal(r) ? -EIO : r;
 		}
-		if (r || t->split || t->digest) { /* those two have no records for a batch */
+		if (r || t->split || t->digest || (t->change && !t->records.len)) { /* no records for a batch */
 			t->next = NULL;
 			fail_all(t, r);
 			continue;
 		}
 		batch_add(batch, t);
+		if (!t->command)
+			flags_note(store, t);
 		if (t->renames)
 			store->renamed_lsn = store->next_lsn;
 		if (t->removes)

@@ -10,7 +10,7 @@ int store_commit_wait(struct store *store, struct store_txn **txn)
 	int error;
 
 	txn_records(*txn, &n);
-	if (!n) {
+	if (!n && !(*txn)->change) {
 		store_txn_free(txn);
 		return 0;
 	}

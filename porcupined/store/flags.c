@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes of flags: read, changed and written under a lock of the account, so that none undoes another's.
- * On a replica they are commands, which the commit thread evaluates. */
+/*
+ * Changes of flags, and expunges that depend on flags. The commit thread evaluates them against the index, so that none
+ * undoes another. On a replica they are commands. On a lone store, those of different messages share a batch.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/state.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
-
-#define AT_ONCE 4096u /* messages in one transaction: the lock is held for all of them, the commit thread is not */
 
 struct change {
 	enum store_change how;
@@ -86,7 +87,7 @@ int flags_evaluate(struct store *store, struct store_txn *t)
 	const struct txn_change *change = t->change;
 	const struct change c = { change->how, change->flags, &change->keywords, change->unchanged_since };
 	const struct store_account account = { .id = change->account, .bucket = change->bucket };
-	int r = store_barrier(store);
+	int r = t->command ? store_barrier(store) : 0; /* else see flags_resolve() */
 
 	for (size_t i = 0; !r && i < change->n; i++) {
 		const struct store_id *mailbox = &change->targets[i].mailbox;
@@ -111,10 +112,110 @@ int flags_evaluate(struct store *store, struct store_txn *t)
 	return r;
 }
 
-/* Proposes a change in batches. updated and outcomes are NULL for a purge. */
-static int change_propose(struct store *store, const struct store_account *account,
-			  const struct store_message *messages, size_t n, const struct store_command_change *change,
-			  struct store_message *updated, uint8_t *outcomes)
+/* ---- a lone store ---- */
+
+int store_txn_change_new(struct store *store, const struct store_account *account, const struct store_message *messages,
+			 size_t n, const struct store_command_change *change, uint8_t *outcomes, struct store_txn **out)
+{
+	struct txn_change *copy = calloc(1, sizeof(*copy) + n * sizeof(*copy->targets));
+
+	keel_assert(!store->proposer && n <= STORE_COMMAND_MESSAGES_MAX);
+	if (!copy || store_txn_new(store, out)) {
+		free(copy);
+		return -ENOMEM;
+	}
+	copy->account = account->id;
+	copy->bucket = account->bucket;
+	copy->purge = change->purge;
+	copy->how = change->how;
+	copy->flags = change->flags;
+	if (change->keywords)
+		copy->keywords = *change->keywords;
+	copy->unchanged_since = change->unchanged_since;
+	copy->outcomes = outcomes;
+	copy->n = n;
+	for (size_t i = 0; i < n; i++) {
+		copy->targets[i].mailbox = messages[i].mailbox;
+		copy->targets[i].lsn = messages[i].lsn;
+	}
+	(*out)->change = copy;
+	return 0;
+}
+
+static uint64_t *changed_slot(struct store *store, uint64_t lsn)
+{
+	return &store->changed_lsn[lsn % CHANGED_SLOTS];
+}
+
+void flags_note(struct store *store, const struct store_txn *txn)
+{
+	size_t n;
+	const struct txn_record *rows = txn_records(txn, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		uint64_t target;
+
+		if (rows[i].record.type != RECORD_FLAGS && rows[i].record.type != RECORD_EXPUNGE)
+			continue;
+		memcpy(&target, txn->small.data + rows[i].at + RECORD_HEADER + RECORD_EXPUNGE_TARGET, sizeof(target));
+		*changed_slot(store, target) = store->next_lsn;
+	}
+}
+
+/* Whether the index has the arrival and the last change of every message, and the last removal of a mailbox. */
+static bool change_is_indexed(struct store *store, const struct txn_change *change)
+{
+	const uint64_t covered = __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
+
+	for (size_t i = 0; i < change->n; i++) {
+		const uint64_t lsn = change->targets[i].lsn;
+
+		if (lsn > covered || *changed_slot(store, lsn) > covered)
+			return false;
+	}
+	return store->renamed_lsn <= covered;
+}
+
+int flags_resolve(struct store *store, struct store_txn *txn, bool alone)
+{
+	/* It did not fit the segment, and nothing has overtaken it since. */
+	if (txn->records.len)
+		return 0;
+	if (!change_is_indexed(store, txn->change)) {
+		int r;
+
+		if (!alone)
+			return 1;
+		r = store_barrier(store);
+		if (r)
+			return r;
+	}
+	return flags_evaluate(store, txn);
+}
+
+/* ---- callers that may block ---- */
+
+/* Commits or proposes one transaction, and waits until it is visible. reports may be NULL. */
+static int change_commit(struct store *store, const struct store_account *account, const struct store_message *messages,
+			 size_t n, const struct store_command_change *change, struct store_message *reports,
+			 uint8_t *outcomes)
+{
+	struct store_txn *txn;
+	int r;
+
+	if (store->proposer)
+		return replica_propose_change(store, account, messages, n, change, reports, outcomes);
+	r = store_txn_change_new(store, account, messages, n, change, outcomes, &txn);
+	if (r)
+		return r;
+	store_txn_report(txn, reports, reports ? n : 0);
+	return store_commit_wait(store, &txn);
+}
+
+/* Makes a change in batches. updated and outcomes are NULL for a purge. */
+static int change_run(struct store *store, const struct store_account *account, const struct store_message *messages,
+		      size_t n, const struct store_command_change *change, struct store_message *updated,
+		      uint8_t *outcomes)
 {
 	const size_t most = n < STORE_COMMAND_MESSAGES_MAX ? n : STORE_COMMAND_MESSAGES_MAX;
 	KEEL_AUTO_FREE struct store_message *now = updated && n ? calloc(most, sizeof(*now)) : NULL;
@@ -124,7 +225,7 @@ static int change_propose(struct store *store, const struct store_account *accou
 		return -ENOMEM;
 	for (size_t at = 0; at < n; at += most) {
 		const size_t count = n - at < most ? n - at : most;
-		const int r = replica_propose_change(store, account, messages + at, count, change, now, got);
+		const int r = change_commit(store, account, messages + at, count, change, now, got);
 
 		/* Earlier batches stay, so the failure is not one without effect. */
 		if (r)
@@ -138,50 +239,6 @@ static int change_propose(struct store *store, const struct store_account *accou
 	return 0;
 }
 
-/* Some messages in one transaction. */
-static int change_some(struct store *store, const struct store_account *account, struct store_message *messages,
-		       size_t n, const struct change *c, uint8_t *outcomes)
-{
-	KEEL_AUTO_FREE struct store_message *now = calloc(2 * n, sizeof(*now));
-	struct store_message *became = now + n;
-	uint8_t got[AT_ONCE];
-	struct store_txn *txn;
-	size_t n_became = 0;
-	int r = now ? store_txn_new(store, &txn) : -ENOMEM;
-
-	if (r)
-		return r;
-	for (size_t i = 0; !r && i < n; i++)
-		r = change_evaluate(txn, account, &messages[i].mailbox, messages[i].lsn, c, &now[i], &got[i]);
-	if (r) {
-		store_txn_free(&txn);
-		return r;
-	}
-	store_txn_report(txn, became, n);
-	r = store_commit_wait(store, &txn);
-	if (r)
-		return r;
-	for (size_t i = 0; i < n; i++) {
-		if (got[i] == STORE_CHANGED) {
-			now[i].flags = became[n_became].flags;
-			now[i].keyword_digest = became[n_became].keyword_digest;
-			now[i].modseq = became[n_became++].modseq;
-		}
-		if (got[i] != STORE_GONE)
-			messages[i] = now[i];
-		outcomes[i] = got[i];
-	}
-	return 0;
-}
-
-static pthread_mutex_t *lock_of(struct store *store, const struct store_account *account)
-{
-	uint64_t h;
-
-	memcpy(&h, account->id.octet, sizeof(h)); /* ids are random */
-	return &store->lock_flags[h & (FLAG_LOCKS - 1)];
-}
-
 int store_change_flags(struct store *store, const struct store_account *account, struct store_message *messages,
 		       size_t n, enum store_change how, uint32_t flags, uint64_t unchanged_since, uint8_t *outcomes)
 {
@@ -192,54 +249,15 @@ int store_change_keywords(struct store *store, const struct store_account *accou
 			  size_t n, enum store_change how, uint32_t flags, const struct store_keyword_set *keywords,
 			  uint64_t unchanged_since, uint8_t *outcomes)
 {
-	const struct change c = { how, flags, keywords, unchanged_since };
-	pthread_mutex_t *lock = lock_of(store, account);
-	int r;
+	const struct store_command_change change = { false, how, flags, keywords, unchanged_since };
 
-	if (store->proposer)
-		return change_propose(store, account, messages, n,
-				      &(struct store_command_change){ false, how, flags, keywords, unchanged_since },
-				      messages, outcomes);
-	pthread_mutex_lock(lock);
-	r = store_barrier(store); /* a caller may know messages that the rows do not have yet */
-	for (size_t at = 0; !r && at < n; at += AT_ONCE)
-		r = change_some(store, account, messages + at, n - at < AT_ONCE ? n - at : AT_ONCE, &c, outcomes + at);
-	pthread_mutex_unlock(lock);
-	return r;
-}
-
-static int expunge_some(struct store *store, const struct store_account *account, const struct store_message *messages,
-			size_t n, uint32_t flags)
-{
-	struct store_txn *txn;
-	int r = store_txn_new(store, &txn);
-
-	if (r)
-		return r;
-	for (size_t i = 0; !r && i < n; i++) {
-		uint8_t outcome;
-
-		r = purge_evaluate(txn, account, &messages[i].mailbox, messages[i].lsn, flags, &outcome);
-	}
-	if (!r)
-		return store_commit_wait(store, &txn);
-	store_txn_free(&txn);
-	return r;
+	return change_run(store, account, messages, n, &change, messages, outcomes);
 }
 
 int store_expunge_flagged(struct store *store, const struct store_account *account,
 			  const struct store_message *messages, size_t n, uint32_t flags)
 {
-	pthread_mutex_t *lock = lock_of(store, account);
-	int r;
+	const struct store_command_change change = { .purge = true, .flags = flags };
 
-	if (store->proposer)
-		return change_propose(store, account, messages, n,
-				      &(struct store_command_change){ .purge = true, .flags = flags }, NULL, NULL);
-	pthread_mutex_lock(lock);
-	r = store_barrier(store);
-	for (size_t at = 0; !r && at < n; at += AT_ONCE)
-		r = expunge_some(store, account, messages + at, n - at < AT_ONCE ? n - at : AT_ONCE, flags);
-	pthread_mutex_unlock(lock);
-	return r;
+	return change_run(store, account, messages, n, &change, NULL, NULL);
 }

@@ -218,7 +218,23 @@ int store_each_mailbox(struct store *store, const struct store_id *account,
 {
 	int r = store_barrier(store);
 
-	return r ? r : walk(store, INDEX_MAILBOX, account, one_mailbox, &(struct each_mailbox){ each, arg });
+	return r ? r : store_each_indexed_mailbox(store, account, each, arg);
+}
+
+int store_each_indexed_mailbox(struct store *store, const struct store_id *account,
+			       int (*each)(const struct store_mailbox *mailbox, void *arg), void *arg)
+{
+	return walk(store, INDEX_MAILBOX, account, one_mailbox, &(struct each_mailbox){ each, arg });
+}
+
+bool store_is_indexed(struct store *store)
+{
+	bool indexed;
+
+	pthread_mutex_lock(&store->lock_index);
+	indexed = store->indexed_lsn >= store->promised_lsn;
+	pthread_mutex_unlock(&store->lock_index);
+	return indexed;
 }
 
 struct each_name {

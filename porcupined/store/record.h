@@ -118,6 +118,7 @@ struct record_entry {
 
 /* FLAGS begin with the same three: the commit thread sets modseq in place. */
 #define RECORD_EXPUNGE_MODSEQ 0
+#define RECORD_EXPUNGE_TARGET 8
 #define RECORD_EXPUNGE_MAILBOX 16
 struct record_expunge {
 	uint64_t modseq;

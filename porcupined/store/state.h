@@ -77,7 +77,7 @@ enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT
 #define TXN_RECORDS_MAX 65536u
 #define COMMAND_RECORDS_MAX 65535u /* RECORD_APPLIED comes on top */
 
-/* A command whose records the commit thread derives from the index: see struct store_command_change. */
+/* A change whose records the commit thread derives from the index: see struct store_command_change. */
 struct txn_change {
 	struct store_id account;
 	uint16_t bucket;
@@ -161,7 +161,7 @@ struct uid_table {
 #define ARRIVALS 4096 /* a power of two */
 #define WATCHES 1024  /* a power of two */
 #define EDITORS 1024
-#define FLAG_LOCKS 256 /* a power of two */
+#define CHANGED_SLOTS 1021 /* a prime, since the LSNs of a mailbox's messages have strides */
 
 struct seal_job {
 	struct seal_job *next;
@@ -214,11 +214,12 @@ struct store {
 	struct footer_draft draft;
 	uint64_t active_at; /* offset of the next record */
 	uint64_t next_lsn;
-	uint64_t log_clock;             /* of the last record: unlike hlc, it depends on the log alone */
-	uint64_t last_command;          /* index of the last one taken, or 0 */
-	uint64_t renamed_lsn;           /* in the last batch with a transaction that renames */
-	uint64_t edited_lsn[EDITORS];   /* the same for edits of properties, by account */
-	uint64_t void_first, void_last; /* to be stated by the next segment */
+	uint64_t log_clock;                  /* of the last record: unlike hlc, it depends on the log alone */
+	uint64_t last_command;               /* index of the last one taken, or 0 */
+	uint64_t renamed_lsn;                /* in the last batch with a transaction that renames */
+	uint64_t edited_lsn[EDITORS];        /* the same for edits of properties, by account */
+	uint64_t changed_lsn[CHANGED_SLOTS]; /* and for flags and expunges, by the message's LSN; on a lone store */
+	uint64_t void_first, void_last;      /* to be stated by the next segment */
 	struct uid_table uids;
 	_Atomic uint64_t synced_lsn;
 	uint64_t writeback_at; /* offset in the active segment up to which writeback has been started */
@@ -249,8 +250,6 @@ struct store {
 	struct store_watch *watches[WATCHES];
 	_Atomic size_t n_watches;
 	struct keel_buffer events;
-	/* who changes flags, by account */
-	pthread_mutex_t lock_flags[FLAG_LOCKS];
 	/* octets of mail that is durable and not in the index yet, by account's id */
 	_Atomic uint64_t arrivals[ARRIVALS];
 
@@ -363,8 +362,12 @@ int filing_resolve(struct store *store, struct store_txn *txn, bool alone);
 void txn_report(const struct store_txn *t);
 /* txn.c: adds a record other than a body, with its guard. -EINVAL: the payload is malformed. */
 int txn_record_append(struct store_txn *t, const struct txn_record *row, const void *payload);
-/* flags.c, on the commit thread: adds the records that t->change calls for. Waits for the index. */
+/* flags.c, on the commit thread: adds the records that t->change calls for. A command waits for the index. */
 int flags_evaluate(struct store *store, struct store_txn *t);
+/* The same for a lone store, before all checks. Arguments and result are those of filing_resolve(). */
+int flags_resolve(struct store *store, struct store_txn *txn, bool alone);
+/* Notes the messages that a transaction of the batch changes or expunges. */
+void flags_note(struct store *store, const struct store_txn *txn);
 /* command.c, on the commit thread: what precedes a command's guards. 0, -EALREADY or a local error. */
 int command_prepare(struct store *store, struct store_txn *txn);
 /* command.c: a store that skipped a command would diverge from its replicas, so a local error makes it read-only. */

@@ -260,8 +260,6 @@ static void init_locks(struct store *store)
 	pthread_mutex_init(&store->lock_turn, NULL);
 	pthread_mutex_init(&store->lock_watch, NULL);
 	pthread_mutex_init(&store->manifest.lock, NULL);
-	for (size_t i = 0; i < FLAG_LOCKS; i++)
-		pthread_mutex_init(&store->lock_flags[i], NULL);
 }
 
 static int join(const char *path, const char *name, char **out)

@@ -230,6 +230,10 @@ int store_mailbox_status(struct store *store, const struct store_id *account, co
  * nothing. [blocks] */
 int store_each_mailbox(struct store *store, const struct store_id *account,
 		       int (*each)(const struct store_mailbox *mailbox, void *arg), void *arg);
+/* The same without the barrier, and whether a barrier would return at once. */
+int store_each_indexed_mailbox(struct store *store, const struct store_id *account,
+			       int (*each)(const struct store_mailbox *mailbox, void *arg), void *arg);
+bool store_is_indexed(struct store *store);
 /* Names, whether such a mailbox exists or not (RFC 3501 6.3.6). */
 int store_each_subscription(struct store *store, const struct store_id *account,
 			    int (*each)(const char *name, void *arg), void *arg);
@@ -259,8 +263,8 @@ void store_reader_free(struct store_reader **reader);
 
 /* ---- flags -------------------------------------------------------------------------------------- */
 
-/* Changes flags of n messages of one account, durably. No change of another caller is lost: such calls for one account come one after the
- * other. messages[] (mailbox and lsn filled in) is brought up to date, but for those that are gone; outcomes: enum store_outcome of each.
+/* Changes flags of n messages of one account, durably. No change of another caller is lost: the commit thread evaluates them in
+ * order. messages[] (mailbox and lsn filled in) is brought up to date, but for those that are gone; outcomes: enum store_outcome of each.
  * unchanged_since: UINT64_MAX = any. After a failure some may have changed: those that messages[] says. [blocks] */
 int store_change_flags(struct store *store, const struct store_account *account, struct store_message *messages,
 		       size_t n, enum store_change how, uint32_t flags, uint64_t unchanged_since, uint8_t *outcomes);
@@ -290,6 +294,7 @@ struct store_watch {
 /* The struct is the caller's and lives until store_unwatch() has returned, after which no call is under way. */
 void store_watch(struct store *store, struct store_watch *watch);
 void store_unwatch(struct store *store, struct store_watch *watch);
+bool store_is_watched(struct store *store, const struct store_id *mailbox);
 
 /* ---- care ----------------------------------------------------------------------------------------- */
 

@@ -41,6 +41,18 @@ void store_unwatch(struct store *store, struct store_watch *watch)
 	pthread_mutex_unlock(&store->lock_watch);
 }
 
+bool store_is_watched(struct store *store, const struct store_id *mailbox)
+{
+	const struct store_watch *watch;
+
+	pthread_mutex_lock(&store->lock_watch);
+	watch = *chain(store, mailbox);
+	while (watch && memcmp(&watch->mailbox, mailbox, sizeof(*mailbox)) != 0)
+		watch = watch->next;
+	pthread_mutex_unlock(&store->lock_watch);
+	return watch;
+}
+
 static void keep(void *arg, enum store_event event, const struct store_message *message)
 {
 	struct store *store = arg;
