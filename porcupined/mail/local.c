@@ -23,6 +23,7 @@
 #include "tools/lib/keel/container.h"
 
 #define INLINE_BODY_MAX (512u << 10) /* bytes that an event loop hashes itself, in about a millisecond */
+#define INLINE_MAILBOXES_MAX 256u    /* that it visits in less time */
 
 struct local_watch {
 	struct store_watch watch;
@@ -109,6 +110,28 @@ static int local_list_blocking(struct store *store, struct mail_list *request)
 	}
 }
 
+struct mailbox_visit {
+	const struct mail_list *request;
+	unsigned n;
+};
+
+static int local_mailbox_visit(const struct store_mailbox *mailbox, void *arg)
+{
+	struct mailbox_visit *visit = arg;
+
+	if (++visit->n > INLINE_MAILBOXES_MAX)
+		return -EAGAIN;
+	return visit->request->each_mailbox(mailbox, visit->request->arg);
+}
+
+static int local_list_mailboxes_nowait(struct store *store, const struct mail_list *request)
+{
+	if (!request->may_lag && !store_is_indexed(store))
+		return -EAGAIN;
+	return store_each_indexed_mailbox(store, &request->account->id, local_mailbox_visit,
+					  &(struct mailbox_visit){ .request = request });
+}
+
 static int local_list(struct store *store, struct mail_list *request, bool may_block)
 {
 	if (request->kind == MAIL_LIST_KEYWORDS)
@@ -126,6 +149,8 @@ static int local_list(struct store *store, struct mail_list *request, bool may_b
 
 		return store_message_find(store, &mailbox, request->messages->lsn, request->messages);
 	}
+	if (request->kind == MAIL_LIST_MAILBOXES && request->call.nowait)
+		return local_list_mailboxes_nowait(store, request);
 	return may_block ? local_list_blocking(store, request) : LOCAL_WOULD_BLOCK;
 }
 
@@ -249,22 +274,44 @@ static bool call_is_direct(const struct mail_call *call)
 	return call->op == MAIL_OP_SUBMIT && local_command_is_direct((const void *)call);
 }
 
-static int local_job_queue(struct local *local, struct mail_call *call, void (*run)(struct keel_worker_job *job));
+struct local_waiter {
+	struct store_waiter waiter;
+	struct mail_call *call;
+};
 
-static void local_job_settle(struct keel_worker_job *job)
+static void local_indexed(struct store_waiter *waiter, int error)
 {
-	struct mail_call *call = call_of_job(job);
+	KEEL_AUTO_FREE struct local_waiter *local = KEEL_CONTAINER_OF(waiter, struct local_waiter, waiter);
 
-	call->error = store_barrier(local_of(call->mail)->store) ? -ETIMEDOUT : 0;
-	call->state = NULL;
+	/* A change that is durable but not visible is neither done nor refused. */
+	mail_call_end(local->call, error ? -ETIMEDOUT : 0);
+}
+
+static bool call_awaits_index(struct mail_call *call)
+{
+	const struct mail_submit *request = KEEL_CONTAINER_OF(call, struct mail_submit, call);
+
+	/* A watch that starts after this look is followed by a list, which waits for the index. */
+	return call->visible ||
+	       (request->visible_if_watched && store_is_watched(local_of(call->mail)->store, &request->mailbox));
 }
 
 static void local_committed(void *arg, int error)
 {
 	struct mail_call *call = arg;
+	struct local_waiter *waiter;
 
-	if (error || !call->visible || local_job_queue(local_of(call->mail), call, local_job_settle) != MAIL_STARTED)
+	if (error || !call_awaits_index(call)) {
 		mail_call_end(call, error);
+		return;
+	}
+	waiter = malloc(sizeof(*waiter));
+	if (!waiter) {
+		mail_call_end(call, -ETIMEDOUT);
+		return;
+	}
+	*waiter = (struct local_waiter){ .waiter.done = local_indexed, .call = call };
+	store_barrier_start(local_of(call->mail)->store, &waiter->waiter);
 }
 
 static void local_job_run(struct keel_worker_job *job)
@@ -295,22 +342,17 @@ static void local_job_done(struct keel_worker_job *job)
 		mail_call_end_here(call, call->error);
 }
 
-static int local_job_queue(struct local *local, struct mail_call *call, void (*run)(struct keel_worker_job *job))
+int local_job_submit(struct local *local, struct mail_call *call)
 {
 	bool stopped;
 
-	call->job = (struct keel_worker_job){ .run = run, .done = local_job_done, .back = call->box };
+	call->job = (struct keel_worker_job){ .run = local_job_run, .done = local_job_done, .back = call->box };
 	pthread_mutex_lock(&local->workers_lock);
 	stopped = local->stopped;
 	if (!stopped)
 		keel_worker_submit(call->workers ? call->workers : local->workers, KEEL_WORKER_QUICK, &call->job);
 	pthread_mutex_unlock(&local->workers_lock);
 	return stopped ? -ECANCELED : MAIL_STARTED;
-}
-
-int local_job_submit(struct local *local, struct mail_call *call)
-{
-	return local_job_queue(local, call, local_job_run);
 }
 
 static int local_commit_start(struct local *local, struct mail_submit *request)

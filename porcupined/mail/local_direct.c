@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/mail/backend.h"
 #include "porcupined/mail/local_command.h"
 #include "porcupined/mail/spool.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/command.h"
 #include "porcupined/store/handover.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
@@ -45,6 +47,8 @@ int local_body_take(struct store *store, struct mail_submit *request, struct sto
 
 bool local_command_is_direct(const struct mail_submit *request)
 {
+	if (request->command == MAIL_FLAGS)
+		return !request->call.mail->cluster && request->n_messages <= MAIL_MESSAGES_MAX;
 	return request->command == MAIL_DELIVER || request->command == MAIL_EXPUNGE || request->command == MAIL_MARK ||
 	       request->command == MAIL_HANDOVER || request->command == MAIL_UPDATE;
 }
@@ -124,6 +128,20 @@ static int deliveries_add(struct store *store, struct store_txn *txn, struct sto
 	return ret;
 }
 
+static int flags_build(struct store *store, struct mail_submit *request, struct store_txn **txn)
+{
+	const struct store_command_change change = { .how = request->how,
+						     .flags = request->flags,
+						     .keywords = request->keywords,
+						     .unchanged_since = request->unchanged_since };
+	const int ret = store_txn_change_new(store, request->account, request->messages, request->n_messages, &change,
+					     request->outcomes, txn);
+
+	if (!ret)
+		store_txn_report(*txn, request->messages, request->n_messages);
+	return ret;
+}
+
 int local_command_build(struct store *store, struct mail_submit *request, struct store_txn **txn)
 {
 	const bool delivers = request->n_deliveries || (request->body && request->command != MAIL_UPDATE);
@@ -131,6 +149,8 @@ int local_command_build(struct store *store, struct mail_submit *request, struct
 	struct store_body *body = NULL;
 
 	*txn = NULL;
+	if (request->command == MAIL_FLAGS)
+		return flags_build(store, request, txn);
 	if (!ret)
 		ret = store_txn_new(store, txn);
 	if (!ret && delivers && request->body && !request->defers)

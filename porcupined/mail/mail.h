@@ -64,7 +64,8 @@ struct mail_call {
 	struct keel_post_box *box;
 	void (*done)(struct mail_call *call);
 	bool nowait;
-	bool synced; /* read this node's state as it is: the caller has used mail_sync(), or accepts a stale answer */
+	bool synced;  /* read this node's state as it is: the caller has used mail_sync(), or accepts a stale answer */
+	bool visible; /* a command with a callback ends as late as a blocking one */
 	uint32_t timeout_ms; /* 0 selects MAIL_TIMEOUT_MS or MAIL_BODY_TIMEOUT_MS */
 
 	/* Set when the call starts. */
@@ -78,9 +79,8 @@ struct mail_call {
 	int error;
 
 	/* Private to the interface and its backend. */
-	bool routed;  /* from the router to a replica: the bucket must be in its range, and a body is a struct spool */
-	bool visible; /* a command with a callback ends as late as a blocking one */
-	bool kept;    /* the node that serves an account reports its next change */
+	bool routed; /* from the router to a replica: the bucket must be in its range, and a body is a struct spool */
+	bool kept;   /* the node that serves an account reports its next change */
 	struct keel_worker_pool *workers; /* NULL: the backend's */
 	struct keel_completion *waiter;
 	struct keel_post post;
@@ -301,6 +301,7 @@ struct mail_submit {
 	uint64_t quota; /* bytes; 0 is unlimited */
 	unsigned keyword;
 	uint32_t uses, uid;
+	bool visible_if_watched; /* on a lone node: call.visible applies if mailbox has a watch */
 
 	struct mail_edit *edits;
 	size_t n_edits;
@@ -326,7 +327,7 @@ enum mail_list_kind {
 	MAIL_LIST_MESSAGES,      /* of mailbox, in order of arrival: sets messages, to free(), and n */
 	MAIL_LIST_MESSAGE,       /* completes *messages from its mailbox and lsn. -ENOENT */
 	MAIL_LIST_SIZE,          /* the same, but may set only date and size. Ends at once while that is watched */
-	MAIL_LIST_MAILBOXES,     /* calls each_mailbox() */
+	MAIL_LIST_MAILBOXES,     /* calls each_mailbox(). Ends at once for a few, if the index is current */
 	MAIL_LIST_SUBSCRIPTIONS, /* calls each_name() */
 	MAIL_LIST_EXTRAS,   /* fills extras for *messages, by its mailbox and lsn. Ends at once while that is watched */
 	MAIL_LIST_KEYWORDS, /* fills keywords. Ends at once while a mailbox of the account is watched */
@@ -357,6 +358,7 @@ struct mail_list {
 	uint64_t since;
 	uint64_t until;
 	const char *key;
+	bool may_lag;              /* MAIL_LIST_MAILBOXES with nowait: commands that were not visible may be missing */
 	struct keel_buffer *uids;  /* of uint32_t */
 	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */
 

@@ -41,6 +41,8 @@
 	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages retrieved completely by POP3.") \
 	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Bytes of messages retrieved completely by POP3.") \
 	X(COUNTER,   deleted,          "porcupined_messages_deleted_total", NULL, "Messages deleted by POP3.") \
+	X(COUNTER,   imap_on_loop,     "porcupined_imap_slices_total", "thread=\"loop\"", "IMAP commands that use the store, and slices of long ones, by the thread that ran them.") \
+	X(COUNTER,   imap_on_worker,   "porcupined_imap_slices_total", "thread=\"worker\"", "IMAP commands that use the store, and slices of long ones, by the thread that ran them.") \
 	X(COUNTER,   imap_cache_hits,  "porcupined_imap_cache_lookups_total", "result=\"hit\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(COUNTER,   imap_cache_misses, "porcupined_imap_cache_lookups_total", "result=\"miss\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \

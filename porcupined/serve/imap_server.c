@@ -6,15 +6,18 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/serve/compress.h"
+#include "porcupined/serve/fault_gate.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/mailstore.h"
 #include "porcupined/serve/plaintext.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 
 #define OUT_KEPT (64u << 10) /* octets of memory a session keeps between two answers of a worker */
+#define ATTEMPTS_MAX 16u     /* pipelined commands that the loop answers before it serves other sessions */
 
 /* Wakes an idling session from a thread of the store. It outlives the session if it is under way when that ends. */
 struct waker {
@@ -30,9 +33,10 @@ struct imap_server {
 	struct imap_session *session;
 	struct login *login; /* while somebody logs in */
 	struct mailstore mail;
-	bool good;   /* logged in: mail is there */
-	bool flush;  /* a worker's output waits to be sent */
-	bool synced; /* the input at hand arrived before a successful mail_sync() */
+	bool good;         /* logged in: mail is there */
+	bool flush;        /* a worker's output waits to be sent */
+	bool synced;       /* the input at hand arrived before a successful mail_sync() */
+	unsigned attempts; /* since the session last let the loop go */
 	struct waker *waker;
 	struct keel_worker_job job;
 	struct keel_buffer out;    /* of a worker */
@@ -123,6 +127,8 @@ static enum imap_reason login_reason(int result)
 	}
 }
 
+static void change_done(struct mailstore *mail);
+
 static int begin_mail(struct imap_server *p)
 {
 	const struct store_account *account = &p->login->account;
@@ -135,6 +141,8 @@ static int begin_mail(struct imap_server *p)
 	mailstore_begin(&p->mail, p->c.loop->node->mail, account, account->quota ? account->quota : p->c.rules->quota,
 			wake, w);
 	p->mail.cache = p->c.loop->node->parsed;
+	p->mail.box = p->c.loop->box;
+	p->mail.submitted = change_done;
 	p->good = true;
 	return 0;
 }
@@ -217,6 +225,58 @@ static void work(struct imap_server *p, struct keel_buffer *out)
 	connection_hold(&p->c);
 	p->job = (struct keel_worker_job){ .run = run_work, .done = work_done, .back = p->c.loop->box };
 	keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
+}
+
+/* ---- small commands, on the loop ---- */
+
+static enum imap_attempt attempt_run(struct imap_server *p, struct keel_buffer *out)
+{
+	enum imap_attempt result;
+
+	p->mail.nowait = true;
+	result = imap_session_attempt(p->session, out);
+	p->mail.nowait = false;
+	if (result == IMAP_ATTEMPT_ENDED)
+		keel_count(&node_metric.imap_on_loop);
+	return result;
+}
+
+static void change_done(struct mailstore *mail)
+{
+	struct imap_server *p = KEEL_CONTAINER_OF(mail, struct imap_server, mail);
+
+	attempt_run(p, connection_answer(&p->c));
+	if (connection_drop(&p->c))
+		connection_resume(&p->c);
+}
+
+static enum imap_attempt attempt_start(struct imap_server *p, struct keel_buffer *out)
+{
+	static _Thread_local struct fault_gate gate;
+	const uint64_t start = keel_clock_ns(CLOCK_MONOTONIC) / 1000;
+	enum imap_attempt result;
+
+	if (p->attempts++ >= ATTEMPTS_MAX || out->len >= IMAP_SLICE || !fault_gate_is_open(&gate, start))
+		return IMAP_ATTEMPT_WORK;
+	result = attempt_run(p, out);
+	fault_gate_report(&gate, start, keel_clock_ns(CLOCK_MONOTONIC) / 1000);
+	return result;
+}
+
+/* Returns true if the session must wait for a worker or for the store. */
+static bool command_start(struct imap_server *p, struct keel_buffer *out)
+{
+	const enum imap_attempt result = attempt_start(p, out);
+
+	if (result == IMAP_ATTEMPT_ENDED)
+		return false;
+	if (result == IMAP_ATTEMPT_SUBMITTED) {
+		connection_hold(&p->c);
+		return true;
+	}
+	keel_count(&node_metric.imap_on_worker);
+	work(p, out);
+	return true;
 }
 
 /* ---- changes from other nodes ---- */
@@ -306,8 +366,9 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case IMAP_EVENT_WORK:
-			work(p, out);
-			return CONNECTION_WAIT;
+			if (command_start(p, out))
+				return CONNECTION_WAIT;
+			break;
 		case IMAP_EVENT_TLS:
 			return CONNECTION_TLS;
 		case IMAP_EVENT_COMPRESS:
@@ -367,6 +428,7 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 	/* what changes from now on may be news to an IDLE that begins here */
 	if (p->waker)
 		atomic_store(&p->waker->idling, true);
+	p->attempts = 0;
 	verdict = (p->compress ? run_compressed : run_session)(p, at, end, out);
 	output_seal(p, out);
 	p->sealed = 0;

@@ -22,27 +22,19 @@ _Static_assert(IMAP_FLAG_KEYWORDS == STORE_FLAG_KEYWORDS, "the same bits");
 _Static_assert(IMAP_NAME_MAX == STORE_NAME_MAX, "the same room");
 _Static_assert(IMAP_DELIMITER == MAIL_DELIMITER, "the same hierarchy");
 
-static struct imap_message shown(const struct store_message *m)
-{
-	return (struct imap_message){ .key = m->lsn,
-				      .modseq = m->modseq,
-				      .date = m->date,
-				      .size = m->size,
-				      .uid = m->uid,
-				      .flags = m->flags,
-				      .keyword_digest = m->keyword_digest };
-}
-
 int mailstore_list(struct mailstore *m, struct mail_list *request)
 {
 	request->account = &m->account;
 	request->call.synced = true; /* by the server, before the engine saw the command */
+	request->call.nowait |= m->nowait;
 	mail_list(m->mail, request);
 	return request->call.error;
 }
 
 int mailstore_submit(struct mailstore *m, struct mail_submit *request)
 {
+	if (m->nowait)
+		return -EAGAIN;
 	request->account = &m->account;
 	mail_submit(m->mail, request);
 	return request->call.error;
@@ -89,9 +81,15 @@ static int visit_one(const struct store_mailbox *m, void *arg)
 
 static int mailboxes(void *arg, int (*each)(const struct imap_mailbox *mailbox, void *each_arg), void *each_arg)
 {
-	return mailstore_list(arg, &(struct mail_list){ .kind = MAIL_LIST_MAILBOXES,
-							.each_mailbox = visit_one,
-							.arg = &(struct visit){ each, each_arg } });
+	struct mailstore *m = arg;
+	/* APPEND needs only the name of its mailbox, and only the creation of one by a script can lag behind. */
+	struct mail_list list = { .kind = MAIL_LIST_MAILBOXES,
+				  .may_lag = m->nowait && m->body.spool,
+				  .each_mailbox = visit_one,
+				  .arg = &(struct visit){ each, each_arg } };
+	const int ret = mailstore_list(m, &list);
+
+	return !ret && list.may_lag ? -EAGAIN : ret;
 }
 
 static int subscriptions(void *arg, int (*each)(const char *name, void *each_arg), void *each_arg)
@@ -195,7 +193,7 @@ static void tell(struct mail_watch *watch, enum store_event event, const struct 
 	struct imap_change change = { .kind = kinds[event] };
 
 	if (message)
-		change.message = shown(message);
+		change.message = mailstore_message(message);
 	pthread_mutex_lock(&m->lock);
 	if (m->changes.len >= CHANGES_MAX || keel_buffer_append(&m->changes, &change, sizeof(change)))
 		m->overflow = true;
@@ -228,7 +226,7 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 	if (!ret)
 		ret = keel_buffer_reserve(messages, list.n * sizeof(struct imap_message));
 	for (size_t i = 0; i < list.n && !ret; i++) {
-		const struct imap_message one = shown(&list.messages[i]);
+		const struct imap_message one = mailstore_message(&list.messages[i]);
 
 		ret = keel_buffer_append(messages, &one, sizeof(one));
 	}
@@ -268,8 +266,9 @@ static int message(void *arg, struct imap_message *message)
 	struct store_message found = { .mailbox = m->watch.mailbox, .lsn = message->key };
 	const int ret = mailstore_list(m, &(struct mail_list){ .kind = MAIL_LIST_SIZE, .messages = &found });
 
+	/* Without waiting, a router knows only the messages in its mirror. */
 	if (ret)
-		return ret;
+		return ret == -ENOENT && m->nowait ? -EAGAIN : ret;
 	message->date = found.date;
 	message->size = found.size;
 	return 0;
@@ -324,18 +323,21 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 	const struct store_keyword_set set = keyword_set_of(flags);
 	struct mailstore *m = arg;
 	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
+	struct mail_submit request = { .command = MAIL_FLAGS,
+				       .messages = list,
+				       .n_messages = n,
+				       .how = (enum store_change)how,
+				       .flags = flags->bits,
+				       .keywords = &set,
+				       .unchanged_since = unchanged_since,
+				       .outcomes = outcomes };
 	int ret;
 
 	if (!list)
 		return -ENOMEM;
-	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_FLAGS,
-							 .messages = list,
-							 .n_messages = n,
-							 .how = (enum store_change)how,
-							 .flags = flags->bits,
-							 .keywords = &set,
-							 .unchanged_since = unchanged_since,
-							 .outcomes = outcomes });
+	if (m->nowait)
+		return mailstore_change_start(m, &request);
+	ret = mailstore_submit(m, &request);
 	for (size_t i = 0; i < n && !ret; i++) {
 		messages[i].flags = list[i].flags;
 		messages[i].keyword_digest = list[i].keyword_digest;
@@ -371,7 +373,9 @@ static int read_message(void *arg, const struct imap_message *message)
 	struct mailstore *m = arg;
 
 	read_end(m);
-	m->read = (struct mail_read){ .account = &m->account, .mailbox = m->watch.mailbox, .lsn = message->key };
+	m->read = (struct mail_read){
+		.call.nowait = m->nowait, .account = &m->account, .mailbox = m->watch.mailbox, .lsn = message->key
+	};
 	if (mail_read_open(m->mail, &m->read) != MAIL_DONE)
 		return m->read.call.error;
 	keel_buffer_clear(&m->front);
@@ -391,6 +395,7 @@ static ssize_t next(void *arg, const uint8_t **data)
 		*data = m->front.data;
 		return (ssize_t)m->front.len;
 	}
+	m->read.call.nowait = m->nowait; /* a worker may continue what an attempt has opened */
 	if (mail_read_next(&m->read) != MAIL_DONE)
 		return m->read.call.error;
 	*data = m->read.data;
@@ -477,9 +482,17 @@ static int body_store(void *arg, const struct imap_mailbox *to, const struct ima
 	KEEL_AUTO_FREE struct store_keyword_set *sets = calloc(n, sizeof(*sets));
 	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
 	KEEL_AUTO_FREE struct store_message *reports = calloc(n, sizeof(*reports));
+	struct mail_submit request = { .command = n > 1 ? MAIL_APPEND : MAIL_DELIVER,
+				       .body = &m->body,
+				       .deliveries = deliveries,
+				       .n_deliveries = n,
+				       .reports = reports };
 	struct store_id id;
-	int ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
+	int ret;
 
+	if (m->nowait && !m->quota_checked)
+		return -EAGAIN;
+	ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
 	if (ret || !sets || !deliveries || !reports)
 		return ret ? ret : -ENOMEM;
 	memcpy(id.octet, to->id, sizeof(id));
@@ -497,11 +510,9 @@ static int body_store(void *arg, const struct imap_mailbox *to, const struct ima
 							 .delivered_to = "",
 							 .mailbox = &id };
 	}
-	ret = mailstore_submit(m, &(struct mail_submit){ .command = n > 1 ? MAIL_APPEND : MAIL_DELIVER,
-							 .body = &m->body,
-							 .deliveries = deliveries,
-							 .n_deliveries = n,
-							 .reports = reports });
+	if (m->nowait)
+		return mailstore_change_start(m, &request);
+	ret = mailstore_submit(m, &request);
 	for (size_t i = 0; i < n && !ret; i++)
 		uids[i] = reports[i].uid;
 	return ret;
@@ -539,6 +550,7 @@ const struct imap_backend mailstore_backend = {
 	.body_data = body_data,
 	.body_drop = body_drop,
 	.body_store = body_store,
+	.result = mailstore_change_result,
 };
 
 void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
@@ -560,6 +572,7 @@ void mailstore_end(struct mailstore *m)
 	close_mailbox(m);
 	read_end(m);
 	body_drop(m);
+	free(keel_take(m->change));
 	keel_buffer_free(&m->front);
 	pthread_mutex_destroy(&m->lock);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An account's mail as the IMAP engine wants it: imap_backend over blocking calls of the mail interface. */
+/* An account's mail as the IMAP engine wants it: imap_backend over the mail interface. */
 #ifndef PORCUPINED_SERVE_MAILSTORE_H
 #define PORCUPINED_SERVE_MAILSTORE_H
 
@@ -15,6 +15,11 @@ struct mailstore {
 	struct store_account account;
 	uint64_t quota;            /* octets, 0 = none */
 	struct parse_cache *cache; /* set by the caller of mailstore_begin() */
+	bool nowait;               /* set by the caller during imap_session_attempt() */
+	/* Set by the caller: runs on the thread of box when a call that returned -EINPROGRESS has ended. */
+	void (*submitted)(struct mailstore *m);
+	struct keel_post_box *box;
+	struct mailstore_change *change; /* of that call; owned */
 	/* the open mailbox */
 	struct mail_watch watch;
 	struct recent_mark recent;
@@ -43,5 +48,22 @@ void mailstore_end(struct mailstore *m);
 /* Both run a request for the session's account and return its error. */
 int mailstore_list(struct mailstore *m, struct mail_list *request);
 int mailstore_submit(struct mailstore *m, struct mail_submit *request);
+/* The message as the engine knows it. */
+static inline struct imap_message mailstore_message(const struct store_message *m)
+{
+	return (struct imap_message){ .key = m->lsn,
+				      .modseq = m->modseq,
+				      .date = m->date,
+				      .size = m->size,
+				      .uid = m->uid,
+				      .flags = m->flags,
+				      .keyword_digest = m->keyword_digest,
+				      .previous_digest = m->previous_digest };
+}
+
+/* mailstore_change.c: starts a copy of a MAIL_FLAGS, or of a MAIL_DELIVER to one mailbox. -EINPROGRESS, or an error. */
+int mailstore_change_start(struct mailstore *m, const struct mail_submit *request);
+/* The backend's result(). */
+int mailstore_change_result(void *arg, struct imap_message *messages, size_t n, uint8_t *outcomes);
 
 #endif

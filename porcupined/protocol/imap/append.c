@@ -183,30 +183,54 @@ static int messages_describe(struct imap_session *s, struct keel_buffer *message
 	return ret;
 }
 
-/* Stores the messages, and writes the response code "APPENDUID uidvalidity uids" (RFC 4315 3). */
+/* "APPENDUID uidvalidity uids" (RFC 4315 3) */
+static void code_append(const struct imap_append *a, const uint32_t *uids, size_t n, struct keel_buffer *code)
+{
+	struct imap_run run = { 0 };
+
+	keel_buffer_printf(code, "APPENDUID %u ", a->uidvalidity);
+	for (size_t i = 0; i < n; i++)
+		imap_run_add(&run, uids[i], code);
+	imap_run_add(&run, 0, code);
+}
+
+/* Ends the change that an attempt has submitted, and writes the response code. */
+static int message_resume(struct imap_session *s, struct keel_buffer *code)
+{
+	struct imap_message stored;
+	const int ret = s->backend->result(s->arg, &stored, 1, NULL);
+
+	if (!ret)
+		code_append(s->append, &stored.uid, 1, code);
+	return ret;
+}
+
+/* Stores the messages, and writes the response code. */
 static int messages_store(struct imap_session *s, struct keel_buffer *code, struct keel_buffer *out)
 {
 	const size_t n = s->append->heads.len / sizeof(struct append_head);
 	struct keel_buffer messages = { 0 }, memory = { 0 };
-	struct imap_run run = { 0 };
 	struct imap_mailbox to;
 	uint32_t *uids;
-	int ret = imap_find(s, s->append->name, &to);
+	int ret;
 
-	if (!ret)
-		ret = messages_describe(s, &messages, out);
+	if (s->submitted)
+		return message_resume(s, code);
+	if (s->attempting && n > 1)
+		return -EAGAIN;
+	ret = imap_find(s, s->append->name, &to);
+	if (ret)
+		return ret;
+	s->append->uidvalidity = to.uidvalidity;
+	ret = messages_describe(s, &messages, out);
 	if (!ret)
 		ret = keel_buffer_reserve(&memory, n * sizeof(*uids));
 	uids = (uint32_t *)(void *)memory.data;
 	if (!ret)
 		ret = s->backend->body_store(s->arg, &to, (const struct imap_new_message *)(const void *)messages.data,
 					     n, uids);
-	if (!ret) {
-		keel_buffer_printf(code, "APPENDUID %u ", to.uidvalidity);
-		for (size_t i = 0; i < n; i++)
-			imap_run_add(&run, uids[i], code);
-		imap_run_add(&run, 0, code);
-	}
+	if (!ret)
+		code_append(s->append, uids, n, code);
 	keel_buffer_free(&messages);
 	keel_buffer_free(&memory);
 	return ret;

@@ -70,6 +70,7 @@ struct storing {
 	struct imap_flags flags;
 	uint64_t unchanged_since;
 	bool silent;
+	size_t submitted;         /* messages, by an attempt */
 	struct imap_run modified; /* written to s->found */
 };
 
@@ -130,6 +131,28 @@ static void take_outcome(struct imap_session *s, struct storing *st, const struc
 		imap_tell_entry(s, index, !silent, out);
 }
 
+static int outcomes_take(struct imap_session *s, struct storing *st, const struct imap_message *messages, size_t n,
+			 const uint8_t *outcomes, struct keel_buffer *out)
+{
+	const int ret = imap_keywords_cover(s, messages, n, out);
+
+	for (size_t i = 0; !ret && i < n; i++)
+		take_outcome(s, st, &messages[i], outcomes[i], out);
+	return ret;
+}
+
+/* Ends the change that an attempt has submitted. Returns 1, since that has all messages, or -errno. */
+static int store_resume(struct imap_session *s, struct storing *st, struct keel_buffer *out)
+{
+	struct imap_message messages[IMAP_ATTEMPT_MESSAGES];
+	uint8_t outcomes[IMAP_ATTEMPT_MESSAGES];
+	int ret = s->backend->result(s->arg, messages, st->submitted, outcomes);
+
+	if (!ret)
+		ret = outcomes_take(s, st, messages, st->submitted, outcomes, out);
+	return ret ? ret : 1;
+}
+
 /* Changes the next messages. 0: there are more; 1: that was all; -errno. */
 static int store_some(struct imap_session *s, struct storing *st, struct keel_buffer *out)
 {
@@ -139,16 +162,20 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	size_t n;
 	int ret;
 
+	if (s->submitted)
+		return store_resume(s, st, out);
+	if (s->attempting && !imap_attempt_fits(s))
+		return -EAGAIN;
 	keel_buffer_init(&messages, 0);
 	ret = gather(s, imap_view_count(&s->view), 0, AT_ONCE, &messages);
 	m = (struct imap_message *)(void *)messages.data;
 	n = messages.len / sizeof(*m);
 	if (!ret && n)
 		ret = s->backend->set_flags(s->arg, m, n, st->how, &st->flags, st->unchanged_since, outcomes);
+	if (ret == -EINPROGRESS)
+		st->submitted = n;
 	if (!ret)
-		ret = imap_keywords_cover(s, m, n, out);
-	for (size_t i = 0; !ret && i < n; i++)
-		take_outcome(s, st, &m[i], outcomes[i], out);
+		ret = outcomes_take(s, st, m, n, outcomes, out);
 	keel_buffer_free(&messages);
 	return ret ? ret : s->next >= imap_view_count(&s->view);
 }

@@ -29,19 +29,19 @@ static const struct imap_command commands[] = {
 	{ "UNSUBSCRIBE",  imap_unsubscribe,  IN, .works = true },
 	{ "LIST",         imap_list,         IN, .works = true },
 	{ "LSUB",         imap_lsub,         IN, .works = true },
-	{ "STATUS",       imap_status,       IN, .works = true },
-	{ "APPEND",       imap_append,       IN, .works = true },
+	{ "STATUS",       imap_status,       IN, .works = true, .attempts = true },
+	{ "APPEND",       imap_append,       IN, .works = true, .attempts = true },
 	{ "GETQUOTA",     imap_getquota,     IN, .works = true },
 	{ "GETQUOTAROOT", imap_getquotaroot, IN, .works = true },
 	{ "CHECK",        imap_noop,         SELECTED },
 	{ "CLOSE",        imap_close,        SELECTED, .works = true },
 	{ "UNSELECT",     imap_unselect,     SELECTED, .leaves = true },
 	{ "EXPUNGE",      imap_expunge,      SELECTED, .works = true, .uid = true },
-	{ "SEARCH",       imap_search,       SELECTED, .works = true, .uid = true, .numbers = true },
+	{ "SEARCH",       imap_search,       SELECTED, .works = true, .attempts = true, .uid = true, .numbers = true },
 	{ "SORT",         imap_sort,         SELECTED, .works = true, .uid = true, .numbers = true },
 	{ "THREAD",       imap_thread,       SELECTED, .works = true, .uid = true, .numbers = true },
-	{ "FETCH",        imap_fetch,        SELECTED, .works = true, .uid = true, .numbers = true },
-	{ "STORE",        imap_store,        SELECTED, .works = true, .uid = true, .numbers = true },
+	{ "FETCH",        imap_fetch,        SELECTED, .works = true, .attempts = true, .uid = true, .numbers = true },
+	{ "STORE",        imap_store,        SELECTED, .works = true, .attempts = true, .uid = true, .numbers = true },
 	{ "COPY",         imap_copy,         SELECTED, .works = true, .uid = true },
 	{ "MOVE",         imap_move,         SELECTED, .works = true, .uid = true },
 };
@@ -55,17 +55,23 @@ static const struct imap_command *find(const struct imap_text *verb)
 	return NULL;
 }
 
-void imap_command_end(struct imap_session *s)
+void imap_command_rewind(struct imap_session *s)
 {
 	imap_fetching_end(s);
 	imap_searching_end(s);
 	keel_buffer_free(&s->plan);
 	keel_buffer_free(&s->chosen);
 	keel_buffer_free(&s->found);
+	s->begun = s->some_gone = s->torn = s->rewinding = s->submitted = false;
+	s->next = 0;
+}
+
+void imap_command_end(struct imap_session *s)
+{
+	imap_command_rewind(s);
 	imap_append_forget(s);
 	s->command = NULL;
-	s->begun = s->by_uid = s->some_gone = s->torn = false;
-	s->next = 0;
+	s->by_uid = false;
 	s->tag[0] = '\0';
 }
 

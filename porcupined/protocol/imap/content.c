@@ -58,6 +58,13 @@ static int begin(struct imap_content *c)
 	int ret;
 
 	stop(c);
+	if (c->attempting) {
+		ret = imap_content_detail(c);
+		if (ret)
+			return ret;
+		if (c->read + c->message.size > IMAP_ATTEMPT_READ)
+			return -EAGAIN;
+	}
 	ret = c->backend->read(c->arg, &c->message);
 	c->reading = !ret;
 	c->at = 0;

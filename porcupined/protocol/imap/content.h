@@ -27,8 +27,9 @@ struct imap_content {
 	uint64_t at;          /* offset of what the backend gives next */
 	const uint8_t *chunk; /* what it gave and nobody has taken */
 	size_t left;
-	uint64_t read; /* octets that the backend gave, for who counts them */
-	int error;     /* memory or files were lacking: what was said of the message may be wrong */
+	uint64_t read;   /* octets that the backend gave, for who counts them */
+	bool attempting; /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
+	int error;       /* memory or files were lacking: what was said of the message may be wrong */
 };
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg);

@@ -69,7 +69,7 @@ static void begin(struct imap_session *s, struct imap_fetching *f, struct imap_e
 
 static bool is_full(const struct imap_session *s, const struct imap_fetching *f, const struct keel_buffer *out)
 {
-	return out->len >= s->full || f->content.read >= IMAP_SLICE_READ;
+	return out->len >= s->full || f->content.read >= (s->attempting ? IMAP_ATTEMPT_READ : IMAP_SLICE_READ);
 }
 
 /* 0: the message is answered; 1: the slice is full; -errno. */
@@ -123,6 +123,8 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 	f->left = 0;
 	f->inside = false;
 	out->len = f->start;
+	if (s->attempting && error == -EAGAIN)
+		return false; /* the next slice begins with this message */
 	if (imap_error_is_temporary(error)) {
 		imap_fail(s, error, out);
 		return false;
@@ -185,6 +187,17 @@ static void leave_unchanged(struct imap_session *s, uint64_t since)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
 
+/* A preview may load a character set's converter from the disk, and VANISHED walks the history of expunges. */
+static bool fetch_fits_attempt(const struct imap_session *s, const struct imap_fetching *f)
+{
+	const struct imap_attribute *a = (const struct imap_attribute *)(const void *)f->attributes.data;
+
+	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++)
+		if (a[i].kind == IMAP_ATTRIBUTE_PREVIEW)
+			return false;
+	return !f->vanished && imap_attempt_fits(s);
+}
+
 static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_buffer *out)
 {
 	struct imap_fetching *f;
@@ -208,6 +221,8 @@ static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_bu
 	a = (const struct imap_attribute *)(const void *)f->attributes.data;
 	if (ret || c->at != c->end)
 		return ret ? ret : -EINVAL;
+	if (s->attempting && !fetch_fits_attempt(s, f))
+		return -EAGAIN;
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
 		f->marks |= a[i].kind >= IMAP_ATTRIBUTE_SECTION && !a[i].peek && !s->view.read_only;
 		f->tells_flags |= a[i].kind == IMAP_ATTRIBUTE_FLAGS;
@@ -254,6 +269,7 @@ IMAP_HANDLER(imap_fetch)
 	}
 	f = s->fetching;
 	f->content.read = 0;
+	f->content.attempting = s->attempting;
 	while (s->next < n && !is_full(s, f, out)) {
 		struct imap_entry *one = &e[s->next];
 		int ret;
@@ -264,8 +280,11 @@ IMAP_HANDLER(imap_fetch)
 				s->next = imap_chosen_next(&s->chosen, s->next + 1);
 				continue;
 			}
-			if (f->marks && !(one->flags & IMAP_SEEN))
+			if (f->marks && !(one->flags & IMAP_SEEN)) {
+				if (s->attempting)
+					return;
 				mark_seen(s, out);
+			}
 			begin(s, f, one, out);
 		}
 		ret = go_on(s, f, one, out);

@@ -10,7 +10,8 @@
  *
  * What a command needs of the mail store it asks of a struct imap_backend, whose functions may wait for a disk: that is done in
  * imap_session_work(), on a thread that may wait, one slice of output at a time. Meanwhile nobody else touches the session, and commands
- * that were sent ahead wait. Documentation/conformance/imap.md says clause by clause what is kept.
+ * that were sent ahead wait. A small command needs no such thread: see imap_session_attempt().
+ * Documentation/conformance/imap.md says clause by clause what is kept.
  */
 #ifndef PORCUPINED_PROTOCOL_IMAP_IMAP_H
 #define PORCUPINED_PROTOCOL_IMAP_IMAP_H
@@ -114,7 +115,8 @@ enum imap_outcome { IMAP_OUTCOME_CHANGED, IMAP_OUTCOME_UNCHANGED, IMAP_OUTCOME_M
 /* Each returns 0 or -errno, a visitor's nonzero answer ends the visit and is returned. -ENOSPC: no room for mail; -EDQUOT: over quota;
  * -EMLINK: too many mailboxes or subscriptions; -EAGAIN: a temporary failure; -ETIMEDOUT: the outcome is unknown, which ends
  * the session. What was changed shows in the next changes(). They are called from
- * imap_session_work(), those with (*) also from step(): they never wait. */
+ * imap_session_work(), those with (*) also from step(): they never wait. During imap_session_attempt() none may wait: it
+ * returns -EAGAIN instead. set_flags() and body_store() may then return -EINPROGRESS, and result() follows. */
 struct imap_backend {
 	int (*mailboxes)(void *arg, int (*each)(const struct imap_mailbox *mailbox, void *each_arg), void *each_arg);
 	int (*subscriptions)(void *arg, int (*each)(const char *name, void *each_arg), void *each_arg);
@@ -162,6 +164,8 @@ struct imap_backend {
 	void (*body_drop)(void *arg);                               /* (*) also behind body_store() */
 	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
 			  uint32_t *uids);
+	/* The result of the call that returned -EINPROGRESS, once it has ended. outcomes is NULL after body_store(). */
+	int (*result)(void *arg, struct imap_message *messages, size_t n, uint8_t *outcomes);
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */
@@ -177,6 +181,16 @@ enum imap_event {
 };
 
 #define IMAP_SLICE 65536 /* octets of output, about, that one call of work() appends */
+
+#define IMAP_ATTEMPT_MESSAGES 64u /* that a FETCH or STORE may name in an attempt */
+#define IMAP_ATTEMPT_READ \
+	(32u << 10) /* bytes that an attempt reads; other work counts as the bytes that take as long */
+
+enum imap_attempt {
+	IMAP_ATTEMPT_ENDED,     /* the command has been answered: step again */
+	IMAP_ATTEMPT_WORK,      /* imap_session_work() does the rest */
+	IMAP_ATTEMPT_SUBMITTED, /* the backend has returned -EINPROGRESS: attempt again when that call has ended */
+};
 
 struct imap_session;
 
@@ -197,6 +211,8 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 uint64_t imap_session_literal_left(const struct imap_session *s);
 /* At WORK: a slice of what the command wants done. */
 void imap_session_work(struct imap_session *s, struct keel_buffer *out);
+/* At WORK, optionally: does as much of the command as takes little time and no wait. */
+enum imap_attempt imap_session_attempt(struct imap_session *s, struct keel_buffer *out);
 /* Answer to LOGIN. On IMAP_REASON_NONE backend and arg are used until the session is freed. */
 void imap_session_login(struct imap_session *s, enum imap_reason refuse, const struct imap_backend *backend, void *arg,
 			struct keel_buffer *out);

@@ -310,6 +310,8 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out)
 		{ -EMLINK, IMAP_REASON_MAILBOXES },  { -ETIMEDOUT, IMAP_REASON_UNKNOWN_OUTCOME },
 	};
 
+	if (imap_attempt_stop(s, error))
+		return;
 	for (size_t i = 0; i < sizeof(meanings) / sizeof(*meanings); i++)
 		if (meanings[i].error == error) {
 			imap_refuse(s, meanings[i].reason, out);

@@ -26,7 +26,8 @@ struct imap_searching {
 	enum search_verb verb;
 	struct imap_content content;
 	struct keel_buffer keys;
-	bool has_sets; /* among the keys */
+	bool has_sets;  /* among the keys */
+	bool has_texts; /* a key decodes a header or a body */
 	uint64_t now;
 	struct imap_result result;
 	struct imap_sort sort;
@@ -250,16 +251,24 @@ static int match_add(struct imap_session *s, struct imap_searching *q, const str
 /* Examines one slice of the mailbox. Returns 1 if more remains, 0, or -errno. */
 static int matches_collect(struct imap_session *s, struct imap_searching *q)
 {
+	const uint64_t slice = s->attempting ? IMAP_ATTEMPT_READ : SEARCH_SLICE;
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 
-	for (q->content.read = 0; s->next < n && q->content.read < SEARCH_SLICE; s->next++) {
+	/* Decoding may load a character set's converter from the disk. */
+	if (s->attempting && q->has_texts)
+		return 1;
+	for (q->content.read = 0; s->next < n && q->content.read < slice; s->next++) {
 		if (q->has_sets)
 			s->next = candidate_find(s, q, 0, s->next);
 		if (s->next >= n)
 			break;
 		if (!e[s->next].gone && matches(s, q, &e[s->next]) && !q->content.error)
 			q->content.error = match_add(s, q, &e[s->next]);
+		if (s->attempting && q->content.error == -EAGAIN) {
+			q->content.error = 0; /* the next slice begins with this message */
+			return 1;
+		}
 		if (q->content.error)
 			return q->content.error;
 	}
@@ -292,6 +301,7 @@ static int choose(struct imap_session *s, struct imap_searching *q)
 		int ret;
 
 		q->result.modseq |= key[i].kind == IMAP_KEY_MODSEQ;
+		q->has_texts |= level_of(&key[i]) >= LEVEL_HEADER;
 		if (key[i].kind != IMAP_KEY_SET)
 			continue;
 		q->has_sets = true;

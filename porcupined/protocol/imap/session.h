@@ -43,6 +43,7 @@ struct imap_command {
 	uint8_t states; /* enum imap_state: where it is valid */
 	bool works;     /* in imap_session_work() */
 	bool leaves;    /* the same, if claims of \Recent have to be saved */
+	bool attempts;  /* works, and may begin in imap_session_attempt() */
 	bool uid;       /* also behind UID */
 	bool numbers;   /* message numbers stay as they are until it is over (RFC 3501 7.4.1) */
 };
@@ -54,6 +55,7 @@ struct imap_append {
 	struct keel_buffer heads; /* one for each message */
 	struct keel_buffer flags; /* their flag lists as they came */
 	size_t line_len;          /* of the command when its first message began */
+	uint32_t uidvalidity;     /* of the mailbox, once the messages are submitted */
 	uint8_t refuse;           /* enum imap_reason: the octets go nowhere */
 	bool begun;               /* the backend has a body */
 	bool malformed;           /* something other than a message followed a message */
@@ -84,6 +86,9 @@ struct imap_session {
 	bool asked;              /* LOGIN: the glue knows */
 	bool by_uid;             /* the command came behind UID */
 	bool begun;              /* work() has been called for the command */
+	bool attempting;         /* inside imap_session_attempt() */
+	bool rewinding;          /* the attempt has given up without an effect */
+	bool submitted;          /* the attempt has started a change, whose result is due */
 	bool condstore;          /* the client knows of MODSEQ (RFC 7162 3.1) */
 	bool condstore_answered; /* the command that enabled it has ended */
 	bool qresync;            /* ENABLE QRESYNC */
@@ -125,7 +130,7 @@ void imap_done_with(struct imap_session *s, struct keel_buffer *code, const char
 void imap_refuse(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out);
 /* The same for an error of the client, which may be one too many. */
 void imap_error(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out);
-/* Ends it with what a backend's error means. */
+/* Ends it with what a backend's error means, unless that only stops an attempt. */
 void imap_fail(struct imap_session *s, int error, struct keel_buffer *out);
 void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *out);
 /* "* 3 FETCH (FLAGS (\Seen))", with UID and MODSEQ where they are due. */
@@ -141,6 +146,14 @@ void imap_run(struct imap_session *s, struct keel_buffer *out);
 bool imap_keep_tag(struct imap_session *s, struct imap_cursor *c);
 /* Forgets what belongs to the command. */
 void imap_command_end(struct imap_session *s);
+/* Forgets only what its handler has built, so that the command can start again. */
+void imap_command_rewind(struct imap_session *s);
+
+/* ---- attempt.c ---- */
+/* Whether s->chosen has at most IMAP_ATTEMPT_MESSAGES. */
+bool imap_attempt_fits(const struct imap_session *s);
+/* Returns true if the backend's error stops an attempt, and not the command. */
+bool imap_attempt_stop(struct imap_session *s, int error);
 
 /* ---- append.c: may a literal that the command so far ends in be APPEND's message? ---------------------------- */
 bool imap_append_begin(struct imap_session *s, uint64_t octets, bool sync, struct keel_buffer *out);

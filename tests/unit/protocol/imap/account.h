@@ -52,6 +52,14 @@ struct account {
 	size_t body;  /* where the message that comes begins */
 	bool has_body;
 
+	/* imap_session_attempt() */
+	bool attempting;
+	unsigned in_memory; /* calls that succeed before the others would have to wait */
+	struct imap_message results[IMAP_ATTEMPT_MESSAGES];
+	uint8_t outcomes[IMAP_ATTEMPT_MESSAGES];
+	size_t submitted; /* messages of the change whose result() is due */
+	int submit_error;
+
 	char fails[32]; /* the function whose next call gives error */
 	int error;
 	unsigned calls;     /* that succeed before */

@@ -12,8 +12,23 @@
 			return error_;                                                                                                     \
 	} while (0)
 
+static bool call_waits(struct account *a, const char *name)
+{
+	static const char *const never[] = { "changes", "keywords", "body_begin", "body_data" };
+
+	for (size_t i = 0; i < sizeof(never) / sizeof(*never); i++)
+		if (!strcmp(name, never[i]))
+			return false;
+	if (!a->in_memory || !strcmp(name, "add_keyword"))
+		return true;
+	a->in_memory--;
+	return false;
+}
+
 static int due(struct account *a, const char *name)
 {
+	if (a->attempting && call_waits(a, name))
+		return -EAGAIN;
 	if (strcmp(a->fails, name) != 0)
 		return 0;
 	if (a->calls) {
@@ -444,6 +459,60 @@ static int body_store(void *arg, const struct imap_mailbox *to, const struct ima
 	return 0;
 }
 
+/* ---- changes that an attempt submits: they happen at once, and only result() reports them ---- */
+
+static int change_submitted(struct account *a, size_t n, int error)
+{
+	if (a->submitted)
+		a->broken = "a second change before the result of the first";
+	a->attempting = true;
+	a->submitted = n;
+	a->submit_error = error;
+	return -EINPROGRESS;
+}
+
+static int flags_submit(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how,
+			const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes)
+{
+	struct account *a = arg;
+
+	if (!a->attempting)
+		return set_flags(a, messages, n, how, flags, unchanged_since, outcomes);
+	if (call_waits(a, "set_flags"))
+		return -EAGAIN;
+	a->attempting = false;
+	memcpy(a->results, messages, n * sizeof(*messages));
+	return change_submitted(a, n, set_flags(a, a->results, n, how, flags, unchanged_since, a->outcomes));
+}
+
+static int body_submit(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+		       uint32_t *uids)
+{
+	struct account *a = arg;
+
+	if (!a->attempting)
+		return body_store(a, to, messages, n, uids);
+	if (call_waits(a, "body_store"))
+		return -EAGAIN;
+	if (n != 1)
+		a->broken = "several messages in an attempt";
+	a->attempting = false;
+	return change_submitted(a, n, body_store(a, to, messages, 1, &a->results->uid));
+}
+
+static int change_result(void *arg, struct imap_message *messages, size_t n, uint8_t *outcomes)
+{
+	struct account *a = arg;
+
+	if (!n || n != a->submitted)
+		a->broken = "the result of a change that was not submitted";
+	a->submitted = 0;
+	memcpy(messages, a->results, n * sizeof(*messages));
+	if (outcomes)
+		memcpy(outcomes, a->outcomes, n);
+	return a->submit_error;
+}
+
 const struct imap_backend backend_functions = {
 	.mailboxes = mailboxes,
 	.subscriptions = subscriptions,
@@ -463,7 +532,7 @@ const struct imap_backend backend_functions = {
 	.keywords = keywords,
 	.message_keywords = message_keywords,
 	.add_keyword = add_keyword,
-	.set_flags = set_flags,
+	.set_flags = flags_submit,
 	.expunge = expunge,
 	.copy = copy,
 	.read = read_message,
@@ -473,5 +542,6 @@ const struct imap_backend backend_functions = {
 	.body_begin = body_begin,
 	.body_data = body_data,
 	.body_drop = body_drop,
-	.body_store = body_store,
+	.body_store = body_submit,
+	.result = change_result,
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tests/unit/protocol/imap/dialogue.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -84,13 +86,31 @@ static void log_in(struct run *r, const uint8_t *at, const uint8_t *end)
 		imap_session_login(r->s, a->reason, &backend_functions, &account, &r->out);
 }
 
+/* Any call of an attempt may find that it would have to wait. Returns true if the command has ended. */
+static bool attempt(struct run *r, struct keel_buffer *slice)
+{
+	enum imap_attempt result;
+
+	/* A scripted failure belongs to one call, which an attempt might repeat or take for a wait. */
+	if (r->cut != RANDOM || (*account.fails && (account.calls || account.error == -EAGAIN)))
+		return false;
+	account.attempting = true;
+	account.in_memory = draw(2) ? draw(8) : UINT_MAX;
+	result = imap_session_attempt(r->s, slice);
+	if (result == IMAP_ATTEMPT_SUBMITTED && imap_session_attempt(r->s, slice) != IMAP_ATTEMPT_ENDED)
+		r->broken = "a command that continues after the result of its change";
+	account.attempting = false;
+	return result != IMAP_ATTEMPT_WORK;
+}
+
 /* As the glue does it: what one call appends is sent before the next. */
 static void work(struct run *r)
 {
 	struct keel_buffer slice;
 
 	keel_buffer_init(&slice, 0);
-	imap_session_work(r->s, &slice);
+	if (!attempt(r, &slice))
+		imap_session_work(r->s, &slice);
 	if (slice.len > 3 * IMAP_SLICE)
 		r->broken = "a slice too great";
 	if (slice.failed)
