@@ -65,6 +65,23 @@ START_TEST(a_line_has_time_program_level_text_and_pairs)
 }
 END_TEST
 
+START_TEST(the_prefix_follows_the_clock_and_the_program)
+{
+	char first[20];
+
+	keel_log(KEEL_LOG_INFO, "numbers", "zero", KEEL_N(0), "least", KEEL_N(INT64_MIN), NULL);
+	ck_logged("info: numbers zero=0 least=-9223372036854775808");
+	memcpy(first, got, sizeof(first));
+	sleep(1);
+	keel_log(KEEL_LOG_INFO, "later", NULL);
+	ck_logged("info: later");
+	ck_assert_int_lt(memcmp(first, got, sizeof(first)), 0);
+	keel_log_open("another");
+	keel_log(KEEL_LOG_INFO, "renamed", NULL);
+	ck_assert_mem_eq(logged(), "another[", 8);
+}
+END_TEST
+
 START_TEST(levels_filter)
 {
 	enum keel_log_level level = KEEL_LOG_NOTICE;
@@ -339,6 +356,7 @@ int main(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_set_timeout(tc, 30);
 	tcase_add_test(tc, a_line_has_time_program_level_text_and_pairs);
+	tcase_add_test(tc, the_prefix_follows_the_clock_and_the_program);
 	tcase_add_test(tc, levels_filter);
 	tcase_add_loop_test(tc, a_value_cannot_forge, 0, sizeof(values) / sizeof(values[0]));
 	tcase_add_test(tc, a_long_line_is_cut_and_ends);

@@ -96,8 +96,17 @@ bool keel_log_on(enum keel_log_level level)
 
 const char *keel_log_number(struct keel_log_number *n, int64_t v)
 {
-	snprintf(n->text, sizeof(n->text), "%lld", (long long)v);
-	return n->text;
+	char digits[sizeof(n->text)], *at = digits + sizeof(digits);
+	uint64_t rest = v < 0 ? -(uint64_t)v : (uint64_t)v;
+
+	*--at = '\0';
+	do {
+		*--at = (char)('0' + rest % 10);
+		rest /= 10;
+	} while (rest);
+	if (v < 0)
+		*--at = '-';
+	return strcpy(n->text, at);
 }
 
 /* All of it or nothing: an escape is never cut in half. Room for the mark of a cut line stays free. */
@@ -109,6 +118,26 @@ static void put(struct line *line, const char *text, size_t n)
 	}
 	memcpy(line->text + line->len, text, n);
 	line->len += n;
+}
+
+/* As much as fits of a text that may be cut anywhere. */
+static void put_ascii(struct line *line, const char *text, size_t n)
+{
+	const size_t room = LINE_MOST - CUT_RESERVE - line->len;
+
+	put(line, text, n < room ? n : room);
+	line->cut |= n > room;
+}
+
+/* Bytes at the start of text that are printable ASCII and need neither an escape nor quotes. */
+static size_t ascii_span(const char *text)
+{
+	static const bool bare[256] = { ['!'] = true, ['#' ... '<'] = true, ['>' ... '['] = true, [']' ... '~'] = true };
+	const unsigned char *at = (const unsigned char *)text;
+
+	while (bare[*at])
+		at++;
+	return (size_t)((const char *)at - text);
 }
 
 /*
@@ -150,6 +179,13 @@ static void put_escaped(struct line *line, const char *text, bool quoted)
 	const unsigned char *at = (const unsigned char *)text;
 
 	while (*at && !line->cut) {
+		const size_t span = ascii_span((const char *)at);
+
+		if (span) {
+			put_ascii(line, (const char *)at, span);
+			at += span;
+			continue;
+		}
 		const unsigned n = visible(at);
 		char escape[4] = { '\\', 'x', hex[*at >> 4], hex[*at & 15] };
 
@@ -199,11 +235,18 @@ static bool plain(const char *value)
 
 static void put_pair(struct line *line, const char *key, const char *value)
 {
+	size_t span;
+
 	put(line, " ", 1);
 	put(line, key, strlen(key));
 	put(line, "=", 1);
 	if (!value)
 		value = "-";
+	span = ascii_span(value);
+	if (span && !value[span]) {
+		put_ascii(line, value, span);
+		return;
+	}
 	if (plain(value)) {
 		put_escaped(line, value, false);
 		return;
@@ -217,13 +260,15 @@ static void put_pair(struct line *line, const char *key, const char *value)
 /* "key" and "value" as the journal's "KEY=value": names are A-Z, 0-9 and _, neither of the latter two first. */
 static struct iovec journal_field(const char *key, const char *value)
 {
+	const char *lead = *key >= '0' && *key <= '9' ? "N" : "", *shown = value ? value : "-";
+	const size_t n = strlen(lead) + strlen(key) + 1 + strlen(shown);
 	struct iovec field = { 0 };
-	char *text = NULL;
-	const int n = asprintf(&text, "%s%s=%s", *key >= '0' && *key <= '9' ? "N" : "", key, value ? value : "-");
+	char *text = malloc(n + 1);
 	char *at = text;
 
-	if (n < 0)
+	if (!text)
 		return field;
+	stpcpy(stpcpy(stpcpy(stpcpy(text, lead), key), "="), shown);
 	while (*at == '_')
 		*at++ = 'X';
 	for (; *at != '='; at++) {
@@ -233,7 +278,7 @@ static struct iovec journal_field(const char *key, const char *value)
 			*at = '_';
 	}
 	field.iov_base = text;
-	field.iov_len = (size_t)n;
+	field.iov_len = n;
 	return field;
 }
 
@@ -265,26 +310,48 @@ static bool write_journal(enum keel_log_level level, const struct line *message,
 	return sent;
 }
 
+/* The parts of a line's prefix that change at most once a second. */
+struct prefix {
+	time_t second;
+	pid_t pid;
+	const char *program;
+	char date[80], process[80];
+};
+
+static void prefix_update(struct prefix *prefix, time_t second)
+{
+	const pid_t pid = getpid();
+	struct tm tm;
+
+	if (prefix->second == second && prefix->pid == pid && prefix->program == program)
+		return;
+	*prefix = (struct prefix){ .second = second, .pid = pid, .program = program };
+	gmtime_r(&second, &tm);
+	snprintf(prefix->date, sizeof(prefix->date), "%04d-%02d-%02dT%02d:%02d:%02d.", tm.tm_year + 1900, tm.tm_mon + 1,
+		 tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
+	snprintf(prefix->process, sizeof(prefix->process), "Z %.64s[%d] ", program, (int)pid);
+}
+
 static void put_prefix(struct line *line, enum keel_log_level level)
 {
+	static _Thread_local struct prefix prefix;
 	const struct timespec now = keel_clock_read(CLOCK_REALTIME);
-	struct tm tm;
-	char text[160];
-	int n;
+	const unsigned ms = (unsigned)now.tv_nsec / 1000000;
+	const char fraction[] = { (char)('0' + ms / 100), (char)('0' + ms / 10 % 10), (char)('0' + ms % 10) };
 
-	gmtime_r(&now.tv_sec, &tm);
-	n = snprintf(text, sizeof(text), "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ %.64s[%d] %s: ", tm.tm_year + 1900,
-		     tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, now.tv_nsec / 1000000, program,
-		     (int)getpid(), levels[level].name);
-	if (n > 0)
-		put(line, text, (size_t)n);
+	prefix_update(&prefix, now.tv_sec);
+	put(line, prefix.date, strlen(prefix.date));
+	put(line, fraction, sizeof(fraction));
+	put(line, prefix.process, strlen(prefix.process));
+	put(line, levels[level].name, strlen(levels[level].name));
+	put(line, ": ", 2);
 }
 
 static void log_pairs(enum keel_log_level level, const char *text, const char *const (*pairs)[2], unsigned n)
 {
 	const int saved = errno;
 	const int fd = atomic_load(&redirected);
-	struct line line = { .len = 0 };
+	struct line line;
 	const bool journal = fd < 0 && atomic_load(&to_journal);
 	ssize_t ret;
 
