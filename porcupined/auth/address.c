@@ -11,6 +11,7 @@
 #include <unistr.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/sha256.h"
 
 #define LOCAL_MOST 64   /* octets, RFC 5321 4.5.3.1.1 */
 #define DOMAIN_MOST 253 /* octets without a trailing dot, RFC 1035 2.3.4 */
@@ -200,7 +201,7 @@ uint16_t address_bucket(const char *canonical)
 	unsigned n = 0;
 
 	/* cannot fail: the default provider has SHA-256, and no memory is taken for the caller */
-	if (!EVP_Digest(canonical, strlen(canonical), digest, &n, EVP_sha256(), NULL) || n < 2)
+	if (!EVP_Digest(canonical, strlen(canonical), digest, &n, keel_sha256(), NULL) || n < 2)
 		abort();
 	return (uint16_t)(digest[0] << 4 | digest[1] >> 4);
 }

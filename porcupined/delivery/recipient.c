@@ -105,10 +105,13 @@ enum smtp_reason recipient_take(const struct recipient *r, const struct smtp_pat
 
 	if (r->reason != SMTP_REASON_NONE && !remote)
 		return r->reason;
-	if (!*path->domain && *r->rules->postmaster && !strcasecmp(path->local, "postmaster"))
+	if (!*path->domain && *r->rules->postmaster && !strcasecmp(path->local, "postmaster")) {
 		keel_buffer_puts(&address, r->rules->postmaster);
-	else
-		keel_buffer_printf(&address, "%s@%s", path->local, r->domain);
+	} else {
+		keel_buffer_puts(&address, path->local);
+		keel_buffer_putc(&address, '@');
+		keel_buffer_puts(&address, r->domain);
+	}
 	ret = keel_buffer_putc(&address, '\0');
 	if (!ret)
 		ret = envelope_add(envelope, (const char *)address.data, remote ? NULL : &r->targets, dsn);

@@ -3,17 +3,36 @@
 
 #define SHOWN_MAX 320 /* octets of one value of Received: a line stays far below 998 (RFC 5322 2.1.1) */
 
-/* A value that came from outside: controls, and the octets of avoid, become '?'. */
-static void append_limited(struct keel_buffer *out, const char *text, const char *avoid, size_t limit)
-{
-	for (size_t n = 0; *text && n < limit; text++, n++) {
-		const uint8_t octet = (uint8_t)*text;
+/* Sets of bytes that a value must not have, by their place in the field. Controls belong to all. */
+enum { AVOID_CONTROL = 1, AVOID_COMMENT = 2, AVOID_TOKEN = 4, AVOID_ALL = 7 };
 
-		keel_buffer_putc(out, octet < ' ' || octet == 0x7f || strchr(avoid, octet) ? '?' : octet);
-	}
+static const uint8_t avoided[256] = {
+	[0 ... 0x1f] = AVOID_ALL,
+	[0x7f] = AVOID_ALL,
+	['('] = AVOID_COMMENT | AVOID_TOKEN,
+	[')'] = AVOID_COMMENT | AVOID_TOKEN,
+	['\\'] = AVOID_COMMENT | AVOID_TOKEN,
+	[' '] = AVOID_TOKEN,
+	['<'] = AVOID_TOKEN,
+	['>'] = AVOID_TOKEN,
+	['"'] = AVOID_TOKEN,
+	[';'] = AVOID_TOKEN,
+	[','] = AVOID_TOKEN,
+};
+
+/* A value that came from outside: the bytes to avoid become '?'. */
+static void append_limited(struct keel_buffer *out, const char *text, unsigned avoid, size_t limit)
+{
+	const size_t n = strnlen(text, limit);
+
+	if (!n || keel_buffer_append(out, text, n))
+		return;
+	for (uint8_t *end = out->data + out->len, *at = end - n; at < end; at++)
+		if (avoided[*at] & avoid)
+			*at = '?';
 }
 
-static void append_clean(struct keel_buffer *out, const char *text, const char *avoid)
+static void append_clean(struct keel_buffer *out, const char *text, unsigned avoid)
 {
 	append_limited(out, text, avoid, SHOWN_MAX);
 }
@@ -28,33 +47,32 @@ static int finish(struct keel_buffer *out, size_t before)
 
 int message_trace_append(struct keel_buffer *out, const struct message_trace *trace)
 {
-	static const char structure[] = " ()<>\\\";,";
 	const size_t before = out->len;
 
 	keel_buffer_puts(out, "Received: from ");
-	append_clean(out, *trace->helo ? trace->helo : "unknown", structure);
+	append_clean(out, *trace->helo ? trace->helo : "unknown", AVOID_TOKEN);
 	if (trace->address && *trace->address) {
 		keel_buffer_puts(out, strchr(trace->address, ':') ? " ([IPv6:" : " ([");
-		append_clean(out, trace->address, structure);
+		append_clean(out, trace->address, AVOID_TOKEN);
 		keel_buffer_puts(out, "])");
 	}
 	if (trace->user) {
 		keel_buffer_puts(out, " (");
-		append_clean(out, trace->user, "()\\");
+		append_clean(out, trace->user, AVOID_COMMENT);
 		keel_buffer_puts(out, ")");
 	}
 	keel_buffer_puts(out, "\r\n\tby ");
-	append_clean(out, trace->host, structure);
+	append_clean(out, trace->host, AVOID_TOKEN);
 	keel_buffer_puts(out, " with ");
-	append_clean(out, trace->with, structure);
+	append_clean(out, trace->with, AVOID_TOKEN);
 	if (trace->tls) {
 		keel_buffer_puts(out, " (");
-		append_clean(out, trace->tls, "()\\");
+		append_clean(out, trace->tls, AVOID_COMMENT);
 		keel_buffer_puts(out, ")");
 	}
 	if (trace->id) {
 		keel_buffer_puts(out, " id ");
-		append_clean(out, trace->id, structure);
+		append_clean(out, trace->id, AVOID_TOKEN);
 	}
 	keel_buffer_puts(out, ";\r\n\t");
 	message_date_append(out, trace->time);
@@ -67,7 +85,7 @@ static int field(struct keel_buffer *out, const char *name, const char *value, c
 	const size_t before = out->len;
 
 	keel_buffer_puts(out, name);
-	append_limited(out, value, "", SIZE_MAX); /* a shortened address would be another one */
+	append_limited(out, value, AVOID_CONTROL, SIZE_MAX); /* a shortened address would be another one */
 	keel_buffer_puts(out, end);
 	return finish(out, before);
 }

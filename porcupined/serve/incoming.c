@@ -44,10 +44,13 @@ struct incoming *incoming_new(struct connection *c, struct smtp_session *session
 	if (!in)
 		return NULL;
 	*in = (struct incoming){ .c = c, .session = session, .submission = submission, .user = user };
-	if (*from->local && !*from->domain && smtp_session_logged_in(session))
+	if (*from->local && !*from->domain && smtp_session_logged_in(session)) {
 		keel_buffer_puts(&in->sender, submission->login.account.address);
-	else if (*from->local || *from->domain)
-		keel_buffer_printf(&in->sender, "%s@%s", from->local, *from->domain ? from->domain : c->rules->origin);
+	} else if (*from->local || *from->domain) {
+		keel_buffer_puts(&in->sender, from->local);
+		keel_buffer_putc(&in->sender, '@');
+		keel_buffer_puts(&in->sender, *from->domain ? from->domain : c->rules->origin);
+	}
 	if (keel_buffer_putc(&in->sender, '\0'))
 		incoming_free(&in);
 	return in;

@@ -11,6 +11,7 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/sha256.h"
 
 #define BODY_FIRST 7936u         /* first allocation: most messages fit */
 #define BODY_PRESSED (64u << 10) /* memory a body may keep once all of them hold total_memory */
@@ -83,7 +84,7 @@ static int spill_open(struct store_body *b)
 	if (b->spill < 0)
 		return -errno;
 	b->digest = EVP_MD_CTX_new();
-	if (!b->digest || !EVP_DigestInit_ex(b->digest, EVP_sha256(), NULL))
+	if (!b->digest || !EVP_DigestInit_ex(b->digest, keel_sha256(), NULL))
 		return -ENOMEM;
 	keel_count(&store_metric.spilled);
 	return 0;
@@ -168,7 +169,7 @@ int body_finish(struct store_body *b, struct record *r)
 		if (!EVP_DigestFinal_ex(b->digest, digest, &got))
 			return b->failed = -EIO;
 	} else {
-		if (!EVP_Digest(b->memory.data + RECORD_HEADER, b->size, digest, &got, EVP_sha256(), NULL))
+		if (!EVP_Digest(b->memory.data + RECORD_HEADER, b->size, digest, &got, keel_sha256(), NULL))
 			return b->failed = -EIO;
 		if (b->store->config.compress && b->size > 256) {
 			error = compress(b, r);

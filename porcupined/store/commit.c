@@ -354,10 +354,14 @@ static void fail_all(struct store_txn *t, int error)
 
 static int write_batch(struct store *store, struct batch *batch)
 {
-	struct gather g = { .at = store->active_at, .fd = store->active->fd };
 	uint64_t synced = atomic_load(&store->synced_lsn);
+	struct gather g; /* no initializer, which would clear 16 KB of iov for every batch */
 	int r = 0;
 
+	g.n = 0;
+	g.at = store->active_at;
+	g.octets = 0;
+	g.fd = store->active->fd;
 	for (struct store_txn *t = batch->first; t && !r; t = t->next)
 		r = prepare(store, t, synced, &g);
 	if (!r)

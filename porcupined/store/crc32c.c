@@ -34,6 +34,7 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t crc, con
 	const uint8_t *at = data;
 	uint64_t c = ~crc;
 
+#pragma GCC unroll 8
 	for (; n >= 8; n -= 8, at += 8) {
 		uint64_t word;
 

@@ -13,6 +13,8 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define ENTRY_USUAL 256u /* bytes of an entry's record with addresses of the usual length */
+
 int store_txn_new(struct store *store, struct store_txn **out)
 {
 	struct store_txn *t = calloc(1, sizeof(*t));
@@ -185,6 +187,8 @@ int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct s
 	error = body_finish(b, &row.record);
 	if (error)
 		return error;
+	keel_buffer_reserve(&t->small, n * ENTRY_USUAL);
+	keel_buffer_reserve(&t->records, (n + 1) * sizeof(row));
 	error = keel_buffer_append(&t->records, &row, sizeof(row));
 	if (error)
 		return error;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/trace/event.h"
 
-#include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "porcupined/node/trace/record.h"
@@ -15,7 +15,7 @@ static void event_log(const struct trace_event *event, enum trace_stream stream)
 {
 	static struct keel_log_limit limit = { .burst = REFUSALS_LOGGED_PER_MINUTE, .interval = 60 };
 	const char *pairs[TRACE_FIELD_COUNT][2];
-	char text[32];
+	char text[32] = "mail ";
 	unsigned n = 0;
 
 #define X(member, key, compared)                                                                                       \
@@ -24,7 +24,7 @@ static void event_log(const struct trace_event *event, enum trace_stream stream)
 	n += event->member && *event->member;
 	TRACE_FIELDS(X)
 #undef X
-	snprintf(text, sizeof(text), "mail %s", event->kind);
+	strncat(text, event->kind, sizeof(text) - sizeof("mail "));
 	keel_log_pairs(stream == TRACE_REFUSALS ? &limit : NULL, KEEL_LOG_INFO, text, (const char *const(*)[2])pairs,
 		       n);
 }

@@ -62,7 +62,8 @@ static const struct verb {
 static const struct verb *find_verb(const uint8_t *line, size_t len)
 {
 	for (unsigned i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
-		if (verbs[i].len == len && !strncasecmp((const char *)line, verbs[i].name, len))
+		if (verbs[i].len == len && (*line & ~0x20) == *verbs[i].name &&
+		    !strncasecmp((const char *)line, verbs[i].name, len))
 			return &verbs[i];
 	return NULL;
 }

@@ -2,7 +2,7 @@
 #include "porcupined/protocol/smtp/text.h"
 
 #ifdef __SSE2__
-#include <emmintrin.h>
+#include <immintrin.h>
 
 #define BLOCK 32 /* octets looked at together: one bit of a mask each */
 
@@ -16,7 +16,7 @@ static inline uint32_t where(__m128i low, __m128i high, char octet)
 }
 #endif
 
-size_t smtp_text_span(const uint8_t *p, size_t n, enum smtp_text before, bool dots)
+static size_t span_exact(const uint8_t *p, size_t n, enum smtp_text before, bool dots)
 {
 	uint32_t carry_cr = before == SMTP_TEXT_CR, carry_start = before == SMTP_TEXT_START;
 	size_t i = 0;
@@ -47,4 +47,37 @@ size_t smtp_text_span(const uint8_t *p, size_t n, enum smtp_text before, bool do
 		carry_start = lf;
 	}
 	return n;
+}
+
+#ifdef __x86_64__
+/* Passes over the blocks behind p[0] that end no span, and returns the offset of the first other one. */
+__attribute__((target("avx2"))) static size_t blocks_skip(const uint8_t *p, size_t n, bool dots)
+{
+	const __m256i cr = _mm256_set1_epi8('\r'), lf = _mm256_set1_epi8('\n'), dot = _mm256_set1_epi8('.');
+	const __m256i dots_count = _mm256_set1_epi8(dots ? -1 : 0);
+	size_t i = 1;
+
+	for (; n - i >= BLOCK; i += BLOCK) {
+		const __m256i bytes = _mm256_loadu_si256((const __m256i *)(p + i));
+		const __m256i previous = _mm256_loadu_si256((const __m256i *)(p + i - 1));
+		const __m256i unpaired = _mm256_cmpeq_epi8(previous, cr) ^ _mm256_cmpeq_epi8(bytes, lf);
+		const __m256i stuffed = _mm256_cmpeq_epi8(previous, lf) & _mm256_cmpeq_epi8(bytes, dot);
+
+		if (_mm256_movemask_epi8(unpaired | (stuffed & dots_count)))
+			break;
+	}
+	return i;
+}
+#endif
+
+size_t smtp_text_span(const uint8_t *p, size_t n, enum smtp_text before, bool dots)
+{
+#ifdef __x86_64__
+	if (n > 2 * BLOCK && __builtin_cpu_supports("avx2") && span_exact(p, 1, before, dots)) {
+		const size_t skipped = blocks_skip(p, n, dots);
+
+		return skipped + span_exact(p + skipped, n - skipped, smtp_text_after(p, skipped), dots);
+	}
+#endif
+	return span_exact(p, n, before, dots);
 }

@@ -81,20 +81,14 @@ int keel_buffer_le16(struct keel_buffer *b, uint16_t v)
 
 int keel_buffer_le32(struct keel_buffer *b, uint32_t v)
 {
-	uint8_t octets[4];
-
-	for (unsigned i = 0; i < sizeof(octets); i++)
-		octets[i] = (uint8_t)(v >> (8 * i));
-	return keel_buffer_append(b, octets, sizeof(octets));
+	v = htole32(v);
+	return keel_buffer_append(b, &v, sizeof(v));
 }
 
 int keel_buffer_le64(struct keel_buffer *b, uint64_t v)
 {
-	uint8_t octets[8];
-
-	for (unsigned i = 0; i < sizeof(octets); i++)
-		octets[i] = (uint8_t)(v >> (8 * i));
-	return keel_buffer_append(b, octets, sizeof(octets));
+	v = htole64(v);
+	return keel_buffer_append(b, &v, sizeof(v));
 }
 
 int keel_buffer_be64(struct keel_buffer *b, uint64_t v)
