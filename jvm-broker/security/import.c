@@ -334,6 +334,18 @@ static const struct {
 	{ "java.security.SecurityPermission", security_translate },
 };
 
+/* The remaining permission classes below "java.", where no application can define one. */
+static const char *const unchecked_classes[] = { "java.awt.AWTPermission", "java.io.SerializablePermission",
+						 "java.sql.SQLPermission", "java.util.logging.LoggingPermission" };
+
+static bool class_is_misspelt(const char *class)
+{
+	for (size_t i = 0; i < KEEL_COUNT(unchecked_classes); i++)
+		if (!strcmp(unchecked_classes[i], class))
+			return false;
+	return text_begins(class, "java.");
+}
+
 static enum outcome permission_translate(struct translation *translation, const struct java_permission *permission)
 {
 	for (size_t i = 0; i < KEEL_COUNT(translators); i++) {
@@ -345,6 +357,8 @@ static enum outcome permission_translate(struct translation *translation, const 
 		actions = name ? java_expand(&translation->names, permission->actions) : NULL;
 		return actions ? translators[i].translate(translation, name, actions) : OUTCOME_OMITTED;
 	}
+	if (class_is_misspelt(permission->class))
+		return translation_omit(translation, "Java has no such permission class");
 	return OUTCOME_UNCHECKED;
 }
 
