@@ -129,6 +129,16 @@ static struct link *run_link(struct run *run)
 	return run->sealed_launch.len ? &run->link : NULL;
 }
 
+static void state_report_older(struct run *run, const json_t *offered)
+{
+	if (wire_policy_serial(offered) == wire_policy_serial(run->state))
+		fprintf(stderr, "dvm-run: %s offers the older serial %lld; keeping the revocations of serial %lld\n",
+			link_url(&run->link), wire_number(offered, "serial"), wire_number(run->state, "serial"));
+	else
+		fprintf(stderr, "dvm-run: %s offers the older serial %lld; keeping the policy with serial %lld\n",
+			link_url(&run->link), wire_policy_serial(offered), wire_policy_serial(run->state));
+}
+
 /* The state is at least as new as the launch document says, and as any that this cache has seen. */
 static int state_obtain(struct run *run)
 {
@@ -158,8 +168,7 @@ static int state_obtain(struct run *run)
 				announced);
 	/* The serial numbers of several brokers differ all the time. */
 	if (run->site.n == 1 && *offered && state_supersedes(run->state, *offered))
-		fprintf(stderr, "dvm-run: %s offers the older serial %lld; keeping the policy with serial %lld\n",
-			link_url(&run->link), wire_policy_serial(*offered), wire_policy_serial(run->state));
+		state_report_older(run, *offered);
 	return 0;
 }
 
@@ -287,6 +296,9 @@ static int run_prepare(struct run *run)
 		if (!ret)
 			ret = files_obtain(run);
 		if (!ret || run->site.n == 1 || !run_link(run))
+			return ret;
+		/* Another broker's files would not fit either. */
+		if (run->link.disk_full && !run->race.cached)
 			return ret;
 		fprintf(stderr, "dvm-run: %s; going on without that broker\n", keel_buffer_text(&run->error));
 		keel_buffer_clear(&run->error);

@@ -225,11 +225,16 @@ static int file_download(struct link *link, const char *url, const char *path, c
 	KEEL_AUTO_FREE char *partial = wire_printf("%s.XXXXXX", path);
 	int ret = wire_parents_create(path);
 	KEEL_AUTO_CLOSE int fd = ret ? -1 : mkostemp(partial, O_CLOEXEC);
+	bool downloaded;
 
 	if (fd < 0)
 		return path_fail(error, "create", path, ret ?: -errno);
 	request.fd = fd;
-	if (!download_run(link, &request)) {
+	downloaded = download_run(link, &request);
+	link->disk_full = request.write_error == -ENOSPC || request.write_error == -EDQUOT;
+	if (link->disk_full) {
+		ret = path_fail(error, "write", path, request.write_error);
+	} else if (!downloaded) {
 		keel_buffer_printf(error, "cannot download %s%s: %s", link_url(link), url,
 				   link_request_cause(&request));
 		ret = -EIO;

@@ -204,6 +204,7 @@ static void transfer_end(struct transfer *transfer, CURLcode code)
 
 	if (!code)
 		curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &request->status);
+	request->write_error = transfer->write_error;
 	if (transfer->write_error)
 		cause_set(request, strerror(-transfer->write_error));
 	else if (code)

@@ -26,6 +26,7 @@ struct link {
 	int cancel;        /* a request is aborted when this descriptor is readable; -1 = none */
 	size_t broker;     /* of link_run */
 	long idle_seconds; /* limit on inactivity; 0 = ten minutes */
+	bool disk_full;    /* the last download failed for lack of space on this host */
 	CURLM *multi;
 };
 
@@ -38,6 +39,7 @@ struct link_request {
 
 	struct transfer *transfer;   /* while it is in flight */
 	long status;                 /* 0: no response */
+	int write_error;             /* -errno, if the body could not be stored */
 	struct keel_buffer response; /* unless the status is 2xx, printable text that gives the cause */
 };
 
