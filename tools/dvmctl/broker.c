@@ -8,15 +8,27 @@
 #include "tools/dvmctl/broker.h"
 #include "tools/lib/keel/control.h"
 
+/* A script that revokes on several brokers must get past one that hangs. Two verbs take as long as their work. */
+static unsigned request_timeout(const json_t *request)
+{
+	const char *verb = json_string_value(json_object_get(request, "verb")) ?: "";
+
+	if (!strcmp(verb, "flush") || !strcmp(verb, "explain"))
+		return 0;
+	return BROKER_TIMEOUT_SECONDS;
+}
+
 json_t *broker_ask(const struct given *given, json_t *request, int *status)
 {
 	const char *path = given->socket ?: BROKER_SOCKET, *why;
 	json_t *answer = NULL;
-	const int ret = request ? keel_control_request(path, request, NULL, NULL, 0, &answer) : -ENOMEM;
+	const int ret = request ? keel_control_request(path, request, NULL, NULL, request_timeout(request), &answer)
+				: -ENOMEM;
 
 	json_decref(request);
 	if (ret) {
-		fprintf(stderr, "dvmctl: no response from %s: %s\n", path, strerror(-ret));
+		fprintf(stderr, "dvmctl: no response from %s: %s%s\n", path, strerror(-ret),
+			ret == -ETIMEDOUT ? "; the broker may still carry out the command" : "");
 		*status = EXIT_UNREAD;
 		return NULL;
 	}

@@ -90,7 +90,7 @@ int run_broker_publish(const struct given *given, char **operands, int n)
 		return EXIT_REFUSED;
 	}
 	/* If this fails, so does the next request, which reports it. */
-	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, 0, &previous);
+	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, BROKER_TIMEOUT_SECONDS, &previous);
 	status = request_run(given,
 			     request_for(given, "publish",
 					 json_pack("{s:o, s:o, s:b, s:b}", "name", wire_printable(operands[0], 200),
