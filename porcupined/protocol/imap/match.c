@@ -108,16 +108,26 @@ bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields,
 
 /* ---- bodies --------------------------------------------------------------------------------------------- */
 
+/* A damaged message matches nothing, but one that cannot be read just now must not be left out of the result. */
+static bool read_failed(struct imap_content *c, int ret)
+{
+	if (imap_error_is_temporary(ret))
+		c->error = ret;
+	return ret;
+}
+
 static bool match_part(struct imap_content *c, uint32_t i, struct message_text_finder *finder)
 {
 	const struct message_part *part = message_structure_part(&c->structure, i);
 	const uint8_t *data;
 	ssize_t n = 0;
 
-	if (imap_content_seek(c, part->body))
+	if (read_failed(c, imap_content_seek(c, part->body)))
 		return false;
 	while (c->at < part->end && !message_text_finder_found(finder)) {
 		n = imap_content_next(c, part->end - c->at, &data);
+		if (n < 0)
+			read_failed(c, (int)n);
 		if (n <= 0 || failed(c, message_text_finder_feed(finder, data, (size_t)n)))
 			return false;
 	}

@@ -92,6 +92,8 @@ static const struct dialogue dialogues[] = {
 	BEGIN "C: a SEARCH RETURN (SAVE MIN) UNSEEN\nS: * ESEARCH (TAG \"a\") MIN 2\nS: a OK Searched\n" FOUND("$", " 2")
 	"C: a SEARCH RETURN (MAX SAVE MIN) UNSEEN\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4\nS: a OK Searched\n" FOUND("$", " 2 4")
 	"C: a SEARCH RETURN (SAVE MAX COUNT) UNSEEN\nS: * ESEARCH (TAG \"a\") MAX 4 COUNT 3\nS: a OK Searched\n" FOUND("$", " 2 3 4") LOGOUT },
+{ "a text that cannot be read just now fails the search",
+	BEGIN "X: fail read 11 1\nC: a SEARCH BODY morning\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
 { "3501-6.4.4 what cannot be read matches nothing",
 	BEGIN "X: fail read 74\nC: a SEARCH BODY morning\nS: * SEARCH\nS: a OK Searched\nX: fail message 2\nC: a SEARCH LARGER 0\nS: * SEARCH 2 3 4\nS: a OK Searched\n" LOGOUT },
 };
