@@ -418,18 +418,22 @@ struct segment *segment_pin(struct segment_table *t, uint64_t id)
 	return r ? NULL : s;
 }
 
+/* Closing a retired segment frees its blocks, which may wait for the disk; event loops take the lock. */
 void segment_unpin(struct segment_table *t, struct segment *s)
 {
+	bool last;
+
 	pthread_mutex_lock(&t->lock);
-	if (!--s->pins) {
-		if (s->retired) {
-			segment_close(t, s);
-			free(s);
-		} else if (open_count > OPEN_MAX_IDLE) {
-			segment_close(t, s);
-		}
-	}
+	last = !--s->pins && s->retired;
+	if (last)
+		open_count -= s->fd >= 0;
+	else if (!s->pins && open_count > OPEN_MAX_IDLE)
+		segment_close(t, s);
 	pthread_mutex_unlock(&t->lock);
+	if (!last)
+		return;
+	keel_close_at(&s->fd);
+	free(s);
 }
 
 int segment_retire(struct segment_table *t, uint64_t id)
@@ -443,23 +447,23 @@ int segment_retire(struct segment_table *t, uint64_t id)
 	if (s) {
 		size_t i = table_place(t, id);
 
-		/* Readers keep the fd: the name can go at once. */
-		segment_name(name, id, false);
-		if (unlinkat(t->dir, name, 0)) {
-			r = -errno;
-			segment_name(name, id, true);
-			if (r == -ENOENT)
-				r = unlinkat(t->dir, name, 0) ? -errno : 0;
-		}
 		memmove(t->rows + i, t->rows + i + 1, (t->n - i - 1) * sizeof(*t->rows));
 		t->n--;
 		s->retired = true;
-		if (!s->pins) {
-			segment_close(t, s);
-			free(s);
-		}
+		s->pins++;
 	}
 	pthread_mutex_unlock(&t->lock);
+	if (!s)
+		return 0;
+	/* Readers keep the fd: the name can go at once. */
+	segment_name(name, id, false);
+	if (unlinkat(t->dir, name, 0)) {
+		r = -errno;
+		segment_name(name, id, true);
+		if (r == -ENOENT)
+			r = unlinkat(t->dir, name, 0) ? -errno : 0;
+	}
+	segment_unpin(t, s);
 	return r;
 }
 
