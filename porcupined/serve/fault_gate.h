@@ -10,20 +10,18 @@
 #include <stdint.h>
 
 #define FAULT_GATE_SLOW_US 1000u
+#define FAULT_GATE_SAMPLE_US 10000u /* a fault this long before slow work may be taken for its cause */
 #define FAULT_GATE_CLOSED_US 10000000u
 
-/* Belongs to one thread. A zeroed one is open. */
+/* Belongs to one thread. A zeroed one is open. Times are monotonic microseconds. */
 struct fault_gate {
-	uint64_t opens; /* monotonic microseconds */
-	long faults;    /* of the thread, at the last slow work */
+	uint64_t opens;
+	uint64_t sampled; /* when faults was read */
+	long faults;      /* of the thread */
 };
 
-static inline bool fault_gate_is_open(const struct fault_gate *gate, uint64_t now)
-{
-	return now >= gate->opens;
-}
-
-/* Reports work that ran on this thread between two monotonic times in microseconds. */
-void fault_gate_report(struct fault_gate *gate, uint64_t start, uint64_t end);
+/* Returns whether work may start now. If so, fault_gate_leave() follows it. */
+bool fault_gate_enter(struct fault_gate *gate, uint64_t now);
+void fault_gate_leave(struct fault_gate *gate, uint64_t start, uint64_t now);
 
 #endif

@@ -256,10 +256,10 @@ static enum imap_attempt attempt_start(struct imap_server *p, struct keel_buffer
 	const uint64_t start = keel_clock_ns(CLOCK_MONOTONIC) / 1000;
 	enum imap_attempt result;
 
-	if (p->attempts++ >= ATTEMPTS_MAX || out->len >= IMAP_SLICE || !fault_gate_is_open(&gate, start))
+	if (p->attempts++ >= ATTEMPTS_MAX || out->len >= IMAP_SLICE || !fault_gate_enter(&gate, start))
 		return IMAP_ATTEMPT_WORK;
 	result = attempt_run(p, out);
-	fault_gate_report(&gate, start, keel_clock_ns(CLOCK_MONOTONIC) / 1000);
+	fault_gate_leave(&gate, start, keel_clock_ns(CLOCK_MONOTONIC) / 1000);
 	return result;
 }
 

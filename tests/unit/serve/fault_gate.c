@@ -16,22 +16,32 @@ int __wrap_getrusage(int who, struct rusage *usage)
 	return 0;
 }
 
+/* Runs work that takes that long and has that many faults. Returns whether the gate is open afterwards. */
+static bool work_run(struct fault_gate *gate, uint64_t *now, uint64_t duration, long faults)
+{
+	const uint64_t start = *now;
+
+	ck_assert(fault_gate_enter(gate, start));
+	major_faults += faults;
+	*now += duration;
+	fault_gate_leave(gate, start, *now);
+	return fault_gate_enter(gate, *now);
+}
+
 START_TEST(only_slow_work_with_a_fault_closes_the_gate)
 {
 	struct fault_gate gate = { 0 };
-	uint64_t now = 5000;
+	uint64_t now = 1000000;
 
-	fault_gate_report(&gate, 0, now);
-	ck_assert(fault_gate_is_open(&gate, now));
-	major_faults++;
-	fault_gate_report(&gate, now - FAULT_GATE_SLOW_US + 1, now);
-	ck_assert(fault_gate_is_open(&gate, now));
-	fault_gate_report(&gate, now - FAULT_GATE_SLOW_US, now);
+	major_faults = 7;
+	ck_assert(work_run(&gate, &now, FAULT_GATE_SLOW_US, 0));
+	ck_assert(work_run(&gate, &now, FAULT_GATE_SLOW_US - 1, 1));
+	now += FAULT_GATE_SAMPLE_US;
+	ck_assert(work_run(&gate, &now, FAULT_GATE_SLOW_US, 0));
+	ck_assert(!work_run(&gate, &now, FAULT_GATE_SLOW_US, 1));
 	now += FAULT_GATE_CLOSED_US;
-	ck_assert(!fault_gate_is_open(&gate, now - 1));
-	ck_assert(fault_gate_is_open(&gate, now));
-	fault_gate_report(&gate, 0, now);
-	ck_assert(fault_gate_is_open(&gate, now));
+	ck_assert(!fault_gate_enter(&gate, now - 1));
+	ck_assert(work_run(&gate, &now, FAULT_GATE_SLOW_US, 0));
 }
 END_TEST
 
