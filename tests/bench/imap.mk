@@ -2,7 +2,7 @@
 # porcupined against Dovecot's imapd.
 BENCHES += bench-imap
 
-bench-imap: $(B)/bin/porcupined $(B)/bin/benchtable
+bench-imap: $(B)/bin/porcupined $(B)/bin/porcupinectl $(B)/bin/benchtable
 	$(Q)tests/bench/imap
 
 .PHONY: bench-imap
