@@ -59,5 +59,6 @@ def fronts_open(work, accounts, small=False):
 
 def rates(row):
 	"""Operations per CPU second by suffix of the metric. A client of a random node is near with 3 chances in 5."""
-	near, far = (statistics.median(run[side]["cpu"] / run[side]["many"] for run in row["runs"]) for side in ("Near", "Far"))
+	near, far = (statistics.median(run[side]["cpu"] / run[side]["many"] for run in row["runs"])
+		     for side in ("Near", "Far"))
 	return {"": NODES / (REPLICAS * near + (NODES - REPLICAS) * far), "_near": 1 / near, "_far": 1 / far}

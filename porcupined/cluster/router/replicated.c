@@ -186,13 +186,62 @@ static int cluster_wait(struct mail_call *call)
 	return error;
 }
 
+/* A call whose barrier has ended, while it waits for the store's index. */
+struct index_wait {
+	struct store_waiter waiter;
+	struct mail_call *call;
+	uint64_t version; /* of the directory, before the wait */
+};
+
+/* Whether the call reads a few rows at most. An alias may have thousands of targets. */
+static bool call_is_small(struct local *local, struct mail_call *call)
+{
+	struct store_account account;
+
+	if (call->op != MAIL_OP_RESOLVE)
+		return call->op == MAIL_OP_SYNC || call->op == MAIL_OP_ACCOUNT;
+	return !store_account_find(local->store, KEEL_CONTAINER_OF(call, struct mail_resolve, call)->address, &account);
+}
+
+static void call_finish(struct mail_call *call, int ret)
+{
+	if (ret != MAIL_STARTED)
+		mail_call_end(call, ret);
+}
+
+static void index_reached(struct store_waiter *waiter, int error)
+{
+	KEEL_AUTO_FREE struct index_wait *wait = KEEL_CONTAINER_OF(waiter, struct index_wait, waiter);
+	struct replicated *replicated = replicated_of(wait->call->mail);
+
+	if (!error && wait->version)
+		replicated->indexed_version = wait->version;
+	call_finish(wait->call, error ? error : range_perform(&replicated->local, wait->call, false));
+}
+
+/* A small call ends on the thread that ends its last wait, which saves the two switches to and from a worker. */
+static int call_continue(struct replicated *replicated, struct mail_call *call)
+{
+	struct local *local = &replicated->local;
+	struct index_wait *wait;
+
+	if (local->stopped || !call_is_small(local, call))
+		return local_job_submit(local, call);
+	wait = malloc(sizeof(*wait));
+	if (!wait)
+		return -ENOMEM;
+	*wait = (struct index_wait){ .waiter.done = index_reached,
+				     .call = call,
+				     .version = replicated->cluster->directory_version(replicated->cluster) };
+	store_barrier_start(local->store, &wait->waiter);
+	return MAIL_STARTED;
+}
+
 static void barrier_ended(void *arg, int error)
 {
 	struct mail_call *call = arg;
-	const int ret = error ? error : local_job_submit(&replicated_of(call->mail)->local, call);
 
-	if (ret != MAIL_STARTED)
-		mail_call_end(call, ret);
+	call_finish(call, error ? error : call_continue(replicated_of(call->mail), call));
 }
 
 static int lock_settle(struct mail_call *call, int error)

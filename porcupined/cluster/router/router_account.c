@@ -41,7 +41,7 @@ static int account_answer(struct router *router, struct mail_account *request)
 	if (!hold && !router->halted && (hold = router_hold_new(router, MAIL_OP_ACCOUNT, &blank))) {
 		hold->account_error = -EAGAIN;
 		hold->linked = true;
-		LIST_INSERT_HEAD(&router->bindings[blank.bucket].holds, hold, link);
+		router_hold_link(hold);
 	}
 	if (hold) {
 		pthread_mutex_lock(&hold->lock);

@@ -20,6 +20,12 @@ struct router_hold *router_hold_new(struct router *router, enum mail_op op, cons
 	return hold;
 }
 
+void router_hold_link(struct router_hold *hold)
+{
+	LIST_INSERT_HEAD(&hold->router->bindings[hold->account.bucket].holds, hold, link);
+	hold->router->held[hold->account.bucket] = true;
+}
+
 void router_hold_put(struct router_hold *hold)
 {
 	const unsigned references = hold->references--;
@@ -83,7 +89,7 @@ int router_hold_attach(struct router_hold *hold, struct router_call *call)
 	if (!ret) {
 		hold->generation = call->generation;
 		if (!hold->linked) {
-			LIST_INSERT_HEAD(&binding->holds, hold, link);
+			router_hold_link(hold);
 			hold->references++;
 		}
 		hold->linked = true;
@@ -278,11 +284,17 @@ static void bucket_tick(struct router *router, uint16_t bucket, struct router_ho
 /* Returns the next bucket with holds, or STORE_BUCKETS. */
 static uint16_t holds_seek(struct router *router, uint16_t bucket, struct router_hold **first)
 {
+	bool *held;
+
 	pthread_mutex_lock(&router->lock);
-	while (bucket < STORE_BUCKETS && !(*first = LIST_FIRST(&router->bindings[bucket].holds)))
-		bucket++;
+	while ((held = memchr(router->held + bucket, true, STORE_BUCKETS - bucket))) {
+		*first = LIST_FIRST(&router->bindings[held - router->held].holds);
+		if (*first)
+			break;
+		*held = false;
+	}
 	pthread_mutex_unlock(&router->lock);
-	return bucket;
+	return held ? (uint16_t)(held - router->held) : STORE_BUCKETS;
 }
 
 void router_holds_tick(struct router *router)

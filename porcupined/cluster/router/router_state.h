@@ -66,6 +66,7 @@ struct router {
 	pthread_mutex_t lock;
 	atomic_bool stopped, halted; /* set under the lock */
 	struct router_binding bindings[STORE_BUCKETS];
+	bool held[STORE_BUCKETS]; /* may have holds; a scan of the bindings themselves would touch 256 KiB */
 	struct router_admission admission;
 
 	bool draining;     /* refuses the calls of other nodes */
@@ -242,6 +243,8 @@ struct router_hold {
 
 /* Any thread. The hold has one reference. Returns NULL if out of memory. */
 struct router_hold *router_hold_new(struct router *router, enum mail_op op, const struct store_account *account);
+/* Adds the hold to its binding. The caller holds the router's lock. */
+void router_hold_link(struct router_hold *hold);
 void router_hold_put(struct router_hold *hold);
 /* Gives up the owner's reference. Any thread. */
 void router_hold_close(struct router_hold *hold);
@@ -279,7 +282,7 @@ struct router_watch {
 	/* Messages that were fetched ahead of their reads. */
 	struct keel_buffer ahead;
 	size_t ahead_offset;
-	uint64_t last_lsn, next_lsn; /* the message of the last read, and the one after it */
+	uint64_t last_lsn, next_lsn; /* the message of the last read, and the last that would continue the run */
 	uint64_t read_time;
 	unsigned run; /* reads in order */
 };

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ROUTER_USES := $(MAIL_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker workqueue)
-$(foreach name,router hold,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \
+$(foreach name,router hold read,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \
 	$(ROUTER_SRCS) $(ROUTER_USES),$(store_PKGS) libevent libidn2 libsystemd,-lunistring)))
 $(eval $(call unit,mail_admission,tests/unit/cluster/router/admission.c porcupined/cluster/router/router_admission.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))

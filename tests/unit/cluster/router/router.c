@@ -167,29 +167,6 @@ START_TEST(a_large_read_continues_at_other_replicas)
 }
 END_TEST
 
-START_TEST(reads_in_order_share_requests)
-{
-	static struct watcher w;
-	unsigned before;
-
-	for (size_t i = 0; i < 200; i++)
-		message_deliver(1, &anna, i == 100 ? 300000 : 2000 + i);
-	watcher_start(&w, 0, &anna, anna.id);
-	before = site_requests(0);
-	for (size_t i = 0; i < w.n; i++) {
-		struct store_message found = { .mailbox = anna.id, .lsn = w.messages[i].lsn };
-
-		ck_assert(mail_list(site_mail(0), &(struct mail_list){ .kind = MAIL_LIST_SIZE,
-								       .account = &anna,
-								       .messages = &found }) == MAIL_DONE);
-		ck_assert(found.size == w.messages[i].size && found.date == w.messages[i].date);
-		message_check(0, &anna, &w.messages[i]);
-	}
-	ck_assert_uint_lt(site_requests(0) - before, 20);
-	mail_unwatch(&w.watch);
-}
-END_TEST
-
 START_TEST(a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read)
 {
 	struct mail_submit create = { call_async(), MAIL_MAILBOX_CREATE, &anna, .name = "a" };
@@ -572,7 +549,6 @@ int main(void)
 	tcase_add_loop_test(tc, commands_give_their_results, 0, 2);
 	tcase_add_test(tc, a_delivery_takes_two_requests);
 	tcase_add_test(tc, a_large_read_continues_at_other_replicas);
-	tcase_add_test(tc, reads_in_order_share_requests);
 	tcase_add_loop_test(tc, a_lost_reply_is_unknown_for_a_change_and_repeated_for_a_read, 0, 3);
 	tcase_add_test(tc, a_node_that_is_stopping_refuses_commands_without_effect);
 	tcase_add_test(tc, a_synced_read_never_goes_back);

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The cost of reads through the router, in requests and in workers. Node 0 has no replica. */
+#include <event2/event.h>
+
+#include "porcupined/cluster/router/router.h"
+#include "tests/unit/keel/suite.h"
+#include "tests/unit/mail/client.h"
+
+#define BOTH 6 /* nodes 1 and 2 */
+
+static struct store_account anna;
+static struct event_base *base;
+static struct keel_post_box *box;
+
+static void setup(void)
+{
+	base = event_base_new();
+	ck_assert(!keel_post_box_new(base, &box));
+	site_start(BOTH, 50000);
+	anna = account_add(0, 1, "anna");
+}
+
+static void teardown(void)
+{
+	site_stop();
+	keel_post_box_free(&box);
+	event_base_free(base);
+}
+
+static void call_done(struct mail_call *call)
+{
+	call->done = NULL;
+}
+
+static struct mail_call call_async(void)
+{
+	return (struct mail_call){ .box = box, .done = call_done };
+}
+
+static int call_await(enum mail_outcome outcome, struct mail_call *call)
+{
+	while (outcome == MAIL_PENDING && call->done)
+		event_base_loop(base, EVLOOP_ONCE);
+	return call->error;
+}
+
+static atomic_bool workers_released;
+
+static void worker_occupy(struct keel_worker_job *job)
+{
+	AWAIT(workers_released);
+}
+
+static void occupation_done(struct keel_worker_job *job)
+{
+	job->done = NULL;
+}
+
+START_TEST(small_reads_need_no_worker)
+{
+	struct mail_resolve resolve = { call_async(), .local_part = "anna" };
+	struct store_account found;
+	struct mail_account account = { call_async(), anna.address, &found };
+	struct keel_worker_job jobs[SITE_WORKERS];
+	struct mail_call sync = call_async();
+
+	message_deliver(2, &anna, 10);
+	for (size_t i = 0; i < SITE_WORKERS; i++) {
+		jobs[i] = (struct keel_worker_job){ .run = worker_occupy, .done = occupation_done, .back = box };
+		keel_worker_submit(site_workers(1), KEEL_WORKER_QUICK, &jobs[i]);
+	}
+	strcpy(resolve.address, anna.address);
+	ck_assert_int_eq(call_await(mail_sync_bucket(site_mail(1), &sync, anna.bucket), &sync), 0);
+	ck_assert_int_eq(call_await(mail_account(site_mail(1), &account), &account.call), 0);
+	ck_assert_int_eq(call_await(mail_resolve(site_mail(1), &resolve), &resolve.call), 0);
+	ck_assert(found.lsn == anna.lsn && resolve.n == 1);
+	workers_released = true;
+	for (size_t i = 0; i < SITE_WORKERS; i++)
+		while (jobs[i].done)
+			event_base_loop(base, EVLOOP_ONCE);
+}
+END_TEST
+
+/* _i 1: each message is read twice, as by SEARCH; 2: only every third one is read. */
+START_TEST(reads_in_order_share_requests)
+{
+	static struct watcher w;
+	unsigned before;
+
+	for (size_t i = 0; i < 200; i++)
+		message_deliver(1, &anna, i == 100 ? 300000 : 2000 + i);
+	watcher_start(&w, 0, &anna, anna.id);
+	before = site_requests(0);
+	for (size_t i = 0; i < w.n; i += _i == 2 ? 3 : 1) {
+		struct store_message found = { .mailbox = anna.id, .lsn = w.messages[i].lsn };
+
+		ck_assert(mail_list(site_mail(0), &(struct mail_list){ .kind = MAIL_LIST_SIZE,
+								       .account = &anna,
+								       .messages = &found }) == MAIL_DONE);
+		ck_assert(found.size == w.messages[i].size && found.date == w.messages[i].date);
+		message_check(0, &anna, &w.messages[i]);
+		if (_i == 1)
+			message_check(0, &anna, &w.messages[i]);
+	}
+	ck_assert_uint_lt(site_requests(0) - before, 20);
+	mail_unwatch(&w.watch);
+}
+END_TEST
+
+int main(void)
+{
+	TCase *tc = tcase_create("all");
+
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_test(tc, small_reads_need_no_worker);
+	tcase_add_loop_test(tc, reads_in_order_share_requests, 0, 3);
+	return suite_run("mail_router_read", tc);
+}
