@@ -265,6 +265,21 @@ static void replica_provide(struct world_node *node, const struct cluster_shard 
 	group_create(node, shard->group, listed->id, NULL);
 }
 
+static bool placement_is_reached(const struct world_replica *replica, const struct cluster_shard *placement,
+				 const struct replica_status *status)
+{
+	if (placement->split_group || placement->count != status->configuration.count)
+		return false;
+	for (unsigned i = 0; i < placement->count; i++) {
+		const struct cluster_replica *listed = &placement->replicas[i];
+		const struct replica_member *member = replica_configuration_find(&status->configuration, listed->id);
+
+		if (listed->state != CLUSTER_REPLICA_READY || !member || !member->voter)
+			return false;
+	}
+	return !placement->leader || placement->leader == replica->node->id;
+}
+
 static void replica_lead(struct world_replica *replica)
 {
 	struct world_node *node = replica->node;
@@ -274,6 +289,7 @@ static void replica_lead(struct world_replica *replica)
 	unsigned fit = 0;
 
 	shard_status(replica->shard, &status);
+	replica->placed = false;
 	if (status.role != REPLICA_LEADER || !listed)
 		return;
 	placement = *listed;
@@ -294,6 +310,11 @@ static void replica_lead(struct world_replica *replica)
 		    !(row->flags & CLUSTER_ROW_RELEASED))
 			other->state = CLUSTER_REPLICA_READY;
 	}
+	replica->placed = !replica->damaged && placement_is_reached(replica, listed, &status);
+	if (replica->placed && replica->idle.suspended)
+		return;
+	if (replica->idle.suspended)
+		idle_wake(replica);
 	replica->dirty = true;
 	if (!shard_follow(replica->shard, &node->map->map, &placement, fit, node->now) && listed->split_group)
 		store_split(replica, listed);
@@ -324,6 +345,7 @@ void groups_follow(struct world_node *node)
 			group_forget(node, i);
 		} else if (replica->shard) {
 			replica_lead(replica);
+			idle_review(replica);
 			if (replica->unsynced >= CHECKPOINT_BYTES)
 				store_checkpoint(replica, true);
 		}

@@ -170,6 +170,8 @@ static bool raft_receive(struct world_node *node, const uint8_t *data, size_t le
 	if (peer_frame_decode(&frame, data, len) != PEER_OK)
 		return false;
 	shard = addressee_find(node, frame.message.group, frame.message.to);
+	if (shard)
+		idle_receive(group_find(node, frame.message.group), &frame.message);
 	return !shard || shard_receive(shard, &frame.message, node->now) != -EBADMSG;
 }
 
@@ -181,6 +183,8 @@ static bool forward_receive(struct world_node *node, const uint8_t *data, size_t
 	if (!shard_message_decode(&message, data, len))
 		return false;
 	shard = addressee_find(node, message.group, message.to);
+	if (shard && !shard_message_is_read(&message))
+		idle_wake(group_find(node, message.group));
 	return !shard || shard_receive_forward(shard, &message, node->now) != -EBADMSG;
 }
 

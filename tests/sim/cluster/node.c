@@ -134,10 +134,13 @@ static void replica_round(struct world_replica *replica)
 {
 	struct world_node *node = replica->node;
 
+	if (replica->idle.suspended && node->now >= replica->deadline)
+		idle_wake(replica);
 	replica->dirty = false;
 	if (shard_poll(replica->shard, node->now))
 		world_violate(node->world, "group %" PRIu64 " stops on node %" PRIu64 ": %s", replica->group, node->id,
 			      shard_error(replica->shard));
+	idle_polled(replica);
 	replica->deadline = shard_deadline(replica->shard);
 	if (replica->leads && replica->deadline > node->now && replica->deadline != NEVER)
 		replica->deadline += (BEAT_MS - replica->deadline % BEAT_MS) % BEAT_MS;
@@ -165,6 +168,7 @@ static uint64_t member_round(struct world_node *node)
 		if (replica->shard && replica->deadline < deadline)
 			deadline = replica->deadline;
 	}
+	status_flush(node);
 	return deadline < node->tick_time ? deadline : node->tick_time;
 }
 

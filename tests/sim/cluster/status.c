@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reports and status frames, as in porcupined/cluster/member/report.c and status.c. */
 #include "tests/sim/cluster/world.h"
+#include "tools/lib/keel/cursor.h"
 
-#define INTERVAL_SHARED_MS 500
 #define INTERVAL_ROOT_MS 1000
 #define INTERVAL_OTHER_MS 30000
 #define PING_AFTER_MS 700
@@ -182,9 +182,9 @@ void status_plan(struct world_node *node)
 		peer->linked &= peer->listed;
 		peer->interval = root ? INTERVAL_ROOT_MS : INTERVAL_OTHER_MS;
 	}
-	shard_mark_peers(node, &version->map.root, root ? INTERVAL_SHARED_MS : INTERVAL_ROOT_MS);
+	shard_mark_peers(node, &version->map.root, root ? STATUS_SHARED_MS : INTERVAL_ROOT_MS);
 	for (unsigned i = version->starts[node->number]; i < version->starts[node->number + 1]; i++)
-		shard_mark_peers(node, &version->map.shards[version->shards[i]], INTERVAL_SHARED_MS);
+		shard_mark_peers(node, &version->map.shards[version->shards[i]], STATUS_SHARED_MS);
 }
 
 void status_assume(struct world_node *node)
@@ -211,6 +211,16 @@ static bool row_is_shared(const struct cluster_row *row, void *arg)
 	return placement && cluster_shard_find_node(placement, filter->node);
 }
 
+/* The ids of the idle groups that the two nodes share, up to NEVER. */
+static void idle_groups_encode(const struct world_node *node, struct row_filter *filter, struct keel_buffer *body)
+{
+	for (unsigned i = 0; i < node->count; i++)
+		if (node->replicas[i]->idle.agreed &&
+		    row_is_shared(&(struct cluster_row){ .group = node->replicas[i]->group }, filter))
+			keel_buffer_le64(body, node->replicas[i]->group);
+	keel_buffer_le64(body, NEVER);
+}
+
 static void status_send(struct world_node *node, unsigned to, bool ping)
 {
 	struct row_filter filter = { node->map, node->world->nodes[to].id };
@@ -219,10 +229,21 @@ static void status_send(struct world_node *node, unsigned to, bool ping)
 
 	keel_buffer_clear(body);
 	keel_buffer_putc(body, ping);
+	idle_groups_encode(node, &filter, body);
 	cluster_report_encode(&node->report, to_root ? NULL : row_is_shared, &filter, body);
 	link_send(node, to, LINK_STATUS, body->data, body->len,
-		  PEER_HEADER_SIZE + STATUS_PREFIX_SIZE + (verdict ? VERDICT_SIZE : 0) + body->len - 1);
+		  PEER_HEADER_SIZE + STATUS_PREFIX_SIZE + (verdict ? VERDICT_SIZE : 0) + body->len - 1 -
+			  sizeof(uint64_t));
 	node->peers[to].status_time = node->now;
+	node->peers[to].status_due = false;
+}
+
+void status_flush(struct world_node *node)
+{
+	for (unsigned n = 0; node->statuses_due && n < node->world->node_count; n++)
+		if (node->peers[n].status_due)
+			status_send(node, n, false);
+	node->statuses_due = false;
 }
 
 static void peer_tick(struct world_node *node, unsigned number, bool urgent)
@@ -231,12 +252,12 @@ static void peer_tick(struct world_node *node, unsigned number, bool urgent)
 	const unsigned usual = peer->interval == INTERVAL_OTHER_MS ? 0 : peer->interval;
 	const bool overdue = peer->expect_time && node->now >= peer->expect_time + PING_AFTER_MS &&
 			     node->now >= peer->heard_time + usual + TICK_MS;
-	const unsigned interval = overdue || !peer->linked ? INTERVAL_SHARED_MS : peer->interval;
+	const unsigned interval = overdue || !peer->linked ? STATUS_SHARED_MS : peer->interval;
 
 	if (peer->linked && peer->expect_time && peer->expect_time + LINK_DEAD_MS < node->now)
 		peer->linked = false;
-	if (node->now + TICK_MS / 2 < peer->status_time + interval &&
-	    !(urgent && peer->linked && (peer->interval == INTERVAL_SHARED_MS || node_is_root(node, number))))
+	if (node->now / interval == peer->status_time / interval &&
+	    !(urgent && peer->linked && (peer->interval == STATUS_SHARED_MS || node_is_root(node, number))))
 		return;
 	status_send(node, number, overdue || !peer->linked);
 	if (!peer->expect_time)
@@ -257,9 +278,26 @@ void status_receive(struct world_node *node, unsigned from, const uint8_t *data,
 {
 	const struct cluster_map *map = &node->map->map;
 	struct world_peer *peer = &node->peers[from];
+	struct cluster_report report = { 0 };
+	struct keel_cursor in, idle;
 
-	if (!cluster_report_decode(&peer->report, data + 1, len - 1))
+	keel_cursor_init(&in, data + 1, len - 1);
+	idle = in;
+	while (keel_cursor_le64(&in) != NEVER)
+		;
+	len = keel_cursor_left(&in);
+	if (!cluster_report_decode(&report, keel_cursor_take(&in, len), len))
 		world_violate(node->world, "a report does not decode");
+	for (uint64_t group; (group = keel_cursor_le64(&idle)) != NEVER;) {
+		const struct cluster_row *row = cluster_report_find(&report, group);
+
+		if (row)
+			report.rows[row - report.rows].flags |= CLUSTER_ROW_IDLE;
+	}
+	idle_compare(node, &peer->report, &report);
+	cluster_report_free(&peer->report);
+	peer->report = report;
+	peer->report_time = node->now;
 	if (peer->report.map_index < node->spread_index[0] &&
 	    (!peer->map_time || node->now >= peer->map_time + MAP_PAUSE_MS)) {
 		peer->map_time = node->now;

@@ -25,6 +25,7 @@
 #define TICK_MS 100
 #define SLOW_TICK_MS 500
 #define ELECTION_MS 300
+#define STATUS_SHARED_MS 500
 #define CALL_TIMEOUT_MS 5000
 #define APPLIED_HISTORY 6
 
@@ -55,6 +56,7 @@
 	X(damages) \
 	X(crashes) \
 	X(partitions) \
+	X(suspensions) \
 	X(whole_maps)
 
 struct world_counters {
@@ -109,6 +111,11 @@ struct world_split {
 	struct replica_configuration founders;
 };
 
+struct world_idle {
+	bool agreed, suspended;
+	uint64_t active_time, term, index, leader;
+};
+
 struct world_replica {
 	struct world_node *node;
 	uint64_t group, id;
@@ -121,6 +128,8 @@ struct world_replica {
 	uint64_t run; /* names this start of the shard */
 	bool open, reopening, dirty, journaling, serving, leads, caught_up;
 	bool yielding; /* a damaged leader that has a successor */
+	bool placed;   /* a leader whose placement asks for no change */
+	struct world_idle idle;
 	uint16_t last; /* bucket, as of the last tick */
 	uint64_t open_time, deadline, lease_end, quiet_time, stuck_index, fetch_from, fetched, unsynced;
 	uint64_t newest[APPLIED_HISTORY];
@@ -129,9 +138,9 @@ struct world_replica {
 };
 
 struct world_peer {
-	bool listed, linked;
+	bool listed, linked, status_due;
 	unsigned interval; /* of status frames */
-	uint64_t status_time, heard_time, expect_time, map_time;
+	uint64_t status_time, report_time, heard_time, expect_time, map_time;
 	uint64_t arrival; /* of the last packet to it */
 	struct keel_buffer out;
 	struct cluster_report report;
@@ -171,7 +180,7 @@ struct world_node {
 	uint64_t now; /* its own clock */
 	uint64_t clock_offset, paused_until, round_time, cpu_free, cost;
 	uint64_t tick_time, slow_time, plan_time, load_time, spread_index[2], copy_clocks[2];
-	bool committing, plan_due, root_busy, map_changed, throttled;
+	bool committing, plan_due, root_busy, map_changed, throttled, statuses_due;
 	uint64_t commit_start, commit_us, commit_count, apply_us, apply_count, cpu_us, cpu_measured;
 	struct world_peer *peers;    /* by node number */
 	struct keel_buffer outgoing; /* numbers of the peers that have output */
@@ -269,7 +278,16 @@ void status_assume(struct world_node *node);
 void status_measure(struct world_node *node);
 /* Renews the node's report and sends what is due. */
 void status_tick(struct world_node *node);
+/* Sends the statuses that announce a wake-up. */
+void status_flush(struct world_node *node);
 void status_receive(struct world_node *node, unsigned from, const uint8_t *data, size_t len);
+
+/* idle.c: groups without heartbeats. Each function stands for the member's of that name. */
+void idle_wake(struct world_replica *replica);
+void idle_receive(struct world_replica *replica, const struct replica_message *message);
+void idle_compare(struct world_node *node, const struct cluster_report *before, const struct cluster_report *next);
+void idle_polled(struct world_replica *replica);
+void idle_review(struct world_replica *replica);
 
 /* group.c: the replicas of a node follow its map */
 struct world_replica *group_find(const struct world_node *node, uint64_t group);
