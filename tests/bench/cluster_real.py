@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The real nodes of cluster-scale, each in a network namespace: their cost at rest and under load, and their loss."""
 import collections
+import concurrent.futures
 import contextlib
 import glob
 import itertools
@@ -22,6 +23,7 @@ from osnc.wait import wait_for
 HASH = "$6$" + "s" * 16 + "$" + "h" * 85 + "."
 COUNTERS = {"mails": "porcupined_deliveries_total", "frames": "porcupined_cluster_sent_frames_total",
 	    "bytes": "porcupined_cluster_sent_bytes_total", "received": "porcupined_received_octets_total"}
+JOINS = 16  # at a time
 SESSIONS = 5  # of SMTP, for each node
 CHECKED_ACCOUNTS = 4  # in the shards of each victim
 SETTLE_LIMIT = 1200  # seconds
@@ -108,8 +110,10 @@ class RealCluster:
 		first.ctl("user", "import", passwd)
 		first.ctl("cluster", "init")
 		begin = time.monotonic()
-		for node in self.nodes[1:]:
+		for node in self.nodes[1:3]:
 			self.cluster.join(node, first)
+		with concurrent.futures.ThreadPoolExecutor(JOINS) as pool:
+			list(pool.map(lambda node: self.cluster.join(node, first), self.nodes[3:]))
 		self.settled_await("a balanced cluster", lambda status: status["healthy"] and status["balanced"]
 				   and len(status["nodes"]) == len(self.nodes))
 		self.join_seconds = time.monotonic() - begin
