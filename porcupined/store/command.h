@@ -55,7 +55,13 @@ struct store_command_call {
 	/* Runs once, on the commit thread; a refusal may overtake the results of earlier commands. */
 	void (*done)(void *arg, int error);
 	void *arg;
+	/* Nothing waits for it yet: it may gather with others for STORE_LAZY_MS, or until store_command_hurry(). */
+	bool lazy;
 };
+
+#define STORE_LAZY_MS 50
+/* Any thread. Starts to apply the lazy commands. */
+void store_command_hurry(struct store *store);
 
 /*
  * Queues a command; data is copied. Returns 0 if done() will run, or else:
@@ -79,6 +85,7 @@ int store_sync(struct store *store);
 enum {
 	STORE_PROPOSAL_DIRECTORY = 1, /* changes accounts, aliases or domains */
 	STORE_PROPOSAL_AWAITED = 2,   /* confirms hand-overs, for which other replicas' clients wait */
+	STORE_PROPOSAL_MESSAGE = 4,   /* stores a message */
 };
 
 /*

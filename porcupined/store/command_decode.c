@@ -255,6 +255,7 @@ int store_command_apply(struct store *store, const struct store_command_call *ca
 	if (r)
 		return r;
 	txn->modern = txn->extended = true;
+	txn->lazy = call->lazy && !txn->urgent && !txn->split && !txn->digest;
 	if (txn->change)
 		txn->change->outcomes = call->outcomes;
 	store_txn_report(txn, call->reports, call->n_reports);

@@ -526,8 +526,11 @@ static bool commit_waiting(struct store *store, bool pooled)
 {
 	struct store_txn *queue;
 	struct batch batch;
+	bool gathered;
 
 	pthread_mutex_lock(&store->lock_commit);
+	gathered = store->lazy_space;
+	store->lazy_space = 0;
 	queue = keel_take(store->queue);
 	store->queue_end = &store->queue;
 	pthread_mutex_unlock(&store->lock_commit);
@@ -538,7 +541,7 @@ static bool commit_waiting(struct store *store, bool pooled)
 		gather_batch(store, &queue, &batch);
 		if (batch.n) {
 			commit_batch(store, &batch);
-			indexer_schedule(store, pooled && !queue);
+			indexer_schedule(store, pooled && !queue, gathered);
 		}
 	}
 	progress_batch_end(store);
@@ -565,33 +568,4 @@ void commit_stop(struct store *store)
 		;
 	if (store->active)
 		segment_leave(store);
-}
-
-/* ---- the callers' side --------------------------------------------------------------------------------- */
-
-void store_commit(struct store *store, struct store_txn **txn, void (*done)(void *arg, int error), void *arg)
-{
-	struct store_txn *t = keel_take(*txn);
-	bool wake;
-
-	t->done = done;
-	t->arg = arg;
-	if (!t->command && store->proposer) {
-		replica_propose(t);
-		return;
-	}
-	if (!t->command) {
-		t->origin = store->origin;
-		t->clock = store_hlc(store);
-	}
-	t->began = keel_clock_ns(CLOCK_MONOTONIC);
-	t->next = NULL;
-	pthread_mutex_lock(&store->lock_commit);
-	wake = !store->queue;
-	*store->queue_end = t;
-	store->queue_end = &t->next;
-	/* Under the lock: once the transaction is done, its caller may close the store. */
-	if (wake)
-		keel_work_queue(&store->committer);
-	pthread_mutex_unlock(&store->lock_commit);
 }

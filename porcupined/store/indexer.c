@@ -256,9 +256,10 @@ static void pending_schedule(struct store *store, bool last)
 	}
 }
 
-void indexer_schedule(struct store *store, bool last)
+void indexer_schedule(struct store *store, bool last, bool gathered)
 {
 	pthread_mutex_lock(&store->lock_index);
+	store->pending_urgent |= gathered && store->pending;
 	pending_schedule(store, last);
 	pthread_mutex_unlock(&store->lock_index);
 }

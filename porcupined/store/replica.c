@@ -94,7 +94,9 @@ static unsigned proposal_flags(const struct store_txn *txn)
 	for (size_t i = 0; i < n; i++)
 		if (directory >> rows[i].record.type & 1)
 			return STORE_PROPOSAL_DIRECTORY;
-	return txn->urgent && !txn->body ? STORE_PROPOSAL_AWAITED : 0;
+	if (txn->body)
+		return STORE_PROPOSAL_MESSAGE;
+	return txn->urgent ? STORE_PROPOSAL_AWAITED : 0;
 }
 
 void replica_propose(struct store_txn *txn)

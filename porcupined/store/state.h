@@ -117,6 +117,7 @@ struct store_txn {
 	bool filtering;             /* needs FEATURE_PROPERTIES, and version 4 as a command */
 	bool hidden;                /* one belongs to a hidden account */
 	bool urgent;                /* one belongs to an outbox: an SMTP client waits for its watchers */
+	bool lazy;                  /* see struct store_command_call */
 	bool removes;               /* a mailbox or an account: what follows in the log must know */
 	bool modern;                /* has what the first version does not know: see FEATURE_MAILBOXES */
 	bool extended;              /* needs FEATURE_EXTENSIONS */
@@ -206,6 +207,7 @@ struct store {
 	/* commit queue */
 	pthread_mutex_t lock_commit;
 	struct store_txn *queue, **queue_end;
+	uint64_t lazy_space; /* of the queue, while only a timer runs for it; else 0 */
 	struct keel_work committer;
 	_Atomic uint64_t commit_began, index_began; /* monotonic ms of the threads' batches, or 0; see progress.h */
 	atomic_bool commit_paused;
@@ -431,8 +433,8 @@ void indexer_stop(struct store *store);
 /* lsn is durable and about to be acknowledged, with all transactions from first on; they follow by indexer_push. */
 void indexer_promise(struct store *store, const struct store_txn *first, uint64_t lsn);
 void indexer_push(struct store *store, struct store_txn *first, struct store_txn **end, size_t n, uint64_t lsn);
-/* Follows the pushes of the commit thread. 'last': that ends its run now. */
-void indexer_schedule(struct store *store, bool last);
+/* Follows the pushes of the commit thread. 'last': that ends its run now. 'gathered': they have waited long enough. */
+void indexer_schedule(struct store *store, bool last, bool gathered);
 int uid_next(struct store *store, const struct store_id *account, const struct store_id *mailbox, uint64_t lsn,
 	     bool take, uint32_t *uid, uint64_t *modseq);
 /* Makes the mailbox' next UID at least uidnext, as of the record lsn. 0, or -ENOENT: no such mailbox. */

@@ -12,7 +12,8 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define REPLAN_US 20000u
-#define POLL_FIRST_US 2000u
+#define POLL_MIN_US 2000u
+#define POLL_FIRST_MAX_US 32000u
 #define OWN_SHARDS_MAX 16
 
 struct accept {
@@ -33,6 +34,7 @@ struct accept {
 	struct mail_list poll;
 	uint64_t wait_until;
 	unsigned poll_us;
+	bool polled; /* a poll has had its answer */
 };
 
 static void accept_submitted(struct mail_call *call);
@@ -185,6 +187,17 @@ static bool accept_arm(struct accept *accept, uint64_t us)
 	return true;
 }
 
+/* A poll may cross the network, so the first one waits for as long as two of three hand-overs have lately needed. */
+static void poll_learn(struct handover *handover, bool arrived)
+{
+	unsigned us = handover->poll_first_us;
+
+	us = arrived ? us - us / 8 : us + us / 4;
+	if (us < POLL_MIN_US)
+		us = POLL_MIN_US;
+	handover->poll_first_us = us < POLL_FIRST_MAX_US ? us : POLL_FIRST_MAX_US;
+}
+
 static void accept_polled(struct mail_call *call)
 {
 	struct accept *accept = KEEL_CONTAINER_OF(call, struct accept, poll.call);
@@ -192,6 +205,9 @@ static void accept_polled(struct mail_call *call)
 	keel_owner_check(&accept->handover->owner);
 	keel_assert(accept->polling);
 	accept->polling = false;
+	if (!accept->polled && !call->error)
+		poll_learn(accept->handover, !accept->poll.n);
+	accept->polled = true;
 	accept->poll_us += accept->poll_us / 4;
 	if (!accept->request)
 		accept_free(accept);
@@ -236,9 +252,12 @@ static bool accept_continues(const struct accept *accept)
 
 static void accept_continue(struct accept *accept)
 {
+	const unsigned learned_us = accept->handover->poll_first_us;
+	const unsigned first_us = learned_us ? learned_us : POLL_MIN_US;
+
 	accept->wait_until = mail_now() + HANDOVER_WAIT_MS;
-	accept->poll_us = POLL_FIRST_US;
-	if (!accept_continues(accept) || !accept_arm(accept, accept->submit.call.error ? REPLAN_US : POLL_FIRST_US))
+	accept->poll_us = first_us / 4 > POLL_MIN_US ? first_us / 4 : POLL_MIN_US;
+	if (!accept_continues(accept) || !accept_arm(accept, accept->submit.call.error ? REPLAN_US : first_us))
 		accept_end(accept);
 }
 

@@ -228,16 +228,27 @@ static int entry_load(const struct store_hidden_entry *entry, void *arg)
 	return ret;
 }
 
-void outbox_run(struct leader *leader)
+static void outbox_load(struct leader *leader)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
-	const int ret = store_each_hidden(leader->replica->store, STORE_OUTBOX, leader->outbox.bucket, leader->loaded,
-					  entry_load, leader);
+	struct store *store = leader->replica->store;
+	const uint64_t visible = store_visible_lsn(store);
+	int ret;
 
-	keel_owner_check(&leader->handover->owner);
-	if (ret < 0)
+	if (visible == leader->scanned)
+		return;
+	ret = store_each_hidden(store, STORE_OUTBOX, leader->outbox.bucket, leader->loaded, entry_load, leader);
+	if (ret >= 0)
+		leader->scanned = visible;
+	else
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot read a shard's outbox", "bucket",
 				 KEEL_N(leader->outbox.bucket), "why", strerror(-ret), NULL);
+}
+
+void outbox_run(struct leader *leader)
+{
+	keel_owner_check(&leader->handover->owner);
+	outbox_load(leader);
 	lanes_run(leader);
 	deferred_run(leader);
 	confirm_run(leader);

@@ -40,6 +40,7 @@ struct leader {
 	struct store_account outbox;
 	struct store_watch watch;
 	atomic_bool arrived; /* set by the watch */
+	uint64_t scanned;    /* the store's LSN at the last look at the outbox */
 	uint64_t loaded;     /* LSN of the last entry that is in the schedule */
 	struct handover_schedule schedule;
 	struct keel_buffer sent;       /* struct store_message: entries to expunge */
@@ -84,6 +85,7 @@ struct handover {
 
 	struct keel_buffer stuck; /* struct handover_stuck; under the lock */
 
+	unsigned poll_first_us; /* after which most hand-overs have lately been done; 0 at first */
 	struct leader *leaders;
 	LIST_HEAD(, accept) accepts; /* those that this thread has taken over */
 };

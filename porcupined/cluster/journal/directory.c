@@ -19,10 +19,14 @@
 #define NAME_SUFFIX ".journal"
 #define NAME_SIZE (NAME_DIGITS + sizeof(NAME_SUFFIX))
 #define NAME_TEMPORARY "new.tmp"
+#define SMALL_WRITE (32u << 10)
+#define ZEROS_AHEAD (256u << 10)
+#define ZEROS_SIZE (64u << 10)
 
 struct segment_file {
 	uint32_t segment; /* 0 while closed */
 	int fd;
+	uint64_t size; /* of the file, for the writer; 0 until it is known */
 };
 
 struct directory {
@@ -61,6 +65,7 @@ static void segment_file_close(struct segment_file *file)
 	if (file->segment)
 		close(file->fd);
 	file->segment = 0;
+	file->size = 0;
 }
 
 static int segment_file_open(struct segment_file *file, int directory, uint32_t segment, int mode)
@@ -125,12 +130,37 @@ static int directory_read(struct journal_disk *disk, uint32_t segment, uint32_t 
 	return err;
 }
 
+/*
+ * The sync of a file that has grown must write its metadata too, which costs a small batch more than its data. So zeros
+ * extend the file for the next batches. They are only an optimization, and recovery takes them for a torn write.
+ */
+static void segment_file_extend(struct segment_file *file, uint64_t end)
+{
+	static uint8_t zeros[ZEROS_SIZE];
+	struct stat status;
+
+	if (end < file->size || fstat(file->fd, &status))
+		return;
+	file->size = (uint64_t)status.st_size;
+	while (end <= file->size && file->size + ZEROS_SIZE < end + ZEROS_AHEAD) {
+		const size_t len = ZEROS_SIZE - file->size % ZEROS_SIZE;
+
+		if (keel_disk_pwrite(file->fd, zeros, len, file->size))
+			return;
+		file->size += len;
+	}
+}
+
 static int directory_write(struct journal_disk *disk, uint32_t segment, uint32_t offset, const void *data, size_t len)
 {
 	struct directory *directory = directory_of(disk);
 	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
 
-	return err ? err : keel_disk_pwrite(directory->writer.fd, data, len, offset);
+	if (!err)
+		err = keel_disk_pwrite(directory->writer.fd, data, len, offset);
+	if (!err && len <= SMALL_WRITE)
+		segment_file_extend(&directory->writer, (uint64_t)offset + len);
+	return err;
 }
 
 static int directory_truncate(struct journal_disk *disk, uint32_t segment, uint32_t size)
@@ -138,6 +168,7 @@ static int directory_truncate(struct journal_disk *disk, uint32_t segment, uint3
 	struct directory *directory = directory_of(disk);
 	int err = segment_file_open(&directory->writer, directory->fd, segment, O_WRONLY);
 
+	directory->writer.size = 0;
 	return !err && ftruncate(directory->writer.fd, size) ? -errno : err;
 }
 

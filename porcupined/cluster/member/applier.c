@@ -85,13 +85,24 @@ static void applier_enqueue(struct member_store *store, struct member_request *r
 	applier_unlock(store, false);
 }
 
+/* The time for which a lazy command may gather says nothing about the node's load. */
+static void delay_count(const struct member_request *request)
+{
+	const uint64_t allowed_us = request->call.lazy ? STORE_LAZY_MS * 1000 : 0;
+	const uint64_t delay_us = member_clock_us() - request->queued_us;
+
+	if (delay_us < allowed_us)
+		return;
+	request->store->member->apply_us += delay_us - allowed_us;
+	request->store->member->apply_count++;
+}
+
 static void command_applied(void *arg, int error)
 {
 	struct member_request *request = arg;
 	struct member_store *store = request->store;
 
-	store->member->apply_us += member_clock_us() - request->queued_us;
-	store->member->apply_count++;
+	delay_count(request);
 	pthread_mutex_lock(&store->applier.lock);
 	keel_assert(!request->applied);
 	request->applied = true;
@@ -142,14 +153,17 @@ int member_mail_apply(void *context, uint64_t index, const void *command, size_t
 	group->checkpoint_bytes += len;
 	group->command_bytes += len;
 	group->commands++;
+	request->call.lazy = !own && !flags;
 	call = request->call;
 	call.index = index;
 	call.done = command_applied;
 	call.arg = request;
 	applier_enqueue(store, request);
 	err = store_command_apply(store->replica.store, &call, command, len - 1);
-	if (err)
+	if (err) {
 		command_applied(request, err);
+		store_command_hurry(store->replica.store); /* its result follows those of all earlier commands */
+	}
 	return 0;
 }
 
@@ -164,10 +178,12 @@ void member_mail_end(void *context, struct shard_request *own, int error)
 	/* A replica that stops for a copy or for good sends its callers to another. */
 	if (error == -EAGAIN && group->phase == GROUP_CLOSING && !group->member->stopping)
 		error = -EREMOTE;
-	if (error)
+	if (error) {
 		member_request_end(request, error);
-	else
-		applier_enqueue(request->store, request);
+		return;
+	}
+	store_command_hurry(request->store->replica.store);
+	applier_enqueue(request->store, request);
 }
 
 int member_applier_drain(struct member_store *store)
@@ -180,6 +196,7 @@ int member_applier_drain(struct member_store *store)
 	marker->call = member_completion_call(&completion);
 	marker->applied = true;
 	applier_enqueue(store, marker);
+	store_command_hurry(store->replica.store);
 	return keel_completion_wait(&completion);
 }
 
@@ -191,14 +208,16 @@ static void command_propose(struct store_proposer *proposer, struct keel_buffer 
 	struct member_store *store = KEEL_CONTAINER_OF(proposer, struct member_store, proposer);
 	const int err = store_command_version(command->data, command->len) > store->member->version
 				? -EOPNOTSUPP
-				: keel_buffer_putc(command, (uint8_t)flags);
+				: keel_buffer_putc(command, (uint8_t)(flags & ~STORE_PROPOSAL_MESSAGE));
 
-	if (!err) {
+	if (err) {
+		keel_buffer_free(command);
+		call->done(call->arg, err);
+	} else if (flags & STORE_PROPOSAL_MESSAGE) {
+		member_submit_message(store, command, call);
+	} else {
 		member_submit(store->member, store, command, call);
-		return;
 	}
-	keel_buffer_free(command);
-	call->done(call->arg, err);
 }
 
 static void cluster_barrier(struct mail_cluster *cluster, mail_cluster_done_fn done, void *arg)

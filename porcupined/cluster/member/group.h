@@ -24,7 +24,8 @@ struct member_request {
 	struct keel_buffer command;
 	struct store_command_call call; /* of a barrier or a root command, only done() and arg */
 	uint64_t started;
-	bool reads; /* a barrier that needs no log entry */
+	bool message; /* stores one, and so may wait for others */
+	bool reads;   /* a barrier that needs no log entry */
 	/* While the store applies it, or what precedes it. */
 	STAILQ_ENTRY(member_request) link;
 	size_t bytes;

@@ -163,6 +163,7 @@ static void member_wind_down(struct member *member)
 	pthread_mutex_unlock(&member->lock);
 	if (member->box)
 		keel_post_box_run(member->box);
+	member_gather_stop(member);
 	member_groups_stop(member);
 	member_peers_close(member);
 	if (member->router)

@@ -67,6 +67,7 @@ void member_free(struct member **at)
 		return;
 	member_close(member);
 	keel_post_box_free(&member->box);
+	member_gather_stop(member);
 	for (unsigned i = 0; i < member->group_count; i++) {
 		member_store_free(&member->groups[i]->store);
 		free(member->groups[i]);
@@ -115,7 +116,7 @@ static struct member *member_alloc(const struct member_options *options)
 	if (config)
 		event_config_free(config);
 	if (member && (!member->options.path || !member->options.listen || member->cancel < 0 || !member->base ||
-		       keel_post_box_new(member->base, &member->box)))
+		       keel_post_box_new(member->base, &member->box) || member_gather_start(member)))
 		member_free(&member);
 	return member;
 }

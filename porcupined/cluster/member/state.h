@@ -83,6 +83,18 @@ struct member_journal {
 	struct keel_post written;
 };
 
+/* The commands on their way to the member's thread. Under the member's lock. */
+struct member_gather {
+	STAILQ_HEAD(, member_request) queue;
+	unsigned messages, released; /* in the queue, and in the last one that had any */
+	size_t bytes;
+	_Atomic unsigned flying; /* messages that this node has proposed and not yet applied */
+	struct keel_post release;
+	atomic_bool posted;
+	struct event *timer;
+	int timer_fd;
+};
+
 /* Whether the node's disk and thread make progress. */
 struct member_progress {
 	struct cluster_disk disk;
@@ -132,6 +144,7 @@ struct member {
 	_Atomic uint64_t copy_clocks[2];        /* pace the bytes that copies receive and send */
 	_Atomic uint64_t directory_count;       /* changes of the directory that local stores have applied */
 
+	struct member_gather gather;
 	struct member_journal journal;
 	struct member_progress progress;
 	struct member_peer **peers; /* by rising id */
@@ -290,6 +303,9 @@ bool member_task_start(struct member *member, struct member_task *task, const ch
  */
 void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
 		   const struct store_command_call *call);
+/* The same for a command that stores a message. */
+void member_submit_message(struct member_store *store, struct keel_buffer *command,
+			   const struct store_command_call *call);
 /* The same for a barrier that needs no log entry, once all nodes know the read index. */
 void member_read(struct member_store *store, const struct store_command_call *call);
 /* Reports a request's result and frees it. */
@@ -297,6 +313,13 @@ void member_request_end(struct member_request *request, int error);
 
 /* Initializes the completion, and returns a call whose done() ends it. */
 struct store_command_call member_completion_call(struct keel_completion *completion);
+
+/* gather.c */
+int member_gather_start(struct member *member);
+/* Any thread. As member_post(), but in the order of all commands, and after a delay if many messages are in flight. */
+bool member_gather_add(struct member *member, struct member_request *request);
+/* Passes on what is left, once the member takes no more. */
+void member_gather_stop(struct member *member);
 
 /* journal.c */
 int member_journal_start(struct member *member);

@@ -94,8 +94,12 @@ bool member_task_start(struct member *member, struct member_task *task, const ch
 
 /* ---- requests ---- */
 
+enum request_kind { REQUEST_COMMAND, REQUEST_MESSAGE, REQUEST_READ };
+
 void member_request_end(struct member_request *request, int error)
 {
+	if (request->message)
+		request->member->gather.flying--;
 	/* Before done(), after which the caller's reference no longer keeps the store. */
 	if (request->store && request->call.done) {
 		const unsigned waiting = request->store->waiting--;
@@ -145,9 +149,10 @@ static void request_arrive(struct keel_post *post)
 }
 
 static void request_post(struct member *member, struct member_store *store, struct keel_buffer *command,
-			 const struct store_command_call *call, bool reads)
+			 const struct store_command_call *call, enum request_kind kind)
 {
 	struct member_request *request = calloc(1, sizeof(*request));
+	bool posted;
 
 	if (!request) {
 		if (command)
@@ -159,24 +164,37 @@ static void request_post(struct member *member, struct member_store *store, stru
 	request->member = member;
 	request->store = store;
 	request->call = *call;
-	request->reads = reads;
+	request->reads = kind == REQUEST_READ;
+	request->message = kind == REQUEST_MESSAGE;
+	if (request->message)
+		member->gather.flying++;
 	if (store)
 		store->waiting++;
 	if (command) {
 		request->command = *command;
 		keel_buffer_init(command, 0);
 	}
-	if (!member_post(member, &request->post))
+	if (request->reads)
+		posted = member_post(member, &request->post);
+	else
+		posted = member_gather_add(member, request);
+	if (!posted)
 		member_request_end(request, -EAGAIN);
 }
 
 void member_submit(struct member *member, struct member_store *store, struct keel_buffer *command,
 		   const struct store_command_call *call)
 {
-	request_post(member, store, command, call, false);
+	request_post(member, store, command, call, REQUEST_COMMAND);
+}
+
+void member_submit_message(struct member_store *store, struct keel_buffer *command,
+			   const struct store_command_call *call)
+{
+	request_post(store->member, store, command, call, REQUEST_MESSAGE);
 }
 
 void member_read(struct member_store *store, const struct store_command_call *call)
 {
-	request_post(store->member, store, NULL, call, true);
+	request_post(store->member, store, NULL, call, REQUEST_READ);
 }

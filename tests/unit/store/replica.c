@@ -14,10 +14,12 @@
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/snapshot.h"
+#include "porcupined/store/state.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define ORIGIN 0x0102030405060708u
@@ -145,7 +147,7 @@ START_TEST(commits_are_proposed)
 	struct store_account duplicate = { .address = "anna@example.org" };
 	struct store_txn *txn;
 
-	ck_assert(!deliver(&first, "replicated") && group.index == 1 && !group.flags);
+	ck_assert(!deliver(&first, "replicated") && group.index == 1 && group.flags == STORE_PROPOSAL_MESSAGE);
 	list = inbox_list(&first, 2);
 	ck_assert_mem_eq(list[1].id.octet + 8, "\1\2\3\4\5\6\7\10", 8);
 	ck_assert(!store_txn_new(first.store, &txn) && !store_txn_account(txn, &duplicate));
@@ -359,6 +361,48 @@ START_TEST(lost_records_end_a_replica)
 }
 END_TEST
 
+static _Atomic unsigned lazy_done;
+
+static void lazy_applied(void *arg, int error)
+{
+	ck_assert_int_eq(error, 0);
+	lazy_done++;
+}
+
+static void propose_lazily(struct store_proposer *self, struct keel_buffer *command, unsigned flags,
+			   const struct store_command_call *call)
+{
+	struct store_command_call lazy = *call;
+
+	lazy.lazy = true;
+	propose(self, command, flags, &lazy);
+}
+
+START_TEST(a_lazy_command_waits_for_its_timer_a_hurry_or_another_command)
+{
+	struct store_txn *txn;
+	uint64_t began;
+
+	/* A run that is still under way would take the command at once. */
+	reopen(&first, true);
+	proposer.propose = propose_lazily;
+	began = keel_clock_ms(CLOCK_MONOTONIC);
+	ck_assert(!store_txn_new(first.store, &txn) && !store_txn_subscribe(txn, &anna, "Sent", true));
+	store_commit(first.store, &txn, lazy_applied, NULL);
+	proposer.propose = propose;
+	if (_i == 1)
+		store_command_hurry(first.store);
+	if (_i == 2)
+		ck_assert_int_eq(deliver(&first, "prompt"), 0);
+	if (_i)
+		ck_assert_uint_eq(first.store->lazy_space, 0);
+	while (!lazy_done)
+		usleep(1000);
+	if (!_i)
+		ck_assert_uint_ge(keel_clock_ms(CLOCK_MONOTONIC) - began, STORE_LAZY_MS / 2);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store replica");
@@ -375,6 +419,7 @@ int main(void)
 	tcase_add_test(t, flags_change_as_on_a_lone_store);
 	tcase_add_loop_test(t, read_only_without_proposer, 0, 2);
 	tcase_add_test(t, syncs_on_demand);
+	tcase_add_loop_test(t, a_lazy_command_waits_for_its_timer_a_hurry_or_another_command, 0, 3);
 	tcase_add_test(t, damaged_streams_are_refused);
 	tcase_add_test(t, adoption_survives_kills);
 	tcase_add_test(t, backup_restores_as_a_lone_store);

@@ -175,6 +175,24 @@ START_TEST(directory_is_locked_and_ignores_other_files)
 }
 END_TEST
 
+START_TEST(small_batches_do_not_change_the_size_of_the_file)
+{
+	uint64_t before, after;
+
+	options.disk = directory;
+	options.segment_bytes = 0;
+	journal_fill(1);
+	ck_assert_int_eq(directory->size(directory, 1, &before), 0);
+	entry_append(1, 2, 1);
+	ck_assert_int_eq(journal_commit(journal), 0);
+	ck_assert_int_eq(directory->size(directory, 1, &after), 0);
+	ck_assert_uint_eq(after, before);
+	ck_assert_int_eq(journal_reopen(), 0);
+	ck_assert_uint_eq(group_last(1), 2);
+	ck_assert(entry_intact(1, 2, 1));
+}
+END_TEST
+
 static void *commit_thread(void *result)
 {
 	*(int *)result = journal_commit_write(journal);
@@ -498,6 +516,7 @@ int main(void)
 	tcase_add_checked_fixture(tc, fixture_setup, fixture_teardown);
 	tcase_add_test(tc, state_and_entries_survive_in_a_directory);
 	tcase_add_test(tc, directory_is_locked_and_ignores_other_files);
+	tcase_add_test(tc, small_batches_do_not_change_the_size_of_the_file);
 	tcase_add_test(tc, changes_and_reads_continue_during_a_write);
 	tcase_add_test(tc, one_sync_serves_all_groups);
 	tcase_add_test(tc, invalid_changes_are_refused);
