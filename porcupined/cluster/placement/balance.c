@@ -9,6 +9,7 @@
 /* A node tries this many destinations, and as many again in its own zone. */
 #define DESTINATIONS_MAX 8
 #define OVERLAP_SHARDS_MAX 48 /* of a node, that are compared with one that may move */
+#define LIGHT_PART 16         /* a node is light while it lacks one part in so many of the mean weight */
 
 enum move_reason { MOVE_SPACE, MOVE_PRESSURE, MOVE_WEIGHT };
 
@@ -175,7 +176,34 @@ static bool node_sheds(const struct survey *survey, enum move_reason reason, con
 	return true;
 }
 
-static bool node_unload(struct survey *survey, enum move_reason reason, struct survey_node *from, unsigned count)
+static int64_t weight_mean(const struct survey *survey)
+{
+	int64_t sum = 0;
+
+	for (unsigned i = 0; i < survey->map->node_count; i++)
+		if (survey->nodes[i].up && survey->nodes[i].eligible)
+			sum += survey->nodes[i].weight;
+	return survey->usable ? sum / survey->usable : 0;
+}
+
+/* Whether a node is light, as a new one is; with 'receiving', only those count that are getting a copy. */
+static bool nodes_have_light(const struct survey *survey, bool receiving)
+{
+	const int64_t mean = weight_mean(survey);
+
+	for (unsigned i = 0; i < survey->map->node_count; i++) {
+		const struct survey_node *node = &survey->nodes[i];
+
+		if (survey_node_accepts(node) && (node->copies || !receiving) &&
+		    node->weight < mean - mean / LIGHT_PART)
+			return true;
+	}
+	return false;
+}
+
+/* No destination is heavier than 'limit'. */
+static bool node_unload(struct survey *survey, enum move_reason reason, struct survey_node *from, unsigned count,
+			int64_t limit)
 {
 	unsigned tried[2] = { 0 };
 
@@ -185,6 +213,8 @@ static bool node_unload(struct survey *survey, enum move_reason reason, struct s
 
 		if (to == from && reason != MOVE_SPACE)
 			break;
+		if (to->weight > limit)
+			continue;
 		if (!node_is_open(survey, to) || survey_node_is_cramped(to) ||
 		    (reason == MOVE_WEIGHT && from->weight - to->weight <= WEIGHT_UNIT) ||
 		    tried[to->zone == from->zone]++ >= DESTINATIONS_MAX)
@@ -215,7 +245,7 @@ static int node_compare_pressure(const void *a, const void *b)
 }
 
 /* Lets each node give and take one replica. Returns whether any did. */
-static bool moves_pass(struct survey *survey, enum move_reason reason)
+static bool moves_pass(struct survey *survey, enum move_reason reason, int64_t limit)
 {
 	unsigned count = 0;
 	bool moved = false;
@@ -229,7 +259,7 @@ static bool moves_pass(struct survey *survey, enum move_reason reason)
 		  reason == MOVE_PRESSURE ? node_compare_pressure : node_compare_weight);
 	for (unsigned i = count; i-- > 0 && survey->command->step_count < CLUSTER_STEPS_MAX;)
 		if (node_sheds(survey, reason, survey->order[i]))
-			moved |= node_unload(survey, reason, survey->order[i], count);
+			moved |= node_unload(survey, reason, survey->order[i], count, limit);
 	return moved;
 }
 
@@ -237,9 +267,18 @@ void cluster_balance_replicas(struct survey *survey)
 {
 	zones_separate(survey);
 	/* A full node does not report how much it lacks, so it gives one replica and reports again. */
-	moves_pass(survey, MOVE_SPACE);
-	for (unsigned pass = 0; pass < survey->policy->copies_per_node && moves_pass(survey, MOVE_PRESSURE); pass++)
+	moves_pass(survey, MOVE_SPACE, INT64_MAX);
+	if (survey->dividing)
+		return;
+	/* A node above the mean would pass a replica on to the light one. */
+	while (nodes_have_light(survey, false) && moves_pass(survey, MOVE_WEIGHT, weight_mean(survey)))
 		;
-	while (moves_pass(survey, MOVE_WEIGHT))
+	/* Filling a node raises the pressure on all for a while, and lowers it for good. */
+	if (nodes_have_light(survey, true))
+		return;
+	for (unsigned pass = 0; pass < survey->policy->copies_per_node; pass++)
+		if (!moves_pass(survey, MOVE_PRESSURE, INT64_MAX))
+			break;
+	while (moves_pass(survey, MOVE_WEIGHT, INT64_MAX))
 		;
 }

@@ -107,6 +107,29 @@ static bool shard_is_crowded(const struct survey *survey, const struct survey_gr
 	return false;
 }
 
+/* Whether the shard is splitting or will, as soon as its nodes have reported the split that it came of. */
+static bool shard_is_dividing(const struct survey *survey, const struct split_round *round,
+			      const struct survey_group *group)
+{
+	for (unsigned i = 0; i < group->count; i++)
+		if (!group->replicas[i].node->up || !group->replicas[i].node->eligible)
+			return false;
+	return group->splitting || (group->count == survey->policy->replicas && shard_is_wide(round, group->shard));
+}
+
+/* A move that starts earlier rests on sizes that are about to change, and is often undone. */
+static bool splits_go_first(const struct survey *survey, const struct split_round *round)
+{
+	bool dividing = false;
+
+	for (unsigned i = 0; i < survey->map->node_count; i++)
+		if (survey->nodes[i].listed > 2 * survey->policy->shards_per_node * survey->policy->replicas)
+			return false;
+	for (unsigned i = 0; i < survey->map->shard_count; i++)
+		dividing |= shard_is_dividing(survey, round, &survey->groups[i]);
+	return dividing && survey->map->shard_count < round->target;
+}
+
 static void splits_start(struct survey *survey)
 {
 	const uint64_t wanted = (uint64_t)survey->usable * survey->policy->shards_per_node;
@@ -138,6 +161,7 @@ static void splits_start(struct survey *survey)
 		for (unsigned k = 0; k < group->count; k++)
 			group->replicas[k].node->listed++;
 	}
+	survey->dividing = splits_go_first(survey, &round);
 }
 
 /* ---- A round ---- */

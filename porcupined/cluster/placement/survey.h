@@ -81,6 +81,7 @@ struct survey {
 	unsigned usable;             /* eligible nodes that are up */
 	bool doubtful;               /* most nodes look silent, so the observer may be the one that is cut off */
 	bool repairing;              /* a shard lacks a replica that some node could hold, or is getting it */
+	bool dividing;               /* shards are splitting to reach their number, and moves can wait for that */
 	int64_t rate;                /* of all shards */
 	int64_t pressure;            /* the mean of the usable nodes */
 };

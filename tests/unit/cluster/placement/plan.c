@@ -89,6 +89,23 @@ START_TEST(joiner_takes_its_share_and_no_more)
 }
 END_TEST
 
+START_TEST(fourth_node_gets_every_copy_after_the_splits)
+{
+	struct model *model = model_settled(3, 0);
+	const unsigned before = model->steps[CLUSTER_STEP_ADD] + 1; /* with its voter of the root group */
+
+	model_join(model, "");
+	for (unsigned round = 0; round < 200 && model->map.shard_count < 32; round++) {
+		ck_assert_uint_eq(model_count_replicas(model, 3), 0);
+		model_run(model, 1);
+	}
+	model_settle(model, 200);
+	assert_even(model, 0);
+	ck_assert_uint_eq(model->steps[CLUSTER_STEP_ADD] - before, model_count_replicas(model, 3));
+	model_free(model);
+}
+END_TEST
+
 START_TEST(map_of_encoding_1_gets_placed)
 {
 	struct model *model = model_alloc(1, 0);
@@ -520,6 +537,7 @@ int main(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_loop_test(tc, new_cluster_balances, 1, 11);
 	tcase_add_test(tc, joiner_takes_its_share_and_no_more);
+	tcase_add_test(tc, fourth_node_gets_every_copy_after_the_splits);
 	tcase_add_test(tc, map_of_encoding_1_gets_placed);
 	tcase_add_loop_test(tc, silent_node_is_replaced_and_returns, 3, 6);
 	tcase_add_loop_test(tc, joiner_takes_the_place_of_a_dead_node, 3, 7);
