@@ -79,6 +79,10 @@ static const struct keel_option trace_rows[] = {
 };
 static const struct keel_option drain_rows[] = {
 	{ "cancel", 0, KEEL_OPTION_FLAG, AT(cancel), NULL, "Stop draining, and place replicas on the node again." },
+	{ "wait", 0, KEEL_OPTION_FLAG, AT(wait), NULL, "Show progress until the moves have ended." },
+};
+static const struct keel_option share_rows[] = {
+	{ "wait", 0, KEEL_OPTION_FLAG, AT(wait), NULL, "Show progress until this node has its share." },
 };
 static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the nodes that are down." },
@@ -148,13 +152,13 @@ static const struct command rows[] = {
 	{ { "cluster tokens revoke", "ID", "Invalidate an unused token.", NULL, 0, 1, 1,
 	    .details = "ID is from 'porcupinectl cluster tokens list'. No node may run release 0.2.0." },
 	  "cluster.tokens.revoke", cluster_fill_revoke, NULL, false },
-	{ { "cluster join", "ADDRESS TOKEN", "Add this empty node to a cluster.", NULL, 0, 2, 2,
+	{ { "cluster join", "ADDRESS TOKEN", "Add this empty node to a cluster.", share_rows, KEEL_COUNT(share_rows), 2, 2,
 	    .details = "ADDRESS is the HOST:PORT of any node of the cluster, and TOKEN is the output of "
 	               "'porcupinectl cluster token' there. This node must have no mail, and no account but "
 	               "postmasters.",
 	    .example = "porcupinectl cluster join mail1.example.org:7025 TOKEN" },
 	  "cluster.join", cluster_fill_join, cluster_show_status, false, true },
-	{ { "cluster status", "", "Show the health of nodes and shards.", NULL, 0, 0, 0 },
+	{ { "cluster status", "", "Show the health of nodes and shards.", share_rows, KEEL_COUNT(share_rows), 0, 0 },
 	  "cluster.status", NULL, cluster_show_status, false },
 	{ { "cluster settings", "", "List the settings that belong to the cluster.", NULL, 0, 0, 0,
 	    .details = "Each line has a setting, its source (cluster or file) and its value on this node. Warnings "
@@ -171,8 +175,8 @@ static const struct command rows[] = {
 	  "cluster.unset", settings_fill, settings_show_change, false },
 	{ { "cluster drain", "NODE", "Move all replicas off a node.", drain_rows, KEEL_COUNT(drain_rows), 1, 1,
 	    .heading = "Cluster repair",
-	    .details = "The command returns at once; 'porcupinectl cluster status' shows the node as drained when "
-	               "it is empty. The node keeps serving clients." },
+	    .details = "Without --wait, the command returns at once; 'porcupinectl cluster status' shows the node as "
+	               "drained when it is empty. The node keeps serving clients." },
 	  "cluster.drain", cluster_fill_drain, NULL, false },
 	{ { "cluster remove", "NODE", "Remove another node from the cluster.", NULL, 0, 1, 1,
 	    .details = "The cluster needs a majority before and after. The command returns when other nodes have "

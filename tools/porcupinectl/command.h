@@ -31,6 +31,7 @@ struct given {
 	const char *quota;
 	bool force;
 	bool cancel;
+	bool wait;
 	bool discard;
 	bool verify;
 	bool activate;

@@ -18,6 +18,8 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"
 #include "tools/porcupinectl/command.h"
+#include "tools/porcupinectl/moves.h"
+#include "tools/porcupinectl/progress.h"
 
 #define EXIT_USAGE 2
 #define EXIT_UNREACHED 3
@@ -36,22 +38,10 @@ static void on_interrupt(int number)
 
 /* ---- progress ---------------------------------------------------------------------------------------- */
 
-static void show_progress(uint64_t done, uint64_t total)
-{
-	if (isatty(STDERR_FILENO) && total)
-		fprintf(stderr, "\r%3.0f %%", 100.0 * (double)done / (double)total);
-}
-
-static void end_progress(void)
-{
-	if (isatty(STDERR_FILENO))
-		fputs("\r     \r", stderr);
-}
-
 static void on_progress(json_t *value, void *arg)
 {
-	show_progress((uint64_t)json_integer_value(json_object_get(value, "done")),
-		      (uint64_t)json_integer_value(json_object_get(value, "total")));
+	progress_show("", (uint64_t)json_integer_value(json_object_get(value, "done")),
+		      (uint64_t)json_integer_value(json_object_get(value, "total")), false);
 }
 
 static int on_local_progress(uint64_t done, uint64_t total, void *arg)
@@ -60,7 +50,7 @@ static int on_local_progress(uint64_t done, uint64_t total, void *arg)
 
 	if (done < told || done - told > total / 200) {
 		told = done;
-		show_progress(done, total);
+		progress_show("", done, total, false);
 	}
 	return interrupted;
 }
@@ -112,7 +102,7 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 		json_object_set_new(request, "delegate", json_true());
 	ret = keel_control_request_channel(path, request, on_progress, delegate_start, &delegate, 0, answer);
 	delegate_exit(&delegate);
-	end_progress();
+	progress_clear();
 	if (!ret)
 		return 0;
 	fprintf(stderr, "porcupinectl: no answer from %s: %s%s\n", path, strerror(-ret),
@@ -124,7 +114,7 @@ static int ask_daemon(const struct global *global, json_t *request, json_t **ans
 }
 
 /* Replaces *answer with the cluster's status, once the node is a full member. Returns an exit status. */
-static int membership_await(const struct global *global, json_t **answer)
+static int membership_await(const struct global *global, const struct given *given, json_t **answer)
 {
 	json_t *request = json_pack("{s:s}", "verb", "cluster.status");
 	int status = 0, progress = 0;
@@ -144,11 +134,46 @@ static int membership_await(const struct global *global, json_t **answer)
 				progress ? "the node is not serving; see its log"
 					 : "waiting (the other nodes must reach cluster.address)",
 				summary ? summary : "it is stopping");
+		if (!status && !progress)
+			moves_show_joining(*answer, given->wait);
 	}
 	json_decref(request);
 	if (status || progress < 0)
 		json_decref(keel_take(*answer));
 	return status ? status : progress < 0;
+}
+
+/* Replaces *status with the cluster's, until the moves have ended. Returns an exit status. */
+static int moves_await(const struct global *global, struct moves *moves, json_t **status)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_t *request = json_pack("{s:s}", "verb", "cluster.status");
+	enum moves_state state = MOVES_RUNNING;
+	int exit_status = 0;
+
+	while (!exit_status && state == MOVES_RUNNING) {
+		usleep(MOVES_POLL_US);
+		json_decref(keel_take(*status));
+		exit_status = ask_daemon(global, request, status);
+		if (!exit_status)
+			state = moves_follow(moves, *status, &error);
+	}
+	json_decref(request);
+	return state == MOVES_FAILED ? complain(keel_buffer_text(&error), 1) : exit_status;
+}
+
+/* The answer of a join is a status, so it gets the latest one. */
+static int moves_wait(const struct global *global, const struct given *given, json_t *request, json_t **answer)
+{
+	const char *name = json_string_value(json_object_get(request, "name"));
+	struct moves moves = { .name = name, .draining = name && !given->cancel };
+	json_t *status = NULL;
+	const int exit_status = moves_await(global, &moves, name ? &status : answer);
+
+	json_decref(status);
+	if (exit_status)
+		json_decref(keel_take(*answer));
+	return exit_status;
 }
 
 /* What root made in a store its owner could not write: become the owner. */
@@ -222,7 +247,7 @@ static int ask_store(const struct global *global, const struct command *command,
 	ret = admin.store ? mail_local_new(admin.store, NULL, &admin.mail) : 0;
 	if (!ret)
 		ret = verb->run(&admin, request, &result, &error);
-	end_progress();
+	progress_clear();
 	mail_free(&admin.mail);
 	store_close(&admin.store);
 	*answer = ret ? keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret))
@@ -268,7 +293,11 @@ static int run_command(const struct global *global, const struct command *comman
 				       : ask_daemon(global, request, &answer);
 	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")) &&
 	    !json_object_get(answer, "recovery"))
-		status = membership_await(global, &answer);
+		status = membership_await(global, given, &answer);
+	if (!status && given->wait && json_is_true(json_object_get(answer, "ok")))
+		status = moves_wait(global, given, request, &answer);
+	else if (!status && json_is_true(json_object_get(answer, "ok")))
+		moves_hint(request, answer);
 	if (!status && given->generate && json_is_true(json_object_get(answer, "ok")))
 		json_object_set(answer, "password", json_object_get(request, "password"));
 	json_decref(request);
