@@ -4,6 +4,7 @@
  * crash at any step leaves either the old ones, or the new one which makes a start remove the old ones.
  */
 #include <errno.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,12 +13,17 @@
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/property.h"
+#include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define OUTPUT_MAX(segment_size) (4 * (segment_size)) /* live octets of one run */
 #define BACKGROUND_DEAD 50u                           /* percent */
-#define SMALL_MERGE 8u                                /* this many small segments are worth a run */
+#define SPLIT_DEAD 20u                                /* percent, after a split */
+#define SPLIT_PAUSE_MS 3000                           /* in which the next split of a series starts */
+#define SPLIT_POLL_US 20000
+#define SMALL_MERGE 8u /* this many small segments are worth a run */
 #define COPY_BUFFER (1u << 20)
 #define ROOM_KEPT 8u /* one part of the room in so many is left for the index, and for blocks half used */
 
@@ -92,8 +98,12 @@ static int copy(struct run *run, struct segment *to, struct footer_draft *draft)
 		if (!r && (out.len >= COPY_BUFFER || i == n - 1)) {
 			r = segment_write(to, out.data, out.len, at);
 			at += out.len;
+			if (!r)
+				r = segment_write_back(to->fd, at, out.len);
 			run->done += out.len;
 			out.len = 0;
+			if (!r && run->store->splitting)
+				r = -EINPROGRESS;
 			if (!r && run->progress && run->progress(run->done, run->total, run->arg))
 				r = -ECANCELED;
 		}
@@ -320,6 +330,9 @@ static int next_run(struct store *store, const struct keel_buffer *list, size_t 
 {
 	const struct candidate *c = (const struct candidate *)(const void *)list->data;
 	const size_t n = list->len / sizeof(*c);
+	/* A run delays its store's readers while it moves the rows, and a split compacts everything. */
+	const uint64_t output_max = store->incompat & FEATURE_RANGE ? store->config.segment_size
+								    : OUTPUT_MAX(store->config.segment_size);
 	uint64_t live = 0, need = 0, room = keeper_room(store);
 
 	room -= room / ROOM_KEPT;
@@ -330,7 +343,7 @@ static int next_run(struct store *store, const struct keel_buffer *list, size_t 
 	for (; *at < n; (*at)++) {
 		live += c[*at].live;
 		need += c[*at].need;
-		if (need > room || (run->n && live > OUTPUT_MAX(store->config.segment_size)))
+		if (need > room || (run->n && live > output_max))
 			break;
 		run->ids[run->n++] = c[*at].id;
 	}
@@ -370,9 +383,9 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 		keel_buffer_init(&run.counted, 0);
 		r = next_run(store, list, &at, &run);
 		if (!r) {
-			layout_lock(store);
-			r = compact_run(&run, freed);
-			layout_unlock(store);
+			pthread_mutex_lock(&store->lock_layout);
+			r = store->splitting ? -EINPROGRESS : compact_run(&run, freed);
+			pthread_mutex_unlock(&store->lock_layout);
 		}
 		done = run.done;
 		run_free(&run);
@@ -387,21 +400,31 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 	return r ? r : damaged;
 }
 
-int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
+static int compact_once(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
-	uint64_t got = 0;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	int r;
 
-	keel_buffer_init(&list, 0);
 	pthread_mutex_lock(&store->lock_compact);
 	r = store_barrier(store);
 	if (!r)
 		r = candidates(store, min_dead, &list);
 	if (!r)
-		r = compact_list(store, &list, progress, arg, &got);
+		r = compact_list(store, &list, progress, arg, freed);
 	pthread_mutex_unlock(&store->lock_compact);
-	*freed = got;
+	return r;
+}
+
+int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
+{
+	int r;
+
+	*freed = 0;
+	/* A split goes first. The wait holds no lock, so that snapshots and scrubs go on. */
+	while ((r = compact_once(store, min_dead, progress, arg, freed)) == -EINPROGRESS)
+		for (; store->splitting; usleep(SPLIT_POLL_US))
+			if (progress && progress(0, 0, arg))
+				return -ECANCELED;
 	return r;
 }
 
@@ -410,7 +433,7 @@ static int background_progress(uint64_t done, uint64_t total, void *store)
 	return ((const struct store *)store)->keeper_ending;
 }
 
-static void compact_if_worthwhile(struct store *store)
+static int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
 	const struct candidate *c;
@@ -420,34 +443,82 @@ static void compact_if_worthwhile(struct store *store)
 
 	keel_buffer_init(&list, 0);
 	if (store->manifest.missing.len)
-		return;
+		return 0;
 	r = store_barrier(store);
 	if (!r)
-		r = candidates(store, BACKGROUND_DEAD, &list);
+		r = candidates(store, min_dead, &list);
 	c = (const struct candidate *)(const void *)list.data;
 	n = list.len / sizeof(*c);
 	for (size_t i = 0; i < n; i++)
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
-	if (!r && n && !store->snapshots && (n > small || small >= SMALL_MERGE))
-		r = compact_list(store, &list, background_progress, store, &freed);
-	if (r && r != -ECANCELED)
+	if (!r && n && (n > small || small >= SMALL_MERGE))
+		r = compact_list(store, &list, progress, arg, &freed);
+	if (r && r != -ECANCELED && r != -EBUSY && r != -EINPROGRESS)
 		keel_log(KEEL_LOG_WARNING, "store: background compaction", "error", strerror(-r), NULL);
 	else if (freed)
 		keel_log(KEEL_LOG_INFO, "store: compacted", "freed", KEEL_N(freed), NULL);
+	return r;
+}
+
+void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
+{
+	int r;
+
+	if (store->splitting || store->snapshots || !atomic_exchange(&store->compaction_due, false))
+		return;
+	r = compact_if_worthwhile(store, SPLIT_DEAD, progress ? progress : background_progress, progress ? arg : store);
+	if (r == -EINPROGRESS || r == -ECANCELED)
+		store->compaction_due = true;
+	malloc_trim(0);
+}
+
+int store_snapshot_prepare(struct store *store, store_progress_fn progress, void *arg)
+{
+	if (pthread_mutex_trylock(&store->lock_compact))
+		return -EBUSY;
+	compact_if_due(store, progress, arg);
+	pthread_mutex_unlock(&store->lock_compact);
+	return 0;
 }
 
 void compact_in_background(struct store *store)
 {
-	if (pthread_mutex_trylock(&store->lock_compact))
+	/* After splits all stores of a node have work, and together they would starve the clients. */
+	static atomic_bool busy;
+
+	index_retired_close(&store->index);
+	if (keel_clock_ms(CLOCK_MONOTONIC) < store->compact_after || pthread_mutex_trylock(&store->lock_compact))
 		return;
-	store->compaction_due = false;
-	compact_if_worthwhile(store);
+	if (!store->compaction_due) {
+		compact_if_worthwhile(store, BACKGROUND_DEAD, background_progress, store);
+	} else if (!atomic_exchange(&busy, true)) {
+		compact_if_due(store, NULL, NULL);
+		busy = false;
+	}
 	pthread_mutex_unlock(&store->lock_compact);
 }
 
-void compact_if_due(struct store *store)
+void compact_schedule(struct store *store)
 {
-	if (atomic_exchange(&store->compaction_due, false))
-		compact_if_worthwhile(store);
+	struct segment_table *table = &store->segments;
+	MDB_txn *txn = store->incompat & FEATURE_RANGE ? index_read(&store->index) : NULL;
+
+	if (!txn)
+		return;
+	pthread_mutex_lock(&table->lock);
+	for (size_t i = 0; i < table->n; i++) {
+		struct segment *s = table->rows[i];
+		struct index_segment row = { 0 };
+
+		index_get(&store->index, txn, INDEX_SEGMENT, &s->id, sizeof(s->id), &row, sizeof(row), NULL, NULL);
+		if (s->sealed && row.total)
+			s->dead = row.dead < row.total
+					  ? (uint64_t)((double)s->size * (double)row.dead / (double)row.total)
+					  : s->size;
+	}
+	pthread_mutex_unlock(&table->lock);
+	index_read_end(&store->index, &txn);
+	store->compact_after = keel_clock_ms(CLOCK_MONOTONIC) + SPLIT_PAUSE_MS;
+	keeper_request_compaction(store);
 }

@@ -174,8 +174,18 @@ fail:
 	return r;
 }
 
+int index_remap(struct index *ix)
+{
+	while (ix->n_idle)
+		mdb_txn_abort(ix->idle[--ix->n_idle]);
+	mdb_env_close(keel_take(ix->env));
+	return open_env(ix, ix->path);
+}
+
 void index_close(struct index *ix, bool clean)
 {
+	if (ix->retired)
+		index_retired_close(ix);
 	if (ix->env) {
 		while (ix->n_idle)
 			mdb_txn_abort(ix->idle[--ix->n_idle]);
@@ -235,8 +245,11 @@ void index_abort(MDB_txn **txn)
 MDB_txn *index_read(struct index *ix)
 {
 	MDB_txn *txn = NULL;
+	MDB_env *env;
 
 	pthread_mutex_lock(&ix->lock);
+	env = ix->env;
+	ix->readers++;
 	if (ix->n_idle)
 		txn = ix->idle[--ix->n_idle];
 	pthread_mutex_unlock(&ix->lock);
@@ -245,22 +258,29 @@ MDB_txn *index_read(struct index *ix)
 			return txn;
 		mdb_txn_abort(txn);
 	}
-	return mdb_txn_begin(ix->env, NULL, MDB_RDONLY, &txn) ? NULL : txn;
+	if (!mdb_txn_begin(env, NULL, MDB_RDONLY, &txn))
+		return txn;
+	index_reader_leave(ix, env);
+	return NULL;
 }
 
 void index_read_end(struct index *ix, MDB_txn **txn)
 {
 	MDB_txn *t = keel_take(*txn);
+	const MDB_env *env = mdb_txn_env(t);
 
 	mdb_txn_reset(t);
 	pthread_mutex_lock(&ix->lock);
-	if (ix->n_idle < INDEX_READERS) {
+	if (env == ix->env && ix->n_idle < INDEX_READERS) {
+		ix->readers--;
 		ix->idle[ix->n_idle++] = t;
 		t = NULL;
 	}
 	pthread_mutex_unlock(&ix->lock);
-	if (t)
-		mdb_txn_abort(t);
+	if (!t)
+		return;
+	mdb_txn_abort(t);
+	index_reader_leave(ix, env);
 }
 
 int index_get(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len, void *out,

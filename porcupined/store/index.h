@@ -62,6 +62,8 @@ struct index {
 	pthread_mutex_t lock;
 	MDB_txn *idle[INDEX_READERS];
 	size_t n_idle;
+	size_t readers;                /* of env */
+	struct index_retired *retired; /* earlier environments; see index_replace() */
 };
 
 struct index_account {
@@ -118,6 +120,14 @@ int index_open(struct index *ix, const char *path, const struct store_id *uuid, 
 void index_close(struct index *ix, bool clean);
 /* Makes the next start rebuild the index, however this process ends. Thread-safe. */
 void index_distrust(struct index *ix);
+/* Reopens an index that has no transaction, which frees the pages that LMDB keeps of its largest one. */
+int index_remap(struct index *ix);
+/* index_replace.c: gives ix the files and rows of next, and closes that. Readers of ix may run, but no writer. */
+int index_replace(struct index *ix, struct index *next);
+/* Closes the replaced environments that have no readers left. It takes time in proportion to their size. */
+void index_retired_close(struct index *ix);
+/* Counts a read transaction of that environment as aborted. */
+void index_reader_leave(struct index *ix, const MDB_env *env);
 /* Empties every table. */
 int index_clear(struct index *ix, MDB_txn *txn);
 

@@ -317,8 +317,9 @@ int store_snapshot_adopt(const char *path, const char *directory, struct keel_bu
 
 int store_erase(const char *path)
 {
-	static const char *const names[] = { STAGING,        "log",       "index",          "quarantine", MANIFEST_FILE,
-					     "MANIFEST.tmp", "STORE.tmp", STORE_SPLIT_FILE, "lock" };
+	static const char *const names[] = { STAGING,           "log",          "index",     "quarantine",
+					     MANIFEST_FILE,     "MANIFEST.tmp", "STORE.tmp", STORE_SPLIT_FILE,
+					     STORE_SPLIT_INDEX, "lock" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	KEEL_AUTO_CLOSE int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), lock = -1;
 	int r;

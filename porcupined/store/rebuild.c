@@ -4,6 +4,7 @@
  * what they removed is passed over.
  */
 #include <errno.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -100,14 +101,11 @@ static int rebuild_narrow(struct rebuild *b, const struct footer_row *row)
 	return r;
 }
 
-/* Bounds the memory of a start. An open store has readers, which must not see a part of the rows. */
+/* Bounds the memory of a start. */
 static int rebuild_checkpoint(struct rebuild *b)
 {
-	int r;
+	const int r = index_commit(&b->store->index, &b->txn, 0);
 
-	if (b->store->started)
-		return 0;
-	r = index_commit(&b->store->index, &b->txn, 0);
 	return r ? r : index_begin(&b->store->index, &b->txn);
 }
 
@@ -249,10 +247,6 @@ static int run_pass(struct rebuild *b, enum pass pass, const uint64_t *ids, size
 
 		if (!s)
 			return -errno;
-		if (!s->sealed) { /* the spare of an open store */
-			segment_unpin(&b->store->segments, s);
-			continue;
-		}
 		r = run_section(b, pass, s, section_of[pass]);
 		if (!r && pass == PASS_BODIES)
 			r = index_count_segment(&b->store->index, b->txn, s->id, s->trailer.data_end - SEGMENT_HEADER,
@@ -302,6 +296,10 @@ int recover_index(struct store *store)
 	keel_buffer_free(&b.expunged);
 	keel_buffer_free(&b.removed);
 	free(ids);
+	if (!r && n) {
+		r = index_remap(&store->index);
+		malloc_trim(0);
+	}
 	if (!r && n)
 		keel_log(KEEL_LOG_NOTICE, "store: index rebuilt", "segments", KEEL_N(n), "rows", KEEL_N(b.rows),
 			 "unreferenced-bodies", KEEL_N(orphans), "ms",

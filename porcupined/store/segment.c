@@ -551,6 +551,13 @@ int segment_file_check(int fd, uint64_t id, const struct store_id *uuid)
 	return header_read(&(struct segment){ .id = id, .fd = fd }, uuid);
 }
 
+bool segment_file_matches(int fd, uint64_t id, uint64_t salt, const struct store_id *uuid)
+{
+	struct segment found = { .id = id, .fd = fd };
+
+	return !header_read(&found, uuid) && found.salt == salt;
+}
+
 bool segment_is_unlinked(struct segment_table *t, uint64_t id)
 {
 	const struct segment *s;

@@ -21,6 +21,7 @@ struct segment {
 	uint64_t void_first,
 		void_last; /* LSNs that a failed fdatasync left in an earlier segment: they never were; 0, 0 = none */
 	uint64_t size;     /* of the file */
+	uint64_t dead;     /* of that size, at the last split or open of a store with a range; under the table's lock */
 	uint64_t durable_end; /* offset up to which records are durable, 0 = none are; under the table's lock */
 	_Atomic bool sealed;
 	_Atomic bool abandoned;        /* full or failed, and without a footer until the next start */
@@ -78,6 +79,10 @@ int segment_load(struct segment_table *t, const struct segment *s, enum footer_s
 int segment_check(struct segment_table *t, const struct segment *s);
 /* Checks that the file fd begins with the header page of that segment and store. 0, -EBADMSG or -errno. */
 int segment_file_check(int fd, uint64_t id, const struct store_id *uuid);
+/* The same, and that it has this salt. */
+bool segment_file_matches(int fd, uint64_t id, uint64_t salt, const struct store_id *uuid);
+/* Starts to write the n bytes before 'end' to the disk, and waits for earlier ones, so that no sync has much to do. */
+int segment_write_back(int fd, uint64_t end, size_t n);
 /* True if the segment holds durable records but its file is no longer in the directory. */
 bool segment_is_unlinked(struct segment_table *t, uint64_t id);
 /* Ids of all rows, ascending; an array to free(). */

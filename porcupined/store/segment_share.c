@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The two stores of a split share their sealed segments as hard links. */
+/* Segment files in splits and copies. The two stores of a split share their sealed segments as hard links. */
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "porcupined/store/segment.h"
+
+#define WRITE_BACK_WINDOW (4u << 20)
 
 int segment_unshare(struct segment_table *t, struct segment *s, const uint8_t *data, size_t n)
 {
@@ -31,4 +33,16 @@ int segment_link(const struct segment_table *t, uint64_t id, int dir)
 
 	segment_name(name, id, false);
 	return linkat(t->dir, name, dir, name, 0) ? -errno : 0;
+}
+
+/* A wait reports a write error in place of the next sync, so its result counts. */
+int segment_write_back(int fd, uint64_t end, size_t n)
+{
+	const uint64_t start = end - n;
+
+	sync_file_range(fd, (off_t)start, (off_t)n, SYNC_FILE_RANGE_WRITE);
+	if (start <= WRITE_BACK_WINDOW ||
+	    !sync_file_range(fd, 0, (off_t)(start - WRITE_BACK_WINDOW), SYNC_FILE_RANGE_WAIT_BEFORE))
+		return 0;
+	return errno == ENOSYS ? 0 : -errno;
 }

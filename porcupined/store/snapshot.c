@@ -45,7 +45,7 @@ int store_snapshot_take(struct store *store, struct store_snapshot *snapshot)
 	if (r)
 		return r;
 	pthread_mutex_lock(&store->lock_compact);
-	compact_if_due(store); /* or a copy of each new shard would carry all of its parent's mail */
+	compact_if_due(store, NULL, NULL); /* or a copy of each new shard would carry all of its parent's mail */
 	/* Some records exist twice. A start would sort them out, but a merge of shards would not. */
 	if (store->compaction_stopped && store->incompat & FEATURE_RANGE) {
 		pthread_mutex_unlock(&store->lock_compact);

@@ -36,6 +36,8 @@ struct store_snapshot_progress {
 	uint64_t done, total; /* bytes; copying advances done */
 };
 
+/* Does the compaction that a snapshot of a split store starts with, but with progress. -EBUSY: try again. */
+int store_snapshot_prepare(struct store *store, store_progress_fn progress, void *arg);
 /* Takes a snapshot that has every transaction acknowledged so far. -ENODATA: the store is incomplete. */
 int store_snapshot_take(struct store *store, struct store_snapshot *snapshot);
 /* Frees a taken, decoded or zeroed snapshot. A taken one must be freed before its store is closed. */
@@ -74,10 +76,22 @@ void store_snapshot_set_free(struct store_snapshot_set *set);
 /* Transfers exactly n bytes, at most 1 MiB, and returns 0, or returns -errno. */
 typedef int (*store_stream_fn)(void *arg, void *data, size_t n);
 
+struct store_stream {
+	store_stream_fn write, read; /* the direction from the receiver to the sender is used only with 'resumes' */
+	void *arg;
+	bool resumes;         /* both ends must agree */
+	uint64_t kept, moved; /* bytes of segments that the receiver had already, and that the stream has carried */
+};
+
 /* Writes a taken snapshot to a stream. */
-int store_snapshot_send(struct store_snapshot *snapshot, store_stream_fn write, void *arg);
-/* Creates directory, in place of an older one, with a verified and durable copy. A failure removes it again. */
-int store_snapshot_receive(const char *directory, store_stream_fn read, void *arg, struct keel_buffer *error);
+int store_snapshot_send(const struct store_snapshot *snapshot, struct store_stream *stream);
+/*
+ * Fills directory with a verified and durable copy. A stream that resumes keeps the usable files of an earlier copy, and
+ * leaves its own after a failure, unless the disk is full. Any other starts empty, and a failure removes the directory.
+ */
+int store_snapshot_receive(const char *directory, struct store_stream *stream, struct keel_buffer *error);
+/* The bytes of the segments in such a directory. */
+uint64_t store_snapshot_received(const char *directory);
 /*
  * Atomically commits a received directory, which must be on the same file system, to the closed store at path. The
  * next store_open() switches to it and deletes the previous files.

@@ -1,21 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Applying a split. Both halves keep all segments, and each gets one more that states its range. The parent's is
- * published last: until then the command is not applied, and a replay creates the child again.
+ * published last: until then the command is not applied, and a replay creates the child again. The halves' indexes
+ * are ready by then; see split_halves.c.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
-#include "porcupined/store/document.h"
 #include "porcupined/store/snapshot.h"
-#include "porcupined/store/state.h"
+#include "porcupined/store/split_halves.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
@@ -26,18 +22,6 @@ struct split {
 	const struct store_txn *txn;
 	uint64_t clock; /* of the first record */
 };
-
-void layout_lock(struct store *store)
-{
-	pthread_mutex_lock(&store->lock_turn);
-	pthread_mutex_lock(&store->lock_layout);
-	pthread_mutex_unlock(&store->lock_turn);
-}
-
-void layout_unlock(struct store *store)
-{
-	pthread_mutex_unlock(&store->lock_layout);
-}
 
 static int split_record_write(const struct split *split, const struct segment *segment, struct footer_draft *draft,
 			      uint8_t type, const void *payload, uint32_t length)
@@ -94,107 +78,102 @@ static int split_segment_add(const struct split *split, struct segment_table *ta
 	return 0;
 }
 
-/* ---- the child ---- */
-
-static int child_link(struct segment_table *parent, struct segment_table *child, struct keel_buffer *listed)
+/* Gives a half's index the split's records. Only a rebuild may meet a range otherwise. */
+static int split_index_add(const struct split *split, unsigned half, const struct segment *segment)
 {
-	const struct manifest_entry *entries;
-	int r = 0;
+	struct split_halves *halves = split->store->halves;
+	const uint16_t range[] = { halves->ranges[half].first, halves->ranges[half].last };
+	const uint64_t applied_lsn = split->store->next_lsn, range_lsn = applied_lsn + 1;
+	struct index *ix = &halves->indexes[half];
+	MDB_txn *txn = NULL;
+	int r = index_begin(ix, &txn);
 
-	pthread_mutex_lock(&parent->lock);
-	for (size_t i = 0; !r && i < parent->n; i++) {
-		const struct segment *s = parent->rows[i];
-		const struct manifest_entry entry = { s->id, s->durable_end };
-
-		/* The next start seals it, in place; only then can it be shared. */
-		if (s->abandoned)
-			r = -EIO;
-		else if (s->sealed)
-			r = keel_buffer_append(listed, &entry, sizeof(entry));
-	}
-	child->next_id = parent->next_id;
-	pthread_mutex_unlock(&parent->lock);
-	entries = (const void *)listed->data;
-	for (size_t i = 0; !r && i < listed->len / sizeof(*entries); i++)
-		r = segment_link(parent, entries[i].id, child->dir);
+	if (!r)
+		r = index_put(ix, txn, INDEX_APPLIED, INDEX_APPLIED_KEY, sizeof(INDEX_APPLIED_KEY), &applied_lsn,
+			      sizeof(applied_lsn), &split->txn->command, sizeof(uint64_t));
+	if (!r)
+		r = index_put(ix, txn, INDEX_APPLIED, INDEX_RANGE_KEY, sizeof(INDEX_RANGE_KEY), &range_lsn,
+			      sizeof(range_lsn), range, sizeof(range));
+	if (!r)
+		r = index_count_segment(ix, txn, segment->id, segment->trailer.data_end - SEGMENT_HEADER, 0);
+	if (!r)
+		r = index_commit(ix, &txn, range_lsn);
+	index_abort(&txn);
 	return r;
 }
 
-static int child_log_fill(const struct split *split, int dir, struct keel_buffer *listed)
+/* ---- the child ---- */
+
+static int child_log_fill(const struct split *split, struct keel_buffer *listed)
 {
-	const struct store_range range = { split->txn->split->at, store_range(split->store).last };
-	struct segment_table table = { .dir = directory_make(dir, "log"),
-				       .uuid = split->store->uuid,
+	struct store *store = split->store;
+	struct segment_table table = { .dir = directory_make(store->halves->dir, "log"),
+				       .uuid = store->uuid,
 				       .lock = PTHREAD_MUTEX_INITIALIZER };
 	struct segment *segment;
-	int r = table.dir < 0 ? table.dir : child_link(&split->store->segments, &table, listed);
+	int r = table.dir < 0 ? table.dir : split_halves_link(store, listed);
 
+	pthread_mutex_lock(&store->segments.lock);
+	table.next_id = store->segments.next_id;
+	pthread_mutex_unlock(&store->segments.lock);
 	if (!r)
-		r = split_segment_add(split, &table, range, &segment);
+		r = split_segment_add(split, &table, store->halves->ranges[SPLIT_UPPER], &segment);
 	if (!r)
 		r = keel_buffer_append(listed, &(struct manifest_entry){ segment->id, segment->trailer.data_end },
 				       sizeof(struct manifest_entry));
+	if (!r)
+		r = split_index_add(split, SPLIT_UPPER, segment);
 	segment_table_close(&table);
 	return r;
 }
 
-static int child_fill(const struct split *split, int parent, const char *name)
-{
-	const struct store *store = split->store;
-	const struct store_snapshot identity = { .uuid = store->uuid, .node = store->node, .compat = store->compat };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 }, note = { 0 };
-	KEEL_AUTO_CLOSE int dir = directory_make(parent, name);
-	int r = dir < 0 ? dir : child_log_fill(split, dir, &listed);
-
-	if (!r)
-		r = keel_buffer_append(&note, split->txn->split->note, split->txn->split->note_len);
-	if (!r)
-		r = keel_disk_replace_in(dir, STORE_SPLIT_FILE, note.data, note.len);
-	return r ? r : staging_finish(dir, &identity, &listed, store->incompat | FEATURE_RANGE, false);
-}
-
-/* GROUP.new is whole or absent at every instant. */
 static int child_create(const struct split *split)
 {
-	const char *path = split->store->split_path;
-	KEEL_AUTO_CLOSE int dir = path ? directory_make(AT_FDCWD, path) : -EIO;
-	char staged[32], name[32];
-	int r = dir < 0 ? dir : parent_sync(dir);
+	struct store *store = split->store;
+	struct split_halves *halves = store->halves;
+	const struct store_snapshot identity = { .uuid = store->uuid, .node = store->node, .compat = store->compat };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 };
+	int r = child_log_fill(split, &listed);
 
-	snprintf(staged, sizeof(staged), "%016" PRIx64 ".tmp", split->txn->split->group);
-	snprintf(name, sizeof(name), "%016" PRIx64 ".new", split->txn->split->group);
+	if (store->index.distrusted)
+		index_distrust(&halves->indexes[SPLIT_UPPER]);
+	/* A clean close would sync and checksum the file. The open trusts it as it does after a kill. */
+	index_close(&halves->indexes[SPLIT_UPPER], false);
 	if (!r)
-		r = subdirectory_remove(path, staged);
-	if (!r && !renameat(dir, name, dir, staged))
-		r = fsync(dir) ? -errno : subdirectory_remove(path, staged);
+		r = keel_disk_replace_in(halves->dir, STORE_SPLIT_FILE, split->txn->split->note,
+					 split->txn->split->note_len);
 	if (!r)
-		r = child_fill(split, dir, staged);
-	return r ? r : renameat(dir, staged, dir, name) || fsync(dir) ? -errno : 0;
+		r = staging_finish(halves->dir, &identity, &listed, store->incompat | FEATURE_RANGE, false);
+	if (r)
+		return r;
+	if (renameat(halves->parent, halves->staged, halves->parent, halves->name))
+		return -errno;
+	return fsync(halves->parent) ? -errno : 0;
 }
 
 /* ---- the parent ---- */
 
 /* The index thread is idle: the command's barrier has waited for it. */
-static int parent_reindex(struct store *store)
+static int parent_index_replace(const struct split *split, const struct segment *segment)
 {
-	int r;
+	struct store *store = split->store;
+	struct index *lower = &store->halves->indexes[SPLIT_LOWER];
+	int r = split_index_add(split, SPLIT_LOWER, segment);
 
+	if (!r)
+		r = index_remap(lower);
+	if (r)
+		return r;
 	pthread_mutex_lock(&store->lock_rows);
-	r = recover_index(store);
+	r = index_replace(&store->index, lower);
 	pthread_mutex_unlock(&store->lock_rows);
-	if (r || store->incompat & FEATURE_DIVERGED)
-		return r ? r : -EIO;
-	uid_free(&store->uids);
-	pthread_mutex_lock(&store->lock_index);
-	store->promised_lsn = store->queued_lsn = store->indexed_lsn = store->next_lsn - 1;
-	pthread_mutex_unlock(&store->lock_index);
-	return 0;
+	return r;
 }
 
 static int parent_narrow(const struct split *split)
 {
 	struct store *store = split->store;
-	const struct store_range range = { store_range(store).first, split->txn->split->at - 1 };
+	const struct store_range range = store->halves->ranges[SPLIT_LOWER];
 	struct segment *segment;
 	int r = store_need(store, FEATURE_RANGE);
 
@@ -203,6 +182,7 @@ static int parent_narrow(const struct split *split)
 	if (r)
 		return r;
 	range_set(store, range);
+	r = parent_index_replace(split, segment);
 	store->next_lsn += SPLIT_RECORDS;
 	store->log_clock = split->clock + SPLIT_RECORDS - 1;
 	store->synced_lsn = store->next_lsn - 1;
@@ -210,7 +190,13 @@ static int parent_narrow(const struct split *split)
 	segment_unpin(&store->segments, segment);
 	manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
 	keeper_shrink(store);
-	return parent_reindex(store);
+	if (r)
+		return r;
+	uid_free(&store->uids);
+	pthread_mutex_lock(&store->lock_index);
+	store->promised_lsn = store->queued_lsn = store->indexed_lsn = store->next_lsn - 1;
+	pthread_mutex_unlock(&store->lock_index);
+	return 0;
 }
 
 int split_apply(struct store *store, const struct store_txn *txn)
@@ -219,13 +205,18 @@ int split_apply(struct store *store, const struct store_txn *txn)
 	int r;
 
 	keeper_drain(store);
-	layout_lock(store);
-	/* After a stopped compaction some records exist twice, until the next start. */
-	r = store->compaction_stopped ? -EIO : child_create(&split);
+	pthread_mutex_lock(&store->lock_split);
+	/* Unless the split was prepared, as in a replay, this builds the halves while the store waits. */
+	r = split_halves_update(store, txn->split->at, txn->split->group, NULL);
+	if (!r && store->halves->covered != store->next_lsn - 1)
+		r = -EIO;
+	if (!r)
+		r = child_create(&split);
 	if (!r)
 		r = parent_narrow(&split);
-	layout_unlock(store);
 	if (!r)
-		keeper_request_compaction(store);
+		compact_schedule(store);
+	split_discard(store);
+	pthread_mutex_unlock(&store->lock_split);
 	return r;
 }

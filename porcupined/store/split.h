@@ -3,10 +3,13 @@
 #ifndef PORCUPINED_STORE_SPLIT_H
 #define PORCUPINED_STORE_SPLIT_H
 
+#include <stdatomic.h>
+
 #include "porcupined/store/store.h"
 
 #define STORE_SPLIT_NOTE_MAX 256
 #define STORE_SPLIT_FILE "SPLIT"
+#define STORE_SPLIT_INDEX "index.split" /* of the lower half, until the split is applied */
 
 struct store_range {
 	uint16_t first, last; /* inclusive */
@@ -37,6 +40,15 @@ static inline bool store_range_is_whole(struct store_range range)
  */
 int store_command_encode_split(struct store *store, uint16_t at, uint64_t group, const void *note, size_t note_len,
 			       struct keel_buffer *out);
+
+/*
+ * Builds the indexes of both halves while the store goes on, or brings them up to date, so that applying that command
+ * takes a time that does not depend on the amount of mail. Compaction pauses from now until the split or the close.
+ * Returns 0, -EREMOTE as the command would, -ECANCELED once *cancelled is set, or -errno. [blocks]
+ */
+int store_split_prepare(struct store *store, uint16_t at, uint64_t group, const atomic_bool *cancelled);
+/* Whether the halves lack only the records of unsealed segments. Makes no system call. */
+bool store_split_is_prepared(struct store *store);
 
 /* Deletes the closed store's own files in path, and nothing else there. Can be repeated after a crash. [blocks] */
 int store_erase(const char *path);

@@ -272,8 +272,12 @@ struct store {
 	uint64_t compact_ms;       /* monotonic time of the next look for something to compact */
 	pthread_mutex_t lock_room; /* who makes a segment that must leave the reserve */
 	pthread_mutex_t lock_compact;
-	/* Excludes a split and a run of compaction. lock_turn is held while waiting, so that runs cannot starve a split. */
-	pthread_mutex_t lock_layout, lock_turn;
+	pthread_mutex_t lock_layout; /* held by a run of compaction */
+	pthread_mutex_t lock_split;
+	struct split_halves *halves;     /* of a prepared split, or NULL; under lock_split */
+	_Atomic uint64_t split_next_lsn; /* the first that they lack, or 0 */
+	_Atomic bool splitting;          /* pauses compaction */
+	_Atomic uint64_t compact_after;  /* monotonic ms before which no compaction starts in the background */
 	bool compaction_stopped; /* replaced segments are still there: only a start sorts that out; under lock_compact */
 	_Atomic unsigned snapshots; /* held ones, which pause compaction; rises under lock_compact */
 	bool started;
@@ -411,8 +415,8 @@ int range_load(struct store *store, struct keel_buffer *error);
 int range_check(const struct store *store, const struct store_txn *txn);
 /* split.c, on the commit thread, without an active segment. Every failure is a local error. */
 int split_apply(struct store *store, const struct store_txn *txn);
-void layout_lock(struct store *store);
-void layout_unlock(struct store *store);
+/* split_halves.c: removes what is left of a prepared split. The caller holds lock_split, or closes the store. */
+void split_discard(struct store *store);
 /* merge.c: writes the merged segments into table, and appends their struct manifest_entry to listed. */
 struct store_merge;
 int merge_run(const struct store_merge *merge, struct segment_table *table, struct keel_buffer *listed);
@@ -475,13 +479,15 @@ uint64_t keeper_room(const struct store *store);
 void keeper_drain(struct store *store);
 /* compact.c: one run if it is worth it. */
 void compact_in_background(struct store *store);
-/* The same if it is due after a split. The caller holds lock_compact. */
-void compact_if_due(struct store *store);
+/* The same if it is due after a split. The caller holds lock_compact. progress may be NULL. */
+void compact_if_due(struct store *store, store_progress_fn progress, void *arg);
+/* After an open or a split: notes the dead bytes of a store with a range, and has them compacted soon. */
+void compact_schedule(struct store *store);
 /* keeper.c: makes it due, in a store with a range. */
 void keeper_request_compaction(struct store *store);
 /* recover.c: brings segments and index to one state; called before the threads start. */
 int recover(struct store *store, bool fresh_index, struct keel_buffer *error);
-/* Builds the index from the sealed segments. In an open store, readers see the old rows until the new ones are whole. */
+/* Builds the index from the segments, which are all sealed. */
 int recover_index(struct store *store);
 /* salvage.c: rows of a section (STATE, BODIES or ENTRIES) of a sealed segment, appended to out. If that part of the footer is damaged, they are
  * made from the records themselves; a record that is damaged, too, has no row. 0 or -errno. */

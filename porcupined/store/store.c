@@ -257,7 +257,7 @@ static void init_locks(struct store *store)
 	pthread_cond_init(&store->sealed, NULL);
 	pthread_mutex_init(&store->lock_compact, NULL);
 	pthread_mutex_init(&store->lock_layout, NULL);
-	pthread_mutex_init(&store->lock_turn, NULL);
+	pthread_mutex_init(&store->lock_split, NULL);
 	pthread_mutex_init(&store->lock_watch, NULL);
 	pthread_mutex_init(&store->manifest.lock, NULL);
 }
@@ -332,7 +332,8 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 		store_close(&store);
 		return r;
 	}
-	keeper_request_compaction(store);
+	subdirectory_remove(path, STORE_SPLIT_INDEX);
+	compact_schedule(store);
 	*out = store;
 	return 0;
 }
@@ -354,6 +355,7 @@ void store_close(struct store **at)
 		clean = !store->index_error && store->indexed_lsn == store->queued_lsn;
 	}
 	keel_workqueue_free(&store->own_workqueue);
+	split_discard(store);
 	manifest_free(&store->manifest);
 	uid_free(&store->uids);
 	keel_buffer_free(&store->events);
@@ -376,7 +378,7 @@ uint64_t store_bytes(struct store *store)
 		const struct segment *s = store->segments.rows[i];
 
 		if (s->sealed)
-			bytes += s->size;
+			bytes += s->size - s->dead;
 		else
 			bytes += s->id == store->written.segment ? store->written.end : s->durable_end;
 	}

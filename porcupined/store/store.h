@@ -333,7 +333,7 @@ struct store_status {
 	int writable;              /* see store_writable */
 };
 int store_get_status(struct store *store, struct store_status *out);
-/* Bytes of the segments, without preallocated space. Makes no system call. */
+/* Bytes of the segments, without preallocated space and the mail that splits gave away. Makes no system call. */
 uint64_t store_bytes(struct store *store);
 
 /* Rows for the daemon's metric table; static. */

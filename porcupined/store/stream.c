@@ -1,91 +1,145 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A snapshot as a byte stream: the 32-bit length of its description, the description, and then each segment's bytes
- * followed by their CRC32C. Integers are little-endian.
+ * followed by their CRC32C. A receiver that resumes answers the description with a 64-bit offset for each segment, and
+ * gets only the bytes from there on; the CRC32C still covers all. Integers are little-endian.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/document.h"
-#include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
+#include "porcupined/store/stream_resume.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
 
 #define CHUNK_MAX (1u << 20)
+#define RESUME_MS 30000 /* for which the sender's compaction leaves the segments to a receiver that may return */
 
-struct stream {
-	store_stream_fn transfer;
-	void *arg;
-	struct keel_buffer chunk;
+struct transfer {
+	struct store_stream *stream;
+	const struct store_snapshot *snapshot;
+	uint64_t *offsets; /* for each segment */
+	uint8_t *chunk;
 };
+
+static void transfer_free(struct transfer *transfer)
+{
+	free(transfer->offsets);
+	free(transfer->chunk);
+}
+
+static int transfer_init(struct transfer *transfer, struct store_stream *stream, const struct store_snapshot *snapshot)
+{
+	*transfer = (struct transfer){ stream, snapshot, calloc(snapshot->n + 1, sizeof(uint64_t)), malloc(CHUNK_MAX) };
+	return transfer->offsets && transfer->chunk ? 0 : -ENOMEM;
+}
 
 static size_t chunk_size(uint64_t left)
 {
 	return left < CHUNK_MAX ? left : CHUNK_MAX;
 }
 
-static int number_send(struct stream *stream, uint32_t number)
+static int bytes_transfer(store_stream_fn function, void *arg, void *data, size_t len)
 {
-	number = htole32(number);
-	return stream->transfer(stream->arg, &number, sizeof(number));
+	int r = 0;
+
+	for (size_t at = 0; !r && at < len; at += CHUNK_MAX)
+		r = function(arg, (uint8_t *)data + at, chunk_size(len - at));
+	return r;
 }
 
-static int number_receive(struct stream *stream, uint32_t *number)
+static int number_send(struct store_stream *stream, uint32_t number)
+{
+	number = htole32(number);
+	return stream->write(stream->arg, &number, sizeof(number));
+}
+
+static int number_receive(struct store_stream *stream, uint32_t *number)
 {
 	uint32_t wire = 0;
-	const int r = stream->transfer(stream->arg, &wire, sizeof(wire));
+	const int r = stream->read(stream->arg, &wire, sizeof(wire));
 
 	*number = le32toh(wire);
 	return r;
 }
 
-static int segment_send(struct stream *stream, struct segment_table *table, struct store_snapshot_segment *segment)
+/* Extends the checksum by the file's bytes in [at, end), and sends them unless 'stream' is NULL. */
+static int file_read(const struct transfer *transfer, struct store_stream *stream, int fd, uint64_t at, uint64_t end,
+		     uint32_t *crc)
 {
-	struct segment *pinned = segment_pin(table, segment->id);
 	int r = 0;
 
-	if (!pinned)
-		return -errno;
-	segment->crc = 0;
-	for (uint64_t at = 0; !r && at < segment->size; at += CHUNK_MAX) {
-		const size_t n = chunk_size(segment->size - at);
+	for (; !r && at < end; at += CHUNK_MAX) {
+		const size_t n = chunk_size(end - at);
 
-		r = segment_read(table, pinned, at, stream->chunk.data, n);
+		r = keel_disk_pread(fd, transfer->chunk, n, (off_t)at);
 		if (r)
 			break;
-		segment->crc = crc32c(segment->crc, stream->chunk.data, n);
-		r = stream->transfer(stream->arg, stream->chunk.data, n);
+		*crc = crc32c(*crc, transfer->chunk, n);
+		if (stream)
+			r = stream->write(stream->arg, transfer->chunk, n);
 	}
-	segment_unpin(table, pinned);
-	return r ? r : number_send(stream, segment->crc);
-}
-
-int store_snapshot_send(struct store_snapshot *snapshot, store_stream_fn write, void *arg)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	struct stream stream = { .transfer = write, .arg = arg };
-	int r = store_snapshot_encode(snapshot, &text);
-
-	if (!r)
-		r = number_send(&stream, (uint32_t)text.len);
-	for (size_t at = 0; !r && at < text.len; at += CHUNK_MAX)
-		r = write(arg, text.data + at, chunk_size(text.len - at));
-	if (!r)
-		r = keel_buffer_reserve(&stream.chunk, CHUNK_MAX);
-	for (size_t i = 0; !r && i < snapshot->n; i++)
-		r = segment_send(&stream, &snapshot->store->segments, &snapshot->segments[i]);
-	keel_buffer_free(&stream.chunk);
 	return r;
 }
 
-static int description_receive(struct stream *stream, struct store_snapshot *snapshot)
+/* ---- Sending ---- */
+
+static int segment_send(const struct transfer *transfer, const struct store_snapshot_segment *segment, uint64_t offset)
+{
+	struct segment_table *table = &transfer->snapshot->store->segments;
+	struct segment *pinned;
+	uint32_t crc = 0;
+	int r;
+
+	if (offset == STREAM_WHOLE)
+		return 0;
+	if (offset > segment->size)
+		return -EPROTO;
+	pinned = segment_pin(table, segment->id);
+	if (!pinned)
+		return -errno;
+	r = file_read(transfer, NULL, pinned->fd, 0, offset, &crc);
+	if (!r)
+		r = file_read(transfer, transfer->stream, pinned->fd, offset, segment->size, &crc);
+	segment_unpin(table, pinned);
+	transfer->stream->moved += segment->size - offset;
+	return r ? r : number_send(transfer->stream, crc);
+}
+
+int store_snapshot_send(const struct store_snapshot *snapshot, struct store_stream *stream)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct transfer transfer = { 0 };
+	int r = transfer_init(&transfer, stream, snapshot);
+
+	if (!r)
+		r = store_snapshot_encode(snapshot, &text);
+	if (!r)
+		r = number_send(stream, (uint32_t)text.len);
+	if (!r)
+		r = bytes_transfer(stream->write, stream->arg, text.data, text.len);
+	if (!r && stream->resumes)
+		r = bytes_transfer(stream->read, stream->arg, transfer.offsets, snapshot->n * sizeof(uint64_t));
+	for (size_t i = 0; !r && i < snapshot->n; i++)
+		r = segment_send(&transfer, &snapshot->segments[i], le64toh(transfer.offsets[i]));
+	transfer_free(&transfer);
+	if (stream->resumes)
+		snapshot->store->compact_after = keel_clock_ms(CLOCK_MONOTONIC) + RESUME_MS;
+	return r;
+}
+
+/* ---- Receiving ---- */
+
+static int description_receive(struct store_stream *stream, struct store_snapshot *snapshot)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	uint32_t length;
@@ -96,60 +150,110 @@ static int description_receive(struct stream *stream, struct store_snapshot *sna
 	while (!r && text.len < length) {
 		const size_t n = chunk_size(length - text.len);
 
-		r = stream->transfer(stream->arg, stream->chunk.data, n);
+		r = keel_buffer_reserve(&text, n);
 		if (!r)
-			r = keel_buffer_append(&text, stream->chunk.data, n);
+			r = stream->read(stream->arg, text.data + text.len, n);
+		if (!r)
+			text.len += n;
 	}
 	return r ? r : store_snapshot_decode(&text, snapshot);
 }
 
-static int segment_receive(struct stream *stream, int staging, const struct store_snapshot *snapshot,
-			   const struct store_snapshot_segment *segment)
+static int part_fill(const struct transfer *transfer, int fd, const struct store_snapshot_segment *segment,
+		     uint64_t offset)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
+	struct store_stream *stream = transfer->stream;
 	uint32_t crc = 0, stated;
-	char name[32];
-	int r = 0;
+	int r = file_read(transfer, NULL, fd, 0, offset, &crc);
 
-	snprintf(name, sizeof(name), "log/%016" PRIx64 ".seg", segment->id);
-	fd = openat(staging, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -errno;
-	for (uint64_t at = 0; !r && at < segment->size; at += CHUNK_MAX) {
+	for (uint64_t at = offset; !r && at < segment->size; at += CHUNK_MAX) {
 		const size_t n = chunk_size(segment->size - at);
 
-		r = stream->transfer(stream->arg, stream->chunk.data, n);
+		r = stream->read(stream->arg, transfer->chunk, n);
 		if (r)
 			break;
-		crc = crc32c(crc, stream->chunk.data, n);
-		r = keel_disk_pwrite(fd, stream->chunk.data, n, (off_t)at);
+		crc = crc32c(crc, transfer->chunk, n);
+		stream->moved += n;
+		r = keel_disk_pwrite(fd, transfer->chunk, n, (off_t)at);
+		if (!r)
+			r = segment_write_back(fd, at + n, n);
 	}
 	if (!r)
 		r = number_receive(stream, &stated);
-	if (!r)
-		r = stated == crc ? segment_file_check(fd, segment->id, &snapshot->uuid) : -EBADMSG;
-	return r ? r : fsync(fd) ? -errno : 0;
+	if (r)
+		return r;
+	return stated == crc ? segment_file_check(fd, segment->id, &transfer->snapshot->uuid) : -EBADMSG;
 }
 
-static int segments_receive(struct stream *stream, const char *directory, const struct store_snapshot *snapshot,
-			    struct keel_buffer *error)
+static int segment_receive(const struct transfer *transfer, int log, const struct store_snapshot_segment *segment,
+			   uint64_t offset)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+	char part[32], name[32];
+	int r;
+
+	if (offset == STREAM_WHOLE)
+		return 0;
+	stream_part_name(part, segment->id);
+	segment_name(name, segment->id, false);
+	fd = openat(log, part, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -errno;
+	r = part_fill(transfer, fd, segment, offset);
+	if (!r && fsync(fd))
+		r = -errno;
+	/* After a failed write the page cache may show bytes that are not on the disk. A power cut may have left holes. */
+	if (r == -EIO || r == -EBADMSG)
+		unlinkat(log, part, 0);
+	if (r)
+		return r;
+	return renameat(log, part, log, name) ? -errno : 0;
+}
+
+static int space_check(const struct transfer *transfer, int log, const char *directory, struct keel_buffer *error)
+{
+	const struct store_snapshot *snapshot = transfer->snapshot;
+	uint64_t needed = 0;
+	struct statvfs fs;
+
+	for (size_t i = 0; i < snapshot->n; i++)
+		if (transfer->offsets[i] != STREAM_WHOLE)
+			needed += snapshot->segments[i].size - transfer->offsets[i];
+	transfer->stream->kept = snapshot->size - needed;
+	if (fstatvfs(log, &fs) || (uint64_t)fs.f_bavail * fs.f_frsize >= needed)
+		return 0;
+	keel_buffer_printf(error, "cannot receive a snapshot in %s: %" PRIu64 " bytes are needed, %" PRIu64 " are free",
+			   directory, needed, (uint64_t)fs.f_bavail * fs.f_frsize);
+	return -ENOSPC;
+}
+
+static int offsets_send(const struct transfer *transfer)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer wire = { 0 };
+
+	for (size_t i = 0; i < transfer->snapshot->n; i++)
+		keel_buffer_le64(&wire, transfer->offsets[i]);
+	if (wire.failed)
+		return wire.failed;
+	return bytes_transfer(transfer->stream->write, transfer->stream->arg, wire.data, wire.len);
+}
+
+static int segments_receive(const struct transfer *transfer, const char *directory, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 };
 	KEEL_AUTO_CLOSE int staging = directory_make(AT_FDCWD, directory);
-	struct statvfs fs;
-	int r = staging < 0 ? staging : mkdirat(staging, "log", 0700) ? -errno : 0;
+	KEEL_AUTO_CLOSE int log = staging < 0 ? staging : directory_make(staging, "log");
+	const struct store_snapshot *snapshot = transfer->snapshot;
+	int r = log < 0 ? log : stream_offsets_find(log, snapshot, transfer->offsets);
 
-	if (!r && !fstatvfs(staging, &fs) && (uint64_t)fs.f_bavail * fs.f_frsize < snapshot->size) {
-		keel_buffer_printf(error,
-				   "cannot receive a snapshot in %s: %" PRIu64 " bytes are needed, %" PRIu64
-				   " are free",
-				   directory, snapshot->size, (uint64_t)fs.f_bavail * fs.f_frsize);
-		return -ENOSPC;
-	}
+	if (!r)
+		r = space_check(transfer, log, directory, error);
+	if (!r && transfer->stream->resumes)
+		r = offsets_send(transfer);
 	for (size_t i = 0; !r && i < snapshot->n; i++) {
 		const struct manifest_entry entry = { snapshot->segments[i].id, snapshot->segments[i].end };
 
-		r = segment_receive(stream, staging, snapshot, &snapshot->segments[i]);
+		r = segment_receive(transfer, log, &snapshot->segments[i], transfer->offsets[i]);
 		if (!r)
 			r = keel_buffer_append(&listed, &entry, sizeof(entry));
 	}
@@ -160,22 +264,33 @@ static int segments_receive(struct stream *stream, const char *directory, const 
 	return keel_disk_sync_directory(staging, "..");
 }
 
-int store_snapshot_receive(const char *directory, store_stream_fn read, void *arg, struct keel_buffer *error)
+/* store_snapshot_adopt() refuses a directory without STORE. */
+static int received_invalidate(const char *directory)
+{
+	KEEL_AUTO_CLOSE int dir = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (dir < 0 || unlinkat(dir, "STORE", 0))
+		return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
+	return fsync(dir) ? -errno : 0;
+}
+
+int store_snapshot_receive(const char *directory, struct store_stream *stream, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
-	struct stream stream = { .transfer = read, .arg = arg };
-	int r = store_snapshot_discard(directory);
+	struct transfer transfer = { 0 };
+	int r = stream->resumes ? received_invalidate(directory) : store_snapshot_discard(directory);
 
 	if (!r)
-		r = keel_buffer_reserve(&stream.chunk, CHUNK_MAX);
+		r = description_receive(stream, &snapshot);
 	if (!r)
-		r = description_receive(&stream, &snapshot);
+		r = transfer_init(&transfer, stream, &snapshot);
 	if (!r)
-		r = segments_receive(&stream, directory, &snapshot, error);
-	keel_buffer_free(&stream.chunk);
+		r = segments_receive(&transfer, directory, error);
+	transfer_free(&transfer);
 	if (!r)
 		return 0;
-	store_snapshot_discard(directory);
+	if (!stream->resumes || r == -ENOSPC || r == -ENOTDIR)
+		store_snapshot_discard(directory);
 	if (!error->len)
 		keel_buffer_printf(error, "cannot receive a snapshot in %s: %s", directory,
 				   r == -EBADMSG           ? "it is damaged"
@@ -186,10 +301,7 @@ int store_snapshot_receive(const char *directory, store_stream_fn read, void *ar
 
 int store_snapshot_discard(const char *directory)
 {
-	KEEL_AUTO_CLOSE int dir = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int r = received_invalidate(directory);
 
-	/* STORE goes first, so that store_snapshot_adopt() refuses what an interruption leaves. */
-	if (dir >= 0 && !unlinkat(dir, "STORE", 0) && fsync(dir))
-		return -errno;
-	return keel_disk_remove(directory);
+	return r ? r : keel_disk_remove(directory);
 }

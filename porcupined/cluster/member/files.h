@@ -21,6 +21,9 @@
 #define MEMBER_REMOVED "removed" /* a peer has reported this node's removal */
 #define MEMBER_SHARDS "shards"
 
+/* In the file of a copy's index, before the node that it comes from. Without an index it stands first. */
+#define MEMBER_COPY_SOURCE "from "
+
 /* Where the files of one shard are. */
 struct member_paths {
 	char store[PATH_MAX];

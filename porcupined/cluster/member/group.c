@@ -427,6 +427,7 @@ void member_groups_follow(struct member *member)
 		replica_provide(member, &member->map.shards[i]);
 	for (unsigned i = 0; i < member->group_count && !member->error[0]; i++) {
 		member_group_advance(member->groups[i]);
+		member_split_tick(member->groups[i]);
 		if (member->groups[i]->shard)
 			member_group_lead(member->groups[i]);
 	}

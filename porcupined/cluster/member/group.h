@@ -61,6 +61,7 @@ struct member_store {
 	_Atomic int writable;
 	_Atomic uint16_t last; /* the store's last bucket, as the member's thread knows it */
 	atomic_bool splitting; /* this node has proposed a split */
+	uint64_t unprepared;   /* the new group of a split whose preparation has failed */
 	bool serving, leads;   /* under the member's lock */
 };
 
@@ -99,6 +100,7 @@ struct member_group {
 	bool reopening; /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */
+	uint64_t campaign_end; /* until when it stands for a new shard's first election without a timeout */
 	uint64_t led_term;     /* the last that it has led */
 	uint64_t back_time;    /* since when it leaves its calls to others because of a slow disk, or 0 */
 	uint64_t serving_time; /* when it last had a leader */
@@ -108,6 +110,9 @@ struct member_group {
 	uint64_t fetch_from;  /* the leader whose state is to be copied, until that starts */
 	uint64_t fetch_time;  /* of the next attempt, at the earliest */
 	uint64_t stuck_index; /* the boundary at which the log could not continue without a copy */
+	bool fetching;        /* a task uses the directory of a received copy */
+	bool tidy;            /* that directory has no files of an interrupted copy */
+	unsigned fetch_failures;
 	_Atomic uint64_t fetched;
 	atomic_bool cancelled; /* ends the copies to and from it */
 	char fetch_error[PEER_ERROR_SIZE];

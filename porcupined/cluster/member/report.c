@@ -103,7 +103,10 @@ static unsigned progress_flags(struct member_group *group)
 		group->caught_up = true;
 		*group->fetch_error = '\0'; /* a later leader may have had the entries that made a copy needless */
 	}
-	return group->caught_up && status.applied >= group->newest[0] ? 0 : CLUSTER_ROW_BEHIND;
+	if (!group->caught_up || status.applied < group->newest[0])
+		return CLUSTER_ROW_BEHIND;
+	member_fetch_tidy(group);
+	return 0;
 }
 
 static bool placement_is_relayed(struct member *member, const struct cluster_shard *placement)
@@ -143,6 +146,8 @@ static struct cluster_row row_build(struct member_group *group)
 	row.flags |= group->shard ? progress_flags(group) : CLUSTER_ROW_EMPTY;
 	if (placement && placement_is_relayed(group->member, placement))
 		row.flags |= CLUSTER_ROW_RELAYED;
+	if (member->version >= CLUSTER_VERSION_GROWTH && member_split_is_prepared(group))
+		row.flags |= CLUSTER_ROW_PREPARED;
 	row.bytes = row.flags & CLUSTER_ROW_EMPTY ? group->fetched : group->bytes;
 	if (listed && listed->state == CLUSTER_REPLICA_LEAVING && group->quiet_time &&
 	    member->now >= group->quiet_time + RELEASE_MS)

@@ -11,11 +11,139 @@
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/number.h"
 
+#define FOUNDING_TERM 1
+#define CAMPAIGN_ELECTIONS 3 /* timeouts, from the split on */
+
 struct split_note {
 	uint64_t parent, at;
 	struct replica_configuration founders;
 	uint64_t own; /* this node's id among them, or 0 */
 };
+
+/* ---- Preparing ---- */
+
+struct prepare_task {
+	struct member_task task;
+	struct member_group *group;
+	uint64_t child;
+	uint16_t at;
+	int error;
+};
+
+/* The placement of a running group whose store has still to split, or NULL. */
+static const struct cluster_shard *split_pending(const struct member_group *group)
+{
+	const struct cluster_shard *placement = group->shard && group->store ? member_group_placement(group) : NULL;
+
+	if (!placement || !placement->split_group)
+		return NULL;
+	return store_range(group->store->replica.store).last >= placement->split_at ? placement : NULL;
+}
+
+bool member_split_is_prepared(const struct member_group *group)
+{
+	const struct cluster_shard *placement = split_pending(group);
+
+	if (!placement)
+		return false;
+	/* A splitting shard is not repaired, so a failed preparation must not hold it up. */
+	return group->store->unprepared == placement->split_group ||
+	       store_split_is_prepared(group->store->replica.store);
+}
+
+static void prepare_run(struct member_task *task)
+{
+	struct prepare_task *work = KEEL_CONTAINER_OF(task, struct prepare_task, task);
+
+	work->error =
+		store_split_prepare(work->group->store->replica.store, work->at, work->child, &work->group->cancelled);
+}
+
+static void prepare_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct prepare_task *work = KEEL_CONTAINER_OF(task, struct prepare_task, task);
+	struct member_group *group = work->group;
+
+	keel_assert(group->tasks && task->member->preparing);
+	group->tasks--;
+	task->member->preparing = false;
+	task->member->tick_time = 0;
+	if (work->error)
+		group->store->unprepared = work->child;
+	if (work->error && work->error != -ECANCELED && work->error != -EREMOTE)
+		keel_log(KEEL_LOG_WARNING, "cluster: cannot prepare a split; the shard will pause for it", "group",
+			 KEEL_N(group->id), "error", strerror(-work->error), NULL);
+}
+
+/* One at a time, which leaves the other CPUs to the clients. All nodes start with the lowest group. */
+static void prepare_start(struct member_group *group)
+{
+	const struct cluster_shard *placement = split_pending(group);
+	struct member *member = group->member;
+	struct prepare_task *work;
+
+	if (!placement || member->preparing || member_split_is_prepared(group))
+		return;
+	work = malloc(sizeof(*work));
+	if (!work)
+		return;
+	*work = (struct prepare_task){ .task = { .run = prepare_run, .done = prepare_done },
+				       .group = group,
+				       .child = placement->split_group,
+				       .at = placement->split_at };
+	member->preparing = member_task_start(member, &work->task, "shard-prepare");
+	if (member->preparing)
+		group->tasks++;
+	else
+		free(work);
+}
+
+/* The new shard's accounts wait for its first leader. The request is repeated, since the others may start later. */
+static void campaign_repeat(struct member_group *group)
+{
+	struct replica_status status;
+
+	if (!group->campaign_end || !group->shard)
+		return;
+	shard_status(group->shard, &status);
+	if (status.term > FOUNDING_TERM || group->member->now >= group->campaign_end) {
+		group->campaign_end = 0;
+		return;
+	}
+	shard_campaign(group->shard);
+	group->dirty = true;
+}
+
+void member_split_tick(struct member_group *group)
+{
+	member_check_thread(group->member);
+	prepare_start(group);
+	campaign_repeat(group);
+}
+
+/* ---- Proposing ---- */
+
+/* A replica that serves no clients may take its time later. */
+static bool replicas_are_prepared(struct member_group *group, const struct cluster_shard *placement)
+{
+	const unsigned absent = CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED;
+	struct member *member = group->member;
+	const struct cluster_view view = member_view(member);
+
+	if (!member_split_is_prepared(group))
+		return false;
+	for (unsigned i = 0; member->version >= CLUSTER_VERSION_GROWTH && i < placement->count; i++) {
+		const struct cluster_replica *replica = &placement->replicas[i];
+		const struct cluster_sighting *node = cluster_view_sighting(&view, cluster_replica_node(replica->id));
+		const struct cluster_row *row = cluster_view_row(&view, placement, replica);
+
+		if (replica->id == group->replica || !node->up || (node->report->flags & CLUSTER_NODE_IMPAIRED))
+			continue;
+		if (row && !(row->flags & (absent | CLUSTER_ROW_PREPARED)))
+			return false;
+	}
+	return true;
+}
 
 static void split_proposed(void *arg, int error)
 {
@@ -32,7 +160,7 @@ void member_split_propose(struct member_group *group, const struct cluster_shard
 	struct keel_buffer command = { 0 };
 
 	member_check_thread(group->member);
-	if (!store || store->splitting || store_range(store->replica.store).last < placement->split_at)
+	if (!store || store->splitting || !replicas_are_prepared(group, placement))
 		return;
 	for (unsigned i = 0; i < placement->count; i++)
 		note[2 + i] = htole64(placement->replicas[i].id);
@@ -47,6 +175,8 @@ void member_split_propose(struct member_group *group, const struct cluster_shard
 	member_submit(group->member, store, &command,
 		      &(struct store_command_call){ .done = split_proposed, .arg = store });
 }
+
+/* ---- Adopting the new store ---- */
 
 static int note_read(const struct member *member, uint64_t group, struct split_note *note)
 {
@@ -84,8 +214,9 @@ static int split_adopt(struct member *member, uint64_t id)
 {
 	const struct member_group *group = member_group_find(member, id);
 	struct member_paths paths;
+	const struct member_group *parent;
 	struct split_note note;
-	const int err = note_read(member, id, &note);
+	int err = note_read(member, id, &note);
 
 	member_paths_init(&paths, member->options.path, id);
 	/* A group that is not running yet may be about to take the directory. */
@@ -97,7 +228,12 @@ static int split_adopt(struct member *member, uint64_t id)
 		return store_snapshot_discard(paths.split);
 	keel_log(KEEL_LOG_INFO, "cluster: shard split", "group", KEEL_N(note.parent), "new", KEEL_N(id), "bucket",
 		 KEEL_N(note.at), NULL);
-	return member_group_create(member, id, note.own, &note.founders);
+	parent = member_group_find(member, note.parent);
+	err = member_group_create(member, id, note.own, &note.founders);
+	if (!err && parent && parent->store->leads)
+		member_group_find(member, id)->campaign_end =
+			member->now + (uint64_t)CAMPAIGN_ELECTIONS * member->options.election_ms;
+	return err;
 }
 
 void member_splits_adopt(struct member *member, bool starting)

@@ -166,6 +166,7 @@ struct member {
 	bool plan_due, splits_due;
 	bool statuses_due;        /* a peer has status_due */
 	unsigned suspended_count; /* of the groups */
+	bool preparing;           /* a task prepares a split */
 	uint64_t plan_time, update_time;
 	uint64_t spread_index[2]; /* the map's index at the last two slow ticks, oldest first */
 	uint64_t directory_reported;
@@ -284,7 +285,10 @@ void member_contact_tick(struct member_peer *peer);
 void member_host_init(struct member *member);
 
 /* split.c */
-/* On the leader: proposes the split that the map asks for. */
+/* Prepares the split that the map asks for, and speeds up the first election of a new shard. */
+void member_split_tick(struct member_group *group);
+bool member_split_is_prepared(const struct member_group *group);
+/* On the leader: proposes that split, once the replicas have prepared it. */
 void member_split_propose(struct member_group *group, const struct cluster_shard *placement);
 /* Makes groups of the stores that splits have created. At the start it also removes unfinished ones. */
 void member_splits_adopt(struct member *member, bool starting);
@@ -390,11 +394,13 @@ int member_connect(struct member *member, struct peer_stream *stream, uint64_t i
 		   enum peer_service service);
 const char *member_peer_address(const struct member_peer *peer);
 
-/* copy.c */
+/* copy.c, fetch.c */
 void member_fetch(void *group, uint64_t leader);
 int member_install(void *group, uint64_t index);
 /* Starts the copies that member_fetch() has noted. */
 void member_fetch_start(struct member_group *group);
+/* For a running replica: removes the files of an interrupted copy. */
+void member_fetch_tidy(struct member_group *group);
 int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_t peer);
 
 /* clock.c */

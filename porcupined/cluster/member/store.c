@@ -20,7 +20,7 @@ static bool index_matches(const char *text, uint64_t index)
 	return !keel_number_read(&text, KEEL_DECIMAL, UINT64_MAX, &stored) && stored == index;
 }
 
-/* A copy that the journal has adopted replaces the store. Any other is left from an interrupted transfer. */
+/* A copy that the journal has adopted replaces the store. One without an offer may be resumed. */
 static int incoming_settle(const char *top, const struct member_paths *paths, uint64_t index, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -31,6 +31,8 @@ static int incoming_settle(const char *top, const struct member_paths *paths, ui
 	err = member_file_read(top, paths->index, &text);
 	if (!err && text.len && index_matches(keel_buffer_text(&text), index))
 		return store_snapshot_adopt(paths->store, paths->incoming, error);
+	if (!err && text.len && !strncmp(keel_buffer_text(&text), MEMBER_COPY_SOURCE, strlen(MEMBER_COPY_SOURCE)))
+		return 0;
 	if (!err || err == -ENOENT)
 		err = store_snapshot_discard(paths->incoming);
 	if (err)

@@ -9,7 +9,7 @@ static bool replica_can_lead(const struct survey *survey, const struct survey_gr
 	       cluster_repair_keeps(survey, replica) && replica->node != group->surplus;
 }
 
-/* A change of leader restarts the group's copies. */
+/* A change of leader interrupts the group's copies. */
 static bool group_is_copying(const struct survey_group *group)
 {
 	for (unsigned i = 0; i < group->count; i++)

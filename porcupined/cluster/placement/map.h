@@ -22,6 +22,7 @@
 #define CLUSTER_VERSION_TOKENS 5  /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
 #define CLUSTER_VERSION_RECORDS 6 /* of nodes that know encoding 4: records, and the commands from CLUSTER_PUT on */
 #define CLUSTER_VERSION_READS 7   /* of nodes that know the read index, and the other additions of that version */
+#define CLUSTER_VERSION_GROWTH 7  /* of nodes that know CLUSTER_ROW_PREPARED, and resume copies */
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */

@@ -6,6 +6,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define ROW_SIZE 55
+#define MEMBERS_PREPARED 0x8000 /* carries CLUSTER_ROW_PREPARED, for which the flags have no room */
 
 const struct cluster_row *cluster_report_find(const struct cluster_report *report, uint64_t group)
 {
@@ -33,7 +34,7 @@ static void row_encode(struct keel_buffer *out, const struct cluster_row *row)
 	keel_buffer_le64(out, row->bytes);
 	keel_buffer_le32(out, row->rate);
 	keel_buffer_le32(out, row->write_rate);
-	keel_buffer_le16(out, row->members);
+	keel_buffer_le16(out, row->members | (row->flags & CLUSTER_ROW_PREPARED ? MEMBERS_PREPARED : 0));
 	keel_buffer_le16(out, row->voters);
 }
 
@@ -50,6 +51,9 @@ static void row_decode(struct keel_cursor *in, struct cluster_row *row)
 	row->write_rate = keel_cursor_le32(in);
 	row->members = keel_cursor_le16(in);
 	row->voters = keel_cursor_le16(in);
+	if (row->members & MEMBERS_PREPARED)
+		row->flags |= CLUSTER_ROW_PREPARED;
+	row->members &= ~MEMBERS_PREPARED;
 }
 
 int cluster_report_encode(const struct cluster_report *report, bool (*wanted)(const struct cluster_row *row, void *arg),

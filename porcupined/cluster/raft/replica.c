@@ -252,6 +252,12 @@ void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote
 	replica->vote_ms = vote_ms;
 }
 
+void replica_campaign(struct replica *replica)
+{
+	if (replica->raft.state != RAFT_LEADER)
+		replica->raft.election_timer_start = 0;
+}
+
 void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now)
 {
 	struct raft *raft = &replica->raft;

@@ -124,6 +124,8 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
  * 'vote_ms' to one that a vote has started, for disks that need that long to record the votes.
  */
 void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms);
+/* Lets the election timer expire at the next replica_poll(). */
+void replica_campaign(struct replica *replica);
 /* The caller has not run for 'pause_ms' before 'now'. Peers on the same machine may not have either, so they get that time again. */
 void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now);
 /* Stops heartbeats and the election timer, which is always safe. A follower wakes with 'silent_ms' on its timer. */

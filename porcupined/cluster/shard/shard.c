@@ -278,6 +278,11 @@ void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms)
 	replica_pace(shard->replica, reluctance_ms, vote_ms);
 }
 
+void shard_campaign(struct shard *shard)
+{
+	replica_campaign(shard->replica);
+}
+
 void shard_resume(struct shard *shard, uint64_t pause_ms, uint64_t now)
 {
 	replica_resume(shard->replica, pause_ms, now);

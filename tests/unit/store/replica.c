@@ -132,13 +132,14 @@ static void snapshot_send(void)
 {
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
 
-	ck_assert(!store_snapshot_take(first.store, &snapshot) && !store_snapshot_send(&snapshot, wire_write, NULL));
+	ck_assert(!store_snapshot_take(first.store, &snapshot) &&
+		  !store_snapshot_send(&snapshot, &(struct store_stream){ wire_write }));
 }
 
 static int snapshot_receive(void)
 {
 	wire_at = 0;
-	return store_snapshot_receive(received, wire_read, NULL, &error);
+	return store_snapshot_receive(received, &(struct store_stream){ .read = wire_read }, &error);
 }
 
 START_TEST(commits_are_proposed)

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "porcupined/store/snapshot.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/state.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
 #include "tests/unit/store/proposer.h"
@@ -151,8 +151,9 @@ static void copy(struct fixture *from, struct fixture *to)
 	fixture_close(to);
 	ck_assert(!store_erase(to->path) && !store_erase(to->path));
 	rmdir(to->path); /* fails for a parent */
-	ck_assert(!store_snapshot_take(from->store, &snapshot) && !store_snapshot_send(&snapshot, wire_write, NULL));
-	ck_assert(!store_snapshot_receive(received, wire_read, NULL, &error));
+	ck_assert(!store_snapshot_take(from->store, &snapshot) &&
+		  !store_snapshot_send(&snapshot, &(struct store_stream){ wire_write }));
+	ck_assert(!store_snapshot_receive(received, &(struct store_stream){ .read = wire_read }, &error));
 	ck_assert_int_eq(store_snapshot_adopt(to->path, received, &error), 0);
 	fixture_open(to);
 }
@@ -177,6 +178,14 @@ static void assert_holds(struct fixture *f, const struct store_account *own, con
 
 	ck_assert(!strcmp(text, "shared") && total == 2 && !fixture_count(f, other));
 	ck_assert_int_eq(store_account_find(f->store, other->address, &found), -ENOENT);
+}
+
+static uint64_t files_bytes(struct fixture *f)
+{
+	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
+
+	ck_assert_int_eq(store_snapshot_take(f->store, &snapshot), 0);
+	return snapshot.size;
 }
 
 static void watch_tell(struct store_watch *watch, enum store_event event, const struct store_message *message)
@@ -208,7 +217,8 @@ START_TEST(halves_keep_their_own_mail)
 		for (int i = 0; i < 2; i++) {
 			assert_holds(halves[i], &accounts[i], &accounts[!i]);
 			ck_assert_int_eq(fixture_deliver(halves[i], accounts, 2, "both", 4), -EREMOTE);
-			ck_assert_int_eq(store_bytes(halves[i]->store) / BIG, round > 1 ? 1 : 2);
+			ck_assert_int_eq(files_bytes(halves[i]) / BIG, round > 1 ? 1 : 2);
+			ck_assert_int_eq(store_bytes(halves[i]->store) / BIG, 1);
 			if (round == 1)
 				compact(halves[i], 40);
 			else
@@ -329,6 +339,115 @@ START_TEST(replicas_agree)
 }
 END_TEST
 
+static uint64_t bytes_read(struct fixture *f)
+{
+	return f->store->segments.octets_read;
+}
+
+/* Only a compaction that waits for a split reports no total. */
+static int wait_refuse(uint64_t done, uint64_t total, void *arg)
+{
+	return !total;
+}
+
+/* The halves are extracted early, follow the commands in steps, and end as a rebuild of the index does. */
+START_TEST(prepared_halves_follow_the_commands)
+{
+	const size_t steps[] = { (size_t)_i * 37 % (BEFORE / 2), BEFORE / 2, BEFORE - (size_t)_i % 4 * 10 };
+	const uint16_t at = 1 + _i % 2;
+	size_t applied = 0;
+
+	proposer_run(&leader.parent, (unsigned)_i + 1000, commands, BEFORE);
+	ck_assert_int_eq(split(&leader.parent, BEFORE, at), 0);
+	reopen(&leader.parent, true);
+	reopen(&leader.child, true);
+	fixture_open(&replica.parent);
+	ck_assert(!store_split_is_prepared(replica.parent.store));
+	ck_assert_int_eq(store_split_prepare(replica.parent.store, 9, 3, NULL), 0); /* one that never comes */
+	for (size_t i = 0; i < KEEL_COUNT(steps); i++) {
+		commands_apply(&replica.parent, commands, applied, steps[i], results);
+		applied = steps[i];
+		keeper_drain(replica.parent.store);
+		ck_assert_int_eq(store_split_prepare(replica.parent.store, at, 3, NULL), 0);
+		ck_assert(store_split_is_prepared(replica.parent.store));
+	}
+	ck_assert_int_eq(store_compact(replica.parent.store, 0, wait_refuse, NULL, &(uint64_t){ 0 }), -ECANCELED);
+	commands_apply(&replica.parent, commands, applied, BEFORE + 1, results);
+	ck_assert_int_eq(results[BEFORE].error, 0);
+	ck_assert_int_eq(store_split_prepare(replica.parent.store, at, 3, NULL), -EREMOTE);
+	fixture_open(&replica.child);
+	for (int round = 0; round < 2; round++) {
+		assert_same(&leader.parent, &replica.parent);
+		assert_same(&leader.child, &replica.child);
+		compact(&replica.parent, 0);
+		compact(&replica.child, 0);
+		reopen(&replica.parent, true);
+		reopen(&replica.child, true);
+	}
+}
+END_TEST
+
+/* After the preparation one half gets a copy of the other's message, which then deletes its own. */
+START_TEST(a_body_changes_sides)
+{
+	struct fixture *const halves[] = { &leader.parent, &leader.child };
+	struct store_account accounts[2];
+	KEEL_AUTO_FREE struct store_message *list = NULL;
+	KEEL_AUTO_FREE char *text = NULL;
+	struct store_account reader;
+	struct store_txn *txn;
+	size_t n, len;
+
+	mail_make(accounts);
+	ck_assert_int_eq(store_mailbox_list(leader.parent.store, &accounts[!_i].id, &list, &n), 0);
+	ck_assert_int_eq(store_split_prepare(leader.parent.store, 700, 3, NULL), 0);
+	ck_assert_int_eq(store_txn_new(leader.parent.store, &txn), 0);
+	ck_assert_int_eq(store_txn_copy(txn, &accounts[_i], &list[1], &accounts[_i].id, 0), 0);
+	ck_assert_int_eq(store_txn_expunge(txn, &accounts[!_i], &list[1]), 0);
+	ck_assert_int_eq(store_commit_wait(leader.parent.store, &txn), 0);
+	ck_assert_int_eq(split(&leader.parent, 0, 700), 0);
+	fixture_open(&leader.child);
+	compact(halves[_i], 0);
+	reader = accounts[_i];
+	memcpy(reader.address, accounts[!_i].address, sizeof(reader.address)); /* a copy keeps its Delivered-To */
+	text = fixture_read(halves[_i], &reader, 2, &len, &n);
+	ck_assert(text && len == BIG && n == 3 && fixture_count(halves[!_i], &accounts[!_i]) == 1);
+}
+END_TEST
+
+/* Neither half reads a footer of the old mail, and a reader of the whole index can finish. */
+START_TEST(a_prepared_split_does_not_read_the_mail)
+{
+	struct store_account accounts[2];
+	struct index_account row;
+	struct store *store;
+	uint64_t before;
+	MDB_txn *rows;
+
+	mail_make(accounts);
+	for (int i = 0; i < 200; i++)
+		ck_assert_int_eq(fixture_deliver(&leader.parent, accounts, 2, "text", 4), 0);
+	reopen(&leader.parent, false);
+	store = leader.parent.store;
+	ck_assert_int_eq(store_split_prepare(store, 700, 3, NULL), 0);
+	rows = index_read(&store->index);
+	before = bytes_read(&leader.parent);
+	ck_assert_int_eq(split(&leader.parent, 0, 700), 0);
+	ck_assert_uint_eq(bytes_read(&leader.parent), before);
+	fixture_open(&leader.child);
+	ck_assert_uint_le(bytes_read(&leader.child),
+			  leader.child.store->segments.n * (SEGMENT_HEADER + FOOTER_TRAILER));
+	ck_assert(fixture_count(&leader.parent, &accounts[0]) == 202 && !fixture_count(&leader.parent, &accounts[1]));
+	ck_assert(fixture_count(&leader.child, &accounts[1]) == 202 && !fixture_count(&leader.child, &accounts[0]));
+	index_retired_close(&store->index);
+	ck_assert(!index_get(&store->index, rows, INDEX_ACCOUNT, accounts[1].address, strlen(accounts[1].address), &row,
+			     sizeof(row), NULL, NULL));
+	index_read_end(&store->index, &rows);
+	index_retired_close(&store->index);
+	ck_assert_ptr_null(store->index.retired);
+}
+END_TEST
+
 static void assert_split_completes(void)
 {
 	uint64_t applied;
@@ -417,6 +536,9 @@ int main(void)
 	tcase_add_loop_test(t, copies_leave_the_other_half_out, 0, 2);
 	tcase_add_test(t, idle_halves_are_small);
 	tcase_add_loop_test(t, replicas_agree, 0, getenv("OSNC_LONG") ? 100 : 4);
+	tcase_add_loop_test(t, prepared_halves_follow_the_commands, 0, getenv("OSNC_LONG") ? 100 : 4);
+	tcase_add_loop_test(t, a_body_changes_sides, 0, 2);
+	tcase_add_test(t, a_prepared_split_does_not_read_the_mail);
 	tcase_add_loop_test(t, split_survives_kills, 0, 2);
 	tcase_add_loop_test(t, split_survives_errors, 0, 4);
 	suite_add_tcase(s, t);
