@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Gives the accounts of a stopped node many messages, faster than any protocol could. */
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+
+#define WINDOW 2000 /* transactions that wait at once */
+#define LINE 78
+#define TEXT_SIZE (LINE * 16384)
+
+static sem_t window;
+static atomic_int failure;
+
+static void commit_done(void *arg, int error)
+{
+	if (error)
+		failure = error;
+	sem_post(&window);
+}
+
+static int account_add(const struct store_account *account, void *accounts)
+{
+	return account->address[0] == 'u' ? keel_buffer_append(accounts, account, sizeof(*account)) : 0;
+}
+
+static int message_add(struct store *store, const struct store_account *account, uint64_t number, const char *text,
+		       size_t len)
+{
+	char header[512];
+	const int header_len = snprintf(header, sizeof(header),
+					"From: sender@example.org\r\nTo: %s\r\nSubject: message %llu\r\n\r\n",
+					account->address, (unsigned long long)number);
+	const struct store_delivery delivery = { .account = account->id,
+						 .bucket = account->bucket,
+						 .size = (uint64_t)header_len + len,
+						 .return_path = "sender@example.org",
+						 .delivered_to = account->address };
+	KEEL_CLEANUP(store_body_free) struct store_body *body = NULL;
+	KEEL_CLEANUP(store_txn_free) struct store_txn *txn = NULL;
+	int err = store_body_new(store, &body);
+
+	if (!err)
+		err = store_body_append(body, header, (size_t)header_len);
+	if (!err)
+		err = store_body_append(body, text, len);
+	if (!err)
+		err = store_txn_new(store, &txn);
+	if (!err)
+		err = store_txn_deliver(txn, &body, &delivery, 1);
+	if (err)
+		return err;
+	sem_wait(&window);
+	store_commit(store, &txn, commit_done, NULL);
+	return failure;
+}
+
+/* The sizes are uniform, between a half and one and a half of the mean. */
+static int messages_add(struct store *store, const struct keel_buffer *accounts, uint64_t count, uint64_t mean)
+{
+	static char text[TEXT_SIZE];
+	const struct store_account *rows = (const void *)accounts->data;
+	unsigned seed = 1;
+	int err = 0;
+
+	for (size_t i = 0; i < TEXT_SIZE; i++)
+		text[i] = (char)('a' + rand_r(&seed) % 26);
+	for (size_t i = LINE - 2; i < TEXT_SIZE; i += LINE)
+		memcpy(text + i, (const char[]){ '\r', '\n' }, 2);
+	for (uint64_t number = 0; !err && number < count; number++) {
+		const size_t len = ((mean / 2 + (size_t)rand_r(&seed) % mean) / LINE + 1) * LINE;
+		const size_t at = (size_t)rand_r(&seed) % ((TEXT_SIZE - len) / LINE) * LINE;
+
+		err = message_add(store, &rows[(size_t)rand_r(&seed) % (accounts->len / sizeof(*rows))], number,
+				  text + at, len);
+		if (!err && number % (8 * WINDOW) == 0)
+			err = store_barrier(store); /* the store refuses mail while its index lags */
+	}
+	return err;
+}
+
+int main(int argc, char **argv)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, accounts = { 0 };
+	struct store *store = NULL;
+	struct store_config config;
+	uint64_t count, mean;
+	int err;
+
+	if (argc != 4 || keel_number_parse(argv[2], KEEL_DECIMAL, UINT32_MAX, &count) ||
+	    keel_number_parse(argv[3], KEEL_DECIMAL, TEXT_SIZE / 2, &mean) || !mean) {
+		fputs("usage: bench-fill STORE MESSAGES BYTES\n"
+		      "Delivers messages of that mean size to the accounts that begin with u.\n",
+		      stderr);
+		return 2;
+	}
+	sem_init(&window, 0, WINDOW);
+	store_config_defaults(&config);
+	config.create = false;
+	err = store_open(argv[1], &config, &error, &store);
+	if (!err)
+		err = store_each_account(store, account_add, &accounts);
+	if (!err && !accounts.len)
+		keel_buffer_puts(&error, "no account begins with u");
+	else if (!err)
+		err = messages_add(store, &accounts, count, mean);
+	store_close(&store);
+	if (!err)
+		err = failure;
+	if (!err && !error.len)
+		return 0;
+	fprintf(stderr, "bench-fill: %s\n", error.len ? keel_buffer_text(&error) : strerror(-err));
+	return 1;
+}
