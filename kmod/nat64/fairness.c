@@ -73,9 +73,7 @@ static u64 nat64_fairness_pool_ports(struct nat64_table *table, const struct nat
 	if (!block)
 		return ~0U;
 	size = table->shape.block_size >> block->halvings;
-	spin_lock_bh(&table->pool_lock);
-	nat64_pool_usage(table->pool, visit->mark, &used, &capacity);
-	spin_unlock_bh(&table->pool_lock);
+	nat64_quota_usage(table, subscriber, visit, &used, &capacity);
 	if (!nat64_quota_scarce(used, capacity))
 		elastic = capacity - capacity / 8 - used;
 	if ((u64)elastic * size > enough)

@@ -69,7 +69,16 @@ static int entry_init(struct nat64_pool_entry *entry, const struct nat64_pool_la
 	entry->words = NAT64_WORDS(entry->blocks);
 	entry->taken = kvcalloc((size_t)entry->words * entry->line.addresses, sizeof(u64), GFP_KERNEL_ACCOUNT);
 	entry->full = kvcalloc(NAT64_WORDS(entry->line.addresses), sizeof(u64), GFP_KERNEL_ACCOUNT);
-	return entry->taken && entry->full ? 0 : -ENOMEM;
+	entry->used_at = kvcalloc(entry->line.addresses, sizeof(*entry->used_at), GFP_KERNEL_ACCOUNT);
+	return entry->taken && entry->full && entry->used_at ? 0 : -ENOMEM;
+}
+
+/* The blocks of one address, without the foreign ones. */
+static u32 nat64_pool_own_blocks(const struct nat64_pool *pool, const struct nat64_pool_entry *entry, u32 address)
+{
+	if (!pool->half)
+		return entry->blocks;
+	return (entry->blocks + !nat64_pool_foreign(pool, address, 0)) / 2;
 }
 
 /* Marks the foreign blocks as taken, so that allocation never sees them. */
@@ -83,7 +92,7 @@ static int nat64_pool_entry_halve(const struct nat64_pool *pool, struct nat64_po
 	entry->capacity = 0;
 	for (index = 0; index < entry->line.addresses; index++) {
 		const bool even = !nat64_pool_foreign(pool, entry->line.first + index, 0);
-		const u32 own = (entry->blocks + even) / 2;
+		const u32 own = nat64_pool_own_blocks(pool, entry, entry->line.first + index);
 
 		for (word = 0; word < entry->words; word++)
 			entry->taken[(size_t)index * entry->words + word] = 0x5555555555555555ULL << even;
@@ -168,6 +177,7 @@ void nat64_pool_free(struct nat64_pool *pool)
 		kvfree(pool->entries[i].taken);
 		kvfree(pool->entries[i].claimed);
 		kvfree(pool->entries[i].full);
+		kvfree(pool->entries[i].used_at);
 	}
 	kvfree(pool->span);
 	kvfree(pool);
@@ -200,7 +210,8 @@ static void take(struct nat64_pool *pool, struct nat64_pool_entry *entry, u32 in
 
 	nat64_bit_set(taken, block);
 	pool->used++;
-	entry->used++;
+	WRITE_ONCE(entry->used, entry->used + 1);
+	WRITE_ONCE(entry->used_at[index], entry->used_at[index] + 1);
 	/* The last one of the address? */
 	if (nat64_bits_pick(maps, 1, entry->blocks, 0) < 0)
 		nat64_bit_set(entry->full, index);
@@ -282,10 +293,11 @@ void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *
 	nat64_bit_clear(blocks_of(entry, index), place->block);
 	nat64_bit_clear(entry->full, index);
 	pool->used--;
-	entry->used--;
+	WRITE_ONCE(entry->used, entry->used - 1);
+	WRITE_ONCE(entry->used_at[index], entry->used_at[index] - 1);
 }
 
-void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *capacity)
+void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 address, u32 *used, u32 *capacity)
 {
 	u32 i;
 
@@ -296,8 +308,13 @@ void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *c
 
 		if (entry->line.mark != mark)
 			continue;
-		*used += entry->used;
-		*capacity += entry->capacity;
+		if (!address) {
+			*used += READ_ONCE(entry->used);
+			*capacity += entry->capacity;
+		} else if (address - entry->line.first < entry->line.addresses) {
+			*used += READ_ONCE(entry->used_at[address - entry->line.first]);
+			*capacity += nat64_pool_own_blocks(pool, entry, address);
+		}
 	}
 }
 

@@ -48,6 +48,7 @@ struct nat64_pool_entry {
 	u64 *taken;   /* words for each address: blocks; foreign ones always count as taken */
 	u64 *claimed; /* the same for foreign blocks that a subscriber has; NULL without fail-over */
 	u64 *full;    /* a bit for each address */
+	u16 *used_at; /* for each address: its part of used */
 };
 
 /* Addresses without their ports, apart from each other. */
@@ -117,8 +118,8 @@ int nat64_pool_covers(const struct nat64_pool *pool, u32 address, u16 port);
 /* The caller keeps others out. Takes a random block of a line with this mark; of this address only if it is not 0. 0 or -ENOSPC. */
 int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64_pool_place *place);
 void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *place);
-/* The caller keeps others out. Counts the taken blocks, and all blocks, of the lines with this mark. */
-void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 *used, u32 *capacity);
+/* Lockless. Counts the taken blocks, and all blocks, of the lines with this mark; of this address only if it is not 0. */
+void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 address, u32 *used, u32 *capacity);
 /* Takes the block that begins at port and has count ports, if there is such a block and it is free: 0 or -ENOENT. */
 int nat64_pool_claim(struct nat64_pool *pool, u32 address, u16 port, u16 count, u32 mark,
 		     struct nat64_pool_place *place);

@@ -25,8 +25,21 @@ static inline bool nat64_quota_allows_session(const struct nat64_table *table, c
 	       !nat64_quota_scarce(atomic_read(&table->share->sessions) - ending, READ_ONCE(*table->share->max));
 }
 
-/* Whether a subscriber with this many blocks of the packet's mark may take another. Takes the pool lock. */
-static inline bool nat64_quota_allows_block(struct nat64_table *table, const struct nat64_visit *visit, u32 blocks)
+/*
+ * The blocks that a subscriber competes for: those of the packet's mark or, with paired, only those of its own address.
+ * Requires the subscriber's lock. subscriber is NULL for one that does not exist yet.
+ */
+static inline void nat64_quota_usage(struct nat64_table *table, const struct nat64_subscriber *subscriber,
+				     const struct nat64_visit *visit, u32 *used, u32 *capacity)
+{
+	const u32 address = subscriber && visit->policy->paired ? nat64_subscriber_address(subscriber, visit->mark) : 0;
+
+	nat64_pool_usage(READ_ONCE(table->pool), visit->mark, address, used, capacity);
+}
+
+/* Whether a subscriber with this many blocks of the packet's mark may take another. */
+static inline bool nat64_quota_allows_block(struct nat64_table *table, const struct nat64_subscriber *subscriber,
+					    const struct nat64_visit *visit, u32 blocks)
 {
 	u32 used, capacity;
 
@@ -34,9 +47,7 @@ static inline bool nat64_quota_allows_block(struct nat64_table *table, const str
 		return true;
 	if (!visit->policy->elastic_blocks)
 		return false;
-	spin_lock_bh(&table->pool_lock);
-	nat64_pool_usage(table->pool, visit->mark, &used, &capacity);
-	spin_unlock_bh(&table->pool_lock);
+	nat64_quota_usage(table, subscriber, visit, &used, &capacity);
 	return !nat64_quota_scarce(used, capacity);
 }
 

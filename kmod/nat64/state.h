@@ -342,6 +342,8 @@ void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber 
 /* Gives a new mapping its address and port, in one of its subscriber's blocks with this mark or a new one. */
 enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_bib *bib,
 					 const struct nat64_visit *visit);
+/* With the subscriber's lock held: its address among those of a mark, or 0 if it has none yet. */
+u32 nat64_subscriber_address(const struct nat64_subscriber *subscriber, u32 mark);
 /* With the subscriber's lock held: its blocks of this mark, counted in blocks of full size. */
 u32 nat64_subscriber_count_blocks(const struct nat64_subscriber *subscriber, u32 mark);
 /* What making a mapping for host would come to: its subscriber's limits (ending sessions are not counted), and whether there is a port. Takes and gives back. */

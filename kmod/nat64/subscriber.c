@@ -132,8 +132,7 @@ int nat64_subscriber_block_below(struct nat64_table *table, u32 bucket, u64 id, 
 	return highest != 0;
 }
 
-/* The address that the subscriber has among those of a mark; 0: none yet. */
-static u32 paired_address(const struct nat64_subscriber *subscriber, u32 mark)
+u32 nat64_subscriber_address(const struct nat64_subscriber *subscriber, u32 mark)
 {
 	const struct nat64_block *block;
 
@@ -180,7 +179,7 @@ static void nat64_block_link(struct nat64_table *table, struct nat64_subscriber 
 static int block_place(struct nat64_table *table, const struct nat64_subscriber *subscriber,
 		       const struct nat64_visit *visit, struct nat64_block *block)
 {
-	u32 address = paired_address(subscriber, visit->mark);
+	u32 address = nat64_subscriber_address(subscriber, visit->mark);
 
 	if (table->moving)
 		return -ENOSPC;
@@ -342,7 +341,7 @@ static enum nat64_verdict take_port(struct nat64_table *table, struct nat64_subs
 	count = nat64_subscriber_count_blocks(subscriber, visit->mark);
 	last = count + visit->policy->max_blocks;
 	/* A block of which the host or mappings by hand have all ports helps nobody: try the next, but not for ever. */
-	for (; count < last && nat64_quota_allows_block(table, visit, count); count++) {
+	for (; count < last && nat64_quota_allows_block(table, subscriber, visit, count); count++) {
 		*of = block_new(table, subscriber, visit, &verdict);
 		if (!*of)
 			return verdict;
@@ -410,7 +409,7 @@ static int has_port(struct nat64_table *table, struct nat64_subscriber *subscrib
 static int has_block(struct nat64_table *table, const struct nat64_subscriber *subscriber,
 		     const struct nat64_visit *visit)
 {
-	u32 address = subscriber ? paired_address(subscriber, visit->mark) : 0;
+	u32 address = subscriber ? nat64_subscriber_address(subscriber, visit->mark) : 0;
 	struct nat64_pool_place place;
 	int error = -ENOSPC;
 
@@ -447,7 +446,7 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 		verdict = NAT64_HOST_PORTS;
 	else if (subscriber && has_port(table, subscriber, visit, l4))
 		verdict = NAT64_OK;
-	else if (!nat64_quota_allows_block(table, visit, blocks))
+	else if (!nat64_quota_allows_block(table, subscriber, visit, blocks))
 		verdict = NAT64_SUBSCRIBER_PORTS;
 	else if (!has_block(table, subscriber, visit))
 		verdict = NAT64_POOL_EXHAUSTED;

@@ -243,6 +243,22 @@ START_TEST(busy_hosts_leave_ports_to_their_neighbours)
 }
 END_TEST
 
+/* The ports of the other addresses are out of a paired subscriber's reach. */
+START_TEST(paired_hosts_share_one_address)
+{
+	const struct nat64_pool_line line = { POOL, 4, 61000, 65535, 0 };
+
+	office_create(65535);
+	world.policy.paired = 1;
+	ck_assert_int_eq(nat64_table_set_pool(world.table, &world.policy, world_pool(&world, &line, 1), world.now), 0);
+	ck_assert_uint_gt(office_hog(1, _i, 1), 3400);
+	ck_assert_uint_gt(office_hog(2, _i, 1), 350);
+	/* An eighth of the address stays free for the other subscribers that are paired with it. */
+	ck_assert_uint_le(world_counts(&world).blocks, 284 - 284 / 8);
+	office_destroy();
+}
+END_TEST
+
 START_TEST(ports_in_hold_down_are_not_counted_as_free)
 {
 	office_create(65535);
@@ -272,6 +288,7 @@ int main(void)
 	tcase_add_test(cases, late_segments_and_port_scans_do_no_harm);
 	tcase_add_test(cases, long_scans_are_cut_without_an_error);
 	tcase_add_loop_test(cases, busy_hosts_leave_ports_to_their_neighbours, 0, NAT64_L4_COUNT);
+	tcase_add_loop_test(cases, paired_hosts_share_one_address, 0, NAT64_L4_COUNT);
 	tcase_add_test(cases, ports_in_hold_down_are_not_counted_as_free);
 	suite_add_tcase(suite, cases);
 	runner = srunner_create(suite);
