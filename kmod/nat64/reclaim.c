@@ -32,6 +32,9 @@ static enum nat64_reuse nat64_reclaim_session_state(const struct nat64_session *
 	/* The fail-over peer carries a replica's packets and decides about its end. */
 	if (life & NAT64_LIFE_REPLICA)
 		return NAT64_REUSE_NO;
+	/* The FIN or RST may have been forged, and the connection may be alive and idle. */
+	if (life & NAT64_LIFE_DOUBTED)
+		return NAT64_REUSE_NO;
 	return nat64_session_reuse(nat64_life_state(life), left > 0 ? left : 0, &visit->policy->lifetimes);
 }
 

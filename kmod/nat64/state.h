@@ -14,6 +14,7 @@
 #ifndef OSNC_NAT64_STATE_H
 #define OSNC_NAT64_STATE_H
 
+#include "kmod/nat64/core/window.h"
 #include "kmod/nat64/hash.h"
 #include "kmod/nat64/table.h"
 
@@ -37,7 +38,7 @@ struct nat64_session {
 	struct nat64_bib *bib;
 	u64 id;
 
-	/* From the low end: when it ends (32 bits, seconds), state (5), NAT64_LIFE_* (3), generation (24). */
+	/* From the low end: when it ends (32 bits, seconds), state (3), NAT64_LIFE_* (5), generation (8), window (16). */
 	atomic64_t life ____cacheline_aligned;
 	void *alg; /* cold state of an application gateway, NULL: none */
 	u64 way;   /* for nat64_map.way */
@@ -172,8 +173,13 @@ struct nat64_table {
 #define NAT64_LIFE_EXPORTED (1ULL << 38)    /* reported to the peer, and no packet since */
 #define NAT64_LIFE_UNCONFIRMED (1ULL << 37) /* a replica that the current bulk transfer has not contained yet */
 
-static inline u64 nat64_life(u32 end, u8 state, u32 generation)
+/* The flags of struct nat64_window. */
+#define NAT64_LIFE_DOUBTED (1ULL << 36)
+#define NAT64_LIFE_WINDOW_KNOWN (1ULL << 35)
+
+static inline u64 nat64_life(u32 end, u8 state, u8 generation)
 {
+	BUILD_BUG_ON(NAT64_STATE_COUNT > 8);
 	return end | (u64)state << 32 | (u64)generation << 40;
 }
 
@@ -184,12 +190,27 @@ static inline u32 nat64_life_end(u64 life)
 
 static inline u8 nat64_life_state(u64 life)
 {
-	return life >> 32 & 0x1f;
+	return life >> 32 & 7;
 }
 
-static inline u32 nat64_life_generation(u64 life)
+static inline u8 nat64_life_generation(u64 life)
 {
 	return life >> 40;
+}
+
+static inline struct nat64_window nat64_life_window(u64 life)
+{
+	return (struct nat64_window){
+		.position = life >> 48,
+		.known = !!(life & NAT64_LIFE_WINDOW_KNOWN),
+		.doubted = !!(life & NAT64_LIFE_DOUBTED),
+	};
+}
+
+static inline u64 nat64_life_of_window(const struct nat64_window *window)
+{
+	return (u64)window->position << 48 | window->known * NAT64_LIFE_WINDOW_KNOWN |
+	       window->doubted * NAT64_LIFE_DOUBTED;
 }
 
 static inline u64 nat64_life_closed(u64 life)

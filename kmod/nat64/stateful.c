@@ -4,6 +4,7 @@
 #include <linux/netfilter.h>
 #include <linux/tcp.h>
 
+#include "kmod/nat64/core/octets.h"
 #include "kmod/nat64/error.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
@@ -366,12 +367,16 @@ void nat64_stateful_free(struct nat64_stateful *stateful)
 
 /* ---- packets ----------------------------------------------------------------------------------- */
 
-static u8 tcp_flags(const struct sk_buff *skb, const struct nat64_flow *flow)
+static void nat64_stateful_read_tcp(const struct sk_buff *skb, const struct nat64_flow *flow, struct nat64_visit *visit)
 {
-	u8 octet;
-	const u8 *at = skb_header_pointer(skb, flow->outer.l4 + 13, 1, &octet);
+	u8 copy[offsetof(struct tcphdr, window)];
+	const u8 *header = skb_header_pointer(skb, flow->outer.l4, sizeof(copy), copy);
+	const size_t number = flow->family == 6 ? offsetof(struct tcphdr, ack_seq) : offsetof(struct tcphdr, seq);
 
-	return at ? *at : 0;
+	if (unlikely(!header))
+		return;
+	visit->tcp_flags = header[sizeof(copy) - 1];
+	visit->tcp_number = nat64_host32(header + number);
 }
 
 void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff *skb, const struct nat64_flow *flow,
@@ -382,7 +387,10 @@ void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff 
 	visit->packet = skb;
 	visit->now = nat64_stateful_now();
 	visit->mark = skb->mark;
-	visit->tcp_flags = flow->outer.upper == NAT64_TCP ? tcp_flags(skb, flow) : 0;
+	visit->tcp_flags = 0;
+	visit->tcp_number = 0;
+	if (flow->outer.upper == NAT64_TCP)
+		nat64_stateful_read_tcp(skb, flow, visit);
 }
 
 static __always_inline enum nat64_verdict nat64_stateful_map(const struct nat64_entry *entry, struct sk_buff *skb,

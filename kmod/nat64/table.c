@@ -68,7 +68,7 @@ static struct nat64_session *find4(struct nat64_table *table, const struct nat64
 }
 
 /*
- * The packet's effect on its session. Within one second, and in one state, nothing is written. 0: it is over: as if it were not there.
+ * The packet's effect on its session. Within one second, one state and 64 KiB, nothing is written. 0: it is over: as if it were not there.
  */
 static int touch(struct nat64_table *table, struct nat64_session *session, const struct nat64_visit *visit, int from6)
 {
@@ -84,6 +84,13 @@ static int touch(struct nat64_table *table, struct nat64_session *session, const
 				   visit->policy->inbound_refresh, &visit->policy->lifetimes, &step);
 		next = nat64_life(step.lifetime ? visit->now + step.lifetime : nat64_life_end(life), step.state,
 				  nat64_life_generation(life) + (step.state != nat64_life_state(life)));
+		if (session->l4 == NAT64_L4_TCP) {
+			struct nat64_window window = nat64_life_window(life);
+
+			nat64_window_step(&window, nat64_life_state(life), &step, from6, visit->tcp_flags,
+					  visit->tcp_number);
+			next |= nat64_life_of_window(&window);
+		}
 		if (next == life)
 			return 1;
 		found = atomic64_cmpxchg(&session->life, life, next);

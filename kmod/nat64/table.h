@@ -116,6 +116,7 @@ struct nat64_visit {
 	const void *packet; /* for nat64_owner.foreign; NULL: do not ask */
 	u32 now;
 	u32 mark;     /* of the packet: chooses the pool's lines for a new mapping */
+	u32 tcp_number; /* from IPv6 the acknowledgement, from IPv4 the sequence number */
 	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
 	/* The table sets these in its own copy while it chooses a port. */
 	u8 take_held; /* ports in hold-down count as free */

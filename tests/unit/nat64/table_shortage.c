@@ -126,6 +126,38 @@ START_TEST(living_connections_keep_their_ports)
 }
 END_TEST
 
+/* The host acknowledges number 1000000, or one just before the numbers wrap; the server's segments are offset. */
+static const struct {
+	const char *before, *offset_segments, *after;
+	unsigned int number;
+	int offset;
+	bool reused;
+} closings[] = {
+	{ "SsA", "r", "", 1000000, 200000, false },   { "SsA", "r", "", 1000000, -100000, false },
+	{ "SsA", "rr", "", 1000000, 1 << 30, false }, { "SsAFa", "r", "", 1000000, 200000, false },
+	{ "SsAFa", "f", "a", 1000000, 200000, false }, { "SsA", "f", "Fa", 1000000, 200000, false },
+	{ "SsAfA", "r", "", 1000000, 200000, false },  { "Ss", "r", "", 0, 0, false },
+	{ "SsA", "r", "", 1000000, 60000, true },      { "SsA", "r", "", 1000000, -1500, true },
+	{ "SsA", "r", "", ~0U, 60000, true },          { "SsA", "r", "r", 1000000, 200000, true },
+	{ "SsA", "r", "R", 1000000, 200000, true },    { "SsAr", "r", "", 1000000, 200000, true },
+	{ "SsA", "r", "AfFa", 1000000, 200000, true },
+};
+
+START_TEST(only_a_close_within_the_window_frees_the_port)
+{
+	office_create(61000);
+	world.tcp_number = closings[_i].number;
+	office_fill(1, closings[_i].before);
+	world.tcp_number += closings[_i].offset;
+	office_fill(1, closings[_i].offset_segments);
+	world.tcp_number = closings[_i].number;
+	office_fill(1, closings[_i].after);
+	world.now += NAT64_REUSE_DELAY;
+	ck_assert_int_eq(office_send(office_ends(2, 1), "S"), closings[_i].reused ? NAT64_OK : NAT64_POOL_EXHAUSTED);
+	office_destroy();
+}
+END_TEST
+
 START_TEST(long_closing_timeout_spares_half_closed_connections)
 {
 	office_create(61031);
@@ -281,6 +313,7 @@ int main(void)
 	tcase_add_test(cases, burst_exceeds_the_pool);
 	tcase_add_loop_test(cases, finished_connections_yield_their_ports, 0, sizeof(finished) / sizeof(finished[0]));
 	tcase_add_loop_test(cases, living_connections_keep_their_ports, 0, sizeof(living) / sizeof(living[0]));
+	tcase_add_loop_test(cases, only_a_close_within_the_window_frees_the_port, 0, sizeof(closings) / sizeof(closings[0]));
 	tcase_add_test(cases, long_closing_timeout_spares_half_closed_connections);
 	tcase_add_test(cases, one_living_session_keeps_the_mapping);
 	tcase_add_test(cases, only_tcp_skips_the_hold_down);

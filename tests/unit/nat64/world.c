@@ -113,6 +113,7 @@ static struct nat64_visit visit_of(const struct world *world, int flags)
 				     .policy = &world->policy,
 				     .now = world->now,
 				     .mark = world->mark,
+				     .tcp_number = world->tcp_number,
 				     .tcp_flags = flags };
 }
 
