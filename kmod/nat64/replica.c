@@ -185,8 +185,103 @@ static int nat64_replica_import_session(struct nat64_table *table, const struct 
 	return error;
 }
 
-int nat64_table_import(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_event *record,
-		       u32 now)
+/* ---- stale replicas --------------------------------------------------------------------------- */
+
+/* Under RCU: ends a dynamic BIB entry if it has only replicas. bib may be NULL. */
+static void nat64_replica_evict_bib(struct nat64_table *table, const struct nat64_policy *policy, struct nat64_bib *bib,
+				    u32 now)
+{
+	struct nat64_session *session, *next;
+	spinlock_t *lock;
+	bool stale;
+
+	if (!bib)
+		return;
+	lock = nat64_binding_lock(table, nat64_bib_hash6(table, bib->l4, &bib->host, bib->port));
+	spin_lock_bh(lock);
+	/* The entry may have ended before the lock was taken. */
+	stale = nat64_bib_find4(table, bib->l4, bib->pool, bib->pool_port) == bib && !bib->fixed;
+	for (session = stale ? bib->first_session : NULL; session; session = session->sibling_next)
+		if (!(atomic64_read(&session->life) & NAT64_LIFE_REPLICA))
+			stale = false;
+	for (session = stale ? bib->first_session : NULL; session; session = next) {
+		next = session->sibling_next;
+		nat64_replica_remove(table, session, NAT64_LIFE_REPLICA, policy, now);
+	}
+	spin_unlock_bh(lock);
+}
+
+/* Under RCU: frees the record's block if it is of the peer's half and another subscriber of this bucket has it. */
+static void nat64_replica_evict_block(struct nat64_table *table, const struct nat64_policy *policy,
+				      const struct nat64_event *record, u32 bucket, u32 now)
+{
+	const u32 address = be32_to_cpu(record->pool);
+	const u16 port = be16_to_cpu(record->pool_port);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
+	struct nat64_subscriber *subscriber;
+	struct nat64_block *block;
+	u32 first = 0, count = 0, i, l4;
+
+	spin_lock_bh(lock);
+	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
+		block = nat64_subscriber_block(subscriber, address, port);
+		if (block && block->foreign && !nat64_subscriber_covers(table, subscriber, &record->host)) {
+			first = block->first;
+			count = block->ports.count;
+		}
+	}
+	spin_unlock_bh(lock);
+	if (!count)
+		return;
+	for (i = 0; i < count; i++)
+		for (l4 = 0; l4 < NAT64_L4_COUNT; l4++)
+			nat64_replica_evict_bib(table, policy,
+						nat64_bib_find4(table, l4, record->pool, cpu_to_be16(first + i)), now);
+	spin_lock_bh(lock);
+	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
+		block = nat64_subscriber_block(subscriber, address, port);
+		if (block)
+			nat64_replica_abandon_block(block, now);
+	}
+	spin_unlock_bh(lock);
+	nat64_subscriber_sweep(table, bucket, policy, now);
+}
+
+/* Removes the replicas that have the session's host endpoint or its port in another mapping. */
+static void nat64_replica_evict_endpoints(struct nat64_table *table, const struct nat64_policy *policy,
+					  const struct nat64_event *record, u32 now)
+{
+	const u32 hash = nat64_bib_hash6(table, record->l4, &record->host, record->host_port);
+	struct nat64_bib *by_host, *by_port;
+
+	rcu_read_lock();
+	by_host = nat64_bib_find6(table, record->l4, &record->host, record->host_port, hash);
+	by_port = nat64_bib_find4(table, record->l4, record->pool, record->pool_port);
+	if (by_host != by_port) {
+		nat64_replica_evict_bib(table, policy, by_host, now);
+		nat64_replica_evict_bib(table, policy, by_port, now);
+	}
+	rcu_read_unlock();
+}
+
+/* No index leads from a block to its subscriber, so this searches them all. */
+static void nat64_replica_evict_holder(struct nat64_table *table, const struct nat64_policy *policy,
+				       const struct nat64_event *record, u32 now)
+{
+	u32 bucket;
+
+	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
+		rcu_read_lock();
+		nat64_replica_evict_block(table, policy, record, bucket, now);
+		rcu_read_unlock();
+	}
+	cond_resched();
+}
+
+/* ---- import ----------------------------------------------------------------------------------- */
+
+static int nat64_replica_apply(struct nat64_table *table, const struct nat64_policy *policy,
+			       const struct nat64_event *record, u32 now)
 {
 	/* The peer's replicas restore a table after a restart. Later they would only revive what has ended here. */
 	const bool may_create = !(record->sync & NAT64_SYNC_REPLICA) || !table->complete;
@@ -199,6 +294,24 @@ int nat64_table_import(struct nat64_table *table, const struct nat64_policy *pol
 		error = nat64_replica_import_block(table, policy, record, now);
 	rcu_read_unlock();
 	return error;
+}
+
+int nat64_table_import(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_event *record,
+		       u32 now)
+{
+	int error = nat64_replica_apply(table, policy, record, now);
+
+	if (error != -EEXIST || record->sync & NAT64_SYNC_REPLICA)
+		return error;
+	/* The owner's record is newer than any replica in its way, whose end was lost or was never reported. */
+	if (record->type == NAT64_EVENT_SESSION) {
+		nat64_replica_evict_endpoints(table, policy, record, now);
+		error = nat64_replica_apply(table, policy, record, now);
+	}
+	if (error != -EEXIST)
+		return error;
+	nat64_replica_evict_holder(table, policy, record, now);
+	return nat64_replica_apply(table, policy, record, now);
 }
 
 /* ---- bulk transfers --------------------------------------------------------------------------- */

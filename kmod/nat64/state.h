@@ -373,6 +373,8 @@ enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const str
 /* With the subscriber's lock held: gives it the block that contains this port. Returns as nat64_table_import(). */
 int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *subscriber, u32 address, u16 port,
 			   u32 now, struct nat64_block **out);
+bool nat64_subscriber_covers(const struct nat64_table *table, const struct nat64_subscriber *subscriber,
+			     const struct nat64_in6 *host);
 u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_subscriber *subscriber);
 /* Gives a mapping's port back. */
 void nat64_subscriber_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,

@@ -41,6 +41,15 @@ static u32 place_of(const struct nat64_table *table, const struct nat64_in6 *hos
 	return bucket_of(table, prefix);
 }
 
+bool nat64_subscriber_covers(const struct nat64_table *table, const struct nat64_subscriber *subscriber,
+			     const struct nat64_in6 *host)
+{
+	struct nat64_in6 prefix = *host;
+
+	mask_prefix(&prefix, table->shape.subscriber_length);
+	return !memcmp(&subscriber->prefix, &prefix, sizeof(prefix));
+}
+
 /* With the bucket's lock held. */
 static struct nat64_subscriber *find(const struct nat64_table *table, u32 bucket, const struct nat64_in6 *prefix)
 {

@@ -125,10 +125,36 @@ START_TEST(stale_replicas_yield_to_the_new_holder_of_their_block)
 	mapped = flow_open(&first, 5);
 	ck_assert_uint_eq(transfer_bulk(&second, &first), 0);
 	ck_assert_uint_eq(world_counts(&first).sessions, 1);
-	ck_assert_uint_gt(transfer_bulk(&first, &second), 0);
-	ck_assert_uint_eq(world_counts(&second).sessions, 0);
 	ck_assert_uint_eq(transfer_bulk(&first, &second), 0);
+	ck_assert_uint_eq(world_counts(&second).sessions, 1);
 	ck_assert_int_eq(world_4(&second, &ends, UDP, 0, &mapped), NAT64_OK);
+}
+END_TEST
+
+/* The new session has the stale one's port, its host endpoint, or its block. With _i above 2, the old one is alive. */
+START_TEST(a_new_session_displaces_only_a_replica)
+{
+	const struct mapped old = flow_open(&first, 1);
+	struct nat64_event record = first.event;
+	struct ends ends = flow(1);
+	struct mapped mapped = old;
+	const bool alive = _i > 2;
+
+	transfer_bulk(&first, &second);
+	if (alive)
+		ck_assert_int_eq(world_4(&second, &ends, UDP, 0, &old), NAT64_OK);
+	ends.remote++;
+	ends.host += _i % 3 == 0;
+	ends.subscriber += _i % 3 == 2;
+	mapped.port ^= _i % 3 != 0;
+	record.host = world_host(ends.subscriber, ends.host);
+	record.remote = cpu_to_be32(ends.remote);
+	record.pool_port = cpu_to_be16(mapped.port);
+	ck_assert_int_eq(nat64_table_import(second.table, &second.policy, &record, second.now), alive ? -EEXIST : 0);
+	ck_assert_uint_eq(world_counts(&second).sessions, 1);
+	if (alive)
+		ends = flow(1);
+	ck_assert_int_eq(world_4(&second, &ends, UDP, 0, alive ? &old : &mapped), NAT64_OK);
 }
 END_TEST
 
@@ -173,6 +199,7 @@ int main(void)
 	tcase_add_test(cases, routers_never_assign_the_same_block);
 	tcase_add_test(cases, a_restarted_router_gets_its_sessions_back);
 	tcase_add_test(cases, stale_replicas_yield_to_the_new_holder_of_their_block);
+	tcase_add_loop_test(cases, a_new_session_displaces_only_a_replica, 0, 6);
 	tcase_add_loop_test(cases, the_end_of_a_session_removes_only_a_replica, 0, 2);
 	tcase_add_test(cases, only_active_sessions_are_refreshed);
 	suite_add_tcase(suite, cases);
