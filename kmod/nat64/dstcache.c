@@ -7,6 +7,7 @@
 #include <linux/preempt.h>
 #include <linux/slab.h>
 #include <net/ip6_fib.h>
+#include <net/nexthop.h>
 
 #include "kmod/compat/route.h"
 #include "kmod/nat64/namespace.h"
@@ -23,7 +24,7 @@ struct kept4 {
 struct kept6 {
 	struct in6_addr destination, source;
 	int iif;
-	u32 cookie;
+	u32 cookie, deletions;
 	struct dst_entry *dst; /* a reference, or NULL */
 };
 
@@ -38,7 +39,7 @@ struct way {
 	struct dst_entry *dst; /* a reference */
 	u64 number;
 	unsigned long born;
-	u32 cookie;
+	u32 cookie, deletions;
 	int iif;
 };
 
@@ -200,6 +201,15 @@ static bool decides_more6(const struct net *net)
 	return false;
 }
 
+/*
+ * All routes of a nexthop object share one dst, which stays valid when one of them is deleted. Such a dst therefore
+ * counts only until the next deletion of any route.
+ */
+static bool nat64_dstcache_route_gone(const struct nat64_net *nn, const struct dst_entry *dst, u32 deletions)
+{
+	return ((const struct rt6_info *)dst)->sernum && deletions != nat64_dstcache_deletions(nn->net);
+}
+
 /* The source is part of the key only if a route depends on it, so that all peers of a host share one entry. */
 static struct kept6 *slot6(const struct net *net, struct nat64_dstcache *cache, const struct flowi6 *wanted)
 {
@@ -223,18 +233,25 @@ struct dst_entry *nat64_dstcache_get6(struct nat64_net *nn, const struct flowi6 
 	if (!kept->dst || kept->iif != wanted->flowi6_iif || !ipv6_addr_equal(&kept->destination, &wanted->daddr) ||
 	    (fib6_routes_require_src(nn->net) && !ipv6_addr_equal(&kept->source, &wanted->saddr)))
 		return NULL;
+	if (nat64_dstcache_route_gone(nn, kept->dst, kept->deletions))
+		return NULL;
 	return dst_check(kept->dst, kept->cookie);
 }
 
-/* Whether its next hop was chosen from several: by a hash over ports. */
+/* Whether its next hop may have been chosen from several: by a hash over ports. */
 static bool one_of_several(const struct rt6_info *route)
 {
 	const struct fib6_info *from = rcu_dereference(route->from);
 
-	return !from || from->nh || READ_ONCE(from->fib6_nsiblings);
+	if (!from)
+		return true;
+	/* from is the first route that used the nexthop object; this packet may have come through a group. */
+	if (from->nh)
+		return from->nh->is_group || !list_empty(&from->nh->grp_list);
+	return READ_ONCE(from->fib6_nsiblings);
 }
 
-void nat64_dstcache_put6(struct nat64_net *nn, const struct flowi6 *wanted, struct dst_entry *dst)
+void nat64_dstcache_put6(struct nat64_net *nn, const struct flowi6 *wanted, struct dst_entry *dst, u32 deletions)
 {
 	struct rt6_info *route = (struct rt6_info *)dst;
 	struct nat64_dstcache *cache = mine(nn);
@@ -249,11 +266,19 @@ void nat64_dstcache_put6(struct nat64_net *nn, const struct flowi6 *wanted, stru
 		.source = wanted->saddr,
 		.iif = wanted->flowi6_iif,
 		.cookie = rt6_get_cookie(route),
+		.deletions = deletions,
 		.dst = dst,
 	};
 }
 
 /* ---- sessions' ways -------------------------------------------------------------------------------------------- */
+
+static struct dst_entry *nat64_dstcache_check_way(const struct nat64_net *nn, const struct way *way)
+{
+	if (nat64_dstcache_route_gone(nn, way->dst, way->deletions))
+		return NULL;
+	return dst_check(way->dst, way->cookie);
+}
 
 struct dst_entry *nat64_dstcache_way(struct nat64_net *nn, u64 number, int iif)
 {
@@ -264,24 +289,25 @@ struct dst_entry *nat64_dstcache_way(struct nat64_net *nn, u64 number, int iif)
 	way = rcu_dereference(nn->ways->way[number & ((1 << WAY_ORDER) - 1)]);
 	if (!way || way->number != number || way->iif != iif)
 		return NULL;
-	return dst_check(way->dst, way->cookie);
+	return nat64_dstcache_check_way(nn, way);
 }
 
 /* Puts the route in the place of old. Returns its number, or 0 without memory or if another CPU was faster. */
-static u64 nat64_dstcache_replace_way(struct nat64_ways *ways, u32 at, struct way *old, struct dst_entry *dst,
-				      u32 cookie, int iif)
+static u64 nat64_dstcache_replace_way(struct nat64_ways *ways, u32 at, struct way *old, const struct way *wanted)
 {
 	/* of all namespaces: a device, and its sessions with it, may go to another */
 	static atomic64_t last_number = ATOMIC64_INIT(0);
 	struct way *way = kmalloc(sizeof(*way), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 	u64 number;
 
-	if (!way || !dst_hold_safe(dst)) {
+	if (!way || !dst_hold_safe(wanted->dst)) {
 		kfree(way);
 		return 0;
 	}
 	number = (u64)atomic64_inc_return(&last_number) << WAY_ORDER | at;
-	*way = (struct way){ .dst = dst, .number = number, .born = jiffies, .cookie = cookie, .iif = iif };
+	*way = *wanted;
+	way->number = number;
+	way->born = jiffies;
 	if (unrcu_pointer(cmpxchg(&ways->way[at], RCU_INITIALIZER(old), RCU_INITIALIZER(way))) != old) {
 		way_free(&way->rcu);
 		return 0;
@@ -291,29 +317,30 @@ static u64 nat64_dstcache_replace_way(struct nat64_ways *ways, u32 at, struct wa
 	return number;
 }
 
-u64 nat64_dstcache_keep_way(struct nat64_net *nn, struct dst_entry *dst, int iif)
+u64 nat64_dstcache_keep_way(struct nat64_net *nn, struct dst_entry *dst, int iif, u32 deletions)
 {
 	struct rt6_info *route = (struct rt6_info *)dst;
 	const u32 home = (hash_ptr(dst, 32) + (u32)iif * GOLDEN_RATIO_32) >> (32 - WAY_ORDER);
 	struct nat64_ways *ways = nn->ways;
-	struct way *way;
-	u32 cookie, i;
+	struct way *way, wanted = { .dst = dst, .deletions = deletions, .iif = iif };
+	u32 i;
 
 	if (!ways || dst->error || decides_more6(nn->net) || one_of_several(route))
 		return 0;
-	cookie = rt6_get_cookie(route);
+	wanted.cookie = rt6_get_cookie(route);
 	for (i = 0; i < WAY_SET; i++) {
 		way = rcu_dereference(ways->way[home ^ i]);
-		if (way && way->dst == dst && way->cookie == cookie && way->iif == iif)
+		if (way && way->dst == dst && way->cookie == wanted.cookie && way->iif == iif &&
+		    !nat64_dstcache_route_gone(nn, dst, way->deletions))
 			return way->number;
 	}
 	for (i = 0; i < WAY_SET; i++) {
 		way = rcu_dereference(ways->way[home ^ i]);
-		if (!way || !dst_check(way->dst, way->cookie))
-			return nat64_dstcache_replace_way(ways, home ^ i, way, dst, cookie, iif);
+		if (!way || !nat64_dstcache_check_way(nn, way))
+			return nat64_dstcache_replace_way(ways, home ^ i, way, &wanted);
 	}
 	way = rcu_dereference(ways->way[home]);
 	if (!time_after(jiffies, way->born + WAY_LEAST))
 		return 0;
-	return nat64_dstcache_replace_way(ways, home, way, dst, cookie, iif);
+	return nat64_dstcache_replace_way(ways, home, way, &wanted);
 }

@@ -184,11 +184,13 @@ static __always_inline struct dst_entry *nat64_route6_cached(struct net *net, st
 							     struct net_device *in, struct flowi6 *wanted)
 {
 	struct dst_entry *dst = nat64_dstcache_get6(nat64_net(net), wanted);
+	u32 deletions;
 
 	if (likely(dst))
 		return dst;
+	deletions = nat64_dstcache_deletions(net);
 	dst = ip6_route_input_lookup(net, in, wanted, skb, RT6_LOOKUP_F_HAS_SADDR | RT6_LOOKUP_F_DST_NOREF);
-	nat64_dstcache_put6(nat64_net(net), wanted, dst);
+	nat64_dstcache_put6(nat64_net(net), wanted, dst, deletions);
 	return dst;
 }
 
@@ -229,14 +231,20 @@ struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_
 {
 	struct nat64_net *nn = nat64_net(net);
 	struct dst_entry *dst;
+	u32 deletions;
+	u64 way;
 
 	if (!map->way)
 		return look_up6(net, skb, in, flow, map);
 	dst = nat64_dstcache_way(nn, READ_ONCE(*map->way), in->ifindex);
 	if (likely(dst))
 		return dst;
+	deletions = nat64_dstcache_deletions(net);
 	dst = look_up6(net, skb, in, flow, map);
-	WRITE_ONCE(*map->way, nat64_dstcache_keep_way(nn, dst, in->ifindex));
+	way = nat64_dstcache_keep_way(nn, dst, in->ifindex, deletions);
+	/* A route that cannot be kept must not cost every packet a write. */
+	if (way != READ_ONCE(*map->way))
+		WRITE_ONCE(*map->way, way);
 	return dst;
 }
 
