@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Mappings (BIB entries): found, made with a port of their subscriber's, ended; and those that are made by hand. */
-#include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
 static struct kmem_cache *bibs;
@@ -98,8 +97,8 @@ static void bib_event(struct nat64_table *table, const struct nat64_bib *bib, u8
 
 static void bib_insert(struct nat64_table *table, struct nat64_bib *bib)
 {
-	bib->id = atomic64_inc_return(&table->next_id);
-	atomic_inc(&table->bibs);
+	bib->id = nat64_table_new_id(table);
+	nat64_tally_take(nat64_table_bibs(table), ~0U);
 	nat64_hash_insert(&table->bib4, bib_hash4(table, bib->l4, bib->pool, bib->pool_port), &bib->by4);
 	nat64_hash_insert(&table->bib6, nat64_bib_hash6(table, bib->l4, &bib->host, bib->port), &bib->by6);
 	bib_event(table, bib, 0);
@@ -110,6 +109,7 @@ enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_v
 {
 	*aimed = *visit;
 	aimed->take_held = 0;
+	aimed->leasing = 0;
 	aimed->remote = request->key.remote;
 	aimed->remote_port = request->key.remote_port;
 	if (!visit->policy->automatic)
@@ -134,24 +134,13 @@ struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_v
 	bib->host = request->key.host;
 	bib->port = request->key.port;
 	bib->l4 = request->l4;
-	bib->subscriber = nat64_subscriber_get(table, &bib->host);
-	if (!bib->subscriber)
-		goto no_subscriber;
-	/* Before a port is taken, which would be held down afterwards. */
-	*verdict = NAT64_SUBSCRIBER_SESSIONS;
-	if (!nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), 0))
-		goto no_port;
-	*verdict = nat64_subscriber_take(table, bib, &aimed);
-	if (*verdict != NAT64_OK)
-		goto no_port;
+	*verdict = nat64_port_assign(table, bib, &aimed);
+	if (*verdict != NAT64_OK) {
+		kmem_cache_free(bibs, bib);
+		return NULL;
+	}
 	bib_insert(table, bib);
 	return bib;
-
-no_port:
-	nat64_subscriber_refuse(table, bib->subscriber);
-no_subscriber:
-	kmem_cache_free(bibs, bib);
-	return NULL;
 }
 
 int nat64_bib_import(struct nat64_table *table, const struct nat64_event *record, u32 now, struct nat64_bib **out)
@@ -168,7 +157,7 @@ int nat64_bib_import(struct nat64_table *table, const struct nat64_event *record
 	bib->pool_port = record->pool_port;
 	bib->subscriber = nat64_subscriber_get(table, &bib->host);
 	if (bib->subscriber)
-		error = nat64_replica_take_port(table, bib->subscriber, record, now);
+		error = nat64_replica_take_port(table, bib->subscriber, record, now, &bib->block);
 	if (error) {
 		if (bib->subscriber)
 			nat64_subscriber_refuse(table, bib->subscriber);
@@ -195,13 +184,14 @@ void nat64_bib_end(struct nat64_table *table, struct nat64_bib *bib, const struc
 {
 	nat64_hash_remove(&table->bib6, nat64_bib_hash6(table, bib->l4, &bib->host, bib->port), &bib->by6);
 	nat64_hash_remove(&table->bib4, bib_hash4(table, bib->l4, bib->pool, bib->pool_port), &bib->by4);
-	if (bib->fixed)
-		atomic_dec(&table->fixed);
-	else
-		nat64_subscriber_release(table, bib, policy, now);
-	atomic_dec(&table->bibs);
+	nat64_tally_put(nat64_table_bibs(table));
 	bib_event(table, bib, 1);
-	nat64_subscriber_put(table, bib->subscriber);
+	if (bib->fixed) {
+		atomic_dec(&table->fixed);
+		nat64_subscriber_put(table, bib->subscriber);
+	} else {
+		nat64_port_release(table, bib, policy, now);
+	}
 	call_rcu(&bib->rcu, bib_free_rcu);
 }
 

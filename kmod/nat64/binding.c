@@ -157,7 +157,7 @@ static void session_insert(struct nat64_table *table, struct nat64_session *sess
 {
 	const struct nat64_key6 *key = &session->key;
 
-	session->id = atomic64_inc_return(&table->next_id);
+	session->id = nat64_table_new_id(table);
 	WRITE_ONCE(session->bib->sessions, session->bib->sessions + 1);
 	nat64_sibling_insert(session);
 	peer_insert(table, session);
@@ -173,27 +173,23 @@ static void session_insert(struct nat64_table *table, struct nat64_session *sess
 static enum nat64_verdict count_in(struct nat64_table *table, const struct nat64_policy *policy,
 				   struct nat64_subscriber *subscriber)
 {
-	if (!nat64_quota_allows_session(table, policy, atomic_inc_return(&subscriber->sessions) - 1, 0))
-		goto subscriber_full;
-	if ((u32)atomic_inc_return(&table->sessions) > table->shape.max_sessions)
+	if (!nat64_tally_take(nat64_subscriber_sessions(subscriber), nat64_quota_session_limit(table, policy, 0)))
+		return NAT64_SUBSCRIBER_SESSIONS;
+	if (!nat64_tally_take(nat64_table_sessions(table), table->shape.max_sessions))
 		goto table_full;
-	if ((u32)atomic_inc_return(&table->share->sessions) <= READ_ONCE(*table->share->max))
+	if (nat64_tally_take(nat64_share_sessions(table->share), READ_ONCE(*table->share->max)))
 		return NAT64_OK;
-	atomic_dec(&table->share->sessions);
+	nat64_tally_put(nat64_table_sessions(table));
 table_full:
-	atomic_dec(&table->sessions);
-	atomic_dec(&subscriber->sessions);
+	nat64_tally_put(nat64_subscriber_sessions(subscriber));
 	return NAT64_SESSION_LIMIT;
-subscriber_full:
-	atomic_dec(&subscriber->sessions);
-	return NAT64_SUBSCRIBER_SESSIONS;
 }
 
 static void count_out(struct nat64_table *table, struct nat64_subscriber *subscriber)
 {
-	atomic_dec(&table->share->sessions);
-	atomic_dec(&table->sessions);
-	atomic_dec(&subscriber->sessions);
+	nat64_tally_put(nat64_share_sessions(table->share));
+	nat64_tally_put(nat64_table_sessions(table));
+	nat64_tally_put(nat64_subscriber_sessions(subscriber));
 }
 
 static void session_free_rcu(struct rcu_head *rcu)
@@ -307,7 +303,7 @@ static enum nat64_verdict create(struct nat64_table *table, const struct nat64_v
 	enum nat64_verdict verdict;
 	int made = !bib;
 
-	if (made && (u32)atomic_read(&table->sessions) >= table->shape.max_sessions)
+	if (made && nat64_tally_reaches(nat64_table_sessions(table), table->shape.max_sessions))
 		return NAT64_SESSION_LIMIT;
 	if (made)
 		bib = nat64_bib_make(table, visit, request, &verdict);

@@ -39,13 +39,18 @@ struct slot {
 	u16 next;
 };
 
+struct nat64_datagram_set {
+	spinlock_t lock ____cacheline_aligned;
+	struct datagram datagram[WAYS];
+};
+
 struct nat64_datagrams {
-	spinlock_t lock;
 	hsiphash_key_t secret;
+	struct nat64_datagram_set set[SETS];
+	spinlock_t lock; /* of what follows, which only fragments that wait need; inside a set's lock */
 	u32 octets;
 	u16 free;
 	struct slot slot[NAT64_DATAGRAM_HELD_ALL];
-	struct datagram datagram[NAT64_DATAGRAMS_MAX];
 };
 
 struct nat64_datagrams *nat64_datagrams_new(void)
@@ -56,6 +61,8 @@ struct nat64_datagrams *nat64_datagrams_new(void)
 	if (!datagrams)
 		return NULL;
 	spin_lock_init(&datagrams->lock);
+	for (i = 0; i < SETS; i++)
+		spin_lock_init(&datagrams->set[i].lock);
 	get_random_bytes(&datagrams->secret, sizeof(datagrams->secret));
 	for (i = 0; i < NAT64_DATAGRAM_HELD_ALL; i++)
 		datagrams->slot[i].next = i;
@@ -99,20 +106,26 @@ static int over(const struct datagram *datagram, u32 now)
 
 static int hold(struct nat64_datagrams *datagrams, struct datagram *datagram, const struct nat64_arrival *arrival)
 {
-	const u16 number = datagrams->free;
 	struct slot *slot;
+	u16 number;
 
-	if (!number || datagram->waiting_count == NAT64_DATAGRAM_HELD ||
-	    arrival->octets > NAT64_DATAGRAM_OCTETS - datagrams->octets)
+	if (datagram->waiting_count == NAT64_DATAGRAM_HELD)
 		return -1;
+	spin_lock_bh(&datagrams->lock);
+	number = datagrams->free;
+	if (!number || arrival->octets > NAT64_DATAGRAM_OCTETS - datagrams->octets) {
+		spin_unlock_bh(&datagrams->lock);
+		return -1;
+	}
 	slot = &datagrams->slot[number - 1];
 	datagrams->free = slot->next;
-	datagrams->octets += arrival->octets;
+	WRITE_ONCE(datagrams->octets, datagrams->octets + arrival->octets);
 	*slot = (struct slot){ .packet = arrival->packet, .octets = arrival->octets };
 	if (datagram->waiting)
 		datagrams->slot[datagram->waiting_last - 1].next = number;
 	else
 		datagram->waiting = number;
+	spin_unlock_bh(&datagrams->lock);
 	datagram->waiting_last = number;
 	datagram->waiting_count++;
 	return 0;
@@ -136,7 +149,7 @@ void *nat64_datagram_take(struct nat64_datagrams *datagrams, struct nat64_waitin
 	spin_lock_bh(&datagrams->lock);
 	packet = slot->packet;
 	waiting->next = slot->next;
-	datagrams->octets -= slot->octets;
+	WRITE_ONCE(datagrams->octets, datagrams->octets - slot->octets);
 	*slot = (struct slot){ .next = datagrams->free };
 	datagrams->free = number;
 	spin_unlock_bh(&datagrams->lock);
@@ -146,12 +159,11 @@ void *nat64_datagram_take(struct nat64_datagrams *datagrams, struct nat64_waitin
 /* ---- datagrams -------------------------------------------------------------------------------- */
 
 /* The datagram, a new one if there is room, or NULL. One that is over and has fragments waiting is left to the sweep. */
-static struct datagram *find(struct nat64_datagrams *datagrams, const struct datagram_key *key, u32 now, u32 lifetime)
+static struct datagram *find(struct nat64_datagram_set *set, const struct datagram_key *key, u32 now, u32 lifetime)
 {
-	u32 set = hsiphash(key, sizeof(*key), &datagrams->secret) % SETS, way;
-	struct datagram *first = &datagrams->datagram[set * WAYS], *room = NULL;
+	struct datagram *first = set->datagram, *room = NULL;
+	u32 way;
 
-	BUILD_BUG_ON(sizeof(*key) % 8);
 	for (way = 0; way < WAYS; way++) {
 		if (!over(&first[way], now) && !memcmp(&first[way].key, key, sizeof(*key)))
 			return &first[way];
@@ -283,26 +295,34 @@ enum nat64_verdict nat64_datagram_see(struct nat64_datagrams *datagrams, struct 
 {
 	enum nat64_verdict verdict = NAT64_FRAGMENT_LIMIT;
 	struct datagram *datagram;
+	struct nat64_datagram_set *set;
 	struct datagram_key key;
 
+	BUILD_BUG_ON(sizeof(key) % 8);
 	waiting->next = 0;
 	key_of(flow, &key);
-	spin_lock_bh(&datagrams->lock);
-	datagram = find(datagrams, &key, arrival->now, arrival->lifetime);
+	set = &datagrams->set[hsiphash(&key, sizeof(key), &datagrams->secret) % SETS];
+	spin_lock_bh(&set->lock);
+	datagram = find(set, &key, arrival->now, arrival->lifetime);
 	if (datagram)
 		verdict = see(datagrams, datagram, flow, arrival, waiting);
-	spin_unlock_bh(&datagrams->lock);
+	spin_unlock_bh(&set->lock);
 	return verdict;
 }
 
 void nat64_datagrams_sweep(struct nat64_datagrams *datagrams, u32 now, struct nat64_waiting *waiting)
 {
-	u32 i;
+	struct nat64_datagram_set *set;
+	u32 way;
 
 	waiting->next = 0;
-	spin_lock_bh(&datagrams->lock);
-	for (i = 0; i < NAT64_DATAGRAMS_MAX && !waiting->next; i++)
-		if (over(&datagrams->datagram[i], now))
-			let_go(&datagrams->datagram[i], waiting);
-	spin_unlock_bh(&datagrams->lock);
+	if (!READ_ONCE(datagrams->octets))
+		return;
+	for (set = datagrams->set; set < datagrams->set + SETS && !waiting->next; set++) {
+		spin_lock_bh(&set->lock);
+		for (way = 0; way < WAYS && !waiting->next; way++)
+			if (over(&set->datagram[way], now))
+				let_go(&set->datagram[way], waiting);
+		spin_unlock_bh(&set->lock);
+	}
 }

@@ -7,18 +7,18 @@
 static enum nat64_verdict room_for(struct nat64_table *table, const struct nat64_visit *visit,
 				   const struct nat64_request *request, const struct nat64_bib *bib, u32 ending)
 {
-	const int full = (u32)atomic_read(&table->sessions) - ending >= table->shape.max_sessions;
+	const bool full = nat64_tally_reaches(nat64_table_sessions(table), table->shape.max_sessions + ending);
 	enum nat64_verdict verdict = NAT64_OK;
 	struct nat64_visit aimed;
 
-	if (bib && !nat64_quota_allows_session(table, visit->policy, atomic_read(&bib->subscriber->sessions), ending))
+	if (bib && !nat64_quota_allows_session(table, visit->policy, bib->subscriber, ending))
 		return NAT64_SUBSCRIBER_SESSIONS;
 	if (!bib && !full)
 		verdict = nat64_bib_aim(table, visit, request, &aimed);
 	if (!bib && !full && verdict == NAT64_OK)
-		verdict = nat64_subscriber_foresee(table, &request->key.host, &aimed, request->l4, ending);
+		verdict = nat64_port_foresee(table, &request->key.host, &aimed, request->l4, ending);
 	if (verdict == NAT64_OK &&
-	    (full || (u32)atomic_read(&table->share->sessions) - ending >= READ_ONCE(*table->share->max)))
+	    (full || nat64_tally_reaches(nat64_share_sessions(table->share), READ_ONCE(*table->share->max) + ending)))
 		verdict = NAT64_SESSION_LIMIT;
 	return verdict;
 }

@@ -46,23 +46,25 @@ static spinlock_t *lock_of(struct nat64_hash *hash, u32 value)
 
 void nat64_hash_insert(struct nat64_hash *hash, u32 value, struct nat64_link *link)
 {
-	struct nat64_link **head = &hash->buckets[value & hash->mask];
-	spinlock_t *lock = lock_of(hash, value);
+	struct nat64_link **head = &hash->buckets[value & hash->mask], *first;
 
-	spin_lock_bh(lock);
-	WRITE_ONCE(link->next, *head);
-	smp_store_release(head, link);
-	spin_unlock_bh(lock);
+	do {
+		first = READ_ONCE(*head);
+		WRITE_ONCE(link->next, first);
+	} while (cmpxchg(head, first, link) != first);
 }
 
-/* Where link hangs. */
-static struct nat64_link **place(struct nat64_hash *hash, u32 value, const struct nat64_link *link)
+/* Requires the chain's lock: makes the pointer to old point to successor. */
+static void nat64_hash_relink(struct nat64_hash *hash, u32 value, struct nat64_link *old, struct nat64_link *successor)
 {
 	struct nat64_link **at = &hash->buckets[value & hash->mask];
 
-	while (*at != link)
-		at = &(*at)->next;
-	return at;
+	/* Insertion takes no lock and changes only the head. If old is not there now, it will not return there. */
+	if (cmpxchg(at, old, successor) == old)
+		return;
+	while (READ_ONCE(*at) != old)
+		at = &READ_ONCE(*at)->next;
+	smp_store_release(at, successor);
 }
 
 void nat64_hash_remove(struct nat64_hash *hash, u32 value, struct nat64_link *link)
@@ -70,7 +72,7 @@ void nat64_hash_remove(struct nat64_hash *hash, u32 value, struct nat64_link *li
 	spinlock_t *lock = lock_of(hash, value);
 
 	spin_lock_bh(lock);
-	WRITE_ONCE(*place(hash, value, link), link->next);
+	nat64_hash_relink(hash, value, link, READ_ONCE(link->next));
 	spin_unlock_bh(lock);
 }
 
@@ -79,7 +81,7 @@ void nat64_hash_replace(struct nat64_hash *hash, u32 value, struct nat64_link *o
 	spinlock_t *lock = lock_of(hash, value);
 
 	spin_lock_bh(lock);
-	WRITE_ONCE(link->next, old->next);
-	smp_store_release(place(hash, value, old), link);
+	WRITE_ONCE(link->next, READ_ONCE(old->next));
+	nat64_hash_relink(hash, value, old, link);
 	spin_unlock_bh(lock);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A hash of fixed size with lockless readers: chains of single links, a lock for every few buckets. Keys are the caller's: it brings a keyed hash and
+ * A hash of fixed size with lockless readers and insertion: chains of single links, and for removal a lock for every few buckets. Keys are the caller's: it brings a keyed hash and
  * compares. Readers are inside rcu_read_lock(); what was removed lives for a grace period.
  */
 #ifndef OSNC_NAT64_HASH_H

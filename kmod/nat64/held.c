@@ -11,13 +11,24 @@ static int same(const struct nat64_held *held, __be32 pool, __be16 pool_port, __
 	       held->remote_port == remote_port;
 }
 
+/* Counts the held SYNs that hash alike. A public pool always has some, and most lookups need no lock to rule them out. */
+static u8 *nat64_held_filter(struct nat64_table *table, __be16 pool_port, __be32 remote)
+{
+	const u32 mixed = (be32_to_cpu(remote) ^ be16_to_cpu(pool_port)) * 0x9e3779b9U;
+
+	return &table->held_filter[(u64)mixed * NAT64_HELD_FILTER >> 32];
+}
+
 int nat64_held_add(struct nat64_table *table, const struct nat64_request *request, u32 end, void *packet)
 {
 	const struct nat64_key6 *key = &request->key;
 	struct nat64_held *free = NULL;
+	u8 *alike = nat64_held_filter(table, request->pool_port, key->remote);
 	int error = 0;
 	u32 i;
 
+	if (atomic_read(&table->held_count) == NAT64_HELD_MAX && !READ_ONCE(*alike))
+		return -ENOSPC;
 	spin_lock_bh(&table->held_lock);
 	for (i = 0; i < NAT64_HELD_MAX; i++) {
 		struct nat64_held *held = &table->held[i];
@@ -36,6 +47,7 @@ int nat64_held_add(struct nat64_table *table, const struct nat64_request *reques
 		free->remote = key->remote;
 		free->remote_port = key->remote_port;
 		free->end = end;
+		WRITE_ONCE(*alike, *alike + 1);
 		atomic_inc(&table->held_count);
 	}
 	spin_unlock_bh(&table->held_lock);
@@ -45,6 +57,9 @@ int nat64_held_add(struct nat64_table *table, const struct nat64_request *reques
 /* With the lock held. */
 static void give_back(struct nat64_table *table, struct nat64_held *held, int expired)
 {
+	u8 *alike = nat64_held_filter(table, held->pool_port, held->remote);
+
+	WRITE_ONCE(*alike, *alike - 1);
 	table->calls->release(table->owner, held->packet, expired);
 	held->packet = NULL;
 	atomic_dec(&table->held_count);
@@ -55,7 +70,7 @@ int nat64_held_match(struct nat64_table *table, __be32 pool, __be16 pool_port, _
 	int found = 0;
 	u32 i;
 
-	if (likely(!atomic_read(&table->held_count)))
+	if (likely(!READ_ONCE(*nat64_held_filter(table, pool_port, remote))))
 		return 0;
 	spin_lock_bh(&table->held_lock);
 	for (i = 0; i < NAT64_HELD_MAX && !found; i++) {

@@ -14,15 +14,33 @@ static inline bool nat64_quota_scarce(u32 used, u32 capacity)
 	return (u64)used * 8 >= (u64)capacity * 7;
 }
 
-/* Whether a subscriber with this many sessions may open another. A dry run passes sessions about to expire in ending. */
-static inline bool nat64_quota_allows_session(const struct nat64_table *table, const struct nat64_policy *policy,
-					      u32 sessions, u32 ending)
+static inline bool nat64_quota_sessions_scarce(struct nat64_tally sessions, u32 capacity, u32 ending)
 {
-	if (likely(sessions - ending < policy->max_per_subscriber))
+	return nat64_tally_reaches(sessions, ((u64)capacity * 7 + 7) / 8 + ending);
+}
+
+/* The sessions that a subscriber may have now. A dry run passes those that are about to expire in ending. */
+static inline u32 nat64_quota_session_limit(struct nat64_table *table, const struct nat64_policy *policy, u32 ending)
+{
+	struct nat64_share *share = table->share;
+
+	if (!policy->elastic_sessions ||
+	    nat64_quota_sessions_scarce(nat64_table_sessions(table), table->shape.max_sessions, ending) ||
+	    nat64_quota_sessions_scarce(nat64_share_sessions(share), READ_ONCE(*share->max), ending))
+		return policy->max_per_subscriber;
+	return ~0U;
+}
+
+/* Whether the subscriber may open another session. It is NULL if it does not exist yet. */
+static inline bool nat64_quota_allows_session(struct nat64_table *table, const struct nat64_policy *policy,
+					      struct nat64_subscriber *subscriber, u32 ending)
+{
+	if (!subscriber)
+		return nat64_quota_session_limit(table, policy, 0) > 0;
+	if (likely((u32)atomic_read(&subscriber->sessions) < policy->max_per_subscriber))
 		return true;
-	return policy->elastic_sessions &&
-	       !nat64_quota_scarce(atomic_read(&table->sessions) - ending, table->shape.max_sessions) &&
-	       !nat64_quota_scarce(atomic_read(&table->share->sessions) - ending, READ_ONCE(*table->share->max));
+	return !nat64_tally_reaches(nat64_subscriber_sessions(subscriber),
+				    (u64)nat64_quota_session_limit(table, policy, ending) + ending);
 }
 
 /*

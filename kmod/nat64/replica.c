@@ -36,7 +36,7 @@ void nat64_replica_refresh(struct nat64_table *table, struct nat64_session *sess
 /* ---- blocks ----------------------------------------------------------------------------------- */
 
 int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *subscriber,
-			    const struct nat64_event *record, u32 now)
+			    const struct nat64_event *record, u32 now, struct nat64_block **out)
 {
 	spinlock_t *lock = nat64_subscriber_lock(table, nat64_subscriber_bucket(table, subscriber));
 	const u32 address = be32_to_cpu(record->pool);
@@ -52,6 +52,7 @@ int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *
 	    nat64_ports_reserve(&block->ports, record->l4, port - block->first))
 		error = -EEXIST;
 	spin_unlock_bh(lock);
+	*out = block;
 	return error;
 }
 
@@ -82,7 +83,7 @@ static int nat64_replica_import_block(struct nat64_table *table, const struct na
 			nat64_replica_abandon_block(block, now);
 		spin_unlock_bh(nat64_subscriber_lock(table, bucket));
 	} else {
-		error = nat64_replica_take_port(table, subscriber, record, now);
+		error = nat64_replica_take_port(table, subscriber, record, now, &block);
 	}
 	nat64_subscriber_refuse(table, subscriber);
 	if (record->gone)
@@ -301,6 +302,11 @@ int nat64_table_import(struct nat64_table *table, const struct nat64_policy *pol
 {
 	int error = nat64_replica_apply(table, policy, record, now);
 
+	if (error != -EEXIST)
+		return error;
+	/* The port may only be leased. */
+	nat64_lease_recall(table, NULL);
+	error = nat64_replica_apply(table, policy, record, now);
 	if (error != -EEXIST || record->sync & NAT64_SYNC_REPLICA)
 		return error;
 	/* The owner's record is newer than any replica in its way, whose end was lost or was never reported. */

@@ -49,7 +49,7 @@ static int enlist(struct nat64_table *table, struct nat64_reserved *reserved, u6
 	if (!error) {
 		reserved->next = table->reserved;
 		table->reserved = reserved;
-		*limit = atomic64_inc_return(&table->next_id);
+		*limit = nat64_table_new_block_id(table);
 	}
 	spin_unlock_bh(&table->pool_lock);
 	return error;

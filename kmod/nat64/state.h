@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The table's objects and their locks. Only table.c, bib.c, binding.c, expect.c, foresee.c, subscriber.c, fairness.c, reclaim.c, held.c,
- * replica.c and upkeep.c include this.
+ * The table's objects and their locks. Only the table's own files (kmod/nat64_table.mk) include this.
  *
  * Locks, outermost first:
  *	binding lock	chosen by IPv6 host and port: all that makes or ends mappings and sessions of it
+ *	shard lock	chosen by the CPU: its leases
  *	subscriber lock	chosen by the subscriber: its blocks and counts
  *	pool lock	which blocks are taken
- *	hash locks	a chain
+ *	hash locks	removal from a chain
  * Packets of existing sessions take none: they find the session under RCU and change its life word by compare-and-exchange. Whoever changes it to CLOSED
  * owns the session's end.
  */
@@ -78,8 +78,11 @@ struct nat64_bib {
 	struct nat64_subscriber *subscriber;
 	u64 id;
 	union {
-		struct nat64_session *first_session; /* under the binding lock */
-		struct rcu_head rcu;                 /* once it has ended */
+		struct { /* under the binding lock */
+			struct nat64_session *first_session;
+			struct nat64_block *block; /* that has its port; NULL for a static entry */
+		};
+		struct rcu_head rcu; /* once it has ended */
 	};
 };
 
@@ -102,13 +105,28 @@ struct nat64_reclaim_state {
 	u32 result : 2;    /* enum nat64_reuse */
 };
 
+#define NAT64_BUSY_BIBS 256         /* a subscriber becomes busy with more BIB entries than this */
+#define NAT64_FAIRNESS_COUNTERS 232 /* in each row of the sketch; struct nat64_busy then fits 4 KiB */
+
+/* What only a busy subscriber needs. All but sessions is under its lock. */
+struct nat64_busy {
+	struct nat64_credits sessions;
+	s32 hosts[2][NAT64_FAIRNESS_COUNTERS]; /* fairness.c */
+	struct {
+		u32 time, mark;
+		u8 protocols; /* 1 << enum nat64_l4 */
+	} full;               /* only the first blocks of the list can have a free port for these, during this second */
+	u32 second, mappings; /* made under the lock in that second */
+	u32 leases;
+};
+
 struct nat64_subscriber {
 	struct nat64_subscriber *next;
 	struct nat64_in6 prefix;
-	atomic_t sessions;
-	u32 bibs;
+	atomic_t sessions; /* nat64_subscriber_sessions() */
+	u32 bibs;          /* references: BIB entries, leases and their ports */
 	struct nat64_block *block;
-	struct nat64_host_counts *hosts; /* fairness.c; NULL until the subscriber is busy */
+	struct nat64_busy *busy; /* set once, with release */
 	struct nat64_reclaim_state reclaim;
 };
 
@@ -128,10 +146,20 @@ struct nat64_held {
 	u32 end;
 };
 
+#define NAT64_LEASE_SLOTS 8
+
+/* The state of one CPU. */
+struct nat64_shard {
+	spinlock_t lock ____cacheline_aligned;
+	atomic64_t ids;
+	struct nat64_lease *lease[NAT64_LEASE_SLOTS]; /* changed under the lock */
+};
+
 #define NAT64_HELD_MAX 64
+#define NAT64_HELD_FILTER 1024
 #define NAT64_BINDING_LOCKS 1024
 #define NAT64_SUBSCRIBER_BUCKETS 4096
-#define NAT64_SUBSCRIBER_LOCKS 256
+#define NAT64_SUBSCRIBER_LOCKS 4096
 
 struct nat64_table {
 	/* read by every packet */
@@ -149,12 +177,22 @@ struct nat64_table {
 	void *owner;
 	struct nat64_share *share;
 	u32 listening;
+	u8 leases_paused;
+	u8 held_filter[NAT64_HELD_FILTER]; /* held SYNs by hash; written under held_lock */
 
-	/* written then */
+	/* written then, by one CPU each */
+	struct nat64_shard shard[NAT64_SHARDS];
+	struct nat64_credits session_credits, bib_credits;
+
+	/* written once for a batch of sessions */
 	atomic_t sessions ____cacheline_aligned;
-	atomic_t bibs, fixed, subscriber_count, blocks, held_count;
+	atomic_t bibs;
+
+	/* written for a block or a subscriber, or more rarely */
+	atomic_t fixed ____cacheline_aligned;
+	atomic_t subscriber_count, blocks, held_count;
 	atomic_t attached; /* sessions with state of a gateway */
-	atomic64_t next_id;
+	atomic64_t block_ids;
 	spinlock_t pool_lock; /* the pool's blocks, ids of blocks, reserved */
 	u8 moving;            /* another pool is coming: no new blocks */
 	struct nat64_reserved *reserved;
@@ -165,6 +203,41 @@ struct nat64_table {
 	u32 gc_session, gc_subscriber;
 	u32 gc_session_rest, gc_subscriber_rest; /* 256ths of a bucket that are due */
 };
+
+/* ---- counts and IDs --------------------------------------------------------------------------- */
+
+static inline struct nat64_tally nat64_table_sessions(struct nat64_table *table)
+{
+	return (struct nat64_tally){ &table->sessions, &table->session_credits };
+}
+
+static inline struct nat64_tally nat64_table_bibs(struct nat64_table *table)
+{
+	return (struct nat64_tally){ &table->bibs, &table->bib_credits };
+}
+
+static inline struct nat64_tally nat64_subscriber_sessions(struct nat64_subscriber *subscriber)
+{
+	struct nat64_busy *busy = READ_ONCE(subscriber->busy);
+
+	return (struct nat64_tally){ &subscriber->sessions, busy ? &busy->sessions : NULL };
+}
+
+/* IDs are unique within a table: each shard has one remainder of this divisor, and blocks have remainder 0. */
+#define NAT64_ID_STRIDE (NAT64_SHARDS + 1)
+
+static inline u64 nat64_table_new_id(struct nat64_table *table)
+{
+	const u32 shard = nat64_shard_index();
+
+	return atomic64_inc_return(&table->shard[shard].ids) * NAT64_ID_STRIDE + shard + 1;
+}
+
+/* Rises with time. */
+static inline u64 nat64_table_new_block_id(struct nat64_table *table)
+{
+	return atomic64_inc_return(&table->block_ids) * NAT64_ID_STRIDE;
+}
 
 /* ---- life words ------------------------------------------------------------------------------- */
 
@@ -338,6 +411,13 @@ enum nat64_reuse nat64_reclaim(struct nat64_table *table, const struct nat64_vis
 /* Whether the host may have another port of its subscriber. */
 bool nat64_fairness_allows(struct nat64_table *table, struct nat64_subscriber *subscriber,
 			   const struct nat64_visit *visit, const struct nat64_in6 *host, enum nat64_l4 l4);
+/* Whether ports are so plentiful that no host can reach its share with those that all CPUs may have leased. */
+bool nat64_fairness_is_slack(struct nat64_table *table, const struct nat64_subscriber *subscriber,
+			     const struct nat64_visit *visit);
+/* Needs no lock. Whether the hosts of a busy subscriber are counted, and the key under which an entry is. */
+bool nat64_fairness_applies(const struct nat64_table *table, const struct nat64_policy *policy);
+u32 nat64_fairness_key(const struct nat64_table *table, const struct nat64_in6 *host, enum nat64_l4 l4);
+void nat64_fairness_count(struct nat64_busy *busy, u32 key, int change);
 /* Counts a dynamic BIB entry for its host, before it is in the hashes; and removes it from that count. */
 void nat64_fairness_add(const struct nat64_table *table, const struct nat64_policy *policy, struct nat64_bib *bib);
 void nat64_fairness_remove(const struct nat64_table *table, const struct nat64_bib *bib);
@@ -348,9 +428,48 @@ void nat64_fairness_remove(const struct nat64_table *table, const struct nat64_b
 void nat64_replica_export(struct nat64_table *table, const struct nat64_session *session, u32 now, u8 flags);
 /* The same if the session has had a packet since its last refresh. */
 void nat64_replica_refresh(struct nat64_table *table, struct nat64_session *session, u32 now);
-/* Gives the subscriber the record's block and, for a session, takes its port. Returns as nat64_table_import(). */
+/* Gives the subscriber the record's block, *out, and takes a session's port. Returns as nat64_table_import(). */
 int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *subscriber,
-			    const struct nat64_event *record, u32 now);
+			    const struct nat64_event *record, u32 now, struct nat64_block **out);
+
+/* ---- port.c ----------------------------------------------------------------------------------- */
+
+/* Gives a new BIB entry its subscriber, with a reference, and its address and port. */
+enum nat64_verdict nat64_port_assign(struct nat64_table *table, struct nat64_bib *bib, const struct nat64_visit *visit);
+/* What nat64_port_assign() would return for host, if this many of its subscriber's sessions end first. */
+enum nat64_verdict nat64_port_foresee(struct nat64_table *table, const struct nat64_in6 *host,
+				      const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending);
+/* Releases a dynamic BIB entry's port and its reference to the subscriber. */
+void nat64_port_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,
+			u32 now);
+/* With the subscriber's lock held: takes a port of any block that it has. Returns its index in *of, or -1. */
+int nat64_port_take_owned(struct nat64_table *table, struct nat64_subscriber *subscriber,
+			  const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of);
+/* Whether the router itself or another NAT uses the port with this index. */
+bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit *visit, enum nat64_l4 l4,
+			    const struct nat64_block *block, u16 index);
+
+static inline void nat64_bib_set_port(struct nat64_bib *bib, struct nat64_block *block, u16 index)
+{
+	bib->block = block;
+	bib->pool = cpu_to_be32(block->place.address);
+	bib->pool_port = cpu_to_be16(block->first + index);
+}
+
+/* ---- lease.c; without a subscriber's lock ----------------------------------------------------- */
+
+#define NAT64_LEASE_PORTS 32
+
+/* Does what nat64_port_assign() does, from this CPU's lease for the subscriber. False if there is none to use. */
+bool nat64_lease_take(struct nat64_table *table, const struct nat64_in6 *prefix, u32 bucket, struct nat64_bib *bib,
+		      const struct nat64_visit *visit);
+/* Starts a lease on this CPU for further entries like bib, if its slot is free. */
+void nat64_lease_start(struct nat64_table *table, u32 bucket, const struct nat64_bib *bib, u32 mark);
+/* Ends the leases of the subscriber with this prefix, or all with NULL. Their ports are free again. */
+void nat64_lease_recall(struct nat64_table *table, const struct nat64_in6 *prefix);
+/* No lease exists between these two calls. One caller at a time. */
+void nat64_lease_pause(struct nat64_table *table);
+void nat64_lease_resume(struct nat64_table *table);
 
 /* ---- subscriber.c ----------------------------------------------------------------------------- */
 
@@ -360,25 +479,27 @@ struct nat64_subscriber *nat64_subscriber_get(struct nat64_table *table, const s
 void nat64_subscriber_put(struct nat64_table *table, struct nat64_subscriber *subscriber);
 /* The same of a mapping that came to nothing. Who has nothing else is freed at once: forged sources must not pile up until the next sweep. */
 void nat64_subscriber_refuse(struct nat64_table *table, struct nat64_subscriber *subscriber);
-/* Gives a new mapping its address and port, in one of its subscriber's blocks with this mark or a new one. */
-enum nat64_verdict nat64_subscriber_take(struct nat64_table *table, struct nat64_bib *bib,
-					 const struct nat64_visit *visit);
+/* The bucket of a host's subscriber; fills prefix. */
+u32 nat64_subscriber_place(const struct nat64_table *table, const struct nat64_in6 *host, struct nat64_in6 *prefix);
+/* With the bucket's lock held: the subscriber or NULL; nat64_subscriber_get(); nat64_subscriber_refuse(). */
+struct nat64_subscriber *nat64_subscriber_find(const struct nat64_table *table, u32 bucket,
+					       const struct nat64_in6 *prefix);
+struct nat64_subscriber *nat64_subscriber_get_locked(struct nat64_table *table, u32 bucket,
+						     const struct nat64_in6 *prefix);
+void nat64_subscriber_refuse_locked(struct nat64_table *table, u32 bucket, struct nat64_subscriber *subscriber);
+/* With the subscriber's lock held: assigns it another block of the packet's mark, or returns NULL and why. */
+struct nat64_block *nat64_subscriber_add_block(struct nat64_table *table, struct nat64_subscriber *subscriber,
+					       const struct nat64_visit *visit, enum nat64_verdict *verdict);
 /* With the subscriber's lock held: its address among those of a mark, or 0 if it has none yet. */
 u32 nat64_subscriber_address(const struct nat64_subscriber *subscriber, u32 mark);
-/* With the subscriber's lock held: its blocks of this mark, counted in blocks of full size. */
-u32 nat64_subscriber_count_blocks(const struct nat64_subscriber *subscriber, u32 mark);
-/* What making a mapping for host would come to: its subscriber's limits (ending sessions are not counted), and whether there is a port. Takes and gives back. */
-enum nat64_verdict nat64_subscriber_foresee(struct nat64_table *table, const struct nat64_in6 *host,
-					    const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending);
+/* With the subscriber's lock held: its blocks of the packet's mark, in blocks of full size, up to max_blocks. */
+u32 nat64_subscriber_count_blocks(const struct nat64_subscriber *subscriber, const struct nat64_visit *visit);
 /* With the subscriber's lock held: gives it the block that contains this port. Returns as nat64_table_import(). */
 int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *subscriber, u32 address, u16 port,
 			   u32 now, struct nat64_block **out);
 bool nat64_subscriber_covers(const struct nat64_table *table, const struct nat64_subscriber *subscriber,
 			     const struct nat64_in6 *host);
 u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_subscriber *subscriber);
-/* Gives a mapping's port back. */
-void nat64_subscriber_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,
-			      u32 now);
 
 /* Over the subscribers of a bucket, and their blocks. */
 static inline spinlock_t *nat64_subscriber_lock(struct nat64_table *table, u32 bucket)

@@ -11,6 +11,7 @@
 #include "kmod/nat64/core/core.h"
 #include "kmod/nat64/core/session.h"
 #include "kmod/nat64/pool.h"
+#include "kmod/nat64/tally.h"
 
 /* What may change while the table lives; the caller keeps it (it is part of the instance's configuration). */
 struct nat64_policy {
@@ -39,9 +40,15 @@ struct nat64_shape {
 
 /* Sessions of all tables of a namespace. */
 struct nat64_share {
-	atomic_t sessions;
+	struct nat64_credits credits;
+	atomic_t total;
 	const u32 *max;
 };
+
+static inline struct nat64_tally nat64_share_sessions(struct nat64_share *share)
+{
+	return (struct nat64_tally){ &share->total, &share->credits };
+}
 
 struct nat64_table;
 struct nat64_session;
@@ -120,6 +127,7 @@ struct nat64_visit {
 	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
 	/* The table sets these in its own copy while it chooses a port. */
 	u8 take_held; /* ports in hold-down count as free */
+	u8 leasing;   /* the port is for a later packet, which checks that the router does not use it */
 	__be16 remote_port;
 	__be32 remote;
 };
@@ -243,7 +251,7 @@ struct nat64_counts {
 /* 1: all mappings by hand lie within this pool: nat64_table_set_pool() will not refuse it. */
 int nat64_table_pool_fits(struct nat64_table *table, const struct nat64_pool *pool);
 
-void nat64_table_counts(const struct nat64_table *table, struct nat64_counts *counts);
+void nat64_table_counts(struct nat64_table *table, struct nat64_counts *counts);
 
 /* Where a list goes on: all 0 at first. */
 struct nat64_cursor {

@@ -3,6 +3,7 @@
 
 #include <linux/mm.h>
 #include <linux/minmax.h>
+#include <linux/timekeeping.h>
 #include <net/genetlink.h>
 
 #include "kmod/nat64/listing.h"
@@ -11,11 +12,24 @@
 #include "kmod/nat64/sync.h"
 
 #define RING 1024  /* a power of two */
+#define RINGS_MAX 16
+#define CLOCK_STEP_MAX 100 /* nanoseconds; less than lies between an event and one that it causes on another CPU */
 #define AT_ONCE 16 /* in one multicast */
 
 /* Octets of an event: its number, kind and instance, and of the whole message */
 #define EVENT_MAX (3 * NLA_ALIGN(NLA_HDRLEN + sizeof(u32)) + NLA_HDRLEN + OSNC_NAT64_NAME_MAX + NAT64_LISTING_MAX)
 #define MESSAGE_MAX (NLMSG_HDRLEN + GENL_HDRLEN + EVENT_MAX)
+
+struct nat64_event_ring {
+	spinlock_t lock ____cacheline_aligned;
+	u32 head; /* under lock; head - tail events wait */
+	u32 tail ____cacheline_aligned; /* written under nat64_telling.sending, with release */
+	u32 visible;                    /* under sending: head when the horizon was set */
+	struct {
+		u64 time;
+		struct nat64_event event;
+	} slot[RING] ____cacheline_aligned;
+};
 
 static bool is_of(const struct nat64_stateful *stateful, enum nat64_group group, const struct nat64_event *event)
 {
@@ -90,6 +104,46 @@ static void tell(struct nat64_stateful *stateful, const struct nat64_event *even
 	}
 }
 
+/* The ring with the oldest event up to the horizon, or NULL. */
+static struct nat64_event_ring *nat64_telling_oldest(const struct nat64_telling *telling)
+{
+	struct nat64_event_ring *ring, *oldest = NULL;
+	u64 time = telling->horizon;
+
+	for (ring = telling->rings; ring < telling->rings + telling->ring_count; ring++) {
+		if (ring->tail == ring->visible || ring->slot[ring->tail % RING].time > time)
+			continue;
+		oldest = ring;
+		time = ring->slot[ring->tail % RING].time;
+	}
+	return oldest;
+}
+
+/* An event is stamped under its ring's lock, so none from before the new horizon can appear afterwards. */
+static void nat64_telling_advance(struct nat64_telling *telling)
+{
+	struct nat64_event_ring *ring;
+
+	telling->horizon = ktime_get_ns();
+	for (ring = telling->rings; ring < telling->rings + telling->ring_count; ring++) {
+		spin_lock(&ring->lock);
+		ring->visible = ring->head;
+		spin_unlock(&ring->lock);
+	}
+}
+
+/* The number of events for the next message, at most; 0 if none waits. */
+static u32 nat64_telling_due(struct nat64_telling *telling)
+{
+	u32 count = 0, i;
+
+	if (!nat64_telling_oldest(telling))
+		nat64_telling_advance(telling);
+	for (i = 0; i < telling->ring_count; i++)
+		count += telling->rings[i].visible - telling->rings[i].tail;
+	return min_t(u32, count, AT_ONCE);
+}
+
 /* Sends some of those that wait. False: none does. */
 static bool tell_some(struct nat64_stateful *stateful)
 {
@@ -99,19 +153,21 @@ static bool tell_some(struct nat64_stateful *stateful)
 	u32 count, i;
 
 	spin_lock_bh(&telling->sending);
-	count = min_t(u32, READ_ONCE(telling->head) - telling->tail, AT_ONCE);
+	count = nat64_telling_due(telling);
 	for (group = 0; count && group < NAT64_GROUPS; group++)
 		messages[group] = is_heard(stateful, group) ? nlmsg_new(count * MESSAGE_MAX, GFP_ATOMIC | __GFP_NOWARN)
 							    : NULL;
 	if (count && !messages[NAT64_GROUP_SYNC] && READ_ONCE(stateful->failover) &&
 	    is_heard(stateful, NAT64_GROUP_SYNC))
 		nat64_sync_report_loss(stateful->nn);
-	spin_lock_bh(&telling->lock);
 	for (i = 0; i < count; i++) {
-		tell(stateful, &telling->ring[telling->tail % RING], messages);
-		WRITE_ONCE(telling->tail, telling->tail + 1);
+		struct nat64_event_ring *ring = nat64_telling_oldest(telling);
+
+		if (!ring)
+			break;
+		tell(stateful, &ring->slot[ring->tail % RING].event, messages);
+		smp_store_release(&ring->tail, ring->tail + 1);
 	}
-	spin_unlock_bh(&telling->lock);
 	for (group = 0; count && group < NAT64_GROUPS; group++) {
 		if (messages[group] && messages[group]->len)
 			genlmsg_multicast_netns(&nat64_family, stateful->nn->net, messages[group], 0, group,
@@ -134,10 +190,15 @@ static void work(struct work_struct *work)
 
 int nat64_telling_begin(struct nat64_telling *telling)
 {
-	telling->ring = kvmalloc_array(RING, sizeof(*telling->ring), GFP_KERNEL_ACCOUNT);
-	if (!telling->ring)
+	u32 i;
+
+	/* A coarse clock cannot order the events of different CPUs. */
+	telling->ring_count = ktime_get_resolution_ns() <= CLOCK_STEP_MAX ? min_t(u32, nr_cpu_ids, RINGS_MAX) : 1;
+	telling->rings = kvcalloc(telling->ring_count, sizeof(*telling->rings), GFP_KERNEL_ACCOUNT);
+	if (!telling->rings)
 		return -ENOMEM;
-	spin_lock_init(&telling->lock);
+	for (i = 0; i < telling->ring_count; i++)
+		spin_lock_init(&telling->rings[i].lock);
 	spin_lock_init(&telling->sending);
 	INIT_DELAYED_WORK(&telling->work, work);
 	return 0;
@@ -151,29 +212,32 @@ void nat64_telling_flush(struct nat64_telling *telling)
 
 void nat64_telling_end(struct nat64_telling *telling)
 {
-	kvfree(telling->ring);
-	telling->ring = NULL;
+	kvfree(telling->rings);
+	telling->rings = NULL;
 }
 
 void nat64_telling_event(struct nat64_stateful *stateful, const struct nat64_event *event)
 {
 	struct nat64_telling *telling = &stateful->telling;
 	enum nat64_group group = 0;
-	bool first;
+	struct nat64_event_ring *ring;
 
 	while (!is_of(stateful, group, event) || !is_heard(stateful, group))
 		if (++group == NAT64_GROUPS)
 			return;
-	spin_lock_bh(&telling->lock);
-	while (unlikely(telling->head - telling->tail == RING)) {
-		spin_unlock_bh(&telling->lock);
+	ring = &telling->rings[nat64_shard_index() % telling->ring_count];
+	spin_lock_bh(&ring->lock);
+	while (unlikely(ring->head - smp_load_acquire(&ring->tail) == RING)) {
+		spin_unlock_bh(&ring->lock);
 		tell_some(stateful);
-		spin_lock_bh(&telling->lock);
+		spin_lock_bh(&ring->lock);
 	}
-	first = telling->head == telling->tail;
-	telling->ring[telling->head % RING] = *event;
-	WRITE_ONCE(telling->head, telling->head + 1);
-	spin_unlock_bh(&telling->lock);
-	if (first)
+	if (telling->ring_count > 1)
+		ring->slot[ring->head % RING].time = ktime_get_ns();
+	ring->slot[ring->head % RING].event = *event;
+	ring->head++;
+	spin_unlock_bh(&ring->lock);
+	/* A worker that has yet to start takes the ring's lock later, and sees this event. */
+	if (!delayed_work_pending(&telling->work))
 		queue_delayed_work(system_power_efficient_wq, &telling->work, 1);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * How a table's events reach the groups of listeners: they wait in a ring and go out some at a time, one multicast for all of them, as a message of its own costs
- * more than making a session. A work queue sends them within two ticks; who finds the ring full sends some himself, so that none is lost here.
+ * Event notification. A table's events wait in a ring of the CPU that caused them. A worker merges the rings by time
+ * within two ticks and sends several events per multicast, as a message costs more than a session. A CPU that finds its
+ * ring full sends some itself, so none is lost here.
  */
 #ifndef OSNC_NAT64_TELLING_H
 #define OSNC_NAT64_TELLING_H
@@ -13,12 +14,14 @@
 
 struct nat64_stateful;
 
+struct nat64_event_ring;
+
 struct nat64_telling {
-	struct nat64_event *ring;
-	u32 head, tail; /* go round; head - tail of them wait */
-	spinlock_t lock;
-	spinlock_t sending; /* outside of lock: one at a time sends, so that they arrive in order */
-	struct delayed_work work;
+	struct nat64_event_ring *rings;
+	u32 ring_count;
+	spinlock_t sending ____cacheline_aligned; /* outside a ring's lock: one sender at a time keeps the order */
+	u64 horizon;                              /* under sending: all events up to this time are visible */
+	struct delayed_work work ____cacheline_aligned;
 };
 
 /* 0 or -ENOMEM. Process context. */

@@ -62,6 +62,7 @@ void nat64_table_gc(struct nat64_table *table, const struct nat64_policy *policy
 		if (!(buckets & 1023))
 			cond_resched();
 	}
+	nat64_lease_recall(table, NULL);
 	buckets = due(NAT64_SUBSCRIBER_BUCKETS, part, &table->gc_subscriber_rest);
 	while (buckets--) {
 		nat64_subscriber_sweep(table, table->gc_subscriber, policy, now);
@@ -115,9 +116,11 @@ int nat64_table_fix(struct nat64_table *table, const struct nat64_policy *policy
 
 	if (!nat64_pool_covers(READ_ONCE(table->pool), be32_to_cpu(fixed->pool), be16_to_cpu(fixed->pool_port)))
 		return -ENOENT;
-	if ((u32)atomic_read(&table->bibs) >= table->shape.max_sessions)
+	if (nat64_tally_reaches(nat64_table_bibs(table), table->shape.max_sessions))
 		return -ENOSPC;
+	nat64_lease_pause(table);
 	error = nat64_subscriber_reserve(table, fixed->l4, fixed->pool, fixed->pool_port);
+	nat64_lease_resume(table);
 	if (error)
 		return error;
 	error = nat64_bib_fix(table, fixed);
@@ -221,6 +224,7 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 
 	if (fixed_outside(table, pool))
 		return -EBUSY;
+	nat64_lease_pause(table);
 	/* From here on there are no new blocks; mappings in those that are there go on. */
 	spin_lock_bh(&table->pool_lock);
 	table->moving = 1;
@@ -239,6 +243,7 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 	spin_lock_bh(&table->pool_lock);
 	table->moving = 0;
 	spin_unlock_bh(&table->pool_lock);
+	nat64_lease_resume(table);
 	table->complete = 0;
 	synchronize_rcu();
 	nat64_pool_free(old);
@@ -247,10 +252,10 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 
 /* ---- lists ------------------------------------------------------------------------------------ */
 
-void nat64_table_counts(const struct nat64_table *table, struct nat64_counts *counts)
+void nat64_table_counts(struct nat64_table *table, struct nat64_counts *counts)
 {
-	counts->sessions = atomic_read(&table->sessions);
-	counts->bibs = atomic_read(&table->bibs);
+	counts->sessions = nat64_tally_read(nat64_table_sessions(table));
+	counts->bibs = nat64_tally_read(nat64_table_bibs(table));
 	counts->fixed = atomic_read(&table->fixed);
 	counts->subscribers = atomic_read(&table->subscriber_count);
 	counts->blocks = atomic_read(&table->blocks);
@@ -282,33 +287,41 @@ static int walk_blocks(struct nat64_table *table, struct nat64_cursor *cursor,
 	return 0;
 }
 
-/* Chains begin with the newest, whose id is the highest: what comes after the cursor's has a lower one. */
+/* Fills event with the object of the cursor's chain that has the highest ID below the cursor's. False: none is left. */
+static bool nat64_table_next_in_chain(struct nat64_table *table, enum nat64_event_type type, u32 now,
+				      const struct nat64_cursor *cursor, struct nat64_event *event)
+{
+	const struct nat64_hash *hash = type == NAT64_EVENT_SESSION ? &table->by6 : &table->bib6;
+	struct nat64_event candidate;
+	struct nat64_link *link;
+
+	event->id = 0;
+	rcu_read_lock();
+	nat64_hash_for_each(link, hash, cursor->bucket)
+	{
+		describe(link, type, now, &candidate);
+		if (candidate.id > event->id && (!cursor->id || candidate.id < cursor->id))
+			*event = candidate;
+	}
+	rcu_read_unlock();
+	return event->id;
+}
+
+/* The order of IDs, unlike that of a chain, stays the same while objects come and go. */
 int nat64_table_walk(struct nat64_table *table, enum nat64_event_type type, u32 now, struct nat64_cursor *cursor,
 		     int (*each)(void *context, const struct nat64_event *event), void *context)
 {
 	const struct nat64_hash *hash = type == NAT64_EVENT_SESSION ? &table->by6 : &table->bib6;
-	struct nat64_link *link;
 	struct nat64_event event;
-	int stopped = 0;
 
 	if (type == NAT64_EVENT_BLOCK)
 		return walk_blocks(table, cursor, each, context);
-	for (; cursor->bucket < nat64_hash_buckets(hash); cursor->bucket++, cursor->id = 0) {
-		rcu_read_lock();
-		nat64_hash_for_each(link, hash, cursor->bucket)
-		{
-			describe(link, type, now, &event);
-			if (cursor->id && event.id >= cursor->id)
-				continue;
-			stopped = each(context, &event);
-			if (stopped)
-				break;
+	for (; cursor->bucket < nat64_hash_buckets(hash); cursor->bucket++, cursor->id = 0)
+		while (nat64_table_next_in_chain(table, type, now, cursor, &event)) {
+			if (each(context, &event))
+				return 1;
 			cursor->id = event.id;
 		}
-		rcu_read_unlock();
-		if (stopped)
-			return 1;
-	}
 	return 0;
 }
 
@@ -381,6 +394,7 @@ int nat64_table_create(const struct nat64_shape *shape, struct nat64_pool *pool,
 		       const struct nat64_owner *calls, void *owner, struct nat64_table **out)
 {
 	struct nat64_table *table;
+	u32 shard;
 
 	if (shape_bad(shape))
 		return -EINVAL;
@@ -400,6 +414,8 @@ int nat64_table_create(const struct nat64_shape *shape, struct nat64_pool *pool,
 	get_random_bytes(&table->key, sizeof(table->key));
 	spin_lock_init(&table->pool_lock);
 	spin_lock_init(&table->held_lock);
+	for (shard = 0; shard < NAT64_SHARDS; shard++)
+		spin_lock_init(&table->shard[shard].lock);
 	*out = table;
 	return 0;
 }
@@ -407,7 +423,7 @@ int nat64_table_create(const struct nat64_shape *shape, struct nat64_pool *pool,
 void nat64_table_leave(struct nat64_table *table)
 {
 	if (table->share)
-		atomic_sub(atomic_read(&table->sessions), &table->share->sessions);
+		atomic_sub(nat64_tally_read(nat64_table_sessions(table)), &table->share->total);
 	table->share = NULL;
 }
 
@@ -426,7 +442,7 @@ static void nat64_subscriber_free_all(struct nat64_table *table)
 				subscriber->block = block->next;
 				kfree(block);
 			}
-			kfree(subscriber->hosts);
+			kfree(subscriber->busy);
 			kfree(subscriber);
 		}
 	}
@@ -444,6 +460,7 @@ void nat64_table_destroy(struct nat64_table *table)
 
 	nat64_table_leave(table);
 	nat64_held_free_all(table);
+	nat64_lease_recall(table, NULL);
 	for (bucket = 0; bucket < nat64_hash_buckets(&table->by6); bucket++) {
 		struct nat64_link *link = nat64_hash_first(&table->by6, bucket), *next;
 

@@ -25,7 +25,7 @@ static void end(void)
 	world_destroy(&w);
 	nat64_table_module_exit();
 	ck_assert_uint_eq(twin_memory(), 0);
-	ck_assert_int_eq(atomic_read(&w.share.sessions), 0);
+	ck_assert_uint_eq(nat64_tally_read(nat64_share_sessions(&w.share)), 0);
 }
 
 #define SERVER 0x08080808
@@ -441,7 +441,7 @@ START_TEST(instance_and_namespace_are_bounded)
 	ck_assert_int_eq(world_6(&w, &client, UDP, 0, &mapped), NAT64_OK);
 	ck_assert_int_eq(world_6(&w, &ends, UDP, 0, &mapped), NAT64_SESSION_LIMIT);
 	ck_assert_uint_eq(world_counts(&w).bibs, 1);
-	ck_assert_int_eq(atomic_read(&w.share.sessions), 1);
+	ck_assert_uint_eq(nat64_tally_read(nat64_share_sessions(&w.share)), 1);
 	end();
 }
 END_TEST

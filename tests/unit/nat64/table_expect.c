@@ -29,7 +29,7 @@ static void end(void)
 	world_destroy(&w);
 	nat64_table_module_exit();
 	ck_assert_uint_eq(twin_memory(), 0);
-	ck_assert_int_eq(atomic_read(&w.share.sessions), 0);
+	ck_assert_uint_eq(nat64_tally_read(nat64_share_sessions(&w.share)), 0);
 }
 
 static struct nat64_ends ends_of(const struct ends *ends)

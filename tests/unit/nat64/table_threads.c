@@ -7,6 +7,7 @@
 
 #include <check.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #define POOL 0x05090100
 #define SERVER 0x08080800
@@ -14,6 +15,7 @@
 enum { THREADS = 3, HOSTS = 20, REMOTES = 4 };
 
 static struct nat64_table *table;
+static bool lan; /* one subscriber and plenty of ports, so that the threads use leases */
 static struct nat64_config config;
 static struct nat64_policy policy;
 static const u32 share_max = 100000;
@@ -62,7 +64,7 @@ static void packets(unsigned int *seed)
 
 	out.outer.upper = uppers[rand_r(seed) % 3];
 	out.outer.source.v6 =
-		(struct nat64_in6){ { cpu_to_be32(0x20010db8), cpu_to_be32(host / 4), 0, cpu_to_be32(host) } };
+		(struct nat64_in6){ { cpu_to_be32(0x20010db8), cpu_to_be32(lan ? 0 : host / 4), 0, cpu_to_be32(host) } };
 	nat64_embed(&config.pool6, cpu_to_be32(SERVER + rand_r(seed) % REMOTES), &out.outer.destination.v6);
 	out.outer.source_port = cpu_to_be16(rand_r(seed) % ports);
 	out.outer.destination_port = out.outer.upper == NAT64_ECHO ? out.outer.source_port : cpu_to_be16(80);
@@ -88,6 +90,7 @@ static void *sender(void *argument)
 {
 	unsigned int seed = (uintptr_t)argument, i;
 
+	twin_cpu = seed;
 	for (i = 0; i < rounds; i++)
 		packets(&seed);
 	return NULL;
@@ -100,7 +103,7 @@ static int look(void *context, const struct nat64_event *event)
 
 static struct nat64_pool *pool_of(unsigned int addresses)
 {
-	struct nat64_pool_line line = { POOL + 1, addresses, 1024, 1024 + 511, 0 };
+	struct nat64_pool_line line = { POOL + 1, addresses, 1024, lan ? 65535 : 1024 + 511, 0 };
 	struct nat64_pool *pool = NULL;
 	u32 bad;
 
@@ -132,6 +135,12 @@ static void *keeper(void *argument)
 		if (turn % 64 == 9)
 			nat64_table_flush(table, &policy, at);
 		turn++;
+		/* Leases need many new mappings within one second of the table's clock. */
+		for (at = __atomic_load_n(&through, __ATOMIC_RELAXED); lan && !__atomic_load_n(&stop, __ATOMIC_ACQUIRE);) {
+			if (__atomic_load_n(&through, __ATOMIC_RELAXED) - at > 500)
+				break;
+			usleep(100);
+		}
 	}
 	return NULL;
 }
@@ -147,7 +156,9 @@ START_TEST(together)
 	nat64_lifetimes_default(&policy.lifetimes);
 	/* The second run is short of ports, so that SYNs reclaim those of closed connections. */
 	ports = _i ? 200 : 8;
-	policy.elastic_blocks = _i;
+	lan = _i == 2;
+	policy.elastic_sessions = lan;
+	policy.elastic_blocks = _i > 0;
 	policy.max_per_subscriber = _i ? 1000 : 150;
 	policy.max_blocks = 4;
 	stop = 0;
@@ -169,7 +180,7 @@ START_TEST(together)
 	ck_assert_uint_eq(balance[NAT64_EVENT_SESSION], counts.sessions);
 	ck_assert_uint_eq(balance[NAT64_EVENT_BIB], counts.bibs);
 	ck_assert_uint_eq(balance[NAT64_EVENT_BLOCK], counts.blocks);
-	ck_assert_int_eq(atomic_read(&share.sessions), counts.sessions);
+	ck_assert_uint_eq(nat64_tally_read(nat64_share_sessions(&share)), counts.sessions);
 	ck_assert_uint_gt(through, _i ? 100 : rounds / 10);
 	nat64_table_flush(table, &policy, now);
 	nat64_table_gc(table, &policy, now, 256);
@@ -196,7 +207,7 @@ int main(void)
 
 	rounds = getenv("OSNC_LONG") ? 300000 : 15000;
 	tcase_set_timeout(tests, 600);
-	tcase_add_loop_test(tests, together, 0, 2);
+	tcase_add_loop_test(tests, together, 0, 3);
 	suite_add_tcase(suite, tests);
 	/* TSan's report is made at the end of the process that it is about. */
 	srunner_set_fork_status(runner, CK_NOFORK);

@@ -4,6 +4,9 @@
 #include <sched.h>
 #include <stdio.h>
 
+__thread unsigned int twin_cpu;
+void (*twin_lock_observer)(const spinlock_t *lock);
+
 void twin_yield(void)
 {
 	sched_yield();
@@ -78,7 +81,12 @@ struct header {
 	size_t unused;
 };
 
-static size_t memory;
+#define MEMORY_COUNTS 8
+
+/* By CPU, so that a benchmark's threads do not meet here. */
+static struct {
+	size_t bytes ____cacheline_aligned;
+} memory[MEMORY_COUNTS];
 static long fail_after = -1;
 
 void twin_fail_after(long allocations)
@@ -88,7 +96,11 @@ void twin_fail_after(long allocations)
 
 size_t twin_memory(void)
 {
-	return __atomic_load_n(&memory, __ATOMIC_RELAXED);
+	size_t sum = 0;
+
+	for (int i = 0; i < MEMORY_COUNTS; i++)
+		sum += __atomic_load_n(&memory[i].bytes, __ATOMIC_RELAXED);
+	return sum;
 }
 
 static int fails(void)
@@ -104,7 +116,7 @@ static int fails(void)
 
 static void count(long octets)
 {
-	__atomic_add_fetch(&memory, octets, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&memory[twin_cpu % MEMORY_COUNTS].bytes, octets, __ATOMIC_RELAXED);
 }
 
 /* kmalloc's caches up to 8 KiB, pages above. */
@@ -198,10 +210,51 @@ void kmem_cache_destroy(struct kmem_cache *cache)
 	free(cache);
 }
 
+static struct {
+	char *memory ____cacheline_aligned;
+	size_t bottom, top; /* aligned objects grow from the bottom, others from the top */
+} slabs[MEMORY_COUNTS];
+static size_t slab_bytes;
+
+void twin_slabs_reset(void)
+{
+	for (int cpu = 0; cpu < MEMORY_COUNTS; cpu++) {
+		slabs[cpu].bottom = 0;
+		slabs[cpu].top = slabs[cpu].memory ? slab_bytes : 0;
+	}
+}
+
+void twin_slabs_enable(unsigned int cpus, size_t bytes_each)
+{
+	slab_bytes = bytes_each / 64 * 64;
+	for (unsigned int cpu = 0; cpu < cpus && cpu < MEMORY_COUNTS; cpu++) {
+		slabs[cpu].memory = aligned_alloc(64, slab_bytes);
+		if (slabs[cpu].memory)
+			memset(slabs[cpu].memory, 1, slab_bytes);
+	}
+	twin_slabs_reset();
+}
+
+static void *twin_slab_cut(const struct kmem_cache *cache)
+{
+	const unsigned int cpu = twin_cpu % MEMORY_COUNTS;
+	size_t at = slabs[cpu].bottom;
+
+	if (slabs[cpu].top - slabs[cpu].bottom < cache->size)
+		return NULL;
+	if (cache->align == 64)
+		slabs[cpu].bottom += cache->size;
+	else
+		at = slabs[cpu].top -= cache->size;
+	return memset(slabs[cpu].memory + at, 0, cache->size);
+}
+
 void *kmem_cache_zalloc(struct kmem_cache *cache, unsigned int flags)
 {
 	void *object;
 
+	if (slab_bytes)
+		return twin_slab_cut(cache);
 	if (fails() || posix_memalign(&object, cache->align, cache->size))
 		return NULL;
 	count(cache->size);
@@ -210,6 +263,8 @@ void *kmem_cache_zalloc(struct kmem_cache *cache, unsigned int flags)
 
 void kmem_cache_free(struct kmem_cache *cache, void *object)
 {
+	if (slab_bytes)
+		return;
 	count(-(long)cache->size);
 	free(object);
 }

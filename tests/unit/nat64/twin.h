@@ -43,15 +43,24 @@ typedef __s64 s64;
 
 #define READ_ONCE(x) __atomic_load_n(&(x), __ATOMIC_CONSUME)
 #define WRITE_ONCE(x, value) __atomic_store_n(&(x), value, __ATOMIC_RELAXED)
+#define cmpxchg(p, old, value) __sync_val_compare_and_swap(p, old, value)
 #define smp_store_release(p, value) __atomic_store_n(p, value, __ATOMIC_RELEASE)
+
+/* ---- CPUs: each thread says which one it is --------------------------------------------------- */
+
+extern __thread unsigned int twin_cpu;
+
+#define raw_smp_processor_id() twin_cpu
 
 /* ---- locks: recursion on one lock would hang, as in the kernel ------------------------------- */
 
 typedef struct {
-	u8 held;
+	u32 held;
 } spinlock_t;
 
 void twin_yield(void);
+/* If set, it is called for every acquisition. */
+extern void (*twin_lock_observer)(const spinlock_t *lock);
 
 static inline void spin_lock_init(spinlock_t *lock)
 {
@@ -60,8 +69,12 @@ static inline void spin_lock_init(spinlock_t *lock)
 
 static inline void spin_lock_bh(spinlock_t *lock)
 {
+	if (twin_lock_observer)
+		twin_lock_observer(lock);
 	while (__atomic_exchange_n(&lock->held, 1, __ATOMIC_ACQUIRE))
-		twin_yield();
+		for (unsigned int spins = 0; __atomic_load_n(&lock->held, __ATOMIC_RELAXED); spins++)
+			if (spins > 10000) /* unlike in the kernel, the holder can be preempted */
+				twin_yield();
 }
 
 static inline void spin_unlock_bh(spinlock_t *lock)
@@ -87,6 +100,26 @@ static inline int atomic_read(const atomic_t *v)
 static inline int atomic_inc_return(atomic_t *v)
 {
 	return __atomic_add_fetch(&v->counter, 1, __ATOMIC_SEQ_CST);
+}
+
+static inline int atomic_add_return(int n, atomic_t *v)
+{
+	return __atomic_add_fetch(&v->counter, n, __ATOMIC_SEQ_CST);
+}
+
+static inline int atomic_dec_return(atomic_t *v)
+{
+	return atomic_add_return(-1, v);
+}
+
+static inline int atomic_cmpxchg(atomic_t *v, int old, int value)
+{
+	return cmpxchg(&v->counter, old, value);
+}
+
+static inline void atomic_add(int n, atomic_t *v)
+{
+	__atomic_add_fetch(&v->counter, n, __ATOMIC_RELAXED);
 }
 
 static inline void atomic_inc(atomic_t *v)
@@ -172,6 +205,13 @@ void *kvzalloc(size_t size, unsigned int flags);
 void *kvcalloc(size_t n, size_t size, unsigned int flags);
 void kfree(void *memory);
 void kvfree(void *memory);
+
+/*
+ * Benchmarks: each CPU cuts slab objects from memory of its own that is already mapped, as in the kernel, where malloc()
+ * would add page faults and locks. Freed objects return only with the reset, which needs all of them to be free.
+ */
+void twin_slabs_enable(unsigned int cpus, size_t bytes_each);
+void twin_slabs_reset(void);
 
 void twin_fail_after(long allocations); /* -1: never */
 /* Octets in use, as the kernel's allocator would round them. */
