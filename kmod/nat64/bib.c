@@ -69,6 +69,32 @@ struct nat64_bib *nat64_bib_find4(struct nat64_table *table, enum nat64_l4 l4, _
 	return NULL;
 }
 
+struct nat64_bib *nat64_bib_find_inbound(struct nat64_table *table, enum nat64_l4 l4, __be32 pool, __be16 pool_port)
+{
+	struct nat64_bib *bib = nat64_bib_find4(table, l4, pool, pool_port);
+
+	if (bib)
+		return bib;
+	return nat64_forward_find(table, l4, pool_port);
+}
+
+bool nat64_table_maps(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port)
+{
+	const struct nat64_bib *bib = nat64_bib_find4(table, l4, address, port);
+
+	return bib && !bib->fixed;
+}
+
+enum nat64_verdict nat64_bib_resolve(struct nat64_table *table, const struct nat64_visit *visit,
+				     struct nat64_request *request, const struct nat64_bib *bib)
+{
+	request->pool_port = bib->pool_port;
+	if (unlikely(!bib->pool))
+		return nat64_forward_resolve(table, visit, request);
+	request->pool = bib->pool;
+	return NAT64_OK;
+}
+
 void nat64_describe_bib(const struct nat64_bib *bib, struct nat64_event *event)
 {
 	*event = (struct nat64_event){

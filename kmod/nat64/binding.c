@@ -274,14 +274,14 @@ static enum nat64_verdict session_make(struct nat64_table *table, const struct n
 		return NAT64_NO_MEMORY;
 	}
 	session->key = request->key;
-	session->pool = bib->pool;
+	session->pool = request->pool;
 	session->pool_port = bib->pool_port;
 	session->l4 = bib->l4;
 	session->hairpin = nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(request->key.remote));
 	session->bib = bib;
 	/* The SYN from the other side came first (RFC 5382 REQ-4): both have opened. */
 	if (request->from6 && step.state == NAT64_STATE_V6_INIT &&
-	    nat64_held_match(table, bib->pool, bib->pool_port, request->key.remote, request->key.remote_port)) {
+	    nat64_held_match(table, session->pool, bib->pool_port, request->key.remote, request->key.remote_port)) {
 		step.state = NAT64_STATE_ESTABLISHED;
 		step.lifetime = visit->policy->lifetimes.tcp_established;
 	}
@@ -294,6 +294,7 @@ enum nat64_verdict nat64_session_import(struct nat64_table *table, const struct 
 					struct nat64_request *request, struct nat64_bib *bib,
 					const struct nat64_step *step)
 {
+	request->pool = bib->pool;
 	return session_make(table, visit, request, bib, step, NAT64_LIFE_REPLICA);
 }
 
@@ -309,13 +310,11 @@ static enum nat64_verdict create(struct nat64_table *table, const struct nat64_v
 		bib = nat64_bib_make(table, visit, request, &verdict);
 	if (!bib)
 		return verdict;
-	verdict = session_make(table, visit, request, bib, step, 0);
-	if (verdict == NAT64_OK) {
-		request->pool = bib->pool;
-		request->pool_port = bib->pool_port;
-	} else if (made) {
+	verdict = nat64_bib_resolve(table, visit, request, bib);
+	if (verdict == NAT64_OK)
+		verdict = session_make(table, visit, request, bib, step, 0);
+	if (verdict != NAT64_OK && made)
 		nat64_bib_end(table, bib, visit->policy, visit->now);
-	}
 	return verdict;
 }
 
@@ -393,9 +392,7 @@ static enum nat64_verdict decide(struct nat64_table *table, const struct nat64_v
 			arrived(table, visit, request, bib);
 		return verdict;
 	case NAT64_OPEN_PASS:
-		request->pool = bib->pool;
-		request->pool_port = bib->pool_port;
-		return NAT64_OK;
+		return nat64_bib_resolve(table, visit, request, bib);
 	case NAT64_OPEN_HOLD:
 		return NAT64_SYN_HELD;
 	case NAT64_OPEN_FILTER:
@@ -416,10 +413,11 @@ static int exists(struct nat64_table *table, const struct nat64_visit *visit, st
 
 	if (!session)
 		return 0;
-	request->pool = session->pool;
-	request->pool_port = session->pool_port;
-	if (!nat64_life_over(atomic64_read(&session->life), visit->now))
+	if (!nat64_life_over(atomic64_read(&session->life), visit->now)) {
+		request->pool = session->pool;
+		request->pool_port = session->pool_port;
 		return 1;
+	}
 	if (nat64_session_claim(session))
 		nat64_session_end_locked(table, session, visit->policy, visit->now);
 	return 0;
@@ -443,7 +441,7 @@ static enum nat64_verdict open6(struct nat64_table *table, const struct nat64_vi
 static enum nat64_verdict open4(struct nat64_table *table, const struct nat64_visit *visit,
 				struct nat64_request *request)
 {
-	struct nat64_bib *bib = nat64_bib_find4(table, request->l4, request->pool, request->pool_port);
+	struct nat64_bib *bib = nat64_bib_find_inbound(table, request->l4, request->pool, request->pool_port);
 	enum nat64_verdict verdict = NAT64_OK;
 	spinlock_t *lock;
 
@@ -455,7 +453,7 @@ static enum nat64_verdict open4(struct nat64_table *table, const struct nat64_vi
 	spin_lock_bh(lock);
 	if (!exists(table, visit, request)) {
 		/* Did it end in between, or just now with its last session? */
-		if (nat64_bib_find4(table, request->l4, request->pool, request->pool_port) != bib)
+		if (nat64_bib_find_inbound(table, request->l4, request->pool, request->pool_port) != bib)
 			bib = NULL;
 		verdict = decide(table, visit, request, bib);
 	}

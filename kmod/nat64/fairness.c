@@ -53,8 +53,8 @@ void nat64_fairness_add(const struct nat64_table *table, const struct nat64_poli
 void nat64_fairness_remove(const struct nat64_table *table, const struct nat64_bib *bib)
 {
 	if (bib->counted)
-		nat64_fairness_count(bib->subscriber->busy, nat64_fairness_key(table, &bib->host, (enum nat64_l4)bib->l4),
-				     -1);
+		nat64_fairness_count(bib->subscriber->busy,
+				     nat64_fairness_key(table, &bib->host, (enum nat64_l4)bib->l4), -1);
 }
 
 /* Ports of the blocks that the subscriber can still take. The count may stop once it exceeds enough. */

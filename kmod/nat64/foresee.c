@@ -49,8 +49,7 @@ static enum nat64_verdict foresee(struct nat64_table *table, const struct nat64_
 		return request->from6 ? NAT64_NO_SESSION : NAT64_NO_MAPPING;
 	}
 	if (bib && verdict == NAT64_OK) {
-		request->pool = bib->pool;
-		request->pool_port = bib->pool_port;
+		verdict = nat64_bib_resolve(table, visit, request, bib);
 		nat64_describe_bib(bib, &foresight->event);
 	}
 	return verdict;
@@ -59,13 +58,14 @@ static enum nat64_verdict foresee(struct nat64_table *table, const struct nat64_
 enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct nat64_visit *visit,
 				      struct nat64_request *request, struct nat64_foresight *foresight)
 {
-	struct nat64_bib *bib = request->from6 ? NULL
-					       : nat64_bib_find4(table, request->l4, request->pool, request->pool_port);
+	struct nat64_bib *bib = NULL;
 	const struct nat64_session *session;
 	enum nat64_verdict verdict;
 	spinlock_t *lock;
 	u32 value, ending;
 
+	if (!request->from6)
+		bib = nat64_bib_find_inbound(table, request->l4, request->pool, request->pool_port);
 	if (!request->from6 && !bib)
 		return foresee(table, visit, request, NULL, 0, foresight);
 	if (bib) {
@@ -82,7 +82,8 @@ enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct na
 	ending = session && nat64_life_over(atomic64_read(&session->life), visit->now);
 	if (bib && ending && !bib->fixed && bib->sessions == 1)
 		bib = NULL;
-	if (bib && !request->from6 && (bib->pool != request->pool || bib->pool_port != request->pool_port))
+	if (bib && !request->from6 &&
+	    bib != nat64_bib_find_inbound(table, request->l4, request->pool, request->pool_port))
 		bib = NULL;
 	verdict = foresee(table, visit, request, bib, ending, foresight);
 	spin_unlock_bh(lock);

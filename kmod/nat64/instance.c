@@ -360,6 +360,8 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	fill_core(&rules->core, settings);
 	fill_pool6(rules);
 	fill_policy(&rules->policy, settings);
+	if (automatic && automatic->count && automatic->line[0].last_port < rules->policy.automatic_first_port)
+		rules->policy.wide_last_port = automatic->line[0].last_port;
 	rules->mark = settings->value[OSNC_NAT64_SETTING_MARK];
 	rules->mark_mask = settings->value[OSNC_NAT64_SETTING_MARK_MASK];
 	rules->mss_clamp = settings->value[OSNC_NAT64_SETTING_MSS_CLAMP];

@@ -124,8 +124,8 @@ static int change_fixed(struct nat64_net *nn, struct genl_info *info, bool add)
 
 	if (ret)
 		return ret;
-	if (add && !stateful->rules->configured_pool4->count) {
-		NL_SET_ERR_MSG(info->extack, "a static BIB entry needs a fixed address: the instance has no pool4 yet");
+	if (add && fixed.pool && stateful->rules->policy.automatic) {
+		NL_SET_ERR_MSG(info->extack, "the instance has no pool4 yet: use 0.0.0.0 for the router's addresses");
 		return -ENOENT;
 	}
 	mutex_lock(&stateful->lock);

@@ -8,7 +8,9 @@
 #include <net/checksum.h>
 #include <net/ip.h>
 #include <net/netfilter/nf_conntrack.h>
+#include <net/netfilter/nf_conntrack_extend.h>
 
+#include "kmod/nat64/stateful.h"
 #include "kmod/nat64/uplink.h"
 
 #if IS_ENABLED(CONFIG_NF_CONNTRACK)
@@ -67,6 +69,20 @@ static bool nat64_masquerade_in_pool(const struct nat64_snapshot *snapshot, __be
 	for (i = 0; snapshot && i < snapshot->count; i++)
 		if (nat64_pool4_covers(snapshot->entry[i].rules->pool4, address, port))
 			return true;
+	return false;
+}
+
+static bool nat64_masquerade_is_mapped(const struct nat64_snapshot *snapshot, enum nat64_l4 l4, __be32 address,
+				       __be16 port)
+{
+	u32 i;
+
+	for (i = 0; i < snapshot->count; i++) {
+		const struct nat64_stateful *stateful = READ_ONCE(snapshot->entry[i].instance->stateful);
+
+		if (stateful && nat64_table_maps(stateful->table, l4, address, port))
+			return true;
+	}
 	return false;
 }
 
@@ -134,9 +150,17 @@ static noinline void nat64_masquerade_move(struct net *net, struct sk_buff *skb,
 	if (l4 < 0 || ip_hdr(skb)->protocol != reply->dst.protonum ||
 	    !nat64_masquerade_in_pool(snapshot, reply->dst.u3.ip, *assigned))
 		return;
+	if (!(ct->status & IPS_SRC_NAT)) {
+		/* A flow of the router's own. Under NAT, a helper would need state that can no longer be added. */
+		if (nf_ct_ext_exist(ct, NF_CT_EXT_HELPER) ||
+		    !nat64_masquerade_is_mapped(snapshot, l4, reply->dst.u3.ip, *assigned))
+			return;
+	}
 	port = nat64_masquerade_pick(net, snapshot, l4, reply);
-	if (port && nat64_masquerade_rewrite(skb, l4, port))
-		*assigned = port;
+	if (!port || !nat64_masquerade_rewrite(skb, l4, port))
+		return;
+	*assigned = port;
+	ct->status |= IPS_SRC_NAT;
 }
 
 static unsigned int nat64_masquerade_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
@@ -144,7 +168,7 @@ static unsigned int nat64_masquerade_hook(void *private, struct sk_buff *skb, co
 	enum ip_conntrack_info info;
 	struct nf_conn *ct = nf_ct_get(skb, &info);
 
-	if (ct && info == IP_CT_NEW && (ct->status & (IPS_SRC_NAT | IPS_CONFIRMED)) == IPS_SRC_NAT &&
+	if (ct && info == IP_CT_NEW && (ct->status & (IPS_SRC_NAT_DONE | IPS_CONFIRMED)) == IPS_SRC_NAT_DONE &&
 	    nf_ct_l3num(ct) == NFPROTO_IPV4)
 		nat64_masquerade_move(state->net, skb, ct);
 	return NF_ACCEPT;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Sharing an address with IPv4 source NAT. Conntrack does not know translated flows, so masquerading could assign the
- * 5-tuple of a session. A POSTROUTING hook moves each new masqueraded flow that got a pool4 port to another port.
+ * 5-tuple of a session. A POSTROUTING hook moves each new masqueraded flow that got a pool4 port to another port,
+ * and each new flow of the router's own whose port has a mapping.
  */
 #ifndef OSNC_NAT64_MASQUERADE_H
 #define OSNC_NAT64_MASQUERADE_H

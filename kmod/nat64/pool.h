@@ -63,6 +63,7 @@ struct nat64_pool {
 	u32 blocks; /* in all */
 	u32 used;
 	u8 half;                           /* of its layout */
+	u8 automatic;                      /* set by its owner: the router's addresses, which allow port forwards */
 	struct nat64_pool_entry entries[]; /* by first address */
 };
 

@@ -3,8 +3,8 @@
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
-#define BOUND_TRIES 16   /* ports that the host turned out to use, one after the other */
-#define RECENT_BLOCKS 16 /* blocks of a subscriber among which a port is chosen randomly */
+#define BOUND_TRIES 16      /* ports that the host turned out to use, one after the other */
+#define RECENT_BLOCKS 16    /* blocks of a subscriber among which a port is chosen randomly */
 #define NAT64_LEASE_RATE 64 /* new BIB entries in one second from which a busy subscriber gets leases */
 
 bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit *visit, enum nat64_l4 l4,
@@ -13,13 +13,15 @@ bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit 
 	const __be32 address = cpu_to_be32(block->place.address);
 	const __be16 port = cpu_to_be16(block->first + index);
 
+	if (nat64_forward_find(table, l4, port))
+		return true;
 	return table->calls->bound(table->owner, l4, address, port) ||
 	       (table->calls->clashes && table->calls->clashes(table->owner, visit, l4, address, port));
 }
 
 /* A free port of this block that the host does not use: its index, or -1. */
-static int nat64_port_take_of_block(struct nat64_table *table, struct nat64_block *block, const struct nat64_visit *visit,
-			 enum nat64_l4 l4)
+static int nat64_port_take_of_block(struct nat64_table *table, struct nat64_block *block,
+				    const struct nat64_visit *visit, enum nat64_l4 l4)
 {
 	int refused[BOUND_TRIES], tries, index = -1;
 	u32 hold_down = visit->policy->lifetimes.hold_down;
@@ -41,8 +43,8 @@ static int nat64_port_take_of_block(struct nat64_table *table, struct nat64_bloc
 
 /* A port of a random one of the subscriber's first RECENT_BLOCKS blocks: its index in *of, or -1. */
 static int nat64_port_take_recent(struct nat64_table *table, struct nat64_subscriber *subscriber,
-					const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of,
-					struct nat64_block ***rest)
+				  const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of,
+				  struct nat64_block ***rest)
 {
 	struct nat64_block *recent[RECENT_BLOCKS], **at;
 	u32 count = 0, start, i;
@@ -255,13 +257,14 @@ void nat64_port_release(struct nat64_table *table, const struct nat64_bib *bib, 
 /* ---- dry run ---------------------------------------------------------------------------------- */
 
 /* With the subscriber's lock held: 1: one of its blocks has a port; nothing is taken in the end. */
-static int nat64_port_is_free(struct nat64_table *table, struct nat64_subscriber *subscriber, const struct nat64_visit *visit,
-		    enum nat64_l4 l4)
+static int nat64_port_is_free(struct nat64_table *table, struct nat64_subscriber *subscriber,
+			      const struct nat64_visit *visit, enum nat64_l4 l4)
 {
 	struct nat64_block *block;
 
 	for (block = subscriber->block; block; block = block->next) {
-		int index = nat64_block_serves(block, visit->mark) ? nat64_port_take_of_block(table, block, visit, l4) : -1;
+		int index = nat64_block_serves(block, visit->mark) ? nat64_port_take_of_block(table, block, visit, l4)
+								   : -1;
 
 		if (index < 0)
 			continue;
@@ -273,7 +276,7 @@ static int nat64_port_is_free(struct nat64_table *table, struct nat64_subscriber
 
 /* 1: the pool has a block for it; subscriber: NULL: one that is to come. */
 static int nat64_port_pool_has_block(struct nat64_table *table, const struct nat64_subscriber *subscriber,
-		     const struct nat64_visit *visit)
+				     const struct nat64_visit *visit)
 {
 	u32 address = subscriber ? nat64_subscriber_address(subscriber, visit->mark) : 0;
 	struct nat64_pool_place place;

@@ -177,6 +177,7 @@ struct nat64_table {
 	void *owner;
 	struct nat64_share *share;
 	u32 listening;
+	u32 forwards; /* static BIB entries with the address 0 */
 	u8 leases_paused;
 	u8 held_filter[NAT64_HELD_FILTER]; /* held SYNs by hash; written under held_lock */
 
@@ -328,6 +329,9 @@ struct nat64_bib *nat64_bib_find6(struct nat64_table *table, enum nat64_l4 l4, c
 				  __be16 port, u32 value);
 struct nat64_bib *nat64_bib_find4(struct nat64_table *table, enum nat64_l4 l4, __be32 pool, __be16 pool_port);
 
+/* The entry that a packet from IPv4 reaches: that of its address and port, or a port forward. */
+struct nat64_bib *nat64_bib_find_inbound(struct nat64_table *table, enum nat64_l4 l4, __be32 pool, __be16 pool_port);
+
 /* What a packet without a session asks for; from6: key.host and key.port are set, else pool and pool_port. */
 struct nat64_request {
 	u8 l4;
@@ -340,6 +344,9 @@ struct nat64_request {
 /* Fills aimed, the visit with which a port for request is chosen. Returns NAT64_OK or NAT64_NO_ROUTE. */
 enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_visit *visit,
 				 const struct nat64_request *request, struct nat64_visit *aimed);
+/* With the binding lock held: sets request's address and port to those that it has through bib. */
+enum nat64_verdict nat64_bib_resolve(struct nat64_table *table, const struct nat64_visit *visit,
+				     struct nat64_request *request, const struct nat64_bib *bib);
 /* With the binding lock held: a mapping for request's host and port, or NULL and why. */
 struct nat64_bib *nat64_bib_make(struct nat64_table *table, const struct nat64_visit *visit,
 				 const struct nat64_request *request, enum nat64_verdict *verdict);
@@ -390,6 +397,16 @@ int nat64_binding_expect(struct nat64_table *table, const struct nat64_visit *vi
 			 u32 lifetime, struct nat64_bib **bib);
 /* Frees without ado. */
 void nat64_session_free(struct nat64_session *session);
+
+/* ---- forward.c -------------------------------------------------------------------------------- */
+
+struct nat64_bib *nat64_forward_find(struct nat64_table *table, enum nat64_l4 l4, __be16 port);
+/* nat64_bib_resolve()'s address for a port forward. Returns NAT64_OK or NAT64_NO_ROUTE. */
+enum nat64_verdict nat64_forward_resolve(struct nat64_table *table, const struct nat64_visit *visit,
+					 struct nat64_request *request);
+/* nat64_table_fix() for a port forward. */
+int nat64_forward_add(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_fixed *fixed,
+		      u32 now);
 
 /* ---- foresee.c -------------------------------------------------------------------------------- */
 
@@ -445,7 +462,7 @@ void nat64_port_release(struct nat64_table *table, const struct nat64_bib *bib, 
 /* With the subscriber's lock held: takes a port of any block that it has. Returns its index in *of, or -1. */
 int nat64_port_take_owned(struct nat64_table *table, struct nat64_subscriber *subscriber,
 			  const struct nat64_visit *visit, enum nat64_l4 l4, struct nat64_block **of);
-/* Whether the router itself or another NAT uses the port with this index. */
+/* Whether a port forward, the router itself or another NAT uses the port with this index. */
 bool nat64_port_unavailable(struct nat64_table *table, const struct nat64_visit *visit, enum nat64_l4 l4,
 			    const struct nat64_block *block, u16 index);
 

@@ -3,6 +3,7 @@
 
 #include <linux/netfilter.h>
 #include <linux/tcp.h>
+#include <net/ip.h>
 
 #include "kmod/nat64/core/octets.h"
 #include "kmod/nat64/error.h"
@@ -57,12 +58,14 @@ static int nat64_stateful_foreign(void *owner, const struct nat64_visit *visit, 
 	       (visit->policy->automatic && on_bound(owner, l4, address, port));
 }
 
-/* Flows that were masqueraded before the pool had their port. */
+/* Ports that the administrator has reserved, and flows that were masqueraded before the pool had their port. */
 static int nat64_stateful_clashes(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address,
 				  __be16 port)
 {
 	const struct nat64_net *nn = ((const struct nat64_stateful *)owner)->nn;
 
+	if (visit->policy->wide_last_port && inet_is_local_reserved_port(nn->net, be16_to_cpu(port)))
+		return 1;
 	return READ_ONCE(nn->address_shared) &&
 	       nat64_masquerade_tuple_used(nn->net, l4, address, port, visit->remote, visit->remote_port);
 }
@@ -153,19 +156,20 @@ static bool same_shape(const struct nat64_shape *a, const struct nat64_shape *b)
 static struct nat64_pool_layout nat64_stateful_layout(const struct nat64_rules *rules)
 {
 	const struct nat64_settings *settings = &rules->settings;
+	const bool narrow = rules->policy.automatic && !rules->policy.wide_last_port;
 
 	return (struct nat64_pool_layout){
 		.block_size = settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
 		.half = rules->policy.failover,
 		.shrink = !(settings->strict_quotas & OSNC_NAT64_QUOTA_BLOCK_SIZE) &&
-			  (rules->policy.automatic || settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH] > 64),
+			  (narrow || settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH] > 64),
 	};
 }
 
 static bool nat64_stateful_same_pool(const struct nat64_rules *a, const struct nat64_rules *b)
 {
 	return nat64_stateful_layout(a).shrink == nat64_stateful_layout(b).shrink &&
-	       a->policy.failover == b->policy.failover &&
+	       a->policy.failover == b->policy.failover && a->policy.automatic == b->policy.automatic &&
 	       (a->pool4 == b->pool4 ||
 		(a->policy.automatic && b->policy.automatic && nat64_pool4_equal(a->pool4, b->pool4)));
 }
@@ -217,8 +221,17 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 	if (ret)
 		return ret;
 	/* Until the first pool4 entry, another shape replaces the table. */
-	if (stateful && !same_shape(&stateful->shape, &shape))
+	if (stateful && !same_shape(&stateful->shape, &shape)) {
+		struct nat64_counts counts;
+
+		nat64_table_counts(stateful->table, &counts);
+		if (counts.fixed) {
+			NL_SET_ERR_MSG(extack, "max-sessions, subscriber-length and block-size cannot change "
+					       "while there are static BIB entries; remove them first");
+			return -EBUSY;
+		}
 		stateful = NULL;
+	}
 	if (stateful && nat64_stateful_same_pool(stateful->rules, rules))
 		return 0;
 	if (!rules->settings.value[OSNC_NAT64_SETTING_SHARE_HOST_PORTS])
@@ -228,6 +241,7 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 	pool = nat64_pool4_build(rules->pool4, &layout, extack);
 	if (IS_ERR(pool))
 		return PTR_ERR(pool);
+	pool->automatic = rules->policy.automatic;
 	if (!stateful)
 		return begin(nn, instance, &shape, pool);
 	if (!nat64_table_pool_fits(stateful->table, pool)) {

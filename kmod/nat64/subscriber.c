@@ -45,7 +45,8 @@ bool nat64_subscriber_covers(const struct nat64_table *table, const struct nat64
 	return !memcmp(&subscriber->prefix, &prefix, sizeof(prefix));
 }
 
-struct nat64_subscriber *nat64_subscriber_find(const struct nat64_table *table, u32 bucket, const struct nat64_in6 *prefix)
+struct nat64_subscriber *nat64_subscriber_find(const struct nat64_table *table, u32 bucket,
+					       const struct nat64_in6 *prefix)
 {
 	struct nat64_subscriber *subscriber;
 
@@ -204,7 +205,7 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 }
 
 struct nat64_block *nat64_subscriber_add_block(struct nat64_table *table, struct nat64_subscriber *subscriber,
-				     const struct nat64_visit *visit, enum nat64_verdict *verdict)
+					       const struct nat64_visit *visit, enum nat64_verdict *verdict)
 {
 	struct nat64_block *block = nat64_block_alloc(table);
 	int error;

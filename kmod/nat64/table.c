@@ -321,9 +321,17 @@ static int request_46(const struct nat64_half *half, int l4, struct nat64_reques
 	return 1;
 }
 
-static bool nat64_automatic_has_port(const struct nat64_policy *policy, __be16 port)
+/* Spares the router's own traffic the search for a mapping. */
+static bool nat64_automatic_has_port(struct nat64_table *table, const struct nat64_policy *policy,
+				     const struct nat64_request *request)
 {
-	return be16_to_cpu(port) >= policy->automatic_first_port && be16_to_cpu(port) <= policy->automatic_last_port;
+	const u16 port = be16_to_cpu(request->pool_port);
+
+	if (port >= policy->automatic_first_port && port <= policy->automatic_last_port)
+		return true;
+	if (port >= NAT64_WIDE_FIRST_PORT && port <= policy->wide_last_port)
+		return true;
+	return nat64_forward_find(table, request->l4, request->pool_port);
 }
 
 static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, const struct nat64_visit *visit,
@@ -348,7 +356,7 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 		map->way = &session->way;
 		request.key.port = session->key.port;
 	} else {
-		if (visit->policy->automatic && !nat64_automatic_has_port(visit->policy, request.pool_port))
+		if (visit->policy->automatic && !nat64_automatic_has_port(table, visit->policy, &request))
 			return NAT64_NO_MAPPING;
 		if (scoped4(half->source.v4))
 			return NAT64_SCOPE;

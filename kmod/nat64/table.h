@@ -13,6 +13,8 @@
 #include "kmod/nat64/pool.h"
 #include "kmod/nat64/tally.h"
 
+#define NAT64_WIDE_FIRST_PORT 1024
+
 /* What may change while the table lives; the caller keeps it (it is part of the instance's configuration). */
 struct nat64_policy {
 	struct nat64_lifetimes lifetimes;
@@ -27,6 +29,7 @@ struct nat64_policy {
 	u8 automatic; /* 1: the pool is the router's addresses, each with its own mark; nat64_owner.source selects one */
 	u8 failover;  /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
 	u16 automatic_first_port, automatic_last_port;
+	u16 wide_last_port; /* not 0: the automatic pool also has the ports from NAT64_WIDE_FIRST_PORT to this one */
 };
 
 /* What cannot: another table. */
@@ -122,9 +125,9 @@ struct nat64_visit {
 	const struct nat64_policy *policy;
 	const void *packet; /* for nat64_owner.foreign; NULL: do not ask */
 	u32 now;
-	u32 mark;     /* of the packet: chooses the pool's lines for a new mapping */
+	u32 mark;       /* of the packet: chooses the pool's lines for a new mapping */
 	u32 tcp_number; /* from IPv6 the acknowledgement, from IPv4 the sequence number */
-	u8 tcp_flags; /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
+	u8 tcp_flags;   /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
 	/* The table sets these in its own copy while it chooses a port. */
 	u8 take_held; /* ports in hold-down count as free */
 	u8 leasing;   /* the port is for a later packet, which checks that the router does not use it */
@@ -169,6 +172,9 @@ enum nat64_verdict nat64_table_foresee_64(struct nat64_table *table, const struc
 enum nat64_verdict nat64_table_foresee_46(struct nat64_table *table, const struct nat64_visit *visit,
 					  const struct nat64_flow *flow, struct nat64_map *map,
 					  struct nat64_foresight *foresight);
+
+/* Whether a dynamic BIB entry has this port. A packet call. */
+bool nat64_table_maps(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port);
 
 /* Keeps an unsolicited SYN. 0: it is the table's now; -ENOSPC, -EEXIST: it is still the caller's (drop it). */
 int nat64_table_hold(struct nat64_table *table, const struct nat64_visit *visit, const struct nat64_flow *flow,
@@ -220,7 +226,7 @@ bool nat64_table_complete(const struct nat64_table *table);
 /* Looks at part parts of 256 of the table for what is over. May be called from one place at a time. Takes rcu_read_lock() itself. */
 void nat64_table_gc(struct nat64_table *table, const struct nat64_policy *policy, u32 now, u32 part);
 
-/* One mapping by hand. */
+/* One mapping by hand. In an automatic pool, pool is 0 for every address (forward.c). */
 struct nat64_fixed {
 	u8 l4;
 	struct nat64_in6 host;

@@ -11,10 +11,10 @@
 #include "kmod/nat64/stateful.h"
 #include "kmod/nat64/sync.h"
 
-#define RING 1024  /* a power of two */
+#define RING 1024 /* a power of two */
 #define RINGS_MAX 16
 #define CLOCK_STEP_MAX 100 /* nanoseconds; less than lies between an event and one that it causes on another CPU */
-#define AT_ONCE 16 /* in one multicast */
+#define AT_ONCE 16         /* in one multicast */
 
 /* Octets of an event: its number, kind and instance, and of the whole message */
 #define EVENT_MAX (3 * NLA_ALIGN(NLA_HDRLEN + sizeof(u32)) + NLA_HDRLEN + OSNC_NAT64_NAME_MAX + NAT64_LISTING_MAX)
@@ -22,7 +22,7 @@
 
 struct nat64_event_ring {
 	spinlock_t lock ____cacheline_aligned;
-	u32 head; /* under lock; head - tail events wait */
+	u32 head;                       /* under lock; head - tail events wait */
 	u32 tail ____cacheline_aligned; /* written under nat64_telling.sending, with release */
 	u32 visible;                    /* under sending: head when the horizon was set */
 	struct {

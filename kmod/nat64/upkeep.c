@@ -114,10 +114,13 @@ int nat64_table_fix(struct nat64_table *table, const struct nat64_policy *policy
 {
 	int error;
 
-	if (!nat64_pool_covers(READ_ONCE(table->pool), be32_to_cpu(fixed->pool), be16_to_cpu(fixed->pool_port)))
+	if (fixed->pool &&
+	    !nat64_pool_covers(READ_ONCE(table->pool), be32_to_cpu(fixed->pool), be16_to_cpu(fixed->pool_port)))
 		return -ENOENT;
 	if (nat64_tally_reaches(nat64_table_bibs(table), table->shape.max_sessions))
 		return -ENOSPC;
+	if (!fixed->pool)
+		return nat64_forward_add(table, policy, fixed, now);
 	nat64_lease_pause(table);
 	error = nat64_subscriber_reserve(table, fixed->l4, fixed->pool, fixed->pool_port);
 	nat64_lease_resume(table);
@@ -133,7 +136,7 @@ static int of_fixed(struct nat64_table *table, const struct nat64_session *sessi
 {
 	const struct nat64_fixed *fixed = context;
 
-	return session->l4 == fixed->l4 && session->pool == fixed->pool && session->pool_port == fixed->pool_port;
+	return session->l4 == fixed->l4 && session->bib->pool == fixed->pool && session->pool_port == fixed->pool_port;
 }
 
 int nat64_table_unfix(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_fixed *fixed,
@@ -146,9 +149,13 @@ int nat64_table_unfix(struct nat64_table *table, const struct nat64_policy *poli
 		end_sessions(table, policy, now, of_fixed, fixed);
 		cond_resched();
 	}
-	if (!error)
+	if (error)
+		return error;
+	if (fixed->pool)
 		nat64_subscriber_unreserve(table, policy, fixed->l4, fixed->pool, fixed->pool_port, now);
-	return error;
+	else
+		WRITE_ONCE(table->forwards, table->forwards - 1);
+	return 0;
 }
 
 /* ---- another pool ----------------------------------------------------------------------------- */
@@ -156,6 +163,12 @@ int nat64_table_unfix(struct nat64_table *table, const struct nat64_policy *poli
 static int of_dying(struct nat64_table *table, const struct nat64_session *session, const void *context)
 {
 	return READ_ONCE(session->bib->dying);
+}
+
+static int nat64_session_lost_address(struct nat64_table *table, const struct nat64_session *session,
+				      const void *context)
+{
+	return !nat64_pool_has(table->pool, be32_to_cpu(session->pool));
 }
 
 /* Condemns mappings whose block has gone; 1: there is one that packets or the sweep have not ended yet. */
@@ -184,7 +197,7 @@ static int condemn(struct nat64_table *table)
 static int fixed_outside(struct nat64_table *table, const struct nat64_pool *pool)
 {
 	const struct nat64_reserved *reserved;
-	int outside = 0;
+	int outside = table->forwards && !pool->automatic;
 
 	spin_lock_bh(&table->pool_lock);
 	for (reserved = table->reserved; reserved; reserved = reserved->next)
@@ -234,6 +247,8 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 		nat64_subscriber_move(table, bucket);
 	/* A port may have been taken just before, for a mapping that is to be seen only now. */
 	nat64_binding_barrier(table);
+	if (table->forwards)
+		end_sessions(table, policy, now, nat64_session_lost_address, NULL);
 	while (condemn(table)) {
 		end_sessions(table, policy, now, of_dying, NULL);
 		cond_resched();

@@ -2,9 +2,12 @@
 #include "kmod/nat64/uplink.h"
 
 #include <linux/inetdevice.h>
+#include <net/ip.h>
 
 #include "kmod/nat64/draft.h"
 #include "kmod/nat64/masquerade.h"
+
+#define NAT64_UPLINK_SPARE_PORTS 8192 /* that a wide pool leaves to masquerading, at least */
 
 bool nat64_uplink_wanted(u8 mode, const struct nat64_settings *settings, const struct nat64_pool4 *configured)
 {
@@ -37,29 +40,58 @@ static bool nat64_uplink_for_each(struct net *net, bool (*visit)(__be32 address,
 	return stopped;
 }
 
+struct nat64_uplink_builder {
+	struct nat64_pool4 *pool4;
+	u16 first_port, last_port, wide_last_port;
+};
+
+static void nat64_uplink_add_line(struct nat64_pool4 *pool4, __be32 address, u16 first_port, u16 last_port)
+{
+	pool4->line[pool4->count++] = (struct nat64_pool_line){
+		.first = be32_to_cpu(address),
+		.addresses = 1,
+		.first_port = first_port,
+		.last_port = last_port,
+		.mark = be32_to_cpu(address),
+	};
+}
+
 static bool nat64_uplink_append(__be32 address, void *context)
 {
-	struct nat64_pool4 *pool4 = context;
+	const struct nat64_uplink_builder *builder = context;
+	struct nat64_pool4 *pool4 = builder->pool4;
 
-	if (!nat64_pool4_has(pool4, address))
-		pool4->line[pool4->count++] = (struct nat64_pool_line){ .first = be32_to_cpu(address), .addresses = 1 };
+	if (nat64_pool4_has(pool4, address))
+		return false;
+	if (builder->wide_last_port)
+		nat64_uplink_add_line(pool4, address, NAT64_WIDE_FIRST_PORT, builder->wide_last_port);
+	nat64_uplink_add_line(pool4, address, builder->first_port, builder->last_port);
 	return pool4->count == NAT64_POOL_LINES_MAX;
+}
+
+/* The last of the ports that wide-pool adds, or 0 if it can add none. */
+static u16 nat64_uplink_wide_last_port(struct net *net, int first_port)
+{
+	int low, high;
+
+	inet_get_local_port_range(net, &low, &high);
+	low = min(low, first_port - NAT64_UPLINK_SPARE_PORTS);
+	return low > NAT64_WIDE_FIRST_PORT ? low - 1 : 0;
 }
 
 struct nat64_pool4 *nat64_uplink_pool4(struct net *net, const struct nat64_settings *settings)
 {
-	struct nat64_pool4 *pool4 = nat64_pool4_alloc(NAT64_POOL_LINES_MAX);
-	u32 i;
+	struct nat64_uplink_builder builder = {
+		.pool4 = nat64_pool4_alloc(NAT64_POOL_LINES_MAX),
+		.first_port = settings->value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT],
+		.last_port = settings->value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT],
+	};
 
-	if (!pool4)
-		return NULL;
-	nat64_uplink_for_each(net, nat64_uplink_append, pool4);
-	for (i = 0; i < pool4->count; i++) {
-		pool4->line[i].first_port = settings->value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT];
-		pool4->line[i].last_port = settings->value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT];
-		pool4->line[i].mark = pool4->line[i].first;
-	}
-	return pool4;
+	if (settings->value[OSNC_NAT64_SETTING_WIDE_POOL])
+		builder.wide_last_port = nat64_uplink_wide_last_port(net, builder.first_port);
+	if (builder.pool4)
+		nat64_uplink_for_each(net, nat64_uplink_append, &builder);
+	return builder.pool4;
 }
 
 static bool nat64_uplink_match(__be32 address, void *context)

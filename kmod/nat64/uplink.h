@@ -9,8 +9,8 @@
 bool nat64_uplink_wanted(u8 mode, const struct nat64_settings *settings, const struct nat64_pool4 *configured);
 
 /*
- * One entry per address of the router, or NULL without memory. Each entry's mark is its address in host order, so
- * quotas and port allocation treat every address as a pool of its own.
+ * One entry per address of the router, after the one that wide-pool adds; NULL without memory. Each entry's mark is its
+ * address in host order, so quotas and port allocation treat every address as a pool of its own.
  */
 struct nat64_pool4 *nat64_uplink_pool4(struct net *net, const struct nat64_settings *settings);
 

@@ -100,6 +100,14 @@ static bool entries_cover_bib(const struct entries *pool4, const struct entry *b
 	return false;
 }
 
+static bool entries_have_instance(const struct entries *entries, size_t instance)
+{
+	for (size_t i = 0; i < entries->count; i++)
+		if (entries->entry[i].instance == instance)
+			return true;
+	return false;
+}
+
 static bool bib_shares_endpoint(const struct fixed *a, const struct fixed *b)
 {
 	return a->l4 == b->l4 && ((a->pool_port == b->pool_port && a->pool.s_addr == b->pool.s_addr) ||
@@ -110,8 +118,13 @@ unsigned entries_check_bib(const struct entries *bib, const struct entries *pool
 {
 	for (size_t i = 0; i < bib->count; i++) {
 		const struct entry *a = &bib->entry[i];
+		const bool automatic = !entries_have_instance(pool4, a->instance);
 
-		if (!entries_cover_bib(pool4, a)) {
+		if (automatic && a->bib.pool.s_addr != INADDR_ANY) {
+			keel_buffer_puts(error, "the instance has no pool4: use 0.0.0.0 for the router's addresses");
+			return a->line;
+		}
+		if (!automatic && !entries_cover_bib(pool4, a)) {
 			keel_buffer_puts(error, "address and port are not in the pool4");
 			return a->line;
 		}

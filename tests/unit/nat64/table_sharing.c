@@ -173,7 +173,8 @@ START_TEST(leased_ports_yield)
 	}
 	for (unsigned int port = first; port < first + 128; port++) {
 		fixed.host_port = fixed.pool_port = cpu_to_be16(port);
-		ck_assert_int_eq(nat64_table_fix(world.table, &world.policy, &fixed, world.now), used[port] ? -EEXIST : 0);
+		ck_assert_int_eq(nat64_table_fix(world.table, &world.policy, &fixed, world.now),
+				 used[port] ? -EEXIST : 0);
 	}
 }
 END_TEST

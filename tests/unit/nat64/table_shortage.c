@@ -133,8 +133,8 @@ static const struct {
 	int offset;
 	bool reused;
 } closings[] = {
-	{ "SsA", "r", "", 1000000, 200000, false },   { "SsA", "r", "", 1000000, -100000, false },
-	{ "SsA", "rr", "", 1000000, 1 << 30, false }, { "SsAFa", "r", "", 1000000, 200000, false },
+	{ "SsA", "r", "", 1000000, 200000, false },    { "SsA", "r", "", 1000000, -100000, false },
+	{ "SsA", "rr", "", 1000000, 1 << 30, false },  { "SsAFa", "r", "", 1000000, 200000, false },
 	{ "SsAFa", "f", "a", 1000000, 200000, false }, { "SsA", "f", "Fa", 1000000, 200000, false },
 	{ "SsAfA", "r", "", 1000000, 200000, false },  { "Ss", "r", "", 0, 0, false },
 	{ "SsA", "r", "", 1000000, 60000, true },      { "SsA", "r", "", 1000000, -1500, true },
@@ -313,7 +313,8 @@ int main(void)
 	tcase_add_test(cases, burst_exceeds_the_pool);
 	tcase_add_loop_test(cases, finished_connections_yield_their_ports, 0, sizeof(finished) / sizeof(finished[0]));
 	tcase_add_loop_test(cases, living_connections_keep_their_ports, 0, sizeof(living) / sizeof(living[0]));
-	tcase_add_loop_test(cases, only_a_close_within_the_window_frees_the_port, 0, sizeof(closings) / sizeof(closings[0]));
+	tcase_add_loop_test(cases, only_a_close_within_the_window_frees_the_port, 0,
+			    sizeof(closings) / sizeof(closings[0]));
 	tcase_add_test(cases, long_closing_timeout_spares_half_closed_connections);
 	tcase_add_test(cases, one_living_session_keeps_the_mapping);
 	tcase_add_test(cases, only_tcp_skips_the_hold_down);

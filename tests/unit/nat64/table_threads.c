@@ -63,8 +63,8 @@ static void packets(unsigned int *seed)
 	u32 host = rand_r(seed) % HOSTS;
 
 	out.outer.upper = uppers[rand_r(seed) % 3];
-	out.outer.source.v6 =
-		(struct nat64_in6){ { cpu_to_be32(0x20010db8), cpu_to_be32(lan ? 0 : host / 4), 0, cpu_to_be32(host) } };
+	out.outer.source.v6 = (struct nat64_in6){ { cpu_to_be32(0x20010db8), cpu_to_be32(lan ? 0 : host / 4), 0,
+						    cpu_to_be32(host) } };
 	nat64_embed(&config.pool6, cpu_to_be32(SERVER + rand_r(seed) % REMOTES), &out.outer.destination.v6);
 	out.outer.source_port = cpu_to_be16(rand_r(seed) % ports);
 	out.outer.destination_port = out.outer.upper == NAT64_ECHO ? out.outer.source_port : cpu_to_be16(80);
@@ -136,7 +136,8 @@ static void *keeper(void *argument)
 			nat64_table_flush(table, &policy, at);
 		turn++;
 		/* Leases need many new mappings within one second of the table's clock. */
-		for (at = __atomic_load_n(&through, __ATOMIC_RELAXED); lan && !__atomic_load_n(&stop, __ATOMIC_ACQUIRE);) {
+		for (at = __atomic_load_n(&through, __ATOMIC_RELAXED);
+		     lan && !__atomic_load_n(&stop, __ATOMIC_ACQUIRE);) {
 			if (__atomic_load_n(&through, __ATOMIC_RELAXED) - at > 500)
 				break;
 			usleep(100);

@@ -42,8 +42,13 @@ static void on_probe(void *owner, const struct nat64_event *session)
 	world->event = *session;
 }
 
+static __be32 on_source(void *owner, const struct nat64_visit *visit)
+{
+	return cpu_to_be32(((const struct world *)owner)->source);
+}
+
 static const struct nat64_owner calls = {
-	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe
+	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe, .source = on_source
 };
 
 void world_defaults(struct world *world)
