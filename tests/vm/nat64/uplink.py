@@ -1,0 +1,50 @@
+#!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Traffic for the uplink scenario. usage: uplink.py FUNCTION [ARGUMENT]..."""
+import socket
+import sys
+
+from osnc.vm.netns import opened
+
+POOL6, HOST, SERVER, ROUTER = "2001:db8:64::", "2001:db8:1::2", "198.51.100.2", "198.51.100.1"
+
+
+def ask(server, client, address):
+	"""Sends a datagram, and answers it to the port that the server sees, which is returned."""
+	client.sendto(b"request", (address, server.getsockname()[1]))
+	seen = server.recvfrom(100)[1]
+	server.sendto(b"answer", seen)
+	assert client.recv(100) == b"answer"
+	return seen[1]
+
+
+def wide():
+	"""The pool is 1024 to 1087 and 61000; its first eight ports are reserved, and the router has bound the ninth."""
+	server = opened("server", socket.AF_INET, socket.SOCK_DGRAM, bind=(SERVER, 0))
+	with opened("nat", socket.AF_INET, socket.SOCK_DGRAM, bind=(ROUTER, 1032)):
+		hosts = [opened("client", socket.AF_INET6, socket.SOCK_DGRAM) for _ in range(56)]
+		ports = [ask(server, host, POOL6 + SERVER) for host in hosts]
+	assert sorted(ports) == [*range(1033, 1088), 61000], ports
+	masqueraded = opened("client", socket.AF_INET, socket.SOCK_DGRAM, bind=("", ports[0]))
+	own = opened("nat", socket.AF_INET, socket.SOCK_DGRAM, bind=(ROUTER, ports[1]))
+	for other in (masqueraded, own, masqueraded, own):
+		assert ask(server, other, SERVER) not in ports
+	for host, port in zip(hosts[:2], ports):
+		assert ask(server, host, POOL6 + SERVER) == port
+	unmapped = opened("nat", socket.AF_INET, socket.SOCK_DGRAM, bind=(ROUTER, 1032))
+	assert ask(server, unmapped, SERVER) == 1032
+
+
+def forward(address, port):
+	"""The service is reached from IPv4, and by a host of the LAN through pool6."""
+	listener = opened("client", socket.AF_INET6, socket.SOCK_STREAM, bind=(HOST, 8443))
+	listener.listen()
+	for name, family, target in (("server", socket.AF_INET, address), ("client", socket.AF_INET6, POOL6 + address)):
+		with opened(name, family, socket.SOCK_STREAM) as visitor:
+			visitor.connect((target, int(port)))
+			with listener.accept()[0] as service:
+				service.sendall(b"welcome")
+				assert visitor.recv(100) == b"welcome"
+
+
+globals()[sys.argv[1]](*sys.argv[2:])
