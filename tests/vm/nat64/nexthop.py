@@ -44,4 +44,9 @@ change("nexthop replace id 1 via 2001:db8:2::2 dev m6")
 expect(first, "twin")
 change("nexthop replace id 1 via 2001:db8:1::2 dev n6")
 expect(first, "client")
-change("route del 2001:db8:5:1::/64", "route del 2001:db8:5::/48")
+# An address in pool6 with a route of its own is native, although the shared dst names a shorter route.
+change("route add 2001:db8:64::c000:263 nhid 1")
+expect(first, "client")
+neighbour = opened("twin", socket.AF_INET6, socket.SOCK_DGRAM, bind=("2001:db8:2::2", 0))
+assert receiver("2001:db8:64::c000:263", neighbour) == "client"
+change("route del 2001:db8:5:1::/64", "route del 2001:db8:5::/48", "route del 2001:db8:64::c000:263")
