@@ -12,6 +12,8 @@
 #include "tools/lib/keel/container.h"
 
 #define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
+#define QUOTA_FAR_BYTES (64u << 20)
+#define QUOTA_FAR_MESSAGES 10000u
 
 _Static_assert((int)IMAP_STORE_TAKE == (int)STORE_TAKE && (int)IMAP_STORE_ADD == (int)STORE_ADD, "the same order");
 _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MODIFIED == (int)STORE_MODIFIED,
@@ -449,6 +451,19 @@ static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
 	return request.full ? -EDQUOT : 0;
 }
 
+/* Whether the account stays far from its quota with that message, whatever the index has not counted yet. */
+static bool quota_is_far(struct mailstore *m, uint64_t octets)
+{
+	struct mail_usage request = { .call = { .nowait = true, .synced = true },
+				      .account = &m->account,
+				      .quota = m->quota,
+				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
+
+	if (octets > MAIL_BODY_SMALL)
+		return false;
+	return !m->quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
+}
+
 static int body_begin(void *arg, uint64_t octets)
 {
 	struct mailstore *m = arg;
@@ -458,7 +473,9 @@ static int body_begin(void *arg, uint64_t octets)
 		return ret;
 	m->bodies = m->body.spool ? m->bodies + 1 : 1;
 	/* This runs on the loop. If the usage is not known here, body_store() checks the quota. */
-	ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
+	m->quota_far = m->bodies == 1 && quota_is_far(m, octets);
+	if (!m->quota_far)
+		ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
 	m->quota_checked = !ret;
 	if (ret == -EDQUOT)
 		return ret;

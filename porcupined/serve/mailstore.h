@@ -37,6 +37,7 @@ struct mailstore {
 	struct mail_body body;
 	size_t bodies;
 	bool quota_checked; /* before the last one came */
+	bool quota_far;     /* and the next check needs no exact usage */
 };
 
 extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */

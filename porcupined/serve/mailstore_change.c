@@ -50,7 +50,7 @@ static void change_copy_delivery(struct mailstore_change *change)
 	request->reports = change->messages;
 	/* Lists wait for the index themselves. Watches do not, nor does the quota check before a literal. */
 	request->visible_if_watched = true;
-	request->call.visible = change->owner->quota != 0;
+	request->call.visible = !change->owner->quota_far;
 }
 
 int mailstore_change_start(struct mailstore *m, const struct mail_submit *request)

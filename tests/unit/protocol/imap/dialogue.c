@@ -95,7 +95,7 @@ static bool attempt(struct run *r, struct keel_buffer *slice)
 	if (r->cut != RANDOM || (*account.fails && (account.calls || account.error == -EAGAIN)))
 		return false;
 	account.attempting = true;
-	account.in_memory = draw(2) ? draw(8) : UINT_MAX;
+	account.in_memory = draw(2) ? draw(1 + draw(8)) : UINT_MAX;
 	result = imap_session_attempt(r->s, slice);
 	if (result == IMAP_ATTEMPT_SUBMITTED && imap_session_attempt(r->s, slice) != IMAP_ATTEMPT_ENDED)
 		r->broken = "a command that continues after the result of its change";

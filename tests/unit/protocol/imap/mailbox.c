@@ -31,6 +31,8 @@ static const struct dialogue dialogues[] = {
 { "3501-6.4.2 CLOSE removes what is marked, and says nothing of it",
 	THREE SELECT("3", UNSEEN("1"), "4", "3") "C: a STORE 1:2 +FLAGS.SILENT (\\Deleted)\nS: a OK Stored\nC: a CLOSE\nS: a OK Closed\n"
 	"C: a CLOSE\nS: a BAD Not valid in this state\nC: a STATUS INBOX (MESSAGES UIDNEXT)\nS: * STATUS \"INBOX\" (MESSAGES 1 UIDNEXT 4)\nS: a OK Done\n" LOGOUT },
+{ "a command that starts again after an attempt has its quoted strings as they came",
+	LOGIN "C: a CREATE \"a\\\"b\"\nS: a OK Done\nC: a STATUS \"a\\\"b\" (RECENT)\nS: * STATUS \"a\\\"b\" (RECENT 0)\nS: a OK Done\n" LOGOUT },
 { "3691-2 UNSELECT removes nothing",
 	SELECT_ONE "C: a STORE 1 +FLAGS.SILENT (\\Deleted)\nS: a OK Stored\nC: a UNSELECT x\nS: a" SYNTAX "C: a CLOSE x\nS: a" SYNTAX "C: a UNSELECT\nS: a OK Closed\n"
 	"C: a UNSELECT\nS: a BAD Not valid in this state\nC: a STATUS INBOX (MESSAGES DELETED)\nS: * STATUS \"INBOX\" (MESSAGES 1 DELETED 1)\nS: a OK Done\n" LOGOUT },
