@@ -17,7 +17,7 @@ static struct member_peer *replica_peer(const struct member_group *group, const 
 	return member_peer_find(group->member, cluster_replica_node(replica->id));
 }
 
-static void announcement_queue(struct member_group *group)
+static void statuses_hasten(struct member_group *group, bool at_once)
 {
 	const struct cluster_shard *placement = member_placement(group->member, group->id);
 
@@ -25,6 +25,8 @@ static void announcement_queue(struct member_group *group)
 		struct member_peer *peer = replica_peer(group, &placement->replicas[i]);
 
 		if (peer)
+			peer->relaxing = false;
+		if (peer && at_once)
 			peer->status_due = group->member->statuses_due = true;
 	}
 }
@@ -43,8 +45,7 @@ static void group_wake(struct member_group *group, unsigned silent_ms, bool anno
 		keel_gauge_set(&node_metric.cluster_groups_idle, --group->member->suspended_count);
 	idle->agreed = idle->suspended = false;
 	group->dirty = true;
-	if (announces)
-		announcement_queue(group);
+	statuses_hasten(group, announces);
 }
 
 void member_group_wake(struct member_group *group)
@@ -89,7 +90,7 @@ static bool peer_is_punctual(const struct member_peer *peer)
 		return false;
 	if (awaited && member->now >= awaited + member->options.election_ms)
 		return false;
-	return member->now < peer->report_time + STATUS_SHARED_MS + STATUS_LATE_MS;
+	return member->now < peer->report_time + member_status_period(peer) + STATUS_LATE_MS;
 }
 
 /* Whether the statuses of the group's other nodes arrive on time, and so can stand for heartbeats. */
@@ -214,17 +215,22 @@ void member_idle_tick(struct member *member)
 
 /* ---- in a status ---- */
 
-void member_idle_encode(const struct member_peer *peer, struct keel_buffer *out)
+bool member_idle_encode(const struct member_peer *peer, struct keel_buffer *out)
 {
 	const struct member *member = peer->member;
+	bool follows = true;
 
 	for (unsigned i = 0; i < member->group_count; i++) {
 		const struct member_group *group = member->groups[i];
-		const struct cluster_shard *placement = group->idle.agreed ? member_group_placement(group) : NULL;
+		const struct cluster_shard *placement = member_placement(member, group->id);
 
-		if (placement && cluster_shard_find_node(placement, peer->id))
+		if (!placement || !cluster_shard_find_node(placement, peer->id))
+			continue;
+		if (group->idle.agreed)
 			keel_buffer_le64(out, group->id);
+		follows &= group->idle.agreed && group->idle.leader != group->replica;
 	}
+	return follows && out->len;
 }
 
 void member_idle_decode(struct cluster_report *report, struct keel_cursor *groups)

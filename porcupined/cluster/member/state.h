@@ -25,6 +25,7 @@
 #define TICK_MS 100
 #define SLOW_TICK_MS 500
 #define STATUS_SHARED_MS 500 /* between statuses to a peer that shares a group */
+#define STATUS_RELAXED_MS 2000 /* if this node only follows in those groups, and all are idle */
 #define PEER_SILENT_MS 2000  /* after which a peer that owes a frame counts as down */
 #define HANDSHAKE_MS 10000
 #define COPY_TIMEOUT_MS 60000
@@ -50,6 +51,8 @@ struct member_peer {
 	uint64_t status_time, map_time;
 	uint64_t report_time; /* of its last status */
 	unsigned status_interval;
+	bool relaxing;   /* this node's last status has announced the relaxed interval */
+	bool relaxed;    /* the peer's has */
 	bool status_due; /* at the end of this round */
 	bool dialing;
 	uint64_t dial_time;
@@ -251,8 +254,9 @@ void member_idle_tick(struct member *member);
 void member_idle_receive(struct member_group *group, const struct replica_message *message);
 void member_idle_polled(struct member_group *group);
 void member_idle_compare(struct member_peer *peer, const struct cluster_report *next);
-/* The ids of the idle groups that this node shares with the peer; they set CLUSTER_ROW_IDLE in its report. */
-void member_idle_encode(const struct member_peer *peer, struct keel_buffer *out);
+/* Appends the ids of the idle groups shared with the peer. Returns whether this node only follows in idle ones. */
+bool member_idle_encode(const struct member_peer *peer, struct keel_buffer *out);
+/* Sets CLUSTER_ROW_IDLE for those ids. */
 void member_idle_decode(struct cluster_report *report, struct keel_cursor *groups);
 
 /* progress.c */
@@ -472,6 +476,8 @@ void member_status_tick(struct member *member, bool urgent);
 void member_status_flush(struct member *member);
 /* 'relay' as for member_peer_send_through(). */
 void member_status_send(struct member_peer *peer, struct member_peer *relay, bool ping);
+/* The longest time between the statuses of a peer that shares a group. */
+unsigned member_status_period(const struct member_peer *peer);
 bool member_peer_shares_group(const struct member_peer *peer);
 /* Returns false for a malformed frame. */
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame);

@@ -13,7 +13,7 @@
 #define INTERVAL_ASKED_MS 200 /* to a peer that compares its disk with this node's */
 #define RESERVED_SIZE 1       /* bytes; sent as zeros, and ignored */
 
-enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4 };
+enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4, STATUS_RELAXED = 8 };
 
 static bool node_is_root(const struct member *member, uint64_t node)
 {
@@ -48,6 +48,19 @@ bool member_peer_shares_group(const struct member_peer *peer)
 	return peer->status_interval == STATUS_SHARED_MS;
 }
 
+/* The root group decides on repairs, so its members keep their interval. */
+static unsigned relaxed_interval(const struct member_peer *peer)
+{
+	const struct member *member = peer->member;
+
+	return node_is_root(member, member->id) || node_is_root(member, peer->id) ? INTERVAL_ROOT_MS : STATUS_RELAXED_MS;
+}
+
+unsigned member_status_period(const struct member_peer *peer)
+{
+	return peer->relaxed ? relaxed_interval(peer) : STATUS_SHARED_MS;
+}
+
 static bool row_is_shared(const struct cluster_row *row, void *arg)
 {
 	const struct member_peer *peer = arg;
@@ -62,18 +75,20 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	struct member *member = peer->member;
 	const bool to_root = node_is_root(member, peer->id);
 	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
+	unsigned flags = (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0);
 
 	member_check_thread(member);
+	peer->relaxing = false;
 	if (member_peer_shares_group(peer) && member->version >= CLUSTER_VERSION_READS)
-		member_idle_encode(peer, &idle);
+		peer->relaxing = member_idle_encode(peer, &idle);
+	flags |= (idle.len ? STATUS_IDLE : 0) | (peer->relaxing ? STATUS_RELAXED : 0);
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
 	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
 	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
 	keel_buffer_putc(&body, (uint8_t)member->options.replicas);
 	keel_buffer_le64(&body, member->options.settings_digest);
-	keel_buffer_putc(&body,
-			 (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0) | (idle.len ? STATUS_IDLE : 0));
+	keel_buffer_putc(&body, (uint8_t)flags);
 	if (verdict)
 		cluster_health_encode(&member->health, &body);
 	if (idle.len) {
@@ -105,7 +120,24 @@ static unsigned status_interval(const struct member_peer *peer, bool overdue)
 {
 	if ((peer->report.flags & CLUSTER_NODE_ASKING) && member_peer_shares_group(peer))
 		return INTERVAL_ASKED_MS;
-	return overdue ? STATUS_SHARED_MS : peer->status_interval;
+	if (overdue)
+		return STATUS_SHARED_MS;
+	return peer->relaxing ? relaxed_interval(peer) : peer->status_interval;
+}
+
+/* The time within which a working peer sends a status unasked, or 0 if that is too long to wait for. */
+static unsigned status_usual(const struct member_peer *peer)
+{
+	if (peer->relaxed)
+		return relaxed_interval(peer);
+	return peer->status_interval == INTERVAL_OTHER_MS ? 0 : peer->status_interval;
+}
+
+/* A relaxed peer owes a frame from shortly before its next status, whenever this node has sent its own. */
+static void relaxed_expect(struct member_peer *peer)
+{
+	if (peer->member->now + STATUS_SHARED_MS >= peer->heard_time + relaxed_interval(peer))
+		member_peer_expect(peer);
 }
 
 /* Every node routes calls, and so must learn at once of one that steps back or returns. */
@@ -125,7 +157,7 @@ void member_status_tick(struct member *member, bool urgent)
 	member_check_thread(member);
 	for (unsigned i = 0; i < member->peer_count; i++) {
 		struct member_peer *peer = member->peers[i];
-		const unsigned usual = peer->status_interval == INTERVAL_OTHER_MS ? 0 : peer->status_interval;
+		const unsigned usual = status_usual(peer);
 		const bool overdue = peer->expect_time && member->now >= peer->expect_time + PING_AFTER_MS &&
 				     member->now >= peer->heard_time + usual + TICK_MS;
 		const unsigned interval = status_interval(peer, overdue);
@@ -133,10 +165,13 @@ void member_status_tick(struct member *member, bool urgent)
 		/* On a common beat, so that the peers of a silent node miss it at the same time. */
 		const bool due = member->now / interval != peer->status_time / interval;
 
+		if (peer->link && peer->relaxed)
+			relaxed_expect(peer);
 		if (!peer->link || !(due || news || (urgent && follows)))
 			continue;
 		member_status_send(peer, NULL, overdue);
-		member_peer_expect(peer);
+		if (!peer->relaxed)
+			member_peer_expect(peer);
 	}
 }
 
@@ -175,6 +210,7 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	if (!keel_cursor_ok(&in))
 		return false;
 	map_offer(peer, map_index);
+	peer->relaxed = (flags & STATUS_RELAXED) != 0;
 	peer->has_verdict = (flags & STATUS_VERDICT) != 0;
 	if (peer->has_verdict && !cluster_health_decode(&peer->verdict, &in))
 		return false;
