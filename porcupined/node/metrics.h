@@ -79,6 +79,7 @@
 	X(GAUGE,     cluster_replicas, "porcupined_cluster_replicas", NULL, "Replicas of shards on this node.") \
 	X(GAUGE,     cluster_groups_idle, "porcupined_cluster_groups_idle", NULL, "Replicas of this node, the root group's included, that need no heartbeats at present.") \
 	X(COUNTER,   cluster_gathered, "porcupined_cluster_gathered_messages_total", NULL, "Messages that have waited for others, to share a round of replication.") \
+	X(GAUGE,     cluster_backoff, "porcupined_cluster_election_backoff", NULL, "1 while this node delays its elections, because leaders keep going silent and coming back.") \
 	X(COUNTER,   cluster_leader_changes, "porcupined_cluster_leader_changes_total", NULL, "Times that a replica of this node has become its group's leader.") \
 	X(COUNTER,   cluster_leader_transfers, "porcupined_cluster_leader_transfers_total", NULL, "Changes of leader to this node that the former leader asked for; the others follow a timeout or a new group.") \
 	X(GAUGE,     cluster_disks_slow, "porcupined_cluster_disks_slow", NULL, "Nodes with a slow or stalled disk, as this node sees them.") \

@@ -77,6 +77,7 @@ enum group_phase {
 /* See idle.c. */
 struct member_idle {
 	uint64_t active_time;         /* of the last sign of work */
+	uint64_t wake_time;           /* at which its timer last started again */
 	uint64_t term, index, leader; /* of the replica, when it was last looked at */
 	bool agreed;                  /* the node's status calls the replica idle */
 	bool suspended;               /* and its timer is stopped */
@@ -96,8 +97,9 @@ struct member_group {
 	bool journaling;            /* the journal had uncommitted changes at the last one */
 	uint64_t deadline;
 	struct member_idle idle;
-	bool placed;    /* it leads, and its placement asks for no change */
-	bool reopening; /* a copy is to replace the store */
+	bool leader_gone; /* the link to its last leader has closed */
+	bool placed;      /* it leads, and its placement asks for no change */
+	bool reopening;   /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */
 	uint64_t campaign_end; /* until when it stands for a new shard's first election without a timeout */

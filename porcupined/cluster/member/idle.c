@@ -41,8 +41,10 @@ static void group_wake(struct member_group *group, unsigned silent_ms, bool anno
 		return;
 	if (idle->suspended && group->shard)
 		shard_wake(group->shard, silent_ms, idle->active_time);
-	if (idle->suspended)
+	if (idle->suspended) {
+		idle->wake_time = idle->active_time;
 		keel_gauge_set(&node_metric.cluster_groups_idle, --group->member->suspended_count);
+	}
 	idle->agreed = idle->suspended = false;
 	group->dirty = true;
 	statuses_hasten(group, announces);

@@ -41,14 +41,72 @@ bool member_group_steps_back(struct member_group *group)
 	return cluster_shard_spares(&view, placement, member->id);
 }
 
+void member_leader_heard(struct member_peer *peer)
+{
+	struct member *member = peer->member;
+	const unsigned before_ms = cluster_backoff_ms(&member->backoff, member->now);
+	/* This node's own pause says nothing about the peer. */
+	const bool paused = member->progress.resumed_time > peer->missed_time ||
+			    member->now > member->progress.tick_time + TICK_MS + member->options.election_ms;
+	unsigned backoff_ms;
+
+	if (!paused)
+		cluster_backoff_note(&member->backoff, member->now - peer->missed_time, member->now);
+	peer->missed_time = 0;
+	backoff_ms = cluster_backoff_ms(&member->backoff, member->now);
+	if (backoff_ms > before_ms)
+		keel_log(KEEL_LOG_WARNING, "cluster: leaders keep going silent and coming back; elections wait longer",
+			 "added-ms", KEEL_N(backoff_ms), NULL);
+}
+
+/* Notes missing heartbeats. Returns the time to add to the election timeout. */
+static unsigned follower_back_off(struct member_group *group, const struct replica_status *status)
+{
+	struct member *member = group->member;
+	struct member_peer *leader = member_peer_find(member, cluster_replica_node(status->leader));
+	uint64_t since;
+
+	/* A closed link is no false alarm. */
+	if (leader && !leader->link)
+		group->leader_gone = true;
+	if (leader && leader->link) {
+		group->leader_gone = false;
+		since = leader->heard_time > group->idle.wake_time ? leader->heard_time : group->idle.wake_time;
+		if (!leader->missed_time && !group->idle.suspended &&
+		    member->now >= since + member->options.election_ms / 2)
+			leader->missed_time = since;
+	}
+	return group->leader_gone ? 0 : cluster_backoff_ms(&member->backoff, member->now);
+}
+
+/* A leader gives its followers as much more time as it would get from them, before it steps down. */
+static void leader_back_off(struct member_group *group, const struct replica_status *status)
+{
+	struct member *member = group->member;
+	const unsigned backoff_ms = cluster_backoff_ms(&member->backoff, member->now);
+	unsigned heard = 1;
+
+	for (unsigned i = 0; backoff_ms && i < status->configuration.count; i++) {
+		const struct replica_member *voter = &status->configuration.members[i];
+		const struct member_peer *peer = member_peer_find(member, cluster_replica_node(voter->id));
+
+		heard += voter->voter && peer && peer->link && member->now < peer->heard_time + backoff_ms;
+	}
+	if (backoff_ms && heard > replica_configuration_voters(&status->configuration) / 2)
+		shard_resume(group->shard, 0, member->now);
+}
+
 static void group_pace(struct member_group *group, const struct replica_status *status)
 {
 	struct member *member = group->member;
 	const struct cluster_shard *placement = member_placement(member, group->id);
-	const unsigned reluctance_ms = member->progress.disk.slow ? RELUCTANCE_ELECTIONS * member->options.election_ms
-								  : 0;
+	unsigned reluctance_ms = member->progress.disk.slow ? RELUCTANCE_ELECTIONS * member->options.election_ms : 0;
 	unsigned vote_ms = 0;
 
+	if (status->role == REPLICA_LEADER)
+		leader_back_off(group, status);
+	else
+		reluctance_ms += follower_back_off(group, status);
 	if (!status->leader && placement) {
 		const struct cluster_view view = member_view(member);
 

@@ -3,6 +3,7 @@
 #include <sys/eventfd.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
 
 #define BEATS_PER_ELECTION 6
 #define DRAIN_MS 2000
@@ -31,6 +32,7 @@ static void member_slow_tick(struct member *member)
 	member->spread_index[1] = member->map.index;
 	member->plan_due = true;
 	member_load_measure(member);
+	keel_gauge_set(&node_metric.cluster_backoff, cluster_backoff_ms(&member->backoff, member->now) != 0);
 	if (directory_count != member->directory_reported)
 		member->options.directory_changed(member->options.arg);
 	member->directory_reported = directory_count;
@@ -211,7 +213,7 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 	member->workers = workers;
 	member->now = member_clock();
 	member->progress.tick_time = member->now;
-	member->progress.disk.unit_ms = member->options.election_ms;
+	member->progress.disk.unit_ms = member->backoff.unit_ms = member->options.election_ms;
 	member->spread_index[0] = member->spread_index[1] = member->map.index;
 	member->timer = evtimer_new(member->base, timer_expired, NULL);
 	if (!err)

@@ -285,6 +285,8 @@ static const char *link_on_frame(void *arg, const struct peer_frame *frame)
 	member_check_thread(peer->member);
 	peer->heard_time = peer->member->now = member_clock();
 	peer->expect_time = 0;
+	if (peer->missed_time)
+		member_leader_heard(peer);
 	cluster_contact_hear(&peer->contact);
 	return member_frame_receive(peer, frame) ? NULL : "frame is malformed, or not meant for this link";
 }
@@ -315,7 +317,7 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	peer->link = peer_link_new(member->base, stream, &ops, peer);
 	peer->dialed = dialed;
 	peer->linked_time = peer->heard_time = member->now;
-	peer->expect_time = peer->map_time = 0;
+	peer->expect_time = peer->map_time = peer->missed_time = 0;
 	member->routes_changed = true;
 	member->tick_time = 0;
 	cluster_contact_hear(&peer->contact);

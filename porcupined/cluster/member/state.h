@@ -10,6 +10,7 @@
 #include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/cluster/member/recovery.h"
+#include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"
 #include "porcupined/cluster/transport/link.h"
@@ -24,9 +25,9 @@
 
 #define TICK_MS 100
 #define SLOW_TICK_MS 500
-#define STATUS_SHARED_MS 500 /* between statuses to a peer that shares a group */
+#define STATUS_SHARED_MS 500   /* between statuses to a peer that shares a group */
 #define STATUS_RELAXED_MS 2000 /* if this node only follows in those groups, and all are idle */
-#define PEER_SILENT_MS 2000  /* after which a peer that owes a frame counts as down */
+#define PEER_SILENT_MS 2000    /* after which a peer that owes a frame counts as down */
 #define HANDSHAKE_MS 10000
 #define COPY_TIMEOUT_MS 60000
 
@@ -46,6 +47,7 @@ struct member_peer {
 	bool dialed; /* by this node */
 	uint64_t linked_time, heard_time;
 	uint64_t expect_time; /* since when it owes a frame, or 0 */
+	uint64_t missed_time; /* since when its heartbeats have been missing on this link, or 0 */
 	struct cluster_contact contact;
 	unsigned search_turn; /* selects the nodes that are next asked to relay */
 	uint64_t status_time, map_time;
@@ -147,6 +149,7 @@ struct member {
 	_Atomic uint64_t copy_clocks[2];        /* pace the bytes that copies receive and send */
 	_Atomic uint64_t directory_count;       /* changes of the directory that local stores have applied */
 
+	struct cluster_backoff backoff;
 	struct member_gather gather;
 	struct member_journal journal;
 	struct member_progress progress;
@@ -241,6 +244,8 @@ void member_stores_review(struct member *member);
 /* lead.c */
 /* Paces the replica's elections and, on a leader, follows the placement. */
 void member_group_lead(struct member_group *group);
+/* Ends the time for which the peer's heartbeats have been missing. */
+void member_leader_heard(struct member_peer *peer);
 /* Whether this node's disk is slow, and the group's other replicas have a majority without it. */
 bool member_group_steps_back(struct member_group *group);
 

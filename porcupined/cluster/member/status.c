@@ -53,7 +53,8 @@ static unsigned relaxed_interval(const struct member_peer *peer)
 {
 	const struct member *member = peer->member;
 
-	return node_is_root(member, member->id) || node_is_root(member, peer->id) ? INTERVAL_ROOT_MS : STATUS_RELAXED_MS;
+	return node_is_root(member, member->id) || node_is_root(member, peer->id) ? INTERVAL_ROOT_MS
+										  : STATUS_RELAXED_MS;
 }
 
 unsigned member_status_period(const struct member_peer *peer)

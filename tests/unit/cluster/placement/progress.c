@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"
 #include "porcupined/cluster/placement/successor.h"
@@ -287,6 +288,50 @@ START_TEST(leader_hands_over_to_a_working_replica)
 	ck_assert_uint_eq(cluster_shard_disk_ms(&view, &shard), successions[_i].disk_ms);
 }
 
+/* Alarms that are 5 s apart. Returns the time of the last one. */
+static uint64_t alarms_raise(struct cluster_backoff *backoff, unsigned count, uint64_t silent_ms, uint64_t at)
+{
+	for (unsigned i = 0; i < count; i++)
+		cluster_backoff_note(backoff, silent_ms, at += 5000);
+	return at;
+}
+
+START_TEST(backoff_rises_from_the_third_alarm_and_falls_with_time)
+{
+	static const unsigned expected[] = { 0, 0, 300, 600, 1200, 1200 };
+	struct cluster_backoff backoff = { .unit_ms = 300 };
+	uint64_t at = 0;
+
+	for (unsigned i = 0; i < sizeof(expected) / sizeof(*expected); i++) {
+		at = alarms_raise(&backoff, 1, 1600, at);
+		ck_assert_uint_eq(cluster_backoff_ms(&backoff, at), expected[i]);
+	}
+	ck_assert_uint_eq(cluster_backoff_ms(&backoff, at + 30000), 600);
+	ck_assert_uint_eq(cluster_backoff_ms(&backoff, at + 90000), 0);
+}
+END_TEST
+
+START_TEST(backoff_is_no_longer_than_the_silences_need)
+{
+	struct cluster_backoff backoff = { .unit_ms = 300 };
+	const uint64_t at = alarms_raise(&backoff, 20, 500, 0);
+
+	ck_assert_uint_eq(cluster_backoff_ms(&backoff, at), 300);
+}
+END_TEST
+
+START_TEST(backoff_ignores_short_silences_outages_and_echoes)
+{
+	struct cluster_backoff backoff = { .unit_ms = 300 };
+	uint64_t at = alarms_raise(&backoff, 9, 299, 0);
+
+	at = alarms_raise(&backoff, 9, 2000, at);
+	for (unsigned peer = 0; peer < 9; peer++)
+		cluster_backoff_note(&backoff, 1000, at + peer);
+	ck_assert_uint_eq(backoff.alarms, 1);
+}
+END_TEST
+
 int main(void)
 {
 	const int speeds = sizeof(slow_syncs) / sizeof(*slow_syncs);
@@ -300,6 +345,9 @@ int main(void)
 	tcase_set_timeout(tc, 60);
 	tcase_add_loop_test(tc, slow_disk_steps_back_and_stays_back, 0, speeds);
 	tcase_add_loop_test(tc, shared_slow_disk_changes_nothing, 0, speeds);
+	tcase_add_test(tc, backoff_rises_from_the_third_alarm_and_falls_with_time);
+	tcase_add_test(tc, backoff_is_no_longer_than_the_silences_need);
+	tcase_add_test(tc, backoff_ignores_short_silences_outages_and_echoes);
 	tcase_add_test(tc, slow_majority_stays);
 	tcase_add_test(tc, starved_peers_prove_nothing);
 	tcase_add_test(tc, single_slow_syncs_are_tolerated);
