@@ -10,8 +10,9 @@ unsigned shard_quorum_witness(struct shard_quorum *quorum, const struct shard_wi
 	struct shard_witness *known = quorum->witnesses;
 	unsigned at = 0;
 
-	while (at < REPLICA_MEMBERS_MAX - 1 && known[at].id && known[at].id != witness->id)
-		at++;
+	for (unsigned i = 1; i < REPLICA_MEMBERS_MAX && known[at].id != witness->id; i++)
+		if (known[i].id == witness->id || known[i].round < known[at].round)
+			at = i;
 	if (known[at].id != witness->id || known[at].round < witness->round)
 		known[at] = *witness;
 	return at;

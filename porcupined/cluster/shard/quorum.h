@@ -28,7 +28,7 @@ struct shard_quorum {
 	struct shard_witness witnesses[REPLICA_MEMBERS_MAX]; /* quickest first */
 };
 
-/* Records an answer, and returns its position in quorum->witnesses. A new member replaces the last one. */
+/* Records an answer, and returns its position in quorum->witnesses. A new member replaces the longest silent. */
 unsigned shard_quorum_witness(struct shard_quorum *quorum, const struct shard_witness *witness);
 /* Moves the witness at position 'from' up to position 'to'. */
 void shard_quorum_promote(struct shard_quorum *quorum, unsigned from, unsigned to);
