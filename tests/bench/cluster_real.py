@@ -112,11 +112,17 @@ class RealCluster:
 		begin = time.monotonic()
 		for node in self.nodes[1:3]:
 			self.cluster.join(node, first)
-		with concurrent.futures.ThreadPoolExecutor(JOINS) as pool:
-			list(pool.map(lambda node: self.cluster.join(node, first), self.nodes[3:]))
+		for at in range(3, len(self.nodes), JOINS):
+			self.batch_join(self.nodes[at:at + JOINS])
 		self.settled_await("a balanced cluster", lambda status: status["healthy"] and status["balanced"]
 				   and len(status["nodes"]) == len(self.nodes))
 		self.join_seconds = time.monotonic() - begin
+
+	def batch_join(self, nodes):
+		first = self.nodes[0]
+		tokens = [self.cluster.command(first, "token") for _ in nodes]
+		with concurrent.futures.ThreadPoolExecutor(JOINS) as pool:
+			list(pool.map(lambda node, token: node.ctl("cluster", "join", first.address, token), nodes, tokens))
 
 	def stored_bytes(self):
 		return sum(shard["bytes"] for shard in self.nodes[0].status()["shards"])
