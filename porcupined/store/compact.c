@@ -4,7 +4,6 @@
  * crash at any step leaves either the old ones, or the new one which makes a start remove the old ones.
  */
 #include <errno.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,15 +12,12 @@
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/property.h"
-#include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define OUTPUT_MAX(segment_size) (4 * (segment_size)) /* live octets of one run */
 #define BACKGROUND_DEAD 50u                           /* percent */
-#define SPLIT_DEAD 20u                                /* percent, after a split */
-#define SPLIT_PAUSE_MS 3000                           /* in which the next split of a series starts */
 #define SPLIT_POLL_US 20000
 #define SMALL_MERGE 8u /* this many small segments are worth a run */
 #define COPY_BUFFER (1u << 20)
@@ -433,7 +429,7 @@ static int background_progress(uint64_t done, uint64_t total, void *store)
 	return ((const struct store *)store)->keeper_ending;
 }
 
-static int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg)
+int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
 	const struct candidate *c;
@@ -453,7 +449,8 @@ static int compact_if_worthwhile(struct store *store, unsigned min_dead, store_p
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
 	if (!r && n && (n > small || small >= SMALL_MERGE))
-		r = compact_list(store, &list, progress, arg, &freed);
+		r = compact_list(store, &list, progress ? progress : background_progress, progress ? arg : store,
+				 &freed);
 	if (r && r != -ECANCELED && r != -EBUSY && r != -EINPROGRESS)
 		keel_log(KEEL_LOG_WARNING, "store: background compaction", "error", strerror(-r), NULL);
 	else if (freed)
@@ -461,64 +458,14 @@ static int compact_if_worthwhile(struct store *store, unsigned min_dead, store_p
 	return r;
 }
 
-void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
-{
-	int r;
-
-	if (store->splitting || store->snapshots || !atomic_exchange(&store->compaction_due, false))
-		return;
-	r = compact_if_worthwhile(store, SPLIT_DEAD, progress ? progress : background_progress, progress ? arg : store);
-	if (r == -EINPROGRESS || r == -ECANCELED)
-		store->compaction_due = true;
-	malloc_trim(0);
-}
-
-int store_snapshot_prepare(struct store *store, store_progress_fn progress, void *arg)
-{
-	if (pthread_mutex_trylock(&store->lock_compact))
-		return -EBUSY;
-	compact_if_due(store, progress, arg);
-	pthread_mutex_unlock(&store->lock_compact);
-	return 0;
-}
-
 void compact_in_background(struct store *store)
 {
-	/* After splits all stores of a node have work, and together they would starve the clients. */
-	static atomic_bool busy;
-
 	index_retired_close(&store->index);
 	if (keel_clock_ms(CLOCK_MONOTONIC) < store->compact_after || pthread_mutex_trylock(&store->lock_compact))
 		return;
-	if (!store->compaction_due) {
-		compact_if_worthwhile(store, BACKGROUND_DEAD, background_progress, store);
-	} else if (!atomic_exchange(&busy, true)) {
-		compact_if_due(store, NULL, NULL);
-		busy = false;
-	}
+	if (store->compaction_due)
+		compact_in_turn(store);
+	else
+		compact_if_worthwhile(store, BACKGROUND_DEAD, NULL, NULL);
 	pthread_mutex_unlock(&store->lock_compact);
-}
-
-void compact_schedule(struct store *store)
-{
-	struct segment_table *table = &store->segments;
-	MDB_txn *txn = store->incompat & FEATURE_RANGE ? index_read(&store->index) : NULL;
-
-	if (!txn)
-		return;
-	pthread_mutex_lock(&table->lock);
-	for (size_t i = 0; i < table->n; i++) {
-		struct segment *s = table->rows[i];
-		struct index_segment row = { 0 };
-
-		index_get(&store->index, txn, INDEX_SEGMENT, &s->id, sizeof(s->id), &row, sizeof(row), NULL, NULL);
-		if (s->sealed && row.total)
-			s->dead = row.dead < row.total
-					  ? (uint64_t)((double)s->size * (double)row.dead / (double)row.total)
-					  : s->size;
-	}
-	pthread_mutex_unlock(&table->lock);
-	index_read_end(&store->index, &txn);
-	store->compact_after = keel_clock_ms(CLOCK_MONOTONIC) + SPLIT_PAUSE_MS;
-	keeper_request_compaction(store);
 }

@@ -29,5 +29,12 @@ struct run {
 /* live.c: fills carries, payloads and counted from the footers of the run's segments. 0 or -errno; -EBADMSG: one of them is damaged, and
  * marked so. */
 int compact_gather(struct run *run);
+/* compact.c: one pass over the segments that are so dead. The caller holds lock_compact. progress may be NULL. */
+int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg);
+/* compact_split.c: compact_if_due(), unless the process is busy with splits or with another store's compaction. */
+void compact_in_turn(struct store *store);
+/* Between these two calls and shortly after, no store of the process gets its turn. */
+void compact_hold(void);
+void compact_release(void);
 
 #endif

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/store/compact.h"
 #include "porcupined/store/index_extract.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -160,6 +161,7 @@ int split_halves_update(struct store *store, uint16_t at, uint64_t group, const 
 {
 	int r = 0;
 
+	compact_hold();
 	if (store->halves && (store->halves->at != at || store->halves->group != group))
 		split_discard(store);
 	if (!store->halves)
@@ -170,6 +172,7 @@ int split_halves_update(struct store *store, uint16_t at, uint64_t group, const 
 		split_discard(store);
 	else
 		store->split_next_lsn = store->halves->covered + 1;
+	compact_release();
 	return r;
 }
 

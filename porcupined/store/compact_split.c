@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* When the stores of a split drop each other's mail: once, after the last split of a series, and one at a time. */
+#include <errno.h>
+#include <malloc.h>
+
+#include "porcupined/store/compact.h"
+#include "porcupined/store/snapshot.h"
+#include "tools/lib/keel/clock.h"
+
+#define SPLIT_DEAD 20u      /* percent of a segment */
+#define SPLIT_PAUSE_MS 3000 /* within which the next split of a series starts */
+
+/* Of all stores of the process. */
+static _Atomic unsigned holds;
+static _Atomic uint64_t released_ms;
+static atomic_bool busy;
+
+void compact_hold(void)
+{
+	holds++;
+}
+
+void compact_release(void)
+{
+	released_ms = keel_clock_ms(CLOCK_MONOTONIC);
+	holds--;
+}
+
+void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
+{
+	int r;
+
+	if (store->splitting || store->snapshots || !atomic_exchange(&store->compaction_due, false))
+		return;
+	r = compact_if_worthwhile(store, SPLIT_DEAD, progress, arg);
+	if (r == -EINPROGRESS || r == -ECANCELED)
+		store->compaction_due = true;
+	malloc_trim(0);
+}
+
+int store_snapshot_prepare(struct store *store, store_progress_fn progress, void *arg)
+{
+	if (pthread_mutex_trylock(&store->lock_compact))
+		return -EBUSY;
+	compact_if_due(store, progress, arg);
+	pthread_mutex_unlock(&store->lock_compact);
+	return 0;
+}
+
+/* After splits all stores of a node have work, and together they would starve the clients. */
+void compact_in_turn(struct store *store)
+{
+	if (holds || keel_clock_ms(CLOCK_MONOTONIC) < released_ms + SPLIT_PAUSE_MS || atomic_exchange(&busy, true))
+		return;
+	compact_if_due(store, NULL, NULL);
+	busy = false;
+}
+
+void compact_schedule(struct store *store)
+{
+	struct segment_table *table = &store->segments;
+	MDB_txn *txn = store->incompat & FEATURE_RANGE ? index_read(&store->index) : NULL;
+
+	if (!txn)
+		return;
+	pthread_mutex_lock(&table->lock);
+	for (size_t i = 0; i < table->n; i++) {
+		struct segment *s = table->rows[i];
+		struct index_segment row = { 0 };
+
+		index_get(&store->index, txn, INDEX_SEGMENT, &s->id, sizeof(s->id), &row, sizeof(row), NULL, NULL);
+		if (s->sealed && row.total)
+			s->dead = row.dead < row.total
+					  ? (uint64_t)((double)s->size * (double)row.dead / (double)row.total)
+					  : s->size;
+	}
+	pthread_mutex_unlock(&table->lock);
+	index_read_end(&store->index, &txn);
+	keeper_request_compaction(store);
+}
