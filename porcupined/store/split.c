@@ -13,7 +13,9 @@
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/split_halves.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/log.h"
 
 #define SPLIT_RECORDS 2 /* the command's index and the range */
 
@@ -202,6 +204,7 @@ static int parent_narrow(const struct split *split)
 int split_apply(struct store *store, const struct store_txn *txn)
 {
 	const struct split split = { store, txn, txn->clock > store->log_clock ? txn->clock : store->log_clock + 1 };
+	const uint64_t began = keel_clock_ms(CLOCK_MONOTONIC);
 	int r;
 
 	keeper_drain(store);
@@ -218,5 +221,8 @@ int split_apply(struct store *store, const struct store_txn *txn)
 		compact_schedule(store);
 	split_discard(store);
 	pthread_mutex_unlock(&store->lock_split);
+	if (!r)
+		keel_log(KEEL_LOG_INFO, "store: split applied", "bucket", KEEL_N(txn->split->at), "ms",
+			 KEEL_N(keel_clock_ms(CLOCK_MONOTONIC) - began), NULL);
 	return r;
 }
