@@ -136,12 +136,24 @@ void __wrap_mail_call_end_here(struct mail_call *call, int error)
 		__real_mail_call_end_here(call, error);
 }
 
+/* A remote backend has no message's text at hand, but the keywords of a watched mailbox always. */
+static bool nowait_is_refused(const struct mail_call *call)
+{
+	const struct mail_list *list = (const void *)call;
+
+	if (call->op == MAIL_OP_USAGE)
+		return fault_is_on("nowait");
+	if (call->op == MAIL_OP_LIST && list->kind != MAIL_LIST_KEYWORDS && list->kind != MAIL_LIST_EXTRAS)
+		return fault_is_on(op_names[call->op]);
+	return call->op == MAIL_OP_READ_OPEN;
+}
+
 static int delay_start(struct mail *mail, struct mail_call *call)
 {
 	int ret;
 
 	if (call->nowait)
-		return call->op == MAIL_OP_USAGE && fault_is_on("nowait") ? -EAGAIN : delay.inner->start(mail, call);
+		return nowait_is_refused(call) ? -EAGAIN : delay.inner->start(mail, call);
 	ret = call->op != MAIL_OP_SUBMIT && fault_is_on(op_names[call->op]) ? -ETIMEDOUT
 									    : delay.inner->start(mail, call);
 	return ret == MAIL_STARTED || reply_queue(call, ret) ? MAIL_STARTED : ret;
