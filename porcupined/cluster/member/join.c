@@ -5,13 +5,15 @@
  */
 #include <openssl/rand.h>
 
-#include "porcupined/cluster/member/state.h"
+#include "porcupined/cluster/member/copy.h"
 #include "tools/lib/keel/number.h"
 
 #define TOKEN_PREFIX "pcl1-"
 #define TOKEN_PIN_SIZE 16
 #define TOKEN_SECRET_SIZE 16
 #define JOIN_TIMEOUT_MS 120000
+#define SETTLE_TIMEOUTS 8
+#define SETTLE_MAX_MS 80000 /* leaves the new node time for a last attempt */
 
 struct token {
 	uint8_t pin[TOKEN_PIN_SIZE];
@@ -95,6 +97,39 @@ static int join_try(struct member *member, const struct cluster_command *command
 	return member_map_copy(member, &map) ? -ENOMEM : (int)cluster_map_apply(&map, map.index + 1, command);
 }
 
+static bool node_is_listed(struct member *member, const struct cluster_node *node)
+{
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	const struct cluster_node *listed = member_map_copy(member, &map) ? NULL
+									  : cluster_map_find_name(&map, node->name);
+
+	return listed && !memcmp(listed->key, node->key, sizeof(node->key));
+}
+
+/*
+ * A join that takes effect without its welcome leaves a node in the map that never starts. So one whose outcome is
+ * unknown is repeated, which is safe since a token is good for one node.
+ */
+static int join_settle(struct member *member, const struct cluster_command *command)
+{
+	const uint64_t limit = (uint64_t)SETTLE_TIMEOUTS * member->options.timeout_ms;
+	const uint64_t deadline = member_clock() + (limit < SETTLE_MAX_MS ? limit : SETTLE_MAX_MS);
+	int result = -ETIMEDOUT;
+
+	keel_log(KEEL_LOG_NOTICE, "cluster: join is not confirmed yet", "name", command->node.name, NULL);
+	while (!node_is_listed(member, &command->node)) {
+		if (result > 0)
+			return result;
+		if (member_clock() >= deadline || copy_pause(member, NULL, TICK_MS))
+			return -ETIMEDOUT;
+		result = member_root_submit(member, command);
+		/* The token is used up if the first attempt has succeeded. The barrier brings that map here. */
+		if (result > 0 && member_root_submit(member, NULL))
+			result = -ETIMEDOUT;
+	}
+	return CLUSTER_OK;
+}
+
 /* The request is a join command, with the secret where the digest belongs. */
 int member_join_serve(struct member *member, struct peer_stream *stream)
 {
@@ -124,9 +159,14 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	}
 	if (result == CLUSTER_OK)
 		result = member_root_submit(member, &command);
-	if (member_root_explain(result, "add the node", &error))
-		return peer_stream_fail(stream, -EACCES, "%s", error.len ? keel_buffer_text(&error) : "");
-	return welcome_send(member, stream);
+	if (result == -ETIMEDOUT)
+		result = join_settle(member, &command);
+	if (!member_root_explain(result, "add the node", &error))
+		return welcome_send(member, stream);
+	if (result == -ETIMEDOUT)
+		keel_buffer_puts(&error,
+				 "; repeat it, or remove the node first if porcupinectl cluster status lists it");
+	return peer_stream_fail(stream, -EACCES, "%s", error.len ? keel_buffer_text(&error) : "");
 }
 
 /* ---- the new node ---- */
