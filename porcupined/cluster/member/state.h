@@ -170,9 +170,11 @@ struct member {
 	bool routes_changed;           /* the router does not know yet */
 	bool leading;                  /* the root group, at the last member_redundancy_review() */
 	bool plan_due, splits_due;
-	bool statuses_due;        /* a peer has status_due */
-	unsigned suspended_count; /* of the groups */
-	bool preparing;           /* a task prepares a split */
+	bool statuses_due;              /* a peer has status_due */
+	unsigned suspended_count;       /* of the groups */
+	uint64_t split_time, join_time; /* when the map last gained a shard, and a node */
+	uint64_t newcomer;              /* the least id among the nodes of that series of joins */
+	bool preparing;                 /* a task prepares a split */
 	uint64_t plan_time, update_time;
 	uint64_t spread_index[2]; /* the map's index at the last two slow ticks, oldest first */
 	uint64_t directory_reported;

@@ -3,7 +3,28 @@
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 
+#define SPLIT_GRACE_MS 3000
+#define JOIN_GRACE_MS 5000
+
 static const struct cluster_report no_report;
+
+static bool grace_lasts(const struct member *member, uint64_t began, unsigned ms)
+{
+	return began && member->now < began + ms;
+}
+
+static void growth_note(struct member *member, const struct cluster_map *old)
+{
+	if (!old->node_count)
+		return;
+	if (member->map.shard_count > old->shard_count)
+		member->split_time = member_clock();
+	if (member->map.node_count <= old->node_count)
+		return;
+	if (!grace_lasts(member, member->join_time, JOIN_GRACE_MS))
+		member->newcomer = old->index + 1;
+	member->join_time = member_clock();
+}
 
 struct cluster_view member_view(struct member *member)
 {
@@ -24,7 +45,9 @@ struct cluster_view member_view(struct member *member)
 				.report = &peer->report,
 			};
 	}
-	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas };
+	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas,
+				      grace_lasts(member, member->split_time, SPLIT_GRACE_MS),
+				      grace_lasts(member, member->join_time, JOIN_GRACE_MS) ? member->newcomer : 0 };
 }
 
 bool member_sees_all(const struct member *member)
@@ -76,6 +99,7 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	loads_fill(member);
 	pthread_mutex_unlock(&member->lock);
 	*map = old;
+	growth_note(member, &old);
 	member->version = cluster_map_version(&member->map);
 	return 0;
 }

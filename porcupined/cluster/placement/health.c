@@ -10,6 +10,7 @@
 #define ROW_LATE (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED)
 
 #define FAULTS_NAMED_MAX 3
+#define FOUNDING_TERM_MAX 3 /* that a new shard's first election may reach */
 
 struct tally {
 	unsigned shards_full;
@@ -103,9 +104,34 @@ void cluster_shard_assess(struct cluster_shard_health *health, const struct clus
 		health->survives = current - majority;
 }
 
+/* Whether the shard may be one that a split has just created, and that needs only time. */
+static bool shard_is_founding(const struct cluster_view *view, const struct cluster_shard *shard)
+{
+	if (!view->splitting || shard->group <= CLUSTER_FIRST_GROUP)
+		return false;
+	for (unsigned i = 0; i < shard->count; i++) {
+		const struct cluster_replica *replica = &shard->replicas[i];
+		const struct cluster_row *row = cluster_view_row(view, shard, replica);
+
+		if (replica->state != CLUSTER_REPLICA_READY ||
+		    !sighting_is_up(cluster_view_sighting(view, cluster_replica_node(replica->id))))
+			return false;
+		if (row && (row->term > FOUNDING_TERM_MAX || (row->flags & CLUSTER_ROW_DAMAGED)))
+			return false;
+	}
+	return true;
+}
+
+static bool node_is_new(const struct cluster_view *view, const struct cluster_node *node)
+{
+	return view->newcomer && node->id >= view->newcomer;
+}
+
 static void nodes_credit(struct cluster_node_health *nodes, const struct cluster_view *view,
 			 const struct cluster_shard *shard, const struct cluster_shard_health *health, unsigned wanted)
 {
+	const bool founding = shard_is_founding(view, shard);
+
 	for (unsigned i = 0; i < shard->count; i++) {
 		const struct cluster_replica *replica = &shard->replicas[i];
 		struct cluster_node_health *node = &nodes[node_index(view->map, cluster_replica_node(replica->id))];
@@ -118,7 +144,8 @@ static void nodes_credit(struct cluster_node_health *nodes, const struct cluster
 		node->replicas++;
 		node->voters += votes;
 		node->leaders += health->leader == cluster_replica_node(replica->id);
-		node->behind |= replica->state != CLUSTER_REPLICA_LEAVING && votes && (!row || (row->flags & ROW_LATE));
+		if (replica->state != CLUSTER_REPLICA_LEAVING && votes && !founding)
+			node->behind |= !row || (row->flags & ROW_LATE);
 		if (!row)
 			continue;
 		node->applied += row->applied;
@@ -175,6 +202,8 @@ static bool faults_describe(char *text, size_t size, const struct cluster_view *
 		/* Both ends report a link. */
 		if (!far || (far < node && cluster_view_unreachable(view, far->id) == node))
 			continue;
+		if (node_is_new(view, node) || node_is_new(view, far))
+			continue;
 		len = strlen(text);
 		snprintf(text + len, size - len, "; the link between %.128s and %.128s is down", node->name, far->name);
 		count++;
@@ -183,12 +212,14 @@ static bool faults_describe(char *text, size_t size, const struct cluster_view *
 }
 
 static const char *node_trouble(const struct cluster_node *node, const struct cluster_node_health *health,
-				const struct cluster_sighting *sighting)
+				const struct cluster_sighting *sighting, bool is_new)
 {
 	if (!node->leaving && !cluster_node_is_usable(node) && !health->replicas)
 		return NULL;
 	if (cluster_sighting_disk(sighting) != CLUSTER_DISK_OK)
 		return NULL; /* see faults_describe() */
+	if (is_new && !sighting->report->map_index && !node->leaving)
+		return health->joining ? "is joining" : NULL; /* it is opening its stores */
 	if (!sighting_is_up(sighting))
 		return node->replaced ? "is down and is being replaced" : "is down";
 	if (sighting->report->flags & CLUSTER_NODE_FULL)
@@ -217,7 +248,8 @@ static void cause_describe(char *cause, size_t size, const struct cluster_health
 	} else {
 		for (unsigned i = 0; !*cause && i < view->map->node_count; i++) {
 			const struct cluster_node *node = &view->map->nodes[i];
-			const char *trouble = node_trouble(node, &nodes[i], &view->sightings[i]);
+			const char *trouble =
+				node_trouble(node, &nodes[i], &view->sightings[i], node_is_new(view, node));
 
 			if (trouble)
 				snprintf(cause, size, "; %s %s", node->name, trouble);
@@ -251,6 +283,10 @@ void cluster_health_assess(struct cluster_health *health, struct cluster_node_he
 	for (unsigned i = 0; i < map->shard_count; i++) {
 		cluster_shard_assess(&shard, view, &map->shards[i], wanted);
 		nodes_credit(nodes, view, &map->shards[i], &shard, wanted);
+		if (shard.voters >= wanted && shard_is_founding(view, &map->shards[i])) {
+			shard.state = CLUSTER_HEALTHY;
+			shard.survives = (shard.voters - 1) / 2;
+		}
 		health->shards_degraded += shard.state == CLUSTER_DEGRADED;
 		health->shards_unavailable += shard.state == CLUSTER_UNAVAILABLE;
 		health->survives = shard.survives < health->survives ? shard.survives : health->survives;

@@ -27,6 +27,9 @@ struct cluster_view {
 	const struct cluster_map *map;
 	const struct cluster_sighting *sightings;
 	unsigned replicas; /* that a shard should have */
+	/* Growth is no fault: new shards and nodes get some seconds before they count against the cluster's health. */
+	bool splitting;    /* a shard has just been added */
+	uint64_t newcomer; /* the nodes from this id on have just been added; 0 if none has */
 };
 
 struct cluster_shard_health {

@@ -7,6 +7,8 @@
 #define HOT_RATE_MIN 20
 /* Shards never merge, so hot ones may only multiply their number by this. */
 #define HOT_SHARDS_FACTOR 4
+/* No shard splits on a node with this many times its usual number of replicas. */
+#define CROWDED_FACTOR 3
 
 /* Nodes that could hold replicas and have none, as after joining. */
 static unsigned spares_count(const struct survey *survey)
@@ -101,8 +103,10 @@ static bool shard_is_hot(const struct survey *survey, const struct split_round *
 /* When many nodes join at once, moves must keep up, or the first nodes would host all shards. */
 static bool shard_is_crowded(const struct survey *survey, const struct survey_group *group)
 {
+	const unsigned limit = CROWDED_FACTOR * survey->policy->shards_per_node * survey->policy->replicas;
+
 	for (unsigned i = 0; i < group->count; i++)
-		if (group->replicas[i].node->listed > 4 * survey->policy->shards_per_node * survey->policy->replicas)
+		if (group->replicas[i].node->listed > limit)
 			return true;
 	return false;
 }
@@ -143,15 +147,18 @@ static void splits_start(struct survey *survey)
 		const unsigned parts = shard->split_group ? 2 : 1, width = (shard_width(shard) + parts - 1) / parts;
 
 		round.count += parts;
+		for (unsigned k = 0; shard->split_group && k < survey->groups[i].count; k++)
+			survey->groups[i].replicas[k].node->listed++;
 		round.widest = width > round.widest ? width : round.widest;
 	}
 	for (unsigned i = 0; i < survey->map->shard_count; i++) {
 		struct survey_group *group = &survey->groups[i];
 		const struct cluster_shard *shard = group->shard;
 
-		if (shard->first == shard->last || !cluster_survey_is_calm(group, survey->policy->replicas) ||
-		    !((shard_is_wide(&round, shard) && !shard_is_crowded(survey, group)) ||
-		      shard_is_hot(survey, &round, group)))
+		if (shard->first == shard->last || !cluster_survey_is_calm(group, survey->policy->replicas))
+			continue;
+		if (shard_is_crowded(survey, group) ||
+		    !(shard_is_wide(&round, shard) || shard_is_hot(survey, &round, group)))
 			continue;
 		if (!cluster_survey_step(survey, CLUSTER_STEP_SPLIT, group, NULL))
 			return;

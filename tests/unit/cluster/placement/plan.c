@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/placement/health.h"
 #include "porcupined/cluster/placement/spread.h"
 #include "tests/sim/random.h"
 #include "tests/sim/cluster/model.h"
@@ -102,6 +103,53 @@ START_TEST(fourth_node_gets_every_copy_after_the_splits)
 	model_settle(model, 200);
 	assert_even(model, 0);
 	ck_assert_uint_eq(model->steps[CLUSTER_STEP_ADD] - before, model_count_replicas(model, 3));
+	model_free(model);
+}
+END_TEST
+
+/* Under pressure every shard is hot, too. */
+START_TEST(splits_wait_for_the_moves_of_many_joiners)
+{
+	struct model *model = model_settled(3, 0);
+
+	model_load(model, MIB, (uint32_t)_i);
+	while (model->node_count < 40)
+		model_join(model, "");
+	for (unsigned round = 0; round < 100; round++) {
+		model_run(model, 1);
+		for (unsigned i = 0; i < 3; i++)
+			ck_assert_uint_le(model_count_replicas(model, i), 3 * 24);
+	}
+	ck_assert_uint_gt(model->map.shard_count, 3 * 24);
+	model_free(model);
+}
+END_TEST
+
+START_TEST(growth_is_no_fault_at_first)
+{
+	struct model *model = model_settled(6, 0);
+	struct cluster_view view = { &model->map, model->sightings, 3 };
+	struct cluster_node_health nodes[7];
+	struct cluster_health health;
+
+	if (_i) {
+		model_join(model, "");
+		model_report(model);
+		model->nodes[6].report.map_index = 0;
+		model->sightings[6].up = false;
+		model->nodes[0].report.unreachable = model->nodes[6].id;
+	} else {
+		model->map.shards[1].group = model->map.next_group; /* which no node has reported */
+	}
+	cluster_health_assess(&health, nodes, &view);
+	ck_assert_int_eq(health.state, CLUSTER_DEGRADED);
+	view.splitting = !_i;
+	view.newcomer = _i ? model->nodes[6].id : 0;
+	cluster_health_assess(&health, nodes, &view);
+	ck_assert_msg(health.state == CLUSTER_HEALTHY && health.survives == 1, "%s", health.summary);
+	model->sightings[2].up = false;
+	cluster_health_assess(&health, nodes, &view);
+	ck_assert_int_eq(health.state, CLUSTER_DEGRADED);
 	model_free(model);
 }
 END_TEST
@@ -538,6 +586,8 @@ int main(void)
 	tcase_add_loop_test(tc, new_cluster_balances, 1, 11);
 	tcase_add_test(tc, joiner_takes_its_share_and_no_more);
 	tcase_add_test(tc, fourth_node_gets_every_copy_after_the_splits);
+	tcase_add_loop_test(tc, splits_wait_for_the_moves_of_many_joiners, 0, 2);
+	tcase_add_loop_test(tc, growth_is_no_fault_at_first, 0, 2);
 	tcase_add_test(tc, map_of_encoding_1_gets_placed);
 	tcase_add_loop_test(tc, silent_node_is_replaced_and_returns, 3, 6);
 	tcase_add_loop_test(tc, joiner_takes_the_place_of_a_dead_node, 3, 7);
