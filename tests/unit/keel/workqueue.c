@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/lib/keel/workqueue.h"
 
+#include <errno.h>
 #include <glob.h>
 #include <unistd.h>
 
@@ -25,6 +26,15 @@ struct item {
 
 static struct keel_workqueue *queue;
 static struct item items[ITEMS];
+
+static atomic_bool threads_refused;
+
+typeof(pthread_create) __real_pthread_create, __wrap_pthread_create;
+
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *arg), void *arg)
+{
+	return threads_refused ? EAGAIN : __real_pthread_create(thread, attributes, run, arg);
+}
 
 static void item_run(struct keel_work *work)
 {
@@ -134,6 +144,17 @@ START_TEST(the_next_item_takes_the_same_thread)
 }
 END_TEST
 
+START_TEST(work_runs_when_no_thread_can_start)
+{
+	threads_refused = true;
+	for (unsigned i = 0; i < ITEMS; i++)
+		keel_work_queue(&items[i].work);
+	for (unsigned i = 0; i < ITEMS; i++)
+		AWAIT(items[i].runs);
+	threads_refused = false;
+}
+END_TEST
+
 static void *unblock_run(void *arg)
 {
 	usleep(20000);
@@ -170,6 +191,7 @@ int main(void)
 	tcase_add_test(tc, items_above_the_limit_wait);
 	tcase_add_test(tc, the_earliest_timer_counts);
 	tcase_add_test(tc, the_next_item_takes_the_same_thread);
+	tcase_add_test(tc, work_runs_when_no_thread_can_start);
 	tcase_add_test(tc, a_stop_waits_for_the_run_and_allows_no_other);
 	return suite_run("keel_workqueue", tc);
 }

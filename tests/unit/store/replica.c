@@ -395,8 +395,9 @@ START_TEST(a_lazy_command_waits_for_its_timer_a_hurry_or_another_command)
 		store_command_hurry(first.store);
 	if (_i == 2)
 		ck_assert_int_eq(deliver(&first, "prompt"), 0);
-	if (_i)
-		ck_assert_uint_eq(first.store->lazy_space, 0);
+	pthread_mutex_lock(&first.store->lock_commit);
+	ck_assert(!_i || !first.store->lazy_space);
+	pthread_mutex_unlock(&first.store->lock_commit);
 	while (!lazy_done)
 		usleep(1000);
 	if (!_i)

@@ -302,6 +302,7 @@ int keel_workqueue_new(const char *name, unsigned limit, struct keel_workqueue *
 	struct keel_workqueue *queue = malloc(sizeof(*queue));
 	const long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 	char timer_name[KEEL_THREAD_NAME_SIZE];
+	pthread_t first;
 	int err;
 
 	if (!queue)
@@ -321,10 +322,19 @@ int keel_workqueue_new(const char *name, unsigned limit, struct keel_workqueue *
 	err = queue->timer_fd < 0 ? -errno : 0;
 	if (!err)
 		err = keel_thread_start(&queue->timer_thread, timer_name, timer_run, queue);
-	if (err)
+	if (err) {
 		queue_release(queue);
-	else
-		*result = queue;
+		return err;
+	}
+	/* One thread always stays, so work goes on when the process can start no more. */
+	queue->threads = 1;
+	queue->waking = true;
+	err = keel_thread_start(&first, name, thread_run, queue);
+	if (err) {
+		queue->threads = 0;
+		keel_workqueue_free(&queue);
+	}
+	*result = queue;
 	return err;
 }
 
