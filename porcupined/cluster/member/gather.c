@@ -11,8 +11,7 @@
 #include "porcupined/node/metrics.h"
 
 #define SIBLINGS_MIN 4 /* messages in flight, from which on they wait */
-#define BEAT_MIN_US 2000
-#define BEAT_MAX_US 4000
+#define BEAT_US 8000
 /* So much is worth a round at once. */
 #define ENOUGH_MESSAGES 32
 #define ENOUGH_BYTES (512u << 10)
@@ -27,8 +26,8 @@ static void gather_release(struct member *member)
 	request = STAILQ_FIRST(&gather->queue);
 	STAILQ_INIT(&gather->queue);
 	if (gather->messages)
-		gather->released = gather->messages;
-	gather->messages = 0;
+		gather->last_peak = gather->peak;
+	gather->messages = gather->peak = 0;
 	gather->bytes = 0;
 	pthread_mutex_unlock(&member->lock);
 	for (; request; request = next) {
@@ -53,20 +52,25 @@ static void beat_expired(evutil_socket_t fd, short what, void *member)
 		gather_release(member);
 }
 
-/* Returns 0 if a message must not wait. The caller holds the member's lock. */
-static unsigned beat_choose(const struct member_gather *gather)
+/* Counts a message, and returns whether it should wait. The caller holds the member's lock. */
+static bool message_count(struct member_gather *gather)
 {
 	const unsigned flying = gather->flying;
-	const unsigned siblings = flying > gather->released ? flying : gather->released;
+	unsigned siblings;
 
-	if (siblings < SIBLINGS_MIN || gather->messages >= ENOUGH_MESSAGES || gather->bytes >= ENOUGH_BYTES)
-		return 0;
-	return siblings < 2 * SIBLINGS_MIN ? BEAT_MIN_US : BEAT_MAX_US;
+	gather->messages++;
+	if (flying > gather->peak)
+		gather->peak = flying;
+	siblings = gather->peak > gather->last_peak ? gather->peak : gather->last_peak;
+	/* Clients that wait for their replies send no more, so the beat would only limit their rate. */
+	if (siblings < SIBLINGS_MIN || gather->messages >= siblings)
+		return false;
+	return gather->messages < ENOUGH_MESSAGES && gather->bytes < ENOUGH_BYTES;
 }
 
-static bool beat_await(const struct member_gather *gather, unsigned beat_us)
+static bool beat_await(const struct member_gather *gather)
 {
-	const long wait_us = beat_us - (long)(keel_clock_us(CLOCK_REALTIME) % beat_us);
+	const long wait_us = BEAT_US - (long)(keel_clock_us(CLOCK_REALTIME) % BEAT_US);
 
 	return !timerfd_settime(gather->timer_fd, 0, &(struct itimerspec){ .it_value.tv_nsec = wait_us * 1000 }, NULL);
 }
@@ -74,7 +78,6 @@ static bool beat_await(const struct member_gather *gather, unsigned beat_us)
 bool member_gather_add(struct member *member, struct member_request *request)
 {
 	struct member_gather *gather = &member->gather;
-	unsigned beat_us = 0;
 	bool first, waits;
 
 	pthread_mutex_lock(&member->lock);
@@ -85,11 +88,9 @@ bool member_gather_add(struct member *member, struct member_request *request)
 	first = STAILQ_EMPTY(&gather->queue);
 	STAILQ_INSERT_TAIL(&gather->queue, request, link);
 	gather->bytes += request->command.len;
-	if (request->message) {
-		gather->messages++;
-		beat_us = beat_choose(gather);
-	}
-	waits = beat_us && (!first || beat_await(gather, beat_us));
+	waits = request->message && message_count(gather);
+	if (waits && first)
+		waits = beat_await(gather);
 	if (waits)
 		keel_count(&node_metric.cluster_gathered);
 	else if (!atomic_exchange(&gather->posted, true))

@@ -91,7 +91,8 @@ struct member_journal {
 /* The commands on their way to the member's thread. Under the member's lock. */
 struct member_gather {
 	STAILQ_HEAD(, member_request) queue;
-	unsigned messages, released; /* in the queue, and in the last one that had any */
+	unsigned messages;
+	unsigned peak, last_peak; /* of 'flying', while this queue and the last one with messages were collected */
 	size_t bytes;
 	_Atomic unsigned flying; /* messages that this node has proposed and not yet applied */
 	struct keel_post release;
