@@ -341,6 +341,25 @@ static void script_deposed_leader(struct sim *sim)
 	REQUIRE(sim, sim->counters.barriers == 0);
 }
 
+/* The first command after a suspension is sent at once. */
+static void script_wake(struct sim *sim)
+{
+	uint64_t committed;
+
+	REQUIRE(sim, script_begin(sim, 3) && script_submit(sim));
+	for (unsigned node = A; node <= C; node++)
+		replica_suspend(on(sim, node)->replica);
+	sim_run(sim, 3000);
+	for (unsigned node = A; node <= C; node++) {
+		replica_wake(on(sim, node)->replica, 0, node_now(&sim->nodes[node]));
+		node_poll(on(sim, node));
+	}
+	committed = group_committed(&sim->groups[0]);
+	REQUIRE(sim, client_submit(on(sim, A), 1, 16) == 0);
+	sim_run(sim, 20);
+	REQUIRE(sim, group_committed(&sim->groups[0]) > committed);
+}
+
 /* The largest commands need one message each, also when a follower catches up from the disk. */
 static void script_large_commands(struct sim *sim)
 {
@@ -407,6 +426,7 @@ const struct sim_script sim_scripts[] = {
 	{ "silent-follower", script_silent_follower },
 	{ "transfer", script_transfer },
 	{ "deposed-leader", script_deposed_leader },
+	{ "wake", script_wake },
 	{ "large-commands", script_large_commands },
 	{ "membership", script_membership },
 	{ NULL },
