@@ -263,6 +263,39 @@ START_TEST(machine_backs_off)
 }
 END_TEST
 
+START_TEST(reach_passes_on_any_answer)
+{
+	struct clat_reach reach;
+
+	clat_reach_start(&reach, 0);
+	ck_assert(clat_reach_step(&reach, false, false, 0));
+	ck_assert(!clat_reach_step(&reach, false, true, 5));
+	ck_assert(clat_reach_step(&reach, false, false, clat_reach_deadline(&reach)));
+	ck_assert_int_eq(reach.result, CLAT_REACH_PENDING);
+	ck_assert(!clat_reach_step(&reach, true, true, 1005));
+	ck_assert_int_eq(reach.result, CLAT_REACH_PASSES);
+	ck_assert_uint_eq(clat_reach_deadline(&reach), CLAT_NEVER);
+}
+END_TEST
+
+/* _i: whether the router answers the host. */
+START_TEST(reach_is_blocked_only_beside_an_answered_host)
+{
+	struct clat_reach reach;
+
+	clat_reach_start(&reach, 0);
+	while (reach.result == CLAT_REACH_PENDING)
+		clat_reach_step(&reach, false, _i && reach.rounds, clat_reach_deadline(&reach));
+	ck_assert_int_eq(reach.result, _i ? CLAT_REACH_BLOCKED : CLAT_REACH_PASSES);
+	for (int i = 0; _i && i < 10; i++) {
+		ck_assert(clat_reach_step(&reach, false, false, clat_reach_deadline(&reach)));
+		ck_assert_int_eq(reach.result, CLAT_REACH_BLOCKED);
+	}
+	clat_reach_step(&reach, true, false, 0);
+	ck_assert_int_eq(reach.result, CLAT_REACH_PASSES);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tcase = tcase_create("clat");
@@ -278,6 +311,8 @@ int main(void)
 	tcase_add_test(tcase, machine_follows_changes);
 	tcase_add_test(tcase, machine_follows_metrics);
 	tcase_add_loop_test(tcase, machine_backs_off, 0, 2);
+	tcase_add_test(tcase, reach_passes_on_any_answer);
+	tcase_add_loop_test(tcase, reach_is_blocked_only_beside_an_answered_host, 0, 2);
 	suite_add_tcase(suite, tcase);
 	srunner_run_all(runner, CK_ENV);
 	const int failed = srunner_ntests_failed(runner);

@@ -162,19 +162,30 @@ def test_metrics(clat):
 
 
 def test_shared_address():
-	"""The network passes only the host's own address. The host forwards since test_point_to_point()."""
+	"""The network passes only the host's own address."""
 	run("host", "ip -6 address flush dev h0 scope global")
 	run("host", "ip address add 2001:db8:2::2/128 dev h0 nodad")
 	run("host", f"ip route replace {PREFIX} via fe80::1 dev h0")
-	run("client", "nft add table ip6 guard { chain forward { type filter hook forward priority 0 ; "
-	    "iifname a0 ip6 saddr != 2001:db8:2::2 drop ; } ; }")
+	run("client", "nft add table ip6 guard { chain prerouting { type filter hook prerouting priority raw ; "
+	    "iifname a0 ip6 saddr != { 2001:db8:2::2, fe80::/10, :: } drop ; } ; }")
+	run("host", "sysctl -w net.ipv6.conf.all.forwarding=0")
 	clat = Clat(f"--prefix={PREFIX}", "h0")
 	clat.logged("use --share-address")
-	clat.stop()
-	clat = Clat(f"--prefix={PREFIX}", "--share-address", "h0")
+	clat.logged("blocked: the network passes only the host's address")
+	run("host", "sysctl -w net.ipv6.conf.all.forwarding=1")
+	clat.logged("the CLAT shares it")
 	clat.active(PREFIX, "option")
 	transfer(connect())
+	run("client", "ip link set a0 down")
+	clat.logged("the device is missing, down")
+	assert not run("host", "nft list tables")
 	clat.stop()
+	for command in ("link set a0 up", "address add fe80::1/64 dev a0 nodad", "address add 2001:db8:2::1/64 dev a0 nodad"):
+		run("client", f"ip {command}")
+	for option in ("--share-address", "--address=2001:db8:2::2"):
+		clat = Clat(f"--prefix={PREFIX}", option, "h0")
+		clat.active(PREFIX, "option")
+		clat.stop()
 	assert not run("host", "nft list tables")
 
 

@@ -14,6 +14,7 @@
 #include "tools/lib/keel/log.h"
 #include "tools/nat64ctl/clat/path.h"
 #include "tools/nat64ctl/clat/probe.h"
+#include "tools/nat64ctl/clat/verify.h"
 #include "tools/nat64ctl/link.h"
 #include "tools/nat64ctl/prefix.h"
 
@@ -22,11 +23,13 @@
 struct clat {
 	struct clat_path path;
 	struct clat_probe probe;
+	struct clat_verify verify;
 	struct clat_machine machine;
 	struct clat_prefix fixed_prefix;
 	uint64_t attachment;
 	bool discovering;
-	int reported; /* the state in the last log line; -1 at first */
+	bool sharing_by_fallback; /* until the uplink leads to another network */
+	int reported;             /* the state in the last log line; -1 at first */
 	int signals;
 };
 
@@ -82,7 +85,7 @@ static void clat_report(struct clat *clat)
 	sd_notifyf(0, "STATUS=%s: %s is %s, prefix %s", state, address4, address6, prefix);
 }
 
-/* The CLAT cannot tell whether its packets arrive, but a network without SLAAC often passes only what it assigned. */
+/* Probes miss a filter behind the first router, and a network without SLAAC often passes only what it assigned. */
 static void clat_warn_about_address(const struct clat *clat, const struct clat_observation *seen)
 {
 	if (!IN6_IS_ADDR_UNSPECIFIED(&clat->machine.fixed_address) || !clat_observe_single_address(&seen->source))
@@ -90,6 +93,42 @@ static void clat_warn_about_address(const struct clat *clat, const struct clat_o
 	keel_log(KEEL_LOG_WARNING,
 		 "the network assigns single addresses and may drop the CLAT's; if so, use --share-address", "uplink",
 		 clat->path.uplink, NULL);
+}
+
+/* Verifies an address that the CLAT chose itself, and falls back on the host's if the network drops it. */
+static void clat_observe_reach(struct clat *clat, struct clat_observation *seen)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	struct in6_addr address;
+
+	if (seen->address != CLAT_ADDRESS_READY || !IN6_IS_ADDR_UNSPECIFIED(&clat->machine.fixed_address)) {
+		clat_verify_reset(&clat->verify);
+		return;
+	}
+	seen->reach = clat_verify_step(&clat->verify, &clat->path, &clat->machine.config.prefix);
+	if (seen->reach != CLAT_REACH_BLOCKED || !clat_observe_forwarding())
+		return;
+	if (clat_share_start(&clat->path, &address, &why)) {
+		keel_close_at(&clat->path.sharing);
+		keel_log(KEEL_LOG_ERROR, "cannot share the host's address", "why", keel_buffer_text(&why), NULL);
+		return;
+	}
+	keel_log(KEEL_LOG_INFO, "the network passes only the host's address, so the CLAT shares it", "uplink",
+		 clat->path.uplink, NULL);
+	clat->machine.fixed_address = address;
+	clat->sharing_by_fallback = true;
+}
+
+/* The uplink may lead to another network now. */
+static void clat_reattach(struct clat *clat, unsigned link)
+{
+	clat_probe_reset(&clat->probe, link);
+	clat_verify_reset(&clat->verify);
+	if (!clat->sharing_by_fallback)
+		return;
+	keel_close_at(&clat->path.sharing);
+	clat->machine.fixed_address = (struct in6_addr){ 0 };
+	clat->sharing_by_fallback = false;
 }
 
 static int clat_observe(struct clat *clat, struct clat_observation *seen, struct keel_buffer *error)
@@ -108,13 +147,14 @@ static int clat_observe(struct clat *clat, struct clat_observation *seen, struct
 	if (ret)
 		return ret;
 	if (attachment != clat->attachment)
-		clat_probe_reset(&clat->probe, seen->link);
+		clat_reattach(clat, seen->link);
 	clat->attachment = attachment;
 	clat->discovering = seen->link && !seen->native && !clat->fixed_prefix.length;
 	if (clat->discovering)
 		clat_probe_send(&clat->probe);
 	seen->prefix = clat->fixed_prefix.length ? clat->fixed_prefix : clat_discovery_prefix(&clat->probe.discovery);
 	clat_observe_path(&clat->path, &clat->machine.config.address, seen);
+	clat_observe_reach(clat, seen);
 	return 0;
 }
 
@@ -130,6 +170,8 @@ static int clat_step(struct clat *clat, struct keel_buffer *error)
 	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
 		return -errno;
 	actions = clat_machine_step(&clat->machine, &seen, random, clat_now());
+	if (actions & (CLAT_DESTROY | CLAT_CREATE))
+		clat_verify_reset(&clat->verify);
 	if (clat_path_apply(&clat->path, actions, &clat->machine.config, error)) {
 		keel_log(KEEL_LOG_ERROR, "setup failed", "uplink", clat->path.uplink, "why", keel_buffer_text(error),
 			 NULL);
@@ -148,16 +190,19 @@ static int clat_step(struct clat *clat, struct keel_buffer *error)
 /* Returns 1 after a signal, 0 when the next round is due, or -errno. */
 static int clat_wait(struct clat *clat)
 {
-	enum { SIGNALS, HOST, INNER, PROBE };
+	enum { SIGNALS, HOST, INNER, THROUGH_CLAT, FROM_HOST, PROBE };
 	struct pollfd fds[PROBE + CLAT_PROBE_FDS_MAX] = {
 		[SIGNALS] = { .fd = clat->signals, .events = POLLIN },
 		[HOST] = { .fd = clat->path.events[0], .events = POLLIN },
 		[INNER] = { .fd = clat->path.events[1], .events = POLLIN },
+		[THROUGH_CLAT] = { .fd = clat->verify.through_clat },
+		[FROM_HOST] = { .fd = clat->verify.from_host },
 	};
 	const uint64_t now = clat_now();
 	uint64_t deadline = MIN(clat_machine_deadline(&clat->machine), now + ROUND_INTERVAL_MAX);
 	const size_t count = clat_probe_fds(&clat->probe, fds + PROBE, &deadline);
 
+	deadline = MIN(deadline, clat_reach_deadline(&clat->verify.reach));
 	if (clat->discovering)
 		deadline = MIN(deadline, clat_discovery_deadline(&clat->probe.discovery));
 	if (poll(fds, PROBE + count, deadline > now ? (int)(deadline - now) : 0) < 0 && errno != EINTR)
@@ -177,9 +222,15 @@ static int clat_signals_open(struct clat *clat)
 	return clat->signals < 0 ? -errno : 0;
 }
 
+/* --address with an address of the host asks to share it. */
+static bool clat_host_has_address(const struct clat *clat)
+{
+	return link_address_flags(clat->path.host, 0, AF_INET6, &clat->machine.fixed_address) >= 0;
+}
+
 int run_clat(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error)
 {
-	struct clat clat = { .probe.icmp = -1, .reported = -1, .signals = -1 };
+	struct clat clat = { .probe.icmp = -1, .verify = { -1, -1 }, .reported = -1, .signals = -1 };
 	int ret = clat_parse_options(&clat, given, error);
 
 	if (ret)
@@ -190,7 +241,7 @@ int run_clat(struct keel_netlink *kernel, const struct given *given, char **oper
 	}
 	keel_log_open("nat64ctl");
 	ret = clat_path_init(&clat.path, operands[0], error);
-	if (!ret && given->share_address)
+	if (!ret && (given->share_address || clat_host_has_address(&clat)))
 		ret = clat_share_start(&clat.path, &clat.machine.fixed_address, error);
 	if (!ret)
 		ret = clat_probe_init(&clat.probe, operands[0], error);
@@ -204,6 +255,7 @@ int run_clat(struct keel_netlink *kernel, const struct given *given, char **oper
 			ret = clat_wait(&clat);
 	}
 	keel_close_at(&clat.signals);
+	clat_verify_reset(&clat.verify);
 	clat_probe_exit(&clat.probe);
 	clat_path_exit(&clat.path);
 	return MIN(ret, 0);

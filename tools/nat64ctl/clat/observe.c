@@ -96,6 +96,11 @@ bool clat_observe_single_address(const struct in6_addr *address)
 	return single;
 }
 
+bool clat_observe_forwarding(void)
+{
+	return number_in("/proc/sys/net/ipv6/conf/all/forwarding") > 0;
+}
+
 static enum clat_address_state clat_observe_address(const struct clat_path *path, const struct in6_addr *address)
 {
 	const struct in6_addr address4 = { .s6_addr32 = { path->address4.s_addr } };

@@ -101,9 +101,10 @@ static int clat_path_create_routed(struct clat_path *path, const struct clat_con
 	char name[IF_NAMESIZE];
 	int ret;
 
-	if (number_in("/proc/sys/net/ipv6/conf/all/forwarding") < 1) {
+	if (!clat_observe_forwarding()) {
 		keel_buffer_printf(error, "%s needs net.ipv6.conf.all.forwarding=1",
-				   path->sharing >= 0 ? "--share-address" : "a device other than Ethernet or Wi-Fi");
+				   path->sharing >= 0 ? "sharing the host's address"
+						      : "a device other than Ethernet or Wi-Fi");
 		return -EOPNOTSUPP;
 	}
 	clat_path_name(path, "clat6", config->link, name);
@@ -170,6 +171,20 @@ static int clat_path_set_gateway(struct clat_path *path, const struct clat_confi
 	return fib_add(path->inner, &route, NLM_F_REPLACE, error);
 }
 
+/* The probes of verify.c precede the default route. */
+static int clat_path_add_probe_route(struct clat_path *path, const struct clat_config *config,
+				     struct keel_buffer *error)
+{
+	const struct fib_route route = { .family = AF_INET,
+					 .destination = clat_pad4(CLAT_PROBE_ADDRESS4),
+					 .length = 32,
+					 .gateway = clat_pad4(GATEWAY4),
+					 .device = path->device_index };
+
+	keel_buffer_puts(error, "cannot add the route for probes: ");
+	return fib_add(path->host, &route, NLM_F_APPEND, error);
+}
+
 static int clat_path_add_route(struct clat_path *path, const struct clat_config *config, struct keel_buffer *error)
 {
 	struct fib_route route = { .family = AF_INET,
@@ -220,9 +235,10 @@ int clat_path_apply(struct clat_path *path, unsigned actions, const struct clat_
 		unsigned action;
 		int (*run)(struct clat_path *path, const struct clat_config *config, struct keel_buffer *error);
 	} steps[] = {
-		{ CLAT_CREATE, clat_path_create },      { CLAT_CREATE, clat_path_create_wan },
-		{ CLAT_CREATE, clat_path_map },         { CLAT_UPDATE, clat_path_set_prefix },
-		{ CLAT_UPDATE, clat_path_set_gateway }, { CLAT_ROUTE, clat_path_add_route },
+		{ CLAT_CREATE, clat_path_create },     { CLAT_CREATE, clat_path_create_wan },
+		{ CLAT_CREATE, clat_path_map },        { CLAT_CREATE, clat_path_add_probe_route },
+		{ CLAT_UPDATE, clat_path_set_prefix }, { CLAT_UPDATE, clat_path_set_gateway },
+		{ CLAT_ROUTE, clat_path_add_route },
 	};
 
 	if (actions & CLAT_DESTROY)

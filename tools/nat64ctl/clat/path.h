@@ -35,7 +35,7 @@ void clat_path_drain(const struct clat_path *path);
 /* clat_defrag.c. Has the current namespace reassemble fragments. Returns 0 or -errno. */
 int clat_defrag_enable(void);
 
-/* share.c. Chooses an address for the CLAT and has the host masquerade it until clat_path_exit(). */
+/* share.c. Chooses an address for the CLAT and has the host masquerade it until path->sharing is closed. */
 int clat_share_start(struct clat_path *path, struct in6_addr *address, struct keel_buffer *error);
 
 /* clat_path.c. Performs the actions of clat_machine_step(). After a failure, the devices are removed. */
@@ -49,7 +49,9 @@ int clat_observe_uplink(const struct clat_path *path, struct clat_observation *s
 void clat_observe_path(const struct clat_path *path, const struct in6_addr *address, struct clat_observation *seen);
 /* Whether the host has this address as a /128, as DHCPv6 assigns it. */
 bool clat_observe_single_address(const struct in6_addr *address);
+bool clat_observe_forwarding(void);
 
+#define CLAT_PROBE_ADDRESS4 0xc00000aa /* 192.0.0.170, which no host has (RFC 7050) */
 #define CLAT_INSTANCE "clat"
 #define CLAT_LAN "lan" /* the namespace's devices */
 #define CLAT_WAN "wan"

@@ -82,6 +82,22 @@ unsigned clat_discovery_step(struct clat_discovery *discovery, uint64_t now);
 uint64_t clat_discovery_deadline(const struct clat_discovery *discovery);
 struct clat_prefix clat_discovery_prefix(const struct clat_discovery *discovery);
 
+/* ---- Whether the network passes the CLAT's address: reach.c ---- */
+
+/* A router that answers no probe at all counts as passing. */
+enum clat_reach_result { CLAT_REACH_PASSES, CLAT_REACH_PENDING, CLAT_REACH_BLOCKED };
+
+struct clat_reach {
+	enum clat_reach_result result;
+	unsigned rounds, host_answers;
+	uint64_t probe_at;
+};
+
+void clat_reach_start(struct clat_reach *reach, uint64_t now);
+/* Takes the answers that arrived since the last step. Returns true if both addresses must send a probe now. */
+bool clat_reach_step(struct clat_reach *reach, bool clat_answered, bool host_answered, uint64_t now);
+uint64_t clat_reach_deadline(const struct clat_reach *reach);
+
 /* ---- State machine: machine.c ---- */
 
 /* clang-format off */
@@ -91,6 +107,8 @@ struct clat_prefix clat_discovery_prefix(const struct clat_discovery *discovery)
 	X(NO_PREFIX, "waiting: no NAT64 prefix from router advertisements or DNS64") \
 	X(NO_ROUTE,  "waiting: the device has no IPv6 address or no route to the NAT64 prefix") \
 	X(PROBING,   "checking that the IPv6 address is unique") \
+	X(VERIFYING, "checking that the network passes the IPv6 address") \
+	X(BLOCKED,   "blocked: the network passes only the host's address; to share it, set net.ipv6.conf.all.forwarding=1") \
 	X(DUPLICATE, "waiting: another host has the IPv6 address") \
 	X(FAILED,    "waiting: the setup failed") \
 	X(ACTIVE,    "active")
@@ -112,6 +130,7 @@ struct clat_observation {
 	bool routed;                     /* the uplink has a route to the prefix */
 	struct in6_addr gateway, source; /* of that route; :: if it has none */
 	enum clat_address_state address; /* MISSING also if one of the CLAT's devices is gone or down */
+	enum clat_reach_result reach;    /* of that address, once it is ready */
 	bool has_default_route;          /* IPv4, through the CLAT */
 	uint32_t metric6;                /* of the route to the prefix */
 	bool has_link_local_route;       /* an IPv4 default route whose only source is link-local, on any device */

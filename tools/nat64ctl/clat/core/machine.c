@@ -104,7 +104,12 @@ static unsigned clat_machine_converge(struct clat_machine *machine, const struct
 		actions = CLAT_UPDATE;
 	if (seen->address != CLAT_ADDRESS_READY)
 		return actions;
-	machine->state = CLAT_ACTIVE;
+	if (seen->reach == CLAT_REACH_PENDING) {
+		machine->state = CLAT_VERIFYING;
+		return actions;
+	}
+	/* A blocked CLAT gets its route too: if only the probes are dropped, the first reply makes it active. */
+	machine->state = seen->reach == CLAT_REACH_BLOCKED ? CLAT_BLOCKED : CLAT_ACTIVE;
 	machine->config.metric = clat_machine_metric(seen);
 	if (!seen->has_default_route || machine->config.metric != old.metric)
 		return actions | CLAT_ROUTE;
@@ -132,7 +137,8 @@ unsigned clat_machine_step(struct clat_machine *machine, const struct clat_obser
 		return CLAT_DESTROY;
 	}
 	/* Another program may remove each new device at once. */
-	if (created && seen->address == CLAT_ADDRESS_MISSING && machine->state == CLAT_PROBING) {
+	if (created && seen->address == CLAT_ADDRESS_MISSING &&
+	    (machine->state == CLAT_PROBING || machine->state == CLAT_VERIFYING)) {
 		clat_machine_fail(machine, now);
 		return CLAT_DESTROY;
 	}
