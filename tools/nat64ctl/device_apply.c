@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/nat64ctl/device_file.h"
+#include "tools/nat64ctl/device_address.h"
 #include "tools/nat64ctl/link.h"
 #include "tools/nat64ctl/prefix.h"
 
@@ -142,8 +142,11 @@ static int device_file_apply_device(struct device_file *file, struct device *sta
 static int device_file_apply_routes(struct device_file *file, struct keel_buffer *error)
 {
 	struct route_survey survey = { .file = file, .error = error };
-	int ret = fib_dump(file->socket, AF_UNSPEC, route_survey_visit, &survey, error);
+	int ret;
 
+	for (size_t i = 0; i < file->routes; i++)
+		file->route[i].active = false;
+	ret = fib_dump(file->socket, AF_UNSPEC, route_survey_visit, &survey, error);
 	for (size_t at = 0; at < survey.stale.len && !ret; at += sizeof(struct fib_route))
 		ret = fib_remove(file->socket, (const struct fib_route *)(survey.stale.data + at), error);
 	keel_buffer_free(&survey.stale);
@@ -172,6 +175,9 @@ int device_file_apply(struct device_file *file, struct keel_buffer *error)
 		file->line = file->device[i].line;
 		ret = device_file_apply_device(file, &file->device[i].device, error);
 	}
+	/* Routes come last: a device that loses its last IPv4 address loses its IPv4 routes. */
+	if (!ret)
+		ret = device_address_apply(file, error);
 	if (!ret) {
 		file->line = 0;
 		ret = device_file_apply_routes(file, error);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "tools/nat64ctl/link.h"
+#include "tools/nat64ctl/device_address.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
 
@@ -188,6 +188,8 @@ static int device_file_read(struct device_file *file, char **words, int count, s
 		return device_file_read_device(file, words, count, error);
 	if (!strcasecmp(words[0], "route"))
 		return device_file_read_route(file, words, count, error);
+	if (!strcasecmp(words[0], "address"))
+		return device_address_read(file, words, count, error);
 	return 0;
 }
 

@@ -13,10 +13,12 @@
 
 #include "tools/nat64ctl/device.h"
 #include "tools/nat64ctl/fib.h"
+#include "tools/nat64ctl/link.h"
 
 #define DEVICE_FILE_VERSION 2
 #define DEVICE_FILE_DEVICES_MAX 256
 #define DEVICE_FILE_ROUTES_MAX 4096
+#define DEVICE_FILE_ADDRESSES_MAX 256
 
 struct device_statement {
 	struct device device;
@@ -31,12 +33,19 @@ struct route_statement {
 	bool active; /* the kernel has it already */
 };
 
+struct address_statement {
+	struct link_address address;
+	size_t device; /* index in device_file.device */
+	unsigned line;
+};
+
 struct device_file {
 	unsigned version, version_line;
 	unsigned line;
 	struct device_statement device[DEVICE_FILE_DEVICES_MAX];
 	struct route_statement *route;
-	size_t devices, routes;
+	struct address_statement address[DEVICE_FILE_ADDRESSES_MAX];
+	size_t devices, routes, addresses;
 	struct devices existing;
 	struct nl_sock *socket;
 };

@@ -148,49 +148,77 @@ int link_add_child(struct nl_sock *socket, unsigned lower, const char *name, int
 		       : 0;
 }
 
-int link_address_add(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error)
+static struct nl_msg *link_address_message(int type, int flags, const struct link_address *address)
 {
 	const struct ifaddrmsg header = { .ifa_family = address->family,
 					  .ifa_prefixlen = address->length,
 					  .ifa_flags = address->flags,
 					  .ifa_index = address->device };
-	struct nl_msg *message =
-		keel_rtnetlink_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &header, sizeof(header));
+	struct nl_msg *message = keel_rtnetlink_message(type, flags, &header, sizeof(header));
 	const int size = address->family == AF_INET ? 4 : 16;
 
-	if (message && nla_put(message, IFA_LOCAL, size, &address->local))
+	if (message &&
+	    (nla_put(message, IFA_LOCAL, size, &address->local) || nla_put_u8(message, IFA_PROTO, address->protocol)))
 		nlmsg_free(keel_take(message));
-	return keel_rtnetlink_ask(socket, message, NULL, NULL, error);
+	return message;
 }
 
-struct link_address_search {
-	unsigned device;
-	const struct in6_addr *address;
-	int flags;
-};
+int link_address_add(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error)
+{
+	return keel_rtnetlink_ask(socket, link_address_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, address), NULL,
+				  NULL, error);
+}
 
-static int link_address_match(struct nl_msg *message, void *arg)
+int link_address_remove(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error)
+{
+	return keel_rtnetlink_ask(socket, link_address_message(RTM_DELADDR, 0, address), NULL, NULL, error);
+}
+
+static int link_address_collect(struct nl_msg *message, void *list)
 {
 	const struct ifaddrmsg *header = nlmsg_data(nlmsg_hdr(message));
 	struct nlattr *attrs[IFA_MAX + 1] = { NULL }, *local;
-	struct link_address_search *search = arg;
+	struct link_address address;
 
 	if (nlmsg_parse(nlmsg_hdr(message), sizeof(*header), attrs, IFA_MAX, NULL) ||
-	    (search->device && search->device != header->ifa_index))
+	    (header->ifa_family != AF_INET && header->ifa_family != AF_INET6))
 		return NL_OK;
 	local = attrs[IFA_LOCAL] ? attrs[IFA_LOCAL] : attrs[IFA_ADDRESS];
-	if (local && !nla_memcmp(local, search->address, header->ifa_family == AF_INET ? 4 : 16))
-		search->flags = header->ifa_flags;
+	if (!local)
+		return NL_OK;
+	address = (struct link_address){ .family = header->ifa_family,
+					 .length = header->ifa_prefixlen,
+					 .flags = header->ifa_flags,
+					 .protocol = attrs[IFA_PROTO] ? nla_get_u8(attrs[IFA_PROTO]) : 0,
+					 .device = header->ifa_index };
+	nla_memcpy(&address.local, local, sizeof(address.local));
+	keel_buffer_append(list, &address, sizeof(address));
 	return NL_OK;
+}
+
+int link_address_list(struct nl_sock *socket, struct keel_buffer *list, struct keel_buffer *error)
+{
+	const struct ifaddrmsg header = { .ifa_family = AF_UNSPEC };
+	const int ret = keel_rtnetlink_ask(socket,
+					   keel_rtnetlink_message(RTM_GETADDR, NLM_F_DUMP, &header, sizeof(header)),
+					   link_address_collect, list, error);
+
+	return list->failed ? -ENOMEM : ret;
 }
 
 int link_address_flags(struct nl_sock *socket, unsigned device, int family, const struct in6_addr *address)
 {
-	struct link_address_search search = { .device = device, .address = address, .flags = -ENOENT };
-	const struct ifaddrmsg header = { .ifa_family = family };
-	const int ret = keel_rtnetlink_ask(socket,
-					   keel_rtnetlink_message(RTM_GETADDR, NLM_F_DUMP, &header, sizeof(header)),
-					   link_address_match, &search, NULL);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	const int ret = link_address_list(socket, &list, NULL);
+	const struct link_address *own = (const void *)list.data;
 
-	return ret ? ret : search.flags;
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < list.len / sizeof(*own); i++) {
+		if (own[i].family != family || (device && own[i].device != device))
+			continue;
+		if (!memcmp(&own[i].local, address, family == AF_INET ? 4 : 16))
+			return own[i].flags;
+	}
+	return -ENOENT;
 }

@@ -20,6 +20,7 @@ struct link_state {
 /* An IPv4 address fills the first four bytes of its field. */
 struct link_address {
 	uint8_t family, length, flags;
+	uint8_t protocol; /* marks the address's origin, as for routes; 0: none */
 	unsigned device;
 	struct in6_addr local;
 };
@@ -40,6 +41,9 @@ int link_add_veth(struct nl_sock *socket, const char *name, const char *peer, in
 int link_add_child(struct nl_sock *socket, unsigned lower, const char *name, int namespace, struct keel_buffer *error);
 
 int link_address_add(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error);
+int link_address_remove(struct nl_sock *socket, const struct link_address *address, struct keel_buffer *error);
+/* Appends a struct link_address to list for each address of the namespace. */
+int link_address_list(struct nl_sock *socket, struct keel_buffer *list, struct keel_buffer *error);
 /* The IFA_F_* flags of an address of device (0: of any device), or -errno; -ENOENT if there is no such address. */
 int link_address_flags(struct nl_sock *socket, unsigned device, int family, const struct in6_addr *address);
 

@@ -9,6 +9,7 @@
  *	pool4 NAME PREFIX [PORT[-PORT] [MARK]]
  *	bib NAME PROTOCOL IPV6#PORT IPV4#PORT
  *	device NAME instance=INSTANCE|prefix=PREFIX [SETTING=VALUE]...   (version 2: device_file.h)
+ *	address DEVICE ADDRESS[/LENGTH]                                  (version 2)
  *	route DEVICE PREFIX                                              (version 2)
  *
  * What it names is made or changed, what it does not name is removed; instances that stay keep their counters. BIB entries are no part
@@ -268,14 +269,16 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 		if (load->line == load->devices.version_line)
 			return 0;
 		keel_buffer_puts(error, "version must be the first statement");
-	} else if (!strcasecmp(words[0], "device") || !strcasecmp(words[0], "route")) {
+	} else if (!strcasecmp(words[0], "device") || !strcasecmp(words[0], "route") ||
+		   !strcasecmp(words[0], "address")) {
 		if (load->devices.version >= DEVICE_FILE_VERSION)
 			return strcasecmp(words[0], "device") ? 0 : state_device(load, words, n, error);
 		keel_buffer_printf(error, "%s needs 'version 2' as the file's first statement", words[0]);
 	} else {
-		keel_buffer_printf(error,
-				   "unknown statement '%.40s'; expected instance, eamt, pool4, bib, device or route",
-				   words[0]);
+		keel_buffer_printf(
+			error,
+			"unknown statement '%.40s'; expected instance, eamt, pool4, bib, device, address or route",
+			words[0]);
 	}
 	return -EINVAL;
 }

@@ -7,7 +7,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/binding.h"
-#include "tools/nat64ctl/device_file.h"
+#include "tools/nat64ctl/device_address.h"
 #include "tools/nat64ctl/fixed.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/setting.h"
@@ -57,6 +57,8 @@ static int save_put_owner(struct save *save, const struct device *device, struct
 
 static int save_put_devices(const struct save *save, struct keel_buffer *error)
 {
+	int ret;
+
 	for (size_t i = 0; i < save->devices.count; i++) {
 		const struct device *device = &save->devices.device[i];
 
@@ -72,7 +74,8 @@ static int save_put_devices(const struct save *save, struct keel_buffer *error)
 		fprintf(save->out, "device %s instance=%s", device->name, device->instance);
 		save_end_device(save, device);
 	}
-	return device_file_print_routes(&save->devices, save->out, error);
+	ret = device_address_print(&save->devices, save->out, error);
+	return ret ? ret : device_file_print_routes(&save->devices, save->out, error);
 }
 
 static int put_instance(uint8_t command, struct nlattr **attrs, void *arg)

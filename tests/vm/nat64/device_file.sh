@@ -10,6 +10,8 @@ device own0 prefix=2001:db8:65::/96 lowest-ipv6-mtu=1400 mtu=1400
 eamt lab 192.0.2.8/32 2001:db8:1::2/128
 eamt own0 192.0.2.9/32 2001:db8:1::9/128
 device nat0 instance=lab
+address own0 192.0.0.1/32
+address own0 2001:db8:7::1/64
 route nat0 192.0.2.8/32
 route own0 192.0.2.9/32
 route nat0 2001:db8:64::/96
@@ -45,7 +47,14 @@ file_refused ':2: nat0 uses the instance lab; remove it first' 'version 2' 'devi
 file_refused ':3: 198.51.100.0/24 has another route' 'version 2' "$new" 'route new0 198.51.100.0/24'
 file_refused ':3: 192.0.2.1/24 has bits set' 'version 2' "$new" 'route new0 192.0.2.1/24'
 file_refused ":2: invalid setting 'mut=1400'" 'version 2' "$new mut=1400"
+file_refused ':3: ff02::1 is not a unicast address' 'version 2' "$new" 'address new0 ff02::1'
+file_refused ':4: line 3 assigns 192.0.0.1/29 already' 'version 2' "$new" 'address new0 '192.0.0.1{,/29}
 file_is_active 'after the refused files'
+
+# The routes of a device outlast its only IPv4 address.
+sed -i '/^address own0 192/d' /run/devices.conf
+ctl load /run/devices.conf
+file_is_active 'after removing an address'
 
 # A route moves and another goes; one that was added by hand stays, and is saved.
 ip -n nat route add 192.0.2.64/26 dev own0

@@ -7,7 +7,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/device_file.h"
-#include "tools/nat64ctl/import/import.h"
+#include "tools/nat64ctl/import/tun.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
 
@@ -200,10 +200,11 @@ static void tayga_route_ipv4_hosts(struct import *import, const struct eam *own)
 		tayga_add_route(import, prefix6_show(&v6->address, v6->length, text));
 	}
 	prefix4_show(&own->v4.address, 32, text);
-	import_note(import,
-		    "map %s is this host's own IPv4 address: run nat64ctl clat instead of loading this file, or", text);
-	import_note(import, "  after each load: ip address add %s dev %s && ip route add default dev %s", text,
-		    import->name, import->name);
+	keel_buffer_printf(&import->statements, "address %s %s\n", import->name, text);
+	tayga_add_route(import, "0.0.0.0/0");
+	import_note(import, "map %s is this host's own IPv4 address, so the device gets it and the default route;",
+		    text);
+	import_note(import, "  nat64ctl clat does the same without a file, and follows changes of network");
 }
 
 static void tayga_route_ipv6_hosts(const struct tayga *tayga)
@@ -222,9 +223,8 @@ static void tayga_route_ipv6_hosts(const struct tayga *tayga)
 	if (!own_routed)
 		tayga_add_route(import, prefix4_show(&tayga->own4, 32, text));
 	tayga_add_route(import, tayga->pool6);
-	import_note(import,
-		    "route: TAYGA's file has none; these suit mapped hosts that have IPv6. For hosts that have");
-	import_note(import, "  IPv4, route their IPv6 addresses and 0.0.0.0/0 instead, or run nat64ctl clat");
+	import_note(import, "route: TAYGA's file has none; these suit mapped hosts that have IPv6. To copy the real");
+	import_note(import, "  addresses and routes, as an edge relay needs, import on the router while TAYGA runs");
 }
 
 /* Source NAT and firewall rules that name TAYGA's device need a device here too. */
@@ -243,6 +243,8 @@ static void tayga_add_device(const struct tayga *tayga)
 		import_note(import, "dynamic-pool: hosts share addresses and ports instead of leasing an address each");
 		tayga_add_route(import, tayga->pool4);
 		tayga_add_route(import, tayga->pool6);
+	} else if (import_tun_copy(import)) {
+		import_note(import, "address, route: copied from the device %s", name);
 	} else if (own) {
 		tayga_route_ipv4_hosts(import, own);
 	} else {
