@@ -33,6 +33,9 @@ const struct nla_policy nat64_attribute_policy[OSNC_NAT64_ATTR_MAX + 1] = {
 	[OSNC_NAT64_ATTR_DEFAULTS] = { .type = NLA_FLAG },
 	[OSNC_NAT64_ATTR_POOL4] = { .type = NLA_NESTED },
 	[OSNC_NAT64_ATTR_BINDING] = { .type = NLA_NESTED },
+	[OSNC_NAT64_ATTR_MAP_RULE] = NLA_POLICY_EXACT_LEN(sizeof(struct osnc_nat64_map_rule)),
+	[OSNC_NAT64_ATTR_MAP_ADDRESS] = { .type = NLA_BINARY, .len = sizeof(struct nat64_in6) },
+	[OSNC_NAT64_ATTR_MAP_PORT] = { .type = NLA_U16 },
 	[OSNC_NAT64_ATTR_SYNC_RECORDS] = { .type = NLA_BINARY,
 					   .len = OSNC_NAT64_SYNC_RECORDS_MAX * sizeof(struct osnc_nat64_sync_record) },
 };

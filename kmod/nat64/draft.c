@@ -9,6 +9,7 @@
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/event.h"
 #include "kmod/nat64/hook.h"
+#include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/stateful.h"
 #include "kmod/nat64/uplink.h"
@@ -67,6 +68,7 @@ static void free_entry(struct nat64_draft_entry *entry)
 	nat64_instance_put(entry->instance);
 	nat64_eams_put(entry->eams);
 	nat64_pool4_put(entry->pool4);
+	nat64_mapt_rules_put(entry->mapt);
 	nat64_rules_put(entry->rules);
 	kfree(entry);
 }
@@ -92,6 +94,7 @@ static int copy_entry(struct nat64_draft *draft, const struct nat64_entry *from)
 	entry->settings = from->rules->settings;
 	entry->eams = nat64_eams_get(from->rules->eams);
 	entry->pool4 = nat64_pool4_get(from->rules->configured_pool4);
+	entry->mapt = nat64_mapt_rules_get(from->rules->mapt);
 	draft->entry[draft->count++] = entry;
 	return 0;
 }
@@ -257,6 +260,13 @@ void nat64_draft_set_pool4(struct nat64_draft_entry *entry, struct nat64_pool4 *
 	dirty(entry);
 }
 
+void nat64_draft_set_mapt(struct nat64_draft_entry *entry, struct nat64_mapt_rules *mapt)
+{
+	nat64_mapt_rules_put(entry->mapt);
+	entry->mapt = mapt;
+	dirty(entry);
+}
+
 /* ---- commit ---------------------------------------------------------------------------------------------------- */
 
 /* What each front is to be after the commit. */
@@ -334,8 +344,10 @@ static int nat64_draft_build_entry(struct nat64_net *nn, struct nat64_draft_entr
 	nat64_pool4_put(automatic);
 	if (IS_ERR(rules))
 		return PTR_ERR(rules);
+	if (entry->rules)
+		return 0;
 	entry->rules = rules;
-	return 0;
+	return nat64_mapt_rules_attach(nn, rules, entry->mapt, extack);
 }
 
 static int build_rules(struct nat64_net *nn, struct nat64_draft *draft, struct netlink_ext_ack *extack)
@@ -465,6 +477,7 @@ static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot,
 		rcu_assign_pointer(nn->front[i].view, snapshot ? &snapshot->front[i] : &nat64_no_view);
 	unregister_fronts(nn);
 	nat64_device_commit(nn, snapshot);
+	nat64_mapt_rules_commit(nn, snapshot);
 	nat64_stateful_commit(nn, old, snapshot);
 	nat64_masquerade_update(nn);
 	if (!refresh)

@@ -15,6 +15,7 @@ struct nat64_draft_entry {
 	struct nat64_settings settings;
 	struct nat64_eams *eams;
 	struct nat64_pool4 *pool4;
+	struct nat64_mapt_rules *mapt;
 	struct nat64_rules *rules; /* in force; NULL: to be built from settings and eams */
 };
 
@@ -50,6 +51,8 @@ void nat64_draft_set(struct nat64_draft_entry *entry, const struct nat64_setting
 void nat64_draft_set_eams(struct nat64_draft_entry *entry, struct nat64_eams *eams);
 /* Takes pool4 over. */
 void nat64_draft_set_pool4(struct nat64_draft_entry *entry, struct nat64_pool4 *pool4);
+/* Takes mapt over. */
+void nat64_draft_set_mapt(struct nat64_draft_entry *entry, struct nat64_mapt_rules *mapt);
 
 /* Removes everything at once: the namespace ends, or the module does. */
 void nat64_draft_end(struct nat64_net *nn);

@@ -72,7 +72,13 @@ void nat64_fragment_sweep(struct nat64_net *nn)
 
 static bool is_followed(const struct nat64_pass *pass)
 {
-	return pass->entry->rules->mode == OSNC_NAT64_STATEFUL && !(pass->flow.outer.flags & NAT64_F_ATOMIC);
+	const struct nat64_rules *rules = pass->entry->rules;
+
+	if (pass->flow.outer.flags & NAT64_F_ATOMIC)
+		return false;
+	if (rules->mode == NAT64_MODE_MAPT)
+		return nat64_mapt_needs_datagram(&rules->core, &pass->flow);
+	return rules->mode == OSNC_NAT64_STATEFUL;
 }
 
 static enum nat64_verdict map_whole(struct sk_buff *skb, struct nat64_pass *pass)
@@ -85,9 +91,13 @@ static enum nat64_verdict map_whole(struct sk_buff *skb, struct nat64_pass *pass
 static enum nat64_verdict map_piece(struct sk_buff *skb, struct nat64_pass *pass)
 {
 	struct nat64_half *half = &pass->flow.outer;
-	enum nat64_verdict verdict = NAT64_ICMP_FRAGMENT;
+	enum nat64_verdict verdict;
 
-	if (half->upper != NAT64_OTHER || half->protocol != (pass->flow.family == 6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP))
+	if (half->upper == NAT64_OTHER && half->protocol == (pass->flow.family == 6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP))
+		verdict = NAT64_ICMP_FRAGMENT;
+	else if (pass->entry->rules->mapt)
+		verdict = map_whole(skb, pass);
+	else
 		verdict = nat64_stateful_piece(pass->entry, skb, &pass->flow, &pass->map);
 	if (half->fragment_offset)
 		half->upper = NAT64_FRAGMENT;
@@ -137,8 +147,10 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 
 	if (!is_followed(pass))
 		return map_whole(skb, pass);
-	if (!entry->instance->stateful || !nat64_path_covers(entry->rules, skb, pass->flow.family))
+	if (!(entry->instance->stateful || entry->rules->mapt) ||
+	    !nat64_path_covers(entry->rules, skb, pass->flow.family))
 		return NAT64_NOT_OURS;
+	pass->map.embedded = 0; /* an earlier instance's, and a held fragment is not mapped */
 	/* once it is held, another CPU may send it on */
 	NAT64_CB(skb)->instance_id = entry->instance->id;
 	skb_dst_force(skb);

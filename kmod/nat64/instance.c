@@ -10,6 +10,7 @@
 #include <linux/string.h>
 
 #include "kmod/nat64/mapcache.h"
+#include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/stateful.h"
 #include "kmod/nat64/stats.h"
 
@@ -402,6 +403,7 @@ void nat64_rules_put(struct nat64_rules *rules)
 	nat64_eams_put(rules->eams);
 	nat64_pool4_put(rules->configured_pool4);
 	nat64_pool4_put(rules->pool4);
+	nat64_mapt_rules_put(rules->mapt);
 	kvfree(rules->eamt_memory);
 	kfree(rules);
 }
@@ -420,6 +422,7 @@ void nat64_rules_plan(const struct nat64_rules *rules, struct nat64_filter_plan 
 	}
 	for (i = 0; i < rules->pool4->count; i++)
 		nat64_filter_plan_add(plan4, NAT64_FILTER_POOLS, nat64_pool4_length(&rules->pool4->line[i]));
+	nat64_mapt_rules_plan(rules->core.mapt, plan4);
 }
 
 void nat64_rules_fill(const struct nat64_rules *rules, struct nat64_filter *filter6, struct nat64_filter *filter4)
@@ -436,4 +439,5 @@ void nat64_rules_fill(const struct nat64_rules *rules, struct nat64_filter *filt
 	}
 	for (i = 0; i < rules->pool4->count; i++)
 		nat64_filter_add4(filter4, NAT64_FILTER_POOLS, cpu_to_be32(rules->pool4->line[i].first));
+	nat64_mapt_rules_fill(rules->core.mapt, filter4);
 }

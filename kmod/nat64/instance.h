@@ -19,6 +19,7 @@
 
 struct nat64_counters;
 struct nat64_mapcache;
+struct nat64_mapt_rules;
 struct nat64_stateful;
 
 struct nat64_instance {
@@ -77,13 +78,15 @@ struct nat64_eams *nat64_eams_add(const struct nat64_eams *old, const struct nat
 struct nat64_eams *nat64_eams_remove(const struct nat64_eams *old, const struct nat64_eam *entries, u32 count,
 				     struct netlink_ext_ack *extack);
 
+#define NAT64_MODE_MAPT 2 /* the mode of rules of a stateless instance that has MAP rules */
+
 struct nat64_rules {
 	struct nat64_config core;
 	u64 serial;                  /* no other rules have it, or had it */
 	u64 pool6[2], pool6_mask[2]; /* as an address lies in memory; no address fits if there is none */
 	u32 mark;
 	u32 mark_mask;
-	u8 mode; /* enum osnc_nat64_mode */
+	u8 mode; /* enum osnc_nat64_mode, or NAT64_MODE_MAPT */
 	u8 mss_clamp;
 	u8 embed_destinations;
 	u8 own_syn; /* 1: SYNs that nobody asked for are held at the router's own address, too */
@@ -95,6 +98,7 @@ struct nat64_rules {
 	struct nat64_eams *eams;
 	struct nat64_pool4 *pool4; /* of a stateful instance: the configured entries, or the automatic pool (uplink.h) */
 	struct nat64_pool4 *configured_pool4;
+	struct nat64_mapt_rules *mapt;
 	struct nat64_policy policy;
 	void *eamt_memory;
 };

@@ -9,6 +9,7 @@
 
 #include <linux/skbuff.h>
 
+#include "kmod/nat64/core/mapt.h"
 #include "kmod/nat64/error_source.h"
 #include "kmod/nat64/mapcache.h"
 #include "kmod/nat64/namespace.h"
@@ -24,11 +25,14 @@ static inline enum nat64_verdict nat64_mapping_finish(const struct nat64_entry *
 	return nat64_error_source_map(dev_net(skb->dev), skb->dev, &entry->rules->core, flow, map, verdict);
 }
 
+/* MAP-T, the mode above OSNC_NAT64_STATEFUL, depends on ports and so bypasses the cache, which keeps no errors anyway. */
 static inline enum nat64_verdict nat64_mapping_64(const struct nat64_entry *entry, struct sk_buff *skb,
 						  const struct nat64_flow *flow, struct nat64_map *map)
 {
 	if (entry->rules->mode == OSNC_NAT64_STATEFUL)
 		return nat64_stateful_64(entry, skb, flow, map);
+	if (entry->rules->mode > OSNC_NAT64_STATEFUL && flow->outer.upper != NAT64_ERROR)
+		return nat64_mapt_64(&entry->rules->core, flow, 0, map);
 	return nat64_mapping_finish(entry, skb, flow, map, nat64_mapcache_64(entry, flow, map));
 }
 
@@ -37,6 +41,8 @@ static inline enum nat64_verdict nat64_mapping_46(const struct nat64_entry *entr
 {
 	if (entry->rules->mode == OSNC_NAT64_STATEFUL)
 		return nat64_stateful_46(entry, skb, flow, map);
+	if (entry->rules->mode > OSNC_NAT64_STATEFUL && flow->outer.upper != NAT64_ERROR)
+		return nat64_mapt_46(&entry->rules->core, flow, map);
 	return nat64_mapping_finish(entry, skb, flow, map, nat64_mapcache_46(entry, flow, map));
 }
 

@@ -77,7 +77,9 @@ struct nat64_net {
 	struct nat64_share share;        /* sessions of all instances */
 	struct nat64_dstcache *__percpu *dstcache; /* NULL: there was no instance yet */
 	struct nat64_ways *ways;                   /* the same */
-	struct nat64_datagrams *datagrams;         /* fragments under way; NULL: no stateful instance */
+	struct nat64_datagrams *datagrams;         /* fragments under way; NULL: no stateful or MAP-T instance */
+	struct delayed_work mapt_expiry;           /* of those fragments, while mapt_active */
+	bool mapt_active;
 	u32 max_instances;
 	u32 max_eamt;
 	u32 max_transactions;

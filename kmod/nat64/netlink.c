@@ -8,6 +8,7 @@
 #include "kmod/nat64/attribute.h"
 #include "kmod/nat64/draft.h"
 #include "kmod/nat64/listing.h"
+#include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/sync.h"
 
 const struct nat64_entry *nat64_netlink_entry(const struct nat64_net *nn, const char *name,
@@ -235,6 +236,16 @@ static int do_eamt_remove(struct nat64_net *nn, struct genl_info *info)
 	return do_change(nn, info, remove_eamt);
 }
 
+static int do_map_add(struct nat64_net *nn, struct genl_info *info)
+{
+	return do_change(nn, info, nat64_mapt_netlink_add);
+}
+
+static int do_map_remove(struct nat64_net *nn, struct genl_info *info)
+{
+	return do_change(nn, info, nat64_mapt_netlink_remove);
+}
+
 /* ---- looking --------------------------------------------------------------------------------------------------- */
 
 static int do_instance_get(struct nat64_net *nn, struct genl_info *info)
@@ -295,6 +306,9 @@ static int (*const actions[__OSNC_NAT64_CMD_END])(struct nat64_net *nn, struct g
 	[OSNC_NAT64_CMD_SESSION_FLUSH] = nat64_listing_flush,
 	[OSNC_NAT64_CMD_BLOCK_GET] = do_block_get,
 	[OSNC_NAT64_CMD_SYNC_APPLY] = nat64_sync_apply,
+	[OSNC_NAT64_CMD_MAP_ADD] = do_map_add,
+	[OSNC_NAT64_CMD_MAP_REMOVE] = do_map_remove,
+	[OSNC_NAT64_CMD_MAP_GET] = nat64_mapt_netlink_lookup,
 };
 
 static int locked(struct sk_buff *request, struct genl_info *info)
@@ -328,6 +342,12 @@ static const struct genl_ops operations[] = {
 	CHANGE(OSNC_NAT64_CMD_BIB_REMOVE),
 	CHANGE(OSNC_NAT64_CMD_SESSION_FLUSH),
 	CHANGE(OSNC_NAT64_CMD_SYNC_APPLY),
+	CHANGE(OSNC_NAT64_CMD_MAP_ADD),
+	CHANGE(OSNC_NAT64_CMD_MAP_REMOVE),
+	{ .cmd = OSNC_NAT64_CMD_MAP_GET,
+	  .flags = GENL_UNS_ADMIN_PERM,
+	  .doit = locked,
+	  .dumpit = nat64_mapt_netlink_dump },
 	{ .cmd = OSNC_NAT64_CMD_SYNC_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_sync_dump },
 	{ .cmd = OSNC_NAT64_CMD_POOL4_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_listing_pool4 },
 	{ .cmd = OSNC_NAT64_CMD_BIB_GET, .flags = GENL_UNS_ADMIN_PERM, .dumpit = nat64_listing_bibs },

@@ -77,12 +77,12 @@ static __always_inline bool concerns(const struct nat64_rules *rules, const stru
 	struct nat64_in6 v6;
 
 	if (family == 4)
-		return rules->mode == OSNC_NAT64_STATEFUL || rules->embed_destinations ||
+		return rules->mode != OSNC_NAT64_STATELESS || rules->embed_destinations ||
 		       (eamt && !nat64_eamt_far4(eamt, ip_hdr(skb)->daddr));
 	if (nat64_pool6_contains(rules, &ipv6_hdr(skb)->daddr))
 		return true;
 	memcpy(&v6, &ipv6_hdr(skb)->daddr, sizeof(v6));
-	return eamt && !nat64_eamt_far6(eamt, &v6);
+	return eamt ? !nat64_eamt_far6(eamt, &v6) : rules->mode == NAT64_MODE_MAPT;
 }
 
 /* What one instance has to say. NAT64_NOT_OURS: nothing. */

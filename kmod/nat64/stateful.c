@@ -351,7 +351,7 @@ void nat64_stateful_commit(struct nat64_net *nn, const struct nat64_snapshot *ol
 			follow(new->entry[i].instance->stateful, new->entry[i].rules);
 			any = true;
 		}
-	if (!any)
+	if (!any && !nn->mapt_active)
 		nat64_fragment_end(nn);
 }
 

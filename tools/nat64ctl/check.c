@@ -11,6 +11,7 @@
 #include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/check_setup.h"
 #include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/map/map.h"
 
 #define INSTANCES_MAX 256   /* upper bound of net.nat64.max_instances */
 #define SMALL_BLOCK_SIZE 16 /* of a small pool, if block-size is not set */
@@ -199,6 +200,8 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 		struct own *own = &seen.own[i];
 
 		device_find(own);
+		if (map_check(kernel, own, &found))
+			continue;
 		if (!own->stateless)
 			found += check_pool4(kernel, own);
 		else if (own->hooks)

@@ -119,6 +119,17 @@ static const struct command rows[] = {
 	    .details = "The entries are lost; 'nat64ctl save' prints a copy." },
 	  false, run_eamt_flush },
 	{ { "eamt list", "NAME", "List EAMT entries.", NULL, 0, 1, 1 }, false, run_eamt_list },
+	{ { "map add", "NAME IPV6-PREFIX IPV4-PREFIX EA-BITS [OPTION=VALUE]...", "Add a MAP-T rule.", NULL, 0, 4, 10,
+	    .heading = "MAP-T",
+	    .details = "The options are psid-offset (default 6), psid-length and psid. end-user-prefix makes the "
+		       "instance a customer edge, and allows mesh and pack-ports.",
+	    .example = "nat64ctl map add relay 2001:db8::/40 192.0.2.0/24 16 psid-offset=4" },
+	  false, run_map_add },
+	{ { "map remove", "NAME IPV6-PREFIX", "Remove a MAP-T rule.", NULL, 0, 2, 2 }, false, run_map_remove },
+	{ { "map list", "NAME", "List MAP-T rules.", NULL, 0, 1, 1 }, false, run_map_list },
+	{ { "map lookup", "NAME [IPV6-PREFIX|IPV4#PORT]", "Print a customer's address and ports.", NULL, 0, 1, 2,
+	    .example = "nat64ctl map lookup relay 192.0.2.18#1232" },
+	  false, run_map_lookup },
 	{ { "device add", "NAME instance=INSTANCE|prefix=PREFIX [lowest-ipv6-mtu=MTU] [mtu=MTU]", "Create a nat64 device.", NULL, 0, 2, 4,
 	    .heading = "Devices",
 	    .details = "With instance=, the device uses an existing instance. With prefix=, it owns a stateless "

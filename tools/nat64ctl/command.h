@@ -120,6 +120,16 @@ int run_device_remove(struct keel_netlink *kernel, const struct given *given, ch
 int run_device_list(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		    struct keel_buffer *error);
 
+/* map/map.c */
+int run_map_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		struct keel_buffer *error);
+int run_map_remove(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		   struct keel_buffer *error);
+int run_map_list(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		 struct keel_buffer *error);
+int run_map_lookup(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		   struct keel_buffer *error);
+
 /* sync.c */
 int run_sync(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 

@@ -6,6 +6,7 @@
  *	version NUMBER
  *	instance NAME [SETTING=VALUE]...
  *	eamt NAME IPV4-PREFIX IPV6-PREFIX
+ *	map NAME IPV6-PREFIX IPV4-PREFIX EA-BITS [OPTION=VALUE]...
  *	pool4 NAME PREFIX [PORT[-PORT] [MARK]]
  *	bib NAME PROTOCOL IPV6#PORT IPV4#PORT
  *	device NAME instance=INSTANCE|prefix=PREFIX [SETTING=VALUE]...   (version 2: device_file.h)
@@ -24,6 +25,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/device_file.h"
 #include "tools/nat64ctl/entries.h"
+#include "tools/nat64ctl/map/map.h"
 #include "tools/nat64ctl/text.h"
 
 #define EAMS_PER_BATCH 48 /* as many as one netlink message holds */
@@ -157,6 +159,8 @@ static int state_instance(struct load *load, char **words, int n, bool owned, st
 	if (!ret)
 		ret = tell(load->kernel, instance_message(load->kernel, OSNC_NAT64_CMD_EAMT_REMOVE, 0, words[1]),
 			   error);
+	if (!ret)
+		ret = map_flush(load->kernel, words[1], error);
 	/* What was mapped on lines that are stated again goes on: only the end of the transaction counts. */
 	for (int i = 2; i < n && !ret; i++)
 		if (!strcasecmp(words[i], "mode=stateful"))
@@ -206,6 +210,14 @@ static int state_eam(struct load *load, char **words, int n, struct keel_buffer 
 	    (pending == EAMS_PER_BATCH || load->eamt.entry[load->eams_sent].instance != entry.instance))
 		ret = send_eams(load, error);
 	return ret ? ret : entries_add(&load->eamt, &entry);
+}
+
+static int state_map(struct load *load, char **words, int n, struct keel_buffer *error)
+{
+	struct entry entry;
+	const int ret = entry_init(&entry, load, words, n >= 5, "map NAME " MAP_RULE_USAGE, error);
+
+	return ret ? ret : map_state(load->kernel, words, n, error);
 }
 
 static int state_bib(struct load *load, char **words, int n, struct keel_buffer *error)
@@ -263,6 +275,8 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 		return state_eam(load, words, n, error);
 	if (!strcasecmp(words[0], "pool4"))
 		return state_pool4(load, words, n, error);
+	if (!strcasecmp(words[0], "map"))
+		return state_map(load, words, n, error);
 	if (!strcasecmp(words[0], "bib"))
 		return state_bib(load, words, n, error);
 	if (!strcasecmp(words[0], "version")) {
@@ -277,7 +291,7 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 	} else {
 		keel_buffer_printf(
 			error,
-			"unknown statement '%.40s'; expected instance, eamt, pool4, bib, device, address or route",
+			"unknown statement '%.40s'; expected instance, eamt, map, pool4, bib, device, address or route",
 			words[0]);
 	}
 	return -EINVAL;

@@ -9,6 +9,7 @@
 #include "tools/nat64ctl/binding.h"
 #include "tools/nat64ctl/device_address.h"
 #include "tools/nat64ctl/fixed.h"
+#include "tools/nat64ctl/map/map.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/setting.h"
 #include "tools/nat64ctl/text.h"
@@ -135,6 +136,9 @@ static int put_rest(struct keel_netlink *kernel, struct save *save, struct keel_
 		ret = keel_netlink_ask(kernel,
 				       instance_message(kernel, OSNC_NAT64_CMD_POOL4_GET, NLM_F_DUMP, save->instance),
 				       OSNC_NAT64_ATTR_MAX, put_pool4, save, error);
+	if (!ret)
+		ret = map_save(kernel, save->instance, json_string_value(json_object_get(save->names, save->instance)),
+			       save->out, error);
 	if (!ret)
 		ret = fixed_list(kernel, save->instance, &fixed, &n, error);
 	for (size_t i = 0; i < n; i++) {

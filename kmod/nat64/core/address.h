@@ -33,6 +33,16 @@ static NAT64_INLINE void nat64_put(const struct nat64_prefix6 *prefix, __be32 v4
 	v6->word[3] = v4;
 }
 
+/* Whether pool6 is 64:ff9b::/96 and must not represent this address (RFC 6052 3.1). */
+static NAT64_INLINE int nat64_wkp_refuses(const struct nat64_config *config, __be32 v4)
+{
+	const __be32 *word = config->pool6.address.word;
+
+	if (config->wkp_non_global || config->pool6.length != 96)
+		return 0;
+	return word[0] == __cpu_to_be32(0x0064ff9b) && !(word[1] | word[2]) && nat64_non_global4(v4);
+}
+
 /* 1: 0.0.0.0/8, loopback, link-local, multicast or limited broadcast. */
 static inline int nat64_scoped4(__be32 v4)
 {

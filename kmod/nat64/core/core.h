@@ -144,11 +144,13 @@ __u32 nat64_segments_left(const struct nat64_packet *packet);
 enum nat64_hairpin { NAT64_HAIRPIN_OFF, NAT64_HAIRPIN_SIMPLE, NAT64_HAIRPIN_INTRINSIC }; /* RFC 7757 4 */
 
 struct nat64_eamt; /* eamt.h: immutable once built */
+struct nat64_mapt; /* mapt.h */
 
 /* Immutable: a reload builds another and swaps the pointer. */
 struct nat64_config {
 	struct nat64_prefix6 pool6;
 	const struct nat64_eamt *eamt; /* NULL: none */
+	const struct nat64_mapt *mapt; /* NULL: none. Replaces the EAMT. */
 	__u8 hairpin;                  /* enum nat64_hairpin */
 	__u8 wkp_non_global;           /* 1: translate non-global IPv4 addresses within 64:ff9b::/96 all the same */
 	__u8 amend_udp_zero; /* 1: compute the checksum of an unfragmented UDP datagram that has none (RFC 7915 4.5) */

@@ -2,20 +2,9 @@
 /* Flow and configuration -> new addresses (RFC 7915 6 with RFC 6052, RFC 7757 and RFC 6791). */
 #include "kmod/nat64/core/address.h"
 #include "kmod/nat64/core/eamt.h"
+#include "kmod/nat64/core/mapt.h"
 #include "kmod/nat64/core/octets.h"
 #include "kmod/nat64/core/table.h"
-
-/* 64:ff9b::/96 (RFC 6052 2.1). */
-static NAT64_INLINE int is_well_known(const struct nat64_prefix6 *prefix)
-{
-	return prefix->length == 96 && prefix->address.word[0] == __cpu_to_be32(0x0064ff9b) &&
-	       !(prefix->address.word[1] | prefix->address.word[2]);
-}
-
-static NAT64_INLINE int non_global(const struct nat64_config *config, __be32 v4)
-{
-	return !config->wkp_non_global && is_well_known(&config->pool6) && nat64_non_global4(v4);
-}
 
 /* NAT64_NOT_OURS: has no IPv6 address. *embedded: no entry of the EAMT has it. */
 static NAT64_INLINE enum nat64_verdict to6(const struct nat64_config *config, __be32 v4, int eam, struct nat64_in6 *v6,
@@ -27,7 +16,7 @@ static NAT64_INLINE enum nat64_verdict to6(const struct nat64_config *config, __
 	*embedded = 1;
 	if (!config->pool6.length)
 		return NAT64_NOT_OURS;
-	if (non_global(config, v4))
+	if (nat64_wkp_refuses(config, v4))
 		return NAT64_WKP_NON_GLOBAL;
 	nat64_put(&config->pool6, v4, v6);
 	return NAT64_OK;
@@ -46,7 +35,7 @@ static NAT64_INLINE enum nat64_verdict to4(const struct nat64_config *config, co
 	if (verdict != NAT64_OK)
 		return verdict;
 	*embedded = 1;
-	return non_global(config, *v4) ? NAT64_WKP_NON_GLOBAL : NAT64_OK;
+	return nat64_wkp_refuses(config, *v4) ? NAT64_WKP_NON_GLOBAL : NAT64_OK;
 }
 
 int nat64_covers_4(const struct nat64_config *config, __be32 destination)
@@ -54,6 +43,8 @@ int nat64_covers_4(const struct nat64_config *config, __be32 destination)
 	const struct nat64_eamt *eamt = config->eamt;
 	struct nat64_in6 v6;
 
+	if (config->mapt)
+		return nat64_mapt_covers_4(config, destination);
 	if (!config->pool6.length &&
 	    (!eamt || nat64_eamt_far4(eamt, destination) || !nat64_eamt_near_46(eamt, destination, &v6)))
 		return 0;
@@ -65,6 +56,8 @@ int nat64_covers_6(const struct nat64_config *config, const struct nat64_in6 *de
 	const struct nat64_eamt *eamt = config->eamt;
 	__be32 v4;
 
+	if (config->mapt)
+		return nat64_mapt_covers_6(config, destination);
 	if (nat64_take(&config->pool6, destination, &v4) != NAT64_NOT_OURS)
 		return 1;
 	return eamt && !nat64_eamt_far6(eamt, destination) && nat64_eamt_near_64(eamt, destination, &v4);
@@ -139,6 +132,8 @@ enum nat64_verdict nat64_map_46(const struct nat64_config *config, const struct 
 				struct nat64_map *map)
 {
 	(void)error_hash; /* one IPv6 address is enough */
+	if (config->mapt)
+		return nat64_mapt_46(config, flow, map);
 	return flow->outer.upper == NAT64_ERROR ? map_error_46(config, flow, map) : map_46(config, flow, 0, 0, map);
 }
 
@@ -214,6 +209,8 @@ NAT64_RARE enum nat64_verdict map_error_64(const struct nat64_config *config, co
 enum nat64_verdict nat64_map_64(const struct nat64_config *config, const struct nat64_flow *flow, __u32 error_hash,
 				struct nat64_map *map)
 {
+	if (config->mapt)
+		return nat64_mapt_64(config, flow, error_hash, map);
 	return flow->outer.upper == NAT64_ERROR ? map_error_64(config, flow, error_hash, map)
 						: map_64(config, flow, 0, 0, map);
 }

@@ -74,7 +74,10 @@
 	X(FTP_FRAGMENT,        "ftp_fragment",        "a fragmented segment of an FTP control connection") \
 	/* port shortage within a subscriber */ \
 	X(HOST_PORTS,          "host_ports",          "the host has its share of the subscriber's ports; the rest is kept for other hosts") \
-	X(PORTS_CLOSING,       "ports_closing",       "a SYN that must wait up to 4 seconds for the port of a closed connection: the sender retransmits it")
+	X(PORTS_CLOSING,       "ports_closing",       "a SYN that must wait up to 4 seconds for the port of a closed connection: the sender retransmits it") \
+	/* MAP-T (RFC 7599 8) */ \
+	X(MAP_SOURCE,          "map_source",          "the source address or port is not one that the MAP rule gives the sender") \
+	X(MAP_PORT,            "map_port",            "the destination port is in no port set or, at a customer edge, in another's")
 /* clang-format on */
 
 enum nat64_verdict {

@@ -44,6 +44,9 @@ enum osnc_nat64_command {
 	OSNC_NAT64_CMD_BLOCK_GET, /* dump: INSTANCE_NAME; do: answers the SEQUENCE of the last event sent to the group "blocks" */
 	OSNC_NAT64_CMD_SYNC_GET,   /* dump: INSTANCE_NAME; answers SYNC_RECORDS */
 	OSNC_NAT64_CMD_SYNC_APPLY, /* INSTANCE_NAME, SYNC_RECORDS; answers SYNC_CONFLICTS, SYNC_REJECTED */
+	OSNC_NAT64_CMD_MAP_ADD,    /* INSTANCE_NAME, MAP_RULE */
+	OSNC_NAT64_CMD_MAP_REMOVE, /* INSTANCE_NAME, MAP_RULE; none: all */
+	OSNC_NAT64_CMD_MAP_GET,    /* dump: INSTANCE_NAME; do: also MAP_ADDRESS, MAP_PORT */
 	__OSNC_NAT64_CMD_END,
 };
 
@@ -80,6 +83,10 @@ enum osnc_nat64_attribute {
 	OSNC_NAT64_ATTR_SYNC_CONFLICTS, /* u32: records whose port, block or host endpoint is in other use */
 	OSNC_NAT64_ATTR_SYNC_REJECTED,  /* u32: records that are invalid, outside pool4 or over a limit */
 	OSNC_NAT64_ATTR_USAGE,          /* nest, in dumps of instances: enum osnc_nat64_usage_attribute */
+	OSNC_NAT64_ATTR_MAP_RULE,       /* struct osnc_nat64_map_rule */
+	OSNC_NAT64_ATTR_MAP_EDGE,       /* struct osnc_nat64_map_edge */
+	OSNC_NAT64_ATTR_MAP_ADDRESS,    /* 4 or 16 bytes */
+	OSNC_NAT64_ATTR_MAP_PORT,       /* u16 */
 	__OSNC_NAT64_ATTR_END,
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
@@ -231,6 +238,35 @@ struct osnc_nat64_sync_record {
 	__be16 pool_port; /* of a block: the first */
 	__be16 remote_port;
 	__be16 reserved;
+};
+
+#define OSNC_NAT64_MAP_F_MESH 0x1       /* the basic mapping rule is a forwarding rule too */
+#define OSNC_NAT64_MAP_F_PACK_PORTS 0x2 /* the IPv4 side sees the port set as one range */
+#define OSNC_NAT64_MAP_FIRST_PACKED_PORT 1024
+
+/* A MAP-T rule (RFC 7597 5). */
+struct osnc_nat64_map_rule {
+	__u8 prefix6[16];
+	__u8 end_user[16]; /* the End-user IPv6 prefix of a customer edge's basic mapping rule */
+	__be32 prefix4;
+	__u16 psid; /* provisioned, not taken from the EA bits */
+	__u8 psid_length;
+	__u8 psid_offset;
+	__u8 length6;
+	__u8 length4;
+	__u8 ea_length;
+	__u8 end_user_length; /* 0: none */
+	__u8 flags;           /* OSNC_NAT64_MAP_F_* */
+	__u8 reserved[3];
+};
+
+/* What a rule gives one customer edge. */
+struct osnc_nat64_map_edge {
+	__u8 address6[16];
+	__be32 address4;
+	__u16 psid;
+	__u8 psid_length; /* 0: the address is not shared */
+	__u8 length4;
 };
 
 /*

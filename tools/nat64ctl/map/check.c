@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What keeps a MAP-T instance from working. */
+#include <arpa/inet.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/map/map.h"
+#include "tools/nat64ctl/nft.h"
+#include "tools/nat64ctl/way.h"
+
+static unsigned map_check_route6(const struct own *instance, const struct map_entry *entry)
+{
+	struct nl_sock *socket = keel_rtnetlink_open();
+	char text[INET6_ADDRSTRLEN];
+	struct in6_addr address;
+	bool routed;
+
+	memcpy(&address, entry->edge.address6, sizeof(address));
+	routed = !socket || route6_device(socket, &address) == if_nametoindex(instance->device);
+	nl_socket_free(socket);
+	if (routed)
+		return 0;
+	inet_ntop(AF_INET6, &address, text, sizeof(text));
+	printf("instance %s: its MAP address is not routed into %s: ip -6 route replace %s dev %s\n", instance->name,
+	       instance->device, text, instance->device);
+	return 1;
+}
+
+/* Source NAT must stay within the CE's address and ports. Without any, the hosts may still have those themselves. */
+static unsigned map_check_source_nat(const struct own *instance, const struct map_entry *entry)
+{
+	const struct map_ports ports = map_ports_of(&entry->rule, &entry->edge);
+	const unsigned first = ports.first_packed ? ports.first_packed : ports.first;
+	const unsigned last = first + ports.size * (ports.first_packed ? ports.ranges : 1) - 1;
+	const bool one_range = ports.first_packed || ports.ranges == 1;
+	struct nft_snat rules[NFT_SNAT_MAX];
+	const size_t count = nft_snat_list(rules);
+	const struct nft_snat *rule = NULL;
+	char address[INET_ADDRSTRLEN];
+	bool fits;
+
+	if (entry->edge.length4 < 32)
+		return 0;
+	for (size_t i = 0; i < count && !rule; i++)
+		if (nft_snat_matches_device(&rules[i], instance->device))
+			rule = &rules[i];
+	fits = rule && (!rule->address || rule->address == ntohl(entry->edge.address4));
+	if (fits && entry->edge.psid_length)
+		fits = rule->first && (!one_range || (rule->first >= first && rule->last <= last));
+	if (fits)
+		return 0;
+	inet_ntop(AF_INET, &entry->edge.address4, address, sizeof(address));
+	printf("%sinstance %s: no source NAT on %s keeps to its address and ports: %s",
+	       rule ? "" : "note: ", instance->name, instance->device,
+	       one_range ? "" : "set pack-ports=1, and run this again");
+	if (one_range && entry->edge.psid_length)
+		printf("oifname %s meta l4proto { tcp, udp, icmp } snat to %s:%u-%u", instance->device, address,
+		       first ? first : 1, last);
+	else if (one_range)
+		printf("oifname %s snat to %s", instance->device, address);
+	putchar('\n');
+	return rule != NULL;
+}
+
+bool map_check(struct keel_netlink *kernel, const struct own *instance, unsigned *found)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	const struct map_entry *entry;
+
+	if (!instance->stateless || map_list(kernel, instance->name, &list, &ignored) || !list.len)
+		return false;
+	entry = (const void *)list.data;
+	if (!instance->device[0])
+		return true;
+	for (size_t i = 0; i < list.len / sizeof(*entry); i++) {
+		if (!entry[i].has_edge)
+			continue;
+		*found += map_check_route6(instance, &entry[i]);
+		*found += map_check_source_nat(instance, &entry[i]);
+		return true;
+	}
+	if (!instance->hooks)
+		*found += check_device_route6(instance);
+	return true;
+}
