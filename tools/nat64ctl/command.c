@@ -34,6 +34,13 @@ static const struct keel_option record_rows[] = {
 	  "Remove log files older than DAYS; default 0: keep all." },
 };
 
+static const struct keel_option export_rows[] = {
+	{ "buffer", 'b', KEEL_OPTION_NUMBER, offsetof(struct given, buffer), "KIB",
+	  "Size of the event buffer; default 8192." },
+	{ "sessions", 'e', KEEL_OPTION_FLAG, offsetof(struct given, sessions), NULL,
+	  "Also export sessions, with their destinations." },
+};
+
 static const struct keel_option sync_rows[] = {
 	{ "key", 0, KEEL_OPTION_STRING, offsetof(struct given, key), "FILE",
 	  "Key that both routers share; see nat64ctl(8)." },
@@ -174,6 +181,9 @@ static const struct command rows[] = {
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1,
 	    .details = "With --keep, older log files are deleted for good." },
 	  false, run_log_record },
+	{ { "log export", "ADDRESS:PORT", "Send NAT events by IPFIX.", export_rows, KEEL_COUNT(export_rows), 1, 1,
+	    .example = "nat64ctl log export 192.0.2.200:4739" },
+	  false, run_log_export },
 	{ { "log who-had", "DIRECTORY IPV4#PORT TIME [PROTOCOL]", "Find a port's subscriber.", NULL, 0, 3, 4,
 	    .example = "nat64ctl log who-had /var/lib/nat64-log 192.0.2.16#1100 2026-11-30T20:30:00Z" },
 	  true, run_log_who_had },

@@ -30,6 +30,7 @@ struct given {
 	uint64_t mark;
 	uint64_t keep; /* days; 0: for ever */
 	bool status;
+	bool sessions;
 	const char *key, *socket;
 };
 
@@ -104,7 +105,9 @@ uint32_t listening_room(const struct given *given, uint32_t kib);
 int listen_until_signal(struct keel_netlink *kernel, struct keel_netlink_listening *listening,
 			struct keel_buffer *error);
 
-/* recorder.c, who_had.c */
+/* recorder.c, exporter.c, who_had.c */
+int run_log_export(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		   struct keel_buffer *error);
 int run_log_record(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		   struct keel_buffer *error);
 int run_log_who_had(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

@@ -13,7 +13,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/nat64ctl/arrival.h"
-#include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/log/holding.h"
 #include "tools/nat64ctl/log/logbook.h"
 
 #define QUIET 1000         /* ms without an event after which a missing one is not waited for */
@@ -22,18 +22,15 @@
 #define WRITE_AT 65536     /* octets */
 #define CLOCK_BACK 1000    /* ms that the clock may be set back unnoticed */
 #define RECORDER_ROOM 8192 /* KiB */
-#define RESYNC_TRIES 5     /* of a list that a commit hits */
 
 struct recorder {
 	struct logbook book;
 	struct keel_netlink asking; /* another socket than the one that listens */
 	struct keel_buffer *error;
 	struct arrival arrival;
-	uint32_t listed;                    /* events up to this number were in the last list already */
-	int64_t now, written, said;         /* ms */
-	int64_t sure;                       /* up to here no event is missing */
-	char instance[OSNC_NAT64_NAME_MAX]; /* that is being listed */
-	uint32_t instance_id;
+	uint32_t listed;            /* events up to this number were in the last list already */
+	int64_t now, written, said; /* ms */
+	int64_t sure;               /* up to here no event is missing */
 };
 
 /* The clock may be set back a little: lines stay in order. True: it was set back more. */
@@ -60,35 +57,6 @@ static void say(struct recorder *recorder, enum record_kind kind)
 
 /* ---- from messages to lines ------------------------------------------------------------------------------- */
 
-/* False: the message is not what the kernel sends. */
-static bool read_holding(struct nlattr **attrs, struct record_holding *out)
-{
-	struct nlattr *at[OSNC_NAT64_BINDING_MAX + 1];
-	uint16_t count = 1;
-
-	if (!attrs[OSNC_NAT64_ATTR_BINDING] ||
-	    nla_parse_nested(at, OSNC_NAT64_BINDING_MAX, attrs[OSNC_NAT64_ATTR_BINDING], NULL) ||
-	    !at[OSNC_NAT64_BINDING_HOST] || !at[OSNC_NAT64_BINDING_POOL] || !at[OSNC_NAT64_BINDING_POOL_PORT] ||
-	    !at[OSNC_NAT64_BINDING_ID])
-		return false;
-	*out = (struct record_holding){ .id = nla_get_u64(at[OSNC_NAT64_BINDING_ID]),
-					.length = 128,
-					.protocol = RECORD_ANY_PROTOCOL,
-					.first = ntohs(nla_get_u16(at[OSNC_NAT64_BINDING_POOL_PORT])) };
-	nla_memcpy(&out->host, at[OSNC_NAT64_BINDING_HOST], sizeof(out->host));
-	nla_memcpy(&out->pool, at[OSNC_NAT64_BINDING_POOL], sizeof(out->pool));
-	if (at[OSNC_NAT64_BINDING_LENGTH])
-		out->length = nla_get_u8(at[OSNC_NAT64_BINDING_LENGTH]);
-	if (at[OSNC_NAT64_BINDING_PORTS])
-		count = nla_get_u16(at[OSNC_NAT64_BINDING_PORTS]);
-	if (at[OSNC_NAT64_BINDING_L4])
-		out->protocol = nla_get_u8(at[OSNC_NAT64_BINDING_L4]);
-	if (at[OSNC_NAT64_BINDING_HOST_PORT])
-		out->host_port = ntohs(nla_get_u16(at[OSNC_NAT64_BINDING_HOST_PORT]));
-	out->last = (uint16_t)(out->first + (count ? count - 1 : 0));
-	return true;
-}
-
 static const struct {
 	bool is_one, holds;
 	enum record_kind kind;
@@ -105,7 +73,7 @@ static void put_event(struct recorder *recorder, unsigned event, struct nlattr *
 	struct record record = { .time = recorder->now };
 
 	if (event >= KEEL_COUNT(lines) || !lines[event].is_one || !attrs[OSNC_NAT64_ATTR_INSTANCE_NAME] ||
-	    !attrs[OSNC_NAT64_ATTR_INSTANCE_ID] || (lines[event].holds && !read_holding(attrs, &record.holding)))
+	    !attrs[OSNC_NAT64_ATTR_INSTANCE_ID] || (lines[event].holds && !holding_read(attrs, &record.holding)))
 		return;
 	record.kind = lines[event].kind;
 	record.instance = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]);
@@ -116,14 +84,12 @@ static void put_event(struct recorder *recorder, unsigned event, struct nlattr *
 
 /* ---- lists --------------------------------------------------------------------------------------------------- */
 
-static int on_held(uint8_t command, struct nlattr **attrs, void *arg)
+static int on_held(struct record *record, void *arg)
 {
 	struct recorder *recorder = arg;
-	struct record record = { .time = recorder->now, .kind = RECORD_HELD, .instance = recorder->instance_id };
 
-	memcpy(record.name, recorder->instance, sizeof(record.name));
-	if (read_holding(attrs, &record.holding))
-		logbook_put(&recorder->book, &record);
+	record->time = recorder->now;
+	logbook_put(&recorder->book, record);
 	return recorder->book.waiting.len < WRITE_AT ? 0 : logbook_write(&recorder->book, recorder->error);
 }
 
@@ -138,74 +104,15 @@ static int on_number(uint8_t command, struct nlattr **attrs, void *arg)
 	return 0;
 }
 
-struct found {
-	struct {
-		char name[OSNC_NAT64_NAME_MAX];
-		uint32_t id;
-	} * all;
-	size_t count;
-};
-
-static void free_found(struct found *found)
-{
-	keel_free_at(&found->all);
-}
-
-static int on_instance(uint8_t command, struct nlattr **attrs, void *arg)
-{
-	struct found *found = arg;
-	void *grown;
-
-	if (!attrs[OSNC_NAT64_ATTR_INSTANCE_NAME] || !attrs[OSNC_NAT64_ATTR_INSTANCE_ID] ||
-	    !attrs[OSNC_NAT64_ATTR_MODE] || nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) != OSNC_NAT64_STATEFUL)
-		return 0;
-	grown = reallocarray(found->all, found->count + 1, sizeof(*found->all));
-	if (!grown)
-		return -ENOMEM;
-	found->all = grown;
-	found->all[found->count].id = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]);
-	nla_strlcpy(found->all[found->count].name, attrs[OSNC_NAT64_ATTR_INSTANCE_NAME],
-		    sizeof(found->all[found->count].name));
-	found->count++;
-	return 0;
-}
-
-/* One that has no pool4 yet, or that went since, has nothing. */
-static int list_instance(struct recorder *recorder, const char *name, uint32_t id)
-{
-	int ret;
-
-	memcpy(recorder->instance, name, sizeof(recorder->instance));
-	recorder->instance_id = id;
-	ret = keel_netlink_ask(&recorder->asking,
-			       instance_message(&recorder->asking, OSNC_NAT64_CMD_BLOCK_GET, NLM_F_DUMP, name),
-			       OSNC_NAT64_ATTR_MAX, on_held, recorder, recorder->error);
-	if (ret != -ENOENT)
-		return ret;
-	keel_buffer_clear(recorder->error);
-	return 0;
-}
-
 /* All that is there, and READY. The number first: what comes with a higher one is new, or harmless. */
 static int list_all(struct recorder *recorder)
 {
-	KEEL_CLEANUP(free_found) struct found found = { 0 };
 	int ret;
 
 	ret = keel_netlink_ask(&recorder->asking, keel_netlink_message(&recorder->asking, OSNC_NAT64_CMD_BLOCK_GET, 0),
 			       OSNC_NAT64_ATTR_MAX, on_number, recorder, recorder->error);
-	if (ret)
-		return ret;
-	ret = -EAGAIN;
-	for (int i = 0; i < RESYNC_TRIES && ret == -EAGAIN; i++) {
-		found.count = 0;
-		keel_buffer_clear(recorder->error);
-		ret = keel_netlink_ask(&recorder->asking,
-				       keel_netlink_message(&recorder->asking, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
-				       OSNC_NAT64_ATTR_MAX, on_instance, &found, recorder->error);
-	}
-	for (size_t i = 0; !ret && i < found.count; i++)
-		ret = list_instance(recorder, found.all[i].name, found.all[i].id);
+	if (!ret)
+		ret = holding_list(&recorder->asking, on_held, recorder, recorder->error);
 	if (ret)
 		return ret;
 	say(recorder, RECORD_READY);
