@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
+#include "tools/nat64ctl/check_network.h"
 #include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/check_setup.h"
 #include "tools/nat64ctl/command.h"
@@ -213,5 +214,6 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 			check_own(kernel, own);
 		check_setup(kernel, own);
 	}
+	check_network(seen.own, seen.owns);
 	return found ? EXIT_FOUND : 0;
 }
