@@ -10,6 +10,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(os.path.dirname(HERE))
 CACHE = os.path.join(TOP, "build", "vm")
 BUSYBOX = "/bin/busybox"
+# What tests/vm/arm64/build unpacks. Its /usr replaces this machine's in a machine with its kernel.
+ARM64_ROOT = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "osnc", "arm64", "root")
 MODULES = ("virtio_pci", "virtio_console", "virtiofs", "overlay")
 PROBE_SECONDS = 10
 # The older board's ACPI tells of interrupts by a program that loops: a debug kernel takes 20 seconds for each device to run it.
@@ -19,7 +21,9 @@ BOARD = "q35,usb=off,sata=off,smbus=off"
 ACCELERATORS = {"kvm": ["-accel", "kvm", "-cpu", "host,-arch-capabilities"],
 	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,+cx16,vendor=GenuineIntel,family=6,model=15"],
 	# One instruction is one nanosecond of the machine's time: for benchmarks, with one CPU. Without erms and fsrm, as 'rep movsb' counts once an octet.
-	"icount": ["-accel", "tcg,thread=single", "-icount", "shift=0,sleep=off", "-cpu", "max,erms=off,fsrm=off"]}
+	"icount": ["-accel", "tcg,thread=single", "-icount", "shift=0,sleep=off", "-cpu", "max,erms=off,fsrm=off"],
+	# A plain processor again: emulated pointer authentication is slow.
+	"arm64": ["-accel", "tcg,thread=multi", "-cpu", "cortex-a57"]}
 
 
 class SetupError(Exception):
@@ -35,7 +39,15 @@ def tool(command):
 		raise SetupError(f"{os.path.basename(command[0])}: {error.stderr.strip()}") from error
 
 
+def is_arm64(version):
+	return version.endswith("arm64")
+
+
 def full_version(kernel):
+	if is_arm64(kernel):
+		if not os.path.exists(f"{ARM64_ROOT}/complete"):
+			raise SetupError("the arm64 system is missing: run tests/vm/arm64/build")
+		return os.listdir(f"{ARM64_ROOT}/usr/lib/modules")[0]
 	return tool([os.path.join(TOP, "kmod", "scripts", "kernels"), kernel]).strip()
 
 
@@ -79,6 +91,8 @@ def modules(version):
 
 
 def vmlinux(version):
+	if is_arm64(version):
+		return f"{ARM64_ROOT}/boot/vmlinuz-{version}"
 	if is_debug(version):
 		return os.path.join(debug_folder(version), "vmlinux")
 	source = f"/boot/vmlinuz-{version}"
@@ -94,8 +108,9 @@ def module_files(version):
 	files = []
 	if is_debug(version):
 		return files  # all is built in
+	root = ["-d", ARM64_ROOT] if is_arm64(version) else []
 	for module in MODULES:
-		for line in tool(["/usr/sbin/modprobe", "-S", version, "--show-depends", module]).splitlines():
+		for line in tool(["/usr/sbin/modprobe", *root, "-S", version, "--show-depends", module]).splitlines():
 			verb, path = line.split()[:2]
 			if verb == "insmod" and path not in files:
 				files.append(path)
@@ -122,10 +137,11 @@ def read(path):
 def initramfs(version):
 	init = os.path.join(HERE, "init")
 	modules = module_files(version)
+	busybox = ARM64_ROOT + BUSYBOX if is_arm64(version) else BUSYBOX
 
 	def make(output):
 		entries = [(name, 0o040755, b"") for name in ("bin", "modules", "proc", "sys", "dev", "ro", "rw", "root")]
-		entries += [("bin/busybox", 0o100755, read(BUSYBOX)), ("init", 0o100755, read(init))]
+		entries += [("bin/busybox", 0o100755, read(busybox)), ("init", 0o100755, read(init))]
 		for number, path in enumerate(modules):
 			name = os.path.basename(path).removesuffix(".xz")
 			entries.append((f"modules/{number:02}-{name}", 0o100644, read(path)))
@@ -134,9 +150,9 @@ def initramfs(version):
 			file.write(archive(entries))
 		os.replace(part, output)
 
-	if not os.access(BUSYBOX, os.X_OK):
-		raise SetupError(f"{BUSYBOX} is missing: run tools/setup")
-	return cached(os.path.join(CACHE, f"initramfs-{version}"), [BUSYBOX, init, os.path.abspath(__file__), *modules], make)
+	if not os.access(busybox, os.X_OK):
+		raise SetupError(f"{busybox} is missing: run tools/setup")
+	return cached(os.path.join(CACHE, f"initramfs-{version}"), [busybox, init, os.path.abspath(__file__), *modules], make)
 
 
 def noatime():

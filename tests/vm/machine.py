@@ -111,7 +111,8 @@ class Machine:
 		self.devices += ["-device", f"virtio-blk-pci,drive={node}"]
 
 	def start(self, kernel, ramdisk, arguments, extra):
-		command = ["qemu-system-x86_64", "-M", f"{BOARD},memory-backend=memory", *ACCELERATORS[self.accelerator],
+		qemu, board = ("qemu-system-aarch64", "virt") if self.accelerator == "arm64" else ("qemu-system-x86_64", BOARD)
+		command = [qemu, "-M", f"{board},memory-backend=memory", *ACCELERATORS[self.accelerator],
 			   "-object", f"memory-backend-memfd,id=memory,size={self.memory}M,share=on",
 			   "-smp", str(self.cpus), "-m", str(self.memory), "-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
 			   "-kernel", kernel, "-initrd", ramdisk, "-append", arguments, "-device", "virtio-serial-pci"]
@@ -128,7 +129,7 @@ class Machine:
 				self.qemu = subprocess.Popen(command + self.devices + extra, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
 							     pass_fds=[end.fileno() for end in remote.values()], preexec_fn=die_with_parent)
 			except FileNotFoundError as error:
-				raise SetupError("qemu-system-x86_64 is missing: run tools/setup") from error
+				raise SetupError(f"{qemu} is missing: run tools/setup") from error
 		for end in remote.values():
 			end.close()
 		self.processes.insert(0, self.qemu)
