@@ -180,6 +180,17 @@ START_TEST(goes_on_over_midnight)
 }
 END_TEST
 
+START_TEST(finds_a_forward_on_any_address)
+{
+	static const char *const lines[] = { "00 start", "00 ready", "10 begun 1 lab 7 2001:db8::5#80 0.0.0.0 8080 tcp",
+					     "30 alive", NULL };
+	const struct history_query of = query(15, 8080, OSNC_NAT64_L4_TCP);
+
+	read_lines(&of, lines);
+	ck_assert_ptr_nonnull(history_next(&history, NULL));
+}
+END_TEST
+
 START_TEST(tells_mappings_by_hand_by_their_protocol)
 {
 	static const char *const lines[] = { "00 start",
@@ -371,6 +382,7 @@ int main(void)
 	tcase_add_test(tcase, is_not_fooled_by_a_clock_set_back);
 	tcase_add_test(tcase, goes_on_over_midnight);
 	tcase_add_test(tcase, tells_mappings_by_hand_by_their_protocol);
+	tcase_add_test(tcase, finds_a_forward_on_any_address);
 	tcase_add_test(tcase, remembers_what_is_asked_for);
 	tcase_add_test(tcase, reads_what_it_writes);
 	tcase_add_test(tcase, refuses_what_is_no_line);

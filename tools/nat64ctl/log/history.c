@@ -62,8 +62,10 @@ static void know(struct history *history, int64_t time)
 
 static bool matches(const struct history_query *query, const struct record_holding *holding)
 {
-	return holding->pool.s_addr == query->address.s_addr && query->port >= holding->first &&
-	       query->port <= holding->last &&
+	/* A port forward on 0.0.0.0 holds its port on every address of the router. */
+	const bool has_address = holding->pool.s_addr == query->address.s_addr || !holding->pool.s_addr;
+
+	return has_address && query->port >= holding->first && query->port <= holding->last &&
 	       (holding->protocol == RECORD_ANY_PROTOCOL || query->protocol == RECORD_ANY_PROTOCOL ||
 		holding->protocol == query->protocol);
 }
