@@ -8,6 +8,9 @@
 #include "kmod/nat64/core/mapt_lookup.h"
 #include "kmod/nat64/core/protocol.h"
 
+/* RFC 7599 5.1. It has a shortcut here, since address.c places the IPv4 address byte by byte. */
+#define USUAL_DEFAULT_LENGTH 64
+
 /* What an endpoint has of a port. */
 enum mapt_port {
 	MAPT_PORT_KNOWN,  /* or an echo's identifier */
@@ -37,17 +40,31 @@ static NAT64_INLINE enum mapt_port mapt_port_of(const struct nat64_half *half)
 static NAT64_INLINE enum nat64_verdict mapt_default_to6(const struct nat64_config *config, __be32 v4,
 							struct nat64_in6 *v6)
 {
+	__be64 identifier;
+
 	if (nat64_wkp_refuses(config, v4))
 		return NAT64_WKP_NON_GLOBAL;
-	nat64_put(&config->pool6, v4, v6);
+	if (config->pool6.length != USUAL_DEFAULT_LENGTH) {
+		nat64_put(&config->pool6, v4, v6);
+		return NAT64_OK;
+	}
+	identifier = __cpu_to_be64((__u64)__be32_to_cpu(v4) << 24);
+	NAT64_COPY(&v6->word[0], &config->pool6.address, 8);
+	NAT64_COPY(&v6->word[2], &identifier, 8);
 	return NAT64_OK;
 }
 
 static NAT64_INLINE enum nat64_verdict mapt_default_to4(const struct nat64_config *config, const struct nat64_in6 *v6,
 							__be32 *v4)
 {
-	const enum nat64_verdict verdict = nat64_take(&config->pool6, v6, v4);
+	const __u64 identifier = mapt_address6_half(v6, 1);
+	enum nat64_verdict verdict = NAT64_OK;
 
+	if (config->pool6.length == USUAL_DEFAULT_LENGTH && !(identifier >> 56) &&
+	    mapt_address6_half(v6, 0) == mapt_address6_half(&config->pool6.address, 0))
+		*v4 = __cpu_to_be32((__u32)(identifier >> 24));
+	else
+		verdict = nat64_take(&config->pool6, v6, v4);
 	if (verdict != NAT64_OK)
 		return verdict;
 	if (nat64_wkp_refuses(config, *v4))

@@ -10,6 +10,8 @@
  *	each=N			flows of an IPv6 host (0: one host has them all); hosts are in /64s of their own
  *	peers=N			flow i has peer i % N, added to the IPv6 destination or the IPv4 source, which ends in 16 zero bits
  *	back=FILE		IPv4: the flows are those that FILE, of learn=, knows, the other way: DESTINATION says nothing
+ *	edges=1			flow i is the MAP-T customer with the EA bits i, of which 8 are its PSID; the IPv6 SOURCE or the IPv4
+ *				DESTINATION is that of customer 0, and an IPv6 DESTINATION lies in a /64 prefix of RFC 6052
  *	order=sweep		each flow once, from flow first=N on, without a warm-up; else at random, after 200 that do not count
  *	learn=FILE out=DEVICE	writes to FILE what source each flow has when it leaves by DEVICE (with order=sweep)
  *	caught=FILE out=DEVICE	writes to FILE the 100 packets before those that are counted, and 100 behind them, and what becomes of them at DEVICE
@@ -50,7 +52,8 @@ struct flow {
 	uint32_t address; /* IPv6: the source's second word; back: the IPv4 destination */
 	uint16_t port;    /* or identifier */
 	uint16_t check, header_check;
-	uint16_t peer; /* the last 16 bits of the peer's address */
+	uint32_t identifier; /* edges: the last word of the IPv6 source */
+	uint16_t peer;       /* the last 16 bits of the peer's address */
 };
 
 /* A flow on the other side, as files have it. */
@@ -60,7 +63,7 @@ struct outside {
 };
 
 static const char *device, *source, *destination, *out, *learn, *caught, *back;
-static int family, count, flow_count, each, first, peers, rounds = 5, tcp_flags = 16;
+static int family, count, flow_count, each, first, peers, edges, rounds = 5, tcp_flags = 16;
 static uint8_t protocol = IPPROTO_UDP;
 static size_t payload, length, upper; /* length of a frame; where in it the upper layer begins */
 static bool sweep;
@@ -114,14 +117,19 @@ static void put16(size_t at, uint16_t value)
 	memcpy(frame + at, &value, 2);
 }
 
+static bool is_reply(void)
+{
+	return back || (edges && family == 4);
+}
+
 /* The upper layer's header, without a checksum; returns its length. */
 static size_t build_upper(uint8_t *at)
 {
 	switch (protocol) {
 	case IPPROTO_UDP:
-		put16(upper + (back ? 0 : 2), htons(9));
+		put16(upper + (is_reply() ? 0 : 2), htons(9));
 		put16(upper + 4, htons((uint16_t)(8 + payload)));
-		at_port = upper + (back ? 2 : 0);
+		at_port = upper + (is_reply() ? 2 : 0);
 		at_check = upper + 6;
 		return 8;
 	case IPPROTO_TCP:
@@ -176,7 +184,7 @@ static uint32_t build(const uint8_t mac[6])
 		inet_pton(AF_INET6, destination, &ip.ip6_dst);
 		memcpy(frame + ip_at, &ip, sizeof(ip));
 		at_address = ip_at + offsetof(struct ip6_hdr, ip6_src) + 4;
-		at_peer = ip_at + offsetof(struct ip6_hdr, ip6_dst) + 14;
+		at_peer = ip_at + offsetof(struct ip6_hdr, ip6_dst) + (edges ? 11 : 14);
 		start = sum(&ip.ip6_src, 32, (uint32_t)size + protocol) - sum(frame + at_address, 4, 0);
 	}
 	return sum(frame + upper, size, start);
@@ -226,6 +234,8 @@ static void build_flows(uint32_t start)
 
 static void put_flow(const struct flow *flow)
 {
+	if (edges && family == 6)
+		memcpy(frame + at_address + 8, &flow->identifier, 4);
 	memcpy(frame + at_address, &flow->address, 4);
 	if (peers)
 		memcpy(frame + at_peer, &flow->peer, 2);
@@ -233,6 +243,32 @@ static void put_flow(const struct flow *flow)
 	memcpy(frame + at_check, &flow->check, 2);
 	if (family == 4)
 		memcpy(frame + sizeof(struct ethhdr) + offsetof(struct iphdr, check), &flow->header_check, 2);
+}
+
+/* Turns the flows of build_flows() into those of MAP-T customers. UDP only. */
+static void build_edges(void)
+{
+	uint8_t *ip = frame + sizeof(struct ethhdr);
+	uint32_t address, identifier;
+
+	memcpy(&address, frame + at_address, 4);
+	memcpy(&identifier, frame + at_address + 8, 4);
+	for (uint32_t i = 0; i < (uint32_t)flow_count; i++) {
+		struct flow *flow = &flows[i];
+		const uint32_t suffix = i >> 8, psid = i & 0xff, size = (uint32_t)(length - upper);
+
+		flow->address = htonl(ntohl(address) + (family == 6 ? i << 8 : suffix));
+		flow->identifier = htonl(ntohl(identifier) + (suffix << 16 | psid));
+		flow->port = htons((uint16_t)(PORT_FIRST + 4 * psid));
+		flow->check = flow->header_check = 0;
+		put_flow(flow);
+		flow->header_check = fold(sum(ip, sizeof(struct iphdr), 0));
+		flow->check =
+			fold(sum(frame + upper, size,
+				 family == 6 ? sum(ip + 8, 32, size + protocol) : sum(ip + 12, 8, size + protocol)));
+		if (!flow->check)
+			flow->check = 0xffff;
+	}
 }
 
 static uint32_t state = 1;
@@ -394,6 +430,8 @@ static void option(char *word)
 		each = atoi(value);
 	else if (!strcmp(word, "peers"))
 		peers = atoi(value);
+	else if (!strcmp(word, "edges"))
+		edges = atoi(value);
 	else if (!strcmp(word, "back"))
 		back = value;
 	else if (!strcmp(word, "order"))
@@ -443,6 +481,8 @@ int main(int argc, char **argv)
 	if (!flows)
 		die("flows");
 	build_flows(build(mac));
+	if (edges)
+		build_edges();
 	tap = open_tap();
 	if (learn)
 		learn_all(tap);

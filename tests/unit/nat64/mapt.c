@@ -166,6 +166,21 @@ START_TEST(examples_2_and_3_cross_the_domain)
 }
 END_TEST
 
+START_TEST(the_well_known_prefix_refuses_private_addresses)
+{
+	relay_start(rule_of_example());
+	config.pool6 = (struct nat64_prefix6){ frame_v6("64:ff9b::"), 96 };
+	packet_make(&frame, TCP, "8.2.3.4", 80, "192.0.2.18", 1232);
+	packet_expect("64:ff9b::802:304", 80, CE6, 1232);
+	packet_make(&frame, TCP, CE6, 1232, "64:ff9b::802:304", 80);
+	packet_expect("192.0.2.18", 1232, "8.2.3.4", 80);
+	packet_make(&frame, TCP, "10.2.3.4", 80, "192.0.2.18", 1232);
+	translator_refuse(&config, &frame, NAT64_WKP_NON_GLOBAL);
+	packet_make(&frame, TCP, CE6, 1232, "64:ff9b::10.2.3.4", 80);
+	translator_refuse(&config, &frame, NAT64_WKP_NON_GLOBAL);
+}
+END_TEST
+
 /* The set of example 1, and those of RFC 7597 B.2. */
 static const struct {
 	unsigned offset, psid_length, psid, first, size, last, ranges;
@@ -211,6 +226,7 @@ static const struct {
 	{ 0, UDP, "2001:db8:12:3400:1:c000:212:34", REMOTE6, 1232, 53, NAT64_MAP_SOURCE },
 	{ 0, UDP, "2001:db8:100::1", REMOTE6, 1232, 53, NAT64_SOURCE_UNMAPPED },
 	{ 0, UDP, CE6, "2001:db8:ffff:0:7f:0:100:0", 1232, 53, NAT64_SCOPE },
+	{ 0, UDP, CE6, "2001:db8:ffff:0:10a:203:400:0", 1232, 53, NAT64_BAD_SUFFIX },
 	{ 0, UDP, CE6, "2001:db8:fffe::1", 1236, 53, NAT64_NOT_OURS },
 	{ 0, GRE, CE6, REMOTE6, 1232, 53, NAT64_UNKNOWN_L4 },
 	{ 0, UDP, "10.2.3.4", "192.0.2.18", 53, 1023, NAT64_MAP_PORT },
@@ -449,6 +465,7 @@ int main(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, examples_1_4_and_5_give_the_edge_its_addresses);
 	tcase_add_test(tcase, examples_2_and_3_cross_the_domain);
+	tcase_add_test(tcase, the_well_known_prefix_refuses_private_addresses);
 	tcase_add_loop_test(tcase, port_sets_are_those_of_the_examples, 0, COUNT(sets));
 	tcase_add_loop_test(tcase, inconsistent_packets_are_refused, 0, COUNT(refusals));
 	tcase_add_test(tcase, edges_meet_directly_only_in_a_mesh);
