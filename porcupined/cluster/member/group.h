@@ -8,6 +8,7 @@
 
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/shard/follow.h"
+#include "porcupined/cluster/shard/suspend.h"
 #include "porcupined/store/command.h"
 #include "porcupined/store/split.h"
 #include "porcupined/cluster/transport/stream.h"
@@ -76,11 +77,11 @@ enum group_phase {
 
 /* See idle.c. */
 struct member_idle {
-	uint64_t active_time;         /* of the last sign of work */
-	uint64_t wake_time;           /* at which its timer last started again */
-	uint64_t term, index, leader; /* of the replica, when it was last looked at */
-	bool agreed;                  /* the node's status calls the replica idle */
-	bool suspended;               /* and its timer is stopped */
+	uint64_t active_time;  /* at which it last had a reason for heartbeats */
+	uint64_t wake_time;    /* at which its suspension last ended */
+	uint64_t term, leader; /* of the replica, when it was last looked at */
+	bool agreed;           /* the node's status lists the group as idle */
+	struct shard_suspension suspension;
 };
 
 /* The local replica of the root group or of a shard. */

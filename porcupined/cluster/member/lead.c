@@ -72,7 +72,7 @@ static unsigned follower_back_off(struct member_group *group, const struct repli
 	if (leader && leader->link) {
 		group->leader_gone = false;
 		since = leader->heard_time > group->idle.wake_time ? leader->heard_time : group->idle.wake_time;
-		if (!leader->missed_time && !group->idle.suspended &&
+		if (!leader->missed_time && !group->idle.suspension.active &&
 		    member->now >= since + member->options.election_ms / 2)
 			leader->missed_time = since;
 	}
@@ -158,9 +158,9 @@ static void leader_follow(struct member_group *group, const struct cluster_shard
 	}
 	group->placed = !group->damaged && placement_is_reached(group, listed, status) &&
 			placement.leader == listed->leader;
-	if (group->placed && group->idle.suspended)
+	if (group->placed && group->idle.suspension.active)
 		return;
-	if (group->idle.suspended)
+	if (group->idle.suspension.active)
 		member_group_wake(group);
 	group->dirty = true;
 	if (!shard_follow(group->shard, &member->map, &placement, fit, member->now) && listed->split_group)

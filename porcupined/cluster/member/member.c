@@ -6,6 +6,7 @@
 #include "porcupined/node/metrics.h"
 
 #define BEATS_PER_ELECTION 6
+#define CHANGE_SETTLES_MS 5000 /* in which the next step of a move is likely */
 #define DRAIN_MS 2000
 #define RENEWAL_CHECK_MS 2000 /* a corrected clock can invalidate the certificate at any time */
 
@@ -57,6 +58,8 @@ static void member_slow_tick(struct member *member)
 /* Whether nothing is going on that the work for the groups would have to notice before the next slow tick. */
 static bool member_is_idle(const struct member *member)
 {
+	if (member->now < member->change_time + CHANGE_SETTLES_MS)
+		return false;
 	if (member->suspended_count < member->group_count || member->health.state != CLUSTER_HEALTHY)
 		return false;
 	return !member->routes_changed && !member->error[0] && !member->report.flags &&
@@ -83,11 +86,20 @@ static void member_groups_tick(struct member *member, bool slow)
 	member_checkpoints_start(member);
 }
 
+static void member_idle_groups_tick(struct member *member)
+{
+	member_status_tick(member, false);
+	if (member->commit_count)
+		member_checkpoints_start(member);
+}
+
 static void member_tick(struct member *member)
 {
 	const bool slow = member->now >= member->slow_time, requested = !member->tick_time;
 
 	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
+	if (member->map_changed)
+		member->change_time = member->now;
 	if ((member->map_changed || member->removed) && member_peers_update(member))
 		member_fail(member, "cannot follow the cluster map: out of memory");
 	member_fence_tick(member);
@@ -98,7 +110,7 @@ static void member_tick(struct member *member)
 	if (slow || requested || !member_is_idle(member))
 		member_groups_tick(member, slow);
 	else
-		member_status_tick(member, false);
+		member_idle_groups_tick(member);
 	member_locks_review(member);
 	member_queries_review(member);
 	if (member->routes_changed)
@@ -112,17 +124,17 @@ static void group_poll(struct member_group *group)
 	struct member *member = group->member;
 	const unsigned beat = member->options.election_ms / BEATS_PER_ELECTION;
 	const struct journal *journal = member->journal.journal;
+	uint64_t idle_deadline;
 
-	/* Only a read that has got no answer gives a suspended shard a deadline. */
-	if (group->idle.suspended && member->now >= group->deadline)
-		member_group_wake(group);
 	group->dirty = false;
 	if (shard_poll(group->shard, member->now))
 		member_fail(member, "%s", shard_error(group->shard));
-	member_idle_polled(group);
+	idle_deadline = member_idle_polled(group);
 	group->deadline = shard_deadline(group->shard);
 	if (group->store && group->store->leads && group->deadline > member->now && group->deadline != UINT64_MAX)
 		group->deadline += (beat - group->deadline % beat) % beat;
+	if (idle_deadline < group->deadline)
+		group->deadline = idle_deadline;
 	group->journaling = journal_ticket(journal) > journal_durable(journal);
 	if (group->fetch_from)
 		member_fetch_start(group);

@@ -172,6 +172,7 @@ void member_send_raft(void *group, const struct replica_message *message)
 		return;
 	if (message->type == REPLICA_APPEND || message->type == REPLICA_VOTE)
 		member_peer_await(peer);
+	shard_suspension_send(&((struct member_group *)group)->idle.suspension, message);
 	peer_frame_encode(frame.out, message);
 	member_frame_end(&frame);
 }
@@ -236,8 +237,8 @@ static bool forward_receive(struct member_peer *peer, const struct peer_frame *f
 	if (!shard_message_decode(&message, frame->body, frame->len) || cluster_replica_node(message.from) != peer->id)
 		return false;
 	shard = addressee_find(peer->member, message.group, message.to);
-	if (shard && !shard_message_is_read(&message))
-		member_group_wake(member_group_find(peer->member, message.group));
+	if (shard)
+		member_idle_hear(member_group_find(peer->member, message.group), message.from);
 	return !shard || shard_receive_forward(shard, &message, peer->heard_time) != -EBADMSG;
 }
 

@@ -177,6 +177,7 @@ struct member {
 	uint64_t newcomer;              /* the least id among the nodes of that series of joins */
 	bool preparing;                 /* a task prepares a split */
 	uint64_t plan_time, update_time;
+	uint64_t change_time;     /* at which it last followed a new map */
 	uint64_t spread_index[2]; /* the map's index at the last two slow ticks, oldest first */
 	uint64_t directory_reported;
 	uint64_t cpu_us, load_time;
@@ -257,11 +258,14 @@ bool member_group_steps_back(struct member_group *group);
 void member_group_wake(struct member_group *group);
 /* Lets the replica become idle, or wakes it. */
 void member_idle_review(struct member_group *group, const struct replica_status *status);
-/* These wake the groups that need it: for a late status, before a message, after a poll, and before a new report. */
+/* These wake the groups that need it: for a late status, before a message, and before a new report. */
 void member_idle_tick(struct member *member);
 void member_idle_receive(struct member_group *group, const struct replica_message *message);
-void member_idle_polled(struct member_group *group);
 void member_idle_compare(struct member_peer *peer, const struct cluster_report *next);
+/* For any message from that replica. */
+void member_idle_hear(struct member_group *group, uint64_t replica);
+/* Follows shard_poll(). Returns the time by which the group needs another, besides its shard's deadline. */
+uint64_t member_idle_polled(struct member_group *group);
 /* Appends the ids of the idle groups shared with the peer. Returns whether this node only follows in idle ones. */
 bool member_idle_encode(const struct member_peer *peer, struct keel_buffer *out);
 /* Sets CLUSTER_ROW_IDLE for those ids. */

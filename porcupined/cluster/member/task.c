@@ -142,9 +142,6 @@ static void request_arrive(struct keel_post *post)
 	request->request.read = request->reads && member->version >= CLUSTER_VERSION_READS;
 	request->started = now;
 	group->dirty = true;
-	/* A read needs no heartbeats, and wakes the group only if it gets no answer. */
-	if (!request->request.read)
-		member_group_wake(group);
 	shard_submit(group->shard, &request->request);
 }
 

@@ -25,6 +25,9 @@ void replica_contact_record(struct replica *replica, uint64_t id)
 
 static bool contact_recent(const struct replica *replica, uint64_t id)
 {
+	/* The followers have not been asked. */
+	if (replica->suspended)
+		return true;
 	for (unsigned i = 0; i < REPLICA_MEMBERS_MAX; i++) {
 		if (replica->contacts[i].id == id)
 			return replica->now - replica->contacts[i].time < replica->raft.election_timeout;

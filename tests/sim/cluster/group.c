@@ -311,9 +311,9 @@ static void replica_lead(struct world_replica *replica)
 			other->state = CLUSTER_REPLICA_READY;
 	}
 	replica->placed = !replica->damaged && placement_is_reached(replica, listed, &status);
-	if (replica->placed && replica->idle.suspended)
+	if (replica->placed && replica->idle.suspension.active)
 		return;
-	if (replica->idle.suspended)
+	if (replica->idle.suspension.active)
 		idle_wake(replica);
 	replica->dirty = true;
 	if (!shard_follow(replica->shard, &node->map->map, &placement, fit, node->now) && listed->split_group)

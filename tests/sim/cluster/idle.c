@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Groups without heartbeats, by the rules of porcupined/cluster/member/idle.c. */
-#include "porcupined/cluster/shard/suspend.h"
 #include "tests/sim/cluster/world.h"
 
-#define IDLE_AFTER_MS 2000
+#define IDLE_AFTER_MS 1000
 #define STATUS_LATE_MS 150
 
 static struct world_peer *replica_peer(const struct world_replica *own, uint64_t id)
@@ -19,14 +18,16 @@ static void replica_rouse(struct world_replica *replica, unsigned silent_ms, boo
 	idle->active_time = replica->node->now;
 	if (!idle->agreed)
 		return;
-	if (idle->suspended)
-		shard_wake(replica->shard, silent_ms, idle->active_time);
-	idle->agreed = idle->suspended = false;
+	shard_wake(replica->shard, &idle->suspension, silent_ms, idle->active_time);
+	idle->agreed = false;
 	replica->dirty = true;
-	for (unsigned i = 0; announces && placement && i < placement->count; i++)
-		if (placement->replicas[i].id != replica->id)
-			replica_peer(replica, placement->replicas[i].id)->status_due = replica->node->statuses_due =
-				true;
+	for (unsigned i = 0; placement && i < placement->count; i++) {
+		struct world_peer *peer = replica_peer(replica, placement->replicas[i].id);
+
+		peer->relaxing = false;
+		if (announces && placement->replicas[i].id != replica->id)
+			peer->status_due = replica->node->statuses_due = true;
+	}
 }
 
 void idle_wake(struct world_replica *replica)
@@ -34,12 +35,18 @@ void idle_wake(struct world_replica *replica)
 	replica_rouse(replica, 0, true);
 }
 
+void idle_hear(struct world_replica *replica, uint64_t from)
+{
+	if (from == replica->idle.leader || replica->id == replica->idle.leader)
+		shard_suspension_hear(&replica->idle.suspension);
+}
+
 void idle_receive(struct world_replica *replica, const struct replica_message *message)
 {
-	const bool beats = message->type == REPLICA_APPEND && !message->append.count;
-
-	if (!beats && message->type != REPLICA_APPEND_RESULT)
-		replica_rouse(replica, 0, message->type != REPLICA_APPEND);
+	if (message->type == REPLICA_APPEND || message->type == REPLICA_APPEND_RESULT)
+		idle_hear(replica, message->from);
+	else
+		idle_wake(replica);
 }
 
 void idle_compare(struct world_node *node, const struct cluster_report *before, const struct cluster_report *next)
@@ -48,13 +55,15 @@ void idle_compare(struct world_node *node, const struct cluster_report *before, 
 		const struct cluster_row *row = old->flags & CLUSTER_ROW_IDLE ? cluster_report_find(next, old->group)
 									      : NULL;
 		struct world_replica *replica;
+		bool fellow;
 
 		if (!(old->flags & CLUSTER_ROW_IDLE) || (row && (row->flags & CLUSTER_ROW_IDLE)))
 			continue;
 		replica = group_find(node, old->group);
-		if (replica && replica->idle.agreed)
-			replica_rouse(replica, 0,
-				      replica->idle.leader != replica->id && replica->idle.leader != old->replica);
+		if (!replica || !replica->idle.agreed)
+			continue;
+		fellow = replica->idle.leader != replica->id && replica->idle.leader != old->replica;
+		replica_rouse(replica, fellow ? ELECTION_MS / 2 : 0, fellow);
 	}
 }
 
@@ -67,32 +76,41 @@ static bool group_is_connected(const struct world_replica *replica)
 
 		if (placement->replicas[i].id == replica->id)
 			continue;
-		if (!peer->linked || replica->node->now >= peer->report_time + STATUS_SHARED_MS + STATUS_LATE_MS)
+		if (!peer->linked)
+			return false;
+		if (placement->replicas[i].id == replica->idle.leader &&
+		    replica->node->now >= peer->report_time + STATUS_SHARED_MS + STATUS_LATE_MS)
 			return false;
 	}
 	return placement != NULL;
 }
 
-static bool position_update(struct world_idle *idle, const struct replica_status *status)
+static bool leader_update(struct world_idle *idle, const struct replica_status *status)
 {
-	const bool moved = status->term != idle->term || status->last_index != idle->index ||
-			   status->leader != idle->leader;
+	const bool changed = status->term != idle->term || status->leader != idle->leader;
 
 	idle->term = status->term;
-	idle->index = status->last_index;
 	idle->leader = status->leader;
-	return moved;
+	return changed;
 }
 
-void idle_polled(struct world_replica *replica)
+uint64_t idle_polled(struct world_replica *replica)
 {
 	struct replica_status status;
+	uint64_t limit;
 
 	if (!replica->idle.agreed)
-		return;
+		return NEVER;
 	shard_status(replica->shard, &status);
-	if (position_update(&replica->idle, &status) || shard_has_commands(replica->shard))
+	if (leader_update(&replica->idle, &status)) {
 		idle_wake(replica);
+		return NEVER;
+	}
+	limit = shard_suspension_poll(replica->shard, &replica->idle.suspension, replica->node->now);
+	if (replica->node->now < limit)
+		return limit;
+	replica_rouse(replica, ELECTION_MS / 2, true);
+	return NEVER;
 }
 
 static bool replica_agrees(const struct world_replica *own, uint64_t id)
@@ -101,7 +119,7 @@ static bool replica_agrees(const struct world_replica *own, uint64_t id)
 
 	if (!row || !(row->flags & CLUSTER_ROW_IDLE))
 		return false;
-	return row->term == own->idle.term && row->applied == own->idle.index;
+	return row->term == own->idle.term;
 }
 
 static bool followers_agree(const struct world_replica *leader, const struct replica_status *status)
@@ -109,7 +127,7 @@ static bool followers_agree(const struct world_replica *leader, const struct rep
 	for (unsigned i = 0; i < status->configuration.count; i++) {
 		const uint64_t id = status->configuration.members[i].id;
 
-		if (id != leader->id && !(status->match[i] == status->last_index && replica_agrees(leader, id)))
+		if (id != leader->id && !replica_agrees(leader, id))
 			return false;
 	}
 	return true;
@@ -117,9 +135,9 @@ static bool followers_agree(const struct world_replica *leader, const struct rep
 
 static bool group_may_idle(const struct world_replica *replica, const struct replica_status *status)
 {
-	if (replica->damaged || replica->reopening || shard_has_commands(replica->shard))
+	if (replica->damaged || replica->reopening)
 		return false;
-	if (!status->leader || status->applied != status->last_index || !group_is_connected(replica))
+	if (!status->leader || !group_is_connected(replica))
 		return false;
 	return status->role == REPLICA_LEADER ? replica->placed : replica_agrees(replica, status->leader);
 }
@@ -133,7 +151,7 @@ void idle_review(struct world_replica *replica)
 	if (idle->agreed && !group_is_connected(replica))
 		replica_rouse(replica, ELECTION_MS / 2, true);
 	shard_status(replica->shard, &status);
-	if (position_update(idle, &status))
+	if (leader_update(idle, &status))
 		idle_wake(replica);
 	if (!group_may_idle(replica, &status)) {
 		if (idle->agreed)
@@ -144,12 +162,11 @@ void idle_review(struct world_replica *replica)
 		return;
 	idle->agreed = true;
 	suspends = status.role != REPLICA_LEADER || followers_agree(replica, &status);
-	if (idle->suspended && !suspends) {
+	if (idle->suspension.active && !suspends) {
 		idle_wake(replica);
-	} else if (!idle->suspended && suspends) {
-		shard_suspend(replica->shard);
-		idle->suspended = replica->dirty = true;
-		replica->deadline = NEVER;
+	} else if (!idle->suspension.active && suspends) {
+		shard_suspend(&idle->suspension);
+		replica->dirty = true;
 		replica->node->world->counters.suspensions++;
 	}
 }

@@ -80,6 +80,7 @@ void link_send_raft(void *context, const struct replica_message *message)
 	}
 	if (message->type == REPLICA_APPEND) {
 		leader_check(replica, message->term);
+		shard_suspension_send(&replica->idle.suspension, message);
 		for (unsigned i = 0; replica->group != CLUSTER_ROOT_GROUP && i < message->append.count; i++)
 			if (message->append.entries[i].type == REPLICA_ENTRY_COMMAND)
 				padding += part_padding(world, message->append.entries[i].data,
@@ -183,8 +184,8 @@ static bool forward_receive(struct world_node *node, const uint8_t *data, size_t
 	if (!shard_message_decode(&message, data, len))
 		return false;
 	shard = addressee_find(node, message.group, message.to);
-	if (shard && !shard_message_is_read(&message))
-		idle_wake(group_find(node, message.group));
+	if (shard)
+		idle_hear(group_find(node, message.group), message.from);
 	return !shard || shard_receive_forward(shard, &message, node->now) != -EBADMSG;
 }
 

@@ -133,17 +133,18 @@ static void node_tick(struct world_node *node)
 static void replica_round(struct world_replica *replica)
 {
 	struct world_node *node = replica->node;
+	uint64_t idle_deadline;
 
-	if (replica->idle.suspended && node->now >= replica->deadline)
-		idle_wake(replica);
 	replica->dirty = false;
 	if (shard_poll(replica->shard, node->now))
 		world_violate(node->world, "group %" PRIu64 " stops on node %" PRIu64 ": %s", replica->group, node->id,
 			      shard_error(replica->shard));
-	idle_polled(replica);
+	idle_deadline = idle_polled(replica);
 	replica->deadline = shard_deadline(replica->shard);
 	if (replica->leads && replica->deadline > node->now && replica->deadline != NEVER)
 		replica->deadline += (BEAT_MS - replica->deadline % BEAT_MS) % BEAT_MS;
+	if (idle_deadline < replica->deadline)
+		replica->deadline = idle_deadline;
 	replica->journaling = journal_ticket(node->journal) > journal_durable(node->journal);
 	if (replica->fetch_from)
 		copy_start(replica);

@@ -132,7 +132,6 @@ bool root_submit(struct world_node *node, const struct cluster_command *command)
 	request->request =
 		(struct shard_request){ request->command.data, request->command.len, node->now + CALL_TIMEOUT_MS };
 	root->dirty = node->root_busy = true;
-	idle_wake(root);
 	shard_submit(root->shard, &request->request);
 	return true;
 }

@@ -4,6 +4,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define INTERVAL_ROOT_MS 1000
+#define INTERVAL_RELAXED_MS 2000
 #define INTERVAL_OTHER_MS 30000
 #define PING_AFTER_MS 700
 #define PEER_SILENT_MS 2000
@@ -13,6 +14,8 @@
 #define STATUS_PREFIX_SIZE 25 /* in the daemon's frame, before the report */
 #define VERDICT_SIZE 70       /* about; from a member of the root group to other nodes */
 #define DISK_BYTES (UINT64_C(1) << 40)
+
+enum { STATUS_PING = 1, STATUS_RELAXED = 2 };
 
 bool status_peer_is_up(const struct world_node *node, unsigned number)
 {
@@ -211,14 +214,24 @@ static bool row_is_shared(const struct cluster_row *row, void *arg)
 	return placement && cluster_shard_find_node(placement, filter->node);
 }
 
-/* The ids of the idle groups that the two nodes share, up to NEVER. */
-static void idle_groups_encode(const struct world_node *node, struct row_filter *filter, struct keel_buffer *body)
+/* The ids of the idle groups that the two nodes share, up to NEVER. Returns whether this one only follows in idle ones. */
+static bool idle_groups_encode(const struct world_node *node, struct row_filter *filter, struct keel_buffer *body)
 {
-	for (unsigned i = 0; i < node->count; i++)
-		if (node->replicas[i]->idle.agreed &&
-		    row_is_shared(&(struct cluster_row){ .group = node->replicas[i]->group }, filter))
-			keel_buffer_le64(body, node->replicas[i]->group);
+	const size_t start = body->len;
+	bool follows = true;
+
+	for (unsigned i = 0; i < node->count; i++) {
+		const struct world_replica *replica = node->replicas[i];
+
+		if (!row_is_shared(&(struct cluster_row){ .group = replica->group }, filter))
+			continue;
+		if (replica->idle.agreed)
+			keel_buffer_le64(body, replica->group);
+		follows &= replica->idle.agreed && replica->idle.leader != replica->id;
+	}
+	follows &= body->len > start;
 	keel_buffer_le64(body, NEVER);
+	return follows;
 }
 
 static void status_send(struct world_node *node, unsigned to, bool ping)
@@ -228,8 +241,10 @@ static void status_send(struct world_node *node, unsigned to, bool ping)
 	const bool to_root = node_is_root(node, to), verdict = !to_root && node_is_root(node, node->number);
 
 	keel_buffer_clear(body);
-	keel_buffer_putc(body, ping);
-	idle_groups_encode(node, &filter, body);
+	keel_buffer_putc(body, ping ? STATUS_PING : 0);
+	node->peers[to].relaxing = idle_groups_encode(node, &filter, body);
+	if (node->peers[to].relaxing)
+		body->data[0] |= STATUS_RELAXED;
 	cluster_report_encode(&node->report, to_root ? NULL : row_is_shared, &filter, body);
 	link_send(node, to, LINK_STATUS, body->data, body->len,
 		  PEER_HEADER_SIZE + STATUS_PREFIX_SIZE + (verdict ? VERDICT_SIZE : 0) + body->len - 1 -
@@ -249,18 +264,23 @@ void status_flush(struct world_node *node)
 static void peer_tick(struct world_node *node, unsigned number, bool urgent)
 {
 	struct world_peer *peer = &node->peers[number];
-	const unsigned usual = peer->interval == INTERVAL_OTHER_MS ? 0 : peer->interval;
+	const bool root = node_is_root(node, node->number) || node_is_root(node, number);
+	const unsigned relaxed = root ? INTERVAL_ROOT_MS : INTERVAL_RELAXED_MS;
+	const unsigned regular = peer->interval == INTERVAL_OTHER_MS ? 0 : peer->interval;
+	const unsigned usual = peer->relaxed ? relaxed : regular, own = peer->relaxing ? relaxed : peer->interval;
 	const bool overdue = peer->expect_time && node->now >= peer->expect_time + PING_AFTER_MS &&
 			     node->now >= peer->heard_time + usual + TICK_MS;
-	const unsigned interval = overdue || !peer->linked ? STATUS_SHARED_MS : peer->interval;
+	const unsigned interval = overdue || !peer->linked ? STATUS_SHARED_MS : own;
 
+	if (peer->relaxed && !peer->expect_time && node->now + STATUS_SHARED_MS >= peer->heard_time + relaxed)
+		peer->expect_time = node->now;
 	if (peer->linked && peer->expect_time && peer->expect_time + LINK_DEAD_MS < node->now)
 		peer->linked = false;
 	if (node->now / interval == peer->status_time / interval &&
 	    !(urgent && peer->linked && (peer->interval == STATUS_SHARED_MS || node_is_root(node, number))))
 		return;
 	status_send(node, number, overdue || !peer->linked);
-	if (!peer->expect_time)
+	if (!peer->expect_time && !peer->relaxed)
 		peer->expect_time = node->now;
 }
 
@@ -304,7 +324,8 @@ void status_receive(struct world_node *node, unsigned from, const uint8_t *data,
 		node->world->counters.whole_maps++;
 		link_send(node, from, LINK_MAP, &map->index, sizeof(map->index), PEER_HEADER_SIZE + node->map->size);
 	}
-	if (data[0])
+	peer->relaxed = data[0] & STATUS_RELAXED;
+	if (data[0] & STATUS_PING)
 		status_send(node, from, false);
 	node->plan_due = true;
 }

@@ -112,8 +112,6 @@ static void request_submit(struct world_replica *replica, const struct world_req
 	}
 	replica->waiting++;
 	replica->dirty = true;
-	if (len)
-		idle_wake(replica);
 	shard_submit(replica->shard, &request->request);
 }
 

@@ -14,6 +14,7 @@
 #include "porcupined/cluster/placement/plan.h"
 #include "porcupined/cluster/transport/core/frame.h"
 #include "porcupined/cluster/shard/follow.h"
+#include "porcupined/cluster/shard/suspend.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/random.h"
 
@@ -112,8 +113,9 @@ struct world_split {
 };
 
 struct world_idle {
-	bool agreed, suspended;
-	uint64_t active_time, term, index, leader;
+	bool agreed;
+	uint64_t active_time, term, leader;
+	struct shard_suspension suspension;
 };
 
 struct world_replica {
@@ -138,7 +140,7 @@ struct world_replica {
 };
 
 struct world_peer {
-	bool listed, linked, status_due;
+	bool listed, linked, status_due, relaxing, relaxed;
 	unsigned interval; /* of status frames */
 	uint64_t status_time, report_time, heard_time, expect_time, map_time;
 	uint64_t arrival; /* of the last packet to it */
@@ -286,7 +288,8 @@ void status_receive(struct world_node *node, unsigned from, const uint8_t *data,
 void idle_wake(struct world_replica *replica);
 void idle_receive(struct world_replica *replica, const struct replica_message *message);
 void idle_compare(struct world_node *node, const struct cluster_report *before, const struct cluster_report *next);
-void idle_polled(struct world_replica *replica);
+void idle_hear(struct world_replica *replica, uint64_t from);
+uint64_t idle_polled(struct world_replica *replica);
 void idle_review(struct world_replica *replica);
 
 /* group.c: the replicas of a node follow its map */
