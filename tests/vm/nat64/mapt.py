@@ -135,7 +135,8 @@ def test_traffic():
 
 def test_all_ports_serve():
 	"""Netfilter tries only some ports of a range for each packet, so the last few need several."""
-	listener = udp("server", SERVER)
+	run("edge", "sysctl -w net.netfilter.nf_conntrack_udp_timeout=3600")
+	listener = udp("server", SERVER, 7000)  # no earlier flow holds a port towards this one
 	listener.settimeout(1)
 	senders, seen = [udp("home") for _ in PORTS[1:]], {}
 	while len(seen) < len(senders):
