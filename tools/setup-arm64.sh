@@ -6,7 +6,7 @@ set -euo pipefail
 
 arm64_kernel=(linux-image-cloud-arm64 linux-headers-cloud-arm64)
 arm64_packages=(libc6-dev libc-ares-dev libnl-genl-3-dev libjansson-dev libsystemd-dev libevent-dev libssl-dev libconfig-dev
-	busybox-static bash dash coreutils diffutils grep sed mawk kmod mount util-linux procps iproute2 iputils-ping
+	busybox-static bash dash coreutils diffutils findutils grep sed mawk kmod mount util-linux procps iproute2 iputils-ping
 	iputils-tracepath ethtool nftables python3)
 
 # arm64_download DIR
