@@ -3,3 +3,4 @@ $(eval $(call unit,cluster_map,tests/unit/cluster/placement/map.c $(CLUSTER) $(C
 $(eval $(call unit,cluster_plan,tests/unit/cluster/placement/plan.c tests/sim/cluster/model.c $(CLUSTER) $(CLUSTER_USES),,))
 $(eval $(call unit,cluster_progress,tests/unit/cluster/placement/progress.c $(CLUSTER) $(CLUSTER_USES),,))
 $(eval $(call unit,cluster_recovery,tests/unit/cluster/placement/recovery.c $(CLUSTER) $(CLUSTER_USES),,))
+$(eval $(call unit,cluster_spread,tests/unit/cluster/placement/spread.c tests/sim/cluster/model.c $(CLUSTER) $(CLUSTER_USES),,))
