@@ -34,12 +34,12 @@ struct link_request {
 	const char *path;   /* escaped, with its query */
 	const json_t *body; /* NULL: GET */
 	long seconds;       /* limit; 0 = only on inactivity */
+	uint64_t size_max;  /* of a body that goes to fd */
 	int fd;             /* if positive, receives the body of a 200 response */
-	uint64_t size_max;  /* of that body */
 
+	int write_error;             /* -errno, if the body could not be stored */
 	struct transfer *transfer;   /* while it is in flight */
 	long status;                 /* 0: no response */
-	int write_error;             /* -errno, if the body could not be stored */
 	struct keel_buffer response; /* unless the status is 2xx, printable text that gives the cause */
 };
 
