@@ -105,6 +105,12 @@ class Author:
 		out += attribute(3, struct.pack("=H", first)) + attribute(4, struct.pack("=H", self.dice.randrange(first, 65536)))
 		return out + (attribute(5, struct.pack("=I", self.dice.randrange(3))) if self.dice.random() < 0.3 else b"")
 
+	def map_rule(self):
+		"""A border relay's rule: a /48 and a /24, with a PSID of 8 bits"""
+		prefix6 = struct.pack("!HHH10x", 0x2001, 0xdb8, 0xd000 + self.dice.randrange(256))
+		prefix4 = bytes([198, 18, self.dice.randrange(256), 0])
+		return prefix6 + bytes(16) + prefix4 + struct.pack("=H7B3x", 0, 0, 6, 48, 24, 16, 0, 0)
+
 	def binding(self):
 		"""A new one, or one that was asked for before"""
 		if self.bound and self.dice.random() < 0.5:
@@ -154,6 +160,8 @@ class Author:
 			return name + b"".join(named("POOL4", self.pool4(), True) for _ in range(self.dice.randrange(0, 3)))
 		if command.startswith("BIB_"):
 			return name + named("BINDING", self.binding(), True)
+		if command == "MAP_ADD":
+			return name + named("MAP_RULE", self.map_rule())
 		if command == "SYNC_APPLY":
 			return name + named("SYNC_RECORDS", b"".join(self.record() for _ in range(self.dice.randrange(5))))
 		if command == "EXPLAIN":
@@ -168,7 +176,7 @@ def main():
 	family = senders[0].family(FAMILY)
 	taken, refused, lengths, unchanged = Counter(), Counter(), 0, 0
 	names = [name for name in COMMANDS if name not in NEVER]
-	likely = names + ["BEGIN", "COMMIT"] * 6 + ["INSTANCE_ADD", "INSTANCE_SET", "EAMT_ADD", "POOL4_ADD"] * 3
+	likely = names + ["BEGIN", "COMMIT"] * 6 + ["INSTANCE_ADD", "INSTANCE_SET", "EAMT_ADD", "POOL4_ADD", "MAP_ADD"] * 3
 	for number in range(count):
 		if number % 200 == 0:
 			# a transaction belongs to its socket and ends with it
