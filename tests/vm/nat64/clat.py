@@ -264,6 +264,9 @@ def test_point_to_point():
 	transfer(connect())
 	clat.stop()
 	assert "clat" not in run("host", "ip link")
+	# A tunnel that outlives its local address makes the kernel warn at its next router solicitation.
+	for namespace in ("client", "host"):
+		run(namespace, "ip link delete t0")
 
 
 def main():
