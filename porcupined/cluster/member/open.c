@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Opening a node's store and membership, and founding a cluster, also by forced recovery. */
+#include <malloc.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -162,6 +163,16 @@ static int shards_prepare(struct member *member, struct keel_buffer *error)
 	return err;
 }
 
+/*
+ * LMDB callocs 2 MiB for each store, and uses little of it. Once glibc has raised its threshold for mmap by itself, that
+ * comes from a heap, is cleared, and so stays resident.
+ */
+static void allocator_tune(void)
+{
+	mallopt(M_MMAP_THRESHOLD, 2 << 20);
+	mallopt(M_TRIM_THRESHOLD, 4 << 20);
+}
+
 static int member_load(struct member *member, const struct store_config *config, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
@@ -177,6 +188,7 @@ static int member_load(struct member *member, const struct store_config *config,
 	member->id = peer_certificate_id(member->credentials.certificate);
 	member->store_base = member->map.store_base;
 	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
+	allocator_tune();
 	member->store_config = *config;
 	member->store_config.create = false;
 	memcpy(&member->random, key, sizeof(member->random));
