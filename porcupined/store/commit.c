@@ -471,11 +471,14 @@ static void gather_batch(struct store *store, struct store_txn **queue, struct b
 		int writable = atomic_load_explicit(&store->writable, memory_order_relaxed);
 		bool refused;
 		const bool refusable = t->body && !t->command; /* a command is committed elsewhere already */
-		int r = writable == -EROFS || (writable && refusable) ? writable : 0;
+		int r = t->change && !t->command ? flags_resolve(store, t, !batch->n) : 0;
 
-		if (!r && t->filed && (r = filing_resolve(store, t, !batch->n)) > 0)
+		if (r > 0)
 			return;
-		if (!r && t->change && !t->command && (r = flags_resolve(store, t, !batch->n)) > 0)
+		/* A change that finds nothing to do needs no writable store. */
+		if (!r && (t->records.len || !t->change || t->command))
+			r = writable == -EROFS || (writable && refusable) ? writable : 0;
+		if (!r && t->filed && (r = filing_resolve(store, t, !batch->n)) > 0)
 			return;
 		if (!r && t->edits)
 			properties_prepare(store, t);

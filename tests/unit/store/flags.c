@@ -142,6 +142,19 @@ START_TEST(a_change_sees_an_arrival_before_it)
 }
 END_TEST
 
+START_TEST(only_real_changes_need_a_writable_store)
+{
+	uint8_t outcome;
+
+	atomic_store(&f.store->writable, -EROFS);
+	ck_assert_int_eq(store_change_flags(f.store, &a, messages, 1, STORE_TAKE, STORE_SEEN, UINT64_MAX, &outcome), 0);
+	ck_assert_uint_eq(outcome, STORE_UNCHANGED);
+	ck_assert_int_eq(store_expunge_flagged(f.store, &a, messages, 1, STORE_DELETED), 0);
+	ck_assert_int_eq(store_change_flags(f.store, &a, messages, 1, STORE_ADD, STORE_SEEN, UINT64_MAX, &outcome),
+			 -EROFS);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("store_flags");
@@ -155,6 +168,7 @@ int main(void)
 	tcase_add_test(tc, changes_of_one_message_build_on_each_other);
 	tcase_add_test(tc, a_change_sees_an_expunge_before_it);
 	tcase_add_test(tc, a_change_sees_an_arrival_before_it);
+	tcase_add_test(tc, only_real_changes_need_a_writable_store);
 	suite_add_tcase(suite, tc);
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);
