@@ -423,8 +423,8 @@ void member_groups_follow(struct member *member)
 	if (member->splits_due)
 		member_splits_adopt(member, false);
 	replica_provide(member, &member->map.root);
-	for (unsigned i = 0; i < member->map.shard_count; i++)
-		replica_provide(member, &member->map.shards[i]);
+	for (unsigned i = 0; member_listed_shard(member, i); i++)
+		replica_provide(member, member_listed_shard(member, i));
 	for (unsigned i = 0; i < member->group_count && !member->error[0]; i++) {
 		member_group_advance(member->groups[i]);
 		member_split_tick(member->groups[i]);

@@ -181,11 +181,12 @@ static int member_load(struct member *member, const struct store_config *config,
 
 	if (!err)
 		err = journal_load(member, error);
+	if (!err)
+		member->id = peer_certificate_id(member->credentials.certificate);
 	if (!err && (!peer_key_digest(member->credentials.key, key) || member_view_switch(member, &map)))
 		err = -ENOMEM;
 	if (err)
 		return err;
-	member->id = peer_certificate_id(member->credentials.certificate);
 	member->store_base = member->map.store_base;
 	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
 	allocator_tune();

@@ -77,6 +77,8 @@ void member_peers_close(struct member *member)
 
 static void peer_free(struct member_peer *peer)
 {
+	if (peer->unflushed)
+		LIST_REMOVE(peer, flush_link);
 	cluster_report_free(&peer->report);
 	free(peer);
 }
@@ -197,9 +199,14 @@ void member_send_forward(void *group, const struct shard_message *message)
 void member_peers_flush(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member->peers[i]->link)
-			peer_link_flush(member->peers[i]->link);
+	while (!LIST_EMPTY(&member->unflushed)) {
+		struct member_peer *peer = LIST_FIRST(&member->unflushed);
+
+		LIST_REMOVE(peer, flush_link);
+		peer->unflushed = false;
+		if (peer->link)
+			peer_link_flush(peer->link);
+	}
 }
 
 void member_peers_tick(struct member *member)

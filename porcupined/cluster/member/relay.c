@@ -17,8 +17,13 @@ struct member_peer *member_peer_relay(struct member_peer *peer)
 
 bool member_frame_begin(struct member_frame *frame, struct member_peer *peer, struct member_peer *relay)
 {
+	struct member_peer *carrier = relay ? relay : peer;
+
 	member_check_thread(peer->member);
-	*frame = (struct member_frame){ .out = peer_link_output(relay ? relay->link : peer->link), .relayed = relay };
+	*frame = (struct member_frame){ .out = peer_link_output(carrier->link), .relayed = relay };
+	if (!carrier->unflushed)
+		LIST_INSERT_HEAD(&peer->member->unflushed, carrier, flush_link);
+	carrier->unflushed = true;
 	if (!frame->out)
 		return false;
 	frame->start = frame->out->len;
@@ -114,10 +119,11 @@ void member_contact_tick(struct member_peer *peer)
 	struct member *member = peer->member;
 	const struct cluster_contact before = peer->contact;
 	const unsigned actions = cluster_contact_update(&peer->contact, member_peer_is_linked(peer), member->now);
-	const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
+	const bool detours = peer->contact.relayed && !before.relayed;
+	const struct cluster_node *node = detours ? cluster_map_find(&member->map, peer->id) : NULL;
 
 	member->routes_changed |= peer->contact.unanswered != before.unanswered;
-	if (node && peer->contact.relayed && !before.relayed)
+	if (node)
 		keel_log(KEEL_LOG_WARNING, "cluster: the link to a peer is down; a third node relays", "name",
 			 node->name, "address", member_peer_address(peer), NULL);
 	if (actions & CLUSTER_CONTACT_LOST)

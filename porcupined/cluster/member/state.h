@@ -44,7 +44,9 @@ struct member_peer {
 	struct member *member;
 	uint64_t id;
 	struct peer_link *link;
-	bool dialed; /* by this node */
+	bool dialed;    /* by this node */
+	bool unflushed; /* in the member's list of that name */
+	LIST_ENTRY(member_peer) flush_link;
 	uint64_t linked_time, heard_time;
 	uint64_t expect_time; /* since when it owes a frame, or 0 */
 	uint64_t missed_time; /* since when its heartbeats have been missing on this link, or 0 */
@@ -156,6 +158,8 @@ struct member {
 	struct member_progress progress;
 	struct member_peer **peers; /* by rising id */
 	unsigned peer_count;
+	LIST_HEAD(, member_peer) unflushed; /* whose links got frames in this round */
+	struct keel_buffer listed;          /* of unsigned: the positions of the map's shards that list this node */
 	struct cluster_sighting *sightings; /* parallel to the map's nodes; see member_view() */
 	struct cluster_report report;       /* this node's */
 	struct cluster_health health;
@@ -500,6 +504,8 @@ struct cluster_view member_view(struct member *member);
 /* Sizes the arrays that are parallel to the nodes of 'map', and swaps it with the member's. Returns 0 or -ENOMEM. */
 int member_view_switch(struct member *member, struct cluster_map *map);
 void member_view_free(struct member *member);
+/* The nth of the map's shards that list this node, or NULL after the last. */
+const struct cluster_shard *member_listed_shard(const struct member *member, unsigned n);
 /* Whether every node reports all its replicas to this one. */
 bool member_sees_all(const struct member *member);
 void member_loads_publish(struct member *member);

@@ -73,6 +73,21 @@ static void loads_fill(struct member *member)
 	}
 }
 
+static int listed_collect(const struct member *member, const struct cluster_map *map, struct keel_buffer *out)
+{
+	for (unsigned i = 0; i < map->shard_count; i++)
+		if (cluster_shard_find_node(&map->shards[i], member->id))
+			keel_buffer_append(out, &i, sizeof(i));
+	return out->failed ? -ENOMEM : 0;
+}
+
+const struct cluster_shard *member_listed_shard(const struct member *member, unsigned n)
+{
+	const unsigned *positions = (const void *)member->listed.data;
+
+	return n < member->listed.len / sizeof(*positions) ? &member->map.shards[positions[n]] : NULL;
+}
+
 int member_view_switch(struct member *member, struct cluster_map *map)
 {
 	const struct cluster_map old = member->map;
@@ -80,10 +95,12 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	struct cluster_node_health *health = calloc(map->node_count, sizeof(*health));
 	struct cluster_sighting *shared = calloc(map->node_count, sizeof(*shared));
 	struct cluster_report *reports = calloc(map->node_count, sizeof(*reports));
+	struct keel_buffer listed = { 0 };
 
 	member_check_thread(member);
 	keel_assert(map->index >= old.index); /* the map never goes back */
-	if (!sightings || !health || !shared || !reports) {
+	if (!sightings || !health || !shared || !reports || listed_collect(member, map, &listed)) {
+		keel_buffer_free(&listed);
 		free(sightings);
 		free(health);
 		free(shared);
@@ -94,6 +111,7 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	member_view_free(member);
 	member->sightings = sightings;
 	member->node_health = health;
+	member->listed = listed;
 	member->loads = (struct member_loads){ shared, reports };
 	member->map = *map;
 	loads_fill(member);
@@ -108,6 +126,7 @@ void member_view_free(struct member *member)
 {
 	free(member->sightings);
 	free(member->node_health);
+	keel_buffer_free(&member->listed);
 	free(member->loads.sightings);
 	free(member->loads.reports);
 }
@@ -121,7 +140,7 @@ void member_loads_publish(struct member *member)
 }
 
 /* A node outside the root group gets no reports from most nodes, so it takes the verdict of a member. */
-static void verdict_borrow(struct member *member, struct cluster_health *health)
+static const struct cluster_health *verdict_borrow(struct member *member)
 {
 	const struct cluster_health *best = NULL;
 
@@ -132,8 +151,7 @@ static void verdict_borrow(struct member *member, struct cluster_health *health)
 		if (peer && member_peer_is_up(peer) && peer->has_verdict && (!best || peer->verdict.up > best->up))
 			best = &peer->verdict;
 	}
-	if (best)
-		*health = *best;
+	return best;
 }
 
 void member_health_localize(struct member *member, struct cluster_health *health)
@@ -166,19 +184,22 @@ void member_health_localize(struct member *member, struct cluster_health *health
 
 static void room_publish(struct member *member, const struct cluster_view *view)
 {
+	struct cluster_shard_health health;
 	bool any = false;
 
-	for (unsigned i = 0; i < member->map.shard_count; i++) {
-		const struct cluster_shard *shard = &member->map.shards[i];
-		const struct member_group *group = member_group_find(member, shard->group);
-		struct cluster_shard_health health;
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_group *group = member->groups[i];
+		const struct cluster_shard *shard = member_group_placement(group);
 
-		if (any && !group)
+		if (!shard || !group->store)
 			continue;
 		cluster_shard_assess(&health, view, shard, 1);
 		any |= health.room;
-		if (group && group->store)
-			group->store->writable = member->full || !health.room ? -ENOSPC : 0;
+		group->store->writable = member->full || !health.room ? -ENOSPC : 0;
+	}
+	for (unsigned i = 0; !any && i < member->map.shard_count; i++) {
+		cluster_shard_assess(&health, view, &member->map.shards[i], 1);
+		any = health.room;
 	}
 	member->writable = member->full || !any ? -ENOSPC : 0;
 }
@@ -266,12 +287,15 @@ void member_health_publish(struct member *member)
 {
 	const struct cluster_view view = member_view(member);
 	const enum cluster_state before = member->health.state;
+	const struct cluster_health *verdict = member_sees_all(member) ? NULL : verdict_borrow(member);
 	struct cluster_health *health = &member->health;
 
 	member_check_thread(member);
-	cluster_health_assess(health, member->node_health, &view);
-	if (!member_sees_all(member))
-		verdict_borrow(member, health);
+	/* The assessment visits every shard, which only the root group has to afford. */
+	if (verdict)
+		*health = *verdict;
+	else
+		cluster_health_assess(health, member->node_health, &view);
 	member_health_localize(member, health);
 	room_publish(member, &view);
 	readiness_publish(member, &view);
