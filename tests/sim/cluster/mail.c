@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * SMTP sessions and the router. A mail has one recipient and makes two calls in the recipient's shard: the look-up,
- * which needs a barrier unless the replica has a lease, and the delivery.
+ * which needs a barrier unless the replica has a lease, and the delivery. Each node also polls one shard.
  */
 #include <math.h>
 
 #include "tests/sim/cluster/world.h"
 
 #define RETRY_US (20 * MS)
+#define POLL_MS 700 /* the DKIM keys' stamp every second, and two look-ups of the postmaster every 5 s */
 
 /* The sizes of the router's frames, headers included. A delivery adds the mail. */
 #define RESOLVE_CALL_SIZE 121
@@ -15,7 +16,7 @@
 #define DELIVER_CALL_SIZE 100
 #define DELIVER_REPLY_SIZE 54
 
-enum call_phase { CALL_FREE, CALL_RESOLVE, CALL_DELIVER };
+enum call_phase { CALL_FREE, CALL_RESOLVE, CALL_DELIVER, CALL_POLL };
 
 struct call {
 	enum call_phase phase;
@@ -197,6 +198,11 @@ static void call_end(struct world_node *node, struct call *call, int error)
 {
 	struct world *world = node->world;
 
+	if (call->phase == CALL_POLL) {
+		call->phase = CALL_FREE;
+		world->open_calls--;
+		return;
+	}
 	if (!error) {
 		world->counters.mails++;
 		world->latency_us += world->now - call->started;
@@ -230,7 +236,7 @@ static void call_continue(struct world_node *node, uint64_t name, int error)
 	}
 }
 
-void mail_send(struct world_node *node, uint16_t bucket)
+static void call_begin(struct world_node *node, enum call_phase phase, uint16_t bucket, unsigned cost_us)
 {
 	const size_t count = node->calls.len / sizeof(struct call);
 	size_t slot = 0;
@@ -241,16 +247,25 @@ void mail_send(struct world_node *node, uint16_t bucket)
 	if (slot == count)
 		world_append(&node->calls, &(struct call){ 0 }, sizeof(*call));
 	call = (struct call *)node->calls.data + slot;
-	*call = (struct call){ .phase = CALL_RESOLVE, .bucket = bucket, .started = node->world->now };
+	*call = (struct call){ .phase = phase, .bucket = bucket, .started = node->world->now };
 	call->deadline = (node->world->now + node->clock_offset) / MS + CALL_TIMEOUT_MS;
 	call_rename(node, call);
 	node->world->open_calls++;
-	node_enqueue(node, &node->sessions,
-		     (struct world_job){ node->world->settings.session_us, .run = retry_job, .value = call->name });
+	node_enqueue(node, &node->sessions, (struct world_job){ cost_us, .run = retry_job, .value = call->name });
+}
+
+void mail_send(struct world_node *node, uint16_t bucket)
+{
+	call_begin(node, CALL_RESOLVE, bucket, node->world->settings.session_us);
 }
 
 void mail_tick(struct world_node *node)
 {
+	/* Polls end with the load, so that a run can wait for its last call. */
+	if ((node->world->settings.rate || node->world->settings.sessions) && node->now >= node->poll_time) {
+		node->poll_time = node->now + POLL_MS;
+		call_begin(node, CALL_POLL, 0, 0);
+	}
 	for (size_t slot = 0; slot < node->calls.len / sizeof(struct call); slot++) {
 		struct call *call = (struct call *)node->calls.data + slot;
 

@@ -239,7 +239,7 @@ void node_boot(struct world_node *node)
 	node->formatted = node->map_changed = true;
 	node->now = node->load_time = (world->now + node->clock_offset) / MS;
 	node->round_time = NEVER;
-	node->tick_time = node->slow_time = 0;
+	node->tick_time = node->slow_time = node->poll_time = 0;
 	node->spread_index[0] = node->spread_index[1] = node->map->map.index;
 	groups_load(node);
 	node_wake(node);

@@ -181,7 +181,7 @@ struct world_node {
 	unsigned boot;
 	uint64_t now; /* its own clock */
 	uint64_t clock_offset, paused_until, round_time, cpu_free, cost;
-	uint64_t tick_time, slow_time, plan_time, load_time, spread_index[2], copy_clocks[2];
+	uint64_t tick_time, slow_time, poll_time, plan_time, load_time, spread_index[2], copy_clocks[2];
 	bool committing, plan_due, root_busy, map_changed, throttled, statuses_due;
 	uint64_t commit_start, commit_us, commit_count, apply_us, apply_count, cpu_us, cpu_measured;
 	struct world_peer *peers;    /* by node number */
