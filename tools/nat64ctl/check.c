@@ -147,6 +147,7 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
 	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
+	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);

@@ -143,20 +143,42 @@ static unsigned pool4_check_device_route(const struct pool4_check *check, const 
 	return 1;
 }
 
+/* Reads net.ipv4.ip_local_port_range. */
+static bool pool4_read_local_ports(unsigned long *low, unsigned long *high)
+{
+	FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
+	char range[32] = "", *rest;
+
+	if (!file)
+		return false;
+	if (!fgets(range, sizeof(range), file))
+		range[0] = 0;
+	fclose(file);
+	*low = strtoul(range, &rest, 10);
+	*high = strtoul(rest, NULL, 10);
+	return *high;
+}
+
 /* One address whose ports start above the local port range: the form of an entry for the router's own address. */
 static bool pool4_was_own(const struct pool4_check *check)
 {
 	const struct pool4_entry *entry = &check->entries.entry[0].pool4;
-	FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
-	char range[32] = "", *high = range;
+	unsigned long low, high;
 
-	if (file) {
-		if (fgets(range, sizeof(range), file))
-			high += strcspn(range, " \t");
-		fclose(file);
-	}
-	return check->entries.count == 1 && entry->prefix.length == 32 && *high &&
-	       entry->first > strtoul(high, NULL, 10) && !pool4_owner(check, entry);
+	if (check->entries.count != 1 || entry->prefix.length != 32 || !pool4_read_local_ports(&low, &high))
+		return false;
+	return entry->first > high && !pool4_owner(check, entry);
+}
+
+static void pool4_note_wide(const struct own *instance)
+{
+	unsigned long low, high;
+
+	if (!instance->wide_pool || !pool4_read_local_ports(&low, &high) || low >= 1024 + FEW_PORTS)
+		return;
+	printf("note: instance %s: wide-pool adds only %lu ports, because net.ipv4.ip_local_port_range starts at %lu: "
+	       "raise its start to 32768 and load the configuration again\n",
+	       instance->name, low > 1024 ? low - 1024 : 0, low);
 }
 
 static void pool4_note_blocks(const struct pool4_check *check)
@@ -230,6 +252,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 	} else if (!check.entries.count && instance->automatic && instance->hooks) {
 		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
 		found = pool4_check_automatic(&check);
+		pool4_note_wide(instance);
 	} else if (!check.entries.count) {
 		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX\n",
 		       instance->name, instance->name);

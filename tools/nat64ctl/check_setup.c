@@ -18,8 +18,8 @@ static const struct {
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
-	{ "pool_exhausted", "no free port: add to pool4, or lower uplink-first-port" },
-	{ "subscriber_ports", "a subscriber's port quota: add to pool4, lower uplink-first-port or raise max-blocks" },
+	{ "pool_exhausted", "no free port: add to pool4, or set wide-pool=1" },
+	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
 	{ "host_ports", "one host's share of the ports: find it with nat64ctl bib list, or add ports" },
 };
 
