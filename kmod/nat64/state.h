@@ -321,7 +321,7 @@ void nat64_bib_module_exit(void);
 u32 nat64_bib_hash6(const struct nat64_table *table, enum nat64_l4 l4, const struct nat64_in6 *host, __be16 port);
 /* The binding lock of a nat64_bib_hash6(). */
 spinlock_t *nat64_binding_lock(struct nat64_table *table, u32 value);
-/* Waits for all that is being made now. */
+/* Waits for the sessions and BIB entries that are being created or removed. */
 void nat64_binding_barrier(struct nat64_table *table);
 
 /* value: nat64_bib_hash6(). */

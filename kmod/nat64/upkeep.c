@@ -253,6 +253,8 @@ int nat64_table_set_pool(struct nat64_table *table, const struct nat64_policy *p
 		end_sessions(table, policy, now, of_dying, NULL);
 		cond_resched();
 	}
+	/* A BIB entry that another CPU is ending has left the hashes, but has yet to return its port to its block. */
+	nat64_binding_barrier(table);
 	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++)
 		nat64_subscriber_drop_dying(table, bucket);
 	spin_lock_bh(&table->pool_lock);

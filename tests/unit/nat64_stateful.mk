@@ -2,10 +2,11 @@
 $(eval $(call unit,nat64_session,tests/unit/nat64/session.c kmod/nat64/core/session.c,,))
 $(eval $(call unit,nat64_block,tests/unit/nat64/block.c kmod/nat64/core/block.c,,))
 
-NAT64_TABLE_TESTS := $(addprefix tests/unit/nat64/,world.c table.c table_admin.c table_expect.c table_forward.c table_model.c table_quota.c table_replica.c table_sharing.c table_shortage.c table_threads.c)
+NAT64_TABLE_TESTS := $(addprefix tests/unit/nat64/,world.c table.c table_admin.c table_change.c table_expect.c table_forward.c table_model.c table_quota.c table_replica.c table_sharing.c table_shortage.c table_threads.c)
 $(call objs,$(NAT64_TABLE_TESTS)): override CPPFLAGS += $(NAT64_TWIN)
 $(eval $(call unit,nat64_table,tests/unit/nat64/table.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
 $(eval $(call unit,nat64_table_admin,tests/unit/nat64/table_admin.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
+$(eval $(call unit,nat64_table_change,tests/unit/nat64/table_change.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
 $(eval $(call unit,nat64_table_expect,tests/unit/nat64/table_expect.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
 $(eval $(call unit,nat64_table_forward,tests/unit/nat64/table_forward.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
 $(eval $(call unit,nat64_table_model,tests/unit/nat64/table_model.c tests/unit/nat64/world.c $(NAT64_TABLE_LINK),,))
