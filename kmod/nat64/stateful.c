@@ -136,6 +136,9 @@ static int begin(struct nat64_net *nn, struct nat64_instance *instance, const st
 		nat64_pool_free(pool);
 		return ret;
 	}
+	/* The old table's blocks end after this one's first begin, and listeners match the events by ID. */
+	if (instance->stateful)
+		nat64_table_continue_ids(stateful->table, instance->stateful->table);
 	stateful->nn = nn;
 	stateful->instance = instance;
 	stateful->shape = *shape;

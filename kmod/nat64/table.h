@@ -112,6 +112,8 @@ void nat64_table_module_exit(void);
  */
 int nat64_table_create(const struct nat64_shape *shape, struct nat64_pool *pool, struct nat64_share *share,
 		       const struct nat64_owner *calls, void *owner, struct nat64_table **out);
+/* Before the first packet: keeps the table's IDs apart from those of the table that it will replace. */
+void nat64_table_continue_ids(struct nat64_table *table, const struct nat64_table *old);
 /* No packet may be in it any more (a grace period after the last could find it). Objects go without events. */
 void nat64_table_destroy(struct nat64_table *table);
 /* The share it was created with goes before the table does: its sessions are counted out of it. No packet may be in the table any more. */

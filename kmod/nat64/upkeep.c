@@ -437,6 +437,16 @@ int nat64_table_create(const struct nat64_shape *shape, struct nat64_pool *pool,
 	return 0;
 }
 
+void nat64_table_continue_ids(struct nat64_table *table, const struct nat64_table *old)
+{
+	const s64 gap = 1 << 30; /* the old table issues IDs until the commit */
+	u32 shard;
+
+	atomic64_set(&table->block_ids, atomic64_read(&old->block_ids) + gap);
+	for (shard = 0; shard < NAT64_SHARDS; shard++)
+		atomic64_set(&table->shard[shard].ids, atomic64_read(&old->shard[shard].ids) + gap);
+}
+
 void nat64_table_leave(struct nat64_table *table)
 {
 	if (table->share)

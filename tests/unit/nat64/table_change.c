@@ -105,6 +105,22 @@ START_TEST(a_block_outlives_its_last_bib_entry)
 }
 END_TEST
 
+START_TEST(a_new_table_repeats_no_id)
+{
+	const struct nat64_session *old, *young;
+	struct world successor;
+
+	world_defaults(&successor);
+	ck_assert_int_eq(world_create(&successor, &first_line, 1), 0);
+	nat64_table_continue_ids(successor.table, world.table);
+	old = session_open(&world);
+	young = session_open(&successor);
+	ck_assert_uint_gt(young->bib->id, old->id);
+	ck_assert_uint_gt(young->bib->block->id, old->bib->block->id);
+	world_destroy(&successor);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("nat64_table_change");
@@ -116,6 +132,7 @@ int main(void)
 	tcase_set_timeout(tests, 60);
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_add_test(tests, a_block_outlives_its_last_bib_entry);
+	tcase_add_test(tests, a_new_table_repeats_no_id);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
