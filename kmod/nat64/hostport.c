@@ -2,6 +2,7 @@
 #include "kmod/nat64/hostport.h"
 
 #include <linux/inetdevice.h>
+#include <linux/ipv6.h>
 #include <net/inet_hashtables.h>
 #include <net/ip.h>
 #include <net/route.h>
@@ -48,6 +49,58 @@ bool nat64_hostport_bound(struct net *net, enum nat64_l4 l4, __be32 address, __b
 	if (l4 == NAT64_L4_ICMP || inet_addr_type(net, address) != RTN_LOCAL)
 		return false;
 	return l4 == NAT64_L4_TCP ? tcp_bound(net, be16_to_cpu(port)) : udp_bound(net, be16_to_cpu(port));
+}
+
+static bool nat64_hostport_serves(const struct net *net, const struct sock *sk, __be32 address, u16 port)
+{
+	if (!net_eq(sock_net(sk), net) || sk->sk_num != port || ipv6_only_sock(sk))
+		return false;
+	return !sk->sk_rcv_saddr || sk->sk_rcv_saddr == address;
+}
+
+/* Listeners are hashed by the address to which they are bound. */
+static bool nat64_hostport_listens(struct net *net, __be32 address, u16 port)
+{
+	struct inet_listen_hashbucket *head =
+		inet_lhash2_bucket(compat_tcp_hashinfo(net), ipv4_portaddr_hash(net, address, port));
+	struct hlist_nulls_node *node;
+	struct sock *sk;
+
+	sk_nulls_for_each_rcu(sk, node, &head->nulls_head)
+	{
+		if (nat64_hostport_serves(net, sk, address, port))
+			return true;
+	}
+	return false;
+}
+
+static bool nat64_hostport_receives_udp(struct net *net, __be32 address, u16 port)
+{
+	struct udp_hslot *slot = udp_hashslot(compat_udp_table(net), net, port);
+	bool found = false;
+	struct sock *sk;
+
+	spin_lock_bh(&slot->lock);
+	sk_for_each(sk, &slot->head)
+	{
+		found |= nat64_hostport_serves(net, sk, address, port);
+	}
+	spin_unlock_bh(&slot->lock);
+	return found;
+}
+
+bool nat64_hostport_receives(struct net *net, enum nat64_l4 l4, u8 tcp_flags, __be32 address, __be16 port)
+{
+	const u16 number = be16_to_cpu(port);
+
+	if (!nat64_hostport_bound(net, l4, address, port))
+		return false;
+	if (l4 == NAT64_L4_UDP)
+		return nat64_hostport_receives_udp(net, address, number);
+	/* Any other segment may belong to a connection of the host. */
+	if ((tcp_flags & (NAT64_TCP_SYN | NAT64_TCP_ACK)) != NAT64_TCP_SYN)
+		return true;
+	return nat64_hostport_listens(net, address, number) || nat64_hostport_listens(net, 0, number);
 }
 
 int nat64_hostport_check(struct net *net, const struct nat64_pool4 *pool4, struct netlink_ext_ack *extack)

@@ -53,9 +53,12 @@ static void on_probe(void *owner, const struct nat64_event *session)
 static int nat64_stateful_foreign(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address,
 				  __be16 port)
 {
+	struct net *net = ((const struct nat64_stateful *)owner)->nn->net;
+
+	if (nat64_native_masqueraded(visit->packet))
+		return 1;
 	/* A resolver on the router picks source ports from the whole range, mapped or not. */
-	return nat64_native_masqueraded(visit->packet) ||
-	       (visit->policy->automatic && on_bound(owner, l4, address, port));
+	return visit->policy->automatic && nat64_hostport_receives(net, l4, visit->tcp_flags, address, port);
 }
 
 /* Ports that the administrator has reserved, and flows that were masqueraded before the pool had their port. */

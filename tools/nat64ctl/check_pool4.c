@@ -13,6 +13,7 @@
 #include "tools/nat64ctl/way.h"
 
 #define ANY_GLOBAL_ADDRESS 0x08080808 /* for route lookups only */
+#define UNUSUAL_LOOPBACK 0x7f404040   /* 127.64.64.64 */
 #define FEW_BLOCKS 256                /* fewer than the addresses that the hosts of a LAN use */
 #define FEW_PORTS 4096                /* too few for the module to move masqueraded flows to */
 
@@ -181,6 +182,37 @@ static void pool4_note_wide(const struct own *instance)
 	       instance->name, low > 1024 ? low - 1024 : 0, low);
 }
 
+/* Whether a socket has the port on all addresses. Only such a one conflicts with an unusual loopback address. */
+static bool pool4_port_is_served(const struct fixed *forward)
+{
+	const struct sockaddr_in address = { .sin_family = AF_INET,
+					     .sin_port = htons(forward->pool_port),
+					     .sin_addr.s_addr = htonl(UNUSUAL_LOOPBACK) };
+	const int type = forward->l4 == OSNC_NAT64_L4_TCP ? SOCK_STREAM : SOCK_DGRAM;
+	int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
+	const bool served = bind(fd, (const struct sockaddr *)&address, sizeof(address)) && errno == EADDRINUSE;
+
+	keel_close_at(&fd);
+	return served;
+}
+
+static void pool4_note_forwards(struct keel_netlink *kernel, const struct own *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	KEEL_AUTO_FREE struct fixed *forwards = NULL;
+	size_t count = 0;
+
+	if (fixed_list(kernel, instance->name, &forwards, &count, &ignored))
+		return;
+	for (size_t i = 0; i < count; i++) {
+		if (forwards[i].l4 == OSNC_NAT64_L4_ICMP || !pool4_port_is_served(&forwards[i]))
+			continue;
+		printf("note: instance %s: %s port %u is not forwarded, because a server on the router has it on all "
+		       "addresses: bind that server to the LAN's address, or forward another port\n",
+		       instance->name, forwards[i].l4 == OSNC_NAT64_L4_TCP ? "TCP" : "UDP", forwards[i].pool_port);
+	}
+}
+
 static void pool4_note_blocks(const struct pool4_check *check)
 {
 	const struct own *instance = check->instance;
@@ -253,6 +285,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
 		found = pool4_check_automatic(&check);
 		pool4_note_wide(instance);
+		pool4_note_forwards(kernel, instance);
 	} else if (!check.entries.count) {
 		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX\n",
 		       instance->name, instance->name);

@@ -1,12 +1,15 @@
 #!/usr/bin/env -S PYTHONPATH=tests/lib /usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Traffic for the uplink scenario. usage: uplink.py FUNCTION [ARGUMENT]..."""
+import select
 import socket
+import subprocess
 import sys
 
-from osnc.vm.netns import opened
+from osnc.vm.netns import inside, opened
 
 POOL6, HOST, SERVER, ROUTER = "2001:db8:64::", "2001:db8:1::2", "198.51.100.2", "198.51.100.1"
+LAN = "10.0.0.1"
 
 
 def ask(server, client, address):
@@ -45,6 +48,50 @@ def forward(address, port):
 			with listener.accept()[0] as service:
 				service.sendall(b"welcome")
 				assert visitor.recv(100) == b"welcome"
+
+
+def receiver(servers, kind, origin, address):
+	"""Returns the name of the server that gets a request to port 443 of the address."""
+	with opened(origin, socket.AF_INET, kind) as visitor:
+		visitor.connect((address, 443))
+		visitor.send(b"request")
+		server, = select.select(list(servers), [], [], 60)[0]
+		if kind == socket.SOCK_STREAM:
+			server.accept()[0].close()
+		else:
+			server.recv(100)
+	return servers[server]
+
+
+def beside_servers(nat64ctl, uplink):
+	"""A server on the router takes the forwarded port only on the addresses to which it is bound."""
+	def serve(namespace, family, address):
+		server = opened(namespace, family, kind)
+		server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+		if family == socket.AF_INET6:
+			server.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
+		server.bind(address)
+		if kind == socket.SOCK_STREAM:
+			server.listen()
+		return server
+
+	def is_noted():
+		with inside("nat"):
+			return f"{name} port 443 is not forwarded" in subprocess.run([nat64ctl, "check"], capture_output=True,
+										     text=True).stdout
+
+	for name, kind in (("TCP", socket.SOCK_STREAM), ("UDP", socket.SOCK_DGRAM)):
+		local = serve("nat", socket.AF_INET, (LAN, 443))
+		servers = {serve("client", socket.AF_INET6, (HOST, 8443)): "host", local: "router",
+			   serve("nat", socket.AF_INET6, ("::", 443)): "router's IPv6"}
+		assert receiver(servers, kind, "server", uplink) == "host", name
+		assert not is_noted(), name
+		assert receiver(servers, kind, "client", LAN) == "router", name
+		del servers[local]
+		local.close()
+		servers[serve("nat", socket.AF_INET, ("", 443))] = "router"
+		assert receiver(servers, kind, "server", uplink) == "router", name
+		assert is_noted(), name
 
 
 globals()[sys.argv[1]](*sys.argv[2:])
