@@ -4,11 +4,11 @@
 #include <linux/netfilter.h>
 #include <net/ip6_fib.h>
 #include <net/ip_fib.h>
-#include <net/ipv6_stubs.h>
 #include <net/l3mdev.h>
 #include <net/netfilter/nf_conntrack_tuple.h>
 #include <net/xfrm.h>
 
+#include "kmod/compat/fib6.h"
 #include "kmod/nat64/route.h"
 
 DEFINE_PER_CPU(unsigned int, nat64_native_error_depth);
@@ -34,7 +34,7 @@ static int nat64_route6_length(const struct nat64_pass *pass, const struct sk_bu
 	flow.flowi6_mark = skb->mark;
 	memcpy(&flow.saddr, source, sizeof(flow.saddr));
 	memcpy(&flow.daddr, destination, sizeof(flow.daddr));
-	if (ipv6_stub->fib6_lookup(pass->net, 0, &flow, &result, RT6_LOOKUP_F_HAS_SADDR) || !result.f6i ||
+	if (compat_fib6_lookup(pass->net, &flow, &result) || !result.f6i ||
 	    result.f6i == pass->net->ipv6.fib6_null_entry)
 		return -1;
 	return result.f6i->fib6_dst.plen;
