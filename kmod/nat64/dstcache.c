@@ -13,6 +13,7 @@
 #include "kmod/nat64/namespace.h"
 
 #define ORDER 8
+#define EVICT_EVERY 8 /* misses */
 
 struct kept4 {
 	__be32 destination, source;
@@ -31,6 +32,7 @@ struct kept6 {
 struct nat64_dstcache {
 	struct kept4 four[1 << ORDER];
 	struct kept6 six[1 << ORDER];
+	u32 misses6;
 };
 
 /* A route that sessions know by its number, which never comes back: place in the lowest bits. */
@@ -257,9 +259,14 @@ void nat64_dstcache_put6(struct nat64_net *nn, const struct flowi6 *wanted, stru
 	struct nat64_dstcache *cache = mine(nn);
 	struct kept6 *kept;
 
-	if (!cache || dst->error || decides_more6(nn->net) || one_of_several(route) || !dst_hold_safe(dst))
+	if (!cache)
 		return;
 	kept = slot6(nn->net, cache, wanted);
+	/* With far more destinations than slots, as on a MAP-T relay, most entries would go before their first use. */
+	if (kept->dst && !ipv6_addr_equal(&kept->destination, &wanted->daddr) && ++cache->misses6 % EVICT_EVERY)
+		return;
+	if (dst->error || decides_more6(nn->net) || one_of_several(route) || !dst_hold_safe(dst))
+		return;
 	dst_release(kept->dst);
 	*kept = (struct kept6){
 		.destination = wanted->daddr,
