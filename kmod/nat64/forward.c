@@ -24,26 +24,44 @@ enum nat64_verdict nat64_forward_resolve(struct nat64_table *table, const struct
 	return nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(request->pool)) ? NAT64_OK : NAT64_NO_ROUTE;
 }
 
-static bool nat64_forward_port_is_mapped(struct nat64_table *table, const struct nat64_fixed *fixed)
+/* Ends the sessions of a dynamic BIB entry that has the forward's port on this address. False if there is none. */
+static bool nat64_forward_evict(struct nat64_table *table, const struct nat64_policy *policy,
+				const struct nat64_fixed *fixed, __be32 address, u32 now)
 {
-	const struct nat64_pool *pool = table->pool;
-	bool mapped = false;
-	u32 i;
+	struct nat64_session *session = NULL, *next;
+	struct nat64_bib *bib;
+	spinlock_t *lock;
 
 	rcu_read_lock();
-	for (i = 0; i < pool->count && !mapped; i++)
-		mapped = nat64_table_maps(table, fixed->l4, cpu_to_be32(pool->entries[i].line.first), fixed->pool_port);
+	bib = nat64_bib_find4(table, fixed->l4, address, fixed->pool_port);
+	if (!bib || bib->fixed) {
+		rcu_read_unlock();
+		return false;
+	}
+	lock = nat64_binding_lock(table, nat64_bib_hash6(table, bib->l4, &bib->host, bib->port));
+	spin_lock_bh(lock);
+	/* The entry may have ended before the lock was taken. */
+	if (nat64_bib_find4(table, fixed->l4, address, fixed->pool_port) == bib)
+		session = bib->first_session;
+	for (; session; session = next) {
+		next = session->sibling_next;
+		if (nat64_session_claim(session))
+			nat64_session_end_locked(table, session, policy, now);
+	}
+	spin_unlock_bh(lock);
 	rcu_read_unlock();
-	return mapped;
+	return true;
 }
 
 int nat64_forward_add(struct nat64_table *table, const struct nat64_policy *policy, const struct nat64_fixed *fixed,
 		      u32 now)
 {
+	const struct nat64_pool *pool = table->pool;
 	bool taken;
 	int error;
+	u32 i;
 
-	if (!table->pool->automatic || !fixed->pool_port)
+	if (!pool->automatic || !fixed->pool_port)
 		return -ENOENT;
 	rcu_read_lock();
 	taken = nat64_forward_find(table, fixed->l4, fixed->pool_port);
@@ -56,8 +74,9 @@ int nat64_forward_add(struct nat64_table *table, const struct nat64_policy *poli
 	WRITE_ONCE(table->forwards, table->forwards + 1);
 	/* New BIB entries skip the port from now on, but one may have got it a moment ago. */
 	nat64_binding_barrier(table);
-	if (!nat64_forward_port_is_mapped(table, fixed))
-		return 0;
-	nat64_table_unfix(table, policy, fixed, now);
-	return -EEXIST;
+	/* A session that another CPU has claimed keeps its entry until that CPU has ended it. */
+	for (i = 0; i < pool->count; i++)
+		while (nat64_forward_evict(table, policy, fixed, cpu_to_be32(pool->entries[i].line.first), now))
+			cond_resched();
+	return 0;
 }

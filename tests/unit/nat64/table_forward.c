@@ -107,8 +107,25 @@ START_TEST(a_port_has_one_owner)
 	ck_assert_uint_eq(mapped.port, 61001);
 	ends.port++;
 	ck_assert_int_eq(world_6(&world, &ends, TCP, SYN, &mapped), NAT64_POOL_EXHAUSTED);
-	ck_assert_int_eq(forward_change(true, 6, 61001), -EEXIST);
-	ck_assert_uint_eq(world_counts(&world).fixed, 1);
+}
+END_TEST
+
+/* In a wide pool, any port may be in use when the administrator forwards it. */
+START_TEST(a_forward_displaces_a_dynamic_mapping)
+{
+	struct ends ends = { 1, 9, 0x08080808, 40000, 80 };
+	struct mapped taken, other;
+
+	world.source = POOL + 1;
+	ck_assert_int_eq(world_6(&world, &ends, TCP, SYN, &taken), NAT64_OK);
+	ends.remote++;
+	ck_assert_int_eq(world_6(&world, &ends, TCP, SYN, &taken), NAT64_OK);
+	ends.port++;
+	ck_assert_int_eq(world_6(&world, &ends, TCP, SYN, &other), NAT64_OK);
+	ck_assert_int_eq(forward_change(true, 5, taken.port), 0);
+	ck_assert_uint_eq(world_counts(&world).sessions, 1);
+	ck_assert_int_eq(world_4(&world, &visitor, TCP, SYN, &taken), NAT64_OK);
+	ck_assert_int_eq(world_4(&world, &ends, TCP, SYN | ACK, &other), NAT64_OK);
 }
 END_TEST
 
@@ -134,6 +151,7 @@ int main(void)
 	tcase_add_checked_fixture(cases, router_create, router_destroy);
 	tcase_add_test(cases, a_forward_follows_the_addresses);
 	tcase_add_test(cases, a_port_has_one_owner);
+	tcase_add_test(cases, a_forward_displaces_a_dynamic_mapping);
 	tcase_add_test(cases, only_an_automatic_pool_has_forwards);
 	suite_add_tcase(suite, cases);
 	runner = srunner_create(suite);
