@@ -155,14 +155,43 @@ static int journal_stage(const char *store, uint64_t id)
 	return err;
 }
 
+static int staged_create(const char *store)
+{
+	char path[PATH_MAX];
+
+	if (mkdir(member_path(path, store, MEMBER_STAGED, ""), 0700) && errno != EEXIST)
+		return -errno;
+	return keel_disk_sync_directory(AT_FDCWD, store);
+}
+
+int member_key_stage(const char *store, struct peer_credentials *credentials, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = FILE_MAX };
+	char path[PATH_MAX];
+	int err;
+
+	if (!keel_disk_read(AT_FDCWD, member_path(path, store, MEMBER_STAGED, pem_names[PEER_PEM_KEY]), &text) &&
+	    !peer_credentials_decode(credentials, PEER_PEM_KEY, text.data, text.len))
+		return 0;
+	err = peer_credentials_create_key(credentials);
+	if (!err)
+		err = staged_create(store);
+	if (!err)
+		err = member_pem_save(store, MEMBER_STAGED, credentials, PEER_PEM_KEY);
+	if (err)
+		keel_buffer_printf(error, "cannot create %s: %s", path, strerror(-err));
+	return err;
+}
+
 int member_identity_stage(const char *store, const struct cluster_map *map, const struct peer_credentials *credentials,
 			  struct keel_buffer *error)
 {
 	char path[PATH_MAX];
-	int err = member_directory_remove(store, MEMBER_STAGED);
+	int err = staged_create(store);
 
-	if (!err && mkdir(member_path(path, store, MEMBER_STAGED, ""), 0700))
-		err = -errno;
+	/* The other files of an earlier attempt are replaced atomically, so no failure loses the key. */
+	if (!err)
+		err = keel_disk_remove(member_path(path, store, MEMBER_STAGED, MEMBER_JOURNAL));
 	if (!err)
 		err = journal_stage(store, peer_certificate_id(credentials->certificate));
 	for (unsigned which = 0; !err && which < PEER_PEMS; which++)

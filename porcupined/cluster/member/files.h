@@ -45,9 +45,11 @@ int member_directory_remove(const char *store, const char *directory);
 int member_map_save(const char *store, const char *directory, const struct cluster_map *map);
 int member_pem_save(const char *store, const char *directory, const struct peer_credentials *credentials,
 		    enum peer_pem which);
-/* These two add a message to 'error'. */
+/* These three add a message to 'error'. */
 int member_identity_load(const char *store, struct cluster_map *map, struct peer_credentials *credentials,
 			 struct keel_buffer *error);
+/* Gives a joining node the key of its earlier attempt, or else a new one, which is durable in MEMBER_STAGED. */
+int member_key_stage(const char *store, struct peer_credentials *credentials, struct keel_buffer *error);
 /* Creates MEMBER_STAGED with the map, the credentials and a journal, which has the groups of a founder. */
 int member_identity_stage(const char *store, const struct cluster_map *map, const struct peer_credentials *credentials,
 			  struct keel_buffer *error);

@@ -103,7 +103,7 @@ static bool node_is_listed(struct member *member, const struct cluster_node *nod
 	const struct cluster_node *listed = member_map_copy(member, &map) ? NULL
 									  : cluster_map_find_name(&map, node->name);
 
-	return listed && !memcmp(listed->key, node->key, sizeof(node->key));
+	return listed && !listed->leaving && !memcmp(listed->key, node->key, sizeof(node->key));
 }
 
 /*
@@ -130,6 +130,43 @@ static int join_settle(struct member *member, const struct cluster_command *comm
 	return CLUSTER_OK;
 }
 
+/*
+ * Whether an earlier attempt has added the node, whose token is then used up. The key's digest is no secret, so the node
+ * must have proved in the handshake that it holds the key.
+ */
+static bool join_is_repeated(struct member *member, struct peer_stream *stream, const struct cluster_node *claimed)
+{
+	struct cluster_node node = *claimed;
+	uint64_t ignored;
+
+	if (!peer_stream_is_foreign(stream) || peer_stream_claim(stream, &ignored, node.key))
+		return false;
+	return node_is_listed(member, &node);
+}
+
+static int join_submit(struct member *member, struct cluster_command *command)
+{
+	int result;
+
+	command->time = 0; /* only a known token is worth asking for the cluster's time */
+	/*
+	 * A stranger must not write to the log, so the request is tried on this node's map first. That map may lack a
+	 * token made a moment ago on another node, which sends its map with its next status.
+	 */
+	result = join_try(member, command);
+	if (result != CLUSTER_OK) {
+		nanosleep(&(struct timespec){ .tv_sec = 1, .tv_nsec = SLOW_TICK_MS * 1000000L }, NULL);
+		result = join_try(member, command);
+	}
+	if (result == CLUSTER_OK) {
+		command->time = member_time(member);
+		result = join_try(member, command);
+	}
+	if (result == CLUSTER_OK)
+		result = member_root_submit(member, command);
+	return result == -ETIMEDOUT ? join_settle(member, command) : result;
+}
+
 /* The request is a join command, with the secret where the digest belongs. */
 int member_join_serve(struct member *member, struct peer_stream *stream)
 {
@@ -143,39 +180,40 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	if (!cluster_command_decode(&command, frame.data + PEER_HEADER_SIZE, frame.len - PEER_HEADER_SIZE) ||
 	    command.type != CLUSTER_JOIN || !secret_digest(command.token.digest, command.token.digest))
 		return peer_stream_fail(stream, -EPROTO, "%s", peer_result_text(PEER_MALFORMED));
-	command.time = 0; /* only a known token is worth asking for the cluster's time */
-	/*
-	 * A stranger must not write to the log, so the request is tried on this node's map first. That map may lack a
-	 * token made a moment ago on another node, which sends its map with its next status.
-	 */
-	result = join_try(member, &command);
-	if (result != CLUSTER_OK) {
-		nanosleep(&(struct timespec){ .tv_sec = 1, .tv_nsec = SLOW_TICK_MS * 1000000L }, NULL);
-		result = join_try(member, &command);
+	result = join_submit(member, &command);
+	if (result > 0 && join_is_repeated(member, stream, &command.node)) {
+		/* The barrier brings a removal of the node here. */
+		result = member_root_submit(member, NULL);
+		if (!result && !join_is_repeated(member, stream, &command.node))
+			result = CLUSTER_BAD_TOKEN;
 	}
-	if (result == CLUSTER_OK) {
-		command.time = member_time(member);
-		result = join_try(member, &command);
-	}
-	if (result == CLUSTER_OK)
-		result = member_root_submit(member, &command);
-	if (result == -ETIMEDOUT)
-		result = join_settle(member, &command);
 	if (!member_root_explain(result, "add the node", &error))
 		return welcome_send(member, stream);
 	if (result == -ETIMEDOUT)
-		keel_buffer_puts(&error,
-				 "; repeat it, or remove the node first if porcupinectl cluster status lists it");
+		keel_buffer_puts(&error, "; repeat the command");
 	return peer_stream_fail(stream, -EACCES, "%s", error.len ? keel_buffer_text(&error) : "");
 }
 
 /* ---- the new node ---- */
 
-static int join_request(struct peer_stream *stream, const char *address, const struct token *token,
+/* The certificate, from a CA of its own, only lets the handshake prove that the node holds the key. */
+static SSL_CTX *context_new(EVP_PKEY *key)
+{
+	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials own = { 0 };
+
+	if (!EVP_PKEY_up_ref(key))
+		return NULL;
+	own.key = key;
+	if (peer_credentials_create_ca(&own, time(NULL)) || peer_credentials_issue(&own, UINT64_MAX, time(NULL)))
+		return NULL;
+	return peer_context_new(&own);
+}
+
+static int join_request(struct peer_stream *stream, const char *address, const struct token *token, EVP_PKEY *key,
 			struct cluster_command *command)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
-	SSL_CTX *context = peer_context_new(NULL);
+	SSL_CTX *context = context_new(key);
 	int err = context ? peer_stream_connect(stream, context, address, PEER_SERVICE_JOIN) : -ENOMEM;
 
 	SSL_CTX_free(context);
@@ -223,12 +261,14 @@ int member_stage_join(const struct member_options *options, const char *address,
 		return -EINVAL;
 	}
 	err = member_listen_check(options, error);
+	if (!err)
+		err = member_key_stage(options->path, &credentials, error);
 	if (err)
 		return err;
 	member_describe_self(options, &command.node);
-	if (peer_credentials_create_key(&credentials) || !peer_key_digest(credentials.key, command.node.key))
+	if (!peer_key_digest(credentials.key, command.node.key))
 		return -ENOMEM;
-	err = join_request(&stream, address, &token, &command);
+	err = join_request(&stream, address, &token, credentials.key, &command);
 	if (!err)
 		err = welcome_receive(&stream, &map, &credentials);
 	self = err ? NULL : cluster_map_find_name(&map, options->name);
