@@ -355,6 +355,7 @@ int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, 
 	s->void_first = void_first;
 	s->void_last = void_last;
 	s->size = size;
+	s->temporary = tmp;
 	s->pins = 1;
 	if (getrandom(&s->salt, sizeof(s->salt), 0) != sizeof(s->salt)) {
 		free(s);
@@ -393,6 +394,7 @@ int segment_publish(struct segment_table *t, struct segment *s)
 {
 	char from[32], to[32];
 
+	s->temporary = false;
 	segment_name(from, s->id, true);
 	segment_name(to, s->id, false);
 	if (renameat(t->dir, from, t->dir, to) || fsync(t->dir))
@@ -504,7 +506,9 @@ int segment_seal(struct segment_table *t, struct segment *s, struct footer_draft
 	end = at + out.len;
 	/* The trailer vouches for all before it, records included: it must not reach the disk first. */
 	r = segment_write(s, out.data, out.len - FOOTER_TRAILER, at);
-	if (!r && (ftruncate(s->fd, (off_t)end) || fdatasync(s->fd)))
+	if (!r && ftruncate(s->fd, (off_t)end))
+		r = -errno;
+	if (!r && !s->temporary && fdatasync(s->fd))
 		r = -errno;
 	if (!r)
 		r = segment_write(s, out.data + out.len - FOOTER_TRAILER, FOOTER_TRAILER, end - FOOTER_TRAILER);

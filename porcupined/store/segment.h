@@ -26,6 +26,7 @@ struct segment {
 	_Atomic bool sealed;
 	_Atomic bool abandoned;        /* full or failed, and without a footer until the next start */
 	_Atomic bool damaged;          /* found so since it was opened: it is not compacted */
+	bool temporary;                /* not published yet: a start removes it */
 	bool retired;                  /* replaced: unlink at the last unpin */
 	struct footer_trailer trailer; /* if sealed */
 	int fd;                        /* -1 = closed for now */

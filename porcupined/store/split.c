@@ -10,7 +10,6 @@
 
 #include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
-#include "porcupined/store/snapshot.h"
 #include "porcupined/store/split_halves.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -129,11 +128,25 @@ static int child_log_fill(const struct split *split, struct keel_buffer *listed)
 	return r;
 }
 
+/* The directory counts only after its rename, so the file needs no temporary name. */
+static int child_note_write(int dir, const struct txn_split *split)
+{
+	KEEL_AUTO_CLOSE int fd = openat(dir, STORE_SPLIT_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	int r;
+
+	if (fd < 0)
+		return -errno;
+	r = keel_disk_write(fd, split->note, split->note_len);
+	if (r)
+		return r;
+	return fsync(fd) ? -errno : 0;
+}
+
+/* The new segment's publication syncs log/, and the manifest's syncs the store's directory. */
 static int child_create(const struct split *split)
 {
 	struct store *store = split->store;
 	struct split_halves *halves = store->halves;
-	const struct store_snapshot identity = { .uuid = store->uuid, .node = store->node, .compat = store->compat };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 };
 	int r = child_log_fill(split, &listed);
 
@@ -142,10 +155,12 @@ static int child_create(const struct split *split)
 	/* A clean close would sync and checksum the file. The open trusts it as it does after a kill. */
 	index_close(&halves->indexes[SPLIT_UPPER], false);
 	if (!r)
-		r = keel_disk_replace_in(halves->dir, STORE_SPLIT_FILE, split->txn->split->note,
-					 split->txn->split->note_len);
+		r = split_halves_identify(store);
 	if (!r)
-		r = staging_finish(halves->dir, &identity, &listed, store->incompat | FEATURE_RANGE, false);
+		r = child_note_write(halves->dir, split->txn->split);
+	if (!r)
+		r = manifest_write(halves->dir, (const void *)listed.data, listed.len / sizeof(struct manifest_entry),
+				   NULL, false);
 	if (r)
 		return r;
 	if (renameat(halves->parent, halves->staged, halves->parent, halves->name))
@@ -184,13 +199,14 @@ static int parent_narrow(const struct split *split)
 	if (r)
 		return r;
 	range_set(store, range);
+	/* Once the index shows the command as applied, a snapshot must have this segment. */
+	manifest_extend(store, segment, segment->trailer.data_end);
 	r = parent_index_replace(split, segment);
 	store->next_lsn += SPLIT_RECORDS;
 	store->log_clock = split->clock + SPLIT_RECORDS - 1;
 	store->synced_lsn = store->next_lsn - 1;
-	manifest_extend(store, segment, segment->trailer.data_end);
 	segment_unpin(&store->segments, segment);
-	manifest_flush(store); /* the records are durable even if this fails; the keeper retries */
+	keeper_wake(store); /* it writes the manifest, which may lag */
 	keeper_shrink(store);
 	if (r)
 		return r;

@@ -74,6 +74,20 @@ static int halves_extract(struct store *store, struct split_halves *halves, cons
 	return r;
 }
 
+int split_halves_identify(struct store *store)
+{
+	const unsigned incompat = store->incompat | FEATURE_RANGE;
+	struct split_halves *halves = store->halves;
+	int r;
+
+	if (halves->incompat == incompat)
+		return 0;
+	r = store_identity_write(halves->dir, &store->uuid, store->node, store->compat, incompat);
+	if (!r)
+		halves->incompat = incompat;
+	return r;
+}
+
 int split_halves_link(struct store *store, struct keel_buffer *listed)
 {
 	struct segment_table *table = &store->segments;
@@ -151,6 +165,8 @@ static int halves_build(struct store *store, uint16_t at, uint64_t group, const 
 		r = halves_extract(store, halves, cancelled);
 	if (!r)
 		r = segments_prepare(store);
+	if (!r)
+		r = split_halves_identify(store);
 	if (!r)
 		keel_log(KEEL_LOG_INFO, "store: split prepared", "bucket", KEEL_N(at), "ms",
 			 KEEL_N(keel_clock_ms(CLOCK_MONOTONIC) - began), NULL);

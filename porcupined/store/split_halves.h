@@ -13,12 +13,15 @@ struct split_halves {
 	struct store_range ranges[SPLIT_HALVES];
 	struct index indexes[SPLIT_HALVES];
 	uint64_t covered;          /* by both */
+	unsigned incompat;         /* in the new store's file STORE, or 0 */
 	char staged[32], name[32]; /* of the new store, in split_path */
 	int parent, dir, log;      /* split_path, the staged store, and its log/ */
 };
 
 /* Sets store->halves, or brings it up to the sealed segments. A failure discards it. Returns 0 or -errno. */
 int split_halves_update(struct store *store, uint16_t at, uint64_t group, const atomic_bool *cancelled);
+/* Writes the staged store's file STORE, unless it has the present features. */
+int split_halves_identify(struct store *store);
 /* Links the sealed segments into the staged store, and appends their struct manifest_entry to 'listed'. */
 int split_halves_link(struct store *store, struct keel_buffer *listed);
 

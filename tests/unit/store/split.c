@@ -448,6 +448,43 @@ START_TEST(a_prepared_split_does_not_read_the_mail)
 }
 END_TEST
 
+static _Atomic unsigned syncs;
+
+/* Only those under the split's lock hold up the accounts; the keeper's do not. */
+static void sync_count(int fd)
+{
+	syncs += leader.parent.store->lock_split.__data.__owner == gettid();
+}
+
+/* Two of them give the store its feature bit, at its first split. */
+START_TEST(a_prepared_split_needs_few_syncs)
+{
+	struct store_account accounts[2];
+
+	mail_make(accounts);
+	reopen(&leader.parent, false);
+	ck_assert_int_eq(store_need(leader.parent.store, FEATURE_MAILBOXES | FEATURE_EXTENSIONS), 0); /* as a replica */
+	ck_assert_int_eq(store_split_prepare(leader.parent.store, 700, 3, NULL), 0);
+	disk_on_sync(sync_count);
+	ck_assert_int_eq(split(&leader.parent, 0, 700), 0);
+	disk_on_sync(NULL);
+	ck_assert_uint_eq(syncs, 10);
+}
+END_TEST
+
+START_TEST(a_late_feature_reaches_the_new_store)
+{
+	struct store_account accounts[2];
+
+	mail_make(accounts);
+	ck_assert_int_eq(store_split_prepare(leader.parent.store, 700, 3, NULL), 0);
+	ck_assert_int_eq(store_need(leader.parent.store, FEATURE_PROPERTIES), 0);
+	ck_assert_int_eq(split(&leader.parent, 0, 700), 0);
+	fixture_open(&leader.child);
+	ck_assert(leader.child.store->incompat & FEATURE_PROPERTIES);
+}
+END_TEST
+
 static void assert_split_completes(void)
 {
 	uint64_t applied;
@@ -539,6 +576,8 @@ int main(void)
 	tcase_add_loop_test(t, prepared_halves_follow_the_commands, 0, getenv("OSNC_LONG") ? 100 : 4);
 	tcase_add_loop_test(t, a_body_changes_sides, 0, 2);
 	tcase_add_test(t, a_prepared_split_does_not_read_the_mail);
+	tcase_add_test(t, a_prepared_split_needs_few_syncs);
+	tcase_add_test(t, a_late_feature_reaches_the_new_store);
 	tcase_add_loop_test(t, split_survives_kills, 0, 2);
 	tcase_add_loop_test(t, split_survives_errors, 0, 4);
 	suite_add_tcase(s, t);
