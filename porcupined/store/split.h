@@ -44,9 +44,12 @@ int store_command_encode_split(struct store *store, uint16_t at, uint64_t group,
 /*
  * Builds the indexes of both halves while the store goes on, or brings them up to date, so that applying that command
  * takes a time that does not depend on the amount of mail. Compaction pauses from now until the split or the close.
- * Returns 0, -EREMOTE as the command would, -ECANCELED once *cancelled is set, or -errno. [blocks]
+ * Returns 0, -EREMOTE as the command would, -ECANCELED once *cancelled is set, or -errno. After -ENOSPC the command
+ * would fail too. [blocks]
  */
 int store_split_prepare(struct store *store, uint16_t at, uint64_t group, const atomic_bool *cancelled);
+/* The bytes of free space that the disk lacks for that. */
+uint64_t store_split_shortage(struct store *store);
 /* Whether the halves lack only the records of unsealed segments. Makes no system call. */
 bool store_split_is_prepared(struct store *store);
 

@@ -11,10 +11,12 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/store/compact.h"
 #include "porcupined/store/index_extract.h"
+#include "porcupined/store/life.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
@@ -210,6 +212,30 @@ void split_discard(struct store *store)
 	store->splitting = false;
 }
 
+/* The halves are no larger than the index. A full node may use half of its reserve, since growth is its remedy. */
+uint64_t store_split_shortage(struct store *store)
+{
+	const uint64_t room = keeper_room(store);
+	uint64_t needed = store->config.reserve / 2;
+	struct stat rows;
+
+	if (!fstatat(store->index.dir, LIFE_ROWS, &rows, 0))
+		needed += (uint64_t)rows.st_size;
+	return needed > room ? needed - room : 0;
+}
+
+static int halves_prepare(struct store *store, uint16_t at, uint64_t group, const atomic_bool *cancelled)
+{
+	int r;
+
+	/* An attempt that fills the disk would stop the journal. */
+	if (!store->halves && store_split_shortage(store))
+		return -ENOSPC;
+	r = split_halves_update(store, at, group, cancelled);
+	/* LMDB calls a short write EIO. */
+	return r == -EIO && store_split_shortage(store) ? -ENOSPC : r;
+}
+
 int store_split_prepare(struct store *store, uint16_t at, uint64_t group, const atomic_bool *cancelled)
 {
 	int r = -EREMOTE;
@@ -217,7 +243,7 @@ int store_split_prepare(struct store *store, uint16_t at, uint64_t group, const 
 	index_retired_close(&store->index);
 	pthread_mutex_lock(&store->lock_split);
 	if (store_range(store).first < at && at <= store_range(store).last)
-		r = split_halves_update(store, at, group, cancelled);
+		r = halves_prepare(store, at, group, cancelled);
 	pthread_mutex_unlock(&store->lock_split);
 	return r;
 }

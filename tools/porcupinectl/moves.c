@@ -11,6 +11,7 @@
 
 /* A status may come from a node whose map lacks the command, or whose reports lack a move that has just ended. */
 #define SETTLED_POLLS 6
+#define TROUBLE_POLLS 10 /* for which the cluster is not healthy, before its summary is shown */
 
 static uint64_t number_of(json_t *object, const char *key)
 {
@@ -116,6 +117,19 @@ static enum moves_state moves_fail(struct keel_buffer *error, const char *name, 
 	return MOVES_FAILED;
 }
 
+/* Moves wait for a node that is down or full, and the progress alone would not say so. */
+static void trouble_show(struct moves *moves, json_t *status)
+{
+	const char *summary = text_of(status, "summary");
+
+	if (json_is_true(json_object_get(status, "healthy")) ||
+	    strncmp(summary, moves->summary, sizeof(moves->summary) - 1) != 0)
+		moves->troubled = 0;
+	snprintf(moves->summary, sizeof(moves->summary), "%s", summary);
+	if (++moves->troubled == TROUBLE_POLLS)
+		fprintf(stderr, "porcupinectl: %s\n", summary);
+}
+
 enum moves_state moves_follow(struct moves *moves, json_t *status, struct keel_buffer *error)
 {
 	json_t *node = node_find(status, moves->name);
@@ -128,6 +142,7 @@ enum moves_state moves_follow(struct moves *moves, json_t *status, struct keel_b
 		return MOVES_DONE;
 	moves->settled = balanced || !expected ? moves->settled + 1 : 0;
 	if (moves->settled < SETTLED_POLLS) {
+		trouble_show(moves, status);
 		if (expected && moves->draining)
 			draining_show(moves, status, node);
 		else if (expected)

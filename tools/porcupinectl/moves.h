@@ -14,8 +14,9 @@
 struct moves {
 	const char *name; /* NULL: the node that answers */
 	bool draining;
-	uint64_t done, total; /* bytes */
-	unsigned settled;
+	uint64_t done, total;       /* bytes */
+	unsigned settled, troubled; /* answers in a row */
+	char summary[256];          /* of the last one */
 };
 
 enum moves_state { MOVES_RUNNING, MOVES_DONE, MOVES_FAILED };

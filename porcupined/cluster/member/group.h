@@ -63,6 +63,7 @@ struct member_store {
 	_Atomic uint16_t last; /* the store's last bucket, as the member's thread knows it */
 	atomic_bool splitting; /* this node has proposed a split */
 	uint64_t unprepared;   /* the new group of a split whose preparation has failed */
+	uint64_t retry_time;   /* of a preparation that has lacked disk space, or 0 */
 	bool serving, leads;   /* under the member's lock */
 };
 

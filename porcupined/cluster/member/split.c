@@ -12,6 +12,7 @@
 #include "tools/lib/keel/number.h"
 
 #define FOUNDING_TERM 1
+#define PREPARE_RETRY_MS 2000
 #define CAMPAIGN_ELECTIONS 3 /* timeouts, from the split on */
 
 struct split_note {
@@ -27,6 +28,7 @@ struct prepare_task {
 	struct member_group *group;
 	uint64_t child;
 	uint16_t at;
+	uint64_t shortage;
 	int error;
 };
 
@@ -51,16 +53,29 @@ bool member_split_is_prepared(const struct member_group *group)
 	       store_split_is_prepared(group->store->replica.store);
 }
 
+bool member_splits_lack_space(const struct member *member)
+{
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_group *group = member->groups[i];
+
+		if (group->store && group->store->retry_time && split_pending(group))
+			return true;
+	}
+	return false;
+}
+
 static void prepare_run(struct member_task *task)
 {
 	struct prepare_task *work = KEEL_CONTAINER_OF(task, struct prepare_task, task);
+	struct store *store = work->group->store->replica.store;
 
-	work->error =
-		store_split_prepare(work->group->store->replica.store, work->at, work->child, &work->group->cancelled);
+	work->error = store_split_prepare(store, work->at, work->child, &work->group->cancelled);
+	work->shortage = store_split_shortage(store);
 }
 
 static void prepare_done(struct member_task *task)
 {
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
 	KEEL_AUTO_FREE struct prepare_task *work = KEEL_CONTAINER_OF(task, struct prepare_task, task);
 	struct member_group *group = work->group;
 
@@ -68,6 +83,14 @@ static void prepare_done(struct member_task *task)
 	group->tasks--;
 	task->member->preparing = false;
 	task->member->tick_time = 0;
+	group->store->retry_time = 0;
+	/* The command would fail likewise and stop the node, and the shard's other nodes are often as full. */
+	if (work->error == -ENOSPC) {
+		group->store->retry_time = task->member->now + PREPARE_RETRY_MS;
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: a split waits for free disk space", "group",
+				 KEEL_N(group->id), "missing-bytes", KEEL_N(work->shortage), NULL);
+		return;
+	}
 	if (work->error)
 		group->store->unprepared = work->child;
 	if (work->error && work->error != -ECANCELED && work->error != -EREMOTE)
@@ -83,6 +106,8 @@ static void prepare_start(struct member_group *group)
 	struct prepare_task *work;
 
 	if (!placement || member->preparing || member_split_is_prepared(group))
+		return;
+	if (member->now < group->store->retry_time)
 		return;
 	work = malloc(sizeof(*work));
 	if (!work)

@@ -308,6 +308,8 @@ void member_host_init(struct member *member);
 /* Prepares the split that the map asks for, and speeds up the first election of a new shard. */
 void member_split_tick(struct member_group *group);
 bool member_split_is_prepared(const struct member_group *group);
+/* Whether any local replica holds up its shard's split for lack of disk space. */
+bool member_splits_lack_space(const struct member *member);
 /* On the leader: proposes that split, once the replicas have prepared it. */
 void member_split_propose(struct member_group *group, const struct cluster_shard *placement);
 /* Makes groups of the stores that splits have created. At the start it also removes unfinished ones. */
