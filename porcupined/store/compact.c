@@ -19,6 +19,7 @@
 #define OUTPUT_MAX(segment_size) (4 * (segment_size)) /* live octets of one run */
 #define BACKGROUND_DEAD 50u                           /* percent */
 #define SPLIT_POLL_US 20000
+#define RETRY_MS 60000
 #define SMALL_MERGE 8u /* this many small segments are worth a run */
 #define COPY_BUFFER (1u << 20)
 #define ROOM_KEPT 8u /* one part of the room in so many is left for the index, and for blocks half used */
@@ -172,7 +173,7 @@ static int compact_run(struct run *run, uint64_t *freed)
 		struct segment *s = segment_pin(&store->segments, run->ids[i]);
 
 		if (s) {
-			before += s->size;
+			before += segment_is_shared(&store->segments, s->id, NULL) ? 0 : s->size;
 			if (s->trailer.max_lsn > run->top.max_lsn)
 				run->top.max_lsn = s->trailer.max_lsn;
 			if (s->trailer.max_hlc > run->top.max_hlc)
@@ -241,13 +242,6 @@ twice:
 }
 
 /* ---- what to compact ---------------------------------------------------------------------------------- */
-
-struct candidate {
-	uint64_t id;
-	uint64_t live; /* octets of records that go on */
-	uint64_t need; /* octets they take in the output, with their rows of its footer */
-	bool small;
-};
 
 static int compare_need(const void *a, const void *b)
 {
@@ -383,6 +377,8 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 			r = store->splitting ? -EINPROGRESS : compact_run(&run, freed);
 			pthread_mutex_unlock(&store->lock_layout);
 		}
+		if (!r)
+			compact_claim_advance(store);
 		done = run.done;
 		run_free(&run);
 		/* A damaged segment stays out of the next runs; the others of this one get their turn then. */
@@ -429,12 +425,13 @@ static int background_progress(uint64_t done, uint64_t total, void *store)
 	return ((const struct store *)store)->keeper_ending;
 }
 
-int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg)
+int compact_if_worthwhile(struct store *store, unsigned min_dead, bool rationed, store_progress_fn progress, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
 	const struct candidate *c;
 	size_t n, small = 0;
 	uint64_t freed = 0;
+	bool worthwhile, deferred = false;
 	int r;
 
 	keel_buffer_init(&list, 0);
@@ -448,14 +445,19 @@ int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress
 	for (size_t i = 0; i < n; i++)
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
-	if (!r && n && (n > small || small >= SMALL_MERGE))
+	worthwhile = !r && (n > small || small >= SMALL_MERGE);
+	if (worthwhile && rationed)
+		deferred = compact_ration(store, &list);
+	if (worthwhile)
 		r = compact_list(store, &list, progress ? progress : background_progress, progress ? arg : store,
 				 &freed);
 	if (r && r != -ECANCELED && r != -EBUSY && r != -EINPROGRESS)
 		keel_log(KEEL_LOG_WARNING, "store: background compaction", "error", strerror(-r), NULL);
 	else if (freed)
 		keel_log(KEEL_LOG_INFO, "store: compacted", "freed", KEEL_N(freed), NULL);
-	return r;
+	if (deferred && r && r != -ECANCELED && r != -EINPROGRESS)
+		store->compact_after = keel_clock_ms(CLOCK_MONOTONIC) + RETRY_MS;
+	return deferred ? -EINPROGRESS : r;
 }
 
 void compact_in_background(struct store *store)
@@ -466,6 +468,6 @@ void compact_in_background(struct store *store)
 	if (store->compaction_due)
 		compact_in_turn(store);
 	else
-		compact_if_worthwhile(store, BACKGROUND_DEAD, NULL, NULL);
+		compact_if_worthwhile(store, BACKGROUND_DEAD, false, NULL, NULL);
 	pthread_mutex_unlock(&store->lock_compact);
 }

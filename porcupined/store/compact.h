@@ -13,6 +13,13 @@ struct carry {
 	uint64_t to;    /* offset in the new segment */
 };
 
+struct candidate {
+	uint64_t id;
+	uint64_t live; /* bytes of records that go on */
+	uint64_t need; /* bytes they take in the output, with their rows of its footer */
+	bool small;
+};
+
 struct run {
 	struct store *store;
 	uint64_t *ids; /* the segments */
@@ -29,12 +36,26 @@ struct run {
 /* live.c: fills carries, payloads and counted from the footers of the run's segments. 0 or -errno; -EBADMSG: one of them is damaged, and
  * marked so. */
 int compact_gather(struct run *run);
-/* compact.c: one pass over the segments that are so dead. The caller holds lock_compact. progress may be NULL. */
-int compact_if_worthwhile(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg);
+/*
+ * compact.c: one pass over the segments that are so dead. The caller holds lock_compact. progress may be NULL.
+ * -EINPROGRESS: a split has interrupted it, or compact_ration() has deferred some.
+ */
+int compact_if_worthwhile(struct store *store, unsigned min_dead, bool rationed, store_progress_fn progress, void *arg);
 /* compact_split.c: compact_if_due(), unless the process is busy with splits or with another store's compaction. */
 void compact_in_turn(struct store *store);
 /* Between these two calls and shortly after, no store of the process gets its turn. */
 void compact_hold(void);
 void compact_release(void);
+
+/* compact_ration.c: removes the struct candidate that must wait for other stores. Returns whether there was any. */
+bool compact_ration(struct store *store, struct keel_buffer *list);
+/* Makes the other stores wait for this one, until its compact_ration() knows more. */
+void compact_claim_begin(struct store *store);
+/* Notes a completed run. */
+void compact_claim_advance(struct store *store);
+/* Whether another compact_ration() would be in vain. */
+bool compact_claim_waits(struct store *store);
+/* Whether the store has shared segments left to compact, and its turn can be expected. */
+bool compact_claim_is_pending(struct store *store);
 
 #endif

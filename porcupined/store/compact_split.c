@@ -30,11 +30,15 @@ void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
 {
 	int r;
 
-	if (store->splitting || store->snapshots || !atomic_exchange(&store->compaction_due, false))
+	if (store->splitting || store->snapshots || compact_claim_waits(store))
 		return;
-	r = compact_if_worthwhile(store, SPLIT_DEAD, progress, arg);
+	if (!atomic_exchange(&store->compaction_due, false))
+		return;
+	r = compact_if_worthwhile(store, SPLIT_DEAD, true, progress, arg);
 	if (r == -EINPROGRESS || r == -ECANCELED)
 		store->compaction_due = true;
+	else
+		compact_claim_drop(store);
 	malloc_trim(0);
 }
 
@@ -44,7 +48,7 @@ int store_snapshot_prepare(struct store *store, store_progress_fn progress, void
 		return -EBUSY;
 	compact_if_due(store, progress, arg);
 	pthread_mutex_unlock(&store->lock_compact);
-	return 0;
+	return compact_claim_is_pending(store) ? -EBUSY : 0;
 }
 
 /* After splits all stores of a node have work, and together they would starve the clients. */
@@ -76,5 +80,7 @@ void compact_schedule(struct store *store)
 	}
 	pthread_mutex_unlock(&table->lock);
 	index_read_end(&store->index, &txn);
+	if (store->config.background_compaction)
+		compact_claim_begin(store);
 	keeper_request_compaction(store);
 }

@@ -60,6 +60,8 @@ int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, 
 int segment_unshare(struct segment_table *t, struct segment *s, const uint8_t *data, size_t n);
 /* Makes a hard link to a sealed segment in the directory dir. */
 int segment_link(const struct segment_table *t, uint64_t id, int dir);
+/* Whether the segment's file has other links, so that removing it frees nothing. 'size' may be NULL. */
+bool segment_is_shared(const struct segment_table *t, uint64_t id, uint64_t *size);
 /* Renames a .tmp to its name, durably. */
 int segment_publish(struct segment_table *t, struct segment *s);
 /* A pinned row with its fd open; NULL and errno if there is none. */

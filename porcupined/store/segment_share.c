@@ -2,6 +2,7 @@
 /* Segment files in splits and copies. The two stores of a split share their sealed segments as hard links. */
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/store/segment.h"
@@ -33,6 +34,19 @@ int segment_link(const struct segment_table *t, uint64_t id, int dir)
 
 	segment_name(name, id, false);
 	return linkat(t->dir, name, dir, name, 0) ? -errno : 0;
+}
+
+bool segment_is_shared(const struct segment_table *t, uint64_t id, uint64_t *size)
+{
+	char name[32];
+	struct stat st;
+
+	segment_name(name, id, false);
+	if (fstatat(t->dir, name, &st, 0) || st.st_nlink < 2)
+		return false;
+	if (size)
+		*size = (uint64_t)st.st_size;
+	return true;
 }
 
 /* A wait reports a write error in place of the next sync, so its result counts. */

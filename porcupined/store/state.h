@@ -184,6 +184,13 @@ struct log_position {
 	uint64_t segment, end, lsn;
 };
 
+/* A store's place in the order in which shared segments are compacted; under the lock of compact_ration.c. */
+struct compact_claim {
+	LIST_ENTRY(compact_claim) link;
+	uint64_t oldest;    /* at most the id of the first shared segment that it is to compact; 0: not in the list */
+	uint64_t review_ms; /* monotonic; until then it waits for the stores with older ones */
+};
+
 struct store {
 	struct store_config config;
 	char *path, *split_path;
@@ -267,6 +274,7 @@ struct store {
 	unsigned digests_taken, digests_done;
 	_Atomic bool keeper_ending;
 	_Atomic bool compaction_due; /* a split may have left most of the segments dead */
+	struct compact_claim claim;
 	struct keel_work keeper, ticker;
 	uint64_t tick_lsn;         /* promised_lsn at the last tick */
 	uint64_t compact_ms;       /* monotonic time of the next look for something to compact */
@@ -483,6 +491,8 @@ void compact_in_background(struct store *store);
 void compact_if_due(struct store *store, store_progress_fn progress, void *arg);
 /* After an open or a split: notes the dead bytes of a store with a range, and has them compacted soon. */
 void compact_schedule(struct store *store);
+/* compact_ration.c: other stores no longer wait for this one's compaction. */
+void compact_claim_drop(struct store *store);
 /* keeper.c: makes it due, in a store with a range. */
 void keeper_request_compaction(struct store *store);
 /* recover.c: brings segments and index to one state; called before the threads start. */

@@ -356,6 +356,7 @@ void store_close(struct store **at)
 	}
 	keel_workqueue_free(&store->own_workqueue);
 	split_discard(store);
+	compact_claim_drop(store);
 	manifest_free(&store->manifest);
 	uid_free(&store->uids);
 	keel_buffer_free(&store->events);

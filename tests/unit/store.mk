@@ -30,6 +30,7 @@ $(call store_unit,command,command.c proposer.c disk.c image.c power.c,$(store_DI
 $(call store_unit,replica,replica.c disk.c image.c,$(store_DISK))
 $(call store_unit,merge,merge.c proposer.c)
 $(call store_unit,split,split.c proposer.c disk.c image.c,$(store_DISK))
+$(call store_unit,ration,ration.c proposer.c,-Wl$(COMMA)--wrap=fstatvfs -Wl$(COMMA)--wrap=segment_publish)
 $(call store_unit,resume,resume.c)
 $(call store_unit,progress,progress.c proposer.c disk.c,$(store_DISK))
 $(call store_unit,handover,handover.c image.c)
