@@ -25,6 +25,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/tally.h"
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/serve/imap_server.h"
 #include "porcupined/serve/managesieve_server.h"
@@ -204,6 +205,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	node->refresh = event_new(node->base, -1, 0, on_refresh, node);
 	ret = node->restart && node->refresh ? keel_post_box_new(node->base, &node->box) : -ENOMEM;
 	if (!ret)
+		ret = tally_new(&node->tally);
+	if (!ret)
 		ret = cluster_options_init(node);
 	if (ret)
 		return ret;
@@ -298,6 +301,7 @@ static void on_end(struct keel_service *service, void *state)
 	if (node->refresh)
 		event_free(node->refresh);
 	cluster_options_free(node);
+	tally_free(&node->tally);
 	listeners_free(node);
 	configuration_free(node);
 	free(node);

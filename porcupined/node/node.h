@@ -30,6 +30,7 @@ struct outbound;
 struct parse_cache;
 struct script_cache;
 struct store;
+struct tally;
 struct trace;
 struct unsubscribe;
 
@@ -59,6 +60,7 @@ struct node {
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;
 	struct limits *limits;
+	struct tally *tally; /* outlasts a restart of the services */
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;
 	struct parse_cache *parsed;

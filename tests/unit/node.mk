@@ -5,3 +5,4 @@ $(eval $(call unit,node_settings,tests/unit/node/settings.c porcupined/node/sett
 $(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto,))
 $(eval $(call unit,node_health,tests/unit/node/health.c porcupined/daemon/health.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))
+$(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))

@@ -98,6 +98,7 @@ int cluster_options_init(struct node *node)
 		.election_ms = (unsigned)s->cluster_election_timeout,
 		.journal_size = s->cluster_journal_size,
 		.reserve = s->store_reserve,
+		.tally = node->tally,
 		.restart = member_wants_restart,
 		.directory_changed = member_changed_directory,
 		.answer = member_answer,

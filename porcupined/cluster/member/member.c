@@ -107,6 +107,7 @@ static void member_tick(struct member *member)
 	member_idle_tick(member);
 	member_progress_tick(member);
 	member_peers_tick(member);
+	member_tally_tick(member);
 	if (slow || requested || !member_is_idle(member))
 		member_groups_tick(member, slow);
 	else
@@ -189,6 +190,7 @@ static void *member_main(void *arg)
 	struct member *member = arg;
 
 	keel_owner_claim(&member->host.owner);
+	member_tally_start(member);
 	for (;;) {
 		/* The last round sends the last replies. */
 		const bool last = member->drain_end &&
@@ -204,6 +206,7 @@ static void *member_main(void *arg)
 	}
 	eventfd_write(member->cancel, 1);
 	event_del(member->listener);
+	member_tally_stop(member);
 	member_wind_down(member);
 	while (member->tasks || member->journal.writing)
 		event_base_loop(member->base, EVLOOP_ONCE);

@@ -17,6 +17,7 @@
 #include "porcupined/store/store.h"
 
 struct member;
+struct tally;
 
 struct member_options {
 	const char *path;   /* of the store */
@@ -36,6 +37,7 @@ struct member_options {
 	unsigned retry_ms; /* from a local error until restart() */
 	uint64_t journal_size;
 	uint64_t reserve;
+	struct tally *tally; /* borrowed; shared with the peers */
 
 	/* Both run on the member's thread. */
 	void (*restart)(void *arg, bool failed); /* the store and the member must be closed and opened again */

@@ -269,6 +269,8 @@ bool member_frame_receive(struct member_peer *peer, const struct peer_frame *fra
 		return mail_router_receive(peer->member->router, peer->id, frame->body, frame->len);
 	case PEER_RELAY:
 		return member_relay_receive(peer, frame);
+	case PEER_TALLY:
+		return member_tally_receive(peer->member, frame);
 	case PEER_STATUS:
 		return member_status_receive(peer, frame);
 	case PEER_MAP:
@@ -330,6 +332,7 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	member->tick_time = 0;
 	cluster_contact_hear(&peer->contact);
 	member_status_send(peer, NULL, false);
+	member_tally_greet(peer);
 	if (!replaces)
 		keel_log(KEEL_LOG_NOTICE, "cluster: peer connected", "name", node->name, NULL);
 }

@@ -10,6 +10,7 @@
 #include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/cluster/member/recovery.h"
+#include "porcupined/cluster/member/tally.h"
 #include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"
@@ -62,6 +63,7 @@ struct member_peer {
 	uint64_t dial_time;
 	char address[PEER_ADDRESS_SIZE]; /* to dial next, or "" for the map's */
 	struct member_peer_search search;
+	struct member_peer_tally tally;
 	struct cluster_report report;
 	bool has_verdict; /* it is a member of the root group, and has sent its own */
 	struct cluster_health verdict;
@@ -192,6 +194,7 @@ struct member {
 		bool unsaved, saving; /* the credentials' files */
 	} authority;
 	struct member_recovery recovery;
+	struct member_tally tally;
 	bool full, removed, stopping, restarting;
 	uint64_t drain_end; /* not 0: the thread ends by then */
 	uint64_t failed_time;

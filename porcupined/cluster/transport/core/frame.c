@@ -193,7 +193,7 @@ enum peer_result peer_frame_decode(struct peer_frame *frame, const void *data, s
 	length = keel_cursor_le32(&in);
 	if (frame->version != PEER_VERSION)
 		return PEER_BAD_VERSION;
-	if (type < REPLICA_APPEND || (type > REPLICA_TIMEOUT_NOW && type < PEER_HELLO) || type > PEER_RELAY)
+	if (type < REPLICA_APPEND || (type > REPLICA_TIMEOUT_NOW && type < PEER_HELLO) || type > PEER_TALLY)
 		return PEER_BAD_TYPE;
 	if (length > (type == PEER_RELAY ? PEER_RELAY_MAX : PEER_BODY_MAX))
 		return PEER_TOO_LARGE;

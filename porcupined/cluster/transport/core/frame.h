@@ -52,6 +52,7 @@ enum peer_type {
 	PEER_VIEW = 30,
 	PEER_CHANGE = 31,
 	PEER_RELAY = 32,
+	PEER_TALLY = 33,
 };
 
 struct peer_frame {
