@@ -44,7 +44,7 @@ struct server {
 	struct site *site;
 	struct admission *admission;
 	uint64_t open;
-	bool stopping;
+	bool stopping, console_tls;
 	void (*drained)(void *arg);
 	void *arg;
 };
@@ -82,9 +82,9 @@ static void leave(struct visit *v)
 		server->drained(server->arg);
 }
 
-static void visit_on_ended(struct admission_ticket *ticket, bool sent)
+static void visit_on_ended(struct keel_http_response *response, bool sent)
 {
-	struct visit *v = KEEL_CONTAINER_OF(ticket, struct visit, ticket);
+	struct visit *v = KEEL_CONTAINER_OF(response, struct visit, ticket.response);
 
 	if (sent) {
 		keel_count_by(&broker_metric.sent, v->size);
@@ -115,7 +115,7 @@ static void reply(struct visit *v, int status, const char *type, struct evbuffer
 		evbuffer_drain(body, v->size);
 		v->size = 0;
 	}
-	if (!admission_respond(v->server->admission, &v->ticket, v->request)) {
+	if (!admission_respond(&v->ticket, v->request)) {
 		/* the client is gone; this frees the request */
 		evhttp_send_reply(v->request, status, NULL, NULL);
 		v->outcome = "broken off";
@@ -320,7 +320,7 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 	}
 	*v = (struct visit){ .server = server,
 			     .request = request,
-			     .ticket.ended = visit_on_ended,
+			     .ticket.response.ended = visit_on_ended,
 			     .site = site_get(server->site),
 			     .began = keel_clock_ns(CLOCK_MONOTONIC) };
 	name_client(request, v->client);
@@ -354,7 +354,7 @@ static void on_request(struct evhttp_request *request, void *arg)
 	struct server *server = arg;
 	char client[64];
 
-	admission_begin(server->admission, request);
+	keel_http_request_begin(request);
 	if (server->central && url && !strncmp(url, WIRE_PREFIX, strlen(WIRE_PREFIX))) {
 		name_client(request, client);
 		central_serve(server->central, request, client);
@@ -370,26 +370,43 @@ static void on_console_request(struct evhttp_request *request, void *arg)
 	const struct server *server = arg;
 	char client[64];
 
-	admission_begin(server->admission, request);
+	keel_http_request_begin(request);
 	name_client(request, client);
 	console_serve(server->console, request, client);
 }
 
 /* ---- the server ---------------------------------------------------------------------------------------------------------------------------- */
 
+static struct bufferevent *stream_new(const struct server *server, struct evhttp *http, bool tls)
+{
+	struct bufferevent *stream;
+
+	if (tls)
+		stream = keel_web_stream_alloc(server->base, SSL_new(server->tls));
+	else
+		stream = keel_http_bound(bufferevent_socket_new(server->base, -1, BEV_OPT_CLOSE_ON_FREE));
+	return admission_watch(server->admission, http, stream);
+}
+
 static struct bufferevent *on_secure(struct event_base *base, void *arg)
 {
 	const struct server *server = arg;
 
-	return admission_watch(server->admission, keel_web_stream_alloc(base, SSL_new(server->tls)));
+	return stream_new(server, server->secure, true);
 }
 
 static struct bufferevent *on_plain(struct event_base *base, void *arg)
 {
 	const struct server *server = arg;
 
-	return admission_watch(server->admission,
-			       keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE)));
+	return stream_new(server, server->plain, false);
+}
+
+static struct bufferevent *on_console(struct event_base *base, void *arg)
+{
+	const struct server *server = arg;
+
+	return stream_new(server, server->console_http, server->console_tls);
 }
 
 static struct evhttp *new_http(struct server *server, uint64_t timeout)
@@ -500,8 +517,8 @@ int server_accept_console(struct server *server, int fd, const struct broker_set
 		return -ENOMEM;
 	http_allow_post(server->console_http);
 	evhttp_set_gencb(server->console_http, on_console_request, server);
-	if (s->console_tls)
-		evhttp_set_bevcb(server->console_http, on_secure, server);
+	server->console_tls = s->console_tls;
+	evhttp_set_bevcb(server->console_http, on_console, server);
 	return socket_add(server, server->console_http, fd);
 }
 

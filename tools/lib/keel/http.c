@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "tools/lib/keel/http_admission.h"
 #include "tools/lib/keel/log.h"
 
 #define HEADERS_MOST 16384 /* octets */
@@ -54,6 +55,7 @@ void keel_http_reply(struct evhttp_request *request, int status, const char *typ
 	struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
 	char length[24];
 
+	keel_http_request_begin(request);
 	/* libevent 2.1 sends the body of a reply to HEAD, and omits its Content-Length (RFC 9110 9.3.2). */
 	if (evhttp_request_get_command(request) != EVHTTP_REQ_HEAD &&
 	    evbuffer_add(evhttp_request_get_output_buffer(request), body, len)) {
@@ -142,6 +144,7 @@ void keel_http_free(struct evhttp *http)
 	if (!http)
 		return;
 	http_pause_cancel(http, NULL);
+	keel_http_admission_forget(http);
 	evhttp_free(http);
 }
 

@@ -129,3 +129,50 @@ bool keel_networks_contain(const struct keel_networks *networks, const struct in
 			return true;
 	return false;
 }
+
+int keel_networks_check_nat64(char *const *texts, const char *setting, struct keel_buffer *error)
+{
+	const int ret = keel_networks_check(texts, setting, error);
+
+	for (size_t i = 0; !ret && texts && texts[i]; i++) {
+		struct keel_network prefix = { 0 };
+		bool valid;
+
+		network_parse(texts[i], &prefix);
+		valid = prefix.length == 96 || (prefix.length >= 32 && prefix.length <= 64 && prefix.length % 8 == 0);
+		if (valid && !IN6_IS_ADDR_V4MAPPED(&prefix.address))
+			continue;
+		keel_buffer_printf(error, "%s: \"%s\" is not an IPv6 prefix of length 32, 40, 48, 56, 64 or 96",
+				   setting, texts[i]);
+		return -EINVAL;
+	}
+	return ret;
+}
+
+static struct in6_addr address_extract(const struct in6_addr *address, const struct keel_network *prefix)
+{
+	struct in6_addr mapped = address_map((struct in_addr){ 0 });
+	size_t from = prefix->length / 8;
+
+	for (size_t to = MAPPED_PREFIX_BITS / 8; to < sizeof(mapped); to++) {
+		from += from == 8; /* bits 64 to 71 are reserved */
+		mapped.s6_addr[to] = address->s6_addr[from++];
+	}
+	return mapped;
+}
+
+struct in6_addr keel_networks_client(const struct in6_addr *address, const struct keel_networks *nat64)
+{
+	static const struct keel_network well_known = { { .s6_addr = { 0, 0x64, 0xff, 0x9b } }, 96 };
+	struct in6_addr client = *address;
+
+	if (IN6_IS_ADDR_V4MAPPED(address))
+		return client;
+	if (network_contains(&well_known, address))
+		return address_extract(address, &well_known);
+	for (size_t i = 0; nat64 && i < nat64->n; i++)
+		if (nat64->list[i].length <= MAPPED_PREFIX_BITS && network_contains(&nat64->list[i], address))
+			return address_extract(address, &nat64->list[i]);
+	memset(client.s6_addr + 8, 0, 8);
+	return client;
+}

@@ -27,5 +27,12 @@ bool keel_networks_contain(const struct keel_networks *networks, const struct in
 struct in6_addr keel_networks_address(const struct sockaddr *address);
 /* The same for a numeric address, which may have a zone; "::" if it is none. */
 struct in6_addr keel_networks_address_parse(const char *text);
+/* Validates a list of NAT64 prefixes, as keel_networks_check() does. */
+int keel_networks_check_nat64(char *const *texts, const char *setting, struct keel_buffer *error);
+/*
+ * The client that limits count for an address: an IPv4 address, also if 64:ff9b::/96 or one of the NAT64 prefixes embeds
+ * it (RFC 6052 2.2), or else the IPv6 /64. 'nat64' may be NULL. A client maps to itself.
+ */
+struct in6_addr keel_networks_client(const struct in6_addr *address, const struct keel_networks *nat64);
 
 #endif

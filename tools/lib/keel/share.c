@@ -5,24 +5,18 @@
 #include <string.h>
 
 #include "tools/lib/keel/assert.h"
+#include "tools/lib/keel/networks.h"
 
+#define OLDEST_COMPARED 32
 #define USEC_PER_SEC 1000000
 
 struct keel_share_client {
 	LIST_ENTRY(keel_share_client) link;
+	struct keel_share_pool *pool;
 	struct in6_addr prefix;
 	size_t held;
 	TAILQ_HEAD(, keel_share) preemptible; /* oldest first */
 };
-
-static struct in6_addr prefix_of(const struct in6_addr *address)
-{
-	struct in6_addr prefix = *address;
-
-	if (!IN6_IS_ADDR_V4MAPPED(address))
-		memset(prefix.s6_addr + 8, 0, 8);
-	return prefix;
-}
 
 /* Multiply-shift hashing; one half of a prefix is always zero. */
 static size_t bucket_of(const struct keel_share_pool *pool, const struct in6_addr *prefix)
@@ -36,7 +30,7 @@ static size_t bucket_of(const struct keel_share_pool *pool, const struct in6_add
 
 static struct keel_share_client *client_find(const struct keel_share_pool *pool, const struct in6_addr *address)
 {
-	const struct in6_addr prefix = prefix_of(address);
+	const struct in6_addr prefix = keel_networks_client(address, NULL);
 	struct keel_share_client *client = LIST_FIRST(&pool->buckets[bucket_of(pool, &prefix)]);
 
 	while (client && !IN6_ARE_ADDR_EQUAL(&client->prefix, &prefix))
@@ -50,7 +44,8 @@ static struct keel_share_client *client_add(struct keel_share_pool *pool, const 
 
 	if (!client)
 		return NULL;
-	client->prefix = prefix_of(address);
+	client->prefix = keel_networks_client(address, NULL);
+	client->pool = pool;
 	TAILQ_INIT(&client->preemptible);
 	LIST_INSERT_HEAD(&pool->buckets[bucket_of(pool, &client->prefix)], client, link);
 	return client;
@@ -95,13 +90,44 @@ void keel_share_put(struct keel_share_pool *pool, struct keel_share *share)
 
 void keel_share_set_preemptible(struct keel_share *share, bool preemptible)
 {
+	struct keel_share_class *class;
+
 	if (!share->client || share->preemptible == preemptible)
 		return;
+	class = &share->client->pool->classes[share->class];
 	share->preemptible = preemptible;
-	if (preemptible)
-		TAILQ_INSERT_TAIL(&share->client->preemptible, share, link);
-	else
+	if (!preemptible) {
 		TAILQ_REMOVE(&share->client->preemptible, share, link);
+		TAILQ_REMOVE(&class->preemptible, share, order);
+		class->count--;
+		return;
+	}
+	if (!class->count++) /* a zeroed head is not a list */
+		TAILQ_INIT(&class->preemptible);
+	TAILQ_INSERT_TAIL(&share->client->preemptible, share, link);
+	TAILQ_INSERT_TAIL(&class->preemptible, share, order);
+}
+
+size_t keel_share_count(const struct keel_share_pool *pool, const struct in6_addr *address)
+{
+	const struct keel_share_client *client = client_find(pool, address);
+
+	return client ? client->held : 0;
+}
+
+size_t keel_share_count_siblings(const struct keel_share *share)
+{
+	return share->client->held - 1;
+}
+
+struct keel_share *keel_share_find_oldest(const struct keel_share_pool *pool, unsigned class)
+{
+	struct keel_share *victim = TAILQ_FIRST(&pool->classes[class].preemptible), *share = victim;
+
+	for (unsigned i = 0; share && i < OLDEST_COMPARED; i++, share = TAILQ_NEXT(share, order))
+		if (share->client->held > victim->client->held)
+			victim = share;
+	return victim;
 }
 
 struct keel_share *keel_share_find_victim(const struct keel_share_pool *pool, const struct in6_addr *address)

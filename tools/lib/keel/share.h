@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fair shares of a limited resource, such as connections or requests, and a least transfer rate. A client is an IPv4
- * address or an IPv6 /64. Pure apart from one allocation for each client; for one thread.
+ * Fair shares of a limited resource, such as connections or requests, and a least transfer rate. A client is what
+ * keel_networks_client() makes of an address. Pure apart from one allocation for each client; for one thread.
  */
 #ifndef KEEL_SHARE_H
 #define KEEL_SHARE_H
@@ -13,11 +13,13 @@
 #include <sys/queue.h>
 
 #define KEEL_SHARE_BUCKETS 1024
+#define KEEL_SHARE_CLASSES 10
 
 /* One unit, embedded in its holder. Zeroed, it holds nothing. */
 struct keel_share {
 	struct keel_share_client *client;
-	TAILQ_ENTRY(keel_share) link;
+	TAILQ_ENTRY(keel_share) link, order;
+	uint8_t class; /* 0 when granted; the holder may change it while the share is not preemptible */
 	bool preemptible;
 };
 
@@ -27,6 +29,10 @@ struct keel_share_pool {
 	uint64_t seed; /* random, so that clients cannot choose their bucket; set while the pool is empty */
 
 	size_t total;
+	struct keel_share_class {
+		TAILQ_HEAD(, keel_share) preemptible; /* oldest first */
+		size_t count;
+	} classes[KEEL_SHARE_CLASSES];
 	LIST_HEAD(, keel_share_client) buckets[KEEL_SHARE_BUCKETS];
 };
 
@@ -49,6 +55,14 @@ void keel_share_set_preemptible(struct keel_share *share, bool preemptible);
  * address NULL stands for a client that holds nothing.
  */
 struct keel_share *keel_share_find_victim(const struct keel_share_pool *pool, const struct in6_addr *address);
+/*
+ * A victim in constant time, also where all clients hold equally many: among the few shares of a class that have been
+ * preemptible longest, the oldest of the client that holds most. NULL if none is preemptible.
+ */
+struct keel_share *keel_share_find_oldest(const struct keel_share_pool *pool, unsigned class);
+/* The shares of the client with that address; the other shares of a share's client. */
+size_t keel_share_count(const struct keel_share_pool *pool, const struct in6_addr *address);
+size_t keel_share_count_siblings(const struct keel_share *share);
 
 /*
  * A transfer starts with grace_ms of credit, and every 'bytes_per_second' bytes add a second. The credit never exceeds
