@@ -6,6 +6,7 @@
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/services.h"
+#include "porcupined/node/http.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -68,6 +69,7 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 	node_configuration_free(&node->configuration);
 	node->configuration = next;
 	node->settings = &next->settings;
+	node_http_configure(node);
 	copy_write(node);
 	configuration_publish(node);
 }

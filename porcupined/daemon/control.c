@@ -330,7 +330,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o}", "version", OSNC_VERSION,
 				  "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
 				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
-				  (json_int_t)limits_sessions(node->limits), "received",
+				  (json_int_t)capacity_sessions(node->capacity), "received",
 				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
 				  "loops", (int)node->n_loops, "ports", ports, "store", store));
 }

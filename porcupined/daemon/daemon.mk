@@ -13,5 +13,6 @@ $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
+	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace))

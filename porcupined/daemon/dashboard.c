@@ -15,7 +15,7 @@
 #include "porcupined/daemon/sampler.h"
 #include "porcupined/admin/dashboard/page.h"
 #include "porcupined/node/configuration.h"
-#include "porcupined/node/tls.h"
+#include "porcupined/node/http.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
@@ -179,13 +179,6 @@ static void dashboard_serve(struct evhttp_request *request, void *arg)
 	keel_web_visit_exit(&visit);
 }
 
-static struct bufferevent *dashboard_stream_alloc(struct event_base *base, void *arg)
-{
-	const struct rules *rules = ((const struct node *)arg)->rules;
-
-	return keel_web_stream_alloc(base, rules && rules->tls ? tls_session(rules->tls, -1) : NULL);
-}
-
 static void dashboard_tick(evutil_socket_t fd, short what, void *sampler)
 {
 	sampler_tick(sampler);
@@ -220,7 +213,7 @@ int dashboard_start(struct node *node)
 	keel_web_password_hash(node->member_options->name, hash);
 	snprintf(cookie, sizeof(cookie), "porcupine_%.8s_%u", hash, dashboard->port);
 	dashboard->web = keel_web_alloc(cookie, true);
-	dashboard->http = keel_http_new(node->base, HTTP_TIMEOUT_SECONDS);
+	dashboard->http = node_http_new(node, HTTP_TIMEOUT_SECONDS, true);
 	dashboard->timer = event_new(node->base, -1, EV_PERSIST, dashboard_tick, &dashboard->sampler);
 	if (!dashboard->web || !dashboard->http || !dashboard->timer ||
 	    event_add(dashboard->timer, &(struct timeval){ .tv_sec = 1 }) ||
@@ -228,7 +221,6 @@ int dashboard_start(struct node *node)
 		return -ENOMEM;
 	dashboard->fd = -1;
 	evhttp_set_allowed_methods(dashboard->http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
-	evhttp_set_bevcb(dashboard->http, dashboard_stream_alloc, node);
 	evhttp_set_gencb(dashboard->http, dashboard_serve, dashboard);
 	sampler_tick(&dashboard->sampler);
 	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "dashboard", "port", KEEL_N(dashboard->port), NULL);

@@ -11,6 +11,7 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/net/listener.h"
+#include "porcupined/node/http.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/site.h"
 #include "tools/lib/keel/cleanup.h"
@@ -51,7 +52,7 @@ int discovery_start(struct node *node)
 	if (node->autoconfig_fd < 0)
 		return 0;
 	node->autoconfig_port = keel_endpoint_port(node->autoconfig_fd);
-	node->autoconfig = keel_http_new(node->base, HTTP_TIMEOUT_SECONDS);
+	node->autoconfig = node_http_new(node, HTTP_TIMEOUT_SECONDS, false);
 	if (!node->autoconfig || evhttp_set_cb(node->autoconfig, "/mail/config-v1.1.xml", autoconfig_reply, node) ||
 	    evhttp_set_cb(node->autoconfig, "/.well-known/autoconfig/mail/config-v1.1.xml", autoconfig_reply, node) ||
 	    !keel_http_add_socket(node->autoconfig, node->autoconfig_fd))

@@ -23,6 +23,7 @@
 #include "porcupined/daemon/services.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/tally.h"
@@ -54,6 +55,7 @@ static const struct listener_kind kinds[] = {
 	{ "imaps", &imap_server_kind, offsetof(struct node_settings, imaps_listen), true },
 	{ "managesieve", &managesieve_server_kind, offsetof(struct node_settings, managesieve_listen), false },
 };
+_Static_assert(KEEL_COUNT(kinds) <= KEEL_SHARE_CLASSES, "each protocol has a class of its own");
 
 /* ---- as root ------------------------------------------------------------------------------------- */
 
@@ -207,6 +209,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		ret = tally_new(&node->tally);
 	if (!ret)
+		ret = node_http_init(node, capacity_budget_read().http);
+	if (!ret)
 		ret = cluster_options_init(node);
 	if (ret)
 		return ret;
@@ -293,6 +297,7 @@ static void on_end(struct keel_service *service, void *state)
 	dashboard_free(node);
 	unsubscribe_free(node);
 	metrics_end(&node->metrics);
+	node_http_exit(node);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);
 	keel_post_box_free(&node->box);

@@ -18,6 +18,7 @@
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/parse_cache.h"
 #include "porcupined/node/tls.h"
@@ -28,6 +29,7 @@
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
 
+#define METRICS_TIMEOUT_SECONDS 30
 #define TRACE_ROOM 65536 /* for the trace field in front of the largest message */
 
 int services_fail(const char *what, int ret, struct keel_buffer *error)
@@ -161,6 +163,7 @@ static int start_loops(struct node *node)
 			return ret;
 	}
 	for (size_t i = 0; i < n; i++) {
+		linger_limit(node->loops[i]->linger, capacity_budget_read().lingering / n);
 		ret = loop_start(node->loops[i]);
 		if (ret)
 			return ret;
@@ -181,8 +184,11 @@ static int start_workers(struct node *node)
 
 static int start_rest(struct node *node)
 {
+	const struct capacity_budget budget = capacity_budget_read();
 	int ret = limits_new(&node->limits);
 
+	if (!ret)
+		ret = capacity_new(&budget, &node->capacity);
 	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
@@ -204,7 +210,8 @@ static int start_rest(struct node *node)
 	if (!ret && node->metrics_fd >= 0) {
 		node->metrics_port = keel_endpoint_port(node->metrics_fd);
 		evutil_make_socket_nonblocking(node->metrics_fd);
-		ret = metrics_serve(node->base, node->metrics_fd, health_answer, node, &node->metrics);
+		node->metrics = node_http_new(node, METRICS_TIMEOUT_SECONDS, false);
+		ret = node->metrics ? metrics_serve(node->metrics, node->metrics_fd, health_answer, node) : -ENOMEM;
 		if (!ret)
 			node->metrics_fd = -1;
 	}
@@ -306,4 +313,5 @@ void services_free(struct node *node)
 	mail_free(&node->router);
 	member_free(&node->member);
 	limits_free(&node->limits);
+	capacity_free(&node->capacity);
 }

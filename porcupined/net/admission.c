@@ -5,7 +5,11 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/net/proxy.h"
+#include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
+#include "tools/lib/keel/container.h"
+
+#define PROGRESS_BYTES (64u << 10) /* of mail, after which a session counts as new */
 
 void admission_report(const struct connection *c, const char *reason)
 {
@@ -15,34 +19,120 @@ void admission_report(const struct connection *c, const char *reason)
 								 .reason = reason });
 }
 
+static void victims_end(struct keel_post *post)
+{
+	struct loop *loop = KEEL_CONTAINER_OF(post, struct loop, victims_post);
+	struct capacity_slot *slot;
+
+	while ((slot = capacity_victim_take(loop->node->capacity, &loop->sessions))) {
+		struct connection *c = KEEL_CONTAINER_OF(slot, struct connection, slot);
+
+		keel_count(&node_metric.closed_full);
+		admission_report(c, "closed without a login, for a new connection (limits.connections)");
+		/* A sender must learn that its message is stored, or it sends it again. */
+		if (c->waiting && (!c->kind->secret || c->user))
+			c->displaced = true;
+		else
+			connection_end(c, CONNECTION_DISPLACED);
+	}
+}
+
+static void victims_notify(struct capacity_owner *owner)
+{
+	struct loop *loop = KEEL_CONTAINER_OF(owner, struct loop, sessions);
+
+	keel_post_send(loop->box, &loop->victims_post);
+}
+
+void admission_init(struct loop *loop)
+{
+	loop->sessions.notify = victims_notify;
+	loop->victims_post.run = victims_end;
+}
+
 /* A balancer's own loopback is not this host's: 'via_local' tells whether the socket's peer is on this host. */
 static void client_identify(struct connection *c, const struct sockaddr *address, bool via_local)
 {
 	c->local = keel_endpoint_peer(address, c->peer, &c->key) && via_local;
 	c->address = keel_networks_address(address);
+	c->client = keel_networks_client(&c->address, &c->rules->nat64);
+	if (IN6_IS_ADDR_V4MAPPED(&c->client))
+		c->key = (uint64_t)0xffff << 48 | c->client.s6_addr32[3];
 	c->exempt = (c->local && c->rules->exempt_loopback) || keel_networks_contain(&c->rules->trusted, &c->address);
 }
 
 static enum admission client_count(struct connection *c, uint64_t per_address)
 {
-	struct limits *limits = c->loop->node->limits;
+	static const char *const reasons[] = {
+		[CAPACITY_CLIENT_FULL] = "too many connections (limits.connections_per_address)",
+		[CAPACITY_TOTAL_FULL] = "too many connections (limits.connections)",
+		[CAPACITY_NO_DESCRIPTORS] = "too many connections for the limit on descriptors (LimitNOFILE)",
+	};
+	const struct capacity_request request = {
+		.owner = &c->loop->sessions,
+		.client = c->client,
+		.protocol = c->protocol,
+		/* Any client of SMTP can have a spool file opened. */
+		.descriptors = c->kind->secret || c->exempt ? 1 : 2,
+		.trusted = c->exempt,
+		.now = loop_monotonic_ms(),
+		.total_max = c->rules->connections,
+		.client_max = c->exempt ? 0 : per_address,
+		.reserved = c->rules->reserved_connections,
+	};
+	const enum capacity_verdict verdict = capacity_get(c->loop->node->capacity, &c->slot, &request);
 
-	c->slot = c->key;
-	c->counted = limits_enter(limits, c->slot, c->rules->connections, c->exempt ? 0 : per_address);
-	if (c->counted)
+	if (verdict == CAPACITY_GRANTED)
 		return ADMISSION_GRANTED;
-	admission_report(c, limits_sessions(limits) >= c->rules->connections
-				    ? "too many connections (limits.connections)"
-				    : "too many connections (limits.connections_per_address)");
+	admission_report(c, reasons[verdict]);
 	return ADMISSION_REFUSED;
 }
 
 enum admission admission_start(struct connection *c, const struct sockaddr *peer)
 {
 	client_identify(c, peer, true);
+	deadline_init(c);
 	if (!keel_networks_contain(&c->rules->proxies, &c->address))
 		return client_count(c, c->rules->connections_per_address);
 	return client_count(c, 0) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
+}
+
+void admission_receive(struct connection *c, size_t bytes)
+{
+	deadline_receive(c, bytes);
+	if (c->kind->secret || c->exempt)
+		return;
+	c->progress += bytes;
+	if (c->progress < PROGRESS_BYTES)
+		return;
+	c->progress = 0;
+	capacity_renew(c->loop->node->capacity, &c->slot, loop_monotonic_ms());
+}
+
+bool admission_login(struct connection *c, uint64_t user_key)
+{
+	struct node *node = c->loop->node;
+	const uint64_t limit = c->rules->sessions_per_user;
+
+	/* POP3 may log in again after the maildrop was in use. */
+	if (limit && !(c->counted && c->user_key == user_key)) {
+		if (!limits_enter(node->limits, user_key, limit))
+			return false;
+		if (c->counted)
+			limits_leave(node->limits, c->user_key);
+		c->counted = true;
+		c->user_key = user_key;
+	}
+	capacity_settle(node->capacity, &c->slot, !limit);
+	return true;
+}
+
+void admission_end(struct connection *c)
+{
+	deadline_exit(c);
+	capacity_put(c->loop->node->capacity, &c->slot);
+	if (c->counted)
+		limits_leave(c->loop->node->limits, c->user_key);
 }
 
 /* Takes only the header's bytes from the socket: a TLS handshake may follow in the same segment. */
@@ -81,7 +171,7 @@ enum admission admission_continue(struct connection *c)
 		c->address = in6addr_any; /* an unnamed client must not inherit the balancer's right to relay */
 		return ADMISSION_GRANTED;
 	}
-	limits_leave(c->loop->node->limits, c->slot);
+	capacity_put(c->loop->node->capacity, &c->slot);
 	client_identify(c, &header.client.any, c->local);
 	return client_count(c, c->rules->connections_per_address);
 }

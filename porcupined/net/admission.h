@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Before a protocol starts: the client's address, from the socket or a PROXY header, and the connection limits. */
+/* The client's address, from the socket or a PROXY header, and its session's place within the limits. For a loop's thread. */
 #ifndef PORCUPINED_NET_ADMISSION_H
 #define PORCUPINED_NET_ADMISSION_H
 
@@ -12,8 +12,14 @@ enum admission {
 	ADMISSION_FAILED,  /* close without a reply */
 };
 
+void admission_init(struct loop *loop);
 enum admission admission_start(struct connection *c, const struct sockaddr *peer);
 enum admission admission_continue(struct connection *c);
+/* Input has arrived. */
+void admission_receive(struct connection *c, size_t bytes);
+/* Counts the session for a user, if limits.sessions_per_user is set, and keeps it from giving way. False at that limit. */
+bool admission_login(struct connection *c, uint64_t user_key);
+void admission_end(struct connection *c);
 /* Logs and traces the refusal of a whole connection. */
 void admission_report(const struct connection *c, const char *reason);
 

@@ -55,8 +55,7 @@ void connection_close(struct connection *c)
 	else
 		close(c->fd);
 	keel_gauge_add(c->kind->sessions, -1);
-	if (c->counted)
-		limits_leave(c->loop->node->limits, c->slot);
+	admission_end(c);
 	if (!c->holds)
 		destroy(c);
 }
@@ -156,6 +155,7 @@ static int put_out(struct connection *c, struct keel_buffer *out)
 		ret = keel_buffer_append(&c->output, out->data + n, out->len - (size_t)n);
 		event_add(&c->write_event, NULL);
 	}
+	deadline_reply(c);
 	if (out->cap > OUT_KEPT)
 		keel_buffer_free(out);
 	return ret;
@@ -312,6 +312,9 @@ static void take_input(struct connection *c)
 				read_off(c);
 			break;
 		}
+		/* Only now: bytes that never complete a TLS record must not keep the session. */
+		loop_touch(loop, c, (enum loop_list)c->list);
+		admission_receive(c, (size_t)n);
 		keel_buffer_clear(&loop->out);
 		step(c, loop->input, loop->input + n);
 		if (c->kind->secret)
@@ -366,7 +369,6 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 		connection_expire(c, CONNECTION_REVOKED);
 		return;
 	}
-	loop_touch(c->loop, c, (enum loop_list)c->list);
 	take_input(c);
 }
 
@@ -388,6 +390,8 @@ void connection_resume(struct connection *c)
 	if (c->kind->secret && input.len)
 		OPENSSL_cleanse(input.data, input.len);
 	keel_buffer_free(&input);
+	if (c->displaced && !c->waiting)
+		connection_end(c, CONNECTION_DISPLACED);
 	if (more_inside(c))
 		take_input(c);
 	connection_drop(c);
@@ -431,9 +435,9 @@ static void on_writable(evutil_socket_t fd, short what, void *arg)
 
 /* ---- beginning and ending --------------------------------------------------------------------------- */
 
-void connection_new(struct loop *loop, const struct connection_kind *kind, int fd, const struct sockaddr *address,
-		    bool secure)
+void connection_new(struct loop *loop, const struct listener *listener, int fd, const struct sockaddr *address)
 {
+	const struct connection_kind *kind = listener->kind;
 	struct connection *c = calloc(1, kind->size);
 
 	keel_count(kind->taken);
@@ -445,7 +449,8 @@ void connection_new(struct loop *loop, const struct connection_kind *kind, int f
 	c->loop = loop;
 	c->fd = fd;
 	c->rules = rules_get(loop->rules);
-	c->secure = secure;
+	c->secure = listener->secure;
+	c->protocol = listener->protocol;
 	keel_buffer_init(&c->input, 0);
 	keel_buffer_init(&c->output, 0);
 	event_assign(&c->read_event, loop->base, fd, EV_READ | EV_PERSIST, on_readable, c);
@@ -472,4 +477,13 @@ void connection_expire(struct connection *c, enum connection_end why)
 	keel_buffer_clear(&c->loop->out);
 	c->kind->expire(c, why, &c->loop->out);
 	step(c, NULL, NULL);
+}
+
+void connection_end(struct connection *c, enum connection_end why)
+{
+	connection_hold(c);
+	if (!c->dead && !c->waiting)
+		connection_expire(c, why);
+	connection_close(c);
+	connection_drop(c);
 }

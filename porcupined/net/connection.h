@@ -14,11 +14,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "porcupined/net/capacity.h"
+#include "porcupined/net/deadline.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/buffer.h"
 
 struct connection;
 struct connection_user;
+struct listener;
 struct loop;
 struct rules;
 
@@ -31,11 +34,11 @@ enum connection_verdict {
 	CONNECTION_CLOSE, /* the end, once the output has gone */
 };
 
-enum connection_end { CONNECTION_TIMEOUT, CONNECTION_SHUTDOWN, CONNECTION_REVOKED };
+enum connection_end { CONNECTION_TIMEOUT, CONNECTION_SHUTDOWN, CONNECTION_REVOKED, CONNECTION_DISPLACED };
 /* Initializes a table from enum connection_end to a protocol's reasons. */
 #define CONNECTION_END_REASONS(prefix) \
 	{ \
-		prefix##TIMEOUT, prefix##SHUTDOWN, prefix##REVOKED \
+		prefix##TIMEOUT, prefix##SHUTDOWN, prefix##REVOKED, prefix##CONNECTIONS \
 	}
 
 /* A protocol. Its state embeds struct connection as the first member. */
@@ -43,7 +46,7 @@ struct connection_kind {
 	const char *name;
 	size_t size;
 	uint8_t list; /* enum loop_list: which timeout counts */
-	bool secret;  /* its input may hold passwords, and is wiped */
+	bool secret;  /* it has a login; its input may hold passwords, and is wiped */
 	_Atomic uint64_t *taken;
 	_Atomic int64_t *sessions;
 	/* Makes the session and greets; refuse: with the refusal, then step() closes. False: no memory. */
@@ -70,14 +73,20 @@ struct connection {
 	struct connection *next, *previous; /* of its timeout list */
 	uint64_t active;                    /* loop seconds */
 	struct in6_addr address;            /* of the client, for keel_networks_contain() */
-	uint64_t key;                       /* for limits */
-	uint64_t slot;                      /* under which the session is counted: key, or its user's */
-	struct connection_user *user;       /* owned; NULL before a login */
-	char *name;                         /* owned; see client_name.h; NULL before a look-up */
+	struct in6_addr client;             /* that the limits count; see keel_networks_client() */
+	uint64_t key;                       /* the same for limits.h */
+	uint64_t user_key;                  /* under which the session is counted */
+	struct capacity_slot slot;
+	struct deadline deadline;
+	size_t progress;              /* bytes of input since capacity_renew() */
+	struct connection_user *user; /* owned; NULL before a login */
+	char *name;                   /* owned; see client_name.h; NULL before a look-up */
 	int fd;
-	unsigned holds; /* jobs that refer to it */
-	uint8_t list;   /* enum loop_list */
-	bool counted;   /* limits_leave() is due */
+	unsigned holds;   /* jobs that refer to it */
+	uint8_t list;     /* enum loop_list */
+	uint8_t protocol; /* of its listener */
+	bool counted;     /* limits_leave() is due for user_key */
+	bool displaced;   /* it ends after the answer that it waits for */
 	bool opened;
 	bool secure;    /* TLS comes first */
 	bool admitting; /* awaits a PROXY header */
@@ -90,9 +99,8 @@ struct connection {
 	char peer[KEEL_ENDPOINT_TEXT];
 };
 
-/* Takes over fd, a connected non-blocking socket. secure: TLS comes first. On the loop's thread. */
-void connection_new(struct loop *loop, const struct connection_kind *kind, int fd, const struct sockaddr *address,
-		    bool secure);
+/* Takes over fd, a connected non-blocking socket. On the loop's thread. */
+void connection_new(struct loop *loop, const struct listener *listener, int fd, const struct sockaddr *address);
 /* An answer has come: appends to this, then connection_resume(). Not within step(). */
 struct keel_buffer *connection_answer(struct connection *c);
 void connection_resume(struct connection *c);
@@ -101,6 +109,8 @@ void connection_hold(struct connection *c);
 bool connection_drop(struct connection *c);
 /* Ends it as time or the node wants: says so if it can, waits for what is being stored. */
 void connection_expire(struct connection *c, enum connection_end why);
+/* Closes it now, with a goodbye if the protocol is between two commands and the socket takes it. */
+void connection_end(struct connection *c, enum connection_end why);
 /* Ends the session at once. A socket that has taken its last answers stays until they have arrived (linger.h). */
 void connection_close(struct connection *c);
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -23,7 +22,6 @@ struct guest {
 
 struct limits {
 	pthread_mutex_t lock;
-	_Atomic size_t sessions;
 	size_t guests; /* entries */
 	uint64_t now;  /* the latest time that anybody named */
 	struct guest *slots[SLOTS];
@@ -94,16 +92,15 @@ static bool session_add(struct limits *l, uint64_t key, uint64_t each)
 	if (!g || (each && g->sessions >= each))
 		return false;
 	g->sessions++;
-	atomic_fetch_add_explicit(&l->sessions, 1, memory_order_relaxed);
 	return true;
 }
 
-bool limits_enter(struct limits *l, uint64_t key, uint64_t total, uint64_t each)
+bool limits_enter(struct limits *l, uint64_t key, uint64_t each)
 {
 	bool good;
 
 	pthread_mutex_lock(&l->lock);
-	good = atomic_load_explicit(&l->sessions, memory_order_relaxed) < total && session_add(l, key, each);
+	good = session_add(l, key, each);
 	pthread_mutex_unlock(&l->lock);
 	return good;
 }
@@ -137,7 +134,6 @@ static void session_remove(struct limits *l, uint64_t key)
 	struct guest *g = find(l, key);
 
 	g->sessions--;
-	atomic_fetch_sub_explicit(&l->sessions, 1, memory_order_relaxed);
 	/* no clock here: what has spent goes a minute after that, when somebody of the chain sends or leaves */
 	if (!g->sessions && !has_spent(g, l->now))
 		sweep(l, slot_of(l, key), l->now);
@@ -148,20 +144,6 @@ void limits_leave(struct limits *l, uint64_t key)
 	pthread_mutex_lock(&l->lock);
 	session_remove(l, key);
 	pthread_mutex_unlock(&l->lock);
-}
-
-bool limits_move(struct limits *l, uint64_t from, uint64_t to, uint64_t each)
-{
-	bool good;
-
-	if (from == to)
-		return true;
-	pthread_mutex_lock(&l->lock);
-	good = session_add(l, to, each);
-	if (good)
-		session_remove(l, from);
-	pthread_mutex_unlock(&l->lock);
-	return good;
 }
 
 /* Takes one more, or only looks whether that could be. */
@@ -203,9 +185,4 @@ bool limits_take(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t
 bool limits_left(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute)
 {
 	return ask(l, key, kind, now, per_minute, false);
-}
-
-size_t limits_sessions(struct limits *l)
-{
-	return atomic_load_explicit(&l->sessions, memory_order_relaxed);
 }

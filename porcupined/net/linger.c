@@ -111,6 +111,12 @@ int linger_new(struct event_base *base, struct linger_set **out)
 	return 0;
 }
 
+void linger_limit(struct linger_set *linger, size_t sockets)
+{
+	for (size_t i = sockets ? sockets : 1; i < LINGER_SOCKETS; i++)
+		TAILQ_REMOVE(&linger->unused, &linger->slots[i], link);
+}
+
 void linger_free(struct linger_set **at)
 {
 	struct linger_set *linger = keel_take(*at);

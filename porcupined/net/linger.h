@@ -19,6 +19,8 @@ struct linger_set;
 
 /* 0 or -ENOMEM. */
 int linger_new(struct event_base *base, struct linger_set **out);
+/* Before the first socket: keeps at most that many, and at least one. */
+void linger_limit(struct linger_set *linger, size_t sockets);
 /* Closes all that is left. Before the base is freed. */
 void linger_free(struct linger_set **linger);
 /* Takes fd, a stream socket that does not block, and closes it when the peer has, or at one of the limits. now: monotonic seconds. */

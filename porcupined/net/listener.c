@@ -37,6 +37,7 @@ int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t 
 		size_t inherited = 0;
 		int ret;
 
+		one.protocol = (uint8_t)k;
 		while ((one.fd = keel_service_inherited(node->service, one.name, inherited)) >= 0) {
 			inherited++;
 			one.inherited = true;
@@ -100,8 +101,7 @@ void listener_accept(evutil_socket_t fd, short what, void *arg)
 		const int client = accept4(fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 		if (client >= 0) {
-			connection_new(l->loop, l->listener->kind, client, (struct sockaddr *)&from,
-				       l->listener->secure);
+			connection_new(l->loop, l->listener, client, (struct sockaddr *)&from);
 			continue;
 		}
 		if (errno == EINTR || errno == ECONNABORTED)

@@ -17,6 +17,7 @@ struct listener {
 	const struct connection_kind *kind;
 	char *path; /* of a local socket that was bound here, to unlink, or NULL */
 	int fd;
+	uint8_t protocol; /* the index of its struct listener_kind */
 	bool inherited;
 	bool secure; /* TLS from the first octet */
 };

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/net/admission.h"
 #include "porcupined/net/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -137,6 +138,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 			connection_expire(c, CONNECTION_TIMEOUT);
 		}
 	}
+	deadline_tick(loop);
 	if (loop->review_due)
 		sessions_review(loop);
 	linger_tick(loop->linger, loop->now);
@@ -313,6 +315,7 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 		goto fail;
 	loop->node = node;
 	loop->index = index;
+	admission_init(loop);
 	loop->now = seconds();
 	loop->beat = loop->now;
 	keel_buffer_init(&loop->out, 0);

@@ -35,6 +35,8 @@ struct loop {
 	struct linger_set *linger;
 	struct resolver *resolver;
 	LIST_HEAD(, loop_wait) waits;
+	LIST_HEAD(, connection) deadlines;
+	struct capacity_owner sessions;
 	struct event *tick;
 	struct event **listening; /* one for each listener */
 	uint8_t *input;           /* LOOP_INPUT octets */
@@ -53,7 +55,7 @@ struct loop {
 	bool review_due;   /* at the next tick */
 	uint64_t reviewed; /* monotonic seconds */
 	pthread_t thread;
-	struct keel_post drain_post, halt_post, ended_post, review_post;
+	struct keel_post drain_post, halt_post, ended_post, review_post, victims_post;
 };
 
 /* rules: a reference is taken. 0 or -errno. */

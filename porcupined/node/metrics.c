@@ -107,21 +107,14 @@ static void on_health(struct evhttp_request *request, void *arg)
 	keel_http_reply(request, healthy ? HTTP_OK : HTTP_SERVUNAVAIL, "text/plain", text.data, text.len);
 }
 
-int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg,
-		  struct evhttp **out)
+int metrics_serve(struct evhttp *http, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg)
 {
 	static struct health health;
-	struct evhttp *http = keel_http_new(base, 30);
 
-	if (!http)
-		return -ENOMEM;
 	health = (struct health){ healthy, arg };
 	if (evhttp_set_cb(http, "/metrics", on_metrics, NULL) || evhttp_set_cb(http, "/health", on_health, &health) ||
-	    !keel_http_add_socket(http, fd)) {
-		keel_http_free(http);
+	    !keel_http_add_socket(http, fd))
 		return -ENOMEM;
-	}
-	*out = http;
 	return 0;
 }
 

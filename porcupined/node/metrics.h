@@ -23,6 +23,10 @@
 	X(GAUGE,     pop3_sessions,    "porcupined_sessions", "protocol=\"pop3\"", "Open sessions, by protocol.") \
 	X(GAUGE,     imap_sessions,    "porcupined_sessions", "protocol=\"imap\"", "Open sessions, by protocol.") \
 	X(GAUGE,     managesieve_sessions, "porcupined_sessions", "protocol=\"managesieve\"", "Open sessions, by protocol.") \
+	X(COUNTER,   closed_full, "porcupined_connections_closed_total", "reason=\"full\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
+	X(COUNTER,   closed_login, "porcupined_connections_closed_total", "reason=\"login\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
+	X(COUNTER,   closed_slow, "porcupined_connections_closed_total", "reason=\"slow\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
+	X(COUNTER,   closed_address, "porcupined_connections_closed_total", "reason=\"address\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
@@ -125,11 +129,9 @@ extern struct node_metrics node_metric;
 /* Appends everything this process counts, the store's rows too, as Prometheus text. 0 or -errno. */
 int node_metrics_write(struct keel_buffer *out);
 
-struct event_base;
 struct evhttp;
-/* Serves /metrics and /health on fd (taken over). healthy() is asked on base's thread, and appends the reply's body. 0 or -errno. */
-int metrics_serve(struct event_base *base, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg,
-		  struct evhttp **out);
+/* Serves /metrics and /health on fd (taken over). healthy() is asked on the server's thread, and appends the reply's body. 0 or -errno. */
+int metrics_serve(struct evhttp *http, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg);
 void metrics_end(struct evhttp **http);
 
 #endif

@@ -15,6 +15,7 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
+struct capacity;
 struct dashboard;
 struct event;
 struct evhttp;
@@ -26,6 +27,7 @@ struct mail;
 struct member;
 struct member_options;
 struct node_configuration;
+struct node_http;
 struct outbound;
 struct parse_cache;
 struct script_cache;
@@ -60,6 +62,8 @@ struct node {
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;
 	struct limits *limits;
+	struct capacity *capacity;
+	struct node_http *http;
 	struct tally *tally; /* outlasts a restart of the services */
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;

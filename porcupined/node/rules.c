@@ -99,6 +99,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = keel_networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
 	if (!ret)
 		ret = keel_networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
+	if (!ret)
+		ret = keel_networks_parse(s->nat64_prefixes, &r->nat64, NULL, NULL);
 	r->references = 1;
 	if (ret) {
 		rules_put(&r);
@@ -158,6 +160,10 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->tls_timeout = s->tls_timeout;
 	r->connections = s->connections;
 	r->connections_per_address = s->connections_per_address;
+	r->reserved_connections = s->reserved_connections;
+	r->login_timeout = s->login_timeout;
+	r->least_rate = s->least_rate;
+	r->rate_grace = s->rate_grace;
 	r->messages_per_minute = s->messages_per_minute;
 	r->failed_logins_per_minute = s->failed_logins_per_minute;
 	r->sessions_per_user = s->sessions_per_user;
@@ -192,5 +198,6 @@ void rules_put(struct rules **at)
 	keel_buffer_free(&r->dkim_users);
 	keel_networks_free(&r->trusted);
 	keel_networks_free(&r->proxies);
+	keel_networks_free(&r->nat64);
 	free(r);
 }

@@ -42,7 +42,8 @@ struct rules {
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
-	struct keel_networks trusted, proxies;
+	struct keel_networks trusted, proxies, nat64;
+	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t quota;
 	uint64_t cache_seconds;
 	unsigned auth_cost;

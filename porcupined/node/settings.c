@@ -126,17 +126,27 @@ static const struct keel_setting rows[] = {
 	  .help = "Timeout of a TLS handshake." },
 
 	{ "limits.connections", KEEL_SETTING_NUMBER, AT(connections), "20000", 1, 1000000,
-	  .help = "Maximum number of concurrent sessions." },
+	  .help = "Maximum number of concurrent sessions on the mail ports; at the limit, an old session without a login gives way to a new one." },
 	{ "limits.connections_per_address", KEEL_SETTING_NUMBER, AT(connections_per_address), "50", 0, 1000000, .flags = CLUSTER,
-	  .help = "Maximum number of concurrent sessions per client address (IPv6: per /64); 0 = no limit." },
+	  .help = "Maximum number of concurrent sessions per client address (IPv6: per /64), on the mail ports and again on the HTTP ports; 0 = no limit." },
 	{ "limits.sessions_per_user", KEEL_SETTING_NUMBER, AT(sessions_per_user), "0", 0, 1000000, .flags = CLUSTER,
 	  .help = "Maximum number of logged-in sessions per account, protocol and node, which then no longer count against limits.connections_per_address; 0 = they count by address." },
+	{ "limits.reserved_connections", KEEL_SETTING_NUMBER, AT(reserved_connections), "0", 0, 1000000, .flags = CLUSTER,
+	  .help = "Number of sessions that each protocol's listeners accept even when limits.connections is reached." },
+	{ "limits.login_timeout", KEEL_SETTING_SECONDS, AT(login_timeout), "0", 0, 86400, .flags = CLUSTER,
+	  .help = "Time from a connection to its login, for IMAP, POP3, ManageSieve and submission; 0 = no limit." },
+	{ "limits.least_rate", KEEL_SETTING_SIZE, AT(least_rate), "0", 0, 1u << 30, .flags = CLUSTER,
+	  .help = "Bytes a second at which a client must send a command or message that it has begun, and read a reply; exempt addresses need not on the mail ports; 0 = no limit." },
+	{ "limits.rate_grace", KEEL_SETTING_SECONDS, AT(rate_grace), "3m", 1, 86400, .flags = CLUSTER,
+	  .help = "Time by which a transfer may fall behind limits.least_rate." },
 	{ "limits.messages_per_minute", KEEL_SETTING_NUMBER, AT(messages_per_minute), "600", 0, 1000000, .flags = CLUSTER,
 	  .help = "Maximum number of messages per minute and client address (IPv6: per /64); 0 = no limit." },
 	{ "limits.failed_logins_per_minute", KEEL_SETTING_NUMBER, AT(failed_logins_per_minute), "30", 0, 1000000, .flags = CLUSTER,
 	  .help = "Maximum number of failed logins per minute and client address (IPv6: per /64), including logins deferred because too many are pending; above it, every login from the address gets a temporary failure; 0 = no limit." },
 	{ "limits.failed_logins_per_user", KEEL_SETTING_NUMBER, AT(failed_logins_per_user), "0", 0, 1000000, .flags = CLUSTER,
 	  .help = "Maximum number of failed logins per minute for one user name from one client address, also an exempt one; above it, only that user gets a temporary failure there; keep it well below limits.failed_logins_per_minute; 0 = no limit." },
+	{ "limits.nat64_prefixes", KEEL_SETTING_STRINGS, AT(nat64_prefixes), "", .flags = CLUSTER,
+	  .help = "NAT64 prefixes (RFC 6052) besides 64:ff9b::/96 through which IPv4 clients arrive; the limits count such a client by its IPv4 address." },
 	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "", .flags = CLUSTER,
 	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) that are exempt from the per-address limits, such as webmail hosts." },
 	{ "limits.exempt_loopback", KEEL_SETTING_BOOL, AT(exempt_loopback), "true",
@@ -394,6 +404,7 @@ static int clients_check(const struct node_settings *s, struct keel_buffer *erro
 	char *const autoconfig[] = { s->autoconfig_listen, NULL };
 
 	return keel_networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
+	       keel_networks_check_nat64(s->nat64_prefixes, "limits.nat64_prefixes", error) ||
 	       keel_networks_check(s->proxy_networks, "proxy.networks", error) ||
 	       domain_check("auth.default_domain", s->default_domain, error) ||
 	       domain_check("autoconfig.host", s->autoconfig_host, error) ||

@@ -51,7 +51,8 @@ struct node_settings {
 	uint64_t recipients, messages, commands, errors, logins;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	bool exempt_loopback;
-	char **trusted_networks, **proxy_networks;
+	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
+	char **trusted_networks, **proxy_networks, **nat64_prefixes;
 
 	char **queue_dns;
 	char *smarthost, *smarthost_user, *smarthost_password_file;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/net/admission.h"
 #include "porcupined/net/loop.h"
 
 struct connection_user {
@@ -67,15 +68,7 @@ bool user_is_valid(const struct connection *c)
 /* Counting by protocol keeps idle IMAP sessions from using up submission. */
 static bool user_count(struct connection *c, const char *address)
 {
-	uint64_t key;
-
-	if (!c->rules->sessions_per_user)
-		return true;
-	key = user_key(address, (uintptr_t)c->kind);
-	if (!limits_move(c->loop->node->limits, c->slot, key, c->rules->sessions_per_user))
-		return false;
-	c->slot = key;
-	return true;
+	return admission_login(c, c->rules->sessions_per_user ? user_key(address, (uintptr_t)c->kind) : 0);
 }
 
 int user_attach(struct connection *c, const struct store_account *account)

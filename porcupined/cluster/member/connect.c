@@ -5,9 +5,11 @@
 
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/endpoint.h"
+#include "tools/lib/keel/networks.h"
 
 #define ACCEPTED_MAX 128
 #define ACCEPTED_PER_SOURCE_MAX 16
+#define DISPLACED_MAX 32 /* whose tasks have not ended yet */
 #define REDIAL_MS 400
 #define REDIAL_REFUSED_MS 2000
 
@@ -16,9 +18,8 @@ struct connection_task {
 	struct peer_stream stream;
 	/* Of an accepted connection. */
 	int fd;
-	uint64_t source;
-	bool authorized;
-	LIST_ENTRY(connection_task) link;
+	struct keel_share share;
+	atomic_bool authorized;
 
 	uint64_t id;
 	char address[PEER_ADDRESS_SIZE];     /* to dial, or as announced by the peer that has dialed */
@@ -310,7 +311,8 @@ static void accept_done(struct member_task *task)
 	const bool linked = !work->error && !member->stopping && work->stream.service == PEER_SERVICE_LINK;
 	struct member_peer *peer = linked ? member_peer_find(member, work->id) : NULL;
 
-	LIST_REMOVE(work, link);
+	keel_share_put(&member->accepted, &work->share);
+	member->accept_tasks--;
 	if (peer) {
 		member_address_confirm(peer, work->address);
 		member_peer_attach(peer, &work->stream, false);
@@ -318,17 +320,42 @@ static void accept_done(struct member_task *task)
 	peer_stream_close(&work->stream);
 }
 
-static bool source_is_admitted(const struct member *member, uint64_t source)
+/* Closes an old connection that has not shown a node's certificate, if there is one. */
+static void stranger_displace(struct member *member, const struct in6_addr *source)
 {
-	const struct connection_task *work;
-	unsigned all = 0, same = 0;
+	for (;;) {
+		struct keel_share *share = keel_share_find_victim(&member->accepted, source);
+		struct connection_task *work;
 
-	LIST_FOREACH(work, &member->accepted, link)
-	{
-		all++;
-		same += work->source == source;
+		if (!share)
+			share = keel_share_find_oldest(&member->accepted, 0);
+		if (!share)
+			return;
+		work = KEEL_CONTAINER_OF(share, struct connection_task, share);
+		keel_share_set_preemptible(share, false);
+		if (work->authorized)
+			continue;
+		/* Its task sees the end of the stream; the descriptor stays open until accept_done(). */
+		shutdown(work->fd, SHUT_RDWR);
+		keel_share_put(&member->accepted, share);
+		return;
 	}
-	return all < ACCEPTED_MAX && same < ACCEPTED_PER_SOURCE_MAX;
+}
+
+static bool connection_admit(struct member *member, struct connection_task *work, const struct in6_addr *source)
+{
+	struct keel_share_pool *pool = &member->accepted;
+	enum keel_share_verdict verdict;
+
+	if (member->accept_tasks >= ACCEPTED_MAX + DISPLACED_MAX)
+		return false;
+	verdict = keel_share_get(pool, &work->share, source, false);
+	if (verdict == KEEL_SHARE_FULL) {
+		stranger_displace(member, source);
+		verdict = keel_share_get(pool, &work->share, source, false);
+	}
+	keel_share_set_preemptible(&work->share, true);
+	return verdict == KEEL_SHARE_GRANTED;
 }
 
 static void listener_accept(evutil_socket_t listener, short what, void *arg)
@@ -337,7 +364,8 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 	struct keel_endpoint peer = { .len = sizeof(peer.address) };
 	const int fd = accept4(listener, &peer.address.any, &peer.len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	char address[KEEL_ENDPOINT_TEXT];
-	uint64_t source;
+	struct in6_addr source;
+	uint64_t key;
 	struct connection_task *work;
 
 	member_check_thread(member);
@@ -346,17 +374,17 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 			event_del(member->listener);
 		return;
 	}
-	keel_endpoint_peer(&peer.address.any, address, &source);
-	work = source_is_admitted(member, source) ? malloc(sizeof(*work)) : NULL;
+	keel_endpoint_peer(&peer.address.any, address, &key);
+	source = keel_networks_address(&peer.address.any);
+	work = malloc(sizeof(*work));
 	if (work) {
-		*work = (struct connection_task){ { .run = accept_run, .done = accept_done },
-						  .fd = fd,
-						  .source = source };
+		*work = (struct connection_task){ { .run = accept_run, .done = accept_done }, .fd = fd };
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
-		if (member_task_start(member, &work->task, "peer-accept")) {
-			LIST_INSERT_HEAD(&member->accepted, work, link);
+		if (connection_admit(member, work, &source) && member_task_start(member, &work->task, "peer-accept")) {
+			member->accept_tasks++;
 			return;
 		}
+		keel_share_put(&member->accepted, &work->share);
 	}
 	member_log_refusal(address, "too many connections are being set up");
 	free(work);
@@ -372,6 +400,8 @@ int member_listen(struct member *member, struct keel_buffer *error)
 	member_check_thread(member);
 	if (err)
 		return err;
+	member->accepted.total_max = ACCEPTED_MAX;
+	member->accepted.client_max = ACCEPTED_PER_SOURCE_MAX;
 	member->listener = event_new(member->base, member->listen_fd, EV_READ | EV_PERSIST, listener_accept, member);
 	if (!member->listener || event_add(member->listener, NULL))
 		return -ENOMEM;

@@ -21,6 +21,7 @@
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/post.h"
+#include "tools/lib/keel/share.h"
 #include "tools/lib/keel/thread.h"
 #include "tools/lib/keel/workqueue.h"
 
@@ -170,7 +171,8 @@ struct member {
 	LIST_HEAD(, member_query) queries;
 	uint64_t lock_number, query_number;
 	unsigned tasks, answering;
-	LIST_HEAD(, connection_task) accepted;
+	struct keel_share_pool accepted; /* connections that are being set up, or carry a copy */
+	unsigned accept_tasks;
 	_Atomic unsigned root_waiters; /* requests of operators in the root group */
 	bool root_busy;                /* with a request of the member's own */
 	bool map_changed;              /* the table of peers has not followed yet */

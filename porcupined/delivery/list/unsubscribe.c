@@ -10,9 +10,9 @@
 
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/mail/list/state.h"
+#include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
-#include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
@@ -176,13 +176,6 @@ static void unsubscribe_serve(struct evhttp_request *request, void *arg)
 		click_start(&click);
 }
 
-static struct bufferevent *unsubscribe_stream_alloc(struct event_base *base, void *arg)
-{
-	const struct rules *rules = ((const struct node *)arg)->rules;
-
-	return keel_web_stream_alloc(base, rules && rules->tls ? tls_session(rules->tls, -1) : NULL);
-}
-
 int unsubscribe_bind(struct node *node, struct keel_buffer *error)
 {
 	int fd, ret;
@@ -203,13 +196,11 @@ int unsubscribe_start(struct node *node)
 
 	if (!server)
 		return 0;
-	server->http = keel_http_new(node->base, TIMEOUT_SECONDS);
+	server->http = node_http_new(node, TIMEOUT_SECONDS, node->settings->unsubscribe_tls);
 	if (!server->http || !keel_http_add_socket(server->http, server->fd))
 		return -ENOMEM;
 	server->fd = -1;
 	evhttp_set_allowed_methods(server->http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
-	if (node->settings->unsubscribe_tls)
-		evhttp_set_bevcb(server->http, unsubscribe_stream_alloc, node);
 	evhttp_set_gencb(server->http, unsubscribe_serve, server);
 	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "unsubscribe", "port", KEEL_N(server->port), NULL);
 	return 0;

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/node/http.h"
+
+#include <errno.h>
+#include <event2/bufferevent.h>
+#include <event2/http.h>
+#include <stdlib.h>
+
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/node.h"
+#include "porcupined/node/tls.h"
+#include "tools/lib/keel/assert.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
+#include "tools/lib/keel/http_admission.h"
+#include "tools/lib/keel/log.h"
+#include "tools/lib/keel/web.h"
+
+#define SERVERS_MAX 4
+
+struct node_http {
+	struct keel_http_admission *admission;
+	size_t total_max;
+	struct server {
+		struct node *node;
+		struct evhttp *http;
+		bool tls;
+	} servers[SERVERS_MAX];
+	unsigned server_count;
+};
+
+static bool address_is_local(const struct in6_addr *address)
+{
+	if (IN6_IS_ADDR_V4MAPPED(address))
+		return address->s6_addr[12] == IN_LOOPBACKNET;
+	return IN6_IS_ADDR_LOOPBACK(address) || IN6_IS_ADDR_UNSPECIFIED(address);
+}
+
+/* A load balancer sends no PROXY header to these ports, so it stands for all its clients. */
+static bool client_identify(void *arg, struct in6_addr *address)
+{
+	const struct rules *rules = ((const struct node *)arg)->rules;
+	bool exempt;
+
+	if (!rules) /* a restart has failed */
+		return false;
+	exempt = rules->exempt_loopback && address_is_local(address);
+	exempt |= keel_networks_contain(&rules->trusted, address) || keel_networks_contain(&rules->proxies, address);
+	*address = keel_networks_client(address, &rules->nat64);
+	return exempt;
+}
+
+static void closure_report(void *arg, enum keel_http_closure why, const char *address)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+	static const struct {
+		_Atomic uint64_t *counter;
+		const char *limit;
+	} closures[] = {
+		[KEEL_HTTP_CLOSED_SHARE] = { &node_metric.closed_address, "limits.connections_per_address" },
+		[KEEL_HTTP_CLOSED_FULL] = { &node_metric.closed_full, "descriptors for HTTP" },
+		[KEEL_HTTP_CLOSED_SLOW] = { &node_metric.closed_slow, "limits.least_rate" },
+	};
+
+	keel_count(closures[why].counter);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "closed an HTTP connection", "client", address, "limit",
+			 closures[why].limit, NULL);
+}
+
+static struct bufferevent *stream_alloc(struct event_base *base, void *arg)
+{
+	const struct server *server = arg;
+	const struct rules *rules = server->node->rules;
+	struct bufferevent *stream;
+
+	if (server->tls)
+		stream = keel_web_stream_alloc(base, rules && rules->tls ? tls_session(rules->tls, -1) : NULL);
+	else
+		stream = keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE));
+	return keel_http_admission_watch(server->node->http->admission, server->http, stream);
+}
+
+struct evhttp *node_http_new(struct node *node, int seconds, bool tls)
+{
+	struct evhttp *http = keel_http_new(node->base, seconds);
+	struct server *server;
+
+	if (!http)
+		return NULL;
+	keel_assert(node->http->server_count < SERVERS_MAX);
+	server = &node->http->servers[node->http->server_count++];
+	*server = (struct server){ node, http, tls };
+	evhttp_set_bevcb(http, stream_alloc, server);
+	return http;
+}
+
+void node_http_configure(struct node *node)
+{
+	const struct node_settings *settings = node->settings;
+	const struct keel_http_limits limits = {
+		.total_max = node->http->total_max,
+		.client_max = settings->connections_per_address,
+		.rate = { settings->least_rate, settings->rate_grace * 1000 },
+		.oldest_yields = true,
+	};
+
+	keel_http_admission_configure(node->http->admission, &limits);
+}
+
+int node_http_init(struct node *node, size_t total_max)
+{
+	const struct keel_http_policy policy = { client_identify, closure_report, node };
+
+	node->http = calloc(1, sizeof(*node->http));
+	if (!node->http)
+		return -ENOMEM;
+	node->http->total_max = total_max;
+	node->http->admission = keel_http_admission_alloc(node->base, &policy);
+	return node->http->admission ? 0 : -ENOMEM;
+}
+
+void node_http_exit(struct node *node)
+{
+	if (node->http)
+		keel_http_admission_free(&node->http->admission);
+	free(keel_take(node->http));
+}
