@@ -65,6 +65,8 @@
 	X(COUNTER,   list_commands, "porcupined_list_messages_total", "result=\"handled\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
 	X(COUNTER,   list_suspensions, "porcupined_list_suspensions_total", NULL, "List members suspended after hard bounces.") \
 	X(COUNTER,   list_clicks, "porcupined_list_clicks_total", NULL, "List members removed by one-click unsubscription.") \
+	X(COUNTER,   guesses_client, "porcupined_guesses_refused_total", "limit=\"client\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
+	X(COUNTER,   guesses_account, "porcupined_guesses_refused_total", "limit=\"account\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
 	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
 	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \

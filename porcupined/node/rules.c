@@ -164,6 +164,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->login_timeout = s->login_timeout;
 	r->least_rate = s->least_rate;
 	r->rate_grace = s->rate_grace;
+	r->guesses_per_client = s->guesses_per_client;
+	r->guesses_per_account = s->guesses_per_account;
 	r->messages_per_minute = s->messages_per_minute;
 	r->failed_logins_per_minute = s->failed_logins_per_minute;
 	r->sessions_per_user = s->sessions_per_user;

@@ -43,6 +43,7 @@ struct rules {
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	struct keel_networks trusted, proxies, nat64;
+	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t quota;
 	uint64_t cache_seconds;

@@ -5,33 +5,32 @@
 #include <string.h>
 #include <time.h>
 
-#include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/trace/event.h"
 #include "porcupined/serve/user.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define LOGINS_WAITING 1000 /* logins that may wait for hashing; a worker does some 30 a second */
+#define PAUSE_MIN_MS 10
+#define PAUSE_MAX_MS 200
+#define PAUSED_MAX_MS 60000
 
-static void charge_failure(const struct connection *c)
-{
-	if (!c->exempt)
-		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-			    c->rules->failed_logins_per_minute);
-}
-
-/* 'ask' is limits_left() or limits_take(). */
-static bool user_may_fail(const struct login *l, typeof(limits_take) *ask)
+static void login_trace(const struct login *l, const char *kind, const char *reason)
 {
 	const struct connection *c = l->connection;
 
-	return ask(c->loop->node->limits, l->key, LIMITS_FAILURES, loop_monotonic_ms(),
-		   c->rules->failed_logins_per_user);
+	trace_login(c->loop->node->trace, &(struct trace_event){ .kind = kind,
+								 .protocol = c->kind->name,
+								 .client = *c->peer ? c->peer : "local",
+								 .mailbox = l->user,
+								 .reason = reason });
 }
 
 /* A flood of these costs no hashing, so it must not flood the log. */
-static void login_log_deferred(const struct login *l, int error)
+static int login_defer(struct login *l, int error)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
 	const struct connection *c = l->connection;
@@ -40,27 +39,117 @@ static void login_log_deferred(const struct login *l, int error)
 	if (c->loop->node->empty)
 		why = "this node has no cluster and no added domain or account";
 	if (error == -EPERM)
-		why = user_may_fail(l, limits_left) ? "limits.failed_logins_per_minute"
-						    : "limits.failed_logins_per_user";
+		why = l->limit;
+	password_wipe(l->password, sizeof(l->password));
 	keel_log_limited(&limit, KEEL_LOG_INFO, "login deferred", "protocol", c->kind->name, "client",
 			 *c->peer ? c->peer : "local", "user", l->user, "why", why, NULL);
+	login_trace(l, "login-deferred", why);
+	return error;
 }
 
-/* Why a login cannot be looked at now. An answer that tells a remembered password from another is a guess, and must be paid for as one. */
-static int not_now(const struct login *l)
+/* ---- limits ---- */
+
+/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
+static int failures_check(struct login *l, typeof(limits_take) *ask)
 {
 	const struct connection *c = l->connection;
-	struct node *node = c->loop->node;
+	struct limits *limits = c->loop->node->limits;
+	const uint64_t now = loop_monotonic_ms();
 
-	if (!user_may_fail(l, limits_left))
+	if (!ask(limits, l->key, LIMITS_FAILURES, now, c->rules->failed_logins_per_user))
+		l->limit = "limits.failed_logins_per_user";
+	else if (!c->exempt && !ask(limits, c->key, LIMITS_FAILURES, now, c->rules->failed_logins_per_minute))
+		l->limit = "limits.failed_logins_per_minute";
+	return l->limit ? -EPERM : 0;
+}
+
+/* Returns -EPERM if the verdict is a refusal, else 0. */
+static int verdict_check(struct login *l, enum guess_verdict verdict)
+{
+	if (verdict == GUESS_CLIENT_EXCEEDED) {
+		l->limit = "limits.guesses_per_client";
+		keel_count(&node_metric.guesses_client);
 		return -EPERM;
-	if (!c->exempt && !limits_left(node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-				       c->rules->failed_logins_per_minute))
+	}
+	if (verdict == GUESS_ACCOUNT_EXCEEDED) {
+		l->limit = "limits.guesses_per_account";
+		keel_count(&node_metric.guesses_account);
 		return -EPERM;
-	if (l->cached || keel_worker_waiting(node->workers) < LOGINS_WAITING)
-		return 0;
-	charge_failure(c);
-	return -EAGAIN;
+	}
+	return 0;
+}
+
+/* ---- waiting for other logins, which may run on any node ---- */
+
+static void pause_end(struct login *l)
+{
+	loop_wait_end(&l->wait);
+	event_free(keel_take(l->timer));
+}
+
+static void pause_cancel(struct loop_wait *wait)
+{
+	struct login *l = KEEL_CONTAINER_OF(wait, struct login, wait);
+
+	pause_end(l);
+	password_wipe(l->password, sizeof(l->password));
+	l->done(l->connection, -EAGAIN);
+}
+
+/* Returns 0 if resume() will run, and must call pause_end(); else -EAGAIN. */
+static int pause_begin(struct login *l, event_callback_fn resume)
+{
+	struct loop *loop = l->connection->loop;
+	unsigned ms = PAUSE_MIN_MS + l->paused_ms / 8;
+
+	if (loop->draining || l->connection->dead || l->paused_ms > PAUSED_MAX_MS)
+		return -EAGAIN;
+	if (ms > PAUSE_MAX_MS)
+		ms = PAUSE_MAX_MS;
+	l->paused_ms += ms;
+	l->timer = evtimer_new(loop->base, resume, l);
+	if (!l->timer)
+		return -EAGAIN;
+	if (evtimer_add(l->timer, &(struct timeval){ .tv_usec = (suseconds_t)ms * 1000 })) {
+		event_free(keel_take(l->timer));
+		return -EAGAIN;
+	}
+	loop_wait_begin(loop, &l->wait, pause_cancel);
+	return 0;
+}
+
+/* ---- after the hash ---- */
+
+static void answer_resume(evutil_socket_t fd, short what, void *arg);
+
+static void login_answer(struct login *l)
+{
+	const enum guess_verdict verdict = guess_release(&l->guess, loop_monotonic_ms());
+	int ret = l->result;
+
+	if (verdict == GUESS_WAIT) {
+		ret = pause_begin(l, answer_resume);
+		if (!ret)
+			return;
+	}
+	if (verdict_check(l, verdict))
+		ret = -EPERM;
+	if (!ret && !l->connection->dead)
+		ret = user_attach(l->connection, &l->account);
+	if (!ret)
+		guess_remember(&l->guess, loop_monotonic_ms());
+	l->done(l->connection, ret);
+}
+
+static void answer_resume(evutil_socket_t fd, short what, void *arg)
+{
+	pause_end(arg);
+	login_answer(arg);
+}
+
+static const char *login_hash(const struct login *l)
+{
+	return l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) ? l->account.hash : "";
 }
 
 /* On a worker. */
@@ -71,8 +160,7 @@ static void login_verify(struct keel_worker_job *job)
 
 	if (!l->cached) {
 		/* an unknown address costs as much time as a known one */
-		ret = password_verify(l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) ? l->account.hash : "",
-				      l->password);
+		ret = password_verify(login_hash(l), l->password);
 		if (!ret)
 			login_cache_add(l->connection->loop->node->logins, l->account.id.octet, l->account.lsn,
 					l->password, loop_monotonic_ms() / 1000);
@@ -84,42 +172,105 @@ static void login_verify(struct keel_worker_job *job)
 static void login_verified(struct keel_worker_job *job)
 {
 	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
+	const bool wrong = l->result == -EACCES;
 
 	l->checked = true;
-	/* Parallel guesses all passed not_now(). Those beyond the user's limit get one answer, right or wrong. */
-	if (!user_may_fail(l, l->result == -EACCES ? limits_take : limits_left))
+	l->repeated &= wrong;
+	if (l->repeated) {
+		l->done(l->connection, l->result);
+		return;
+	}
+	/* Parallel guesses all passed login_try(). Those beyond a limit get one answer, right or wrong. */
+	if (failures_check(l, wrong ? limits_take : limits_left))
 		l->result = -EPERM;
-	else if (!l->result && !l->connection->dead)
-		l->result = user_attach(l->connection, &l->account);
-	l->done(l->connection, l->result);
+	guess_end(&l->guess, wrong ? GUESS_WRONG : GUESS_UNCHARGED, loop_monotonic_ms());
+	login_answer(l);
 }
 
-/* Continues after the look-up, which ended with error. Returns 0 if a worker now checks the password. */
-static int login_check(struct login *l, int error)
+/* ---- before the hash ---- */
+
+static void try_resume(evutil_socket_t fd, short what, void *arg);
+
+static bool hashing_has_room(struct node *node)
+{
+	return keel_worker_waiting(node->workers) < LOGINS_WAITING;
+}
+
+/* An answer that tells a cached password from another is a guess, and is charged as one. */
+static void overload_charge(struct login *l)
+{
+	const struct connection *c = l->connection;
+
+	guess_end(&l->guess, GUESS_UNCACHED, loop_monotonic_ms());
+	if (!c->exempt)
+		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
+			    c->rules->failed_logins_per_minute);
+}
+
+/* Returns 0 if a worker now checks the password, or if this is called again later. */
+static int login_try(struct login *l)
 {
 	struct connection *c = l->connection;
 	struct node *node = c->loop->node;
-	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
-	int ret = c->dead || (error && error != -ENOENT) ? -EAGAIN : 0;
+	enum guess_verdict verdict;
 
-	/* A client that is told of a wrong password discards the right one. */
-	if (node->empty)
-		ret = -EAGAIN;
-	l->found = !error;
-	if (!ret) {
-		l->cached = l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) && *l->password &&
-			    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
-					     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
-		ret = not_now(l);
-	}
-	if (ret) {
-		password_wipe(l->password, sizeof(l->password));
-		login_log_deferred(l, ret);
-		return ret;
+	if (c->dead)
+		return -EAGAIN;
+	if (failures_check(l, limits_left))
+		return -EPERM;
+	l->cached = *login_hash(l) && *l->password &&
+		    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
+				     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+	verdict = guess_begin(&l->guess, l->cached, loop_monotonic_ms());
+	if (verdict == GUESS_WAIT)
+		return pause_begin(l, try_resume);
+	if (verdict_check(l, verdict))
+		return -EPERM;
+	l->repeated = verdict == GUESS_REPEATED;
+	if (!l->cached && !hashing_has_room(node)) {
+		overload_charge(l);
+		return -EAGAIN;
 	}
 	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
 	keel_worker_submit(node->workers, l->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &l->job);
 	return 0;
+}
+
+static void try_resume(evutil_socket_t fd, short what, void *arg)
+{
+	struct login *l = arg;
+	int ret;
+
+	pause_end(l);
+	ret = login_try(l);
+	if (ret)
+		l->done(l->connection, login_defer(l, ret));
+}
+
+/* Continues after the look-up, which ended with error. Returns 0 if done() will run. */
+static int login_check(struct login *l, int error)
+{
+	struct connection *c = l->connection;
+	struct guess_request request = {
+		.limits = { c->rules->guesses_per_client, c->rules->guesses_per_account },
+		.client = c->client,
+		.trusted = c->exempt,
+		.password = l->password,
+	};
+	int ret;
+
+	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
+	if (c->dead || (error && error != -ENOENT))
+		return login_defer(l, -EAGAIN);
+	/* A client that is told of a wrong password discards the right one. */
+	if (c->loop->node->empty)
+		return login_defer(l, -EAGAIN);
+	l->found = !error;
+	request.user = l->found ? l->account.address : l->user;
+	request.hash = login_hash(l);
+	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
+	ret = login_try(l);
+	return ret ? login_defer(l, ret) : 0;
 }
 
 static void login_looked_up(struct mail_call *call)
@@ -139,7 +290,9 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 				    : address_canonical(user, c->rules->login_domain, false, l->user);
 
 	l->began = keel_clock_ns(CLOCK_MONOTONIC);
-	l->found = l->cached = l->checked = false;
+	l->found = l->cached = l->repeated = l->checked = false;
+	l->limit = NULL;
+	l->paused_ms = 0;
 	l->password[0] = '\0';
 	l->connection = c;
 	l->done = done;
@@ -166,16 +319,20 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 {
 	if (!l->checked)
 		return;
-	if (result == -EACCES && !c->dead)
-		charge_failure(c);
 	keel_histogram_observe(&node_metric.login, keel_clock_ns(CLOCK_MONOTONIC) - l->began);
 	if (!result)
 		keel_count(&node_metric.logins);
 	if (!result && l->cached)
 		keel_count(&node_metric.logins_cached);
-	if (result == -EACCES)
+	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);
+		login_trace(l, "login-failed",
+			    l->repeated ? "wrong user or password, as before" : "wrong user or password");
+	} else if (result) {
+		login_trace(l, "login-deferred", l->limit ? l->limit : why);
+	}
+	/* The filter for fail2ban matches this line. */
 	keel_log(KEEL_LOG_INFO, result ? "login failed" : "login", "protocol", c->kind->name, "client",
 		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl ? "yes" : "no", result ? "why" : NULL,
-		 why, NULL);
+		 why, l->repeated ? "repeated" : NULL, "yes", NULL);
 }

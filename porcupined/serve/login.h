@@ -9,16 +9,22 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/mail.h"
-
-struct connection;
+#include "porcupined/net/loop.h"
+#include "porcupined/serve/guess.h"
 
 struct login {
 	struct store_account account; /* if found */
 	char user[ADDRESS_MAX];       /* canonical, or "" */
 	char password[PASSWORD_MAX];
 	bool found;
-	bool cached;  /* the password needs no hashing */
-	bool checked; /* the password was looked at */
+	bool cached;   /* the password needs no hashing */
+	bool repeated; /* it has been wrong before */
+	bool checked;  /* the password was looked at */
+	unsigned paused_ms;
+	struct event *timer; /* while it waits for other logins */
+	struct loop_wait wait;
+	struct guess guess;
+	const char *limit; /* the setting that has refused it, or NULL */
 	uint64_t began;
 	uint64_t key; /* for the limits: the user at the client's address */
 	struct connection *connection;
@@ -34,13 +40,13 @@ struct login {
 
 /*
  * Returns 0 and holds the connection: done() runs later on the loop and drops it. Otherwise returns the error at once.
- * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures from this address;
+ * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or account;
  * -EUSERS, too many sessions of this user.
  * user and password are copied.
  */
 int login_begin(struct login *l, struct connection *c, const char *user, const char *password,
 		void (*done)(struct connection *c, int result));
-/* On the loop, once it is answered: counts, limits and logs it. result: 0 or -errno; why: its reason's name. */
+/* On the loop, once it is answered: counts, traces and logs it. result: 0 or -errno; why: its reason's name. */
 void login_note(const struct login *l, const struct connection *c, int result, const char *why);
 
 #endif

@@ -90,6 +90,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+      - alert: PorcupineAccountGuessed
+        expr: sum by (job) (increase(porcupined_guesses_refused_total{limit="account"}[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Many addresses guess the password of one account; the log's lines \"login deferred\" name it."
       - alert: PorcupineDeliverySlow
         expr: rate(porcupined_accept_seconds_sum[5m]) / rate(porcupined_accept_seconds_count[5m]) > 1
         for: 15m

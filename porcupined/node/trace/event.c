@@ -40,3 +40,12 @@ void trace_event(struct trace *trace, const struct trace_event *event)
 		return;
 	trace_append(trace, stream, record, trace_record_format(record, keel_clock_us(CLOCK_REALTIME), event));
 }
+
+void trace_login(struct trace *trace, const struct trace_event *event)
+{
+	char record[TRACE_RECORD_MAX];
+
+	if (trace)
+		trace_append(trace, TRACE_REFUSALS, record,
+			     trace_record_format(record, keel_clock_us(CLOCK_REALTIME), event));
+}

@@ -26,5 +26,7 @@ struct trace_event {
 
 /* Logs the event as "mail KIND", and records it unless 'trace' is NULL. Any thread. */
 void trace_event(struct trace *trace, const struct trace_event *event);
+/* Records a login that has not succeeded, among the refusals. The caller logs it. Any thread. */
+void trace_login(struct trace *trace, const struct trace_event *event);
 
 #endif

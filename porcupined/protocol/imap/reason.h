@@ -29,7 +29,7 @@
 	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "AUTHENTICATE PLAIN requests another user's identity") \
 	X(LOGIN_FAILED,    "NO",  "AUTHENTICATIONFAILED", "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
 	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
-	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
+	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	/* mailboxes */ \
 	X(BAD_NAME,        "NO",  "CANNOT",              "Invalid mailbox name",                 "bad_name",          "a mailbox name that is not modified UTF-7 (IMAP4rev2: UTF-8 in NFC), has control characters or an empty level, or is too long") \
 	X(NO_MAILBOX,      "NO",  "NONEXISTENT",         "No such mailbox",                          "no_mailbox",        "a mailbox that does not exist") \

@@ -20,7 +20,7 @@
 	X(OTHER_IDENTITY,    "NO",  "",                 "May not act for another user",            "other_identity",    "AUTHENTICATE requests another user's identity") \
 	X(LOGIN_FAILED,      "NO",  "",                 "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
 	X(TOO_MANY_LOGINS,   "BYE", "",                 "Wrong user or password, too many times",  "too_many_logins",   "limits.logins was reached; the session closes") \
-	X(TOO_MANY_FAILURES, "NO",  "TRYLATER",         "Too many failed logins, try again later", "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
+	X(TOO_MANY_FAILURES, "NO",  "TRYLATER",         "Too many failed logins, try again later", "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	X(USER_SESSIONS,     "NO",  "TRYLATER",         "Too many sessions of this user",          "user_sessions",     "the user reached limits.sessions_per_user") \
 	X(BAD_NAME,          "NO",  "",                 "A script name is 1 to 434 bytes of UTF-8 without control characters", "bad_name", "an invalid script name") \
 	X(BAD_SCRIPT,        "NO",  "",                 "The script has an error",                 "bad_script",        "the script does not compile; the reply gives the line and the error") \

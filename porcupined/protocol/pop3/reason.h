@@ -27,7 +27,7 @@
 	X(OTHER_IDENTITY,  "AUTH",        "May not act for another user",            "other_identity",   "AUTH PLAIN requests another user's identity") \
 	X(LOGIN_FAILED,    "AUTH",        "Wrong user or password",                  "login_failed",     "unknown user or wrong password") \
 	X(TOO_MANY_LOGINS, "AUTH",        "Wrong user or password, too many times",  "too_many_logins",  "limits.logins was reached; the session closes") \
-	X(TOO_MANY_FAILURES, "SYS/TEMP",  "Too many failed logins, try again later", "too_many_failures", "the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
+	X(TOO_MANY_FAILURES, "SYS/TEMP",  "Too many failed logins, try again later", "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	X(LOGIN_DELAY,     "LOGIN-DELAY", "Too soon after the last login",           "login_delay",      "a login within LOGIN-DELAY seconds of the last one") \
 	X(IN_USE,          "IN-USE",      "Maildrop is locked by another session",   "in_use",           "another session has locked the maildrop") \
 	/* the maildrop */ \

@@ -29,7 +29,7 @@
 	X(CANCELLED,           501, "5.7.0", "Authentication cancelled",                           "cancelled",           0, "the client cancelled AUTH with *") \
 	X(SECOND_LOGIN,        503, "5.5.1", "Already authenticated",                              "second_login",        0, "AUTH after a login (RFC 4954 4)") \
 	X(LOGIN_FAILED,        535, "5.7.8", "Wrong user or password",                             "login_failed",        1, "unknown user or wrong password") \
-	X(LOGIN_LATER,         454, "4.7.0", "Cannot authenticate now, try again later",           "login_later",         1, "too many logins are pending, or the client reached limits.failed_logins_per_minute or limits.failed_logins_per_user") \
+	X(LOGIN_LATER,         454, "4.7.0", "Cannot authenticate now, try again later",           "login_later",         1, "too many logins are pending, or the client or the account reached a limit on failed logins, which the log names") \
 	X(TOO_MANY_LOGINS,     421, "4.7.0", "Wrong user or password, too many times",             "too_many_logins",     0, "limits.logins was reached; the session closes") \
 	X(NOT_YOUR_ADDRESS,    553, "5.7.1", "Sender address is not yours",                        "not_your_address",    1, "the sender address of a submission does not belong to the authenticated user") \
 	/* the envelope */ \

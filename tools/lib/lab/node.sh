@@ -71,7 +71,7 @@ settings_print() {
 	tls = { certificate = "$directory/tls/certificate.pem"; key = "$directory/tls/key.pem"; };
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
 	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
-	limits = { sessions_per_user = 200; failed_logins_per_user = 10;
+	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
 		reserved_connections = 100; login_timeout = 60; least_rate = 500; };
 	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
