@@ -6,7 +6,7 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/serve/compress.h"
-#include "porcupined/serve/fault_gate.h"
+#include "porcupined/mail/fault_gate.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/mailstore.h"

@@ -3,8 +3,8 @@
  * The store's index is a mapped file, so a look-up cannot be refused when its page is on the disk. A gate notices work
  * that was slow because of such a page fault, and then keeps optional work off its thread for a while.
  */
-#ifndef PORCUPINED_SERVE_FAULT_GATE_H
-#define PORCUPINED_SERVE_FAULT_GATE_H
+#ifndef PORCUPINED_MAIL_FAULT_GATE_H
+#define PORCUPINED_MAIL_FAULT_GATE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "porcupined/serve/fault_gate.h"
+#include "porcupined/mail/fault_gate.h"
 
 static long major_faults;
 
@@ -47,8 +47,8 @@ END_TEST
 
 int main(void)
 {
-	Suite *suite = suite_create("serve_fault_gate");
-	TCase *tc = tcase_create("serve_fault_gate");
+	Suite *suite = suite_create("mail_fault_gate");
+	TCase *tc = tcase_create("mail_fault_gate");
 	SRunner *runner = srunner_create(suite);
 	int failed;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/serve/fault_gate.h"
+#include "porcupined/mail/fault_gate.h"
 
 #include <sys/resource.h>
 
