@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/mail/fault_gate.h"
 #include "porcupined/mail/local_state.h"
 #include "porcupined/mail/maildrop.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/thread.h"
 
@@ -186,6 +188,28 @@ static int cluster_wait(struct mail_call *call)
 	return error;
 }
 
+/*
+ * Runs look(), which reads the index, or else leaves the call to cold(). The member's thread would otherwise send no
+ * heartbeat while a batch of look-ups waits for a cold disk, one after the other.
+ */
+static int call_gate(struct mail_call *call, int (*look)(struct mail_call *call), int (*cold)(struct mail_call *call))
+{
+	static _Thread_local struct fault_gate gate;
+	const uint64_t start = keel_clock_us(CLOCK_MONOTONIC);
+	int ret;
+
+	if (!fault_gate_enter(&gate, start))
+		return cold(call);
+	ret = look(call);
+	fault_gate_leave(&gate, start, keel_clock_us(CLOCK_MONOTONIC));
+	return ret;
+}
+
+static int call_submit(struct mail_call *call)
+{
+	return local_job_submit(&replicated_of(call->mail)->local, call);
+}
+
 /* A call whose barrier has ended, while it waits for the store's index. */
 struct index_wait {
 	struct store_waiter waiter;
@@ -220,13 +244,14 @@ static void index_reached(struct store_waiter *waiter, int error)
 }
 
 /* A small call ends on the thread that ends its last wait, which saves the two switches to and from a worker. */
-static int call_continue(struct replicated *replicated, struct mail_call *call)
+static int call_continue(struct mail_call *call)
 {
+	struct replicated *replicated = replicated_of(call->mail);
 	struct local *local = &replicated->local;
 	struct index_wait *wait;
 
 	if (local->stopped || !call_is_small(local, call))
-		return local_job_submit(local, call);
+		return call_submit(call);
 	wait = malloc(sizeof(*wait));
 	if (!wait)
 		return -ENOMEM;
@@ -241,7 +266,12 @@ static void barrier_ended(void *arg, int error)
 {
 	struct mail_call *call = arg;
 
-	call_finish(call, error ? error : call_continue(replicated_of(call->mail), call));
+	if (error)
+		mail_call_end(call, error);
+	else if (call->op == MAIL_OP_SYNC)
+		call_finish(call, call_continue(call));
+	else
+		call_finish(call, call_gate(call, call_continue, call_submit));
 }
 
 static int lock_settle(struct mail_call *call, int error)
@@ -269,13 +299,17 @@ static int lock_start(struct mail *mail, struct mail_call *call)
 	return MAIL_STARTED;
 }
 
-static int replicated_start(struct mail *mail, struct mail_call *call)
+static bool call_needs_barrier(const struct mail_call *call)
 {
+	return !call->synced && call_reads_state(call) && !replicated_of(call->mail)->local.stopped;
+}
+
+static int call_start(struct mail_call *call)
+{
+	struct mail *mail = call->mail;
 	int ret;
 
-	if (call->op == MAIL_OP_LOCK)
-		return lock_start(mail, call);
-	if (call->synced || !call_reads_state(call) || replicated_of(mail)->local.stopped)
+	if (!call_needs_barrier(call))
 		return local_backend.start(mail, call);
 	if (lease_confirms(replicated_of(mail), call))
 		return 0;
@@ -287,6 +321,30 @@ static int replicated_start(struct mail *mail, struct mail_call *call)
 	}
 	ret = cluster_wait(call);
 	return ret ? ret : local_backend.start(mail, call);
+}
+
+/* As call_start(), for a call with a callback, without a look at the index. */
+static int call_start_cold(struct mail_call *call)
+{
+	if (!call_needs_barrier(call))
+		return call_submit(call);
+	cluster_ask(call, barrier_ended, call);
+	return MAIL_STARTED;
+}
+
+static bool call_looks_up(const struct mail_call *call)
+{
+	return call->op == MAIL_OP_RESOLVE || call->op == MAIL_OP_ACCOUNT || call->op == MAIL_OP_FACTS ||
+	       call->op == MAIL_OP_LIST;
+}
+
+static int replicated_start(struct mail *mail, struct mail_call *call)
+{
+	if (call->op == MAIL_OP_LOCK)
+		return lock_start(mail, call);
+	if (call->box && !call->nowait && call_looks_up(call))
+		return call_gate(call, call_start, call_start_cold);
+	return call_start(call);
 }
 
 static int replicated_writable(struct mail *mail)

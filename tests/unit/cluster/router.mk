@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ROUTER_USES := $(MAIL_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker workqueue)
+WRAP_MAIL_read := -Xlinker --wrap=store_account_find -Xlinker --wrap=getrusage
 $(foreach name,router hold read,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \
-	$(ROUTER_SRCS) $(ROUTER_USES),$(store_PKGS) libevent libidn2 libsystemd,-lunistring)))
+	$(ROUTER_SRCS) $(ROUTER_USES),$(store_PKGS) libevent libidn2 libsystemd,$(WRAP_MAIL_$(name)) -lunistring)))
 $(eval $(call unit,mail_admission,tests/unit/cluster/router/admission.c porcupined/cluster/router/router_admission.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The cost of reads through the router, in requests and in workers. Node 0 has no replica. */
 #include <event2/event.h>
+#include <sys/resource.h>
 
 #include "porcupined/cluster/router/router.h"
+#include "porcupined/mail/fault_gate.h"
+#include "porcupined/store/store.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/mail/client.h"
 
@@ -81,6 +84,61 @@ START_TEST(small_reads_need_no_worker)
 }
 END_TEST
 
+static atomic_bool index_cold;
+static atomic_uint stalls; /* of threads other than workers */
+static _Thread_local long major_faults;
+
+typeof(store_account_find) __real_store_account_find, __wrap_store_account_find;
+int __wrap_getrusage(int who, struct rusage *usage);
+
+int __wrap_store_account_find(struct store *store, const char *address, struct store_account *account)
+{
+	char name[16];
+
+	if (index_cold && !pthread_getname_np(pthread_self(), name, sizeof(name))) {
+		stalls += strncmp(name, "worker", 6) != 0 && strncmp(name, "router", 6) != 0;
+		major_faults++;
+		usleep(2 * FAULT_GATE_SLOW_US);
+	}
+	return __real_store_account_find(store, address, account);
+}
+
+int __wrap_getrusage(int who, struct rusage *usage)
+{
+	*usage = (struct rusage){ .ru_majflt = major_faults };
+	return 0;
+}
+
+static void account_look_up(unsigned node, bool synced)
+{
+	struct mail_resolve resolve = { call_async(), .local_part = "anna" };
+	struct store_account found;
+	struct mail_account account = { call_async(), anna.address, &found };
+
+	strcpy(resolve.address, anna.address);
+	account.call.synced = synced;
+	ck_assert_int_eq(call_await(mail_resolve(site_mail(node), &resolve), &resolve.call), 0);
+	ck_assert_int_eq(call_await(mail_account(site_mail(node), &account), &account.call), 0);
+	ck_assert(found.lsn == anna.lsn && resolve.n == 1);
+}
+
+/* Bit 0 of _i selects the node, and bit 1 gives it a lease. */
+START_TEST(a_cold_index_is_left_to_workers)
+{
+	const unsigned node = _i & 1;
+
+	if (_i & 2)
+		site_lease();
+	account_look_up(node, false);
+	index_cold = true;
+	account_look_up(node, false);
+	ck_assert_uint_gt(atomic_exchange(&stalls, 0), 0);
+	for (unsigned i = 0; i < 4; i++)
+		account_look_up(node, i % 2);
+	ck_assert_uint_eq(stalls, 0);
+}
+END_TEST
+
 /* _i 1: each message is read twice, as by SEARCH; 2: only every third one is read. */
 START_TEST(reads_in_order_share_requests)
 {
@@ -113,6 +171,7 @@ int main(void)
 
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, small_reads_need_no_worker);
+	tcase_add_loop_test(tc, a_cold_index_is_left_to_workers, 0, 4);
 	tcase_add_loop_test(tc, reads_in_order_share_requests, 0, 3);
 	return suite_run("mail_router_read", tc);
 }

@@ -55,6 +55,7 @@ static struct {
 	atomic_bool mapped, cut[SITE_NODES][SITE_NODES], muted[SITE_NODES][SITE_NODES], avoided[SITE_NODES];
 	_Atomic int states[SITE_NODES];
 	atomic_size_t message_max;
+	atomic_bool leased;
 } site;
 
 /* ---- shards ---- */
@@ -131,9 +132,9 @@ static void replica_lock(struct mail_cluster *cluster, const struct store_id *ac
 	done(arg, held ? -EBUSY : 0);
 }
 
-static uint64_t replica_has_no_lease(struct mail_cluster *cluster)
+static uint64_t replica_directory_version(struct mail_cluster *cluster)
 {
-	return 0;
+	return site.leased;
 }
 
 static void replica_open(struct node *node, unsigned shard)
@@ -144,7 +145,7 @@ static void replica_open(struct node *node, unsigned shard)
 	struct store_config config;
 
 	*replica = (struct replica){ .public.group = 2 + shard,
-				     .cluster = { replica_barrier, replica_lock, replica_has_no_lease },
+				     .cluster = { replica_barrier, replica_lock, replica_directory_version },
 				     .proposer.propose = replica_propose,
 				     .node = node,
 				     .shard = shard };
@@ -383,6 +384,11 @@ void site_split(void)
 void site_lag(unsigned node, bool lags)
 {
 	site.nodes[node].lags = lags;
+}
+
+void site_lease(void)
+{
+	site.leased = true;
 }
 
 void site_avoid(unsigned node, enum mail_peer state)

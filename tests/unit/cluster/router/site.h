@@ -26,6 +26,8 @@ void site_serve(unsigned shard, unsigned serving);
 void site_split(void);
 /* A replica that lags applies commands only for its own requests and barriers. */
 void site_lag(unsigned node, bool lags);
+/* Gives every replica a lease for good, so the directory must not change any more. */
+void site_lease(void);
 /* A muted link loses the messages from one node to the other; site_cut() must follow. */
 void site_mute(unsigned from, unsigned to);
 /* The other nodes' routes omit the node, whose links stay. */
