@@ -191,6 +191,7 @@ static void *member_main(void *arg)
 
 	keel_owner_claim(&member->host.owner);
 	member_tally_start(member);
+	keel_post_box_claim(member->box);
 	for (;;) {
 		/* The last round sends the last replies. */
 		const bool last = member->drain_end &&

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <event2/event.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -14,7 +15,10 @@ struct keel_post_box {
 	_Atomic(struct keel_post *) newest; /* a list, newest first */
 	struct event *event;
 	int fd;
+	bool edge; /* each write ends a wait, so the counter needs no read */
 };
+
+static _Thread_local struct keel_post_box *claimed;
 
 void keel_post_box_run(struct keel_post_box *box)
 {
@@ -37,11 +41,18 @@ void keel_post_box_run(struct keel_post_box *box)
 
 static void on_wake(evutil_socket_t fd, short what, void *arg)
 {
+	struct keel_post_box *box = arg;
 	uint64_t count;
 
 	/* before the list is taken: who finds it empty afterwards wakes again */
-	(void)!read(fd, &count, sizeof(count));
-	keel_post_box_run(arg);
+	if (!box->edge)
+		(void)!read(fd, &count, sizeof(count));
+	keel_post_box_run(box);
+}
+
+void keel_post_box_claim(struct keel_post_box *box)
+{
+	claimed = box;
 }
 
 int keel_post_box_new(struct event_base *base, struct keel_post_box **out)
@@ -57,7 +68,8 @@ int keel_post_box_new(struct event_base *base, struct keel_post_box **out)
 		free(box);
 		return ret;
 	}
-	box->event = event_new(base, box->fd, EV_READ | EV_PERSIST, on_wake, box);
+	box->edge = event_base_get_features(base) & EV_FEATURE_ET;
+	box->event = event_new(base, box->fd, EV_READ | EV_PERSIST | (box->edge ? EV_ET : 0), on_wake, box);
 	if (!box->event || event_add(box->event, NULL)) {
 		keel_post_box_free(&box);
 		return -ENOMEM;
@@ -89,6 +101,10 @@ void keel_post_send(struct keel_post_box *box, struct keel_post *post)
 	} while (!atomic_compare_exchange_weak_explicit(&box->newest, &was, post, memory_order_release,
 							memory_order_relaxed));
 	/* Only the first one wakes. A full counter means a wake-up is due anyway. */
-	if (!was)
+	if (was)
+		return;
+	if (box == claimed)
+		event_active(box->event, EV_READ, 0);
+	else
 		(void)!write(box->fd, &one, sizeof(one));
 }

@@ -21,6 +21,11 @@ int keel_post_box_new(struct event_base *base, struct keel_post_box **out);
 void keel_post_box_free(struct keel_post_box **box);
 /* Any thread. post->run is called once on the base's thread, in the order of sending. */
 void keel_post_send(struct keel_post_box *box, struct keel_post *post);
+/*
+ * The caller runs the box's base until it exits or claims NULL. Its own posts then need no system call, and run before
+ * the base polls again, so none may send itself without end.
+ */
+void keel_post_box_claim(struct keel_post_box *box);
 /* Runs what has come, on the caller's thread, which must be the base's or the only one left. */
 void keel_post_box_run(struct keel_post_box *box);
 
