@@ -306,6 +306,9 @@ static bool arrival_start(struct router_peer *peer, enum router_message_type typ
 		return false;
 	*arrival = (struct arrival){ .type = type, .id = id, .head_size = head_size, .body_size = body_size };
 	LIST_INSERT_HEAD(&peer->arrivals, arrival, link);
+	/* Growing part by part would copy a message twice. A failure shows in the first append. */
+	if (head_size > ROUTER_PART_SIZE)
+		keel_buffer_reserve(&arrival->head, head_size < WINDOW_BYTES ? head_size : WINDOW_BYTES);
 	if (body_size)
 		arrival->body = spool_new(&peer->router->spools);
 	return (arrival->body || !body_size) && arrival_continue(peer, arrival, in);

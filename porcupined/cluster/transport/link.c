@@ -2,6 +2,7 @@
 #include "porcupined/cluster/transport/link.h"
 
 #include <event2/event.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <stdlib.h>
 
@@ -11,6 +12,7 @@
 #define READ_SIZE (64u << 10)
 #define READ_BURST (1u << 20) /* bytes after which other connections and timers get their turn */
 #define BUFFER_KEPT (512u << 10)
+#define CORK_BYTES ((size_t)2 * SSL3_RT_MAX_PLAIN_LENGTH)
 
 struct peer_link {
 	SSL *ssl;
@@ -85,8 +87,15 @@ static void link_on_readable(evutil_socket_t fd, short what, void *arg)
 		event_add(link->buffered, &(struct timeval){ 0 });
 }
 
+static void link_cork(const struct peer_link *link, int on)
+{
+	setsockopt(link->fd, IPPROTO_TCP, TCP_CORK, &on, sizeof(on));
+}
+
 void peer_link_flush(struct peer_link *link)
 {
+	/* OpenSSL writes each record apart, and each would be a packet and a wake-up of the peer. */
+	const bool corks = !link->blocked && peer_link_backlog(link) > CORK_BYTES;
 	struct keel_buffer *output = &link->output;
 	size_t len;
 
@@ -94,6 +103,8 @@ void peer_link_flush(struct peer_link *link)
 		link->ops->close(link->arg, "out of memory", false);
 		return;
 	}
+	if (corks)
+		link_cork(link, 1);
 	while (!link->blocked && link->written < output->len) {
 		if (SSL_write_ex(link->ssl, output->data + link->written, output->len - link->written, &len))
 			link->written += len;
@@ -102,6 +113,8 @@ void peer_link_flush(struct peer_link *link)
 		else
 			return;
 	}
+	if (corks)
+		link_cork(link, 0);
 	if (link->written && link->written >= output->len - link->written) {
 		keel_buffer_drop(output, link->written);
 		link->written = 0;
