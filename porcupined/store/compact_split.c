@@ -2,13 +2,18 @@
 /* When the stores of a split drop each other's mail: once, after the last split of a series, and one at a time. */
 #include <errno.h>
 #include <malloc.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "porcupined/store/compact.h"
 #include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/log.h"
 
 #define SPLIT_DEAD 20u      /* percent of a segment */
 #define SPLIT_PAUSE_MS 3000 /* within which the next split of a series starts */
+#define REMAP_ATTEMPTS 20
+#define REMAP_PAUSE_US 2000
 
 /* Of all stores of the process. */
 static _Atomic unsigned holds;
@@ -26,19 +31,40 @@ void compact_release(void)
 	holds--;
 }
 
+/* LMDB keeps the pages of its largest transaction, such as a compaction's: about 1 MiB for each of dozens of stores. */
+static void index_pages_free(struct store *store)
+{
+	int r = -EBUSY;
+
+	for (unsigned attempt = 0; r == -EBUSY && attempt < REMAP_ATTEMPTS; attempt++) {
+		if (attempt)
+			usleep(REMAP_PAUSE_US);
+		pthread_mutex_lock(&store->lock_rows);
+		r = index_remap_idle(&store->index);
+		pthread_mutex_unlock(&store->lock_rows);
+	}
+	/* The next command fails, which makes the node reopen its stores. */
+	if (r && r != -EBUSY)
+		keel_log(KEEL_LOG_ERROR, "store: cannot reopen the index", "error", strerror(-r), NULL);
+}
+
 void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
 {
+	uint64_t runs;
 	int r;
 
 	if (store->splitting || store->snapshots || compact_claim_waits(store))
 		return;
 	if (!atomic_exchange(&store->compaction_due, false))
 		return;
+	runs = store_metric.compactions;
 	r = compact_if_worthwhile(store, SPLIT_DEAD, true, progress, arg);
 	if (r == -EINPROGRESS || r == -ECANCELED)
 		store->compaction_due = true;
 	else
 		compact_claim_drop(store);
+	if (!r && runs != store_metric.compactions)
+		index_pages_free(store);
 	malloc_trim(0);
 }
 

@@ -182,6 +182,17 @@ int index_remap(struct index *ix)
 	return open_env(ix, ix->path);
 }
 
+int index_remap_idle(struct index *ix)
+{
+	int r = -EBUSY;
+
+	pthread_mutex_lock(&ix->lock);
+	if (ix->env && !ix->readers)
+		r = index_remap(ix);
+	pthread_mutex_unlock(&ix->lock);
+	return r;
+}
+
 void index_close(struct index *ix, bool clean)
 {
 	if (ix->retired)
@@ -213,6 +224,8 @@ int index_clear(struct index *ix, MDB_txn *txn)
 
 int index_begin(struct index *ix, MDB_txn **txn)
 {
+	if (!ix->env)
+		return -EIO;
 	if (!ix->distrusted && !life_unchanged(ix->dir)) {
 		keel_log(KEEL_LOG_WARNING, "store: the index file was changed from outside; the next start rebuilds it",
 			 NULL);
@@ -258,7 +271,7 @@ MDB_txn *index_read(struct index *ix)
 			return txn;
 		mdb_txn_abort(txn);
 	}
-	if (!mdb_txn_begin(env, NULL, MDB_RDONLY, &txn))
+	if (env && !mdb_txn_begin(env, NULL, MDB_RDONLY, &txn))
 		return txn;
 	index_reader_leave(ix, env);
 	return NULL;

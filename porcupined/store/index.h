@@ -122,6 +122,8 @@ void index_close(struct index *ix, bool clean);
 void index_distrust(struct index *ix);
 /* Reopens an index that has no transaction, which frees the pages that LMDB keeps of its largest one. */
 int index_remap(struct index *ix);
+/* index_remap() for an index in use, unless it has readers (-EBUSY). No writer may run. Other errors disable it. */
+int index_remap_idle(struct index *ix);
 /* index_replace.c: gives ix the files and rows of next, and closes that. Readers of ix may run, but no writer. */
 int index_replace(struct index *ix, struct index *next);
 /* Closes the replaced environments that have no readers left. It takes time in proportion to their size. */

@@ -166,6 +166,27 @@ START_TEST(a_shared_file_does_not_count_as_freed)
 }
 END_TEST
 
+/* A flag marks the first environment. _i: a reader still uses it. */
+START_TEST(the_index_is_reopened_after_the_compaction)
+{
+	struct index *ix;
+	unsigned flags;
+	MDB_txn *rows;
+
+	stores_split();
+	ix = &stores[1].store->index;
+	rows = _i ? index_read(ix) : NULL;
+	ck_assert_int_eq(mdb_env_set_flags(ix->env, MDB_NOMETASYNC, 1), 0);
+	while (store_snapshot_prepare(stores[1].store, NULL, NULL))
+		;
+	ck_assert(!mdb_env_get_flags(ix->env, &flags) && !!(flags & MDB_NOMETASYNC) == _i);
+	if (rows)
+		index_read_end(ix, &rows);
+	ck_assert_int_eq(fixture_deliver(&stores[1], &accounts[1], 1, "text", 4), 0);
+	ck_assert(fixture_count(&stores[1], &accounts[1]) == ROUNDS + 1 && !ix->distrusted);
+}
+END_TEST
+
 START_TEST(a_preparation_needs_room_for_the_index)
 {
 	struct store *store = stores[0].store;
@@ -192,6 +213,7 @@ int main(void)
 	tcase_add_loop_test(t, shared_segments_are_freed_in_steps, 0, 2);
 	tcase_add_test(t, a_copy_waits_for_the_last_step);
 	tcase_add_test(t, a_shared_file_does_not_count_as_freed);
+	tcase_add_loop_test(t, the_index_is_reopened_after_the_compaction, 0, 2);
 	tcase_add_test(t, a_preparation_needs_room_for_the_index);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
