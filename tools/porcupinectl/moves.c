@@ -44,6 +44,18 @@ static bool shard_has_node(json_t *status, uint64_t id, const char *name)
 	return false;
 }
 
+/* The planner rests until such a node returns or is replaced, and the cluster counts as balanced meanwhile. */
+static bool node_is_awaited(json_t *status)
+{
+	json_t *node;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "nodes"), i, node)
+		if (json_is_false(json_object_get(node, "up")) && !strcmp(text_of(node, "state"), "active"))
+			return true;
+	return false;
+}
+
 static void amounts_show(const char *verb, uint64_t done, uint64_t total, bool logged)
 {
 	char what[96], sizes[2][24];
@@ -137,10 +149,11 @@ enum moves_state moves_follow(struct moves *moves, json_t *status, struct keel_b
 	const bool expected = !strcmp(state, moves->draining ? "draining" : "active");
 	const bool balanced = json_is_true(json_object_get(status, "balanced"));
 	const bool empty = !number_of(node, "replicas");
+	const bool hopeful = (empty || moves->draining) && node_is_awaited(status);
 
 	if (expected && moves->draining && empty)
 		return MOVES_DONE;
-	moves->settled = balanced || !expected ? moves->settled + 1 : 0;
+	moves->settled = (balanced && !hopeful) || !expected ? moves->settled + 1 : 0;
 	if (moves->settled < SETTLED_POLLS) {
 		trouble_show(moves, status);
 		if (expected && moves->draining)
