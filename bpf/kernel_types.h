@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 struct kernel_siginfo;
-struct mnt_namespace;
+struct seq_file;
 struct file_operations;
 
 #pragma clang attribute push(__attribute__((preserve_access_index)), apply_to = record)
@@ -28,11 +28,6 @@ struct ethhdr {
 	__be16 h_proto;
 };
 
-struct timespec64 {
-	__s64 tv_sec;
-	long tv_nsec;
-};
-
 struct super_block {
 	__u32 s_dev;
 };
@@ -40,25 +35,41 @@ struct super_block {
 struct inode {
 	struct super_block *i_sb;
 	unsigned long i_ino;
-	__s64 i_ctime_sec;
-	__u32 i_ctime_nsec;
 };
 
 struct qstr {
+	__u32 len;
 	const unsigned char *name;
 };
 
+struct hlist_bl_node {
+	struct hlist_bl_node **pprev;
+};
+
+struct seqcount_spinlock {
+	unsigned int sequence;
+};
+
 struct dentry {
+	struct seqcount_spinlock d_seq;
+	struct hlist_bl_node d_hash;
+	struct dentry *d_parent;
 	struct qstr d_name;
 	struct inode *d_inode;
 };
 
+struct mnt_namespace {
+	__u64 event;
+};
+
 struct vfsmount {
+	struct dentry *mnt_root;
 	struct super_block *mnt_sb;
 };
 
 struct mount {
 	struct mount *mnt_parent;
+	struct dentry *mnt_mountpoint;
 	int mnt_group_id;
 	struct vfsmount mnt;
 	struct mnt_namespace *mnt_ns;
@@ -106,7 +117,29 @@ typedef struct {
 	__u32 val;
 } kuid_t;
 
+struct cred {
+	kuid_t uid;
+};
+
+struct kernfs_node {
+	const char *name;
+	__u64 id;
+};
+
+struct cgroup {
+	int level;
+	struct kernfs_node *kn;
+	struct cgroup *ancestors[];
+};
+
+struct css_set {
+	struct cgroup *dfl_cgrp;
+};
+
 struct task_struct {
+	const struct cred *cred;
+	struct css_set *cgroups;
+	int pid;
 	unsigned int flags;
 	struct task_struct *real_parent;
 	kuid_t loginuid;
@@ -115,6 +148,15 @@ struct task_struct {
 	struct fs_struct *fs;
 	struct files_struct *files;
 	struct nsproxy *nsproxy;
+};
+
+struct bpf_iter_meta {
+	struct seq_file *seq;
+};
+
+struct bpf_iter__task {
+	struct bpf_iter_meta *meta;
+	struct task_struct *task;
 };
 
 struct module {

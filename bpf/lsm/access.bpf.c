@@ -33,6 +33,22 @@ struct {
 	__type(value, char[OSNC_ACCESS_TEXT]);
 } facts SEC(".maps");
 
+/* The same for the cgroup of a process, which would not fit beside the rest. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, OSNC_ACCESS_SIDS);
+	__type(key, __u32);
+	__type(value, char[OSNC_ACCESS_TEXT]);
+} cgroups SEC(".maps");
+
+/* For label_running(), which must not write to the storage of a task that may be in exec on another CPU. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct execution);
+} scratch SEC(".maps");
+
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, OSNC_ACCESS_REVOCATIONS);
@@ -42,38 +58,97 @@ struct {
 
 /* ---- who ------------------------------------------------------------------------------------------------- */
 
+/* In another namespace or root directory, the daemon's file could run with any library. */
+static __always_inline bool execution_is_manager(const struct execution *execution, struct task_struct *task)
+{
+	const struct view *daemon = view_get();
+	char path[OSNC_ACCESS_TEXT] = { 0 };
+
+	if (!daemon || !execution->place.in_view || (__u32)bpf_get_current_uid_gid())
+		return false;
+	if ((__u64)BPF_CORE_READ(task, nsproxy, mnt_ns) != daemon->namespace ||
+	    (__u64)BPF_CORE_READ(task, fs, root.dentry) != daemon->root_dentry)
+		return false;
+	bpf_probe_read_kernel_str(path, sizeof(path), execution_path(execution));
+	return !bpf_strncmp(path, sizeof(path), (const char *)manager_path);
+}
+
 SEC("lsm/bprm_committed_creds")
 void BPF_PROG(on_exec, struct linux_binprm *bprm)
 {
 	struct task_struct *task = bpf_get_current_task_btf();
 	struct osnc_access_subject *subject =
 		bpf_task_storage_get(&subjects, task, NULL, BPF_LOCAL_STORAGE_GET_F_CREATE);
-	char path[OSNC_ACCESS_TEXT] = { 0 };
+	struct execution *execution = bpf_task_storage_get(&executions, task, NULL, BPF_LOCAL_STORAGE_GET_F_CREATE);
+	const struct view *daemon = view_get();
 
 	if (!subject)
 		return;
 	__builtin_memset(subject, 0, sizeof(*subject));
-	if (!shares_view(task, bprm->file) || bpf_d_path(&bprm->file->f_path, path, sizeof(path)) < 2)
-		path[0] = '\0';
-	if (!(__u32)bpf_get_current_uid_gid() && !bpf_strncmp(path, sizeof(path), (const char *)manager_path)) {
+	/* the execution is then read when the process first needs its label */
+	if (!execution || !daemon || !daemon->namespace)
+		return;
+	execution_read(execution, task, bprm->file, true);
+	if (execution_is_manager(execution, task)) {
 		subject->sid = OSNC_SID_MANAGER;
 		return;
 	}
-	identify(bprm->file, &subject->identity);
-	/* without a view nothing is said about the path: that is found out when the process first asks */
-	if (view_root)
-		find_label(subject, path);
+	identify(task, bprm->file, &subject->identity);
+	label_find(subject, execution, false);
+}
+
+/* Run by the daemon: takes its view, and requests labels for the processes that have none. One byte for each. */
+SEC("iter/task")
+int label_running(struct bpf_iter__task *context)
+{
+	const __u32 first = 0;
+	struct task_struct *task = context->task, *self = bpf_get_current_task_btf();
+	struct execution *execution = bpf_map_lookup_elem(&scratch, &first);
+	struct osnc_access_subject subject = { 0 };
+	const struct osnc_access_subject *known;
+	const struct execution *stored;
+	struct view *daemon = view_get();
+	const struct file *file;
+
+	if (!task || !execution || !daemon)
+		return 0;
+	daemon->root_mount = (__u64)mount_of(BPF_CORE_READ(self, fs, root.mnt));
+	daemon->root_dentry = (__u64)BPF_CORE_READ(self, fs, root.dentry);
+	daemon->namespace = (__u64)BPF_CORE_READ(self, nsproxy, mnt_ns);
+	file = BPF_CORE_READ(task, mm, exe_file);
+	if (!file || task->pid != task->tgid || task->tgid == 1)
+		return 0;
+	known = bpf_task_storage_get(&subjects, task, NULL, 0);
+	if (known && label_is_current(known))
+		return 0;
+	stored = bpf_task_storage_get(&executions, task, NULL, 0);
+	if (known && known->identity.inode && stored) {
+		subject.identity = known->identity;
+		bpf_probe_read_kernel(execution, sizeof(*execution), stored);
+		/* a copy that an exec has torn must not label the file that ran before */
+		if (known->identity.inode != subject.identity.inode || !execution->complete)
+			return 0;
+	} else {
+		identify(task, file, &subject.identity);
+		execution_read(execution, task, file, false);
+	}
+	label_find(&subject, execution, false);
+	bpf_seq_write(context->meta->seq, &first, 1);
+	return 0;
 }
 
 SEC("lsm/task_alloc")
 int BPF_PROG(on_fork, struct task_struct *task, unsigned long flags)
 {
 	const struct osnc_access_subject *parent = bpf_task_storage_get(&subjects, bpf_get_current_task_btf(), NULL, 0);
+	struct execution *execution = bpf_task_storage_get(&executions, bpf_get_current_task_btf(), NULL, 0);
 	struct osnc_access_subject *child;
 
 	/* a child of process 1 is not process 1: it is looked at when it first asks */
 	if (!parent || parent->sid == OSNC_SID_INIT)
 		return 0;
+	if (execution)
+		bpf_task_storage_get(&executions, task, execution, BPF_LOCAL_STORAGE_GET_F_CREATE);
 	child = bpf_task_storage_get(&subjects, task, NULL, BPF_LOCAL_STORAGE_GET_F_CREATE);
 	if (child) {
 		child->identity = parent->identity;
@@ -337,9 +412,10 @@ int BPF_PROG(on_rename, struct inode *from, struct dentry *entry, struct inode *
 /* Service managers and container runtimes unmount in namespaces of their own, from which nothing propagates. */
 static bool mount_is_foreign(const struct vfsmount *vfsmount)
 {
-	const struct mount *mount = (void *)vfsmount - bpf_core_field_offset(struct mount, mnt);
+	const struct mount *mount = mount_of(vfsmount);
+	const struct view *daemon = view_get();
 
-	return view_root && (__u64)BPF_CORE_READ(mount, mnt_ns) != view_mounts &&
+	return daemon && daemon->namespace && (__u64)BPF_CORE_READ(mount, mnt_ns) != daemon->namespace &&
 	       !BPF_CORE_READ(mount, mnt_parent, mnt_group_id);
 }
 

@@ -33,7 +33,7 @@ extern const void __bpf_call_base __ksym;
 static void judge(struct inspection *i, const struct osnc_access_state *s, __u32 target, __u32 operation,
 		  const char *function)
 {
-	const __u32 verdict = decide_function(s, current_subject(), target, operation, function);
+	const __u32 verdict = decide_function(s, subject_get(), target, operation, function);
 
 	if (verdict == OSNC_ACCESS_REFUSED || verdict == OSNC_ACCESS_PENDING)
 		i->verdict = verdict;
@@ -118,7 +118,7 @@ static long read_text(__u32 round, struct inspection *i)
 static long read_map(__u32 round, struct inspection *i)
 {
 	const struct osnc_access_state *s = get_state();
-	const struct osnc_access_subject *subject = current_subject();
+	const struct osnc_access_subject *subject = subject_get();
 	const struct bpf_map *map = NULL;
 	__u32 maker;
 
@@ -140,7 +140,7 @@ static long read_map(__u32 round, struct inspection *i)
 /* Functions of the kernel, or another program, that it runs at or replaces. */
 static void read_target(struct inspection *i, const struct osnc_access_state *s, const struct bpf_prog_aux *aux)
 {
-	const struct osnc_access_subject *subject = current_subject();
+	const struct osnc_access_subject *subject = subject_get();
 	const struct bpf_prog *other = BPF_CORE_READ(aux, dst_prog);
 	char name[OSNC_ACCESS_FUNCTION] = "";
 

@@ -151,7 +151,7 @@ __noinline __u32 request_label(void)
 
 __noinline int request_record(__u32 event, __u32 target, __u32 operation, __u32 verdict)
 {
-	const struct osnc_access_subject *subject = current_subject();
+	const struct osnc_access_subject *subject = subject_get();
 	const struct task_struct *task = bpf_get_current_task_btf();
 	const struct module_request *request = request_get(0);
 	struct osnc_module_record *out = NULL;
@@ -203,8 +203,7 @@ __noinline __u32 import_decide(__u32 index)
 	if (found <= 0)
 		return found ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED;
 	sid = bpf_map_lookup_elem(&functions, name);
-	return decide_function(&request->state, current_subject(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT,
-			       name);
+	return decide_function(&request->state, subject_get(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT, name);
 }
 
 static __always_inline bool verdict_refuses(__u32 verdict)

@@ -7,11 +7,12 @@
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 
+#include "bpf/lsm/execution.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 #define RECORDS_OCTETS (1 << 20)
 
-/* Every change of a file makes another one; what is forgotten is asked for again. */
+/* What is forgotten is asked for again. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 8192);
@@ -48,26 +49,43 @@ struct {
 
 const volatile char manager_path[OSNC_ACCESS_TEXT];
 
-/* The daemon's mounts and root folder: a path means the same to both only there. Known from its first call on. */
-static __u64 view_mounts, view_root;
+struct {
+	__uint(type, BPF_MAP_TYPE_TASK_STORAGE);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__type(key, int);
+	__type(value, struct execution);
+} executions SEC(".maps");
 
-/* The inode's ctime has had three shapes. */
-struct inode___6_1 {
-	struct timespec64 i_ctime;
-} __attribute__((preserve_access_index));
+/* A number for each place, which fits an identity. Unlike a hash, it cannot be made to collide. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 8192);
+	__type(key, struct place);
+	__type(value, __u64);
+} places SEC(".maps");
 
-static void identify(struct file *file, struct osnc_access_identity *out)
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct osnc_access_options);
+} options SEC(".maps");
+
+static __always_inline const struct osnc_access_options *options_get(void)
 {
-	struct inode *inode = BPF_CORE_READ(file, f_inode);
-	const struct inode___6_1 *old = (const void *)inode;
+	const __u32 first = 0;
+
+	return bpf_map_lookup_elem(&options, &first);
+}
+
+static __always_inline void identify(const struct task_struct *task, const struct file *file,
+				     struct osnc_access_identity *out)
+{
+	const struct inode *inode = BPF_CORE_READ(file, f_inode);
 
 	out->inode = BPF_CORE_READ(inode, i_ino);
 	out->device = BPF_CORE_READ(inode, i_sb, s_dev);
-	out->uid = (__u32)bpf_get_current_uid_gid();
-	if (bpf_core_field_exists(old->i_ctime))
-		out->changed = BPF_CORE_READ(old, i_ctime.tv_sec) * 1000000000ull + BPF_CORE_READ(old, i_ctime.tv_nsec);
-	else
-		out->changed = BPF_CORE_READ(inode, i_ctime_sec) * 1000000000ull + BPF_CORE_READ(inode, i_ctime_nsec);
+	out->uid = BPF_CORE_READ(task, cred, uid.val);
 }
 
 static void count(__u32 which)
@@ -116,26 +134,82 @@ static bool label_take(struct osnc_access_subject *subject)
 	return true;
 }
 
-/* Looks the label up; asks for one if there is none. path: of OSNC_ACCESS_TEXT octets; NULL: it is needed now. */
-static void find_label(struct osnc_access_subject *subject, const char *path)
+/* The number of the execution's place; 0 if it cannot get one. */
+static __always_inline __u64 place_number(struct execution *execution)
 {
-	struct osnc_access_meeting *meeting;
+	const struct osnc_access_options *wanted = options_get();
+	struct view *daemon = view_get();
+	const __u64 *found;
+	__u64 number;
 
-	if (label_take(subject))
+	if (!wanted || !daemon)
+		return 0;
+	execution->place.cgroup = wanted->cgroups ? execution->cgroup_id : 0;
+	found = bpf_map_lookup_elem(&places, &execution->place);
+	if (found)
+		return *found;
+	number = __sync_fetch_and_add(&daemon->places, 1) + 1;
+	bpf_map_update_elem(&places, &execution->place, &number, BPF_NOEXIST);
+	return number;
+}
+
+/* Looks the label up, and asks for one if there is none. needed: an operation waits for it. */
+static __always_inline void label_find(struct osnc_access_subject *subject, struct execution *execution, bool needed)
+{
+	struct osnc_access_execution *request;
+
+	subject->identity.changed = place_number(execution);
+	if (!subject->identity.changed || label_take(subject))
 		return;
-	meeting = bpf_ringbuf_reserve(&records, sizeof(*meeting), 0);
-	if (!meeting) {
+	request = bpf_ringbuf_reserve(&records, sizeof(*request), 0);
+	if (!request) {
 		count(OSNC_ACCESS_COUNT_LOST);
 		return;
 	}
-	__builtin_memset(meeting, 0, sizeof(meeting->record));
-	fill_record(&meeting->record, OSNC_ACCESS_IDENTITY);
-	meeting->record.identity = subject->identity;
-	meeting->record.verdict = path ? OSNC_ACCESS_ALLOWED : OSNC_ACCESS_PENDING;
-	meeting->path[0] = '\0';
-	if (path)
-		bpf_probe_read_kernel_str(meeting->path, sizeof(meeting->path), path);
-	bpf_ringbuf_submit(meeting, 0);
+	__builtin_memset(request, 0, sizeof(request->meeting.record));
+	fill_record(&request->meeting.record, OSNC_ACCESS_IDENTITY);
+	request->meeting.record.identity = subject->identity;
+	request->meeting.record.verdict = needed ? OSNC_ACCESS_PENDING : OSNC_ACCESS_ALLOWED;
+	request->meeting.path[0] = '\0';
+	request->device_path[0] = '\0';
+	request->cgroup[0] = '\0';
+	request->below_mount = TEXT_LAST - execution->place.mount_start;
+	if (execution->place.in_view)
+		bpf_probe_read_kernel_str(request->meeting.path, OSNC_ACCESS_TEXT, execution_path(execution));
+	else
+		bpf_probe_read_kernel_str(request->device_path, OSNC_ACCESS_TEXT, execution_path(execution));
+	if (execution->place.cgroup)
+		bpf_probe_read_kernel_str(request->cgroup, OSNC_ACCESS_TEXT, execution->cgroup);
+	bpf_ringbuf_submit(request, 0);
+}
+
+/* The current task's label as it is, for use after current_subject() in the same hook. */
+static __always_inline struct osnc_access_subject *subject_get(void)
+{
+	return bpf_task_storage_get(&subjects, bpf_get_current_task_btf(), NULL, 0);
+}
+
+/* Global, so that it is verified once for each program. */
+__noinline int subject_find_label(void)
+{
+	struct task_struct *task = bpf_get_current_task_btf();
+	struct execution *execution = bpf_task_storage_get(&executions, task, NULL, BPF_LOCAL_STORAGE_GET_F_CREATE);
+	struct osnc_access_subject *subject = subject_get();
+
+	if (!subject || !execution)
+		return 0;
+	/* it was executed before these programs were attached */
+	if (!subject->identity.inode || !execution->place.start) {
+		const struct file *file = BPF_CORE_READ(task, mm, exe_file);
+
+		if (!file)
+			return 0;
+		if (!subject->identity.inode)
+			identify(task, file, &subject->identity);
+		execution_read(execution, task, file, false);
+	}
+	label_find(subject, execution, true);
+	return 0;
 }
 
 static struct osnc_access_subject *current_subject(void)
@@ -148,33 +222,11 @@ static struct osnc_access_subject *current_subject(void)
 		return NULL;
 	if (task->tgid == 1)
 		subject->sid = OSNC_SID_INIT;
-	if (subject->sid == OSNC_SID_MANAGER && !view_root) {
-		view_mounts = (__u64)BPF_CORE_READ(task, nsproxy, mnt_ns);
-		view_root = (__u64)BPF_CORE_READ(task, fs, root.dentry);
-	}
 	if (label_is_current(subject))
 		return subject;
 	subject->sid = 0;
-	/* it ran before there was a policy */
-	if (!subject->identity.inode) {
-		struct file *file = BPF_CORE_READ(task, mm, exe_file);
-
-		if (!file)
-			return subject;
-		identify(file, &subject->identity);
-	}
-	find_label(subject, NULL);
+	subject_find_label();
 	return subject;
-}
-
-/* A user can have mounts or a root folder of his own, with any name in them, and reach those from outside by /proc/PID/root. */
-static bool shares_view(struct task_struct *task, struct file *file)
-{
-	const struct mount *mount = (void *)BPF_CORE_READ(file, f_path.mnt) - bpf_core_field_offset(struct mount, mnt);
-
-	return view_root && (__u64)BPF_CORE_READ(mount, mnt_ns) == view_mounts &&
-	       (__u64)BPF_CORE_READ(task, nsproxy, mnt_ns) == view_mounts &&
-	       (__u64)BPF_CORE_READ(task, fs, root.dentry) == view_root;
 }
 
 #endif

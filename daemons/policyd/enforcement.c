@@ -43,7 +43,7 @@ static int on_record(void *arg, void *data, size_t size)
 		return 0;
 	if (record->event == OSNC_ACCESS_DECISION)
 		e->face.record(record, size < sizeof(struct osnc_access_naming) ? "" : naming->function, e->face.arg);
-	else if (record->event == OSNC_ACCESS_IDENTITY && size >= sizeof(struct osnc_access_meeting))
+	else if (record->event == OSNC_ACCESS_IDENTITY && size >= sizeof(struct osnc_access_execution))
 		e->face.meeting(data, e->face.arg);
 	else if ((record->event == OSNC_ACCESS_MODULE || record->event == OSNC_ACCESS_UNLOADED) &&
 		 size >= sizeof(struct osnc_module_record))
@@ -129,6 +129,7 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	sids = pinned_sids(pins, sids);
 	bpf_map__set_max_entries(e->programs->maps.vectors, 2 * sids * sids);
 	bpf_map__set_max_entries(e->programs->maps.facts, sids);
+	bpf_map__set_max_entries(e->programs->maps.cgroups, sids);
 	bpf_map__set_max_entries(e->programs->maps.functions, sids);
 	bpf_map__set_max_entries(e->programs->maps.incarnations, sids);
 	bpf_object__for_each_map(map, e->programs->obj)
@@ -167,7 +168,9 @@ int enforcement_attach(const struct enforcement *e, const struct bpf_object *obj
 		struct bpf_link *link;
 		int ret;
 
-		if (!bpf_program__autoload(program) || program == e->programs->progs.door)
+		if (program == e->programs->progs.door || program == e->programs->progs.label_running)
+			continue;
+		if (!bpf_program__autoload(program))
 			continue;
 		link = bpf_program__attach(program);
 		if (!link)
@@ -202,10 +205,13 @@ static int introduce(const struct enforcement *e, struct keel_buffer *error)
 {
 	const struct osnc_access_subject self = { .sid = OSNC_SID_MANAGER };
 	KEEL_AUTO_CLOSE int fd = (int)syscall(SYS_pidfd_open, getpid(), 0);
+	int ret;
 
 	if (fd < 0 || bpf_map_update_elem(bpf_map__fd(e->programs->maps.subjects), &fd, &self, BPF_ANY))
 		return fail(error, "policyd cannot label itself", -errno);
-	return 0;
+	/* before the programs are attached: without the view they would not recognize the daemon's next start */
+	ret = enforcement_give_view(e);
+	return ret ? fail(error, "cannot iterate over the processes", ret) : 0;
 }
 
 static void object_claim_maps(const struct bpf_object *object)

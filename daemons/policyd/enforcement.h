@@ -14,7 +14,7 @@ struct enforcement_face {
 	/* function: that it is about, as the kernel has it; "": about none */
 	void (*record)(const struct osnc_access_record *record, const char *function, void *arg);
 	/* Somebody runs who has no SID: enforcement_label() answers. */
-	void (*meeting)(const struct osnc_access_meeting *meeting, void *arg);
+	void (*meeting)(const struct osnc_access_execution *request, void *arg);
 	void (*module)(const struct osnc_module_record *record, void *arg);
 	void *arg;
 };
@@ -30,6 +30,8 @@ void enforcement_close(struct enforcement **enforcement);
 /* Most SIDs; the labels of an earlier life, to be restored in order from OSNC_SID_FIRST_FREE on: false when there are no more. */
 unsigned enforcement_sids(const struct enforcement *e);
 bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[OSNC_ACCESS_TEXT]);
+/* The cgroup of such a label; false if it has none. */
+bool enforcement_remembers_cgroup(const struct enforcement *e, unsigned sid, char cgroup[OSNC_ACCESS_TEXT]);
 
 /* Remembers what SIDs up to labels->count stand for. 0 or -errno: nothing may be labelled with them then. */
 int enforcement_remember(struct enforcement *e, const struct access_labels *labels);
@@ -54,8 +56,12 @@ void enforcement_forgive(struct enforcement *e);
 int enforcement_label(struct enforcement *e, const struct osnc_access_identity *identity, unsigned sid);
 /* OSNC_SID_UNLABELLED if the identity has no label. */
 unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_access_identity *identity);
-/* True if the process of the record is known to have ended or executed another file since. */
-bool enforcement_process_is_gone(const struct enforcement *e, const struct osnc_access_record *record);
+/* Labels the running processes in advance. Returns 0 or -errno. */
+int enforcement_label_running(struct enforcement *e);
+/* Whether labels depend on cgroups. */
+bool enforcement_has_cgroups(const struct enforcement *e);
+/* Turns that on until the next boot, and voids the labels that processes have. Returns 0 or -errno. */
+int enforcement_enable_cgroups(struct enforcement *e, const struct access_labels *labels);
 /*
  * Keeps each retired SID that a process or BPF object carries, and removes all references to the others, reading the
  * pending records on the way. Returns 0, or -errno if the retired SIDs must not be released.

@@ -3,18 +3,16 @@
 #include <bpf/bpf.h>
 #include <dirent.h>
 #include <errno.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "daemons/policyd/enforcement_private.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define INITIAL_PID_NAMESPACE 0xeffffffcu /* its inode: PROC_PID_INIT_INO */
+#define LABELS_AT_ONCE 64 /* requests between two reads of the ring */
 
 unsigned enforcement_sids(const struct enforcement *e)
 {
@@ -24,6 +22,11 @@ unsigned enforcement_sids(const struct enforcement *e)
 bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[OSNC_ACCESS_TEXT])
 {
 	return !bpf_map_lookup_elem(enforcement_map_fd(e, "facts"), &sid, text) && *text;
+}
+
+bool enforcement_remembers_cgroup(const struct enforcement *e, unsigned sid, char cgroup[OSNC_ACCESS_TEXT])
+{
+	return !bpf_map_lookup_elem(enforcement_map_fd(e, "cgroups"), &sid, cgroup) && *cgroup;
 }
 
 /* Lets the programs find a function's SID by its symbol. */
@@ -50,9 +53,18 @@ unsigned enforcement_function(const struct enforcement *e, const char *symbol)
 static int tuple_store(const struct enforcement *e, const struct policy_object *object, unsigned sid)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	char padded[OSNC_ACCESS_TEXT] = "";
-	int ret = policy_object_write(&access_vocabulary, object, &text);
+	char padded[OSNC_ACCESS_TEXT] = "", cgroup[OSNC_ACCESS_TEXT] = "";
+	struct policy_object rest = *object;
+	int ret;
 
+	if (object->class == ACCESS_PROCESS && object->facts[ACCESS_PROCESS_CGROUP]) {
+		snprintf(cgroup, sizeof(cgroup), "%s", object->facts[ACCESS_PROCESS_CGROUP]);
+		rest.facts[ACCESS_PROCESS_CGROUP] = NULL;
+		rest.facts[ACCESS_PROCESS_UNIT] = NULL;
+	}
+	ret = bpf_map_update_elem(enforcement_map_fd(e, "cgroups"), &sid, cgroup, BPF_ANY);
+	if (!ret)
+		ret = policy_object_write(&access_vocabulary, &rest, &text);
 	if (!ret && text.len >= sizeof(padded))
 		ret = -ENAMETOOLONG;
 	if (ret)
@@ -87,20 +99,84 @@ unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_ac
 	return bpf_map_lookup_elem(enforcement_map_fd(e, "identities"), identity, &sid) ? OSNC_SID_UNLABELLED : sid;
 }
 
-bool enforcement_process_is_gone(const struct enforcement *e, const struct osnc_access_record *record)
+/* Returns a descriptor, or -errno. */
+static int iterator_open(const struct enforcement *e)
 {
-	KEEL_AUTO_CLOSE int fd = (int)syscall(SYS_pidfd_open, record->process, 0);
-	struct osnc_access_subject subject;
-	struct stat namespace;
+	struct bpf_link *link = bpf_program__attach(bpf_object__find_program_by_name(e->object, "label_running"));
+	const int iterator = link ? bpf_iter_create(bpf_link__fd(link)) : -errno;
 
-	/* records have the process IDs of the initial namespace */
-	if (stat("/proc/self/ns/pid", &namespace) || namespace.st_ino != INITIAL_PID_NAMESPACE)
-		return false;
-	/* a pidfd is readable once the process has ended, even before it is reaped */
-	if (fd < 0 ? errno == ESRCH : poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 0) > 0)
-		return true;
-	return !bpf_map_lookup_elem(enforcement_map_fd(e, "subjects"), &fd, &subject) && subject.identity.inode &&
-	       (subject.identity.inode != record->identity.inode || subject.identity.device != record->identity.device);
+	bpf_link__destroy(link);
+	return iterator;
+}
+
+int enforcement_give_view(const struct enforcement *e)
+{
+	KEEL_AUTO_CLOSE int iterator = iterator_open(e);
+	char request;
+
+	if (iterator < 0)
+		return iterator;
+	return read(iterator, &request, sizeof(request)) < 0 ? -errno : 0;
+}
+
+int enforcement_label_running(struct enforcement *e)
+{
+	KEEL_AUTO_CLOSE int iterator = iterator_open(e);
+	char requests[LABELS_AT_ONCE];
+	ssize_t n;
+
+	if (iterator < 0)
+		return iterator;
+	do {
+		n = read(iterator, requests, sizeof(requests));
+		if (n < 0 && errno != EAGAIN && errno != EINTR)
+			return -errno;
+		enforcement_beat(e);
+		enforcement_drain(e);
+	} while (n);
+	return 0;
+}
+
+static int incarnation_advance(const struct enforcement *e, __u32 sid)
+{
+	const int fd = enforcement_map_fd(e, "incarnations");
+	__u32 incarnation;
+	const int ret = bpf_map_lookup_elem(fd, &sid, &incarnation);
+
+	return ret ? ret : bpf_map_update_elem(fd, &sid, &(__u32){ incarnation + 1 }, BPF_ANY);
+}
+
+struct osnc_access_options enforcement_options_get(const struct enforcement *e)
+{
+	struct osnc_access_options options = { 0 };
+
+	bpf_map_lookup_elem(enforcement_map_fd(e, "options"), &(__u32){ 0 }, &options);
+	return options;
+}
+
+int enforcement_options_set(struct enforcement *e, const struct osnc_access_options *options)
+{
+	return bpf_map_update_elem(enforcement_map_fd(e, "options"), &(__u32){ 0 }, options, BPF_ANY);
+}
+
+bool enforcement_has_cgroups(const struct enforcement *e)
+{
+	return enforcement_options_get(e).cgroups;
+}
+
+int enforcement_enable_cgroups(struct enforcement *e, const struct access_labels *labels)
+{
+	struct osnc_access_options options = enforcement_options_get(e);
+	int ret;
+
+	options.cgroups = 1;
+	ret = enforcement_options_set(e, &options);
+	/* a task that is taking a label without a cgroup must not take the new incarnation with it */
+	enforcement_settle();
+	for (__u32 sid = OSNC_SID_FIRST_FREE; !ret && sid < labels->count; sid++)
+		if (labels->objects[sid].class == ACCESS_PROCESS)
+			ret = incarnation_advance(e, sid);
+	return ret;
 }
 
 /* ---- reuse ----------------------------------------------------------------------------------------------- */
@@ -179,18 +255,12 @@ static int identities_prune(const struct enforcement *e, const struct access_lab
 
 static int incarnations_advance(const struct enforcement *e, const struct access_labels *labels)
 {
-	const int fd = enforcement_map_fd(e, "incarnations");
+	int ret = 0;
 
-	for (__u32 sid = OSNC_SID_FIRST_FREE; sid < labels->count; sid++) {
-		__u32 incarnation;
-
-		if (labels->slots[sid].state != ACCESS_SLOT_RETIRED)
-			continue;
-		if (bpf_map_lookup_elem(fd, &sid, &incarnation) ||
-		    bpf_map_update_elem(fd, &sid, &(__u32){ incarnation + 1 }, BPF_ANY))
-			return -errno;
-	}
-	return 0;
+	for (__u32 sid = OSNC_SID_FIRST_FREE; !ret && sid < labels->count; sid++)
+		if (labels->slots[sid].state == ACCESS_SLOT_RETIRED)
+			ret = incarnation_advance(e, sid);
+	return ret;
 }
 
 int enforcement_withdraw(struct enforcement *e, struct access_labels *labels)

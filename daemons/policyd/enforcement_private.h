@@ -38,6 +38,12 @@ static inline int enforcement_map_fd(const struct enforcement *e, const char *na
 	return bpf_object__find_map_fd_by_name(e->object, name);
 }
 
+/* Gives the programs the daemon's mount namespace and root directory. Returns 0 or -errno. */
+int enforcement_give_view(const struct enforcement *e);
+struct osnc_access_options enforcement_options_get(const struct enforcement *e);
+/* Returns 0 or -errno. */
+int enforcement_options_set(struct enforcement *e, const struct osnc_access_options *options);
+
 /* Attaches and pins the object's programs in place of their predecessors. Returns 0, or -errno with error. */
 int enforcement_attach(const struct enforcement *e, const struct bpf_object *object, struct keel_buffer *error);
 /* Whether osnc_wait.ko is loaded. */

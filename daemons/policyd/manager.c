@@ -159,14 +159,34 @@ int manager_publish_labels(struct manager *m)
 	return enforcement_remember(m->enforcement, &m->labels);
 }
 
-int manager_prepare_swap(struct manager *m, const struct book *book, struct keel_buffer *error)
+static void processes_label(struct manager *m)
 {
-	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
-	const int ret = manager_publish_labels(m);
+	const int ret = enforcement_label_running(m->enforcement);
 
 	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot label the running processes", "why", strerror(-ret), NULL);
+}
+
+int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffer *error)
+{
+	const bool adds_cgroups = access_tests_cgroups(&book->engine) && !enforcement_has_cgroups(m->enforcement);
+	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
+	int ret = manager_publish_labels(m);
+
+	if (!ret && adds_cgroups)
+		ret = enforcement_enable_cgroups(m->enforcement, &m->labels);
+	if (ret) {
 		keel_buffer_printf(error, "cannot preserve identifiers: %s", strerror(-ret));
-	return ret ? ret : enforcement_prepare(m->enforcement, &book->modules, error);
+		return ret;
+	}
+	ret = enforcement_prepare(m->enforcement, &book->modules, error);
+	if (ret)
+		return ret;
+	/* under a predecessor's matrix, a new label would have no row yet */
+	if (m->book || !enforcement_generation(m->enforcement))
+		processes_label(m);
+	access_engine_update(&book->engine);
+	return 0;
 }
 
 int manager_swap(struct manager *m, const struct access_engine *engine)
@@ -241,7 +261,7 @@ static unsigned on_function(const char *symbol, void *arg)
 /* Every tuple keeps the number that it had before the daemon ended. */
 static int restore(struct manager *m, struct keel_buffer *error)
 {
-	char text[OSNC_ACCESS_TEXT];
+	char text[OSNC_ACCESS_TEXT], cgroup[OSNC_ACCESS_TEXT], unit[OSNC_ACCESS_TEXT];
 	int ret = 0;
 
 	for (unsigned sid = OSNC_SID_FIRST_FREE;
@@ -249,6 +269,8 @@ static int restore(struct manager *m, struct keel_buffer *error)
 		struct policy_object object;
 
 		ret = policy_object_parse(&access_vocabulary, text, &m->arena, &object, error);
+		if (!ret && object.class == ACCESS_PROCESS && enforcement_remembers_cgroup(m->enforcement, sid, cgroup))
+			access_process_set_cgroup(&object, cgroup, unit);
 		if (!ret)
 			ret = access_label_restore(&m->labels, sid, &object);
 	}
@@ -339,6 +361,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	if (!m->beat || event_add(m->beat, &second))
 		return -ENOMEM;
 	if (m->enforcement) {
+		processes_label(m);
 		m->records = event_new(base, enforcement_fd(m->enforcement), EV_READ | EV_PERSIST, on_records, m);
 		if (!m->records || event_add(m->records, NULL))
 			return -ENOMEM;

@@ -82,7 +82,7 @@ int book_compile_modules(struct book *book, struct keel_buffer *error);
 /* Makes new SIDs known to the kernel, under the active policy. Returns 0, or -errno if they must not be used. */
 int manager_publish_labels(struct manager *m);
 /* The steps before manager_swap() that can fail. Returns 0, or -errno with error. */
-int manager_prepare_swap(struct manager *m, const struct book *book, struct keel_buffer *error);
+int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffer *error);
 /* Puts the engine's decisions in force: none is made by older ones from the return on. -EIO: spine.ko did not say so. */
 int manager_swap(struct manager *m, const struct access_engine *engine);
 /*
@@ -96,6 +96,8 @@ int manager_metrics_write(struct manager *m, struct keel_buffer *out);
 
 /* record.c: an audit record goes to the file, the journal and the followers; the reference is taken. */
 void record_write(struct manager *m, json_t *event);
+/* Copies a name, with a question mark for each byte that is not printable ASCII. */
+void record_sanitize(char *out, const char *name, size_t size);
 /* function: see enforcement.h. */
 void record_decision(struct manager *m, const struct osnc_access_record *record, const char *function);
 void record_module(struct manager *m, const struct osnc_module_record *record);
@@ -110,7 +112,7 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 int revocation_apply(struct manager *m, struct book *book, struct keel_buffer *error);
 
 /* meeting.c: labels for whom the kernel meets. What is new has its row and column in the matrix before anybody has the label. */
-void meeting_process(const struct osnc_access_meeting *meeting, void *arg);
+void meeting_process(const struct osnc_access_execution *request, void *arg);
 unsigned meeting_extension(bool extension, const char *name, unsigned owner, void *arg);
 
 /* reclaim.c */

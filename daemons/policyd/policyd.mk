@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ACCESS := $(patsubst %,daemons/policyd/access/%.c,engine function label matrix module probe revoke vocabulary)
+ACCESS := $(patsubst %,daemons/policyd/access/%.c,cgroup engine function label matrix module probe revoke vocabulary)
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain verify writer)
 $(eval $(call library,audit,$(AUDIT)))
@@ -8,7 +8,7 @@ $(eval $(call library,policylint,daemons/policyd/lint/lint.c))
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,control enforcement enforcement_label enforcement_module main manager \
-	meeting reclaim record revocation saved settings spine)
+	meeting mounts reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/module))
 $(eval $(call program,policyd,$(POLICYD),audit policylint access policy keel,\

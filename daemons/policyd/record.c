@@ -111,7 +111,7 @@ static void decision_add_reason(const struct manager *m, const struct osnc_acces
 }
 
 /* A module's author chooses its name and those of its imports, which must not cost the record or forge its text. */
-static void name_sanitize(char *out, const char *name, size_t size)
+void record_sanitize(char *out, const char *name, size_t size)
 {
 	size_t n = 0;
 
@@ -125,7 +125,7 @@ void record_decision(struct manager *m, const struct osnc_access_record *r, cons
 	json_t *event = decision_pack(m, r, operation_word(m, r), object_text(m, r->target));
 	char symbol[OSNC_ACCESS_FUNCTION];
 
-	name_sanitize(symbol, function, sizeof(symbol));
+	record_sanitize(symbol, function, sizeof(symbol));
 	/* also of one that no policy names */
 	if (event && *symbol)
 		json_object_set_new(event, "function", json_string(symbol));
@@ -140,7 +140,7 @@ static json_t *module_text(const struct osnc_module_record *r)
 	char name[OSNC_MODULE_NAME_SIZE], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
 	struct policy_object module = { .class = ACCESS_MODULE };
 
-	name_sanitize(name, r->facts.name, sizeof(name));
+	record_sanitize(name, r->facts.name, sizeof(name));
 	keel_hex_encode(r->facts.digest, OSNC_MODULE_DIGEST_SIZE, digest);
 	if (*name)
 		module.facts[ACCESS_MODULE_NAME] = name;

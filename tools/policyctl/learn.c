@@ -203,6 +203,8 @@ static int learner_add_domains(struct learner *learner)
 
 	for (const struct need *need = learner->needs; need && !status; need = need->next) {
 		const bool dte = book->policy->kind == POLICY_DTE;
+		const struct policy_object user = { need->request.subject.class,
+						    { NULL, need->request.subject.facts[1] } };
 		const char *name;
 
 		if (book_decide(book, &need->request).reason != ACCESS_REASON_SUBJECT ||
@@ -210,7 +212,7 @@ static int learner_add_domains(struct learner *learner)
 			continue;
 		name = text_name_new(book, names, "domain");
 		keel_buffer_printf(&book->text, "\n%s %s = ", dte ? "domain" : "manifest", name);
-		object_put_exact(&book->text, &need->request.subject, 0);
+		object_put_exact(&book->text, &user, 0);
 		keel_buffer_puts(&book->text, dte ? ";\n" : " {\n}\n");
 		learner_warn(learner, json_sprintf("%s is new: rules for \"any\" now cover it, too", name));
 		status = book_compile(book, learner->answer);

@@ -38,6 +38,8 @@ enum access_extension_fact {
 enum access_process_fact {
 	ACCESS_PROCESS_EXE,
 	ACCESS_PROCESS_UID,
+	ACCESS_PROCESS_CGROUP,
+	ACCESS_PROCESS_UNIT,
 };
 
 /* In a module of that name; NULL: in the kernel itself. */
@@ -223,6 +225,13 @@ const char *access_reason_text(enum access_reason reason);
 const struct policy_group *access_group_first(const struct access_engine *engine, unsigned sid);
 /* The name of the domain or manifest (subject), or of the first group with a name, that holds the SID; NULL: none. */
 const char *access_group_name(const struct access_engine *engine, unsigned sid);
+
+/* ---- cgroups -------------------------------------------------------------------------------------------- */
+
+/* Sets the facts cgroup and unit. The object borrows both strings. */
+void access_process_set_cgroup(struct policy_object *process, const char *cgroup, char unit[OSNC_ACCESS_TEXT]);
+/* Whether the policy or a revocation tests one of the two. */
+bool access_tests_cgroups(const struct access_engine *engine);
 
 /* ---- kernel modules ------------------------------------------------------------------------------------- */
 

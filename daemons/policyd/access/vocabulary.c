@@ -20,7 +20,7 @@ static const char *const region_operations[] = { OSNC_REGION_OPERATIONS(X) };
 
 static const char *const name_fact[] = { "name" };
 static const char *const type_fact[] = { "type" };
-static const char *const process_facts[] = { "exe", "uid" };
+static const char *const process_facts[] = { "exe", "uid", "cgroup", "unit" };
 static const char *const extension_facts[] = { "name", "owner" };
 static const char *const function_facts[] = { "name", "module" };
 static const char *const module_facts[] = { "name", "digest", "signed" };

@@ -115,10 +115,25 @@ static void lint_executable(struct lint *lint, const struct policy_value *value)
 			  json_sprintf("exe=\"%s\" never matches: a script runs as its interpreter", value->text));
 }
 
+static void lint_cgroup(struct lint *lint, unsigned fact, const struct policy_value *value)
+{
+	if (fact == ACCESS_PROCESS_UNIT && value_is_literal(value) && !strchr(value->text, '.'))
+		lint_warn(lint,
+			  json_sprintf("unit=\"%s\" never matches: add the suffix, such as .service", value->text));
+	else if (fact == ACCESS_PROCESS_UNIT && value_is_literal(value) && strstr(value->text, ".slice"))
+		lint_warn(lint, json_sprintf("unit=\"%s\" never matches: match a slice with cgroup", value->text));
+	else if (fact == ACCESS_PROCESS_CGROUP &&
+		 (!strchr("/*?", *value->text) || !strncmp(value->text, "/sys/fs/", 8)))
+		lint_warn(lint, json_sprintf("cgroup=\"%s\" never matches: use the path that /proc/PID/cgroup shows",
+					     value->text));
+}
+
 static void lint_value(struct lint *lint, unsigned class, unsigned fact, const struct policy_value *value)
 {
 	if (class == ACCESS_PROCESS && fact == ACCESS_PROCESS_EXE)
 		lint_executable(lint, value);
+	else if (class == ACCESS_PROCESS && fact != ACCESS_PROCESS_UID)
+		lint_cgroup(lint, fact, value);
 	else if (class == ACCESS_PROCESS || (class == ACCESS_EXTENSION && fact == ACCESS_EXTENSION_OWNER))
 		lint_user(lint, access_vocabulary.classes[class].facts[fact], value);
 	else if (class == ACCESS_COMMAND || class == ACCESS_PROGRAM || class == ACCESS_MAP)

@@ -120,10 +120,10 @@ enum osnc_access_verdict {
 #define OSNC_ACCESS_FUNCTION \
 	64 /* octets of a function's name, "NAME" or "NAME [MODULE]"; longer ones are not told apart */
 
-/* Who runs: the file that was executed, as it was then, and for whom. */
+/* One execution of a file, for one user. The key under which the daemon answers a label request. */
 struct osnc_access_identity {
 	__u64 inode;
-	__u64 changed; /* ctime in ns: an inode number is used again */
+	__u64 changed; /* differs for each path and cgroup */
 	__u32 device;
 	__u32 uid;
 };
@@ -138,6 +138,12 @@ struct osnc_access_state {
 	__u64 pins_inode; /* the folder where programs and maps are pinned */
 	__u32 pins_device;
 	__u32 permissive; /* 1: what would be refused is done, and recorded; for a whole boot */
+};
+
+/* The one entry of the map "options"; written by the daemon only. */
+struct osnc_access_options {
+	__u32 cgroups; /* 1: a label depends on the cgroup, too; never cleared */
+	__u32 reserved[7];
 };
 
 /* What the kernel keeps for each task. */
@@ -181,10 +187,19 @@ struct osnc_access_record {
 	char command[16];
 };
 
-/* All of an OSNC_ACCESS_IDENTITY. The verdict is OSNC_ACCESS_PENDING if an operation waits for the label. */
+/* The start of an OSNC_ACCESS_IDENTITY. The verdict is OSNC_ACCESS_PENDING if an operation waits for the label. */
 struct osnc_access_meeting {
 	struct osnc_access_record record;
 	char path[OSNC_ACCESS_TEXT]; /* of the file, as the daemon sees it; "": not known */
+};
+
+/* All of an OSNC_ACCESS_IDENTITY. */
+struct osnc_access_execution {
+	struct osnc_access_meeting meeting;
+	char device_path[OSNC_ACCESS_TEXT]; /* of a file on a mount of another namespace, within its file system; or "" */
+	char cgroup[OSNC_ACCESS_TEXT];      /* "": not asked for */
+	__u32 below_mount;                  /* bytes at the end of device_path that lie below that mount's root */
+	__u32 padding;
 };
 
 /* All of an OSNC_ACCESS_DECISION about a function. */
