@@ -26,15 +26,16 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		OSNC_ACCESS_COUNTERS(X)
 #undef X
 	}
-	keel_control_ok(call, json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o}", "version",
-					OSNC_VERSION, "pid", (int)getpid(), "enforcing",
-					m->enforcement && enforcement_generation(m->enforcement), "permissive",
-					m->enforcement && enforcement_permissive(m->enforcement), "extensions",
-					m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "",
-					"generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
-					"identifiers", (int)access_labels_used(&m->labels), "identifiers_most",
-					(int)m->labels.limit, "records",
-					(json_int_t)(m->audit ? audit_records(m->audit) : 0), "kernel", kernel));
+	keel_control_ok(call,
+			json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*}", "version",
+				  OSNC_VERSION, "pid", (int)getpid(), "enforcing",
+				  m->enforcement && enforcement_generation(m->enforcement), "permissive",
+				  m->enforcement && enforcement_permissive(m->enforcement), "extensions",
+				  m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "",
+				  "generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
+				  "identifiers", (int)access_labels_used(&m->labels), "identifiers_most",
+				  (int)m->labels.limit, "records", (json_int_t)(m->audit ? audit_records(m->audit) : 0),
+				  "kernel", kernel, "policy_error", m->policy_error));
 }
 
 static void run_load(struct keel_control_call *call, json_t *request, void *arg)

@@ -50,6 +50,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	make_folder(m->settings->audit_key);
 	make_folder(m->settings->control_path);
 	make_folder(m->settings->saved_policy);
+	if (m->settings->enforce)
+		make_folder(m->settings->last_good_policy);
 	ret = manager_start(m, &error);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot start", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),

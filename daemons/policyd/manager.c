@@ -2,153 +2,16 @@
 #include "daemons/policyd/manager.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemons/policyd/lint/lint.h"
-#include "daemons/policyd/saved.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
-
-#define POLICY_MEMORY (256ul << 20)
 
 struct manager_metrics manager_metric;
 
 /* ---- policies -------------------------------------------------------------------------------------------- */
-
-static void free_book(struct book **book)
-{
-	struct book *b = keel_take(*book);
-
-	if (!b)
-		return;
-	keel_arena_free(&b->arena);
-	json_decref(b->warnings);
-	free(b->path);
-	free(b);
-}
-
-/* Fills in the path and the text from a policy file or, if saved is set, from a saved policy. */
-static int book_read(struct book *book, const char *file, bool saved)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents;
-	const char *text;
-	char *copy;
-	int ret;
-
-	keel_buffer_init(&contents, ACCESS_TEXT_MOST + (saved ? PATH_MAX : 0));
-	ret = keel_disk_read(AT_FDCWD, file, &contents);
-	text = (const char *)contents.data;
-	book->length = contents.len;
-	if (!ret && saved)
-		ret = saved_policy_parse(&contents, &text, &book->length);
-	if (ret)
-		return ret;
-	book->path = strdup(saved ? (const char *)contents.data : file);
-	book->text = copy = keel_arena_take(&book->arena, book->length + 1);
-	if (!book->path || !copy)
-		return -ENOMEM;
-	if (book->length)
-		memcpy(copy, text, book->length);
-	return 0;
-}
-
-static bool path_is_same_file(const char *one, const char *other)
-{
-	struct stat a, b;
-
-	return !stat(one, &a) && !stat(other, &b) && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
-/* Makes the next start activate this policy, or adds a warning that it will not. */
-static int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
-			struct keel_buffer *error)
-{
-	const bool configured = occasion == MANAGER_RELOAD || path_is_same_file(book->path, settings->policy);
-	const char *file = settings->saved_policy;
-	int ret;
-
-	if (!*file) {
-		if (!configured)
-			json_array_append_new(
-				book->warnings,
-				json_sprintf(
-					"a restart of policyd will activate %s again; edit that file or set saved_policy",
-					settings->policy));
-		return 0;
-	}
-	ret = configured ? saved_policy_remove(file) : saved_policy_write(file, book->path, book->text, book->length);
-	if (ret)
-		keel_buffer_printf(error, "cannot update the saved policy %s: %s", file, strerror(-ret));
-	return ret;
-}
-
-static void book_log_warnings(const struct book *book)
-{
-	json_t *warning;
-	size_t i;
-
-	json_array_foreach(book->warnings, i, warning)
-		keel_log(KEEL_LOG_WARNING, "policy warning", "text", json_string_value(warning), NULL);
-}
-
-int book_compile_modules(struct book *book, struct keel_buffer *error)
-{
-	const int ret = access_modules_compile(&book->engine, &book->arena, &book->modules);
-
-	access_engine_update(&book->engine);
-	if (ret)
-		keel_buffer_printf(error, "%s: %s", book->path,
-				   ret == -ENOSPC ? ACCESS_MODULES_EXCEEDED : strerror(-ret));
-	return ret;
-}
-
-static int open_book(struct manager *m, const char *path, enum manager_occasion occasion, struct book **out,
-		     struct keel_buffer *error)
-{
-	const bool saved = occasion == MANAGER_START && !access(m->settings->saved_policy, F_OK);
-	const char *file = saved ? m->settings->saved_policy : path;
-	KEEL_CLEANUP(free_book) struct book *book = calloc(1, sizeof(*book));
-	int ret;
-
-	if (!book)
-		return -ENOMEM;
-	keel_arena_init(&book->arena, POLICY_MEMORY);
-	ret = book_read(book, file, saved);
-	if (ret) {
-		keel_buffer_printf(error, "%s: %s", file, strerror(-ret));
-		return ret;
-	}
-	path = book->path;
-	ret = policy_parse(&access_vocabulary, path, book->text, book->length, &book->arena, &book->policy, error);
-	if (!ret)
-		ret = access_modules_check(book->policy, path, error);
-	if (!ret)
-		ret = access_label_functions(&m->labels, book->policy, path, error);
-	if (ret == -EINVAL || ret == -ENOMEM)
-		return ret;
-	if (!ret)
-		ret = access_engine_init(&book->engine, book->policy, &m->labels, &book->arena);
-	if (ret)
-		keel_buffer_printf(error, "%s: %s", path,
-				   ret == -ENOSPC ? "no identifiers are left for its domains and functions"
-						  : strerror(-ret));
-	else if (occasion != MANAGER_COMMAND)
-		ret = revocation_apply(m, book, error);
-	if (!ret)
-		ret = book_compile_modules(book, error);
-	if (ret)
-		return ret;
-	book->warnings = lint_policy(book->policy, &m->labels, path);
-	*out = keel_take(book);
-	return 0;
-}
 
 int manager_publish_labels(struct manager *m)
 {
@@ -200,14 +63,15 @@ int manager_swap(struct manager *m, const struct access_engine *engine)
 	return ret < 0 ? ret : 0;
 }
 
-int manager_load(struct manager *m, const char *path, enum manager_occasion occasion, struct keel_buffer *error)
+static int manager_activate(struct manager *m, const struct book_source *source, enum manager_occasion occasion,
+			    struct keel_buffer *error)
 {
 	struct book *book = NULL;
 	int ret;
 
 	m->requests++;
 	reclaim_if_scarce(m, true);
-	ret = open_book(m, path, occasion, &book, error);
+	ret = book_open(m, source, occasion, &book, error);
 	if (m->enforcement && ret)
 		manager_publish_labels(m);
 	else if (m->enforcement)
@@ -216,8 +80,8 @@ int manager_load(struct manager *m, const char *path, enum manager_occasion occa
 		ret = book_persist(book, m->settings, occasion, error);
 	keel_count(ret ? &manager_metric.bad : &manager_metric.loaded);
 	if (ret) {
-		free_book(&book);
-		record_write(m, json_pack("{s:s, s:s, s:s}", "event", "policy_refused", "policy", path, "why",
+		book_free(&book);
+		record_write(m, json_pack("{s:s, s:s, s:s}", "event", "policy_refused", "policy", source->file, "why",
 					  keel_buffer_text(error)));
 		return ret;
 	}
@@ -227,12 +91,75 @@ int manager_load(struct manager *m, const char *path, enum manager_occasion occa
 		if (occasion == MANAGER_COMMAND)
 			enforcement_forgive(m->enforcement);
 	}
-	free_book(&m->book);
+	if (m->enforcement && source->configured)
+		book_keep_as_last_good(book, m->settings);
+	book_free(&m->book);
 	m->book = book;
 	record_write(m, json_pack("{s:s, s:s, s:I}", "event", "policy", "policy", book->path, "generation",
 				  (json_int_t)(m->enforcement ? enforcement_generation(m->enforcement) : 0)));
 	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", book->path, "rules", KEEL_N(book->policy->n_rules), NULL);
 	book_log_warnings(book);
+	return 0;
+}
+
+/* error: NULL clears it. */
+static void manager_set_policy_error(struct manager *m, struct keel_buffer *error)
+{
+	free(m->policy_error);
+	m->policy_error = NULL;
+	if (!error)
+		return;
+	m->policy_error = malloc(error->len + 1);
+	if (m->policy_error)
+		record_sanitize(m->policy_error, keel_buffer_text(error), error->len + 1);
+}
+
+int manager_load(struct manager *m, const char *path, enum manager_occasion occasion, struct keel_buffer *error)
+{
+	const bool configured = occasion == MANAGER_RELOAD || path_is_configured(path, m->settings);
+	const int ret =
+		manager_activate(m, &(struct book_source){ .file = path, .configured = configured }, occasion, error);
+
+	if (configured)
+		manager_set_policy_error(m, ret ? error : NULL);
+	return ret;
+}
+
+/* Returns whether the copy exists and was activated. */
+static bool manager_load_copy(struct manager *m, const char *file, struct keel_buffer *error)
+{
+	if (access(file, F_OK))
+		return false;
+	if (!manager_activate(m, &(struct book_source){ .file = file, .saved = true }, MANAGER_START, error))
+		return true;
+	keel_log(KEEL_LOG_ERROR, "cannot use the copy of a policy", "file", file, "why", keel_buffer_text(error), NULL);
+	return false;
+}
+
+/* The first usable one of the saved, the configured and the last good policy. */
+static int manager_load_first(struct manager *m, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy_error = { 0 };
+	int ret;
+
+	if (manager_load_copy(m, m->settings->saved_policy, &copy_error))
+		return 0;
+	ret = manager_load(m, m->settings->policy, MANAGER_START, error);
+	if (!ret && copy_error.len)
+		manager_set_policy_error(m, &copy_error);
+	if (!ret || !m->enforcement)
+		return ret;
+	keel_buffer_clear(&copy_error);
+	if (manager_load_copy(m, m->settings->last_good_policy, &copy_error)) {
+		keel_log(KEEL_LOG_ERROR, "policy refused; the last good one is active", "why", keel_buffer_text(error),
+			 NULL);
+		return 0;
+	}
+	if (!enforcement_generation(m->enforcement))
+		return ret;
+	/* a predecessor's matrix decides as before: the daemon stays, so that the policy can be fixed */
+	keel_log(KEEL_LOG_ERROR, "policy refused; the kernel keeps the previous one, and refuses new executables",
+		 "why", keel_buffer_text(error), NULL);
 	return 0;
 }
 
@@ -318,7 +245,7 @@ int manager_check_policy(const struct policyd_settings *settings, struct keel_bu
 	keel_arena_init(&m.arena, 0);
 	ret = access_labels_init(&m.labels, &m.arena, (unsigned)settings->identifiers);
 	if (!ret)
-		ret = open_book(&m, settings->policy, MANAGER_COMMAND, &m.book, error);
+		ret = book_open(&m, &(struct book_source){ .file = settings->policy }, MANAGER_COMMAND, &m.book, error);
 	manager_end(&m);
 	return ret;
 }
@@ -348,13 +275,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	/* with numbers missing, new ones would be given those of others */
 	if (ret)
 		return ret;
-	ret = manager_load(m, s->policy, MANAGER_START, error);
-	/* an older life's matrix decides as before: the daemon lives, so that the policy can be mended */
-	if (ret && m->enforcement && enforcement_generation(m->enforcement)) {
-		keel_log(KEEL_LOG_ERROR, "policy refused; the kernel keeps the previous one", "why",
-			 keel_buffer_text(error), NULL);
-		ret = 0;
-	}
+	ret = manager_load_first(m, error);
 	if (ret)
 		return ret;
 	m->beat = event_new(base, -1, EV_PERSIST, on_beat, m);
@@ -389,7 +310,8 @@ void manager_end(struct manager *m)
 	spine_close(&m->spine);
 	enforcement_close(&m->enforcement);
 	audit_close(&m->audit);
-	free_book(&m->book);
+	book_free(&m->book);
+	free(m->policy_error);
 	keel_arena_free(&m->arena);
 }
 
@@ -417,6 +339,7 @@ static const struct keel_metric kernel_rows[] = {
 int manager_metrics_write(struct manager *m, struct keel_buffer *out)
 {
 	keel_gauge_set(&manager_metric.identifiers, access_labels_used(&m->labels));
+	keel_gauge_set(&manager_metric.policy_error, m->policy_error != NULL);
 	keel_gauge_set(&manager_metric.unlet, spine_refused());
 	keel_gauge_set(&manager_metric.unsent, m->spine ? spine_lost(m->spine) : 0);
 	if (m->enforcement) {

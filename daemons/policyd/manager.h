@@ -26,9 +26,15 @@ struct book {
 };
 
 enum manager_occasion {
-	MANAGER_START,   /* the saved policy, if there is one, takes precedence */
+	MANAGER_START,   /* leaves the saved policy as it is */
 	MANAGER_RELOAD,  /* SIGHUP */
 	MANAGER_COMMAND, /* policyctl load: clears the revocations */
+};
+
+struct book_source {
+	const char *file;
+	bool saved;      /* in the format of saved.h */
+	bool configured; /* the file of the setting policy */
 };
 
 struct follower;
@@ -39,6 +45,7 @@ struct manager {
 	struct keel_arena arena; /* of the labels */
 	struct access_labels labels;
 	struct book *book;
+	char *policy_error;              /* why the configured or the saved policy was refused; NULL: it was not */
 	struct enforcement *enforcement; /* NULL: enforcement.load is false */
 	struct audit *audit;             /* NULL: audit.path is empty */
 	struct keel_control *control;
@@ -59,6 +66,7 @@ struct manager {
 	X(GAUGE,   unsent,      "policyd_extension_records_lost", NULL, "Records that spine.ko could not send or rate-limited.") \
 	X(GAUGE,   unlet,       "policyd_extensions_refused", NULL, "Extensions that spine.ko refused because of the policy.") \
 	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Security identifiers in use.") \
+	X(GAUGE,   policy_error, "policyd_policy_error", NULL, "1 if the configured policy was refused at the last attempt.") \
 	X(GAUGE,   generation,  "policyd_generation", NULL, "Access matrices activated since boot.")
 /* clang-format on */
 
@@ -77,8 +85,6 @@ extern struct manager_metrics manager_metric;
 /* Opens what the settings name, and loads the policy. 0 or -errno with error; manager_end() in any case. */
 int manager_start(struct manager *m, struct keel_buffer *error);
 void manager_end(struct manager *m);
-/* Builds the book's module table for its policy and revocations. Returns 0, or -errno with error. */
-int book_compile_modules(struct book *book, struct keel_buffer *error);
 /* Makes new SIDs known to the kernel, under the active policy. Returns 0, or -errno if they must not be used. */
 int manager_publish_labels(struct manager *m);
 /* The steps before manager_swap() that can fail. Returns 0, or -errno with error. */
@@ -93,6 +99,20 @@ int manager_load(struct manager *m, const char *path, enum manager_occasion occa
 int manager_check_policy(const struct policyd_settings *settings, struct keel_buffer *error);
 /* Everything that is counted, as Prometheus text. */
 int manager_metrics_write(struct manager *m, struct keel_buffer *out);
+
+/* book.c; the functions with an error return 0 or -errno. */
+int book_open(struct manager *m, const struct book_source *source, enum manager_occasion occasion, struct book **out,
+	      struct keel_buffer *error);
+void book_free(struct book **book);
+/* Builds the module table for the policy and its revocations. */
+int book_compile_modules(struct book *book, struct keel_buffer *error);
+/* Makes the next start activate this policy, or adds a warning that it will not. */
+int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
+		 struct keel_buffer *error);
+/* A failure becomes a warning. */
+void book_keep_as_last_good(struct book *book, const struct policyd_settings *settings);
+void book_log_warnings(const struct book *book);
+bool path_is_configured(const char *path, const struct policyd_settings *settings);
 
 /* record.c: an audit record goes to the file, the journal and the followers; the reference is taken. */
 void record_write(struct manager *m, json_t *event);

@@ -7,7 +7,7 @@ $(eval $(call library,policylint,daemons/policyd/lint/lint.c))
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
-POLICYD := $(patsubst %,daemons/policyd/%.c,control enforcement enforcement_label enforcement_module main manager \
+POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module main manager \
 	meeting mounts reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/module))

@@ -2,32 +2,24 @@
 #include "daemons/policyd/saved.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
 int saved_policy_write(const char *file, const char *origin, const char *text, size_t length)
 {
-	char temporary[PATH_MAX];
-	FILE *out;
-	int ret = 0;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents = { 0 };
 
-	if (snprintf(temporary, sizeof(temporary), "%s.new", file) >= (int)sizeof(temporary))
-		return -ENAMETOOLONG;
-	out = fopen(temporary, "we");
-	if (!out)
-		return -errno;
-	if (fwrite(origin, strlen(origin) + 1, 1, out) != 1 || fwrite(text, 1, length, out) != length || fflush(out) ||
-	    fsync(fileno(out)))
-		ret = -errno;
-	if (fclose(out) && !ret)
-		ret = -errno;
-	if (!ret && rename(temporary, file))
-		ret = -errno;
-	if (ret)
-		unlink(temporary);
-	return ret;
+	keel_buffer_append(&contents, origin, strlen(origin) + 1);
+	keel_buffer_append(&contents, text, length);
+	if (contents.failed)
+		return contents.failed;
+	return keel_disk_replace(file, contents.data, contents.len, true);
 }
 
 int saved_policy_parse(const struct keel_buffer *contents, const char **text, size_t *length)
@@ -44,5 +36,10 @@ int saved_policy_parse(const struct keel_buffer *contents, const char **text, si
 
 int saved_policy_remove(const char *file)
 {
-	return unlink(file) && errno != ENOENT ? -errno : 0;
+	char copy[PATH_MAX];
+
+	if (unlink(file))
+		return errno == ENOENT ? 0 : -errno;
+	snprintf(copy, sizeof(copy), "%s", file);
+	return keel_disk_sync_directory(AT_FDCWD, dirname(copy));
 }

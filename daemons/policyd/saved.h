@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The copy of a policy that "policyctl load FILE" activated, for the daemon's next start. The file holds the policy's
- * original path, a NUL byte and its text.
+ * A copy of a policy for the daemon's next start: the one that "policyctl load FILE" activated, or the last good one.
+ * The file holds the policy's original path, a NUL byte and its text. Changes survive a power cut.
  */
 #ifndef POLICYD_SAVED_H
 #define POLICYD_SAVED_H

@@ -6,7 +6,7 @@
 
 struct policyd_settings {
 	int log_level;
-	char *policy, *saved_policy;
+	char *policy, *saved_policy, *last_good_policy;
 	bool enforce;
 	char *pins;
 	uint64_t identifiers;

@@ -32,6 +32,19 @@ static int ask(const struct given *given, json_t *request, void (*progress)(json
 	return REFUSED;
 }
 
+static void status_print_error(const json_t *answer)
+{
+	const char *error = json_string_value(json_object_get(answer, "policy_error"));
+
+	if (!error)
+		return;
+	printf("policy refused: %s\n", error);
+	if (json_string_length(json_object_get(answer, "policy")))
+		puts("the last good policy is active; fix the file, then run policyctl load");
+	else
+		puts("new executables are refused; fix the file, then run policyctl load");
+}
+
 int run_status(const struct given *given, char **operands, int n, json_t *answer)
 {
 	const int status = ask(given, json_pack("{s:s}", "verb", "status"), NULL, answer);
@@ -49,6 +62,7 @@ int run_status(const struct given *given, char **operands, int n, json_t *answer
 	       json_integer_value(json_object_get(answer, "identifiers")),
 	       json_integer_value(json_object_get(answer, "identifiers_most")),
 	       json_integer_value(json_object_get(answer, "records")));
+	status_print_error(answer);
 	json_object_foreach(json_object_get(answer, "kernel"), name, value)
 		printf("%-10s %lld\n", name, json_integer_value(value));
 	return DONE;

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Reads and compiles a policy, and keeps its copies for the next start. */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "daemons/policyd/lint/lint.h"
+#include "daemons/policyd/manager.h"
+#include "daemons/policyd/saved.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/log.h"
+
+#define POLICY_MEMORY (256ul << 20)
+
+void book_free(struct book **book)
+{
+	struct book *b = keel_take(*book);
+
+	if (!b)
+		return;
+	keel_arena_free(&b->arena);
+	json_decref(b->warnings);
+	free(b->path);
+	free(b);
+}
+
+/* Fills in the path and the text from a policy file or, if saved is set, from a saved policy. */
+static int book_read(struct book *book, const char *file, bool saved)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents;
+	const char *text;
+	char *copy;
+	int ret;
+
+	keel_buffer_init(&contents, ACCESS_TEXT_MOST + (saved ? PATH_MAX : 0));
+	ret = keel_disk_read(AT_FDCWD, file, &contents);
+	text = (const char *)contents.data;
+	book->length = contents.len;
+	if (!ret && saved)
+		ret = saved_policy_parse(&contents, &text, &book->length);
+	if (ret)
+		return ret;
+	book->path = strdup(saved ? (const char *)contents.data : file);
+	book->text = copy = keel_arena_take(&book->arena, book->length + 1);
+	if (!book->path || !copy)
+		return -ENOMEM;
+	if (book->length)
+		memcpy(copy, text, book->length);
+	return 0;
+}
+
+bool path_is_configured(const char *path, const struct policyd_settings *settings)
+{
+	struct stat a, b;
+
+	if (!strcmp(path, settings->policy))
+		return true;
+	return !stat(path, &a) && !stat(settings->policy, &b) && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
+		 struct keel_buffer *error)
+{
+	const bool configured = occasion == MANAGER_RELOAD || path_is_configured(book->path, settings);
+	const char *file = settings->saved_policy;
+	int ret;
+
+	if (!*file) {
+		if (!configured)
+			json_array_append_new(
+				book->warnings,
+				json_sprintf(
+					"a restart of policyd will activate %s again; edit that file or set saved_policy",
+					settings->policy));
+		return 0;
+	}
+	ret = configured ? saved_policy_remove(file) : saved_policy_write(file, book->path, book->text, book->length);
+	if (ret)
+		keel_buffer_printf(error, "cannot update the saved policy %s: %s", file, strerror(-ret));
+	return ret;
+}
+
+void book_keep_as_last_good(struct book *book, const struct policyd_settings *settings)
+{
+	const char *file = settings->last_good_policy;
+	const int ret = *file ? saved_policy_write(file, book->path, book->text, book->length) : 0;
+
+	if (ret)
+		json_array_append_new(book->warnings,
+				      json_sprintf("cannot update the last good policy %s: %s", file, strerror(-ret)));
+}
+
+void book_log_warnings(const struct book *book)
+{
+	json_t *warning;
+	size_t i;
+
+	json_array_foreach(book->warnings, i, warning)
+		keel_log(KEEL_LOG_WARNING, "policy warning", "text", json_string_value(warning), NULL);
+}
+
+int book_compile_modules(struct book *book, struct keel_buffer *error)
+{
+	const int ret = access_modules_compile(&book->engine, &book->arena, &book->modules);
+
+	access_engine_update(&book->engine);
+	if (ret)
+		keel_buffer_printf(error, "%s: %s", book->path,
+				   ret == -ENOSPC ? ACCESS_MODULES_EXCEEDED : strerror(-ret));
+	return ret;
+}
+
+int book_open(struct manager *m, const struct book_source *source, enum manager_occasion occasion, struct book **out,
+	      struct keel_buffer *error)
+{
+	KEEL_CLEANUP(book_free) struct book *book = calloc(1, sizeof(*book));
+	const char *path;
+	int ret;
+
+	if (!book)
+		return -ENOMEM;
+	keel_arena_init(&book->arena, POLICY_MEMORY);
+	ret = book_read(book, source->file, source->saved);
+	if (ret) {
+		keel_buffer_printf(error, "%s: %s", source->file, strerror(-ret));
+		return ret;
+	}
+	path = book->path;
+	ret = policy_parse(&access_vocabulary, path, book->text, book->length, &book->arena, &book->policy, error);
+	if (!ret)
+		ret = access_modules_check(book->policy, path, error);
+	if (!ret)
+		ret = access_label_functions(&m->labels, book->policy, path, error);
+	if (ret == -EINVAL || ret == -ENOMEM)
+		return ret;
+	if (!ret)
+		ret = access_engine_init(&book->engine, book->policy, &m->labels, &book->arena);
+	if (ret)
+		keel_buffer_printf(error, "%s: %s", path,
+				   ret == -ENOSPC ? "no identifiers are left for its domains and functions"
+						  : strerror(-ret));
+	else if (occasion != MANAGER_COMMAND)
+		ret = revocation_apply(m, book, error);
+	if (!ret)
+		ret = book_compile_modules(book, error);
+	if (ret)
+		return ret;
+	book->warnings = lint_policy(book->policy, &m->labels, path);
+	*out = keel_take(book);
+	return 0;
+}

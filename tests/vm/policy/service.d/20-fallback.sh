@@ -1,0 +1,22 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2154 # variables of service
+set -euo pipefail
+# The last good policy survives a restart with an invalid policy file and a damaged saved one.
+
+part_run() {
+	local said
+	activate 'domain barred = process exe="/run/fallback/barred";'
+	policyd_stop
+	echo 'allow barred bpf load;' >>"$policy"
+	echo damaged >/run/saved
+	policyd_start build/default/bin/policyd --set saved_policy=/run/saved
+	said=$(policyctl status)
+	[[ $said == *"policy $policy,"*"policy refused: $policy:"*'last good policy is active'* ]] || fail "$said"
+	install -D /run/attempt /run/fallback/new
+	install -D /run/attempt /run/fallback/barred
+	creates good /run/fallback/new
+	creates EPERM /run/fallback/barred
+	activate ''
+	[[ $(policyctl status) != *'policy refused'* ]] || fail 'the error outlives the fix'
+}
