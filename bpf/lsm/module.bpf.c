@@ -285,16 +285,22 @@ __noinline int request_set_image(__u64 address, __u64 size)
 			return -EPERM; \
 	} while (0)
 
+static __always_inline bool read_is_of_module(enum kernel_read_file_id id)
+{
+	if (id == bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE))
+		return true;
+	return bpf_core_enum_value_exists(enum kernel_read_file_id, READING_MODULE_COMPRESSED) &&
+	       id == bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE_COMPRESSED);
+}
+
 /* finit_module(2) */
 SEC("lsm/kernel_post_read_file")
 int BPF_PROG(on_module_file, struct file *file, char *data, __s64 size, enum kernel_read_file_id id)
 {
-	const bool compressed = bpf_core_enum_value_exists(enum kernel_read_file_id, READING_MODULE_COMPRESSED) &&
-				id == bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE_COMPRESSED);
 	const struct image image = { .address = (__u64)data, .size = size };
 	struct module_request *request;
 
-	if (!compressed && id != bpf_core_enum_value(enum kernel_read_file_id, READING_MODULE))
+	if (!read_is_of_module(id))
 		return 0;
 	BEGIN_OR_RETURN(request);
 	/* no hook follows the kernel's decompression; kmod then decompresses the file itself and calls init_module(2) */
@@ -397,18 +403,38 @@ __noinline int file_name_announces_request(__u64 address)
 	return !bpf_strncmp(name, sizeof(unload), unload);
 }
 
-/* The deciding hooks cannot sleep, so a loader waits for its label here. This program decides nothing. */
+/*
+ * The deciding hooks cannot sleep, so a loader waits for its label here. That includes the time before the first policy,
+ * which may be active when the load follows. These programs decide nothing.
+ */
+static __always_inline const struct osnc_access_state *state_if_unlabelled(void)
+{
+	const struct task_struct *task = bpf_get_current_task_btf();
+	const struct osnc_access_subject *subject = subject_get();
+	const __u32 first = 0;
+
+	if ((subject && label_is_current(subject)) || !BPF_CORE_READ(task, mm))
+		return NULL;
+	return bpf_map_lookup_elem(&state, &first);
+}
+
 SEC("?lsm.s/file_open")
 int BPF_PROG(await_module_label, struct file *file)
 {
-	struct task_struct *task = bpf_get_current_task_btf();
-	const struct osnc_access_subject *subject = bpf_task_storage_get(&subjects, task, NULL, 0);
-	const struct osnc_access_state *s = get_state();
+	const struct osnc_access_state *s = state_if_unlabelled();
 
-	if (!s || (subject && label_is_current(subject)) || !BPF_CORE_READ(task, mm))
-		return 0;
-	if (file_name_announces_request((__u64)BPF_CORE_READ(file, f_path.dentry, d_name.name)) &&
-	    table_get(s->copy, OSNC_MODULE_KEY_POLICY))
+	if (s && file_name_announces_request((__u64)BPF_CORE_READ(file, f_path.dentry, d_name.name)))
+		label_await(s);
+	return 0;
+}
+
+/* finit_module(2) of a descriptor that was opened earlier or under another name. init_module(2) has no such hook. */
+SEC("?lsm.s/kernel_read_file")
+int BPF_PROG(await_module_read, struct file *file, enum kernel_read_file_id id)
+{
+	const struct osnc_access_state *s = state_if_unlabelled();
+
+	if (s && read_is_of_module(id))
 		label_await(s);
 	return 0;
 }

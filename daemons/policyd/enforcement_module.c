@@ -26,6 +26,8 @@ static int programs_load(struct enforcement *e)
 		return -errno;
 	bpf_program__set_autoload(bpf_object__find_program_by_name(e->module_object, "await_module_label"),
 				  enforcement_can_sleep());
+	bpf_program__set_autoload(bpf_object__find_program_by_name(e->module_object, "await_module_read"),
+				  enforcement_can_sleep());
 	bpf_object__for_each_map(map, e->module_object)
 	{
 		const int shared = bpf_map__is_internal(map) ? -1 : enforcement_map_fd(e, bpf_map__name(map));
@@ -41,6 +43,8 @@ static int programs_start(struct enforcement *e, struct keel_buffer *error)
 {
 	int ret = programs_load(e);
 
+	/* the load may have taken so long that loaders would not wait for the daemon */
+	enforcement_beat(e);
 	if (ret)
 		keel_buffer_printf(error,
 				   "cannot load the LSM programs for kernel modules: %s; log_level debug shows why",

@@ -33,6 +33,8 @@ static void processes_label(struct manager *m)
 int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffer *error)
 {
 	const bool adds_cgroups = access_tests_cgroups(&book->engine) && !enforcement_has_cgroups(m->enforcement);
+	const bool adds_modules = book->modules.count && (!m->book || !m->book->modules.count);
+	const bool is_first = !enforcement_generation(m->enforcement);
 	/* until the swap, and if there is none, a function that is named from now on has the verdict that it had */
 	int ret = manager_publish_labels(m);
 
@@ -45,8 +47,8 @@ int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffe
 	ret = enforcement_prepare(m->enforcement, &book->modules, error);
 	if (ret)
 		return ret;
-	/* under a predecessor's matrix, a new label would have no row yet */
-	if (m->book || !enforcement_generation(m->enforcement))
+	/* not every hook can wait for a label; under a predecessor's matrix, however, a new one would have no row yet */
+	if (is_first || (m->book && (adds_cgroups || adds_modules)))
 		processes_label(m);
 	access_engine_update(&book->engine);
 	return 0;
