@@ -24,6 +24,8 @@ char LICENSE[] SEC("license") = "GPL";
 #define FMODE_WRITE 2
 #define PTRACE_MODE_ATTACH 2
 #define SIGHUP 1
+#define PROT_WRITE 2
+#define MAP_SHARED 1
 
 /* The daemon's own: facts of each SID as text, for its next life. */
 struct {
@@ -427,6 +429,18 @@ int BPF_PROG(on_unmount, struct vfsmount *mount, int flags)
 	if (!s || BPF_CORE_READ(mount, mnt_sb, s_dev) != s->pins_device || mount_is_foreign(mount))
 		return 0;
 	return guard_pins(s);
+}
+
+/* mprotect(2) cannot add write access later: the kernel clears VM_MAYWRITE for a map. */
+SEC("lsm/mmap_file")
+int BPF_PROG(on_mmap, struct file *file, unsigned long requested, unsigned long protection, unsigned long flags)
+{
+	const struct osnc_access_state *s;
+
+	if (!(protection & PROT_WRITE) || !(flags & MAP_SHARED) || !file_is_managers(file))
+		return 0;
+	s = get_state();
+	return s ? guard_pins(s) : 0;
 }
 
 /* Its descriptors and its memory are the policy. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Recognizes the commands of bpf(2) that change one of the daemon's own maps. */
+/* Recognizes the calls that change one of the daemon's own maps. */
 #ifndef OSNC_LSM_GUARD_H
 #define OSNC_LSM_GUARD_H
 
@@ -23,6 +23,14 @@ static __always_inline __u32 command_changed_map(int command, const union bpf_at
 	}
 }
 
+static __always_inline bool file_is_managers(const struct file *file)
+{
+	const __u64 object = (__u64)BPF_CORE_READ(file, private_data);
+	const __u32 *maker = bpf_map_lookup_elem(&makers, &object);
+
+	return maker && *maker == OSNC_SID_MANAGER;
+}
+
 /*
  * The kernel has no hook that names the map of an update, so this goes by the descriptor's number, which another thread
  * can reassign. It stops a mistake with bpftool; only withholding write-map stops an attacker.
@@ -32,15 +40,11 @@ static __always_inline bool descriptor_is_managers(__u32 fd)
 	const struct task_struct *task = bpf_get_current_task_btf();
 	const struct fdtable *table = BPF_CORE_READ(task, files, fdt);
 	const struct file *file = NULL;
-	const __u32 *maker;
-	__u64 object;
 
 	if (fd >= BPF_CORE_READ(table, max_fds) ||
 	    bpf_probe_read_kernel(&file, sizeof(file), BPF_CORE_READ(table, fd) + fd))
 		return false;
-	object = (__u64)BPF_CORE_READ(file, private_data);
-	maker = bpf_map_lookup_elem(&makers, &object);
-	return maker && *maker == OSNC_SID_MANAGER;
+	return file_is_managers(file);
 }
 
 #endif

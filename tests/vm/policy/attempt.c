@@ -5,6 +5,8 @@
  *	attempt program TYPE      loads a program that does nothing
  *	attempt map TYPE          makes a map
  *	attempt open-map ID       gets a map of somebody's
+ *	attempt write-pin PATH    maps a pinned map for writing
+ *	attempt read-pin PATH     maps it for reading
  *	attempt hold              makes a map, prints its id, and keeps it until the end of its input
  *	attempt attach DEVICE     an XDP program by netlink; the device must take it
  *	attempt first TYPE        prints a line, makes a map, and prints how many tenths of a second that took, too
@@ -17,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -68,8 +71,19 @@ static int hold(void)
 	return 0;
 }
 
+static int pin_map(const char *path, int protection)
+{
+	const int fd = bpf_obj_get(path);
+
+	return fd < 0 || mmap(NULL, 4096, protection, MAP_SHARED, fd, 0) == MAP_FAILED ? -errno : 0;
+}
+
 static int once(char **words)
 {
+	if (!strcmp(words[0], "write-pin"))
+		return pin_map(words[1], PROT_READ | PROT_WRITE);
+	if (!strcmp(words[0], "read-pin"))
+		return pin_map(words[1], PROT_READ);
 	if (!strcmp(words[0], "program"))
 		return load(atoi(words[1]));
 	if (!strcmp(words[0], "map"))
