@@ -27,7 +27,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 #undef X
 	}
 	keel_control_ok(call,
-			json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*}", "version",
+			json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*, s:o}", "version",
 				  OSNC_VERSION, "pid", (int)getpid(), "enforcing",
 				  m->enforcement && enforcement_generation(m->enforcement), "permissive",
 				  m->enforcement && enforcement_permissive(m->enforcement), "extensions",
@@ -35,7 +35,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 				  "generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
 				  "identifiers", (int)access_labels_used(&m->labels), "identifiers_most",
 				  (int)m->labels.limit, "records", (json_int_t)(m->audit ? audit_records(m->audit) : 0),
-				  "kernel", kernel, "policy_error", m->policy_error));
+				  "kernel", kernel, "policy_error", m->policy_error, "refused_modules",
+				  m->preloaded ? preloaded_refused(m->preloaded) : json_array()));
 }
 
 static void run_load(struct keel_control_call *call, json_t *request, void *arg)

@@ -101,6 +101,8 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 				  (json_int_t)(m->enforcement ? enforcement_generation(m->enforcement) : 0)));
 	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", book->path, "rules", KEEL_N(book->policy->n_rules), NULL);
 	book_log_warnings(book);
+	if (m->preloaded)
+		preloaded_check(m->preloaded);
 	return 0;
 }
 
@@ -297,6 +299,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		m->questions = event_new(base, spine_fd(m->spine), EV_READ | EV_PERSIST, on_questions, m);
 		if (!m->questions || event_add(m->questions, NULL))
 			return -ENOMEM;
+		return preloaded_start(m, &m->preloaded);
 	}
 	return 0;
 }
@@ -309,6 +312,7 @@ void manager_end(struct manager *m)
 		event_free(m->questions);
 	if (m->beat)
 		event_free(m->beat);
+	preloaded_stop(&m->preloaded);
 	spine_close(&m->spine);
 	enforcement_close(&m->enforcement);
 	audit_close(&m->audit);

@@ -7,6 +7,7 @@
 
 #include "daemons/policyd/audit/audit.h"
 #include "daemons/policyd/enforcement.h"
+#include "daemons/policyd/preloaded.h"
 #include "daemons/policyd/settings.h"
 #include "daemons/policyd/spine.h"
 #include "tools/lib/keel/control.h"
@@ -50,7 +51,8 @@ struct manager {
 	struct audit *audit;             /* NULL: audit.path is empty */
 	struct keel_control *control;
 	struct follower *followers;
-	struct spine *spine; /* NULL: as enforcement */
+	struct spine *spine;         /* NULL: as enforcement */
+	struct preloaded *preloaded; /* NULL: as enforcement, and during the start */
 	struct event *records, *beat, *questions;
 	unsigned requests; /* for labels, and policy loads, since SIDs were last reclaimed */
 	unsigned since;    /* seconds since the last checkpoint */

@@ -4,15 +4,16 @@ $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain verify writer)
 $(eval $(call library,audit,$(AUDIT)))
 $(eval $(call library,policylint,daemons/policyd/lint/lint.c))
+$(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed)))
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module main manager \
-	meeting mounts reclaim record revocation saved settings spine)
+	meeting mounts preloaded reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/module))
-$(eval $(call program,policyd,$(POLICYD),audit policylint access policy keel,\
-	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd,))
+$(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access policy keel,\
+	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd liblzma zlib libzstd,))
 $(eval $(call install_program,policyd,$(SBINDIR)))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
 $(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy))

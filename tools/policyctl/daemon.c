@@ -45,6 +45,19 @@ static void status_print_error(const json_t *answer)
 		puts("new executables are refused; fix the file, then run policyctl load");
 }
 
+static void status_print_modules(const json_t *answer)
+{
+	const json_t *names = json_object_get(answer, "refused_modules"), *name;
+	size_t i;
+
+	if (!json_array_size(names))
+		return;
+	fputs("loaded modules that the policy would refuse:", stdout);
+	json_array_foreach(names, i, name)
+		printf(" %s", json_string_value(name));
+	putchar('\n');
+}
+
 int run_status(const struct given *given, char **operands, int n, json_t *answer)
 {
 	const int status = ask(given, json_pack("{s:s}", "verb", "status"), NULL, answer);
@@ -63,6 +76,7 @@ int run_status(const struct given *given, char **operands, int n, json_t *answer
 	       json_integer_value(json_object_get(answer, "identifiers_most")),
 	       json_integer_value(json_object_get(answer, "records")));
 	status_print_error(answer);
+	status_print_modules(answer);
 	json_object_foreach(json_object_get(answer, "kernel"), name, value)
 		printf("%-10s %lld\n", name, json_integer_value(value));
 	return DONE;

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/policyd/module/image.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/policyctl/book.h"
-#include "tools/policyctl/image.h"
 
 #define ANSWER_SECONDS 60
 

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2034,SC2154 # variables of service
 set -euo pipefail
 # Loaders that opened their module before the first policy, as udev's workers do at boot, are not refused.
+# Loaded modules that a policy would refuse are reported.
 
 part_before_policy() {
 	strip --strip-debug -o /run/counter.ko "$modules/osnc_counter.ko"
@@ -22,5 +23,9 @@ part_run() {
 	echo >&"$loader_go"
 	read -r said <&"$loader_said"
 	expect 'a load that began before the policy' loaded "$said"
+	activate 'type listed = module name=osnc_wait signed=no; type stock = module signed=yes;' 'allow system listed, stock : *;'
+	recorded 'event:preloaded,object:module name=osnc_counter signed=no'
+	said=$(policyctl status | grep '^loaded modules')
+	[[ $said == *' osnc_counter'* && $said != *osnc_wait* ]] || fail "$said"
 	rmmod osnc_counter
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tools/policyctl/image.h"
+#include "daemons/policyd/module/image.h"
 
 #include <elf.h>
 #include <errno.h>

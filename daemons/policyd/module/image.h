@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The facts of a kernel module or BPF object file. */
-#ifndef POLICYCTL_IMAGE_H
-#define POLICYCTL_IMAGE_H
+#ifndef POLICYD_MODULE_IMAGE_H
+#define POLICYD_MODULE_IMAGE_H
 
 #include <jansson.h>
 
