@@ -63,6 +63,14 @@ struct {
 	__type(value, __u32);
 } modules SEC(".maps");
 
+/* Not an LRU map, which would lose counts: while it is full, each further decision is recorded. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(max_entries, 8192);
+	__type(key, struct osnc_access_decision);
+	__type(value, __u64);
+} repeats SEC(".maps");
+
 #define REFUSALS_TOLD 1000 /* of one subject in a period of 2^30 ns */
 
 static struct refusals {
@@ -87,37 +95,65 @@ static __always_inline bool record_is_admitted(const struct osnc_access_subject 
 	       bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7;
 }
 
-static __always_inline void record_fill_decision(struct osnc_access_record *record, const struct osnc_access_state *s,
-						 const struct osnc_access_subject *subject, __u32 target,
-						 __u32 operation, __u32 verdict)
+static __always_inline bool verdict_is_counted(__u32 verdict)
 {
-	record->source = subject ? subject->sid : 0;
-	record->target = target;
-	record->operation = operation;
-	record->verdict = verdict;
-	record->generation = s->generation;
+	const struct osnc_access_options *wanted = options_get();
+
+	return verdict == OSNC_ACCESS_PERMITTED || (wanted && wanted->repeats);
+}
+
+/* Returns whether the current task's decision got a record. Global, so that it is verified only once. */
+__noinline int decision_submit(const struct osnc_access_decision *decision)
+{
+	const struct osnc_access_subject *subject = subject_get();
+	struct osnc_access_naming *naming = NULL;
+
+	if (!decision)
+		return 0;
+	if (record_is_admitted(subject, decision->verdict))
+		naming = bpf_ringbuf_reserve(&records, sizeof(*naming), 0);
+	if (!naming) {
+		count(OSNC_ACCESS_COUNT_LOST);
+		return 0;
+	}
+	__builtin_memset(&naming->record, 0, sizeof(naming->record));
+	fill_record(&naming->record, decision->event);
+	naming->record.source = decision->source;
+	naming->record.target = decision->target;
+	naming->record.operation = decision->operation;
+	naming->record.verdict = decision->verdict;
+	naming->record.generation = decision->generation;
 	if (subject)
-		record->identity = subject->identity;
+		naming->record.identity = subject->identity;
+	__builtin_memcpy(naming->function, decision->function, sizeof(naming->function));
+	bpf_ringbuf_submit(naming, 0);
+	return 1;
+}
+
+/* Records the decision, or counts it if it has a record. Linux 6.1 takes no global function's argument as a key. */
+static __always_inline void decision_record(const struct osnc_access_decision *decision)
+{
+	const bool counted = verdict_is_counted(decision->verdict);
+	__u64 *again = counted ? bpf_map_lookup_elem(&repeats, decision) : NULL;
+	const __u64 none = 0;
+
+	if (again)
+		__sync_fetch_and_add(again, 1);
+	else if (decision_submit(decision) && counted)
+		bpf_map_update_elem(&repeats, decision, &none, BPF_NOEXIST);
 }
 
 /* function: of OSNC_ACCESS_FUNCTION octets; NULL: it is not about one. */
 static __always_inline void tell(const struct osnc_access_state *s, const struct osnc_access_subject *subject,
 				 __u32 target, __u32 operation, __u32 verdict, const char *function)
 {
-	struct osnc_access_naming *naming = NULL;
+	struct osnc_access_decision decision = {
+		OSNC_ACCESS_DECISION, subject ? subject->sid : 0, target, operation, verdict, s->generation, ""
+	};
 
-	if (record_is_admitted(subject, verdict))
-		naming = bpf_ringbuf_reserve(&records, sizeof(*naming), 0);
-	if (!naming) {
-		count(OSNC_ACCESS_COUNT_LOST);
-		return;
-	}
-	__builtin_memset(naming, 0, sizeof(*naming));
-	fill_record(&naming->record, OSNC_ACCESS_DECISION);
-	record_fill_decision(&naming->record, s, subject, target, operation, verdict);
 	if (function)
-		bpf_probe_read_kernel_str(naming->function, sizeof(naming->function), function);
-	bpf_ringbuf_submit(naming, 0);
+		bpf_probe_read_kernel_str(decision.function, sizeof(decision.function), function);
+	decision_record(&decision);
 }
 
 /* Looks up and counts the verdict on one operation. *recorded tells whether it needs a record. */

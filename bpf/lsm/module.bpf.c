@@ -149,6 +149,19 @@ __noinline __u32 request_label(void)
 	return found ? *found : OSNC_SID_UNLABELLED;
 }
 
+static __always_inline void record_fill_decision(struct osnc_access_record *record, const struct osnc_access_state *s,
+						 const struct osnc_access_subject *subject, __u32 target,
+						 __u32 operation, __u32 verdict)
+{
+	record->source = subject ? subject->sid : 0;
+	record->target = target;
+	record->operation = operation;
+	record->verdict = verdict;
+	record->generation = s->generation;
+	if (subject)
+		record->identity = subject->identity;
+}
+
 __noinline int request_record(__u32 event, __u32 target, __u32 operation, __u32 verdict)
 {
 	const struct osnc_access_subject *subject = subject_get();

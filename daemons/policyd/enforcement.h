@@ -16,6 +16,8 @@ struct enforcement_face {
 	/* Somebody runs who has no SID: enforcement_label() answers. */
 	void (*meeting)(const struct osnc_access_execution *request, void *arg);
 	void (*module)(const struct osnc_module_record *record, void *arg);
+	/* The decision was made count more times after its record. */
+	void (*repeats)(const struct osnc_access_decision *decision, uint64_t count, void *arg);
 	void *arg;
 };
 
@@ -67,6 +69,13 @@ int enforcement_enable_cgroups(struct enforcement *e, const struct access_labels
  * pending records on the way. Returns 0, or -errno if the retired SIDs must not be released.
  */
 int enforcement_withdraw(struct enforcement *e, struct access_labels *labels);
+
+/* Permitted decisions are always recorded once and then counted; this extends that to all. Returns 0 or -errno. */
+int enforcement_set_repeats(struct enforcement *e, bool all_verdicts);
+/* Does the same for a decision of spine.ko. Returns true if it was counted and needs no record. */
+bool enforcement_count_repeat(struct enforcement *e, const struct osnc_access_record *record, const char *function);
+/* Reports the counts and forgets the decisions. Returns 0 or -errno. */
+int enforcement_flush_repeats(struct enforcement *e);
 
 /* Descriptors of the maps "state" and "vectors", borrowed. */
 int enforcement_state_fd(const struct enforcement *e);

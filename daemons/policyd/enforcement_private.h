@@ -20,6 +20,7 @@ struct enforcement {
 	uint64_t remembered;                /* the labels' serial up to which their facts are kept */
 	uint64_t computed;                  /* the labels' serial up to which the active matrix is complete */
 	unsigned taken;                     /* records since enforcement_read() began */
+	bool counts_all_repeats;
 	struct enforcement_face face;
 };
 

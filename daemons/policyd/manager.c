@@ -97,6 +97,7 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 		book_keep_as_last_good(book, m->settings);
 	book_free(&m->book);
 	m->book = book;
+	record_flush_repeats(m);
 	record_write(m, json_pack("{s:s, s:s, s:I}", "event", "policy", "policy", book->path, "generation",
 				  (json_int_t)(m->enforcement ? enforcement_generation(m->enforcement) : 0)));
 	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", book->path, "rules", KEEL_N(book->policy->n_rules), NULL);
@@ -171,10 +172,17 @@ static int manager_load_first(struct manager *m, struct keel_buffer *error)
 
 static void on_decision(const struct osnc_access_record *record, const char *function, void *arg)
 {
+	record_decision(arg, record, function);
+}
+
+static void on_extension_record(const struct osnc_access_record *record, const char *function, void *arg)
+{
+	struct manager *m = arg;
+
 	if (record->event == OSNC_ACCESS_TRANSFER)
-		record_transfer(arg, record);
-	else
-		record_decision(arg, record, function);
+		record_transfer(m, record);
+	else if (!enforcement_count_repeat(m->enforcement, record, function))
+		record_decision(m, record, function);
 }
 
 static void on_module(const struct osnc_module_record *record, void *arg)
@@ -234,6 +242,8 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	reclaim_if_scarce(m, true);
 	if (m->spine)
 		spine_beat(m->spine);
+	if (++m->repeat_seconds >= m->settings->audit_repeat_seconds)
+		record_flush_repeats(m);
 	if (m->audit && ++m->since >= m->settings->audit_seconds) {
 		m->since = 0;
 		if (audit_checkpoint(m->audit))
@@ -257,8 +267,8 @@ int manager_check_policy(const struct policyd_settings *settings, struct keel_bu
 int manager_start(struct manager *m, struct keel_buffer *error)
 {
 	const struct policyd_settings *s = m->settings;
-	const struct enforcement_face face = { on_decision, meeting_process, on_module, m };
-	const struct spine_face modules = { meeting_extension, on_function, on_decision, m };
+	const struct enforcement_face face = { on_decision, meeting_process, on_module, record_repeats, m };
+	const struct spine_face modules = { meeting_extension, on_function, on_extension_record, m };
 	const struct timeval second = { .tv_sec = 1 };
 	struct event_base *base = keel_service_base(m->service);
 	unsigned sids = (unsigned)s->identifiers;
@@ -269,6 +279,8 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
 	if (!ret && s->enforce)
 		ret = enforcement_open(s->pins, sids, &face, &m->enforcement, error);
+	if (!ret && m->enforcement)
+		ret = enforcement_set_repeats(m->enforcement, s->audit_distinct);
 	if (ret)
 		return ret;
 	if (m->enforcement)
@@ -306,8 +318,10 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 
 void manager_end(struct manager *m)
 {
-	if (m->records)
+	if (m->records) {
+		record_flush_repeats(m);
 		event_free(m->records);
+	}
 	if (m->questions)
 		event_free(m->questions);
 	if (m->beat)

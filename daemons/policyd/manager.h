@@ -54,8 +54,9 @@ struct manager {
 	struct spine *spine;         /* NULL: as enforcement */
 	struct preloaded *preloaded; /* NULL: as enforcement, and during the start */
 	struct event *records, *beat, *questions;
-	unsigned requests; /* for labels, and policy loads, since SIDs were last reclaimed */
-	unsigned since;    /* seconds since the last checkpoint */
+	unsigned requests;       /* for labels, and policy loads, since SIDs were last reclaimed */
+	unsigned since;          /* seconds since the last checkpoint */
+	unsigned repeat_seconds; /* since record_flush_repeats() */
 };
 
 /* clang-format off */
@@ -122,6 +123,9 @@ void record_write(struct manager *m, json_t *event);
 void record_sanitize(char *out, const char *name, size_t size);
 /* function: see enforcement.h. */
 void record_decision(struct manager *m, const struct osnc_access_record *record, const char *function);
+void record_repeats(const struct osnc_access_decision *decision, uint64_t count, void *arg);
+/* Writes the counts of repeated decisions; the next occurrence of each is recorded again. */
+void record_flush_repeats(struct manager *m);
 void record_module(struct manager *m, const struct osnc_module_record *record);
 /* The first time that the policy has an extension act as another domain. */
 void record_transfer(struct manager *m, const struct osnc_access_record *record);

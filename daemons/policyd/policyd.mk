@@ -8,7 +8,7 @@ $(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
-POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module main manager \
+POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module enforcement_repeat main manager \
 	meeting mounts preloaded reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/module))
@@ -16,6 +16,6 @@ $(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access po
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd liblzma zlib libzstd,))
 $(eval $(call install_program,policyd,$(SBINDIR)))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
-$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy))
+$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy audit.distinct=true))
 endif
 $(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(DATADIR)/osnc/policies,644))

@@ -26,6 +26,8 @@ static void reclaim_run(struct manager *m)
 		for (unsigned sid = OSNC_SID_FIRST_FREE; sid < m->labels.count; sid++)
 			access_label_keep(&m->labels, sid);
 	}
+	/* while their SIDs still have the same tuples */
+	record_flush_repeats(m);
 	manager_metric.reclaimed += access_labels_release(&m->labels);
 }
 

@@ -133,6 +133,29 @@ void record_decision(struct manager *m, const struct osnc_access_record *r, cons
 	record_write(m, event);
 }
 
+void record_repeats(const struct osnc_access_decision *decision, uint64_t count, void *arg)
+{
+	const struct osnc_access_record record = { .target = decision->target, .operation = decision->operation };
+	struct manager *m = arg;
+	char symbol[OSNC_ACCESS_FUNCTION];
+
+	record_sanitize(symbol, decision->function, sizeof(symbol));
+	record_write(m, json_pack("{s:s, s:s, s:o, s:s, s:o, s:s*, s:i, s:I}", "event", "repeated", "verdict",
+				  access_verdict_word(decision->verdict), "subject", object_text(m, decision->source),
+				  "operation", operation_word(m, &record), "object", object_text(m, decision->target),
+				  "function", *symbol ? symbol : NULL, "generation", (int)decision->generation, "count",
+				  (json_int_t)count));
+}
+
+void record_flush_repeats(struct manager *m)
+{
+	const int ret = m->enforcement ? enforcement_flush_repeats(m->enforcement) : 0;
+
+	m->repeat_seconds = 0;
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot read the counts of repeated decisions", "why", strerror(-ret), NULL);
+}
+
 /* From the record's own facts: its SID is shared by all modules that the policy treats alike. */
 static json_t *module_text(const struct osnc_module_record *r)
 {

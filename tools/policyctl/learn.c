@@ -49,6 +49,9 @@ static void learner_take_record(struct learner *learner, json_t *record, size_t 
 					member_text(record, "operation"), member_text(record, "object"),
 					member_text(record, "function"));
 
+	/* a count can follow a revocation that its decisions preceded */
+	if (!strcmp(member_text(record, "event"), "repeated"))
+		return;
 	json_object_set_new(record, "position", json_integer((json_int_t)line));
 	if (!strcmp(member_text(record, "event"), "revoked"))
 		json_array_append(learner->revocations, record);

@@ -143,7 +143,8 @@ struct osnc_access_state {
 /* The one entry of the map "options"; written by the daemon only. */
 struct osnc_access_options {
 	__u32 cgroups; /* 1: a label depends on the cgroup, too; never cleared */
-	__u32 reserved[7];
+	__u32 repeats; /* 1: repeats of every verdict are counted; 0: only those of OSNC_ACCESS_PERMITTED */
+	__u32 reserved[6];
 };
 
 /* What the kernel keeps for each task. */
@@ -206,6 +207,12 @@ struct osnc_access_execution {
 struct osnc_access_naming {
 	struct osnc_access_record record;
 	char function[OSNC_ACCESS_FUNCTION];
+};
+
+/* A key of the map "repeats". The value is a __u64: how often the decision was made again after its record. */
+struct osnc_access_decision {
+	__u32 event, source, target, operation, verdict, generation;
+	char function[OSNC_ACCESS_FUNCTION]; /* unused bytes are zero */
 };
 
 #define OSNC_MODULE_NAME_SIZE 56          /* with the NUL */
