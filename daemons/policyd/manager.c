@@ -71,6 +71,7 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 	struct book *book = NULL;
 	int ret;
 
+	record_follow_file(m);
 	m->requests++;
 	reclaim_if_scarce(m, true);
 	ret = book_open(m, source, occasion, &book, error);
@@ -242,6 +243,7 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	reclaim_if_scarce(m, true);
 	if (m->spine)
 		spine_beat(m->spine);
+	record_follow_file(m);
 	if (++m->repeat_seconds >= m->settings->audit_repeat_seconds)
 		record_flush_repeats(m);
 	if (m->audit && ++m->since >= m->settings->audit_seconds) {
@@ -276,7 +278,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 
 	keel_arena_init(&m->arena, 0);
 	if (*s->audit_path)
-		ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
+		ret = record_start(m, error);
 	if (!ret && s->enforce)
 		ret = enforcement_open(s->pins, sids, &face, &m->enforcement, error);
 	if (!ret && m->enforcement)

@@ -117,7 +117,12 @@ void book_keep_as_last_good(struct book *book, const struct policyd_settings *se
 void book_log_warnings(const struct book *book);
 bool path_is_configured(const char *path, const struct policyd_settings *settings);
 
-/* record.c: an audit record goes to the file, the journal and the followers; the reference is taken. */
+/* record.c */
+/* Opens the audit file. Returns 0, or -errno with error. */
+int record_start(struct manager *m, struct keel_buffer *error);
+/* Notices a rotation by another program. */
+void record_follow_file(struct manager *m);
+/* An audit record goes to the file, the journal and the followers; the reference is taken. */
 void record_write(struct manager *m, json_t *event);
 /* Copies a name, with a question mark for each byte that is not printable ASCII. */
 void record_sanitize(char *out, const char *name, size_t size);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ACCESS := $(patsubst %,daemons/policyd/access/%.c,cgroup engine function label matrix module probe revoke vocabulary)
 $(eval $(call library,access,$(ACCESS)))
-AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain verify writer)
+AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
 $(eval $(call library,policylint,daemons/policyd/lint/lint.c))
 $(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed)))
@@ -16,6 +16,6 @@ $(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access po
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd liblzma zlib libzstd,))
 $(eval $(call install_program,policyd,$(SBINDIR)))
 $(eval $(call install,daemons/policyd/policyd.service,$(UNITDIR),644))
-$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy audit.distinct=true))
+$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy audit.distinct=true audit.max_size=64M))
 endif
 $(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(DATADIR)/osnc/policies,644))

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Audit records: what the kernel decided, in the policy's words. */
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +11,7 @@
 
 #include "daemons/policyd/manager.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
 
@@ -19,6 +22,40 @@ static void send_journal(const json_t *event)
 	if (text)
 		sd_journal_send("MESSAGE=%s", text, "SYSLOG_IDENTIFIER=policyd-audit", "PRIORITY=5", NULL);
 	free(text);
+}
+
+/* A crash can leave a tail that is not a record. That must not keep the machine from enforcing its policy. */
+int record_start(struct manager *m, struct keel_buffer *error)
+{
+	const struct policyd_settings *s = m->settings;
+	int ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
+	char damaged[PATH_MAX] = "";
+
+	if (ret == -EBADMSG) {
+		snprintf(damaged, sizeof(damaged), "%s.damaged-%lld", s->audit_path,
+			 (long long)keel_clock_read(CLOCK_REALTIME).tv_sec);
+		if (renameat2(AT_FDCWD, s->audit_path, AT_FDCWD, damaged, RENAME_NOREPLACE))
+			return ret;
+		keel_log(KEEL_LOG_ERROR, "the audit file does not end with a record; renamed it", "file", damaged,
+			 NULL);
+		keel_buffer_clear(error);
+		ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
+	}
+	if (ret)
+		return ret;
+	audit_set_rotation(m->audit, s->audit_max_size, (unsigned)s->audit_keep);
+	if (*damaged)
+		record_write(m, json_pack("{s:s, s:s}", "event", "audit_damaged", "file", damaged));
+	return 0;
+}
+
+void record_follow_file(struct manager *m)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	const int ret = m->audit ? audit_follow(m->audit) : 0;
+
+	if (ret)
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot reopen the audit file", "why", strerror(-ret), NULL);
 }
 
 void record_write(struct manager *m, json_t *event)

@@ -11,7 +11,7 @@ struct policyd_settings {
 	char *pins;
 	uint64_t identifiers;
 	char *audit_path, *audit_key;
-	uint64_t audit_every, audit_seconds, audit_repeat_seconds;
+	uint64_t audit_every, audit_max_size, audit_keep, audit_seconds, audit_repeat_seconds;
 	bool audit_journal, audit_distinct;
 	char *control_path;
 };

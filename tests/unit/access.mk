@@ -2,8 +2,8 @@
 ACCESS_PARTS := $(patsubst %,daemons/policyd/access/%.c,cgroup engine function label matrix module probe revoke vocabulary) \
 	$(patsubst %,tools/lib/policy/%.c,dte manifest match object parse token) $(patsubst %,tools/lib/keel/%.c,arena buffer cursor)
 $(eval $(call unit,access_property,tests/unit/access/property.c $(ACCESS_PARTS),,))
-$(eval $(call unit,access_audit,tests/unit/access/audit.c $(patsubst %,daemons/policyd/audit/%.c,chain verify writer) \
-	$(patsubst %,tools/lib/keel/%.c,buffer cleanup),jansson libcrypto,))
+$(eval $(call unit,access_audit,tests/unit/access/audit.c $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer) \
+	$(patsubst %,tools/lib/keel/%.c,buffer cleanup disk),jansson libcrypto,))
 $(eval $(call unit,access_reuse,tests/unit/access/reuse.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_modules,tests/unit/access/modules.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_subject,tests/unit/access/subject.c daemons/policyd/mounts.c $(ACCESS_PARTS),,))

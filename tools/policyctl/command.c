@@ -42,7 +42,7 @@ static const struct command rows[] = {
 	  run_who_can },
 	{ { "diff", "OLD NEW", "Compare two policies' decisions.", NULL, 0, 2, 2 }, run_diff },
 	{ { "inspect", "FILE", "Examine a module or BPF object.", inspect_rows, 3, 1, 1 }, run_inspect },
-	{ { "learn", "[AUDIT]", "Derive a policy from a permissive run.", policy_rows, 1, 0, 1,
+	{ { "learn", "[AUDIT]...", "Derive a policy from a permissive run.", policy_rows, 1, 0, -1,
 	    .details = "Prints the policy without its permissive rules, extended by the operations that the "
 		       "audit file records as permitted." },
 	  run_learn },
@@ -60,7 +60,8 @@ static const struct command rows[] = {
 	{ { "audit follow", "", "Print new audit records.", socket_rows, 1, 0, 0,
 	    .heading = "Audit" },
 	  run_follow },
-	{ { "audit verify", "[FILE]", "Verify the audit file.", key_rows, 1, 0, 1 }, run_verify },
+	{ { "audit verify", "[FILE]...", "Verify the audit file.", key_rows, 1, 0, -1,
+	    .details = "Name rotated files oldest first. The default is the audit file with its rotated files." }, run_verify },
 };
 /* clang-format on */
 

@@ -50,6 +50,8 @@ int run_status(const struct given *given, char **operands, int n, json_t *answer
 int run_load(const struct given *given, char **operands, int n, json_t *answer);
 int run_revoke(const struct given *given, char **operands, int n, json_t *answer);
 int run_follow(const struct given *given, char **operands, int n, json_t *answer);
+/* The audit files that the operands name or, without any, the default file after its archives; a new array. */
+json_t *audit_operands(char **operands, int n);
 int run_verify(const struct given *given, char **operands, int n, json_t *answer);
 
 #endif

@@ -131,17 +131,28 @@ int run_follow(const struct given *given, char **operands, int n, json_t *answer
 	return ask(given, json_pack("{s:s}", "verb", "follow"), print_record, answer);
 }
 
+json_t *audit_operands(char **operands, int n)
+{
+	json_t *paths = n ? json_array() : audit_files(DEFAULT_AUDIT);
+
+	for (int i = 0; i < n; i++)
+		json_array_append_new(paths, json_string_nocheck(operands[i]));
+	return paths;
+}
+
 int run_verify(const struct given *given, char **operands, int n, json_t *answer)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_auto_t *paths = audit_operands(operands, n);
 	struct audit_report report;
-	const int ret =
-		audit_verify(n ? operands[0] : DEFAULT_AUDIT, given->key ? given->key : DEFAULT_KEY, &report, &error);
+	const int ret = audit_verify(paths, given->key ? given->key : DEFAULT_KEY, &report, &error);
 
 	json_object_set_new(answer, "good", json_boolean(!ret));
 	json_object_set_new(answer, "records", json_integer((json_int_t)report.records));
 	json_object_set_new(answer, "checkpoints", json_integer((json_int_t)report.checkpoints));
 	json_object_set_new(answer, "unsigned", json_integer((json_int_t)report.unsigned_records));
+	json_object_set_new(answer, "first", json_integer((json_int_t)report.first));
+	json_object_set_new(answer, "files", json_integer((json_int_t)json_array_size(paths)));
 	if (ret) {
 		json_object_set_new(answer, "error", json_string(keel_buffer_text(&error)));
 		fprintf(stderr, "policyctl: %s\n", keel_buffer_text(&error));
@@ -151,5 +162,8 @@ int run_verify(const struct given *given, char **operands, int n, json_t *answer
 		printf("good: %llu records, %llu checkpoints; %llu records after the last one\n",
 		       (unsigned long long)report.records, (unsigned long long)report.checkpoints,
 		       (unsigned long long)report.unsigned_records);
+	if (!given->json && report.first > 1)
+		printf("lines 1 to %llu of the chain are in earlier files, which were not verified\n",
+		       (unsigned long long)report.first - 1);
 	return DONE;
 }

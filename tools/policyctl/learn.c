@@ -27,6 +27,7 @@ struct learner {
 	json_t *untrusted;   /* digests that were decided as unsigned */
 	json_t *answer;
 	size_t refusals;
+	size_t lines; /* of all files so far */
 };
 
 static const char *member_text(const json_t *object, const char *key)
@@ -72,8 +73,9 @@ static int learner_read(struct learner *learner, const char *path)
 		const char *text = line + (strncmp(line, "\xef\xbb\xbf", 3) ? 0 : 3);
 		json_auto_t *record = json_loads(text, 0, NULL);
 
+		learner->lines++;
 		if (json_is_object(record))
-			learner_take_record(learner, record, n);
+			learner_take_record(learner, record, learner->lines);
 		else if (text[strspn(text, " \t\r\n")] && (n == 1 || strchr(text, '\n'))) /* policyd may be writing */
 			keel_buffer_printf(error, "%s:%zu: not an audit record", path, n);
 	}
@@ -364,16 +366,19 @@ static int learner_report(struct learner *learner, const struct given *given)
 	return DONE;
 }
 
-static int learner_run(struct learner *learner, const struct given *given, const char *audit)
+static int learner_run(struct learner *learner, const struct given *given, const json_t *files)
 {
 	struct book *book = &learner->book;
 	const bool modules = book->engine.mediates_modules, imports = book->engine.mediates_imports;
-	json_t *record;
+	json_t *record, *file;
 	size_t i;
 
 	text_remove_permissive(book);
-	if (book_compile(book, learner->answer) || learner_read(learner, audit))
+	if (book_compile(book, learner->answer))
 		return REFUSED;
+	json_array_foreach(files, i, file)
+		if (learner_read(learner, json_string_value(file)))
+			return REFUSED;
 	if (modules != book->engine.mediates_modules || imports != book->engine.mediates_imports)
 		return complain(learner->answer,
 				"only permissive rules mention modules or imports, so the learned policy "
@@ -406,6 +411,7 @@ static void learner_check_losses(const struct learner *learner)
 int run_learn(const struct given *given, char **operands, int n, json_t *answer)
 {
 	json_auto_t *records = json_object(), *revocations = json_array(), *untrusted = json_object();
+	json_auto_t *files = audit_operands(operands, n);
 	struct learner learner = {
 		.records = records, .revocations = revocations, .untrusted = untrusted, .answer = answer
 	};
@@ -413,7 +419,7 @@ int run_learn(const struct given *given, char **operands, int n, json_t *answer)
 
 	json_object_update_new(answer, json_pack("{s:[], s:[]}", "changes", "warnings"));
 	if (!status)
-		status = learner_run(&learner, given, n ? operands[0] : DEFAULT_AUDIT);
+		status = learner_run(&learner, given, files);
 	if (!status && !n)
 		learner_check_losses(&learner);
 	warnings_print(json_object_get(answer, "warnings"));

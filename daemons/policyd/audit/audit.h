@@ -28,13 +28,23 @@ int audit_write(struct audit *audit, json_t *event);
 /* Signs what was written since the last one; nothing if that is nothing. 0 or -errno. */
 int audit_checkpoint(struct audit *audit);
 uint64_t audit_records(const struct audit *audit);
+/* Rotates the file once it has max_size bytes (0: never), and keeps that many archives, at least one. */
+void audit_set_rotation(struct audit *audit, uint64_t max_size, unsigned keep);
+/* Continues the chain under the file's name if another program has moved or emptied it. Returns 0 or -errno. */
+int audit_follow(struct audit *audit);
+/* Returns the paths of the archives that the file continues and then its own, as a new array. */
+json_t *audit_files(const char *path);
 
 struct audit_report {
 	uint64_t records, checkpoints;
 	uint64_t unsigned_records; /* after the last checkpoint */
+	uint64_t first;            /* number of the first line; above 1 if earlier files were not read */
 };
 
-/* Reads a file against the public key. 0; -EBADMSG with "path:line: why"; or another -errno with error. */
-int audit_verify(const char *path, const char *public_key, struct audit_report *report, struct keel_buffer *error);
+/*
+ * Reads an array of paths, the oldest first, as one chain against the public key. 0; -EBADMSG with "path:line: why"; or
+ * another -errno with error.
+ */
+int audit_verify(const json_t *paths, const char *public_key, struct audit_report *report, struct keel_buffer *error);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <stdio.h>
@@ -14,12 +15,16 @@
 #include "daemons/policyd/audit/chain.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
 
 #define LINE_MOST 65536
 
 struct audit {
+	char *path;
 	int fd;
+	uint64_t size, max_size; /* of the file */
+	unsigned keep;
 	EVP_PKEY *key;
 	unsigned every;
 	uint64_t n;     /* of the last record */
@@ -133,10 +138,11 @@ static int append(struct audit *a, json_t *event)
 		return ret;
 	memcpy(a->hash, hash, sizeof(hash));
 	a->n++;
+	a->size += text.len;
 	return 0;
 }
 
-int audit_checkpoint(struct audit *a)
+static int checkpoint_write(struct audit *a)
 {
 	char signature[129], head[2 * AUDIT_HASH + 1];
 	uint8_t octets[64];
@@ -163,14 +169,104 @@ int audit_checkpoint(struct audit *a)
 	return ret;
 }
 
-int audit_write(struct audit *a, json_t *event)
+/* Begins an empty file with the link to the previous one, and signs it at once. Every line is preceded by this check. */
+static int file_continue(struct audit *a)
 {
-	const int ret = append(a, event);
+	char previous[2 * AUDIT_HASH + 1];
+	const off_t size = lseek(a->fd, 0, SEEK_END);
+	const char *cause = a->size ? "truncated" : "rotated";
+	int ret;
 
+	if (size || !a->n)
+		return 0;
+	a->size = 0;
+	keel_hex_encode(a->hash, sizeof(a->hash), previous);
+	ret = append(a, json_pack("{s:s, s:s, s:s}", "event", CHAIN_CONTINUED, "previous", previous, "cause", cause));
 	if (ret)
 		return ret;
 	a->fresh++;
-	return a->fresh >= a->every ? audit_checkpoint(a) : 0;
+	return checkpoint_write(a);
+}
+
+int audit_checkpoint(struct audit *a)
+{
+	const int ret = file_continue(a);
+
+	return ret ? ret : checkpoint_write(a);
+}
+
+static int file_open(const char *path)
+{
+	KEEL_AUTO_CLOSE int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+	int locked;
+
+	if (fd < 0)
+		return -errno;
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		return errno == EWOULDBLOCK ? -EBUSY : -errno;
+	locked = fd;
+	fd = -1;
+	return locked;
+}
+
+int audit_follow(struct audit *a)
+{
+	struct stat named, opened;
+	char directory[PATH_MAX];
+	off_t size;
+	int fd;
+
+	if (fstat(a->fd, &opened))
+		return -errno;
+	if (!stat(a->path, &named) && named.st_dev == opened.st_dev && named.st_ino == opened.st_ino)
+		return file_continue(a);
+	fd = file_open(a->path);
+	if (fd < 0)
+		return fd;
+	size = lseek(fd, 0, SEEK_END);
+	/* a copy that has replaced the file would lack this line; if it fails, the next file's checkpoint covers the rest */
+	if (!size)
+		checkpoint_write(a);
+	close(a->fd);
+	a->fd = fd;
+	a->size = size > 0 ? (uint64_t)size : 0;
+	snprintf(directory, sizeof(directory), "%s", a->path);
+	keel_disk_sync_directory(AT_FDCWD, dirname(directory));
+	return file_continue(a);
+}
+
+static int file_rotate(struct audit *a)
+{
+	int ret = audit_follow(a);
+
+	if (ret || a->size < a->max_size)
+		return ret;
+	ret = rotation_shift(a->path, a->keep);
+	return ret ? ret : audit_follow(a);
+}
+
+void audit_set_rotation(struct audit *a, uint64_t max_size, unsigned keep)
+{
+	a->max_size = max_size;
+	a->keep = keep;
+}
+
+int audit_write(struct audit *a, json_t *event)
+{
+	int signing, ret = file_continue(a);
+
+	if (ret) {
+		json_decref(event);
+		return ret;
+	}
+	ret = append(a, event);
+	if (ret)
+		return ret;
+	a->fresh++;
+	if (a->max_size && a->size >= a->max_size)
+		ret = file_rotate(a);
+	signing = a->fresh >= a->every ? checkpoint_write(a) : 0;
+	return ret ? ret : signing;
 }
 
 uint64_t audit_records(const struct audit *a)
@@ -181,26 +277,24 @@ uint64_t audit_records(const struct audit *a)
 /* ---- opening --------------------------------------------------------------------------------------------- */
 
 /* Finds the last whole line: number and hash go on from there. */
-static int resume(struct audit *a)
+static int resume(struct audit *a, int fd)
 {
 	char tail[LINE_MOST + 1], *end, *start, *hash;
 	struct stat st;
 	off_t from;
 	ssize_t n;
 
-	if (flock(a->fd, LOCK_EX | LOCK_NB))
-		return errno == EWOULDBLOCK ? -EBUSY : -errno;
-	if (fstat(a->fd, &st))
+	if (fstat(fd, &st))
 		return -errno;
 	from = st.st_size > LINE_MOST ? st.st_size - LINE_MOST : 0;
-	n = pread(a->fd, tail, LINE_MOST, from);
+	n = pread(fd, tail, LINE_MOST, from);
 	if (n < 0)
 		return -errno;
 	tail[n] = '\0';
 	end = memrchr(tail, '\n', (size_t)n);
 	if (!end && from)
 		return -EBADMSG;
-	if (ftruncate(a->fd, end ? from + (end - tail) + 1 : 0))
+	if (fd == a->fd && ftruncate(fd, end ? from + (end - tail) + 1 : 0))
 		return -errno;
 	if (!end)
 		return 0;
@@ -215,6 +309,25 @@ static int resume(struct audit *a)
 	return 0;
 }
 
+/* An empty file continues its newest archive: the last writer may have ended in the middle of a rotation. */
+static int audit_resume(struct audit *a)
+{
+	const int ret = resume(a, a->fd);
+	KEEL_AUTO_CLOSE int archive = -1;
+	char name[PATH_MAX];
+
+	if (ret)
+		return ret;
+	a->size = (uint64_t)lseek(a->fd, 0, SEEK_END);
+	if (!a->n && !rotation_name(name, a->path, 1))
+		archive = open(name, O_RDONLY | O_CLOEXEC);
+	if (archive >= 0 && resume(a, archive)) {
+		a->n = 0;
+		memset(a->hash, 0, sizeof(a->hash));
+	}
+	return 0;
+}
+
 int audit_open(const char *path, const char *key, unsigned every, struct audit **out, struct keel_buffer *error)
 {
 	struct audit *a = calloc(1, sizeof(*a));
@@ -223,9 +336,10 @@ int audit_open(const char *path, const char *key, unsigned every, struct audit *
 	if (!a)
 		return -ENOMEM;
 	a->every = every;
-	a->fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-	ret = a->fd < 0 ? fail(error, path, -errno) : resume(a);
-	if (a->fd >= 0 && ret)
+	a->path = strdup(path);
+	a->fd = a->path ? file_open(path) : -ENOMEM;
+	ret = a->fd < 0 ? a->fd : audit_resume(a);
+	if (ret)
 		fail(error, path, ret);
 	if (!ret) {
 		ret = open_key(key, &a->key);
@@ -235,6 +349,7 @@ int audit_open(const char *path, const char *key, unsigned every, struct audit *
 	if (ret) {
 		keel_close_at(&a->fd);
 		EVP_PKEY_free(a->key);
+		free(a->path);
 		free(a);
 		return ret;
 	}
@@ -248,8 +363,10 @@ void audit_close(struct audit **audit)
 
 	if (!a)
 		return;
+	audit_follow(a);
 	audit_checkpoint(a);
 	close(a->fd);
 	EVP_PKEY_free(a->key);
+	free(a->path);
 	free(a);
 }

@@ -13,7 +13,7 @@
 
 #include "daemons/policyd/audit/audit.h"
 
-static char folder[] = "/tmp/osnc-audit-XXXXXX", path[64], key[64], public_key[64];
+static char folder[] = "/tmp/osnc-audit-XXXXXX", path[64], key[64], public_key[64], archives[4][80];
 static struct keel_buffer error;
 
 static void setup(void)
@@ -22,11 +22,15 @@ static void setup(void)
 	snprintf(path, sizeof(path), "%s/audit", folder);
 	snprintf(key, sizeof(key), "%s/key", folder);
 	snprintf(public_key, sizeof(public_key), "%s/key.pub", folder);
+	for (int i = 0; i < 4; i++)
+		snprintf(archives[i], sizeof(archives[i]), "%s.%d", path, i + 1);
 	keel_buffer_init(&error, 0);
 }
 
 static void teardown(void)
 {
+	for (int i = 0; i < 4; i++)
+		unlink(archives[i]);
 	unlink(path);
 	unlink(key);
 	unlink(public_key);
@@ -67,8 +71,10 @@ static void write_text(const char *from, size_t n)
 
 static int verify(struct audit_report *report)
 {
+	json_auto_t *files = audit_files(path);
+
 	keel_buffer_clear(&error);
-	return audit_verify(path, public_key, report, &error);
+	return audit_verify(files, public_key, report, &error);
 }
 
 START_TEST(goes_on_after_each_end)
@@ -194,6 +200,71 @@ START_TEST(one_writer_at_a_time)
 }
 END_TEST
 
+static void write_to(struct audit *audit, int n)
+{
+	for (int i = 0; i < n; i++)
+		ck_assert_int_eq(audit_write(audit, json_pack("{s:s}", "event", "test")), 0);
+}
+
+START_TEST(rotation_keeps_the_chain)
+{
+	struct audit_report report;
+	struct audit *audit;
+
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	audit_set_rotation(audit, 2000, 3);
+	write_to(audit, 12);
+	ck_assert_msg(verify(&report) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_int_eq(access(archives[0], F_OK), 0);
+	ck_assert_uint_eq(report.first, 1);
+	write_to(audit, 100);
+	ck_assert_msg(verify(&report) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_uint_gt(report.first, 1);
+	ck_assert_uint_eq(report.first - 1 + report.records + report.checkpoints, audit_records(audit));
+	ck_assert_uint_lt(read_text(), 2500);
+	audit_close(&audit);
+	ck_assert_int_eq(access(archives[3], F_OK), -1);
+	ck_assert_int_eq(rename(archives[2], archives[1]), 0);
+	ck_assert_int_eq(verify(&report), -EBADMSG);
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&error), "records are missing between"));
+}
+END_TEST
+
+/* Renamed while open, renamed while closed, and copied and truncated. */
+START_TEST(another_program_may_rotate)
+{
+	struct audit_report report;
+	struct audit *audit;
+	size_t size;
+
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	write_to(audit, 2);
+	if (_i == 1)
+		audit_close(&audit);
+	size = read_text();
+	if (_i == 2) {
+		FILE *copy = fopen(archives[0], "we");
+
+		ck_assert_uint_eq(fwrite(text, 1, size, copy), size);
+		fclose(copy);
+		ck_assert_int_eq(truncate(path, 0), 0);
+	} else {
+		ck_assert_int_eq(rename(path, archives[0]), 0);
+	}
+	if (_i == 0)
+		ck_assert_int_eq(audit_follow(audit), 0);
+	if (_i == 1)
+		ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	write_to(audit, 2);
+	audit_close(&audit);
+	ck_assert_msg(verify(&report) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_uint_eq(report.first, 1);
+	ck_assert_uint_eq(report.records, 5);
+	read_text();
+	ck_assert_ptr_nonnull(strstr(text, _i == 2 ? "truncated" : "rotated"));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("audit");
@@ -211,6 +282,8 @@ int main(void)
 	tcase_add_test(all, a_full_disk_leaves_no_half_line);
 	tcase_add_test(all, a_long_tail_of_zeros_costs_no_record);
 	tcase_add_test(all, one_writer_at_a_time);
+	tcase_add_test(all, rotation_keeps_the_chain);
+	tcase_add_loop_test(all, another_program_may_rotate, 0, 3);
 	suite_add_tcase(suite, all);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
