@@ -252,7 +252,7 @@ static const char *need_put_matcher(const struct learner *learner, const struct 
 	object_put_exact(out, &object, listed);
 	if (object.facts[listed])
 		keel_buffer_printf(out, " %s=", class->facts[listed]);
-	else if (class->n_facts && object.class != ACCESS_MODULE && object.class != ACCESS_FUNCTION)
+	else if (class->n_facts && object.class != ACCESS_MODULE)
 		keel_buffer_printf(out, " %s!=\"*\"", class->facts[listed]);
 	return object.facts[listed];
 }
@@ -274,8 +274,7 @@ static void learner_grant(struct learner *learner, const struct need *need, json
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer matcher = { 0 };
 	const char *value = need_put_matcher(learner, need, group, &matcher);
 	const bool whole = group && learner->book.policy->kind == POLICY_DTE &&
-			   (group->subject || access_is_any_module(&need->named) ||
-			    (need->named.class == ACCESS_FUNCTION && !value));
+			   (group->subject || access_is_any_module(&need->named));
 	json_auto_t *key = whole ? json_sprintf("%s %u", group->name, need->named.class)
 				 : json_sprintf("%s\n%s", keel_buffer_text(&matcher), value ? value : "");
 	json_t *domains;
@@ -293,19 +292,29 @@ static void learner_grant(struct learner *learner, const struct need *need, json
 					 1 << need->request.operation));
 }
 
+/* NULL, or why no rule could allow this object alone. */
+static const char *need_obstacle(const struct need *need)
+{
+	const struct policy_object *object = &need->named;
+
+	/* a module that was too large to hash could be granted only by a name that it chose itself */
+	if (object->class == ACCESS_MODULE && need->request.operation != OSNC_OP_UNLOAD_MODULE &&
+	    !object->facts[ACCESS_MODULE_DIGEST])
+		return "its record has no digest";
+	if (object->class == ACCESS_FUNCTION && !object->facts[ACCESS_FUNCTION_NAME])
+		return "its record does not name the function";
+	return NULL;
+}
+
 static int learner_extend(struct learner *learner)
 {
 	json_auto_t *grants = json_object();
 
 	for (struct need *need = learner->needs; need; need = need->next) {
 		const struct access_answer answer = book_decide(&learner->book, &need->request);
-		const bool load = need->named.class == ACCESS_MODULE &&
-				  need->request.operation != OSNC_OP_UNLOAD_MODULE;
 
 		need->missing = answer.verdict != OSNC_ACCESS_ALLOWED;
-		/* a module that was too large to hash could be granted only by a name that it chose itself */
-		if (need->missing && !need->revoked && answer.reason != ACCESS_REASON_DENIED &&
-		    (!load || need->named.facts[ACCESS_MODULE_DIGEST]))
+		if (need->missing && !need->revoked && answer.reason != ACCESS_REASON_DENIED && !need_obstacle(need))
 			learner_grant(learner, need, grants);
 	}
 	text_add_grants(&learner->book, grants);
@@ -327,9 +336,13 @@ static void need_replay(struct learner *learner, const struct need *need, json_t
 	keel_buffer_printf(&text, "%s %s ", domain ? domain->name : "(no domain)",
 			   access_vocabulary.classes[need->named.class].operations[request.operation]);
 	policy_object_write(&access_vocabulary, &need->named, &text);
-	keel_buffer_printf(&text, ": %s",
-			   allowed ? "allowed, was refused"
-				   : access_reason_text(need->revoked ? ACCESS_REASON_REVOKED : answer.reason));
+	if (allowed)
+		keel_buffer_puts(&text, ": allowed, was refused");
+	else if (need_obstacle(need))
+		keel_buffer_printf(&text, ": %s", need_obstacle(need));
+	else
+		keel_buffer_printf(&text, ": %s",
+				   access_reason_text(need->revoked ? ACCESS_REASON_REVOKED : answer.reason));
 	for (size_t i = 0; i < text.len; i++)
 		text.data[i] = text.data[i] < ' ' ? '?' : text.data[i];
 	json_object_set_new(allowed ? changes : withheld, keel_buffer_text(&text), json_true());

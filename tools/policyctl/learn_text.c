@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/policyctl/learn_rules.h"
 
 #define VALUES_PER_LINE 6
+#define PREFIX_MAX 64 /* bytes of a name that lists its domains */
 #define LONG_VALUE 32 /* bytes; such a value gets a line of its own */
 
 static size_t text_offset(const char *text, struct policy_place place)
@@ -80,12 +82,20 @@ void text_remove_permissive(struct book *book)
 	book->text = out;
 }
 
+static bool text_has_word(const char *text, const char *word)
+{
+	for (const char *at = text; (at = strstr(at, word)); at++)
+		if (!is_word_byte(at[strlen(word)]))
+			return true;
+	return false;
+}
+
 const char *text_name_new(struct book *book, json_t *taken, const char *prefix)
 {
 	char name[128];
 
 	snprintf(name, sizeof(name), "learned_%s", prefix);
-	for (unsigned n = 2; strstr(keel_buffer_text(&book->text), name) || json_object_get(taken, name); n++)
+	for (unsigned n = 2; text_has_word(keel_buffer_text(&book->text), name) || json_object_get(taken, name); n++)
 		snprintf(name, sizeof(name), "learned_%s%u", prefix, n);
 	json_object_set_new(taken, name, json_string(name));
 	return json_string_value(json_object_get(taken, name));
@@ -110,6 +120,8 @@ struct editor {
 	const char *text;
 	json_t *insertions; /* pairs of offset and text, by offset */
 	json_t *names;
+	json_t *sets;
+	json_t *rules; /* see rules_add() */
 	struct keel_buffer tail;
 };
 
@@ -180,12 +192,33 @@ static void matcher_put(struct keel_buffer *out, const char *matcher, const json
 	}
 }
 
-static const char *editor_add_type(struct editor *editor, const json_t *set)
+/* After the class and, if the class has several sets, the domains that use this one. */
+static const char *editor_name_type(struct editor *editor, const json_t *set)
 {
-	const struct policy_group *old = editor_find_group(editor, json_string_value(json_object_get(set, "group")));
-	const char *name =
-		text_name_new(editor->book, editor->names,
-			      access_vocabulary.classes[json_integer_value(json_object_get(set, "class"))].name);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer prefix = { 0 };
+	const json_t *class = json_object_get(set, "class");
+	const char *key, *class_name = access_vocabulary.classes[json_integer_value(class)].name;
+	size_t siblings = 0;
+	json_t *item;
+
+	json_object_foreach(editor->sets, key, item)
+		siblings += json_equal(json_object_get(item, "class"), class) &&
+			    !json_equal(json_object_get(item, "domains"), json_object_get(set, "domains"));
+	if (!siblings)
+		return text_name_new(editor->book, editor->names, class_name);
+	keel_buffer_puts(&prefix, class_name);
+	json_object_foreach(json_object_get(set, "domains"), key, item)
+		keel_buffer_printf(&prefix, "_%s", key);
+	if (prefix.len > PREFIX_MAX || json_object_size(json_object_get(set, "domains")) > 3) {
+		keel_buffer_clear(&prefix);
+		keel_buffer_printf(&prefix, "%s_shared", class_name);
+	}
+	return text_name_new(editor->book, editor->names, keel_buffer_text(&prefix));
+}
+
+static const char *editor_add_type(struct editor *editor, const json_t *set, const struct policy_group *old)
+{
+	const char *name = editor_name_type(editor, set);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer type = { 0 };
 	const char *matcher;
 	json_t *values;
@@ -206,15 +239,24 @@ static const char *editor_add_type(struct editor *editor, const json_t *set)
 
 static void editor_add_rules(struct editor *editor, const json_t *set)
 {
-	const char *domain, *target = json_object_size(json_object_get(set, "matchers"))
-					      ? editor_add_type(editor, set)
-					      : json_string_value(json_object_get(set, "group"));
+	const struct policy_group *old = editor_find_group(editor, json_string_value(json_object_get(set, "group")));
+	struct learned_target target = { .class = (unsigned)json_integer_value(json_object_get(set, "class")) };
+	const json_t *matchers = json_object_get(set, "matchers");
+	uint32_t operations = 0;
+	const char *domain;
 	json_t *mask;
 
+	json_object_foreach(json_object_get(set, "domains"), domain, mask)
+		operations |= (uint32_t)json_integer_value(mask);
+	if (old && (!json_object_size(matchers) || group_is_covered(old, target.class, operations, matchers))) {
+		target.name = old->name;
+		target.group = old;
+	} else {
+		target.name = editor_add_type(editor, set, old);
+	}
 	json_object_foreach(json_object_get(set, "domains"), domain, mask) {
-		keel_buffer_printf(&editor->tail, "allow %s %s : ", domain, target);
-		operations_put(&editor->tail, set, mask);
-		keel_buffer_puts(&editor->tail, ";\n");
+		target.operations = (uint32_t)json_integer_value(mask);
+		rules_add(editor->rules, domain, &target);
 	}
 }
 
@@ -259,8 +301,8 @@ static void sets_add(json_t *sets, const json_t *grant)
 
 void text_add_grants(struct book *book, json_t *grants)
 {
-	json_auto_t *sets = json_object(), *insertions = json_array(), *names = json_object();
-	struct editor editor = { book, keel_buffer_text(&book->text), insertions, names };
+	json_auto_t *sets = json_object(), *insertions = json_array(), *names = json_object(), *rules = json_object();
+	struct editor editor = { book, keel_buffer_text(&book->text), insertions, names, sets, rules };
 	struct keel_buffer out = { .limit = ACCESS_TEXT_MOST };
 	size_t i, copied = 0;
 	const char *key;
@@ -270,6 +312,7 @@ void text_add_grants(struct book *book, json_t *grants)
 		sets_add(sets, item);
 	json_object_foreach(sets, key, item)
 		(book->policy->kind == POLICY_DTE ? editor_add_rules : editor_add_entries)(&editor, item);
+	rules_put(&editor.tail, rules);
 	json_array_foreach(insertions, i, item) {
 		const size_t offset = (size_t)json_integer_value(json_array_get(item, 0));
 
