@@ -185,6 +185,7 @@ struct bpf_prog {
 };
 
 struct bpf_prog_aux {
+	char name[16];
 	__u32 used_map_cnt;
 	__u32 attach_btf_id;
 	struct bpf_prog *dst_prog;

@@ -63,6 +63,15 @@ struct {
 	__type(value, __u32);
 } modules SEC(".maps");
 
+/* See OSNC_BYTECODE_DIGESTS_MAX. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 2 * (OSNC_BYTECODE_DIGESTS_MAX + 1));
+	__type(key, struct osnc_module_key);
+	__type(value, __u32);
+} digests SEC(".maps");
+
 /* Not an LRU map, which would lose counts: while it is full, each further decision is recorded. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -73,22 +73,21 @@ __noinline int sha256_compress(struct sha256 *hash)
 	return 0;
 }
 
-/* Reads and pads (section 5.1.1) one block, and compresses it. */
-static long sha256_step(__u32 index, struct sha256 **context)
+/* Reads and pads (section 5.1.1) one block. Returns false if the memory cannot be read. */
+static __always_inline bool sha256_fill(struct sha256 *hash, __u32 index)
 {
-	struct sha256 *hash = *context;
 	const __u64 offset = (__u64)index * SHA256_BLOCK;
 	__u64 left = hash->size - offset;
 
 	if (offset + SHA256_BLOCK <= hash->size) {
 		if (bpf_probe_read_kernel(hash->bytes, SHA256_BLOCK, (void *)(hash->data + offset)))
-			return 1;
+			return false;
 	} else {
 		__builtin_memset(hash->words, 0, sizeof(hash->words));
 		barrier_var(left);
 		if (left < SHA256_BLOCK) {
 			if (bpf_probe_read_kernel(hash->bytes, left, (void *)(hash->data + offset)))
-				return 1;
+				return false;
 			hash->bytes[left] = 0x80;
 		}
 		if (index + 1 == hash->blocks) {
@@ -96,13 +95,21 @@ static long sha256_step(__u32 index, struct sha256 **context)
 			hash->words[15] = bpf_htonl(hash->size << 3);
 		}
 	}
+	return true;
+}
+
+static inline long sha256_step(__u32 index, struct sha256 **context)
+{
+	struct sha256 *hash = *context;
+
+	if (!sha256_fill(hash, index))
+		return 1;
 	sha256_compress(hash);
 	hash->done++;
 	return 0;
 }
 
-/* Returns false if the memory cannot be read or the size exceeds what bpf_loop() can cover. */
-static __always_inline bool sha256_digest(struct sha256 *hash, __u64 data, __u32 size, __u32 digest[8])
+static __always_inline void sha256_begin(struct sha256 *hash, __u64 data, __u32 size)
 {
 	/* not a table: clang 14 emits invalid BTF for a constant of 32 bytes */
 	hash->state[0] = 0x6a09e667;
@@ -117,11 +124,23 @@ static __always_inline bool sha256_digest(struct sha256 *hash, __u64 data, __u32
 	hash->size = size;
 	hash->blocks = (hash->size + SHA256_TRAILER + SHA256_BLOCK - 1) / SHA256_BLOCK;
 	hash->done = 0;
-	bpf_loop(hash->blocks, sha256_step, &(struct sha256 *){ hash }, 0);
+}
+
+/* Returns false unless every block was compressed. */
+static __always_inline bool sha256_end(const struct sha256 *hash, __u32 digest[8])
+{
 #pragma unroll
 	for (int i = 0; i < 8; i++)
 		digest[i] = bpf_htonl(hash->state[i]);
 	return hash->done == hash->blocks;
+}
+
+/* Returns false if the memory cannot be read or the size exceeds what bpf_loop() can cover. */
+static __always_inline bool sha256_digest(struct sha256 *hash, __u64 data, __u32 size, __u32 digest[8])
+{
+	sha256_begin(hash, data, size);
+	bpf_loop(hash->blocks, sha256_step, &(struct sha256 *){ hash }, 0);
+	return sha256_end(hash, digest);
 }
 
 #endif

@@ -102,14 +102,18 @@ void book_log_warnings(const struct book *book)
 		keel_log(KEEL_LOG_WARNING, "policy warning", "text", json_string_value(warning), NULL);
 }
 
-int book_compile_modules(struct book *book, struct keel_buffer *error)
+int book_compile_tables(struct book *book, struct keel_buffer *error)
 {
-	const int ret = access_modules_compile(&book->engine, &book->arena, &book->modules);
+	const char *exceeded = ACCESS_MODULES_EXCEEDED;
+	int ret = access_modules_compile(&book->engine, &book->arena, &book->modules);
 
+	if (!ret) {
+		exceeded = ACCESS_BYTECODE_EXCEEDED;
+		ret = access_bytecode_compile(&book->engine, &book->arena, &book->digests);
+	}
 	access_engine_update(&book->engine);
 	if (ret)
-		keel_buffer_printf(error, "%s: %s", book->path,
-				   ret == -ENOSPC ? ACCESS_MODULES_EXCEEDED : strerror(-ret));
+		keel_buffer_printf(error, "%s: %s", book->path, ret == -ENOSPC ? exceeded : strerror(-ret));
 	return ret;
 }
 
@@ -145,7 +149,7 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 	else if (occasion != MANAGER_COMMAND)
 		ret = revocation_apply(m, book, error);
 	if (!ret)
-		ret = book_compile_modules(book, error);
+		ret = book_compile_tables(book, error);
 	if (ret)
 		return ret;
 	book->warnings = lint_policy(book->policy, &m->labels, path);

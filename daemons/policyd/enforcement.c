@@ -43,6 +43,8 @@ static int on_record(void *arg, void *data, size_t size)
 		return 0;
 	if (record->event == OSNC_ACCESS_DECISION)
 		e->face.record(record, size < sizeof(struct osnc_access_naming) ? "" : naming->function, e->face.arg);
+	else if (record->event == OSNC_ACCESS_BYTECODE && size >= sizeof(*naming))
+		e->face.record(record, naming->function, e->face.arg);
 	else if (record->event == OSNC_ACCESS_IDENTITY && size >= sizeof(struct osnc_access_execution))
 		e->face.meeting(data, e->face.arg);
 	else if ((record->event == OSNC_ACCESS_MODULE || record->event == OSNC_ACCESS_UNLOADED) &&
@@ -242,8 +244,9 @@ static void claim(const struct enforcement *e)
 	keel_close_at(&program);
 
 	object_claim_maps(e->object);
-	if (e->module_object)
-		object_claim_maps(e->module_object);
+	for (unsigned i = 0; i < ENFORCEMENT_PARTS; i++)
+		if (e->parts[i])
+			object_claim_maps(e->parts[i]);
 }
 
 /* Whoever starts the machine can have a policy that refuses nothing, and mend what would lock everybody out. */
@@ -326,7 +329,7 @@ void enforcement_close(struct enforcement **enforcement)
 		munmap(e->state, sizeof(*e->state));
 	if (e->vectors != MAP_FAILED)
 		munmap(e->vectors, e->size);
-	enforcement_modules_close(e);
+	enforcement_parts_close(e);
 	if (e->programs)
 		access__destroy(e->programs);
 	keel_close_at(&e->folder);

@@ -10,6 +10,13 @@
 
 struct enforcement;
 
+/* The programs that are attached only once a policy needs them. */
+enum enforcement_part {
+	ENFORCEMENT_MODULES,
+	ENFORCEMENT_BYTECODE,
+	ENFORCEMENT_PARTS,
+};
+
 struct enforcement_face {
 	/* function: that it is about, as the kernel has it; "": about none */
 	void (*record)(const struct osnc_access_record *record, const char *function, void *arg);
@@ -39,8 +46,9 @@ bool enforcement_remembers_cgroup(const struct enforcement *e, unsigned sid, cha
 int enforcement_remember(struct enforcement *e, const struct access_labels *labels);
 /* The SID of a function by its symbol; OSNC_SID_FUNCTION if no policy has named it. */
 unsigned enforcement_function(const struct enforcement *e, const char *symbol);
-/* Writes the module table for the next swap, which must not happen without it. Returns 0, or -errno with error. */
-int enforcement_prepare(struct enforcement *e, const struct access_module_table *table, struct keel_buffer *error);
+/* Writes a part's table for the next swap, which must not happen without it. Returns 0, or -errno with error. */
+int enforcement_prepare(struct enforcement *e, enum enforcement_part which, const struct access_module_table *table,
+			struct keel_buffer *error);
 /* Every decision that begins from the return on is made by the engine's matrix. */
 void enforcement_swap(struct enforcement *e, const struct access_engine *engine);
 /* Waits for those that had begun before; so does everything else that waits for RCU. */

@@ -1,34 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Attaches bpf/lsm/module.bpf.c on first use, and writes its table. */
+/* Attaches bpf/lsm/module.bpf.c and bytecode.bpf.c on first use, and writes their tables. */
 #include <bpf/bpf.h>
 #include <errno.h>
 #include <string.h>
 
+#include "bpf/lsm/bytecode.skel.h"
 #include "bpf/lsm/module.skel.h"
 #include "daemons/policyd/enforcement_private.h"
 #include "tools/lib/keel/cleanup.h"
 
-void enforcement_modules_close(struct enforcement *e)
+static const struct part {
+	const char *name, *map, *subject;
+	const void *(*elf_bytes)(size_t *size);
+} parts[ENFORCEMENT_PARTS] = {
+	[ENFORCEMENT_MODULES] = { "module", "modules", "kernel modules", module__elf_bytes },
+	[ENFORCEMENT_BYTECODE] = { "bytecode", "digests", "bytecode", bytecode__elf_bytes },
+};
+
+void enforcement_parts_close(struct enforcement *e)
 {
-	bpf_object__close(e->module_object);
-	e->module_object = NULL;
+	for (unsigned i = 0; i < ENFORCEMENT_PARTS; i++)
+		bpf_object__close(keel_take(e->parts[i]));
 }
 
-static int programs_load(struct enforcement *e)
+static int programs_load(const struct enforcement *e, const struct part *part, struct bpf_object **out)
 {
+	struct bpf_program *program;
 	struct bpf_map *map;
 	size_t size;
-	const void *bytes = module__elf_bytes(&size);
-	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "module");
+	const void *bytes = part->elf_bytes(&size);
+	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = part->name);
 
-	e->module_object = bpf_object__open_mem(bytes, size, &options);
-	if (!e->module_object)
+	*out = bpf_object__open_mem(bytes, size, &options);
+	if (!*out)
 		return -errno;
-	bpf_program__set_autoload(bpf_object__find_program_by_name(e->module_object, "await_module_label"),
-				  enforcement_can_sleep());
-	bpf_program__set_autoload(bpf_object__find_program_by_name(e->module_object, "await_module_read"),
-				  enforcement_can_sleep());
-	bpf_object__for_each_map(map, e->module_object)
+	/* the optional programs are those that wait for a label */
+	bpf_object__for_each_program(program, *out)
+	{
+		if (!bpf_program__autoload(program))
+			bpf_program__set_autoload(program, enforcement_can_sleep());
+	}
+	bpf_object__for_each_map(map, *out)
 	{
 		const int shared = bpf_map__is_internal(map) ? -1 : enforcement_map_fd(e, bpf_map__name(map));
 		const int ret = shared < 0 ? 0 : bpf_map__reuse_fd(map, shared);
@@ -36,38 +48,37 @@ static int programs_load(struct enforcement *e)
 		if (ret)
 			return ret;
 	}
-	return bpf_object__load(e->module_object);
+	return bpf_object__load(*out);
 }
 
-static int programs_start(struct enforcement *e, struct keel_buffer *error)
+static int programs_start(struct enforcement *e, enum enforcement_part which, struct keel_buffer *error)
 {
-	int ret = programs_load(e);
+	int ret = programs_load(e, &parts[which], &e->parts[which]);
 
 	/* the load may have taken so long that loaders would not wait for the daemon */
 	enforcement_beat(e);
 	if (ret)
-		keel_buffer_printf(error,
-				   "cannot load the LSM programs for kernel modules: %s; log_level debug shows why",
-				   strerror(-ret));
+		keel_buffer_printf(error, "cannot load the LSM programs for %s: %s; log_level debug shows why",
+				   parts[which].subject, strerror(-ret));
 	else
-		ret = enforcement_attach(e, e->module_object, error);
+		ret = enforcement_attach(e, e->parts[which], error);
 	if (ret)
-		enforcement_modules_close(e);
+		bpf_object__close(keel_take(e->parts[which]));
 	return ret;
 }
 
 /* OSNC_MODULE_KEY_POLICY is written first and deleted last, so a copy without it is empty. */
-static int table_clear(const struct enforcement *e, unsigned copy)
+static int table_clear(const struct enforcement *e, const char *map, unsigned copy)
 {
 	const struct osnc_module_key policy = { .copy = copy, .kind = OSNC_MODULE_KEY_POLICY };
 	KEEL_CLEANUP(map_dump_free) struct map_dump dump = { 0 };
-	const int fd = enforcement_map_fd(e, "modules");
+	const int fd = enforcement_map_fd(e, map);
 	__u32 value;
 	int ret = bpf_map_lookup_elem(fd, &policy, &value);
 
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
-	ret = map_dump_read(&dump, e, "modules");
+	ret = map_dump_read(&dump, e, map);
 	for (__u32 i = 0; !ret && i < dump.count; i++) {
 		const struct osnc_module_key *key = (const struct osnc_module_key *)dump.keys + i;
 
@@ -77,21 +88,23 @@ static int table_clear(const struct enforcement *e, unsigned copy)
 	return ret ? ret : bpf_map_delete_elem(fd, &policy);
 }
 
-int enforcement_prepare(struct enforcement *e, const struct access_module_table *table, struct keel_buffer *error)
+int enforcement_prepare(struct enforcement *e, enum enforcement_part which, const struct access_module_table *table,
+			struct keel_buffer *error)
 {
+	const struct part *part = &parts[which];
 	const unsigned copy = !e->state->copy;
-	int ret = table->count && !e->module_object ? programs_start(e, error) : 0;
+	int ret = table->count && !e->parts[which] ? programs_start(e, which, error) : 0;
 
 	if (ret)
 		return ret;
-	ret = table_clear(e, copy);
+	ret = table_clear(e, part->map, copy);
 	for (unsigned i = 0; !ret && i < table->count; i++) {
 		struct osnc_module_key key = table->entries[i].key;
 
 		key.copy = copy;
-		ret = bpf_map_update_elem(enforcement_map_fd(e, "modules"), &key, &table->entries[i].value, BPF_ANY);
+		ret = bpf_map_update_elem(enforcement_map_fd(e, part->map), &key, &table->entries[i].value, BPF_ANY);
 	}
 	if (ret)
-		keel_buffer_printf(error, "cannot write the table of kernel modules: %s", strerror(-ret));
+		keel_buffer_printf(error, "cannot write the table of %s: %s", part->subject, strerror(-ret));
 	return ret;
 }

@@ -11,8 +11,8 @@ struct enforcement {
 	char *pins;
 	int folder; /* of the pins, locked */
 	struct access *programs;
-	struct bpf_object *object;        /* of programs */
-	struct bpf_object *module_object; /* NULL until a policy mentions kernel modules */
+	struct bpf_object *object;                   /* of programs */
+	struct bpf_object *parts[ENFORCEMENT_PARTS]; /* NULL until a policy needs one */
 	struct ring_buffer *ring;
 	struct osnc_access_state *state;    /* mapped */
 	struct osnc_access_vector *vectors; /* mapped */
@@ -50,6 +50,6 @@ int enforcement_attach(const struct enforcement *e, const struct bpf_object *obj
 /* Whether osnc_wait.ko is loaded. */
 bool enforcement_can_sleep(void);
 /* Unloads the programs of enforcement_module.c; pinned links keep them attached. */
-void enforcement_modules_close(struct enforcement *e);
+void enforcement_parts_close(struct enforcement *e);
 
 #endif

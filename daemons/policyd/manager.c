@@ -44,7 +44,9 @@ int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffe
 		keel_buffer_printf(error, "cannot preserve identifiers: %s", strerror(-ret));
 		return ret;
 	}
-	ret = enforcement_prepare(m->enforcement, &book->modules, error);
+	ret = enforcement_prepare(m->enforcement, ENFORCEMENT_MODULES, &book->modules, error);
+	if (!ret)
+		ret = enforcement_prepare(m->enforcement, ENFORCEMENT_BYTECODE, &book->digests, error);
 	if (ret)
 		return ret;
 	/* not every hook can wait for a label; under a predecessor's matrix, however, a new one would have no row yet */

@@ -19,7 +19,7 @@ struct book {
 	struct keel_arena arena;
 	const struct policy *policy;
 	struct access_engine engine;
-	struct access_module_table modules;
+	struct access_module_table modules, digests;
 	char *path;
 	const char *text; /* in the arena */
 	size_t length;
@@ -107,8 +107,8 @@ int manager_metrics_write(struct manager *m, struct keel_buffer *out);
 int book_open(struct manager *m, const struct book_source *source, enum manager_occasion occasion, struct book **out,
 	      struct keel_buffer *error);
 void book_free(struct book **book);
-/* Builds the module table for the policy and its revocations. */
-int book_compile_modules(struct book *book, struct keel_buffer *error);
+/* Builds the tables of modules and digests for the policy and its revocations. */
+int book_compile_tables(struct book *book, struct keel_buffer *error);
 /* Makes the next start activate this policy, or adds a warning that it will not. */
 int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
 		 struct keel_buffer *error);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ACCESS := $(patsubst %,daemons/policyd/access/%.c,cgroup engine function label matrix module probe revoke vocabulary)
+ACCESS := $(patsubst %,daemons/policyd/access/%.c,bytecode cgroup engine function label matrix module probe revoke vocabulary)
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
@@ -11,7 +11,7 @@ ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module enforcement_repeat main manager \
 	meeting mounts preloaded reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
-$(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/module))
+$(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/bytecode bpf/lsm/module))
 $(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access policy keel,\
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd liblzma zlib libzstd,))
 $(eval $(call install_program,policyd,$(SBINDIR)))

@@ -20,6 +20,8 @@ static void reclaim_run(struct manager *m)
 	     entry++)
 		if (entry->key.kind == OSNC_MODULE_KEY_LABEL || entry->key.kind == OSNC_MODULE_KEY_UNLOAD)
 			access_label_keep(&m->labels, entry->value);
+	for (unsigned i = 0; i < m->book->digests.count; i++)
+		access_label_keep(&m->labels, m->book->digests.entries[i].value);
 	ret = enforcement_withdraw(m->enforcement, &m->labels);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot reclaim identifiers", "why", strerror(-ret), NULL);

@@ -157,15 +157,28 @@ void record_sanitize(char *out, const char *name, size_t size)
 	out[n] = '\0';
 }
 
+/* Adds what the target's SID does not tell: a function that no policy names, or the digest and name of a program. */
+static void decision_add_detail(json_t *event, unsigned kind, const char *function)
+{
+	char name[OSNC_ACCESS_FUNCTION], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
+
+	if (kind == OSNC_ACCESS_BYTECODE) {
+		keel_hex_encode(function, OSNC_MODULE_DIGEST_SIZE, digest);
+		json_object_set_new(event, "object", json_sprintf("bytecode digest=\"%s\"", digest));
+		record_sanitize(name, function + OSNC_MODULE_DIGEST_SIZE,
+				OSNC_ACCESS_FUNCTION - OSNC_MODULE_DIGEST_SIZE);
+		json_object_set_new(event, "program", json_string(name));
+	} else if (*function) {
+		record_sanitize(name, function, sizeof(name));
+		json_object_set_new(event, "function", json_string(name));
+	}
+}
+
 void record_decision(struct manager *m, const struct osnc_access_record *r, const char *function)
 {
 	json_t *event = decision_pack(m, r, operation_word(m, r), object_text(m, r->target));
-	char symbol[OSNC_ACCESS_FUNCTION];
 
-	record_sanitize(symbol, function, sizeof(symbol));
-	/* also of one that no policy names */
-	if (event && *symbol)
-		json_object_set_new(event, "function", json_string(symbol));
+	decision_add_detail(event, r->event, function);
 	decision_add_reason(m, r, event);
 	record_write(m, event);
 }
@@ -174,14 +187,13 @@ void record_repeats(const struct osnc_access_decision *decision, uint64_t count,
 {
 	const struct osnc_access_record record = { .target = decision->target, .operation = decision->operation };
 	struct manager *m = arg;
-	char symbol[OSNC_ACCESS_FUNCTION];
-
-	record_sanitize(symbol, decision->function, sizeof(symbol));
-	record_write(m, json_pack("{s:s, s:s, s:o, s:s, s:o, s:s*, s:i, s:I}", "event", "repeated", "verdict",
+	json_t *event = json_pack("{s:s, s:s, s:o, s:s, s:o, s:i, s:I}", "event", "repeated", "verdict",
 				  access_verdict_word(decision->verdict), "subject", object_text(m, decision->source),
 				  "operation", operation_word(m, &record), "object", object_text(m, decision->target),
-				  "function", *symbol ? symbol : NULL, "generation", (int)decision->generation, "count",
-				  (json_int_t)count));
+				  "generation", (int)decision->generation, "count", (json_int_t)count);
+
+	decision_add_detail(event, decision->event, decision->function);
+	record_write(m, event);
 }
 
 void record_flush_repeats(struct manager *m)

@@ -35,12 +35,13 @@ static int fill(struct osnc_access_revocation *r, const char *subject, const cha
 }
 
 /* The SIDs that the revocation added may have been published with it, so the matrix is computed again. */
-static void revocation_undo(struct manager *m, const struct access_module_table *modules)
+static void revocation_undo(struct manager *m, const struct book *before)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
 
 	access_restore(&m->book->engine);
-	m->book->modules = *modules;
+	m->book->modules = before->modules;
+	m->book->digests = before->digests;
 	if (!manager_prepare_swap(m, m->book, &ignored))
 		manager_swap(m, &m->book->engine);
 }
@@ -49,7 +50,7 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 		   struct keel_buffer *error)
 {
 	struct osnc_access_revocation r = { 0 };
-	struct access_module_table modules;
+	struct book before;
 	int ret = fill(&r, subject, object, operation);
 
 	if (!m->book || !m->enforcement) {
@@ -65,17 +66,17 @@ int manager_revoke(struct manager *m, const char *subject, const char *object, c
 		keel_buffer_puts(error, "no identifier is left for the function");
 	if (ret)
 		return ret;
-	modules = m->book->modules;
-	ret = book_compile_modules(m->book, error);
+	before = *m->book;
+	ret = book_compile_tables(m->book, error);
 	if (!ret)
 		ret = manager_prepare_swap(m, m->book, error);
 	if (ret) {
-		revocation_undo(m, &modules);
+		revocation_undo(m, &before);
 		return ret;
 	}
 	ret = enforcement_revoke(m->enforcement, &r);
 	if (ret) {
-		revocation_undo(m, &modules);
+		revocation_undo(m, &before);
 		keel_buffer_puts(
 			error, ret == -ENOSPC ? "too many revocations; add them to the policy as deny rules and load it"
 					      : strerror(-ret));

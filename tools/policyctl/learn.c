@@ -383,6 +383,7 @@ static int learner_run(struct learner *learner, const struct given *given, const
 {
 	struct book *book = &learner->book;
 	const bool modules = book->engine.mediates_modules, imports = book->engine.mediates_imports;
+	const bool bytecode = book->engine.mediates_bytecode;
 	json_t *record, *file;
 	size_t i;
 
@@ -396,6 +397,10 @@ static int learner_run(struct learner *learner, const struct given *given, const
 		return complain(learner->answer,
 				"only permissive rules mention modules or imports, so the learned policy "
 				"would not check them; add a rule that allows or denies one");
+	if (bytecode != book->engine.mediates_bytecode)
+		return complain(
+			learner->answer,
+			"only permissive rules mention bytecode, so the learned policy would not check it; add a rule that allows or denies a digest");
 	learner_parse_needs(learner);
 	if (!learner->needs)
 		learner_warn(learner, json_string("no operation was recorded as permitted; load a policy with a "

@@ -26,6 +26,7 @@ enum access_class {
 	ACCESS_FUNCTION,
 	ACCESS_MODULE,
 	ACCESS_REGION,
+	ACCESS_BYTECODE,
 	ACCESS_CLASSES
 };
 
@@ -103,7 +104,7 @@ unsigned access_labels_used(const struct access_labels *labels);
 int access_label_put(struct access_labels *labels, unsigned sid, const struct policy_object *object);
 
 /*
- * Reclaims SIDs by mark and sweep: retire those of all processes and modules, keep each one that is still referred to,
+ * Reclaims SIDs by mark and sweep: retire those of all processes, modules and bytecode, keep each one that is still referred to,
  * then release the rest. access_label() keeps the SID that it returns. The last function returns the number freed.
  */
 void access_labels_retire(struct access_labels *labels);
@@ -139,6 +140,7 @@ struct access_engine {
 	unsigned *alike, *changed;                   /* matrix.c's own */
 	bool mediates_modules;                       /* the policy has a matcher of that class */
 	bool mediates_imports;                       /* and a rule that names the operation import */
+	bool mediates_bytecode;                      /* the policy has a matcher of that class */
 	const struct access_revocation *revocations; /* the newest first */
 };
 
@@ -199,7 +201,7 @@ bool access_are_revoked_alike(const struct access_engine *engine, unsigned one, 
 	X(REVOKED,    "revoked",    "it was revoked") \
 	X(SUBJECT,    "subject",    "the policy has no domain or manifest for the subject") \
 	X(OBJECT,     "object",     "the policy has no type for the object") \
-	X(UNMEDIATED, "unmediated", "the policy does not mention kernel modules or their imports")
+	X(UNMEDIATED, "unmediated", "the policy does not mention kernel modules, their imports or bytecode")
 /* clang-format on */
 
 enum access_reason {
@@ -251,13 +253,23 @@ struct access_module_table {
 
 /* Returns NULL if a module can have this value, or else what is expected. */
 const char *access_module_value_check(unsigned fact, const char *value);
-/* Validates the policy's module matchers. Returns 0, or -EINVAL with "name:line:column: why". */
+/* The same for the digest of bytecode. */
+const char *access_bytecode_value_check(const char *value);
+/* Converts a digest that passed its check. */
+void access_digest_decode(const char *text, uint8_t out[OSNC_MODULE_DIGEST_SIZE]);
+/* Validates the policy's matchers of modules and bytecode. Returns 0, or -EINVAL with "name:line:column: why". */
 int access_modules_check(const struct policy *policy, const char *name, struct keel_buffer *error);
 /*
  * Builds the table for the engine's checked policy and its revocations. Modules that these treat alike share a SID,
  * which stands for one of them. Returns 0, -ENOSPC or -ENOMEM.
  */
 int access_modules_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
+
+#define ACCESS_BYTECODE_EXCEEDED \
+	"too many digests of bytecode are listed or treated differently; osnc-policy(5) states the limits"
+
+/* The same for the kernel's map "digests". */
+int access_bytecode_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
 
 /* ---- queries -------------------------------------------------------------------------------------------- */
 

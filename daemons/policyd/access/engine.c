@@ -53,10 +53,10 @@ static void add_capabilities(const struct access_engine *engine, uint64_t *held)
 	}
 }
 
-static bool group_has_modules(const struct policy_group *group)
+static bool group_has_class(const struct policy_group *group, unsigned class)
 {
 	for (const struct policy_matcher *m = group->matchers; m; m = m->next)
-		if (m->class == ACCESS_MODULE)
+		if (m->class == class)
 			return true;
 	return false;
 }
@@ -67,7 +67,7 @@ void access_groups_find(const struct access_engine *engine, const struct policy_
 
 	memset(set, 0, engine->words * sizeof(*set));
 	for (const struct policy_group *g = engine->policy->groups; g; g = g->next)
-		if (any_module ? group_has_modules(g) : policy_group_fits(engine->policy, g, object)) {
+		if (any_module ? group_has_class(g, ACCESS_MODULE) : policy_group_fits(engine->policy, g, object)) {
 			add(set, g->index);
 			if (engine->policy->kind == POLICY_DTE && !any_module)
 				break;
@@ -94,8 +94,10 @@ void access_engine_update(struct access_engine *engine)
 
 static void engine_find_mediated(struct access_engine *engine)
 {
-	for (const struct policy_group *g = engine->policy->groups; g; g = g->next)
-		engine->mediates_modules |= group_has_modules(g);
+	for (const struct policy_group *g = engine->policy->groups; g; g = g->next) {
+		engine->mediates_modules |= group_has_class(g, ACCESS_MODULE);
+		engine->mediates_bytecode |= group_has_class(g, ACCESS_BYTECODE);
+	}
 	for (const struct policy_rule *r = engine->policy->rules; r && engine->mediates_modules; r = r->next)
 		if (r->operations && !r->wildcard && r->operations[ACCESS_FUNCTION] >> OSNC_OP_IMPORT & 1)
 			engine->mediates_imports = true;
@@ -105,6 +107,8 @@ bool access_is_mediated(const struct access_engine *engine, unsigned class, unsi
 {
 	if (class == ACCESS_FUNCTION && operation == OSNC_OP_IMPORT)
 		return engine->mediates_imports;
+	if (class == ACCESS_BYTECODE)
+		return engine->mediates_bytecode;
 	return class != ACCESS_MODULE || engine->mediates_modules;
 }
 

@@ -249,8 +249,10 @@ void access_labels_retire(struct access_labels *labels)
 {
 	for (unsigned sid = OSNC_SID_FIRST_FREE; sid < labels->count; sid++) {
 		const unsigned class = labels->objects[sid].class;
+		const bool is_reclaimable = class == ACCESS_PROCESS || class == ACCESS_MODULE ||
+					    class == ACCESS_BYTECODE;
 
-		if ((class == ACCESS_PROCESS || class == ACCESS_MODULE) && labels->slots[sid].state == ACCESS_SLOT_USED)
+		if (is_reclaimable && labels->slots[sid].state == ACCESS_SLOT_USED)
 			labels->slots[sid].state = ACCESS_SLOT_RETIRED;
 	}
 }

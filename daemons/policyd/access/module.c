@@ -65,11 +65,20 @@ const char *access_module_value_check(unsigned fact, const char *value)
 		       : NULL;
 }
 
+const char *access_bytecode_value_check(const char *value)
+{
+	if (!access_module_value_check(ACCESS_MODULE_DIGEST, value))
+		return NULL;
+	return "the 64 hexadecimal digits of a SHA-256 digest, as audit records show them";
+}
+
 static const char *matcher_check(const struct policy_matcher *matcher, const char **value)
 {
 	for (const struct policy_test *test = matcher->tests; test; test = test->next)
 		for (const struct policy_value *v = test->values; v; v = v->next) {
-			const char *expected = access_module_value_check(test->fact, v->text);
+			const char *expected = matcher->class == ACCESS_BYTECODE
+						       ? access_bytecode_value_check(v->text)
+						       : access_module_value_check(test->fact, v->text);
 
 			*value = v->text;
 			if (expected)
@@ -82,7 +91,8 @@ int access_modules_check(const struct policy *policy, const char *name, struct k
 {
 	for (const struct policy_group *group = policy->groups; group; group = group->next)
 		for (const struct policy_matcher *m = group->matchers; m; m = m->next) {
-			const char *value, *expected = m->class == ACCESS_MODULE ? matcher_check(m, &value) : NULL;
+			const bool is_checked = m->class == ACCESS_MODULE || m->class == ACCESS_BYTECODE;
+			const char *value, *expected = is_checked ? matcher_check(m, &value) : NULL;
 
 			if (!expected)
 				continue;
@@ -190,6 +200,12 @@ static uint8_t digit_value(char digit)
 	return (uint8_t)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
 }
 
+void access_digest_decode(const char *text, uint8_t out[OSNC_MODULE_DIGEST_SIZE])
+{
+	for (size_t i = 0; i < OSNC_MODULE_DIGEST_SIZE; i++)
+		out[i] = digit_value(text[2 * i]) << 4 | digit_value(text[2 * i + 1]);
+}
+
 static void table_add_values(struct access_module_table *table, const struct partition *partition, uint32_t kind)
 {
 	for (const struct member *member = partition->members; member < partition->members + BUCKETS; member++) {
@@ -200,8 +216,8 @@ static void table_add_values(struct access_module_table *table, const struct par
 		key = table_add(table, kind, member->class);
 		if (kind == OSNC_MODULE_KEY_NAME)
 			memcpy(key->name, member->text, strlen(member->text));
-		for (size_t i = 0; kind == OSNC_MODULE_KEY_DIGEST && i < OSNC_MODULE_DIGEST_SIZE; i++)
-			key->digest[i] = digit_value(member->text[2 * i]) << 4 | digit_value(member->text[2 * i + 1]);
+		else
+			access_digest_decode(member->text, key->digest);
 	}
 }
 

@@ -132,6 +132,16 @@ static int revocation_prepare(struct access_engine *engine, const struct access_
 		keel_buffer_puts(error, "an import has no module attribute; give the function's name alone");
 		return -EINVAL;
 	}
+	if (r->operations[ACCESS_BYTECODE] && !engine->mediates_bytecode) {
+		keel_buffer_puts(error, "the policy does not mediate bytecode; load one with a bytecode type first");
+		return -EINVAL;
+	}
+	if (object && object->class == ACCESS_BYTECODE && object->facts[0] &&
+	    access_bytecode_value_check(object->facts[0])) {
+		keel_buffer_printf(error, "\"%s\": expected %s", object->facts[0],
+				   access_bytecode_value_check(object->facts[0]));
+		return -EINVAL;
+	}
 	for (unsigned i = 0; object && object->class == ACCESS_MODULE && i < POLICY_FACTS; i++) {
 		const char *expected = object->facts[i] ? access_module_value_check(i, object->facts[i]) : NULL;
 

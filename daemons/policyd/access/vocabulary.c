@@ -16,9 +16,11 @@ static const char *const remote_operations[] = { OSNC_REMOTE_OPERATIONS(X) };
 static const char *const function_operations[] = { OSNC_FUNCTION_OPERATIONS(X) };
 static const char *const module_operations[] = { OSNC_MODULE_OPERATIONS(X) };
 static const char *const region_operations[] = { OSNC_REGION_OPERATIONS(X) };
+static const char *const bytecode_operations[] = { OSNC_BYTECODE_OPERATIONS(X) };
 #undef X
 
 static const char *const name_fact[] = { "name" };
+static const char *const digest_fact[] = { "digest" };
 static const char *const type_fact[] = { "type" };
 static const char *const process_facts[] = { "exe", "uid", "cgroup", "unit" };
 static const char *const extension_facts[] = { "name", "owner" };
@@ -48,6 +50,7 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 			    NAMED(module_operations, module_facts),
 			    .caseless = 1u << ACCESS_MODULE_DIGEST | 1u << ACCESS_MODULE_SIGNED },
 	[ACCESS_REGION] = { .name = "region", NAMED(region_operations, type_fact) },
+	[ACCESS_BYTECODE] = { .name = "bytecode", NAMED(bytecode_operations, digest_fact), .caseless = 1 },
 };
 
 const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN };

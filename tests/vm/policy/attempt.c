@@ -3,6 +3,7 @@
  * Tries one thing that the access policy decides, and prints "good" or the error's name.
  *
  *	attempt program TYPE      loads a program that does nothing
+ *	attempt with-map NUMBER   loads a program that uses a map, whose descriptor has that number
  *	attempt map TYPE          makes a map
  *	attempt open-map ID       gets a map of somebody's
  *	attempt write-pin PATH    maps a pinned map for writing
@@ -46,6 +47,21 @@ static int make(int type)
 	return fd < 0 ? -errno : fd;
 }
 
+static int load_with_map(int number)
+{
+	const struct bpf_insn text[] = {
+		{ .code = BPF_LD | BPF_IMM | BPF_DW, .dst_reg = BPF_REG_1, .src_reg = BPF_PSEUDO_MAP_FD, .imm = number },
+		{ 0 },
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_0, .imm = 2 },
+		{ .code = BPF_JMP | BPF_EXIT },
+	};
+	const int map = make(BPF_MAP_TYPE_HASH);
+
+	if (map < 0 || dup2(map, number) < 0)
+		return -errno;
+	return bpf_prog_load(BPF_PROG_TYPE_XDP, "with_map", "GPL", text, 4, NULL);
+}
+
 static int attach(const char *device)
 {
 	const int program = load(BPF_PROG_TYPE_XDP);
@@ -86,6 +102,8 @@ static int once(char **words)
 		return pin_map(words[1], PROT_READ);
 	if (!strcmp(words[0], "program"))
 		return load(atoi(words[1]));
+	if (!strcmp(words[0], "with-map"))
+		return load_with_map(atoi(words[1]));
 	if (!strcmp(words[0], "map"))
 		return make(atoi(words[1]));
 	if (!strcmp(words[0], "open-map")) {

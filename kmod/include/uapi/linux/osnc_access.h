@@ -72,6 +72,8 @@ enum osnc_access_sid {
 #define OSNC_REGION_OPERATIONS(X) \
 	X(READ_REGION, "read",        "read from the region") \
 	X(WRITE_REGION, "write",      "write to the region and notify its host program")
+#define OSNC_BYTECODE_OPERATIONS(X) \
+	X(LOAD_BYTECODE, "load",      "load a program that has these instructions")
 /* clang-format on */
 
 #define X(name, word, text) OSNC_OP_##name,
@@ -86,6 +88,7 @@ enum osnc_extension_operation { OSNC_EXTENSION_OPERATIONS(X) };
 enum osnc_endpoint_operation { OSNC_ENDPOINT_OPERATIONS(X) };
 enum osnc_remote_operation { OSNC_REMOTE_OPERATIONS(X) };
 enum osnc_region_operation { OSNC_REGION_OPERATIONS(X) };
+enum osnc_bytecode_operation { OSNC_BYTECODE_OPERATIONS(X) };
 #undef X
 
 /*
@@ -171,6 +174,7 @@ enum osnc_access_event {
 	OSNC_ACCESS_TRANSFER, /* source has called target, which acts as another domain meanwhile: for the first time */
 	OSNC_ACCESS_MODULE,   /* a decision about a kernel module */
 	OSNC_ACCESS_UNLOADED, /* the module that a recorded unload-module removed */
+	OSNC_ACCESS_BYTECODE, /* a decision whose "function" holds a program's digest, and then its name */
 };
 
 /* Of the ring buffer "records". */
@@ -220,6 +224,12 @@ struct osnc_access_decision {
 #define OSNC_MODULE_SIZE_MAX (256u << 20) /* of an image that can be hashed */
 #define OSNC_MODULE_ENTRIES_MAX 65536     /* of the map "modules", for each copy of the matrix */
 #define OSNC_MODULE_ANY_DIGEST 0xffffffffu
+
+/*
+ * The map "digests" gives the SID of a BPF program's instructions, under the keys of "modules": OSNC_MODULE_KEY_DIGEST
+ * for a listed digest, and OSNC_MODULE_KEY_POLICY, which is present if bytecode is mediated, for all others.
+ */
+#define OSNC_BYTECODE_DIGESTS_MAX 8192
 
 /*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
