@@ -8,6 +8,7 @@
 
 #include "daemons/policyd/lint/lint.h"
 #include "daemons/policyd/manager.h"
+#include "daemons/policyd/module/signer.h"
 #include "daemons/policyd/saved.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -27,28 +28,49 @@ void book_free(struct book **book)
 	free(b);
 }
 
-/* Fills in the path and the text from a policy file or, if saved is set, from a saved policy. */
-static int book_read(struct book *book, const char *file, bool saved)
+static int book_set_text(struct book *book, const char *path, const char *text, size_t length)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents;
-	const char *text;
-	char *copy;
-	int ret;
+	char *copy = keel_arena_take(&book->arena, length + 1);
 
-	keel_buffer_init(&contents, ACCESS_TEXT_MOST + (saved ? PATH_MAX : 0));
-	ret = keel_disk_read(AT_FDCWD, file, &contents);
-	text = (const char *)contents.data;
-	book->length = contents.len;
-	if (!ret && saved)
-		ret = saved_policy_parse(&contents, &text, &book->length);
-	if (ret)
-		return ret;
-	book->path = strdup(saved ? (const char *)contents.data : file);
-	book->text = copy = keel_arena_take(&book->arena, book->length + 1);
+	book->path = strdup(path);
 	if (!book->path || !copy)
 		return -ENOMEM;
-	if (book->length)
-		memcpy(copy, text, book->length);
+	if (length)
+		memcpy(copy, text, length);
+	book->text = copy;
+	book->length = length;
+	return 0;
+}
+
+static int book_read(struct book *book, const struct book_source *source)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents = { .limit = ACCESS_TEXT_MOST };
+	const char *text;
+	size_t length;
+	int ret;
+
+	if (source->active)
+		return book_set_text(book, source->file, source->active->text, source->active->length);
+	if (source->saved)
+		contents.limit += PATH_MAX;
+	ret = keel_disk_read(AT_FDCWD, source->file, &contents);
+	if (ret)
+		return ret;
+	if (!source->saved)
+		return book_set_text(book, source->file, (const char *)contents.data, contents.len);
+	ret = saved_policy_parse(&contents, &text, &length);
+	return ret ? ret : book_set_text(book, (const char *)contents.data, text, length);
+}
+
+static int book_resolve_signers(struct book *book, struct keel_buffer *error)
+{
+	const int count = signers_resolve(book->policy, book->path, &book->arena, book->warnings);
+
+	if (count < 0) {
+		keel_buffer_printf(error, "%s: %s", book->path, strerror(-count));
+		return count;
+	}
+	book->has_signers = count > 0;
 	return 0;
 }
 
@@ -121,13 +143,15 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 	      struct keel_buffer *error)
 {
 	KEEL_CLEANUP(book_free) struct book *book = calloc(1, sizeof(*book));
+	json_auto_t *found = NULL;
 	const char *path;
 	int ret;
 
 	if (!book)
 		return -ENOMEM;
 	keel_arena_init(&book->arena, POLICY_MEMORY);
-	ret = book_read(book, source->file, source->saved);
+	book->warnings = json_array();
+	ret = book_read(book, source);
 	if (ret) {
 		keel_buffer_printf(error, "%s: %s", source->file, strerror(-ret));
 		return ret;
@@ -136,6 +160,8 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 	ret = policy_parse(&access_vocabulary, path, book->text, book->length, &book->arena, &book->policy, error);
 	if (!ret)
 		ret = access_modules_check(book->policy, path, error);
+	if (!ret)
+		ret = book_resolve_signers(book, error);
 	if (!ret)
 		ret = access_label_functions(&m->labels, book->policy, path, error);
 	if (ret == -EINVAL || ret == -ENOMEM)
@@ -152,7 +178,8 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 		ret = book_compile_tables(book, error);
 	if (ret)
 		return ret;
-	book->warnings = lint_policy(book->policy, &m->labels, path);
+	found = lint_policy(book->policy, &m->labels, path);
+	json_array_extend(book->warnings, found);
 	*out = keel_take(book);
 	return 0;
 }

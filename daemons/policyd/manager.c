@@ -67,6 +67,22 @@ int manager_swap(struct manager *m, const struct access_engine *engine)
 	return ret < 0 ? ret : 0;
 }
 
+static void on_modules_indexed(void *arg);
+
+static void manager_watch_rebuilds(struct manager *m, const struct book *book)
+{
+	int ret;
+
+	if (!book->has_signers || m->rebuilds)
+		return;
+	ret = rebuild_watch_start(keel_service_base(m->service), on_modules_indexed, m, &m->rebuilds);
+	if (ret)
+		json_array_append_new(
+			book->warnings,
+			json_sprintf("cannot watch the installed modules: %s; reload policyd after each rebuild",
+				     strerror(-ret)));
+}
+
 static int manager_activate(struct manager *m, const struct book_source *source, enum manager_occasion occasion,
 			    struct keel_buffer *error)
 {
@@ -91,6 +107,7 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 		return ret;
 	}
 	if (m->enforcement) {
+		manager_watch_rebuilds(m, book);
 		if (manager_swap(m, &book->engine))
 			keel_log(KEEL_LOG_ERROR, "cannot update the policy in spine.ko", NULL);
 		if (occasion == MANAGER_COMMAND)
@@ -108,6 +125,17 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 	if (m->preloaded)
 		preloaded_check(m->preloaded);
 	return 0;
+}
+
+static void on_modules_indexed(void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct manager *m = arg;
+	const struct book_source source = { .file = m->book->path, .active = m->book };
+
+	if (m->book->has_signers && manager_activate(m, &source, MANAGER_START, &error))
+		keel_log(KEEL_LOG_ERROR, "cannot update the modules of the policy's signers", "why",
+			 keel_buffer_text(&error), NULL);
 }
 
 /* error: NULL clears it. */
@@ -330,6 +358,7 @@ void manager_end(struct manager *m)
 		event_free(m->questions);
 	if (m->beat)
 		event_free(m->beat);
+	rebuild_watch_stop(&m->rebuilds);
 	preloaded_stop(&m->preloaded);
 	spine_close(&m->spine);
 	enforcement_close(&m->enforcement);

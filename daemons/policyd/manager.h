@@ -8,6 +8,7 @@
 #include "daemons/policyd/audit/audit.h"
 #include "daemons/policyd/enforcement.h"
 #include "daemons/policyd/preloaded.h"
+#include "daemons/policyd/rebuild.h"
 #include "daemons/policyd/settings.h"
 #include "daemons/policyd/spine.h"
 #include "tools/lib/keel/control.h"
@@ -23,6 +24,7 @@ struct book {
 	char *path;
 	const char *text; /* in the arena */
 	size_t length;
+	bool has_signers; /* so it depends on the installed modules */
 	json_t *warnings; /* array of strings */
 };
 
@@ -34,8 +36,9 @@ enum manager_occasion {
 
 struct book_source {
 	const char *file;
-	bool saved;      /* in the format of saved.h */
-	bool configured; /* the file of the setting policy */
+	const struct book *active; /* its text is compiled again, and file is only its name */
+	bool saved;                /* in the format of saved.h */
+	bool configured;           /* the file of the setting policy */
 };
 
 struct follower;
@@ -51,8 +54,9 @@ struct manager {
 	struct audit *audit;             /* NULL: audit.path is empty */
 	struct keel_control *control;
 	struct follower *followers;
-	struct spine *spine;         /* NULL: as enforcement */
-	struct preloaded *preloaded; /* NULL: as enforcement, and during the start */
+	struct spine *spine;            /* NULL: as enforcement */
+	struct preloaded *preloaded;    /* NULL: as enforcement, and during the start */
+	struct rebuild_watch *rebuilds; /* NULL until a policy has signers */
 	struct event *records, *beat, *questions;
 	unsigned requests;       /* for labels, and policy loads, since SIDs were last reclaimed */
 	unsigned since;          /* seconds since the last checkpoint */

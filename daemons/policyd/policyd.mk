@@ -4,12 +4,12 @@ $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
 $(eval $(call library,policylint,daemons/policyd/lint/lint.c))
-$(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed)))
+$(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed signer)))
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module enforcement_repeat main manager \
-	meeting mounts preloaded reclaim record revocation saved settings spine)
+	meeting mounts preloaded rebuild reclaim record revocation saved settings spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/bytecode bpf/lsm/module))
 $(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access policy keel,\

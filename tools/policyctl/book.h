@@ -14,6 +14,7 @@ struct book {
 	struct access_labels labels;
 	struct access_engine engine;
 	struct access_probe probe;
+	json_t *warnings; /* of the last compilation */
 };
 
 /* The caller closes the book, also after a failure. */

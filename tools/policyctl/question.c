@@ -7,6 +7,7 @@
 
 #include "daemons/policyd/access/access.h"
 #include "daemons/policyd/lint/lint.h"
+#include "daemons/policyd/module/signer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/policyctl/book.h"
@@ -16,6 +17,7 @@
 
 void close_book(struct book *book)
 {
+	json_decref(keel_take(book->warnings));
 	keel_arena_free(&book->arena);
 	keel_buffer_free(&book->error);
 	keel_buffer_free(&book->text);
@@ -36,6 +38,9 @@ int book_compile(struct book *book, json_t *answer)
 
 	if (!ret)
 		ret = access_modules_check(book->policy, book->path, &book->error);
+	json_array_clear(book->warnings);
+	if (!ret && signers_resolve(book->policy, book->path, &book->arena, book->warnings) < 0)
+		ret = -ENOMEM;
 	if (!ret)
 		ret = access_labels_init(&book->labels, &book->arena, SIDS);
 	if (!ret)
@@ -62,6 +67,7 @@ int open_book(struct book *book, const char *path, json_t *answer)
 	int ret;
 
 	book->path = path;
+	book->warnings = json_array();
 	keel_arena_init(&book->arena, MEMORY);
 	keel_buffer_init(&book->error, 0);
 	keel_buffer_init(&book->text, ACCESS_TEXT_MOST);
@@ -101,6 +107,7 @@ int run_check(const struct given *given, char **operands, int n, json_t *answer)
 		} else {
 			json_auto_t *found = lint_policy(book.policy, &book.labels, operands[i]);
 
+			json_array_extend(found, book.warnings);
 			warnings_print(found);
 			json_array_extend(warnings, found);
 			if (!given->json)

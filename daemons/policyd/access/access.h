@@ -54,6 +54,7 @@ enum access_module_fact {
 	ACCESS_MODULE_NAME,
 	ACCESS_MODULE_DIGEST,
 	ACCESS_MODULE_SIGNED,
+	ACCESS_MODULE_SIGNER, /* only in the text of a policy; see module/signer.h */
 };
 
 static inline bool access_is_any_module(const struct policy_object *object)

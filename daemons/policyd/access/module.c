@@ -54,6 +54,9 @@ const char *access_module_value_check(unsigned fact, const char *value)
 {
 	static const char name[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
 
+	if (fact == ACCESS_MODULE_SIGNER)
+		return *value != '/' || strpbrk(value, "*?\\") ? "the absolute path of a certificate, without wildcards"
+							       : NULL;
 	if (fact == ACCESS_MODULE_SIGNED)
 		return strcmp(value, "yes") != 0 && strcmp(value, "no") != 0 ? "yes or no" : NULL;
 	if (fact == ACCESS_MODULE_DIGEST)

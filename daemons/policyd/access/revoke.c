@@ -142,6 +142,10 @@ static int revocation_prepare(struct access_engine *engine, const struct access_
 				   access_bytecode_value_check(object->facts[0]));
 		return -EINVAL;
 	}
+	if (object && object->class == ACCESS_MODULE && object->facts[ACCESS_MODULE_SIGNER]) {
+		keel_buffer_puts(error, "a revocation cannot name a signer; give the name of the type that tests it");
+		return -EINVAL;
+	}
 	for (unsigned i = 0; object && object->class == ACCESS_MODULE && i < POLICY_FACTS; i++) {
 		const char *expected = object->facts[i] ? access_module_value_check(i, object->facts[i]) : NULL;
 

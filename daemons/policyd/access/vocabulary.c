@@ -25,7 +25,7 @@ static const char *const type_fact[] = { "type" };
 static const char *const process_facts[] = { "exe", "uid", "cgroup", "unit" };
 static const char *const extension_facts[] = { "name", "owner" };
 static const char *const function_facts[] = { "name", "module" };
-static const char *const module_facts[] = { "name", "digest", "signed" };
+static const char *const module_facts[] = { "name", "digest", "signed", "signer" };
 
 #define NAMED(operations_, facts_) \
 	.operations = operations_, .n_operations = COUNT(operations_), .facts = facts_, .n_facts = COUNT(facts_)

@@ -2,9 +2,12 @@
 #include "daemons/policyd/module/image.h"
 
 #include <elf.h>
+#include <endian.h>
 #include <errno.h>
 #include <linux/bpf.h>
 #include <lzma.h>
+#include <openssl/cms.h>
+#include <openssl/err.h>
 #include <openssl/sha.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -19,6 +22,7 @@
 
 #define MODULE_NAME_OFFSET 24 /* in struct module of a 64-bit kernel */
 #define SIGNATURE_MARKER "~Module signature appended~\n"
+#define SIGNATURE_INFO_SIZE 12 /* struct module_signature, which ends with the length of the signature before it */
 #define DAMAGED "the compressed data is damaged"
 #define TOO_LARGE "larger than 256 MiB, the limit for hashing"
 
@@ -160,23 +164,34 @@ static void image_list_sections(const struct image *image, json_t *facts)
 	}
 }
 
+static bool image_has_signature(const struct image *image)
+{
+	char tail[sizeof(SIGNATURE_MARKER) - 1];
+
+	return image_read(image, image->size - sizeof(tail), tail, sizeof(tail)) &&
+	       !memcmp(tail, SIGNATURE_MARKER, sizeof(tail));
+}
+
+static void image_hash(const struct image *image, char hex[IMAGE_DIGEST_SIZE])
+{
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+
+	SHA256(image->data, image->size, digest);
+	keel_hex_encode(digest, sizeof(digest), hex);
+}
+
 static const char *image_parse(struct image *image, json_t *facts)
 {
-	char hex[2 * SHA256_DIGEST_LENGTH + 1], tail[sizeof(SIGNATURE_MARKER) - 1];
-	uint8_t digest[SHA256_DIGEST_LENGTH];
+	char hex[IMAGE_DIGEST_SIZE];
 	bool bpf;
 
 	if (!image_read(image, 0, &image->header, sizeof(image->header)) ||
 	    memcmp(image->header.e_ident, ELFMAG, SELFMAG) != 0 || image->header.e_ident[EI_CLASS] != ELFCLASS64)
 		return "not a 64-bit ELF file, plain or compressed with gzip, xz or zstd";
 	bpf = image->header.e_machine == EM_BPF;
-	SHA256(image->data, image->size, digest);
-	keel_hex_encode(digest, sizeof(digest), hex);
+	image_hash(image, hex);
 	json_object_update_new(facts, json_pack("{s:s, s:s, s:b, s:[]}", "kind", bpf ? "bpf" : "module", "digest", hex,
-						"signature",
-						image_read(image, image->size - sizeof(tail), tail, sizeof(tail)) &&
-							!memcmp(tail, SIGNATURE_MARKER, sizeof(tail)),
-						"imports"));
+						"signature", image_has_signature(image), "imports"));
 	if (bpf)
 		json_object_set_new(facts, "sections", json_array());
 	image_list_sections(image, facts);
@@ -192,4 +207,48 @@ const char *image_describe(const char *path, json_t *facts)
 		failure = image_parse(&image, facts);
 	free(image.data);
 	return failure;
+}
+
+/* The certificate itself is trusted, so its chain and its dates do not matter; the kernel ignores the dates, too. */
+static bool signature_verify(const uint8_t *data, size_t signed_size, size_t signature_size, X509 *certificate)
+{
+	const unsigned char *der = data + signed_size;
+	CMS_ContentInfo *signature = d2i_CMS_ContentInfo(NULL, &der, (long)signature_size);
+	BIO *content = BIO_new_mem_buf(data, (int)signed_size);
+	STACK_OF(X509) *signers = sk_X509_new_null();
+	bool valid = false;
+
+	if (signature && content && signers && sk_X509_push(signers, certificate) && CMS_is_detached(signature) == 1)
+		valid = CMS_verify(signature, signers, NULL, content, NULL,
+				   CMS_BINARY | CMS_NOINTERN | CMS_NO_SIGNER_CERT_VERIFY) == 1;
+	sk_X509_free(signers);
+	BIO_free(content);
+	CMS_ContentInfo_free(signature);
+	ERR_clear_error();
+	return valid;
+}
+
+static bool image_verify(const struct image *image, X509 *certificate)
+{
+	const size_t trailer = SIGNATURE_INFO_SIZE + sizeof(SIGNATURE_MARKER) - 1;
+	uint32_t length;
+
+	if (!image_has_signature(image) || image->size < trailer)
+		return false;
+	memcpy(&length, image->data + image->size - trailer + SIGNATURE_INFO_SIZE - sizeof(length), sizeof(length));
+	length = be32toh(length);
+	if (length >= image->size - trailer)
+		return false;
+	return signature_verify(image->data, image->size - trailer - length, length, certificate);
+}
+
+bool image_is_signed_by(const char *path, X509 *certificate, char digest[IMAGE_DIGEST_SIZE])
+{
+	struct image image = { 0 };
+	const bool valid = !image_load(&image, path) && image_verify(&image, certificate);
+
+	if (valid)
+		image_hash(&image, digest);
+	free(image.data);
+	return valid;
 }

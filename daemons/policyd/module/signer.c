@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemons/policyd/module/signer.h"
+
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <string.h>
+
+#include "daemons/policyd/module/image.h"
+#include "daemons/policyd/module/installed.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
+#define CERTIFICATE_SIZE_MAX (1u << 20)
+
+/* Stands for the modules that are yet to be built: a test needs a value, and learn must not take the list as whole. */
+static const char future_digest[] = "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff";
+
+/* Reads DER, as DKMS writes it, or PEM. Returns NULL, or the cause of the failure. */
+static const char *certificate_read(const char *path, X509 **out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents = { .limit = CERTIFICATE_SIZE_MAX };
+	const int ret = keel_disk_read(AT_FDCWD, path, &contents);
+	const unsigned char *der = contents.data;
+	BIO *pem;
+
+	if (ret)
+		return strerror(-ret);
+	*out = d2i_X509(NULL, &der, (long)contents.len);
+	if (*out)
+		return NULL;
+	pem = BIO_new_mem_buf(keel_buffer_text(&contents), (int)contents.len);
+	*out = pem ? PEM_read_bio_X509(pem, NULL, NULL, NULL) : NULL;
+	BIO_free(pem);
+	ERR_clear_error();
+	return *out ? NULL : "not an X.509 certificate";
+}
+
+static int values_prepend(const struct policy_value **values, const char *digest, struct keel_arena *arena)
+{
+	struct policy_value *value = keel_arena_zeroed(arena, 1, sizeof(*value) + IMAGE_DIGEST_SIZE);
+
+	if (!value)
+		return -ENOMEM;
+	value->text = memcpy(value + 1, digest, IMAGE_DIGEST_SIZE);
+	value->len = IMAGE_DIGEST_SIZE - 1;
+	value->next = *values;
+	*values = value;
+	return 0;
+}
+
+static int values_prepend_signed(const struct policy_value **values, X509 *certificate, struct keel_arena *arena)
+{
+	json_auto_t *modules = installed_modules(true);
+	char digest[IMAGE_DIGEST_SIZE];
+	const char *name;
+	json_t *path;
+
+	json_object_foreach(modules, name, path)
+		if (image_is_signed_by(json_string_value(path), certificate, digest) &&
+		    values_prepend(values, digest, arena))
+			return -ENOMEM;
+	return 0;
+}
+
+static int test_resolve(struct policy_test *test, const char *name, unsigned line, struct keel_arena *arena,
+			json_t *warnings)
+{
+	const struct policy_value *digests = NULL;
+	int ret = values_prepend(&digests, future_digest, arena);
+
+	for (const struct policy_value *value = test->values; value && !ret; value = value->next) {
+		X509 *certificate = NULL;
+		const char *failure = certificate_read(value->text, &certificate);
+
+		/* not an error: DKMS creates its certificate at its first build, and a boot needs a policy */
+		if (failure)
+			json_array_append_new(warnings, json_sprintf("%s:%u: signer=\"%s\" matches no module: %s", name,
+								     line, value->text, failure));
+		else
+			ret = values_prepend_signed(&digests, certificate, arena);
+		X509_free(certificate);
+	}
+	test->fact = ACCESS_MODULE_DIGEST;
+	test->values = digests;
+	return ret;
+}
+
+int signers_resolve(const struct policy *policy, const char *name, struct keel_arena *arena, json_t *warnings)
+{
+	int count = 0;
+
+	for (const struct policy_group *group = policy->groups; group; group = group->next)
+		for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
+			for (const struct policy_test *test = matcher->tests; test; test = test->next) {
+				if (matcher->class != ACCESS_MODULE || test->fact != ACCESS_MODULE_SIGNER)
+					continue;
+				if (test_resolve((struct policy_test *)test, name, group->place.line, arena, warnings))
+					return -ENOMEM;
+				count++;
+			}
+	return count;
+}
