@@ -70,6 +70,7 @@ static int on_message(struct nl_msg *message, void *arg)
 {
 	struct nlattr *attrs[OSNC_ACCESS_ATTR_MAX + 1];
 	struct nlmsghdr *header = nlmsg_hdr(message);
+	char symbol[OSNC_ACCESS_FUNCTION] = "";
 	struct spine *s = arg;
 
 	/* whoever has CAP_NET_ADMIN can send to this port, too */
@@ -87,7 +88,11 @@ static int on_message(struct nl_msg *message, void *arg)
 		return NL_OK;
 	if (attrs[OSNC_ACCESS_ATTR_LOST])
 		s->lost = nla_get_u32(attrs[OSNC_ACCESS_ATTR_LOST]);
-	s->face.record(nla_data(attrs[OSNC_ACCESS_ATTR_RECORD]), "", s->face.arg);
+	/* a truncated symbol could be that of another function */
+	if (attrs[OSNC_ACCESS_ATTR_NAME] &&
+	    nla_strlcpy(symbol, attrs[OSNC_ACCESS_ATTR_NAME], sizeof(symbol)) >= sizeof(symbol))
+		*symbol = '?';
+	s->face.record(nla_data(attrs[OSNC_ACCESS_ATTR_RECORD]), symbol, s->face.arg);
 	return NL_OK;
 }
 

@@ -15,8 +15,8 @@ struct spine;
 struct spine_face {
 	/* The SID of an extension, which has an owner, or of a device; one that nobody has if none is left. */
 	unsigned (*label)(bool extension, const char *name, unsigned owner, void *arg);
-	unsigned (*function)(const char *symbol, void *arg);                                      /* its SID */
-	void (*record)(const struct osnc_access_record *record, const char *function, void *arg); /* "" */
+	unsigned (*function)(const char *symbol, void *arg); /* its SID */
+	void (*record)(const struct osnc_access_record *record, const char *function, void *arg);
 	void *arg;
 };
 

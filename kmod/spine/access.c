@@ -9,7 +9,7 @@
 struct spine_matrix spine_matrix __read_mostly;
 static struct bpf_map *state_map, *vectors_map;
 
-bool spine_access_judge(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation)
+static bool judge(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation, const char *symbol)
 {
 	struct osnc_access_record record = {
 		.event = OSNC_ACCESS_DECISION,
@@ -24,8 +24,22 @@ bool spine_access_judge(const struct osnc_access_vector *vector, u32 source, u32
 		record.verdict = OSNC_ACCESS_ALLOWED;
 	else if (READ_ONCE(vector->audit) & 1u << operation || spine_matrix.state->permissive)
 		record.verdict = OSNC_ACCESS_PERMITTED;
-	spine_record(&record);
+	spine_record(&record, symbol);
 	return record.verdict != OSNC_ACCESS_REFUSED;
+}
+
+bool spine_access_judge(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation)
+{
+	return judge(vector, source, target, operation, NULL);
+}
+
+bool spine_access_function(u32 source, u32 target, const char *symbol)
+{
+	const struct osnc_access_vector *vector = spine_access_vector(source, target);
+
+	if (spine_access_simply(vector, OSNC_OP_USE_FUNCTION))
+		return true;
+	return judge(vector, source, target, OSNC_OP_USE_FUNCTION, symbol);
 }
 
 bool spine_access_runs(u32 extension, u32 device)

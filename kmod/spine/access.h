@@ -51,6 +51,9 @@ static inline bool spine_access(u32 source, u32 target, u32 operation)
 	return likely(spine_access_simply(vector, operation)) || spine_access_judge(vector, source, target, operation);
 }
 
+/* The same for use-function. The record has the symbol, as the functions that no policy names share one SID. */
+bool spine_access_function(u32 source, u32 target, const char *symbol);
+
 /* Whether an extension that was installed on a device may still run there. Nothing is recorded. */
 bool spine_access_runs(u32 extension, u32 device);
 

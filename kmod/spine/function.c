@@ -34,7 +34,7 @@ static int check_call(const struct spine_extension *extension, s32 target, struc
 
 	sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)target);
 	ret = spine_label_function(symbol, &sid, extack);
-	if (ret || spine_access(extension->sid, sid, OSNC_OP_USE_FUNCTION))
+	if (ret || spine_access_function(extension->sid, sid, symbol))
 		return ret;
 	spine_policy_refused++;
 	NL_SET_ERR_MSG(extack, "the access policy forbids a function that the extension calls");

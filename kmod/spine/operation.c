@@ -57,7 +57,7 @@ static noinline u32 look_transfer_up(const struct spine_frame *frame, struct spi
 	};
 
 	if (acts != handle->sid && (frame->handles ? !xchg(&handle->told, 1) : xchg(&handle->other, caller) != caller))
-		spine_record(&record);
+		spine_record(&record, NULL);
 	return acts;
 }
 

@@ -12,18 +12,19 @@
 
 static atomic_t lost = ATOMIC_INIT(0);
 
-static int send(const struct osnc_access_record *record)
+static int send(const struct osnc_access_record *record, const char *symbol)
 {
 	struct sk_buff *message = spine_policy_message(OSNC_ACCESS_CMD_RECORD, GFP_ATOMIC);
 
 	if (message && !nla_put(message, OSNC_ACCESS_ATTR_RECORD, sizeof(*record), record) &&
+	    (!symbol || !nla_put_string(message, OSNC_ACCESS_ATTR_NAME, symbol)) &&
 	    !nla_put_u32(message, OSNC_ACCESS_ATTR_LOST, (u32)atomic_read(&lost)))
 		return spine_policy_send(message);
 	nlmsg_free(message);
 	return -ENOMEM;
 }
 
-void spine_record(struct osnc_access_record *record)
+void spine_record(struct osnc_access_record *record, const char *symbol)
 {
 	/* says nothing itself */
 	static struct ratelimit_state limit =
@@ -34,6 +35,6 @@ void spine_record(struct osnc_access_record *record)
 		record->process = (u32)current->tgid;
 		get_task_comm(record->command, current);
 	}
-	if (!__ratelimit(&limit) || send(record))
+	if (!__ratelimit(&limit) || send(record, symbol))
 		atomic_inc(&lost);
 }

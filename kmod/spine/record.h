@@ -6,6 +6,6 @@
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 /* Time and process are filled in here. In any context. What is too much, or finds no daemon, is counted as lost. */
-void spine_record(struct osnc_access_record *record);
+void spine_record(struct osnc_access_record *record, const char *symbol /* or NULL */);
 
 #endif

@@ -306,7 +306,7 @@ enum osnc_access_command {
 	OSNC_ACCESS_CMD_CONNECT, /* STATE, VECTORS: from now on this socket is asked and told */
 	OSNC_ACCESS_CMD_ASK,     /* to the daemon: QUESTION, CLASS, NAME, OWNER: who is this? */
 	OSNC_ACCESS_CMD_LABEL,   /* STATE, QUESTION, SID: the answer */
-	OSNC_ACCESS_CMD_RECORD,  /* to the daemon: RECORD, LOST */
+	OSNC_ACCESS_CMD_RECORD,  /* to the daemon: RECORD, LOST; NAME if it is about a function */
 	OSNC_ACCESS_CMD_RENEW, /* STATE: the matrix was swapped; the answer comes when nothing is done by the one before */
 	__OSNC_ACCESS_CMD_END,
 };
