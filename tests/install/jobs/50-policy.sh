@@ -24,8 +24,11 @@ job_first_boot() {
 	cp /usr/share/osnc/policies/dte.policy /etc/osnc/access.policy
 	systemctl start policyd
 	policy_check refused1
+	echo 'allow tenant;' >>/etc/osnc/access.policy
 }
 
+# The policy file is broken by now, so the last good copy decides.
 job_after_reboot() {
+	[[ $(policyctl status) == enforcing*'policy refused'* ]] || fail "$(policyctl status)"
 	policy_check refused2
 }
