@@ -23,6 +23,7 @@ void book_free(struct book **book)
 	if (!b)
 		return;
 	keel_arena_free(&b->arena);
+	json_decref(b->signers);
 	json_decref(b->warnings);
 	free(b->path);
 	free(b);
@@ -64,14 +65,11 @@ static int book_read(struct book *book, const struct book_source *source)
 
 static int book_resolve_signers(struct book *book, struct keel_buffer *error)
 {
-	const int count = signers_resolve(book->policy, book->path, &book->arena, book->warnings);
+	const int ret = signers_resolve(book->policy, book->path, &book->arena, book->signers, book->warnings);
 
-	if (count < 0) {
-		keel_buffer_printf(error, "%s: %s", book->path, strerror(-count));
-		return count;
-	}
-	book->has_signers = count > 0;
-	return 0;
+	if (ret)
+		keel_buffer_printf(error, "%s: %s", book->path, strerror(-ret));
+	return ret;
 }
 
 bool path_is_configured(const char *path, const struct policyd_settings *settings)
@@ -151,6 +149,7 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 		return -ENOMEM;
 	keel_arena_init(&book->arena, POLICY_MEMORY);
 	book->warnings = json_array();
+	book->signers = source->signers ? json_incref(source->signers) : json_object();
 	ret = book_read(book, source);
 	if (ret) {
 		keel_buffer_printf(error, "%s: %s", source->file, strerror(-ret));

@@ -67,20 +67,21 @@ int manager_swap(struct manager *m, const struct access_engine *engine)
 	return ret < 0 ? ret : 0;
 }
 
-static void on_modules_indexed(void *arg);
+static void on_signers_found(json_t *signers, void *arg);
 
 static void manager_watch_rebuilds(struct manager *m, const struct book *book)
 {
-	int ret;
+	int ret = 0;
 
-	if (!book->has_signers || m->rebuilds)
-		return;
-	ret = rebuild_watch_start(keel_service_base(m->service), on_modules_indexed, m, &m->rebuilds);
+	if (json_object_size(book->signers) && !m->rebuilds)
+		ret = rebuild_watch_start(keel_service_base(m->service), on_signers_found, m, &m->rebuilds);
 	if (ret)
 		json_array_append_new(
 			book->warnings,
 			json_sprintf("cannot watch the installed modules: %s; reload policyd after each rebuild",
 				     strerror(-ret)));
+	else if (m->rebuilds)
+		rebuild_watch_set(m->rebuilds, book->signers);
 }
 
 static int manager_activate(struct manager *m, const struct book_source *source, enum manager_occasion occasion,
@@ -127,13 +128,16 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 	return 0;
 }
 
-static void on_modules_indexed(void *arg)
+static void on_signers_found(json_t *signers, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct manager *m = arg;
-	const struct book_source source = { .file = m->book->path, .active = m->book };
+	const struct book_source source = { .file = m->book->path, .active = m->book, .signers = signers };
 
-	if (m->book->has_signers && manager_activate(m, &source, MANAGER_START, &error))
+	/* a new index can still change the files that stand for the loaded modules */
+	if (json_equal(signers, m->book->signers))
+		preloaded_check(m->preloaded);
+	else if (manager_activate(m, &source, MANAGER_START, &error))
 		keel_log(KEEL_LOG_ERROR, "cannot update the modules of the policy's signers", "why",
 			 keel_buffer_text(&error), NULL);
 }

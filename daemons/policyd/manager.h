@@ -24,7 +24,7 @@ struct book {
 	char *path;
 	const char *text; /* in the arena */
 	size_t length;
-	bool has_signers; /* so it depends on the installed modules */
+	json_t *signers;  /* see signers_resolve(); empty unless the policy depends on the installed modules */
 	json_t *warnings; /* array of strings */
 };
 
@@ -37,6 +37,7 @@ enum manager_occasion {
 struct book_source {
 	const char *file;
 	const struct book *active; /* its text is compiled again, and file is only its name */
+	json_t *signers;           /* already found, for book.signers; NULL: none */
 	bool saved;                /* in the format of saved.h */
 	bool configured;           /* the file of the setting policy */
 };

@@ -70,7 +70,7 @@ static json_t *modules_read(const struct access_module_table *table)
 static void *modules_hash(void *arg)
 {
 	struct preloaded *preloaded = arg;
-	json_auto_t *paths = installed_modules(false);
+	json_auto_t *paths = installed_modules();
 	const char *name;
 	json_t *module;
 

@@ -14,6 +14,7 @@ struct book {
 	struct access_labels labels;
 	struct access_engine engine;
 	struct access_probe probe;
+	json_t *signers;  /* see signers_resolve() */
 	json_t *warnings; /* of the last compilation */
 };
 

@@ -17,6 +17,7 @@
 
 void close_book(struct book *book)
 {
+	json_decref(keel_take(book->signers));
 	json_decref(keel_take(book->warnings));
 	keel_arena_free(&book->arena);
 	keel_buffer_free(&book->error);
@@ -39,8 +40,8 @@ int book_compile(struct book *book, json_t *answer)
 	if (!ret)
 		ret = access_modules_check(book->policy, book->path, &book->error);
 	json_array_clear(book->warnings);
-	if (!ret && signers_resolve(book->policy, book->path, &book->arena, book->warnings) < 0)
-		ret = -ENOMEM;
+	if (!ret)
+		ret = signers_resolve(book->policy, book->path, &book->arena, book->signers, book->warnings);
 	if (!ret)
 		ret = access_labels_init(&book->labels, &book->arena, SIDS);
 	if (!ret)
@@ -67,6 +68,7 @@ int open_book(struct book *book, const char *path, json_t *answer)
 	int ret;
 
 	book->path = path;
+	book->signers = json_object();
 	book->warnings = json_array();
 	keel_arena_init(&book->arena, MEMORY);
 	keel_buffer_init(&book->error, 0);

@@ -36,6 +36,33 @@ static const char *certificate_read(const char *path, X509 **out)
 	return *out ? NULL : "not an X.509 certificate";
 }
 
+struct search {
+	X509 *certificate;
+	json_t *digests;
+};
+
+static void search_visit(const char *path, bool is_directory, void *arg)
+{
+	const struct search *search = arg;
+	char digest[IMAGE_DIGEST_SIZE];
+
+	if (!is_directory && image_is_signed_by(path, search->certificate, digest))
+		json_object_set_new(search->digests, digest, json_true());
+}
+
+json_t *signer_find_digests(const char *certificate)
+{
+	struct search search = { 0 };
+	const char *failure = certificate_read(certificate, &search.certificate);
+
+	if (failure)
+		return json_string(failure);
+	search.digests = json_object();
+	installed_walk(search_visit, &search);
+	X509_free(search.certificate);
+	return search.digests;
+}
+
 static int values_prepend(const struct policy_value **values, const char *digest, struct keel_arena *arena)
 {
 	struct policy_value *value = keel_arena_zeroed(arena, 1, sizeof(*value) + IMAGE_DIGEST_SIZE);
@@ -49,55 +76,54 @@ static int values_prepend(const struct policy_value **values, const char *digest
 	return 0;
 }
 
-static int values_prepend_signed(const struct policy_value **values, X509 *certificate, struct keel_arena *arena)
+static int values_prepend_all(const struct policy_value **values, json_t *digests, struct keel_arena *arena)
 {
-	json_auto_t *modules = installed_modules(true);
-	char digest[IMAGE_DIGEST_SIZE];
-	const char *name;
-	json_t *path;
+	const char *digest;
+	json_t *unused;
 
-	json_object_foreach(modules, name, path)
-		if (image_is_signed_by(json_string_value(path), certificate, digest) &&
-		    values_prepend(values, digest, arena))
+	json_object_foreach(digests, digest, unused)
+		if (values_prepend(values, digest, arena))
 			return -ENOMEM;
 	return 0;
 }
 
 static int test_resolve(struct policy_test *test, const char *name, unsigned line, struct keel_arena *arena,
-			json_t *warnings)
+			json_t *signers, json_t *warnings)
 {
 	const struct policy_value *digests = NULL;
 	int ret = values_prepend(&digests, future_digest, arena);
 
 	for (const struct policy_value *value = test->values; value && !ret; value = value->next) {
-		X509 *certificate = NULL;
-		const char *failure = certificate_read(value->text, &certificate);
+		json_t *found = json_object_get(signers, value->text);
 
+		if (!found) {
+			found = signer_find_digests(value->text);
+			if (json_object_set_new_nocheck(signers, value->text, found))
+				return -ENOMEM;
+		}
 		/* not an error: DKMS creates its certificate at its first build, and a boot needs a policy */
-		if (failure)
+		if (json_is_string(found))
 			json_array_append_new(warnings, json_sprintf("%s:%u: signer=\"%s\" matches no module: %s", name,
-								     line, value->text, failure));
+								     line, value->text, json_string_value(found)));
 		else
-			ret = values_prepend_signed(&digests, certificate, arena);
-		X509_free(certificate);
+			ret = values_prepend_all(&digests, found, arena);
 	}
 	test->fact = ACCESS_MODULE_DIGEST;
 	test->values = digests;
 	return ret;
 }
 
-int signers_resolve(const struct policy *policy, const char *name, struct keel_arena *arena, json_t *warnings)
+int signers_resolve(const struct policy *policy, const char *name, struct keel_arena *arena, json_t *signers,
+		    json_t *warnings)
 {
-	int count = 0;
-
 	for (const struct policy_group *group = policy->groups; group; group = group->next)
 		for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
 			for (const struct policy_test *test = matcher->tests; test; test = test->next) {
 				if (matcher->class != ACCESS_MODULE || test->fact != ACCESS_MODULE_SIGNER)
 					continue;
-				if (test_resolve((struct policy_test *)test, name, group->place.line, arena, warnings))
+				if (test_resolve((struct policy_test *)test, name, group->place.line, arena, signers,
+						 warnings))
 					return -ENOMEM;
-				count++;
 			}
-	return count;
+	return 0;
 }
