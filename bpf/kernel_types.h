@@ -30,6 +30,7 @@ struct ethhdr {
 
 struct super_block {
 	__u32 s_dev;
+	struct dentry *s_root;
 };
 
 struct inode {

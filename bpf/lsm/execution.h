@@ -93,7 +93,8 @@ static long path_step(__u32 index, struct execution **context)
 	sequence = dentry_sequence(dentry);
 	parent = BPF_CORE_READ(dentry, d_parent);
 	if (parent == dentry) {
-		execution->complete = !place->in_view;
+		/* the mounts of an NFS server share a device but not a root, so the path could be taken for another mount's */
+		execution->complete = !place->in_view && dentry == BPF_CORE_READ(mount, mnt.mnt_sb, s_root);
 		return 1;
 	}
 	length = BPF_CORE_READ(dentry, d_name.len);
