@@ -124,6 +124,8 @@ static void run_follow(struct keel_control_call *call, json_t *request, void *ar
 		keel_control_fail(call, "out of memory");
 		return;
 	}
+	/* the client would not see a decision that is only being counted */
+	record_flush_repeats(m);
 	*f = (struct follower){ call, m->followers };
 	m->followers = f;
 	/* the client knows by this that nothing is missed from now on */

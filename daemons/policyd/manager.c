@@ -278,8 +278,7 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	if (m->spine)
 		spine_beat(m->spine);
 	record_follow_file(m);
-	if (++m->repeat_seconds >= m->settings->audit_repeat_seconds)
-		record_flush_repeats(m);
+	record_expire_repeats(m);
 	if (m->audit && ++m->since >= m->settings->audit_seconds) {
 		m->since = 0;
 		if (audit_checkpoint(m->audit))

@@ -62,6 +62,7 @@ struct manager {
 	unsigned requests;       /* for labels, and policy loads, since SIDs were last reclaimed */
 	unsigned since;          /* seconds since the last checkpoint */
 	unsigned repeat_seconds; /* since record_flush_repeats() */
+	uint64_t repeat_file;    /* audit_file_start() at that time */
 };
 
 /* clang-format off */
@@ -136,6 +137,8 @@ void record_decision(struct manager *m, const struct osnc_access_record *record,
 void record_repeats(const struct osnc_access_decision *decision, uint64_t count, void *arg);
 /* Writes the counts of repeated decisions; the next occurrence of each is recorded again. */
 void record_flush_repeats(struct manager *m);
+/* Does so if it is due; called each second. */
+void record_expire_repeats(struct manager *m);
 void record_module(struct manager *m, const struct osnc_module_record *record);
 /* The first time that the policy has an extension act as another domain. */
 void record_transfer(struct manager *m, const struct osnc_access_record *record);

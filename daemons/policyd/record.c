@@ -201,8 +201,18 @@ void record_flush_repeats(struct manager *m)
 	const int ret = m->enforcement ? enforcement_flush_repeats(m->enforcement) : 0;
 
 	m->repeat_seconds = 0;
+	m->repeat_file = m->audit ? audit_file_start(m->audit) : 0;
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot read the counts of repeated decisions", "why", strerror(-ret), NULL);
+}
+
+void record_expire_repeats(struct manager *m)
+{
+	/* the earlier file, which has the records of these decisions, may be gone */
+	const bool file_is_new = m->audit && audit_file_start(m->audit) != m->repeat_file;
+
+	if (++m->repeat_seconds >= m->settings->audit_repeat_seconds || file_is_new)
+		record_flush_repeats(m);
 }
 
 /* From the record's own facts: its SID is shared by all modules that the policy treats alike. */

@@ -50,9 +50,17 @@ static void learner_take_record(struct learner *learner, json_t *record, size_t 
 					member_text(record, "operation"), member_text(record, "object"),
 					member_text(record, "function"));
 
-	/* a count can follow a revocation that its decisions preceded */
-	if (!strcmp(member_text(record, "event"), "repeated"))
+	/* a count stands in for a record in a file that is gone; its decisions may have preceded every revocation here */
+	if (!strcmp(member_text(record, "event"), "repeated")) {
+		json_object_set_new(record, "position", json_integer(0));
+		if (!strcmp(member_text(record, "verdict"), "permitted") &&
+		    !json_object_get(learner->records, json_string_value(key)))
+			json_object_set(learner->records, json_string_value(key), record);
 		return;
+	}
+	if (line == 1 && !strcmp(member_text(record, "event"), "continued"))
+		learner_warn(learner,
+			     json_string("the first audit file continues an earlier one, which is not learned"));
 	json_object_set_new(record, "position", json_integer((json_int_t)line));
 	if (!strcmp(member_text(record, "event"), "revoked"))
 		json_array_append(learner->revocations, record);

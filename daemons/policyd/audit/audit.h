@@ -28,6 +28,8 @@ int audit_write(struct audit *audit, json_t *event);
 /* Signs what was written since the last one; nothing if that is nothing. 0 or -errno. */
 int audit_checkpoint(struct audit *audit);
 uint64_t audit_records(const struct audit *audit);
+/* Changes whenever this writer continues the chain in a new or emptied file. */
+uint64_t audit_file_start(const struct audit *audit);
 /* Rotates the file once it has max_size bytes (0: never), and keeps that many archives, at least one. */
 void audit_set_rotation(struct audit *audit, uint64_t max_size, unsigned keep);
 /* Continues the chain under the file's name if another program has moved or emptied it. Returns 0 or -errno. */

@@ -28,6 +28,7 @@ struct audit {
 	EVP_PKEY *key;
 	unsigned every;
 	uint64_t n;     /* of the last record */
+	uint64_t start; /* number of the last line that continued the chain in a new file */
 	uint64_t fresh; /* records since the last checkpoint */
 	uint8_t hash[AUDIT_HASH];
 };
@@ -184,6 +185,7 @@ static int file_continue(struct audit *a)
 	ret = append(a, json_pack("{s:s, s:s, s:s}", "event", CHAIN_CONTINUED, "previous", previous, "cause", cause));
 	if (ret)
 		return ret;
+	a->start = a->n;
 	a->fresh++;
 	return checkpoint_write(a);
 }
@@ -272,6 +274,11 @@ int audit_write(struct audit *a, json_t *event)
 uint64_t audit_records(const struct audit *a)
 {
 	return a->n;
+}
+
+uint64_t audit_file_start(const struct audit *a)
+{
+	return a->start;
 }
 
 /* ---- opening --------------------------------------------------------------------------------------------- */

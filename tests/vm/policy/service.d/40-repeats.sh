@@ -21,6 +21,25 @@ repeats_check() {
 	expect 'lost records' 'lost       0' "$(policyctl status | grep ^lost)"
 }
 
+# The count of a decision must not hide it from a follower, or from a file that was emptied for a new run.
+readers_check() {
+	local follower
+	poll 1
+	policyctl audit follow >/run/followed &
+	follower=$!
+	wait_for 30 poll_is_followed || fail 'a follower sees no decision that has a record'
+	kill $follower
+	wait $follower || true
+	: >"$audit"
+	poll 1
+	recorded 'verdict:allowed*/run/poller*prog_get_next_id'
+}
+
+poll_is_followed() {
+	poll 1
+	grep -q '"decision".*/run/poller' /run/followed
+}
+
 part_run() {
 	cp /usr/bin/perl /run/poller
 	repeats_check permitted 'permissive poller bpf : *;'
@@ -28,4 +47,5 @@ part_run() {
 	policyd_start build/default/bin/policyd --set audit.distinct=true
 	repeats_check refused ''
 	repeats_check allowed 'allow poller bpf : *; audit poller bpf : *;'
+	readers_check
 }
