@@ -17,7 +17,7 @@ bool chain_octets(const char *hex, size_t n, uint8_t *out);
 
 /* The name of an archive; number 0 is the file itself. Returns 0 or -ENAMETOOLONG. */
 int rotation_name(char out[PATH_MAX], const char *path, unsigned number);
-/* Renames the file to its first archive, and each archive to the next; the one beyond keep is lost. 0 or -errno. */
+/* Renames the file to its first archive, and each archive to the next; those beyond keep are lost. 0 or -errno. */
 int rotation_shift(const char *path, unsigned keep);
 
 #endif

@@ -25,6 +25,15 @@ static bool archive_exists(const char *path, unsigned number)
 	return !rotation_name(name, path, number) && !access(name, F_OK);
 }
 
+/* Those of a higher setting of keep would no longer join the chain. */
+static void archives_remove(const char *path, unsigned first)
+{
+	char name[PATH_MAX];
+
+	while (!rotation_name(name, path, first) && !unlink(name))
+		first++;
+}
+
 int rotation_shift(const char *path, unsigned keep)
 {
 	char from[PATH_MAX], to[PATH_MAX];
@@ -33,6 +42,8 @@ int rotation_shift(const char *path, unsigned keep)
 	/* only up to the first gap, so that repeated failures do not push out one archive after another */
 	while (number < keep && archive_exists(path, number))
 		number++;
+	if (number == keep)
+		archives_remove(path, keep + 1);
 	for (; number; number--) {
 		if (rotation_name(to, path, number) || rotation_name(from, path, number - 1))
 			return -ENAMETOOLONG;
@@ -42,6 +53,7 @@ int rotation_shift(const char *path, unsigned keep)
 	return 0;
 }
 
+/* An empty file will be one at the next record. */
 static bool file_is_continuation(const char *path)
 {
 	FILE *file = fopen(path, "re");
@@ -51,7 +63,7 @@ static bool file_is_continuation(const char *path)
 
 	if (!file)
 		return false;
-	found = getline(&line, &capacity, file) > 0 && strstr(line, "\"event\":\"" CHAIN_CONTINUED "\"");
+	found = getline(&line, &capacity, file) <= 0 || strstr(line, "\"event\":\"" CHAIN_CONTINUED "\"");
 	fclose(file);
 	return found;
 }

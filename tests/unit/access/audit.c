@@ -230,6 +230,38 @@ START_TEST(rotation_keeps_the_chain)
 }
 END_TEST
 
+START_TEST(keep_may_be_lowered)
+{
+	struct audit_report report;
+	struct audit *audit;
+
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	audit_set_rotation(audit, 2000, 4);
+	write_to(audit, 60);
+	ck_assert_int_eq(access(archives[3], F_OK), 0);
+	audit_set_rotation(audit, 2000, 2);
+	write_to(audit, 20);
+	audit_close(&audit);
+	ck_assert_msg(verify(&report) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_int_eq(access(archives[2], F_OK), -1);
+}
+END_TEST
+
+START_TEST(an_empty_file_does_not_hide_its_archives)
+{
+	struct audit_report report;
+	struct audit *audit;
+
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	write_to(audit, 2);
+	audit_close(&audit);
+	ck_assert_int_eq(rename(path, archives[0]), 0);
+	ck_assert_int_eq(mknod(path, S_IFREG | 0600, 0), 0);
+	ck_assert_msg(verify(&report) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_uint_eq(report.records, 2);
+}
+END_TEST
+
 /* Renamed while open, renamed while closed, and copied and truncated. */
 START_TEST(another_program_may_rotate)
 {
@@ -283,6 +315,8 @@ int main(void)
 	tcase_add_test(all, a_long_tail_of_zeros_costs_no_record);
 	tcase_add_test(all, one_writer_at_a_time);
 	tcase_add_test(all, rotation_keeps_the_chain);
+	tcase_add_test(all, keep_may_be_lowered);
+	tcase_add_test(all, an_empty_file_does_not_hide_its_archives);
 	tcase_add_loop_test(all, another_program_may_rotate, 0, 3);
 	suite_add_tcase(suite, all);
 	srunner_run_all(runner, CK_NORMAL);
