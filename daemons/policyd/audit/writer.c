@@ -41,25 +41,36 @@ static int fail(struct keel_buffer *error, const char *what, int ret)
 
 /* ---- key ------------------------------------------------------------------------------------------------- */
 
-static int write_key(const char *path, EVP_PKEY *key)
+static int public_key_write(const char *path, EVP_PKEY *key)
 {
-	char public[4096];
+	char public[PATH_MAX];
 	FILE *file;
 	bool done;
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-	file = fd < 0 ? NULL : fdopen(fd, "w");
-	if (!file)
-		return -errno;
-	done = PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL);
-	if (fclose(file) || !done)
-		return -EIO;
 	snprintf(public, sizeof(public), "%s.pub", path);
 	file = fopen(public, "we");
 	if (!file)
 		return -errno;
-	done = PEM_write_PUBKEY(file, key);
+	done = PEM_write_PUBKEY(file, key) && !fflush(file) && !fsync(fileno(file));
 	return fclose(file) || !done ? -EIO : 0;
+}
+
+/* The private key comes last and whole: a part of one would keep every later start from enforcing a policy. */
+static int write_key(const char *path, EVP_PKEY *key)
+{
+	BIO *pem = BIO_new(BIO_s_secmem());
+	int ret = -EIO;
+
+	if (pem && PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL))
+		ret = public_key_write(path, key);
+	if (!ret) {
+		char *text;
+		const long length = BIO_get_mem_data(pem, &text);
+
+		ret = keel_disk_replace(path, text, (size_t)length, true);
+	}
+	BIO_free(pem);
+	return ret;
 }
 
 static int open_key(const char *path, EVP_PKEY **out)

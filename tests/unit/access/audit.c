@@ -230,6 +230,25 @@ START_TEST(rotation_keeps_the_chain)
 }
 END_TEST
 
+/* The public key has 113 bytes, and the private one 119. */
+START_TEST(a_full_disk_leaves_no_half_key)
+{
+	struct rlimit limit, before;
+	struct audit *audit;
+	int ret;
+
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &before);
+	limit = (struct rlimit){ _i ? 115 : 10, before.rlim_max };
+	setrlimit(RLIMIT_FSIZE, &limit);
+	ret = audit_open(path, key, 3, &audit, &error);
+	setrlimit(RLIMIT_FSIZE, &before);
+	ck_assert_int_lt(ret, 0);
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	audit_close(&audit);
+}
+END_TEST
+
 START_TEST(keep_may_be_lowered)
 {
 	struct audit_report report;
@@ -315,6 +334,7 @@ int main(void)
 	tcase_add_test(all, a_long_tail_of_zeros_costs_no_record);
 	tcase_add_test(all, one_writer_at_a_time);
 	tcase_add_test(all, rotation_keeps_the_chain);
+	tcase_add_loop_test(all, a_full_disk_leaves_no_half_key, 0, 2);
 	tcase_add_test(all, keep_may_be_lowered);
 	tcase_add_test(all, an_empty_file_does_not_hide_its_archives);
 	tcase_add_loop_test(all, another_program_may_rotate, 0, 3);
