@@ -103,11 +103,28 @@ int book_persist(struct book *book, const struct policyd_settings *settings, enu
 	return ret;
 }
 
+static bool book_is_saved_in(const struct book *book, const char *file)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer contents = { .limit = ACCESS_TEXT_MOST + PATH_MAX };
+	const char *text;
+	size_t length;
+
+	if (keel_disk_read(AT_FDCWD, file, &contents) || saved_policy_parse(&contents, &text, &length))
+		return false;
+	if (strcmp((const char *)contents.data, book->path) != 0)
+		return false;
+	return length == book->length && !memcmp(text, book->text, length);
+}
+
 void book_keep_as_last_good(struct book *book, const struct policyd_settings *settings)
 {
 	const char *file = settings->last_good_policy;
-	const int ret = *file ? saved_policy_write(file, book->path, book->text, book->length) : 0;
+	int ret;
 
+	/* at boot, a sync on the busy disk would outlast the wait of udev's new processes for their labels */
+	if (!*file || book_is_saved_in(book, file))
+		return;
+	ret = saved_policy_write(file, book->path, book->text, book->length);
 	if (ret)
 		json_array_append_new(book->warnings,
 				      json_sprintf("cannot update the last good policy %s: %s", file, strerror(-ret)));

@@ -5,8 +5,11 @@ set -euo pipefail
 # The last good policy survives a restart with an invalid policy file and a damaged saved one.
 
 part_run() {
-	local said
+	local said copy=/var/lib/osnc/last-good.policy
 	activate 'domain barred = process exe="/run/fallback/barred";'
+	ln -f $copy $copy.before
+	policyctl load >/dev/null
+	[[ $copy -ef $copy.before ]] || fail 'an unchanged policy is written again'
 	policyd_stop
 	echo 'allow barred bpf load;' >>"$policy"
 	echo damaged >/run/saved
