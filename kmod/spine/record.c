@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/spine/record.h"
 
+#include <linux/jhash.h>
 #include <linux/ratelimit.h>
 #include <linux/sched.h>
 #include <linux/timekeeping.h>
@@ -9,6 +10,7 @@
 #include "kmod/spine/policy.h"
 
 #define RECORDS_MAX 1000 /* a second */
+#define SEEN_SLOTS 256
 
 static atomic_t lost = ATOMIC_INIT(0);
 
@@ -24,17 +26,33 @@ static int send(const struct osnc_access_record *record, const char *symbol)
 	return -ENOMEM;
 }
 
+/* May err either way when hashes collide or CPUs race. The functions that no policy names share one target. */
+static bool record_is_first(const struct osnc_access_record *record, const char *symbol)
+{
+	static u32 seen[SEEN_SLOTS];
+	const u32 hash = jhash_3words(record->source, record->target, record->operation, record->generation);
+
+	if (!symbol && READ_ONCE(seen[hash % SEEN_SLOTS]) == hash)
+		return false;
+	WRITE_ONCE(seen[hash % SEEN_SLOTS], hash);
+	return true;
+}
+
 void spine_record(struct osnc_access_record *record, const char *symbol)
 {
 	/* says nothing itself */
 	static struct ratelimit_state limit =
 		RATELIMIT_STATE_INIT_FLAGS(limit, HZ, RECORDS_MAX, RATELIMIT_MSG_ON_RELEASE);
+	/* a limit of their own, so that a decision for every packet does not cost a rare one its record */
+	static struct ratelimit_state first_limit =
+		RATELIMIT_STATE_INIT_FLAGS(first_limit, HZ, RECORDS_MAX, RATELIMIT_MSG_ON_RELEASE);
+	struct ratelimit_state *budget = record_is_first(record, symbol) ? &first_limit : &limit;
 
 	record->time = ktime_get_ns();
 	if (in_task()) {
 		record->process = (u32)current->tgid;
 		get_task_comm(record->command, current);
 	}
-	if (!__ratelimit(&limit) || send(record, symbol))
+	if (!__ratelimit(budget) || send(record, symbol))
 		atomic_inc(&lost);
 }
