@@ -115,17 +115,48 @@ static void lint_executable(struct lint *lint, const struct policy_value *value)
 			  json_sprintf("exe=\"%s\" never matches: a script runs as its interpreter", value->text));
 }
 
+static bool value_ends_with(const struct policy_value *value, const char *suffix)
+{
+	return value->len >= strlen(suffix) && !strcmp(value->text + value->len - strlen(suffix), suffix);
+}
+
+/* systemd writes the hyphen in a container's name as \x2d, which a pattern reads as x2d. */
+static bool value_has_systemd_escape(const struct policy_value *value)
+{
+	for (const char *at = value->text; (at = strchr(at, '\\')) && at[1]; at += 2)
+		if (at[1] == 'x')
+			return true;
+	return false;
+}
+
+/* Returns NULL, or the remedy. */
+static const char *unit_check(const struct policy_value *value)
+{
+	if (value_is_literal(value) && !strchr(value->text, '.'))
+		return "add the suffix, such as .service";
+	return value_ends_with(value, ".slice") ? "match a slice with cgroup" : NULL;
+}
+
+static const char *cgroup_check(const struct policy_value *value)
+{
+	if (!strchr("/*?", *value->text) || !strncmp(value->text, "/sys/fs/", strlen("/sys/fs/")))
+		return "use the path that /proc/PID/cgroup shows";
+	if (value->len > 1 && (value_ends_with(value, "/") || value_ends_with(value, ".slice")))
+		return "end it with /* for the cgroups below";
+	return NULL;
+}
+
 static void lint_cgroup(struct lint *lint, unsigned fact, const struct policy_value *value)
 {
-	if (fact == ACCESS_PROCESS_UNIT && value_is_literal(value) && !strchr(value->text, '.'))
+	const char *remedy = fact == ACCESS_PROCESS_UNIT ? unit_check(value) : cgroup_check(value);
+
+	/* a revocation's values are not patterns */
+	if (!remedy && lint->policy && value_has_systemd_escape(value))
+		remedy = "double the backslash";
+	if (remedy)
 		lint_warn(lint,
-			  json_sprintf("unit=\"%s\" never matches: add the suffix, such as .service", value->text));
-	else if (fact == ACCESS_PROCESS_UNIT && value_is_literal(value) && strstr(value->text, ".slice"))
-		lint_warn(lint, json_sprintf("unit=\"%s\" never matches: match a slice with cgroup", value->text));
-	else if (fact == ACCESS_PROCESS_CGROUP &&
-		 (!strchr("/*?", *value->text) || !strncmp(value->text, "/sys/fs/", 8)))
-		lint_warn(lint, json_sprintf("cgroup=\"%s\" never matches: use the path that /proc/PID/cgroup shows",
-					     value->text));
+			  json_sprintf("%s=\"%s\" never matches: %s",
+				       access_vocabulary.classes[ACCESS_PROCESS].facts[fact], value->text, remedy));
 }
 
 static void lint_value(struct lint *lint, unsigned class, unsigned fact, const struct policy_value *value)
