@@ -255,7 +255,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 		configuration_copy_check(node);
 	if (!o->verb->is_long) {
 		o->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = node->box };
-		keel_worker_submit(node->workers, KEEL_WORKER_SLOW, &o->job);
+		keel_worker_submit(node->workers, KEEL_WORKER_CONTROL, &o->job);
 		return;
 	}
 	if (json_is_true(json_object_get(request, "delegate"))) {

@@ -347,6 +347,9 @@ int local_job_submit(struct local *local, struct mail_call *call)
 	bool stopped;
 
 	call->job = (struct keel_worker_job){ .run = local_job_run, .done = local_job_done, .back = call->box };
+	/* A bucket has few accounts, so it stands for the one whose listings might crowd out the others. */
+	if (call->op == MAIL_OP_LIST)
+		call->job.owner = call->bucket + 1u;
 	pthread_mutex_lock(&local->workers_lock);
 	stopped = local->stopped;
 	if (!stopped)

@@ -81,6 +81,7 @@ static int messages_copy(struct store *store, struct mail_submit *request)
 		if (ret)
 			return ret;
 		bytes += message->size;
+		keel_worker_yield();
 	}
 	if (request->command == MAIL_COPY && quota_exceeded(store, &request->account->id, request->quota, n, bytes))
 		return -EDQUOT;

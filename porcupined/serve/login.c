@@ -193,7 +193,7 @@ static void try_resume(evutil_socket_t fd, short what, void *arg);
 
 static bool hashing_has_room(struct node *node)
 {
-	return keel_worker_waiting(node->workers) < LOGINS_WAITING;
+	return keel_worker_waiting(node->workers, KEEL_WORKER_SLOW) < LOGINS_WAITING;
 }
 
 /* An answer that tells a cached password from another is a guess, and is charged as one. */
@@ -232,6 +232,7 @@ static int login_try(struct login *l)
 		return -EAGAIN;
 	}
 	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
+	l->job.owner = c->key;
 	keel_worker_submit(node->workers, l->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &l->job);
 	return 0;
 }

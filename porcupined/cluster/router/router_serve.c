@@ -279,6 +279,7 @@ static int served_start(struct router_served *served)
 	if (call->op != MAIL_OP_PART)
 		return router_admission_start(router, served->stream.replica, call);
 	call->job = (struct keel_worker_job){ .run = part_job_run, .done = part_job_done, .back = call->box };
+	call->job.owner = call->bucket + 1u;
 	keel_worker_submit(call->workers, KEEL_WORKER_QUICK, &call->job);
 	return MAIL_STARTED;
 }

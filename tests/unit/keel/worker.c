@@ -152,7 +152,8 @@ START_TEST(slow_jobs_leave_a_thread_for_quick_ones)
 		ck_assert(slow[i].ran && slow[i].done && quick[i].ran && quick[i].done && quick[i].ran_elsewhere);
 	ck_assert_int_eq(slow_most, 2); /* of three threads */
 	ck_assert_int_gt(quick_during_slow, 0);
-	ck_assert_uint_eq(keel_worker_waiting(pool), 0);
+	ck_assert_uint_eq(keel_worker_waiting(pool, KEEL_WORKER_SLOW) + keel_worker_waiting(pool, KEEL_WORKER_QUICK),
+			  0);
 	keel_worker_pool_free(&pool);
 }
 END_TEST

@@ -1,136 +1,386 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A pool has n slots, and a job needs one to run. A job that yields or waits gives up its slot but keeps its thread, and
+ * with it its stack; a spare thread then uses the slot.
+ *
+ * A queue that can use a slot stands in one of four lists. A free slot goes to the list that was served longest ago, and
+ * there to the first queue, which then moves to the end. As in RFC 8290, new queues have a list of their own, so an
+ * owner's first job does not wait for a round of the busy ones.
+ */
 #include "tools/lib/keel/worker.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
+#include <sys/queue.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/thread.h"
 
+#define TURN_US 2000
+#define BUCKET_BITS 8
+#define OWNER_JOBS_MAX 64   /* that have a thread */
+#define OWNER_PAUSED_MAX 16 /* with so many, the owner's further jobs do not start */
+#define PAUSED_MAX 256      /* above half of it, an owner with one paused job starts no other */
+
+enum list_index { LIST_NEW, LIST_BUSY, LIST_SLOW, LIST_CONTROL, LISTS };
+
+struct worker {
+	STAILQ_ENTRY(worker) link; /* among the paused or the idle */
+	struct keel_worker_pool *pool;
+	pthread_cond_t wake;
+	struct keel_worker_job *job;
+	struct queue *queue; /* of the job */
+	bool paused;
+	unsigned wait_depth;
+	uint64_t turn_end; /* monotonic microseconds; 0 before the first yield of the turn */
+};
+
+STAILQ_HEAD(worker_list, worker);
+
+/* The jobs of one owner and kind. */
 struct queue {
-	struct keel_worker_job *first, **end;
+	LIST_ENTRY(queue) bucket_link;
+	TAILQ_ENTRY(queue) list_link;
+	struct queue_list *list; /* NULL while it cannot use a slot */
+	uint64_t owner;
+	enum keel_worker_kind kind;
+	struct keel_worker_job *first, **end; /* not started */
+	struct worker_list paused;
+	size_t n_started, n_running, n_paused;
+	bool served;
+	bool heavy;   /* a job has used up a turn */
+	bool resumed; /* its last turn went to a paused job */
+};
+
+struct queue_list {
+	TAILQ_HEAD(, queue) queues;
+	uint64_t served; /* pool->taken at its last turn */
 };
 
 struct keel_worker_pool {
 	const char *name;
 	pthread_mutex_t lock;
-	pthread_cond_t wake;
-	struct queue queues[KEEL_WORKER_KINDS];
-	size_t waiting, slow; /* slow: threads that run such a job */
+	struct queue shared[KEEL_WORKER_KINDS]; /* of owner 0 */
+	LIST_HEAD(, queue) buckets[1 << BUCKET_BITS];
+	struct queue_list lists[LISTS];
+	struct worker_list idle;
+	size_t waiting[KEEL_WORKER_KINDS];
 	uint64_t taken;
 	bool ending;
-	size_t n;       /* jobs that may run at once */
-	size_t running; /* jobs, without those between keel_worker_wait_begin() and its end */
-	size_t away;    /* jobs between the two */
-	size_t started; /* threads */
+	size_t n;       /* slots */
+	size_t running; /* jobs with a slot; above n after a wait has ended */
+	size_t slow;    /* of these, those that are not quick */
+	size_t paused;
+	size_t starting; /* threads that have not looked for a job yet */
+	size_t started;
 	pthread_t threads[];
 };
 
-static _Thread_local struct keel_worker_pool *own_pool;
-static _Thread_local unsigned wait_depth;
+static _Thread_local struct worker *self;
 
-static struct keel_worker_job *take(struct keel_worker_pool *pool)
+/* ---- queues; the caller holds the lock ---- */
+
+static void queue_init(struct queue *queue, uint64_t owner, enum keel_worker_kind kind)
 {
-	for (int kind = 0; kind < KEEL_WORKER_KINDS && pool->running < pool->n; kind++) {
-		struct queue *q = &pool->queues[kind];
-		struct keel_worker_job *job = q->first;
-
-		if (!job || (kind == KEEL_WORKER_SLOW && pool->slow + 1 >= pool->n))
-			continue;
-		q->first = job->next;
-		if (!q->first)
-			q->end = &q->first;
-		pool->waiting--;
-		pool->taken++;
-		pool->running++;
-		if (kind == KEEL_WORKER_SLOW)
-			pool->slow++;
-		return job;
-	}
-	return NULL;
+	*queue = (struct queue){ .owner = owner, .kind = kind, .end = &queue->first };
+	STAILQ_INIT(&queue->paused);
 }
 
-static void ran(struct keel_post *post)
+static struct queue *queue_get(struct keel_worker_pool *pool, uint64_t owner, enum keel_worker_kind kind)
+{
+	const size_t bucket = owner * UINT64_C(0x9e3779b97f4a7c15) >> (64 - BUCKET_BITS);
+	struct queue *queue;
+
+	if (!owner)
+		return &pool->shared[kind];
+	LIST_FOREACH(queue, &pool->buckets[bucket], bucket_link)
+	if (queue->owner == owner && queue->kind == kind)
+		return queue;
+	queue = malloc(sizeof(*queue));
+	if (!queue)
+		return &pool->shared[kind];
+	queue_init(queue, owner, kind);
+	LIST_INSERT_HEAD(&pool->buckets[bucket], queue, bucket_link);
+	return queue;
+}
+
+static void queue_put(struct queue *queue)
+{
+	if (queue->first || queue->n_started)
+		return;
+	queue->served = queue->heavy = false;
+	if (!queue->owner)
+		return;
+	LIST_REMOVE(queue, bucket_link);
+	free(queue);
+}
+
+/* Half of the slots are one for each CPU by default, which is all that computing can use. */
+static size_t queue_slots(const struct keel_worker_pool *pool, const struct queue *queue)
+{
+	if (!queue->owner)
+		return pool->n;
+	return queue->heavy ? pool->n / 2 : pool->n - 1;
+}
+
+static bool queue_may_start(const struct keel_worker_pool *pool, const struct queue *queue)
+{
+	const size_t paused_max = pool->paused < PAUSED_MAX / 2 ? OWNER_PAUSED_MAX : 1;
+
+	if (!queue->first || queue->n_paused >= paused_max)
+		return false;
+	if (queue->kind != KEEL_WORKER_QUICK)
+		return queue->n_started < pool->n - 1;
+	return !queue->owner || queue->n_started < OWNER_JOBS_MAX;
+}
+
+static enum list_index queue_list_index(const struct queue *queue)
+{
+	if (queue->kind == KEEL_WORKER_QUICK)
+		return queue->served ? LIST_BUSY : LIST_NEW;
+	return queue->kind == KEEL_WORKER_SLOW ? LIST_SLOW : LIST_CONTROL;
+}
+
+static void queue_unlist(struct queue *queue)
+{
+	if (queue->list)
+		TAILQ_REMOVE(&queue->list->queues, queue, list_link);
+	queue->list = NULL;
+}
+
+/* Follows every change of the queue. */
+static void queue_update(struct keel_worker_pool *pool, struct queue *queue)
+{
+	const bool has_work = queue->n_paused || queue_may_start(pool, queue);
+
+	if (!has_work || queue->n_running >= queue_slots(pool, queue)) {
+		queue_unlist(queue);
+	} else if (!queue->list) {
+		queue->list = &pool->lists[queue_list_index(queue)];
+		TAILQ_INSERT_TAIL(&queue->list->queues, queue, list_link);
+	}
+}
+
+static void slot_get(struct keel_worker_pool *pool, struct queue *queue)
+{
+	pool->running++;
+	pool->slow += queue->kind != KEEL_WORKER_QUICK;
+	queue->n_running++;
+	queue_update(pool, queue);
+}
+
+static void slot_put(struct keel_worker_pool *pool, struct queue *queue)
+{
+	pool->running--;
+	pool->slow -= queue->kind != KEEL_WORKER_QUICK;
+	queue->n_running--;
+	queue_update(pool, queue);
+}
+
+/* ---- turns; the caller holds the lock ---- */
+
+/* Returns the queue whose turn it is, or NULL. Without an idle thread, only a paused job can take a turn. */
+static struct queue *pool_next(struct keel_worker_pool *pool, bool paused_only)
+{
+	const bool quick_waits = !TAILQ_EMPTY(&pool->lists[LIST_NEW].queues) ||
+				 !TAILQ_EMPTY(&pool->lists[LIST_BUSY].queues);
+	const size_t slow_max = quick_waits ? pool->n / 2 : pool->n - 1;
+	const int lists = pool->slow < slow_max ? LISTS : LIST_SLOW;
+	struct queue *next = NULL;
+
+	for (int i = 0; i < lists && pool->running < pool->n; i++) {
+		struct queue *queue = TAILQ_FIRST(&pool->lists[i].queues);
+
+		while (queue && paused_only && !queue->n_paused)
+			queue = TAILQ_NEXT(queue, list_link);
+		if (queue && (!next || queue->list->served < next->list->served))
+			next = queue;
+	}
+	return next;
+}
+
+static struct worker *worker_take(struct worker_list *list)
+{
+	struct worker *worker = STAILQ_FIRST(list);
+
+	STAILQ_REMOVE_HEAD(list, link);
+	return worker;
+}
+
+static void turn_grant(struct keel_worker_pool *pool, struct queue *queue, bool resume)
+{
+	struct worker *worker = worker_take(resume ? &queue->paused : &pool->idle);
+
+	if (resume) {
+		worker->paused = false;
+		queue->n_paused--;
+		pool->paused--;
+	} else {
+		worker->job = queue->first;
+		worker->queue = queue;
+		queue->first = worker->job->next;
+		if (!queue->first)
+			queue->end = &queue->first;
+		queue->n_started++;
+		pool->waiting[queue->kind]--;
+	}
+	queue->list->served = ++pool->taken;
+	queue->served = true;
+	queue->resumed = resume;
+	queue_unlist(queue);
+	slot_get(pool, queue);
+	if (worker != self)
+		pthread_cond_signal(&worker->wake);
+}
+
+static void *worker_run(void *arg);
+
+static int pool_grow(struct keel_worker_pool *pool)
+{
+	int ret;
+
+	if (pool->ending || pool->started >= pool->n + pool->paused + KEEL_WORKER_SPARES_MAX)
+		return -EAGAIN;
+	ret = keel_thread_start(&pool->threads[pool->started], pool->name, worker_run, pool);
+	if (ret)
+		return ret;
+	pool->started++;
+	pool->starting++;
+	return 0;
+}
+
+/* Hands out the free slots. */
+static void pool_dispatch(struct keel_worker_pool *pool)
+{
+	bool paused_only = false;
+	struct queue *queue;
+
+	while ((queue = pool_next(pool, paused_only))) {
+		/* Within a queue, new and paused jobs alternate. */
+		const bool start = !queue->n_paused || (!paused_only && queue->resumed && queue_may_start(pool, queue));
+
+		if (!start || !STAILQ_EMPTY(&pool->idle))
+			turn_grant(pool, queue, !start);
+		else if (pool->starting || !pool_grow(pool))
+			return; /* the new thread continues from here */
+		else
+			paused_only = true;
+	}
+}
+
+/* ---- threads ---- */
+
+static void job_ended(struct keel_post *post)
 {
 	struct keel_worker_job *job = KEEL_CONTAINER_OF(post, struct keel_worker_job, post);
 
 	job->done(job);
 }
 
-static void *work(void *arg)
+static bool pool_has_ended(const struct keel_worker_pool *pool)
+{
+	for (int kind = 0; kind < KEEL_WORKER_KINDS && pool->ending; kind++)
+		if (pool->waiting[kind])
+			return false;
+	return pool->ending;
+}
+
+static void pool_wake_idle(struct keel_worker_pool *pool)
+{
+	if (!STAILQ_EMPTY(&pool->idle))
+		pthread_cond_signal(&STAILQ_FIRST(&pool->idle)->wake);
+}
+
+static void *worker_run(void *arg)
 {
 	struct keel_worker_pool *pool = arg;
+	struct worker worker = { .pool = pool, .wake = PTHREAD_COND_INITIALIZER };
 
-	own_pool = pool;
+	self = &worker;
 	pthread_mutex_lock(&pool->lock);
+	pool->starting--;
 	for (;;) {
-		const size_t slow = pool->slow;
-		struct keel_worker_job *job = take(pool);
-		const bool was_slow = pool->slow != slow;
-
-		if (!job && pool->ending && !pool->waiting)
+		STAILQ_INSERT_HEAD(&pool->idle, &worker, link);
+		pool_dispatch(pool);
+		while (!worker.job && !pool_has_ended(pool))
+			pthread_cond_wait(&worker.wake, &pool->lock);
+		if (!worker.job)
 			break;
-		if (!job) {
-			pthread_cond_wait(&pool->wake, &pool->lock);
-			continue;
-		}
 		pthread_mutex_unlock(&pool->lock);
-		job->run(job);
-		job->post.run = ran;
-		keel_post_send(job->back, &job->post);
+		worker.turn_end = 0;
+		worker.job->run(worker.job);
+		worker.job->post.run = job_ended;
+		keel_post_send(worker.job->back, &worker.job->post);
 		pthread_mutex_lock(&pool->lock);
-		pool->running--;
-		if (was_slow) {
-			pool->slow--;
-			/* another one may have been held back */
-			if (pool->queues[KEEL_WORKER_SLOW].first)
-				pthread_cond_signal(&pool->wake);
-		}
+		worker.job = NULL;
+		worker.queue->n_started--;
+		slot_put(pool, worker.queue);
+		queue_put(worker.queue);
 	}
-	pthread_cond_broadcast(&pool->wake);
+	STAILQ_REMOVE(&pool->idle, &worker, worker, link);
+	pool_wake_idle(pool);
 	pthread_mutex_unlock(&pool->lock);
+	pthread_cond_destroy(&worker.wake);
+	self = NULL;
 	return NULL;
 }
 
-/* Finds a thread for a queued job. The caller holds the lock. */
-static void pool_wake(struct keel_worker_pool *pool)
+bool keel_worker_yield(void)
 {
-	const size_t wanted = pool->running + pool->waiting < pool->n ? pool->running + pool->waiting : pool->n;
+	struct keel_worker_pool *pool;
+	uint64_t now;
+	bool ending;
 
-	if (pool->started < pool->away + wanted && pool->started < pool->n + KEEL_WORKER_SPARES_MAX && !pool->ending &&
-	    !keel_thread_start(&pool->threads[pool->started], pool->name, work, pool))
-		pool->started++;
-	else if (pool->waiting)
-		pthread_cond_signal(&pool->wake);
+	if (!self || self->wait_depth)
+		return true;
+	now = keel_clock_us(CLOCK_MONOTONIC);
+	if (!self->turn_end)
+		self->turn_end = now + TURN_US;
+	if (now < self->turn_end)
+		return true;
+	pool = self->pool;
+	pthread_mutex_lock(&pool->lock);
+	self->queue->heavy = true;
+	if (pool->paused < PAUSED_MAX) {
+		self->paused = true;
+		STAILQ_INSERT_TAIL(&self->queue->paused, self, link);
+		self->queue->n_paused++;
+		pool->paused++;
+		slot_put(pool, self->queue);
+		pool_dispatch(pool);
+	}
+	while (self->paused)
+		pthread_cond_wait(&self->wake, &pool->lock);
+	ending = pool->ending;
+	pthread_mutex_unlock(&pool->lock);
+	self->turn_end = 0;
+	return !ending;
 }
 
 void keel_worker_wait_begin(void)
 {
-	struct keel_worker_pool *pool = own_pool;
-
-	if (!pool || wait_depth++)
+	if (!self || self->wait_depth++)
 		return;
-	pthread_mutex_lock(&pool->lock);
-	pool->running--;
-	pool->away++;
-	pool_wake(pool);
-	pthread_mutex_unlock(&pool->lock);
+	pthread_mutex_lock(&self->pool->lock);
+	slot_put(self->pool, self->queue);
+	pool_dispatch(self->pool);
+	pthread_mutex_unlock(&self->pool->lock);
 }
 
+/* The job may hold a lock, so it takes a slot without waiting for one. */
 void keel_worker_wait_end(void)
 {
-	struct keel_worker_pool *pool = own_pool;
-
-	if (!pool || --wait_depth)
+	if (!self || --self->wait_depth)
 		return;
-	pthread_mutex_lock(&pool->lock);
-	pool->running++;
-	pool->away--;
-	pthread_mutex_unlock(&pool->lock);
+	pthread_mutex_lock(&self->pool->lock);
+	slot_get(self->pool, self->queue);
+	pthread_mutex_unlock(&self->pool->lock);
 }
+
+/* ---- pools ---- */
 
 size_t keel_worker_pool_size(uint64_t setting, long cores)
 {
@@ -146,31 +396,29 @@ int keel_worker_pool_new(size_t threads, struct keel_worker_pool **out)
 
 int keel_worker_pool_new_named(const char *name, size_t threads, struct keel_worker_pool **out)
 {
-	struct keel_worker_pool *pool =
-		calloc(1, sizeof(*pool) + (threads + KEEL_WORKER_SPARES_MAX) * sizeof(pthread_t));
+	const size_t threads_max = threads + PAUSED_MAX + KEEL_WORKER_SPARES_MAX;
+	struct keel_worker_pool *pool = calloc(1, sizeof(*pool) + threads_max * sizeof(pthread_t));
+	int ret = 0;
 
 	if (!pool)
 		return -ENOMEM;
 	pthread_mutex_init(&pool->lock, NULL);
-	pthread_cond_init(&pool->wake, NULL);
 	for (int kind = 0; kind < KEEL_WORKER_KINDS; kind++)
-		pool->queues[kind].end = &pool->queues[kind].first;
-	pthread_mutex_lock(&pool->lock);
+		queue_init(&pool->shared[kind], 0, (enum keel_worker_kind)kind);
+	for (int i = 0; i < LISTS; i++)
+		TAILQ_INIT(&pool->lists[i].queues);
+	STAILQ_INIT(&pool->idle);
 	pool->name = name;
 	pool->n = threads;
-	while (pool->started < threads) {
-		const int ret = keel_thread_start(&pool->threads[pool->started], pool->name, work, pool);
-
-		if (ret) {
-			pthread_mutex_unlock(&pool->lock);
-			keel_worker_pool_free(&pool);
-			return ret;
-		}
-		pool->started++;
-	}
+	pthread_mutex_lock(&pool->lock);
+	while (!ret && pool->started < threads)
+		ret = pool_grow(pool);
 	pthread_mutex_unlock(&pool->lock);
-	*out = pool;
-	return 0;
+	if (ret)
+		keel_worker_pool_free(&pool);
+	else
+		*out = pool;
+	return ret;
 }
 
 void keel_worker_pool_free(struct keel_worker_pool **at)
@@ -181,34 +429,35 @@ void keel_worker_pool_free(struct keel_worker_pool **at)
 		return;
 	pthread_mutex_lock(&pool->lock);
 	pool->ending = true;
-	pthread_cond_broadcast(&pool->wake);
+	pool_wake_idle(pool);
 	pthread_mutex_unlock(&pool->lock);
 	for (size_t i = 0; i < pool->started; i++)
 		pthread_join(pool->threads[i], NULL);
-	pthread_cond_destroy(&pool->wake);
 	pthread_mutex_destroy(&pool->lock);
 	free(pool);
 }
 
 void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kind, struct keel_worker_job *job)
 {
-	struct queue *q = &pool->queues[kind];
+	struct queue *queue;
 
 	job->next = NULL;
 	pthread_mutex_lock(&pool->lock);
-	*q->end = job;
-	q->end = &job->next;
-	pool->waiting++;
-	pool_wake(pool);
+	queue = queue_get(pool, job->owner, kind);
+	*queue->end = job;
+	queue->end = &job->next;
+	pool->waiting[kind]++;
+	queue_update(pool, queue);
+	pool_dispatch(pool);
 	pthread_mutex_unlock(&pool->lock);
 }
 
-size_t keel_worker_waiting(struct keel_worker_pool *pool)
+size_t keel_worker_waiting(struct keel_worker_pool *pool, enum keel_worker_kind kind)
 {
 	size_t n;
 
 	pthread_mutex_lock(&pool->lock);
-	n = pool->waiting;
+	n = pool->waiting[kind];
 	pthread_mutex_unlock(&pool->lock);
 	return n;
 }

@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Threads for what would stop a loop: hashing, listings, reads from disk. */
+/*
+ * Threads for what would stop a loop: hashing, listings, reads from disk. Each owner of jobs has its own queue, and the
+ * queues are served in turn. No owner gets all threads.
+ */
 #ifndef KEEL_WORKER_H
 #define KEEL_WORKER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "tools/lib/keel/post.h"
 
 enum keel_worker_kind {
-	KEEL_WORKER_QUICK, /* waits for a disk for a short time */
-	KEEL_WORKER_SLOW,  /* burns a core for long: never takes all threads */
+	KEEL_WORKER_QUICK,   /* waits for a disk for a short time, or calls keel_worker_yield() */
+	KEEL_WORKER_SLOW,    /* burns a core for long: never takes all threads */
+	KEEL_WORKER_CONTROL, /* the same, for the operator: does not queue behind the slow jobs */
 	KEEL_WORKER_KINDS,
 };
 
@@ -21,6 +26,7 @@ struct keel_worker_job {
 	void (*done)(struct keel_worker_job *job); /* on the thread of 'back' */
 	struct keel_post_box *back;
 	struct keel_post post;
+	uint64_t owner; /* such as an account or a client; 0 is the program itself, whose quick jobs have no limit */
 };
 
 struct keel_worker_pool;
@@ -41,9 +47,15 @@ void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kin
 #define KEEL_WORKER_SPARES_MAX 256
 void keel_worker_wait_begin(void);
 void keel_worker_wait_end(void);
-/* Jobs that wait for a thread. */
-size_t keel_worker_waiting(struct keel_worker_pool *pool);
-/* Jobs that have got a thread so far. */
+/*
+ * A long job calls this often, while it holds no lock. Once it has run for 2 ms, its thread sleeps until the other
+ * queues have had their turn. Returns false if the pool is being freed and the job should give up. Has no effect on a
+ * thread that is not a worker.
+ */
+bool keel_worker_yield(void);
+/* Jobs of that kind that wait for their first turn. */
+size_t keel_worker_waiting(struct keel_worker_pool *pool, enum keel_worker_kind kind);
+/* Turns that jobs have got so far. */
 uint64_t keel_worker_taken(struct keel_worker_pool *pool);
 
 #endif
