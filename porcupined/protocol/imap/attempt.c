@@ -47,6 +47,8 @@ enum imap_attempt imap_session_attempt(struct imap_session *s, struct keel_buffe
 
 	if (s->mode != IMAP_MODE_WORK)
 		return IMAP_ATTEMPT_ENDED;
+	if (s->reporting)
+		return IMAP_ATTEMPT_WORK;
 	if (!s->submitted && (s->begun || !command_is_small(s)))
 		return IMAP_ATTEMPT_WORK;
 	memcpy(line, s->line.data, s->line.len);

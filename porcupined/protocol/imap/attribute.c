@@ -40,9 +40,9 @@ static bool take_numbers(struct imap_cursor *c, struct imap_attribute *a)
 	uint64_t n;
 
 	while (c->at < c->end && *c->at >= '0' && *c->at <= '9') {
-		if (a->levels == IMAP_LEVELS_MAX || !imap_take_number(c, &n) || !n || n > UINT32_MAX)
+		if (!imap_take_number(c, &n) || !n || n > UINT32_MAX || ++a->levels > IMAP_LEVELS_MAX)
 			return false;
-		a->number[a->levels++] = (uint32_t)n;
+		a->number[a->levels - 1] = (uint32_t)n;
 		if (!imap_take(c, '.'))
 			return c->at < c->end && *c->at == ']';
 	}
@@ -58,7 +58,7 @@ static bool take_names(struct imap_cursor *c, struct imap_attribute *a, struct k
 	if (!imap_take(c, ' ') || !imap_take(c, '('))
 		return false;
 	do {
-		if (names->len == IMAP_FIELDS_MAX * sizeof(struct imap_name) || !imap_take_astring(c, &text))
+		if (!imap_take_astring(c, &text))
 			return false;
 		const struct imap_name name = { text.at, text.len };
 
@@ -124,33 +124,41 @@ static bool lazy_take(struct imap_cursor *c)
 	return true;
 }
 
-static bool take_one(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names)
+static bool take_attribute(struct imap_cursor *c, struct imap_attribute *a, struct keel_buffer *names)
 {
-	struct imap_attribute a;
 	size_t i = 0;
 
 	while (i < sizeof(words) / sizeof(*words) && !imap_take_word(c, words[i].word))
 		i++;
-	if (i == sizeof(words) / sizeof(*words) || out->len >= IMAP_ATTRIBUTES_MAX * sizeof(a))
+	if (i == sizeof(words) / sizeof(*words))
 		return false;
-	a = words[i].attribute;
-	a.lazy = a.kind == IMAP_ATTRIBUTE_PREVIEW && lazy_take(c);
-	if (a.kind >= IMAP_ATTRIBUTE_BINARY && !binary_take(c, &a))
-		return false;
-	if (a.kind == IMAP_ATTRIBUTE_SECTION && !a.label) {
-		if (imap_take(c, '[')) {
-			if (!take_section(c, &a, names) || !imap_take(c, ']') || !take_partial(c, &a))
-				return false;
-		} else if (a.peek) {
-			return false;
-		} else {
-			a.kind = IMAP_ATTRIBUTE_BODY;
-		}
-	}
-	return !keel_buffer_append(out, &a, sizeof(a));
+	*a = words[i].attribute;
+	a->lazy = a->kind == IMAP_ATTRIBUTE_PREVIEW && lazy_take(c);
+	if (a->kind >= IMAP_ATTRIBUTE_BINARY)
+		return binary_take(c, a);
+	if (a->kind != IMAP_ATTRIBUTE_SECTION || a->label)
+		return true;
+	if (imap_take(c, '['))
+		return take_section(c, a, names) && imap_take(c, ']') && take_partial(c, a);
+	a->kind = IMAP_ATTRIBUTE_BODY;
+	return !a->peek;
 }
 
-bool imap_attributes_take(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names)
+static enum imap_reason take_one(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names)
+{
+	struct imap_attribute a;
+
+	a.levels = 0;
+	if (!take_attribute(c, &a, names))
+		return a.levels > IMAP_LEVELS_MAX ? IMAP_REASON_FETCH_LEVELS : IMAP_REASON_SYNTAX;
+	if (names->len > IMAP_FIELDS_MAX * sizeof(struct imap_name))
+		return IMAP_REASON_FETCH_FIELDS;
+	if (out->len >= IMAP_ATTRIBUTES_MAX * sizeof(a))
+		return IMAP_REASON_FETCH_ITEMS;
+	return names->failed || keel_buffer_append(out, &a, sizeof(a)) ? IMAP_REASON_NO_MEMORY : IMAP_REASON_NONE;
+}
+
+enum imap_reason imap_attributes_take(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names)
 {
 	for (size_t i = 0; i < sizeof(macros) / sizeof(*macros); i++) {
 		if (!imap_take_word(c, macros[i].word))
@@ -160,15 +168,17 @@ bool imap_attributes_take(struct imap_cursor *c, struct keel_buffer *out, struct
 
 			keel_buffer_append(out, &a, sizeof(a));
 		}
-		return !out->failed;
+		return out->failed ? IMAP_REASON_NO_MEMORY : IMAP_REASON_NONE;
 	}
 	if (!imap_take(c, '('))
 		return take_one(c, out, names);
 	do {
-		if (!take_one(c, out, names))
-			return false;
+		const enum imap_reason reason = take_one(c, out, names);
+
+		if (reason != IMAP_REASON_NONE)
+			return reason;
 	} while (imap_take(c, ' '));
-	return imap_take(c, ')') && !names->failed;
+	return imap_take(c, ')') ? IMAP_REASON_NONE : IMAP_REASON_SYNTAX;
 }
 
 static void append_names(const struct imap_attribute *a, const struct keel_buffer *names, struct keel_buffer *out)

@@ -3,12 +3,13 @@
 #ifndef PORCUPINED_PROTOCOL_IMAP_ATTRIBUTE_H
 #define PORCUPINED_PROTOCOL_IMAP_ATTRIBUTE_H
 
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/imap/parse.h"
 #include "porcupined/protocol/imap/section.h"
 
-#define IMAP_ATTRIBUTES_MAX 100 /* of one command */
-#define IMAP_FIELDS_MAX 256     /* names in all HEADER.FIELDS of one command */
-#define IMAP_LEVELS_MAX 50      /* of a part's number */
+#define IMAP_ATTRIBUTES_MAX 2048 /* of one command */
+#define IMAP_FIELDS_MAX 1024     /* names in all HEADER.FIELDS of one command */
+#define IMAP_LEVELS_MAX 50       /* of a part's number */
 
 enum imap_attribute_kind {
 	IMAP_ATTRIBUTE_UID,
@@ -41,8 +42,8 @@ struct imap_attribute {
 };
 
 /* "ALL", one attribute or a list of them. Appends struct imap_attribute to out, and struct imap_name to names, whose octets are the
- * command's. */
-bool imap_attributes_take(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names);
+ * command's. Returns NONE, SYNTAX, NO_MEMORY or the limit that was exceeded. */
+enum imap_reason imap_attributes_take(struct imap_cursor *c, struct keel_buffer *out, struct keel_buffer *names);
 /* "BODY[1.HEADER.FIELDS (To)]<0>": what a section's answer begins with. */
 void imap_label_append(const struct imap_attribute *a, const struct keel_buffer *names, struct keel_buffer *out);
 

@@ -6,6 +6,8 @@
 #include "porcupined/protocol/imap/session.h"
 
 #define AT_ONCE 1000u /* messages that one transaction of the store changes; copies are all in one */
+#define STORE_OUTPUT_MAX \
+	(4u * IMAP_SLICE) /* octets beyond a slice, as with many keywords; the rest is told at the end */
 
 /* The first message from that index on that the command is about; without a set, it is about all. */
 static size_t selection_next(const struct imap_session *s, size_t from)
@@ -127,7 +129,9 @@ static void take_outcome(struct imap_session *s, struct storing *st, const struc
 	e->keyword_digest = m->keyword_digest;
 	e->modseq = m->modseq;
 	e->changed = false;
-	if (!silent || s->condstore)
+	if (!silent && out->len >= s->full + STORE_OUTPUT_MAX)
+		imap_view_mark_changed(&s->view, e);
+	else if (!silent || s->condstore)
 		imap_tell_entry(s, index, !silent, out);
 }
 

@@ -59,6 +59,7 @@ void imap_command_rewind(struct imap_session *s)
 {
 	imap_fetching_end(s);
 	imap_searching_end(s);
+	imap_listing_end(s);
 	keel_buffer_free(&s->plan);
 	keel_buffer_free(&s->chosen);
 	keel_buffer_free(&s->found);
@@ -71,6 +72,7 @@ void imap_command_end(struct imap_session *s)
 	imap_command_rewind(s);
 	imap_append_forget(s);
 	s->command = NULL;
+	s->reporting = IMAP_REPORTING_NONE;
 	s->by_uid = false;
 	s->tag[0] = '\0';
 }
@@ -209,10 +211,8 @@ IMAP_HANDLER(imap_compress)
 	} else if (s->compressed) {
 		imap_refuse(s, IMAP_REASON_COMPRESSED, out);
 	} else {
+		s->compressed = s->compress_due = true;
 		imap_done(s, NULL, "Begin compression", out);
-		s->compressed = s->mode != IMAP_MODE_CLOSE;
-		if (s->compressed)
-			s->mode = IMAP_MODE_COMPRESS;
 	}
 }
 

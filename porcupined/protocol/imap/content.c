@@ -2,6 +2,7 @@
 #include "porcupined/protocol/imap/content.h"
 
 #define LOOKUP_COST 512 /* bytes that take as long to read as a look-up in the store's index */
+#define PARSE_STEP (64u << 10)
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg)
 {
@@ -49,6 +50,7 @@ int imap_content_detail(struct imap_content *c)
 	ret = c->backend->message(c->arg, &c->message);
 	c->detailed = !ret;
 	c->read += LOOKUP_COST;
+	c->worked += LOOKUP_COST;
 	return ret;
 }
 
@@ -75,6 +77,7 @@ static int begin(struct imap_content *c)
 ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data)
 {
 	ssize_t n;
+	int ret;
 
 	if (!c->left) {
 		n = c->backend->next(c->arg, &c->chunk);
@@ -84,6 +87,9 @@ ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t *
 		c->read += (uint64_t)n;
 	}
 	n = (ssize_t)(c->left < most ? c->left : most);
+	ret = imap_content_work(c, (uint64_t)n);
+	if (ret)
+		return ret;
 	*data = c->chunk;
 	c->chunk += n;
 	c->left -= (size_t)n;
@@ -135,7 +141,7 @@ static int read_all(struct imap_content *c, bool structure)
 		return ret;
 	message_header_init(&c->header);
 	keel_buffer_clear(&c->head);
-	while ((structure || !c->header.ended) && (n = imap_content_next(c, UINT64_MAX, &data)) > 0) {
+	while ((structure || !c->header.ended) && (n = imap_content_next(c, PARSE_STEP, &data)) > 0) {
 		const size_t rest = (size_t)n - take_head(c, data, (size_t)n);
 
 		if (structure) {

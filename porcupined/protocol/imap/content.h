@@ -11,7 +11,8 @@
 
 #define IMAP_SLICE_READ \
 	(4u << 20) /* octets that one call of imap_session_work() reads, about: others wait for the thread */
-#define IMAP_HEAD_MAX (256u << 10) /* octets of a header that are kept */
+#define IMAP_YIELD_WORK (16u << 10) /* octets that are read between two yields, or work that takes as long */
+#define IMAP_HEAD_MAX (256u << 10)  /* octets of a header that are kept */
 
 struct imap_content {
 	const struct imap_backend *backend;
@@ -28,6 +29,7 @@ struct imap_content {
 	const uint8_t *chunk; /* what it gave and nobody has taken */
 	size_t left;
 	uint64_t read;   /* octets that the backend gave, for who counts them */
+	uint64_t worked; /* since the last yield */
 	bool attempting; /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
 	int error;       /* memory or files were lacking: what was said of the message may be wrong */
 };
@@ -43,6 +45,16 @@ int imap_content_structure(struct imap_content *c);
 int imap_content_seek(struct imap_content *c, uint64_t offset);
 /* The next octets, at most 'most', borrowed until the next call; 0: the end; or -errno. */
 ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data);
+
+/* Counts work, in octets, and now and then lets other accounts run. 0 or -errno. */
+static inline int imap_content_work(struct imap_content *c, uint64_t cost)
+{
+	c->worked += cost;
+	if (c->worked < IMAP_YIELD_WORK || !c->backend->yield)
+		return 0;
+	c->worked = 0;
+	return c->backend->yield(c->arg);
+}
 
 /* After such an error a result must not be given without the message; after others the message counts as damaged. */
 static inline bool imap_error_is_temporary(int error)

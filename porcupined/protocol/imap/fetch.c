@@ -5,7 +5,8 @@
 #include "porcupined/protocol/imap/resync.h"
 #include "porcupined/protocol/imap/value.h"
 
-#define SEEN_AT_ONCE 64u /* messages that are marked in one go: not those the client may never come to */
+#define SEEN_AT_ONCE 64u  /* messages that are marked in one go: not those the client may never come to */
+#define ATTRIBUTE_COST 64 /* octets that take as long to read */
 
 void imap_fetching_end(struct imap_session *s)
 {
@@ -90,6 +91,8 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 		if (f->attribute)
 			keel_buffer_putc(out, ' ');
 		ret = imap_value_append(s, f, &a[f->attribute++], e, out);
+		if (!ret)
+			ret = imap_content_work(&f->content, ATTRIBUTE_COST + f->content.fields.len);
 		if (ret)
 			return ret;
 	}
@@ -211,8 +214,11 @@ static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_bu
 	memset(f, 0, sizeof(*f));
 	imap_content_init(&f->content, s->backend, s->arg);
 	s->fetching = f;
-	if (!imap_take_set(c, &set) || !imap_take(c, ' ') || !imap_attributes_take(c, &f->attributes, &f->names))
-		return f->attributes.failed || f->names.failed ? -ENOMEM : -EINVAL;
+	if (!imap_take_set(c, &set) || !imap_take(c, ' '))
+		return -EINVAL;
+	f->refusal = imap_attributes_take(c, &f->attributes, &f->names);
+	if (f->refusal != IMAP_REASON_NONE)
+		return f->refusal == IMAP_REASON_SYNTAX ? -EINVAL : -ECANCELED;
 	ret = imap_view_choose(&s->view, &set, s->by_uid, &s->chosen);
 	if (!ret && s->by_uid)
 		ret = add_uid(f);
@@ -254,6 +260,10 @@ IMAP_HANDLER(imap_fetch)
 	if (!s->begun) {
 		const int ret = prepare(s, c, out);
 
+		if (ret == -ECANCELED && s->fetching->refusal != IMAP_REASON_NONE) {
+			imap_refuse(s, s->fetching->refusal, out);
+			return;
+		}
 		if (ret == -EPERM) {
 			imap_error(s, IMAP_REASON_NOT_ENABLED, out);
 			return;

@@ -113,7 +113,7 @@ enum imap_store_how { IMAP_STORE_REPLACE, IMAP_STORE_ADD, IMAP_STORE_TAKE };
 enum imap_outcome { IMAP_OUTCOME_CHANGED, IMAP_OUTCOME_UNCHANGED, IMAP_OUTCOME_MODIFIED, IMAP_OUTCOME_GONE };
 
 /* Each returns 0 or -errno, a visitor's nonzero answer ends the visit and is returned. -ENOSPC: no room for mail; -EDQUOT: over quota;
- * -EMLINK: too many mailboxes or subscriptions; -EAGAIN: a temporary failure; -ETIMEDOUT: the outcome is unknown, which ends
+ * -EMLINK: too many mailboxes or subscriptions; -EUSERS: the account's sessions hold too much memory; -EAGAIN: a temporary failure; -ETIMEDOUT: the outcome is unknown, which ends
  * the session. What was changed shows in the next changes(). They are called from
  * imap_session_work(), those with (*) also from step(): they never wait. During imap_session_attempt() none may wait: it
  * returns -EAGAIN instead. set_flags() and body_store() may then return -EINPROGRESS, and result() follows. */
@@ -129,9 +129,8 @@ struct imap_backend {
 	/* Appends a struct imap_message for each message, in order of UIDs (date and size may be 0). From then on changes() tells what changed since. */
 	int (*open)(void *arg, const struct imap_mailbox *mailbox, struct keel_buffer *messages);
 	void (*close)(void *arg); /* (*) */
-	int (*changes)(
-		void *arg,
-		struct keel_buffer *changes); /* (*) appends struct imap_change; -EOVERFLOW: there were too many */
+	/* (*) Appends struct imap_change, and returns 1 if more remain. -EOVERFLOW, -EUSERS: some were dropped. */
+	int (*changes)(void *arg, struct keel_buffer *changes);
 	/* Appends the uint32_t UIDs that were expunged after that MODSEQ, in any order. -ENODATA: they are not known. */
 	int (*expunged)(void *arg, uint64_t since, struct keel_buffer *uids);
 	/* (*) Returns the lowest UID that no session has claimed as \Recent, and claims those below end. */
@@ -166,6 +165,10 @@ struct imap_backend {
 			  uint32_t *uids);
 	/* The result of the call that returned -EINPROGRESS, once it has ended. outcomes is NULL after body_store(). */
 	int (*result)(void *arg, struct imap_message *messages, size_t n, uint8_t *outcomes);
+	/* Optional; called often during long work, which may pause here for other accounts. -EAGAIN: give up. */
+	int (*yield)(void *arg);
+	/* Optional: the session holds that many bytes, and its command needs more. Does not wait. -EUSERS */
+	int (*reserve)(void *arg, size_t held, size_t more);
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */
@@ -181,6 +184,8 @@ enum imap_event {
 };
 
 #define IMAP_SLICE 65536 /* octets of output, about, that one call of work() appends */
+
+#define IMAP_MEMORY_SMALL (256u << 10) /* bytes that a command may use without the backend's consent */
 
 #define IMAP_ATTEMPT_MESSAGES 64u /* that a FETCH or STORE may name in an attempt */
 #define IMAP_ATTEMPT_READ \

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/protocol/imap/key.h"
 
-#include "porcupined/protocol/imap/imap.h"
-
 enum argument { PLAIN, TEXT, FIELD_TEXT, NUMBER, DATE, FLAG_NAME, SEQUENCE };
 
 /* clang-format off */
@@ -47,53 +45,63 @@ static const struct { const char *word; uint8_t kind, argument; uint32_t flags; 
 /* clang-format on */
 #define WORDS (sizeof(words) / sizeof(*words))
 
-static struct imap_key *key_at(struct keel_buffer *keys, uint32_t i)
-{
-	return (struct imap_key *)(void *)keys->data + i;
-}
+struct tree {
+	struct keel_buffer *keys;
+	unsigned reading, sets;
+	enum imap_reason refusal; /* if a key cannot be taken */
+};
 
-/* Each of them costs as much as all others together. */
-static bool reads_too_much(const struct keel_buffer *keys)
+static struct imap_key *key_at(struct tree *tree, uint32_t i)
 {
-	const struct imap_key *key = (const struct imap_key *)(const void *)keys->data;
-	size_t reading = 0;
-
-	for (size_t i = 0; i < keys->len / sizeof(*key); i++)
-		reading += key[i].kind >= IMAP_KEY_BODY;
-	return reading >= IMAP_KEYS_READING;
+	return (struct imap_key *)(void *)tree->keys->data + i;
 }
 
 /* Its index, or 0: no room. */
-static uint32_t add(struct keel_buffer *keys, enum imap_key_kind kind)
+static uint32_t add(struct tree *tree, enum imap_key_kind kind)
 {
 	const struct imap_key key = { .kind = (uint8_t)kind };
-	const size_t n = keys->len / sizeof(key);
+	const size_t n = tree->keys->len / sizeof(key);
 
-	if (kind >= IMAP_KEY_BODY && reads_too_much(keys))
-		return 0;
-	return n >= IMAP_KEYS_MAX || keel_buffer_append(keys, &key, sizeof(key)) ? 0 : (uint32_t)n;
+	tree->reading += kind >= IMAP_KEY_BODY;
+	tree->sets += kind == IMAP_KEY_SET;
+	if (n > IMAP_KEYS_MAX)
+		tree->refusal = IMAP_REASON_SEARCH_KEYS;
+	else if (tree->reading > IMAP_KEYS_READING)
+		tree->refusal = IMAP_REASON_SEARCH_BODIES;
+	else if (tree->sets > IMAP_KEYS_SETS)
+		tree->refusal = IMAP_REASON_SEARCH_SETS;
+	else if (keel_buffer_append(tree->keys, &key, sizeof(key)))
+		tree->refusal = IMAP_REASON_NO_MEMORY;
+	else
+		return (uint32_t)n;
+	return 0;
 }
 
-static uint32_t take_key(struct imap_cursor *c, struct keel_buffer *keys, unsigned depth);
+static uint32_t take_key(struct imap_cursor *c, struct tree *tree, unsigned depth);
 
 /* As many as there are, or 'count' of them, side by side below parent. */
-static bool take_inside(struct imap_cursor *c, struct keel_buffer *keys, uint32_t parent, unsigned count,
-			unsigned depth)
+static bool take_inside(struct imap_cursor *c, struct tree *tree, uint32_t parent, unsigned count, unsigned depth)
 {
+	const bool any = !count, either = key_at(tree, parent)->kind == IMAP_KEY_OR;
 	uint32_t last = 0;
 
 	do {
-		const uint32_t one = take_key(c, keys, depth);
+		uint32_t one;
 
+		/* OR has two operands, so clients nest it for a list. The inner one's operands join the outer one's. */
+		for (; either && imap_take_word(c, "OR"); count++)
+			if (!imap_take(c, ' '))
+				return false;
+		one = take_key(c, tree, depth);
 		if (!one)
 			return false;
 		if (last)
-			key_at(keys, last)->next = one;
+			key_at(tree, last)->next = one;
 		else
-			key_at(keys, parent)->inside = one;
+			key_at(tree, parent)->inside = one;
 		last = one;
 	} while (--count && imap_take(c, ' ') && c->at < c->end); /* some clients end the command with a space */
-	return !count || count > IMAP_KEYS_MAX;
+	return any || !count;
 }
 
 /* MODSEQ [entry-name entry-type] number: flags have one MODSEQ together here. */
@@ -138,7 +146,7 @@ static bool take_argument(struct imap_cursor *c, size_t word, struct imap_key *k
 	}
 }
 
-static uint32_t take_word(struct imap_cursor *c, struct keel_buffer *keys)
+static uint32_t take_word(struct imap_cursor *c, struct tree *tree)
 {
 	struct imap_key key;
 	uint32_t at, inner;
@@ -148,58 +156,62 @@ static uint32_t take_word(struct imap_cursor *c, struct keel_buffer *keys)
 		i++;
 	if (i == WORDS)
 		return 0;
-	at = add(keys, words[i].kind);
+	at = add(tree, words[i].kind);
 	if (!at)
 		return 0;
-	key = *key_at(keys, at);
+	key = *key_at(tree, at);
 	key.flags = words[i].flags;
 	if (!take_argument(c, i, &key))
 		return 0;
 	if (key.kind == IMAP_KEY_NOT) { /* UNKEYWORD */
-		inner = add(keys, IMAP_KEY_KEYWORD);
+		inner = add(tree, IMAP_KEY_KEYWORD);
 		if (!inner)
 			return 0;
-		key_at(keys, inner)->text = key.text;
+		key_at(tree, inner)->text = key.text;
 		key.inside = inner;
 	}
-	*key_at(keys, at) = key;
+	*key_at(tree, at) = key;
 	return at;
 }
 
-static uint32_t take_key(struct imap_cursor *c, struct keel_buffer *keys, unsigned depth)
+static uint32_t take_key(struct imap_cursor *c, struct tree *tree, unsigned depth)
 {
 	uint32_t at;
 
-	if (!depth || c->at == c->end)
+	if (depth > IMAP_KEYS_DEPTH)
+		tree->refusal = IMAP_REASON_SEARCH_DEPTH;
+	if (depth > IMAP_KEYS_DEPTH || c->at == c->end)
 		return 0;
 	if (imap_take(c, '(')) {
-		at = add(keys, IMAP_KEY_AND);
-		return at && take_inside(c, keys, at, 0, depth - 1) && imap_take(c, ')') ? at : 0;
+		at = add(tree, IMAP_KEY_AND);
+		return at && take_inside(c, tree, at, 0, depth + 1) && imap_take(c, ')') ? at : 0;
 	}
 	if (imap_take_word(c, "NOT")) {
-		at = add(keys, IMAP_KEY_NOT);
-		return at && imap_take(c, ' ') && take_inside(c, keys, at, 1, depth - 1) ? at : 0;
+		at = add(tree, IMAP_KEY_NOT);
+		return at && imap_take(c, ' ') && take_inside(c, tree, at, 1, depth + 1) ? at : 0;
 	}
 	if (imap_take_word(c, "OR")) {
-		at = add(keys, IMAP_KEY_OR);
-		return at && imap_take(c, ' ') && take_inside(c, keys, at, 2, depth - 1) ? at : 0;
+		at = add(tree, IMAP_KEY_OR);
+		return at && imap_take(c, ' ') && take_inside(c, tree, at, 2, depth + 1) ? at : 0;
 	}
 	if ((*c->at >= '0' && *c->at <= '9') || *c->at == '*' || *c->at == '$') {
 		struct imap_text set;
 
-		at = add(keys, IMAP_KEY_SET);
+		at = add(tree, IMAP_KEY_SET);
 		if (!at || !imap_take_set(c, &set))
 			return 0;
-		key_at(keys, at)->text = set;
+		key_at(tree, at)->text = set;
 		return at;
 	}
-	return take_word(c, keys);
+	return take_word(c, tree);
 }
 
-bool imap_keys_take(struct imap_cursor *c, struct keel_buffer *keys)
+enum imap_reason imap_keys_take(struct imap_cursor *c, struct keel_buffer *keys)
 {
 	const struct imap_key all = { .kind = IMAP_KEY_AND };
+	struct tree tree = { .keys = keys, .refusal = IMAP_REASON_SYNTAX };
 
-	return !keel_buffer_append(keys, &all, sizeof(all)) && take_inside(c, keys, 0, 0, IMAP_KEYS_DEPTH) &&
-	       c->at == c->end;
+	if (keel_buffer_append(keys, &all, sizeof(all)))
+		return IMAP_REASON_NO_MEMORY;
+	return take_inside(c, &tree, 0, 0, 0) && c->at == c->end ? IMAP_REASON_NONE : tree.refusal;
 }

@@ -3,11 +3,13 @@
 #ifndef PORCUPINED_PROTOCOL_IMAP_KEY_H
 #define PORCUPINED_PROTOCOL_IMAP_KEY_H
 
+#include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/imap/parse.h"
 
-#define IMAP_KEYS_MAX 1000u   /* of one command */
-#define IMAP_KEYS_DEPTH 50u   /* of parentheses, NOT and OR */
-#define IMAP_KEYS_READING 32u /* that read whole messages */
+#define IMAP_KEYS_MAX 16384u   /* of one command */
+#define IMAP_KEYS_DEPTH 2048u  /* of parentheses, NOT and OR; a chain of ORs is one level */
+#define IMAP_KEYS_READING 256u /* that read whole messages */
+#define IMAP_KEYS_SETS 1024u   /* each takes a bit for each message */
 
 /* In order of what it costs to answer them. */
 enum imap_key_kind {
@@ -47,7 +49,8 @@ struct imap_key {
 	size_t upcoming; /* SET: the caller's next chosen message */
 };
 
-/* Takes all keys up to the end of the command. Appends struct imap_key; the first is the AND of all. text is borrowed. */
-bool imap_keys_take(struct imap_cursor *c, struct keel_buffer *keys);
+/* Takes all keys up to the end of the command. Appends struct imap_key; the first is the AND of all. text is borrowed.
+ * Returns NONE, SYNTAX, NO_MEMORY or the limit that was exceeded. */
+enum imap_reason imap_keys_take(struct imap_cursor *c, struct keel_buffer *keys);
 
 #endif

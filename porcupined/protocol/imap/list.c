@@ -3,14 +3,18 @@
  * LIST and LSUB (RFC 3501 6.3.8, 6.3.9) with their extensions (RFC 5258, RFC 5819, RFC 6154). All names that play a part are gathered, sorted
  * and told once: mailboxes, subscriptions, and the levels above them.
  */
+#include <errno.h>
+
 #include "porcupined/protocol/imap/name.h"
 #include "porcupined/protocol/imap/session.h"
 #include "porcupined/protocol/imap/status.h"
 #include "porcupined/protocol/imap/use.h"
 #include "tools/lib/keel/sort.h"
 
-#define ROWS_MAX 65536u /* levels of all names, of mailboxes and of subscriptions */
-#define PATTERNS_MAX 16
+#define ROWS_MAX 65536u /* names and their different levels, of mailboxes and of subscriptions */
+#define PATTERNS_MAX 4096u
+#define YIELD_STEPS 65536u /* of matching: octets of a pattern times those of a name */
+#define MATCH_STEPS 64u    /* that any match costs */
 
 enum name_fact {
 	EXISTS = 1 << 0,
@@ -20,7 +24,9 @@ enum name_fact {
 };
 
 struct row {
-	struct imap_mailbox mailbox; /* without EXISTS: the name only */
+	const char *name; /* of a level: the start of a longer one */
+	size_t len;
+	const struct imap_mailbox *mailbox; /* with EXISTS */
 	unsigned facts;
 	uint32_t uses;
 };
@@ -32,62 +38,120 @@ struct request {
 	bool show_subscribed;
 	unsigned status;
 	bool utf8;
-	bool root; /* only the delimiter is asked for */
-	char patterns[PATTERNS_MAX][IMAP_NAME_MAX];
-	size_t n;
+	bool root;                   /* only the delimiter is asked for */
+	struct keel_buffer patterns; /* each with its NUL */
+	size_t n;                    /* patterns in the command */
 };
+
+/* s->next is the row that is due. */
+struct imap_listing {
+	struct request request;
+	struct keel_buffer mailboxes;     /* struct imap_mailbox */
+	struct keel_buffer subscriptions; /* names with their NULs */
+	struct keel_buffer rows;          /* point into both */
+	size_t steps;                     /* since the last yield */
+};
+
+void imap_listing_end(struct imap_session *s)
+{
+	struct imap_listing *l = s->listing;
+
+	if (!l)
+		return;
+	keel_buffer_free(&l->request.patterns);
+	keel_buffer_free(&l->mailboxes);
+	keel_buffer_free(&l->subscriptions);
+	keel_buffer_free(&l->rows);
+	s->listing = NULL;
+}
+
+size_t imap_listing_memory(const struct imap_session *s)
+{
+	const struct imap_listing *l = s->listing;
+
+	return l ? l->request.patterns.cap + l->mailboxes.cap + l->subscriptions.cap + l->rows.cap : 0;
+}
 
 /* ---- the names -------------------------------------------------------------------------------------------- */
 
-static int add(struct keel_buffer *rows, const struct imap_mailbox *mailbox, const char *name, size_t len,
-	       unsigned facts)
+static int add_mailbox(const struct imap_mailbox *mailbox, void *mailboxes)
 {
-	struct row *row;
-
-	if (keel_buffer_reserve(rows, sizeof(*row)))
-		return rows->failed;
-	row = (struct row *)(void *)(rows->data + rows->len);
-	if (mailbox)
-		row->mailbox = *mailbox;
-	memcpy(row->mailbox.name, name, len);
-	row->mailbox.name[len] = '\0';
-	row->facts = facts;
-	row->uses = 0;
-	rows->len += sizeof(*row);
-	return 0;
+	return keel_buffer_append(mailboxes, mailbox, sizeof(*mailbox));
 }
 
-static int add_levels(struct keel_buffer *rows, const char *name, unsigned facts)
+static int add_subscription(const char *name, void *subscriptions)
 {
-	int ret = 0;
-
-	for (const char *at = strchr(name, IMAP_DELIMITER); at && !ret; at = strchr(at + 1, IMAP_DELIMITER))
-		ret = add(rows, NULL, name, (size_t)(at - name), facts);
-	return ret;
+	return keel_buffer_append(subscriptions, name, strlen(name) + 1);
 }
 
-static int add_mailbox(const struct imap_mailbox *mailbox, void *arg)
+static struct row *row_at(const struct imap_listing *l, size_t i)
 {
-	const int ret = add(arg, mailbox, mailbox->name, strlen(mailbox->name), EXISTS);
-
-	return ret ? ret : add_levels(arg, mailbox->name, CHILD);
+	return (struct row *)(void *)l->rows.data + i;
 }
 
-static int add_subscription(const char *name, void *arg)
+static size_t rows_count(const struct imap_listing *l)
 {
-	const int ret = add(arg, NULL, name, strlen(name), SUBSCRIBED);
-
-	return ret ? ret : add_levels(arg, name, CHILD_SUBSCRIBED);
+	return l->rows.len / sizeof(struct row);
 }
 
-/* INBOX first, then as octets; of the same name the one that exists first. */
+/* A failure stays in l->rows. */
+static void row_add(struct imap_listing *l, struct row row)
+{
+	keel_buffer_append(&l->rows, &row, sizeof(row));
+}
+
+static bool row_is_inbox(const struct row *row)
+{
+	return row->len == strlen("INBOX") && !memcmp(row->name, "INBOX", row->len);
+}
+
+/* INBOX first, then as octets. */
 static int compare(const void *a, const void *b)
 {
 	const struct row *x = a, *y = b;
-	const bool inbox = !strcmp(x->mailbox.name, "INBOX"), other = !strcmp(y->mailbox.name, "INBOX");
-	const int order = inbox != other ? (inbox ? -1 : 1) : strcmp(x->mailbox.name, y->mailbox.name);
+	int order = row_is_inbox(y) - row_is_inbox(x);
 
-	return order ? order : (int)(y->facts & EXISTS) - (int)(x->facts & EXISTS);
+	if (!order)
+		order = memcmp(x->name, y->name, x->len < y->len ? x->len : y->len);
+	return order ? order : (x->len > y->len) - (x->len < y->len);
+}
+
+/* Adds the levels above the rows from that one on. Sorted names share theirs with their neighbours. */
+static void add_levels(struct imap_listing *l, size_t first, unsigned facts)
+{
+	const size_t end = rows_count(l);
+	const char *previous = "";
+
+	if (first < end)
+		keel_sort(row_at(l, first), end - first, sizeof(struct row), compare);
+	for (size_t i = first; i < end && !l->rows.failed; i++) {
+		const char *name = row_at(l, i)->name, *at = name;
+
+		while (*at && *at == previous[at - name])
+			at++;
+		for (at = strchr(at, IMAP_DELIMITER); at; at = strchr(at + 1, IMAP_DELIMITER))
+			row_add(l, (struct row){ name, (size_t)(at - name), .facts = facts });
+		previous = name;
+	}
+}
+
+static int rows_build(struct imap_listing *l)
+{
+	const struct imap_mailbox *mailbox = (const struct imap_mailbox *)(const void *)l->mailboxes.data;
+	size_t first;
+
+	for (size_t i = 0; i < l->mailboxes.len / sizeof(*mailbox); i++)
+		row_add(l, (struct row){ mailbox[i].name, strlen(mailbox[i].name), &mailbox[i], EXISTS });
+	add_levels(l, 0, CHILD);
+	first = rows_count(l);
+	for (size_t at = 0; at < l->subscriptions.len;) {
+		const char *name = (const char *)l->subscriptions.data + at;
+
+		row_add(l, (struct row){ name, strlen(name), .facts = SUBSCRIBED });
+		at += strlen(name) + 1;
+	}
+	add_levels(l, first, CHILD_SUBSCRIBED);
+	return l->rows.failed;
 }
 
 static void uses_assign(struct row *rows, size_t n)
@@ -98,7 +162,7 @@ static void uses_assign(struct row *rows, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		uint64_t score = 0;
 		const uint32_t uses = rows[i].facts & EXISTS
-					      ? imap_use_score(&rows[i].mailbox, rows[i].facts & SUBSCRIBED, &score)
+					      ? imap_use_score(rows[i].mailbox, rows[i].facts & SUBSCRIBED, &score)
 					      : 0;
 
 		for (unsigned use = 0; use < IMAP_USES; use++)
@@ -113,32 +177,38 @@ static void uses_assign(struct row *rows, size_t n)
 }
 
 /* One row a name, with all that is known of it. */
-static int gather(struct imap_session *s, struct keel_buffer *rows)
+static int gather(struct imap_session *s, struct imap_listing *l)
 {
 	struct row *row;
-	size_t n, kept = 0;
-	int ret = s->backend->mailboxes(s->arg, add_mailbox, rows);
+	size_t kept = 0;
+	int ret = s->backend->mailboxes(s->arg, add_mailbox, &l->mailboxes);
 
 	if (!ret)
-		ret = s->backend->subscriptions(s->arg, add_subscription, rows);
-	if (ret)
+		ret = s->backend->subscriptions(s->arg, add_subscription, &l->subscriptions);
+	if (!ret)
+		ret = rows_build(l);
+	if (!ret)
+		ret = imap_reserve(s, imap_listing_memory(s), 0);
+	if (ret || !l->rows.len)
 		return ret;
-	row = (struct row *)(void *)rows->data;
-	n = rows->len / sizeof(*row);
-	keel_sort(row, n, sizeof(*row), compare);
-	for (size_t i = 0; i < n; i++)
-		if (kept && !strcmp(row[kept - 1].mailbox.name, row[i].mailbox.name))
-			row[kept - 1].facts |= row[i].facts;
-		else if (kept++ != i)
-			row[kept - 1] = row[i];
-	rows->len = kept * sizeof(*row);
+	row = row_at(l, 0);
+	keel_sort(row, rows_count(l), sizeof(*row), compare);
+	for (size_t i = 0; i < rows_count(l); i++) {
+		if (!kept || compare(&row[kept - 1], &row[i]))
+			row[kept++] = row[i];
+		row[kept - 1].facts |= row[i].facts;
+		if (row[i].mailbox)
+			row[kept - 1].mailbox = row[i].mailbox;
+	}
+	l->rows.len = kept * sizeof(*row);
 	uses_assign(row, kept);
 	return 0;
 }
 
 /* ---- the answer ---------------------------------------------------------------------------------------------- */
 
-static void tell(const struct request *r, const struct row *row, bool for_children, struct keel_buffer *out)
+static void tell(const struct request *r, const struct row *row, const char *name, bool for_children,
+		 struct keel_buffer *out)
 {
 	keel_buffer_puts(out, r->lsub ? "* LSUB (" : "* LIST (");
 	if (r->lsub) {
@@ -152,38 +222,62 @@ static void tell(const struct request *r, const struct row *row, bool for_childr
 		imap_uses_append(out, row->uses);
 	}
 	keel_buffer_puts(out, ") \"/\" ");
-	imap_name_append(out, row->mailbox.name, r->utf8);
+	imap_name_append(out, name, r->utf8);
 	if (for_children && !r->lsub)
 		keel_buffer_puts(out, " (\"CHILDINFO\" (\"SUBSCRIBED\"))");
 	keel_buffer_puts(out, "\r\n");
 }
 
-static bool matches(const struct request *r, const struct row *row, bool only_levels)
+/* Returns 1, 0 or -errno. */
+static int matches(const struct imap_session *s, struct imap_listing *l, const char *name, bool only_levels)
 {
-	for (size_t i = 0; i < r->n; i++) {
-		const size_t len = strlen(r->patterns[i]);
+	const struct keel_buffer *patterns = &l->request.patterns;
+	const size_t name_len = strlen(name);
 
-		if (only_levels && (!len || r->patterns[i][len - 1] != '%'))
+	for (size_t at = 0, len; at < patterns->len; at += len + 1) {
+		const char *pattern = (const char *)patterns->data + at;
+
+		len = strlen(pattern);
+		l->steps += (len + 1) * name_len + MATCH_STEPS;
+		if (l->steps >= YIELD_STEPS) {
+			const int ret = imap_yield(s);
+
+			if (ret)
+				return ret;
+			l->steps = 0;
+		}
+		if (only_levels && (!len || pattern[len - 1] != '%'))
 			continue;
-		if (imap_name_matches(r->patterns[i], row->mailbox.name))
-			return true;
+		if (imap_name_matches(pattern, name))
+			return 1;
 	}
-	return false;
+	return 0;
 }
 
-static int answer(const struct imap_session *s, const struct request *r, const struct row *row, struct keel_buffer *out)
+static int answer(const struct imap_session *s, struct imap_listing *l, const struct row *row, struct keel_buffer *out)
 {
+	const struct request *r = &l->request;
 	const bool wanted = r->only_subscribed ? row->facts & SUBSCRIBED : row->facts & (EXISTS | CHILD);
 	/* RFC 3501 6.3.9, RFC 5258 3.5: a name stands for those below it that are subscribed and do not match */
 	const bool for_children = (r->lsub ? !wanted : r->recursive) && r->only_subscribed &&
 				  (row->facts & CHILD_SUBSCRIBED);
+	char name[IMAP_NAME_MAX];
+	int ret;
 
 	if (r->only_special && !row->uses)
 		return 0;
-	if (!(wanted || for_children) || !matches(r, row, r->lsub && !wanted))
+	if (!wanted && !for_children)
 		return 0;
-	tell(r, row, for_children, out);
-	return r->status && (row->facts & EXISTS) ? imap_status_append(s, &row->mailbox, r->status, out) : 0;
+	memcpy(name, row->name, row->len);
+	name[row->len] = '\0';
+	ret = matches(s, l, name, r->lsub && !wanted);
+	if (ret <= 0)
+		return ret;
+	tell(r, row, name, for_children, out);
+	if (!r->status || !row->mailbox)
+		return 0;
+	ret = imap_yield(s); /* counting recent messages may walk the mailbox */
+	return ret ? ret : imap_status_append(s, row->mailbox, r->status, out);
 }
 
 /* ---- the question ----------------------------------------------------------------------------------------------- */
@@ -226,43 +320,69 @@ static bool take_patterns(struct imap_cursor *c, const struct imap_text *referen
 {
 	const bool several = imap_take(c, '(');
 	struct imap_text pattern;
+	char joined[IMAP_NAME_MAX];
 
 	do {
-		if (r->n == PATTERNS_MAX || !imap_take_pattern(c, &pattern))
+		if (!imap_take_pattern(c, &pattern))
 			return false;
 		r->root = !several && !pattern.len;
 		/* what is no name matches none */
-		if (imap_pattern_read(reference, &pattern, r->utf8, r->patterns[r->n]))
-			r->n++;
+		if (++r->n <= PATTERNS_MAX && imap_pattern_read(reference, &pattern, r->utf8, joined))
+			keel_buffer_append(&r->patterns, joined, strlen(joined) + 1);
 	} while (several && imap_take(c, ' '));
 	return !several || imap_take(c, ')');
 }
 
-static void run(struct imap_session *s, struct imap_cursor *c, struct request *r, struct keel_buffer *out)
+/* Returns false if the command has ended. */
+static bool begin(struct imap_session *s, struct imap_cursor *c, bool lsub, struct keel_buffer *out)
 {
 	struct imap_text reference;
-	struct keel_buffer rows;
-	const struct row *row;
+	struct request *r;
 	int ret;
 
-	if ((!r->lsub && imap_take(c, '(') && !take_selection(c, r)) || !imap_take_astring(c, &reference) ||
+	if (keel_buffer_reserve(&s->plan, sizeof(*s->listing))) {
+		imap_fail(s, -ENOMEM, out);
+		return false;
+	}
+	s->listing = (struct imap_listing *)(void *)s->plan.data;
+	*s->listing = (struct imap_listing){ .request = { .lsub = lsub, .only_subscribed = lsub, .utf8 = s->rev2 },
+					     .rows.limit = ROWS_MAX * sizeof(struct row) };
+	r = &s->listing->request;
+	if ((!lsub && imap_take(c, '(') && !take_selection(c, r)) || !imap_take_astring(c, &reference) ||
 	    !imap_take(c, ' ') || !take_patterns(c, &reference, r) ||
-	    (!r->lsub && imap_take(c, ' ') && !take_return(c, r)) || c->at != c->end) {
+	    (!lsub && imap_take(c, ' ') && !take_return(c, r)) || c->at != c->end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
-		return;
+		return false;
+	}
+	if (r->n > PATTERNS_MAX) {
+		imap_refuse(s, IMAP_REASON_LIST_PATTERNS, out);
+		return false;
 	}
 	/* RFC 3501 6.3.8: the empty name asks for the delimiter */
 	if (r->root) {
-		imap_untagged(out, r->lsub ? "LSUB (\\Noselect) \"/\" \"\"" : "LIST (\\Noselect) \"/\" \"\"");
+		imap_untagged(out, lsub ? "LSUB (\\Noselect) \"/\" \"\"" : "LIST (\\Noselect) \"/\" \"\"");
 		imap_done(s, NULL, "Listed", out);
-		return;
+		return false;
 	}
-	keel_buffer_init(&rows, ROWS_MAX * sizeof(*row));
-	ret = gather(s, &rows);
-	row = (const struct row *)(const void *)rows.data;
-	for (size_t i = 0; !ret && i < rows.len / sizeof(*row); i++)
-		ret = answer(s, r, &row[i], out);
-	keel_buffer_free(&rows);
+	ret = r->patterns.failed ? r->patterns.failed : gather(s, s->listing);
+	if (ret == -EMSGSIZE)
+		imap_refuse(s, IMAP_REASON_LIST_LEVELS, out);
+	else if (ret)
+		imap_fail(s, ret, out);
+	return !ret;
+}
+
+static void run(struct imap_session *s, struct imap_cursor *c, bool lsub, struct keel_buffer *out)
+{
+	int ret = 0;
+
+	if (!s->begun && !begin(s, c, lsub, out))
+		return;
+	while (!ret && s->next < rows_count(s->listing)) {
+		if (out->len >= s->full)
+			return;
+		ret = answer(s, s->listing, row_at(s->listing, s->next++), out);
+	}
 	if (ret)
 		imap_fail(s, ret, out);
 	else
@@ -271,14 +391,10 @@ static void run(struct imap_session *s, struct imap_cursor *c, struct request *r
 
 IMAP_HANDLER(imap_list)
 {
-	struct request r = { .utf8 = s->rev2 };
-
-	run(s, c, &r, out);
+	run(s, c, false, out);
 }
 
 IMAP_HANDLER(imap_lsub)
 {
-	struct request r = { .lsub = true, .only_subscribed = true, .utf8 = s->rev2 };
-
-	run(s, c, &r, out);
+	run(s, c, true, out);
 }

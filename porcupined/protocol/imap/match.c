@@ -10,6 +10,8 @@
 #include "porcupined/message/text.h"
 #include "porcupined/message/word.h"
 
+#define PART_COST 1024 /* octets that take as long to match as a converter takes to open */
+
 static struct keel_cursor cursor_of(const void *octets, size_t n)
 {
 	struct keel_cursor cursor;
@@ -41,10 +43,10 @@ int64_t imap_match_sent(const struct imap_content *c)
 	return 0;
 }
 
-/* True if there was an error. Nothing is so long as what a finder does not take. */
+/* True if there was an error. */
 static bool failed(struct imap_content *c, int ret)
 {
-	if (ret && ret != -EMSGSIZE)
+	if (ret)
 		c->error = ret;
 	return ret;
 }
@@ -96,7 +98,8 @@ bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields,
 
 	if (failed(c, message_finder_init(&finder, text->at, text->len)))
 		return false;
-	while (!found && message_field_next(&header, &field)) {
+	c->worked += text->len;
+	while (!found && message_field_next(&header, &field) && !failed(c, imap_content_work(c, field.lines.len))) {
 		if (!name)
 			found = feed(c, &finder, field.lines);
 		else if (is_name(field.name, name))
@@ -125,7 +128,9 @@ static bool match_part(struct imap_content *c, uint32_t i, struct message_text_f
 	if (read_failed(c, imap_content_seek(c, part->body)))
 		return false;
 	while (c->at < part->end && !message_text_finder_found(finder)) {
-		n = imap_content_next(c, part->end - c->at, &data);
+		const uint64_t left = part->end - c->at;
+
+		n = imap_content_next(c, left < IMAP_YIELD_WORK ? left : IMAP_YIELD_WORK, &data);
 		if (n < 0)
 			read_failed(c, (int)n);
 		if (n <= 0 || failed(c, message_text_finder_feed(finder, data, (size_t)n)))
@@ -142,7 +147,9 @@ bool imap_match_body(struct imap_content *c, const struct imap_text *text)
 	struct message_text_finder finder;
 	bool begun = false, found = false;
 
-	for (uint32_t i = 0; i < n && !found; i++) {
+	for (uint32_t i = 0; i < n && !found && !c->error; i++) {
+		if (failed(c, imap_content_work(c, PART_COST + message_structure_header(&c->structure, i).len)))
+			break;
 		if (message_structure_part(&c->structure, i)->kind != MESSAGE_PART_LEAF)
 			continue;
 		imap_part_describe(&c->structure, i, &type);

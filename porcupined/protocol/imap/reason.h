@@ -39,7 +39,7 @@
 	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
 	X(SPECIAL_USE,     "NO",  "USEATTR",             "Special use not supported",                "special_use",       "CREATE with a special use other than Archive, Drafts, Junk, Sent and Trash") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
-	X(MAILBOXES,       "NO",  "LIMIT",               "Too many mailboxes",                       "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
+	X(MAILBOXES,       "NO",  "LIMIT",               "At most 4096 mailboxes or subscriptions",  "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
 	X(KEYWORDS,        "NO",  "LIMIT",               "An account has at most 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
 	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 bytes",      "keyword_length",    "STORE of a keyword over 63 bytes") \
 	/* messages */ \
@@ -53,6 +53,20 @@
 	X(QUOTA,           "NO",  "OVERQUOTA",           "The account is full",                      "quota",             "APPEND, COPY or MOVE over the account's quota") \
 	X(NO_SPACE,        "NO",  "UNAVAILABLE",         "No space left for mail, try again later",  "no_space",          "the disk is full or the store is read-only") \
 	X(STORAGE,         "NO",  "SERVERBUG",           "A message is damaged",                     "storage",           "a message failed its checksum when read") \
+	/* limits of one command and of one account */ \
+	X(LINE_LIMIT,      "NO",  "LIMIT",               "A command has at most 256 KiB",            "line_limit",        "a command over 256 KiB after the login; above 1 MiB, too_long closes the session") \
+	X(SEARCH_KEYS,     "NO",  "LIMIT",               "A search has at most 16384 keys",          "search_keys",       "SEARCH, SORT or THREAD with over 16384 keys") \
+	X(SEARCH_DEPTH,    "NO",  "LIMIT",               "Search keys nest at most 2048 deep",       "search_depth",      "SEARCH, SORT or THREAD with keys nested over 2048 deep") \
+	X(SEARCH_BODIES,   "NO",  "LIMIT",               "A search has at most 256 BODY and TEXT keys", "search_bodies",     "SEARCH, SORT or THREAD with over 256 BODY and TEXT keys") \
+	X(SEARCH_SETS,     "NO",  "LIMIT",               "A search has at most 1024 sequence sets",  "search_sets",       "SEARCH, SORT or THREAD with over 1024 sequence sets") \
+	X(SEARCH_TEXT,     "NO",  "LIMIT",               "A search string has at most 65535 bytes",  "search_text",       "a search string over 65535 bytes after case folding") \
+	X(FETCH_ITEMS,     "NO",  "LIMIT",               "A FETCH has at most 2048 items",           "fetch_items",       "FETCH with over 2048 items") \
+	X(FETCH_FIELDS,    "NO",  "LIMIT",               "A FETCH has at most 1024 field names",     "fetch_fields",      "FETCH with over 1024 header field names") \
+	X(FETCH_LEVELS,    "NO",  "LIMIT",               "A part number has at most 50 levels",      "fetch_levels",      "FETCH of a part whose number has over 50 levels") \
+	X(LIST_PATTERNS,   "NO",  "LIMIT",               "A LIST has at most 4096 patterns",         "list_patterns",     "LIST with over 4096 patterns") \
+	X(LIST_LEVELS,     "NO",  "LIMIT",               "The mailbox names have over 65536 levels", "list_levels",       "LIST or LSUB in an account whose mailbox and subscription names have over 65536 different levels") \
+	X(MEMORY,          "NO",  "LIMIT",               "This user's sessions have reached limits.memory_per_user", "memory_limit",      "a command that needs over 256 KiB while the account's sessions hold limits.memory_per_user") \
+	X(MEMORY_BEHIND,   "BYE", "LIMIT",               "This user's sessions have reached limits.memory_per_user", "memory_behind",     "other sessions made over 4096 changes to the selected mailbox while the account's sessions held limits.memory_per_user") \
 	/* the server */ \
 	X(TRY_AGAIN,       "NO",  "UNAVAILABLE",         "Try again later",                          "try_again",         "a temporary failure in the server or its store") \
 	X(NO_MEMORY,       "BYE", "UNAVAILABLE",         "Out of memory",                            "no_memory",         "out of memory for the session state") \

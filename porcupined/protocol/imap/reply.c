@@ -59,156 +59,6 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 		keel_buffer_puts(out, " COMPRESS=DEFLATE");
 }
 
-/* ---- what has changed in the open mailbox ------------------------------------------------------------------ */
-
-static void tell_expunged(const struct imap_view *v, struct keel_buffer *out)
-{
-	size_t n, end;
-	const struct imap_entry *e = imap_view_entries(v, &n);
-	const size_t first = imap_view_span(v, &v->gone_span, &end);
-
-	/* from the end: the numbers before are still right. What came and went since has none */
-	for (size_t i = end < v->told ? end : v->told; i > first; i--)
-		if (e[i - 1].gone) {
-			keel_buffer_puts(out, "* ");
-			keel_buffer_decimal(out, i);
-			keel_buffer_puts(out, " EXPUNGE\r\n");
-		}
-}
-
-/* RFC 7162 3.2.10: replaces EXPUNGE. */
-static void tell_vanished(const struct imap_view *v, struct keel_buffer *out)
-{
-	size_t n, end;
-	const struct imap_entry *e = imap_view_entries(v, &n);
-	struct imap_run run = { 0 };
-
-	for (size_t i = imap_view_span(v, &v->gone_span, &end); i < end && i < v->told; i++) {
-		if (!e[i].gone)
-			continue;
-		if (!run.first)
-			keel_buffer_puts(out, "* VANISHED ");
-		imap_run_add(&run, e[i].uid, out);
-	}
-	if (!run.first)
-		return;
-	imap_run_add(&run, 0, out);
-	keel_buffer_puts(out, "\r\n");
-}
-
-void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out)
-{
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n) + index;
-	const bool uid = s->by_uid || s->condstore || s->rev2;
-
-	keel_buffer_puts(out, "* ");
-	keel_buffer_decimal(out, index + 1);
-	keel_buffer_puts(out, " FETCH (");
-	if (uid) {
-		keel_buffer_puts(out, "UID ");
-		keel_buffer_decimal(out, e->uid);
-	}
-	if (s->condstore) {
-		keel_buffer_puts(out, " MODSEQ (");
-		keel_buffer_decimal(out, e->modseq);
-		keel_buffer_putc(out, ')');
-	}
-	if (flags) {
-		keel_buffer_puts(out, uid ? " FLAGS " : "FLAGS ");
-		imap_flags_append(s, e, out);
-	}
-	keel_buffer_puts(out, ")\r\n");
-}
-
-/* Another session may have given a changed or new message a keyword that is new to this one. */
-static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
-{
-	size_t n, end;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
-	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
-
-	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
-		if (e[i].changed) {
-			flags |= e[i].flags;
-			digests |= e[i].keyword_digest;
-		}
-	for (size_t i = s->view.told; i < n; i++) {
-		flags |= e[i].flags;
-		digests |= e[i].keyword_digest;
-	}
-	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
-		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
-	return digests || flags & ~known & ~(1u << 31) ? imap_keywords_refresh(s, out) : 0;
-}
-
-static void tell_flags(struct imap_session *s, struct keel_buffer *out)
-{
-	size_t n, end;
-	struct imap_entry *e = imap_view_entries(&s->view, &n);
-
-	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
-		if (e[i].changed) {
-			e[i].changed = false;
-			imap_tell_entry(s, i, true, out);
-		}
-	s->view.changed = false;
-}
-
-void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out)
-{
-	const struct imap_view *v = &s->view;
-
-	/* A client that resynchronizes from this value must still learn of the expunges that are held back. */
-	keel_buffer_puts(out, "* OK [HIGHESTMODSEQ ");
-	keel_buffer_decimal(out, v->gone ? v->gone_modseq - 1 : v->highestmodseq);
-	keel_buffer_puts(out, "] Greatest\r\n");
-	s->condstore_answered = s->condstore;
-}
-
-int imap_catch_up(struct imap_session *s)
-{
-	struct keel_buffer changes;
-	int ret;
-
-	keel_buffer_init(&changes, 0);
-	ret = s->backend->changes(s->arg, &changes);
-	if (!ret)
-		ret = changes.failed ? changes.failed : imap_view_apply(&s->view, &changes);
-	keel_buffer_free(&changes);
-	return ret;
-}
-
-/* keep_numbers: nothing is said that would change a message's number. */
-static enum imap_reason tell_changes(struct imap_session *s, bool keep_numbers, struct keel_buffer *out)
-{
-	struct imap_view *v = &s->view;
-	const int ret = imap_catch_up(s);
-
-	if (ret)
-		return ret == -EOVERFLOW ? IMAP_REASON_BEHIND : IMAP_REASON_NO_MEMORY;
-	if (v->gone && !keep_numbers) {
-		(s->qresync ? tell_vanished : tell_expunged)(v, out);
-		imap_view_compact(v);
-		s->vanished = s->qresync;
-	}
-	if (keywords_catch_up(s, out))
-		return IMAP_REASON_NO_MEMORY;
-	if (imap_view_count(v) > v->told) {
-		imap_recent_claim(s, v->told);
-		v->told = imap_view_count(v);
-		keel_buffer_puts(out, "* ");
-		keel_buffer_decimal(out, v->told);
-		keel_buffer_puts(out, " EXISTS\r\n");
-	}
-	if (v->recent != v->recent_told)
-		imap_recent_announce(s, out);
-	if (v->changed)
-		tell_flags(s, out);
-	v->changed_span = (struct imap_span){ 0 };
-	return v->removed ? IMAP_REASON_DELETED : IMAP_REASON_NONE;
-}
-
 /* ---- the end of a command --------------------------------------------------------------------------------------- */
 
 static void note(struct imap_session *s, enum imap_reason reason)
@@ -232,22 +82,26 @@ static void bye(struct imap_session *s, enum imap_reason reason, struct keel_buf
 	keel_buffer_puts(out, "\r\n");
 }
 
-static void finish(struct imap_session *s, const char *answer, const char *code, const char *text,
-		   struct keel_buffer *out)
+static enum imap_reason changes_report(struct imap_session *s, bool *more, struct keel_buffer *out)
 {
 	/* RFC 3501 7.4.1; what was not understood may have been such a command */
 	const bool keep_numbers = !s->command || (s->command->numbers && !s->by_uid);
-	enum imap_reason reason = IMAP_REASON_NONE;
 
-	s->vanished = false;
-	if (s->state == IMAP_STATE_SELECTED)
-		reason = tell_changes(s, keep_numbers, out);
+	*more = false;
+	return s->state == IMAP_STATE_SELECTED ? imap_changes_report(s, keep_numbers, more, out) : IMAP_REASON_NONE;
+}
+
+/* reason: why the session ends afterwards, or NONE. */
+static void complete(struct imap_session *s, const char *answer, const char *code, const char *text,
+		     enum imap_reason reason, struct keel_buffer *out)
+{
 	/* RFC 7162 3.1: the first command that enables CONDSTORE reports it. */
 	if (s->state == IMAP_STATE_SELECTED && s->condstore && (!s->condstore_answered || (s->qresync && s->view.gone)))
 		imap_modseq_announce(s, out);
 	s->condstore_answered = s->condstore;
 	if (s->mode != IMAP_MODE_CLOSE)
-		s->mode = IMAP_MODE_COMMAND;
+		s->mode = s->compress_due ? IMAP_MODE_COMPRESS : IMAP_MODE_COMMAND;
+	s->compress_due = false;
 	keel_buffer_puts(out, *s->tag ? s->tag : "*");
 	keel_buffer_putc(out, ' ');
 	keel_buffer_puts(out, answer);
@@ -261,6 +115,46 @@ static void finish(struct imap_session *s, const char *answer, const char *code,
 	imap_command_end(s);
 	if (reason != IMAP_REASON_NONE)
 		bye(s, reason, out);
+}
+
+static void finish(struct imap_session *s, const char *answer, const char *code, const char *text,
+		   struct keel_buffer *out)
+{
+	enum imap_reason reason;
+	bool more;
+
+	s->vanished = false;
+	reason = changes_report(s, &more, out);
+	if (!more || s->mode == IMAP_MODE_CLOSE) {
+		complete(s, answer, code, text, reason, out);
+		return;
+	}
+	imap_command_rewind(s);
+	imap_append_forget(s);
+	if (keel_buffer_puts(&s->found, code ? code : "") || !keel_buffer_text(&s->found)) {
+		complete(s, answer, code, text, IMAP_REASON_NO_MEMORY, out);
+		return;
+	}
+	s->answer = answer;
+	s->text = text;
+	s->reporting = IMAP_REPORTING_COMPLETION;
+	s->mode = IMAP_MODE_WORK;
+}
+
+void imap_reporting_continue(struct imap_session *s, struct keel_buffer *out)
+{
+	enum imap_reason reason;
+	bool more;
+
+	if (s->reporting == IMAP_REPORTING_IDLE) {
+		s->reporting = IMAP_REPORTING_NONE;
+		s->mode = IMAP_MODE_IDLE;
+		imap_session_changed(s, out);
+		return;
+	}
+	reason = changes_report(s, &more, out);
+	if (!more)
+		complete(s, s->answer, keel_buffer_text(&s->found), s->text, reason, out);
 }
 
 void imap_done(struct imap_session *s, const char *code, const char *text, struct keel_buffer *out)
@@ -308,6 +202,7 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out)
 		{ -ENOSPC, IMAP_REASON_NO_SPACE },   { -EROFS, IMAP_REASON_NO_SPACE },
 		{ -EDQUOT, IMAP_REASON_QUOTA },      { -EBADMSG, IMAP_REASON_STORAGE },
 		{ -EMLINK, IMAP_REASON_MAILBOXES },  { -ETIMEDOUT, IMAP_REASON_UNKNOWN_OUTCOME },
+		{ -EUSERS, IMAP_REASON_MEMORY },
 	};
 
 	if (imap_attempt_stop(s, error))
@@ -323,12 +218,17 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out)
 void imap_session_changed(struct imap_session *s, struct keel_buffer *out)
 {
 	enum imap_reason reason;
+	bool more;
 
 	if (s->mode != IMAP_MODE_IDLE || s->state != IMAP_STATE_SELECTED)
 		return;
-	reason = tell_changes(s, false, out);
-	if (reason != IMAP_REASON_NONE)
+	reason = imap_changes_report(s, false, &more, out);
+	if (reason != IMAP_REASON_NONE) {
 		bye(s, reason, out);
+	} else if (more) {
+		s->reporting = IMAP_REPORTING_IDLE;
+		s->mode = IMAP_MODE_WORK;
+	}
 }
 
 void imap_session_expire(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)

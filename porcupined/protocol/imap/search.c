@@ -50,6 +50,16 @@ void imap_searching_end(struct imap_session *s)
 	s->searching = NULL;
 }
 
+size_t imap_searching_memory(const struct imap_session *s)
+{
+	const struct imap_searching *q = s->searching;
+
+	if (!q)
+		return 0;
+	return q->keys.cap + q->item.cap + q->order.keys.cap + q->order.ends.cap + q->order.ranks.cap +
+	       q->order.spare.cap + q->threads.messages.cap + q->threads.nodes.cap + q->threads.table.cap;
+}
+
 /* ---- one message ------------------------------------------------------------------------------------------- */
 
 static const struct imap_key *key_at(const struct imap_searching *q, uint32_t i)
@@ -152,6 +162,16 @@ static bool ask(struct imap_session *s, struct imap_searching *q, const struct i
 	}
 }
 
+/* Without the texts that the key reads, which count themselves. */
+static size_t key_work(const struct imap_session *s, const struct imap_searching *q, const struct imap_key *key)
+{
+	if (key->kind == IMAP_KEY_KEYWORD)
+		return KEY_COST + s->keywords.len / KEY_COST;
+	if (key->kind >= IMAP_KEY_SENT_BEFORE && key->kind <= IMAP_KEY_SENT_SINCE)
+		return KEY_COST + q->content.fields.len;
+	return KEY_COST;
+}
+
 static enum verdict judge(struct imap_session *s, struct imap_searching *q, uint32_t i, const struct imap_entry *e,
 			  enum level level)
 {
@@ -163,7 +183,9 @@ static enum verdict judge(struct imap_session *s, struct imap_searching *q, uint
 		if (level_of(key) > level)
 			return LATER;
 		q->content.read += KEY_COST;
-		return load(q, key) && ask(s, q, key, e) ? YES : NO;
+		if (!q->content.error)
+			q->content.error = imap_content_work(&q->content, key_work(s, q, key));
+		return !q->content.error && load(q, key) && ask(s, q, key, e) ? YES : NO;
 	}
 	for (i = key->inside; i; i = key_at(q, i)->next) {
 		enum verdict one = judge(s, q, i, e, level);
@@ -259,8 +281,10 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q)
 	if (s->attempting && q->has_texts)
 		return 1;
 	for (q->content.read = 0; s->next < n && q->content.read < slice; s->next++) {
-		if (q->has_sets)
+		if (q->has_sets) {
 			s->next = candidate_find(s, q, 0, s->next);
+			q->content.worked += q->keys.len / sizeof(struct imap_key);
+		}
 		if (s->next >= n)
 			break;
 		if (!e[s->next].gone && matches(s, q, &e[s->next]) && !q->content.error)
@@ -296,10 +320,16 @@ static int matches_report(struct imap_session *s, struct imap_searching *q, stru
 static int choose(struct imap_session *s, struct imap_searching *q)
 {
 	struct imap_key *key = (struct imap_key *)(void *)q->keys.data;
+	const size_t n = q->keys.len / sizeof(*key), set_size = imap_view_count(&s->view) / 8 + 1;
+	size_t sets = 0;
+	int ret;
 
-	for (size_t i = 0; i < q->keys.len / sizeof(*key); i++) {
-		int ret;
-
+	for (size_t i = 0; i < n; i++)
+		sets += key[i].kind == IMAP_KEY_SET;
+	ret = imap_reserve(s, q->keys.cap, sets * set_size);
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < n; i++) {
 		q->result.modseq |= key[i].kind == IMAP_KEY_MODSEQ;
 		q->has_texts |= level_of(&key[i]) >= LEVEL_HEADER;
 		if (key[i].kind != IMAP_KEY_SET)
@@ -307,11 +337,29 @@ static int choose(struct imap_session *s, struct imap_searching *q)
 		q->has_sets = true;
 		key[i].bits = s->chosen.len;
 		ret = imap_view_choose(&s->view, &key[i].text, key[i].uid, &s->chosen);
-		if (ret && ret != -ERANGE)
+		if (!ret || ret == -ERANGE)
+			ret = imap_content_work(&q->content, set_size + key[i].text.len);
+		if (ret)
 			return ret;
 	}
 	s->condstore |= q->result.modseq;
 	return 0;
+}
+
+static enum imap_reason choice_reason(int error)
+{
+	switch (error) {
+	case 0:
+		return IMAP_REASON_NONE;
+	case -EINVAL:
+		return IMAP_REASON_SYNTAX;
+	case -ENOMEM:
+		return IMAP_REASON_NO_MEMORY;
+	case -EUSERS:
+		return IMAP_REASON_MEMORY;
+	default:
+		return IMAP_REASON_TRY_AGAIN;
+	}
 }
 
 /* The arguments before the search keys. */
@@ -334,7 +382,7 @@ static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, e
 {
 	struct imap_text charset = { (const uint8_t *)"UTF-8", 5 };
 	struct imap_searching *q;
-	int ret;
+	enum imap_reason reason;
 
 	if (keel_buffer_reserve(&s->plan, sizeof(*q)))
 		return IMAP_REASON_NO_MEMORY;
@@ -345,16 +393,18 @@ static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, e
 	q->now = s->backend->now(s->arg);
 	memcpy(&q->threads.seed, s->view.id, sizeof(q->threads.seed));
 	s->searching = q;
-	if (!arguments_take(c, q, &charset) || !imap_keys_take(c, &q->keys))
-		return q->keys.failed ? IMAP_REASON_NO_MEMORY : IMAP_REASON_SYNTAX;
+	if (!arguments_take(c, q, &charset))
+		return IMAP_REASON_SYNTAX;
+	reason = imap_keys_take(c, &q->keys);
 	if (verb == VERB_SEARCH && s->rev2 && !q->result.options)
 		q->result.options = IMAP_RESULT_ALL; /* RFC 9051 6.4.4 */
-	ret = choose(s, q);
-	if (ret)
-		return ret == -ENOMEM ? IMAP_REASON_NO_MEMORY : IMAP_REASON_SYNTAX;
+	if (reason == IMAP_REASON_NONE)
+		reason = choice_reason(choose(s, q));
 	/* RFC 5182 2.1: BAD keeps the saved result, NO leaves it empty. */
-	if (q->result.options & IMAP_RESULT_SAVE)
+	if (reason != IMAP_REASON_SYNTAX && q->result.options & IMAP_RESULT_SAVE)
 		keel_buffer_free(&s->view.saved);
+	if (reason != IMAP_REASON_NONE)
+		return reason;
 	return imap_text_is(&charset, "UTF-8") || imap_text_is(&charset, "US-ASCII") ? IMAP_REASON_NONE
 										     : IMAP_REASON_CHARSET;
 }
@@ -369,12 +419,16 @@ static void search_run(struct imap_session *s, struct imap_cursor *c, enum searc
 		(reason == IMAP_REASON_SYNTAX ? imap_error : imap_refuse)(s, reason, out);
 		return;
 	}
-	ret = matches_collect(s, s->searching);
+	ret = s->begun ? imap_reserve(s, imap_searching_memory(s) + s->found.cap, 0) : 0;
+	if (!ret)
+		ret = matches_collect(s, s->searching);
 	if (!ret)
 		ret = imap_order_step(&s->searching->order);
 	if (!ret)
 		ret = matches_report(s, s->searching, out);
-	if (ret < 0)
+	if (ret == -EMSGSIZE)
+		imap_refuse(s, IMAP_REASON_SEARCH_TEXT, out);
+	else if (ret < 0)
 		imap_fail(s, ret, out);
 	else if (!ret)
 		imap_done(s, NULL, texts[verb], out);

@@ -7,6 +7,7 @@
 
 #define LINE_KEPT 512                /* octets of memory that an idle session keeps for commands */
 #define LINE_HEAD (IMAP_TAG_MAX + 4) /* octets that show whether a command is ID */
+#define LINE_TAIL 64                 /* octets that show whether a line announces a literal */
 
 struct imap_session *imap_session_new(const struct imap_config *config)
 {
@@ -45,7 +46,20 @@ void imap_session_free(struct imap_session **at)
 size_t imap_session_memory(const struct imap_session *s)
 {
 	return s->self.cap + s->line.cap + s->login.cap + s->append_memory.cap + s->keywords.cap + s->view.entries.cap +
-	       s->plan.cap + s->chosen.cap + s->found.cap;
+	       s->view.saved.cap + s->plan.cap + s->chosen.cap + s->found.cap + imap_searching_memory(s) +
+	       imap_listing_memory(s);
+}
+
+int imap_yield(const struct imap_session *s)
+{
+	return s->backend->yield ? s->backend->yield(s->arg) : 0;
+}
+
+int imap_reserve(const struct imap_session *s, size_t used, size_t more)
+{
+	if (used + more <= IMAP_MEMORY_SMALL || !s->backend->reserve)
+		return 0;
+	return s->backend->reserve(s->arg, imap_session_memory(s), more);
 }
 
 void imap_session_greet(struct imap_session *s, bool secure, bool plaintext, enum imap_reason refuse,
@@ -79,6 +93,7 @@ static void clear_line(struct imap_session *s)
 {
 	s->line_from = 0;
 	s->literals = 0;
+	s->skipped = 0;
 	if (s->state == IMAP_STATE_EARLY)
 		keel_buffer_wipe(&s->line);
 	else if (s->line.cap > LINE_KEPT || s->line.failed)
@@ -196,8 +211,31 @@ static void take_line(struct imap_session *s, struct keel_buffer *out)
 		refuse_line(s, IMAP_REASON_TOO_LONG, out);
 	else
 		imap_run(s, out);
-	if (s->mode != IMAP_MODE_WORK)
+	if (s->mode != IMAP_MODE_WORK || s->reporting)
 		clear_line(s);
+}
+
+/* Of a line that is too long, only the tag and the end are kept. */
+static void line_skip(struct imap_session *s, const uint8_t *from, size_t n, struct keel_buffer *out)
+{
+	s->skipped += s->skipped ? n : s->line.len + n;
+	if (s->skipped > IMAP_LINE_SKIPPED) {
+		imap_session_expire(s, IMAP_REASON_TOO_LONG, out);
+		return;
+	}
+	if (keel_buffer_append(&s->line, from, n)) {
+		imap_session_expire(s, IMAP_REASON_NO_MEMORY, out);
+		return;
+	}
+	if (s->line.len > LINE_HEAD + LINE_TAIL) {
+		const size_t gap = s->line.len - LINE_HEAD - LINE_TAIL;
+
+		memmove(s->line.data + LINE_HEAD, s->line.data + LINE_HEAD + gap, LINE_TAIL);
+		s->line.len -= gap;
+		s->line_from = s->line_from > LINE_HEAD + gap ? s->line_from - gap : 0;
+	}
+	if (from[n - 1] == '\n')
+		refuse_line(s, is_followed(s) ? IMAP_REASON_TOO_LONG : IMAP_REASON_LINE_LIMIT, out);
 }
 
 /* Takes octets up to the end of a line. */
@@ -209,6 +247,10 @@ static void collect(struct imap_session *s, const uint8_t **at, const uint8_t *e
 	const uint8_t *cr;
 
 	*at += n;
+	if (s->skipped || (reason == IMAP_REASON_TOO_LONG && s->state != IMAP_STATE_EARLY)) {
+		line_skip(s, from, n, out);
+		return;
+	}
 	if (reason != IMAP_REASON_NONE) {
 		/* where the next command begins is not known */
 		imap_session_expire(s, reason, out);
@@ -301,13 +343,18 @@ uint64_t imap_session_literal_left(const struct imap_session *s)
 
 void imap_session_work(struct imap_session *s, struct keel_buffer *out)
 {
-	struct imap_cursor c = { s->line.data + s->args, s->line.data + s->line.len };
+	struct imap_cursor c;
 
 	if (s->mode != IMAP_MODE_WORK)
 		return;
+	if (s->reporting) {
+		imap_reporting_continue(s, out);
+		return;
+	}
+	c = (struct imap_cursor){ s->line.data + s->args, s->line.data + s->line.len };
 	s->full = out->len + IMAP_SLICE;
 	s->command->run(s, &c, out);
 	s->begun = true;
-	if (s->mode != IMAP_MODE_WORK)
+	if (s->mode != IMAP_MODE_WORK || s->reporting)
 		clear_line(s);
 }

@@ -11,6 +11,7 @@
 #define IMAP_LINE_EARLY (8u << 10) /* octets of a command with its literals, before the login */
 #define IMAP_LINE_ID (68u << 10)   /* the same for ID: 30 pairs of 30 and 1024 octets, all escaped (RFC 2971 3.3) */
 #define IMAP_LINE_LATE (256u << 10)
+#define IMAP_LINE_SKIPPED (1u << 20) /* octets of a longer one that are read, so that the session can go on */
 
 enum imap_state {
 	IMAP_STATE_EARLY = 1 << 0, /* not authenticated */
@@ -31,6 +32,13 @@ enum imap_mode {
 	IMAP_MODE_TLS,      /* imap_session_secured() is due */
 	IMAP_MODE_COMPRESS, /* IMAP_EVENT_COMPRESS is due */
 	IMAP_MODE_CLOSE,
+};
+
+/* Why the session is at WORK although its handler has ended: more has changed than one slice can report. */
+enum imap_reporting {
+	IMAP_REPORTING_NONE,
+	IMAP_REPORTING_COMPLETION, /* the tagged response follows */
+	IMAP_REPORTING_IDLE,
 };
 
 struct imap_session;
@@ -74,6 +82,7 @@ struct imap_session {
 	unsigned literals;        /* in line */
 	size_t line_from;         /* in line: behind the last literal */
 	uint64_t literal;         /* octets still to come */
+	size_t skipped;           /* octets of a line that is too long */
 
 	const struct imap_command *command;
 	size_t args; /* in line: behind the verb */
@@ -94,7 +103,8 @@ struct imap_session {
 	bool qresync;            /* ENABLE QRESYNC */
 	bool vanished;           /* the end of this command has reported expunges to such a client */
 	bool compressed;
-	bool rev2; /* ENABLE IMAP4rev2 */
+	bool compress_due; /* when the command has ended */
+	bool rev2;         /* ENABLE IMAP4rev2 */
 
 	struct imap_append *append; /* in append_memory, or NULL */
 	struct keel_buffer append_memory;
@@ -109,10 +119,13 @@ struct imap_session {
 	struct keel_buffer found;         /* what they have found or read */
 	struct imap_fetching *fetching;   /* in plan, or NULL */
 	struct imap_searching *searching; /* the same */
+	struct imap_listing *listing;     /* the same */
 	size_t next;                      /* message of the view */
 	size_t full;                      /* octets of out at which the slice ends */
 	bool torn;                        /* what was sent ends inside an answer */
 	bool some_gone;                   /* a message was asked for that is not there any more */
+	uint8_t reporting;                /* enum imap_reporting */
+	const char *answer, *text;        /* of the tagged response that it delays; its code is in found */
 
 	unsigned refusals; /* not yet told by imap_session_refused() */
 	uint8_t refused[IMAP_REASON_COUNT];
@@ -122,7 +135,7 @@ struct imap_session {
 
 /* "* text" */
 void imap_untagged(struct keel_buffer *out, const char *text);
-/* Ends the command: changes of the mailbox, then "tag OK [code] text". code: NULL = none. */
+/* Ends the command: changes of the mailbox, then "tag OK [code] text". code: NULL = none. text is static. */
 void imap_done(struct imap_session *s, const char *code, const char *text, struct keel_buffer *out);
 /* The same; code is freed. Without memory for the code the session ends. */
 void imap_done_with(struct imap_session *s, struct keel_buffer *code, const char *text, struct keel_buffer *out);
@@ -133,12 +146,23 @@ void imap_error(struct imap_session *s, enum imap_reason reason, struct keel_buf
 /* Ends it with what a backend's error means, unless that only stops an attempt. */
 void imap_fail(struct imap_session *s, int error, struct keel_buffer *out);
 void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *out);
+/* The next slice while s->reporting. */
+void imap_reporting_continue(struct imap_session *s, struct keel_buffer *out);
+
+/* ---- report.c: what has changed in the open mailbox ---- */
+/* Reports about a slice of it, and sets *more if that was not all. keep_numbers: no message's number changes. */
+enum imap_reason imap_changes_report(struct imap_session *s, bool keep_numbers, bool *more, struct keel_buffer *out);
 /* "* 3 FETCH (FLAGS (\Seen))", with UID and MODSEQ where they are due. */
 void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out);
 /* "* OK [HIGHESTMODSEQ n]" */
 void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out);
 /* Brings the view up to date; the client is told at the end of the command. 0 or -errno. */
 int imap_catch_up(struct imap_session *s);
+
+/* ---- session.c: the backend's optional functions; 0 or -errno ---- */
+int imap_yield(const struct imap_session *s);
+/* For a command that already uses 'used' bytes. */
+int imap_reserve(const struct imap_session *s, size_t used, size_t more);
 
 /* ---- command.c: a whole command lies in s->line ------------------------------------------------------------ */
 void imap_run(struct imap_session *s, struct keel_buffer *out);
@@ -202,9 +226,12 @@ int imap_keywords_load(struct imap_session *s);
 const char *imap_keyword(const struct imap_session *s, unsigned index);
 bool imap_entry_has_keyword(const struct imap_session *s, const struct imap_entry *e, const struct imap_text *name);
 
-/* ---- fetch.c, search.c: what they hold besides s->plan -------------------------------------------------------------- */
+/* ---- fetch.c, search.c, list.c: what they hold besides s->plan ------------------------------------------------------ */
 void imap_fetching_end(struct imap_session *s);
 void imap_searching_end(struct imap_session *s);
+void imap_listing_end(struct imap_session *s);
+size_t imap_searching_memory(const struct imap_session *s);
+size_t imap_listing_memory(const struct imap_session *s);
 
 /* ---- the commands -------------------------------------------------------------------------------------------------- */
 #define IMAP_HANDLER(name) void name(struct imap_session *s, struct imap_cursor *c, struct keel_buffer *out)

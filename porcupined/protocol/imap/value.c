@@ -9,6 +9,7 @@
 #include "porcupined/protocol/imap/string.h"
 
 #define LAZY_SIZE_MAX (1u << 20) /* bytes of a message that PREVIEW (LAZY) reads */
+#define FIELDS_STEP (256u << 10) /* bytes of a header, times the names that they are compared with */
 
 /* Cuts from..to to what was asked for. */
 static void cut(const struct imap_attribute *a, uint64_t *from, uint64_t *to)
@@ -58,23 +59,47 @@ static int find_section(struct imap_fetching *f, const struct imap_attribute *a,
 	return ret;
 }
 
+/* imap_fields_append() for a piece of the header at a time. */
+static int fields_select(struct imap_fetching *f, const struct imap_attribute *a, struct message_text header,
+			 struct keel_buffer *out)
+{
+	const struct imap_name *names = (const struct imap_name *)(const void *)f->names.data + a->name;
+
+	for (;;) {
+		size_t len = header.len;
+		struct message_field field;
+		struct keel_cursor c;
+		int ret;
+
+		keel_cursor_init(&c, header.at, header.len);
+		while (len == header.len && len * a->names > FIELDS_STEP && message_field_next(&c, &field)) {
+			const size_t end = (size_t)(field.lines.at - header.at) + field.lines.len;
+
+			if (end * a->names > FIELDS_STEP)
+				len = end;
+		}
+		ret = imap_fields_append(out, header.at, len, names, a->names, a->except);
+		if (!ret)
+			ret = imap_content_work(&f->content, len * a->names);
+		if (ret || len == header.len)
+			return ret;
+		out->len -= 2; /* the empty line */
+		header = (struct message_text){ header.at + len, header.len - len };
+	}
+}
+
 static int put_fields(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a, uint32_t part,
 		      struct keel_buffer *out)
 {
-	const struct imap_name *names = (const struct imap_name *)(const void *)f->names.data + a->name;
+	const struct keel_buffer *own = a->common ? &f->content.fields : &f->content.head;
+	struct message_text header = { own->data, own->len };
 	uint64_t from = 0, to;
 	int ret;
 
 	keel_buffer_clear(&s->found);
-	if (a->levels) {
-		const struct message_text header = message_structure_header(&f->content.structure, part);
-
-		ret = imap_fields_append(&s->found, header.at, header.len, names, a->names, a->except);
-	} else {
-		const struct keel_buffer *header = a->common ? &f->content.fields : &f->content.head;
-
-		ret = imap_fields_append(&s->found, header->data, header->len, names, a->names, a->except);
-	}
+	if (a->levels)
+		header = message_structure_header(&f->content.structure, part);
+	ret = fields_select(f, a, header, &s->found);
 	if (ret)
 		return ret;
 	to = s->found.len;

@@ -3,6 +3,10 @@
 
 #include <errno.h>
 
+#include "tools/lib/keel/sort.h"
+
+#define WIDE_MIN 16384u /* messages of a range whose bits are dear enough to set only once */
+
 static void span_add(struct imap_span *span, uint64_t key)
 {
 	if (!span->end || key < span->first)
@@ -130,15 +134,20 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 	return ret;
 }
 
-void imap_view_compact(struct imap_view *v)
+void imap_view_mark_changed(struct imap_view *v, struct imap_entry *e)
 {
-	size_t n, end;
+	e->changed = v->changed = true;
+	span_add(&v->changed_span, e->key);
+}
+
+void imap_view_compact(struct imap_view *v, size_t first, size_t end)
+{
+	size_t n;
 	struct imap_entry *e = imap_view_entries(v, &n);
-	const size_t first = imap_view_span(v, &v->gone_span, &end), told = v->told;
+	const size_t told = v->told;
 	size_t kept = first;
 
-	if (!v->gone)
-		return;
+	v->gone_span.end = e[first].key;
 	for (size_t i = first; i < end; i++) {
 		if (!e[i].gone) {
 			e[kept++] = e[i];
@@ -155,8 +164,9 @@ void imap_view_compact(struct imap_view *v)
 		memmove(e + kept, e + end, (n - end) * sizeof(*e));
 		v->entries.len -= (end - kept) * sizeof(*e);
 	}
-	v->gone = 0;
-	v->gone_span = (struct imap_span){ 0 };
+	v->gone -= end - kept;
+	if (!v->gone)
+		v->gone_span = (struct imap_span){ 0 };
 }
 
 /* ---- sequence-sets (RFC 3501 9) -------------------------------------------------------------------------- */
@@ -202,24 +212,67 @@ static void set_bits(uint8_t *bits, size_t from, size_t to)
 		bits[from / 8] |= (uint8_t)(1u << from % 8);
 }
 
-static void uids_choose(const struct imap_view *v, uint32_t first, uint32_t last, uint8_t *bits)
+/* The bits of a set. A long command can name the same wide range many times, so those are merged first. */
+struct choice {
+	uint8_t *bits;
+	struct keel_buffer wide; /* struct index_range */
+};
+
+struct index_range {
+	size_t from, to;
+};
+
+static void choice_add(struct choice *choice, size_t from, size_t to)
+{
+	const struct index_range range = { from, to };
+
+	if (to - from < WIDE_MIN || keel_buffer_append(&choice->wide, &range, sizeof(range)))
+		set_bits(choice->bits, from, to);
+}
+
+static int range_compare(const void *a, const void *b)
+{
+	const struct index_range *x = a, *y = b;
+
+	return (x->from > y->from) - (x->from < y->from);
+}
+
+static void choice_end(struct choice *choice)
+{
+	struct index_range *ranges = (struct index_range *)(void *)choice->wide.data;
+	const size_t n = choice->wide.len / sizeof(*ranges);
+	size_t done = 0;
+
+	if (!n)
+		return;
+	keel_sort(ranges, n, sizeof(*ranges), range_compare);
+	for (size_t i = 0; i < n; i++) {
+		if (ranges[i].to <= done)
+			continue;
+		set_bits(choice->bits, ranges[i].from > done ? ranges[i].from : done, ranges[i].to);
+		done = ranges[i].to;
+	}
+	keel_buffer_free(&choice->wide);
+}
+
+static void uids_choose(const struct imap_view *v, uint32_t first, uint32_t last, struct choice *choice)
 {
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(v, &n);
 
-	set_bits(bits, first_from(e, n, first), last == UINT32_MAX ? n : first_from(e, n, last + 1));
+	choice_add(choice, first_from(e, n, first), last == UINT32_MAX ? n : first_from(e, n, last + 1));
 }
 
-static void saved_choose(const struct imap_view *v, uint8_t *bits)
+static void saved_choose(const struct imap_view *v, struct choice *choice)
 {
 	const struct imap_uid_range *range = (const struct imap_uid_range *)(const void *)v->saved.data;
 
 	for (size_t i = 0; i < v->saved.len / sizeof(*range); i++)
-		uids_choose(v, range[i].first, range[i].last, bits);
+		uids_choose(v, range[i].first, range[i].last, choice);
 }
 
 /* A number or a range. Returns 0, -EINVAL, or -ERANGE after choosing the messages that do exist. */
-static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool uid, uint8_t *bits)
+static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool uid, struct choice *choice)
 {
 	size_t n;
 	const struct imap_entry *e = imap_view_entries(v, &n);
@@ -238,11 +291,11 @@ static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool u
 		last = other;
 	}
 	if (uid) {
-		uids_choose(v, first, last, bits);
+		uids_choose(v, first, last, choice);
 		return 0;
 	}
 	if (first && first <= n)
-		set_bits(bits, first - 1, last < n ? last : n);
+		choice_add(choice, first - 1, last < n ? last : n);
 	return first && last <= n ? 0 : -ERANGE;
 }
 
@@ -251,25 +304,25 @@ int imap_view_choose(const struct imap_view *v, const struct imap_text *set, boo
 	struct imap_cursor c = { (uint8_t *)set->at, (uint8_t *)set->at + set->len };
 	const size_t octets = imap_view_count(v) / 8 + 1, at = bits->len;
 	bool saved = false, beyond = false;
+	struct choice choice = { 0 };
+	int ret = 0;
 
 	if (keel_buffer_reserve(bits, octets))
 		return -ENOMEM;
 	memset(bits->data + at, 0, octets);
 	bits->len += octets;
+	choice.bits = bits->data + at;
 	do {
-		int ret = 0;
-
 		if (imap_take(&c, '$'))
 			saved = true;
 		else
-			ret = range_choose(v, &c, uid, bits->data + at);
-		if (ret == -EINVAL)
-			return ret;
+			ret = range_choose(v, &c, uid, &choice);
 		beyond |= ret == -ERANGE;
-	} while (imap_take(&c, ','));
+	} while (ret != -EINVAL && imap_take(&c, ','));
 	if (saved)
-		saved_choose(v, bits->data + at);
-	return c.at != c.end ? -EINVAL : beyond ? -ERANGE : 0;
+		saved_choose(v, &choice);
+	choice_end(&choice);
+	return ret == -EINVAL || c.at != c.end ? -EINVAL : beyond ? -ERANGE : 0;
 }
 
 size_t imap_chosen_next(const struct keel_buffer *bits, size_t from)

@@ -66,8 +66,10 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes);
 struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key);
 /* Returns the index of the first entry in the span, and sets *end behind the last. */
 size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end);
-/* Drops entries that are gone: the client knows. */
-void imap_view_compact(struct imap_view *v);
+/* Drops the entries between those indexes that are gone: the client knows. None after end is gone. */
+void imap_view_compact(struct imap_view *v, size_t first, size_t end);
+/* The entry's flags are reported at the end of the command. */
+void imap_view_mark_changed(struct imap_view *v, struct imap_entry *e);
 
 /* Appends a bit for each message, set for those in a sequence-set. 0; -EINVAL: syntax; -ERANGE: a number that the mailbox does not have (UIDs may
  * name what is not there), and the bits of the others are set; -ENOMEM. */

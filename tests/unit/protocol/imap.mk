@@ -8,6 +8,7 @@ $(eval $(call unit,imap_order,tests/unit/protocol/imap/order.c porcupined/protoc
 # whole sessions, with an account in memory
 IMAP_ACCOUNT := $(patsubst %,tests/unit/protocol/imap/%.c,account backend) $(IMAP) $(IMAP_KEEL) $(MESSAGE)
 imap_sessions = $(eval $(call unit,imap_$(1),tests/unit/protocol/imap/$(1).c $(IMAP_ACCOUNT),,-lunistring))
+$(call imap_sessions,limit)
 $(call imap_sessions,matrix)
 $(call imap_sessions,slice)
 

@@ -45,6 +45,7 @@ struct account {
 	struct imap_change changes[ACCOUNT_CHANGES];
 	size_t changed;
 	bool overflow;
+	size_t batch; /* changes that one call gives; 0 = all */
 
 	const struct account_message *reading;
 	size_t read;  /* octets of it */
@@ -59,6 +60,8 @@ struct account {
 	uint8_t outcomes[IMAP_ATTEMPT_MESSAGES];
 	size_t submitted; /* messages of the change whose result() is due */
 	int submit_error;
+
+	unsigned yields;
 
 	char fails[32]; /* the function whose next call gives error */
 	int error;

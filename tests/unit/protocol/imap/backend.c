@@ -14,7 +14,7 @@
 
 static bool call_waits(struct account *a, const char *name)
 {
-	static const char *const never[] = { "changes", "keywords", "body_begin", "body_data" };
+	static const char *const never[] = { "changes", "keywords", "body_begin", "body_data", "yield", "reserve" };
 
 	for (size_t i = 0; i < sizeof(never) / sizeof(*never); i++)
 		if (!strcmp(name, never[i]))
@@ -178,11 +178,29 @@ static void close_mailbox(void *arg)
 static int changes(void *arg, struct keel_buffer *out)
 {
 	struct account *a = arg;
-	const size_t n = a->changed;
+	const size_t n = a->batch && a->batch < a->changed ? a->batch : a->changed;
+	int ret;
 
 	FAIL("changes");
-	a->changed = 0;
-	return a->overflow ? -EOVERFLOW : keel_buffer_append(out, a->changes, n * sizeof(*a->changes));
+	ret = a->overflow ? -EOVERFLOW : keel_buffer_append(out, a->changes, n * sizeof(*a->changes));
+	a->changed -= n;
+	memmove(a->changes, a->changes + n, a->changed * sizeof(*a->changes));
+	return ret ? ret : a->changed > 0;
+}
+
+static int yield(void *arg)
+{
+	struct account *a = arg;
+
+	FAIL("yield");
+	a->yields++;
+	return 0;
+}
+
+static int reserve(void *arg, size_t held, size_t more)
+{
+	FAIL("reserve");
+	return 0;
 }
 
 static int expunged(void *arg, uint64_t since, struct keel_buffer *uids)
@@ -544,4 +562,6 @@ const struct imap_backend backend_functions = {
 	.body_drop = body_drop,
 	.body_store = body_submit,
 	.result = change_result,
+	.yield = yield,
+	.reserve = reserve,
 };

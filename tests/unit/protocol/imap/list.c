@@ -28,7 +28,7 @@ static const struct dialogue dialogues[] = {
 	LOGIN "C: a LIST\nS: a" SYNTAX "C: a LIST \"\"\nS: a" SYNTAX "C: a LIST \"\" (\nS: a" SYNTAX "C: a LIST \"\" (a b\nS: a" SYNTAX "C: a LIST \"\" a b\nS: a" SYNTAX
 	"C: a LIST % *\nS: a" SYNTAX "C: a LSUB (SUBSCRIBED) \"\" *\nS: a" SYNTAX "C: a LSUB \"\" * RETURN (CHILDREN)\nS: a" SYNTAX "C: a LIST (X) \"\" *\nS: a" SYNTAX
 	"C: a LIST \"\" * RETURN (X)\nS: a" SYNTAX "C: a LIST \"\" * RETURN CHILDREN\nS: a" SYNTAX "C: a LIST (SUBSCRIBED \"\" *\nS: a" SYNTAX "C: a LIST \"\" () \nS: a" SYNTAX
-	"C: a LIST \"\" (a a a a a a a a a a a a a a a a a)\nS: a" SYNTAX LOGOUT },
+	"C: a LIST \"\" (a a a a a a a a a a a a a a a a a\nS: a" SYNTAX LOGOUT },
 { "3501-6.3.9 LSUB: % shows a level for the subscribed names below it, as one that cannot be selected",
 	"B: a\nB: a/b\nU: a/b\nU: c/d/e\nU: INBOX\n" LOGIN "C: a LSUB \"\" *\nS: * LSUB () \"/\" \"INBOX\"\nS: * LSUB () \"/\" \"a/b\"\nS: * LSUB () \"/\" \"c/d/e\"\n" OK
 	"C: a LSUB \"\" %\nS: * LSUB () \"/\" \"INBOX\"\nS: * LSUB (\\Noselect) \"/\" \"a\"\nS: * LSUB (\\Noselect) \"/\" \"c\"\n" OK

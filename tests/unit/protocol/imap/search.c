@@ -64,8 +64,9 @@ static const struct dialogue dialogues[] = {
 { "4731-3.2 with RETURN the MODSEQ is that of what is told",
 	BEGIN "C: a SEARCH RETURN (MIN) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 MODSEQ 1\nS: * OK [HIGHESTMODSEQ 4] Greatest\nS: a OK Searched\nC: a SEARCH RETURN (MAX) 1:3 MODSEQ 1\nS: * ESEARCH (TAG \"a\") MAX 3 MODSEQ 3\nS: a OK Searched\n"
 	"C: a SEARCH RETURN (MIN MAX) MODSEQ 2\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4 MODSEQ 4\nS: a OK Searched\nC: a SEARCH RETURN (MIN COUNT) MODSEQ 1\nS: * ESEARCH (TAG \"a\") MIN 1 COUNT 4 MODSEQ 4\nS: a OK Searched\n" LOGOUT },
-{ "search: at most 32 keys read whole messages",
-	BEGIN FOUND(EIGHT EIGHT EIGHT EIGHT "SEEN", " 1") BAD(EIGHT EIGHT EIGHT EIGHT "TEXT n") LOGOUT },
+{ "3501-6.4.4 a chain of ORs, nested to the left or to the right",
+	BEGIN FOUND("OR OR OR 1 2 9 4", " 1 2 4") FOUND("OR 1 OR 9 OR 3 4 UNSEEN", " 3 4") FOUND("OR OR 1 OR 9 2 NOT OR 1 OR 2 3", " 1 2 4") FOUND("OR OR 9 3 (OR 1 2 SEEN)", " 1 3")
+	FOUND(EIGHT EIGHT EIGHT EIGHT "TEXT n SEEN", " 1") BAD("OR OR 1 2") BAD("OR 1 OR 2") BAD("OR 1 OR") BAD("(OR OR 1 2) 3") LOGOUT },
 { "3501-6.4.4 numbers beyond the mailbox match nothing; a space may end the command",
 	BEGIN FOUND("1:100 NOT DELETED", " 1 2 4") FOUND("7,9:8", "") FOUND("9:*", " 4") FOUND("2,100", " 2") FOUND("NOT 9", " 1 2 3 4") FOUND("ALL ", " 1 2 3 4") FOUND("OR 1 2 ", " 1 2")
 	FOUND("OR UID 4 (1:2 2:3)", " 2 4") FOUND("OR 4 SEEN", " 1 4") BAD("OR 1 ") BAD("(ALL ") BAD("9,x") LOGOUT },

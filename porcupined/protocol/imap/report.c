@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Untagged responses about changes of the open mailbox, a slice at a time. */
+#include <errno.h>
+
+#include "porcupined/protocol/imap/session.h"
+
+#define SLICE_EXPUNGES 4096u
+
+static void tell_expunged(const struct imap_view *v, size_t first, size_t end, struct keel_buffer *out)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+
+	/* from the end: the numbers before are still right. What came and went since has none */
+	for (size_t i = end < v->told ? end : v->told; i > first; i--)
+		if (e[i - 1].gone) {
+			keel_buffer_puts(out, "* ");
+			keel_buffer_decimal(out, i);
+			keel_buffer_puts(out, " EXPUNGE\r\n");
+		}
+}
+
+/* RFC 7162 3.2.10: replaces EXPUNGE. */
+static void tell_vanished(const struct imap_view *v, size_t first, size_t end, struct keel_buffer *out)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(v, &n);
+	struct imap_run run = { 0 };
+
+	for (size_t i = first; i < end && i < v->told; i++) {
+		if (!e[i].gone)
+			continue;
+		if (!run.first)
+			keel_buffer_puts(out, "* VANISHED ");
+		imap_run_add(&run, e[i].uid, out);
+	}
+	if (!run.first)
+		return;
+	imap_run_add(&run, 0, out);
+	keel_buffer_puts(out, "\r\n");
+}
+
+/* Reports the last of the expunged messages, and drops them from the view. */
+static void expunges_report(struct imap_session *s, struct keel_buffer *out)
+{
+	struct imap_view *v = &s->view;
+	size_t n, end, first = imap_view_span(v, &v->gone_span, &end);
+	const struct imap_entry *e = imap_view_entries(v, &n);
+
+	if (v->gone > SLICE_EXPUNGES) {
+		first = end;
+		for (size_t found = 0; found < SLICE_EXPUNGES;)
+			found += e[--first].gone;
+	}
+	if (s->qresync)
+		tell_vanished(v, first, end, out);
+	else
+		tell_expunged(v, first, end, out);
+	imap_view_compact(v, first, end);
+	s->vanished = s->qresync;
+}
+
+void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out)
+{
+	size_t n;
+	const struct imap_entry *e = imap_view_entries(&s->view, &n) + index;
+	const bool uid = s->by_uid || s->condstore || s->rev2;
+
+	keel_buffer_puts(out, "* ");
+	keel_buffer_decimal(out, index + 1);
+	keel_buffer_puts(out, " FETCH (");
+	if (uid) {
+		keel_buffer_puts(out, "UID ");
+		keel_buffer_decimal(out, e->uid);
+	}
+	if (s->condstore) {
+		keel_buffer_puts(out, " MODSEQ (");
+		keel_buffer_decimal(out, e->modseq);
+		keel_buffer_putc(out, ')');
+	}
+	if (flags) {
+		keel_buffer_puts(out, uid ? " FLAGS " : "FLAGS ");
+		imap_flags_append(s, e, out);
+	}
+	keel_buffer_puts(out, ")\r\n");
+}
+
+/* Another session may have given a changed or new message a keyword that is new to this one. */
+static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
+{
+	size_t n, end;
+	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
+
+	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
+		if (e[i].changed) {
+			flags |= e[i].flags;
+			digests |= e[i].keyword_digest;
+		}
+	for (size_t i = s->view.told; i < n; i++) {
+		flags |= e[i].flags;
+		digests |= e[i].keyword_digest;
+	}
+	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
+		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
+	return digests || flags & ~known & ~(1u << 31) ? imap_keywords_refresh(s, out) : 0;
+}
+
+static void tell_flags(struct imap_session *s, struct keel_buffer *out)
+{
+	size_t n, end;
+	struct imap_entry *e = imap_view_entries(&s->view, &n);
+	const size_t full = out->len + IMAP_SLICE;
+
+	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++) {
+		if (!e[i].changed)
+			continue;
+		if (out->len >= full) {
+			s->view.changed_span.first = e[i].key;
+			return;
+		}
+		e[i].changed = false;
+		imap_tell_entry(s, i, true, out);
+	}
+	s->view.changed = false;
+}
+
+void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out)
+{
+	const struct imap_view *v = &s->view;
+
+	/* A client that resynchronizes from this value must still learn of the expunges that are held back. */
+	keel_buffer_puts(out, "* OK [HIGHESTMODSEQ ");
+	keel_buffer_decimal(out, v->gone ? v->gone_modseq - 1 : v->highestmodseq);
+	keel_buffer_puts(out, "] Greatest\r\n");
+	s->condstore_answered = s->condstore;
+}
+
+/* Applies one batch of changes to the view. Returns 1 if more remain, 0, or -errno. */
+static int changes_apply(struct imap_session *s)
+{
+	struct keel_buffer changes = { 0 };
+	const int more = s->backend->changes(s->arg, &changes);
+	int ret = more < 0 ? more : changes.failed;
+
+	if (!ret)
+		ret = imap_view_apply(&s->view, &changes);
+	keel_buffer_free(&changes);
+	return ret ? ret : more;
+}
+
+int imap_catch_up(struct imap_session *s)
+{
+	for (;;) {
+		int ret = changes_apply(s);
+
+		if (ret <= 0)
+			return ret;
+		ret = imap_yield(s);
+		if (ret)
+			return ret;
+	}
+}
+
+enum imap_reason imap_changes_report(struct imap_session *s, bool keep_numbers, bool *more, struct keel_buffer *out)
+{
+	struct imap_view *v = &s->view;
+	const int ret = changes_apply(s);
+
+	*more = ret > 0;
+	if (ret == -EUSERS)
+		return IMAP_REASON_MEMORY_BEHIND;
+	if (ret < 0)
+		return ret == -EOVERFLOW ? IMAP_REASON_BEHIND : IMAP_REASON_NO_MEMORY;
+	if (!*more && v->gone && !keep_numbers) {
+		expunges_report(s, out);
+		*more = v->gone;
+	}
+	if (*more)
+		return IMAP_REASON_NONE;
+	if (keywords_catch_up(s, out))
+		return IMAP_REASON_NO_MEMORY;
+	if (imap_view_count(v) > v->told) {
+		imap_recent_claim(s, v->told);
+		v->told = imap_view_count(v);
+		keel_buffer_puts(out, "* ");
+		keel_buffer_decimal(out, v->told);
+		keel_buffer_puts(out, " EXISTS\r\n");
+	}
+	if (v->recent != v->recent_told)
+		imap_recent_announce(s, out);
+	if (v->changed)
+		tell_flags(s, out);
+	*more = v->changed;
+	if (*more)
+		return IMAP_REASON_NONE;
+	v->changed_span = (struct imap_span){ 0 };
+	return v->removed ? IMAP_REASON_DELETED : IMAP_REASON_NONE;
+}
