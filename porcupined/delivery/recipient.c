@@ -33,7 +33,6 @@ static bool postmaster(struct recipient *r, bool own)
 	if (r->rules->postmaster_pending && (own || !*r->rules->postmaster))
 		return recipient_end(r, trouble("postmaster", -EAGAIN));
 	r->asked = own ? RECIPIENT_OWN_POSTMASTER : RECIPIENT_POSTMASTER;
-	r->resolve.check_quota = false;
 	r->resolve.local_part = NULL;
 	strcpy(r->resolve.address, own ? r->rules->own_postmaster : r->rules->postmaster);
 	return recipient_ask(r);
@@ -49,7 +48,6 @@ static bool address_ask(struct recipient *r, const char *domain)
 	r->domain = domain;
 	if (address_lookup_key(r->resolve.local_part, domain, r->resolve.address))
 		return recipient_end(r, SMTP_REASON_STORAGE);
-	r->resolve.check_quota = !r->ignores_quota && !is_postmaster(r->resolve.address);
 	return recipient_ask(r);
 }
 
@@ -86,13 +84,14 @@ bool recipient_resume(struct recipient *r)
 bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t size)
 {
 	r->resolve.targets = &r->targets;
+	r->resolve.check_quota = !r->ignores_quota;
+	r->resolve.size = size;
+	r->resolve.default_quota = r->rules->quota;
 	r->domain = *path->domain ? path->domain : r->rules->origin;
 	if (!*path->domain && !strcasecmp(path->local, "postmaster"))
 		return postmaster(r, false);
 	r->asked = RECIPIENT_ADDRESS;
 	r->resolve.local_part = path->local;
-	r->resolve.size = size;
-	r->resolve.default_quota = r->rules->quota;
 	return address_ask(r, r->domain);
 }
 

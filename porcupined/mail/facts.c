@@ -56,8 +56,7 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 		fact.flags = account.flags & MAIL_TARGET_FLAGS;
 		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
-			    quota_full(store, &account.id, account.quota ? account.quota : request->default_quota,
-				       request->size);
+			    quota_refuses(store, &account, request->default_quota, request->size);
 		fact.secret = strcmp(name, QUEUE_ADDRESS) ? "" : account.hash;
 	}
 	fact_code(&c, &fact);

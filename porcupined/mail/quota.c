@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/quota.h"
 
+#include <string.h>
+
+#define POSTMASTER_GRACE (4u << 20)
 #define ENTRY_OCTETS 256u /* about what a message takes in log and index beside its text */
 
 bool quota_full(struct store *store, const struct store_id *account, uint64_t quota, uint64_t size)
@@ -16,6 +19,16 @@ bool quota_full(struct store *store, const struct store_id *account, uint64_t qu
 		return false;
 	usage.octets += arriving;
 	return usage.octets >= quota || size > quota - usage.octets;
+}
+
+bool quota_refuses(struct store *store, const struct store_account *account, uint64_t default_quota, uint64_t size)
+{
+	uint64_t quota = account->quota ? account->quota : default_quota;
+	const bool postmaster = !strncmp(account->address, "postmaster@", strlen("postmaster@"));
+
+	if (postmaster && quota && quota <= UINT64_MAX - POSTMASTER_GRACE)
+		quota += POSTMASTER_GRACE;
+	return quota_full(store, &account->id, quota, size);
 }
 
 bool quota_exceeded(struct store *store, const struct store_id *account, uint64_t quota, size_t n, uint64_t octets)

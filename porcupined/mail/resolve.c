@@ -322,8 +322,8 @@ static int source_domain(struct resolve_source *source, const char *name)
 static bool source_is_full(struct resolve_source *source, const struct store_account *account,
 			   const struct mail_resolve *request)
 {
-	return quota_full(KEEL_CONTAINER_OF(source, struct store_source, source)->store, &account->id,
-			  account->quota ? account->quota : request->default_quota, request->size);
+	return quota_refuses(KEEL_CONTAINER_OF(source, struct store_source, source)->store, account,
+			     request->default_quota, request->size);
 }
 
 int resolve_at_store(struct store *store, struct mail_resolve *request)
