@@ -45,7 +45,7 @@ struct rules {
 	struct keel_networks trusted, proxies, nat64;
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
-	uint64_t quota;
+	uint64_t quota, memory_per_user;
 	uint64_t cache_seconds;
 	unsigned auth_cost;
 	bool exempt_loopback;

@@ -131,6 +131,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum number of concurrent sessions per client address (IPv6: per /64), on the mail ports and again on the HTTP ports; 0 = no limit." },
 	{ "limits.sessions_per_user", KEEL_SETTING_NUMBER, AT(sessions_per_user), "0", 0, 1000000, .flags = CLUSTER,
 	  .help = "Maximum number of logged-in sessions per account, protocol and node, which then no longer count against limits.connections_per_address; 0 = they count by address." },
+	{ "limits.memory_per_user", KEEL_SETTING_SIZE, AT(memory_per_user), "0", 0, 1ull << 40,
+	  .help = "Memory of one account's IMAP sessions together on a node; at this limit, a command that needs over 256 KiB gets NO [LIMIT]; 0 = no limit." },
 	{ "limits.reserved_connections", KEEL_SETTING_NUMBER, AT(reserved_connections), "0", 0, 1000000, .flags = CLUSTER,
 	  .help = "Number of sessions that each protocol's listeners accept even when limits.connections is reached." },
 	{ "limits.login_timeout", KEEL_SETTING_SECONDS, AT(login_timeout), "0", 0, 86400, .flags = CLUSTER,
@@ -213,7 +215,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Time that one milter may take for one message." },
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50, .flags = ALIKE,
-	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it." },
+	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it. A postmaster account accepts mail until it is 4 MiB over its quota." },
 
 	{ "cluster.listen", KEEL_SETTING_STRING, AT(cluster_listen), "", .restart = true,
 	  .help = "Listen address for the other nodes, opened only by a member of a cluster; empty = the node cannot be a member." },

@@ -44,7 +44,7 @@ struct node_settings {
 	char **relay_networks, **sendmail_listen;
 	uint64_t quota;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
-	uint64_t imap_cache_size;
+	uint64_t imap_cache_size, memory_per_user;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;

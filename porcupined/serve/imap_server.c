@@ -11,13 +11,17 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/mailstore.h"
 #include "porcupined/serve/plaintext.h"
+#include "porcupined/serve/turn.h"
+#include "porcupined/serve/user.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/log.h"
 
 #define OUT_KEPT (64u << 10) /* octets of memory a session keeps between two answers of a worker */
 #define ATTEMPTS_MAX 16u     /* pipelined commands that the loop answers before it serves other sessions */
+#define INPUT_STEP 4096u     /* octets of pipelined commands between two looks at the output */
 
 /* Wakes an idling session from a thread of the store. It outlives the session if it is under way when that ends. */
 struct waker {
@@ -36,7 +40,9 @@ struct imap_server {
 	bool good;         /* logged in: mail is there */
 	bool flush;        /* a worker's output waits to be sent */
 	bool synced;       /* the input at hand arrived before a successful mail_sync() */
+	bool changed;      /* an IDLE may have missed a change */
 	unsigned attempts; /* since the session last let the loop go */
+	struct turn turn;
 	struct waker *waker;
 	struct keel_worker_job job;
 	struct keel_buffer out;    /* of a worker */
@@ -50,6 +56,14 @@ static struct imap_server *server_of(struct connection *c)
 	return (struct imap_server *)(void *)c;
 }
 
+static void memory_refusal_log(const struct imap_server *p)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "sessions have reached limits.memory_per_user", "user",
+			 p->mail.account.address, NULL);
+}
+
 static void count_refusals(struct imap_server *p)
 {
 	enum imap_reason reason;
@@ -58,6 +72,8 @@ static void count_refusals(struct imap_server *p)
 		keel_count(&node_metric.imap_refused[reason]);
 		if (reason == IMAP_REASON_TLS_REQUIRED)
 			plaintext_refusal_log(&p->c, "imap.plaintext_on_loopback");
+		if (reason == IMAP_REASON_MEMORY || reason == IMAP_REASON_MEMORY_BEHIND)
+			memory_refusal_log(p);
 	}
 }
 
@@ -76,8 +92,8 @@ static void run_wake(struct keel_post *post)
 	/* who does not read is told later; who has asked for something is told at its end */
 	if (p->c.dead || p->c.waiting || p->c.closing || p->c.output.len || !imap_session_idling(p->session))
 		return;
-	imap_session_changed(p->session, connection_answer(&p->c));
-	count_refusals(p);
+	p->changed = true;
+	connection_answer(&p->c);
 	connection_resume(&p->c);
 }
 
@@ -132,14 +148,17 @@ static void change_done(struct mailstore *mail);
 static int begin_mail(struct imap_server *p)
 {
 	const struct store_account *account = &p->login->account;
+	const uint64_t quota = account->quota ? account->quota : p->c.rules->quota;
 	struct waker *w = calloc(1, sizeof(*w));
 
-	if (!w)
+	if (!w || turn_init(&p->turn, &p->c, &account->id) ||
+	    mailstore_begin(&p->mail, p->c.loop->node->mail, account, quota, p->c.rules->memory_per_user, wake, w)) {
+		turn_exit(&p->turn);
+		free(w);
 		return -ENOMEM;
+	}
 	*w = (struct waker){ .post.run = run_wake, .box = p->c.loop->box, .server = p };
 	p->waker = w;
-	mailstore_begin(&p->mail, p->c.loop->node->mail, account, account->quota ? account->quota : p->c.rules->quota,
-			wake, w);
 	p->mail.cache = p->c.loop->node->parsed;
 	p->mail.box = p->c.loop->box;
 	p->mail.submitted = change_done;
@@ -182,6 +201,12 @@ static bool login(struct imap_server *p, struct keel_buffer *out)
 
 /* ---- commands that need the store ----------------------------------------------------------------------------------- */
 
+static void memory_record(struct imap_server *p, size_t output)
+{
+	if (p->mail.memory.limit)
+		allowance_set(&p->mail.memory, imap_session_memory(p->session) + output);
+}
+
 static void run_work(struct keel_worker_job *job)
 {
 	struct imap_server *p = KEEL_CONTAINER_OF(job, struct imap_server, job);
@@ -189,6 +214,7 @@ static void run_work(struct keel_worker_job *job)
 	imap_session_work(p->session, &p->out);
 	if (p->compress)
 		compress_output(p->compress, &p->out, 0);
+	memory_record(p, p->out.len);
 }
 
 static void work_done(struct keel_worker_job *job)
@@ -201,6 +227,7 @@ static void work_done(struct keel_worker_job *job)
 	else if (p->out.len)
 		keel_buffer_append(out, p->out.data, p->out.len);
 	p->flush = p->out.len;
+	p->changed = true;
 	p->sealed = out->len;
 	if (p->out.cap > OUT_KEPT || p->out.failed)
 		keel_buffer_free(&p->out);
@@ -224,6 +251,7 @@ static void work(struct imap_server *p, struct keel_buffer *out)
 	output_seal(p, out); /* the worker continues the stream */
 	connection_hold(&p->c);
 	p->job = (struct keel_worker_job){ .run = run_work, .done = work_done, .back = p->c.loop->box };
+	p->job.owner = user_owner(&p->mail.account);
 	keel_worker_submit(p->c.loop->node->workers, KEEL_WORKER_QUICK, &p->job);
 }
 
@@ -352,11 +380,21 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 		p->flush = false;
 		return CONNECTION_FLUSH;
 	}
+	if (p->changed)
+		imap_session_changed(p->session, out);
+	p->changed = false;
 	if (sync_start(p, (size_t)(end - *at), out))
 		return CONNECTION_WAIT;
 	for (;;) {
-		switch (imap_session_step(p->session, at, end, out)) {
+		const uint64_t most = imap_session_literal_left(p->session) + INPUT_STEP;
+		const bool part = p->good && (uint64_t)(end - *at) > most;
+
+		switch (imap_session_step(p->session, at, part ? *at + most : end, out)) {
 		case IMAP_EVENT_INPUT:
+			if (part && out->len >= IMAP_SLICE)
+				return CONNECTION_FLUSH;
+			if (part)
+				break;
 			p->synced = false;
 			return CONNECTION_READ;
 		case IMAP_EVENT_WAIT:
@@ -366,7 +404,10 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case IMAP_EVENT_WORK:
-			if (command_start(p, out))
+			/* connection_expire() passes over a session that waits, as this one would after every slice. */
+			if (p->c.revoked)
+				imap_session_expire(p->session, IMAP_REASON_REVOKED, out);
+			else if (command_start(p, out))
 				return CONNECTION_WAIT;
 			break;
 		case IMAP_EVENT_TLS:
@@ -422,19 +463,27 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 				    struct keel_buffer *out)
 {
 	struct imap_server *p = server_of(c);
-	enum connection_verdict verdict;
+	enum connection_verdict verdict = CONNECTION_WAIT;
 	bool idling;
 
 	/* what changes from now on may be news to an IDLE that begins here */
 	if (p->waker)
 		atomic_store(&p->waker->idling, true);
 	p->attempts = 0;
-	verdict = (p->compress ? run_compressed : run_session)(p, at, end, out);
-	output_seal(p, out);
+	if (turn_begin(&p->turn)) {
+		verdict = (p->compress ? run_compressed : run_session)(p, at, end, out);
+		output_seal(p, out);
+		turn_end(&p->turn, out->len);
+	} else {
+		output_seal(p, out);
+		p->changed = true;
+	}
 	p->sealed = 0;
 	/* while a worker has the session it is not looked at */
-	if (verdict != CONNECTION_WAIT)
+	if (verdict != CONNECTION_WAIT) {
 		count_refusals(p);
+		memory_record(p, out->len + c->output.len);
+	}
 	idling = verdict != CONNECTION_WAIT && imap_session_idling(p->session);
 	if (idling)
 		keel_buffer_free(&p->out);
@@ -465,6 +514,7 @@ static void close_session(struct connection *c)
 	if (p->good)
 		mailstore_end(&p->mail);
 	end_waker(p);
+	turn_exit(&p->turn);
 	compress_free(&p->compress);
 	keel_buffer_free(&p->out);
 	end_login(p);

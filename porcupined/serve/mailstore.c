@@ -11,9 +11,9 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-#define CHANGES_MAX (100000u * sizeof(struct imap_change)) /* octets that wait for a client that does not ask */
-#define QUOTA_FAR_BYTES (64u << 20)
-#define QUOTA_FAR_MESSAGES 10000u
+/* Octets for each message while a mailbox is opened, and while messages are copied. */
+#define OPEN_COST (sizeof(struct store_message) + sizeof(struct imap_message))
+#define COPY_COST (2 * OPEN_COST)
 
 _Static_assert((int)IMAP_STORE_TAKE == (int)STORE_TAKE && (int)IMAP_STORE_ADD == (int)STORE_ADD, "the same order");
 _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MODIFIED == (int)STORE_MODIFIED,
@@ -23,6 +23,24 @@ _Static_assert(IMAP_KEYWORDS == STORE_KEYWORDS && IMAP_KEYWORD_MAX == STORE_KEYW
 _Static_assert(IMAP_FLAG_KEYWORDS == STORE_FLAG_KEYWORDS, "the same bits");
 _Static_assert(IMAP_NAME_MAX == STORE_NAME_MAX, "the same room");
 _Static_assert(IMAP_DELIMITER == MAIL_DELIMITER, "the same hierarchy");
+
+static int mailstore_yield(void *arg)
+{
+	return keel_worker_yield() ? 0 : -EAGAIN;
+}
+
+static int mailstore_reserve(void *arg, size_t held, size_t more)
+{
+	struct mailstore *m = arg;
+
+	allowance_set(&m->memory, held);
+	return allowance_reserve(&m->memory, more) ? 0 : -EUSERS;
+}
+
+static int messages_reserve(struct mailstore *m, size_t octets)
+{
+	return octets > IMAP_MEMORY_SMALL ? mailstore_reserve(m, m->memory.held, octets) : 0;
+}
 
 int mailstore_list(struct mailstore *m, struct mail_list *request)
 {
@@ -35,10 +53,12 @@ int mailstore_list(struct mailstore *m, struct mail_list *request)
 
 int mailstore_submit(struct mailstore *m, struct mail_submit *request)
 {
-	if (m->nowait)
+	if (m->nowait || mailstore_yield(m))
 		return -EAGAIN;
 	request->account = &m->account;
+	m->backlog.own = true;
 	mail_submit(m->mail, request);
+	m->backlog.own = false;
 	return request->call.error;
 }
 
@@ -138,15 +158,17 @@ static int copy(void *arg, const struct imap_message *messages, size_t n, const 
 		uint32_t *uids)
 {
 	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
-	KEEL_AUTO_FREE struct store_message *reports = calloc(n + 1, sizeof(*reports));
+	int ret = messages_reserve(m, n * COPY_COST);
+	KEEL_AUTO_FREE struct store_message *list = ret ? NULL : mailstore_identify(m, messages, n);
+	KEEL_AUTO_FREE struct store_message *reports = ret ? NULL : calloc(n + 1, sizeof(*reports));
 	struct mail_submit request = { .command = move ? MAIL_MOVE : MAIL_COPY,
 				       .messages = list,
 				       .n_messages = n,
 				       .reports = reports,
 				       .quota = m->quota };
-	int ret;
 
+	if (ret)
+		return ret;
 	memcpy(request.mailbox.octet, to->id, sizeof(request.mailbox));
 	ret = list && reports ? mailstore_submit(m, &request) : -ENOMEM;
 	for (size_t i = 0; i < n && !ret; i++)
@@ -196,10 +218,7 @@ static void tell(struct mail_watch *watch, enum store_event event, const struct 
 
 	if (message)
 		change.message = mailstore_message(message);
-	pthread_mutex_lock(&m->lock);
-	if (m->changes.len >= CHANGES_MAX || keel_buffer_append(&m->changes, &change, sizeof(change)))
-		m->overflow = true;
-	pthread_mutex_unlock(&m->lock);
+	backlog_add(&m->backlog, &change);
 	m->changed(m->arg);
 }
 
@@ -208,8 +227,7 @@ static void close_mailbox(void *arg)
 	struct mailstore *m = arg;
 
 	mail_unwatch(&m->watch);
-	m->overflow = false;
-	keel_buffer_free(&m->changes);
+	backlog_clear(&m->backlog);
 }
 
 static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct keel_buffer *messages)
@@ -219,6 +237,9 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 	int ret;
 
 	close_mailbox(m);
+	ret = messages_reserve(m, mailbox->messages * OPEN_COST);
+	if (ret)
+		return ret;
 	memcpy(list.mailbox.octet, mailbox->id, sizeof(list.mailbox));
 	m->recent = (struct recent_mark){ list.mailbox, mailbox->uidvalidity, mailbox->first_recent };
 	m->recent_stored = mailbox->first_recent;
@@ -241,16 +262,8 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 static int changes(void *arg, struct keel_buffer *out)
 {
 	struct mailstore *m = arg;
-	bool overflow;
 
-	pthread_mutex_lock(&m->lock);
-	overflow = m->overflow;
-	if (m->changes.len) {
-		keel_buffer_append(out, m->changes.data, m->changes.len);
-		keel_buffer_free(&m->changes);
-	}
-	pthread_mutex_unlock(&m->lock);
-	return overflow ? -EOVERFLOW : out->failed;
+	return backlog_take(&m->backlog, out);
 }
 
 static int mailstore_expunged(void *arg, uint64_t since, struct keel_buffer *uids)
@@ -300,14 +313,6 @@ static int message_keywords(void *arg, uint64_t key, uint8_t bits[IMAP_KEYWORDS 
 	return ret;
 }
 
-static struct store_keyword_set keyword_set_of(const struct imap_flags *flags)
-{
-	struct store_keyword_set set;
-
-	memcpy(set.bits, flags->keywords, sizeof(set.bits));
-	return set;
-}
-
 static int add_keyword(void *arg, const char *name, unsigned *index)
 {
 	struct mail_submit request = { .command = MAIL_KEYWORD, .name = name };
@@ -322,7 +327,7 @@ static int add_keyword(void *arg, const char *name, unsigned *index)
 static int set_flags(void *arg, struct imap_message *messages, size_t n, enum imap_store_how how,
 		     const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes)
 {
-	const struct store_keyword_set set = keyword_set_of(flags);
+	const struct store_keyword_set set = mailstore_keyword_set(flags);
 	struct mailstore *m = arg;
 	KEEL_AUTO_FREE struct store_message *list = mailstore_identify(m, messages, n);
 	struct mail_submit request = { .command = MAIL_FLAGS,
@@ -428,113 +433,6 @@ static uint64_t mailstore_now(void *arg)
 	return (uint64_t)time(NULL);
 }
 
-/* ---- a message that comes ------------------------------------------------------------------------------------------- */
-
-static void body_drop(void *arg)
-{
-	struct mailstore *m = arg;
-
-	mail_body_close(&m->body);
-	m->bodies = 0;
-}
-
-/* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
-static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
-{
-	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
-				      .account = &m->account,
-				      .quota = m->quota,
-				      .more = { .messages = m->bodies, .octets = octets } };
-
-	if (m->quota && mail_usage(m->mail, &request) != MAIL_DONE)
-		return request.call.error;
-	return request.full ? -EDQUOT : 0;
-}
-
-/* Whether the account stays far from its quota with that message, whatever the index has not counted yet. */
-static bool quota_is_far(struct mailstore *m, uint64_t octets)
-{
-	struct mail_usage request = { .call = { .nowait = true, .synced = true },
-				      .account = &m->account,
-				      .quota = m->quota,
-				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
-
-	if (octets > MAIL_BODY_SMALL)
-		return false;
-	return !m->quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
-}
-
-static int body_begin(void *arg, uint64_t octets)
-{
-	struct mailstore *m = arg;
-	int ret = mail_writable(m->mail);
-
-	if (ret)
-		return ret;
-	m->bodies = m->body.spool ? m->bodies + 1 : 1;
-	/* This runs on the loop. If the usage is not known here, body_store() checks the quota. */
-	m->quota_far = m->bodies == 1 && quota_is_far(m, octets);
-	if (!m->quota_far)
-		ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
-	m->quota_checked = !ret;
-	if (ret == -EDQUOT)
-		return ret;
-	if (!m->body.spool)
-		return mail_body_open(m->mail, &m->body);
-	mail_body_next(&m->body);
-	return 0;
-}
-
-static int body_data(void *arg, const uint8_t *data, size_t n)
-{
-	struct mailstore *m = arg;
-
-	return mail_body_append(&m->body, data, n);
-}
-
-static int body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
-		      uint32_t *uids)
-{
-	struct mailstore *m = arg;
-	KEEL_AUTO_FREE struct store_keyword_set *sets = calloc(n, sizeof(*sets));
-	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
-	KEEL_AUTO_FREE struct store_message *reports = calloc(n, sizeof(*reports));
-	struct mail_submit request = { .command = n > 1 ? MAIL_APPEND : MAIL_DELIVER,
-				       .body = &m->body,
-				       .deliveries = deliveries,
-				       .n_deliveries = n,
-				       .reports = reports };
-	struct store_id id;
-	int ret;
-
-	if (m->nowait && !m->quota_checked)
-		return -EAGAIN;
-	ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
-	if (ret || !sets || !deliveries || !reports)
-		return ret ? ret : -ENOMEM;
-	memcpy(id.octet, to->id, sizeof(id));
-	for (size_t i = 0; i < n; i++) {
-		sets[i] = keyword_set_of(&messages[i].flags);
-		/* no delivery brought it: nothing stands in front of it */
-		deliveries[i] = (struct store_delivery){ .account = m->account.id,
-							 .bucket = m->account.bucket,
-							 .date = messages[i].date,
-							 .dated = messages[i].dated,
-							 .size = messages[i].size,
-							 .flags = messages[i].flags.bits,
-							 .keywords = &sets[i],
-							 .return_path = "",
-							 .delivered_to = "",
-							 .mailbox = &id };
-	}
-	if (m->nowait)
-		return mailstore_change_start(m, &request);
-	ret = mailstore_submit(m, &request);
-	for (size_t i = 0; i < n && !ret; i++)
-		uids[i] = reports[i].uid;
-	return ret;
-}
-
 const struct imap_backend mailstore_backend = {
 	.mailboxes = mailboxes,
 	.subscriptions = subscriptions,
@@ -563,15 +461,17 @@ const struct imap_backend mailstore_backend = {
 	.cache_get = mailstore_cache_get,
 	.cache_put = mailstore_cache_put,
 	.now = mailstore_now,
-	.body_begin = body_begin,
-	.body_data = body_data,
-	.body_drop = body_drop,
-	.body_store = body_store,
+	.body_begin = mailstore_body_begin,
+	.body_data = mailstore_body_data,
+	.body_drop = mailstore_body_drop,
+	.body_store = mailstore_body_store,
 	.result = mailstore_change_result,
+	.yield = mailstore_yield,
+	.reserve = mailstore_reserve,
 };
 
-void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
-		     void (*changed)(void *arg), void *arg)
+int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
+		    size_t memory, void (*changed)(void *arg), void *arg)
 {
 	memset(m, 0, sizeof(*m));
 	m->mail = mail;
@@ -579,17 +479,20 @@ void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_
 	m->quota = quota;
 	m->changed = changed;
 	m->arg = arg;
-	keel_buffer_init(&m->changes, 0);
 	keel_buffer_init(&m->front, 0);
-	pthread_mutex_init(&m->lock, NULL);
+	if (!backlog_init(&m->backlog, &account->id, memory) && !allowance_init(&m->memory, &account->id, memory))
+		return 0;
+	backlog_exit(&m->backlog);
+	return -ENOMEM;
 }
 
 void mailstore_end(struct mailstore *m)
 {
 	close_mailbox(m);
 	read_end(m);
-	body_drop(m);
+	mailstore_body_drop(m);
 	free(keel_take(m->change));
 	keel_buffer_free(&m->front);
-	pthread_mutex_destroy(&m->lock);
+	backlog_exit(&m->backlog);
+	allowance_exit(&m->memory);
 }

@@ -3,10 +3,9 @@
 #ifndef PORCUPINED_SERVE_MAILSTORE_H
 #define PORCUPINED_SERVE_MAILSTORE_H
 
-#include <pthread.h>
-
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/serve/backlog.h"
 #include "porcupined/serve/parse_cache.h"
 #include "porcupined/serve/recent.h"
 
@@ -14,6 +13,7 @@ struct mailstore {
 	struct mail *mail;
 	struct store_account account;
 	uint64_t quota;            /* octets, 0 = none */
+	struct allowance memory;   /* the caller sets it to what the session holds between two slices */
 	struct parse_cache *cache; /* set by the caller of mailstore_begin() */
 	bool nowait;               /* set by the caller during imap_session_attempt() */
 	/* Set by the caller: runs on the thread of box when a call that returned -EINPROGRESS has ended. */
@@ -24,9 +24,7 @@ struct mailstore {
 	struct mail_watch watch;
 	struct recent_mark recent;
 	uint32_t recent_stored; /* recent.first as the store is known to have it */
-	pthread_mutex_t lock;
-	struct keel_buffer changes; /* struct imap_change that nobody has taken; under lock */
-	bool overflow;              /* there were more than are kept; under lock */
+	struct backlog backlog;
 	void (*changed)(void *arg); /* on any thread: must be short */
 	void *arg;
 	/* the message that is read */
@@ -42,9 +40,10 @@ struct mailstore {
 
 extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */
 
-/* changed: called after something has changed in the open mailbox, until mailstore_end(). */
-void mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
-		     void (*changed)(void *arg), void *arg);
+/* changed: called after something has changed in the open mailbox, until mailstore_end(). memory: limits.memory_per_user.
+ * Returns 0 or -ENOMEM. */
+int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
+		    size_t memory, void (*changed)(void *arg), void *arg);
 void mailstore_end(struct mailstore *m);
 /* Both run a request for the session's account and return its error. */
 int mailstore_list(struct mailstore *m, struct mail_list *request);
@@ -61,6 +60,21 @@ static inline struct imap_message mailstore_message(const struct store_message *
 				      .keyword_digest = m->keyword_digest,
 				      .previous_digest = m->previous_digest };
 }
+
+static inline struct store_keyword_set mailstore_keyword_set(const struct imap_flags *flags)
+{
+	struct store_keyword_set set;
+
+	memcpy(set.bits, flags->keywords, sizeof(set.bits));
+	return set;
+}
+
+/* mailstore_append.c: the backend's functions of these names. */
+int mailstore_body_begin(void *arg, uint64_t octets);
+int mailstore_body_data(void *arg, const uint8_t *data, size_t n);
+void mailstore_body_drop(void *arg);
+int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+			 uint32_t *uids);
 
 /* mailstore_change.c: starts a copy of a MAIL_FLAGS, or of a MAIL_DELIVER to one mailbox. -EINPROGRESS, or an error. */
 int mailstore_change_start(struct mailstore *m, const struct mail_submit *request);

@@ -10,6 +10,7 @@
 #include "porcupined/mail/script/script.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/plaintext.h"
+#include "porcupined/serve/user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -211,6 +212,7 @@ static void request_start(struct managesieve_server *m, struct keel_buffer *out)
 	}
 	connection_hold(&m->c);
 	m->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = m->c.loop->box };
+	m->job.owner = user_owner(&m->login.account);
 	keel_worker_submit(m->c.loop->node->workers, request->script ? KEEL_WORKER_SLOW : KEEL_WORKER_QUICK, &m->job);
 }
 

@@ -10,6 +10,7 @@
 #include "porcupined/serve/flag.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/plaintext.h"
+#include "porcupined/serve/turn.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/protocol/pop3/pop3.h"
@@ -30,6 +31,7 @@ struct pop3_server {
 	size_t n;
 	struct mail_lock lock;
 	bool good; /* logged in */
+	struct turn turn;
 	/* RETR or TOP */
 	struct mail_read read;
 	const uint8_t *chunk; /* of the reader, what is not yet output */
@@ -93,7 +95,7 @@ static int maildrop_show(struct pop3_server *p)
 		p->shown[i].utf8 = p->messages[i].flags & NODE_FLAG_UTF8;
 		memcpy(p->shown[i].id, p->messages[i].id.octet, sizeof(p->shown[i].id));
 	}
-	return 0;
+	return turn_init(&p->turn, &p->c, &p->login.account.id);
 }
 
 static enum pop3_reason login_reason(ssize_t result)
@@ -407,8 +409,13 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 				    struct keel_buffer *out)
 {
 	struct pop3_server *p = server_of(c);
-	const enum connection_verdict verdict = run_session(p, at, end, out);
+	enum connection_verdict verdict;
 
+	/* A client that reads as fast as the loop sends would otherwise keep it. */
+	if (!turn_begin(&p->turn))
+		return CONNECTION_WAIT;
+	verdict = run_session(p, at, end, out);
+	turn_end(&p->turn, out->len);
 	count_refusals(p);
 	return verdict;
 }
@@ -431,6 +438,7 @@ static void close_session(struct connection *c)
 	struct pop3_server *p = server_of(c);
 
 	let_go(p);
+	turn_exit(&p->turn);
 	mail_read_close(&p->read);
 	password_wipe(p->login.password, sizeof(p->login.password));
 	free(p->messages);

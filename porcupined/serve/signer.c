@@ -9,6 +9,7 @@
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/incoming.h"
+#include "porcupined/serve/user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -33,6 +34,7 @@ static int part_read(struct signer *signer, uint64_t offset)
 	const size_t n = body->size - offset < PART_SIZE ? (size_t)(body->size - offset) : PART_SIZE;
 	const int ret = n ? mail_body_read(body, offset, signer->part, n) : 0;
 
+	keel_worker_yield();
 	return ret ? ret : (int)n;
 }
 
@@ -189,6 +191,8 @@ bool signer_decide(struct incoming *in)
 	signer->login = in->submission->login.account;
 	signer->logged_in = in->submission->logged_in;
 	signer->trusted = in->submission->trusted_author;
+	if (signer->logged_in)
+		signer->job.owner = user_owner(&signer->login);
 	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &signer->job);
 	return true;
 }

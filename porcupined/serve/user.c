@@ -40,6 +40,14 @@ uint64_t user_key(const char *text, uint64_t number)
 	return key;
 }
 
+uint64_t user_owner(const struct store_account *account)
+{
+	uint64_t halves[2];
+
+	memcpy(halves, account->id.octet, sizeof(halves));
+	return halves[0] ^ halves[1];
+}
+
 static bool user_matches(const struct connection *c, const struct connection_user *user)
 {
 	struct store_account account;

@@ -9,6 +9,8 @@ struct store_account;
 
 /* A 64-bit key for the limits, from a text and a number. Clients cannot predict collisions. */
 uint64_t user_key(const char *text, uint64_t number);
+/* The owner of the account's jobs in a worker pool. */
+uint64_t user_owner(const struct store_account *account);
 /*
  * Attaches the account whose password the client has proved. Returns 0; -EUSERS at the limit of sessions; -EAGAIN if
  * the account has changed since it was read, or memory is short.

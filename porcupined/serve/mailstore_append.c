@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The messages that APPEND brings: their quota, their spool and their commit. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/serve/mailstore.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define QUOTA_FAR_BYTES (64u << 20)
+#define QUOTA_FAR_MESSAGES 10000u
+
+void mailstore_body_drop(void *arg)
+{
+	struct mailstore *m = arg;
+
+	mail_body_close(&m->body);
+	m->bodies = 0;
+}
+
+/* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
+static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
+{
+	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
+				      .account = &m->account,
+				      .quota = m->quota,
+				      .more = { .messages = m->bodies, .octets = octets } };
+
+	if (m->quota && mail_usage(m->mail, &request) != MAIL_DONE)
+		return request.call.error;
+	return request.full ? -EDQUOT : 0;
+}
+
+/* Whether the account stays far from its quota with that message, whatever the index has not counted yet. */
+static bool quota_is_far(struct mailstore *m, uint64_t octets)
+{
+	struct mail_usage request = { .call = { .nowait = true, .synced = true },
+				      .account = &m->account,
+				      .quota = m->quota,
+				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
+
+	if (octets > MAIL_BODY_SMALL)
+		return false;
+	return !m->quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
+}
+
+int mailstore_body_begin(void *arg, uint64_t octets)
+{
+	struct mailstore *m = arg;
+	int ret = mail_writable(m->mail);
+
+	if (ret)
+		return ret;
+	m->bodies = m->body.spool ? m->bodies + 1 : 1;
+	/* This runs on the loop. If the usage is not known here, mailstore_body_store() checks the quota. */
+	m->quota_far = m->bodies == 1 && quota_is_far(m, octets);
+	if (!m->quota_far)
+		ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
+	m->quota_checked = !ret;
+	if (ret == -EDQUOT)
+		return ret;
+	if (!m->body.spool)
+		return mail_body_open(m->mail, &m->body);
+	mail_body_next(&m->body);
+	return 0;
+}
+
+int mailstore_body_data(void *arg, const uint8_t *data, size_t n)
+{
+	struct mailstore *m = arg;
+
+	return mail_body_append(&m->body, data, n);
+}
+
+int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
+			 uint32_t *uids)
+{
+	struct mailstore *m = arg;
+	KEEL_AUTO_FREE struct store_keyword_set *sets = calloc(n, sizeof(*sets));
+	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
+	KEEL_AUTO_FREE struct store_message *reports = calloc(n, sizeof(*reports));
+	struct mail_submit request = { .command = n > 1 ? MAIL_APPEND : MAIL_DELIVER,
+				       .body = &m->body,
+				       .deliveries = deliveries,
+				       .n_deliveries = n,
+				       .reports = reports };
+	struct store_id id;
+	int ret;
+
+	if (m->nowait && !m->quota_checked)
+		return -EAGAIN;
+	ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
+	if (ret || !sets || !deliveries || !reports)
+		return ret ? ret : -ENOMEM;
+	memcpy(id.octet, to->id, sizeof(id));
+	for (size_t i = 0; i < n; i++) {
+		sets[i] = mailstore_keyword_set(&messages[i].flags);
+		/* no delivery brought it: nothing stands in front of it */
+		deliveries[i] = (struct store_delivery){ .account = m->account.id,
+							 .bucket = m->account.bucket,
+							 .date = messages[i].date,
+							 .dated = messages[i].dated,
+							 .size = messages[i].size,
+							 .flags = messages[i].flags.bits,
+							 .keywords = &sets[i],
+							 .return_path = "",
+							 .delivered_to = "",
+							 .mailbox = &id };
+	}
+	if (m->nowait)
+		return mailstore_change_start(m, &request);
+	ret = mailstore_submit(m, &request);
+	for (size_t i = 0; i < n && !ret; i++)
+		uids[i] = reports[i].uid;
+	return ret;
+}
