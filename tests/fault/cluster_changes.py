@@ -5,7 +5,6 @@ import time
 
 from cluster_disk import Disk
 from cluster_faults import Faults
-from osnc import Failure
 
 STORM_FAULTS = 12
 DRAINED_SECONDS = 3
@@ -158,10 +157,13 @@ class ChangingFaults(Faults):
 		others = cluster.others(victim)
 		second, witness = self.rng.sample(others, 2)
 		victim.wipe()
-		cluster.wait(f"the replacement of {victim}",
-			     lambda: cluster.row(victim, witness).get("replicas") == 0 and witness.status().get("survives"))
-		if cluster.row(victim, witness).get("state", "replaced") != "replaced":
-			raise Failure(f"{victim} has no replicas, but is not shown as replaced")
+
+		def replaced():
+			"""A node that has just joined or been drained has no replicas before that, too."""
+			row = cluster.row(victim, witness)
+			return row.get("replicas") == 0 and row["state"] == "replaced" and witness.status().get("survives")
+
+		cluster.wait(f"the replacement of {victim}", replaced)
 		self.power_cut([second])
 		for account in (self.load.archive, *self.load.accounts):
 			cluster.wait(f"mail for {account}", lambda: self.load.deliver(self.rng, witness, [account]))
