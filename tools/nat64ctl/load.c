@@ -84,9 +84,10 @@ static int note_name(uint8_t command, struct nlattr **attrs, void *arg)
 
 struct load {
 	struct keel_netlink *kernel;
-	struct names there;         /* in the kernel before */
-	struct names stated;        /* in the file so far */
-	bool nested[INSTANCES_MAX]; /* by index in stated: eamt-overlap is set */
+	struct names there;            /* in the kernel before */
+	struct names stated;           /* in the file so far */
+	bool nested[INSTANCES_MAX];    /* by index in stated: eamt-overlap is set */
+	bool automatic[INSTANCES_MAX]; /* likewise: it can have an automatic pool */
 	struct entries eamt, pool4, bib;
 	struct device_file devices;
 	size_t eams_sent;
@@ -123,15 +124,30 @@ static int send_eams(struct load *load, struct keel_buffer *error)
 	return 0;
 }
 
-static bool words_allow_nesting(char **words, int n)
+/* The value that an instance statement gives a setting, or otherwise. */
+static const char *words_value(char **words, int n, const char *name, const char *otherwise)
 {
-	static const char name[] = "eamt-overlap=";
-	long long value = 0;
+	for (int i = n - 1; i >= 2; i--)
+		if (text_value(words[i], name))
+			return text_value(words[i], name);
+	return otherwise;
+}
 
-	for (int i = 2; i < n; i++)
-		if (!strncasecmp(words[i], name, strlen(name)) && !text_parse_flag(words[i] + strlen(name), &value))
-			text_parse_number(words[i] + strlen(name), &value);
-	return value;
+static bool word_is_off(const char *word)
+{
+	long long value;
+
+	return (text_parse_flag(word, &value) || text_parse_number(word, &value)) && !value;
+}
+
+/* Whether the instance uses the router's addresses while it has no pool4. */
+static bool words_allow_automatic(char **words, int n)
+{
+	if (strcasecmp(words_value(words, n, "mode", ""), "stateful") != 0)
+		return false;
+	if (!strchr(words_value(words, n, "pool6", ""), ':'))
+		return false;
+	return !word_is_off(words_value(words, n, "hooks", "1")) && word_is_off(words_value(words, n, "failover", "0"));
 }
 
 /* owned: the instance belongs to a device, which exists. */
@@ -148,7 +164,8 @@ static int state_instance(struct load *load, char **words, int n, bool owned, st
 		keel_buffer_printf(error, "more than %d instances", INSTANCES_MAX);
 		return -E2BIG;
 	}
-	load->nested[load->stated.n] = words_allow_nesting(words, n);
+	load->nested[load->stated.n] = !word_is_off(words_value(words, n, "eamt-overlap", "0"));
+	load->automatic[load->stated.n] = words_allow_automatic(words, n);
 	ret = add_name(&load->stated, words[1]);
 	if (ret)
 		return ret;
@@ -227,7 +244,19 @@ static int state_bib(struct load *load, char **words, int n, struct keel_buffer 
 
 	if (!ret)
 		ret = fixed_parse(words + 2, &entry.bib, error);
-	return ret ? ret : entries_add(&load->bib, &entry);
+	if (ret)
+		return ret;
+	/* The module would refuse these only after the commit. */
+	if (entry.bib.pool.s_addr == INADDR_ANY && !load->automatic[entry.instance]) {
+		keel_buffer_puts(error,
+				 "0.0.0.0 needs a stateful instance with a pool6, with hooks and without failover");
+		return -EINVAL;
+	}
+	if (!entry.bib.pool_port) {
+		keel_buffer_puts(error, "the IPv4 port must not be 0");
+		return -EINVAL;
+	}
+	return entries_add(&load->bib, &entry);
 }
 
 /* device_file_parse() has validated the statement, except for what concerns instances. */
