@@ -45,10 +45,19 @@ bool imap_take(struct imap_cursor *c, char octet)
 	return true;
 }
 
+/* Words are tried from long tables, and nearly all differ in the first letter. */
+static bool initial_differs(const uint8_t *at, size_t len, const char *word)
+{
+	return len && *word && (*at | 0x20) != ((uint8_t)*word | 0x20);
+}
+
 bool imap_take_word(struct imap_cursor *c, const char *word)
 {
-	const size_t n = strlen(word);
+	size_t n;
 
+	if (initial_differs(c->at, (size_t)(c->end - c->at), word))
+		return false;
+	n = strlen(word);
 	if ((size_t)(c->end - c->at) < n || strncasecmp((const char *)c->at, word, n) != 0)
 		return false;
 	if (c->at + n < c->end && is_atom_octet(c->at[n]) && !strchr("[<", c->at[n]))
@@ -139,6 +148,8 @@ bool imap_take_number(struct imap_cursor *c, uint64_t *out)
 
 bool imap_text_is(const struct imap_text *text, const char *word)
 {
+	if (initial_differs(text->at, text->len, word))
+		return false;
 	return strlen(word) == text->len && !strncasecmp((const char *)text->at, word, text->len);
 }
 
