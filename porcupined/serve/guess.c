@@ -110,8 +110,11 @@ void guess_init(struct guess *guess, struct tally *tally, const struct guess_req
 	guess->password_key = tally_key(account, request->password, strlen(request->password));
 	guess->known_key = client ^ user;
 	known = tally_level(tally, TALLY_KNOWN_CLIENT, guess->known_key, now) > 0;
-	if (request->trusted)
+	if (request->trusted) {
 		client ^= account;
+		/* Its own limit bounds it, and it must work after a restart has forgotten the known clients. */
+		known |= per_client > 0;
+	}
 	guess->bounds[GUESS_CLIENT] = (struct guess_bound){ client, per_client, per_client > 0 };
 	guess->bounds[GUESS_ACCOUNT] = (struct guess_bound){ account, per_account, per_account && !known };
 }

@@ -108,6 +108,9 @@ START_TEST(the_owner_passes_the_limit_of_the_account)
 	ck_assert(!login(201, "anna", 0));
 	ck_assert(login(201, "bert", 0));
 	ck_assert(!login(201, "anna", 0));
+	trusted = true;
+	ck_assert(login(202, "anna", 0));
+	trusted = false;
 	hash = "another";
 	ck_assert(login(201, "anna", 0));
 }
