@@ -109,7 +109,7 @@ struct envelope_message {
 	uint64_t size;
 	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
 	uint8_t ret;
-	struct queue_entry entry; /* id, message_id, envid and signer count */
+	struct queue_entry entry; /* id, message_id, envid, signer and account count */
 	bool spam;                /* Junk is the default mailbox */
 	bool held;                /* all copies wait in the queue */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */

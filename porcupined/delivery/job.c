@@ -69,6 +69,7 @@ static int job_post(struct job *job, struct mail_submit *update)
 	struct posting_message message = { .id = entry->id,
 					   .message_id = entry->message_id,
 					   .signer = entry->signer,
+					   .account = entry->account,
 					   .queue_flags = flags & (QUEUE_BULK | QUEUE_SPAM | QUEUE_UTF8) };
 	int ret = posting_new(job->node, job->rules, &posting);
 

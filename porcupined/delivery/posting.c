@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "porcupined/delivery/filter.h"
+#include "porcupined/delivery/header_keys.h"
 #include "porcupined/delivery/recipient.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
@@ -185,6 +186,7 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->entry.id = message->id;
 	sealed->entry.message_id = message->message_id;
 	sealed->entry.signer = message->signer;
+	sealed->entry.account = message->account;
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
 	sealed->held = message->queue_flags & QUEUE_HELD;
 	if (!posting->envelope.sender)
@@ -234,6 +236,7 @@ static int posting_submit(const struct posting *posting, const struct posting_me
 
 int posting_commit(struct posting *posting, const struct posting_message *message, struct mail_submit *update)
 {
+	char from[HEADER_KEY_SIZE];
 	int ret = posting_seal(posting, message);
 
 	if (!ret)
@@ -246,6 +249,9 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 		return ret;
 	filter_remember(&posting->filter);
 	envelope_trace(&posting->envelope, &posting->message, posting->node->trace,
-		       (struct trace_event){ .id = message->id, .message_id = message->message_id });
+		       (struct trace_event){ .id = message->id,
+					     .message_id = message->message_id,
+					     .account = message->account,
+					     .header_from = header_from_read(message->text, message->len, from) });
 	return 0;
 }

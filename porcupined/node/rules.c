@@ -172,6 +172,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->failed_logins_per_user = s->failed_logins_per_user;
 	r->quota = s->quota;
 	r->memory_per_user = s->memory_per_user;
+	r->trace_expunges = s->trace_expunges;
 	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;
 	r->exempt_loopback = s->exempt_loopback;

@@ -48,6 +48,7 @@ struct rules {
 	uint64_t quota, memory_per_user;
 	uint64_t cache_seconds;
 	unsigned auth_cost;
+	bool trace_expunges;
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	struct rules_queue {

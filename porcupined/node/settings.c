@@ -269,6 +269,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Directory of the mail events that porcupinectl trace searches; created if missing; empty = events are only logged." },
 	{ "trace.size", KEEL_SETTING_SIZE, AT(trace_size), "512M", 1u << 16, 1ull << 36, .restart = true,
 	  .help = "Disk space of trace.path, half of it for refusals; the oldest events are removed." },
+	{ "trace.expunges", KEEL_SETTING_BOOL, AT(trace_expunges), "false", .flags = CLUSTER,
+	  .help = "Trace and log the messages that users expunge or move; their headers are read for this." },
 	{ "metrics.listen", KEEL_SETTING_STRING, AT(metrics_listen), "127.0.0.1:9725", .restart = true,
 	  .help = "HTTP listen address for /metrics (Prometheus) and /health; empty = disabled." },
 	{ "control.path", KEEL_SETTING_STRING, AT(control_path), "/run/porcupine/control", .restart = true,

@@ -28,6 +28,7 @@ struct node_settings {
 	bool unsubscribe_tls;
 	char *trace_path;
 	uint64_t trace_size;
+	bool trace_expunges;
 	char *control_path, *control_group;
 
 	char **dkim_users, **dkim_networks;

@@ -163,7 +163,8 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 	snprintf(answer, sizeof(answer), "%s %s", outcome->status, outcome->text);
 	keel_log(outcome->fate == SMTP_FATE_REFUSED ? KEEL_LOG_WARNING : KEEL_LOG_INFO, what, "entry",
 		 KEEL_N(item->number), "from", sender, "to", item->recipient, "server", server, "code",
-		 KEEL_N(outcome->code), "answer", answer, NULL);
+		 KEEL_N(outcome->code), "answer", answer, item->entry.account ? "account" : NULL, item->entry.account,
+		 NULL);
 	snprintf(reason, sizeof(reason), "%s%s%s", server, *server ? ": " : "", answer);
 	trace_event(o->node->trace,
 		    &(struct trace_event){ .kind = kind,
@@ -172,7 +173,8 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 					   .recipient = item->entry.alias ? item->entry.alias : item->recipient,
 					   .mailbox = item->entry.alias ? item->recipient : NULL,
 					   .message_id = item->entry.message_id,
-					   .reason = reason });
+					   .reason = reason,
+					   .account = item->entry.account });
 }
 
 /* The last three are settlements of their own, since a DSN has one subject. */

@@ -160,6 +160,7 @@ static int begin_mail(struct imap_server *p)
 	*w = (struct waker){ .post.run = run_wake, .box = p->c.loop->box, .server = p };
 	p->waker = w;
 	p->mail.cache = p->c.loop->node->parsed;
+	p->mail.connection = &p->c;
 	p->mail.box = p->c.loop->box;
 	p->mail.submitted = change_done;
 	p->good = true;

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "porcupined/message/field.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
@@ -44,8 +43,10 @@ struct incoming *incoming_new(struct connection *c, struct smtp_session *session
 	if (!in)
 		return NULL;
 	*in = (struct incoming){ .c = c, .session = session, .submission = submission, .user = user };
-	if (*from->local && !*from->domain && smtp_session_logged_in(session)) {
-		keel_buffer_puts(&in->sender, submission->login.account.address);
+	if (smtp_session_logged_in(session))
+		in->account = submission->login.account.address;
+	if (*from->local && !*from->domain && in->account) {
+		keel_buffer_puts(&in->sender, in->account);
 	} else if (*from->local || *from->domain) {
 		keel_buffer_puts(&in->sender, from->local);
 		keel_buffer_putc(&in->sender, '@');
@@ -174,18 +175,8 @@ void incoming_write(struct incoming *in)
 
 void incoming_read_fields(struct incoming *in)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	struct message_field field;
-	struct keel_cursor c;
-
-	keel_cursor_init(&c, in->fields.data, in->fields.len);
-	while (!*in->message_id && message_field_next(&c, &field)) {
-		if (!message_text_is(field.name, "Message-ID"))
-			continue;
-		keel_buffer_clear(&value);
-		if (!message_field_unfold(&value, field.value) && keel_buffer_text(&value))
-			snprintf(in->message_id, sizeof(in->message_id), "%s", keel_buffer_text(&value));
-	}
+	if (!*in->message_id)
+		header_message_id_read(in->fields.data, in->fields.len, in->message_id);
 	if (!*in->message_id && in->submission && in->submission->headed)
 		snprintf(in->message_id, sizeof(in->message_id), "<%s@%.228s>", in->id, in->c->rules->hostname);
 }
@@ -232,7 +223,11 @@ static bool stage_seal(struct incoming *in)
 		.flags = in->header_utf8 ? NODE_FLAG_UTF8 : 0,
 		.queue_flags = (in->eight_bit ? QUEUE_EIGHT_BIT : 0) | (in->header_utf8 ? QUEUE_UTF8 : 0),
 		.ret = in->ret,
-		.entry = { .id = in->id, .message_id = in->message_id, .envid = in->envid, .signer = in->signer },
+		.entry = { .id = in->id,
+			   .message_id = in->message_id,
+			   .envid = in->envid,
+			   .signer = in->signer,
+			   .account = in->account },
 		.spam = in->spam,
 		.held = in->held,
 	};

@@ -6,11 +6,10 @@
 #include "porcupined/message/message.h"
 #include "porcupined/net/connection.h"
 #include "porcupined/delivery/envelope.h"
+#include "porcupined/delivery/header_keys.h"
 #include "porcupined/serve/incoming_script.h"
 #include "porcupined/serve/submission.h"
 #include "porcupined/protocol/smtp/smtp.h"
-
-#define INCOMING_MESSAGE_ID_MAX 256
 
 struct incoming {
 	struct mail_submit submit;
@@ -18,6 +17,7 @@ struct incoming {
 	struct smtp_session *session;
 	struct submission *submission; /* adds missing fields; may be NULL */
 	const char *user;              /* of a local socket; may be NULL */
+	const char *account;           /* that has logged in; may be NULL */
 	struct keel_buffer sender;     /* qualified, not quoted */
 	struct envelope envelope;
 	struct mail_body body;
@@ -30,7 +30,7 @@ struct incoming {
 	uint64_t size;             /* as it came, without our trace */
 	uint64_t began;            /* monotonic ns: the message was whole */
 	char id[24];
-	char message_id[INCOMING_MESSAGE_ID_MAX];
+	char message_id[HEADER_KEY_SIZE];
 
 	/* From the final dot on. The session may end while a stage waits, so later stages use these copies. */
 	void (*done)(struct incoming *in);

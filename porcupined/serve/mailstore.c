@@ -57,7 +57,7 @@ int mailstore_submit(struct mailstore *m, struct mail_submit *request)
 		return -EAGAIN;
 	request->account = &m->account;
 	m->backlog.own = true;
-	mail_submit(m->mail, request);
+	removal_submit(m->connection, request);
 	m->backlog.own = false;
 	return request->call.error;
 }

@@ -8,6 +8,7 @@
 #include "porcupined/serve/backlog.h"
 #include "porcupined/serve/parse_cache.h"
 #include "porcupined/serve/recent.h"
+#include "porcupined/serve/removal.h"
 
 struct mailstore {
 	struct mail *mail;
@@ -16,6 +17,8 @@ struct mailstore {
 	struct allowance memory;   /* the caller sets it to what the session holds between two slices */
 	struct parse_cache *cache; /* set by the caller of mailstore_begin() */
 	bool nowait;               /* set by the caller during imap_session_attempt() */
+	/* Set by the caller. */
+	const struct connection *connection;
 	/* Set by the caller: runs on the thread of box when a call that returned -EINPROGRESS has ended. */
 	void (*submitted)(struct mailstore *m);
 	struct keel_post_box *box;

@@ -11,6 +11,7 @@
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/plaintext.h"
 #include "porcupined/serve/turn.h"
+#include "porcupined/serve/removal.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/protocol/pop3/pop3.h"
@@ -319,7 +320,7 @@ static bool delete_some(struct pop3_server *p)
 		p->expunge.messages = p->messages + p->updated;
 		p->expunge.n_messages = left < MAIL_MESSAGES_MAX ? left : MAIL_MESSAGES_MAX;
 		p->updated += p->expunge.n_messages;
-		if (mail_submit(p->c.loop->node->mail, &p->expunge) == MAIL_PENDING)
+		if (removal_start(&p->c, &p->expunge) == MAIL_PENDING)
 			return true;
 	}
 	return false;

@@ -38,6 +38,11 @@ static const char *server_user(const struct smtp_server *s)
 	return *s->user ? s->user : NULL;
 }
 
+static const char *server_account(const struct smtp_server *s)
+{
+	return smtp_session_logged_in(s->session) ? s->submission->login.account.address : NULL;
+}
+
 /* Every refusal of a session passes here. */
 static void server_refused(void *arg, const struct smtp_refusal *refusal)
 {
@@ -51,7 +56,7 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 	/* The connection traces its own limits, and the end of an idle session refuses no mail. */
 	if (refusal->reason != SMTP_REASON_CONNECTIONS &&
 	    (refusal->sender || (refusal->reason != SMTP_REASON_TIMEOUT && refusal->reason != SMTP_REASON_SHUTDOWN)))
-		smtp_trace_refusal(&s->c, server_user(s), s->incoming, refusal);
+		smtp_trace_refusal(&s->c, server_user(s), server_account(s), s->incoming, refusal);
 }
 
 /* Ends a wait that has been answered. */

@@ -22,7 +22,8 @@ static struct trace_event event_init(const char *kind, const struct connection *
 							  : "local",
 				     .sender = sender && !*sender ? "<>" : sender,
 				     .id = in ? in->id : NULL,
-				     .message_id = in ? in->message_id : NULL };
+				     .message_id = in ? in->message_id : NULL,
+				     .account = in ? in->account : NULL };
 }
 
 static const char *path_show(const struct smtp_path *path, char out[SHOWN_MAX])
@@ -50,10 +51,12 @@ static const char *argument_show(const struct smtp_refusal *refusal, char out[SH
 void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason)
 {
 	struct trace_event event = event_init(kind, in->c, in->user, in);
+	char from[HEADER_KEY_SIZE];
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
 	incoming_read_fields(in);
+	event.header_from = header_from_read(in->fields.data, in->fields.len, from);
 	event.reason = reason;
 	for (size_t i = 0; i < n; i++) {
 		event.recipient = envelope_text(&in->envelope, targets[i].recipient);
@@ -62,7 +65,7 @@ void smtp_trace_recipients(struct incoming *in, const char *kind, const char *re
 	}
 }
 
-void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
+void smtp_trace_refusal(const struct connection *c, const char *user, const char *account, struct incoming *in,
 			const struct smtp_refusal *refusal)
 {
 	struct trace *trace = c->loop->node->trace;
@@ -72,6 +75,7 @@ void smtp_trace_refusal(const struct connection *c, const char *user, struct inc
 	snprintf(reason, sizeof(reason), "%s: %s", smtp_reason_name(refusal->reason),
 		 smtp_reason_text(refusal->reason));
 	event.reason = reason;
+	event.account = account;
 	if (!in && refusal->sender)
 		event.sender = path_show(refusal->sender, sender);
 	if (refusal->recipient)
@@ -94,19 +98,33 @@ void smtp_trace_refusal(const struct connection *c, const char *user, struct inc
 	smtp_trace_recipients(in, "refused", reason);
 }
 
-void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
+static void message_log(const struct incoming *in, const struct trace_event *event, enum smtp_reason reason)
 {
-	const struct trace_event event = event_init(NULL, in->c, in->user, in);
 	const bool stored = reason == SMTP_REASON_NONE;
 	const bool routine = stored || reason == SMTP_REASON_SIEVE || reason == SMTP_REASON_MILTER_REJECT;
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
+	/* A NULL key ends the line. */
+	const char *const optional[] = {
+		"reason", smtp_reason_name(reason), in->account ? "account" : NULL, in->account, NULL, NULL
+	};
+	const char *const *rest = stored ? optional + 2 : optional;
 
 	keel_log(routine ? KEEL_LOG_INFO : KEEL_LOG_WARNING, stored ? "message stored" : "message not stored", "id",
-		 in->id, "protocol", event.protocol, "client", event.client, "from", event.sender, "to",
+		 in->id, "protocol", event->protocol, "client", event->client, "from", event->sender, "to",
 		 n ? envelope_text(&in->envelope, targets->recipient) : "", "recipients",
-		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), stored ? NULL : "reason",
-		 smtp_reason_name(reason), NULL);
-	if (stored || reason == SMTP_REASON_SIEVE)
-		envelope_trace(&in->envelope, &in->message, in->c->loop->node->trace, event);
+		 KEEL_N(in->envelope.recipients), "size", KEEL_N(in->size), rest[0], rest[1], rest[2], rest[3], NULL);
+}
+
+void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
+{
+	struct trace_event event = event_init(NULL, in->c, in->user, in);
+	struct trace *trace = in->c->loop->node->trace;
+	char from[HEADER_KEY_SIZE];
+
+	message_log(in, &event, reason);
+	if (!trace_is_on(trace) || (reason != SMTP_REASON_NONE && reason != SMTP_REASON_SIEVE))
+		return;
+	event.header_from = header_from_read(in->fields.data, in->fields.len, from);
+	envelope_trace(&in->envelope, &in->message, trace, event);
 }

@@ -8,7 +8,7 @@
 /* Gives one event for each recipient. */
 void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason);
 /* user and in may be NULL. The refusal of a message gives one event for each recipient. */
-void smtp_trace_refusal(const struct connection *c, const char *user, struct incoming *in,
+void smtp_trace_refusal(const struct connection *c, const char *user, const char *account, struct incoming *in,
 			const struct smtp_refusal *refusal);
 /* Logs the result of storing a message and, if that succeeded, gives one event for each target. */
 void smtp_trace_message(const struct incoming *in, enum smtp_reason reason);

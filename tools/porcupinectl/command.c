@@ -340,8 +340,8 @@ static const struct command rows[] = {
 	{ { "trace", "ADDRESS|@DOMAIN|MESSAGE-ID|IP", "Show deliveries, refusals and bounces.",
 	    trace_rows, KEEL_COUNT(trace_rows), 1, 1,
 	    .heading = "Tracing",
-	    .details = "The argument is a sender's or recipient's address, @DOMAIN, a Message-ID, the id in the "
-	               "reply to DATA, or a client's IP address. All nodes are searched.",
+	    .details = "The argument is the address of a sender, recipient, account or From field, @DOMAIN, a "
+	               "Message-ID, the id in the reply to DATA, or a client's IP address. All nodes are searched.",
 	    .example = "porcupinectl trace anna@example.org\n"
 	               "porcupinectl trace @example.org\n"
 	               "porcupinectl trace 192.0.2.7" },

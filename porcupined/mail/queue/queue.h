@@ -82,6 +82,7 @@ struct queue_entry {
 	const char *signer;          /* the domain whose DKIM keys sign the message */
 	const char *fields;          /* to put in front of it: unfolded, separated by QUEUE_FIELD_SEPARATOR */
 	const char *argument;        /* of a job */
+	const char *account;         /* whose login has submitted the message */
 };
 
 /* Appends the fields to the recipient in out. Other control characters become '?'. Returns 0 or -errno. */

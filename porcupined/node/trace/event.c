@@ -29,6 +29,11 @@ static void event_log(const struct trace_event *event, enum trace_stream stream)
 		       n);
 }
 
+bool trace_is_on(const struct trace *trace)
+{
+	return trace || keel_log_on(KEEL_LOG_INFO);
+}
+
 void trace_event(struct trace *trace, const struct trace_event *event)
 {
 	const enum trace_stream stream = strcmp(event->kind, "refused") ? TRACE_MESSAGES : TRACE_REFUSALS;

@@ -3,9 +3,11 @@
 #ifndef PORCUPINED_NODE_TRACE_EVENT_H
 #define PORCUPINED_NODE_TRACE_EVENT_H
 
+#include <stdbool.h>
+
 struct trace;
 
-/* X(member and JSON key, log key, whether a query compares it), in the order of a record's columns. */
+/* X(member and JSON key, log key, whether a query compares it), in the order of a record's columns. New ones go last. */
 #define TRACE_FIELDS(X)                                                                                                \
 	X(id, "id", true)                                                                                              \
 	X(protocol, "protocol", false)                                                                                 \
@@ -14,7 +16,9 @@ struct trace;
 	X(recipient, "to", true)                                                                                       \
 	X(mailbox, "mailbox", true) /* the account, if it differs from the recipient */                                \
 	X(message_id, "message_id", true)                                                                              \
-	X(reason, "reason", false)
+	X(reason, "reason", false)                                                                                     \
+	X(account, "account", true) /* that has logged in */                                                           \
+	X(header_from, "header_from", true)
 
 /* All members but 'kind' may be NULL or empty, and hold any bytes. The null sender is "<>". */
 struct trace_event {
@@ -24,6 +28,8 @@ struct trace_event {
 #undef X
 };
 
+/* Whether events are logged or recorded at all: guards costly members. */
+bool trace_is_on(const struct trace *trace);
 /* Logs the event as "mail KIND", and records it unless 'trace' is NULL. Any thread. */
 void trace_event(struct trace *trace, const struct trace_event *event);
 /* Records a login that has not succeeded, among the refusals. The caller logs it. Any thread. */

@@ -40,7 +40,7 @@ size_t trace_record_format(char record[TRACE_RECORD_MAX], uint64_t time, const s
 	return len + 1;
 }
 
-/* Columns that a later version appends are ignored. */
+/* Columns that a later version appends are ignored; those that release 0.2.0 lacks are empty. */
 static bool record_split(const char *line, size_t len, struct column columns[COLUMNS])
 {
 	const char *end = line + len;
@@ -49,9 +49,9 @@ static bool record_split(const char *line, size_t len, struct column columns[COL
 		const char *tab = memchr(line, '\t', (size_t)(end - line));
 
 		columns[i] = (struct column){ line, (size_t)((tab ? tab : end) - line) };
-		if (!tab)
-			return i == COLUMNS - 1;
-		line = tab + 1;
+		if (!tab && i < COLUMN_FIELDS + TRACE_FIELD_reason)
+			return false;
+		line = tab ? tab + 1 : end;
 	}
 	return true;
 }
