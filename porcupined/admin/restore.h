@@ -42,6 +42,8 @@ struct store_delivery restore_delivery(const struct store_account *account, cons
 
 /* A visitor of store_saved_each_account(), whose arg is the restore. */
 int restore_account(const struct store_saved_account *saved, void *arg);
+/* Whether a restore of the account has begun and not ended. Returns 1, 0 or -errno. */
+int restore_account_is_pending(const struct admin *admin, const struct store_account *account);
 
 /* ---- restore_mail.c ---- */
 

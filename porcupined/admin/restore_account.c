@@ -33,6 +33,16 @@ struct target {
 	enum target_kind kind;
 };
 
+int restore_account_is_pending(const struct admin *admin, const struct store_account *account)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
+	const int ret = restore_property_read(&(struct restore){ .admin = admin }, account, STATE_KEY, &state);
+
+	if (ret)
+		return ret;
+	return state.len == strlen(STATE_PENDING) && !memcmp(state.data, STATE_PENDING, state.len);
+}
+
 static int target_find(struct target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
@@ -127,7 +137,9 @@ static int target_begin(struct target *target)
 		memcpy(target->account.hash, saved->hash, sizeof(saved->hash));
 		target->account.quota = saved->quota;
 	}
-	target->account.flags = saved->flags | STORE_ACCOUNT_DISABLED;
+	/* An operator may have suspended the account since an interrupted restore. */
+	target->account.flags &= STORE_ACCOUNT_SUSPENDED;
+	target->account.flags |= saved->flags | STORE_ACCOUNT_DISABLED;
 	if (!ret)
 		ret = target_put(target, STATE_PENDING, &edits);
 	while (!ret && next < target->saved->n_properties) {
@@ -149,6 +161,7 @@ static int target_finish(struct target *target)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
 	const struct store_account *saved = &target->saved->account;
 	const struct store_id id = target->account.id;
+	const bool always_disabled = saved->flags & STORE_ACCOUNT_DISABLED && !(saved->flags & STORE_ACCOUNT_SUSPENDED);
 	const int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
 
 	if (ret)
@@ -156,7 +169,7 @@ static int target_finish(struct target *target)
 	if (memcmp(&id, &target->account.id, sizeof(id)) != 0)
 		return -ESTALE;
 	target->account.created = saved->created;
-	if (!(saved->flags & STORE_ACCOUNT_DISABLED))
+	if (!always_disabled && !(target->account.flags & STORE_ACCOUNT_SUSPENDED))
 		target->account.flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
 	return target_put(target, STATE_DONE, &edits);
 }

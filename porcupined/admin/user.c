@@ -118,12 +118,13 @@ static int list_one(const struct store_account *account, const struct store_usag
 	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
 		return 0;
 	admin_id_text(&account->id, id);
-	return json_array_append_new(l->rows,
-				     json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b}", "address", account->address,
-					       "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota,
-					       "messages", (json_int_t)usage->messages, "octets",
-					       (json_int_t)usage->octets, "created", (json_int_t)account->created,
-					       "login", account->hash[0] && !(account->flags & STORE_ACCOUNT_DISABLED)))
+	return json_array_append_new(
+		       l->rows, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b}", "address", account->address,
+					  "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota,
+					  "messages", (json_int_t)usage->messages, "octets", (json_int_t)usage->octets,
+					  "created", (json_int_t)account->created, "login",
+					  account->hash[0] && !(account->flags & STORE_ACCOUNT_DISABLED), "suspended",
+					  (account->flags & STORE_ACCOUNT_SUSPENDED) != 0))
 		       ? -ENOMEM
 		       : 0;
 }

@@ -53,7 +53,7 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 	if (!fact.account_error) {
 		fact.id = account.id;
 		fact.bucket = account.bucket;
-		fact.flags = account.flags & MAIL_TARGET_FLAGS;
+		fact.flags = mail_target_flags(&account);
 		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
 			    quota_refuses(store, &account, request->default_quota, request->size);

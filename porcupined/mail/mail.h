@@ -111,7 +111,13 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 /* The alias "*@DOMAIN" is the domain's catch-all. If its only target is "*@OTHER", mail goes to the same name there. */
 #define MAIL_ALIAS_ANY "*@"
 
-#define MAIL_TARGET_FLAGS (STORE_ACCOUNT_SCRIPTED | STORE_ACCOUNT_LIST)
+/* The flags of an account that matter to a delivery. The script of a suspended account may be a thief's. */
+static inline uint32_t mail_target_flags(const struct store_account *account)
+{
+	if (account->flags & STORE_ACCOUNT_SUSPENDED)
+		return account->flags & STORE_ACCOUNT_LIST;
+	return account->flags & (STORE_ACCOUNT_SCRIPTED | STORE_ACCOUNT_LIST);
+}
 
 enum mail_target_kind { MAIL_TARGET_ACCOUNT, MAIL_TARGET_FORWARD, MAIL_TARGET_DISCARD };
 
@@ -119,7 +125,7 @@ struct mail_target {
 	enum mail_target_kind kind;
 	struct store_id account;
 	uint16_t bucket;
-	uint32_t flags;    /* the account's, of MAIL_TARGET_FLAGS */
+	uint32_t flags;    /* mail_target_flags() */
 	uint64_t revision; /* the account's lsn, if there are flags */
 	bool full;         /* with check_quota: the account has no room */
 	size_t address;    /* offset in texts; the local-part is not quoted */

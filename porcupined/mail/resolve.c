@@ -71,7 +71,7 @@ static int expansion_add_account(struct expansion *e, const struct store_account
 	const struct mail_resolve *request = e->request;
 	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
 
-	target.flags = account->flags & MAIL_TARGET_FLAGS;
+	target.flags = mail_target_flags(account);
 	target.revision = target.flags ? account->lsn : 0;
 	target.full = request->check_quota && e->source->is_full(e->source, account, request);
 	return expansion_add(e, target, account->address);

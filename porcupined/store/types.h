@@ -44,6 +44,9 @@ enum store_account_flag {
 	STORE_ACCOUNT_DISABLED = 1 << 0, /* no login; mail is still taken */
 	STORE_ACCOUNT_SCRIPTED = 1 << 1, /* has an active Sieve script, whose revision is the account's lsn */
 	STORE_ACCOUNT_LIST = 1 << 2,     /* a mailing list */
+	/* Comes with STORE_ACCOUNT_DISABLED, which every release obeys. The script does not run, and queued mail is held. */
+	STORE_ACCOUNT_SUSPENDED = 1 << 3,
+	STORE_ACCOUNT_SENDING_LIMIT = 1 << 4, /* has the property QUEUE_LIMIT_KEY */
 };
 
 struct store_account {

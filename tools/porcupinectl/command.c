@@ -74,6 +74,10 @@ static const struct keel_option sieve_test_rows[] = {
 	{ "sender", 0, KEEL_OPTION_STRING, AT(sender), "ADDRESS", "Envelope sender; <> is the null path." },
 	{ "recipient", 0, KEEL_OPTION_STRING, AT(recipient), "ADDRESS", "Envelope recipient." },
 };
+static const struct keel_option queue_rows[] = {
+	{ "account", 0, KEEL_OPTION_STRING, AT(account), "ADDRESS", "Only mail that this account has submitted." },
+	{ "sender", 0, KEEL_OPTION_STRING, AT(sender), "ADDRESS", "Only this envelope sender, @DOMAIN or <>." },
+};
 static const struct keel_option trace_rows[] = {
 	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
 };
@@ -222,6 +226,13 @@ static const struct command rows[] = {
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
 	               "input. The account's sessions are closed." },
 	  "user.passwd", fill_passwd, NULL, true },
+	{ { "user suspend", "ADDRESS", "Stop an account's logins and outbound mail.", NULL, 0, 1, 1,
+	    .details = "The account's sessions are closed, its queued mail is held, and its Sieve script does not "
+	               "run. It keeps its password, and its mail keeps arriving." },
+	  "user.suspend", fill_address, queue_show_suspension, true },
+	{ { "user resume", "ADDRESS", "End an account's suspension.", NULL, 0, 1, 1,
+	    .details = "The account's queued mail is sent, unless it is also held for another reason." },
+	  "user.resume", fill_address, queue_show_suspension, true },
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
 	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), or "
 	               "'default'.",
@@ -323,19 +334,24 @@ static const struct command rows[] = {
 	               "is notified." },
 	  "list.reject", list_fill_decide, list_show_counts, true },
 
-	{ { "queue list", "[DOMAIN]", "List the outbound queue.", NULL, 0, 0, 1,
+	{ { "queue list", "[DOMAIN]", "List the outbound queue.", queue_rows, KEEL_COUNT(queue_rows), 0, 1,
 	    .heading = "Outbound queue",
 	    .details = "Each recipient has one entry, whose number is the ENTRY of the other commands." },
-	  "queue.list", fill_domain, show_queue, true },
+	  "queue.list", queue_fill_list, show_queue, true },
 	{ { "queue show", "ENTRY", "Show a queue entry and its message header.", NULL, 0, 1, 1 },
 	  "queue.show", fill_entries, show_entry, true },
-	{ { "queue retry", "ENTRY|DOMAIN|all", "Send queued mail now, held mail included.", NULL, 0, 1, 1 },
-	  "queue.retry", fill_entries, show_changed, true },
-	{ { "queue hold", "ENTRY|DOMAIN|all", "Suspend delivery of queued mail until a retry.", NULL, 0, 1, 1 },
-	  "queue.hold", fill_entries, show_changed, true },
-	{ { "queue remove", "ENTRY|DOMAIN|all", "Delete queued mail without a bounce.", NULL, 0, 1, 1,
-	    .details = "The mail is permanently lost, and its sender is not notified." },
-	  "queue.remove", fill_entries, show_changed, true },
+	{ { "queue retry", "[ENTRY|DOMAIN|all]", "Send queued mail now, held mail included.",
+	    queue_rows, KEEL_COUNT(queue_rows), 0, 1,
+	    .details = "The mail of a suspended account is released only by its ENTRY or by --account." },
+	  "queue.retry", queue_fill_change, show_changed, true },
+	{ { "queue hold", "[ENTRY|DOMAIN|all]", "Suspend delivery of queued mail until a retry.",
+	    queue_rows, KEEL_COUNT(queue_rows), 0, 1 },
+	  "queue.hold", queue_fill_change, show_changed, true },
+	{ { "queue remove", "[ENTRY|DOMAIN|all]", "Delete queued mail without a bounce.",
+	    queue_rows, KEEL_COUNT(queue_rows), 0, 1,
+	    .details = "The mail is permanently lost, and its sender is not notified.",
+	    .example = "porcupinectl queue remove --account=anna@example.org" },
+	  "queue.remove", queue_fill_change, show_changed, true },
 
 	{ { "trace", "ADDRESS|@DOMAIN|MESSAGE-ID|IP", "Show deliveries, refusals and bounces.",
 	    trace_rows, KEEL_COUNT(trace_rows), 1, 1,

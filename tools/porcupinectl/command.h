@@ -134,6 +134,11 @@ int list_show_members(json_t *answer, FILE *out);
 int list_show_counts(json_t *answer, FILE *out);
 int list_show_held(json_t *answer, FILE *out);
 
+/* queue.c */
+int queue_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int queue_fill_change(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int queue_show_suspension(json_t *answer, FILE *out);
+
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int trace_show(json_t *answer, FILE *out);

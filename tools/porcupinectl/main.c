@@ -257,6 +257,35 @@ static int ask_store(const struct global *global, const struct command *command,
 	return 0;
 }
 
+static int ask(const struct global *global, const struct command *command, json_t *request, json_t **answer)
+{
+	return global->store ? ask_store(global, command, request, answer) : ask_daemon(global, request, answer);
+}
+
+/* A long list comes in pages: an answer's "next" is the "after" of the request for further "entries". */
+static int ask_pages(const struct global *global, const struct command *command, json_t *request, json_t **answer)
+{
+	int status = ask(global, command, request, answer);
+
+	while (!status && json_is_array(json_object_get(*answer, "next"))) {
+		json_t *entries = json_object_get(*answer, "entries"), *page = NULL;
+
+		json_object_set(request, "after", json_object_get(*answer, "next"));
+		json_object_del(*answer, "next");
+		status = ask(global, command, request, &page);
+		if (status || !json_is_true(json_object_get(page, "ok"))) {
+			json_decref(*answer);
+			*answer = page;
+			break;
+		}
+		json_array_extend(entries, json_object_get(page, "entries"));
+		json_object_update_missing(*answer, page);
+		json_object_set_new(*answer, "total", json_integer((json_int_t)json_array_size(entries)));
+		json_decref(page);
+	}
+	return status;
+}
+
 /* ---- commands -------------------------------------------------------------------------------------------- */
 
 static int run_command(const struct global *global, const struct command *command, const struct given *given,
@@ -280,17 +309,16 @@ static int run_command(const struct global *global, const struct command *comman
 	if (!command->verb) {
 		answer = json_incref(request);
 	} else if (!strcmp(command->verb, "stop")) {
-		json_t *ask = json_pack("{s:s}", "verb", "status");
+		json_t *question = json_pack("{s:s}", "verb", "status");
 
-		status = ask_daemon(global, ask, &answer);
+		status = ask_daemon(global, question, &answer);
 		pid = (pid_t)json_integer_value(json_object_get(answer, "pid"));
-		json_decref(ask);
+		json_decref(question);
 		json_decref(answer);
 		answer = NULL;
 	}
 	if (!status && command->verb)
-		status = global->store ? ask_store(global, command, request, &answer)
-				       : ask_daemon(global, request, &answer);
+		status = ask_pages(global, command, request, &answer);
 	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")) &&
 	    !json_object_get(answer, "recovery"))
 		status = membership_await(global, given, &answer);

@@ -55,6 +55,13 @@ int show_status(json_t *answer, FILE *out)
 	return 0;
 }
 
+static const char *user_state(json_t *user)
+{
+	if (json_is_true(json_object_get(user, "suspended")))
+		return " suspended";
+	return json_is_true(json_object_get(user, "login")) ? "" : " no login";
+}
+
 int show_users(json_t *answer, FILE *out)
 {
 	json_t *user;
@@ -65,7 +72,7 @@ int show_users(json_t *answer, FILE *out)
 		fprintf(out, "%-40s %8llu messages %10s of %-10s%s\n", text_of(user, "address"),
 			(unsigned long long)number_of(user, "messages"), size_show(number_of(user, "octets"), a),
 			number_of(user, "quota") ? size_show(number_of(user, "quota"), b) : "default",
-			json_is_true(json_object_get(user, "login")) ? "" : " no login");
+			user_state(user));
 	return 0;
 }
 
@@ -145,7 +152,7 @@ static void show_state(json_t *entry, FILE *out)
 	if (json_object_get(entry, "job"))
 		fprintf(out, "%s job, ", text_of(entry, "job"));
 	if (json_is_true(json_object_get(entry, "held")))
-		fprintf(out, "held");
+		fputs(json_object_get(entry, "suspended") ? "held, account suspended" : "held", out);
 	else if (json_is_true(json_object_get(entry, "under_way")))
 		fprintf(out, json_object_get(entry, "job") ? "running" : "being sent");
 	else if (json_object_get(entry, "next_try"))
@@ -172,9 +179,12 @@ int show_queue(json_t *answer, FILE *out)
 	char a[32];
 
 	json_array_foreach(entries, i, entry) {
-		fprintf(out, "%-8llu %10s  %s -> %s\n%21s ", (unsigned long long)number_of(entry, "entry"),
+		fprintf(out, "%-8llu %10s  %s -> %s", (unsigned long long)number_of(entry, "entry"),
 			show_time(age_of(entry), a), *text_of(entry, "from") ? text_of(entry, "from") : "<>",
-			text_of(entry, "to"), "");
+			text_of(entry, "to"));
+		if (json_object_get(entry, "account"))
+			fprintf(out, " (account %s)", text_of(entry, "account"));
+		fprintf(out, "\n%21s ", "");
 		show_state(entry, out);
 	}
 	if (N("total") > json_array_size(entries))
@@ -190,9 +200,12 @@ int show_entry(json_t *answer, FILE *out)
 	const char *header = text_of(answer, "header");
 	char a[32], b[24];
 
-	fprintf(out, "entry     %llu\nfrom      %s\nto        %s\nage       %s\nsize      %s\nstate     ", N("entry"),
+	fprintf(out, "entry     %llu\nfrom      %s\nto        %s\nage       %s\nsize      %s\n", N("entry"),
 		*text_of(answer, "from") ? text_of(answer, "from") : "<>", text_of(answer, "to"),
 		show_time(age_of(answer), a), size_show(N("size"), b));
+	if (json_object_get(answer, "account"))
+		fprintf(out, "account   %s\n", text_of(answer, "account"));
+	fputs("state     ", out);
 	show_state(answer, out);
 	fputc('\n', out);
 	/* a user wrote it, and an operator's terminal obeys */
@@ -205,6 +218,8 @@ int show_entry(json_t *answer, FILE *out)
 int show_changed(json_t *answer, FILE *out)
 {
 	fprintf(out, "%llu %s\n", N("entries"), N("entries") == 1 ? "entry" : "entries");
+	if (N("suspended"))
+		fprintf(out, "still held because their accounts are suspended: %llu\n", N("suspended"));
 	return 0;
 }
 

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Suspending and resuming an account. See Documentation/design/queue.md. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "porcupined/admin/queue_change.h"
+#include "porcupined/admin/restore.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ATTEMPTS_MAX 16
+#define COMMIT_WAIT_US 1000000 /* for messages that passed their last check of the account just before the change */
+
+/* Returns 0 or -errno; -ESTALE if another change of the account came first. */
+static int account_set(const struct admin *admin, const struct store_account *account, bool suspended)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+	uint32_t flags = STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	int restoring;
+
+	if (((account->flags & STORE_ACCOUNT_SUSPENDED) != 0) == suspended)
+		return 0;
+	/* An unfinished restore keeps logins disabled. */
+	restoring = suspended ? 0 : restore_account_is_pending(admin, account);
+	if (restoring < 0)
+		return restoring;
+	if (restoring)
+		flags = STORE_ACCOUNT_SUSPENDED;
+	edit.account.flags = suspended ? account->flags | flags : account->flags & ~flags;
+	return admin_submit(admin->mail,
+			    &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+}
+
+/* A client with the password can change the record too, by activating a script. */
+static int suspension_set(const struct admin *admin, const char *address, bool suspended, struct keel_buffer *error)
+{
+	int ret = -ESTALE;
+
+	for (unsigned attempt = 0; ret == -ESTALE && attempt < ATTEMPTS_MAX; attempt++) {
+		struct store_account account;
+
+		ret = admin_account(admin, address, &account, error);
+		if (ret)
+			return ret;
+		ret = account_set(admin, &account, suspended);
+	}
+	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+}
+
+/* The account has changed; ret and cause are the result for its queued mail. */
+static int suspension_finish(const char *address, const char *state, size_t entries, int ret, struct keel_buffer *cause,
+			     json_t **result, struct keel_buffer *error)
+{
+	if (ret)
+		return admin_say(error, ret,
+				 "%s is %s, but not all its queued mail has changed, so repeat the command: %s",
+				 address, state, keel_buffer_text(cause));
+	*result = json_pack("{s:s, s:s, s:I}", "address", address, "state", state, "entries", (json_int_t)entries);
+	return 0;
+}
+
+ADMIN_RUN(admin_user_suspend)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	char address[STORE_ADDRESS_MAX];
+	size_t entries = 0;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = suspension_set(admin, address, true, error);
+	if (ret)
+		return ret;
+	ret = queue_account_suspend(admin, address, &entries, &cause);
+	if (!ret && admin->queue) {
+		keel_worker_wait_begin();
+		usleep(COMMIT_WAIT_US);
+		keel_worker_wait_end();
+		ret = queue_account_suspend(admin, address, &entries, &cause);
+	}
+	return suspension_finish(address, "suspended", entries, ret, &cause, result, error);
+}
+
+ADMIN_RUN(admin_user_resume)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	char address[STORE_ADDRESS_MAX];
+	size_t entries = 0;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = suspension_set(admin, address, false, error);
+	if (ret)
+		return ret;
+	ret = queue_account_resume(admin, address, &entries, &cause);
+	return suspension_finish(address, "active", entries, ret, &cause, result, error);
+}
