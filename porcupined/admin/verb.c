@@ -27,6 +27,8 @@ const struct admin_verb admin_verbs[] = {
 	{ "user.suspend", admin_user_suspend, false, false,
 	  "end an account's sessions, refuse its logins and hold its queued mail: address" },
 	{ "user.resume", admin_user_resume, false, false, "end an account's suspension: address" },
+	{ "user.limit", admin_user_limit, false, false,
+	  "show or set an account's sending limit: address; per_hour, per_day (0 = unlimited, null = default)" },
 	{ "quota.set", admin_quota_set, false, false, "set an account's quota: address, quota in bytes (0 = default)" },
 	{ "domain.add", admin_domain_add, false, true, "add a local domain and its postmaster account: domain" },
 	{ "domain.dkim", admin_domain_dkim, true, true,

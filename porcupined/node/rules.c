@@ -172,6 +172,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->failed_logins_per_user = s->failed_logins_per_user;
 	r->quota = s->quota;
 	r->memory_per_user = s->memory_per_user;
+	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->trace_expunges = s->trace_expunges;
 	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/settings.h"
@@ -46,6 +47,7 @@ struct rules {
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t quota, memory_per_user;
+	struct queue_limit sending_limit;
 	uint64_t cache_seconds;
 	unsigned auth_cost;
 	bool trace_expunges;

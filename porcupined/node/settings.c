@@ -9,6 +9,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
+#include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/smarthost.h"
@@ -159,6 +160,10 @@ static const struct keel_setting rows[] = {
 	  .help = "Exempt 127.0.0.0/8, ::1 and Unix sockets from the per-address limits." },
 	{ "limits.recipients", KEEL_SETTING_NUMBER, AT(recipients), "1000", 100, 30000, .flags = ALIKE,
 	  .help = "Maximum number of recipients per message." },
+	{ "limits.outside_recipients_per_hour", KEEL_SETTING_NUMBER, AT(outside_recipients_per_hour), "0", 0, QUEUE_LIMIT_MAX, .flags = ALIKE,
+	  .help = "Maximum number of recipients in other domains to which one account sends at once and per hour, over all nodes; above it, the account's mail is deferred and the postmaster is notified; 0 = no limit. porcupinectl user limit sets exceptions." },
+	{ "limits.outside_recipients_per_day", KEEL_SETTING_NUMBER, AT(outside_recipients_per_day), "0", 0, QUEUE_LIMIT_MAX, .flags = ALIKE,
+	  .help = "Maximum number of recipients in other domains to which one account sends at once and per day, over all nodes; above it, the account's mail is deferred and the postmaster is notified; 0 = no limit. porcupinectl user limit sets exceptions." },
 	{ "limits.messages", KEEL_SETTING_NUMBER, AT(messages), "0", 0, 1u << 31, .flags = CLUSTER,
 	  .help = "Maximum number of messages per session; 0 = no limit." },
 	{ "limits.commands", KEEL_SETTING_NUMBER, AT(commands), "1000", 0, 1u << 31, .flags = CLUSTER,

@@ -53,6 +53,7 @@ struct node_settings {
 	uint64_t sessions_per_user, failed_logins_per_user;
 	bool exempt_loopback;
 	uint64_t guesses_per_client, guesses_per_account;
+	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	char **trusted_networks, **proxy_networks, **nat64_prefixes;
 

@@ -11,6 +11,7 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/serve/filtering.h"
 #include "porcupined/serve/flag.h"
+#include "porcupined/serve/sending.h"
 #include "porcupined/serve/signer.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
@@ -71,6 +72,7 @@ void incoming_free(struct incoming **at)
 	free(in->envid);
 	free(in->reply);
 	free(in->signer);
+	free(in->sending);
 	free(in);
 }
 
@@ -265,6 +267,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	/* The signer depends on the final header. */
 	signer_decide,
 	stage_seal,
+	sending_admit,
 	incoming_scripts_run,
 	stage_submit,
 	incoming_scripts_remember,
@@ -324,6 +327,8 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
 		keel_histogram_observe(&node_metric.accept, keel_clock_ns(CLOCK_MONOTONIC) - in->began);
 	}
+	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
+		sending_refund(in);
 	smtp_trace_message(in, result);
 	/* That has traced the rejections. */
 	in->refused |= filter && filter->replies;

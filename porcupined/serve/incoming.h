@@ -40,6 +40,7 @@ struct incoming {
 	char *envid;
 	struct envelope_message message; /* as the earlier stages have left it */
 	struct incoming_scripts *scripts;
+	struct sending *sending; /* allocated, optional */
 	/* Set by the stages. */
 	enum smtp_reason refusal; /* of the whole message: no further stage runs */
 	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */

@@ -21,6 +21,10 @@ static const struct keel_option user_import_rows[] = {
 	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME",
 	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
+static const struct keel_option limit_rows[] = {
+	{ "per-hour", 0, KEEL_OPTION_STRING, AT(per_hour), "COUNT", "Outside recipients at once and per hour." },
+	{ "per-day", 0, KEEL_OPTION_STRING, AT(per_day), "COUNT", "Outside recipients at once and per day." },
+};
 static const struct keel_option force_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Also delete the domain's accounts, aliases and mail." },
 };
@@ -233,6 +237,12 @@ static const struct command rows[] = {
 	{ { "user resume", "ADDRESS", "End an account's suspension.", NULL, 0, 1, 1,
 	    .details = "The account's queued mail is sent, unless it is also held for another reason." },
 	  "user.resume", fill_address, queue_show_suspension, true },
+	{ { "user limit", "ADDRESS", "Show or set an account's sending limit.",
+	    limit_rows, KEEL_COUNT(limit_rows), 1, 1,
+	    .details = "COUNT is a number, 'unlimited', or 'default' for the setting "
+	               "limits.outside_recipients_per_hour or limits.outside_recipients_per_day.",
+	    .example = "porcupinectl user limit --per-hour=20000 --per-day=50000 news@example.org" },
+	  "user.limit", limit_fill, limit_show, true },
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
 	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), or "
 	               "'default'.",

@@ -29,6 +29,7 @@ struct given {
 	bool no_login;
 	const char *hash;
 	const char *quota;
+	const char *per_hour, *per_day;
 	bool force;
 	bool cancel;
 	bool wait;
@@ -133,6 +134,10 @@ int list_show_all(json_t *answer, FILE *out);
 int list_show_members(json_t *answer, FILE *out);
 int list_show_counts(json_t *answer, FILE *out);
 int list_show_held(json_t *answer, FILE *out);
+
+/* limit.c */
+int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int limit_show(json_t *answer, FILE *out);
 
 /* queue.c */
 int queue_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

@@ -96,6 +96,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Many addresses guess the password of one account; the log's lines \"login deferred\" name it."
+      - alert: PorcupineSendingLimit
+        expr: sum by (job) (increase(porcupined_smtp_refused_total{reason="sending_limit"}[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An account has reached its sending limit and may be stolen; the postmaster's mail names it."
       - alert: PorcupineDeliverySlow
         expr: rate(porcupined_accept_seconds_sum[5m]) / rate(porcupined_accept_seconds_count[5m]) > 1
         for: 15m

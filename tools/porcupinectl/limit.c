@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Request and output of the command user limit. */
+#include <errno.h>
+#include <strings.h>
+
+#include "porcupined/mail/queue/limit.h"
+#include "tools/lib/keel/number.h"
+#include "tools/porcupinectl/command.h"
+
+static int period_fill(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	uint64_t number = 0;
+
+	if (!text)
+		return 0;
+	if (!strcasecmp(text, "default"))
+		return json_object_set_new(request, member, json_null()) ? -ENOMEM : 0;
+	if (strcasecmp(text, "unlimited") != 0 && keel_number_parse(text, KEEL_DECIMAL, QUEUE_LIMIT_MAX, &number)) {
+		keel_buffer_printf(error, "'%s' is not a limit: use a number up to %d, unlimited or default", text,
+				   QUEUE_LIMIT_MAX);
+		return -EINVAL;
+	}
+	return json_object_set_new(request, member, json_integer((json_int_t)number)) ? -ENOMEM : 0;
+}
+
+int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	int ret = fill_address(given, operands, n, request, error);
+
+	if (!ret)
+		ret = period_fill(request, "per_hour", given->per_hour, error);
+	return ret ? ret : period_fill(request, "per_day", given->per_day, error);
+}
+
+static void period_show(const json_t *value, const char *period, FILE *out)
+{
+	fprintf(out, "outside recipients per %s: ", period);
+	if (!json_is_integer(value))
+		fprintf(out, "default (limits.outside_recipients_per_%s)\n", period);
+	else if (!json_integer_value(value))
+		fputs("unlimited\n", out);
+	else
+		fprintf(out, "%lld\n", (long long)json_integer_value(value));
+}
+
+int limit_show(json_t *answer, FILE *out)
+{
+	period_show(json_object_get(answer, "per_hour"), "hour", out);
+	period_show(json_object_get(answer, "per_day"), "day", out);
+	return 0;
+}
