@@ -25,7 +25,7 @@ static void login_trace(const struct login *l, const char *kind, const char *rea
 	trace_login(c->loop->node->trace, &(struct trace_event){ .kind = kind,
 								 .protocol = c->kind->name,
 								 .client = *c->peer ? c->peer : "local",
-								 .mailbox = l->user,
+								 .account = l->user,
 								 .reason = reason });
 }
 
