@@ -7,6 +7,7 @@
 #include "daemons/spined/entry.h"
 #include "daemons/spined/explain.h"
 #include "daemons/spined/metrics.h"
+#include "daemons/spined/options.h"
 #include "daemons/spined/spined.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -218,6 +219,16 @@ static json_t *explain_losses(const json_t *extension)
 	return device_warnings(&link);
 }
 
+/* The options that a replacement would keep, or NULL. */
+static json_t *explain_options(struct spined *spined, const json_t *extension)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_auto_t *note = kernel_note(&spined->kernel, extension);
+
+	options_format(note, &text);
+	return text.len ? json_string(keel_buffer_text(&text) + 1) : NULL;
+}
+
 static void explain(struct keel_control_call *call, json_t *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer said, error;
@@ -232,6 +243,7 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 	if (!ret) {
 		explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
+		json_object_set_new(result, "options", explain_options(spined, json_array_get(found, 0)));
 		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));
 		json_object_set_new(result, "warnings", explain_losses(json_array_get(found, 0)));
 	}
@@ -301,7 +313,7 @@ static const struct keel_control_verb verbs[] = {
 	{ "install", install_run,
 	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, "
 	  "program, bindings]: installs an extension." },
-	{ "replace", install_run, "Arguments as for install: replaces an extension." },
+	{ "replace", install_run, "Arguments as for install[, reset]: replaces an extension." },
 	{ "remove", remove_one, "device, name: removes an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },
 	{ "endpoints", list_endpoints, "[device]: Active Message endpoints and their counters." },

@@ -12,6 +12,7 @@
 #include "daemons/spined/link.h"
 #include "daemons/spined/loan.h"
 #include "daemons/spined/maps.h"
+#include "daemons/spined/options.h"
 #include "daemons/spined/reader.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/traffic.h"
@@ -23,7 +24,9 @@ struct order {
 	LIST_ENTRY(order) link;
 	struct spined *spined;
 	struct install_caller caller;
-	json_t *request;
+	json_t *request;  /* a copy, with what a replacement keeps */
+	json_t *kept;     /* see options_select(); NULL: nothing */
+	json_t *warnings; /* array of texts */
 	struct reader *reader;
 	struct link device;
 	uint32_t owner;
@@ -35,13 +38,28 @@ static void free_order(struct order *order)
 	LIST_REMOVE(order, link);
 	reader_free(&order->reader);
 	json_decref(order->request);
+	json_decref(order->kept);
+	json_decref(order->warnings);
 	free(order);
+}
+
+/* The cause of a failure may be an option that is not on the command line. */
+static void order_explain_kept(const struct order *order, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	options_format(order->kept, &text);
+	if (text.len)
+		keel_buffer_printf(error, "\nkept from the installed extension, unless you give --reset:%s",
+				   keel_buffer_text(&text));
 }
 
 static void end_order(struct order *order, int ret, json_t *result, struct keel_buffer *error)
 {
 	const struct install_caller caller = order->caller;
 
+	if (ret && order->kept)
+		order_explain_kept(order, error);
 	free_order(order);
 	caller.done(ret, result, error, caller.arg);
 }
@@ -195,6 +213,29 @@ static int read_wish(const struct order *order, const struct manifest *manifest,
 	return ret ? ret : wish_set_failure_mode(order, wish, error);
 }
 
+static bool manifest_has_import(const struct manifest *manifest, const char *name)
+{
+	for (size_t i = 0; i < manifest->imports; i++)
+		if (!strcmp(manifest->import[i].name, name))
+			return true;
+	return false;
+}
+
+/* A kept binding ends with its import. */
+static void order_prune_bindings(struct order *order, const struct manifest *manifest)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(json_object_get(order->kept, "bindings"), name, value) {
+		if (manifest_has_import(manifest, name))
+			continue;
+		json_object_del(json_object_get(order->request, "bindings"), name);
+		json_array_append_new(order->warnings,
+				      json_sprintf("the new object has no import %s; its binding is dropped", name));
+	}
+}
+
 /* Each import gets what the request binds it to, and nothing is bound that is no import. n: how many are bound. */
 static int bind_all(const struct manifest *manifest, const json_t *words, struct binding *binding, size_t *n,
 		    struct keel_buffer *error)
@@ -207,9 +248,7 @@ static int bind_all(const struct manifest *manifest, const json_t *words, struct
 	json_object_foreach((json_t *)(uintptr_t)words, name, value) {
 		if (loan_name(name))
 			continue;
-		for (i = 0; i < manifest->imports && strcmp(manifest->import[i].name, name); i++)
-			;
-		if (i == manifest->imports || !json_is_string(value)) {
+		if (!manifest_has_import(manifest, name) || !json_is_string(value)) {
 			keel_buffer_printf(error, "the extension has no import named %s", name);
 			return -EINVAL;
 		}
@@ -267,15 +306,35 @@ static int refused_program(const struct kernel_wish *wish, const struct kernel_r
 	return -1;
 }
 
-static int give_to_kernel(struct order *order, const struct kernel_wish *wish, struct keel_buffer *error)
+/* Sets *@text to a new string, or to NULL if the module stores no notes. */
+static int order_write_note(const struct order *order, char **text, struct keel_buffer *error)
 {
+	json_auto_t *note = options_record(order->request, order->caller.uid);
+
+	if (!kernel_has_notes(&order->spined->kernel))
+		return 0;
+	*text = json_dumps(note, JSON_COMPACT);
+	if (!*text)
+		return -ENOMEM;
+	if (strlen(*text) <= OSNC_SPINE_NOTE_MAX)
+		return 0;
+	keel_buffer_printf(error, "the options and bindings exceed %d bytes", OSNC_SPINE_NOTE_MAX);
+	return -E2BIG;
+}
+
+static int give_to_kernel(struct order *order, struct kernel_wish *wish, struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *note = NULL;
 	struct kernel_refusal refusal;
 	int ret = check_tenant(order, wish, error);
 
 	if (!ret)
-		ret = kernel_install(&order->spined->kernel, wish, &refusal, error);
-	else
+		ret = order_write_note(order, &note, error);
+	if (ret)
 		return ret;
+	wish->note = note;
+	ret = kernel_install(&order->spined->kernel, wish, &refusal, error);
+	wish->note = NULL;
 	if (ret == -EEXIST && order->caller.restores)
 		return ret;
 	if (ret && *refusal.word) {
@@ -313,6 +372,8 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 	if (!ret)
 		ret = read_wish(order, manifest, &wish, error);
 	if (!ret)
+		order_prune_bindings(order, manifest);
+	if (!ret)
 		ret = bind_all(manifest, json_object_get(order->request, "bindings"), binding, &wish.bindings, error);
 	if (!ret)
 		ret = check_lenders(order, error);
@@ -332,7 +393,9 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 	else if (!error->len)
 		keel_buffer_puts(error, strerror(-ret));
 	if (!ret && *answer->warning)
-		json_object_set_new(result, "warnings", json_pack("[s]", answer->warning));
+		json_array_append_new(order->warnings, json_string(answer->warning));
+	if (!ret && json_array_size(order->warnings))
+		json_object_set(result, "warnings", order->warnings);
 	for (uint32_t i = 0; answer && !answer->status && i < answer->handlers; i++)
 		close(fds[i]);
 	end_order(order, ret, result, error);
@@ -342,33 +405,70 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 
 /* ---- the verbs ------------------------------------------------------------------------------------------------- */
 
-/* The maps of the extension that is to go: only its owner's object gets them. */
-static int open_old(const struct order *order, struct object_map *map, size_t *n, struct keel_buffer *error)
+/* Whether the installer has bound a handle of the extension to something that has no default. */
+static bool extension_has_bindings(const json_t *extension)
 {
-	const char *name = json_string_value(json_object_get(order->request, "name"));
-	json_t *all, *extension;
-	int ret = name ? kernel_extensions(&order->spined->kernel, order->device.index, &all, error) : -EINVAL;
+	json_t *handle;
 	size_t i;
 
-	if (!name)
+	json_array_foreach(json_object_get(extension, "handles"), i, handle)
+		if (!json_object_get(handle, "own") && !json_object_get(handle, "region"))
+			return true;
+	return false;
+}
+
+static void order_keep_options(struct order *order, const json_t *old)
+{
+	json_auto_t *note = kernel_note(&order->spined->kernel, old);
+	json_auto_t *merged = NULL;
+
+	if (!note)
+		note = options_recover(old);
+	order->kept = options_select(note, order->request, order->caller.uid);
+	merged = json_deep_copy(order->kept);
+	json_object_update_recursive(merged, order->request);
+	json_object_update(order->request, merged);
+	if (!json_object_get(order->kept, "bindings") && extension_has_bindings(old))
+		json_array_append_new(order->warnings,
+				      json_string("only the bindings given now apply: the earlier ones were another "
+						  "user's, or were not recorded"));
+}
+
+/* Opens the maps of the extension that is to go, for its owner's object only, and takes over its options. */
+static int order_inherit(struct order *order, struct object_map *map, size_t *n, struct keel_buffer *error)
+{
+	const char *name = json_string_value(json_object_get(order->request, "name"));
+	json_t *extension, *old = NULL;
+	json_auto_t *all = NULL;
+	uint32_t owner;
+	size_t i;
+	int ret;
+
+	if (!name) {
 		keel_buffer_puts(error, "the name of the extension to replace is missing");
+		return -EINVAL;
+	}
+	ret = kernel_extensions(&order->spined->kernel, order->device.index, &all, error);
 	if (ret)
 		return ret;
-	ret = -ENOENT;
-	json_array_foreach(all, i, extension) {
-		if (strcmp(json_string_value(json_object_get(extension, "name")), name))
-			continue;
-		ret = json_integer_value(json_object_get(extension, "owner")) == order->owner ? 0 : -EPERM;
-		if (!ret)
-			*n = maps_open(extension, map);
-		break;
+	json_array_foreach(all, i, extension)
+		if (!strcmp(json_string_value(json_object_get(extension, "name")), name))
+			old = extension;
+	if (!old) {
+		keel_buffer_printf(error, "%s: the extension to replace does not exist", name);
+		return -ENOENT;
 	}
-	json_decref(all);
-	if (ret)
-		keel_buffer_printf(error, "%s: %s", name,
-				   ret == -EPERM ? "the extension belongs to another owner"
-						 : "the extension to replace does not exist");
-	return ret;
+	owner = (uint32_t)json_integer_value(json_object_get(old, "owner"));
+	if (!order->caller.uid && !json_object_get(order->request, "owner"))
+		order->owner = owner;
+	if (order->owner != owner) {
+		keel_buffer_printf(error, "%s: the extension belongs to another owner", name);
+		return -EPERM;
+	}
+	*n = maps_open(old, map);
+	if (!json_is_true(json_object_get(order->request, "reset")))
+		order_keep_options(order, old);
+	return 0;
 }
 
 static int start_reader(struct order *order, const struct keel_buffer *data, const struct object_map *old, size_t olds)
@@ -408,7 +508,7 @@ static int begin(struct order *order, struct keel_buffer *error)
 	if (!ret)
 		ret = read_number(order->request, "owner", 0, &order->owner, error);
 	if (!ret && order->replace)
-		ret = open_old(order, map, &n, error);
+		ret = order_inherit(order, map, &n, error);
 	if (!ret)
 		ret = borrow(order, map, &n, error);
 	if (!ret)
@@ -443,7 +543,8 @@ void install_start(struct spined *spined, json_t *request, const struct install_
 	}
 	order->spined = spined;
 	order->caller = *caller;
-	order->request = json_incref(request);
+	order->request = json_copy(request);
+	order->warnings = json_array();
 	order->owner = uid;
 	order->replace = !strcmp(json_string_value(json_object_get(request, "verb")), "replace");
 	LIST_INSERT_HEAD(&order->spined->orders, order, link);

@@ -8,8 +8,8 @@
 
 #include "tools/lib/keel/cleanup.h"
 
-#define TRIES 5       /* of a dump that changes hit */
-#define MESSAGE 16384 /* octets: all handles of an extension */
+#define TRIES 5                               /* of a dump that changes hit */
+#define MESSAGE (16384 + OSNC_SPINE_NOTE_MAX) /* bytes: all handles of an extension, and its note */
 
 static const char *const events[__OSNC_SPINE_ON_END] = {
 	[OSNC_SPINE_ON_PACKET] = "packet", [OSNC_SPINE_ON_AM] = "am",     [OSNC_SPINE_ON_TICK] = "tick",
@@ -151,6 +151,7 @@ static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, stru
 	    (wish->flags && nla_put_u32(message, OSNC_SPINE_ATTR_FLAGS, wish->flags)) ||
 	    match_list_put(message, OSNC_SPINE_ATTR_MATCH, &wish->match) ||
 	    match_list_put(message, OSNC_SPINE_ATTR_CONFINE, &wish->confine) ||
+	    (wish->note && nla_put(message, OSNC_SPINE_ATTR_NOTE, (int)strlen(wish->note), wish->note)) ||
 	    (wish->shares && !put_shares(message, wish)))
 		return -EMSGSIZE;
 	nest = nla_nest_start(message, OSNC_SPINE_ATTR_HANDLERS);
@@ -229,6 +230,47 @@ int kernel_confine(struct keel_netlink *kernel, uint32_t device, const char *nam
 		return -ENOMEM;
 	}
 	return keel_netlink_ask(kernel, message, OSNC_SPINE_ATTR_MAX, NULL, NULL, error);
+}
+
+static int note_parse(uint8_t command, struct nlattr **attrs, void *note)
+{
+	const struct nlattr *text = attrs[OSNC_SPINE_ATTR_NOTE];
+
+	if (text)
+		*(json_t **)note = json_loadb(nla_data(text), (size_t)nla_len(text), 0, NULL);
+	return 0;
+}
+
+static int note_request(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner, json_t **note)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct nl_msg *message = keel_netlink_message(kernel, OSNC_SPINE_CMD_NOTE, 0);
+
+	if (!message || nla_put_u32(message, OSNC_SPINE_ATTR_DEVICE, device) ||
+	    nla_put_string(message, OSNC_SPINE_ATTR_NAME, name) || nla_put_u32(message, OSNC_SPINE_ATTR_OWNER, owner)) {
+		nlmsg_free(message);
+		return -ENOMEM;
+	}
+	return keel_netlink_ask(kernel, message, OSNC_SPINE_ATTR_MAX, note_parse, note, &error);
+}
+
+bool kernel_has_notes(struct keel_netlink *kernel)
+{
+	json_auto_t *note = NULL;
+
+	return note_request(kernel, 0, "none", 0, &note) != -EOPNOTSUPP;
+}
+
+json_t *kernel_note(struct keel_netlink *kernel, const json_t *extension)
+{
+	const char *device = json_string_value(json_object_get(extension, "device"));
+	const char *name = json_string_value(json_object_get(extension, "name"));
+	const json_int_t owner = json_integer_value(json_object_get(extension, "owner"));
+	json_auto_t *note = NULL;
+
+	if (device && name)
+		note_request(kernel, if_nametoindex(device), name, (uint32_t)owner, &note);
+	return json_is_object(note) ? json_incref(note) : NULL;
 }
 
 /* ---- looking --------------------------------------------------------------------------------------------------- */

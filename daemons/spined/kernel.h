@@ -26,6 +26,7 @@ struct kernel_wish {
 	const struct manifest_share *share;
 	size_t shares;
 	struct match_list match, confine;
+	const char *note; /* JSON text, or NULL */
 };
 
 /* Why the contract refused an extension. word[0] == '\0': it did not. */
@@ -41,6 +42,12 @@ int kernel_install(struct keel_netlink *kernel, const struct kernel_wish *wish, 
 		   struct keel_buffer *error);
 int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
 		  struct keel_buffer *error);
+
+/* Whether the loaded spine.ko stores notes, which that of release 0.2.0 does not. */
+bool kernel_has_notes(struct keel_netlink *kernel);
+
+/* Returns the note of an extension of kernel_extensions() as a new object, or NULL if it has none. */
+json_t *kernel_note(struct keel_netlink *kernel, const json_t *extension);
 
 /* Confines an installed extension to @traffic; an empty list leaves it no packets. 0 or -errno with error. */
 int kernel_confine(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,

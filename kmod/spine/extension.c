@@ -218,6 +218,7 @@ static void free_now(struct rcu_head *head)
 
 	for (i = 0; i < extension->handlers; i++)
 		bpf_prog_put(extension->handler[i].prog);
+	kfree(extension->note);
 	kfree(extension->match);
 	kfree(rcu_dereference_protected(extension->confine, true));
 	kfree(extension->map);

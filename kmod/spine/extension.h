@@ -80,6 +80,7 @@ struct spine_extension {
 	u32 rate;                            /* a millisecond, as it was asked for */
 	struct spine_matches *match;         /* NULL: all packets. Both are set before the handlers are added. */
 	struct spine_matches __rcu *confine; /* NULL: all packets. Changed with spine_lock held. */
+	struct nlattr *note;                 /* a copy of OSNC_SPINE_ATTR_NOTE, or NULL */
 	struct rcu_head rcu;
 };
 

@@ -13,6 +13,7 @@
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
+#include "kmod/spine/note.h"
 #include "kmod/spine/share.h"
 
 static struct genl_family family;
@@ -43,6 +44,7 @@ static const struct nla_policy policy[OSNC_SPINE_ATTR_MAX + 1] = {
 	[OSNC_SPINE_ATTR_SHARES] = NLA_POLICY_NESTED_ARRAY(spine_share_policy),
 	[OSNC_SPINE_ATTR_MATCH] = { .type = NLA_BINARY },
 	[OSNC_SPINE_ATTR_CONFINE] = { .type = NLA_BINARY },
+	[OSNC_SPINE_ATTR_NOTE] = { .type = NLA_BINARY, .len = OSNC_SPINE_NOTE_MAX },
 };
 
 /* ---- what is asked for ----------------------------------------------------------------------------------------- */
@@ -203,6 +205,8 @@ static int do_install(struct sk_buff *request, struct genl_info *info)
 		return -ENOMEM;
 	ret = spine_guard_init(attempt.extension, info->attrs, info->extack);
 	if (!ret)
+		ret = spine_note_init(attempt.extension, info->attrs[OSNC_SPINE_ATTR_NOTE]);
+	if (!ret)
 		ret = add_handlers(&attempt);
 	if (!ret)
 		ret = spine_share_read(attempt.extension, info->attrs[OSNC_SPINE_ATTR_SHARES], info->extack);
@@ -235,27 +239,50 @@ static int do_remove(struct sk_buff *request, struct genl_info *info)
 	return ret;
 }
 
-static int spine_netlink_confine(struct sk_buff *request, struct genl_info *info)
+/* The extension that a request names, or an error. With spine_lock held. */
+static struct spine_extension *spine_netlink_find(struct genl_info *info)
 {
-	struct spine_extension *extension = NULL;
+	struct spine_extension *extension;
 	struct spine_device *device;
 	struct spine_wish wish;
-	int ret = read_wish(info, &wish);
+	const int ret = read_wish(info, &wish);
 
 	if (ret)
-		return ret;
-	mutex_lock(&spine_lock);
+		return ERR_PTR(ret);
 	device = spine_device_get(genl_info_net(info), number(info, OSNC_SPINE_ATTR_DEVICE, 0), info->extack);
-	if (device)
-		extension = spine_install_find(device, wish.name);
-	if (extension && extension->owner == wish.owner) {
+	if (!device)
+		return ERR_PTR(-ENODEV);
+	extension = spine_install_find(device, wish.name);
+	if (extension && extension->owner == wish.owner)
+		return extension;
+	NL_SET_ERR_MSG(info->extack, "this owner has no extension of this name");
+	return ERR_PTR(-ENOENT);
+}
+
+static int spine_netlink_confine(struct sk_buff *request, struct genl_info *info)
+{
+	struct spine_extension *extension;
+	int ret;
+
+	mutex_lock(&spine_lock);
+	extension = spine_netlink_find(info);
+	ret = PTR_ERR_OR_ZERO(extension);
+	if (!ret)
 		ret = spine_guard_confine(extension, info->attrs[OSNC_SPINE_ATTR_CONFINE], info->extack);
-	} else if (device) {
-		NL_SET_ERR_MSG(info->extack, "this owner has no extension of this name");
-		ret = -ENOENT;
-	} else {
-		ret = -ENODEV;
-	}
+	mutex_unlock(&spine_lock);
+	return ret;
+}
+
+static int spine_netlink_note(struct sk_buff *request, struct genl_info *info)
+{
+	struct spine_extension *extension;
+	int ret;
+
+	mutex_lock(&spine_lock);
+	extension = spine_netlink_find(info);
+	ret = PTR_ERR_OR_ZERO(extension);
+	if (!ret)
+		ret = spine_note_reply(extension, &family, info);
 	mutex_unlock(&spine_lock);
 	return ret;
 }
@@ -509,6 +536,7 @@ static const struct genl_ops commands[] = {
 	{ .cmd = OSNC_SPINE_CMD_EXTENSION_GET, .flags = GENL_ADMIN_PERM, .dumpit = get_extensions },
 	{ .cmd = OSNC_SPINE_CMD_ENDPOINT_GET, .flags = GENL_ADMIN_PERM, .dumpit = get_endpoints },
 	{ .cmd = OSNC_SPINE_CMD_CONFINE, .flags = GENL_ADMIN_PERM, .doit = spine_netlink_confine },
+	{ .cmd = OSNC_SPINE_CMD_NOTE, .flags = GENL_ADMIN_PERM, .doit = spine_netlink_note },
 };
 
 static struct genl_family family __ro_after_init = {

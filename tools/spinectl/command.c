@@ -28,7 +28,10 @@ static const struct keel_option install_rows[] = {
 	ROWS_OF_EXTENSION,
 };
 
-static const struct keel_option replace_rows[] = { ROWS_OF_EXTENSION };
+static const struct keel_option replace_rows[] = {
+	ROWS_OF_EXTENSION,
+	{ "reset", 'R', KEEL_OPTION_FLAG, AT(reset), NULL, "Discard the earlier options and bindings." },
+};
 
 static const struct keel_option router_rows[] = {
 	{ "object", 'O', KEEL_OPTION_STRING, AT(object), "FILE", "Object file; default: " OSNC_SPINEDIR "/router.bpf.o." },
@@ -62,10 +65,10 @@ static const struct command rows[] = {
 		       "spinectl install spine0 forward.bpf.o out=spine1" },
 	  "install", fill_install, show_installed },
 	{ { "replace", "DEVICE NAME FILE [IMPORT=BINDING]...", "Replace an extension atomically.", replace_rows, KEEL_COUNT(replace_rows), 3, -1,
-	    .details = "Maps with the same name, type, sizes and flags keep their contents. Other maps, global "
-		       "variables and counters are lost, and options are not inherited.",
+	    .details = "Options and bindings stay unless they are given. Maps with the same name, type, sizes and flags "
+		       "keep their contents. Other maps, global variables and counters are lost.",
 	    .example = "spinectl replace spine0 counter my-counter.bpf.o\n"
-		       "spinectl replace spine0 forward forward.bpf.o out=spine1" },
+		       "spinectl replace spine0 forward forward.bpf.o out=spine2" },
 	  "replace", fill_replace, show_installed },
 	{ { "remove", "DEVICE NAME", "Remove an extension.", NULL, 0, 2, 2,
 	    .details = "The contents of its maps are lost." },

@@ -20,6 +20,7 @@ struct global {
 struct given {
 	bool json;
 	bool prometheus;
+	bool reset;
 	const char *name, *object, *on_failure, *match, *program;
 	uint64_t priority, rate, burst, tick, owner, limit, port, cpu; /* UNSET: not given */
 };

@@ -111,5 +111,7 @@ int fill_install(const struct given *given, char **operands, int n, json_t *requ
 
 int fill_replace(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
+	if (given->reset)
+		json_object_set_new(request, "reset", json_true());
 	return fill_extension(given, operands[0], operands[1], operands + 2, n - 2, request, error);
 }

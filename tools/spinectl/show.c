@@ -219,6 +219,8 @@ void show_reasons(const struct given *given, const json_t *answer, FILE *out)
 {
 	if (json_object_get(answer, "now"))
 		fprintf(out, "%s\n", word(answer, "now"));
+	if (json_object_get(answer, "options"))
+		fprintf(out, "options: %s\n", word(answer, "options"));
 	show_left_to_host(answer, out);
 	if (json_object_get(answer, "refused"))
 		fprintf(out, "last refused: %s\n", word(answer, "refused"));

@@ -102,12 +102,14 @@ class Author:
 		out = u32(ATTRIBUTES, "DEVICE", self.device()) + attribute(ATTRIBUTES["NAME"], self.dice.choice(NAMES))
 		if self.dice.random() < 0.2:
 			out += u32(ATTRIBUTES, "OWNER", self.dice.randrange(2))
-		if command == "REMOVE":
+		if command in ("REMOVE", "NOTE"):
 			return out
 		if self.dice.random() < (0.8 if command == "CONFINE" else 0.1):
 			out += self.classes("CONFINE")
 		if command == "CONFINE":
 			return out
+		if self.dice.random() < 0.3:
+			out += attribute(ATTRIBUTES["NOTE"], self.dice.randbytes(self.dice.randrange(200)))
 		if self.dice.random() < 0.1:
 			out += self.classes("MATCH")
 		if self.dice.random() < 0.3:

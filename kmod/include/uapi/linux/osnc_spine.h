@@ -21,6 +21,7 @@
 #define OSNC_SPINE_HANDLES_MAX 256   /* of an extension: 0 to 255 */
 #define OSNC_SPINE_SHARES_MAX 16     /* of an extension */
 #define OSNC_SPINE_MATCHES_MAX 16    /* in the match of an extension, and in its confinement */
+#define OSNC_SPINE_NOTE_MAX 32768    /* bytes of an extension's note */
 #define OSNC_SPINE_COST_MAX 65536    /* weighted instructions of one run */
 #define OSNC_SPINE_RATE_MAX 16777216 /* weighted instructions a millisecond and processor */
 #define OSNC_SPINE_RATE_DEFAULT 100000
@@ -34,6 +35,7 @@ enum osnc_spine_command {
 	OSNC_SPINE_CMD_EXTENSION_GET, /* dump: DEVICE, or all of the namespace */
 	OSNC_SPINE_CMD_ENDPOINT_GET,  /* dump: DEVICE, or all of the namespace */
 	OSNC_SPINE_CMD_CONFINE,       /* DEVICE, NAME, OWNER, CONFINE */
+	OSNC_SPINE_CMD_NOTE,          /* DEVICE, NAME, OWNER; the reply has NOTE */
 	__OSNC_SPINE_CMD_END,
 };
 
@@ -67,6 +69,7 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_MATCH,    /* array of struct osnc_spine_match: the packets that the extension asks for */
 	OSNC_SPINE_ATTR_CONFINE,  /* array of struct osnc_spine_match: the packets that it may have */
 	OSNC_SPINE_ATTR_CPU_RUNS, /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
+	OSNC_SPINE_ATTR_NOTE,     /* binary: the installer's own data, which the module only stores */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
