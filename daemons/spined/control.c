@@ -9,6 +9,7 @@
 #include "daemons/spined/metrics.h"
 #include "daemons/spined/options.h"
 #include "daemons/spined/spined.h"
+#include "daemons/spined/traffic.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -219,6 +220,32 @@ static json_t *explain_losses(const json_t *extension)
 	return device_warnings(&link);
 }
 
+/* Returns whether the extension cannot run whatever its own state is, and then appends the reason. */
+static bool explain_obstacle(const struct spined *spined, const json_t *extension, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct link_lower lower;
+	struct link link;
+
+	if (json_object_get(extension, "barred")) {
+		keel_buffer_puts(out, "not running: the access policy does not allow it on this device, and packets "
+				      "bypass it");
+		return true;
+	}
+	/* no watch: spined is stopping, and must not attach again */
+	if (!traffic_is_handled(extension) || !spined->watch || link_find(word(extension, "device"), &link, &error))
+		return false;
+	if (link.elsewhere)
+		return false;
+	if (!entry_is_attached(&link) && entry_attach(&link, &error))
+		keel_buffer_printf(out, "not running: packets bypass SPINE: %s", keel_buffer_text(&error));
+	else if (!link_query_lower(&link, &lower, &error) && !lower.up)
+		keel_buffer_printf(out, "not running for packets: the lower device %s is down", lower.name);
+	else if (!strcmp(word(extension, "confine"), "none"))
+		keel_buffer_puts(out, "not running for packets: tenant.traffic grants its owner none");
+	return out->len;
+}
+
 /* The options that a replacement would keep, or NULL. */
 static json_t *explain_options(struct spined *spined, const json_t *extension)
 {
@@ -241,7 +268,8 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 	keel_buffer_init(&error, 0);
 	ret = control_find(spined, uid, request, &found, &error);
 	if (!ret) {
-		explain_extension(json_array_get(found, 0), &said);
+		if (!explain_obstacle(spined, json_array_get(found, 0), &said))
+			explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
 		json_object_set_new(result, "options", explain_options(spined, json_array_get(found, 0)));
 		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));

@@ -82,6 +82,8 @@ static int attach(const struct link *link, int program, uint32_t mode)
 	if (fd >= 0 && attached_to(fd) == link->lower)
 		return bpf_link_update(fd, program, NULL) ? -errno : 0;
 	if (fd >= 0) {
+		keel_log(KEEL_LOG_WARNING, "the entry program was detached; packets have bypassed the extensions",
+			 "device", link->name, NULL);
 		unlink(path);
 		close(fd);
 	}
@@ -128,9 +130,14 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 			 strerror(-ret), NULL);
 		ret = entry_load_and_attach(link, XDP_FLAGS_SKB_MODE, error);
 	}
-	if (ret && error->len == said)
-		keel_buffer_printf(error, "cannot attach the entry program to %s: %s%s", name, strerror(-ret),
-				   ret == -EBUSY || ret == -EEXIST ? "; another XDP program is attached" : "");
+	if (!ret || error->len != said)
+		return ret;
+	keel_buffer_printf(error, "cannot attach the entry program to %s: %s", name, strerror(-ret));
+	if (ret == -EEXIST && link->xdp != XDP_ATTACHED_NONE)
+		keel_buffer_printf(error, "; the kernel forbids it while %s has an XDP program, so unload that first",
+				   link->name);
+	else if (ret == -EBUSY || ret == -EEXIST)
+		keel_buffer_puts(error, "; another XDP program is attached");
 	return ret;
 }
 

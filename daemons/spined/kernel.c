@@ -437,6 +437,8 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 	if (attrs[OSNC_SPINE_ATTR_FAULT_WORD])
 		json_object_set_new(object, "fault", json_string(nla_get_string(attrs[OSNC_SPINE_ATTR_FAULT_WORD])));
 	json_object_set_new(object, "quarantine", json_boolean(attrs[OSNC_SPINE_ATTR_QUARANTINE] != NULL));
+	if (attrs[OSNC_SPINE_ATTR_BARRED])
+		json_object_set_new(object, "barred", json_true());
 	json_object_set_new(object, "handlers", list_json(attrs[OSNC_SPINE_ATTR_HANDLERS], handler_json));
 	json_object_set_new(object, "cost", json_integer(dearest(json_object_get(object, "handlers"))));
 	json_object_set_new(object, "handles", list_json(attrs[OSNC_SPINE_ATTR_BINDINGS], handle_json));

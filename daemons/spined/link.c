@@ -120,6 +120,12 @@ struct visiting {
 	int ret;
 };
 
+/* A member of the attribute IFLA_XDP, or NULL. */
+static struct nlattr *link_find_xdp(struct nlattr **attrs, int type)
+{
+	return attrs[IFLA_XDP] ? nla_find(nla_data(attrs[IFLA_XDP]), nla_len(attrs[IFLA_XDP]), type) : NULL;
+}
+
 static int read_link(struct nl_msg *message, void *arg)
 {
 	struct nlattr *attrs[IFLA_MAX + 1] = { NULL }, *info[IFLA_INFO_MAX + 1] = { NULL },
@@ -142,6 +148,8 @@ static int read_link(struct nl_msg *message, void *arg)
 	link.count = nla_get_u32(data[OSNC_SPINE_LINK_COUNT]);
 	link.stack = data[OSNC_SPINE_LINK_STACK] ? nla_get_u32(data[OSNC_SPINE_LINK_STACK]) : LINK_STACK_UNKNOWN;
 	link.cpu = data[OSNC_SPINE_LINK_CPU] ? (int)nla_get_u32(data[OSNC_SPINE_LINK_CPU]) : -1;
+	if (link_find_xdp(attrs, IFLA_XDP_ATTACHED))
+		link.xdp = nla_get_u8(link_find_xdp(attrs, IFLA_XDP_ATTACHED));
 	visiting->ret = visiting->visit(&link, visiting->arg);
 	return NL_OK;
 }
@@ -176,4 +184,26 @@ int link_find(const char *name, struct link *out, struct keel_buffer *error)
 		ret = -EINVAL;
 	}
 	return ret;
+}
+
+static int link_read_lower(struct nl_msg *message, void *arg)
+{
+	const struct ifinfomsg *header = nlmsg_data(nlmsg_hdr(message));
+	struct nlattr *attrs[IFLA_MAX + 1] = { NULL };
+	struct link_lower *lower = arg;
+
+	if (nlmsg_parse(nlmsg_hdr(message), sizeof(*header), attrs, IFLA_MAX, NULL))
+		return NL_OK;
+	lower->up = header->ifi_flags & IFF_UP;
+	if (link_find_xdp(attrs, IFLA_XDP_PROG_ID))
+		lower->program = nla_get_u32(link_find_xdp(attrs, IFLA_XDP_PROG_ID));
+	return NL_OK;
+}
+
+int link_query_lower(const struct link *link, struct link_lower *out, struct keel_buffer *error)
+{
+	*out = (struct link_lower){ .up = false };
+	if (!if_indextoname(link->lower, out->name))
+		return -ENODEV;
+	return ask(RTM_GETLINK, 0, fill_name, out->name, link_read_lower, out, error);
 }

@@ -18,6 +18,13 @@ struct link {
 	uint32_t limit, count; /* of extensions */
 	uint32_t stack;        /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
 	int cpu;               /* the dedicated CPU, or -1 */
+	uint8_t xdp;           /* XDP_ATTACHED_*: a stock loader's program on the spine device itself */
+};
+
+struct link_lower {
+	char name[IF_NAMESIZE];
+	bool up;
+	uint32_t program; /* ID of its XDP program, or 0 */
 };
 
 #define LINK_STACK_UNKNOWN (1u << 31) /* spine.ko is too old to report it */
@@ -31,5 +38,7 @@ int link_remove(const char *name, struct keel_buffer *error);
 int link_each(int (*visit)(const struct link *link, void *arg), void *arg, struct keel_buffer *error);
 /* The device of kind spine of that name. */
 int link_find(const char *name, struct link *out, struct keel_buffer *error);
+/* The lower device of @link, which is in this namespace. */
+int link_query_lower(const struct link *link, struct link_lower *out, struct keel_buffer *error);
 
 #endif

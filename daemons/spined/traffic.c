@@ -69,7 +69,7 @@ int traffic_lookup(const struct spined_settings *settings, uint32_t owner, struc
 	return 0;
 }
 
-static bool extension_sees_packets(const json_t *extension)
+bool traffic_is_handled(const json_t *extension)
 {
 	json_t *handler;
 	size_t i;
@@ -93,7 +93,7 @@ static void extension_confine(const json_t *extension, const struct spined_setti
 	struct match_list list;
 	int ret;
 
-	if (!owner || !device || !extension_sees_packets(extension))
+	if (!owner || !device || !traffic_is_handled(extension))
 		return;
 	ret = traffic_lookup(settings, owner, &list, &error);
 	if (!ret && !list.count && !settings->tenant_confine)

@@ -14,6 +14,9 @@ int traffic_validate(const struct spined_settings *settings, struct keel_buffer 
 int traffic_lookup(const struct spined_settings *settings, uint32_t owner, struct match_list *list,
 		   struct keel_buffer *error);
 
+/* Whether an extension of kernel_extensions() has a packet handler. */
+bool traffic_is_handled(const json_t *extension);
+
 /*
  * Brings the installed extensions in line with the settings, and logs each change. An extension whose owner has no entry
  * loses its traffic under tenant.confine, and otherwise stays as it is: an unresolvable name must not lift a confinement.

@@ -4,6 +4,7 @@
 #include <linux/rtnetlink.h>
 #include <netlink/socket.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "daemons/spined/entry.h"
@@ -13,9 +14,13 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/rtnetlink.h"
 
+#define POLL_SECONDS 2
+
 struct watch {
 	struct nl_sock *socket;
 	struct event *event;
+	struct event *poll;          /* pending while there are spine devices */
+	struct keel_buffer programs; /* the IDs of their lower devices' XDP programs at the last poll */
 };
 
 struct settling {
@@ -51,6 +56,50 @@ int watch_settle(bool renew, struct keel_buffer *error)
 	return ret;
 }
 
+struct survey {
+	struct keel_buffer programs;
+	bool bare; /* a lower device has no program */
+};
+
+static int survey_add(const struct link *link, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct survey *survey = arg;
+	struct link_lower lower;
+
+	if (link->elsewhere || link_query_lower(link, &lower, &error))
+		return 0;
+	survey->bare |= !lower.program;
+	return keel_buffer_append(&survey->programs, &lower.program, sizeof(lower.program));
+}
+
+static void watch_arm(struct watch *watch)
+{
+	const struct timeval interval = { .tv_sec = POLL_SECONDS };
+
+	if (!evtimer_pending(watch->poll, NULL))
+		evtimer_add(watch->poll, &interval);
+}
+
+/* Detaching a BPF link raises no event. The poll uses rtnetlink, since an access policy may record each bpf(2). */
+static void watch_on_poll(evutil_socket_t fd, short what, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct survey survey = { .bare = false };
+	struct watch *watch = arg;
+	const int ret = link_each(survey_add, &survey, &error);
+	const size_t size = survey.programs.len;
+	const bool changed = size != watch->programs.len ||
+			     (size && memcmp(survey.programs.data, watch->programs.data, size) != 0);
+
+	keel_buffer_free(&watch->programs);
+	watch->programs = survey.programs;
+	if (changed || survey.bare)
+		watch_settle(false, &error);
+	if (ret || size)
+		watch_arm(watch);
+}
+
 /* Events say that something changed, not all of it: what they hold is not looked at. */
 static void on_change(evutil_socket_t fd, short what, void *spined)
 {
@@ -62,6 +111,7 @@ static void on_change(evutil_socket_t fd, short what, void *spined)
 	keel_buffer_init(&error, 0);
 	if (watch_settle(false, &error))
 		keel_log(KEEL_LOG_WARNING, "cannot update the devices", "why", keel_buffer_text(&error), NULL);
+	watch_arm(((struct spined *)spined)->watch);
 	restore_settle(spined);
 	routers_settle(spined);
 }
@@ -78,8 +128,10 @@ int watch_start(struct spined *spined, struct keel_buffer *error)
 		return -ENOMEM;
 	watch->event =
 		event_new(spined->base, nl_socket_get_fd(watch->socket), EV_READ | EV_PERSIST, on_change, spined);
-	if (!watch->event || event_add(watch->event, NULL))
+	watch->poll = evtimer_new(spined->base, watch_on_poll, watch);
+	if (!watch->event || !watch->poll || event_add(watch->event, NULL))
 		return -ENOMEM;
+	watch_arm(watch);
 	/* the other way round, a device could come between the two */
 	return watch_settle(true, error);
 }
@@ -93,6 +145,9 @@ void watch_stop(struct spined *spined)
 	spined->watch = NULL;
 	if (watch->event)
 		event_free(watch->event);
+	if (watch->poll)
+		event_free(watch->poll);
+	keel_buffer_free(&watch->programs);
 	nl_socket_free(watch->socket);
 	free(watch);
 }

@@ -369,6 +369,7 @@ static int put_extension(struct sk_buff *message, const struct spine_device *dev
 	    nla_put_u32(message, OSNC_SPINE_ATTR_FAULTS, conduct.faults) ||
 	    nla_put_string(message, OSNC_SPINE_ATTR_FAULT_WORD, spine_fault_word(conduct.reason)) ||
 	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)) ||
+	    (READ_ONCE(extension->barred) && nla_put_flag(message, OSNC_SPINE_ATTR_BARRED)) ||
 	    spine_share_put(message, extension) || spine_guard_put(message, extension))
 		return -EMSGSIZE;
 	return put_handlers(message, extension) ?: spine_handle_put(message, extension) ?: put_counters(message, extension);

@@ -70,6 +70,7 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_CONFINE,  /* array of struct osnc_spine_match: the packets that it may have */
 	OSNC_SPINE_ATTR_CPU_RUNS, /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
 	OSNC_SPINE_ATTR_NOTE,     /* binary: the installer's own data, which the module only stores */
+	OSNC_SPINE_ATTR_BARRED,   /* flag, read-only: the access policy does not let the extension run */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
