@@ -4,6 +4,7 @@
 
 #include <check.h>
 #include <event2/event.h>
+#include <stdlib.h>
 
 #define confine confine_as_root
 #include "daemons/spined/confinement.c" /* NOLINT(bugprone-suspicious-include): filter_calls() is static */
@@ -16,9 +17,17 @@ int confine(struct keel_buffer *error)
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) ? -errno : filter_calls();
 }
 
-/* Stands for a libbpf that needs one more system call than the filter allows. */
+static int number_compare(const void *a, const void *b)
+{
+	return *(const int *)a - *(const int *)b;
+}
+
+/* Stands for a libbpf that sorts the symbols of a large object, then needs a system call that the filter forbids. */
 void object_load(const struct object_order *order, struct object_answer *answer, int *fds)
 {
+	static int symbols[1024];
+
+	qsort(symbols, KEEL_COUNT(symbols), sizeof(*symbols), number_compare);
 	syscall(SYS_getppid);
 }
 
