@@ -246,14 +246,16 @@ static bool explain_obstacle(const struct spined *spined, const json_t *extensio
 	return out->len;
 }
 
-/* The options that a replacement would keep, or NULL. */
-static json_t *explain_options(struct spined *spined, const json_t *extension)
+/* Adds the options that a replacement would keep, and for a stand-in the file that it stands for. */
+static void explain_note(struct spined *spined, const json_t *extension, json_t *result)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	json_auto_t *note = kernel_note(&spined->kernel, extension);
 
 	options_format(note, &text);
-	return text.len ? json_string(keel_buffer_text(&text) + 1) : NULL;
+	if (text.len)
+		json_object_set_new(result, "options", json_string(keel_buffer_text(&text) + 1));
+	json_object_set(result, "stand_in", json_object_get(note, "stand_in"));
 }
 
 static void explain(struct keel_control_call *call, json_t *request, void *arg)
@@ -271,7 +273,7 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 		if (!explain_obstacle(spined, json_array_get(found, 0), &said))
 			explain_extension(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
-		json_object_set_new(result, "options", explain_options(spined, json_array_get(found, 0)));
+		explain_note(spined, json_array_get(found, 0), result);
 		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));
 		json_object_set_new(result, "warnings", explain_losses(json_array_get(found, 0)));
 	}
@@ -311,9 +313,13 @@ static void metrics(struct keel_control_call *call, json_t *request, void *arg)
 static void status(struct keel_control_call *call, json_t *request, void *arg)
 {
 	const struct spined *spined = arg;
+	json_t *result = json_pack("{s:i, s:s, s:i}", "pid", (int)getpid(), "version", OSNC_VERSION, "refused",
+				   (int)spined->refusals);
 
-	keel_control_ok(call, json_pack("{s:i, s:s, s:i}", "pid", (int)getpid(), "version", OSNC_VERSION, "refused",
-					(int)spined->refusals));
+	/* the entries can hold keys */
+	if (!keel_control_uid(call))
+		json_object_set_new(result, "not_restored", restore_failures(spined));
+	keel_control_ok(call, result);
 }
 
 /* Unlike the end of the daemon alone, this takes SPINE off the packets' way: the module can be unloaded then. */

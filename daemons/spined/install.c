@@ -545,6 +545,11 @@ void install_start(struct spined *spined, json_t *request, const struct install_
 	order->caller = *caller;
 	order->request = json_copy(request);
 	order->warnings = json_array();
+	/* these mark the extensions of restore.c */
+	if (uid) {
+		json_object_del(order->request, "file");
+		json_object_del(order->request, "stand_in");
+	}
 	order->owner = uid;
 	order->replace = !strcmp(json_string_value(json_object_get(request, "verb")), "replace");
 	LIST_INSERT_HEAD(&order->spined->orders, order, link);

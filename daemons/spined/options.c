@@ -11,10 +11,15 @@ static const struct {
 	const char *member, *flag; /* without a flag, it is not printed */
 	bool table;                /* an object whose members are kept one by one */
 } options[] = {
-	{ "priority", "--priority", false },     { "rate", "--rate", false },
-	{ "burst", "--burst", false },           { "tick", "--tick", false },
-	{ "on_failure", "--on-failure", false }, { "match", "--match", false },
-	{ "program", "--program", false },       { "bindings", NULL, true },
+	{ "priority", "--priority", false },
+	{ "rate", "--rate", false },
+	{ "burst", "--burst", false },
+	{ "tick", "--tick", false },
+	{ "on_failure", "--on-failure", false },
+	{ "match", "--match", false },
+	{ "program", "--program", false },
+	{ "bindings", NULL, true },
+	{ "file", NULL, false }, /* of the entry of restore.extensions that installed it */
 };
 
 static json_int_t member_number(const json_t *object, const char *member)
@@ -36,6 +41,7 @@ json_t *options_record(const json_t *request, uid_t installer)
 
 	for (size_t i = 0; i < KEEL_COUNT(options); i++)
 		member_copy(note, request, options[i].member);
+	member_copy(note, request, "stand_in");
 	/* An imported map is kept like any other, also when the extension that shared it is gone. */
 	bindings = json_object_get(note, "bindings");
 	json_object_foreach_safe(bindings, next, name, value)

@@ -6,15 +6,19 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
+#include <linux/rtnetlink.h>
+#include <netlink/socket.h>
 #include <unistd.h>
 
 #include "daemons/spined/arguments.h"
 #include "daemons/spined/link.h"
 #include "daemons/spined/spined.h"
+#include "daemons/spined/stand_in.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/rtnetlink.h"
 
 #define OBJECT_MAX (64u << 20) /* bytes */
 
@@ -64,14 +68,21 @@ static void entry_wait(json_t *entry, const char *reason)
 		keel_log(KEEL_LOG_NOTICE, "restore waits for a device", "entry", entry_text(entry, "line"), "why",
 			 reason, NULL);
 	json_object_set_new(entry, "tried", json_false());
+	json_object_set_new(entry, "failure", json_string(reason));
 }
 
 static void entry_finish(json_t *entry, int ret, struct keel_buffer *error)
 {
+	const char *why = error->len ? keel_buffer_text(error) : strerror(-ret);
+
 	json_object_set_new(entry, "tried", json_true());
-	if (ret)
-		keel_log(KEEL_LOG_ERROR, "cannot restore", "entry", entry_text(entry, "line"), "why",
-			 error->len ? keel_buffer_text(error) : strerror(-ret), NULL);
+	json_object_del(entry, "failure");
+	if (!ret)
+		return;
+	/* The verifier's log need not be UTF-8. */
+	if (json_object_set_new(entry, "failure", json_string(why)))
+		json_object_set_new(entry, "failure", json_string(strerror(-ret)));
+	keel_log(KEEL_LOG_ERROR, "cannot restore", "entry", entry_text(entry, "line"), "why", why, NULL);
 }
 
 static void restore_device(struct spined *spined, json_t *entry)
@@ -124,6 +135,35 @@ static int request_add_object(json_t *request, struct keel_buffer *error)
 
 static void restore_continue(struct spined *spined);
 
+static void restore_on_closed(int ret, json_t *result, struct keel_buffer *error, void *arg)
+{
+	struct spined *spined = arg;
+	json_auto_t *entry = spined->restore.loading;
+
+	spined->restore.loading = NULL;
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot install a stand-in; the entry's packets pass", "entry",
+			 entry_text(entry, "line"), "why", keel_buffer_text(error), NULL);
+	else
+		keel_log(KEEL_LOG_WARNING, "a stand-in drops the entry's packets", "entry", entry_text(entry, "line"),
+			 "name", entry_text(result, "name"), NULL);
+	json_decref(result);
+	restore_continue(spined);
+}
+
+/* Returns whether the installation of a stand-in for the failed @entry was started, whose end continues the pass. */
+static bool restore_close(struct spined *spined, json_t *entry)
+{
+	const struct install_caller caller = { .base = spined->restore.base, .done = restore_on_closed, .arg = spined };
+	json_auto_t *request = stand_in_request(&spined->kernel, entry);
+
+	if (!request)
+		return false;
+	spined->restore.loading = json_incref(entry);
+	install_start(spined, request, &caller);
+	return true;
+}
+
 static void restore_on_installed(int ret, json_t *result, struct keel_buffer *error, void *arg)
 {
 	struct spined *spined = arg;
@@ -131,11 +171,14 @@ static void restore_on_installed(int ret, json_t *result, struct keel_buffer *er
 
 	spined->restore.loading = NULL;
 	json_decref(result);
+	if (ret == -ECANCELED && !spined->restore.extensions) /* spined is stopping */
+		return;
 	if (ret == -ENODEV) /* one that a binding names */
 		entry_wait(entry, keel_buffer_text(error));
 	else
 		entry_finish(entry, ret == -EEXIST ? 0 : ret, error);
-	restore_continue(spined);
+	if (!json_object_get(entry, "failure") || !restore_close(spined, entry))
+		restore_continue(spined);
 }
 
 /* Returns whether an installation was started, whose end continues the pass. */
@@ -158,11 +201,39 @@ static bool restore_extension(struct spined *spined, json_t *entry)
 	ret = request ? request_add_object(request, &error) : -ENOMEM;
 	if (ret) {
 		entry_finish(entry, ret, &error);
-		return false;
+		return restore_close(spined, entry);
 	}
 	spined->restore.loading = json_incref(entry);
 	install_start(spined, request, &caller);
 	return true;
+}
+
+json_t *restore_failures(const struct spined *spined)
+{
+	const json_t *lists[] = { spined->restore.devices, spined->restore.extensions };
+	json_t *failures = json_array(), *entry;
+	size_t i;
+
+	for (size_t list = 0; list < KEEL_COUNT(lists); list++)
+		json_array_foreach(lists[list], i, entry)
+			if (json_object_get(entry, "failure"))
+				json_array_append_new(failures,
+						      json_pack("{s:s, s:s}", "entry", entry_text(entry, "line"), "why",
+								entry_text(entry, "failure")));
+	return failures;
+}
+
+static void restore_finish_pass(struct spined *spined)
+{
+	json_auto_t *failures = restore_failures(spined);
+
+	if (!spined->restore.extensions) /* spined is stopping, and its stand-ins stay */
+		return;
+	stand_in_prune(&spined->kernel, spined->restore.extensions);
+	if (json_array_size(failures) != spined->restore.failures)
+		keel_service_status(spined->service, "restore entries that are not in place: %zu",
+				    json_array_size(failures));
+	spined->restore.failures = json_array_size(failures);
 }
 
 /* One extension at a time: equal priorities run in the order of installation, and bindings name earlier entries. */
@@ -182,6 +253,7 @@ static void restore_continue(struct spined *spined)
 			return;
 		}
 	}
+	restore_finish_pass(spined);
 }
 
 void restore_settle(struct spined *spined)
@@ -189,6 +261,53 @@ void restore_settle(struct spined *spined)
 	spined->restore.again = true;
 	if (!spined->restore.loading)
 		restore_continue(spined);
+}
+
+static bool restore_has_lowers(const struct spined *spined)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(spined->restore.devices, i, entry)
+		if (!if_nametoindex(entry_text(entry, "lower")))
+			return false;
+	return true;
+}
+
+static void restore_on_link(evutil_socket_t fd, short what, void *arg)
+{
+	struct spined *spined = arg;
+	char ignored[8192];
+
+	while (recv(fd, ignored, sizeof(ignored), MSG_DONTWAIT) >= 0 || errno == ENOBUFS)
+		;
+	if (restore_has_lowers(spined))
+		event_base_loopbreak(spined->restore.base);
+}
+
+/* At boot udev may still be creating or renaming the devices, and the network is configured once spined has started. */
+static void restore_await_lowers(struct spined *spined)
+{
+	const struct timeval limit = { .tv_sec = (time_t)spined->settings->restore_wait_seconds };
+	struct nl_sock *socket = limit.tv_sec ? keel_rtnetlink_open() : NULL;
+	struct event_base *base = event_base_new();
+	struct event *event = NULL;
+
+	if (!base) {
+		nl_socket_free(socket);
+		return;
+	}
+	spined->restore.base = base;
+	if (socket && !nl_socket_add_membership(socket, RTNLGRP_LINK) && !restore_has_lowers(spined))
+		event = event_new(base, nl_socket_get_fd(socket), EV_READ | EV_PERSIST, restore_on_link, spined);
+	if (event) {
+		keel_log(KEEL_LOG_NOTICE, "the start waits for lower devices", "seconds", KEEL_N(limit.tv_sec), NULL);
+		if (!event_add(event, NULL) && !event_base_loopexit(base, &limit))
+			event_base_dispatch(base);
+		event_free(event);
+	}
+	nl_socket_free(socket);
+	event_base_free(base);
 }
 
 void restore_start(struct spined *spined, bool wait)
@@ -199,6 +318,8 @@ void restore_start(struct spined *spined, bool wait)
 	restore_stop(spined);
 	spined->restore.devices = entries_parse(ARGUMENTS_DEVICE, spined->settings->restore_devices, &error);
 	spined->restore.extensions = entries_parse(ARGUMENTS_EXTENSION, spined->settings->restore_extensions, &error);
+	if (wait)
+		restore_await_lowers(spined);
 	spined->restore.base = base ? base : spined->base;
 	restore_settle(spined);
 	if (!base)

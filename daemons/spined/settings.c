@@ -38,6 +38,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Devices to create, each as the arguments of spinectl device add, such as 'spine0 eth0 --cpu 1'." },
 	{ "restore.extensions", KEEL_SETTING_STRINGS, AT(restore_extensions), "",
 	  .help = "Extensions to install, each as the arguments of spinectl install, such as 'spine0 /srv/filter.o'." },
+	{ "restore.wait", KEEL_SETTING_SECONDS, AT(restore_wait_seconds), "0s", 0, 60,
+	  .help = "How long the start waits for the lower devices of restore.devices to appear." },
 	{ "router.bypass_netfilter", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_NETFILTER]), "false",
 	  .help = "Let the router forward packets past firewall rules, NAT and connection tracking." },
 	{ "router.bypass_ipsec", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_IPSEC]), "false",

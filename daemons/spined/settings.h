@@ -22,6 +22,7 @@ struct spined_settings {
 	bool tenant_confine;
 	char **tenant_traffic;
 	char **restore_devices, **restore_extensions;
+	uint64_t restore_wait_seconds;
 	bool router_bypass[ROUTER_BYPASS_NEVER];
 };
 

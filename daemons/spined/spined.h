@@ -41,6 +41,7 @@ struct spined {
 		json_t *loading;              /* the one of the extensions that is being installed */
 		struct event_base *base;      /* on which that is awaited */
 		size_t next;                  /* among the extensions, in this pass */
+		size_t failures;              /* as last reported to systemd */
 		bool again;                   /* something changed during this pass */
 	} restore;
 	struct event *routers_poll; /* pending while there are routings */
@@ -72,6 +73,8 @@ void restore_start(struct spined *spined, bool wait);
 /* After a link event: creates what was waiting for a device. */
 void restore_settle(struct spined *spined);
 void restore_stop(struct spined *spined);
+/* Returns a new array of {"entry", "why"} for the entries that have failed, or wait for a device. */
+json_t *restore_failures(const struct spined *spined);
 
 struct install_caller {
 	uid_t uid;

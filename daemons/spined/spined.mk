@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 SPINED := $(patsubst %,daemons/spined/%.c,arguments binding confinement control device entry explain install kernel link \
-	loan main manifest map_channel maps masking match metrics object options reader restore router routers settings steering \
+	loan main manifest map_channel maps masking match metrics object options reader restore router routers settings stand_in steering \
 	traffic watch yield) $(SPINED_ROUTE)
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))
 $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))
+$(eval $(call skeletons,$(B)/daemons/spined/stand_in.o,bpf/ext/spine_closed))
 $(eval $(call install_program,spined,$(SBINDIR)))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
-$(eval $(call install_settings,spined,osnc,tenant.confine=true))
+$(eval $(call install_settings,spined,osnc,tenant.confine=true restore.wait=10s))
 endif
 
 # Array initialisers that map the C library's system call numbers to their names.

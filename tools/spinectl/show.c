@@ -219,6 +219,9 @@ void show_reasons(const struct given *given, const json_t *answer, FILE *out)
 {
 	if (json_object_get(answer, "now"))
 		fprintf(out, "%s\n", word(answer, "now"));
+	if (json_object_get(answer, "stand_in"))
+		fprintf(out, "drops the packets of %s, which could not be restored; see spinectl status\n",
+			word(answer, "stand_in"));
 	if (json_object_get(answer, "options"))
 		fprintf(out, "options: %s\n", word(answer, "options"));
 	show_left_to_host(answer, out);
@@ -228,6 +231,11 @@ void show_reasons(const struct given *given, const json_t *answer, FILE *out)
 
 void show_status(const struct given *given, const json_t *answer, FILE *out)
 {
+	json_t *failure;
+	size_t i;
+
 	fprintf(out, "spined %s, process %lld, %lld extensions refused since it started\n", word(answer, "version"),
 		number(answer, "pid"), number(answer, "refused"));
+	json_array_foreach(json_object_get(answer, "not_restored"), i, failure)
+		fprintf(out, "not restored: \"%s\": %s\n", word(failure, "entry"), word(failure, "why"));
 }
