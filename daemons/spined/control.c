@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
 #include <grp.h>
+#include <linux/if_link.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,6 +9,7 @@
 #include "daemons/spined/explain.h"
 #include "daemons/spined/metrics.h"
 #include "daemons/spined/options.h"
+#include "daemons/spined/retention.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/traffic.h"
 #include "tools/lib/keel/cleanup.h"
@@ -75,6 +77,8 @@ static int note_device(const struct link *link, void *arg)
 	device = json_pack("{s:s, s:s, s:b, s:b, s:i, s:i, s:s, s:o}", "device", link->name, "lower", lower, "up",
 			   link->up, "attached", entry_is_attached(link), "extensions", (int)link->count, "limit",
 			   (int)link->limit, "mode", generic ? "generic" : "native", "warnings", device_warnings(link));
+	if (link->xdp == XDP_ATTACHED_SKB)
+		json_object_set_new(device, "idle_program", json_true());
 	if (link->cpu >= 0)
 		json_object_set_new(device, "cpu", json_integer(link->cpu));
 	return json_array_append_new(arg, device) ? -ENOMEM : 0;
@@ -202,8 +206,10 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 				    (uint32_t)json_integer_value(owner), &error);
 	if (!ret)
 		keel_log(KEEL_LOG_INFO, "extension removed", "device", link.name, "name", word(request, "name"), NULL);
-	if (!ret)
+	if (!ret) {
 		routers_settle(spined);
+		retention_prune(spined->settings->pins, &spined->kernel);
+	}
 	json_decref(found);
 	answer(call, ret, NULL, &error);
 }

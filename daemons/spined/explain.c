@@ -114,6 +114,7 @@ void explain_extension(const json_t *extension, struct keel_buffer *out)
 	const char *fault = json_string_value(json_object_get(extension, "fault"));
 	const char *mode = json_string_value(json_object_get(extension, "on_failure"));
 	const bool drops = mode && !strcmp(mode, "drop");
+	const json_t *unbounded = kernel_unbounded_handler(extension);
 	const json_int_t over = count(extension, "over_budget");
 
 	if (json_is_true(json_object_get(extension, "quarantine")))
@@ -138,4 +139,7 @@ void explain_extension(const json_t *extension, struct keel_buffer *out)
 		keel_buffer_printf(out, "; %" JSON_INTEGER_FORMAT " faults, the last: %s: %s",
 				   field(extension, "faults"), fault,
 				   meaning(faults, KEEL_COUNT(faults), fault ? fault : ""));
+	if (unbounded)
+		keel_buffer_printf(out, "; its run time has no bound, as it is outside the contract (%s)",
+				   json_string_value(json_object_get(unbounded, "unbounded")));
 }

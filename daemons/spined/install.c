@@ -14,6 +14,7 @@
 #include "daemons/spined/maps.h"
 #include "daemons/spined/options.h"
 #include "daemons/spined/reader.h"
+#include "daemons/spined/retention.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/traffic.h"
 #include "tools/lib/keel/base64.h"
@@ -322,10 +323,47 @@ static int order_write_note(const struct order *order, char **text, struct keel_
 	return -E2BIG;
 }
 
+/* Returns NULL if the extension may be installed in spite of @refusal, or else the end of the message. */
+static const char *order_needs_contract(const struct order *order, const struct kernel_wish *wish,
+					const struct kernel_refusal *refusal)
+{
+	if (order->owner || refusal->event != OSNC_SPINE_ON_PACKET || !strcmp(refusal->word, "foreign_map"))
+		return "";
+	if (wish->rate != OSNC_SPINE_RATE_MAX || wish->burst != UINT32_MAX)
+		return "\na budget needs a bounded cost; without a rate and a burst, root can install this program";
+	if (!kernel_has_notes(&order->spined->kernel))
+		return "\nthe loaded spine.ko is too old to run root's program without the contract; reload the module";
+	return NULL;
+}
+
+/* The first attempt shows whether the maps must be pinned. */
+static int order_install(struct order *order, struct kernel_wish *wish, struct keel_buffer *error)
+{
+	struct spined *spined = order->spined;
+	struct kernel_refusal refusal;
+	int ret = kernel_install(&spined->kernel, wish, &refusal, error);
+
+	if (ret && *refusal.word && !order_needs_contract(order, wish, &refusal)) {
+		keel_buffer_clear(error);
+		ret = retention_add(spined->settings->pins, refused_program(wish, &refusal), error);
+		if (ret)
+			return ret;
+		wish->unbounded = true;
+		ret = kernel_install(&spined->kernel, wish, &refusal, error);
+	}
+	if (ret && *refusal.word) {
+		const char *remedy = order_needs_contract(order, wish, &refusal);
+
+		keel_buffer_clear(error);
+		explain_refusal(&refusal, refused_program(wish, &refusal), error);
+		keel_buffer_puts(error, remedy ? remedy : "");
+	}
+	return ret;
+}
+
 static int give_to_kernel(struct order *order, struct kernel_wish *wish, struct keel_buffer *error)
 {
 	KEEL_AUTO_FREE char *note = NULL;
-	struct kernel_refusal refusal;
 	int ret = check_tenant(order, wish, error);
 
 	if (!ret)
@@ -333,14 +371,11 @@ static int give_to_kernel(struct order *order, struct kernel_wish *wish, struct 
 	if (ret)
 		return ret;
 	wish->note = note;
-	ret = kernel_install(&order->spined->kernel, wish, &refusal, error);
+	ret = order_install(order, wish, error);
 	wish->note = NULL;
+	retention_prune(order->spined->settings->pins, &order->spined->kernel);
 	if (ret == -EEXIST && order->caller.restores)
 		return ret;
-	if (ret && *refusal.word) {
-		keel_buffer_clear(error);
-		explain_refusal(&refusal, refused_program(wish, &refusal), error);
-	}
 	if (ret)
 		remember(order, wish->name, keel_buffer_text(error));
 	else

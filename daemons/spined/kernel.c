@@ -151,6 +151,7 @@ static int put_wish(struct nl_msg *message, const struct kernel_wish *wish, stru
 	    (wish->flags && nla_put_u32(message, OSNC_SPINE_ATTR_FLAGS, wish->flags)) ||
 	    match_list_put(message, OSNC_SPINE_ATTR_MATCH, &wish->match) ||
 	    match_list_put(message, OSNC_SPINE_ATTR_CONFINE, &wish->confine) ||
+	    (wish->unbounded && nla_put_flag(message, OSNC_SPINE_ATTR_UNBOUNDED)) ||
 	    (wish->note && nla_put(message, OSNC_SPINE_ATTR_NOTE, (int)strlen(wish->note), wish->note)) ||
 	    (wish->shares && !put_shares(message, wish)))
 		return -EMSGSIZE;
@@ -318,6 +319,9 @@ static json_t *handler_json(struct nlattr *nest)
 	set_number(object, "program", attrs, OSNC_SPINE_HANDLER_PROGRAM_ID);
 	set_number(object, "cost", attrs, OSNC_SPINE_HANDLER_COST);
 	set_number(object, "interval", attrs, OSNC_SPINE_HANDLER_INTERVAL);
+	if (attrs[OSNC_SPINE_HANDLER_UNBOUNDED])
+		json_object_set_new(object, "unbounded",
+				    json_string(nla_get_string(attrs[OSNC_SPINE_HANDLER_UNBOUNDED])));
 	return object;
 }
 
@@ -391,6 +395,17 @@ static json_int_t dearest(const json_t *handlers)
 	return most;
 }
 
+const json_t *kernel_unbounded_handler(const json_t *extension)
+{
+	json_t *handler;
+	size_t i;
+
+	json_array_foreach(json_object_get(extension, "handlers"), i, handler)
+		if (json_object_get(handler, "unbounded"))
+			return handler;
+	return NULL;
+}
+
 /* NULL without the attribute. */
 static json_t *match_list_json(const struct nlattr *attribute)
 {
@@ -441,6 +456,7 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 		json_object_set_new(object, "barred", json_true());
 	json_object_set_new(object, "handlers", list_json(attrs[OSNC_SPINE_ATTR_HANDLERS], handler_json));
 	json_object_set_new(object, "cost", json_integer(dearest(json_object_get(object, "handlers"))));
+	json_object_set_new(object, "unbounded", json_boolean(kernel_unbounded_handler(object)));
 	json_object_set_new(object, "handles", list_json(attrs[OSNC_SPINE_ATTR_BINDINGS], handle_json));
 	json_object_set_new(object, "shares", list_json(attrs[OSNC_SPINE_ATTR_SHARES], share_json));
 	json_object_set_new(object, "counters", counters_json(attrs[OSNC_SPINE_ATTR_COUNTERS]));

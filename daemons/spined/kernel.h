@@ -18,6 +18,7 @@ struct kernel_wish {
 	uint32_t flags;             /* enum osnc_spine_flag */
 	uint32_t exports;           /* as in struct manifest */
 	bool replace;
+	bool unbounded; /* the packet handler need not keep the contract */
 	const struct object_handler *handler;
 	const int *fds; /* programs, one for each handler */
 	size_t handlers;
@@ -43,7 +44,7 @@ int kernel_install(struct keel_netlink *kernel, const struct kernel_wish *wish, 
 int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
 		  struct keel_buffer *error);
 
-/* Whether the loaded spine.ko stores notes, which that of release 0.2.0 does not. */
+/* Whether the loaded spine.ko stores notes and accepts unbounded handlers; that of release 0.2.0 does neither. */
 bool kernel_has_notes(struct keel_netlink *kernel);
 
 /* Returns the note of an extension of kernel_extensions() as a new object, or NULL if it has none. */
@@ -59,6 +60,9 @@ int kernel_confine(struct keel_netlink *kernel, uint32_t device, const char *nam
  * "match" and "confine" if it has them, "cpu_runs": {CPU: runs}}. 0 or -errno with error.
  */
 int kernel_extensions(struct keel_netlink *kernel, uint32_t device, json_t **out, struct keel_buffer *error);
+
+/* The handler of such an extension that is outside the contract, with the reason as "unbounded"; or NULL. */
+const json_t *kernel_unbounded_handler(const json_t *extension);
 
 /* An array of all endpoints, the same way: {"device", "endpoint", "messages": {"taken", and reasons}, "sent": {"left", and reasons}}; endpoint 0 is what came for none. */
 int kernel_endpoints(struct keel_netlink *kernel, uint32_t device, json_t **out, struct keel_buffer *error);

@@ -67,6 +67,14 @@ size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX]
 	return maps.n;
 }
 
+size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX])
+{
+	struct maps maps = { .map = map };
+
+	open_those_of(program, &maps);
+	return maps.n;
+}
+
 void maps_close(struct object_map *map, size_t n)
 {
 	while (n)

@@ -10,6 +10,8 @@
 
 /* extension: one of kernel_extensions(). Opens its maps, each once; the descriptors are the caller's. At most OBJECT_MAPS_MAX. */
 size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX]);
+/* The same for the program with this ID. */
+size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX]);
 void maps_close(struct object_map *map, size_t n);
 /* Opens the map of that name; its descriptor is the caller's. 0 or -ENOENT. */
 int maps_take(const json_t *extension, const char *name, struct object_map *out);

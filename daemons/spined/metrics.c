@@ -20,6 +20,7 @@ static const struct {
 	{ "spine_extension_cost", "weighted instructions on the longest path", "cost" },
 	{ "spine_extension_faults", "faults so far", "faults" },
 	{ "spine_extension_quarantine", "1 if the extension is quarantined", "quarantine" },
+	{ "spine_extension_unbounded", "1 if the packet handler has no cost bound", "unbounded" },
 };
 
 /* Names of devices and extensions need no quoting but for a device's. */

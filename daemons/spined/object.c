@@ -11,6 +11,7 @@
 #include <bpf/libbpf.h>
 
 #include "daemons/spined/confinement.h"
+#include "daemons/spined/indirect.h"
 #include "daemons/spined/masking.h"
 #include "tools/lib/keel/number.h"
 
@@ -131,9 +132,11 @@ static bool read_section(const char *section, struct object_handler *out)
 }
 
 /* Sets *chosen to the one packet handler that is loaded, or to NULL if the object has none. */
-static int packet_handler_choose(const struct bpf_object *object, const char *wanted, struct bpf_program **chosen)
+static int packet_handler_choose(const struct bpf_object *object, const struct object_order *order,
+				 struct bpf_program **chosen)
 {
-	struct bpf_program *program;
+	struct bpf_program *program, *first_target = NULL;
+	const char *wanted = order->program;
 	char names[160] = "";
 	unsigned count = 0;
 
@@ -146,10 +149,17 @@ static int packet_handler_choose(const struct bpf_object *object, const char *wa
 		if (!read_section(bpf_program__section_name(program), &handler) ||
 		    handler.event != OSNC_SPINE_ON_PACKET)
 			continue;
+		/* the target of a tail call is the default only if there is nothing else */
+		if (!wanted && indirect_is_target(order, object, program)) {
+			first_target = first_target ? first_target : program;
+			continue;
+		}
 		snprintf(names + used, sizeof(names) - used, "%s%s", count++ ? ", " : "", bpf_program__name(program));
 		if (!*chosen && (!wanted || !strcmp(wanted, bpf_program__name(program))))
 			*chosen = program;
 	}
+	if (!*chosen)
+		*chosen = first_target;
 	if (!wanted && count > 1)
 		snprintf(
 			answer->warning, sizeof(answer->warning),
@@ -162,11 +172,12 @@ static int packet_handler_choose(const struct bpf_object *object, const char *wa
 	return -ENOENT;
 }
 
-static int prepare_programs(struct bpf_object *object, const char *wanted)
+/* @loaded gets the programs of the answer's handlers. */
+static int prepare_programs(struct bpf_object *object, const struct object_order *order, struct bpf_program **loaded)
 {
 	const bool has_xdp = object_has_xdp(object);
 	struct bpf_program *program, *chosen;
-	const int ret = packet_handler_choose(object, wanted, &chosen);
+	const int ret = packet_handler_choose(object, order, &chosen);
 
 	if (ret)
 		return ret;
@@ -175,7 +186,13 @@ static int prepare_programs(struct bpf_object *object, const char *wanted)
 		const char *section = bpf_program__section_name(program);
 		struct object_handler handler = { 0 };
 		const bool known = read_section(section, &handler);
+		const bool handles = known && (handler.event != OSNC_SPINE_ON_PACKET || program == chosen);
+		const bool target = indirect_is_target(order, object, program);
 
+		if (target && !order->trusted)
+			return fail(-EPERM, "refused: tail_call: only root's extensions can make tail calls");
+		if (!known && !has_xdp && (strstr(section, "devmap") || strstr(section, "cpumap")))
+			return fail(-EINVAL, "the kernel does not attach devmap and cpumap programs to a device");
 		if (!known && (!has_xdp || !strncmp(section, "spine", 5))) {
 			snprintf(answer->said, sizeof(answer->said),
 				 "%s: unknown section %s; expected xdp, spine/packet, spine/am/0 to 15, "
@@ -184,15 +201,15 @@ static int prepare_programs(struct bpf_object *object, const char *wanted)
 			return -EINVAL;
 		}
 		/* beside an XDP program there are often others, for tc or tracing */
-		bpf_program__set_autoload(program,
-					  known && (handler.event != OSNC_SPINE_ON_PACKET || program == chosen));
-		if (!bpf_program__autoload(program))
+		bpf_program__set_autoload(program, handles || target);
+		if (!handles)
 			continue;
 		if (answer->handlers == OSNC_SPINE_HANDLERS_MAX)
 			return fail(-E2BIG, "more than 24 handlers");
 		if (!answer->handlers)
 			answer->ordinary = section_is_xdp(section);
 		snprintf(handler.function, sizeof(handler.function), "%s", bpf_program__name(program));
+		loaded[answer->handlers] = program;
 		answer->handler[answer->handlers++] = handler;
 	}
 	return answer->handlers
@@ -204,10 +221,13 @@ static int prepare_programs(struct bpf_object *object, const char *wanted)
 
 static bool is_alike(const struct object_map *old, const struct bpf_map *map)
 {
+	const bool is_devmap = old->type == BPF_MAP_TYPE_DEVMAP || old->type == BPF_MAP_TYPE_DEVMAP_HASH;
+	const uint32_t implied = is_devmap ? BPF_F_RDONLY_PROG : 0; /* the kernel adds it */
+
 	return !bpf_map__is_internal(map) && !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_NAME - 1) &&
 	       old->type == bpf_map__type(map) && old->key_size == bpf_map__key_size(map) &&
 	       old->value_size == bpf_map__value_size(map) && old->max_entries == bpf_map__max_entries(map) &&
-	       old->flags == bpf_map__map_flags(map);
+	       old->flags == (bpf_map__map_flags(map) | implied);
 }
 
 static int check_borrowed(const struct bpf_object *object, const struct object_map *old, size_t olds)
@@ -228,8 +248,9 @@ static int check_borrowed(const struct bpf_object *object, const struct object_m
 }
 
 /* Global variables (.bss and the like) are laid out anew by every compilation: they do not carry over. */
-static int keep_maps(struct bpf_object *object, const struct object_map *old, size_t olds)
+static int keep_maps(struct bpf_object *object, const struct object_order *order)
 {
+	const struct object_map *old = order->old;
 	struct bpf_map *map;
 
 	bpf_object__for_each_map(map, object)
@@ -239,7 +260,12 @@ static int keep_maps(struct bpf_object *object, const struct object_map *old, si
 			bpf_map__set_pin_path(map, NULL);
 		if (bpf_map__pin_path(map))
 			return fail(-EPERM, "pinned maps are not supported; spined preserves maps by name");
-		for (size_t i = 0; i < olds; i++) {
+		/* libbpf would size it only when it creates it, too late for the comparison */
+		if (bpf_map__type(map) == BPF_MAP_TYPE_PERF_EVENT_ARRAY && !bpf_map__max_entries(map))
+			bpf_map__set_max_entries(map, (uint32_t)libbpf_num_possible_cpus());
+		if (indirect_is_filled(order, map))
+			continue;
+		for (size_t i = 0; i < order->olds; i++) {
 			if (!is_alike(&old[i], map))
 				continue;
 			if (bpf_map__reuse_fd(map, old[i].fd))
@@ -323,6 +349,9 @@ static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *o
 	struct bpf_map *map;
 	int ret;
 
+	/* As libbpf's own handler does. The programs of one program array must agree in this and in their attach type. */
+	if (!strncmp(bpf_program__section_name(program), "xdp.frags", 9))
+		options->prog_flags |= BPF_F_XDP_HAS_FRAGS;
 	if (loading->prepared)
 		return 0;
 	ret = loading->order->trusted ? confine_suspend_trust(true) : confine_distrust();
@@ -345,17 +374,16 @@ static int claim_sections(struct loading *loading)
 	int id = 0;
 
 	for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]) && id >= 0; i++)
-		id = libbpf_register_prog_handler(sections[i], BPF_PROG_TYPE_XDP, 0, &options);
+		id = libbpf_register_prog_handler(sections[i], BPF_PROG_TYPE_XDP, BPF_XDP, &options);
 	return id < 0 ? id : 0;
 }
 
-static int load(const struct object_order *order, int *fds)
+static int load(const struct object_order *order, int *fds, struct keel_buffer *error)
 {
 	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "extension");
 	struct loading loading = { .order = order };
-	struct bpf_program *program;
+	struct bpf_program *loaded[OSNC_SPINE_HANDLERS_MAX] = { NULL };
 	struct bpf_object *object;
-	uint32_t i = 0;
 	int ret = take_notes(order->data, order->n);
 
 	if (!ret)
@@ -366,31 +394,35 @@ static int load(const struct object_order *order, int *fds)
 	if (!object)
 		return errno < 4000 ? -errno : -ENOEXEC; /* above are libbpf's own */
 	loading.object = object;
-	ret = prepare_programs(object, order->program);
+	ret = prepare_programs(object, order, loaded);
 	if (!ret)
 		ret = check_memory(object, order);
 	if (!ret)
 		ret = check_borrowed(object, order->old, order->olds);
 	if (!ret)
-		ret = keep_maps(object, order->old, order->olds);
+		ret = keep_maps(object, order);
 	if (!ret)
 		ret = bpf_object__load(object);
 	if (ret)
 		return ret;
 	if (!loading.prepared)
 		return fail(-EPERM, "libbpf loaded a program without the hook that drops privileges");
-	bpf_object__for_each_program(program, object)
-	{
-		if (bpf_program__autoload(program))
-			fds[i++] = bpf_program__fd(program);
+	for (uint32_t i = 0; i < answer->handlers && !ret; i++) {
+		fds[i] = bpf_program__fd(loaded[i]);
+		if (order->trusted && answer->handler[i].event == OSNC_SPINE_ON_PACKET)
+			ret = indirect_bind(object, loaded[i], error);
 	}
-	return 0;
+	return ret;
 }
 
 void object_load(const struct object_order *order, struct object_answer *out, int *fds)
 {
+	struct keel_buffer error = { 0 };
+
 	answer = out;
 	memset(answer, 0, sizeof(*answer));
 	libbpf_set_print(note_words);
-	answer->status = load(order, fds);
+	answer->status = load(order, fds, &error);
+	if (answer->status && error.len)
+		fail(answer->status, keel_buffer_text(&error));
 }

@@ -107,7 +107,8 @@ static void child(int socket, struct object_order order)
 		object_load(&order, &answer, fds);
 	}
 	send_answer(&answer, fds);
-	_exit(0);
+	/* Its descriptors keep the program arrays filled until the daemon has pinned them, and kills it. */
+	_exit(read(3, &ret, 1) < 0);
 }
 
 /* ---- the daemon ------------------------------------------------------------------------------------------------ */
@@ -160,7 +161,7 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct reader *reader = arg;
 	struct object_answer *answer = calloc(1, sizeof(*answer));
-	int fds[OSNC_SPINE_HANDLERS_MAX], status;
+	int fds[OSNC_SPINE_HANDLERS_MAX], status = 0;
 	const reader_fn done = reader->done;
 	void *const their = reader->arg;
 	bool whole = false;
@@ -169,8 +170,8 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	keel_buffer_init(&error, 0);
 	if (answer && !(what & EV_TIMEOUT))
 		n = receive(socket, answer, fds, &whole);
-	status = reap(reader);
-	reader_free(&reader);
+	if (!whole)
+		status = reap(reader);
 	if (what & EV_TIMEOUT) {
 		keel_buffer_puts(&error, "timed out loading the object's programs");
 	} else if (!whole) {
@@ -184,6 +185,7 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	while (!whole && n)
 		close(fds[--n]);
 	done(whole ? answer : NULL, fds, &error, their);
+	reader_free(&reader);
 	free(answer);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
 #include <event2/event.h>
+#include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 #include <netlink/socket.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "daemons/spined/entry.h"
+#include "daemons/spined/retention.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/steering.h"
 #include "tools/lib/keel/cleanup.h"
@@ -38,6 +40,10 @@ static int settle_one(const struct link *link, void *arg)
 	if ((settling->renew || !entry_is_attached(link)) && entry_attach(link, &error))
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot attach a device; its extensions receive no packets",
 				 "device", link->name, "why", keel_buffer_text(&error), NULL);
+	if (link->xdp == XDP_ATTACHED_SKB)
+		keel_log_limited(&limit, KEEL_LOG_WARNING,
+				 "an XDP program on a spine device gets no packets in generic mode; use native mode",
+				 "device", link->name, NULL);
 	steering_apply(link);
 	return keel_buffer_append(&settling->lowers, &link->lower, sizeof(link->lower));
 }
@@ -101,8 +107,9 @@ static void watch_on_poll(evutil_socket_t fd, short what, void *arg)
 }
 
 /* Events say that something changed, not all of it: what they hold is not looked at. */
-static void on_change(evutil_socket_t fd, short what, void *spined)
+static void on_change(evutil_socket_t fd, short what, void *arg)
 {
+	struct spined *spined = arg;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	char nothing[8192];
 
@@ -111,7 +118,8 @@ static void on_change(evutil_socket_t fd, short what, void *spined)
 	keel_buffer_init(&error, 0);
 	if (watch_settle(false, &error))
 		keel_log(KEEL_LOG_WARNING, "cannot update the devices", "why", keel_buffer_text(&error), NULL);
-	watch_arm(((struct spined *)spined)->watch);
+	watch_arm(spined->watch);
+	retention_prune(spined->settings->pins, &spined->kernel);
 	restore_settle(spined);
 	routers_settle(spined);
 }
@@ -132,6 +140,7 @@ int watch_start(struct spined *spined, struct keel_buffer *error)
 	if (!watch->event || !watch->poll || event_add(watch->event, NULL))
 		return -ENOMEM;
 	watch_arm(watch);
+	retention_prune(spined->settings->pins, &spined->kernel);
 	/* the other way round, a device could come between the two */
 	return watch_settle(true, error);
 }

@@ -6,14 +6,20 @@
 #include <linux/filter.h>
 #include <linux/version.h>
 
+/* Only while an XDP program runs. */
+static inline struct bpf_redirect_info *compat_redirect_info(void)
+{
+#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 11, 0)
+	return bpf_net_ctx_get_ri();
+#else
+	return this_cpu_ptr(&bpf_redirect_info);
+#endif
+}
+
 /* To the device of this index in the namespace of that where the frame came in. Only while an XDP program runs. */
 static inline void compat_redirect(u32 index)
 {
-#if LINUX_VERSION_CODE >= KERNEL_VERSION(6, 11, 0)
-	struct bpf_redirect_info *info = bpf_net_ctx_get_ri();
-#else
-	struct bpf_redirect_info *info = this_cpu_ptr(&bpf_redirect_info);
-#endif
+	struct bpf_redirect_info *info = compat_redirect_info();
 
 	/* what bpf_redirect() leaves there */
 	info->flags = 0;

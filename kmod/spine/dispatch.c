@@ -47,7 +47,11 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 	struct spine_frame frame __uninitialized; /* each run begins it */
 	u32 verdict = OSNC_SPINE_PASS;
 
-	spine_frame_push(&frame);
+	/* An unbounded handler has called spine_dispatch(), which would recurse until the stack overflows. */
+	if (unlikely(this_cpu_read(spine_frame_top)))
+		return XDP_ABORTED;
+	frame.below = NULL;
+	this_cpu_write(spine_frame_top, &frame);
 	for (; at != end; at++) {
 		struct spine_extension_cpu *cpu = this_cpu_ptr(at->cpu);
 		const u32 cost = READ_ONCE(at->cost);

@@ -11,6 +11,7 @@
 #include "kmod/spine/cpu.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/run.h"
+#include "kmod/spine/unbounded.h"
 
 /* The timer is not pending. Bottom halves are off, so the CPU cannot go offline meanwhile. */
 static void spine_tick_arm(struct spine_extension *extension, u32 milliseconds)
@@ -58,6 +59,7 @@ struct spine_extension *spine_extension_make(const struct spine_wish *wish)
 	extension->priority = wish->priority;
 	extension->rate = wish->rate;
 	extension->flags = wish->flags;
+	extension->exempt = wish->exempt;
 	/* no CPU executes the highest rate, but runs that are charged their longest path could exhaust it */
 	extension->budget.rate = wish->rate == OSNC_SPINE_RATE_MAX ? U32_MAX : wish->rate * (MSEC_PER_SEC / HZ);
 	extension->budget.burst = min(wish->burst, SPINE_COST_BARRED - 1);
@@ -127,9 +129,16 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 	*added = *handler;
 	added->extension = extension;
 	added->place = extension->handlers++;
-	ret = spine_inspect_program(added->prog, OSNC_SPINE_COST_MAX, finding);
+	ret = spine_unbounded_check(added->prog, extack);
+	if (!ret)
+		ret = spine_inspect_program(added->prog, OSNC_SPINE_COST_MAX, finding);
 	if (ret)
 		return ret;
+	/* Only the packet handler: tenants can make the others run, by a call or a message. */
+	if (finding->refusal && extension->exempt && added->event == OSNC_SPINE_ON_PACKET) {
+		added->unbounded = finding->refusal;
+		*finding = (struct spine_finding){ .cost = SPINE_UNBOUNDED_COST };
+	}
 	if (finding->refusal) {
 		spine_inspect_explain(finding->refusal, extack);
 		return -EACCES;
@@ -139,7 +148,8 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 		return -EINVAL;
 	}
 	added->cost = finding->cost;
-	added->reaches = spine_inspect_reaches(added->prog);
+	/* the target of a tail call or a replaced function may call this module, too */
+	added->reaches = added->unbounded || spine_inspect_reaches(added->prog);
 	added->scrubs = extension->owner && spine_inspect_calls(added->prog, "bpf_xdp_adjust_head");
 	added->guarded = added->scrubs || extension->match || rcu_access_pointer(extension->confine);
 	return add_maps(extension, added->prog);
@@ -203,11 +213,15 @@ void spine_extension_start(struct spine_extension *extension)
 
 void spine_extension_end(struct spine_extension *extension)
 {
+	const struct spine_handler *listener = spine_extension_handler(extension, OSNC_SPINE_ON_PACKET, 0);
+	const bool exits = spine_extension_handler(extension, OSNC_SPINE_ON_EXIT, 0);
+
 	timer_delete_sync(&extension->tick);
-	if (spine_extension_handler(extension, OSNC_SPINE_ON_EXIT, 0)) {
+	/* The installer releases an unbounded handler's program arrays next, which empties them. */
+	if (exits || (listener && listener->unbounded))
 		synchronize_net();
+	if (exits)
 		run_once(extension, OSNC_SPINE_ON_EXIT);
-	}
 	spine_extension_free(extension);
 }
 
@@ -300,10 +314,23 @@ void spine_set_bar(const struct spine_set *set)
 		WRITE_ONCE(set->listener[i].cost, cost_of(set->listener[i].handler));
 }
 
+static bool spine_set_has_unbounded(const struct spine_set *set)
+{
+	u32 i;
+
+	for (i = 0; i < set->listeners; i++)
+		if (set->listener[i].handler->unbounded)
+			return true;
+	return false;
+}
+
 static void append(struct spine_set *set, struct spine_extension *extension)
 {
 	const struct spine_handler *handler = spine_extension_handler(extension, OSNC_SPINE_ON_PACKET, 0);
 
+	/* The guard hides the metadata that an earlier handler may have written. */
+	if (handler && extension->owner && spine_set_has_unbounded(set))
+		WRITE_ONCE(extension->handler[handler->place].guarded, true);
 	set->extension[set->count++] = extension;
 	if (handler)
 		set->listener[set->listeners++] = (struct spine_listener){

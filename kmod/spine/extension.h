@@ -34,6 +34,7 @@ struct spine_handler {
 	u32 event;             /* enum osnc_spine_event */
 	u32 number;            /* of an ON_AM handler */
 	u32 interval;          /* of an ON_TICK handler: milliseconds */
+	u32 unbounded;         /* enum spine_refusal: how it breaks the contract, see unbounded.h; 0: it does not */
 	bool export;           /* other owners' extensions may call it */
 	bool reaches;          /* it calls functions of this module, which look at the run's frame */
 	bool scrubs;           /* a tenant's that can grow a packet into its headroom */
@@ -73,6 +74,7 @@ struct spine_extension {
 	u32 sid; /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
 	struct spine_relabel relabel;
 	bool barred; /* the policy does not let it run on its device any more */
+	bool exempt; /* its packet handler may be unbounded */
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;
 	u32 priority;
@@ -111,6 +113,7 @@ struct spine_wish {
 	u32 rate;
 	u32 burst;
 	u32 flags;
+	bool exempt;
 };
 
 /* Without handlers. May sleep. NULL: no memory. */

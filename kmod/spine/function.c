@@ -26,19 +26,25 @@ static bool is_new(struct asked *asked, s32 target)
 	return true;
 }
 
-static int check_call(const struct spine_extension *extension, s32 target, struct netlink_ext_ack *extack)
+static int check_symbol(const struct spine_extension *extension, const char *symbol, struct netlink_ext_ack *extack)
 {
-	char symbol[KSYM_SYMBOL_LEN];
 	u32 sid;
 	int ret;
 
-	sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)target);
 	ret = spine_label_function(symbol, &sid, extack);
 	if (ret || spine_access_function(extension->sid, sid, symbol))
 		return ret;
 	spine_policy_refused++;
 	NL_SET_ERR_MSG(extack, "the access policy forbids a function that the extension calls");
 	return -EACCES;
+}
+
+static int check_call(const struct spine_extension *extension, s32 target, struct netlink_ext_ack *extack)
+{
+	char symbol[KSYM_SYMBOL_LEN];
+
+	sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)target);
+	return check_symbol(extension, symbol, extack);
 }
 
 int spine_function_check(const struct spine_extension *extension, struct netlink_ext_ack *extack)
@@ -58,6 +64,8 @@ int spine_function_check(const struct spine_extension *extension, struct netlink
 			if (insn->code == (BPF_JMP | BPF_CALL) && insn->src_reg != BPF_PSEUDO_CALL &&
 			    is_new(&asked, insn->imm))
 				ret = check_call(extension, insn->imm, extack);
+			else if (insn->code == (BPF_JMP | BPF_TAIL_CALL))
+				ret = check_symbol(extension, "bpf_tail_call", extack);
 		}
 	}
 	return ret;

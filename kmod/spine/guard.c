@@ -4,6 +4,8 @@
 #include <linux/slab.h>
 #include <net/netlink.h>
 
+#include "kmod/spine/unbounded.h"
+
 /* Returns new classes or an error, and NULL without @attribute. */
 static struct spine_matches *spine_matches_read(const struct nlattr *attribute, struct netlink_ext_ack *extack)
 {
@@ -84,6 +86,20 @@ void spine_guard_scrub(struct xdp_buff *packet)
 		memset(start, 0, end - start);
 }
 
+static noinline u32 spine_guard_run_hidden(struct spine_frame *frame, const struct spine_handler *handler,
+					   struct xdp_buff *packet)
+{
+	struct spine_metadata metadata __uninitialized;
+	u32 verdict;
+
+	spine_metadata_hide(packet, &metadata);
+	verdict = spine_guard_run(frame, handler, packet);
+	if (verdict != OSNC_SPINE_PASS || spine_metadata_restore(packet, &metadata))
+		return verdict;
+	spine_extension_count(handler->extension, ESCAPED, 1);
+	return OSNC_SPINE_CONSUME;
+}
+
 u32 spine_guard_run(struct spine_frame *frame, const struct spine_handler *handler, struct xdp_buff *packet)
 {
 	struct spine_extension *extension = handler->extension;
@@ -95,6 +111,8 @@ u32 spine_guard_run(struct spine_frame *frame, const struct spine_handler *handl
 	if ((extension->match && !spine_matches_accept(extension->match, &flow)) ||
 	    (confine && !spine_matches_accept(confine, &flow)))
 		return OSNC_SPINE_PASS;
+	if (unlikely(spine_metadata_exists(packet)) && extension->owner)
+		return spine_guard_run_hidden(frame, handler, packet);
 	if (handler->scrubs)
 		spine_guard_scrub(packet);
 	verdict = spine_run(frame, handler, packet);

@@ -166,6 +166,8 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 		.rate = owner ? OSNC_SPINE_RATE_DEFAULT : OSNC_SPINE_RATE_MAX,
 		.burst = owner ? OSNC_SPINE_BURST_DEFAULT : U32_MAX,
 		.flags = owner ? 0 : OSNC_SPINE_FLAG_ABORT_DROPS,
+		/* not for a user namespace that has merely kept user 0 */
+		.exempt = !owner && capable(CAP_NET_ADMIN),
 	};
 	const struct spine_handler handler = { .prog = prog, .event = OSNC_SPINE_ON_PACKET };
 	const struct spine_installation installation = {

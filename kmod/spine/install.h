@@ -23,7 +23,7 @@ struct spine_extension *spine_install_find(const struct spine_device *device, co
 
 /*
  * What `ip link set DEVICE xdpdrv` does: @prog is the handler for packets of an extension of its own, of the user who does it and priority 0, in the place of
- * the one before; NULL: that goes. The same contract holds. The reference to @prog is taken over only with 0. Takes spine_lock.
+ * the one before; NULL: that goes. The contract holds for users other than root. The reference to @prog is taken over only with 0. Takes spine_lock.
  */
 int spine_install_program(struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack);
 

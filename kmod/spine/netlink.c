@@ -44,6 +44,7 @@ static const struct nla_policy policy[OSNC_SPINE_ATTR_MAX + 1] = {
 	[OSNC_SPINE_ATTR_SHARES] = NLA_POLICY_NESTED_ARRAY(spine_share_policy),
 	[OSNC_SPINE_ATTR_MATCH] = { .type = NLA_BINARY },
 	[OSNC_SPINE_ATTR_CONFINE] = { .type = NLA_BINARY },
+	[OSNC_SPINE_ATTR_UNBOUNDED] = { .type = NLA_FLAG },
 	[OSNC_SPINE_ATTR_NOTE] = { .type = NLA_BINARY, .len = OSNC_SPINE_NOTE_MAX },
 };
 
@@ -79,6 +80,11 @@ static int read_wish(struct genl_info *info, struct spine_wish *wish)
 	wish->rate = number(info, OSNC_SPINE_ATTR_RATE, OSNC_SPINE_RATE_DEFAULT);
 	wish->burst = number(info, OSNC_SPINE_ATTR_BURST, OSNC_SPINE_BURST_DEFAULT);
 	wish->flags = number(info, OSNC_SPINE_ATTR_FLAGS, 0);
+	wish->exempt = info->attrs[OSNC_SPINE_ATTR_UNBOUNDED];
+	if (wish->exempt && (wish->owner || wish->rate != OSNC_SPINE_RATE_MAX)) {
+		NL_SET_ERR_MSG(info->extack, "unbounded: only for owner 0 and the maximum rate");
+		return -EPERM;
+	}
 	return 0;
 }
 
@@ -331,6 +337,8 @@ static int put_handler(struct sk_buff *message, const struct spine_handler *hand
 	    nla_put_u32(message, OSNC_SPINE_HANDLER_COST, handler->cost) ||
 	    (handler->event == OSNC_SPINE_ON_TICK &&
 	     nla_put_u32(message, OSNC_SPINE_HANDLER_INTERVAL, handler->interval)) ||
+	    (handler->unbounded &&
+	     nla_put_string(message, OSNC_SPINE_HANDLER_UNBOUNDED, spine_refusal_word(handler->unbounded))) ||
 	    (handler->export && nla_put_flag(message, OSNC_SPINE_HANDLER_EXPORT)))
 		return -EMSGSIZE;
 	nla_nest_end(message, nest);

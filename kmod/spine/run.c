@@ -4,6 +4,7 @@
 #include "kmod/compat/redirect.h"
 #include "kmod/spine/cpu.h"
 #include "kmod/spine/guard.h"
+#include "kmod/spine/unbounded.h"
 
 #define SPINE_WITHIN_MAX 3 /* frames below that of a message: each has one on the stack */
 
@@ -65,6 +66,13 @@ u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handl
 	if (!handler->reaches)
 		spine_frame_begin(frame, handler);
 	fault = fault_of(frame, event, answer);
+	if (unlikely(fault == SPINE_FAULT_FORWARD) && handler->unbounded) {
+		/* it has told the kernel the target itself */
+		spine_unbounded_check_target(extension->device);
+		spine_extension_count(extension, PASSED, -1);
+		spine_extension_count(extension, FORWARDED, 1);
+		return answer;
+	}
 	frame->fault = fault;
 	spine_extension_count(extension, PASSED, -1);
 	if (fault) {
@@ -128,6 +136,18 @@ bool spine_run_event(struct spine_extension *extension, enum osnc_spine_event ev
 	return !frame.fault;
 }
 
+/* A tenant's handler that root calls on a packet with metadata. */
+static noinline int spine_run_call_hidden(struct spine_frame *frame, const struct spine_handler *handler, u32 acts,
+					  struct xdp_buff *packet)
+{
+	struct spine_metadata metadata __uninitialized;
+	int ret;
+
+	spine_metadata_hide(packet, &metadata);
+	ret = spine_run_call(frame, handler, acts, packet);
+	return spine_metadata_restore(packet, &metadata) ? ret : -EPROTO;
+}
+
 int spine_run_call(struct spine_frame *frame, const struct spine_handler *handler, u32 acts, struct xdp_buff *packet)
 {
 	struct spine_frame called = {
@@ -141,6 +161,8 @@ int spine_run_call(struct spine_frame *frame, const struct spine_handler *handle
 	};
 	u32 answer;
 
+	if (unlikely(spine_metadata_exists(packet)) && called.extension->owner)
+		return spine_run_call_hidden(frame, handler, acts, packet);
 	if (called.depth > SPINE_DEPTH_MAX)
 		return -ELOOP;
 	if (READ_ONCE(called.extension->conduct.quarantine) || READ_ONCE(called.extension->barred))

@@ -48,6 +48,11 @@ static int read_one(struct spine_extension *extension, const struct nlattr *entr
 		NL_SET_ERR_MSG(extack, "shares: the handlers use no map of this name, or several");
 		return -ENOENT;
 	}
+	/* An unbounded handler has other types. Through a program array, a tenant's program would run as root's. */
+	if (spine_contract_map(share.map->map->map_type, share.map->map->map_flags)) {
+		NL_SET_ERR_MSG(extack, "shares: the contract does not allow the map, so it cannot be shared");
+		return -EINVAL;
+	}
 	extension->share[extension->shares++] = share;
 	return 0;
 }

@@ -34,6 +34,9 @@ void show_devices(const struct given *given, const json_t *answer, FILE *out)
 		if (json_object_get(device, "cpu"))
 			fprintf(out, ", CPU %lld", number(device, "cpu"));
 		fputc('\n', out);
+		if (is_true(device, "idle_program"))
+			fprintf(out,
+				"  its own XDP program gets no packets in generic mode; attach it in native mode\n");
 	}
 }
 
@@ -111,9 +114,10 @@ void show_list(const struct given *given, const json_t *answer, FILE *out)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "extensions"), i, extension)
-		fprintf(out, "%s %s priority=%lld owner=%lld cost=%lld runs=%lld%s\n", word(extension, "device"),
+		fprintf(out, "%s %s priority=%lld owner=%lld cost=%lld runs=%lld%s%s\n", word(extension, "device"),
 			word(extension, "name"), number(extension, "priority"), number(extension, "owner"),
 			number(extension, "cost"), number(json_object_get(extension, "counters"), "runs"),
+			is_true(extension, "unbounded") ? " unbounded" : "",
 			is_true(extension, "quarantine") ? " quarantined" : "");
 }
 

@@ -110,6 +110,8 @@ class Author:
 			return out
 		if self.dice.random() < 0.3:
 			out += attribute(ATTRIBUTES["NOTE"], self.dice.randbytes(self.dice.randrange(200)))
+		if self.dice.random() < 0.05:  # never with the maximum rate: a program that ends the pings would be accepted
+			out += attribute(ATTRIBUTES["UNBOUNDED"], b"")
 		if self.dice.random() < 0.1:
 			out += self.classes("MATCH")
 		if self.dice.random() < 0.3:

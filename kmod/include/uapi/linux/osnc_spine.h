@@ -64,13 +64,14 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_ENDPOINT, /* u32: number of an endpoint on its device; 0: what came for none */
 	OSNC_SPINE_ATTR_DROPS, /* nest: enum osnc_spine_drop and 1 -> u64: messages so far, first those that were taken */
 	OSNC_SPINE_ATTR_SENT, /* the same of what the endpoint wanted to send, first those that left; not of endpoint 0 */
-	OSNC_SPINE_ATTR_SHARES,   /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
-	OSNC_SPINE_ATTR_FLAGS,    /* u32: mask of enum osnc_spine_flag */
-	OSNC_SPINE_ATTR_MATCH,    /* array of struct osnc_spine_match: the packets that the extension asks for */
-	OSNC_SPINE_ATTR_CONFINE,  /* array of struct osnc_spine_match: the packets that it may have */
-	OSNC_SPINE_ATTR_CPU_RUNS, /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
-	OSNC_SPINE_ATTR_NOTE,     /* binary: the installer's own data, which the module only stores */
-	OSNC_SPINE_ATTR_BARRED,   /* flag, read-only: the access policy does not let the extension run */
+	OSNC_SPINE_ATTR_SHARES,    /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
+	OSNC_SPINE_ATTR_FLAGS,     /* u32: mask of enum osnc_spine_flag */
+	OSNC_SPINE_ATTR_MATCH,     /* array of struct osnc_spine_match: the packets that the extension asks for */
+	OSNC_SPINE_ATTR_CONFINE,   /* array of struct osnc_spine_match: the packets that it may have */
+	OSNC_SPINE_ATTR_CPU_RUNS,  /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
+	OSNC_SPINE_ATTR_NOTE,      /* binary: the installer's own data, which the module only stores */
+	OSNC_SPINE_ATTR_BARRED,    /* flag, read-only: the access policy does not let the extension run */
+	OSNC_SPINE_ATTR_UNBOUNDED, /* flag, write-only: root's packet handler need not keep the contract */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
@@ -113,6 +114,7 @@ enum osnc_spine_handler_attribute {
 	OSNC_SPINE_HANDLER_COST,       /* u32: weighted instructions of its longest path; only read */
 	OSNC_SPINE_HANDLER_INTERVAL,   /* u32: milliseconds between two ticks, 10 to 3,600,000 */
 	OSNC_SPINE_HANDLER_EXPORT,     /* flag: an ON_AM handler that extensions of other owners may call */
+	OSNC_SPINE_HANDLER_UNBOUNDED,  /* string, read-only: the refusal that the handler is exempt from */
 	__OSNC_SPINE_HANDLER_END,
 };
 #define OSNC_SPINE_HANDLER_MAX (__OSNC_SPINE_HANDLER_END - 1)

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The kernel empties a program array, and cancels a map's timers, when user space has no reference to the map left. The
+ * maps of an unbounded handler are therefore pinned for as long as it is installed.
+ */
+#ifndef SPINED_RETENTION_H
+#define SPINED_RETENTION_H
+
+#include "daemons/spined/kernel.h"
+
+/* Pins the maps of @program in the directory @pins. Returns 0, or -errno with @error. */
+int retention_add(const char *pins, int program, struct keel_buffer *error);
+
+/* Removes this namespace's pins of programs that are not installed. */
+void retention_prune(const char *pins, struct keel_netlink *kernel);
+
+#endif

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The objects of spine-xdp.test.
+XDP_VARIANTS := $(patsubst %,build/bpf/tests/vm/xdp/neighbours-%.bpf.o,callee long share)
+
+$(XDP_VARIANTS): build/bpf/tests/vm/xdp/neighbours-%.bpf.o: tests/vm/xdp/neighbours.bpf.c build/bpf/vmlinux.h
+	$(say) BPF $@
+	@mkdir -p $(@D)
+	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
+
+vm-programs: $(XDP_VARIANTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds neighbours)

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Sends frames to vr and reports where each arrives. The other end, vl, is in the namespace "left"."""
+import ctypes
+import mmap
+import select
+import socket
+import struct
+import time
+
+from osnc.vm.netns import inside
+
+AF_XDP, SOL_XDP, XDP_COPY = 44, 283, 2
+MMAP_OFFSETS, RX_RING, UMEM_REG, FILL_RING, COMPLETION_RING = 1, 2, 4, 5, 6
+SLOTS, CHUNK = 16, 2048
+STATION = bytes.fromhex("0200000099")  # and the frame's number; not the host, whose stack so ignores the frames
+
+
+def frame(number, protocol, port, size, tags=0):
+	address = STATION + bytes([number])
+	hosts = socket.inet_aton("192.0.2.1") + socket.inet_aton("198.51.100.9")
+	ip = struct.pack("!BBHHHBBH", 0x45, 0, 40 + size, 0, 0, 64, protocol, 0) + hosts
+	transport = struct.pack("!HHHH4xB7x", 999, port, 20 + size, 0, 0x50)
+	return address * 2 + b"\x81\x00\x00\x05" * tags + b"\x08\x00" + ip + transport + bytes(size)
+
+
+# DNS, TCP, DNS behind two VLAN tags, and a long datagram. The last frame only marks the end.
+FRAMES = [
+	frame(0, 17, 53, 10), frame(1, 6, 80, 10), frame(2, 17, 53, 10, tags=2), frame(3, 17, 4000, 1000),
+	frame(4, 253, 0, 10),
+]
+
+
+class XdpSocket:
+	def __init__(self, device):
+		self.socket = socket.socket(AF_XDP, socket.SOCK_RAW)
+		self.memory = mmap.mmap(-1, SLOTS * CHUNK)
+		address = ctypes.addressof(ctypes.c_char.from_buffer(self.memory))
+		self.socket.setsockopt(SOL_XDP, UMEM_REG, struct.pack("QQII", address, SLOTS * CHUNK, CHUNK, 0))
+		for ring in FILL_RING, COMPLETION_RING, RX_RING:
+			self.socket.setsockopt(SOL_XDP, ring, SLOTS)
+		offsets = struct.unpack("16Q", self.socket.getsockopt(SOL_XDP, MMAP_OFFSETS, 128))
+		self.producer, self.consumer, self.slots, _ = offsets[:4]
+		self.ring = mmap.mmap(self.fileno(), self.slots + 16 * SLOTS)
+		producer, _, slots, _ = offsets[8:12]
+		with mmap.mmap(self.fileno(), slots + 8 * SLOTS, offset=1 << 32) as fill:
+			struct.pack_into(f"{SLOTS}Q", fill, slots, *range(0, SLOTS * CHUNK, CHUNK))
+			struct.pack_into("I", fill, producer, SLOTS)
+		name = struct.pack("HHIII", AF_XDP, XDP_COPY, socket.if_nametoindex(device), 0, 0)
+		assert ctypes.CDLL(None).bind(self.fileno(), name, len(name)) == 0, f"cannot bind to {device}"
+
+	def fileno(self):
+		return self.socket.fileno()
+
+	def recvfrom(self, size):
+		taken, = struct.unpack_from("I", self.ring, self.consumer)
+		start, length = struct.unpack_from("QI", self.ring, self.slots + 16 * taken)
+		struct.pack_into("I", self.ring, self.consumer, taken + 1)
+		return self.memory[start:start + length], (None, None, socket.PACKET_HOST)
+
+
+def tap(device):
+	made = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
+	made.bind((device, 3))
+	return made
+
+
+class Wire:
+	def __init__(self):
+		with inside("left"):
+			self.sender = tap("vl")
+		self.xdp_socket = XdpSocket("vr")
+		self.places = {tap("vr"): "H", self.sender: "B", tap("out-end"): "O", self.xdp_socket: "X"}
+
+	def exchange(self, count):
+		"""Returns (number, place, bytes) of what arrives, once that is the end mark and `count` other frames."""
+		for one in FRAMES:
+			self.sender.send(one)
+		arrived, deadline = [], time.monotonic() + 30
+		while len(arrived) <= count or not any(number == len(FRAMES) - 1 for number, _, _ in arrived):
+			ready = select.select(list(self.places), [], [], max(0, deadline - time.monotonic()))[0]
+			if not ready:
+				break
+			for place in ready:
+				data, (_, _, kind, *_) = place.recvfrom(2048)
+				if kind != socket.PACKET_OUTGOING and data[6:11] == STATION:
+					arrived.append((data[11], self.places[place], data))
+		return sorted(arrived)
