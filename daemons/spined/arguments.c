@@ -28,6 +28,7 @@ static const struct argument {
 	{ "owner", "owner", ARGUMENTS_EXTENSION, 'o', true },
 	{ "match", "match", ARGUMENTS_EXTENSION, 'm', false },
 	{ "program", "program", ARGUMENTS_EXTENSION, 'e', false },
+	{ "set", "set", ARGUMENTS_EXTENSION, 'S', false },
 };
 
 struct parser {
@@ -81,11 +82,30 @@ static const struct argument *option_find(enum arguments_kind kind, const char *
 	return NULL;
 }
 
+static void parser_take_assignment(struct parser *parser, char *text)
+{
+	char *equals = strchr(text, '=');
+	json_t *set;
+
+	if (!equals || equals == text) {
+		parser_fail(parser, text, "expected --set NAME=VALUE");
+		return;
+	}
+	if (!json_object_get(parser->request, "set"))
+		json_object_set_new(parser->request, "set", json_object());
+	set = json_object_get(parser->request, "set");
+	*equals = '\0';
+	if (json_object_get(set, text))
+		parser_fail(parser, text, "set twice");
+	else
+		parser_set(parser, set, text, equals + 1);
+}
+
 static void parser_take_option(struct parser *parser, char *word)
 {
 	char *equals = strchr(word, '=');
 	const struct argument *option;
-	const char *value;
+	char *value;
 	uint64_t number;
 
 	if (equals)
@@ -96,6 +116,8 @@ static void parser_take_option(struct parser *parser, char *word)
 		parser_fail(parser, word, "unknown option");
 	else if (!value || !*value)
 		parser_fail(parser, word, "the value is missing");
+	else if (!strcmp(option->name, "set"))
+		parser_take_assignment(parser, value);
 	else if (!option->number)
 		parser_set(parser, parser->request, option->member, value);
 	else if (keel_number_parse(value, KEEL_DECIMAL, UINT32_MAX, &number))

@@ -352,7 +352,7 @@ static const struct keel_control_verb verbs[] = {
 	{ "device list", device_list, "Lists the devices of this network namespace." },
 	{ "install", install_run,
 	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, "
-	  "program, bindings]: installs an extension." },
+	  "program, set, bindings]: installs an extension." },
 	{ "replace", install_run, "Arguments as for install[, reset]: replaces an extension." },
 	{ "remove", remove_one, "device, name: removes an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },

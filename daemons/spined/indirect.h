@@ -16,6 +16,12 @@ bool indirect_is_target(const struct object_order *order, const struct bpf_objec
 /* Whether the load fills @map. An installed extension's is not reused then: it would change before the replacement. */
 bool indirect_is_filled(const struct object_order *order, const struct bpf_map *map);
 
+/* Whether this name of --set is a slot of a program array: MAP[INDEX]. */
+bool indirect_is_slot(const char *name);
+
+/* After the load, puts @program into the @slot. Returns 0, or -errno with @error. */
+int indirect_set(const struct bpf_object *object, const char *slot, const char *program, struct keel_buffer *error);
+
 /*
  * If the loaded @handler uses such a map, binds all maps of the object to it: spined and the module know an extension's
  * maps by its handlers. Returns 0, or -errno with @error.

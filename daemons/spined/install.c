@@ -513,6 +513,7 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 		.data = data->data,
 		.n = data->len,
 		.program = json_string_value(json_object_get(order->request, "program")),
+		.set = json_object_get(order->request, "set"),
 		.old = old,
 		.olds = olds,
 		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
@@ -522,6 +523,20 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 
 	libbpf_num_possible_cpus(); /* cached for the child, which has no sysfs */
 	return reader_start(order->caller.base, &object, (unsigned)s->load_seconds, on_read, order, &order->reader);
+}
+
+static int request_check_set(const json_t *request, struct keel_buffer *error)
+{
+	json_t *set = json_object_get(request, "set"), *value;
+	bool valid = !set || json_is_object(set);
+	const char *name;
+
+	json_object_foreach(set, name, value)
+		valid &= json_is_string(value);
+	if (valid)
+		return 0;
+	keel_buffer_puts(error, "set must be an object of strings");
+	return -EINVAL;
 }
 
 static int begin(struct order *order, struct keel_buffer *error)
@@ -544,6 +559,8 @@ static int begin(struct order *order, struct keel_buffer *error)
 		ret = read_number(order->request, "owner", 0, &order->owner, error);
 	if (!ret && order->replace)
 		ret = order_inherit(order, map, &n, error);
+	if (!ret)
+		ret = request_check_set(order->request, error);
 	if (!ret)
 		ret = borrow(order, map, &n, error);
 	if (!ret)

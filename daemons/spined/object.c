@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <gelf.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "daemons/spined/confinement.h"
 #include "daemons/spined/indirect.h"
 #include "daemons/spined/masking.h"
+#include "daemons/spined/variable.h"
 #include "tools/lib/keel/number.h"
 
 static struct object_answer *answer;
@@ -378,6 +380,30 @@ static int claim_sections(struct loading *loading)
 	return id < 0 ? id : 0;
 }
 
+/* Variables are set before the load, and the @slots of program arrays after it. */
+static int values_set(struct bpf_object *object, const struct object_order *order, bool slots,
+		      struct keel_buffer *error)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(order->set, name, value) {
+		int ret;
+
+		if (indirect_is_slot(name) != slots)
+			continue;
+		keel_buffer_printf(error, "--set %s: ", name);
+		if (slots)
+			ret = indirect_set(object, name, json_string_value(value), error);
+		else
+			ret = variable_set(object, name, json_string_value(value), error);
+		if (ret)
+			return ret;
+		keel_buffer_clear(error);
+	}
+	return 0;
+}
+
 static int load(const struct object_order *order, int *fds, struct keel_buffer *error)
 {
 	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "extension");
@@ -402,7 +428,11 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 	if (!ret)
 		ret = keep_maps(object, order);
 	if (!ret)
+		ret = values_set(object, order, false, error);
+	if (!ret)
 		ret = bpf_object__load(object);
+	if (!ret)
+		ret = values_set(object, order, true, error);
 	if (ret)
 		return ret;
 	if (!loading.prepared)

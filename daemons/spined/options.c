@@ -18,6 +18,7 @@ static const struct {
 	{ "on_failure", "--on-failure", false },
 	{ "match", "--match", false },
 	{ "program", "--program", false },
+	{ "set", "--set", true },
 	{ "bindings", NULL, true },
 	{ "file", NULL, false }, /* of the entry of restore.extensions that installed it */
 };
@@ -92,10 +93,14 @@ void options_format(const json_t *note, struct keel_buffer *out)
 {
 	for (size_t i = 0; i < KEEL_COUNT(options); i++) {
 		json_t *value = json_object_get(note, options[i].member);
-		const char *flag = options[i].flag, *text = json_string_value(value);
+		const char *flag = options[i].flag, *text = json_string_value(value), *name;
+		json_t *each;
 
 		if (!flag)
 			continue;
+		json_object_foreach(value, name, each)
+			if (json_is_string(each))
+				keel_buffer_printf(out, " %s %s=%s", flag, name, json_string_value(each));
 		if (json_is_integer(value))
 			keel_buffer_printf(out, " %s %" JSON_INTEGER_FORMAT, flag, json_integer_value(value));
 		else if (text && strchr(text, ' '))

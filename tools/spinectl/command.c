@@ -21,6 +21,7 @@ static const struct keel_option device_rows[] = {
 	{ "on-failure", 'f', KEEL_OPTION_STRING, AT(on_failure), "MODE", "Failure mode: pass, xdp or drop." }, \
 	{ "match", 'm', KEEL_OPTION_STRING, AT(match), "TRAFFIC", "Run only for these packets, as in udp port 53." }, \
 	{ "program", 'e', KEEL_OPTION_STRING, AT(program), "NAME", "The packet program, if the object has several." }, \
+	{ "set", 'S', KEEL_OPTION_STRINGS, AT(set), "NAME=VALUE", "Set a global variable; repeatable." }, \
 	{ "owner", 'o', KEEL_OPTION_NUMBER, AT(owner), "UID", "Install on behalf of this user (root only)." }
 
 static const struct keel_option install_rows[] = {
@@ -62,6 +63,7 @@ static const struct command rows[] = {
 	    .details = "FILE is a BPF object, written for SPINE or for plain XDP.",
 	    .example = "spinectl install spine0 counter.bpf.o\n"
 		       "spinectl install spine0 filter.o --name dns --match 'udp port 53'\n"
+		       "spinectl install spine0 filter.o --set port=5353 --set verbose=true\n"
 		       "spinectl install spine0 forward.bpf.o out=spine1" },
 	  "install", fill_install, show_installed },
 	{ { "replace", "DEVICE NAME FILE [IMPORT=BINDING]...", "Replace an extension atomically.", replace_rows, KEEL_COUNT(replace_rows), 3, -1,

@@ -22,6 +22,7 @@ struct given {
 	bool prometheus;
 	bool reset;
 	const char *name, *object, *on_failure, *match, *program;
+	const char **set;                                              /* NAME=VALUE; ends in NULL */
 	uint64_t priority, rate, burst, tick, owner, limit, port, cpu; /* UNSET: not given */
 };
 

@@ -101,6 +101,11 @@ static const char *field_append(struct keel_buffer *bytes, char *field, size_t s
 
 int element_parse(const char *text, uint8_t *out, size_t size, struct keel_buffer *error)
 {
+	return element_parse_for("map", text, out, size, error);
+}
+
+int element_parse_for(const char *what, const char *text, uint8_t *out, size_t size, struct keel_buffer *error)
+{
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bytes = { 0 };
 	char *copy = strdup(text);
 	const char *reason = copy ? NULL : "out of memory";
@@ -114,7 +119,7 @@ int element_parse(const char *text, uint8_t *out, size_t size, struct keel_buffe
 	if (reason)
 		keel_buffer_printf(error, "\"%s\": %s", text, reason);
 	else if (bytes.len != size)
-		keel_buffer_printf(error, "\"%s\" has %zu bytes, but the map needs %zu", text, bytes.len, size);
+		keel_buffer_printf(error, "\"%s\" has %zu bytes, but the %s needs %zu", text, bytes.len, what, size);
 	else if (size)
 		memcpy(out, bytes.data, size);
 	return reason || bytes.len != size ? -EINVAL : 0;

@@ -11,6 +11,9 @@
  */
 int element_parse(const char *text, uint8_t *out, size_t size, struct keel_buffer *error);
 
+/* The same for something other than a map, which @what names in the error. */
+int element_parse_for(const char *what, const char *text, uint8_t *out, size_t size, struct keel_buffer *error);
+
 /* Appends the bytes in that syntax: as a number if @number is set and their size allows it, else in hexadecimal. */
 void element_format(const uint8_t *data, size_t size, bool number, struct keel_buffer *out);
 

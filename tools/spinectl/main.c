@@ -93,7 +93,7 @@ int main(int argc, char **argv)
 			       .port = UNSET,
 			       .cpu = UNSET };
 	const void *row;
-	int at;
+	int at, status;
 
 	keel_buffer_init(&said, 0);
 	at = keel_subcommands_parse(&commands, argc, argv, &global, &given, &row, &said);
@@ -101,5 +101,7 @@ int main(int argc, char **argv)
 		fputs(keel_buffer_text(&said), at == -ECANCELED ? stdout : stderr);
 		return at == -ECANCELED ? 0 : EXIT_USAGE;
 	}
-	return run_command(&global, row, &given, argv + at, argc - at);
+	status = run_command(&global, row, &given, argv + at, argc - at);
+	free(given.set);
+	return status;
 }

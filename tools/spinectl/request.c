@@ -85,11 +85,34 @@ static int set_bindings(char **words, int n, json_t *request, struct keel_buffer
 	return 0;
 }
 
+static int request_set_values(json_t *request, const char *const *assignments, struct keel_buffer *error)
+{
+	json_t *set = json_object();
+
+	json_object_set_new(request, "set", set);
+	for (; *assignments; assignments++) {
+		const char *equals = strchr(*assignments, '=');
+		const size_t length = equals ? (size_t)(equals - *assignments) : 0;
+
+		if (length && json_object_getn(set, *assignments, length)) {
+			keel_buffer_printf(error, "%.*s is set twice", (int)length, *assignments);
+			return -EINVAL;
+		}
+		if (!length || json_object_setn_new(set, *assignments, length, json_string(equals + 1))) {
+			keel_buffer_printf(error, "invalid --set '%s': use NAME=VALUE", *assignments);
+			return -EINVAL;
+		}
+	}
+	return 0;
+}
+
 static int fill_extension(const struct given *given, const char *device, const char *name, char **operands, int n,
 			  json_t *request, struct keel_buffer *error)
 {
-	const int ret = set_object(operands[0], request, error);
+	int ret = set_object(operands[0], request, error);
 
+	if (!ret && given->set)
+		ret = request_set_values(request, given->set, error);
 	json_object_set_new(request, "device", json_string(device));
 	if (name)
 		json_object_set_new(request, "name", json_string(name));

@@ -17,6 +17,11 @@ static const struct {
 	{ ARGUMENTS_EXTENSION, "s \"/a b's.o\" -m 'udp port 53' --on-failure drop map:x=y",
 	  "{\"bindings\":{\"map:x\":\"y\"},\"device\":\"s\",\"file\":\"/a b's.o\",\"match\":\"udp port 53\","
 	  "\"on_failure\":\"drop\",\"verb\":\"install\"}" },
+	{ ARGUMENTS_EXTENSION, "s /x.o --set a=1 --set=b=text:c=d",
+	  "{\"bindings\":{},\"device\":\"s\",\"file\":\"/x.o\",\"set\":{\"a\":\"1\",\"b\":\"text:c=d\"},"
+	  "\"verb\":\"install\"}" },
+	{ ARGUMENTS_EXTENSION, "s /x.o --set a", "a: expected --set NAME=VALUE" },
+	{ ARGUMENTS_EXTENSION, "s /x.o --set a=1 -S a=2", "a: set twice" },
 	{ ARGUMENTS_DEVICE, "", "expected NAME LOWER" },
 	{ ARGUMENTS_DEVICE, "a b c=d", "c=d: unexpected argument" },
 	{ ARGUMENTS_DEVICE, "a b --rate 1", "--rate: unknown option" },
