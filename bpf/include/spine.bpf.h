@@ -83,7 +83,8 @@ extern int spine_forward(struct xdp_md *packet, __u32 peer) __ksym;
 extern int spine_deliver(struct xdp_md *packet, __u32 endpoint) __ksym;
 /*
  * Sends the message's arguments and payload as a new request to handler of an endpoint, here or on another machine, from the first SPINE_OWN. It may get lost; the
- * answer is a message to this extension's handler of the same number. 0 or -errno.
+ * answer is a message to this extension's handler of the same number. 0 or -errno. A packet handler has no message, and
+ * is refused if it calls this.
  */
 extern int spine_send(struct xdp_md *message, __u32 endpoint, __u32 handler) __ksym;
 /* Runs another extension's handler on the same packet or message. Its verdict, or -errno. */
@@ -95,7 +96,8 @@ extern int spine_is_bound(struct xdp_md *packet, __u32 handle) __ksym;
 #define SPINE_AT(row, column) ((__u64)(row) << 32 | (__u32)(column))
 /*
  * Copy from the packet to a region, and from a region into the packet. The copy is clipped to one row of the window.
- * They return the number of bytes copied, or -errno: -ENOENT while the region does not exist.
+ * They return the number of bytes copied, or -errno: -ENOENT while the region does not exist, and -EINVAL, with nothing
+ * copied, if the range exceeds the packet. `spinectl explain` reports the last error of any of these functions.
  */
 extern int spine_region_write(struct xdp_md *packet, __u32 region, __u64 position, __u32 packet_offset,
 			      __u32 length) __ksym;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemons/spined/explain.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,12 +110,52 @@ static json_int_t field(const json_t *extension, const char *name)
 	return json_integer_value(json_object_get(extension, name));
 }
 
+/* The first row whose prefix starts the kfunc's name applies. */
+static const struct {
+	const char *prefix;
+	int error;
+	const char *text;
+} failures[] = {
+	{ "spine_region_write", EINVAL, "the range exceeds the packet" },
+	{ "spine_region_read", EINVAL, "the range exceeds the packet" },
+	{ "spine_region_", EINVAL, "the word is unaligned, or in a frame buffer" },
+	{ "spine_region_", ERANGE, "the word is outside the window" },
+	{ "spine_region_", ENOENT, "the region does not exist; the host program creates it" },
+	{ "spine_send", EINVAL, "it sends a message of the original size, and no packet" },
+	{ "spine_send", ENOTCONN, "the extension has no endpoint; declare one with SPINE_OWN" },
+	{ "spine_deliver", ENOENT, "no host program has the endpoint" },
+	{ "spine_deliver", EACCES, "the key does not match" },
+	{ "spine_deliver", ENOSPC, "the host program's ring is full" },
+	{ "spine_call", ENOENT, "the callee is removed, quarantined or barred" },
+	{ "", EBUSY, "the budget is exhausted" },
+	{ "", EBADF, "the handle is unbound, has the wrong type or lacks the right" },
+};
+
+static const char *failure_text(const char *call, int error)
+{
+	for (size_t i = 0; i < KEEL_COUNT(failures); i++)
+		if (failures[i].error == error && !strncmp(call, failures[i].prefix, strlen(failures[i].prefix)))
+			return failures[i].text;
+	return strerror(error);
+}
+
+void explain_load(int error, const char *log, bool trusted, struct keel_buffer *out)
+{
+	keel_buffer_printf(out, "cannot load the object: %s\n%s", strerror(-error), log);
+	if (!trusted && (strstr(log, "prohibited for !root") || strstr(log, "pointer prohibited")))
+		keel_buffer_puts(out,
+				 "a tenant's program cannot add a variable to a packet pointer or subtract pointers; "
+				 "use bpf_xdp_load_bytes() for a variable offset, and bpf_xdp_get_buff_len() for "
+				 "the length");
+}
+
 void explain_extension(const json_t *extension, struct keel_buffer *out)
 {
 	const char *fault = json_string_value(json_object_get(extension, "fault"));
 	const char *mode = json_string_value(json_object_get(extension, "on_failure"));
 	const bool drops = mode && !strcmp(mode, "drop");
 	const json_t *unbounded = kernel_unbounded_handler(extension);
+	const char *call = json_string_value(json_object_get(extension, "failed_call"));
 	const json_int_t over = count(extension, "over_budget");
 
 	if (json_is_true(json_object_get(extension, "quarantine")))
@@ -139,6 +180,10 @@ void explain_extension(const json_t *extension, struct keel_buffer *out)
 		keel_buffer_printf(out, "; %" JSON_INTEGER_FORMAT " faults, the last: %s: %s",
 				   field(extension, "faults"), fault,
 				   meaning(faults, KEEL_COUNT(faults), fault ? fault : ""));
+	if (call)
+		keel_buffer_printf(out, "; %" JSON_INTEGER_FORMAT " calls failed, the last: %s: %s",
+				   count(extension, "failed"), call,
+				   failure_text(call, (int)field(extension, "failed_error")));
 	if (unbounded)
 		keel_buffer_printf(out, "; its run time has no bound, as it is outside the contract (%s)",
 				   json_string_value(json_object_get(unbounded, "unbounded")));

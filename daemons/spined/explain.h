@@ -11,5 +11,7 @@
 void explain_refusal(const struct kernel_refusal *refusal, int program, struct keel_buffer *out);
 /* extension: one of kernel_extensions(). */
 void explain_extension(const json_t *extension, struct keel_buffer *out);
+/* Why the reader failed with the negative @error: its @log, and the remedy if one is known. */
+void explain_load(int error, const char *log, bool trusted, struct keel_buffer *out);
 
 #endif

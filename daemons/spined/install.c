@@ -396,7 +396,7 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 
 	order->reader = NULL;
 	if (answer && ret)
-		keel_buffer_printf(error, "cannot load the object: %s\n%s", strerror(-ret), answer->said);
+		explain_load(ret, answer->said, !order->owner, error);
 	if (!ret && (!manifest || !binding))
 		ret = -ENOMEM;
 	if (!ret)

@@ -452,6 +452,10 @@ static int note_extension(uint8_t command, struct nlattr **attrs, void *arg)
 	if (attrs[OSNC_SPINE_ATTR_FAULT_WORD])
 		json_object_set_new(object, "fault", json_string(nla_get_string(attrs[OSNC_SPINE_ATTR_FAULT_WORD])));
 	json_object_set_new(object, "quarantine", json_boolean(attrs[OSNC_SPINE_ATTR_QUARANTINE] != NULL));
+	if (attrs[OSNC_SPINE_ATTR_FAILED_CALL])
+		json_object_set_new(object, "failed_call",
+				    json_string(nla_get_string(attrs[OSNC_SPINE_ATTR_FAILED_CALL])));
+	set_number(object, "failed_error", attrs, OSNC_SPINE_ATTR_FAILED_ERROR);
 	if (attrs[OSNC_SPINE_ATTR_BARRED])
 		json_object_set_new(object, "barred", json_true());
 	json_object_set_new(object, "handlers", list_json(attrs[OSNC_SPINE_ATTR_HANDLERS], handler_json));

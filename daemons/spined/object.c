@@ -14,6 +14,7 @@
 #include "daemons/spined/confinement.h"
 #include "daemons/spined/indirect.h"
 #include "daemons/spined/masking.h"
+#include "daemons/spined/reference.h"
 #include "daemons/spined/variable.h"
 #include "tools/lib/keel/number.h"
 
@@ -206,6 +207,9 @@ static int prepare_programs(struct bpf_object *object, const struct object_order
 		bpf_program__set_autoload(program, handles || target);
 		if (!handles)
 			continue;
+		if (program == chosen && reference_exists(order, bpf_program__name(program), "spine_send"))
+			return fail(-EINVAL, "the packet handler calls spine_send(), which sends only messages; use "
+					     "spine_deliver() or spine_region_notify(), or send from a tick handler");
 		if (answer->handlers == OSNC_SPINE_HANDLERS_MAX)
 			return fail(-E2BIG, "more than 24 handlers");
 		if (!answer->handlers)

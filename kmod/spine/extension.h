@@ -79,6 +79,7 @@ struct spine_extension {
 	u32 owner;
 	u32 priority;
 	u32 flags;                           /* enum osnc_spine_flag */
+	u32 failure;                         /* the last failed call of a kfunc, see failure.c; 0: none */
 	u32 rate;                            /* a millisecond, as it was asked for */
 	struct spine_matches *match;         /* NULL: all packets. Both are set before the handlers are added. */
 	struct spine_matches __rcu *confine; /* NULL: all packets. Changed with spine_lock held. */

@@ -8,6 +8,7 @@
 #include "kmod/compat/genl.h"
 #include "kmod/spine/device.h"
 #include "kmod/spine/endpoint.h"
+#include "kmod/spine/failure.h"
 #include "kmod/spine/function.h"
 #include "kmod/spine/guard.h"
 #include "kmod/spine/handle.h"
@@ -378,7 +379,8 @@ static int put_extension(struct sk_buff *message, const struct spine_device *dev
 	    nla_put_string(message, OSNC_SPINE_ATTR_FAULT_WORD, spine_fault_word(conduct.reason)) ||
 	    (conduct.quarantine && nla_put_flag(message, OSNC_SPINE_ATTR_QUARANTINE)) ||
 	    (READ_ONCE(extension->barred) && nla_put_flag(message, OSNC_SPINE_ATTR_BARRED)) ||
-	    spine_share_put(message, extension) || spine_guard_put(message, extension))
+	    spine_failure_put(message, extension) || spine_share_put(message, extension) ||
+	    spine_guard_put(message, extension))
 		return -EMSGSIZE;
 	return put_handlers(message, extension) ?: spine_handle_put(message, extension) ?: put_counters(message, extension);
 }

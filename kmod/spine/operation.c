@@ -4,6 +4,7 @@
 #include "kmod/compat/kfunc.h"
 #include "kmod/spine/access.h"
 #include "kmod/spine/device.h"
+#include "kmod/spine/failure.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/inbox.h"
 #include "kmod/spine/outbox.h"
@@ -82,27 +83,7 @@ static __always_inline struct spine_handle *reach_callee(struct spine_frame *fra
 	return handle;
 }
 
-__bpf_kfunc_start_defs();
-
-__bpf_kfunc int spine_forward(struct xdp_md *context, __u32 peer)
-{
-	struct spine_frame *frame = this_cpu_read(spine_frame_top);
-	struct spine_handle *handle;
-
-	if (!frame) /* a program that is nobody's extension */
-		return OSNC_SPINE_PASS;
-	frame->out = NULL;
-	handle = reach(frame, peer, OSNC_SPINE_OBJECT_PEER, OSNC_SPINE_RIGHT_FORWARD, OSNC_OP_FORWARD);
-	if (!handle)
-		return OSNC_SPINE_PASS;
-	frame->out = READ_ONCE(handle->peer);
-	if (frame->out)
-		return OSNC_SPINE_FORWARD;
-	spine_extension_count(frame->extension, LOST, 1);
-	return OSNC_SPINE_PASS;
-}
-
-__bpf_kfunc int spine_call(struct xdp_md *context, __u32 callee)
+static __always_inline int operation_call(struct xdp_md *context, __u32 callee)
 {
 	struct spine_frame *frame = this_cpu_read(spine_frame_top);
 	const struct spine_handler *handler;
@@ -121,7 +102,7 @@ __bpf_kfunc int spine_call(struct xdp_md *context, __u32 callee)
 	return -ENOENT;
 }
 
-__bpf_kfunc int spine_send(struct xdp_md *context, __u32 endpoint, __u32 handler)
+static __always_inline int operation_send(struct xdp_md *context, __u32 endpoint, __u32 handler)
 {
 	const struct xdp_buff *message = (const struct xdp_buff *)context;
 	struct spine_frame *frame = this_cpu_read(spine_frame_top);
@@ -146,7 +127,7 @@ __bpf_kfunc int spine_send(struct xdp_md *context, __u32 endpoint, __u32 handler
 	return own ? spine_outbox_request(own, &handle->target, message->data, handler) : -ENOTCONN;
 }
 
-__bpf_kfunc int spine_deliver(struct xdp_md *context, __u32 endpoint)
+static __always_inline int operation_deliver(struct xdp_md *context, __u32 endpoint)
 {
 	const struct xdp_buff *packet = (const struct xdp_buff *)context;
 	struct spine_frame *frame = this_cpu_read(spine_frame_top);
@@ -159,6 +140,41 @@ __bpf_kfunc int spine_deliver(struct xdp_md *context, __u32 endpoint)
 		return -EBADF;
 	return spine_inbox_deliver(frame->extension->device, &handle->target, packet->data,
 				   packet->data_end - packet->data);
+}
+
+__bpf_kfunc_start_defs();
+
+__bpf_kfunc int spine_forward(struct xdp_md *context, __u32 peer)
+{
+	struct spine_frame *frame = this_cpu_read(spine_frame_top);
+	struct spine_handle *handle;
+
+	if (!frame) /* a program that is nobody's extension */
+		return OSNC_SPINE_PASS;
+	frame->out = NULL;
+	handle = reach(frame, peer, OSNC_SPINE_OBJECT_PEER, OSNC_SPINE_RIGHT_FORWARD, OSNC_OP_FORWARD);
+	if (!handle)
+		return OSNC_SPINE_PASS;
+	frame->out = READ_ONCE(handle->peer);
+	if (frame->out)
+		return OSNC_SPINE_FORWARD;
+	spine_extension_count(frame->extension, LOST, 1);
+	return OSNC_SPINE_PASS;
+}
+
+__bpf_kfunc int spine_call(struct xdp_md *context, __u32 callee)
+{
+	return spine_failure_check(SPINE_KFUNC_spine_call, operation_call(context, callee));
+}
+
+__bpf_kfunc int spine_send(struct xdp_md *context, __u32 endpoint, __u32 handler)
+{
+	return spine_failure_check(SPINE_KFUNC_spine_send, operation_send(context, endpoint, handler));
+}
+
+__bpf_kfunc int spine_deliver(struct xdp_md *context, __u32 endpoint)
+{
+	return spine_failure_check(SPINE_KFUNC_spine_deliver, operation_deliver(context, endpoint));
 }
 
 __bpf_kfunc int spine_is_bound(struct xdp_md *context, __u32 handle)

@@ -8,6 +8,7 @@
 #include "kmod/compat/kfunc.h"
 #include "kmod/spine/access.h"
 #include "kmod/spine/core/clip.h"
+#include "kmod/spine/failure.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/region.h"
 #include "kmod/spine/run.h"
@@ -138,13 +139,15 @@ __bpf_kfunc_start_defs();
 __bpf_kfunc int spine_region_write(struct xdp_md *context, __u32 handle, __u64 position, __u32 packet_offset,
 				   __u32 length)
 {
-	return transfer_copy(context, handle, true, position, packet_offset, length);
+	return spine_failure_check(SPINE_KFUNC_spine_region_write,
+				   transfer_copy(context, handle, true, position, packet_offset, length));
 }
 
 __bpf_kfunc int spine_region_read(struct xdp_md *context, __u32 handle, __u64 position, __u32 packet_offset,
 				  __u32 length)
 {
-	return transfer_copy(context, handle, false, position, packet_offset, length);
+	return spine_failure_check(SPINE_KFUNC_spine_region_read,
+				   transfer_copy(context, handle, false, position, packet_offset, length));
 }
 
 __bpf_kfunc __s64 spine_region_load(struct xdp_md *context, __u32 handle, __u64 position)
@@ -152,7 +155,7 @@ __bpf_kfunc __s64 spine_region_load(struct xdp_md *context, __u32 handle, __u64 
 	const u32 *word = transfer_get_word(handle, false, position);
 
 	if (IS_ERR(word))
-		return PTR_ERR(word);
+		return spine_failure_record(SPINE_KFUNC_spine_region_load, PTR_ERR(word));
 	smp_rmb(); /* so that a version number can validate an earlier spine_region_read() */
 	return smp_load_acquire(word);
 }
@@ -162,7 +165,7 @@ __bpf_kfunc int spine_region_store(struct xdp_md *context, __u32 handle, __u64 p
 	u32 *word = transfer_get_word(handle, true, position);
 
 	if (IS_ERR(word))
-		return PTR_ERR(word);
+		return spine_failure_record(SPINE_KFUNC_spine_region_store, PTR_ERR(word));
 	smp_store_release(word, value);
 	return 0;
 }
@@ -172,7 +175,7 @@ __bpf_kfunc int spine_region_notify(struct xdp_md *context, __u32 handle)
 	struct spine_region *region = transfer_get_region(this_cpu_read(spine_frame_top), handle, true);
 
 	if (IS_ERR(region))
-		return PTR_ERR(region);
+		return spine_failure_record(SPINE_KFUNC_spine_region_notify, PTR_ERR(region));
 	smp_mb(); /* the host program rearms and then reads the region; this is the other half */
 	if (!READ_ONCE(region->notified)) {
 		WRITE_ONCE(region->notified, 1);

@@ -64,14 +64,16 @@ enum osnc_spine_attribute {
 	OSNC_SPINE_ATTR_ENDPOINT, /* u32: number of an endpoint on its device; 0: what came for none */
 	OSNC_SPINE_ATTR_DROPS, /* nest: enum osnc_spine_drop and 1 -> u64: messages so far, first those that were taken */
 	OSNC_SPINE_ATTR_SENT, /* the same of what the endpoint wanted to send, first those that left; not of endpoint 0 */
-	OSNC_SPINE_ATTR_SHARES,    /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
-	OSNC_SPINE_ATTR_FLAGS,     /* u32: mask of enum osnc_spine_flag */
-	OSNC_SPINE_ATTR_MATCH,     /* array of struct osnc_spine_match: the packets that the extension asks for */
-	OSNC_SPINE_ATTR_CONFINE,   /* array of struct osnc_spine_match: the packets that it may have */
-	OSNC_SPINE_ATTR_CPU_RUNS,  /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
-	OSNC_SPINE_ATTR_NOTE,      /* binary: the installer's own data, which the module only stores */
-	OSNC_SPINE_ATTR_BARRED,    /* flag, read-only: the access policy does not let the extension run */
-	OSNC_SPINE_ATTR_UNBOUNDED, /* flag, write-only: root's packet handler need not keep the contract */
+	OSNC_SPINE_ATTR_SHARES,       /* nest of nests of enum osnc_spine_share_attribute, their types do not matter */
+	OSNC_SPINE_ATTR_FLAGS,        /* u32: mask of enum osnc_spine_flag */
+	OSNC_SPINE_ATTR_MATCH,        /* array of struct osnc_spine_match: the packets that the extension asks for */
+	OSNC_SPINE_ATTR_CONFINE,      /* array of struct osnc_spine_match: the packets that it may have */
+	OSNC_SPINE_ATTR_CPU_RUNS,     /* array of u64, read-only: the counter RUNS by CPU, without trailing zeros */
+	OSNC_SPINE_ATTR_NOTE,         /* binary: the installer's own data, which the module only stores */
+	OSNC_SPINE_ATTR_BARRED,       /* flag, read-only: the access policy does not let the extension run */
+	OSNC_SPINE_ATTR_UNBOUNDED,    /* flag, write-only: root's packet handler need not keep the contract */
+	OSNC_SPINE_ATTR_FAILED_CALL,  /* string, read-only: the kfunc that last returned an error */
+	OSNC_SPINE_ATTR_FAILED_ERROR, /* u32, read-only: that error, as a positive errno */
 	__OSNC_SPINE_ATTR_END,
 };
 #define OSNC_SPINE_ATTR_MAX (__OSNC_SPINE_ATTR_END - 1)
@@ -190,7 +192,8 @@ enum osnc_spine_share_attribute {
 	X(REFUSED,     "refused",     "runs skipped because the access policy no longer allows the extension") \
 	X(TIMED,       "timed",       "runs that were timed: the first of each tick on each CPU") \
 	X(NANOSECONDS, "nanoseconds", "total duration of the timed runs") \
-	X(ESCAPED,     "escaped",     "packets dropped because the extension rewrote them to leave its confinement")
+	X(ESCAPED,     "escaped",     "packets dropped because the extension rewrote them to leave its confinement") \
+	X(FAILED,      "failed",      "kfunc calls that returned an error")
 /* clang-format on */
 
 enum osnc_spine_counter {
