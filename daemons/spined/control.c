@@ -3,6 +3,7 @@
 #include <grp.h>
 #include <linux/if_link.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemons/spined/entry.h"
@@ -364,6 +365,16 @@ static const struct keel_control_verb verbs[] = {
 	{ "stop", stop, "Detaches SPINE from all devices and stops spined." },
 };
 
+/* A failure leaves the tenants without host programs, which is no reason to leave root's filters out. */
+static void control_share_device(gid_t group)
+{
+	static const char path[] = "/dev/" OSNC_SPINE_DOOR;
+
+	if (chown(path, (uid_t)-1, group) || chmod(path, 0660))
+		keel_log(KEEL_LOG_ERROR, "cannot give the character device to control.group", "path", path, "why",
+			 strerror(errno), NULL);
+}
+
 int control_start(struct spined *spined, struct keel_buffer *error)
 {
 	const char *path = spined->settings->control_path, *name = spined->settings->control_group;
@@ -375,6 +386,8 @@ int control_start(struct spined *spined, struct keel_buffer *error)
 		keel_buffer_printf(error, "control.group: group %s not found", name);
 		return -ENOENT;
 	}
+	if (group && spined->settings->control_device)
+		control_share_device(group->gr_gid);
 	ret = keel_control_new(spined->base, path, inherited >= 0 ? dup(inherited) : -1,
 			       group ? group->gr_gid : (gid_t)-1, verbs, KEEL_COUNT(verbs), spined, &spined->control);
 	if (ret)

@@ -20,6 +20,8 @@ static const struct keel_setting rows[] = {
 	  .help = "The control socket for spinectl." },
 	{ "control.group", KEEL_SETTING_STRING, AT(control_group), "", .restart = true,
 	  .help = "The group whose members (tenants) may manage their own extensions; empty allows only root." },
+	{ "control.device", KEEL_SETTING_BOOL, AT(control_device), "false", .restart = true,
+	  .help = "Give /dev/spine to control.group, so that tenants can create endpoints and regions." },
 	{ "tenant.priority", KEEL_SETTING_NUMBER, AT(tenant_priority), "1000", 0, UINT32_MAX,
 	  .help = "Lowest priority number for a tenant's extension; lower numbers are reserved for root." },
 	{ "tenant.rate", KEEL_SETTING_NUMBER, AT(tenant_rate), "100000", 1, OSNC_SPINE_RATE_MAX,

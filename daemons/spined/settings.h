@@ -18,6 +18,7 @@ struct spined_settings {
 	char *pins;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
+	bool control_device;
 	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
 	bool tenant_confine;
 	char **tenant_traffic;

@@ -3,6 +3,8 @@
 """Does what a guide says, in the current folder: writes its programs ("```c FILE"), runs its commands ("```sh") in one shell, and holds what they print
 against the guide's own words ("```output", where * stands for anything): these lines must come, in this order.
 
+A block "```sh USER" runs in a second shell, as that user without privileges.
+
 guide.py GUIDE.md"""
 import fnmatch
 import re
@@ -13,18 +15,24 @@ END = "-- the block has ended --"
 EXIT = "-- the shell has ended --"
 
 
+def shell_start(user):
+	command = ["setpriv", "--reuid", user, "--regid", user, "--init-groups", "--reset-env"] if user else []
+	shell = subprocess.Popen([*command, "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+	# daemons in the background keep the pipe open when the shell fails
+	shell.stdin.write(f"set -euo pipefail; trap 'echo {EXIT}' EXIT\n")
+	return shell
+
+
 def main():
 	with open(sys.argv[1], encoding="utf-8") as file:
 		blocks = re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", file.read(), re.M | re.S)
-	shell = subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-	# daemons in the background keep the pipe open when the shell fails
-	shell.stdin.write(f"set -euo pipefail; trap 'echo {EXIT}' EXIT\n")
-	printed, compared = [], 0
+	shells, printed, compared = {}, [], 0
 	for kind, name, text in blocks:
 		if kind == "c":
 			with open(name, "w", encoding="utf-8") as file:
 				file.write(text)
 		elif kind == "sh":
+			shell = shells[name] = shells.get(name) or shell_start(name)
 			shell.stdin.write(f"{text}\necho '{END}'\n")
 			shell.stdin.flush()
 			printed = []
