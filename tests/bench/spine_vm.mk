@@ -10,7 +10,7 @@ $(B)/tests/bench/spine/inject:
 
 OBJS += $(B)/tests/bench/spine/slots.o
 $(eval $(call skeletons,$(B)/tests/bench/spine/slots.o,bpf/ext/spine_entry tests/bench/spine/slot))
-$(B)/tests/bench/spine/slots: $(B)/tests/bench/spine/slots.o
+$(B)/tests/bench/spine/slots: $(B)/tests/bench/spine/slots.o | build/bpf/tests/bench/spine/unbounded.bpf.o
 $(B)/tests/bench/spine/slots: PKGS := libxdp libbpf
 $(B)/tests/bench/spine/slots:
 	$(say) LD $@

@@ -4,6 +4,8 @@
  *
  *	slots spine DEVICE		the entry program, which shows the packet to the extensions installed on DEVICE's spine device
  *	slots libxdp DEVICE COUNT	the dispatcher of libxdp with COUNT programs, attached to DEVICE
+ *	slots dispatcher DEVICE FILE	the same with the one program of FILE
+ *	slots direct DEVICE FILE	that program by itself
  */
 #include <errno.h>
 #include <net/if.h>
@@ -69,7 +71,19 @@ static int measure_spine(unsigned int device)
 	return 0;
 }
 
-static struct xdp_program *open_slot(void)
+static int measure_direct(unsigned int device, const char *path)
+{
+	struct bpf_object *object = bpf_object__open_file(path, NULL);
+
+	if (!object || bpf_object__load(object))
+		die(path, errno);
+	printf("%u\n", measure(bpf_program__fd(bpf_object__next_program(object, NULL)), device));
+	bpf_object__close(object);
+	return 0;
+}
+
+/* @path: NULL for slot.bpf.c. */
+static struct xdp_program *open_slot(const char *path)
 {
 	struct bpf_object *object;
 	struct xdp_program *program;
@@ -77,21 +91,24 @@ static struct xdp_program *open_slot(void)
 	size_t size;
 
 	image = slot__elf_bytes(&size);
-	object = bpf_object__open_mem(image, size, NULL);
+	if (path)
+		object = bpf_object__open_file(path, NULL);
+	else
+		object = bpf_object__open_mem(image, size, NULL);
 	program = object ? xdp_program__from_bpf_obj(object, "xdp") : NULL;
 	if (!program || libxdp_get_error(program))
 		die("a program", program ? (int)libxdp_get_error(program) : errno);
 	return program;
 }
 
-static int measure_libxdp(unsigned int device, size_t count)
+static int measure_libxdp(unsigned int device, size_t count, const char *path)
 {
 	struct xdp_program *program[SLOTS];
 	struct xdp_multiprog *all;
 	int status;
 
 	for (size_t i = 0; i < count; i++)
-		program[i] = open_slot();
+		program[i] = open_slot(path);
 	status = xdp_program__attach_multi(program, count, (int)device, XDP_MODE_NATIVE, 0);
 	if (status)
 		die("libxdp", status);
@@ -113,7 +130,11 @@ int main(int argc, char **argv)
 	if (argc == 3 && device && !strcmp(argv[1], "spine"))
 		return measure_spine(device);
 	if (argc == 4 && device && !strcmp(argv[1], "libxdp") && count && count <= SLOTS)
-		return measure_libxdp(device, count);
+		return measure_libxdp(device, count, NULL);
+	if (argc == 4 && device && !strcmp(argv[1], "dispatcher"))
+		return measure_libxdp(device, 1, argv[3]);
+	if (argc == 4 && device && !strcmp(argv[1], "direct"))
+		return measure_direct(device, argv[3]);
 	fprintf(stderr, "usage: see tests/bench/spine/slots.c\n");
 	return 2;
 }
