@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <grp.h>
+#include <limits.h>
 #include <linux/audit.h>
 #include <linux/bpf.h>
 #include <linux/capability.h>
@@ -11,11 +12,13 @@
 #include <sched.h>
 #include <signal.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -55,15 +58,30 @@ static int limit_resources(void)
 
 /* ---- what it sees ---------------------------------------------------------------------------------------------- */
 
-/* A tree of its own with nothing in it but the type information. Sockets need no namespace: none can be made. */
+/* libbpf reads an object's CONFIG_* variables from this file. If it cannot be shown, only such objects fail. */
+static void kernel_config_show(void)
+{
+	struct utsname system;
+	char inside[PATH_MAX];
+	const char *outside = inside + sizeof(ROOT) - 1;
+
+	if (uname(&system) || mkdir(ROOT "/boot", 0755))
+		return;
+	snprintf(inside, sizeof(inside), ROOT "/boot/config-%s", system.release);
+	if (!access(outside, R_OK) && !mknod(inside, S_IFREG | 0444, 0))
+		mount(outside, inside, NULL, MS_BIND, NULL);
+}
+
+/* A tree of its own with nothing in it but the kernel's types and options. Sockets need no namespace: none can be made. */
 static int leave_the_tree(void)
 {
 	umask(022); /* the unit's umask would hide the directories from NOBODY */
 	if (unshare(CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("none", ROOT, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=64k") || mkdir(ROOT "/sys", 0755) ||
-	    mkdir(ROOT "/sys/kernel", 0755) || mkdir(ROOT TYPES, 0755) ||
-	    mount(TYPES, ROOT TYPES, NULL, MS_BIND, NULL) ||
-	    mount(NULL, ROOT, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) || chroot(ROOT) ||
+	    mkdir(ROOT "/sys/kernel", 0755) || mkdir(ROOT TYPES, 0755) || mount(TYPES, ROOT TYPES, NULL, MS_BIND, NULL))
+		return -errno;
+	kernel_config_show();
+	if (mount(NULL, ROOT, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) || chroot(ROOT) ||
 	    chdir("/"))
 		return -errno;
 	return 0;

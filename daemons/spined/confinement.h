@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * What a process that reads a stranger's object may still do: load BPF programs and maps of its own, and answer by one socket. It attaches, pins, finds and
- * opens nothing, but for the kernel's type information; any other system call is not run, and raises SIGSYS.
+ * opens nothing, but for the kernel's type information and options; any other system call is not run, and raises SIGSYS.
  */
 #ifndef SPINED_CONFINEMENT_H
 #define SPINED_CONFINEMENT_H

@@ -7,4 +7,4 @@ $(XDP_VARIANTS): build/bpf/tests/vm/xdp/neighbours-%.bpf.o: tests/vm/xdp/neighbo
 	@mkdir -p $(@D)
 	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
 
-vm-programs: $(XDP_VARIANTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds mistakes neighbours settable)
+vm-programs: $(XDP_VARIANTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds mistakes neighbours settable ticking)
