@@ -234,6 +234,7 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 		.data = data->data,
 		.n = data->len,
 		.program = json_string_value(json_object_get(order->request, "program")),
+		.program_kept = json_object_get(order->kept, "program"),
 		.set = json_object_get(order->request, "set"),
 		.old = old,
 		.olds = olds,

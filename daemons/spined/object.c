@@ -138,7 +138,7 @@ static bool read_section(const char *section, struct object_handler *out)
 static int packet_handler_choose(const struct bpf_object *object, const struct object_order *order,
 				 struct bpf_program **chosen)
 {
-	struct bpf_program *program, *first_target = NULL;
+	struct bpf_program *program, *first_target = NULL, *last = NULL;
 	const char *wanted = order->program;
 	char names[160] = "";
 	unsigned count = 0;
@@ -157,6 +157,7 @@ static int packet_handler_choose(const struct bpf_object *object, const struct o
 			first_target = first_target ? first_target : program;
 			continue;
 		}
+		last = program;
 		snprintf(names + used, sizeof(names) - used, "%s%s", count++ ? ", " : "", bpf_program__name(program));
 		if (!*chosen && (!wanted || !strcmp(wanted, bpf_program__name(program))))
 			*chosen = program;
@@ -170,6 +171,12 @@ static int packet_handler_choose(const struct bpf_object *object, const struct o
 			names);
 	if (!wanted || *chosen)
 		return 0;
+	if (order->program_kept && count <= 1) {
+		snprintf(answer->warning, sizeof(answer->warning), "the new object has no program %.64s; it has: %s",
+			 wanted, count ? names : "none");
+		*chosen = last;
+		return 0;
+	}
 	snprintf(answer->said, sizeof(answer->said), "packet program %.64s not found; the object has: %s\n", wanted,
 		 count ? names : "none");
 	return -ENOENT;

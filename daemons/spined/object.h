@@ -25,6 +25,7 @@ struct object_order {
 	const void *data; /* the object file */
 	size_t n;
 	const char *program; /* the packet handler to choose; NULL: the first */
+	bool program_kept;   /* from the extension that is replaced: an object that leaves no choice need not have it */
 	struct json_t *set;  /* the values of --set by name, all strings; or NULL */
 	const struct object_map *old;
 	size_t olds;
