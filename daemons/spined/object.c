@@ -16,6 +16,7 @@
 #include "daemons/spined/masking.h"
 #include "daemons/spined/reference.h"
 #include "daemons/spined/variable.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
 static struct object_answer *answer;
@@ -23,13 +24,16 @@ static struct object_answer *answer;
 /* The last words count: a verifier's verdict stands at the end of its log. */
 static int note_words(enum libbpf_print_level level, const char *format, va_list ap)
 {
-	static char line[65536];
+	KEEL_AUTO_FREE char *line = NULL;
 	const size_t have = strlen(answer->said);
 	size_t n;
 
 	if (level > LIBBPF_WARN)
 		return 0;
-	vsnprintf(line, sizeof(line), format, ap);
+	if (vasprintf(&line, format, ap) < 0) {
+		line = NULL;
+		return 0;
+	}
 	n = strlen(line);
 	if (n >= OBJECT_SAID) {
 		memcpy(answer->said, line + n - (OBJECT_SAID - 1), OBJECT_SAID);
