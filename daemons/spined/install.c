@@ -214,6 +214,8 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 				   (int)answer->handlers, "kept_maps", (int)answer->kept);
 	else if (!error->len)
 		keel_buffer_puts(error, strerror(-ret));
+	if (ret == -EEXIST && order->caller.restores)
+		result = json_pack("{s:s}", "name", wish.name);
 	if (!ret && *answer->warning)
 		json_array_append_new(order->warnings, json_string(answer->warning));
 	if (!ret && json_array_size(order->warnings))

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "daemons/spined/arguments.h"
+#include "daemons/spined/claim.h"
 #include "daemons/spined/link.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/stand_in.h"
@@ -155,7 +156,7 @@ static void restore_on_closed(int ret, json_t *result, struct keel_buffer *error
 static bool restore_close(struct spined *spined, json_t *entry)
 {
 	const struct install_caller caller = { .base = spined->restore.base, .done = restore_on_closed, .arg = spined };
-	json_auto_t *request = stand_in_request(&spined->kernel, entry);
+	json_auto_t *request = stand_in_request(&spined->kernel, spined->restore.extensions, entry);
 
 	if (!request)
 		return false;
@@ -168,15 +169,20 @@ static void restore_on_installed(int ret, json_t *result, struct keel_buffer *er
 {
 	struct spined *spined = arg;
 	json_auto_t *entry = spined->restore.loading;
+	const char *name = entry_text(result, "name");
 
 	spined->restore.loading = NULL;
+	if (!ret)
+		claim_record(entry, name);
+	else if (name)
+		ret = claim_existing(&spined->kernel, spined->restore.extensions, entry, name, error);
 	json_decref(result);
 	if (ret == -ECANCELED && !spined->restore.extensions) /* spined is stopping */
 		return;
 	if (ret == -ENODEV) /* one that a binding names */
 		entry_wait(entry, keel_buffer_text(error));
 	else
-		entry_finish(entry, ret == -EEXIST ? 0 : ret, error);
+		entry_finish(entry, ret, error);
 	if (!json_object_get(entry, "failure") || !restore_close(spined, entry))
 		restore_continue(spined);
 }

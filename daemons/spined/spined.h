@@ -78,7 +78,7 @@ json_t *restore_failures(const struct spined *spined);
 
 struct install_caller {
 	uid_t uid;
-	bool restores; /* an extension of the same name is expected, and not logged as a refusal */
+	bool restores; /* -EEXIST is expected: it is not logged as a refusal, and has a result with the "name" */
 	struct event_base *base;
 	/* Called once, possibly before install_start() returns. Takes @result, which is NULL after a failure. */
 	void (*done)(int ret, json_t *result, struct keel_buffer *error, void *arg);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "bpf/ext/spine_closed.skel.h"
+#include "daemons/spined/claim.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -53,7 +54,7 @@ static bool extension_serves(struct keel_netlink *kernel, const json_t *extensio
 	return member_equal(note, entry, "file") && member_equal(note, entry, "program");
 }
 
-static bool entry_is_served(struct keel_netlink *kernel, const json_t *entry)
+static bool entry_is_served(struct keel_netlink *kernel, const json_t *entries, const json_t *entry)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_auto_t *all = NULL;
@@ -62,12 +63,13 @@ static bool entry_is_served(struct keel_netlink *kernel, const json_t *entry)
 
 	kernel_extensions(kernel, if_nametoindex(member_text(entry, "device")), &all, &error);
 	json_array_foreach(all, i, extension)
-		if (extension_serves(kernel, extension, entry))
+		if (!claim_is_foreign(entries, entry, member_text(extension, "name")) &&
+		    extension_serves(kernel, extension, entry))
 			return true;
 	return false;
 }
 
-json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entry)
+json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entries, const json_t *entry)
 {
 	static const char *const shared[] = { "verb", "device", "owner", "priority", "match", "on_failure" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -76,7 +78,7 @@ json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entry)
 	const void *object = spine_closed__elf_bytes(&size);
 	json_t *request;
 
-	if (strcmp(member_text(entry, "on_failure"), "drop") != 0 || entry_is_served(kernel, entry))
+	if (strcmp(member_text(entry, "on_failure"), "drop") != 0 || entry_is_served(kernel, entries, entry))
 		return NULL;
 	stand_in_name(entry, name);
 	keel_base64_write(object, size, &text);

@@ -9,7 +9,7 @@
 #include "daemons/spined/kernel.h"
 
 /* Returns a new request that installs the stand-in of a failed entry; NULL if the entry needs none, or has it. */
-json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entry);
+json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entries, const json_t *entry);
 
 /* Removes the stand-ins, except those of the @entries that have a "failure". */
 void stand_in_prune(struct keel_netlink *kernel, const json_t *entries);
