@@ -55,6 +55,17 @@ static int on_check(const struct keel_preflight *check, const void *settings)
 	return ret;
 }
 
+/* Requests wait meanwhile, and systemd learns of the start only when the filters are in place. */
+static int start_serving(struct spined *spined, struct keel_buffer *error)
+{
+	const int ret = control_start(spined, error);
+
+	/* A control.group that is missing, or that only a directory service knows, must not leave the devices open. */
+	if (!ret || ret == -ENOENT)
+		restore_start(spined, true);
+	return ret;
+}
+
 static int on_start(struct keel_service *service, const void *settings, void **state)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
@@ -83,10 +94,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		ret = make_folder(spined->settings->control_path);
 	if (!ret)
-		ret = control_start(spined, &error);
-	/* requests wait meanwhile, and systemd learns of the start only when the filters are in place */
-	if (!ret)
-		restore_start(spined, true);
+		ret = start_serving(spined, &error);
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot start", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
 			 NULL);

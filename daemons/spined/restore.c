@@ -86,6 +86,29 @@ static void entry_finish(json_t *entry, int ret, struct keel_buffer *error)
 	keel_log(KEEL_LOG_ERROR, "cannot restore", "entry", entry_text(entry, "line"), "why", why, NULL);
 }
 
+static bool restore_fails_closed(const struct spined *spined, const char *device)
+{
+	json_t *extension;
+	size_t i;
+
+	json_array_foreach(spined->restore.extensions, i, extension)
+		if (!strcmp(entry_text(extension, "device"), device) && stand_in_is_wanted(extension))
+			return true;
+	return false;
+}
+
+/* The @entry may have failed for an option, such as a CPU that is offline. Its filters do not need those. */
+static void restore_plain_device(const json_t *entry, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	json_auto_t *request =
+		json_pack("{s:s, s:s}", "device", entry_text(entry, "device"), "lower", entry_text(entry, "lower"));
+	struct link link;
+
+	if (!device_create(request, &link, &ignored))
+		keel_buffer_puts(error, "; the device was created without its options, for its filters");
+}
+
 static void restore_device(struct spined *spined, json_t *entry)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
@@ -113,7 +136,10 @@ static void restore_device(struct spined *spined, json_t *entry)
 		entry_finish(entry, ret, &error);
 		return;
 	}
-	entry_finish(entry, device_create(entry, &link, &error), &error);
+	ret = device_create(entry, &link, &error);
+	if (ret && restore_fails_closed(spined, name))
+		restore_plain_device(entry, &error);
+	entry_finish(entry, ret, &error);
 	json_array_foreach(spined->restore.extensions, i, extension)
 		if (!strcmp(entry_text(extension, "device"), name))
 			json_object_del(extension, "tried");

@@ -69,6 +69,11 @@ static bool entry_is_served(struct keel_netlink *kernel, const json_t *entries, 
 	return false;
 }
 
+bool stand_in_is_wanted(const json_t *entry)
+{
+	return !strcmp(member_text(entry, "on_failure"), "drop");
+}
+
 json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entries, const json_t *entry)
 {
 	static const char *const shared[] = { "verb", "device", "owner", "priority", "match", "on_failure" };
@@ -78,7 +83,7 @@ json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entries, con
 	const void *object = spine_closed__elf_bytes(&size);
 	json_t *request;
 
-	if (strcmp(member_text(entry, "on_failure"), "drop") != 0 || entry_is_served(kernel, entries, entry))
+	if (!stand_in_is_wanted(entry) || entry_is_served(kernel, entries, entry))
 		return NULL;
 	stand_in_name(entry, name);
 	keel_base64_write(object, size, &text);

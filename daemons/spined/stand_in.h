@@ -8,6 +8,9 @@
 
 #include "daemons/spined/kernel.h"
 
+/* Whether the packets of @entry must be dropped if it fails. */
+bool stand_in_is_wanted(const json_t *entry);
+
 /* Returns a new request that installs the stand-in of a failed entry; NULL if the entry needs none, or has it. */
 json_t *stand_in_request(struct keel_netlink *kernel, const json_t *entries, const json_t *entry);
 
