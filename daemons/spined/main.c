@@ -2,6 +2,7 @@
 /* spined: installs extensions into devices of kind spine, for root and for the members of a group. */
 #include <errno.h>
 #include <event2/event.h>
+#include <netlink/socket.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,8 @@
 #include "tools/lib/keel/paths.h"
 #include "tools/lib/keel/preflight.h"
 
+#define SOCKET_BYTES (4 * OSNC_SPINE_NOTE_MAX)
+
 static int open_kernel(struct spined *spined, struct keel_buffer *error)
 {
 	const int ret = keel_netlink_open(&spined->kernel, OSNC_SPINE_FAMILY, OSNC_SPINE_VERSION, error);
@@ -24,6 +27,9 @@ static int open_kernel(struct spined *spined, struct keel_buffer *error)
 		keel_buffer_clear(error);
 		keel_buffer_puts(error, "spine module is not loaded; run modprobe spine");
 	}
+	/* With libnl's default, the longest note leaves no room for the acknowledgement, and all later requests fail. */
+	if (!ret)
+		nl_socket_set_buffer_size(spined->kernel.socket, SOCKET_BYTES, SOCKET_BYTES);
 	return ret;
 }
 
