@@ -152,6 +152,16 @@ static bool is_kept(const char *path, const uint32_t *lower, size_t n)
 	return false;
 }
 
+/* The kernel releases an unpinned link some time later, and until then the lower device's hook is busy. */
+static int entry_detach(const char *path)
+{
+	KEEL_AUTO_CLOSE int fd = bpf_obj_get(path);
+
+	if (fd >= 0)
+		bpf_link_detach(fd);
+	return unlink(path) ? -errno : 0;
+}
+
 int entry_keep(const uint32_t *lower, size_t n, struct keel_buffer *error)
 {
 	DIR *pins = opendir(folder);
@@ -160,12 +170,16 @@ int entry_keep(const uint32_t *lower, size_t n, struct keel_buffer *error)
 
 	while (pins && (pin = readdir(pins))) {
 		char path[512];
+		int failure;
 
 		if (strncmp(pin->d_name, prefix, strlen(prefix)) ||
 		    (size_t)snprintf(path, sizeof(path), "%s/%s", folder, pin->d_name) >= sizeof(path))
 			continue;
-		if (!is_kept(path, lower, n) && unlink(path))
-			ret = -errno;
+		if (is_kept(path, lower, n))
+			continue;
+		failure = entry_detach(path);
+		if (failure)
+			ret = failure;
 	}
 	if (pins)
 		closedir(pins);

@@ -145,7 +145,7 @@ def bench_observe(device):
 def main():
 	what, *path = sys.argv[1:]
 	run("spinectl device remove spine0")
-	wait_for("the entry program to go", lambda: "xdp" not in run("ip link show vr"), 60)
+	assert "xdp" not in run("ip link show vr"), "the entry program has outlasted its device"
 	on_device = {"filter": filter_observe, "bench": bench_observe}.get(what)
 	with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as listener:
 		listener.bind(("", 4000))
