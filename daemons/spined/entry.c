@@ -82,13 +82,16 @@ static int attach(const struct link *link, int program, uint32_t mode)
 	if (fd >= 0 && attached_to(fd) == link->lower)
 		return bpf_link_update(fd, program, NULL) ? -errno : 0;
 	if (fd >= 0) {
-		keel_log(KEEL_LOG_WARNING, "the entry program was detached; packets have bypassed the extensions",
-			 "device", link->name, NULL);
 		unlink(path);
 		close(fd);
 	}
 	fd = bpf_link_create(program, (int)link->lower, BPF_XDP, &options);
-	return fd < 0 || bpf_obj_pin(fd, path) ? -errno : 0;
+	if (fd < 0 || bpf_obj_pin(fd, path))
+		return -errno;
+	if (link->count)
+		keel_log(KEEL_LOG_WARNING, "the entry program was detached; packets have bypassed the extensions",
+			 "device", link->name, NULL);
+	return 0;
 }
 
 /* In native mode the program takes multi-buffer packets. In generic mode it does not, so the kernel linearises them. */
