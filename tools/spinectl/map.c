@@ -91,7 +91,8 @@ static int session_open(struct session *session, const struct global *global, ch
 		return session_explain(session, global, operands, ret);
 	info = session->info = spine_map_describe(session->map);
 	if (!info->key_size) {
-		fprintf(stderr, "spinectl: map %s: a ring buffer has no keys\n", session->name);
+		fprintf(stderr, "spinectl: map %s: a ring buffer, queue, stack or Bloom filter has no keys\n",
+			session->name);
 		return EXIT_REFUSED;
 	}
 	session->key = calloc(1, info->key_size);
