@@ -153,7 +153,7 @@ int BPF_PROG(on_bytecode, struct bpf_prog *program)
 	if (recorded) {
 		__builtin_memcpy(decision.function, load->key.digest, OSNC_MODULE_DIGEST_SIZE);
 		bpf_core_read_str(decision.function + OSNC_MODULE_DIGEST_SIZE, BPF_OBJ_NAME_LEN, &aux->name);
-		decision_record(&decision);
+		decision_record(&decision, subject);
 	}
 	ANSWER(decision.verdict);
 	return 0;

@@ -112,9 +112,8 @@ static __always_inline bool verdict_is_counted(__u32 verdict)
 }
 
 /* Returns whether the current task's decision got a record. Global, so that it is verified only once. */
-__noinline int decision_submit(const struct osnc_access_decision *decision)
+__noinline int decision_submit(const struct osnc_access_decision *decision, const struct osnc_access_subject *subject)
 {
-	const struct osnc_access_subject *subject = subject_get();
 	struct osnc_access_naming *naming = NULL;
 
 	if (!decision)
@@ -140,7 +139,8 @@ __noinline int decision_submit(const struct osnc_access_decision *decision)
 }
 
 /* Records the decision, or counts it if it has a record. Linux 6.1 takes no global function's argument as a key. */
-static __always_inline void decision_record(const struct osnc_access_decision *decision)
+static __always_inline void decision_record(const struct osnc_access_decision *decision,
+					    const struct osnc_access_subject *subject)
 {
 	const bool counted = verdict_is_counted(decision->verdict);
 	__u64 *again = counted ? bpf_map_lookup_elem(&repeats, decision) : NULL;
@@ -148,7 +148,7 @@ static __always_inline void decision_record(const struct osnc_access_decision *d
 
 	if (again)
 		__sync_fetch_and_add(again, 1);
-	else if (decision_submit(decision) && counted)
+	else if (decision_submit(decision, subject) && counted)
 		bpf_map_update_elem(&repeats, decision, &none, BPF_NOEXIST);
 }
 
@@ -162,7 +162,7 @@ static __always_inline void tell(const struct osnc_access_state *s, const struct
 
 	if (function)
 		bpf_probe_read_kernel_str(decision.function, sizeof(decision.function), function);
-	decision_record(&decision);
+	decision_record(&decision, subject);
 }
 
 /* Looks up and counts the verdict on one operation. *recorded tells whether it needs a record. */
