@@ -386,7 +386,7 @@ int control_start(struct spined *spined, struct keel_buffer *error)
 		keel_buffer_printf(error, "control.group: group %s not found", name);
 		return -ENOENT;
 	}
-	if (group && spined->settings->control_device)
+	if (group && spined->settings->tenant_device)
 		control_share_device(group->gr_gid);
 	ret = keel_control_new(spined->base, path, inherited >= 0 ? dup(inherited) : -1,
 			       group ? group->gr_gid : (gid_t)-1, verbs, KEEL_COUNT(verbs), spined, &spined->control);

@@ -320,7 +320,7 @@ static void restore_on_link(evutil_socket_t fd, short what, void *arg)
 /* At boot udev may still be creating or renaming the devices, and the network is configured once spined has started. */
 static void restore_await_lowers(struct spined *spined)
 {
-	const struct timeval limit = { .tv_sec = (time_t)spined->settings->restore_wait_seconds };
+	const struct timeval limit = { .tv_sec = (time_t)spined->settings->device_wait_seconds };
 	struct nl_sock *socket = limit.tv_sec ? keel_rtnetlink_open() : NULL;
 	struct event_base *base = event_base_new();
 	struct event *event = NULL;

@@ -18,12 +18,12 @@ struct spined_settings {
 	char *pins;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
-	bool control_device;
+	bool tenant_device;
 	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
 	bool tenant_confine;
 	char **tenant_traffic;
 	char **restore_devices, **restore_extensions;
-	uint64_t restore_wait_seconds;
+	uint64_t device_wait_seconds;
 	bool router_bypass[ROUTER_BYPASS_NEVER];
 };
 

@@ -20,8 +20,9 @@ job_first_boot() {
 	spinectl device add spine0 wire0
 	spinectl install spine0 /usr/lib/spine/counter.bpf.o
 	spine_check
-	sed -i 's|^restore: {|& devices = [ "spine0 wire0" ]; extensions = [ "spine0 /usr/lib/spine/counter.bpf.o" ];|' \
-		/etc/osnc/spined.conf
+	cat >>/etc/osnc/spined.conf <<-END
+		restore: { devices = [ "spine0 wire0" ]; extensions = [ "spine0 /usr/lib/spine/counter.bpf.o" ]; };
+	END
 }
 
 # spined starts by itself, and restores both as soon as the lower device exists.
