@@ -112,7 +112,7 @@ static void sessions_review(struct loop *loop)
 	for (int list = 0; list < LOOP_LISTS; list++) {
 		for (struct connection *c = loop->chains[list].first, *next; c; c = next) {
 			next = c->next;
-			if (!c->user || c->closing || (!c->revoked && loop->is_valid(c)))
+			if (!c->user || c->closing || (!c->revoked && atomic_load(&loop->is_valid)(c)))
 				continue;
 			c->revoked = true;
 			if (c->waiting)
