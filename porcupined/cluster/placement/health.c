@@ -222,7 +222,7 @@ static const char *node_trouble(const struct cluster_node *node, const struct cl
 		return health->joining ? "is joining" : NULL; /* it is opening its stores */
 	if (!sighting_is_up(sighting))
 		return node->replaced ? "is down and is being replaced" : "is down";
-	if (sighting->report->flags & CLUSTER_NODE_CRAMPED)
+	if (sighting->report->flags & CLUSTER_NODE_NO_SPLIT_SPACE)
 		return "lacks the disk space to split a shard";
 	if (sighting->report->flags & CLUSTER_NODE_FULL)
 		return "is short of disk space";

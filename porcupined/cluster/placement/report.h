@@ -7,12 +7,12 @@
 
 enum {
 	CLUSTER_NODE_FULL = 1,
-	CLUSTER_NODE_FAILED = 2,   /* a local error has stopped its replicas */
-	CLUSTER_NODE_SLOW = 4,     /* its disk is far slower than those of its peers */
-	CLUSTER_NODE_STALLED = 8,  /* its disk has completed nothing for CLUSTER_STALL_MS */
-	CLUSTER_NODE_ASKING = 16,  /* its peers are to probe their disks, for comparison */
-	CLUSTER_NODE_PROBED = 32,  /* it has done so for long enough that disk_ms is current */
-	CLUSTER_NODE_CRAMPED = 64, /* a split waits, because its disk has no room for the new indexes */
+	CLUSTER_NODE_FAILED = 2,          /* a local error has stopped its replicas */
+	CLUSTER_NODE_SLOW = 4,            /* its disk is far slower than those of its peers */
+	CLUSTER_NODE_STALLED = 8,         /* its disk has completed nothing for CLUSTER_STALL_MS */
+	CLUSTER_NODE_ASKING = 16,         /* its peers are to probe their disks, for comparison */
+	CLUSTER_NODE_PROBED = 32,         /* it has done so for long enough that disk_ms is current */
+	CLUSTER_NODE_NO_SPLIT_SPACE = 64, /* a split waits, because its disk has no room for the new indexes */
 	/* Any of these: it is given no work that another node can do. */
 	CLUSTER_NODE_IMPAIRED = CLUSTER_NODE_FAILED | CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED,
 };
