@@ -9,8 +9,8 @@
 static const char mountinfo[] = "20 1 8:1 /@ / rw - btrfs /dev/sda1 rw\n"
 				"21 20 8:1 / /mnt/top rw - btrfs /dev/sda1 rw\n"
 				"22 20 8:1 /@/srv/tools /opt/my\\040agent rw - btrfs /dev/sda1 rw\n"
-				"23 20 0:30 / /tmp rw - tmpfs none rw\n"
-				"24 23 0:31 / /tmp/covered rw - tmpfs none rw\n"
+				"23 20 0:30 / /run rw - tmpfs none rw\n"
+				"24 23 0:31 / /run/covered rw - tmpfs none rw\n"
 				"25 20 0:32 / /media/disk rw - tmpfs none rw\n"
 				"26 20 0:33 / /media rw - tmpfs none rw\n"
 				"27 20 0:34 / /stack rw - tmpfs none rw\n"
@@ -27,9 +27,9 @@ static const struct {
 	{ 8, 1, "/@/srv/tools/a", "/a", "/opt/my agent/a" },
 	{ 8, 1, "/@/srv/tools/a", "/srv/tools/a", "/srv/tools/a" },
 	{ 8, 1, "/@home/a", "/a", "/mnt/top/@home/a" },
-	{ 0, 30, "/covered2/a", "/a", "/tmp/covered2/a" },
+	{ 0, 30, "/covered2/a", "/a", "/run/covered2/a" },
 	{ 0, 30, "/covered/a", "/a", "" },
-	{ 0, 31, "/a", "/a", "/tmp/covered/a" },
+	{ 0, 31, "/a", "/a", "/run/covered/a" },
 	{ 0, 32, "/a", "/a", "" },
 	{ 0, 34, "/a", "/a", "" },
 	{ 0, 35, "/a", "/a", "/stack/a" },
