@@ -3,7 +3,7 @@
  * IMAP sessions against any client. The first octets choose the configuration and the state to begin in, and seed the account, what other
  * sessions do, the store's errors and the cuts; the rest is what the client sends. It is sent twice, cut in two ways: replies and events must be
  * the same. Watched: replies are well-formed (imap_reply.h), a command that works ends in one tagged reply, the backend is used as imap.h says,
- * limits hold.
+ * limits hold. The first FILLERS_MAX occurrences of FILLER each stand for 256 KiB, which makes a command too long.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -16,6 +16,8 @@
 #define OPENING 8
 #define ERRORS 9
 #define LOGINS 3
+#define FILLER "<256K>"
+#define FILLERS_MAX 3
 #define REPLIES_MAX (4u << 20) /* octets, then it is enough */
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -234,14 +236,41 @@ static void begin(struct world *w, const uint8_t *opening, bool whole)
 	w->inside = false;
 }
 
-static void converse(struct world *w, const uint8_t *opening, const uint8_t *data, size_t size, bool whole)
+/* piece: the largest one; 0 leaves the data whole. */
+static void feed_pieces(struct world *w, const uint8_t *data, size_t size, uint32_t piece)
 {
-	begin(w, opening, whole);
 	for (size_t at = 0, n; at < size && !w->closed && !w->tls; at += n) {
-		n = whole ? size : 1 + draw(&w->cuts, draw(&w->cuts, 2) ? 4 : 300);
+		n = size;
+		if (piece)
+			n = 1 + draw(&w->cuts, draw(&w->cuts, 2) ? 4 : piece);
 		n = n < size - at ? n : size - at;
 		feed(w, data + at, n);
 	}
+}
+
+static void feed_input(struct world *w, const uint8_t *data, size_t size, bool whole)
+{
+	static uint8_t filler[256 << 10];
+
+	if (!*filler)
+		memset(filler, 'x', sizeof(filler));
+	for (unsigned i = 0; i < FILLERS_MAX; i++) {
+		const uint8_t *mark = memmem(data, size, FILLER, strlen(FILLER));
+
+		if (!mark)
+			break;
+		feed_pieces(w, data, (size_t)(mark - data), whole ? 0 : 300);
+		feed_pieces(w, filler, sizeof(filler), whole ? 0 : 100000);
+		size -= (size_t)(mark - data) + strlen(FILLER);
+		data = mark + strlen(FILLER);
+	}
+	feed_pieces(w, data, size, whole ? 0 : 300);
+}
+
+static void converse(struct world *w, const uint8_t *opening, const uint8_t *data, size_t size, bool whole)
+{
+	begin(w, opening, whole);
+	feed_input(w, data, size, whole);
 	if (w->tls) {
 		w->tls = false;
 		imap_session_secured(w->s);

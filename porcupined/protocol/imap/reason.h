@@ -13,7 +13,7 @@
 	X(BAD_STATE,       "BAD", "",                    "Not valid in this state",                  "bad_state",         "the command is not valid in the session's current state") \
 	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 bytes") \
 	X(BARE_NEWLINE,    "BAD", "",                    "Bare CR or LF: end lines with CRLF",       "bare_newline",      "a command line has a CR or LF that is not part of CRLF") \
-	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB) or 256 KiB after it") \
+	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB), or a literal size out of range") \
 	X(TOO_MANY_ERRORS, "BYE", "",                    "Too many errors",                          "too_many_errors",   "an invalid command after limits.errors was reached") \
 	X(NOT_ENABLED,     "BAD", "",                    "Needs ENABLE QRESYNC first",               "not_enabled",       "QRESYNC or VANISHED in a session that has not enabled QRESYNC") \
 	X(COMPRESSED,      "NO",  "COMPRESSIONACTIVE",   "Compression is already active",            "compressed",        "a second COMPRESS") \
@@ -54,7 +54,7 @@
 	X(NO_SPACE,        "NO",  "UNAVAILABLE",         "No space left for mail, try again later",  "no_space",          "the disk is full or the store is read-only") \
 	X(STORAGE,         "NO",  "SERVERBUG",           "A message is damaged",                     "storage",           "a message failed its checksum when read") \
 	/* limits of one command and of one account */ \
-	X(LINE_LIMIT,      "NO",  "LIMIT",               "A command has at most 256 KiB",            "line_limit",        "a command over 256 KiB after the login; above 1 MiB, too_long closes the session") \
+	X(LINE_LIMIT,      "NO",  "LIMIT",               "A command has at most 256 KiB",            "line_limit",        "a command, with its literals, over 256 KiB after the login") \
 	X(SEARCH_KEYS,     "NO",  "LIMIT",               "A search has at most 16384 keys",          "search_keys",       "SEARCH, SORT or THREAD with over 16384 keys") \
 	X(SEARCH_DEPTH,    "NO",  "LIMIT",               "Search keys nest at most 2048 deep",       "search_depth",      "SEARCH, SORT or THREAD with keys nested over 2048 deep") \
 	X(SEARCH_BODIES,   "NO",  "LIMIT",               "A search has at most 256 BODY and TEXT keys", "search_bodies",     "SEARCH, SORT or THREAD with over 256 BODY and TEXT keys") \

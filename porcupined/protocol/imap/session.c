@@ -93,7 +93,7 @@ static void clear_line(struct imap_session *s)
 {
 	s->line_from = 0;
 	s->literals = 0;
-	s->skipped = 0;
+	s->skipping = false;
 	if (s->state == IMAP_STATE_EARLY)
 		keel_buffer_wipe(&s->line);
 	else if (s->line.cap > LINE_KEPT || s->line.failed)
@@ -102,25 +102,27 @@ static void clear_line(struct imap_session *s)
 		keel_buffer_clear(&s->line);
 }
 
-/* Does the line announce octets that the client sends unasked? */
-static bool is_followed(const struct imap_session *s)
+/* The size of the literal that follows the line unasked. Returns 0, -ENOENT, or -EMSGSIZE if the size is out of range. */
+static int line_unasked_literal(const struct imap_session *s, uint64_t *octets)
 {
 	const uint8_t *line = s->line.data + s->line_from;
 	size_t len = s->line.len - s->line_from;
-	uint64_t octets;
 	bool sync;
+	int ret;
 
 	while (len && (line[len - 1] == '\r' || line[len - 1] == '\n'))
 		len--;
-	return imap_literal(line, len, &octets, &sync) != -ENOENT && !sync;
+	ret = imap_literal(line, len, octets, &sync);
+	return ret == -ENOENT || sync ? -ENOENT : ret;
 }
 
 /* Refuses what was not taken for a command. What stands where an answer is due is the end of that command. */
 static void refuse_line(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)
 {
 	struct imap_cursor c = { s->line.data, s->line.data + s->line.len };
+	uint64_t octets;
 
-	if (is_followed(s)) {
+	if (line_unasked_literal(s, &octets) != -ENOENT) {
 		/* what comes would be taken for commands (RFC 7888 4) */
 		imap_session_expire(s, reason, out);
 		return;
@@ -128,7 +130,27 @@ static void refuse_line(struct imap_session *s, enum imap_reason reason, struct 
 	if (s->mode != IMAP_MODE_AUTH && s->mode != IMAP_MODE_IDLE)
 		imap_keep_tag(s, &c);
 	clear_line(s);
-	imap_error(s, reason, out);
+	if (reason == IMAP_REASON_LINE_LIMIT && !*s->tag)
+		reason = IMAP_REASON_NO_TAG;
+	if (reason == IMAP_REASON_LINE_LIMIT)
+		imap_refuse(s, reason, out);
+	else
+		imap_error(s, reason, out);
+}
+
+/* A line of a command that is too long has ended. So has the command, unless a literal follows unasked (RFC 7888 4). */
+static void skip_line_end(struct imap_session *s, struct keel_buffer *out)
+{
+	uint64_t octets;
+	const int ret = line_unasked_literal(s, &octets);
+
+	if (ret) {
+		refuse_line(s, ret == -ENOENT ? IMAP_REASON_LINE_LIMIT : IMAP_REASON_TOO_LONG, out);
+		return;
+	}
+	s->skipping = true;
+	s->literal = octets;
+	s->line_from = s->line.len;
 }
 
 static bool line_is_id(const struct imap_session *s)
@@ -166,6 +188,10 @@ static void begin_literal(struct imap_session *s, uint64_t octets, bool sync, st
 		return;
 	}
 	reason = octets > IMAP_LINE_LATE ? IMAP_REASON_TOO_LONG : make_room(s, octets + 2);
+	if (reason == IMAP_REASON_TOO_LONG && s->state != IMAP_STATE_EARLY) {
+		skip_line_end(s, out);
+		return;
+	}
 	if (reason != IMAP_REASON_NONE) {
 		refuse_line(s, reason, out);
 		return;
@@ -215,14 +241,10 @@ static void take_line(struct imap_session *s, struct keel_buffer *out)
 		clear_line(s);
 }
 
-/* Of a line that is too long, only the tag and the end are kept. */
-static void line_skip(struct imap_session *s, const uint8_t *from, size_t n, struct keel_buffer *out)
+/* Of a command that is too long, only the tag and the end of the line are kept. */
+static void skip_line(struct imap_session *s, const uint8_t *from, size_t n, struct keel_buffer *out)
 {
-	s->skipped += s->skipped ? n : s->line.len + n;
-	if (s->skipped > IMAP_LINE_SKIPPED) {
-		imap_session_expire(s, IMAP_REASON_TOO_LONG, out);
-		return;
-	}
+	s->skipping = true;
 	if (keel_buffer_append(&s->line, from, n)) {
 		imap_session_expire(s, IMAP_REASON_NO_MEMORY, out);
 		return;
@@ -235,7 +257,15 @@ static void line_skip(struct imap_session *s, const uint8_t *from, size_t n, str
 		s->line_from = s->line_from > LINE_HEAD + gap ? s->line_from - gap : 0;
 	}
 	if (from[n - 1] == '\n')
-		refuse_line(s, is_followed(s) ? IMAP_REASON_TOO_LONG : IMAP_REASON_LINE_LIMIT, out);
+		skip_line_end(s, out);
+}
+
+static void skip_literal(struct imap_session *s, const uint8_t **at, const uint8_t *end)
+{
+	const size_t n = (uint64_t)(end - *at) < s->literal ? (size_t)(end - *at) : (size_t)s->literal;
+
+	*at += n;
+	s->literal -= n;
 }
 
 /* Takes octets up to the end of a line. */
@@ -247,8 +277,8 @@ static void collect(struct imap_session *s, const uint8_t **at, const uint8_t *e
 	const uint8_t *cr;
 
 	*at += n;
-	if (s->skipped || (reason == IMAP_REASON_TOO_LONG && s->state != IMAP_STATE_EARLY)) {
-		line_skip(s, from, n, out);
+	if (s->skipping || (reason == IMAP_REASON_TOO_LONG && s->state != IMAP_STATE_EARLY)) {
+		skip_line(s, from, n, out);
 		return;
 	}
 	if (reason != IMAP_REASON_NONE) {
@@ -323,7 +353,9 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 		}
 		if (*at == end)
 			return IMAP_EVENT_INPUT;
-		if (s->mode == IMAP_MODE_LITERAL)
+		if (s->skipping && s->literal)
+			skip_literal(s, at, end);
+		else if (s->mode == IMAP_MODE_LITERAL)
 			take_literal(s, at, end);
 		else if (s->mode == IMAP_MODE_BODY)
 			take_body(s, at, end);
@@ -338,7 +370,7 @@ uint64_t imap_session_literal_left(const struct imap_session *s)
 {
 	if (s->mode == IMAP_MODE_BODY)
 		return s->append->left;
-	return s->mode == IMAP_MODE_LITERAL ? s->literal : 0;
+	return s->mode == IMAP_MODE_LITERAL || s->skipping ? s->literal : 0;
 }
 
 void imap_session_work(struct imap_session *s, struct keel_buffer *out)

@@ -11,7 +11,6 @@
 #define IMAP_LINE_EARLY (8u << 10) /* octets of a command with its literals, before the login */
 #define IMAP_LINE_ID (68u << 10)   /* the same for ID: 30 pairs of 30 and 1024 octets, all escaped (RFC 2971 3.3) */
 #define IMAP_LINE_LATE (256u << 10)
-#define IMAP_LINE_SKIPPED (1u << 20) /* octets of a longer one that are read, so that the session can go on */
 
 enum imap_state {
 	IMAP_STATE_EARLY = 1 << 0, /* not authenticated */
@@ -82,7 +81,7 @@ struct imap_session {
 	unsigned literals;        /* in line */
 	size_t line_from;         /* in line: behind the last literal */
 	uint64_t literal;         /* octets still to come */
-	size_t skipped;           /* octets of a line that is too long */
+	bool skipping;            /* the command is too long: its rest is read and discarded */
 
 	const struct imap_command *command;
 	size_t args; /* in line: behind the verb */

@@ -21,7 +21,7 @@ static const struct dialogue dialogues[] = {
 	"C: a SEARCH ALL\nS: * SEARCH 2 3\nS: a OK Searched\nC: a FETCH 3 FLAGS\n" FETCHED("3", "FLAGS ()") "S: a OK Fetched\nC: a FETCH 4 X\nS: a" SYNTAX "C: a FOO\nS: a BAD Unknown command\n"
 	"C: a FETCH 4 FLAGS\nS: a BAD No such message\nC: a STORE 9 FLAGS ()\nS: a BAD No such message\nC: a FETCH(1 FLAGS\nS: a" SYNTAX "C: a NOOP\nS: * 1 EXPUNGE\nS: a OK Done\n" LOGOUT },
 { "3501-7.4.1 no EXPUNGE behind a FETCH that was refused before it was whole",
-	BEGIN "X: expunge 1\nC: a FETCH 1 BODY[HEADER.FIELDS ({262144}\nS: a BAD [TOOBIG] Command too long\nR: a FETCH 1 FLAGS\\n\nS: a BAD Bare CR or LF: end lines with CRLF\n"
+	BEGIN "X: expunge 1\nC: a FETCH 1 BODY[HEADER.FIELDS ({262144}\nS: a NO [LIMIT] A command has at most 256 KiB\nR: a FETCH 1 FLAGS\\n\nS: a BAD Bare CR or LF: end lines with CRLF\n"
 	"C: a NOOP\nS: * 1 EXPUNGE\nS: a OK Done\n" LOGOUT },
 { "3501-7.4.1 EXPUNGE is allowed with the UID commands",
 	BEGIN "X: expunge 1\nC: a UID FETCH 2 FLAGS\n" FETCHED("2", "FLAGS () UID 2") "S: * 1 EXPUNGE\nS: a OK Fetched\nX: expunge 2\nC: a UID SEARCH ALL\nS: * SEARCH 2 3\nS: * 1 EXPUNGE\nS: a OK Searched\n" LOGOUT },

@@ -14,6 +14,7 @@ static struct account account;
 static struct imap_session *session;
 static struct keel_buffer line, answer;
 static unsigned slices;
+static size_t memory_peak;
 
 /* Returns the event at which the session stops. */
 static enum imap_event input_feed(const char *text, size_t piece)
@@ -28,6 +29,8 @@ static enum imap_event input_feed(const char *text, size_t piece)
 			imap_session_step(session, &at, (size_t)(end - at) > piece ? at + piece : end, &answer);
 
 		ck_assert(answer.len - before < (size_t)2 * IMAP_SLICE);
+		if (imap_session_memory(session) > memory_peak)
+			memory_peak = imap_session_memory(session);
 		if (event == IMAP_EVENT_LOGIN) {
 			imap_session_login(session, IMAP_REASON_NONE, &backend_functions, &account, &answer);
 		} else if (event == IMAP_EVENT_WORK) {
@@ -143,20 +146,52 @@ START_TEST(limits_name_themselves)
 }
 END_TEST
 
+/* A command is start, n times middle, and end. The bytes of a literal must not be taken for a command. */
+static const struct {
+	const char *start, *middle, *end;
+	unsigned n;
+} overlong[] = {
+	{ "SEARCH ", "1,", "1", 1500000 },
+	{ "SEARCH FROM {3+}\r\nabc ", "1,", "1 FROM {8}", 150000 },
+	{ "SEARCH ", "1,", "1 FROM {8+}\r\nc NOOP\r\n TO {0+}\r\n CC {4+}\r\n{9+}", 150000 },
+	{ "SEARCH BODY {300000}", "", "", 0 },
+	{ "SEARCH BODY {3000000+}\r\n", "c NOOP\r\n", " TO {8+}\r\nc NOOP\r\n", 375000 },
+	{ "SEARCH BODY {300000+}\r\n", "c NOOP\r\n", " TO {8}", 37500 },
+	{ "SEARCH", " TO {8+}\r\nc NOOP\r\n", "", 30000 },
+	{ "APPEND INBOX {1+}\r\nx (", "k ", "k) {8+}\r\nc NOOP\r\n", 150000 },
+	{ "IDLE\r\n", "x", " {8+}\r\nc NOOP\r\n", 300000 },
+};
+
 START_TEST(an_overlong_command_is_skipped_up_to_its_end)
 {
-	static const size_t pieces[] = { 3, 4096, SIZE_MAX };
+	static const size_t pieces[] = { 13, 65536 };
 
 	inbox_open(1);
-	keel_buffer_puts(&line, "tag SEARCH FROM {3+}\r\nabc ");
+	keel_buffer_printf(&line, "tag %s", overlong[_i].start);
+	line_repeat(overlong[_i].middle, overlong[_i].n);
+	keel_buffer_printf(&line, "%s\r\nb NOOP\r\n", overlong[_i].end);
+	for (size_t i = overlong[_i].n > 300000; i < KEEL_COUNT(pieces); i++) {
+		const char *text;
+
+		memory_peak = 0;
+		ck_assert_int_eq(input_feed(keel_buffer_text(&line), pieces[i]), IMAP_EVENT_INPUT);
+		text = keel_buffer_text(&answer);
+		if (!strncmp(overlong[_i].start, "IDLE", 4))
+			text += strlen("+ Idling\r\n");
+		ck_assert_str_eq(text, "tag NO [LIMIT] A command has at most 256 KiB\r\nb OK Done\r\n");
+		ck_assert_uint_lt(memory_peak, 1 << 20);
+		ck_assert(!account.has_body);
+	}
+}
+END_TEST
+
+START_TEST(an_overlong_command_with_a_literal_of_unknown_size_ends_the_session)
+{
+	inbox_open(1);
+	keel_buffer_puts(&line, "a SEARCH ");
 	line_repeat("1,", 150000);
-	keel_buffer_puts(&line, "1 FROM {8}\r\nb NOOP\r\n");
-	ck_assert_int_eq(input_feed(keel_buffer_text(&line), pieces[_i]), IMAP_EVENT_INPUT);
-	ck_assert_str_eq(keel_buffer_text(&answer), "tag NO [LIMIT] A command has at most 256 KiB\r\nb OK Done\r\n");
-	/* The bytes of a literal must not be taken for a command. */
-	line.len -= strlen("}\r\nb NOOP\r\n");
-	keel_buffer_puts(&line, "+}\r\nb NOOP\r\n");
-	ck_assert_int_eq(input_feed(keel_buffer_text(&line), pieces[_i]), IMAP_EVENT_CLOSE);
+	keel_buffer_puts(&line, "1 FROM {99999999999999999999+}\r\nb NOOP\r\n");
+	ck_assert_int_eq(input_feed(keel_buffer_text(&line), SIZE_MAX), IMAP_EVENT_CLOSE);
 	ck_assert_str_eq(keel_buffer_text(&answer), "* BYE [TOOBIG] Command too long\r\n");
 }
 END_TEST
@@ -298,7 +333,8 @@ int main(void)
 
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_loop_test(tc, limits_name_themselves, 0, KEEL_COUNT(limits));
-	tcase_add_loop_test(tc, an_overlong_command_is_skipped_up_to_its_end, 0, 3);
+	tcase_add_loop_test(tc, an_overlong_command_is_skipped_up_to_its_end, 0, KEEL_COUNT(overlong));
+	tcase_add_test(tc, an_overlong_command_with_a_literal_of_unknown_size_ends_the_session);
 	tcase_add_loop_test(tc, work_inside_one_message_yields, 0, 5);
 	tcase_add_test(tc, many_names_in_a_long_header_yield);
 	tcase_add_test(tc, list_yields_and_comes_in_slices);

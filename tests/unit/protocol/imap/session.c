@@ -60,6 +60,7 @@ static const struct dialogue dialogues[] = {
 	LOGIN "R: a CREATE {10}\\r\\nabc\nS: + Ready\nX: expire SHUTDOWN\nS: * BYE [UNAVAILABLE] Server is shutting down\nE: CLOSE\n" },
 { "errors: the one after the limit ends the session; what is refused for other reasons is none",
 	LOGIN "C: a FOO\nS: a BAD Unknown command\nC: b SELECT x\nS: b NO [NONEXISTENT] No such mailbox\nC: c CREATE /a\nS: c NO [CANNOT] Invalid mailbox name\n"
+	"C: d CREATE {300000}\nS: d NO [LIMIT] A command has at most 256 KiB\n"
 	"C: d CREATE\nS: d" SYNTAX "C: e CLOSE\nS: e BAD Not valid in this state\nS: * BYE Too many errors\nE: CLOSE\n", .config = { .errors = 3 } },
 
 /* literals */
@@ -72,8 +73,10 @@ static const struct dialogue dialogues[] = {
 { "3501-4.3 announcements that are none",
 	LOGIN "C: a CREATE {}\nS: a" SYNTAX "C: a CREATE {+}\nS: a" SYNTAX "C: a CREATE {-1}\nS: a" SYNTAX "C: a CREATE {1x}\nS: a" SYNTAX
 	"C: a CREATE 1}\nS: a OK Done\n" "C: a CREATE {1} \nS: a" SYNTAX "C: a CREATE {99999999999999999999}\nS: a BAD [TOOBIG] Command too long\n" LOGOUT },
-{ "7888-4 a literal that is too large: refused if it was asked for, else the end",
-	LOGIN "C: a CREATE {262145}\nS: a BAD [TOOBIG] Command too long\nC: b NOOP\nS: b OK Done\nC: c CREATE {262145+}\nC: d NOOP\nS: * BYE [TOOBIG] Command too long\nE: CLOSE\n" },
+{ "7888-4 a literal that is too large is refused at once, or discarded if it comes unasked",
+	LOGIN "C: a CREATE {262145}\nS: a NO [LIMIT] A command has at most 256 KiB\nC: b NOOP\nS: b OK Done\nC: ( {262145}\nS: * BAD A command begins with a tag\n"
+	"C: c CREATE {262145+}\nC: d NOOP\n"
+	"X: expire TIMEOUT\nS: * BYE Idle too long\nE: CLOSE\n" },
 { "7888-4 octets behind a line that is refused are no commands",
 	LOGIN "R: a CREATE x\\r {8+}\\r\\nb NOOP\\r\\n\nS: * BYE Bare CR or LF: end lines with CRLF\nE: CLOSE\n" },
 { "7888-4 octets behind a number that is too long are no commands",
