@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A mail server in memory, with bugs to order: it shows that client and checker see what they claim to see. Connections break at
-random, before and after the work is done, as they do when a server is killed."""
+"""A mail server in memory, with bugs to order: it shows that client and checker see what they claim to see. Connections break
+before and after the work is done, as they do when a server is killed. Bugs and breaks come by count, so that every run has them."""
+import collections
 import hashlib
+import itertools
 import random
 import re
 import socketserver
 import threading
 import uuid
-import zlib
 
+TRACE = b"Return-Path: <>\r\nReceived: by toy\r\n\tfor test\r\n"
 BUGS = {
 	# bug: verdicts of which it must draw one, and no other. What loses or moves single copies draws PARTIAL as well, whenever
 	# it meets an attempt that gets no reply.
@@ -46,9 +48,15 @@ class Store:
 		self.busy = set()
 		self.ghosts = []
 		self.late = []
+		self.torn = set()
+		self.occasions = collections.defaultdict(itertools.count)
 
-	def hit(self, bug, chance):
-		return self.bug == bug and self.rng.random() < chance
+	def due(self, event, period):
+		"""True on the first occasion for event, and then once in each period."""
+		return next(self.occasions[event]) % period == 0
+
+	def hit(self, bug, period):
+		return self.bug == bug and self.due(bug, period)
 
 	def box(self, account):
 		return self.boxes.setdefault(account, [])
@@ -56,31 +64,33 @@ class Store:
 	def deliver(self, to, data):
 		"""True unless the reply is to be an error."""
 		with self.lock:
-			if self.hit("drop", 0.05):
+			if self.hit("drop", 20):
 				return True
-			if self.hit("flip", 0.05):
+			if self.hit("flip", 20):
 				at = self.rng.randrange(len(data) // 2, len(data) - 2)  # the last line keeps its end
 				data = data[:at] + bytes([data[at] ^ 1]) + data[at + 1:]
-			if self.hit("misdeliver", 0.05):
+			if self.hit("misdeliver", 20):
 				to = [self.rng.choice(list(self.boxes) or to)] * len(to)
+			if self.hit("torn", 100):
+				self.torn.add(TRACE + data)
 			for account in to:
 				uidl = uuid.uuid4().hex
 				if self.bug == "reuse":
 					uidl = hashlib.sha256(account.encode() + bytes([len(self.box(account)) % 4])).hexdigest()[:32]
-				if self.hit("late", 0.1):
+				if self.hit("late", 10):
 					self.late.append((account, uidl, data))
 					continue
-				self.box(account).append([uidl, b"Return-Path: <>\r\nReceived: by toy\r\n\tfor test\r\n" + data])
-				if self.hit("duplicate", 0.05):
+				self.box(account).append([uidl, TRACE + data])
+				if self.hit("duplicate", 20):
 					self.box(account).append([uuid.uuid4().hex, data])
-			return not self.hit("refuse_and_keep", 0.05)
+			return not self.hit("refuse_and_keep", 20)
 
 	def look(self, account):
 		with self.lock:
 			box = self.box(account)
-			if self.hit("vanish", 0.05) and box:
+			if box and self.hit("vanish", 2):
 				box.pop(0)
-			if self.hit("shuffle", 0.3):
+			if self.hit("shuffle", 2):
 				self.rng.shuffle(box)
 			if self.bug == "resurrect":
 				box[:0] = [row for name, row in self.ghosts if name == account]
@@ -95,7 +105,7 @@ class Store:
 		with self.lock:
 			gone = [row for row in self.box(account) if row[0] in uidls]
 			self.boxes[account] = [row for row in self.box(account) if row[0] not in uidls]
-			self.ghosts += [(account, row) for row in gone if self.hit("resurrect", 0.05)]
+			self.ghosts += [(account, row) for row in gone if self.hit("resurrect", 20)]
 
 
 class Session(socketserver.StreamRequestHandler):
@@ -117,8 +127,8 @@ class Session(socketserver.StreamRequestHandler):
 			raise Cut
 		return line[:-2]
 
-	def maybe_cut(self, chance=0.02):
-		if self.store.bug != "torn" and self.store.rng.random() < chance:  # which has enough cuts of its own
+	def maybe_cut(self, where, period):
+		if self.store.bug != "torn" and self.store.due(where, period):  # which has enough cuts of its own
 			raise Cut
 
 
@@ -170,14 +180,14 @@ class Smtp(Session):
 			lines.append(line[1:] if line.startswith(b".") else line)
 
 	def end(self, to, data):
-		self.maybe_cut()
-		if self.store.hit("half", 0.05):
+		self.maybe_cut("before delivery", 47)
+		if len(to) > 1 and self.store.hit("half", 10):
 			self.store.deliver(to[:1], data)
 			raise Cut
 		good = self.store.deliver(to, data)
-		if self.store.hit("retry", 0.05):
+		if self.store.hit("retry", 20):
 			self.store.deliver(to, data)
-		self.maybe_cut()
+		self.maybe_cut("after delivery", 53)
 		for _ in to if self.lmtp else "1":
 			self.say("250 OK" if good else "451 no")
 
@@ -217,15 +227,15 @@ class Pop3(Session):
 				off = 1 if self.store.bug == "size" else 0
 				self.table(len(row[1]) + off for row in rows)
 			elif verb == "RETR":
-				self.maybe_cut(0.005)
+				self.maybe_cut("in RETR", 499)
 				self.retr(rows[int(argument) - 1][1])
 			elif verb == "DELE":
 				marked.add(rows[int(argument) - 1][0])
 				self.say("+OK")
 			else:
-				self.maybe_cut(0.1)
+				self.maybe_cut("before deletion", 11)
 				self.store.delete(account, marked)
-				self.maybe_cut(0.1)
+				self.maybe_cut("after deletion", 13)
 				self.say("+OK")
 				raise Cut
 
@@ -236,10 +246,10 @@ class Pop3(Session):
 		self.say(".")
 
 	def retr(self, data):
-		if self.store.hit("unreadable", 0.05):
+		if self.store.hit("unreadable", 20):
 			self.say("-ERR bad checksum")
 			return
-		if self.store.bug == "torn" and zlib.crc32(data) % 100 == 0:
+		if data in self.store.torn:
 			self.wfile.write(b"+OK\r\n" + re.sub(rb"(?m)^\.", b"..", data)[: len(data) // 2])
 			raise Cut
 		self.wfile.write(b"+OK\r\n" + re.sub(rb"(?m)^\.", b"..", data) + b".\r\n")
