@@ -15,7 +15,7 @@ void keel_buffer_wipe(struct keel_buffer *b)
 
 bool keel_is_utf8(const uint8_t *at, size_t len)
 {
-	const uint8_t *end = at + len;
+	const uint8_t *end = len ? at + len : at; /* an empty buffer has no address to add to */
 
 	while (at < end) {
 		const uint8_t lead = *at++;
@@ -44,7 +44,7 @@ bool keel_is_utf8(const uint8_t *at, size_t len)
 
 bool keel_plain_split(const uint8_t *text, size_t len, struct keel_plain *out)
 {
-	const uint8_t *end = text + len, *first, *second;
+	const uint8_t *end = len ? text + len : text, *first, *second;
 
 	first = len ? memchr(text, '\0', len) : NULL;
 	second = first ? memchr(first + 1, '\0', (size_t)(end - first - 1)) : NULL;
