@@ -6,3 +6,4 @@ $(eval $(call install,tools/nat64ctl/nat64.service tools/nat64ctl/nat64-log.serv
 $(eval $(call install,tools/nat64ctl/nat64-ipfix.service,$(UNITDIR),644))
 $(eval $(call install,tools/nat64ctl/nat64-sync@.service,$(UNITDIR),644))
 $(eval $(call install,tools/nat64ctl/nat64-clat@.service,$(UNITDIR),644))
+$(eval $(call install,tools/nat64ctl/nat64.conf,$(DATADIR)/osnc,644))
