@@ -422,7 +422,7 @@ def with_room(node):
 
 def strict_rate(node):
 	"""Twenty messages a minute, each session's counted for the address."""
-	taken = 0
+	taken, begin = 0, time.monotonic()
 	while True:
 		with Line(node) as smtp:
 			smtp.expect(b"MAIL FROM:<>", b"250")
@@ -431,9 +431,9 @@ def strict_rate(node):
 			if not got.startswith(b"250"):
 				break
 			taken += 1
-			require(taken < 40, "no rate limit")
+			require(taken <= 21 + (time.monotonic() - begin) / 3, f"no rate limit after {taken} messages")
 	require(got.startswith(b"450 4.7.1"), f"{got}")
-	require(15 <= taken <= 22 and len(node.take(f"bert@{D}")) == taken, f"{taken} taken")
+	require(taken >= 15 and len(node.take(f"bert@{D}")) == taken, f"{taken} taken")
 
 
 def strict_end(node):
