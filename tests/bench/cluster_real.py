@@ -77,9 +77,10 @@ def footprint_read(node):
 
 
 def victims_choose(status, count):
-	"""Yields the names of that many nodes of which no two share a shard. Taking the newest spares the root group."""
+	"""Yields the names of that many leaders of which no two share a shard. Taking the newest spares the root group."""
 	holders = [{replica["node"] for replica in shard["replicas"]} for shard in status["shards"]]
-	newest = [row["name"] for row in sorted(status["nodes"], key=lambda row: -row["id"])]
+	leaders = {shard["leader"] for shard in status["shards"]}  # even in a balanced cluster, a node may lead none
+	newest = [row["name"] for row in sorted(status["nodes"], key=lambda row: -row["id"]) if row["name"] in leaders]
 	for names in itertools.combinations(newest, count):
 		if all(len(group.intersection(names)) <= 1 for group in holders):
 			yield names
@@ -163,7 +164,7 @@ class RealCluster:
 		status = self.nodes[0].status()
 		names = next(victims_choose(status, count), None)
 		if not names:
-			raise Failure(f"any {count} nodes include two of one shard")
+			raise Failure(f"any {count} leaders include two of one shard")
 		accounts = self.cluster.accounts_add("archive", *itertools.chain(*(accounts_find(status, name) for name in names)))
 		victims = [node for node in self.nodes if node.name in names]
 		load = Load(list(self.nodes), accounts, os.path.join(self.cluster.directory, "history"), 1, sharded=True)
@@ -193,8 +194,6 @@ class RealCluster:
 def accounts_find(status, name):
 	"""Returns names of accounts in the shards that the node leads."""
 	ranges = [(shard["first"], shard["last"]) for shard in status["shards"] if shard["leader"] == name]
-	if not ranges:
-		raise Failure(f"{name} leads no shard of a balanced cluster")
 	users = (f"{name}-{number}" for number in itertools.count())
 	inside = (user for user in users if any(first <= bucket(f"{user}@{DOMAIN}") <= last for first, last in ranges))
 	return itertools.islice(inside, CHECKED_ACCOUNTS)
