@@ -28,7 +28,7 @@ class Line:
 		self.socket.settimeout(LIMIT)
 		self.socket.bind((BALANCER if proxied else source, 0))
 		self.file = self.socket.makefile("rb")
-		with contextlib.suppress(ConnectionResetError):  # a refusal can overtake the end of connect()
+		with contextlib.suppress(ConnectionResetError, BrokenPipeError):  # a refusal can overtake the end of connect()
 			self.socket.connect(("127.0.0.1", node.ports[listener]))
 		if proxied:
 			self.send(f"PROXY TCP6 {source} ::1 40000 25")
