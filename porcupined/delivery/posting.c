@@ -17,6 +17,8 @@
 #define BATCH_MAX 2048u      /* look-ups whose results are in memory at once */
 #define THREADS_MAX 32u      /* that wait for other nodes during a batch */
 #define LOOKUPS_PER_THREAD 8 /* below which a further thread does not pay */
+/* A full account still learns that its mail has failed; but anyone can provoke a bounce to it, so there is a bound. */
+#define NULL_SENDER_GRACE (16u << 20)
 
 struct posting {
 	struct node *node;
@@ -64,6 +66,41 @@ void posting_free(struct posting **posting)
 
 /* ---- recipients ---- */
 
+/* Clears target->full if the account is within the grace. Returns 0 or -errno. */
+static int target_grant_grace(const struct posting *posting, struct mail_target *target, const char *address)
+{
+	struct store_account account;
+	struct mail_account find = { .address = address, .account = &account };
+	struct mail_usage usage = { .account = &account };
+
+	if (mail_account(posting->node->mail, &find) != MAIL_DONE)
+		return find.call.error;
+	usage.quota = account.quota ? account.quota : posting->rules->quota;
+	if (usage.quota && usage.quota <= UINT64_MAX - NULL_SENDER_GRACE)
+		usage.quota += NULL_SENDER_GRACE;
+	if (mail_usage(posting->node->mail, &usage) != MAIL_DONE)
+		return usage.call.error;
+	target->full = usage.full;
+	return 0;
+}
+
+static void lookup_grant_grace(const struct posting *posting, struct recipient *found)
+{
+	struct mail_target *rows = (struct mail_target *)(void *)found->targets.rows.data;
+	const char *texts = (const char *)found->targets.texts.data;
+
+	if (found->reason != SMTP_REASON_NONE && found->reason != SMTP_REASON_OVER_QUOTA)
+		return;
+	for (size_t i = 0; i < found->targets.rows.len / sizeof(*rows); i++) {
+		if (rows[i].full && target_grant_grace(posting, &rows[i], texts + rows[i].address)) {
+			found->reason = SMTP_REASON_STORAGE;
+			return;
+		}
+		if (!rows[i].full)
+			found->reason = SMTP_REASON_NONE;
+	}
+}
+
 static void lookup_run(const struct posting *posting, const struct posting_recipient *recipient, struct lookup *lookup)
 {
 	const char *at = strrchr(recipient->address, '@');
@@ -74,11 +111,13 @@ static void lookup_run(const struct posting *posting, const struct posting_recip
 	lookup->found.mail = posting->node->mail;
 	lookup->found.rules = posting->rules;
 	lookup->found.resolve.sender = recipient->sender;
-	lookup->found.ignores_quota = !*recipient->sender;
+	lookup->found.ignores_quota = recipient->ignores_quota;
 	if (lookup->local)
 		recipient_find(&lookup->found, &lookup->path, 0);
 	else
 		lookup->found.reason = SMTP_REASON_STORAGE;
+	if (!*recipient->sender)
+		lookup_grant_grace(posting, &lookup->found);
 }
 
 static int lookup_take(struct posting *posting, const struct posting_recipient *recipient, const struct lookup *lookup)

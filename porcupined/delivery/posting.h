@@ -20,6 +20,7 @@ struct posting_recipient {
 	const char *sender;  /* the return path; "" is null */
 	const char *fields;  /* this recipient's own, as in struct queue_entry; may be NULL */
 	struct smtp_dsn dsn; /* ret and envid of the first recipient count for all */
+	bool ignores_quota;  /* only for mail whose amount has a bound of its own */
 };
 
 struct posting_message {
@@ -35,7 +36,7 @@ int posting_new(struct node *node, const struct rules *rules, struct posting **o
 void posting_free(struct posting **posting);
 /*
  * Returns 0; -ENOENT for an unknown local address or -EDQUOT for a full one, which leave the posting usable; -E2BIG; or the
- * error of a look-up. Mail with the null sender is stored over quota.
+ * error of a look-up. For mail with the null sender, an account is full only at 16 MiB over its quota.
  */
 int posting_add(struct posting *posting, const struct posting_recipient *recipient);
 /* The same with overlapping look-ups. results (optional) gets 0, -ENOENT or -EDQUOT for each; other errors are returned. */

@@ -135,11 +135,23 @@ static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
 	return queue_report_append(out, &report);
 }
 
+/* Whether a job delivers the DSN: it runs scripts, and decides how far an account may exceed its quota. */
+static bool dsn_needs_job(const struct dsn *dsn)
+{
+	size_t n;
+	const struct mail_target *targets = mail_targets_get(&dsn->targets, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].full)
+			return true;
+	return dsn->envelope.scripted;
+}
+
 static int dsn_spool(struct dsn *dsn)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct node *node = dsn->outbound->node;
-	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn->envelope.scripted };
+	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn_needs_job(dsn) };
 	const char *author = strrchr(dsn->outbound->rules->postmaster, '@');
 	int ret = dsn_format(dsn, &text);
 
@@ -164,7 +176,7 @@ static int dsn_spool(struct dsn *dsn)
 
 void dsn_trace(const struct dsn *dsn)
 {
-	const bool delivered = dsn->sender.local && !dsn->envelope.scripted;
+	const bool delivered = dsn->sender.local && !dsn_needs_job(dsn);
 
 	if (dsn->submit->body)
 		trace_event(dsn->outbound->node->trace,
@@ -270,6 +282,8 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 	}
 	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };
 	dsn->sender.targets = &dsn->targets;
+	dsn->sender.check_quota = true;
+	dsn->sender.default_quota = dsn->outbound->rules->quota;
 	dsn->sender.call.error = sender_parse(dsn, at);
 	dsn->sender.local_part = dsn->local_part;
 	if (dsn->sender.call.error || mail_resolve(dsn->outbound->node->mail, &dsn->sender) != MAIL_PENDING)

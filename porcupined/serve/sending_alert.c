@@ -73,15 +73,20 @@ static int property_ignore(const struct store_property *property, void *arg)
 	return 0;
 }
 
-/* The postmaster of the account's domain, and the site's. One mailbox that is both gets one copy. */
+/*
+ * The postmaster of the account's domain, and the site's. One mailbox that is both gets one copy. An attacker must not
+ * silence the alert by filling that mailbox first.
+ */
 static int alert_address(const struct alert *alert, struct posting *posting)
 {
 	char address[STORE_ADDRESS_MAX];
+	struct posting_recipient recipient = { .address = address, .sender = "", .ignores_quota = true };
 	int domain, site;
 
 	snprintf(address, sizeof(address), "postmaster%s", strrchr(alert->account.address, '@'));
-	domain = posting_add(posting, &(struct posting_recipient){ .address = address, .sender = "" });
-	site = posting_add(posting, &(struct posting_recipient){ .address = "postmaster", .sender = "" });
+	domain = posting_add(posting, &recipient);
+	recipient.address = "postmaster";
+	site = posting_add(posting, &recipient);
 	return site ? domain : 0;
 }
 
