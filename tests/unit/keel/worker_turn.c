@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Turns in a worker pool. A job that waits for another one here ends only if the pool gives that one its turn. */
+#include <dirent.h>
 #include <event2/event.h>
 #include <event2/thread.h>
 #include <semaphore.h>
@@ -104,6 +105,14 @@ static void entries_wait(unsigned n)
 		sem_wait(&entered);
 }
 
+/* Each queue that can use a slot gets about as many turns meanwhile. */
+static void rounds_wait(unsigned n)
+{
+	while (--n)
+		submit(9, KEEL_WORKER_QUICK, run_short);
+	task_wait(submit(9, KEEL_WORKER_QUICK, run_short));
+}
+
 START_TEST(one_owner_leaves_a_slot)
 {
 	for (int i = 0; i < 20; i++)
@@ -121,6 +130,7 @@ START_TEST(long_jobs_of_many_owners_give_way)
 	entries_wait(5 * 16);
 	for (int kind = 0; kind < KEEL_WORKER_KINDS; kind++)
 		task_wait(submit(9, (enum keel_worker_kind)kind, run_short));
+	rounds_wait(40);
 	/* An owner's paused jobs are bounded, and with them its threads. */
 	ck_assert_uint_ge(keel_worker_waiting(pool, KEEL_WORKER_QUICK), 200 - 5 * (16 + SLOTS));
 }
@@ -140,8 +150,45 @@ START_TEST(waiting_jobs_of_one_owner_leave_spare_threads)
 	for (int i = 0; i < 300; i++)
 		submit(1, KEEL_WORKER_QUICK, run_away);
 	entries_wait(64);
-	task_wait(submit(2, KEEL_WORKER_QUICK, run_short));
+	rounds_wait(10);
 	ck_assert_uint_eq(keel_worker_waiting(pool, KEEL_WORKER_QUICK), 300 - 64);
+}
+END_TEST
+
+static size_t threads_count(void)
+{
+	DIR *directory = opendir("/proc/self/task");
+	size_t n = 0;
+
+	ck_assert_ptr_nonnull(directory);
+	for (const struct dirent *entry; (entry = readdir(directory));)
+		n += *entry->d_name != '.';
+	closedir(directory);
+	return n;
+}
+
+static void burst_run(void)
+{
+	const size_t first = n_tasks;
+
+	for (int i = 0; i < 40; i++)
+		submit(1, KEEL_WORKER_QUICK, run_away);
+	entries_wait(40);
+	for (int i = 0; i < 40; i++)
+		sem_post(&gate);
+	for (size_t i = first; i < n_tasks; i++)
+		task_wait(&tasks[i]);
+}
+
+START_TEST(spare_threads_end_after_a_burst)
+{
+	const size_t before = threads_count();
+
+	burst_run();
+	while (threads_count() > before)
+		usleep(100000);
+	ck_assert_uint_eq(threads_count(), before);
+	burst_run();
 }
 END_TEST
 
@@ -177,6 +224,7 @@ int main(void)
 	tcase_add_test(tc, long_jobs_of_many_owners_give_way);
 	tcase_add_test(tc, an_owners_short_job_passes_its_long_ones);
 	tcase_add_test(tc, waiting_jobs_of_one_owner_leave_spare_threads);
+	tcase_add_test(tc, spare_threads_end_after_a_burst);
 	tcase_add_loop_test(tc, a_backlog_does_not_delay_others, 0, 5);
 	return suite_run("worker_turn", tc);
 }

@@ -20,6 +20,7 @@
 #include "tools/lib/keel/thread.h"
 
 #define TURN_US 2000
+#define SPARE_IDLE_MS 5000 /* after which a spare thread ends */
 #define BUCKET_BITS 8
 #define OWNER_JOBS_MAX 64   /* that have a thread */
 #define OWNER_PAUSED_MAX 16 /* with so many, the owner's further jobs do not start */
@@ -75,6 +76,8 @@ struct keel_worker_pool {
 	size_t slow;    /* of these, those that are not quick */
 	size_t paused;
 	size_t starting; /* threads that have not looked for a job yet */
+	bool has_retired;
+	pthread_t retired; /* the last thread to end early; the next one joins it */
 	size_t started;
 	pthread_t threads[];
 };
@@ -294,6 +297,41 @@ static void pool_wake_idle(struct keel_worker_pool *pool)
 		pthread_cond_signal(&STAILQ_FIRST(&pool->idle)->wake);
 }
 
+/* Returns with a job, at the pool's end, or with false if the thread is a spare one that has been idle for long. */
+static bool worker_wait(struct worker *worker)
+{
+	struct keel_worker_pool *pool = worker->pool;
+	struct timespec deadline = { 0 };
+	bool expired = false;
+
+	while (!worker->job && !pool_has_ended(pool)) {
+		if (pool->started <= pool->n || pool->ending) {
+			pthread_cond_wait(&worker->wake, &pool->lock);
+			continue;
+		}
+		if (expired)
+			return false;
+		if (!deadline.tv_sec)
+			deadline = keel_clock_deadline(CLOCK_MONOTONIC, SPARE_IDLE_MS);
+		expired = pthread_cond_clockwait(&worker->wake, &pool->lock, CLOCK_MONOTONIC, &deadline) == ETIMEDOUT;
+	}
+	return true;
+}
+
+/* Takes the calling thread out of the pool. Its predecessor has released the lock for good, so the join is short. */
+static void pool_retire(struct keel_worker_pool *pool)
+{
+	size_t i = 0;
+
+	while (!pthread_equal(pool->threads[i], pthread_self()))
+		i++;
+	pool->threads[i] = pool->threads[--pool->started];
+	if (pool->has_retired)
+		pthread_join(pool->retired, NULL);
+	pool->retired = pthread_self();
+	pool->has_retired = true;
+}
+
 static void *worker_run(void *arg)
 {
 	struct keel_worker_pool *pool = arg;
@@ -305,8 +343,8 @@ static void *worker_run(void *arg)
 	for (;;) {
 		STAILQ_INSERT_HEAD(&pool->idle, &worker, link);
 		pool_dispatch(pool);
-		while (!worker.job && !pool_has_ended(pool))
-			pthread_cond_wait(&worker.wake, &pool->lock);
+		if (!worker_wait(&worker))
+			pool_retire(pool);
 		if (!worker.job)
 			break;
 		pthread_mutex_unlock(&pool->lock);
@@ -321,7 +359,8 @@ static void *worker_run(void *arg)
 		queue_put(worker.queue);
 	}
 	STAILQ_REMOVE(&pool->idle, &worker, worker, link);
-	pool_wake_idle(pool);
+	if (pool->ending)
+		pool_wake_idle(pool);
 	pthread_mutex_unlock(&pool->lock);
 	pthread_cond_destroy(&worker.wake);
 	self = NULL;
@@ -433,6 +472,8 @@ void keel_worker_pool_free(struct keel_worker_pool **at)
 	pthread_mutex_unlock(&pool->lock);
 	for (size_t i = 0; i < pool->started; i++)
 		pthread_join(pool->threads[i], NULL);
+	if (pool->has_retired)
+		pthread_join(pool->retired, NULL);
 	pthread_mutex_destroy(&pool->lock);
 	free(pool);
 }
