@@ -10,6 +10,9 @@
 #define COMPRESS_LEVEL 3
 #define COMPRESS_WINDOW_BITS 14 /* with the memory level: 96 KiB instead of zlib's default of 256 */
 #define COMPRESS_MEMORY_LEVEL 6
+/* As zconf.h states them. */
+#define INFLATER_BYTES ((1u << MAX_WBITS) + (7u << 10))
+#define DEFLATER_BYTES ((1u << (COMPRESS_WINDOW_BITS + 2)) + (1u << (COMPRESS_MEMORY_LEVEL + 9)))
 
 struct compress *compress_new(void)
 {
@@ -37,6 +40,11 @@ void compress_free(struct compress **compress)
 	inflateEnd(&taken->inflater);
 	keel_buffer_free(&taken->plain);
 	free(taken);
+}
+
+size_t compress_memory(const struct compress *compress)
+{
+	return sizeof(*compress) + compress->plain.cap + INFLATER_BYTES + (compress->deflating ? DEFLATER_BYTES : 0);
 }
 
 int compress_input(struct compress *compress, const uint8_t **at, const uint8_t *end)

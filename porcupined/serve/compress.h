@@ -19,6 +19,8 @@ struct compress {
 /* Returns NULL if out of memory. */
 struct compress *compress_new(void);
 void compress_free(struct compress **compress);
+/* The bytes that it holds, with an estimate of zlib's. */
+size_t compress_memory(const struct compress *compress);
 /* Replaces plain by at most 64 KiB, inflated from *at. Returns 0, -EBADMSG or -ENOMEM. */
 int compress_input(struct compress *compress, const uint8_t **at, const uint8_t *end);
 /* Deflates and flushes out from that offset on, in place. A failure is left in out->failed. */

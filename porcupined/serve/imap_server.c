@@ -2,9 +2,11 @@
 #include "porcupined/serve/imap_server.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 
 #include "porcupined/protocol/imap/imap.h"
+#include "porcupined/protocol/imap/progress.h"
 #include "porcupined/serve/compress.h"
 #include "porcupined/mail/fault_gate.h"
 #include "porcupined/serve/login.h"
@@ -22,6 +24,7 @@
 #define OUT_KEPT (64u << 10) /* octets of memory a session keeps between two answers of a worker */
 #define ATTEMPTS_MAX 16u     /* pipelined commands that the loop answers before it serves other sessions */
 #define INPUT_STEP 4096u     /* octets of pipelined commands between two looks at the output */
+#define PROBE_US 1000000u    /* between two writes to a client that may have gone */
 
 /* Wakes an idling session from a thread of the store. It outlives the session if it is under way when that ends. */
 struct waker {
@@ -49,6 +52,7 @@ struct imap_server {
 	struct compress *compress; /* after COMPRESS */
 	size_t sealed;             /* bytes of the loop's output that are ready for the wire */
 	bool yield;                /* other sessions run before more input is inflated */
+	uint64_t probe_time;       /* monotonic microseconds; 0 until the client has ended its input */
 };
 
 static struct imap_server *server_of(struct connection *c)
@@ -204,8 +208,13 @@ static bool login(struct imap_server *p, struct keel_buffer *out)
 
 static void memory_record(struct imap_server *p, size_t output)
 {
-	if (p->mail.memory.limit)
-		allowance_set(&p->mail.memory, imap_session_memory(p->session) + output);
+	size_t bytes = output;
+
+	if (!p->mail.memory.limit)
+		return;
+	if (p->compress)
+		bytes += compress_memory(p->compress);
+	allowance_set(&p->mail.memory, imap_session_memory(p->session) + bytes);
 }
 
 static void run_work(struct keel_worker_job *job)
@@ -308,6 +317,28 @@ static bool command_start(struct imap_server *p, struct keel_buffer *out)
 	return true;
 }
 
+/*
+ * Between two slices of a search. A client that has closed its socket looks like one that has only shut down its sending
+ * side and waits for the result, until a write provokes a reset.
+ */
+static bool search_is_abandoned(struct imap_server *p, struct keel_buffer *out)
+{
+	struct pollfd peer = { .fd = p->c.fd, .events = POLLRDHUP };
+	uint64_t now;
+
+	if (!imap_session_searching(p->session) || poll(&peer, 1, 0) <= 0)
+		return false;
+	if (peer.revents & (POLLERR | POLLHUP))
+		return true;
+	now = keel_clock_us(CLOCK_MONOTONIC);
+	if (now < p->probe_time)
+		return false;
+	if (p->probe_time)
+		imap_session_progress(p->session, out);
+	p->probe_time = now + PROBE_US;
+	return false;
+}
+
 /* ---- changes from other nodes ---- */
 
 struct imap_sync {
@@ -408,6 +439,8 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 			/* connection_expire() passes over a session that waits, as this one would after every slice. */
 			if (p->c.revoked)
 				imap_session_expire(p->session, IMAP_REASON_REVOKED, out);
+			else if (search_is_abandoned(p, out))
+				return CONNECTION_CLOSE;
 			else if (command_start(p, out))
 				return CONNECTION_WAIT;
 			break;
@@ -481,15 +514,15 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 	}
 	p->sealed = 0;
 	/* while a worker has the session it is not looked at */
-	if (verdict != CONNECTION_WAIT) {
-		count_refusals(p);
-		memory_record(p, out->len + c->output.len);
-	}
 	idling = verdict != CONNECTION_WAIT && imap_session_idling(p->session);
 	if (idling)
 		keel_buffer_free(&p->out);
 	if (idling && p->compress)
 		compress_trim(p->compress);
+	if (verdict != CONNECTION_WAIT) {
+		count_refusals(p);
+		memory_record(p, out->len + c->output.len);
+	}
 	if (p->waker)
 		atomic_store(&p->waker->idling, idling);
 	return verdict;

@@ -6,6 +6,7 @@
 
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/incoming.h"
+#include "porcupined/serve/user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -34,6 +35,17 @@ static void scripts_done(struct keel_worker_job *job)
 	incoming_resume(scripts->in);
 }
 
+/* The account whose script could not run on the loop. */
+static uint64_t scripts_owner(const struct incoming_scripts *scripts)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(scripts->filter.envelope, &n);
+
+	if (scripts->filter.next >= n)
+		return 0;
+	return user_owner(&(struct store_account){ .id = rows[scripts->filter.next].account });
+}
+
 /* Returns false if the node is stopping. */
 static bool scripts_submit(struct incoming_scripts *scripts, void (*run)(struct keel_worker_job *job))
 {
@@ -42,6 +54,7 @@ static bool scripts_submit(struct incoming_scripts *scripts, void (*run)(struct 
 	if (!loop->node->script_workers)
 		return false;
 	scripts->job = (struct keel_worker_job){ .run = run, .done = scripts_done, .back = loop->box };
+	scripts->job.owner = scripts_owner(scripts);
 	keel_worker_submit(loop->node->script_workers, KEEL_WORKER_QUICK, &scripts->job);
 	return true;
 }

@@ -28,6 +28,11 @@ static void content_reset(struct imap_content *c)
 	c->has_head = c->has_fields = c->has_structure = c->detailed = false;
 }
 
+size_t imap_content_memory(const struct imap_content *c)
+{
+	return c->head.cap + c->fields.cap + c->structure.parts.cap + c->structure.kept.cap;
+}
+
 void imap_content_free(struct imap_content *c)
 {
 	content_reset(c);

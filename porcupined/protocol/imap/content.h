@@ -38,6 +38,7 @@ void imap_content_init(struct imap_content *c, const struct imap_backend *backen
 /* Another message; what was known of the last one is forgotten, but for read and error. */
 void imap_content_set(struct imap_content *c, const struct imap_message *message);
 void imap_content_free(struct imap_content *c);
+size_t imap_content_memory(const struct imap_content *c);
 /* Each: 0 or what the backend says. */
 int imap_content_detail(struct imap_content *c);
 int imap_content_head(struct imap_content *c);

@@ -21,6 +21,15 @@ void imap_fetching_end(struct imap_session *s)
 	s->fetching = NULL;
 }
 
+size_t imap_fetching_memory(const struct imap_session *s)
+{
+	const struct imap_fetching *f = s->fetching;
+
+	if (!f)
+		return 0;
+	return f->attributes.cap + f->names.cap + f->part.decoded.cap + imap_content_memory(&f->content);
+}
+
 /* ---- \Seen ------------------------------------------------------------------------------------------------------ */
 
 /* Marks this message and the next ones that are asked for. If that fails they are read all the same. */

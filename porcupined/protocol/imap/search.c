@@ -4,6 +4,7 @@
 
 #include "porcupined/protocol/imap/key.h"
 #include "porcupined/protocol/imap/match.h"
+#include "porcupined/protocol/imap/progress.h"
 #include "porcupined/protocol/imap/result.h"
 #include "porcupined/protocol/imap/sort.h"
 #include "porcupined/protocol/imap/thread.h"
@@ -57,7 +58,8 @@ size_t imap_searching_memory(const struct imap_session *s)
 	if (!q)
 		return 0;
 	return q->keys.cap + q->item.cap + q->order.keys.cap + q->order.ends.cap + q->order.ranks.cap +
-	       q->order.spare.cap + q->threads.messages.cap + q->threads.nodes.cap + q->threads.table.cap;
+	       q->order.spare.cap + q->threads.messages.cap + q->threads.nodes.cap + q->threads.table.cap +
+	       imap_content_memory(&q->content);
 }
 
 /* ---- one message ------------------------------------------------------------------------------------------- */
@@ -297,6 +299,21 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q)
 			return q->content.error;
 	}
 	return s->next < n;
+}
+
+bool imap_session_searching(const struct imap_session *s)
+{
+	size_t n;
+
+	if (!s->searching)
+		return false;
+	imap_view_entries(&s->view, &n);
+	return s->next < n;
+}
+
+void imap_session_progress(const struct imap_session *s, struct keel_buffer *out)
+{
+	imap_untagged(out, "OK Still searching");
 }
 
 static int matches_report(struct imap_session *s, struct imap_searching *q, struct keel_buffer *out)

@@ -229,6 +229,7 @@ bool imap_entry_has_keyword(const struct imap_session *s, const struct imap_entr
 void imap_fetching_end(struct imap_session *s);
 void imap_searching_end(struct imap_session *s);
 void imap_listing_end(struct imap_session *s);
+size_t imap_fetching_memory(const struct imap_session *s);
 size_t imap_searching_memory(const struct imap_session *s);
 size_t imap_listing_memory(const struct imap_session *s);
 

@@ -327,6 +327,18 @@ START_TEST(a_search_that_needs_memory_is_refused_at_the_limit)
 }
 END_TEST
 
+START_TEST(the_state_of_a_fetch_counts_as_memory)
+{
+	text_add("A: 123456789\r\n", 15000);
+	text_add("\r\ntext\r\n", 1);
+	inbox_open(1);
+	memory_peak = 0;
+	say("a FETCH 1 (ENVELOPE BODY.PEEK[HEADER.FIELDS (B)] BODY.PEEK[])\r\n");
+	ck_assert_uint_gt(memory_peak, 200000);
+	ck_assert_uint_lt(imap_session_memory(session), 20000);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -342,5 +354,6 @@ int main(void)
 	tcase_add_test(tc, changes_in_slices_keep_a_partial_done);
 	tcase_add_test(tc, store_of_many_keywords_comes_in_slices);
 	tcase_add_test(tc, a_search_that_needs_memory_is_refused_at_the_limit);
+	tcase_add_test(tc, the_state_of_a_fetch_counts_as_memory);
 	return suite_run("imap_limit", tc);
 }
