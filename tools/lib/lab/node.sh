@@ -72,8 +72,9 @@ settings_print() {
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
 	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
-		reserved_connections = 100; login_timeout = 60; least_rate = 500; };
-	trace = { path = "$directory/trace"; };
+		reserved_connections = 100; login_timeout = 60; least_rate = 500; memory_per_user = "512M";
+		outside_recipients_per_hour = 1500; outside_recipients_per_day = 3000; };
+	trace = { path = "$directory/trace"; expunges = true; };
 	control = { path = "$directory/run/control"; };
 	sendmail = { listen = [ "unix:$directory/run/submit" ]; };
 	smtp = { listen = [ "127.0.0.1:$(node_port "$1" smtp)" ]; dsn = true; };
