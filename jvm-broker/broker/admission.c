@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/admission.h"
 
+#include <event2/bufferevent.h>
+#include <event2/http.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -9,13 +11,17 @@
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 
 /* A download also has its file open; the rest is for the cache, upstream and the operator. */
 #define DESCRIPTORS_PER_CONNECTION 3
+#define DESCRIPTORS_PER_MONITOR 16
 
 struct admission {
 	struct keel_http_admission *connections;
+	struct keel_http_admission *monitors; /* apart, so that /health answers when the others are full */
+	struct evhttp *metrics;
 	struct keel_share_pool requests;
 	struct keel_networks trusted;
 };
@@ -46,6 +52,20 @@ static bool client_identify(void *arg, struct in6_addr *address)
 struct bufferevent *admission_watch(struct admission *admission, struct evhttp *http, struct bufferevent *stream)
 {
 	return keel_http_admission_watch(admission->connections, http, stream);
+}
+
+static struct bufferevent *monitor_stream_alloc(struct event_base *base, void *arg)
+{
+	const struct admission *admission = arg;
+
+	return keel_http_admission_watch(admission->monitors, admission->metrics,
+					 keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE)));
+}
+
+void admission_watch_metrics(struct admission *admission, struct evhttp *http)
+{
+	admission->metrics = http;
+	evhttp_set_bevcb(http, monitor_stream_alloc, admission);
 }
 
 enum keel_share_verdict admission_ticket_get(struct admission *admission, struct admission_ticket *ticket,
@@ -100,12 +120,16 @@ void admission_configure(struct admission *admission, const struct broker_settin
 {
 	struct keel_http_limits limits = { .client_max = settings->client_connections,
 					   .rate = { settings->least_rate, settings->rate_grace * 1000 } };
+	struct keel_http_limits monitors = { .oldest_yields = true };
 	struct rlimit files;
 
 	admission->requests.total_max = settings->waiting;
 	admission->requests.client_max = settings->client_requests;
-	if (settings->client_connections && !getrlimit(RLIMIT_NOFILE, &files))
+	if (settings->client_connections && !getrlimit(RLIMIT_NOFILE, &files)) {
 		limits.total_max = files.rlim_cur / DESCRIPTORS_PER_CONNECTION;
+		monitors.total_max = files.rlim_cur / DESCRIPTORS_PER_MONITOR;
+	}
+	keel_http_admission_configure(admission->monitors, &monitors);
 	keel_http_admission_configure(admission->connections, &limits);
 	keel_networks_free(&admission->trusted);
 	keel_networks_parse(settings->trusted_networks, &admission->trusted, NULL, NULL);
@@ -119,7 +143,9 @@ struct admission *admission_alloc(struct event_base *base)
 	if (!admission)
 		return NULL;
 	admission->connections = keel_http_admission_alloc(base, &policy);
-	if (!admission->connections || getentropy(&admission->requests.seed, sizeof(admission->requests.seed)))
+	admission->monitors = keel_http_admission_alloc(base, &policy);
+	if (!admission->connections || !admission->monitors ||
+	    getentropy(&admission->requests.seed, sizeof(admission->requests.seed)))
 		admission_free(&admission);
 	return admission;
 }
@@ -131,6 +157,7 @@ void admission_free(struct admission **at)
 	if (!admission)
 		return;
 	keel_http_admission_free(&admission->connections);
+	keel_http_admission_free(&admission->monitors);
 	keel_networks_free(&admission->trusted);
 	free(admission);
 }

@@ -24,6 +24,8 @@ void admission_configure(struct admission *admission, const struct broker_settin
 /* As keel_http_admission_watch(). */
 struct bufferevent *admission_watch(struct admission *admission, struct evhttp *http, struct bufferevent *stream);
 
+/* Bounds the connections of the metrics' server, which must be freed before the admission. */
+void admission_watch_metrics(struct admission *admission, struct evhttp *http);
 /* If limits.waiting is reached, a download of a client that has more than this one is aborted. */
 enum keel_share_verdict admission_ticket_get(struct admission *admission, struct admission_ticket *ticket,
 					     const char *address);

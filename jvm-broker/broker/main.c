@@ -289,10 +289,10 @@ static void on_end(struct keel_service *service, void *state)
 	if (b->box)
 		keel_post_box_run(b->box);
 	keel_control_free(&b->control);
+	keel_http_free(b->metrics);
 	server_free(&b->server);
 	console_free(&b->console);
 	central_free(&b->central);
-	keel_http_free(b->metrics);
 	keel_post_box_free(&b->box);
 	orders_free(&b->orders);
 	site_put(&b->site);

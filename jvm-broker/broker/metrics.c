@@ -107,6 +107,7 @@ int metrics_serve(struct event_base *base, int fd, struct cache *cache, struct s
 		keel_http_free(http);
 		return -ENOMEM;
 	}
+	server_watch_metrics(server, http);
 	*out = http;
 	return 0;
 }

@@ -528,6 +528,11 @@ void server_set_site(struct server *server, const struct broker_settings *s, str
 	admission_configure(server->admission, s);
 }
 
+void server_watch_metrics(struct server *server, struct evhttp *http)
+{
+	admission_watch_metrics(server->admission, http);
+}
+
 const char *server_find_problem(const struct server *server)
 {
 	return server->stopping ? "the broker is stopping" : admission_find_problem(server->admission);
