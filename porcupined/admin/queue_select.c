@@ -100,11 +100,15 @@ static bool address_has_domain(const char *address, const char *domain)
 
 static bool sender_matches(const char *wanted, const char *sender)
 {
+	const size_t len = strlen(sender);
+
 	if (!wanted)
 		return true;
 	if (*wanted == '@')
 		return address_has_domain(sender, wanted + 1);
-	return !strcasecmp(wanted, *sender ? sender : "<>");
+	if (*wanted == '<')
+		return !strncasecmp(wanted + 1, sender, len) && !strcmp(wanted + 1 + len, ">");
+	return !strcasecmp(wanted, sender);
 }
 
 enum match { MATCH_NO, MATCH_YES, MATCH_OTHER_ACCOUNT, MATCH_GONE };

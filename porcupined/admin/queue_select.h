@@ -10,7 +10,7 @@ struct queue_selection {
 	uint64_t entry;
 	char domain[256];                /* of the recipient */
 	char account[STORE_ADDRESS_MAX]; /* canonical; it need not exist */
-	const char *sender;              /* an address, "@DOMAIN" or "<>"; borrowed from the request, or NULL */
+	const char *sender;              /* "ADDRESS", "<ADDRESS>", "@DOMAIN" or "<>"; borrowed, or NULL */
 };
 
 /* A zeroed one is empty. */

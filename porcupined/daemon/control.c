@@ -136,6 +136,40 @@ static bool order_is_status(const struct order *order)
 	return !strcmp(order->verb->name, "cluster.status");
 }
 
+/* Appends the entries that a request selects in the queue, as porcupinectl spells them. */
+static void selection_describe(json_t *request, struct keel_buffer *out)
+{
+	static const char *const options[] = { "account", "sender" };
+	const json_int_t entry = json_integer_value(json_object_get(request, "entry"));
+
+	if (entry > 0)
+		keel_buffer_printf(out, "%s%" JSON_INTEGER_FORMAT, out->len ? " " : "", entry);
+	for (size_t i = 0; i < KEEL_COUNT(options); i++) {
+		const char *value = json_string_value(json_object_get(request, options[i]));
+
+		if (value)
+			keel_buffer_printf(out, "%s--%s=%s", out->len ? " " : "", options[i], value);
+	}
+	if (!out->len)
+		keel_buffer_puts(out, "all");
+}
+
+static void order_log(const struct order *order)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer what = { 0 };
+	const char *object = json_string_value(json_object_get(order->request, "address"));
+
+	if (!object)
+		object = json_string_value(json_object_get(order->request, "domain"));
+	if (object)
+		keel_buffer_puts(&what, object);
+	if (!strncmp(order->verb->name, "queue.", strlen("queue.")))
+		selection_describe(order->request, &what);
+	object = keel_buffer_text(&what);
+	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", order->verb->name, "what", object ? object : "",
+		 NULL);
+}
+
 /* Main thread: answers and frees. */
 static void end_order(struct order *o)
 {
@@ -154,16 +188,8 @@ static void end_order(struct order *o)
 		keel_control_fail(o->call, "%s", why ? why : strerror(-o->ret));
 	else
 		keel_control_ok(o->call, keel_take(o->result));
-	if (!o->ret && !o->verb->is_long && !strstr(o->verb->name, ".list") && !strstr(o->verb->name, ".show")) {
-		const char *address = json_string_value(json_object_get(o->request, "address"));
-		const char *domain = json_string_value(json_object_get(o->request, "domain"));
-
-		keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", o->verb->name, "what",
-			 address  ? address
-			 : domain ? domain
-				  : "",
-			 NULL);
-	}
+	if (!o->ret && !o->verb->is_long && !strstr(o->verb->name, ".list") && !strstr(o->verb->name, ".show"))
+		order_log(o);
 	json_decref(o->request);
 	json_decref(o->result);
 	keel_buffer_free(&o->error);

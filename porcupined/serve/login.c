@@ -316,6 +316,14 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 	return ret;
 }
 
+/* For the operator. The client is not told of a suspension. */
+static const char *login_describe_failure(const struct login *l)
+{
+	if (l->found && (l->account.flags & STORE_ACCOUNT_SUSPENDED))
+		return "account suspended";
+	return l->repeated ? "wrong user or password, as before" : "wrong user or password";
+}
+
 void login_note(const struct login *l, const struct connection *c, int result, const char *why)
 {
 	if (!l->checked)
@@ -327,8 +335,7 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 		keel_count(&node_metric.logins_cached);
 	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);
-		login_trace(l, "login-failed",
-			    l->repeated ? "wrong user or password, as before" : "wrong user or password");
+		login_trace(l, "login-failed", login_describe_failure(l));
 	} else if (result) {
 		login_trace(l, "login-deferred", l->limit ? l->limit : why);
 	}

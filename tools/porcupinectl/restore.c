@@ -72,13 +72,17 @@ int restore_show(json_t *answer, FILE *out)
 	return count_of(answer, "messages_damaged") || count_of(answer, "damaged_segments") ? EXIT_DAMAGE : 0;
 }
 
-/* The hint goes to standard error, so that scripts read what they did before. */
+/* The hints go to standard error, so that scripts read what they did before. */
 int restore_show_user_removed(json_t *answer, FILE *out)
 {
 	const int status = show_removed(answer, out);
 
-	if (out == stdout && !fflush(out))
-		fprintf(stderr, "to undo this from a backup: porcupinectl restore DIR --account %s\n",
-			text_of(answer, "address"));
+	if (out != stdout || fflush(out))
+		return status;
+	fprintf(stderr, "to undo this from a backup: porcupinectl restore DIR --account %s\n",
+		text_of(answer, "address"));
+	fprintf(stderr,
+		"any queued mail is still sent, unless held; to delete it: porcupinectl queue remove --account=%s\n",
+		text_of(answer, "address"));
 	return status;
 }
