@@ -97,9 +97,21 @@ enum admission admission_start(struct connection *c, const struct sockaddr *peer
 	return client_count(c, 0) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
 }
 
-void admission_receive(struct connection *c, size_t bytes)
+/* IMAP does not answer an empty line, so one between a user's commands would look like the start of a transfer. */
+static bool input_is_keepalive(const struct connection *c, const uint8_t *input, size_t bytes)
 {
-	deadline_receive(c, bytes);
+	if (!c->user || c->deadline.reads)
+		return false;
+	for (size_t i = 0; i < bytes; i++)
+		if (input[i] != '\r' && input[i] != '\n')
+			return false;
+	return true;
+}
+
+void admission_receive(struct connection *c, const uint8_t *input, size_t bytes)
+{
+	if (!input_is_keepalive(c, input, bytes))
+		deadline_receive(c, bytes);
 	if (c->kind->secret || c->exempt)
 		return;
 	c->progress += bytes;

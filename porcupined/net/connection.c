@@ -314,7 +314,7 @@ static void take_input(struct connection *c)
 		}
 		/* Only now: bytes that never complete a TLS record must not keep the session. */
 		loop_touch(loop, c, (enum loop_list)c->list);
-		admission_receive(c, (size_t)n);
+		admission_receive(c, loop->input, (size_t)n);
 		keel_buffer_clear(&loop->out);
 		step(c, loop->input, loop->input + n);
 		if (c->kind->secret)
