@@ -19,6 +19,7 @@
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/health.h"
+#include "porcupined/daemon/known_clients.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
 #include "tools/lib/keel/endpoint.h"
@@ -219,6 +220,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 				 &error);
 	if (ret)
 		return services_fail("cannot start", ret, &error);
+	known_clients_load(node->tally, node->settings->store_path);
 	restart_pace(node);
 	message_charsets_hold(&node->charsets);
 	ret = services_start(node, &error);
@@ -290,6 +292,8 @@ static void on_end(struct keel_service *service, void *state)
 	restart_broke = node->broken;
 	services_halt(node);
 	control_stop(node);
+	if (node->mail)
+		known_clients_save(node->tally, node->settings->store_path);
 	services_free(node);
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);

@@ -208,6 +208,19 @@ void tally_raise(struct tally *tally, enum tally_kind kind, uint64_t key, uint64
 	pthread_mutex_unlock(&tally->lock);
 }
 
+void tally_visit(struct tally *tally, enum tally_kind kind, void (*visit)(void *arg, uint64_t key, uint64_t level),
+		 void *arg, uint64_t now)
+{
+	tally_lock(tally, now);
+	for (size_t i = 0; tally->tables[kind] && i < table_sizes[kind]; i++) {
+		const struct bucket *bucket = &tally->tables[kind][i];
+
+		if (bucket->empty_us > tally->now_us)
+			visit(arg, bucket->key, bucket->empty_us - tally->now_us);
+	}
+	pthread_mutex_unlock(&tally->lock);
+}
+
 void tally_flush(struct tally *tally)
 {
 	pthread_mutex_lock(&tally->lock);

@@ -5,7 +5,7 @@
  * the depth is the period.
  *
  * A change reaches the other nodes within TALLY_DELAY_MS, so together they can overshoot a depth; the excess stays in
- * the bucket as a debt. Nothing is stored: a node that starts gets the levels from its peers. Each kind has a table of
+ * the bucket as a debt. It stores nothing: a node that starts gets the levels from its peers. Each kind has a table of
  * fixed size, in which the lowest levels give way.
  *
  * Thread-safe; no call blocks or fails. 'now' is CLOCK_MONOTONIC_COARSE in milliseconds.
@@ -48,6 +48,9 @@ bool tally_take(struct tally *tally, enum tally_kind kind, uint64_t key, uint64_
 void tally_add(struct tally *tally, enum tally_kind kind, uint64_t key, int64_t amount, uint64_t now);
 /* Raises the level to at least 'level'. Several nodes that do so do not add up. */
 void tally_raise(struct tally *tally, enum tally_kind kind, uint64_t key, uint64_t level, uint64_t now);
+/* Calls visit() for each level above 0, under the tally's lock. It reads the whole table. */
+void tally_visit(struct tally *tally, enum tally_kind kind, void (*visit)(void *arg, uint64_t key, uint64_t level),
+		 void *arg, uint64_t now);
 /* Sends the changes so far within milliseconds. That costs a frame to every node. */
 void tally_flush(struct tally *tally);
 /* False on a lone node. */

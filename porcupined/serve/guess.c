@@ -112,7 +112,7 @@ void guess_init(struct guess *guess, struct tally *tally, const struct guess_req
 	known = tally_level(tally, TALLY_KNOWN_CLIENT, guess->known_key, now) > 0;
 	if (request->trusted) {
 		client ^= account;
-		/* Its own limit bounds it, and it must work after a restart has forgotten the known clients. */
+		/* Its own limit bounds it, and it must work after a crash has lost the known clients. */
 		known |= per_client > 0;
 	}
 	guess->bounds[GUESS_CLIENT] = (struct guess_bound){ client, per_client, per_client > 0 };
