@@ -74,14 +74,15 @@ static NAT64_INLINE enum nat64_verdict mapt_default_to4(const struct nat64_confi
 
 /* ---- forwarding rules ---- */
 
-static NAT64_INLINE int mapt_forwards(const struct nat64_mapt_slot *slot)
+/* Only a CE has a basic rule, so a BR need not look at the slot. */
+static NAT64_INLINE int mapt_forwards(int is_edge, const struct nat64_mapt_slot *slot)
 {
-	return !slot->rule.end_user_length || slot->rule.mesh;
+	return !is_edge || !slot->rule.end_user_length || slot->rule.mesh;
 }
 
 /* NAT64_NOT_OURS: no forwarding rule has the address. */
-static NAT64_INLINE enum nat64_verdict mapt_rule_to6(const struct nat64_mapt *table, __be32 v4, enum mapt_port kind,
-						     __be16 port, struct nat64_in6 *v6)
+static NAT64_INLINE enum nat64_verdict mapt_rule_to6(const struct nat64_mapt *table, int is_edge, __be32 v4,
+						     enum mapt_port kind, __be16 port, struct nat64_in6 *v6)
 {
 	const __u32 address = __be32_to_cpu(v4);
 	const struct nat64_mapt_range *range = mapt_range_find(table, NAT64_MAPT_V4, address);
@@ -91,7 +92,7 @@ static NAT64_INLINE enum nat64_verdict mapt_rule_to6(const struct nat64_mapt *ta
 	if (!range)
 		return NAT64_NOT_OURS;
 	slot = &table->slot[range->rule];
-	if (!mapt_forwards(slot))
+	if (!mapt_forwards(is_edge, slot))
 		return NAT64_NOT_OURS;
 	if (kind != MAPT_PORT_KNOWN && slot->psid_bits)
 		return kind == MAPT_PORT_HIDDEN ? NAT64_FRAGMENT_UNKNOWN : NAT64_UNKNOWN_L4;
@@ -115,13 +116,14 @@ static NAT64_INLINE int mapt_address6_read(const struct nat64_mapt_slot *slot, c
 }
 
 /* RFC 7599 8.2, 8.3: the address and the port must be consistent. NAT64_NOT_OURS: no forwarding rule has it. */
-static NAT64_INLINE enum nat64_verdict mapt_rule_to4(const struct nat64_mapt *table, const struct nat64_in6 *v6,
-						     enum mapt_port kind, __be16 port, __be32 *v4)
+static NAT64_INLINE enum nat64_verdict mapt_rule_to4(const struct nat64_mapt *table, int is_edge,
+						     const struct nat64_in6 *v6, enum mapt_port kind, __be16 port,
+						     __be32 *v4)
 {
 	const struct nat64_mapt_slot *slot = mapt_slot_find(table, NAT64_MAPT_V6, mapt_address6_half(v6, 0));
 	__u32 psid;
 
-	if (!slot || !mapt_forwards(slot))
+	if (!slot || !mapt_forwards(is_edge, slot))
 		return NAT64_NOT_OURS;
 	if (!mapt_address6_read(slot, v6, v4, &psid))
 		return NAT64_MAP_SOURCE;
@@ -204,7 +206,7 @@ static NAT64_INLINE enum nat64_verdict mapt_customer_to6(const struct nat64_conf
 {
 	if (is_edge)
 		return mapt_own_to6(config->mapt, v4, kind, port, v6);
-	return mapt_rule_to6(config->mapt, v4, kind, *port, v6);
+	return mapt_rule_to6(config->mapt, is_edge, v4, kind, *port, v6);
 }
 
 static NAT64_INLINE enum nat64_verdict mapt_customer_to4(const struct nat64_config *config, int is_edge,
@@ -213,14 +215,14 @@ static NAT64_INLINE enum nat64_verdict mapt_customer_to4(const struct nat64_conf
 {
 	if (is_edge)
 		return mapt_own_to4(config->mapt, v6, kind, port, v4);
-	return mapt_rule_to4(config->mapt, v6, kind, *port, v4);
+	return mapt_rule_to4(config->mapt, is_edge, v6, kind, *port, v4);
 }
 
 static NAT64_INLINE enum nat64_verdict mapt_remote_to6(const struct nat64_config *config, int is_edge, __be32 v4,
 						       enum mapt_port kind, __be16 port, struct nat64_in6 *v6)
 {
 	if (is_edge) {
-		const enum nat64_verdict verdict = mapt_rule_to6(config->mapt, v4, kind, port, v6);
+		const enum nat64_verdict verdict = mapt_rule_to6(config->mapt, is_edge, v4, kind, port, v6);
 
 		if (verdict != NAT64_NOT_OURS)
 			return verdict;
@@ -236,7 +238,7 @@ static NAT64_INLINE enum nat64_verdict mapt_remote_to4(const struct nat64_config
 
 	if (!is_edge || verdict != NAT64_NOT_OURS)
 		return verdict;
-	return mapt_rule_to4(config->mapt, v6, kind, port, v4);
+	return mapt_rule_to4(config->mapt, is_edge, v6, kind, port, v4);
 }
 
 /* ---- one IP header. NAT64_NOT_OURS concerns only its destination. ---- */
@@ -363,8 +365,8 @@ NAT64_RARE enum nat64_verdict mapt_error_64(const struct nat64_config *config, c
 		verdict =
 			mapt_remote_to4(config, 1, &flow->outer.source.v6, MAPT_PORT_HIDDEN, 0, &map->outer.source.v4);
 	else
-		verdict =
-			mapt_rule_to4(config->mapt, &flow->outer.source.v6, MAPT_PORT_HIDDEN, 0, &map->outer.source.v4);
+		verdict = mapt_rule_to4(config->mapt, 0, &flow->outer.source.v6, MAPT_PORT_HIDDEN, 0,
+					&map->outer.source.v4);
 	if (verdict == NAT64_OK)
 		return NAT64_OK;
 	if (!config->error_pool4_count)
@@ -430,5 +432,5 @@ int nat64_mapt_needs_datagram(const struct nat64_config *config, const struct na
 	    (config->mapt->basic || mapt_default_to4(config, &flow->outer.destination.v6, &destination) != NAT64_OK))
 		return 0;
 	slot = mapt_slot_find(config->mapt, NAT64_MAPT_V4, __be32_to_cpu(destination));
-	return slot && slot->psid_bits && mapt_forwards(slot);
+	return slot && slot->psid_bits && mapt_forwards(config->mapt->basic != 0, slot);
 }
