@@ -98,10 +98,14 @@ static bool is_flood(__u32 source)
 }
 
 /* The last eighth of the ring is for label requests. */
+static __always_inline bool ring_has_room(void)
+{
+	return bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7;
+}
+
 static __always_inline bool record_is_admitted(const struct osnc_access_subject *subject, __u32 verdict)
 {
-	return (verdict != OSNC_ACCESS_REFUSED || !is_flood(subject ? subject->sid : 0)) &&
-	       bpf_ringbuf_query(&records, BPF_RB_AVAIL_DATA) < RECORDS_OCTETS / 8 * 7;
+	return (verdict != OSNC_ACCESS_REFUSED || !is_flood(subject ? subject->sid : 0)) && ring_has_room();
 }
 
 static __always_inline bool verdict_is_counted(__u32 verdict)
@@ -156,10 +160,16 @@ static __always_inline void decision_record(const struct osnc_access_decision *d
 static __always_inline void tell(const struct osnc_access_state *s, const struct osnc_access_subject *subject,
 				 __u32 target, __u32 operation, __u32 verdict, const char *function)
 {
-	struct osnc_access_decision decision = {
+	struct osnc_access_decision decision;
+
+	/* under a flood, most decisions end here */
+	if (!ring_has_room() && !verdict_is_counted(verdict)) {
+		count(OSNC_ACCESS_COUNT_LOST);
+		return;
+	}
+	decision = (struct osnc_access_decision){
 		OSNC_ACCESS_DECISION, subject ? subject->sid : 0, target, operation, verdict, s->generation, ""
 	};
-
 	if (function)
 		bpf_probe_read_kernel_str(decision.function, sizeof(decision.function), function);
 	decision_record(&decision, subject);

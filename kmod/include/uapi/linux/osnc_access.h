@@ -217,7 +217,7 @@ struct osnc_access_naming {
 struct osnc_access_decision {
 	__u32 event, source, target, operation, verdict, generation;
 	char function[OSNC_ACCESS_FUNCTION]; /* unused bytes are zero */
-};
+} __attribute__((aligned(8)));
 
 #define OSNC_MODULE_NAME_SIZE 56          /* with the NUL */
 #define OSNC_MODULE_DIGEST_SIZE 32        /* SHA-256 */
