@@ -11,7 +11,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
 
-#define COPY_BATCH 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
+#define COPY_ATOMIC_MAX 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
+#define COPY_BATCH 4000u       /* of a larger copy, which cannot be atomic anyway; other changes wait for each batch */
 
 /* Commits *txn unless building it failed with error; frees it either way. */
 static int txn_finish(struct store *store, struct store_txn **txn, int error)
@@ -71,6 +72,7 @@ static int messages_copy_batch(struct store *store, const struct mail_submit *re
 static int messages_copy(struct store *store, struct mail_submit *request)
 {
 	const size_t n = request->n_messages;
+	const size_t batch = n <= COPY_ATOMIC_MAX ? n : COPY_BATCH;
 	uint64_t bytes = 0;
 
 	for (size_t i = 0; i < n; i++) {
@@ -86,9 +88,8 @@ static int messages_copy(struct store *store, struct mail_submit *request)
 	if (request->command == MAIL_COPY && quota_exceeded(store, &request->account->id, request->quota, n, bytes))
 		return -EDQUOT;
 	/* Batches go in order, so that the UIDs of the copies rise. */
-	for (size_t first = 0; first < n; first += COPY_BATCH) {
-		const int ret =
-			messages_copy_batch(store, request, first, n - first < COPY_BATCH ? n - first : COPY_BATCH);
+	for (size_t first = 0; first < n; first += batch) {
+		const int ret = messages_copy_batch(store, request, first, n - first < batch ? n - first : batch);
 
 		/* Earlier batches stay, so a later failure is not a refusal. */
 		if (ret)
