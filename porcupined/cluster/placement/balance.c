@@ -18,10 +18,10 @@ static bool node_is_open(const struct survey *survey, const struct survey_node *
 	return survey_node_accepts(node) && !node->taken && node->copies < survey->policy->copies_per_node;
 }
 
-/* Twice the room below which a node is cramped. */
+/* Twice the room below which a node is cramped. A copy can arrive before a leaving replica has freed its space. */
 static bool node_stays_roomy(const struct survey_node *node, int64_t bytes)
 {
-	return node->room - bytes >= (node->bytes + bytes) / 5;
+	return node->room - node->freeing - bytes >= (node->bytes + bytes) / 5;
 }
 
 /* A copy from a leader that is about to hand over would be in vain. */

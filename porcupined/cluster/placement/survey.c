@@ -192,6 +192,7 @@ static void shard_charge_future(const struct survey_group *group)
 			node->pressure += strain;
 		} else if (replica->state == CLUSTER_REPLICA_LEAVING && replica->good) {
 			node->room += group->bytes;
+			node->freeing += group->bytes;
 			node->work -= group->rate * WORK_REPLICA;
 			node->pressure -= strain;
 		}
@@ -283,6 +284,8 @@ void cluster_survey_charge(const struct survey_group *group, struct survey_node 
 	node->weight += sign * group->weight;
 	node->bytes += sign * group->bytes;
 	node->room -= sign * group->bytes;
+	if (sign < 0)
+		node->freeing += group->bytes;
 	node->work += sign * group->rate * WORK_REPLICA;
 	node->pressure += sign * survey_node_strain(node, group->rate * WORK_REPLICA);
 }

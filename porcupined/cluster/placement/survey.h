@@ -37,6 +37,7 @@ struct survey_node {
 	int64_t weight;    /* of the replicas that are to stay */
 	int64_t bytes;     /* of those */
 	int64_t room;      /* free bytes, less those still to arrive */
+	int64_t freeing;   /* the part of 'room' that replicas still take, until they have left */
 	int64_t work;      /* of its replicas */
 	int64_t pressure;  /* see above */
 	int64_t work_cost; /* the pressure of 2^20 units of work */

@@ -378,6 +378,35 @@ START_TEST(small_disk_sheds_replicas)
 }
 END_TEST
 
+/* Four nodes are nearly full. One gives a large shard to a new node, and has that space only afterwards. */
+START_TEST(space_of_a_leaving_replica_is_not_given_away)
+{
+	struct model *model = model_settled(4, 0);
+	const struct cluster_shard *shard = model->map.shards;
+
+	model->policy.copies_per_node = 1;
+	model->policy.shards_per_node = 0;
+	model_load(model, MIB, 0);
+	model->bytes[shard->first] = 10000 * MIB;
+	model_report(model);
+	for (unsigned i = 0; i < 4; i++)
+		model->nodes[i].capacity -= model->nodes[i].report.free_bytes - MIB;
+	model_join(model, "");
+	for (unsigned round = 0; round < 20; round++) {
+		unsigned before[4];
+
+		for (unsigned i = 0; i < 4; i++)
+			before[i] = model_count_replicas(model, i);
+		model_run(model, 1);
+		for (unsigned i = 0; i < 4; i++)
+			if (model->nodes[i].report.free_bytes <= MIB)
+				ck_assert_uint_le(model_count_replicas(model, i), before[i]);
+	}
+	ck_assert_uint_gt(model_count_replicas(model, 4), 0);
+	model_free(model);
+}
+END_TEST
+
 START_TEST(bytes_are_balanced)
 {
 	struct model *model = model_settled(8, 0);
@@ -551,6 +580,7 @@ int main(void)
 	tcase_add_test(tc, outdated_report_completes_no_move);
 	tcase_add_test(tc, replicas_avoid_one_zone);
 	tcase_add_test(tc, small_disk_sheds_replicas);
+	tcase_add_test(tc, space_of_a_leaving_replica_is_not_given_away);
 	tcase_add_test(tc, bytes_are_balanced);
 	tcase_add_test(tc, slow_node_loses_work);
 	tcase_add_test(tc, slow_disk_loses_work);
