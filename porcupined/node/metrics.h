@@ -39,6 +39,11 @@
 	X(COUNTER,   milter_failed, "porcupined_milter_results_total", "result=\"failed\"", "Messages passed to a milter, by its answer.") \
 	X(COUNTER,   milter_junk, "porcupined_milter_spam_total", "action=\"junk\"", "Messages that a milter has marked as spam or quarantined.") \
 	X(COUNTER,   milter_held, "porcupined_milter_spam_total", "action=\"held\"", "Messages that a milter has marked as spam or quarantined.") \
+	X(GAUGE,     milters_down, "porcupined_milters_down", NULL, "Milters that did not answer the last probe.") \
+	X(COUNTER,   training_learned, "porcupined_spam_training_total", "result=\"learned\"", "Messages moved into or out of Junk, by the result of training rspamd with them.") \
+	X(COUNTER,   training_skipped, "porcupined_spam_training_total", "result=\"skipped\"", "Messages moved into or out of Junk, by the result of training rspamd with them.") \
+	X(COUNTER,   training_failed, "porcupined_spam_training_total", "result=\"failed\"", "Messages moved into or out of Junk, by the result of training rspamd with them.") \
+	X(GAUGE,     training_waiting, "porcupined_spam_training_waiting", NULL, "Messages that wait to be passed to rspamd's controller.") \
 	X(HISTOGRAM, milter,           "porcupined_milter_seconds", NULL, "Time that one milter takes for one message.") \
 	X(COUNTER,   scripts_run,      "porcupined_sieve_runs_total", "result=\"done\"", "Sieve scripts run at delivery, by result.") \
 	X(COUNTER,   scripts_failed,   "porcupined_sieve_runs_total", "result=\"failed\"", "Sieve scripts run at delivery, by result.") \

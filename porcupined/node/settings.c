@@ -218,6 +218,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Timeout of a milter's reply to a command before the end of the message." },
 	{ "milter.message_timeout", KEEL_SETTING_SECONDS, AT(milter_message_timeout), "2m", 1, 600, .flags = CLUSTER,
 	  .help = "Time that one milter may take for one message." },
+	{ "milter.rspamd_controller", KEEL_SETTING_STRING, AT(milter_rspamd_controller), "",
+	  .help = "Address of rspamd's controller, as HOST:PORT or unix:PATH, which learns from messages that users move into or out of Junk." },
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50, .flags = ALIKE,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it. A postmaster account accepts mail until it is 4 MiB over its quota." },
@@ -444,8 +446,11 @@ static int dashboard_check(const struct node_settings *s, struct keel_buffer *er
 
 static int milters_check(const struct node_settings *s, struct keel_buffer *error)
 {
+	char *const controller[] = { s->milter_rspamd_controller, NULL };
 	struct milters milters;
 
+	if (**controller && milters_parse(controller, &milters, "milter.rspamd_controller", error))
+		return 1;
 	return milters_parse(s->milter_inbound, &milters, "milter.inbound", error) ||
 	       milters_parse(s->milter_submission, &milters, "milter.submission", error);
 }

@@ -65,6 +65,7 @@ struct node_settings {
 	uint64_t queue_claim_timeout;
 
 	char **milter_inbound, **milter_submission;
+	char *milter_rspamd_controller;
 	int milter_on_failure; /* enum milter_failure */
 	uint64_t milter_connect_timeout, milter_command_timeout, milter_message_timeout;
 
