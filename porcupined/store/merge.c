@@ -97,6 +97,9 @@ static int output_add(struct merger *m, struct record record, const uint8_t *pay
 		footer_draft_init(&m->draft, m->segment->id);
 		m->draft.trailer.data_end = SEGMENT_HEADER;
 	}
+	r = merge_mailbox_note(&m->survey, &record, payload);
+	if (r)
+		return r;
 	record.synced = record.lsn;
 	if (record.type != RECORD_BODY) {
 		record.raw = record.length;
@@ -234,22 +237,88 @@ static int record_merge(struct merger *m, struct record record, const uint8_t *p
 	return record.type == RECORD_APPLIED || record.type == RECORD_RANGE ? 0 : output_add(m, record, payload);
 }
 
+/* Writes the built payload as a new record of the entry's account. */
+static int output_add_beside(struct merger *m, struct record entry, uint8_t type, const struct store_id *object)
+{
+	entry.type = type;
+	entry.object = *object;
+	entry.lsn = ++m->bases[m->merge->set->n];
+	return output_add_built(m, &entry);
+}
+
+/* Creates the missing levels too, and subscribes to the last, as a delivery does. */
+static int mailbox_create(struct merger *m, struct merge_recipient *recipient, const struct record *entry,
+			  const struct filing *filing)
+{
+	const struct record_text *name = &filing->mailbox;
+	struct store_id id = entry->object;
+	int r = 0;
+
+	for (uint16_t len = 1; !r && len <= name->len; len++) {
+		const struct record_mailbox level = { recipient->uidvalidity + 1, { name->at, len } };
+
+		if ((len < name->len && name->at[len] != '/') || merge_mailbox_find(recipient, &level.name))
+			continue;
+		/* The entry's id is unique, and the result must not depend on chance. */
+		memcpy(id.octet, &(uint32_t){ crc32c(crc32c(0, &id, sizeof(id)), name->at, len) }, sizeof(uint32_t));
+		record_put_mailbox(&m->payload, &level);
+		r = output_add_beside(m, *entry, RECORD_MAILBOX, &id);
+	}
+	if (!r && filing->uses) {
+		keel_buffer_append(&m->payload, &(struct record_attribute){ STORE_ATTRIBUTE_USES, filing->uses },
+				   sizeof(struct record_attribute));
+		r = output_add_beside(m, *entry, RECORD_ATTRIBUTE, &id);
+	}
+	if (r)
+		return r;
+	keel_buffer_le16(&m->payload, name->len);
+	keel_buffer_append(&m->payload, name->at, name->len);
+	return output_add_beside(m, *entry, RECORD_SUBSCRIPTION, &entry->object);
+}
+
+/* Sets the mailbox and UID of a hand-over, and cuts its filing off. */
+static int waiting_place(struct merger *m, struct merge_recipient *recipient, const struct record *record,
+			 struct record_entry *entry)
+{
+	const struct filing filing = filing_take(&entry->delivered_to);
+	const bool may_create = filing.create && filing.mailbox.len &&
+				recipient->mailboxes.len / sizeof(struct merge_mailbox) < STORE_MAILBOXES;
+	struct merge_mailbox *mailbox = merge_mailbox_choose(recipient, &filing);
+
+	if (!mailbox && may_create) {
+		const int r = mailbox_create(m, recipient, record, &filing);
+
+		if (r)
+			return r;
+		mailbox = merge_mailbox_find(recipient, &filing.mailbox);
+	}
+	if (!mailbox || !memcmp(&mailbox->id, &recipient->id, sizeof(mailbox->id))) {
+		entry->mailbox = recipient->id;
+		entry->uid = ++recipient->last_uid;
+		return 0;
+	}
+	entry->mailbox = mailbox->id;
+	entry->uid = ++mailbox->last_uid;
+	return 0;
+}
+
 static int waiting_deliver(struct merger *m, struct waiting *waiting, const uint8_t *payload)
 {
 	struct merge_recipient *recipient = merge_recipient_find(&m->survey, &waiting->entry->account);
 	struct record *record = &waiting->record;
 	struct record_entry entry;
-	const int r = record_get_entry(payload, record->length, &entry);
+	int r = record_get_entry(payload, record->length, &entry);
 
 	if (r || !recipient->exists)
 		return r;
-	record->lsn = ++m->bases[m->merge->set->n];
-	record->account = entry.mailbox = recipient->id;
+	record->account = recipient->id;
 	record->bucket = waiting->entry->account_bucket;
-	entry.uid = ++recipient->last_uid;
 	entry.delivered_to.at += MERGE_LABEL_LENGTH;
 	entry.delivered_to.len -= MERGE_LABEL_LENGTH;
-	filing_take(&entry.delivered_to); /* names cannot be resolved without an index */
+	r = waiting_place(m, recipient, record, &entry);
+	if (r)
+		return r;
+	record->lsn = ++m->bases[m->merge->set->n];
 	record_put_entry(&m->payload, &entry);
 	return output_add_built(m, record);
 }

@@ -25,6 +25,16 @@ struct merge_recipient {
 	struct store_id id;
 	bool exists;
 	uint32_t last_uid; /* of its INBOX */
+	uint32_t uidvalidity;         /* the highest that it has used */
+	struct keel_buffer mailboxes; /* struct merge_mailbox */
+};
+
+struct merge_mailbox {
+	struct store_id id;
+	uint64_t name_lsn, uses_lsn;
+	uint32_t uses, last_uid;
+	bool removed;
+	char name[STORE_NAME_MAX];
 };
 
 /* A zeroed one is empty. */
@@ -50,6 +60,16 @@ void merge_survey_free(struct merge_survey *survey);
 const struct merge_entry *merge_entry_find(const struct keel_buffer *rows, uint64_t lsn);
 struct merge_body *merge_body_find(struct merge_survey *survey, const struct store_id *id);
 struct merge_recipient *merge_recipient_find(struct merge_survey *survey, const struct store_id *id);
+
+/* ---- merge_mailbox.c: pointers to mailboxes are valid until the next one is added ---- */
+
+struct filing;
+
+/* Takes what a record of the merged store says about its account's mailboxes. Returns 0 or -errno. */
+int merge_mailbox_note(struct merge_survey *survey, const struct record *record, const uint8_t *payload);
+/* Each returns NULL if there is none. */
+struct merge_mailbox *merge_mailbox_find(const struct merge_recipient *recipient, const struct record_text *name);
+struct merge_mailbox *merge_mailbox_choose(const struct merge_recipient *recipient, const struct filing *filing);
 
 /* Of the label before the delivered-to text of an outbox entry: account, bucket and peer, in hexadecimal. */
 #define MERGE_LABEL_LENGTH 40

@@ -191,6 +191,10 @@ int merge_survey_finish(struct merge_survey *survey)
 
 void merge_survey_free(struct merge_survey *survey)
 {
+	struct merge_recipient *recipients = (void *)survey->recipients.data;
+
+	for (size_t i = 0; i < survey->recipients.len / sizeof(*recipients); i++)
+		keel_buffer_free(&recipients[i].mailboxes);
 	keel_buffer_free(&survey->holds);
 	keel_buffer_free(&survey->outbox);
 	keel_buffer_free(&survey->expunged);

@@ -219,6 +219,53 @@ START_TEST(shards_merge)
 }
 END_TEST
 
+/* A hand-over to bert that has not arrived. */
+static void waiting_add(struct store_filing filing)
+{
+	const struct store_account outbox = store_hidden_account(STORE_OUTBOX, 0);
+	char label[STORE_ADDRESS_MAX];
+	const struct store_delivery delivery = { .account = outbox.id,
+						 .bucket = outbox.bucket,
+						 .size = 1,
+						 .return_path = SENDER,
+						 .delivered_to = label,
+						 .filing = &filing };
+	struct store_body *body;
+	struct store_txn *txn;
+	size_t n = 0;
+
+	for (size_t i = 0; i < sizeof(bert.id); i++)
+		n += (size_t)sprintf(label + n, "%02x", bert.id.octet[i]);
+	sprintf(label + n, "%04xffff%.99s", bert.bucket, bert.address);
+	ck_assert(!store_body_new(low.store, &body) && !store_body_append(body, "x", 1));
+	ck_assert(!store_txn_new(low.store, &txn) && !store_txn_deliver(txn, &body, &delivery, 1));
+	ck_assert_int_eq(store_commit_wait(low.store, &txn), 0);
+}
+
+static int mailbox_describe(const struct store_mailbox *mailbox, void *out)
+{
+	return keel_buffer_printf(out, " %s:%" PRIu64 ":%u ", mailbox->name, mailbox->usage.messages, mailbox->uidnext);
+}
+
+START_TEST(waiting_mail_is_filed)
+{
+	static const char *const wanted[] = { " INBOX:2:3 ", " Junk:2:3 ", " a:0:1 ", " a/b:1:2 " };
+	const uint32_t junk = 1 << 2;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer got = { 0 };
+	struct store_scrub found;
+
+	waiting_add((struct store_filing){ "Junk", .uses = junk, .create = true });
+	waiting_add((struct store_filing){ "Other", .uses = junk, .create = true });
+	waiting_add((struct store_filing){ "a/b", .create = true });
+	waiting_add((struct store_filing){ "Missing" });
+	ck_assert(!backup() && !restore(false));
+	ck_assert_int_eq(store_each_mailbox(restored.store, &bert.id, mailbox_describe, &got), 0);
+	for (size_t i = 0; i < sizeof(wanted) / sizeof(*wanted); i++)
+		ck_assert_msg(strstr(keel_buffer_text(&got), wanted[i]), "%s", keel_buffer_text(&got));
+	ck_assert(!store_scrub(restored.store, NULL, NULL, &error, &found) && !error.len);
+}
+END_TEST
+
 START_TEST(damage_needs_force)
 {
 	char pattern[PATH_MAX + 32];
@@ -257,6 +304,7 @@ int main(void)
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_set_timeout(t, 300);
 	tcase_add_loop_test(t, shards_merge, 0, 2);
+	tcase_add_test(t, waiting_mail_is_filed);
 	tcase_add_loop_test(t, damage_needs_force, 0, 2);
 	tcase_add_test(t, one_shard_is_no_backup);
 	suite_add_tcase(s, t);
