@@ -73,13 +73,19 @@ struct import {
 	const char *path;
 	json_t *addresses;
 	struct keel_buffer *error;
+	size_t skipped, skipped_line; /* rows without an address, and the first of them */
 };
 
 static int import_take(const char *text, size_t n, size_t line, void *arg)
 {
-	const struct import *import = arg;
+	struct import *import = arg;
 	char address[2 * ADDRESS_MAX], canonical[ADDRESS_MAX], shown[120];
 
+	if (!n) {
+		if (!import->skipped++)
+			import->skipped_line = line;
+		return 0;
+	}
 	snprintf(address, sizeof(address), "%.*s", (int)n, text);
 	if (list_address_is_plain(address) && !address_parse(address, true, canonical))
 		return json_array_append_new(import->addresses, json_string(address)) ? -ENOMEM : 0;
@@ -104,6 +110,9 @@ static int import_read(struct import *import)
 		return -EINVAL;
 	}
 	ret = list_file_parse((const char *)text.data, text.len, import_take, import);
+	if (!ret && import->skipped)
+		fprintf(stderr, "%s: skipped %zu %s without an e-mail address, first in line %zu\n", import->path,
+			import->skipped, import->skipped == 1 ? "row" : "rows", import->skipped_line);
 	if (ret || json_array_size(import->addresses))
 		return ret;
 	keel_buffer_printf(import->error, "%s has no addresses", import->path);

@@ -154,46 +154,112 @@ static bool type_is_status(const struct message_value *type)
 							  message_text_is(type->subtype, "global-delivery-status"));
 }
 
-/* Statuses (RFC 3463) that depend on the post or pass with time: full, too large, loop, content, policy. */
-static bool status_excuses(const char *text)
+/* What a status or a diagnostic says about the recipient's address, by rising precedence. */
+enum evidence { EVIDENCE_NONE, EVIDENCE_BAD_ADDRESS, EVIDENCE_OTHER_CAUSE };
+
+struct sign {
+	const char *text;
+	enum evidence evidence;
+};
+
+/* RFC 3463 3 and RFC 7505 4.1. Any other status needs a phrase: servers give those to unknown users too. */
+static const struct sign statuses[] = {
+	{ "5.1.1", EVIDENCE_BAD_ADDRESS },  { "5.1.2", EVIDENCE_BAD_ADDRESS }, { "5.1.3", EVIDENCE_BAD_ADDRESS },
+	{ "5.1.6", EVIDENCE_BAD_ADDRESS },  { "5.2.1", EVIDENCE_BAD_ADDRESS }, { "5.4.4", EVIDENCE_BAD_ADDRESS },
+	{ "5.1.10", EVIDENCE_BAD_ADDRESS }, { "5.1.7", EVIDENCE_OTHER_CAUSE }, { "5.1.8", EVIDENCE_OTHER_CAUSE },
+	{ "5.2.2", EVIDENCE_OTHER_CAUSE },  { "5.2.3", EVIDENCE_OTHER_CAUSE }, { "5.3.4", EVIDENCE_OTHER_CAUSE },
+	{ "5.4.5", EVIDENCE_OTHER_CAUSE },  { "5.4.6", EVIDENCE_OTHER_CAUSE }, { "5.4.7", EVIDENCE_OTHER_CAUSE },
+};
+
+static const struct sign phrases[] = {
+	{ "sender address", EVIDENCE_OTHER_CAUSE },
+	{ "sender verif", EVIDENCE_OTHER_CAUSE },
+	{ "sender rejected", EVIDENCE_OTHER_CAUSE },
+	{ "sender unknown", EVIDENCE_OTHER_CAUSE },
+	{ "unknown sender", EVIDENCE_OTHER_CAUSE },
+	{ " quota", EVIDENCE_OTHER_CAUSE },
+	{ "mailbox full", EVIDENCE_OTHER_CAUSE },
+	{ " is full", EVIDENCE_OTHER_CAUSE },
+	{ "at a rate", EVIDENCE_OTHER_CAUSE }, /* Gmail, with 5.2.1 */
+	{ "user unknown", EVIDENCE_BAD_ADDRESS },
+	{ "unknown user", EVIDENCE_BAD_ADDRESS },
+	{ "user not found", EVIDENCE_BAD_ADDRESS },
+	{ "user does not exist", EVIDENCE_BAD_ADDRESS },
+	{ "user doesn't have a", EVIDENCE_BAD_ADDRESS },
+	{ "no such user", EVIDENCE_BAD_ADDRESS },
+	{ "no such mailbox", EVIDENCE_BAD_ADDRESS },
+	{ "no such recipient", EVIDENCE_BAD_ADDRESS },
+	{ "no mailbox here", EVIDENCE_BAD_ADDRESS },
+	{ "mailbox not found", EVIDENCE_BAD_ADDRESS },
+	{ "mailbox does not exist", EVIDENCE_BAD_ADDRESS },
+	{ "invalid mailbox", EVIDENCE_BAD_ADDRESS },
+	{ "invalid recipient", EVIDENCE_BAD_ADDRESS },
+	{ "unknown recipient", EVIDENCE_BAD_ADDRESS },
+	{ "recipient unknown", EVIDENCE_BAD_ADDRESS },
+	{ "recipient not found", EVIDENCE_BAD_ADDRESS },
+	{ "unrouteable address", EVIDENCE_BAD_ADDRESS },
+	{ "5.4.1 recipient address rejected", EVIDENCE_BAD_ADDRESS }, /* Exchange Online */
+};
+
+static enum evidence evidence_combine(enum evidence a, enum evidence b)
 {
-	static const char *const excuses[] = { "5.2.2", "5.2.3", "5.3.", "5.4.6", "5.6.", "5.7." };
+	return a > b ? a : b;
+}
 
-	for (size_t i = 0; i < sizeof(excuses) / sizeof(*excuses); i++) {
-		const size_t n = strlen(excuses[i]);
+static enum evidence status_weigh(const char *text)
+{
+	for (size_t i = 0; i < sizeof(statuses) / sizeof(*statuses); i++) {
+		const size_t n = strlen(statuses[i].text);
 
-		if (!strncmp(text, excuses[i], n) && (excuses[i][n - 1] == '.' || text[n] < '0' || text[n] > '9'))
-			return true;
+		if (!strncmp(text, statuses[i].text, n) && (text[n] < '0' || text[n] > '9'))
+			return statuses[i].evidence;
 	}
-	return false;
+	return EVIDENCE_NONE;
+}
+
+static enum evidence phrase_weigh(const char *text)
+{
+	for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases); i++)
+		if (!strncasecmp(text, phrases[i].text, strlen(phrases[i].text)))
+			return phrases[i].evidence;
+	return EVIDENCE_NONE;
 }
 
 /* Exim reports every failure as 5.0.0, and has the server's status only in the diagnostic. */
-static bool diagnostic_excuses(struct message_text value)
+static enum evidence diagnostic_weigh(struct message_text value)
 {
-	for (size_t i = 1; i < value.len; i++)
-		if (strchr(" -#\t", value.at[i - 1]) && status_excuses((const char *)value.at + i))
-			return true;
-	return false;
+	enum evidence evidence = EVIDENCE_NONE;
+
+	for (size_t i = 1; i < value.len; i++) {
+		const char *text = (const char *)value.at + i;
+
+		evidence = evidence_combine(evidence, phrase_weigh(text));
+		if (strchr(" -#\t", text[-1]))
+			evidence = evidence_combine(evidence, status_weigh(text));
+	}
+	return evidence;
 }
 
 /* Reads the fields about one recipient (RFC 3464 2.3), from text that ends in a NUL. */
 static bool recipient_is_bad(struct keel_cursor *cursor)
 {
-	bool failed = false, permanent = false, excused = false;
+	enum evidence evidence = EVIDENCE_NONE;
+	bool failed = false, permanent = false;
 	struct message_field field;
 
 	while (message_field_next(cursor, &field)) {
 		const char *value = (const char *)field.value.at + strspn((const char *)field.value.at, " \t");
 
-		if (message_text_is(field.name, "Action"))
+		if (message_text_is(field.name, "Action")) {
 			failed = !strncasecmp(value, "failed", strlen("failed"));
-		else if (message_text_is(field.name, "Status"))
-			permanent = !strncmp(value, "5.", 2) && !status_excuses(value);
-		else if (message_text_is(field.name, "Diagnostic-Code"))
-			excused |= diagnostic_excuses(field.value);
+		} else if (message_text_is(field.name, "Status")) {
+			permanent = !strncmp(value, "5.", 2);
+			evidence = evidence_combine(evidence, status_weigh(value));
+		} else if (message_text_is(field.name, "Diagnostic-Code")) {
+			evidence = evidence_combine(evidence, diagnostic_weigh(field.value));
+		}
 	}
-	return failed && permanent && !excused;
+	return failed && permanent && evidence == EVIDENCE_BAD_ADDRESS;
 }
 
 int list_message_is_hard_bounce(const struct list_message *message)

@@ -36,11 +36,12 @@ enum list_reason list_post_decide(const struct list *list, const struct list_mes
 				  const struct list_standing *standing)
 {
 	const bool poster = standing->roles & 1u << LIST_POSTER;
+	const bool staff = standing->roles & (1u << LIST_OWNER | 1u << LIST_MODERATOR);
 	enum list_reason reason;
 
 	if (message->looped)
 		return LIST_REASON_LOOP;
-	if (message->replied || (message->generated && !poster))
+	if (message->replied)
 		return LIST_REASON_AUTOMATIC;
 	if (standing->duplicate)
 		return LIST_REASON_DUPLICATE;
@@ -52,7 +53,12 @@ enum list_reason list_post_decide(const struct list *list, const struct list_mes
 	if (standing->unknown_address)
 		return LIST_REASON_ADDRESS;
 	reason = author_decide(list, standing->roles);
-	return !reason && standing->over_rate && !poster ? LIST_REASON_RATE : reason;
+	if (reason || poster)
+		return reason;
+	/* Older auto-responders mark their replies only as bulk mail, so a moderator decides. */
+	if (message->generated && !staff)
+		return LIST_REASON_GENERATED;
+	return standing->over_rate ? LIST_REASON_RATE : LIST_REASON_NONE;
 }
 
 enum list_reason list_command_decide(enum list_command command, const struct list_message *message)
@@ -68,7 +74,9 @@ enum list_reason list_command_decide(enum list_command command, const struct lis
 	case LIST_COMMAND_LEAVE: /* no reply goes there, and mail programs mark their request as automatic */
 		return LIST_REASON_NONE;
 	case LIST_COMMAND_OWNER:
-		return message->looped_owner ? LIST_REASON_LOOP : automatic ? LIST_REASON_AUTOMATIC : LIST_REASON_NONE;
+		if (message->looped_owner)
+			return LIST_REASON_LOOP;
+		return message->replied ? LIST_REASON_AUTOMATIC : LIST_REASON_NONE;
 	default:
 		break;
 	}

@@ -19,6 +19,11 @@ struct file {
 	bool started, table; /* an address has come; a heading with several columns has */
 	struct span title;   /* a row that is an error unless a heading follows */
 	size_t title_line;
+	/* Of the heading. */
+	char separator[2];
+	struct span heading;
+	size_t names;       /* cells that are not empty */
+	const char *marker; /* the word that marks a column of addresses */
 };
 
 static bool span_starts(struct span span, const char *word)
@@ -91,18 +96,114 @@ static int span_visit(const struct file *file, struct span span, size_t line)
 	return file->visit(span.at, (size_t)(span.end - span.at), line, file->arg);
 }
 
+/* ---- tables ---- */
+
+/* Takes the next cell from rest, whose start is NULL after the last one. */
+static bool cell_next(const struct file *file, struct span *rest, struct span *cell)
+{
+	if (!rest->at)
+		return false;
+	*cell = (struct span){ rest->at, span_find(*rest, file->separator) };
+	rest->at = cell->end < rest->end ? cell->end + 1 : NULL;
+	return true;
+}
+
+static bool cell_is_empty(struct span cell)
+{
+	return span_skip(cell, SEPARATORS "\"").at == cell.end;
+}
+
+/* Address books have columns such as "E-mail 1 - Label" and "E-mail Display Name" beside that of the address. */
+static bool column_has_addresses(struct span name, const char *marker)
+{
+	static const char *const others[] = { "label", "type", "display", "mailing", "status", "format", "opt-" };
+
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+		if (span_has(name, others[i]))
+			return false;
+	return span_has(name, marker);
+}
+
+static char separator_guess(struct span row)
+{
+	size_t most = 0;
+	char best = ',';
+
+	for (const char *separator = "\t;,"; *separator; separator++) {
+		const char set[] = { *separator, '\0' };
+		size_t count = 0;
+
+		for (struct span rest = row; (rest.at = span_find(rest, set)) < rest.end; rest.at++)
+			count++;
+		if (count > most) {
+			most = count;
+			best = *separator;
+		}
+	}
+	return best;
+}
+
+static void heading_take(struct file *file, struct span row)
+{
+	struct span cell;
+
+	file->heading = row;
+	file->separator[0] = separator_guess(row);
+	file->names = 0;
+	file->marker = "dress";
+	while (cell_next(file, &row, &cell)) {
+		file->names += !cell_is_empty(cell);
+		/* Beside a column of e-mail addresses, "Address" is the postal one. */
+		if (column_has_addresses(cell, "mail") || column_has_addresses(cell, "courriel"))
+			file->marker = span_has(cell, "mail") ? "mail" : "courriel";
+	}
+}
+
+/* Visits the first address in the columns of addresses, or else their first text, or else an empty text. */
+static int table_row_parse(const struct file *file, struct span row)
+{
+	struct span names = file->heading, text = { row.at, row.at }, name, cell, word;
+
+	while (cell_next(file, &names, &name) && cell_next(file, &row, &cell)) {
+		struct span rest = cell_narrow(cell);
+
+		if (!column_has_addresses(name, file->marker) || cell_is_empty(cell))
+			continue;
+		if (address_next(&rest, &word))
+			return span_visit(file, word, file->line);
+		if (text.at == text.end)
+			text = cell;
+	}
+	return span_visit(file, text, file->line);
+}
+
+/* ---- rows ---- */
+
 /* Takes a row in front of the first address: a heading, or a title if a heading follows. */
 static void preamble_take(struct file *file, struct span row)
 {
 	const bool columns = span_find(row, ",;\t") < row.end;
+	const bool marked = span_has(row, "mail") || span_has(row, "dress") || span_has(row, "courriel");
 
-	if ((span_has(row, "mail") || span_has(row, "dress")) && (columns || !span_has(row, "."))) {
+	if (marked && (columns || !span_has(row, "."))) {
 		file->table = columns;
 		file->title_line = 0;
+		heading_take(file, row);
 	} else if (!file->title_line) {
 		file->title = row;
 		file->title_line = file->line;
 	}
+}
+
+/* A heading with one name may be a title that a spreadsheet has padded with separators. */
+static bool heading_is_final(const struct file *file)
+{
+	struct span names = file->heading, name;
+
+	while (file->table && file->names > 1 && cell_next(file, &names, &name))
+		if (column_has_addresses(name, file->marker))
+			return true;
+	return false;
 }
 
 static int preamble_end(struct file *file)
@@ -115,6 +216,7 @@ static int preamble_end(struct file *file)
 
 static int row_parse(struct file *file, struct span row)
 {
+	const struct span whole = row;
 	struct span word, rest;
 	bool found = false;
 	int ret;
@@ -122,11 +224,13 @@ static int row_parse(struct file *file, struct span row)
 	row = span_skip(row, SEPARATORS);
 	if (span_skip(row, SEPARATORS "\"").at == row.end || *row.at == '#' || span_starts(row, "sep="))
 		return 0;
-	if (!file->started && !span_has(row, "@")) {
-		preamble_take(file, row);
+	if (!file->started && !span_has(row, "@") && !heading_is_final(file)) {
+		preamble_take(file, whole);
 		return 0;
 	}
 	ret = preamble_end(file);
+	if (!ret && heading_is_final(file))
+		return table_row_parse(file, whole);
 	if (!file->table)
 		for (const char *at = row.at + 1; at < row.end; at++)
 			if (*at == '#' && (at[-1] == ' ' || at[-1] == '\t') &&

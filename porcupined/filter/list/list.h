@@ -145,8 +145,9 @@ struct list_request list_address_parse(const struct list *list, const char *reci
 typedef int list_file_visitor(const char *text, size_t n, size_t line, void *arg);
 
 /*
- * Reads lines that end in LF: addresses, with or without names, or a table with a heading, of whose rows the first
- * address counts. A line without an address is visited whole. Returns 0 or the visitor's result.
+ * Reads lines that end in LF: addresses, with or without names, or a table with a heading. Of a table's row, the
+ * first address in a column that is named for e-mail counts; n is 0 if those cells are empty. Any other line without an
+ * address is visited whole. Returns 0 or the visitor's result.
  */
 int list_file_parse(const char *text, size_t n, list_file_visitor *visit, void *arg);
 

@@ -53,6 +53,7 @@ int list_message_is_hard_bounce(const struct list_message *message);
 	X(NO_WORD, "no_word", false, "neither the subject nor the first line is the requested word")          \
 	X(NO_EFFECT, "no_effect", false, "the request has no effect")                                                  \
 	X(SOFT_BOUNCE, "soft_bounce", false, "the message is not a hard bounce")                                       \
+	X(SHARED_BOUNCE, "shared_bounce", false, "posts bounce for all members in other domains")                      \
 	X(LIMIT, "limit", false, "the limit on replies has been reached")                                              \
 	X(FULL, "full", false, "the list has reached its limit of held messages or members")                               \
 	X(NO_LIST, "no_list", false, "the list has been removed")                                                      \
@@ -62,6 +63,7 @@ int list_message_is_hard_bounce(const struct list_message *message);
 	X(ADDRESS, "address", true, "the message was sent to an unknown command address")                              \
 	X(NOT_MEMBER, "not_member", true, "the author is not a member")                                                \
 	X(MODERATED, "moderated", true, "the list is moderated")                                                       \
+	X(GENERATED, "generated", true, "the message is marked as bulk or automatic mail")                             \
 	X(RATE, "rate", true, "the author has posted too often within an hour")                                        \
 	X(RECIPIENTS, "recipients", true, "the members' aliases lead to too many recipients")                          \
 	X(SUBSCRIPTION, "subscription", true, "subscriptions need approval")
@@ -128,6 +130,10 @@ enum list_notice_kind {
 	LIST_NOTICE_FULL,     /* likewise */
 	LIST_NOTICE_MODERATE,
 	LIST_NOTICE_SUSPENDED, /* to the owners */
+	/* To the author of a reply to a token that lacks the requested word. */
+	LIST_NOTICE_UNCLEAR_JOIN,
+	LIST_NOTICE_UNCLEAR_LEAVE,
+	LIST_NOTICE_UNCLEAR_VERDICT,
 };
 
 struct list_notice {

@@ -13,6 +13,11 @@
 	"To confirm, reply within " DAYS(LIST_CONFIRM_DAYS) " with only the word\n\n    confirm\n\n"                   \
 	"in the first line, or open this link and send the message:\n\n    mailto:%t?subject=confirm\n\n"              \
 	"If you did not ask for this, ignore this message. Nothing will change.\n"
+#define HOW_TO_DECIDE                                                                                                  \
+	"Reply within " DAYS(LIST_HELD_DAYS) " with only the word \"approve\" or \"reject\" in the first\n"            \
+	"line, or open one of these links and send the message:\n\n"                                                   \
+	"    mailto:%t?subject=approve\n    mailto:%t?subject=reject\n"
+#define UNCLEAR "Your reply to the mailing list %l has changed nothing,\nbecause its first line was not understood.\n\n"
 #define ADDRESSES                                                                                                      \
 	"Post:             %l\nUnsubscribe:      %u\nHelp:             %h\nReach the owners: %o\n"
 
@@ -49,14 +54,18 @@ static const struct {
 		"Too many messages wait for a moderator of %l.\nPlease send yours again later.\n\nSubject: %s\n" },
 	[LIST_NOTICE_MODERATE] = { "A message to %l needs your decision",
 		"The mailing list %l holds a message,\nbecause %r.\n\nFrom:    %f\nSubject: %s\nId:      %i\n\n"
-		"Reply within " DAYS(LIST_HELD_DAYS) " with only the word \"approve\" or \"reject\" in the first\n"
-		"line, or open one of these links and send the message:\n\n"
-		"    mailto:%t?subject=approve\n    mailto:%t?subject=reject\n",
+		HOW_TO_DECIDE,
 		LIST_COMMAND_MODERATE, true },
 	[LIST_NOTICE_SUSPENDED] = { "A member of %l is suspended",
 		"Posts to %p have bounced on " DAYS(LIST_BOUNCE_DAYS) ".\nThe address gets no more mail from %l\n"
 		"until it subscribes or is added again.\n",
 		LIST_COMMAND_POST, true },
+	[LIST_NOTICE_UNCLEAR_JOIN] = { "Your reply to %l was not understood",
+		UNCLEAR "Your subscription still needs confirmation.\n" HOW_TO_CONFIRM, LIST_COMMAND_CONFIRM_JOIN },
+	[LIST_NOTICE_UNCLEAR_LEAVE] = { "Your reply to %l was not understood",
+		UNCLEAR "Your removal still needs confirmation.\n" HOW_TO_CONFIRM, LIST_COMMAND_CONFIRM_LEAVE },
+	[LIST_NOTICE_UNCLEAR_VERDICT] = { "Your reply to %l was not understood",
+		UNCLEAR "The message %i is still held.\n" HOW_TO_DECIDE, LIST_COMMAND_MODERATE },
 	/* clang-format on */
 };
 
