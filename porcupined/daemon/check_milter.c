@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* For --check: negotiates with each milter, which also finds a port that speaks another protocol. */
+/* For --check and the probes: negotiates with each milter, which also finds a port that speaks another protocol. */
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -10,35 +9,6 @@
 #include "porcupined/node/milters.h"
 #include "porcupined/node/settings.h"
 #include "tools/lib/keel/cleanup.h"
-
-/* Returns a blocking socket whose calls time out, or -errno. */
-static int address_connect(const struct sockaddr *address, socklen_t len, uint64_t seconds)
-{
-	const struct timeval timeout = { .tv_sec = (time_t)seconds };
-	KEEL_AUTO_CLOSE int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) || connect(fd, address, len))
-		return errno == EINPROGRESS || errno == EAGAIN ? -ETIMEDOUT : -errno;
-	return keel_take_fd(fd);
-}
-
-static int filter_connect(const struct milter_socket *filter, uint64_t seconds)
-{
-	struct addrinfo *found;
-	char port[8];
-	int fd = -ENXIO;
-
-	if (!*filter->host)
-		return address_connect(&filter->endpoint.address.any, filter->endpoint.len, seconds);
-	snprintf(port, sizeof(port), "%u", filter->port);
-	if (getaddrinfo(filter->host, port, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found))
-		return fd;
-	for (const struct addrinfo *at = found; at && fd < 0; at = at->ai_next)
-		fd = address_connect(at->ai_addr, at->ai_addrlen, seconds);
-	freeaddrinfo(found);
-	return fd;
-}
 
 static bool filter_negotiates(int fd)
 {
@@ -60,10 +30,10 @@ static bool filter_negotiates(int fd)
 	return session.verdict == MILTER_VERDICT_ACCEPT;
 }
 
-static int filter_check(const char *setting, const struct milter_socket *filter, uint64_t seconds,
+int daemon_check_milter(const char *setting, const struct milter_socket *filter, uint64_t seconds,
 			struct keel_buffer *error)
 {
-	KEEL_AUTO_CLOSE int fd = filter_connect(filter, seconds);
+	KEEL_AUTO_CLOSE int fd = milter_socket_connect(filter, seconds);
 
 	if (fd >= 0 && filter_negotiates(fd))
 		return 0;
@@ -84,7 +54,7 @@ static int list_check(const char *setting, char *const *list, uint64_t seconds, 
 	int ret = milters_parse(list, &milters, setting, error);
 
 	for (unsigned i = 0; !ret && i < milters.n; i++)
-		ret = filter_check(setting, &milters.sockets[i], seconds, error);
+		ret = daemon_check_milter(setting, &milters.sockets[i], seconds, error);
 	return ret;
 }
 

@@ -5,8 +5,10 @@
 
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
+#include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/services.h"
 #include "porcupined/node/http.h"
+#include "porcupined/serve/training.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -54,11 +56,18 @@ static void copy_write(struct node *node)
 		member_settings_write(node->member_options->path, node->configuration->stored, &problem);
 }
 
+void configuration_report(struct node *node)
+{
+	json_auto_t *milters = milter_watch_failures();
+
+	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL, milters);
+}
+
 static void configuration_publish(struct node *node)
 {
 	if (problem.len)
 		keel_log(KEEL_LOG_ERROR, "stored settings", "why", keel_buffer_text(&problem), NULL);
-	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL);
+	configuration_report(node);
 	cluster_options_tune(node);
 }
 
@@ -70,6 +79,8 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 	node->configuration = next;
 	node->settings = &next->settings;
 	node_http_configure(node);
+	training_configure(node->settings->milter_rspamd_controller);
+	milter_watch_reset();
 	copy_write(node);
 	configuration_publish(node);
 }

@@ -13,6 +13,8 @@ int configuration_reload(struct node *node, const struct node_settings *file, st
 void configuration_follow(struct node *node);
 /* The same, and rewrites a member's file of stored values if it is damaged, missing or out of date. */
 void configuration_copy_check(struct node *node);
+/* Renews the report that other nodes read for their warnings. */
+void configuration_report(struct node *node);
 void configuration_free(struct node *node);
 
 #endif

@@ -5,7 +5,6 @@
 #include <grp.h>
 #include <limits.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -21,6 +20,8 @@
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/daemon/milter_watch.h"
+#include "porcupined/daemon/reload.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/net/loop.h"
@@ -352,13 +353,13 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	store = store_part(&s);
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
-	keel_control_ok(call,
-			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o}", "version", OSNC_VERSION,
-				  "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
-				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
-				  (json_int_t)capacity_sessions(node->capacity), "received",
-				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
-				  "loops", (int)node->n_loops, "ports", ports, "store", store));
+	keel_control_ok(call, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o}", "version",
+					OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
+					(json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
+					(json_int_t)capacity_sessions(node->capacity), "received",
+					(json_int_t)node_metric.received, "retrieved",
+					(json_int_t)node_metric.retrieved, "loops", (int)node->n_loops, "ports", ports,
+					"store", store, "milter_failures", milter_watch_failures()));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)
@@ -370,13 +371,6 @@ static void run_metrics(struct keel_control_call *call, json_t *request, void *a
 		keel_control_fail(call, "out of memory");
 	else
 		keel_control_ok(call, json_pack("{s:s}", "text", keel_buffer_text(&text)));
-}
-
-static void run_reload(struct keel_control_call *call, json_t *request, void *arg)
-{
-	/* the very signal: there is one way to reload */
-	kill(getpid(), SIGHUP);
-	keel_control_ok(call, NULL);
 }
 
 static void run_stop(struct keel_control_call *call, json_t *request, void *arg)
@@ -407,7 +401,7 @@ static const struct keel_control_verb own[] = {
 	{ "status", run_status, "report the node's state" },
 	{ "domain.dns", discovery_dns_run, "the DNS records to publish for a local domain: domain" },
 	{ "metrics", run_metrics, "report all metrics as Prometheus text" },
-	{ "reload", run_reload, "reload the settings and the certificate" },
+	{ "reload", reload_run, "reload the settings and the certificate" },
 	{ "stop", run_stop, "stop the node" },
 	{ "log_level", run_log_level, "show the log level, or set it: level" },
 };

@@ -7,6 +7,7 @@
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/milter_watch.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -68,6 +69,7 @@ static void health_tick(evutil_socket_t fd, short what, void *arg)
 
 	if (node->stopping)
 		return;
+	milter_watch_tick(node);
 	probe_review(node);
 	part = stall_find(node);
 	if (part && !node_metric.stalled)
@@ -104,6 +106,8 @@ bool health_answer(void *arg, struct keel_buffer *text)
 		keel_buffer_printf(text, "stalled: %s has made no progress for 10 s\n", part);
 		return false;
 	}
+	if (!node->stopping && milter_watch_defers(text))
+		return false;
 	if (!node->stopping && node->member) {
 		const bool ready = member_is_ready(node->member, text);
 

@@ -37,6 +37,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
+#include "tools/lib/keel/service_reload.h"
 #include "tools/lib/keel/service_timeout.h"
 
 #define RETRY_FIRST_MS 2000
@@ -257,11 +258,14 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	/* the host would stay until the next start, and be told the password for the new one */
 	if (strcmp(node->settings->smarthost, ((const struct node_settings *)settings)->smarthost) != 0) {
 		keel_buffer_puts(&error, "queue.smarthost has changed: restart the node to apply it");
-		return services_fail("reload", -EINVAL, &error);
+		ret = -EINVAL;
+	} else {
+		ret = configuration_reload(node, settings, &error);
 	}
-	ret = configuration_reload(node, settings, &error);
-	if (ret)
-		return services_fail("reload", ret, &error);
+	if (ret) {
+		keel_service_refuse(service, keel_buffer_text(&error));
+		return ret;
+	}
 	cluster_options_reload(node);
 	return 0;
 }

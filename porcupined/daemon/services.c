@@ -21,6 +21,7 @@
 #include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/parse_cache.h"
+#include "porcupined/serve/training.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/store/store.h"
@@ -204,6 +205,8 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = key_watch_start(node);
 	if (!ret)
+		ret = training_start(node->mail);
+	if (!ret)
 		ret = start_loops(node);
 	if (!ret)
 		ret = health_start(node);
@@ -287,6 +290,7 @@ void services_halt(struct node *node)
 	mail_stop(node->mail);
 	keel_worker_pool_free(&node->script_workers);
 	key_watch_stop(node);
+	training_stop();
 	keel_worker_pool_free(&node->workers);
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)

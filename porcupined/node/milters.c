@@ -2,10 +2,13 @@
 #include "porcupined/node/milters.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "porcupined/node/smarthost.h"
+#include "tools/lib/keel/cleanup.h"
 
 static bool prefix_skip(const char **text, const char *prefix)
 {
@@ -68,4 +71,32 @@ int milters_parse(char *const *list, struct milters *out, const char *setting, s
 		return -EINVAL;
 	}
 	return 0;
+}
+
+static int address_connect(const struct sockaddr *address, socklen_t len, uint64_t seconds)
+{
+	const struct timeval timeout = { .tv_sec = (time_t)seconds };
+	KEEL_AUTO_CLOSE int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) || connect(fd, address, len))
+		return errno == EINPROGRESS || errno == EAGAIN ? -ETIMEDOUT : -errno;
+	return keel_take_fd(fd);
+}
+
+int milter_socket_connect(const struct milter_socket *filter, uint64_t seconds)
+{
+	struct addrinfo *found;
+	char port[8];
+	int fd = -ENXIO;
+
+	if (!*filter->host)
+		return address_connect(&filter->endpoint.address.any, filter->endpoint.len, seconds);
+	snprintf(port, sizeof(port), "%u", filter->port);
+	if (getaddrinfo(filter->host, port, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found))
+		return fd;
+	for (const struct addrinfo *at = found; at && fd < 0; at = at->ai_next)
+		fd = address_connect(at->ai_addr, at->ai_addrlen, seconds);
+	freeaddrinfo(found);
+	return fd;
 }

@@ -25,4 +25,7 @@ struct milters {
  */
 int milters_parse(char *const *list, struct milters *out, const char *setting, struct keel_buffer *error);
 
+/* Blocks. Returns a blocking socket whose calls time out, -ENXIO if the system cannot look up the host, or -errno. */
+int milter_socket_connect(const struct milter_socket *filter, uint64_t seconds);
+
 #endif

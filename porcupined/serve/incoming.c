@@ -10,6 +10,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/serve/filtering.h"
+#include "porcupined/serve/hold_notice.h"
 #include "porcupined/serve/flag.h"
 #include "porcupined/serve/sending.h"
 #include "porcupined/serve/signer.h"
@@ -329,6 +330,8 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 	}
 	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		sending_refund(in);
+	if (in->held && result == SMTP_REASON_NONE)
+		hold_notice_start(in);
 	smtp_trace_message(in, result);
 	/* That has traced the rejections. */
 	in->refused |= filter && filter->replies;

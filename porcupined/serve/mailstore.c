@@ -8,6 +8,7 @@
 
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/training.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -173,6 +174,8 @@ static int copy(void *arg, const struct imap_message *messages, size_t n, const 
 	ret = list && reports ? mailstore_submit(m, &request) : -ENOMEM;
 	for (size_t i = 0; i < n && !ret; i++)
 		uids[i] = reports[i].uid;
+	if (!ret)
+		training_note(&m->account, &m->watch.mailbox, &request.mailbox, reports, n);
 	return ret;
 }
 

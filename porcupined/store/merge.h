@@ -24,7 +24,7 @@ struct merge_body {
 struct merge_recipient {
 	struct store_id id;
 	bool exists;
-	uint32_t last_uid; /* of its INBOX */
+	uint32_t last_uid;            /* of its INBOX */
 	uint32_t uidvalidity;         /* the highest that it has used */
 	struct keel_buffer mailboxes; /* struct merge_mailbox */
 };

@@ -66,7 +66,8 @@ static int mailbox_note(struct merge_recipient *recipient, const struct record *
 		mailbox->name_lsn = record->lsn;
 		snprintf(mailbox->name, sizeof(mailbox->name), "%.*s", named.name.len, named.name.at);
 	}
-	if (record->type == RECORD_MAILBOX_REMOVED && !record_get_mailbox_removed(payload, record->length, &uidvalidity)) {
+	if (record->type == RECORD_MAILBOX_REMOVED &&
+	    !record_get_mailbox_removed(payload, record->length, &uidvalidity)) {
 		number_raise(&recipient->uidvalidity, uidvalidity);
 		mailbox->removed = true;
 	}

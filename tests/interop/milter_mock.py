@@ -60,10 +60,11 @@ class Filter:
 
 	def serve(self, connection):
 		seen = Seen()
-		self.seen.append(seen)
 		with contextlib.suppress(OSError), connection, connection.makefile("rb") as stream:
 			while len(head := stream.read(5)) == 5:
 				code = chr(head[4])
+				if code not in "OQ" and seen not in self.seen:  # a probe only negotiates
+					self.seen.append(seen)
 				seen.take(code, stream.read(struct.unpack(">I", head[:4])[0] - 1))
 				silent = code in "DQ" or (self.options == QUIET and code != "E")
 				usual = packet("O", 6, 0x1ff, self.options) if code == "O" else b"" if silent else packet("c")

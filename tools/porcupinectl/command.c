@@ -140,7 +140,7 @@ static const struct command rows[] = {
 	    .details = "LEVEL is error, warning, notice, info or debug, and lasts until the next reload." },
 	  "log_level", fill_level, show_level, false },
 	{ { "reload", "", "Reload the settings and the TLS certificate.", NULL, 0, 0, 0 },
-	  "reload", NULL, NULL, false },
+	  "reload", NULL, show_reload, false },
 	{ { "stop", "", "Stop the node and wait until it has exited.", NULL, 0, 0, 0 },
 	  "stop", NULL, NULL, false },
 	{ { "dashboard password", "", "Generate and print a new dashboard password.", NULL, 0, 0, 0,

@@ -88,6 +88,7 @@ int fill_level(const struct given *given, char **operands, int n, json_t *reques
 /* A text member of an object, or "". */
 const char *text_of(json_t *object, const char *name);
 int show_status(json_t *answer, FILE *out);
+int show_reload(json_t *answer, FILE *out);
 int show_users(json_t *answer, FILE *out);
 int show_domains(json_t *answer, FILE *out);
 int show_records(json_t *answer, FILE *out);

@@ -26,6 +26,8 @@ int show_status(json_t *answer, FILE *out)
 		       live = number_of(store, "live_octets");
 	char a[24], b[24];
 	const char *name;
+	json_t *failure;
+	size_t i;
 
 	fprintf(out, "porcupined %s on %s, pid %llu, up %llud %02llu:%02llu:%02llu\n", text_of(answer, "version"),
 		text_of(answer, "hostname"), N("pid"), (unsigned long long)(up / 86400),
@@ -52,6 +54,16 @@ int show_status(json_t *answer, FILE *out)
 	if (number_of(store, "missing_segments"))
 		fprintf(out, "DAMAGE     %llu segments are missing, no mail is accepted: run porcupinectl scrub\n",
 			(unsigned long long)number_of(store, "missing_segments"));
+	json_array_foreach(json_object_get(answer, "milter_failures"), i, failure)
+		fprintf(out, "MILTER     %s\n", json_string_value(failure));
+	return 0;
+}
+
+int show_reload(json_t *answer, FILE *out)
+{
+	if (json_string_length(json_object_get(answer, "restart")))
+		fprintf(out, "reloaded; these settings take effect at the next start: %s\n",
+			text_of(answer, "restart"));
 	return 0;
 }
 

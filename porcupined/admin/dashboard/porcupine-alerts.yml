@@ -101,6 +101,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An account has reached its sending limit and may be stolen; the postmaster's mail names it."
+      - alert: PorcupineMilterDown
+        expr: porcupined_milters_down > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A milter of {{ $labels.instance }} is down, so mail is deferred or unfiltered; see porcupinectl status."
+      - alert: PorcupineMilterFails
+        expr: increase(porcupined_milter_results_total{result="failed"}[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A milter of {{ $labels.instance }} fails on messages; the log's lines \"filter failed\" name it."
+      - alert: PorcupineMailHeld
+        expr: sum by (job) (increase(porcupined_milter_spam_total{action="held"}[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A milter has marked submitted mail, which waits for an operator; see porcupinectl queue list."
+      - alert: PorcupineTrainingFails
+        expr: increase(porcupined_spam_training_total{result="failed"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot train rspamd; the log's lines \"cannot train rspamd\" give the cause."
       - alert: PorcupineDeliverySlow
         expr: rate(porcupined_accept_seconds_sum[5m]) / rate(porcupined_accept_seconds_count[5m]) > 1
         for: 15m

@@ -8,8 +8,11 @@
 #include "tools/lib/keel/web.h"
 
 /* settings_report.c. A node's report has the objects of its struct node_configuration, and may have a "problem". */
-/* Replaces this node's report. 'problem' is why the stored values could not be read, written or applied, or NULL. */
-void settings_report_publish(const struct node_configuration *configuration, const char *problem);
+/*
+ * Replaces this node's report. 'problem' is why the stored values could not be read, written or applied, or NULL.
+ * 'milters' is an array with a text for each milter that is down.
+ */
+void settings_report_publish(const struct node_configuration *configuration, const char *problem, json_t *milters);
 void settings_report_withdraw(void);
 /* Never 0 once a report is published. */
 uint64_t settings_report_digest(void);

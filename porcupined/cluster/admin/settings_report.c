@@ -26,11 +26,12 @@ static void report_replace(char *text)
 	pthread_mutex_unlock(&report_lock);
 }
 
-void settings_report_publish(const struct node_configuration *configuration, const char *problem)
+void settings_report_publish(const struct node_configuration *configuration, const char *problem, json_t *milters)
 {
-	json_auto_t *report = json_pack("{s:O, s:O, s:O, s:O, s:s*}", "stored", configuration->stored, "active",
+	json_auto_t *report = json_pack("{s:O, s:O, s:O, s:O, s:s*, s:O*}", "stored", configuration->stored, "active",
 					configuration->active, "waiting", configuration->waiting, "ignored",
-					configuration->ignored, "problem", problem);
+					configuration->ignored, "problem", problem, "milter_failures",
+					json_array_size(milters) ? milters : NULL);
 
 	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS));
 }
@@ -243,6 +244,25 @@ static void troubles_warn(json_t *warnings, json_t *reports)
 	}
 }
 
+static void milters_warn(json_t *warnings, json_t *reports)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_t *report, *failure;
+	const char *name;
+	size_t i;
+
+	json_object_foreach(reports, name, report) {
+		json_auto_t *node = json_pack("[s]", name);
+
+		json_array_foreach(json_object_get(report, "milter_failures"), i, failure) {
+			if (!node || !json_is_string(failure))
+				continue;
+			keel_buffer_printf(&text, "%s: %s", name, json_string_value(failure));
+			warning_add(warnings, NULL, node, &text);
+		}
+	}
+}
+
 json_t *settings_warnings(struct node *node)
 {
 	json_auto_t *reports = settings_reports_gather(node);
@@ -252,5 +272,6 @@ json_t *settings_warnings(struct node *node)
 		if (node_settings_table.rows[i].flags & NODE_SETTING_ALIKE)
 			difference_warn(warnings, reports, node_settings_table.rows[i].name);
 	troubles_warn(warnings, reports);
+	milters_warn(warnings, reports);
 	return warnings;
 }

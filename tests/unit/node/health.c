@@ -6,6 +6,7 @@
 #include <semaphore.h>
 
 #include "porcupined/cluster/member/member.h"
+#include "porcupined/daemon/milter_watch.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -28,6 +29,15 @@ uint64_t loop_monotonic_ms(void)
 int mail_writable(struct mail *mail)
 {
 	return 0;
+}
+
+void milter_watch_tick(struct node *watched)
+{
+}
+
+bool milter_watch_defers(struct keel_buffer *text)
+{
+	return false;
 }
 
 const char *member_stall_find(struct member *member)

@@ -21,6 +21,7 @@
 #include "tools/lib/keel/option.h"
 #include "tools/lib/keel/secret.h"
 #include "tools/lib/keel/service_check.h"
+#include "tools/lib/keel/service_reload.h"
 #include "tools/lib/keel/service_timeout.h"
 
 #define WATCHDOG_RETRIES 16 /* in one period, after a ping was withheld */
@@ -48,6 +49,7 @@ struct keel_service {
 	size_t inherited;
 	uint64_t watchdog_usec;
 	bool stopping;
+	struct keel_buffer *refusal; /* during a reload */
 };
 
 static const struct keel_option option_rows[] = {
@@ -157,49 +159,64 @@ static void raise_descriptors(void)
 		keel_log(KEEL_LOG_WARNING, "cannot raise the limit of open files", "why", strerror(errno), NULL);
 }
 
-static void on_reload(evutil_socket_t number, short what, void *arg)
+void keel_service_refuse(struct keel_service *service, const char *why)
 {
-	struct keel_service *service = arg;
+	if (service->refusal && why)
+		keel_buffer_puts(service->refusal, why);
+}
+
+int keel_service_reload(struct keel_service *service, struct keel_buffer *names, struct keel_buffer *error)
+{
 	const struct keel_service_face *face = service->face;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
 	const char *was = service->config;
 	void *settings, *old = service->settings;
 	int ret;
 
 	if (service->stopping)
-		return;
+		return -ECANCELED;
 	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64, keel_clock_us(CLOCK_MONOTONIC));
 	if (!face->reload) {
 		keel_log(KEEL_LOG_WARNING, "reload is not supported", NULL);
 		sd_notify(0, "READY=1");
-		return;
+		return -ENOTSUP;
 	}
-	ret = load_settings(service, &settings, &error);
+	ret = load_settings(service, &settings, error);
 	if (!ret) {
+		service->refusal = error;
 		ret = face->reload(service, settings, old, service->state);
+		service->refusal = NULL;
 		if (ret) {
-			keel_buffer_puts(&error, strerror(ret < 0 ? -ret : EINVAL));
+			if (!error->len)
+				keel_buffer_puts(error, strerror(ret < 0 ? -ret : EINVAL));
 			free_settings(face, settings);
 			service->config = was;
 		}
 	}
 	if (ret) {
-		const char *why = keel_buffer_text(&error);
+		const char *why = keel_buffer_text(error);
 
 		keel_log(KEEL_LOG_ERROR, "reload refused; keeping the old settings", "why", why, NULL);
 		sd_notify(0, "READY=1");
 		keel_service_status(service, "reload refused: %s", why ? why : "out of memory");
-		return;
+		return ret < 0 ? ret : -EINVAL;
 	}
 	service->settings = settings;
 	apply_level(service);
-	keel_settings_need_restart(&face->settings, old, settings, &names);
-	if (names.len)
+	keel_settings_need_restart(&face->settings, old, settings, names);
+	if (names->len)
 		keel_log(KEEL_LOG_WARNING, "settings that take effect at the next start were changed", "names",
-			 keel_buffer_text(&names), NULL);
+			 keel_buffer_text(names), NULL);
 	keel_log(KEEL_LOG_NOTICE, "settings reloaded", "file", service->config ? service->config : "none", NULL);
 	free_settings(face, old);
 	sd_notify(0, "READY=1");
+	return 0;
+}
+
+static void on_reload(evutil_socket_t number, short what, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
+
+	keel_service_reload(arg, &names, &error);
 }
 
 static void on_limit(evutil_socket_t number, short what, void *arg)

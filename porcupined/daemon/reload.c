@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/reload.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/net/loop.h"
+#include "porcupined/node/node.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/service_reload.h"
+
+/* Follows the new rules through the box of one loop, and returns to the main thread. */
+struct barrier {
+	struct keel_post post;
+	struct reload *reload;
+};
+
+struct reload {
+	struct keel_post_box *box;
+	struct keel_control_call *call;
+	json_t *result;
+	size_t waiting;
+	struct barrier barriers[];
+};
+
+static void barrier_return(struct keel_post *post)
+{
+	struct reload *reload = KEEL_CONTAINER_OF(post, struct barrier, post)->reload;
+
+	if (--reload->waiting)
+		return;
+	keel_control_ok(reload->call, reload->result);
+	free(reload);
+}
+
+static void barrier_pass(struct keel_post *post)
+{
+	post->run = barrier_return;
+	keel_post_send(KEEL_CONTAINER_OF(post, struct barrier, post)->reload->box, post);
+}
+
+void reload_run(struct keel_control_call *call, json_t *request, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
+	struct node *node = arg;
+	struct reload *reload;
+	int ret;
+
+	if (node->stopping || node->broken) {
+		keel_control_fail(call, "the node is stopping");
+		return;
+	}
+	reload = calloc(1, sizeof(*reload) + node->n_loops * sizeof(*reload->barriers));
+	ret = reload ? keel_service_reload(node->service, &names, &error) : -ENOMEM;
+	if (ret) {
+		const char *why = error.len ? keel_buffer_text(&error) : NULL;
+
+		keel_control_fail(call, "reload refused; the old settings stay active: %s", why ? why : strerror(-ret));
+		free(reload);
+		return;
+	}
+	reload->box = node->box;
+	reload->call = call;
+	reload->result = json_pack("{s:s*}", "restart", names.len ? keel_buffer_text(&names) : NULL);
+	reload->waiting = node->n_loops;
+	for (size_t i = 0; i < node->n_loops; i++) {
+		reload->barriers[i] = (struct barrier){ .post.run = barrier_pass, .reload = reload };
+		keel_post_send(node->loops[i]->box, &reload->barriers[i].post);
+	}
+}
