@@ -99,6 +99,17 @@ static int plan_require_local(const struct plan *plan, const char *domain)
 			 domain, domain);
 }
 
+/* Whether a local name that is unknown here is on another server. */
+static bool plan_routes(const struct plan *plan, const char *name)
+{
+	char any[2 * STORE_ADDRESS_MAX];
+	const char *targets;
+
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", strrchr(name, '@') + 1);
+	targets = json_string_value(json_object_get(plan->aliases, any));
+	return targets && !strcmp(targets, MAIL_ALIAS_ROUTE);
+}
+
 static struct rule *plan_rule(const struct plan *plan, const char *name)
 {
 	const json_t *index = json_object_get(plan->names, name);
@@ -251,6 +262,8 @@ static int rule_check_targets(struct plan *plan, struct rule *rule)
 		if (self && ret == -ENOENT)
 			return admin_say(plan->error, -ELOOP, "%s cannot be a target of itself: user not found",
 					 target);
+		if (!ret && !n && plan_routes(plan, target))
+			n = 1;
 		if (ret || !n)
 			return ret ? ret : admin_say(plan->error, -ENOENT, "no such user or alias: %s", target);
 		total += n;
@@ -295,6 +308,8 @@ static int rule_check_cycle(struct plan *plan, struct rule *rule)
 			ret = 0;
 		else
 			ret = plan_account(plan, name, &account);
+		if (ret == -ENOENT && !other && !json_object_get(plan->aliases, name) && plan_routes(plan, name))
+			ret = 0;
 		if (ret == -ENOENT)
 			plan_expand(plan, name, pending);
 	}

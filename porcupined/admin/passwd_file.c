@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "porcupined/mail/mail.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BLANKS " \t"
@@ -48,6 +49,8 @@ static bool quota_rule_parse(char *rule, struct passwd_line *out, bool *kept)
 			*kept = false;
 		else if (!size_parse(value, storage ? 10 : 0, &out->quota))
 			return false;
+		else if (!out->quota)
+			out->quota = MAIL_QUOTA_UNLIMITED;
 	}
 	return true;
 }
@@ -66,10 +69,12 @@ static const char *extra_parse(char *value, struct passwd_line *out, struct keel
 		kept = true;
 	} else if (value && !strncmp(name, "userdb_quota_rule", strlen("userdb_quota_rule"))) {
 		valid = quota_rule_parse(value, out, &kept);
-		kept &= out->quota != 0; /* here, 0 selects the default instead of no limit */
+		kept &= out->quota != 0;
 	} else if (value && !strcmp(name, "userdb_quota_storage_size")) {
 		valid = !strcmp(value, "unlimited") || size_parse(value, 0, &out->quota);
-		kept = out->quota != 0;
+		if (!out->quota)
+			out->quota = MAIL_QUOTA_UNLIMITED;
+		kept = true;
 	}
 	if (!kept)
 		keel_buffer_printf(dropped, " %s", name);

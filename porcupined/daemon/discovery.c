@@ -21,10 +21,49 @@
 
 #define HTTP_TIMEOUT_SECONDS 30
 
+/* Nodes behind a load balancer may share a host name. The order makes the list the same on every node. */
+static void exchanger_add(json_t *exchangers, const char *host)
+{
+	json_t *known;
+	size_t i;
+
+	json_array_foreach(exchangers, i, known) {
+		const int order = strcasecmp(json_string_value(known), host);
+
+		if (!order)
+			return;
+		if (order > 0)
+			break;
+	}
+	json_array_insert_new(exchangers, i, json_string(host));
+}
+
+static json_t *exchangers_list(const struct node *node)
+{
+	json_t *exchangers = json_array(), *nodes = json_array(), *row;
+	struct cluster_health health;
+	size_t i;
+
+	if (!node->member || !member_health(node->member, &health, nodes))
+		exchanger_add(exchangers, node->rules->hostname);
+	json_array_foreach(nodes, i, row)
+		exchanger_add(exchangers, json_string_value(row));
+	json_decref(nodes);
+	return exchangers;
+}
+
+static json_t *client_hosts_list(const struct node *node)
+{
+	if (*node->settings->autoconfig_host)
+		return json_pack("[s]", node->settings->autoconfig_host);
+	return exchangers_list(node);
+}
+
+/* The result needs site_exit(). */
 static struct site site_of(const struct node *node)
 {
 	const struct node_settings *settings = node->settings;
-	struct site site = { .host = *settings->autoconfig_host ? settings->autoconfig_host : node->rules->hostname,
+	struct site site = { .hosts = client_hosts_list(node),
 			     .autoconfig_port = node->autoconfig_port,
 			     .smarthost = *settings->smarthost };
 
@@ -40,7 +79,7 @@ static struct site site_of(const struct node *node)
 static void autoconfig_reply(struct evhttp_request *request, void *node)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const struct site site = site_of(node);
+	KEEL_CLEANUP(site_exit) struct site site = site_of(node);
 
 	site_autoconfig_append(&site, &text);
 	keel_http_reply(request, text.failed ? HTTP_INTERNAL : HTTP_OK, "text/xml; charset=utf-8", text.data,
@@ -65,32 +104,6 @@ void discovery_stop(struct node *node)
 {
 	keel_http_free(keel_take(node->autoconfig));
 	keel_close_at(&node->autoconfig_fd);
-}
-
-/* Nodes behind a load balancer may share a host name. */
-static void exchanger_add(json_t *exchangers, const char *host)
-{
-	json_t *known;
-	size_t i;
-
-	json_array_foreach(exchangers, i, known)
-		if (!strcasecmp(json_string_value(known), host))
-			return;
-	json_array_append_new(exchangers, json_string(host));
-}
-
-static json_t *exchangers_list(const struct node *node)
-{
-	json_t *exchangers = json_array(), *nodes = json_array(), *row;
-	struct cluster_health health;
-	size_t i;
-
-	if (!node->member || !member_health(node->member, &health, nodes))
-		exchanger_add(exchangers, node->rules->hostname);
-	json_array_foreach(nodes, i, row)
-		exchanger_add(exchangers, json_string_value(row));
-	json_decref(nodes);
-	return exchangers;
 }
 
 static void dkim_records_add(json_t *answer, const struct node *node, const char *domain)
@@ -130,7 +143,7 @@ static void dns_answer(struct mail_call *resolved)
 {
 	KEEL_AUTO_FREE struct dns_question *question = KEEL_CONTAINER_OF(resolved, struct dns_question, domain.call);
 	const char *domain = question->domain.address;
-	struct site site;
+	KEEL_CLEANUP(site_exit) struct site site = { 0 };
 	json_t *exchangers, *answer;
 
 	if (resolved->error || question->node->stopping) {

@@ -82,6 +82,8 @@ static size_t orcpt_keep(struct envelope *e, const char *orcpt, size_t recipient
 
 static enum envelope_kind target_kind(const struct mail_target *target)
 {
+	if (target->kind == MAIL_TARGET_FORWARD && target->flags & MAIL_TARGET_ROUTED)
+		return ENVELOPE_RELAY;
 	if (target->kind != MAIL_TARGET_ACCOUNT)
 		return target->kind == MAIL_TARGET_FORWARD ? ENVELOPE_FORWARD : ENVELOPE_DISCARD;
 	if (target->flags & STORE_ACCOUNT_LIST)
@@ -111,12 +113,12 @@ static void targets_add(struct envelope *e, struct envelope_target base, const s
 		if (n > 1 && row.notify & SMTP_NOTIFY_SUCCESS)
 			row.notify = row.notify == SMTP_NOTIFY_SUCCESS ? SMTP_NOTIFY_NEVER
 								       : row.notify & (uint8_t)~SMTP_NOTIFY_SUCCESS;
-		if (!row.orcpt && (row.kind == ENVELOPE_FORWARD || row.notice))
+		if (!row.orcpt && (found[i].kind == MAIL_TARGET_FORWARD || row.notice))
 			row.orcpt = base.orcpt = orcpt_keep(e, NULL, base.recipient);
 		e->scripted += row.scripted;
 		e->queued |= row.scripted || row.kind == ENVELOPE_LIST;
 		full += row.kind == ENVELOPE_NOTICE;
-		forwards += row.kind == ENVELOPE_FORWARD;
+		forwards += found[i].kind == MAIL_TARGET_FORWARD;
 		keel_buffer_append(&e->targets, &row, sizeof(row));
 	}
 	e->forwarded |= forwards > 0;
@@ -224,6 +226,20 @@ static void loop_break(struct envelope *e, const char *delivered_to)
 	}
 }
 
+/* The other server has returned the message, so neither has the address. */
+static void relay_loop_break(struct envelope *e, const char *address)
+{
+	size_t n;
+	struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (rows[i].kind != ENVELOPE_RELAY || strcasecmp(envelope_text(e, rows[i].address), address) != 0)
+			continue;
+		rows[i].kind = ENVELOPE_NOTICE;
+		rows[i].notice = QUEUE_NOTICE_LOOP;
+	}
+}
+
 void envelope_break_loops(struct envelope *e, const void *header, size_t len)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
@@ -233,11 +249,17 @@ void envelope_break_loops(struct envelope *e, const void *header, size_t len)
 
 	keel_cursor_init(&cursor, header, len);
 	while (hops && message_field_next(&cursor, &field)) {
-		if (!message_text_is(field.name, "Delivered-To"))
+		const bool relayed = message_text_is(field.name, ENVELOPE_RELAY_FIELD);
+
+		if (!relayed && !message_text_is(field.name, "Delivered-To"))
 			continue;
 		hops--;
 		keel_buffer_clear(&value);
-		if (!message_field_unfold(&value, field.value) && keel_buffer_text(&value))
+		if (message_field_unfold(&value, field.value) || !keel_buffer_text(&value))
+			continue;
+		if (relayed)
+			relay_loop_break(e, keel_buffer_text(&value));
+		else
 			loop_break(e, keel_buffer_text(&value));
 	}
 }

@@ -19,7 +19,11 @@ enum envelope_kind {
 	ENVELOPE_DISCARD,
 	ENVELOPE_NOTICE, /* a result that the sender may have to be told */
 	ENVELOPE_LIST,
+	ENVELOPE_RELAY, /* an unknown address of a local domain, which a route takes to another server */
 };
+
+/* Marks the copy for an ENVELOPE_RELAY. Postfix would take a Delivered-To field with its recipient for a loop. */
+#define ENVELOPE_RELAY_FIELD "X-Routed-To"
 
 /* What a target's script has done. It has made the target's entries, too. */
 enum envelope_outcome {

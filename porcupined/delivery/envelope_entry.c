@@ -124,6 +124,16 @@ static bool notice_is_wanted(const struct envelope_target *target, const char *s
 	       (notice_is_success(target->notice) || !target->notify || target->notify & SMTP_NOTIFY_FAILURE);
 }
 
+static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_printf(&text, ENVELOPE_RELAY_FIELD ": %s", envelope_text(e, target->address));
+	if (target->fields)
+		keel_buffer_printf(&text, "%c%s", QUEUE_FIELD_SEPARATOR, envelope_text(e, target->fields));
+	return envelope_keep_buffer(e, &text);
+}
+
 static void target_queue(struct envelope *e, const struct envelope_message *message,
 			 const struct envelope_target *target)
 {
@@ -135,6 +145,8 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 	if (target->kind == ENVELOPE_FORWARD) {
 		queued.entry.alias = envelope_text(e, target->recipient);
 		queued.entry.srs_sender = envelope_text(e, target->srs_sender);
+	} else if (target->kind == ENVELOPE_RELAY) {
+		queued.entry.fields = relay_fields_keep(e, target);
 	} else if (target->kind == ENVELOPE_LIST) {
 		queued.flags |= QUEUE_JOB_LIST << QUEUE_JOB_SHIFT;
 		queued.entry.argument = queued.recipient;
@@ -212,6 +224,8 @@ static const char *target_reason(const struct envelope_message *message, const s
 		return target->summary;
 	if (target->kind == ENVELOPE_LIST)
 		return "mailing list";
+	if (target->kind == ENVELOPE_RELAY)
+		return "unknown here: takes the domain's route";
 	return target->kind == ENVELOPE_ACCOUNT && message->spam ? "spam: filed in " ENVELOPE_JUNK : NULL;
 }
 
@@ -221,6 +235,7 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 	static const char *const kinds[] = {
 		[ENVELOPE_ACCOUNT] = "delivered", [ENVELOPE_REMOTE] = "queued",      [ENVELOPE_FORWARD] = "forwarded",
 		[ENVELOPE_DISCARD] = "discarded", [ENVELOPE_NOTICE] = "undelivered", [ENVELOPE_LIST] = "queued",
+		[ENVELOPE_RELAY] = "queued",
 	};
 	static const char *const outcomes[] = {
 		[ENVELOPE_DELIVERED] = "delivered", [ENVELOPE_FORWARDED] = "forwarded",

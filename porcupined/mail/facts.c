@@ -128,9 +128,14 @@ static bool facts_is_full(struct resolve_source *source, const struct store_acco
 	return fact_find(source, account->address)->full;
 }
 
+static bool facts_is_waiting(struct resolve_source *source)
+{
+	return KEEL_CONTAINER_OF(source, struct facts, source)->wanted.len;
+}
+
 void facts_init(struct facts *facts)
 {
-	*facts = (struct facts){ { facts_account, facts_alias, facts_domain, facts_is_full, true } };
+	*facts = (struct facts){ { facts_account, facts_alias, facts_domain, facts_is_full, true, facts_is_waiting } };
 }
 
 static void fact_keep(void *fact)

@@ -110,6 +110,13 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 #define MAIL_ALIAS_DISCARD "/dev/null"
 /* The alias "*@DOMAIN" is the domain's catch-all. If its only target is "*@OTHER", mail goes to the same name there. */
 #define MAIL_ALIAS_ANY "*@"
+/* The only target of a catch-all whose domain's unknown addresses, also as targets of aliases, are on another server. */
+#define MAIL_ALIAS_ROUTE "/route"
+/* The flag of a MAIL_TARGET_FORWARD that is such an address. */
+#define MAIL_TARGET_ROUTED (1u << 31)
+
+/* An account's quota that sets no limit; 0 there selects the default. */
+#define MAIL_QUOTA_UNLIMITED ((uint64_t)INT64_MAX)
 
 /* The flags of an account that matter to a delivery. The script of a suspended account may be a thief's. */
 static inline uint32_t mail_target_flags(const struct store_account *account)

@@ -57,7 +57,7 @@ static int expansion_add(struct expansion *e, struct mail_target target, const c
 	if (++e->request->n > MAIL_TARGETS_MAX)
 		return -E2BIG;
 	e->full += target.full;
-	e->forwards += target.kind == MAIL_TARGET_FORWARD;
+	e->forwards += target.kind == MAIL_TARGET_FORWARD && !(target.flags & MAIL_TARGET_ROUTED);
 	if (!targets)
 		return 0;
 	target.address = targets->texts.len;
@@ -121,10 +121,40 @@ static int expansion_visit_forward(struct expansion *e, const char *address)
 	return keel_buffer_append(&e->pending, name, strlen(name) + 1);
 }
 
+static int expansion_add_routed(struct expansion *e, const char *local_part, size_t len, const char *domain)
+{
+	char address[2 * ADDRESS_MAX];
+
+	if (snprintf(address, sizeof(address), "%.*s@%s", (int)len, local_part, domain) >= (int)sizeof(address))
+		return -ENOENT;
+	return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD, .flags = MAIL_TARGET_ROUTED },
+			     address);
+}
+
+/* Visits a target that is neither an account nor an alias. Returns -ENOENT unless its domain routes such names. */
+static int expansion_visit_unknown(struct expansion *e, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	const char *at = strrchr(name, '@');
+	char any[2 * ADDRESS_MAX];
+	int ret;
+
+	/* Mail for targets that exist must not depend on the shard of the catch-all. */
+	if (e->source->is_waiting && e->source->is_waiting(e->source))
+		return -ENOENT;
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", at + 1);
+	ret = e->source->alias(e->source, any, &targets);
+	if (ret)
+		return ret;
+	if (strcmp((const char *)targets.data, MAIL_ALIAS_ROUTE) != 0)
+		return -ENOENT;
+	return expansion_add_routed(e, name, (size_t)(at - name), at + 1);
+}
+
 /* Visits a stored target, unless it has been visited. */
 static int expansion_visit(struct expansion *e, const char *target)
 {
-	const int ret = expansion_mark(e, &target);
+	int ret = expansion_mark(e, &target);
 
 	if (ret)
 		return ret == -EEXIST ? 0 : ret;
@@ -132,8 +162,10 @@ static int expansion_visit(struct expansion *e, const char *target)
 		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_DISCARD }, target);
 	if (!strchr(target, '@'))
 		return 0;
-	return *target == *MAIL_ALIAS_FORWARD ? expansion_visit_forward(e, target + 1)
-					      : expansion_visit_name(e, target);
+	if (*target == *MAIL_ALIAS_FORWARD)
+		return expansion_visit_forward(e, target + 1);
+	ret = expansion_visit_name(e, target);
+	return ret == -ENOENT ? expansion_visit_unknown(e, target) : ret;
 }
 
 static int expansion_drain(struct expansion *e)
@@ -202,6 +234,10 @@ static int expansion_run_catch_all(struct expansion *e, const char *at, const ch
 
 		if (ret)
 			return ret;
+		/* The other server may distinguish case and extensions. */
+		if (!strcmp(first, MAIL_ALIAS_ROUTE))
+			return expansion_add_routed(e, e->request->local_part, strlen(e->request->local_part),
+						    any + strlen(MAIL_ALIAS_ANY));
 		if (strncmp(first, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) != 0 || strlen(first) + 1 != e->pending.len)
 			return expansion_drain(e);
 		snprintf(any, sizeof(any), "%s", first);

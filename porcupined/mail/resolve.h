@@ -14,6 +14,8 @@ struct resolve_source {
 	bool (*is_full)(struct resolve_source *source, const struct store_account *account,
 			const struct mail_resolve *request);
 	bool partial; /* names may be in other shards, so each look-up has a cost */
+	/* Optional: whether a name was reported as absent only because its shard has not answered yet. */
+	bool (*is_waiting)(struct resolve_source *source);
 };
 
 /*

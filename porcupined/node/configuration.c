@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error)
@@ -109,8 +110,12 @@ static int stored_apply(struct node_configuration *configuration, const char *na
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
-	const int err = node_configuration_check(name, value, &canonical, &why);
+	const bool route = route_is_name(name);
+	const int err = route ? route_check(name, value, &why)
+			      : node_configuration_check(name, value, &canonical, &why);
 
+	if (!err && route)
+		return 0;
 	if (!err)
 		return keel_setting_parse(node_configuration_row(name, &why), &configuration->settings, value, NULL);
 	if (err == -ENOMEM)
@@ -175,6 +180,7 @@ struct node_configuration *node_configuration_new(const struct node_settings *fi
 	if (!configuration)
 		return NULL;
 	configuration->stored = json_incref(stored);
+	configuration->settings.stored = stored;
 	configuration->active = json_object();
 	configuration->waiting = json_object();
 	configuration->ignored = json_object();

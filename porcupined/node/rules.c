@@ -90,6 +90,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = take_queue(s, &r->queue);
 	if (!ret)
+		ret = routes_init(&r->routes, s->stored);
+	if (!ret)
 		ret = milter_rules_fill(s, &r->milter);
 	if (!ret)
 		ret = keel_networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
@@ -198,6 +200,7 @@ void rules_put(struct rules **at)
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
 	tls_free(&r->tls);
+	routes_exit(&r->routes);
 	keel_networks_free(&r->relay_networks);
 	keel_networks_free(&r->dkim_networks);
 	keel_buffer_free(&r->dkim_users);

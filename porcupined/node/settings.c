@@ -261,7 +261,7 @@ static const struct keel_setting rows[] = {
 	{ "autoconfig.listen", KEEL_SETTING_STRING, AT(autoconfig_listen), "", .restart = true,
 	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
 	{ "autoconfig.host", KEEL_SETTING_STRING, AT(autoconfig_host), "", .flags = CLUSTER,
-	  .help = "Host name to which mail clients connect, in the autoconfiguration file and porcupinectl domain dns; empty = hostname." },
+	  .help = "Host name to which mail clients connect, in the autoconfiguration file and porcupinectl domain dns; empty = the hostname of each node." },
 	{ "dashboard.listen", KEEL_SETTING_STRING, AT(dashboard_listen), "", .restart = true,
 	  .help = "HTTPS listen address of the dashboard, which uses tls.certificate; empty = disabled." },
 	{ "dashboard.password_file", KEEL_SETTING_STRING, AT(dashboard_password_file), "/var/lib/porcupine/dashboard-password",

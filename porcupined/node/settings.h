@@ -63,6 +63,7 @@ struct node_settings {
 	uint64_t queue_port, queue_connections, queue_connections_per_domain;
 	uint64_t queue_timeout, queue_retry_first, queue_retry_most, queue_warn_after, queue_give_up_after;
 	uint64_t queue_claim_timeout;
+	struct json_t *stored; /* the cluster's values, for the routes; borrowed, and NULL in a file's settings */
 
 	char **milter_inbound, **milter_submission;
 	char *milter_rspamd_controller;

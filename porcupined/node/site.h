@@ -25,13 +25,14 @@ enum site_service {
 };
 
 struct site {
-	const char *host;                   /* to which clients connect */
+	json_t *hosts;                      /* to which clients connect, sorted: one for the site, or each node's */
 	unsigned ports[SITE_SERVICE_COUNT]; /* 0: not offered */
 	unsigned managesieve_port;
 	unsigned autoconfig_port;
 	bool smarthost;
 };
 
+void site_exit(struct site *site);
 /* Appends Thunderbird's config-v1.1.xml, which is the same for every domain. */
 void site_autoconfig_append(const struct site *site, struct keel_buffer *out);
 /* A new object: "records" (name, type, value) and "notes". 'exchangers' is an array of host names. */

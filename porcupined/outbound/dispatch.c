@@ -28,7 +28,10 @@ uint64_t dispatch_now(void)
 
 static int by_domain(const void *a, const void *b)
 {
-	return strcmp(((const struct destination *)a)->domain, ((const struct destination *)b)->domain);
+	const struct destination *x = a, *y = b;
+	const int order = strcmp(x->domain, y->domain);
+
+	return order ? order : strcmp(x->route, y->route);
 }
 
 static int by_number(const void *a, const void *b)
@@ -38,24 +41,40 @@ static int by_number(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* Of a recipient; a smarthost takes the mail of all domains alike. */
-static const char *entry_domain(const struct outbound *o, const char *recipient, const struct queue_entry *entry,
-				uint32_t flags)
+/* The sender is the one that the next server sees. A bounce or a reply has none, and counts as its signer's. */
+static const struct route *entry_route(const struct outbound *o, const char *sender, const char *recipient,
+				       const struct queue_entry *entry, uint32_t flags)
+{
+	const char *to = strrchr(recipient, '@'), *from = strrchr(entry->srs_sender ? entry->srs_sender : sender, '@');
+
+	if (queue_flags_job(flags) || queue_flags_notice(flags))
+		return NULL;
+	return routes_select(&o->rules->routes, to ? to + 1 : NULL, from ? from + 1 : entry->signer);
+}
+
+/* Of a recipient; a next hop or the smarthost takes the mail of all domains alike. */
+static const char *entry_domain(const struct outbound *o, const struct route *route, const char *recipient,
+				const struct queue_entry *entry, uint32_t flags)
 {
 	const char *at = strrchr(recipient, '@');
+	const bool has_hop = route ? *route->hop != '\0' : o->smarthost != NULL;
 
 	if (queue_flags_job(flags))
 		return queue_flags_job(flags) == QUEUE_JOB_LIST && entry->argument ? entry->argument : "";
-	return queue_flags_notice(flags) ? NOTICES : o->smarthost || !at ? "" : at + 1;
+	if (queue_flags_notice(flags))
+		return NOTICES;
+	return has_hop || !at ? "" : at + 1;
 }
 
-static struct destination *destination_of(struct outbound *o, const char *domain, bool jobs)
+static struct destination *destination_of(struct outbound *o, const struct route *route, const char *domain, bool jobs)
 {
 	const size_t n = jobs ? strcspn(domain, " ") : strlen(domain);
 	struct destination *d = calloc(1, sizeof(*d) + jobs + n + 1), **found;
 
 	if (!d)
 		return NULL;
+	if (route)
+		memcpy(d->route, route->name, sizeof(d->route));
 	if (jobs)
 		*d->domain = JOBS;
 	for (size_t i = 0; i < n; i++)
@@ -72,6 +91,14 @@ static struct destination *destination_of(struct outbound *o, const char *domain
 	d->most = 1;
 	TAILQ_INSERT_TAIL(&o->destinations, d, link);
 	return d;
+}
+
+static struct destination *entry_destination(struct outbound *o, const char *sender, const char *recipient,
+					     const struct queue_entry *entry, uint32_t flags)
+{
+	const struct route *route = entry_route(o, sender, recipient, entry, flags);
+
+	return destination_of(o, route, entry_domain(o, route, recipient, entry, flags), queue_flags_job(flags));
 }
 
 static void drop_destination(struct outbound *o, struct destination *d)
@@ -155,9 +182,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	int ret = -ENOMEM;
 
 	queue_entry_split(recipient, &entry);
-	d = item ? destination_of(o, entry_domain(o, recipient, &entry, message->flags),
-				  queue_flags_job(message->flags))
-		 : NULL;
+	d = item ? entry_destination(o, sender, recipient, &entry, message->flags) : NULL;
 	if (d) {
 		*item = (struct item){ .message = *message,
 				       .number = mail_queue_number(message),
@@ -303,6 +328,28 @@ static struct item *destination_next(const struct destination *d)
 	return item && item->message.lsn <= item->queue->ready ? item : NULL;
 }
 
+/* The same, after moving the items whose route has changed since they were queued. */
+static struct item *destination_next_routed(struct outbound *o, struct destination *d)
+{
+	struct item *item;
+
+	while ((item = destination_next(d)) && (o->rules->routes.n || *d->route)) {
+		struct destination *to =
+			entry_destination(o, item->sender, item->recipient, &item->entry, item->message.flags);
+
+		if (!to)
+			return NULL;
+		if (to == d)
+			break;
+		unlist(item);
+		d->items_n--;
+		to->items_n++;
+		item->to = to;
+		enlist(item, dispatch_now());
+	}
+	return item;
+}
+
 size_t dispatch_take(struct outbound *o, struct destination *d, struct item **items)
 {
 	struct item *item;
@@ -311,7 +358,7 @@ size_t dispatch_take(struct outbound *o, struct destination *d, struct item **it
 	if (dispatch_is_suspended(o) || !dispatch_owns_queue(o))
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
-	while (n < SMTP_CLIENT_RECIPIENTS && (item = destination_next(d)) &&
+	while (n < SMTP_CLIENT_RECIPIENTS && (item = destination_next_routed(o, d)) &&
 	       (!n || item_shares_transaction(item, items[0]))) {
 		unlist(item);
 		item->busy = true;
@@ -367,9 +414,9 @@ static void wake(struct outbound *o, struct destination *d, uint64_t now)
 }
 
 /* Is there enough for one more connection? */
-static bool wants_relay(const struct outbound *o, const struct destination *d)
+static bool wants_relay(struct outbound *o, struct destination *d)
 {
-	const struct item *item = destination_next(d);
+	const struct item *item = destination_next_routed(o, d);
 	const unsigned connections = o->rules->queue.connections;
 
 	if (item && item->message.flags & QUEUE_BULK && o->relays_n >= connections - connections / BULK_SHARE)

@@ -71,7 +71,9 @@ struct destination {
 	unsigned relays;  /* or running jobs */
 	unsigned most;    /* connections that make sense: see dispatch_served() */
 	unsigned broken;  /* messages in a row at which all servers went away */
-	char domain[];    /* lower case */
+	/* With the domain, it is the key. "": no route. */
+	char route[ROUTE_NAME_SIZE];
+	char domain[]; /* lower case */
 };
 
 TAILQ_HEAD(destination_list, destination);
@@ -83,7 +85,8 @@ struct outbound {
 	struct keel_post_box *box;
 	struct event *tick, *soon; /* each second; when something has changed */
 	struct resolver *resolver;
-	struct signing *signing; /* NULL until the first signature */
+	struct resolver *hop_resolver; /* for the next hops of routes: reads /etc/hosts first */
+	struct signing *signing;       /* NULL until the first signature */
 	SSL_CTX *tls, *tls_verified;
 	char *smarthost;             /* or NULL */
 	struct event *gathered;      /* a moment after a new entry */

@@ -31,10 +31,17 @@ static void on_addresses(void *arg, int result, const struct resolver_address *l
 		h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.4.3" };
 		snprintf(h->trouble.text, sizeof(h->trouble.text), "no DNS server answers for %.200s", h->name);
 	}
-	h->addresses_n = n < HOSTS_ADDRESSES ? n : HOSTS_ADDRESSES;
-	h->address_at = 0;
-	if (h->addresses_n)
-		memcpy(h->addresses, list, h->addresses_n * sizeof(*list));
+	h->addresses_n = h->address_at = 0;
+	for (size_t i = 0; i < n && h->addresses_n < HOSTS_ADDRESSES; i++)
+		if (!h->family || list[i].to.any.sa_family == h->family)
+			h->addresses[h->addresses_n++] = list[i];
+	/* The mail waits, since the operator can change the route. */
+	if (n && !h->addresses_n) {
+		h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.4.4" };
+		snprintf(h->trouble.text, sizeof(h->trouble.text),
+			 "%.180s has no IPv%d address, which the route requires", h->name,
+			 h->family == AF_INET ? 4 : 6);
+	}
 	hosts_next(h);
 }
 

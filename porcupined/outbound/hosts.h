@@ -19,6 +19,7 @@ struct hosts {
 	bool (*is_peer)(void *arg, const char *name);
 	void *arg;
 	unsigned port;
+	sa_family_t family; /* only such addresses are used; AF_UNSPEC: all */
 	struct queue_exchange exchanges[HOSTS_EXCHANGES];
 	size_t n, at;
 	struct resolver_address addresses[HOSTS_ADDRESSES];

@@ -50,6 +50,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	if (dispatch_now() != o->reviewed)
 		queues_review(o);
 	resolver_refresh(o->resolver);
+	resolver_refresh(o->hop_resolver);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
@@ -66,6 +67,7 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 	for (struct outbound_queue *queue = &o->queue; queue; queue = queue->next)
 		queue->ready = intake_complete(queue->intake);
 	resolver_refresh(o->resolver);
+	resolver_refresh(o->hop_resolver);
 	dispatch_run(o);
 }
 
@@ -95,6 +97,7 @@ static void run_drain(struct keel_post *post)
 	relay_end_idle(o, false);
 	/* who looks for a server hears of it so */
 	resolver_cancel(o->resolver);
+	resolver_cancel(o->hop_resolver);
 	dispatch_soon(o);
 }
 
@@ -111,6 +114,7 @@ static void run_halt(struct keel_post *post)
 	o->draining = true;
 	relay_end_idle(o, true);
 	resolver_free(&o->resolver);
+	resolver_free(&o->hop_resolver);
 	event_base_loopbreak(o->base);
 }
 
@@ -171,6 +175,8 @@ static int set_up(struct outbound *o)
 		ret = queues_init(o);
 	if (!ret)
 		ret = resolver_new(o->base, s->queue_dns, o->smarthost != NULL, &o->resolver);
+	if (!ret)
+		ret = resolver_new(o->base, s->queue_dns, true, &o->hop_resolver);
 	if (ret == -EINVAL)
 		keel_log(KEEL_LOG_ERROR, "queue.dns: not ADDRESS or ADDRESS:PORT", NULL);
 	return ret;
@@ -225,6 +231,7 @@ void outbound_free(struct outbound **at)
 		return;
 	keel_post_box_free(&o->box);
 	resolver_free(&o->resolver);
+	resolver_free(&o->hop_resolver);
 	dispatch_free(o);
 	queues_exit(o);
 	if (o->tick)

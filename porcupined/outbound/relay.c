@@ -17,6 +17,7 @@
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/outbound/relay.h"
+#include "porcupined/outbound/relay_route.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/mail/queue/queue.h"
@@ -31,6 +32,7 @@
 
 static void run(struct relay *r);
 static void connect_to(struct relay *r);
+static void begin_tls(struct relay *r);
 static void tls_failed(struct relay *r, const char *why);
 
 /* ---- the end --------------------------------------------------------------------------------------------- */
@@ -99,7 +101,7 @@ static void give_up_domain(struct relay *r)
 	struct smtp_outcome *outcome = &r->trouble.outcome;
 
 	/* a smarthost that is not there, or is ourselves, is a mistake in the settings and not in an address */
-	if (r->o->smarthost && outcome->fate == SMTP_FATE_REFUSED) {
+	if (relay_next_hop(r) && outcome->fate == SMTP_FATE_REFUSED) {
 		outcome->fate = SMTP_FATE_LATER;
 		strcpy(outcome->status, "4.3.5");
 	}
@@ -256,7 +258,10 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
 {
 	struct relay *r = arg;
 
-	if (what & BEV_EVENT_CONNECTED) {
+	if (what & BEV_EVENT_CONNECTED && !r->connected && r->config.implicit_tls) {
+		r->connected = true;
+		begin_tls(r);
+	} else if (what & BEV_EVENT_CONNECTED) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out;
 
 		keel_buffer_init(&out, 0);
@@ -289,7 +294,7 @@ static void watch(struct relay *r)
 /* The server has said that it is ready for the handshake: so it has all that was sent. */
 static void begin_tls(struct relay *r)
 {
-	const bool verify = r->rules->queue.tls == QUEUE_TLS_VERIFIED;
+	const bool verify = relay_tls(r) == QUEUE_TLS_VERIFIED;
 	SSL *ssl = tls_client_session(verify ? r->o->tls_verified : r->o->tls, r->hosts.name, &r->address.to.any);
 	const evutil_socket_t fd = dup(bufferevent_getfd(r->bev));
 	struct bufferevent *bev = NULL;
@@ -370,24 +375,27 @@ static bool relay_is_peer(void *mail, const char *name)
 
 static void connect_to(struct relay *r)
 {
-	const struct rules_queue *q = &r->rules->queue;
-	char peer[KEEL_ENDPOINT_TEXT];
+	char peer[KEEL_ENDPOINT_TEXT], why[200];
 	uint64_t key;
-	const bool loopback = keel_endpoint_peer(&r->address.to.any, peer, &key),
-		   login = r->o->smarthost && *q->smarthost_user;
+	const bool loopback = keel_endpoint_peer(&r->address.to.any, peer, &key), login = relay_user(r);
 
 	snprintf(r->shown, sizeof(r->shown), "%s[%s]", r->hosts.name, peer);
 	r->config = (struct smtp_client_config){ .hostname = r->rules->hostname,
 						 .starttls = !r->plain,
-						 .tls_needed = q->tls != QUEUE_TLS_MAY || (login && !loopback),
-						 .user = login ? q->smarthost_user : NULL,
-						 .password = q->smarthost_password,
+						 .tls_needed = relay_tls(r) != QUEUE_TLS_MAY || (login && !loopback),
+						 .implicit_tls = relay_has_implicit_tls(r),
+						 .user = relay_user(r),
+						 .password = relay_password(r),
 						 .is_peer = relay_is_peer,
 						 .arg = r->o->node->mail };
 	r->client = smtp_client_new(&r->config);
 	r->bev = bufferevent_socket_new(r->o->base, -1, BEV_OPT_CLOSE_ON_FREE);
 	if (!r->client || !r->bev) {
 		give_up_server(r, "4.3.0", "out of memory");
+		return;
+	}
+	if (!relay_bind(r, why, sizeof(why))) {
+		give_up_server(r, "4.3.5", why);
 		return;
 	}
 	watch(r);
@@ -431,6 +439,7 @@ void relay_start(struct outbound *o, struct destination *d)
 	r->to = d;
 	r->read_done = on_mail_read;
 	r->rules = rules_get(o->rules);
+	r->route = routes_get(&r->rules->routes, d->route);
 	r->next = o->relays;
 	if (o->relays)
 		o->relays->previous = r;
@@ -438,13 +447,14 @@ void relay_start(struct outbound *o, struct destination *d)
 	o->relays_n++;
 	d->relays++;
 	keel_gauge_add(&node_metric.relays, 1);
-	r->hosts = (struct hosts){ .resolver = o->resolver,
+	r->hosts = (struct hosts){ .resolver = r->route && *r->route->hop ? o->hop_resolver : o->resolver,
+				   .family = r->route ? r->route->family : AF_UNSPEC,
 				   .hostname = r->rules->hostname,
 				   .port = r->rules->queue.port,
 				   .found = on_host,
 				   .is_peer = relay_is_peer,
 				   .arg = o->node->mail };
-	hosts_begin(&r->hosts, d->domain, o->smarthost);
+	hosts_begin(&r->hosts, d->domain, relay_next_hop(r));
 }
 
 /* Has the server got some of a message, or all of it and not answered? */

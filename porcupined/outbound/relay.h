@@ -23,6 +23,7 @@ struct relay {
 	struct outbound *o;
 	struct destination *to;
 	struct rules *rules;
+	const struct route *route; /* in rules; NULL: none */
 	struct hosts hosts;
 	struct resolver_address address; /* of this connection */
 	char shown[320];                 /* the server, for logs */

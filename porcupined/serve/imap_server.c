@@ -152,7 +152,8 @@ static void change_done(struct mailstore *mail);
 static int begin_mail(struct imap_server *p)
 {
 	const struct store_account *account = &p->login->account;
-	const uint64_t quota = account->quota ? account->quota : p->c.rules->quota;
+	const uint64_t limit = account->quota ? account->quota : p->c.rules->quota;
+	const uint64_t quota = limit == MAIL_QUOTA_UNLIMITED ? 0 : limit;
 	struct waker *w = calloc(1, sizeof(*w));
 
 	if (!w || turn_init(&p->turn, &p->c, &account->id) ||

@@ -167,7 +167,7 @@ static bool envelope_may_leave(const struct envelope *envelope)
 
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind == ENVELOPE_REMOTE || targets[i].kind == ENVELOPE_FORWARD ||
-		    targets[i].kind == ENVELOPE_LIST)
+		    targets[i].kind == ENVELOPE_LIST || targets[i].kind == ENVELOPE_RELAY)
 			return true;
 	return false;
 }

@@ -13,7 +13,7 @@
 
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
-	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: bytes, 500M, 2G or default." },
+	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: 500M, 2G, unlimited or default." },
 };
 static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
 static const struct keel_option user_import_rows[] = {
@@ -81,6 +81,24 @@ static const struct keel_option sieve_test_rows[] = {
 static const struct keel_option queue_rows[] = {
 	{ "account", 0, KEEL_OPTION_STRING, AT(account), "ADDRESS", "Only mail that this account has submitted." },
 	{ "sender", 0, KEEL_OPTION_STRING, AT(sender), "ADDRESS", "Only this envelope sender, @DOMAIN or <>." },
+};
+#define ROW_ROUTE_SENDER \
+	{ \
+		"sender", 0, KEEL_OPTION_FLAG, AT(route.sender), NULL, "DOMAIN is the sender's domain." \
+	}
+static const struct keel_option route_remove_rows[] = { ROW_ROUTE_SENDER };
+static const struct keel_option route_add_rows[] = {
+	ROW_ROUTE_SENDER,
+	{ "unknown-users", 0, KEEL_OPTION_FLAG, AT(route.unknown_users), NULL,
+	  "Route the unknown addresses of a local domain." },
+	{ "tls", 0, KEEL_OPTION_STRING, AT(route.tls), "POLICY", "TLS: opportunistic, required or verified." },
+	{ "implicit-tls", 0, KEEL_OPTION_FLAG, AT(route.implicit_tls), NULL, "Start with TLS, as on port 465." },
+	{ "user", 0, KEEL_OPTION_STRING, AT(route.user), "NAME", "Log in at the next hop with this name." },
+	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",
+	  "Read the password from FILE; - is stdin." },
+	{ "source", 0, KEEL_OPTION_STRINGS, AT(route.sources), "ADDRESS", "Connect from this IP address; repeatable." },
+	{ "family", 0, KEEL_OPTION_STRING, AT(route.family), "ipv4|ipv6", "Connect only with this protocol." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an existing route." },
 };
 static const struct keel_option trace_rows[] = {
 	{ "limit", 'n', KEEL_OPTION_NUMBER, AT(limit), "COUNT", "Show the newest COUNT events (default: 100)." },
@@ -244,8 +262,8 @@ static const struct command rows[] = {
 	    .example = "porcupinectl user limit --per-hour=20000 --per-day=50000 news@example.org" },
 	  "user.limit", limit_fill, limit_show, true },
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
-	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), or "
-	               "'default'.",
+	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), "
+	               "'default', or 0 or 'unlimited' for no limit.",
 	    .example = "porcupinectl quota set anna@example.org 2G" },
 	  "quota.set", fill_quota_set, NULL, true },
 
@@ -362,6 +380,21 @@ static const struct command rows[] = {
 	    .details = "The mail is permanently lost, and its sender is not notified.",
 	    .example = "porcupinectl queue remove --account=anna@example.org" },
 	  "queue.remove", queue_fill_change, show_changed, true },
+
+	{ { "route add", "DOMAIN [HOST[:PORT]]", "Choose how a domain's mail is sent.",
+	    route_add_rows, KEEL_COUNT(route_add_rows), 1, 2,
+	    .heading = "Routes",
+	    .details = "DOMAIN is the recipient's domain, *.DOMAIN for its subdomains, or * for all other mail. HOST is "
+	               "the next hop; without it, mail goes to the recipient's MX, also if queue.smarthost is set. "
+	               "A recipient's route wins over a sender's. The route applies to all nodes, and each node uses "
+	               "the first source address that it has.",
+	    .example = "porcupinectl route add example.org old.example.org --unknown-users\n"
+	               "porcupinectl route add --sender example.org smtp.example.net:465 --user=site" },
+	  "route.add", route_fill, settings_show_change, false },
+	{ { "route list", "", "List the routes, without their passwords.", NULL, 0, 0, 0 },
+	  "route.list", NULL, route_show_list, false },
+	{ { "route remove", "DOMAIN", "Remove a route.", route_remove_rows, KEEL_COUNT(route_remove_rows), 1, 1 },
+	  "route.remove", route_fill, settings_show_change, false },
 
 	{ { "trace", "ADDRESS|@DOMAIN|MESSAGE-ID|IP", "Show deliveries, refusals and bounces.",
 	    trace_rows, KEEL_COUNT(trace_rows), 1, 1,

@@ -51,6 +51,11 @@ struct given {
 		const char *description, *post, *subscribe, *from, *rate, *role;
 		const char **owners;
 	} list;
+	struct {
+		bool sender, implicit_tls, unknown_users;
+		const char *tls, *user, *family;
+		const char **sources;
+	} route;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -145,6 +150,10 @@ int queue_fill_list(const struct given *given, char **operands, int n, json_t *r
 int queue_fill_change(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int queue_show_suspension(json_t *answer, FILE *out);
 
+/* route.c */
+int route_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int route_show_list(json_t *answer, FILE *out);
+
 /* trace.c */
 int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int trace_show(json_t *answer, FILE *out);
@@ -222,10 +231,12 @@ void delegate_exit(struct delegate *delegate);
  * of stdin. out holds PASSWORD_MAX octets. 0 or -errno with error. */
 int secret_get(const struct given *given, char *out, bool *made, struct keel_buffer *error);
 
-/* size.c: "1048576", "1M", "2G", "none" or "default" (0). 0 or -EINVAL. */
+/* size.c: "1048576", "1M", "2G", "default" (0), or "0" or "unlimited" (MAIL_QUOTA_UNLIMITED). 0 or -EINVAL. */
 int size_parse(const char *text, uint64_t *out);
 /* "4.6 MiB" or "512 B" into out, which is returned. */
 const char *size_show(uint64_t octets, char out[24]);
+/* The same for an account's quota; the result may also be a word. */
+const char *quota_show(uint64_t quota, char out[24]);
 
 #define EXIT_DAMAGE 4
 

@@ -51,7 +51,8 @@ static int fill_quota(const char *text, json_t *request, struct keel_buffer *err
 	uint64_t quota;
 
 	if (size_parse(text, &quota)) {
-		keel_buffer_printf(error, "'%s' is not a size: use bytes, a suffix k, M, G or T, or default", text);
+		keel_buffer_printf(error, "'%s' is not a size: use bytes, a suffix k, M, G or T, unlimited or default",
+				   text);
 		return -EINVAL;
 	}
 	return json_object_set_new(request, "quota", json_integer((json_int_t)quota)) ? -ENOMEM : 0;

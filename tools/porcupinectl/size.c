@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/mail/mail.h"
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
@@ -15,6 +16,8 @@ int size_parse(const char *text, uint64_t *out)
 		*out = 0;
 		return 0;
 	}
+	if (!strcmp(text, "unlimited"))
+		text = "0";
 	if (keel_number_read(&text, KEEL_DECIMAL, INT64_MAX, &v))
 		return -EINVAL;
 	if (*text) {
@@ -27,7 +30,7 @@ int size_parse(const char *text, uint64_t *out)
 			v *= 1024;
 		}
 	}
-	*out = v;
+	*out = v ? v : MAIL_QUOTA_UNLIMITED;
 	return 0;
 }
 
@@ -46,4 +49,11 @@ const char *size_show(uint64_t octets, char out[24])
 	else
 		snprintf(out, 24, "%.1f %ciB", v, units[unit]);
 	return out;
+}
+
+const char *quota_show(uint64_t quota, char out[24])
+{
+	if (quota == MAIL_QUOTA_UNLIMITED)
+		return "unlimited";
+	return quota ? size_show(quota, out) : "default";
 }

@@ -9,6 +9,7 @@
 
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/route.h"
 #include "porcupined/cluster/admin/secrets.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/admin/stuck.h"
@@ -354,6 +355,10 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.set", settings_set_run, true, false, "store a setting for all nodes: name, value" } },
 	{ { "cluster.unset", settings_unset_run, true, false, "let each node use its file for a setting: name" } },
 	{ { "cluster.settings", settings_list_run, true, false, "list the cluster's settings" } },
+	{ { "route.add", route_add_run, true, false,
+	    "add a route: domain; optional sender, hop, tls, implicit_tls, user, password, sources, family, unknown_users, force" } },
+	{ { "route.list", route_list_run, true, false, "list the routes" } },
+	{ { "route.remove", route_remove_run, true, false, "remove a route: domain; optional sender" } },
 	{ { "dashboard.password", settings_password_run, true, false,
 	    "replace the dashboard's password with a generated one" } },
 	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit" } },

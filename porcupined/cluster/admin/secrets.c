@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/admin/secrets.h"
 
+#include "porcupined/cluster/admin/route.h"
+
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -60,6 +62,9 @@ json_t *secrets_list(const struct admin *admin)
 	json_t *secrets = json_array();
 
 	secret_add(secrets, json_string("the key of the cluster's CA"), json_string("porcupinectl cluster ca rotate"));
+	if (route_logins_exist())
+		secret_add(secrets, json_string("the passwords of routes"),
+			   json_string("porcupinectl route add --force DOMAIN HOST --user=NAME"));
 	if (!dkim_secrets_add(secrets, admin))
 		secret_add(secrets, json_string("the DKIM keys of every other domain that has some"),
 			   dkim_command("DOMAIN"));

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/settings.h"
+#include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
@@ -182,6 +183,10 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 		return -EINVAL;
 	}
 	keel_buffer_printf(error, "cannot unset %s: ", name);
+	if (route_is_name(name)) {
+		keel_buffer_puts(error, "it is a route; run porcupinectl route remove");
+		return -EINVAL;
+	}
 	/* That covers the names of other releases. */
 	stored = json_object_get(json_object_get(report, "stored"), name) || !strcmp(name, NODE_PASSWORD_NAME);
 	if (!stored && !node_configuration_row(name, error))
@@ -197,8 +202,12 @@ static int setting_restore(struct node *node, json_t *report, const char *name, 
 	const char *active = json_string_value(json_object_get(json_object_get(report, "active"), name));
 	json_auto_t *outcome = json_object();
 
-	if (strcmp(name, NODE_PASSWORD_NAME) != 0 && node_configuration_check(name, value, &canonical, why))
+	if (route_is_name(name)) {
+		if (route_check(name, value, why))
+			return -EINVAL;
+	} else if (strcmp(name, NODE_PASSWORD_NAME) != 0 && node_configuration_check(name, value, &canonical, why)) {
 		return -EINVAL;
+	}
 	/* A restore must not delete copies of the mail. */
 	if (!strcmp(name, "cluster.replicas") && active && strtoul(value, NULL, 10) < strtoul(active, NULL, 10)) {
 		keel_buffer_printf(why, "%s would lower the number; see porcupinectl cluster set", value);
@@ -210,7 +219,12 @@ static int setting_restore(struct node *node, json_t *report, const char *name, 
 /* A site in use lacks a value of its backup because the operator has unset it, perhaps to close a relay. */
 static void setting_skip(const char *name, const char *value, struct keel_buffer *notes)
 {
-	if (strcmp(name, NODE_PASSWORD_NAME) != 0)
+	/* The value of a route may have a password. */
+	if (route_is_name(name))
+		keel_buffer_printf(notes,
+				   "%s is not restored, because the site has accounts (see porcupinectl route add)\n",
+				   name);
+	else if (strcmp(name, NODE_PASSWORD_NAME) != 0)
 		keel_buffer_printf(notes,
 				   "the setting %s is not restored, because the site has accounts; the backup has "
 				   "\"%s\" (see porcupinectl cluster set)\n",
@@ -238,8 +252,8 @@ void settings_restore(const struct admin *admin, int fd, bool is_new, struct kee
 			keel_buffer_printf(notes, "the setting %s is not restored: %s\n", name,
 					   why.len ? keel_buffer_text(&why) : "out of memory");
 		else
-			keel_buffer_printf(notes, "the setting %s is restored; see porcupinectl cluster settings\n",
-					   name);
+			keel_buffer_printf(notes, "the setting %s is restored; see porcupinectl %s\n", name,
+					   route_is_name(name) ? "route list" : "cluster settings");
 	}
 }
 

@@ -18,6 +18,7 @@ struct smtp_client *smtp_client_new(const struct smtp_client_config *config)
 		return NULL;
 	c = (struct smtp_client *)(void *)memory.data;
 	*c = (struct smtp_client){ .self = memory, .config = config, .awaited = SMTP_AWAITED_GREETING };
+	c->secure = config->implicit_tls;
 	return c;
 }
 

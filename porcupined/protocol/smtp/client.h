@@ -30,6 +30,7 @@ struct smtp_client_config {
 	/* Optional: whether the name in a greeting is another node of the cluster, which counts as ourselves. */
 	bool (*is_peer)(void *arg, const char *name);
 	void *arg;
+	bool implicit_tls; /* the glue has done the handshake before the greeting (RFC 8314) */
 };
 
 enum smtp_client_event {
