@@ -34,6 +34,10 @@ struct admin {
 	const char *password_file; /* of the dashboard; NULL offline */
 	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */
 	void (*settings_restore)(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
+	/* Fills in the rows that other nodes know. NULL offline. */
+	void (*queue_peers_ask)(const struct admin *admin, struct admin_attempt *rows, size_t n);
+	/* Holds a domain's later mail, or ends that; for all if domain is NULL. Returns 0 or -errno. NULL offline. */
+	int (*queue_domain_hold)(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error);
 };
 
 struct admin_verb {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Listing the queue. Its entries are in the store; only the node that sends one knows the result of the last attempt. */
+/* Listing the queue. Its entries are in the store; the result of the last attempt comes from the node that sends one. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,8 +32,8 @@ static int show_entry(const struct admin *admin, const struct queue_entries *e, 
 		return read.call.outcome == MAIL_UNKNOWN ? read.call.error : 0;
 	entry = json_pack("{s:I, s:s, s:s%, s:I, s:I, s:b, s:b}", "entry", (json_int_t)mail_queue_number(m), "from",
 			  read.return_path, "to", read.delivered_to, strcspn(read.delivered_to, "\t"), "size",
-			  (json_int_t)m->size, "arrived", (json_int_t)m->date, "held", (m->flags & QUEUE_HELD) != 0,
-			  "warned", (m->flags & QUEUE_WARNED) != 0);
+			  (json_int_t)m->size, "arrived", (json_int_t)m->date, "held",
+			  m->flags & QUEUE_HELD || row->held, "warned", (m->flags & QUEUE_WARNED) != 0);
 	text = strdup(read.delivered_to);
 	mail_read_close(&read);
 	*out = entry;
@@ -51,6 +51,8 @@ static int show_entry(const struct admin *admin, const struct queue_entries *e, 
 		json_object_set_new(entry, "under_way", json_boolean(row->busy));
 	if (!entry || !row->known)
 		return 0;
+	if (*row->node)
+		json_object_set_new(entry, "node", json_string(row->node));
 	json_object_set_new(entry, "tries", json_integer(row->attempts));
 	json_object_set_new(entry, "next_try", json_integer((json_int_t)row->pause));
 	json_object_set_new(entry, "last_answer", json_string(row->said));

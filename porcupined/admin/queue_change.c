@@ -174,9 +174,41 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 	return ret;
 }
 
+/* Whether it selects all mail of one domain, or all mail. */
+static bool selection_is_whole(const struct queue_selection *selection)
+{
+	return !selection->entry && !*selection->account && !selection->sender;
+}
+
+/* Returns a note for the operator. The queued entries are held even if the setting cannot be stored. */
+static json_t *domain_hold(const struct admin *admin, const char *domain)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	int ret;
+
+	if (!admin->queue_domain_hold)
+		return json_sprintf("later mail for %s is not held: the node is not running", domain);
+	ret = admin->queue_domain_hold(admin, domain, true, &why);
+	if (!ret)
+		return json_sprintf("later mail for %s is held too, until porcupinectl queue retry %s", domain, domain);
+	return json_sprintf("later mail for %s is not held: %s", domain,
+			    why.len ? keel_buffer_text(&why) : strerror(-ret));
+}
+
 ADMIN_RUN(admin_queue_hold)
 {
-	return request_run(admin, request, hold_steps, KEEL_COUNT(hold_steps), result, error);
+	struct queue_selection selection;
+	json_auto_t *note = NULL;
+	int ret = queue_selection_parse(request, false, &selection, error);
+
+	if (ret)
+		return ret;
+	if (selection_is_whole(&selection) && *selection.domain)
+		note = domain_hold(admin, selection.domain);
+	ret = request_run(admin, request, hold_steps, KEEL_COUNT(hold_steps), result, error);
+	if (!ret && note)
+		json_object_set(*result, "note", note);
+	return ret;
 }
 
 ADMIN_RUN(admin_queue_remove)
@@ -191,6 +223,8 @@ ADMIN_RUN(admin_queue_retry)
 	size_t found;
 	int ret = queue_selection_parse(request, false, &selection, error);
 
+	if (!ret && admin->queue_domain_hold && selection_is_whole(&selection))
+		ret = admin->queue_domain_hold(admin, *selection.domain ? selection.domain : NULL, false, error);
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)

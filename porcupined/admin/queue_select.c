@@ -254,6 +254,8 @@ int queue_entries_ask(const struct admin *admin, const struct queue_entries *ent
 		rows[i].entry = mail_queue_number(&entries->messages[i]);
 	if (admin->queue && n)
 		admin->queue->ask(admin->queue->arg, rows, n, retry);
+	if (admin->queue_peers_ask && !retry)
+		admin->queue_peers_ask(admin, rows, n);
 	*out = rows;
 	return 0;
 }

@@ -19,6 +19,7 @@
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_watch.h"
+#include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/reload.h"
@@ -119,6 +120,8 @@ static void run_order(struct order *o)
 		.store_path = o->node->member_options->path,
 		.password_file = o->password_file,
 		.settings_restore = settings_restore,
+		.queue_peers_ask = queue_peers_ask,
+		.queue_domain_hold = queue_domain_hold,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 

@@ -8,6 +8,7 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/admin/queue.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
@@ -202,8 +203,10 @@ static int start_rest(struct node *node)
 		ret = key_watch_init(node);
 	if (!ret)
 		ret = outbound_start(node, &node->outbound);
-	if (!ret)
+	if (!ret) {
+		queue_peers_publish(outbound_admin(node->outbound));
 		ret = key_watch_start(node);
+	}
 	if (!ret)
 		ret = training_start(node->mail);
 	if (!ret)
@@ -292,6 +295,7 @@ void services_halt(struct node *node)
 	key_watch_stop(node);
 	training_stop();
 	keel_worker_pool_free(&node->workers);
+	queue_peers_publish((struct admin_queue){ .ask = NULL });
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
 		keel_post_box_run(node->loops[i]->box);

@@ -51,7 +51,10 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 		.warn_after = s->queue_warn_after,
 		.give_up_after = s->queue_give_up_after,
 		.claim_timeout = s->queue_claim_timeout,
+		.held_domains = strdup(s->queue_held_domains),
 	};
+	if (!q->held_domains)
+		return -ENOMEM;
 	if (!*s->smarthost_user)
 		return 0;
 	snprintf(q->smarthost_user, sizeof(q->smarthost_user), "%s", s->smarthost_user);
@@ -201,6 +204,7 @@ void rules_put(struct rules **at)
 		return;
 	tls_free(&r->tls);
 	routes_exit(&r->routes);
+	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);
 	keel_networks_free(&r->dkim_networks);
 	keel_buffer_free(&r->dkim_users);

@@ -60,6 +60,7 @@ struct rules {
 		enum queue_tls tls;
 		unsigned port, connections, connections_per_domain;
 		unsigned timeout;
+		char *held_domains; /* see mail/queue/domains.h */
 		uint64_t retry_first, retry_most, warn_after, give_up_after, claim_timeout;
 	} queue; /* see the settings */
 	struct rules_milter {

@@ -43,6 +43,7 @@ struct node_settings {
 	bool require_crlf, smtp_dsn;
 	char *origin;
 	char **relay_networks, **sendmail_listen;
+	char *queue_held_domains;
 	uint64_t quota;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t imap_cache_size, memory_per_user;

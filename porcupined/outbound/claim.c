@@ -146,8 +146,10 @@ void claim_observe(struct outbound *o, struct item *item, const struct store_mes
 		item->unclaimed_at = message->modseq;
 	else if (!(item->message.flags & QUEUE_CLAIMED) && !claim_is_own(item))
 		item->clear_due = dispatch_now() + 1 + o->rules->queue.claim_timeout;
-	if (item->message.flags & ~flags & QUEUE_RETRY)
+	if (item->message.flags & ~flags & QUEUE_RETRY) {
 		item->due = 0;
+		item->domain_held = false;
+	}
 	item->message.flags = flags;
 	item->message.modseq = message->modseq;
 }

@@ -17,6 +17,7 @@
 #define JOBS '@'           /* begins the domain of entries with a job; a list's address may follow */
 #define BULK_SHARE 4       /* bulk mail leaves one in so many connections to other mail */
 #define BEHIND_ONE 8       /* messages that wait behind a connection before another one is made */
+#define SLOW_SECONDS 60    /* without more connections, after a server has asked for less traffic */
 #define SETTLING_MOST 1000 /* transactions at one time: each holds a report in memory */
 
 uint64_t dispatch_now(void)
@@ -121,7 +122,7 @@ static void free_item(void *at)
 
 static bool is_held(const struct item *item)
 {
-	return item->message.flags & QUEUE_HELD && !item->gone && !item->over;
+	return (item->message.flags & QUEUE_HELD || item->domain_held) && !item->gone && !item->over;
 }
 
 static bool item_is_claimed(const struct item *item)
@@ -205,6 +206,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	if (message->lsn > queue->newest)
 		queue->newest = message->lsn;
 	keel_gauge_add(&node_metric.queued, 1);
+	item->domain_held = holds_cover(o->rules, item);
 	item->message.flags = 0;
 	claim_observe(o, item, message);
 	dispatch_release(item, dispatch_now());
@@ -462,7 +464,11 @@ void dispatch_run(struct outbound *o)
 	for (struct destination *d = TAILQ_FIRST(&o->destinations), *next; more; d = next) {
 		next = TAILQ_NEXT(d, link);
 		more = d != last;
-		if (!d->items_n && !d->relays) {
+		if (d->slow_until && d->slow_until <= now) {
+			d->slow_until = 0;
+			d->most++;
+		}
+		if (!d->items_n && !d->relays && !d->slow_until) {
 			drop_destination(o, d);
 			continue;
 		}
@@ -506,9 +512,18 @@ void dispatch_gather(struct outbound *o)
 void dispatch_served(struct outbound *o, struct destination *d)
 {
 	d->broken = 0;
-	if (d->most <= d->relays)
+	if (d->most <= d->relays && !d->slow_until)
 		d->most = d->relays + 1;
 	dispatch_soon(o);
+}
+
+void dispatch_slow_down(struct destination *d)
+{
+	const unsigned half = d->relays > 1 ? d->relays / 2 : 1;
+
+	if (half < d->most)
+		d->most = half;
+	d->slow_until = dispatch_now() + SLOW_SECONDS;
 }
 
 void dispatch_fail(struct outbound *o, struct destination *d, const struct attempt *attempt)
@@ -517,7 +532,8 @@ void dispatch_fail(struct outbound *o, struct destination *d, const struct attem
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	size_t n;
 
-	d->most = d->relays > 1 ? d->relays - 1 : 1;
+	if (!d->slow_until || d->most >= d->relays)
+		d->most = d->relays > 1 ? d->relays - 1 : 1;
 	if (d->relays > 1)
 		return;
 	d->broken = 0;

@@ -51,11 +51,12 @@ struct item {
 	uint64_t claimed_at, unclaimed_at; /* MODSEQs: of this node's claim; at which there last was none */
 	uint64_t clear_due; /* monotonic seconds: when a claim is to be cleared, unless the item is busy */
 	unsigned attempts;
-	char *said;  /* what came of the last try; NULL = none has failed since the start */
-	bool busy;   /* a relay has it, or the store */
-	bool listed; /* as due */
-	bool gone;   /* an operator has removed it while it was busy */
-	bool over;   /* taken, or given up without a word to the sender: it only must be expunged */
+	char *said;       /* what came of the last try; NULL = none has failed since the start */
+	bool busy;        /* a relay has it, or the store */
+	bool listed;      /* as due */
+	bool domain_held; /* by queue.held_domains, unless an operator has retried this entry since */
+	bool gone;        /* an operator has removed it while it was busy */
+	bool over;        /* taken, or given up without a word to the sender: it only must be expunged */
 };
 
 TAILQ_HEAD(item_list, item);
@@ -67,10 +68,12 @@ struct destination {
 	struct item_list bulk;    /* the same with QUEUE_BULK, which follow those */
 	struct item_list waiting; /* for their time, or an operator */
 	size_t items_n, due_n;
-	uint64_t soonest; /* nothing that waits is due before */
-	unsigned relays;  /* or running jobs */
-	unsigned most;    /* connections that make sense: see dispatch_served() */
-	unsigned broken;  /* messages in a row at which all servers went away */
+	uint64_t soonest;    /* nothing that waits is due before */
+	unsigned relays;     /* or running jobs */
+	unsigned most;       /* connections that make sense: see dispatch_served() */
+	unsigned leaving;    /* relays that are ending because they exceed most */
+	uint64_t slow_until; /* monotonic seconds until which most does not grow; 0 = it may */
+	unsigned broken;     /* messages in a row at which all servers went away */
 	/* With the domain, it is the key. "": no route. */
 	char route[ROUTE_NAME_SIZE];
 	char domain[]; /* lower case */
@@ -136,6 +139,8 @@ void dispatch_soon(struct outbound *o);
 void dispatch_gather(struct outbound *o);
 /* A new connection has got a server to decide on a message: one more may be worth it. */
 void dispatch_served(struct outbound *o, struct destination *d);
+/* A server asks for less traffic: halves the connections, and opens no more for a while. */
+void dispatch_slow_down(struct destination *d);
 /* A connection, which still counts, has reached nobody. All that is due gets this outcome; but if other connections are there, it was one too
  * many: some servers take only so many from one client. */
 void dispatch_fail(struct outbound *o, struct destination *d, const struct attempt *attempt);
@@ -146,6 +151,11 @@ uint64_t dispatch_now(void);
 void relay_start(struct outbound *o, struct destination *d);
 /* What has no message under way ends; all: everything does. */
 void relay_end_idle(struct outbound *o, bool all);
+
+/* holds.c: whether queue.held_domains in these rules covers the item. */
+bool holds_cover(const struct rules *rules, const struct item *item);
+/* Before the rules replace o->rules: holds and releases the items whose domains have joined or left the list. */
+void holds_review(struct outbound *o, const struct rules *rules);
 
 /* jobs.c: runs the job of a busy item. */
 void job_start(struct outbound *o, struct item *item);

@@ -134,6 +134,7 @@ static void run_rules(struct keel_post *post)
 		SSL_CTX_free(n->o->tls_verified);
 		n->o->tls_verified = verified;
 	}
+	holds_review(n->o, n->rules);
 	rules_put(&n->o->rules);
 	n->o->rules = n->rules;
 	free(n);
@@ -274,10 +275,13 @@ static void run_ask(struct keel_post *post)
 
 		if (!item || item->queue->parked)
 			continue;
+		if (a->retry)
+			item->domain_held = false;
 		if (a->retry && !item->busy)
 			dispatch_release(item, now);
 		row->known = true;
 		row->busy = item->busy;
+		row->held = item->domain_held;
 		row->attempts = item->attempts;
 		row->pause = item->due > now ? item->due - now : 0;
 		if (item->said)

@@ -46,7 +46,7 @@ static void disconnect(struct relay *r)
 	smtp_client_free(&r->client);
 	if (bev)
 		bufferevent_free(bev);
-	r->connected = r->securing = r->sending = r->ended = false;
+	r->connected = r->securing = r->sending = r->ended = r->moving = false;
 }
 
 static void end(struct relay *r)
@@ -60,6 +60,7 @@ static void end(struct relay *r)
 	if (r->next)
 		r->next->previous = r->previous;
 	r->to->relays--;
+	r->to->leaving -= r->leaving;
 	o->relays_n--;
 	keel_gauge_add(&node_metric.relays, -1);
 	event_free(r->timer);
@@ -68,11 +69,13 @@ static void end(struct relay *r)
 	dispatch_soon(o);
 }
 
-/* The server was of no use: the next one, if this one has not done anything. */
+/* The server was of no use: the next one, if this one has not done anything or has deferred the message. */
 static void next_server(struct relay *r)
 {
+	const bool finished = r->deferring_servers ? !r->n : r->progress || r->leaving;
+
 	disconnect(r);
-	if (r->o->draining || r->progress)
+	if (r->o->draining || finished)
 		end(r);
 	else
 		hosts_next(&r->hosts);
@@ -115,6 +118,12 @@ static void relay_fail(struct relay *r)
 	/* Some servers answer 421 to one connection too many: the other connections then take the message. */
 	const bool surplus = r->throttled && r->to->relays > 1;
 
+	/* A server has answered for this message, so the domain is not down. */
+	if (r->deferring_servers) {
+		relay_settle_deferred(r);
+		end(r);
+		return;
+	}
 	if (message_suspect)
 		r->to->broken++;
 	/* If all servers went away at this message, other messages get a try of their own, unless it goes on so. */
@@ -134,6 +143,12 @@ static void closed(struct relay *r)
 {
 	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
 
+	if (trouble->code == 421)
+		dispatch_slow_down(r->to);
+	if (r->moving) {
+		next_server(r);
+		return;
+	}
 	if (trouble->fate == SMTP_FATE_OPEN) {
 		end(r);
 		return;

@@ -6,16 +6,24 @@
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/hosts.h"
 #include "porcupined/outbound/signing.h"
+#include "porcupined/outbound/wire.h"
 
 /* The message that is being sent. It outlives its relay if a call is pending then. */
 struct relay_reader {
 	struct mail_read read;
 	struct signing_job signing;
+	struct wire wire;
 	struct relay *relay; /* NULL: abandoned */
 	bool pending;
 	bool prepared; /* the signing job has begun */
 	bool claimed;  /* the attempt to claim the entries has begun */
 	bool fetched;  /* read has a part of the body that has not been sent */
+};
+
+/* A server's temporary refusal of an entry. */
+struct relay_deferral {
+	uint64_t number;
+	struct smtp_outcome outcome;
 };
 
 struct relay {
@@ -38,6 +46,13 @@ struct relay {
 	struct smtp_dsn dsns[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	size_t n;
+	/* The last server that deferred the message, if the relay has gone on to another one. */
+	struct relay_deferral deferrals[SMTP_CLIENT_RECIPIENTS];
+	size_t deferrals_n;
+	char deferred_by[256];
+	unsigned deferring_servers;
+	bool moving;       /* this session ends, and the message goes to the next server */
+	bool leaving;      /* counted in to->leaving */
 	unsigned messages; /* so far */
 	struct relay_reader *reader;
 	void (*read_done)(struct relay *r); /* a pending call of the reader has ended */
@@ -57,8 +72,10 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out);
 void relay_body_begin(struct relay *r, struct keel_buffer *out);
 /* Appends as much of the body as has been read and the connection should hold. */
 void relay_body_send(struct relay *r, struct keel_buffer *out);
-/* Records the outcomes of the message. */
+/* relay_outcome.c: records the outcomes of the message. */
 void relay_message_done(struct relay *r);
+/* No further server has decided on a deferred message: records the replies that deferred it. */
+void relay_settle_deferred(struct relay *r);
 void relay_reader_close(struct relay_reader **at);
 
 #endif

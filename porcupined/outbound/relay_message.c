@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The message that a relay sends: taking it from the queue, reading it, and recording its outcomes. */
+/* The message that a relay sends: taking it from the queue and reading it. */
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
@@ -28,6 +28,7 @@ void relay_reader_close(struct relay_reader **at)
 	} else if (reader) {
 		mail_read_close(&reader->read);
 		keel_buffer_free(&reader->signing.front);
+		wire_exit(&reader->wire);
 		free(reader);
 	}
 }
@@ -63,6 +64,11 @@ static struct relay_reader *reader_open(struct relay *r)
 						   .mailbox = r->items[0]->message.mailbox,
 						   .lsn = r->items[0]->message.lsn },
 					 .relay = r };
+	reader->signing.seven_bit = r->items[0]->message.flags & QUEUE_EIGHT_BIT && !smtp_client_eight_bit(r->client);
+	if (wire_init(&reader->wire, reader->signing.seven_bit)) {
+		free(reader);
+		return NULL;
+	}
 	reader->pending = mail_read_open(node->mail, &reader->read) == MAIL_PENDING;
 	return reader;
 }
@@ -101,7 +107,7 @@ static void drop_withdrawn(struct relay *r)
 	size_t left = 0;
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD)
+		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD || r->items[i]->domain_held)
 			dispatch_release(r->items[i], dispatch_now());
 		else
 			r->items[left++] = r->items[i];
@@ -158,7 +164,8 @@ static void take_message(struct relay *r)
 		relay_reader_close(&r->reader);
 		if (r->n && error)
 			put_back(r, error, why);
-		if (!r->n && !r->o->draining)
+		/* Other mail starts at the best server, not at the one that a deferral has led to. */
+		if (!r->n && !r->o->draining && !r->deferring_servers)
 			r->n = dispatch_take(r->o, r->to, r->items);
 		if (!r->n)
 			return;
@@ -177,13 +184,28 @@ static uint64_t size_of(const struct item *item, size_t added)
 	return item->message.size > front.len ? item->message.size - front.len + added : 0;
 }
 
-/* False: nothing is due, or it is others' turn. */
+/* Whether the relay should end although mail is due. */
+static bool relay_yields(struct relay *r)
+{
+	struct destination *to = r->to;
+
+	if (to->slow_until && to->relays - to->leaving > to->most) {
+		to->leaving++;
+		r->leaving = true;
+		return true;
+	}
+	return r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections;
+}
+
+/* False: nothing is due, it is others' turn, or the message goes to the next server. */
 bool relay_message_next(struct relay *r, struct keel_buffer *out)
 {
 	const struct item *first;
 	struct smtp_client_mail mail = { .recipients = r->recipients, .outcomes = r->outcomes, .dsns = r->dsns };
 
-	if (!r->reader && r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections)
+	if (r->moving || r->leaving)
+		return false;
+	if (!r->reader && !r->n && relay_yields(r))
 		return false;
 	take_message(r);
 	if (r->reader && r->reader->pending)
@@ -203,7 +225,7 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 	mail.sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
 	mail.n = r->n;
 	mail.size = size_of(first, r->reader->signing.front.len);
-	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT;
+	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT && !r->reader->signing.seven_bit;
 	mail.utf8 = first->message.flags & QUEUE_UTF8;
 	smtp_client_mail(r->client, &mail, out);
 	return true;
@@ -226,12 +248,15 @@ void relay_body_send(struct relay *r, struct keel_buffer *out)
 
 	while (r->sending && waiting + out->len < OUTPUT_HIGH && !out->failed && reader_fetch(r->reader)) {
 		const struct mail_read *read = &r->reader->read;
-		const int error = read->call.error;
+		struct wire *wire = &r->reader->wire;
+		int error = read->call.error;
 
-		if (!error && read->len) {
-			smtp_client_body(r->client, read->data, read->len, out);
+		if (!error)
+			error = wire_feed(wire, read->data, read->len);
+		if (!error && wire->out.len)
+			smtp_client_body(r->client, wire->out.data, wire->out.len, out);
+		if (!error && read->len)
 			continue;
-		}
 		r->sending = false;
 		relay_reader_close(&r->reader);
 		if (!error) {
@@ -242,45 +267,4 @@ void relay_body_send(struct relay *r, struct keel_buffer *out)
 		r->unreadable = true;
 		smtp_client_lost(r->client, "the message cannot be read here");
 	}
-}
-
-/* Nobody has decided on him, for the connection is gone. */
-static bool is_open(const struct relay *r, const struct smtp_outcome *outcome)
-{
-	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
-
-	/* what the server has said of the message itself counts, also before that was whole */
-	return trouble->fate != SMTP_FATE_OPEN && (!trouble->code || trouble->code == 421) &&
-	       !smtp_client_in_doubt(r->client) && !r->unreadable && outcome->fate == SMTP_FATE_LATER &&
-	       !strcmp(outcome->text, trouble->text);
-}
-
-/*
- * Settles the recipients that have an outcome. The others stay with the relay for the next server: in a cluster a
- * released entry is not due until its claim has been cleared, so it would miss that server, and its back-off too.
- */
-void relay_message_done(struct relay *r)
-{
-	struct item *items[SMTP_CLIENT_RECIPIENTS];
-	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
-	size_t n = 0, left = 0;
-
-	relay_reader_close(&r->reader);
-	for (size_t i = 0; i < r->n; i++) {
-		if (!is_open(r, &r->outcomes[i])) {
-			items[n] = r->items[i];
-			outcomes[n++] = r->outcomes[i];
-		} else {
-			r->items[left++] = r->items[i];
-		}
-	}
-	r->n = left;
-	r->throttled = smtp_client_trouble(r->client)->code == 421;
-	r->sending = r->unreadable = false;
-	if (!n)
-		return;
-	if (!r->progress)
-		dispatch_served(r->o, r->to);
-	r->progress = true;
-	settle(r->o, items, outcomes, n, r->hosts.name);
 }

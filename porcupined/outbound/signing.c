@@ -10,6 +10,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/outbound/wire.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -21,6 +22,7 @@
 struct digest {
 	TAILQ_ENTRY(digest) link;
 	struct store_id body;
+	bool seven_bit;
 	unsigned users;
 	size_t bytes;         /* as counted in the cache */
 	pthread_mutex_t lock; /* held while the message is read */
@@ -47,18 +49,18 @@ static void digest_remove(struct signing *signing, struct digest *digest)
 	free(digest);
 }
 
-static struct digest *digest_get(struct signing *signing, const struct store_id *body)
+static struct digest *digest_get(struct signing *signing, const struct store_id *body, bool seven_bit)
 {
 	struct digest *digest;
 
 	pthread_mutex_lock(&signing->lock);
 	digest = TAILQ_FIRST(&signing->digests);
-	while (digest && memcmp(&digest->body, body, sizeof(*body)) != 0)
+	while (digest && (digest->seven_bit != seven_bit || memcmp(&digest->body, body, sizeof(*body)) != 0))
 		digest = TAILQ_NEXT(digest, link);
 	if (digest) {
 		TAILQ_REMOVE(&signing->digests, digest, link);
 	} else if ((digest = malloc(sizeof(*digest)))) {
-		*digest = (struct digest){ .body = *body, .lock = PTHREAD_MUTEX_INITIALIZER };
+		*digest = (struct digest){ .body = *body, .seven_bit = seven_bit, .lock = PTHREAD_MUTEX_INITIALIZER };
 		signing->n++;
 	}
 	if (digest) {
@@ -90,17 +92,25 @@ static int digest_compute(const struct signing_job *job, struct dkim_digest *dig
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = { .account = job->queue, .mailbox = job->message.mailbox, .lsn = job->message.lsn };
 	KEEL_CLEANUP(dkim_reader_exit) struct dkim_reader reader;
-	const int ret = dkim_reader_init(&reader);
+	KEEL_CLEANUP(wire_exit) struct wire wire = { 0 };
+	int ret = dkim_reader_init(&reader);
 
 	keel_buffer_free(&digest->fields);
+	if (!ret)
+		ret = wire_init(&wire, job->seven_bit);
 	if (ret)
 		return ret;
 	if (mail_read_open(job->signing->node->mail, &read) != MAIL_DONE)
 		return read.call.error;
-	while (mail_read_next(&read) == MAIL_DONE && read.len)
-		dkim_reader_feed(&reader, read.data, read.len);
+	do {
+		if (mail_read_next(&read) != MAIL_DONE)
+			return read.call.error;
+		ret = wire_feed(&wire, read.data, read.len);
+		if (!ret && wire.out.len)
+			dkim_reader_feed(&reader, wire.out.data, wire.out.len);
+	} while (!ret && read.len);
 	keel_count(&node_metric.dkim_hashed);
-	return read.call.error ? read.call.error : dkim_reader_finish(&reader, digest);
+	return ret ? ret : dkim_reader_finish(&reader, digest);
 }
 
 /* ---- on a worker ---- */
@@ -108,7 +118,7 @@ static int digest_compute(const struct signing_job *job, struct dkim_digest *dig
 static int signatures_prepend(struct signing_job *job, const struct dkim_signer *signers, int n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
-	struct digest *digest = digest_get(job->signing, &job->message.body);
+	struct digest *digest = digest_get(job->signing, &job->message.body, job->seven_bit);
 	struct dkim_request request = { NULL, job->front.data, job->front.len, job->domain, (uint64_t)time(NULL) };
 	int ret = 0;
 

@@ -8,6 +8,7 @@
 /* A zeroed one is empty. */
 struct signing_job {
 	struct keel_buffer front; /* the result; the caller frees it */
+	bool seven_bit;           /* set by the caller: the message is sent converted, see wire.h */
 	int error;
 	const char *why; /* with error, if the keys are its cause */
 

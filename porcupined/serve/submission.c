@@ -100,6 +100,30 @@ static void complete(const struct keel_buffer *header, const char *id, const cha
 		keel_buffer_puts(out, "\r\n");
 }
 
+/* Removes the fields that name blind copies (RFC 5322 3.6.3). The body's first bytes may follow the header. */
+static void header_remove_bcc(struct keel_buffer *header)
+{
+	struct keel_cursor c;
+	struct message_field field;
+	size_t read = 0, kept = 0;
+
+	keel_cursor_init(&c, header->data, header->len);
+	while (message_field_next(&c, &field)) {
+		/* A text without any header is all body. */
+		if (!read && !field.name.len)
+			return;
+		read += field.lines.len;
+		if (message_text_is(field.name, "Bcc") || message_text_is(field.name, "Resent-Bcc"))
+			continue;
+		memmove(header->data + kept, field.lines.at, field.lines.len);
+		kept += field.lines.len;
+	}
+	if (kept == read)
+		return;
+	memmove(header->data + kept, header->data + read, header->len - read);
+	header->len -= read - kept;
+}
+
 int submission_write(struct submission *s, struct mail_body *body, const void *data, size_t n, bool ended,
 		     const char *id, const char *hostname)
 {
@@ -114,6 +138,7 @@ int submission_write(struct submission *s, struct mail_body *body, const void *d
 		return ret == -EMSGSIZE ? -EFBIG : ret;
 	s->headed = true;
 	complete(&s->header, id, hostname, &fields);
+	header_remove_bcc(&s->header);
 	ret = fields.failed;
 	if (!ret && fields.len)
 		ret = mail_body_append(body, fields.data, fields.len);

@@ -40,17 +40,11 @@ def send(node, recipients, subject="x", sender=ANNA, options=("BODY=8BITMIME",))
 
 
 def queue(node, *more):
-	"""Only the leader of an entry's shard knows its tries, so what the other nodes know is added."""
 	def complete():
 		listing = json.loads(node.ask("--json", "queue", "list", *more))
 		return not listing.get("unreadable_queues") and listing
 
-	listing = wait_for("a leader of every queue", complete)
-	for other in node.cluster.others(node.operator):
-		if other.running() and not all(entry.get("tries") for entry in listing["entries"]):
-			tried = {entry["entry"]: entry for entry in other.ask("queue.list")["entries"] if entry.get("tries")}
-			listing["entries"] = [tried.get(entry["entry"], entry) for entry in listing["entries"]]
-	return listing
+	return wait_for("a leader of every queue", complete)
 
 
 def empty(node):

@@ -171,6 +171,8 @@ static void show_state(json_t *entry, FILE *out)
 		fprintf(out, "next try in %s", show_time(number_of(entry, "next_try") + 59, a));
 	else
 		fprintf(out, "waiting");
+	if (json_object_get(entry, "node"))
+		fprintf(out, " on %s", text_of(entry, "node"));
 	if (number_of(entry, "tries"))
 		fprintf(out, ", attempt %llu: %s", (unsigned long long)number_of(entry, "tries"),
 			text_of(entry, "last_answer"));
@@ -232,6 +234,8 @@ int show_changed(json_t *answer, FILE *out)
 	fprintf(out, "%llu %s\n", N("entries"), N("entries") == 1 ? "entry" : "entries");
 	if (N("suspended"))
 		fprintf(out, "still held because their accounts are suspended: %llu\n", N("suspended"));
+	if (json_object_get(answer, "note"))
+		fprintf(out, "%s\n", text_of(answer, "note"));
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/cluster/admin/route.h"
@@ -53,6 +54,8 @@ static void member_changed_directory(void *arg)
 static void member_answer(void *node, const char *question, struct keel_buffer *answer)
 {
 	if (settings_report_answer(question, answer))
+		return;
+	if (queue_peers_answer(question, answer))
 		return;
 	if (!replica_answer(node, question, answer) && !stuck_answer(node, question, answer))
 		trace_verb_answer(node, question, answer);

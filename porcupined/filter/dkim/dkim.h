@@ -96,6 +96,7 @@ const char *dkim_author_find(const void *header, size_t n, struct dkim_author *o
 /* A zeroed one is at the start of a message. */
 struct dkim_wrap {
 	bool folded; /* the output differs from the input */
+	bool in_body;
 	size_t len;
 	uint8_t line[DKIM_LINE_MAX + 2];
 };

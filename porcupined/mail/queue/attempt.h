@@ -14,9 +14,11 @@ struct admin_attempt {
 	uint64_t entry; /* in */
 	bool known;     /* and the rest is filled in */
 	bool busy;      /* it is being sent */
+	bool held;      /* by queue.held_domains */
 	unsigned attempts;
 	uint64_t pause; /* seconds until the next one */
 	char said[540]; /* what came of the last one, "" = there was none */
+	char node[256]; /* that sends it, in a cluster */
 };
 
 struct admin_queue {

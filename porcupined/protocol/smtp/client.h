@@ -80,6 +80,8 @@ void smtp_client_free(struct smtp_client **c);
 enum smtp_client_event smtp_client_step(struct smtp_client *c, const uint8_t **at, const uint8_t *end,
 					struct keel_buffer *out);
 void smtp_client_secured(struct smtp_client *c, struct keel_buffer *out);
+/* At READY: whether the server offers 8BITMIME. */
+bool smtp_client_eight_bit(const struct smtp_client *c);
 /* At READY. What the server cannot take is refused here, without a word to it. */
 void smtp_client_mail(struct smtp_client *c, const struct smtp_client_mail *mail, struct keel_buffer *out);
 void smtp_client_quit(struct smtp_client *c, struct keel_buffer *out);

@@ -89,7 +89,7 @@ static bool decide(struct smtp_client *c)
 		smtp_outcome_own(&own, "5.3.4", "the message exceeds the server's size limit");
 		smtp_client_end_mail(c, &own);
 	} else if (m->eight_bit && !c->eight_bit) {
-		/* RFC 6152 3: or it would have to be converted */
+		/* RFC 6152 3: the caller has not converted it */
 		smtp_outcome_own(&own, "5.6.3", "the message has 8-bit text, but the server does not offer 8BITMIME");
 		smtp_client_end_mail(c, &own);
 	}
@@ -102,6 +102,11 @@ static bool decide(struct smtp_client *c)
 					 "the message is internationalised, but the server does not offer SMTPUTF8");
 	}
 	return wide && c->utf8;
+}
+
+bool smtp_client_eight_bit(const struct smtp_client *c)
+{
+	return c->eight_bit;
 }
 
 void smtp_client_mail(struct smtp_client *c, const struct smtp_client_mail *mail, struct keel_buffer *out)

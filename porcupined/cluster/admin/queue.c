@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/cluster/admin/queue.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/cluster/admin/settings.h"
+#include "porcupined/mail/queue/domains.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* Followed by a JSON array of entry numbers. An older node answers as to a trace search, which is not JSON. */
+#define QUESTION "\1queue "
+#define QUESTION_ENTRIES_MAX 250
+#define HELD_DOMAINS "queue.held_domains"
+
+/* ---- attempts ---- */
+
+static pthread_mutex_t published_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct admin_queue published;
+
+void queue_peers_publish(struct admin_queue queue)
+{
+	pthread_mutex_lock(&published_lock);
+	published = queue;
+	pthread_mutex_unlock(&published_lock);
+}
+
+static json_t *attempt_encode(const struct admin_attempt *row)
+{
+	json_t *known = NULL;
+
+	if (row->known)
+		known = json_pack("[bbIIs]", row->busy, row->held, (json_int_t)row->attempts, (json_int_t)row->pause,
+				  row->said);
+	return known ? known : json_null();
+}
+
+static void attempt_decode(json_t *value, const char *node, struct admin_attempt *row)
+{
+	json_int_t attempts, pause;
+	const char *said;
+	int busy, held;
+
+	if (json_unpack(value, "[bbIIs]", &busy, &held, &attempts, &pause, &said))
+		return;
+	*row = (struct admin_attempt){ .entry = row->entry,
+				       .known = true,
+				       .busy = busy,
+				       .held = held,
+				       .attempts = (unsigned)attempts,
+				       .pause = (uint64_t)pause };
+	snprintf(row->said, sizeof(row->said), "%s", said);
+	snprintf(row->node, sizeof(row->node), "%s", node);
+}
+
+bool queue_peers_answer(const char *question, struct keel_buffer *answer)
+{
+	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
+	KEEL_AUTO_FREE char *text = NULL;
+	json_auto_t *entries = NULL;
+	json_auto_t *list = NULL;
+	size_t n;
+
+	if (strncmp(question, QUESTION, strlen(QUESTION)) != 0)
+		return false;
+	entries = json_loads(question + strlen(QUESTION), 0, NULL);
+	n = json_array_size(entries);
+	if (n && n <= QUESTION_ENTRIES_MAX)
+		rows = calloc(n, sizeof(*rows));
+	if (!rows)
+		return true;
+	for (size_t i = 0; i < n; i++)
+		rows[i].entry = (uint64_t)json_integer_value(json_array_get(entries, i));
+	pthread_mutex_lock(&published_lock);
+	if (published.ask)
+		published.ask(published.arg, rows, n, false);
+	pthread_mutex_unlock(&published_lock);
+	list = json_array();
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(list, attempt_encode(&rows[i]));
+	text = json_dumps(list, JSON_COMPACT);
+	if (text)
+		keel_buffer_puts(answer, text);
+	return true;
+}
+
+static void batch_ask(struct member *member, struct admin_attempt *rows, size_t n)
+{
+	KEEL_CLEANUP(member_answers_free) struct member_answers answers = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer question = { 0 };
+	bool complete = true;
+
+	for (size_t i = 0; i < n; i++) {
+		keel_buffer_printf(&question, "%s%lld", i ? "," : QUESTION "[", (long long)rows[i].entry);
+		complete &= rows[i].known;
+	}
+	keel_buffer_putc(&question, ']');
+	if (complete || !keel_buffer_text(&question) || member_query(member, keel_buffer_text(&question), &answers))
+		return;
+	for (unsigned peer = 0; peer < answers.n; peer++) {
+		const struct member_answer *answer = &answers.of[peer];
+		json_auto_t *list = json_loadb((const char *)answer->text.data, answer->text.len, 0, NULL);
+
+		for (size_t i = 0; i < n && json_array_size(list) == n; i++)
+			if (!rows[i].known)
+				attempt_decode(json_array_get(list, i), answer->name, &rows[i]);
+	}
+}
+
+void queue_peers_ask(const struct admin *admin, struct admin_attempt *rows, size_t n)
+{
+	struct member *member = admin->node->member;
+
+	if (!member)
+		return;
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].known)
+			snprintf(rows[i].node, sizeof(rows[i].node), "%s", cluster_options_get(admin->node).name);
+	for (size_t at = 0; at < n; at += QUESTION_ENTRIES_MAX)
+		batch_ask(member, rows + at, n - at < QUESTION_ENTRIES_MAX ? n - at : QUESTION_ENTRIES_MAX);
+}
+
+/* ---- held domains ---- */
+
+static int held_domains_edit(struct node *node, const char *domain, bool held, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	json_auto_t *report = settings_report_get();
+	json_auto_t *outcome = json_object();
+	const char *list = json_string_value(json_object_get(json_object_get(report, "active"), HELD_DOMAINS));
+
+	if (!list)
+		list = "";
+	if (domain ? queue_domains_contain(list, domain) == held : !*list)
+		return 0;
+	if (domain)
+		queue_domains_remove(list, domain, &value);
+	if (held)
+		keel_buffer_printf(&value, "%s%s", value.len ? " " : "", domain);
+	if (!keel_buffer_text(&value))
+		return -ENOMEM;
+	return settings_store(node, HELD_DOMAINS, keel_buffer_text(&value), outcome, error);
+}
+
+int queue_domain_hold(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	int ret;
+
+	pthread_mutex_lock(&lock);
+	ret = held_domains_edit(admin->node, domain, held, error);
+	pthread_mutex_unlock(&lock);
+	return ret;
+}
