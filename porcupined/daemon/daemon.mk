@@ -4,7 +4,7 @@ NODE := $(sources)
 NODE_PARTS := cluster_admin member handover router transport peer shard cluster replica journal \
 	dashboard admin transfer outbound serve list_job delivery net node trace list_state script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap auth message keel
-NODE_PKGS := libcares libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib libpcre2-8
+NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jansson libsystemd zlib libpcre2-8
 NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
@@ -13,6 +13,7 @@ $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine-fail2ban.conf,$(DATADIR)/osnc,644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
+	queue.dane=true queue.mta_sts=true \
 	limits.memory_per_user=512M \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	limits.guesses_per_client=10 limits.guesses_per_account=80 \

@@ -31,6 +31,7 @@ struct resolver {
 	ares_channel channel;
 	struct event *timer;
 	struct watched *first;
+	unsigned generation;
 	bool local;
 	bool follows;     /* the servers are those of RESOLV_CONF */
 	bool replacing;   /* the previous channel is being destroyed */
@@ -163,10 +164,16 @@ void resolver_refresh(struct resolver *r)
 	    !channel_open(r, &channel))
 		return;
 	r->channel = channel;
+	r->generation++;
 	r->replacing = true;
 	ares_destroy(previous);
 	r->replacing = false;
 	arm(r);
+}
+
+unsigned resolver_generation(const struct resolver *r)
+{
+	return r->generation;
 }
 
 int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out)

@@ -24,6 +24,8 @@ struct resolver_address {
 int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out);
 /* Follows a change of /etc/resolv.conf; questions in flight are asked again. Not from within an answer. */
 void resolver_refresh(struct resolver *resolver);
+/* Changes whenever resolver_refresh() has followed a change. */
+unsigned resolver_generation(const struct resolver *resolver);
 /* Answers all that is asked with -ECANCELED. */
 void resolver_cancel(struct resolver *resolver);
 /* The same first. */

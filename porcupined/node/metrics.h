@@ -56,6 +56,8 @@
 	X(COUNTER,   imap_cache_misses, "porcupined_imap_cache_lookups_total", "result=\"miss\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \
 	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Open outbound connections.") \
+	X(GAUGE,     dane_unavailable, "porcupined_dane_unavailable", NULL, "1 if the DNS root's keys did not validate at the last check, so that mail is sent without DANE.") \
+	X(COUNTER,   sts_failures,     "porcupined_mta_sts_failures_total", NULL, "MTA-STS policies that could not be fetched or were invalid.") \
 	X(COUNTER,   dkim_signatures,  "porcupined_dkim_signatures_total", NULL, "DKIM signatures created.") \
 	X(COUNTER,   dkim_hashed,      "porcupined_dkim_bodies_hashed_total", NULL, "Messages read and hashed for DKIM signatures.") \
 	X(COUNTER,   dkim_declined,    "porcupined_dkim_declined_total", NULL, "Submitted messages left unsigned, because From is ambiguous or the client may not use it.") \

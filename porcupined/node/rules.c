@@ -42,6 +42,8 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 
 	*q = (struct rules_queue){
 		.tls = (enum queue_tls)s->queue_tls,
+		.dane = s->queue_dane,
+		.mta_sts = s->queue_mta_sts,
 		.port = (unsigned)s->queue_port,
 		.connections = (unsigned)s->queue_connections,
 		.connections_per_domain = (unsigned)s->queue_connections_per_domain,
@@ -55,6 +57,15 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 	};
 	if (!q->held_domains)
 		return -ENOMEM;
+	for (size_t i = 0; s->queue_tls_exceptions && s->queue_tls_exceptions[i]; i++) {
+		char domain[256];
+
+		ret = address_domain(s->queue_tls_exceptions[i], domain);
+		if (!ret)
+			ret = keel_buffer_append(&q->tls_exceptions, domain, strlen(domain) + 1);
+		if (ret)
+			return ret;
+	}
 	if (!*s->smarthost_user)
 		return 0;
 	snprintf(q->smarthost_user, sizeof(q->smarthost_user), "%s", s->smarthost_user);
@@ -208,6 +219,7 @@ void rules_put(struct rules **at)
 	keel_networks_free(&r->relay_networks);
 	keel_networks_free(&r->dkim_networks);
 	keel_buffer_free(&r->dkim_users);
+	keel_buffer_free(&r->queue.tls_exceptions);
 	keel_networks_free(&r->trusted);
 	keel_networks_free(&r->proxies);
 	keel_networks_free(&r->nat64);

@@ -185,6 +185,14 @@ static const struct keel_setting rows[] = {
 	  .help = "File whose first line is the smarthost password." },
 	{ "queue.tls", KEEL_SETTING_CHOICE, AT(queue_tls), "opportunistic", .choices = tls_ways, .flags = ALIKE,
 	  .help = "Outbound STARTTLS policy: opportunistic (used if offered), required, or verified (required, with a valid certificate for the server's name). Credentials are sent without TLS only on loopback." },
+	{ "queue.dane", KEEL_SETTING_BOOL, AT(queue_dane), "false", .flags = ALIKE,
+	  .help = "Verify MX hosts by their TLSA records (DANE, RFC 7672). Mail is deferred if the certificate does not match or DNSSEC validation fails for the domain." },
+	{ "queue.mta_sts", KEEL_SETTING_BOOL, AT(queue_mta_sts), "false", .flags = ALIKE,
+	  .help = "Fetch and enforce the MTA-STS policies (RFC 8461) of recipient domains. DANE takes precedence." },
+	{ "queue.tls_exceptions", KEEL_SETTING_STRINGS, AT(queue_tls_exceptions), "", .flags = ALIKE,
+	  .help = "Recipient domains to which neither DANE nor MTA-STS applies. A domain does not include its subdomains." },
+	{ "queue.trust_anchor", KEEL_SETTING_STRING, AT(queue_trust_anchor), "/usr/share/dns/root.key", .restart = true,
+	  .help = "File with the DS or DNSKEY records of the DNS root, for queue.dane." },
 	{ "queue.dns", KEEL_SETTING_STRINGS, AT(queue_dns), "", .restart = true,
 	  .help = "DNS servers, as ADDRESS or ADDRESS:PORT; empty = those in /etc/resolv.conf, which is read again when it changes." },
 	{ "queue.port", KEEL_SETTING_NUMBER, AT(queue_port), "25", 1, 65535,
@@ -326,6 +334,19 @@ static int check_smarthost(const char *text, struct keel_buffer *error)
 }
 
 /* ADDRESS, or as an endpoint. */
+static int tls_exceptions_check(char *const *list, struct keel_buffer *error)
+{
+	char domain[256];
+
+	for (size_t i = 0; list && list[i]; i++) {
+		if (!address_domain(list[i], domain))
+			continue;
+		keel_buffer_printf(error, "queue.tls_exceptions: \"%s\" is not a domain", list[i]);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 static int check_servers(char *const *list, struct keel_buffer *error)
 {
 	struct keel_endpoint endpoint;
@@ -557,6 +578,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
 	    check_servers(s->queue_dns, error) || dashboard_check(s, error) || unsubscribe_check(s, error))
+		return -EINVAL;
+	if (tls_exceptions_check(s->queue_tls_exceptions, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");

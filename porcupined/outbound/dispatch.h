@@ -89,7 +89,8 @@ struct outbound {
 	struct event *tick, *soon; /* each second; when something has changed */
 	struct resolver *resolver;
 	struct resolver *hop_resolver; /* for the next hops of routes: reads /etc/hosts first */
-	struct signing *signing;       /* NULL until the first signature */
+	struct verifier *verifier;
+	struct signing *signing; /* NULL until the first signature */
 	SSL_CTX *tls, *tls_verified;
 	char *smarthost;             /* or NULL */
 	struct event *gathered;      /* a moment after a new entry */

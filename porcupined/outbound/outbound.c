@@ -11,6 +11,7 @@
 #include "porcupined/outbound/intake.h"
 #include "porcupined/outbound/queues.h"
 #include "porcupined/outbound/signing.h"
+#include "porcupined/outbound/verify.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -128,7 +129,8 @@ static void run_rules(struct keel_post *post)
 {
 	struct new_rules *n = (struct new_rules *)(void *)post;
 	/* OpenSSL reads the trusted certificates only for a new context. Sessions keep the old one alive. */
-	SSL_CTX *verified = n->rules->queue.tls == QUEUE_TLS_VERIFIED ? tls_client_new(true) : NULL;
+	const bool verifies = n->rules->queue.tls == QUEUE_TLS_VERIFIED || n->rules->queue.mta_sts;
+	SSL_CTX *verified = verifies ? tls_client_new(true) : NULL;
 
 	if (verified) {
 		SSL_CTX_free(n->o->tls_verified);
@@ -180,7 +182,10 @@ static int set_up(struct outbound *o)
 		ret = resolver_new(o->base, s->queue_dns, true, &o->hop_resolver);
 	if (ret == -EINVAL)
 		keel_log(KEEL_LOG_ERROR, "queue.dns: not ADDRESS or ADDRESS:PORT", NULL);
-	return ret;
+	if (ret)
+		return ret;
+	o->verifier = verifier_new(o->base, o->resolver, s);
+	return o->verifier ? 0 : -ENOMEM;
 }
 
 int outbound_start(struct node *node, struct outbound **out)
@@ -233,6 +238,7 @@ void outbound_free(struct outbound **at)
 	keel_post_box_free(&o->box);
 	resolver_free(&o->resolver);
 	resolver_free(&o->hop_resolver);
+	verifier_free(&o->verifier);
 	dispatch_free(o);
 	queues_exit(o);
 	if (o->tick)

@@ -63,6 +63,7 @@ static void end(struct relay *r)
 	r->to->leaving -= r->leaving;
 	o->relays_n--;
 	keel_gauge_add(&node_metric.relays, -1);
+	verification_exit(&r->verification);
 	event_free(r->timer);
 	rules_put(&r->rules);
 	free(r);
@@ -81,9 +82,17 @@ static void next_server(struct relay *r)
 		hosts_next(&r->hosts);
 }
 
+static const char *relay_describe_tls(const struct relay *r)
+{
+	if (!r->connected || r->securing)
+		return NULL;
+	return verification_describe(&r->verification, bufferevent_openssl_get_ssl(r->bev));
+}
+
 static void remember(struct relay *r, const struct smtp_outcome *outcome)
 {
 	r->trouble.outcome = *outcome;
+	r->trouble.outcome.tls = relay_describe_tls(r);
 	strcpy(r->trouble.server, r->hosts.name);
 }
 
@@ -240,7 +249,8 @@ static void tls_failed(struct relay *r, const char *why)
 	const char *reason = code ? ERR_reason_error_string(code) : NULL;
 	char text[128];
 
-	snprintf(text, sizeof(text), "TLS failed: %s", reason ? reason : why);
+	verification_explain(&r->verification, bufferevent_openssl_get_ssl(r->bev), reason ? reason : why, text,
+			     sizeof(text));
 	ERR_clear_error();
 	if (r->config.tls_needed) {
 		give_up_server(r, "4.7.5", text);
@@ -310,10 +320,14 @@ static void watch(struct relay *r)
 static void begin_tls(struct relay *r)
 {
 	const bool verify = relay_tls(r) == QUEUE_TLS_VERIFIED;
-	SSL *ssl = tls_client_session(verify ? r->o->tls_verified : r->o->tls, r->hosts.name, &r->address.to.any);
 	const evutil_socket_t fd = dup(bufferevent_getfd(r->bev));
 	struct bufferevent *bev = NULL;
+	SSL *ssl;
 
+	if (r->verification.demand >= VERIFY_STS)
+		ssl = verification_session_new(&r->verification, r->o->tls_verified, &r->address.to.any);
+	else
+		ssl = tls_client_session(verify ? r->o->tls_verified : r->o->tls, r->hosts.name, &r->address.to.any);
 	if (ssl && fd >= 0)
 		bev = bufferevent_openssl_socket_new(r->o->base, fd, ssl, BUFFEREVENT_SSL_CONNECTING,
 						     BEV_OPT_CLOSE_ON_FREE);
@@ -369,6 +383,8 @@ static void run(struct relay *r)
 			relay_body_begin(r, &out);
 			break;
 		case SMTP_CLIENT_DONE:
+			for (size_t i = 0; i < r->n; i++)
+				r->outcomes[i].tls = relay_describe_tls(r);
 			relay_message_done(r);
 			break;
 		case SMTP_CLIENT_TLS:
@@ -403,6 +419,7 @@ static void connect_to(struct relay *r)
 						 .password = relay_password(r),
 						 .is_peer = relay_is_peer,
 						 .arg = r->o->node->mail };
+	r->config.tls_needed |= r->verification.demand != VERIFY_NOTHING;
 	r->client = smtp_client_new(&r->config);
 	r->bev = bufferevent_socket_new(r->o->base, -1, BEV_OPT_CLOSE_ON_FREE);
 	if (!r->client || !r->bev) {
@@ -420,6 +437,18 @@ static void connect_to(struct relay *r)
 		setsockopt(bufferevent_getfd(r->bev), IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
 }
 
+static void relay_host_checked(struct verification *verification, const char *refusal)
+{
+	struct relay *r = KEEL_CONTAINER_OF(verification, struct relay, verification);
+
+	if (!refusal) {
+		connect_to(r);
+		return;
+	}
+	snprintf(r->shown, sizeof(r->shown), "%s", r->hosts.name);
+	give_up_server(r, "4.7.5", refusal);
+}
+
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
 {
 	struct relay *r = KEEL_CONTAINER_OF(hosts, struct relay, hosts);
@@ -431,12 +460,25 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 	if (address) {
 		r->address = *address;
 		r->plain = false;
-		connect_to(r);
+		verification_check_host(&r->verification, hosts->name, relay_host_checked);
 		return;
 	}
 	/* what a server said tells more than that another one was not found */
 	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		r->trouble.outcome = hosts->trouble;
+	relay_fail(r);
+}
+
+static void relay_domain_checked(struct verification *verification, const char *refusal)
+{
+	struct relay *r = KEEL_CONTAINER_OF(verification, struct relay, verification);
+
+	if (!refusal) {
+		hosts_begin(&r->hosts, r->to->domain, relay_next_hop(r));
+		return;
+	}
+	r->trouble.outcome = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.7.5" };
+	snprintf(r->trouble.outcome.text, sizeof(r->trouble.outcome.text), "%s", refusal);
 	relay_fail(r);
 }
 
@@ -469,7 +511,8 @@ void relay_start(struct outbound *o, struct destination *d)
 				   .found = on_host,
 				   .is_peer = relay_is_peer,
 				   .arg = o->node->mail };
-	hosts_begin(&r->hosts, d->domain, relay_next_hop(r));
+	verification_init(&r->verification, o->verifier, &r->rules->queue, relay_next_hop(r) ? NULL : d->domain);
+	verification_check_domain(&r->verification, relay_domain_checked);
 }
 
 /* Has the server got some of a message, or all of it and not answered? */
@@ -483,7 +526,7 @@ void relay_end_idle(struct outbound *o, bool all)
 	for (struct relay *r = o->relays, *next; r; r = next) {
 		next = r->next;
 		/* one that looks for a server hears from the resolver */
-		if ((all || !is_sending(r)) && r->bev)
+		if ((all || !is_sending(r)) && (r->bev || r->verification.pending))
 			end(r);
 	}
 }

@@ -7,6 +7,7 @@
 #include "porcupined/outbound/hosts.h"
 #include "porcupined/outbound/signing.h"
 #include "porcupined/outbound/wire.h"
+#include "porcupined/outbound/verify.h"
 
 /* The message that is being sent. It outlives its relay if a call is pending then. */
 struct relay_reader {
@@ -33,6 +34,7 @@ struct relay {
 	struct rules *rules;
 	const struct route *route; /* in rules; NULL: none */
 	struct hosts hosts;
+	struct verification verification;
 	struct resolver_address address; /* of this connection */
 	char shown[320];                 /* the server, for logs */
 	struct bufferevent *bev;

@@ -143,12 +143,23 @@ void settle_over(struct outbound *o, struct item *item)
 
 /* ---- what came of it -------------------------------------------------------------------------------------------- */
 
+#define ANSWER_SIZE 400
+
+static void answer_format(const struct smtp_outcome *outcome, char answer[ANSWER_SIZE])
+{
+	if (outcome->tls)
+		snprintf(answer, ANSWER_SIZE, "%s %s (%s)", outcome->status, outcome->text, outcome->tls);
+	else
+		snprintf(answer, ANSWER_SIZE, "%s %s", outcome->status, outcome->text);
+}
+
 static void keep_attempt(struct item *item, const struct smtp_outcome *outcome, const char *server)
 {
-	char *said;
+	char answer[ANSWER_SIZE], *said;
 
 	item->attempts++;
-	if (asprintf(&said, "%s%s%s %s", server, *server ? ": " : "", outcome->status, outcome->text) < 0)
+	answer_format(outcome, answer);
+	if (asprintf(&said, "%s%s%s", server, *server ? ": " : "", answer) < 0)
 		return;
 	free(item->said);
 	item->said = said;
@@ -158,9 +169,9 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 			const char *server, const char *what, const char *kind)
 {
 	const char *sender = *item->sender ? item->sender : "<>";
-	char answer[300], reason[600];
+	char answer[ANSWER_SIZE], reason[700];
 
-	snprintf(answer, sizeof(answer), "%s %s", outcome->status, outcome->text);
+	answer_format(outcome, answer);
 	keel_log(outcome->fate == SMTP_FATE_REFUSED ? KEEL_LOG_WARNING : KEEL_LOG_INFO, what, "entry",
 		 KEEL_N(item->number), "from", sender, "to", item->recipient, "server", server, "code",
 		 KEEL_N(outcome->code), "answer", answer, item->entry.account ? "account" : NULL, item->entry.account,

@@ -90,6 +90,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+      - alert: PorcupineDaneUnavailable
+        expr: porcupined_dane_unavailable > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot validate the DNS root's keys and sends mail without DANE; see its log."
       - alert: PorcupineAccountGuessed
         expr: sum by (job) (increase(porcupined_guesses_refused_total{limit="account"}[10m])) > 0
         for: 15m

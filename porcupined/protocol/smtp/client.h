@@ -55,6 +55,7 @@ struct smtp_outcome {
 	char status[12]; /* enhanced status code (RFC 3463) */
 	char text[256];  /* printable ASCII */
 	bool dsn;        /* TAKEN: the server offers DSN, and so takes over the reports */
+	const char *tls; /* static: how the connection was verified; NULL = not reported. The client's user sets it */
 };
 
 #define SMTP_CLIENT_RECIPIENTS 100 /* of one mail: every server takes so many (RFC 5321 4.5.3.1.8) */

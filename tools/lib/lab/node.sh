@@ -74,6 +74,8 @@ settings_print() {
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
 		reserved_connections = 100; login_timeout = 60; least_rate = 500; memory_per_user = "512M";
 		outside_recipients_per_hour = 1500; outside_recipients_per_day = 3000; };
+	queue.dane = true;
+	queue.mta_sts = true;
 	trace = { path = "$directory/trace"; expunges = true; };
 	control = { path = "$directory/run/control"; };
 	sendmail = { listen = [ "unix:$directory/run/submit" ]; };

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/outbound/verify.h"
+
+#include <openssl/x509v3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/node/rules.h"
+#include "porcupined/node/tls.h"
+#include "tools/lib/keel/assert.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/log.h"
+
+struct verifier {
+	struct dnssec *dnssec;
+	struct sts *sts;
+	SSL_CTX *dane; /* trusts no authority */
+};
+
+struct verifier *verifier_new(struct event_base *base, struct resolver *resolver, const struct node_settings *settings)
+{
+	struct verifier *verifier = calloc(1, sizeof(*verifier));
+
+	if (!verifier)
+		return NULL;
+	verifier->dnssec = dnssec_new(base, resolver, settings->queue_dns, settings->queue_trust_anchor);
+	verifier->sts = sts_new(base, resolver);
+	verifier->dane = tls_client_new(false);
+	if (!verifier->dnssec || !verifier->sts || !verifier->dane || SSL_CTX_dane_enable(verifier->dane) <= 0)
+		verifier_free(&verifier);
+	return verifier;
+}
+
+void verifier_free(struct verifier **at)
+{
+	struct verifier *verifier = keel_take(*at);
+
+	if (!verifier)
+		return;
+	dnssec_free(&verifier->dnssec);
+	sts_free(&verifier->sts);
+	SSL_CTX_free(verifier->dane);
+	free(verifier);
+}
+
+static void verification_finish(struct verification *v, const char *refusal)
+{
+	v->pending = false;
+	v->done(v, refusal);
+}
+
+static void verification_sts_found(struct sts_waiter *waiter, const struct sts_policy *policy)
+{
+	struct verification *v = KEEL_CONTAINER_OF(waiter, struct verification, waiter);
+	const enum sts_mode mode = policy ? policy->mode : STS_MODE_NONE;
+	const bool unlisted = mode != STS_MODE_NONE && !sts_policy_allows(policy, v->host);
+
+	if (mode == STS_MODE_ENFORCE && unlisted) {
+		verification_finish(v, "MTA-STS: the domain's policy does not list this MX host");
+		return;
+	}
+	if (mode == STS_MODE_ENFORCE)
+		v->demand = VERIFY_STS;
+	else if (unlisted)
+		keel_log(KEEL_LOG_INFO, "MTA-STS policy in testing mode does not list the MX host", "domain",
+			 v->dane.domain, "server", v->host, NULL);
+	verification_finish(v, NULL);
+}
+
+static void verification_dane_found(struct dane *dane, enum dane_result result)
+{
+	struct verification *v = KEEL_CONTAINER_OF(dane, struct verification, dane);
+
+	if (result == DANE_DEFER) {
+		verification_finish(v, dane->why);
+		return;
+	}
+	if (result == DANE_AUTHENTICATE)
+		v->demand = VERIFY_DANE;
+	else if (result == DANE_ENCRYPT)
+		v->demand = VERIFY_ENCRYPTED;
+	/* RFC 8461 2: MTA-STS must not override DANE. */
+	if (*v->host && v->uses_sts && v->demand != VERIFY_DANE)
+		sts_find(v->verifier->sts, dane->domain, &v->waiter);
+	else
+		verification_finish(v, NULL);
+}
+
+static bool domain_is_excepted(const struct keel_buffer *exceptions, const char *domain)
+{
+	const char *all = (const char *)exceptions->data;
+
+	for (size_t at = 0; at < exceptions->len; at += strlen(all + at) + 1)
+		if (!strcmp(all + at, domain))
+			return true;
+	return false;
+}
+
+void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
+		       const char *domain)
+{
+	*v = (struct verification){
+		.verifier = verifier,
+		.dane = { .dnssec = verifier->dnssec,
+			  .domain = domain,
+			  .port = rules->port,
+			  .done = verification_dane_found },
+		.waiter = { .done = verification_sts_found },
+		.enabled = rules->dane || rules->mta_sts,
+	};
+	if (!domain || *domain == '[')
+		return;
+	v->excepted = domain_is_excepted(&rules->tls_exceptions, domain);
+	v->uses_dane = rules->dane && !v->excepted;
+	v->uses_sts = rules->mta_sts && !v->excepted;
+}
+
+void verification_check_domain(struct verification *v, void (*done)(struct verification *, const char *))
+{
+	keel_assert(!v->pending && !*v->host);
+	v->done = done;
+	v->pending = true;
+	if (v->uses_dane)
+		dane_domain_find(&v->dane);
+	else
+		verification_finish(v, NULL);
+}
+
+void verification_check_host(struct verification *v, const char *host,
+			     void (*done)(struct verification *, const char *))
+{
+	keel_assert(!v->pending);
+	v->done = done;
+	v->pending = true;
+	v->demand = VERIFY_NOTHING;
+	snprintf(v->host, sizeof(v->host), "%s", host);
+	dane_host_find(&v->dane, host);
+}
+
+void verification_exit(struct verification *v)
+{
+	dane_exit(&v->dane);
+	sts_waiter_cancel(&v->waiter);
+	v->pending = false;
+}
+
+SSL *verification_session_new(const struct verification *v, SSL_CTX *authorities, const struct sockaddr *address)
+{
+	SSL *ssl;
+
+	if (v->demand == VERIFY_DANE)
+		return dane_session_new(&v->dane, v->verifier->dane);
+	keel_assert(v->demand == VERIFY_STS);
+	ssl = tls_client_session(authorities, v->host, address);
+	/* RFC 8461 4.2: only the subject alternative names count. */
+	if (ssl)
+		SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+	return ssl;
+}
+
+void verification_explain(const struct verification *v, const SSL *ssl, const char *reason, char *text, size_t size)
+{
+	static const char *const prefixes[] = {
+		[VERIFY_NOTHING] = "",
+		[VERIFY_ENCRYPTED] = "DANE: ",
+		[VERIFY_STS] = "MTA-STS: ",
+		[VERIFY_DANE] = "DANE: ",
+	};
+
+	if (v->demand >= VERIFY_STS && SSL_get_verify_result(ssl) != X509_V_OK)
+		reason = X509_verify_cert_error_string(SSL_get_verify_result(ssl));
+	snprintf(text, size, "%sTLS failed: %s", prefixes[v->demand], reason);
+}
+
+const char *verification_describe(const struct verification *v, const SSL *ssl)
+{
+	if (!v->enabled)
+		return NULL;
+	if (!ssl && v->demand == VERIFY_NOTHING)
+		return "no TLS";
+	if (!ssl)
+		return v->demand == VERIFY_STS ? "no TLS, required by MTA-STS" : "no TLS, required by DANE";
+	if (v->demand == VERIFY_DANE)
+		return "TLS verified by DANE";
+	if (v->demand == VERIFY_STS)
+		return "TLS verified by MTA-STS";
+	if (SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER)
+		return "TLS verified by host name";
+	if (v->demand == VERIFY_ENCRYPTED)
+		return "TLS not verified: no usable TLSA record";
+	return v->excepted ? "TLS not verified: queue.tls_exceptions" : "TLS not verified";
+}
