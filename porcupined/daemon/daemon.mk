@@ -16,6 +16,7 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	queue.dane=true queue.mta_sts=true \
 	limits.memory_per_user=512M \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
+	submission.require_own_from=true forward.spam=false forward.keep_refused=true limits.replies_per_sender=10 \
 	limits.guesses_per_client=10 limits.guesses_per_account=80 \
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \

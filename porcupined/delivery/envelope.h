@@ -116,6 +116,7 @@ struct envelope_message {
 	struct queue_entry entry; /* id, message_id, envid, signer and account count */
 	bool spam;                /* Junk is the default mailbox */
 	bool held;                /* all copies wait in the queue */
+	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
 };
 
@@ -159,6 +160,20 @@ void envelope_file(struct envelope *e, const struct envelope_message *message, c
 struct envelope_queued envelope_queued_init(const struct envelope *e, const struct envelope_message *message,
 					    const struct envelope_target *target);
 void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued);
+
+/* Whether the message may be forwarded to another domain. */
+static inline bool envelope_may_forward(const struct envelope_message *message)
+{
+	return !message->spam || message->forwards_spam;
+}
+
+/*
+ * The entry of a forwarded copy, for an alias and a redirect alike. alias becomes its Delivered-To; srs_sender may be
+ * empty. The copy keeps the message's signing domain.
+ */
+struct envelope_queued envelope_forward_init(const struct envelope *e, const struct envelope_message *message,
+					     const struct envelope_target *target, const char *alias,
+					     const char *srs_sender);
 
 /*
  * Adds the entries of the targets without an outcome, and sets the deliveries of submit, which the envelope owns; there

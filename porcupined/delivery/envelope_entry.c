@@ -78,6 +78,12 @@ void envelope_file(struct envelope *e, const struct envelope_message *message, c
 
 /* ---- the queue ---- */
 
+/* A report about spam would go to a forged sender. A login's sender is verified. */
+static uint8_t target_notify(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return message->spam && !message->entry.account ? SMTP_NOTIFY_NEVER : target->notify;
+}
+
 struct envelope_queued envelope_queued_init(const struct envelope *e, const struct envelope_message *message,
 					    const struct envelope_target *target)
 {
@@ -87,9 +93,21 @@ struct envelope_queued envelope_queued_init(const struct envelope *e, const stru
 					  .entry = message->entry };
 
 	queued.flags |= (message->spam ? QUEUE_SPAM : 0) | (message->held ? QUEUE_HELD : 0);
-	queued.flags |= (uint32_t)target->notify << QUEUE_NOTIFY_SHIFT | (uint32_t)message->ret << QUEUE_RET_SHIFT;
+	queued.flags |= (uint32_t)target_notify(message, target) << QUEUE_NOTIFY_SHIFT | (uint32_t)message->ret
+												 << QUEUE_RET_SHIFT;
 	queued.entry.orcpt = envelope_text(e, target->orcpt);
 	queued.entry.fields = envelope_text(e, target->fields);
+	return queued;
+}
+
+struct envelope_queued envelope_forward_init(const struct envelope *e, const struct envelope_message *message,
+					     const struct envelope_target *target, const char *alias,
+					     const char *srs_sender)
+{
+	struct envelope_queued queued = envelope_queued_init(e, message, target);
+
+	queued.entry.alias = alias;
+	queued.entry.srs_sender = srs_sender;
 	return queued;
 }
 
@@ -118,10 +136,32 @@ static bool notice_is_success(enum queue_notice notice)
 	return notice == QUEUE_NOTICE_DELIVERED || notice == QUEUE_NOTICE_EXPANDED;
 }
 
-static bool notice_is_wanted(const struct envelope_target *target, const char *sender)
+static bool notice_is_wanted(const struct envelope_target *target, const struct envelope_queued *queued)
 {
-	return *sender &&
-	       (notice_is_success(target->notice) || !target->notify || target->notify & SMTP_NOTIFY_FAILURE);
+	const uint8_t notify = queue_flags_notify(queued->flags);
+
+	if (!*queued->sender || notify == SMTP_NOTIFY_NEVER)
+		return false;
+	return notice_is_success(target->notice) || !notify || notify & SMTP_NOTIFY_FAILURE;
+}
+
+/* Whether an account gets the message for the target's recipient, whose targets are adjacent. */
+static bool recipient_has_account(const struct envelope *e, const struct envelope_target *target)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n), *row = target;
+
+	while (row > rows && row[-1].index == target->index)
+		row--;
+	for (; row < rows + n && row->index == target->index; row++)
+		if (row->kind == ENVELOPE_ACCOUNT)
+			return true;
+	return false;
+}
+
+static bool target_is_withheld(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return target->kind == ENVELOPE_FORWARD && !envelope_may_forward(message);
 }
 
 static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
@@ -139,12 +179,17 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 {
 	struct envelope_queued queued = envelope_queued_init(e, message, target);
 
-	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, queued.sender))
+	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued))
+		return;
+	if (target_is_withheld(message, target) && recipient_has_account(e, target))
 		return;
 	queued.flags |= (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
 	if (target->kind == ENVELOPE_FORWARD) {
-		queued.entry.alias = envelope_text(e, target->recipient);
-		queued.entry.srs_sender = envelope_text(e, target->srs_sender);
+		queued = envelope_forward_init(e, message, target, envelope_text(e, target->recipient),
+					       envelope_text(e, target->srs_sender));
+		/* It is the recipient's only copy, and the verdict may be wrong. */
+		if (target_is_withheld(message, target))
+			queued.flags |= QUEUE_HELD;
 	} else if (target->kind == ENVELOPE_RELAY) {
 		queued.entry.fields = relay_fields_keep(e, target);
 	} else if (target->kind == ENVELOPE_LIST) {
@@ -256,6 +301,12 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 		event.recipient = envelope_text(e, target->recipient);
 		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
 		event.reason = target_reason(message, target);
+		if (target_is_withheld(message, target)) {
+			const bool dropped = recipient_has_account(e, target);
+
+			event.kind = dropped ? "discarded" : "queued";
+			event.reason = dropped ? "spam: not forwarded" : "spam: held for an operator";
+		}
 		if (message->held && target->kind != ENVELOPE_DISCARD) {
 			event.kind = "queued";
 			event.reason = "held for an operator";

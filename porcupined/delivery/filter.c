@@ -107,6 +107,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.now = (uint64_t)now,
 		.zone = localtime_r(&now, &local) ? (int)(local.tm_gmtoff / 60) : 0,
 		.spam = filter->message->spam,
+		.shared_recipient = owner_shares_recipient(envelope, target),
 		.read = owner_read,
 		.key_exists = owner_key_exists,
 		.mailbox_exists = owner_mailbox_exists,
@@ -185,10 +186,9 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		if (action->kind != SIEVE_REMEMBER && (!replies || owner->generated > generated))
 			action_describe(&summary, action, owner->input.spam);
 	}
-	if (!ret)
-		ret = owner_charge(owner);
 	if (ret)
 		return ret;
+	owner_finish(owner, &outcome, &summary);
 	if (outcome == ENVELOPE_DISCARDED)
 		keel_buffer_puts(&summary, summary.len ? "; discard" : "sieve: discard");
 	owner->target->outcome = outcome;

@@ -12,6 +12,7 @@
 
 #define OWNER_FAILED 1
 #define OWNER_TIMEOUT_MS 20000 /* of a call to the owner's home */
+#define OWNER_DELAY_MAX 86400  /* seconds for which a limit may defer a message */
 #define OWNER_KEY_SIZE (sizeof("sieve/key/") + 2 * (size_t)SIEVE_KEY_SIZE)
 
 /* The account whose script runs. */
@@ -26,6 +27,10 @@ struct owner {
 	struct sieve_input input;
 	struct sieve_error error;
 	unsigned generated; /* messages */
+	unsigned redirects;
+	size_t first_redirect; /* its index among the envelope's deliveries */
+	bool withheld;         /* a redirect was not made */
+	const char *note;      /* for the trace: why a message is late or not sent; may be NULL */
 };
 
 /* Whether it is answered or reported depends on the other targets. */
@@ -54,12 +59,21 @@ int owner_key_exists(void *arg, const uint8_t key[SIEVE_KEY_SIZE]);
 int owner_mailbox_exists(void *arg, const char *name);
 /* Notes a key for filter_remember(). */
 int owner_remember(struct owner *owner, const struct sieve_action *action);
-/* Counts the generated messages against the hourly limit. */
-int owner_charge(struct owner *owner);
 /* Puts the owner's error in its INBOX, unless this revision has had one within a day. */
 int owner_tell(struct owner *owner);
 
-/* filter_send.c: these add queue entries. */
+/* filter_limit.c */
+/* Charges one message to the owner's limits, and sets the seconds that it must wait. Above OWNER_DELAY_MAX it is void. */
+int owner_schedule(struct owner *owner, bool outside, uint64_t *delay);
+/* Charges a reply to the limit of the message's sender. Returns false if that is used up. */
+bool owner_may_answer(const struct owner *owner);
+
+/* filter_send.c */
+/* Whether the target's recipient is the address of a group. */
+bool owner_shares_recipient(const struct envelope *envelope, const struct envelope_target *target);
+/* After the last action. A redirect that was not made leaves a copy, unless the script has stored one. */
+void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct keel_buffer *summary);
+/* These add queue entries. */
 int owner_redirect(struct owner *owner, const struct sieve_action *action);
 /* A vacation reply, a notification, or the report of a rejection, if one is due. */
 int owner_send(struct owner *owner, const struct sieve_action *action);

@@ -115,8 +115,6 @@ static int rejection_report(struct filter *filter, const struct rejection *rejec
 	report_key_derive(envelope_sender(filter->envelope, rejection->target), action.key);
 	if (!ret)
 		ret = owner_send(&owner, &action);
-	if (!ret)
-		ret = owner_charge(&owner);
 	if (ret)
 		filter->envelope->deliveries.len = deliveries;
 	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;

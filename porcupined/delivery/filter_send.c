@@ -8,6 +8,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
+#include "porcupined/delivery/author.h"
 #include "porcupined/delivery/filter_owner.h"
 #include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/message/message.h"
@@ -43,21 +44,68 @@ static int address_check(struct owner *owner, const struct sieve_action *action)
 	return owner_fail(owner, action->line, "the recipient is not a valid mail address");
 }
 
-/* Adds the entry for that address. One in a local domain gets a job, which runs its scripts. */
+/*
+ * Adds the entry for that address, unless it is withheld. One in a local domain gets a job, which runs its scripts. The
+ * account's limits may defer it.
+ */
 static int entry_add(struct owner *owner, struct envelope_queued queued, const char *address)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
-	const int local = queue_flags_job(queued.flags) ? 0 : domain_is_local(owner, address);
+	const int local = domain_is_local(owner, address);
+	const bool redirect = !queued.text;
+	uint64_t delay;
+	char due[24];
+	int ret;
 
 	if (local < 0)
 		return local;
+	if (redirect && !local && !envelope_may_forward(owner->filter->message)) {
+		owner->note = "spam is not forwarded";
+		owner->withheld = true;
+		return 0;
+	}
+	ret = owner_schedule(owner, !local, &delay);
+	if (ret)
+		return ret;
+	if (delay > OWNER_DELAY_MAX) {
+		owner->note = "not sent: the account's limit is used up for more than a day";
+		owner->withheld |= redirect;
+		return 0;
+	}
+	if (delay) {
+		snprintf(due, sizeof(due), "%" PRIu64, owner->input.now + delay);
+		queued.entry.due = due;
+		owner->note = "deferred by the account's limit";
+	}
 	if (envelope_address_quote(&path, address, true))
 		return -ENOMEM;
 	queued.recipient = (const char *)path.data;
-	queued.flags |= local ? QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT : 0;
+	if (local && !queue_flags_job(queued.flags))
+		queued.flags |= QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT;
+	/* A suspension holds the entries of this account. A thief's own submission stays under the thief's name. */
+	if (!queued.entry.account)
+		queued.entry.account = owner->account.address;
 	envelope_queue(owner->filter->envelope, owner->filter->message, &queued);
 	owner->generated++;
 	return 0;
+}
+
+void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct keel_buffer *summary)
+{
+	struct envelope *envelope = owner->filter->envelope;
+	struct store_delivery *rows = (struct store_delivery *)(void *)envelope->deliveries.data;
+	const size_t n = envelope->deliveries.len / sizeof(*rows);
+
+	if (owner->note)
+		keel_buffer_printf(summary, "%s%s", summary->len ? "; " : "sieve: ", owner->note);
+	for (size_t i = owner->first_redirect; owner->redirects && i < n; i++)
+		if (rows[i].queued && (*outcome == ENVELOPE_DELIVERED || owner->withheld))
+			rows[i].flags &= ~(uint32_t)QUEUE_KEEP;
+	if (!owner->withheld || *outcome == ENVELOPE_DELIVERED)
+		return;
+	envelope_file(envelope, owner->filter->message, owner->target, 0, (struct store_filing){ 0 });
+	keel_buffer_puts(summary, "; keep");
+	*outcome = ENVELOPE_DELIVERED;
 }
 
 /* ---- redirects ---- */
@@ -113,65 +161,58 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, orcpt = { 0 };
 	const struct filter *filter = owner->filter;
-	struct envelope_queued queued = envelope_queued_init(filter->envelope, filter->message, owner->target);
+	const struct envelope *envelope = filter->envelope;
 	uint32_t notify = owner->target->notify & ~(uint32_t)SMTP_NOTIFY_SUCCESS;
+	struct envelope_queued queued;
 	int ret = filter->nowait ? FILTER_WOULD_BLOCK : address_check(owner, action);
 
 	if (!ret)
 		ret = sender_rewrite(owner, &sender);
 	if (ret)
 		return ret;
+	queued = envelope_forward_init(envelope, filter->message, owner->target,
+				       envelope_text(envelope, owner->target->address), (const char *)sender.data);
 	/* This node reports success. A bounce of spam would go to a forged sender. */
 	if (filter->message->spam || (owner->target->notify && !notify))
 		notify = SMTP_NOTIFY_NEVER;
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
-	queued.entry.alias = envelope_text(filter->envelope, owner->target->address);
+	/* Without a bounce, a refusal would lose the message unnoticed. */
+	if (filter->rules->keep_refused_redirects || filter->message->spam)
+		queued.flags |= QUEUE_KEEP;
 	if (!*queued.entry.orcpt)
-		queued.entry.orcpt =
-			envelope_orcpt_build(&orcpt, envelope_text(filter->envelope, owner->target->recipient));
-	queued.entry.srs_sender = (const char *)sender.data;
-	queued.entry.signer = NULL;
+		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));
+	if (!owner->redirects++)
+		owner->first_redirect = envelope->deliveries.len / sizeof(struct store_delivery);
 	return entry_add(owner, queued, action->address);
 }
 
 /* ---- generated messages ---- */
 
-/* As for submissions: the owner's addresses are those whose mail the owner gets. Returns 1, 0 or -errno. */
-static int owner_receives(const struct owner *owner, struct mail_resolve *resolve)
-{
-	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	const struct mail_target *rows;
-	size_t n;
-
-	if (!strcmp(resolve->address, owner->account.address))
-		return 1;
-	resolve->targets = &targets;
-	mail_resolve(owner->filter->node->mail, resolve);
-	resolve->targets = NULL;
-	if (resolve->call.error)
-		return resolve->call.error == -E2BIG ? 0 : resolve->call.error;
-	rows = mail_targets_get(&targets, &n);
-	for (size_t i = 0; i < n; i++)
-		if (rows[i].kind == MAIL_TARGET_ACCOUNT &&
-		    !memcmp(&rows[i].account, &owner->account.id, sizeof(owner->account.id)))
-			return 1;
-	return 0;
-}
-
 /* Sets signer to the domain of the message's only author, if that is the owner. Returns 1 then, else 0 or -errno. */
 static int author_check(const struct owner *owner, const struct keel_buffer *text, char signer[256])
 {
 	struct dkim_author author;
-	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS, .local_part = author.local };
 	int ret;
 
-	if (dkim_author_find(text->data, text->len, &author) ||
-	    address_canonical(author.local, author.domain, false, resolve.address))
+	if (dkim_author_find(text->data, text->len, &author))
 		return 0;
-	ret = owner_receives(owner, &resolve);
-	if (ret > 0)
-		snprintf(signer, 256, "%s", strrchr(resolve.address, '@') + 1);
+	ret = author_verify(owner->filter->node->mail, &owner->account, author.local, author.domain);
+	if (ret > 0 && address_domain(author.domain, signer))
+		return 0;
 	return ret;
+}
+
+bool owner_shares_recipient(const struct envelope *envelope, const struct envelope_target *target)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(envelope, &n), *row = target;
+
+	while (row > rows && row[-1].index == target->index)
+		row--;
+	for (; row < rows + n && row->index == target->index; row++)
+		if (row != target && (row->kind == ENVELOPE_ACCOUNT || row->kind == ENVELOPE_LIST))
+			return true;
+	return false;
 }
 
 /* A script cannot send in another's name: the account's address replaces such a From. */
@@ -182,6 +223,8 @@ static int message_build(struct owner *owner, struct sieve_action action, const 
 	/* The DSN of ereject has the owner's text, and so must not be the postmaster's. */
 	const struct sieve_origin origin = { owner->filter->rules->hostname, owner->input.recipient, id };
 
+	if (action.kind == SIEVE_VACATION && !action.from && owner->input.shared_recipient)
+		action.from = address;
 	for (bool replaced = false;; replaced = true) {
 		int ret = sieve_message_append(text, &action, &owner->input, &origin);
 
@@ -238,6 +281,10 @@ int owner_send(struct owner *owner, const struct sieve_action *action)
 		return ret;
 	if (owner->filter->nowait)
 		return FILTER_WOULD_BLOCK;
+	if (action->kind != SIEVE_NOTIFY && !owner_may_answer(owner)) {
+		owner->note = "no reply: the sender has had too many";
+		return 0;
+	}
 	if (getrandom(&unique, sizeof(unique), 0) != sizeof(unique))
 		return -EIO;
 	snprintf(id, sizeof(id), "%" PRIx64 ".%016" PRIx64, owner->input.now, unique);

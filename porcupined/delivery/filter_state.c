@@ -2,7 +2,6 @@
 /* What a script's run reads from and writes to its owner's home. */
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -13,11 +12,7 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
 
-#define GENERATED_MAX 200u /* messages of an account in an hour */
-#define HOUR_SECONDS 3600
 #define DAY_SECONDS 86400
-#define CHARGE_ATTEMPTS_MAX 50 /* each that fails has lost to another node */
-#define CHARGE_LOCKS 64
 
 struct property {
 	struct keel_buffer value;
@@ -191,54 +186,6 @@ void filter_remember(struct filter *filter)
 		/* The client waits for its 250, and each further call could wait for its timeout. */
 		return;
 	}
-}
-
-/* The counter's value is "START COUNT". It has no expiry, since a flood of expiring keys could displace it. */
-static int counter_raise(struct owner *owner)
-{
-	KEEL_CLEANUP(property_exit) struct property counter = { 0 };
-	const uint64_t now = owner->input.now;
-	const int ret = property_read(owner, "sieve/sent", &counter);
-	char *rest, value[48];
-	uint64_t start = strtoull(ret ? "" : keel_buffer_text(&counter.value), &rest, 10);
-	uint64_t count = strtoull(rest, NULL, 10);
-	struct store_property_edit edit = { { "sieve/sent", value, .lsn = counter.lsn },
-					    ret ? STORE_IF_ABSENT : STORE_IF_SAME };
-
-	if (ret && ret != -ENOENT)
-		return ret;
-	if (now >= start + HOUR_SECONDS || start > now + HOUR_SECONDS) {
-		start = now;
-		count = 0;
-	}
-	if (count + owner->generated > GENERATED_MAX)
-		return owner_fail(owner, 0, "more than %u redirects, replies and notifications in an hour",
-				  GENERATED_MAX);
-	edit.property.len =
-		(size_t)snprintf(value, sizeof(value), "%" PRIu64 " %" PRIu64, start, count + owner->generated);
-	return account_update(owner->filter->node, &owner->account,
-			      (struct mail_submit){ .properties = &edit, .n_properties = 1 });
-}
-
-int owner_charge(struct owner *owner)
-{
-	/* With these, only other nodes make an attempt fail. */
-	static pthread_mutex_t locks[CHARGE_LOCKS] = { [0 ... CHARGE_LOCKS - 1] = PTHREAD_MUTEX_INITIALIZER };
-	pthread_mutex_t *lock = &locks[owner->account.bucket % CHARGE_LOCKS];
-	struct timespec until = { .tv_sec = time(NULL) + OWNER_TIMEOUT_MS / 1000 };
-	int ret = -ESTALE;
-
-	if (!owner->generated)
-		return 0;
-	keel_worker_wait_begin();
-	if (!pthread_mutex_timedlock(lock, &until)) {
-		for (unsigned i = 0; i < CHARGE_ATTEMPTS_MAX && (ret == -ESTALE || ret == -EEXIST); i++)
-			ret = counter_raise(owner);
-		pthread_mutex_unlock(lock);
-	}
-	keel_worker_wait_end();
-	/* Neither may reach a job, to which they would mean that its own condition has failed. */
-	return ret == -ESTALE || ret == -EEXIST ? -EBUSY : ret;
 }
 
 /* ---- errors ---- */

@@ -12,6 +12,7 @@
 #include "tools/lib/keel/number.h"
 
 #define KEY_MARGIN_SECONDS 86400 /* for which a job's own key outlasts the job's last attempt */
+#define INHERITED_FLAGS (QUEUE_BULK | QUEUE_SPAM | QUEUE_UTF8 | QUEUE_FOREIGN_AUTHOR)
 
 int job_read(const struct job *job, struct keel_buffer *out)
 {
@@ -70,7 +71,7 @@ static int job_post(struct job *job, struct mail_submit *update)
 					   .message_id = entry->message_id,
 					   .signer = entry->signer,
 					   .account = entry->account,
-					   .queue_flags = flags & (QUEUE_BULK | QUEUE_SPAM | QUEUE_UTF8) };
+					   .queue_flags = flags & INHERITED_FLAGS };
 	int ret = posting_new(job->node, job->rules, &posting);
 
 	if (!ret)

@@ -227,6 +227,7 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->entry.signer = message->signer;
 	sealed->entry.account = message->account;
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
+	sealed->forwards_spam = posting->rules->forward_spam;
 	sealed->held = message->queue_flags & QUEUE_HELD;
 	if (!posting->envelope.sender)
 		envelope_break_loops(&posting->envelope, message->text, message->len);

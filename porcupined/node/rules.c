@@ -189,6 +189,12 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->quota = s->quota;
 	r->memory_per_user = s->memory_per_user;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
+	r->sieve_messages_per_hour = s->sieve_messages_per_hour;
+	r->sieve_replies_per_sender = s->sieve_replies_per_sender;
+	r->require_own_from = s->require_own_from;
+	r->forward_spam = s->forward_spam;
+	r->keep_refused_redirects = s->keep_refused_redirects;
+	r->postmaster_set = *s->postmaster;
 	r->trace_expunges = s->trace_expunges;
 	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;

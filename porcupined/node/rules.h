@@ -49,6 +49,9 @@ struct rules {
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t quota, memory_per_user;
 	struct queue_limit sending_limit;
+	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
+	bool require_own_from, forward_spam, keep_refused_redirects;
+	bool postmaster_set; /* by the setting */
 	uint64_t cache_seconds;
 	unsigned auth_cost;
 	bool trace_expunges;

@@ -54,6 +54,8 @@ struct node_settings {
 	uint64_t sessions_per_user, failed_logins_per_user;
 	bool exempt_loopback;
 	uint64_t guesses_per_client, guesses_per_account;
+	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
+	bool require_own_from, forward_spam, keep_refused_redirects;
 	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	char **trusted_networks, **proxy_networks, **nat64_prefixes;

@@ -84,6 +84,9 @@ json_t *site_records(const struct site *site, const char *domain, json_t *exchan
 
 		record_add(records, json_sprintf("%s.", domain), "MX", json_sprintf("10 %s.", host));
 		host_note(notes, host, "an A or AAAA record, and its address a PTR record with that name");
+		/* Receivers check mail with the null sender against the name in EHLO (RFC 7208 10.1.3). */
+		if (strchr(host, '.') && strcasecmp(host, domain) != 0)
+			record_add(records, json_sprintf("%s.", host), "TXT", json_string("\"v=spf1 a ~all\""));
 		host_noted |= !strcasecmp(host, site_host(site, 0));
 	}
 	if (!host_noted)

@@ -6,6 +6,7 @@
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -174,6 +175,14 @@ static void unlist(struct item *item)
 	item->listed = false;
 }
 
+/* Seconds for which a limit of its account defers the entry. */
+static uint64_t entry_delay(const struct queue_entry *entry)
+{
+	const uint64_t due = entry->due ? strtoull(entry->due, NULL, 10) : 0, now = (uint64_t)time(NULL);
+
+	return due > now ? due - now : 0;
+}
+
 int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct store_message *message, char *sender,
 		 char *recipient)
 {
@@ -209,7 +218,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	item->domain_held = holds_cover(o->rules, item);
 	item->message.flags = 0;
 	claim_observe(o, item, message);
-	dispatch_release(item, dispatch_now());
+	dispatch_release(item, dispatch_now() + entry_delay(&entry));
 	return 0;
 }
 

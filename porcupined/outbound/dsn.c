@@ -9,6 +9,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/message/message.h"
+#include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/delivery/envelope.h"
 #include "porcupined/node/trace/event.h"
@@ -27,7 +28,9 @@ struct dsn {
 	void (*done)(struct mail_submit *submit, int error);
 
 	bool whole; /* the body is returned too */
+	bool keep;  /* no DSN: the account whose redirect has failed gets the message */
 	char id[56];
+	char author[ADDRESS_MAX];   /* the From address; may be empty */
 	struct keel_buffer address; /* the sender, not quoted */
 	char *local_part;
 	struct mail_resolve sender;
@@ -58,6 +61,7 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
 	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && !delay && !failures->action &&
 		     queue_flags_ret(item->message.flags) == SMTP_RET_FULL && item->message.size <= RETURN_MAX;
+	dsn->keep = item->message.flags & QUEUE_KEEP && item->entry.alias && !delay && !failures->action;
 	keel_buffer_init(&dsn->header, 0);
 	for (size_t i = 0; i < n; i++) {
 		struct attempt *copy = &dsn->attempts[i];
@@ -108,7 +112,7 @@ static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
 	const char *envid = dsn->item->entry.envid;
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
 	struct queue_report report = { .hostname = rules->hostname,
-				       .postmaster = *rules->postmaster ? rules->postmaster : "postmaster",
+				       .postmaster = *dsn->author ? dsn->author : "postmaster",
 				       .sender = dsn->item->sender,
 				       .id = dsn->id,
 				       .now = (uint64_t)time(NULL),
@@ -147,12 +151,102 @@ static bool dsn_needs_job(const struct dsn *dsn)
 	return dsn->envelope.scripted;
 }
 
+/* The local domain that the message was addressed to, or else came from. May return NULL. */
+static const char *dsn_local_domain(const struct dsn *dsn)
+{
+	const struct item *item = dsn->item;
+	const char *address = dsn->sender.local ? item->sender : NULL, *at;
+
+	if (queue_flags_notice(item->message.flags) || queue_flags_job(item->message.flags))
+		address = item->recipient;
+	if (item->entry.alias)
+		address = item->entry.alias;
+	at = address ? strrchr(address, '@') : NULL;
+	return at ? at + 1 : item->entry.signer;
+}
+
+/* With the null sender, only a signature aligns with From (RFC 7489 3.1), so a domain with a key is preferred. */
+static const char *dsn_choose_author(struct dsn *dsn)
+{
+	const struct rules *rules = dsn->outbound->rules;
+	const char *local = rules->postmaster_set ? NULL : dsn_local_domain(dsn);
+	char domain[256];
+
+	if (local && !address_domain(local, domain) && keyring_may_sign(dsn->outbound->node->keyring, domain))
+		snprintf(dsn->author, sizeof(dsn->author), "postmaster@%s", domain);
+	else
+		snprintf(dsn->author, sizeof(dsn->author), "%s", rules->postmaster);
+	return dsn->author;
+}
+
+/* The copy bypasses the script, which would redirect it again. */
+static int copy_spool(struct dsn *dsn)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, field = { 0 };
+	const struct node *node = dsn->outbound->node;
+	const struct item *item = dsn->item;
+	struct envelope_message message = { .queue = &node->queue,
+					    .flags = item->message.flags & QUEUE_UTF8 ? STORE_NOTE : 0,
+					    .spam = item->message.flags & QUEUE_SPAM };
+	int ret;
+
+	keel_buffer_printf(&field, "X-Redirect-Failed: <%s> %s %s\r\n", dsn->failures->recipient, dsn->failures->status,
+			   dsn->failures->text);
+	if (field.failed || dsn->header.failed || envelope_address_unquote(&sender, item->sender))
+		return -ENOMEM;
+	message.sender = (const char *)sender.data;
+	message.size = field.len + dsn->header.len;
+	ret = envelope_personalize(&dsn->envelope, message.sender, item->entry.fields);
+	if (!ret)
+		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
+	if (!ret)
+		ret = mail_body_open_accepted(node->mail, &dsn->body);
+	if (!ret)
+		ret = mail_body_append(&dsn->body, field.data, field.len);
+	if (!ret)
+		ret = mail_body_append(&dsn->body, dsn->header.data, dsn->header.len);
+	if (!ret)
+		dsn->submit->body = &dsn->body;
+	return ret;
+}
+
+/* An alias of the account's name may have further targets. Returns whether the account is among them. */
+static bool copy_select(struct dsn *dsn)
+{
+	size_t n;
+	struct envelope_target *rows = envelope_targets(&dsn->envelope, &n);
+	bool found = false;
+
+	for (size_t i = 0; i < n; i++) {
+		if (strcmp(envelope_text(&dsn->envelope, rows[i].address), dsn->item->entry.alias) != 0)
+			rows[i].kind = ENVELOPE_DISCARD;
+		found |= rows[i].kind == ENVELOPE_ACCOUNT;
+	}
+	return found;
+}
+
+/* The account is gone, or the message is damaged: the sender gets a DSN after all, if it wants one. */
+static void copy_abandon(struct dsn *dsn)
+{
+	const uint8_t notify = queue_flags_notify(dsn->item->message.flags);
+
+	dsn->keep = false;
+	envelope_free(&dsn->envelope);
+	keel_buffer_free(&dsn->address);
+	keel_buffer_free(&dsn->header);
+	free(keel_take(dsn->local_part));
+	if (!notify || notify & SMTP_NOTIFY_FAILURE)
+		dsn_prepare(dsn, dsn->submit, dsn->done);
+	else
+		dsn->done(dsn->submit, 0);
+}
+
 static int dsn_spool(struct dsn *dsn)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const struct node *node = dsn->outbound->node;
 	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn_needs_job(dsn) };
-	const char *author = strrchr(dsn->outbound->rules->postmaster, '@');
+	const char *author = strrchr(dsn_choose_author(dsn), '@');
 	int ret = dsn_format(dsn, &text);
 
 	message.size = text.len;
@@ -178,7 +272,7 @@ void dsn_trace(const struct dsn *dsn)
 {
 	const bool delivered = dsn->sender.local && !dsn_needs_job(dsn);
 
-	if (dsn->submit->body)
+	if (dsn->submit->body && !dsn->keep)
 		trace_event(dsn->outbound->node->trace,
 			    &(struct trace_event){ .kind = delivered ? "delivered" : "queued",
 						   .id = dsn->id,
@@ -199,7 +293,7 @@ static bool header_take(struct dsn *dsn)
 		return false;
 	message_header_feed(&dsn->parser, read->data, read->len);
 	return !keel_buffer_append(&dsn->header, read->data, read->len) &&
-	       (dsn->whole || (!dsn->parser.ended && dsn->header.len < HEADER_MAX));
+	       (dsn->whole || dsn->keep || (!dsn->parser.ended && dsn->header.len < HEADER_MAX));
 }
 
 /* The DSN returns as much of the header as could be read: a damaged message must bounce too. */
@@ -212,6 +306,14 @@ static void header_read(struct mail_call *call)
 		if (mail_read_next(&dsn->read) == MAIL_PENDING)
 			return;
 	mail_read_close(&dsn->read);
+	if (dsn->keep && call->error == -EBADMSG) {
+		copy_abandon(dsn);
+		return;
+	}
+	if (dsn->keep) {
+		dsn->done(dsn->submit, call->error ? call->error : copy_spool(dsn));
+		return;
+	}
 	len = dsn->header.len;
 	/* Drop the empty line and everything after it. */
 	if (dsn->parser.ended && dsn->parser.length >= 2 && dsn->parser.length - 2 < len)
@@ -241,6 +343,10 @@ static void sender_resolved(struct mail_call *call)
 	const struct store_account *queue = &dsn->item->queue->account;
 	int ret = call->error;
 
+	if (dsn->keep && (ret == -E2BIG || (!ret && !sender->n))) {
+		copy_abandon(dsn);
+		return;
+	}
 	/* A retry does not repair an alias that has too many targets. */
 	if (ret == -E2BIG || (!ret && !sender->n && sender->local)) {
 		dsn_drop(dsn);
@@ -253,6 +359,10 @@ static void sender_resolved(struct mail_call *call)
 		dsn->done(dsn->submit, ret);
 		return;
 	}
+	if (dsn->keep && !copy_select(dsn)) {
+		copy_abandon(dsn);
+		return;
+	}
 	message_header_init(&dsn->parser);
 	dsn->read = (struct mail_read){ .call = { .box = call->box, .done = header_read },
 					.account = queue,
@@ -262,9 +372,9 @@ static void sender_resolved(struct mail_call *call)
 		header_read(&dsn->read.call);
 }
 
-static int sender_parse(struct dsn *dsn, const char *at)
+static int sender_parse(struct dsn *dsn, const char *path, const char *at)
 {
-	if (envelope_address_unquote(&dsn->address, dsn->item->sender))
+	if (envelope_address_unquote(&dsn->address, path))
 		return -ENOMEM;
 	dsn->local_part = strndup((const char *)dsn->address.data, dsn->address.len - strlen(at) - 1);
 	return dsn->local_part ? address_lookup_key(dsn->local_part, at + 1, dsn->sender.address) : -ENOMEM;
@@ -272,7 +382,7 @@ static int sender_parse(struct dsn *dsn, const char *at)
 
 void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error))
 {
-	const char *at = strrchr(dsn->item->sender, '@');
+	const char *path = dsn->keep ? dsn->item->entry.alias : dsn->item->sender, *at = strrchr(path, '@');
 
 	dsn->submit = submit;
 	dsn->done = done;
@@ -282,9 +392,9 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 	}
 	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };
 	dsn->sender.targets = &dsn->targets;
-	dsn->sender.check_quota = true;
+	dsn->sender.check_quota = !dsn->keep;
 	dsn->sender.default_quota = dsn->outbound->rules->quota;
-	dsn->sender.call.error = sender_parse(dsn, at);
+	dsn->sender.call.error = sender_parse(dsn, path, at);
 	dsn->sender.local_part = dsn->local_part;
 	if (dsn->sender.call.error || mail_resolve(dsn->outbound->node->mail, &dsn->sender) != MAIL_PENDING)
 		sender_resolved(&dsn->sender.call);

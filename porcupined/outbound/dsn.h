@@ -18,7 +18,8 @@ void dsn_free(struct dsn **dsn);
 
 /*
  * Adds the DSN to submit, as body and deliveries; leaves submit unchanged if the sender no longer exists. done() runs
- * once on the outbound thread, possibly before this function returns. The DSN must outlive the submission.
+ * once on the outbound thread, possibly before this function returns. The DSN must outlive the submission. For a failed
+ * entry with QUEUE_KEEP, it adds a copy of the message for the redirecting account instead.
  */
 void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error));
 /* After the submission has succeeded. */

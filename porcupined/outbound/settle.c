@@ -188,8 +188,8 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 					   .account = item->entry.account });
 }
 
-/* The last three are settlements of their own, since a DSN has one subject. */
-enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, COURSE_COUNT };
+/* The last four are settlements of their own, since a DSN has one subject. */
+enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, KEEP, COURSE_COUNT };
 
 /* RFC 3461 4.1; RFC 5321 4.5.5: a report about a report would never end. */
 static bool sender_wants(const struct item *item, enum smtp_notify what)
@@ -222,6 +222,10 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 					  ? queue_pause(item->attempts, 1, rules->retry_first, chance)
 					  : queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance));
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
+	if ((outcome->fate == SMTP_FATE_REFUSED || late) && item->message.flags & QUEUE_KEEP) {
+		log_outcome(o, item, outcome, server, "redirect failed: the account keeps the message", "undelivered");
+		return KEEP;
+	}
 	if (outcome->fate == SMTP_FATE_REFUSED || late) {
 		log_outcome(o, item, outcome, server,
 			    !*item->sender ? "message dropped: no sender to notify"

@@ -217,6 +217,23 @@ static bool stage_check_loops(struct incoming *in)
 	return false;
 }
 
+/* Spam that has nowhere to go is refused, so that the sender of a false positive learns of it. */
+static bool stage_check_spam(struct incoming *in)
+{
+	size_t n;
+	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
+
+	if (!in->spam || in->held || in->c->rules->forward_spam)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind != ENVELOPE_FORWARD)
+			return false;
+	free(in->reply);
+	in->reply = strdup("550 5.7.1 Message looks like spam, which this address does not forward\r\n");
+	in->refusal = SMTP_REASON_MILTER_REJECT;
+	return false;
+}
+
 static bool stage_seal(struct incoming *in)
 {
 	in->message = (struct envelope_message){
@@ -233,7 +250,10 @@ static bool stage_seal(struct incoming *in)
 			   .account = in->account },
 		.spam = in->spam,
 		.held = in->held,
+		.forwards_spam = in->c->rules->forward_spam,
 	};
+	if (in->foreign_author)
+		in->message.queue_flags |= QUEUE_FOREIGN_AUTHOR;
 	return stage_fail(in, envelope_seal(&in->envelope, &in->message));
 }
 
@@ -265,6 +285,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	stage_complete,
 	filtering_start,
 	stage_check_loops,
+	stage_check_spam,
 	/* The signer depends on the final header. */
 	signer_decide,
 	stage_seal,

@@ -45,6 +45,7 @@ struct incoming {
 	enum smtp_reason refusal; /* of the whole message: no further stage runs */
 	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */
 	char *signer;             /* allocated, optional: the domain that signs copies for other servers */
+	bool foreign_author;      /* the login may not use the From address */
 	bool spam;                /* Junk is the default mailbox, and nothing is answered */
 	bool held;                /* all copies wait in the queue for an operator */
 };

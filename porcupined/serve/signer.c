@@ -2,9 +2,11 @@
 #include "porcupined/serve/signer.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/delivery/author.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
@@ -24,6 +26,8 @@ struct signer {
 	struct node *node;
 	struct store_account login;
 	bool logged_in, trusted;
+	bool required; /* a message without a verified author is refused */
+	bool may_leave;
 	uint8_t part[PART_SIZE];
 };
 
@@ -51,22 +55,6 @@ static int header_read(struct signer *signer, struct keel_buffer *header)
 			message_header_feed(&parser, signer->part, (size_t)n);
 	}
 	return n < 0 ? n : header->failed;
-}
-
-/* By the rule for the envelope's sender. Returns 1, 0 or -errno. */
-static int author_is_login(const struct signer *signer, const struct dkim_author *author)
-{
-	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	struct mail_resolve found = { .local_part = author->local, .targets = &targets };
-	const int ret = address_lookup_key(author->local, author->domain, found.address);
-
-	if (ret || !*found.address)
-		return ret;
-	if (!strcmp(found.address, signer->login.address))
-		return 1;
-	if (mail_resolve(signer->node->mail, &found) != MAIL_DONE)
-		return found.call.error == -E2BIG ? 0 : found.call.error;
-	return submission_owns(&signer->login, &found);
 }
 
 /* Passes the body through dkim_wrap into folded; without that, only until the first long line. Returns 1 if there is one. */
@@ -105,34 +93,101 @@ static int body_fold(struct signer *signer)
 	return 0;
 }
 
+/* Replaces the first 'replaced' bytes of the message. */
+static int body_replace_start(struct signer *signer, size_t replaced, const struct keel_buffer *start)
+{
+	KEEL_CLEANUP(mail_body_close) struct mail_body other = { 0 };
+	const struct mail_body original = signer->in->body;
+	int ret = mail_body_open(signer->node->mail, &other);
+
+	if (!ret)
+		ret = mail_body_append(&other, start->data, start->len);
+	for (uint64_t offset = replaced; !ret && offset < original.size; offset += PART_SIZE) {
+		const int n = part_read(signer, offset);
+
+		ret = n < 0 ? n : mail_body_append(&other, signer->part, (size_t)n);
+	}
+	if (ret)
+		return ret;
+	signer->in->body = other;
+	other = original;
+	return 0;
+}
+
+/* The message has no verified author. */
 static int signer_decline(const struct signer *signer, const char *why)
 {
+	struct incoming *in = signer->in;
+	char *reply;
+
+	in->foreign_author = signer->logged_in;
+	if (!signer->required)
+		return 0;
+	if (asprintf(&reply, "550 5.7.1 Cannot send this message: %s\r\n", why) < 0)
+		return -ENOMEM;
+	free(in->reply);
+	in->reply = reply;
+	in->refusal = SMTP_REASON_NOT_YOUR_ADDRESS;
+	return 0;
+}
+
+static void signer_report(const struct signer *signer, const char *why)
+{
+	if (signer->required || !signer->may_leave)
+		return;
 	keel_count(&node_metric.dkim_declined);
 	keel_log(KEEL_LOG_INFO, "submitted message gets no DKIM signature", "id", signer->in->id, "why", why, NULL);
-	return 0;
+}
+
+/* Returns NULL, or why there is no author. Fills repaired if only that form of the header has one. */
+static const char *author_find(const struct signer *signer, const struct keel_buffer *header,
+			       struct dkim_author *author, struct keel_buffer *repaired)
+{
+	const char *why = dkim_author_find(header->data, header->len, author);
+	const char *fallback = signer->required ? signer->login.address : NULL;
+
+	if (!why || !dkim_author_repair(header->data, header->len, fallback, repaired))
+		return why;
+	return dkim_author_find(repaired->data, repaired->len, author);
 }
 
 static int signer_choose(struct signer *signer)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer header = { .limit = HEADER_MAX };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer header = { .limit = HEADER_MAX }, repaired = { 0 };
+	struct keyring *keyring = signer->node->keyring;
 	struct dkim_author author;
 	char domain[256];
 	const char *why;
+	bool signs;
 	int ret = header_read(signer, &header);
 
 	if (ret && ret != -EMSGSIZE)
 		return ret;
-	why = ret ? "the header is too large" : dkim_author_find(header.data, header.len, &author);
-	if (why)
+	why = ret ? "the header is too large" : author_find(signer, &header, &author, &repaired);
+	if (repaired.failed)
+		return repaired.failed;
+	keyring_await(keyring);
+	if (why) {
+		if (keyring_may_sign(keyring, NULL))
+			signer_report(signer, why);
 		return signer_decline(signer, why);
-	keyring_await(signer->node->keyring);
-	if (address_domain(author.domain, domain) || !keyring_may_sign(signer->node->keyring, domain))
-		return 0;
-	if (!signer->logged_in && !signer->trusted)
-		return signer_decline(signer, "the client is not in dkim.trusted_users or dkim.trusted_networks");
-	ret = signer->logged_in ? author_is_login(signer, &author) : 1;
-	if (ret <= 0)
-		return ret ? ret : signer_decline(signer, "the From address does not belong to the login");
+	}
+	signs = signer->may_leave && !address_domain(author.domain, domain) && keyring_may_sign(keyring, domain);
+	ret = signer->trusted;
+	why = "the client is not in dkim.trusted_users or dkim.trusted_networks";
+	if (signer->logged_in) {
+		ret = author_verify(signer->node->mail, &signer->login, author.local, author.domain);
+		why = "the From address does not belong to the login; the postmaster can grant it";
+	}
+	if (ret < 0)
+		return ret;
+	if (!ret && signs)
+		signer_report(signer, why);
+	if (!ret)
+		return signer_decline(signer, why);
+	ret = repaired.len && (signs || signer->required) ? body_replace_start(signer, header.len, &repaired) : 0;
+	if (ret || !signs)
+		return ret;
 	ret = body_fold(signer);
 	if (ret)
 		return ret;
@@ -159,17 +214,36 @@ static void signer_done(struct keel_worker_job *job)
 	incoming_resume(in);
 }
 
-/* A script's redirects are not signed. */
-static bool envelope_may_leave(const struct envelope *envelope)
+static bool envelope_has(const struct envelope *envelope, enum envelope_kind kind)
 {
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(envelope, &n);
 
 	for (size_t i = 0; i < n; i++)
-		if (targets[i].kind == ENVELOPE_REMOTE || targets[i].kind == ENVELOPE_FORWARD ||
-		    targets[i].kind == ENVELOPE_LIST || targets[i].kind == ENVELOPE_RELAY)
+		if (targets[i].kind == kind)
 			return true;
 	return false;
+}
+
+/* A list gives roles to the author, and a script may redirect the message, also to a list. */
+static bool envelope_may_reach_list(const struct envelope *envelope)
+{
+	return envelope->scripted || envelope_has(envelope, ENVELOPE_LIST);
+}
+
+static bool envelope_may_leave(const struct envelope *envelope)
+{
+	return envelope_may_reach_list(envelope) || envelope_has(envelope, ENVELOPE_REMOTE) ||
+	       envelope_has(envelope, ENVELOPE_FORWARD) || envelope_has(envelope, ENVELOPE_RELAY);
+}
+
+static bool author_is_needed(const struct incoming *in)
+{
+	if (!in->submission)
+		return false;
+	if (in->submission->logged_in && (in->c->rules->require_own_from || envelope_may_reach_list(&in->envelope)))
+		return true;
+	return keyring_may_sign(in->c->loop->node->keyring, NULL) && envelope_may_leave(&in->envelope);
 }
 
 bool signer_decide(struct incoming *in)
@@ -177,7 +251,7 @@ bool signer_decide(struct incoming *in)
 	struct node *node = in->c->loop->node;
 	struct signer *signer;
 
-	if (!in->submission || !keyring_may_sign(node->keyring, NULL) || !envelope_may_leave(&in->envelope))
+	if (!author_is_needed(in))
 		return false;
 	/* A filter's wait may end after the workers. */
 	signer = node->workers ? malloc(sizeof(*signer)) : NULL;
@@ -191,6 +265,8 @@ bool signer_decide(struct incoming *in)
 	signer->login = in->submission->login.account;
 	signer->logged_in = in->submission->logged_in;
 	signer->trusted = in->submission->trusted_author;
+	signer->required = signer->logged_in && in->c->rules->require_own_from;
+	signer->may_leave = envelope_may_leave(&in->envelope);
 	if (signer->logged_in)
 		signer->job.owner = user_owner(&signer->login);
 	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &signer->job);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The stage of acceptance that decides whether a submitted message gets a DKIM signature, and of which domain. */
+/* The stage of acceptance that verifies the author of a submitted message, and so decides which domain signs it. */
 #ifndef PORCUPINED_SERVE_SIGNER_H
 #define PORCUPINED_SERVE_SIGNER_H
 
@@ -7,7 +7,7 @@
 
 struct incoming;
 
-/* May set in->signer and fold the long lines of in->body, or set in->refusal. Returns true if incoming_resume() follows. */
+/* May set in->signer, in->foreign_author or in->refusal, and replace in->body. Returns true if incoming_resume() follows. */
 bool signer_decide(struct incoming *in);
 
 #endif

@@ -104,22 +104,61 @@ static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 
 /* ---- senders and recipients ---------------------------------------------------------------------------- */
 
-static void sender_answer(struct smtp_server *s, struct lookup *lookup, struct keel_buffer *out)
+static void grant_answer(struct smtp_server *s, struct keel_buffer *out)
 {
-	const struct smtp_path *from = smtp_session_sender(s->session);
+	const int ret = author_search_result(&s->submission->search);
 
-	smtp_session_mail(s->session,
-			  lookup ? submission_sender(s->submission, from, &lookup->found.resolve) : SMTP_REASON_STORAGE,
-			  out);
+	if (ret < 0)
+		smtp_session_mail(s->session, SMTP_REASON_STORAGE, out);
+	else
+		smtp_session_mail(s->session, ret ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS, out);
+}
+
+static void grant_done(struct mail_call *call)
+{
+	struct smtp_server *s = KEEL_CONTAINER_OF(call, struct submission, search.list.call)->server;
+
+	grant_answer(s, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* Frees the look-up. True: the account's grants decide, and the answer will come. */
+static bool sender_check(struct smtp_server *s, struct lookup *lookup, enum smtp_reason *reason)
+{
+	struct submission *submission = s->submission;
+	struct author_search *search = &submission->search;
+	bool pending = false;
+
+	*reason = SMTP_REASON_STORAGE;
+	if (lookup)
+		*reason = submission_sender(submission, smtp_session_sender(s->session), &lookup->found.resolve);
+	if (*reason == SMTP_REASON_NOT_YOUR_ADDRESS) {
+		submission->server = s;
+		search->list.call = (struct mail_call){ .box = s->c.loop->box, .done = grant_done };
+		pending = author_search_start(search, lookup->found.mail, &submission->login.account,
+					      lookup->found.resolve.address) == MAIL_PENDING;
+	}
 	lookup_free(lookup);
+	return pending;
+}
+
+static void sender_answer(struct smtp_server *s, enum smtp_reason reason, struct keel_buffer *out)
+{
+	if (reason == SMTP_REASON_NOT_YOUR_ADDRESS)
+		grant_answer(s, out);
+	else
+		smtp_session_mail(s->session, reason, out);
 }
 
 static void sender_done(struct mail_call *call)
 {
 	struct lookup *lookup = (struct lookup *)(void *)call;
 	struct smtp_server *s = KEEL_CONTAINER_OF(lookup->queue, struct smtp_server, lookups);
+	enum smtp_reason reason;
 
-	sender_answer(s, lookup, connection_answer(&s->c));
+	if (sender_check(s, lookup, &reason))
+		return;
+	sender_answer(s, reason, connection_answer(&s->c));
 	server_resume(s);
 }
 
@@ -127,13 +166,16 @@ static void sender_done(struct mail_call *call)
 static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 {
 	struct lookup *lookup = lookup_new(&s->lookups, &s->c, smtp_session_sender(s->session), "", sender_done);
+	bool pending = lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve);
+	enum smtp_reason reason = SMTP_REASON_NONE;
 
-	if (lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve)) {
+	if (!pending)
+		pending = sender_check(s, lookup, &reason);
+	if (pending)
 		connection_hold(&s->c);
-		return true;
-	}
-	sender_answer(s, lookup, out);
-	return false;
+	else
+		sender_answer(s, reason, out);
+	return pending;
 }
 
 static bool targets_have_script(const struct mail_targets *targets)

@@ -41,21 +41,6 @@ bool submission_sender_find(struct mail *mail, const struct smtp_path *from, str
 	return *found->address && mail_resolve(mail, found) == MAIL_PENDING;
 }
 
-bool submission_owns(const struct store_account *account, const struct mail_resolve *found)
-{
-	size_t n;
-	const struct mail_target *targets = mail_targets_get(found->targets, &n);
-
-	/* An alias may forward all mail of the account. */
-	if (found->alias && found->n && !strcmp(found->address, account->address))
-		return true;
-	for (size_t i = 0; i < n; i++)
-		if (targets[i].kind == MAIL_TARGET_ACCOUNT &&
-		    !memcmp(&targets[i].account, &account->id, sizeof(account->id)))
-			return true;
-	return false;
-}
-
 enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
 				   const struct mail_resolve *found)
 {
@@ -63,7 +48,7 @@ enum smtp_reason submission_sender(const struct submission *s, const struct smtp
 		return SMTP_REASON_NONE;
 	if (found->call.error)
 		return SMTP_REASON_STORAGE;
-	return submission_owns(&s->login.account, found) ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
+	return author_is_recipient(&s->login.account, found) ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
 }
 
 /* ---- the message ------------------------------------------------------------------------------------------- */

@@ -6,17 +6,20 @@
 #ifndef PORCUPINED_SERVE_SUBMISSION_H
 #define PORCUPINED_SERVE_SUBMISSION_H
 
+#include "porcupined/delivery/author.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/protocol/smtp/smtp.h"
 
 struct rules;
 
 struct submission {
-	struct login login;        /* of who has logged in, or tries to */
-	struct keel_buffer header; /* of the message, until it is whole */
-	bool headed;               /* it has been written */
-	bool logged_in;            /* at the start of the message */
-	bool trusted_author;       /* without a login: any From address is signed */
+	struct login login;          /* of who has logged in, or tries to */
+	struct keel_buffer header;   /* of the message, until it is whole */
+	bool headed;                 /* it has been written */
+	bool logged_in;              /* at the start of the message */
+	bool trusted_author;         /* without a login: any From address is signed */
+	struct author_search search; /* for the envelope's sender */
+	void *server;                /* that waits for the search */
 };
 
 struct submission *submission_new(void);
@@ -28,9 +31,6 @@ bool submission_sender_find(struct mail *mail, const struct smtp_path *from, str
  * which notifications about his mail need (RFC 8098 3). */
 enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
 				   const struct mail_resolve *found);
-
-/* Whether the account receives the mail of an address that has been looked up, with its targets. */
-bool submission_owns(const struct store_account *account, const struct mail_resolve *found);
 
 /* A message begins. */
 void submission_begin(struct submission *s);

@@ -261,6 +261,13 @@ static const struct command rows[] = {
 	               "limits.outside_recipients_per_hour or limits.outside_recipients_per_day.",
 	    .example = "porcupinectl user limit --per-hour=20000 --per-day=50000 news@example.org" },
 	  "user.limit", limit_fill, limit_show, true },
+	{ { "user grant", "ADDRESS [FROM...]", "Show or add an account's further sender addresses.", NULL, 0, 1, -1,
+	    .details = "FROM is an address or @DOMAIN. The account may use it as envelope sender and in From, as it "
+	               "may its own address and its aliases.",
+	    .example = "porcupinectl user grant ben@example.org anna@example.org" },
+	  "user.grant", grant_fill, grant_show, true },
+	{ { "user revoke", "ADDRESS FROM...", "Remove granted sender addresses.", NULL, 0, 2, -1 },
+	  "user.revoke", grant_fill, grant_show, true },
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
 	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), "
 	               "'default', or 0 or 'unlimited' for no limit.",

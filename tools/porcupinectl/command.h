@@ -145,6 +145,10 @@ int list_show_held(json_t *answer, FILE *out);
 int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int limit_show(json_t *answer, FILE *out);
 
+/* grant.c */
+int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int grant_show(json_t *answer, FILE *out);
+
 /* queue.c */
 int queue_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int queue_fill_change(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

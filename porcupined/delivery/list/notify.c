@@ -148,6 +148,7 @@ int task_forward(struct task *task)
 		return ret;
 	ret = posting_commit(posting,
 			     &(struct posting_message){ text.data, text.len, job->entry.id, job->entry.message_id,
+							.signer = job->entry.signer,
 							.queue_flags = job->message.flags & (QUEUE_SPAM | QUEUE_UTF8) },
 			     &update);
 	if (ret == -ENOENT)

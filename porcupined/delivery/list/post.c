@@ -198,6 +198,8 @@ static int poster_read(const struct task *task, unsigned *roles)
 	struct list_row row;
 	int ret;
 
+	if (task->job->message.flags & QUEUE_FOREIGN_AUTHOR)
+		return 0;
 	if (!task->message.from_list || address_parse(task->job->sender, false, sender) ||
 	    list_row_init(&row, &task->state.list, sender))
 		return 0;

@@ -103,6 +103,8 @@ int task_roles_read(const struct task *task, unsigned *roles)
 	struct list_row row;
 
 	*roles = 0;
+	if (task->job->message.flags & QUEUE_FOREIGN_AUTHOR)
+		return 0;
 	if (list_row_init(&row, &task->state.list, task->message.author))
 		return 0;
 	for (enum list_role role = 0; role < LIST_PENDING; role++) {

@@ -91,6 +91,14 @@ struct dkim_author {
  */
 const char *dkim_author_find(const void *header, size_t n, struct dkim_author *out);
 
+/* ---- repair.c ---- */
+
+/*
+ * Appends the text, which starts with a header, with the name in From quoted. A missing From gets the address fallback
+ * (optional). Returns false if neither applies, or if out has failed. The result still needs dkim_author_find().
+ */
+bool dkim_author_repair(const void *header, size_t n, const char *fallback, struct keel_buffer *out);
+
 /* ---- wrap.c: lines over DKIM_LINE_MAX, which a later server would break, and the signature with them ---- */
 
 /* A zeroed one is at the start of a message. */

@@ -173,6 +173,7 @@ static bool users_equal(struct sieve_address a, struct sieve_address b)
 bool sieve_address_is_own(struct sieve_run *run, struct sieve_address address)
 {
 	sieve_charge(&run->task, 10 + address.all.len);
-	return users_equal(address, sieve_path_split(run->input->recipient)) ||
-	       users_equal(address, sieve_path_split(run->input->account));
+	if (!run->input->shared_recipient && users_equal(address, sieve_path_split(run->input->recipient)))
+		return true;
+	return users_equal(address, sieve_path_split(run->input->account));
 }

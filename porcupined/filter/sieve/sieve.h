@@ -52,6 +52,7 @@ struct sieve_input {
 	uint64_t now;                /* Unix seconds */
 	int zone;                    /* local time, in minutes east of UTC */
 	bool spam;                   /* no reply, report or notification is planned */
+	bool shared_recipient;       /* recipient is the address of a group, not of the account */
 	uint64_t steps;              /* 0 selects SIEVE_STEPS_MAX */
 
 	/* A negative result of these ends the run, which returns it. Offsets count from the start of the header. */

@@ -8,6 +8,7 @@ static const size_t offsets[] = {
 	offsetof(struct queue_entry, envid),    offsetof(struct queue_entry, orcpt),
 	offsetof(struct queue_entry, signer),   offsetof(struct queue_entry, fields),
 	offsetof(struct queue_entry, argument), offsetof(struct queue_entry, account),
+	offsetof(struct queue_entry, due),
 };
 
 #define FIELD_COUNT (sizeof(offsets) / sizeof(offsets[0]))

@@ -16,18 +16,23 @@
  * In place of a password hash it holds the SRS secret, from the first forwarding alias on. */
 #define QUEUE_ADDRESS "queue@!"
 
+/* The senders granted to an account: canonical addresses and "@DOMAIN", each followed by a line feed. */
+#define QUEUE_GRANTS_KEY "sending/from"
+
 /* Flags of an entry, where those of the store and an account's keywords stand. */
 enum queue_flag {
-	QUEUE_WARNED = 1 << 1,     /* the sender knows that it takes long (STORE_ANSWERED) */
-	QUEUE_HELD = 1 << 2,       /* an operator holds it back (STORE_FLAGGED) */
-	QUEUE_CLAIMED = 1 << 0,    /* in a cluster: a node is sending it (STORE_SEEN) */
-	QUEUE_RETRY = 1 << 4,      /* in a cluster: clearing it makes the entry due on every node (STORE_DRAFT) */
-	QUEUE_EIGHT_BIT = 1 << 5,  /* the message has octets above 127 */
-	QUEUE_UTF8 = 1 << 6,       /* its header has (RFC 6532) */
-	QUEUE_BULK = 1 << 19,      /* a list's copy: other mail goes first */
-	QUEUE_SPAM = 1 << 20,      /* a filter has marked the message */
-	QUEUE_SUSPENDED = 1 << 21, /* QUEUE_HELD is set because the entry's account is suspended */
-	QUEUE_HELD_ALSO = 1 << 22, /* with that: an operator or a filter holds it too */
+	QUEUE_WARNED = 1 << 1,          /* the sender knows that it takes long (STORE_ANSWERED) */
+	QUEUE_HELD = 1 << 2,            /* an operator holds it back (STORE_FLAGGED) */
+	QUEUE_CLAIMED = 1 << 0,         /* in a cluster: a node is sending it (STORE_SEEN) */
+	QUEUE_RETRY = 1 << 4,           /* in a cluster: clearing it makes the entry due on every node (STORE_DRAFT) */
+	QUEUE_EIGHT_BIT = 1 << 5,       /* the message has octets above 127 */
+	QUEUE_UTF8 = 1 << 6,            /* its header has (RFC 6532) */
+	QUEUE_BULK = 1 << 19,           /* a list's copy: other mail goes first */
+	QUEUE_SPAM = 1 << 20,           /* a filter has marked the message */
+	QUEUE_SUSPENDED = 1 << 21,      /* QUEUE_HELD is set because the entry's account is suspended */
+	QUEUE_HELD_ALSO = 1 << 22,      /* with that: an operator or a filter holds it too */
+	QUEUE_FOREIGN_AUTHOR = 1 << 23, /* the login that has submitted the message may not use its From address */
+	QUEUE_KEEP = 1 << 24,           /* if it fails, the account that alias names gets the message, not a DSN */
 };
 
 /* Fields in the flags above those. */
@@ -84,7 +89,8 @@ struct queue_entry {
 	const char *signer;          /* the domain whose DKIM keys sign the message */
 	const char *fields;          /* to put in front of it: unfolded, separated by QUEUE_FIELD_SEPARATOR */
 	const char *argument;        /* of a job */
-	const char *account;         /* whose login has submitted the message */
+	const char *account;         /* whose login has submitted the message, or whose script sends it */
+	const char *due;             /* Unix time, in decimal, before which it is not sent */
 };
 
 /* Appends the fields to the recipient in out. Other control characters become '?'. Returns 0 or -errno. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/node/keyring.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/outbound/claim.h"
 #include "porcupined/node/metrics.h"
@@ -34,6 +35,11 @@ static void note(const char *what, uint64_t which)
 
 void trace_event(struct trace *trace, const struct trace_event *event)
 {
+}
+
+bool keyring_may_sign(struct keyring *keyring, const char *domain)
+{
+	return false;
 }
 
 static enum mail_outcome call_end(struct mail_call *call, int error)

@@ -72,11 +72,13 @@ settings_print() {
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
 	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
+		replies_per_sender = 10;
 		reserved_connections = 100; login_timeout = 60; least_rate = 500; memory_per_user = "512M";
 		outside_recipients_per_hour = 1500; outside_recipients_per_day = 3000; };
 	queue.dane = true;
 	queue.mta_sts = true;
 	trace = { path = "$directory/trace"; expunges = true; };
+	forward = { spam = false; keep_refused = true; };
 	control = { path = "$directory/run/control"; };
 	sendmail = { listen = [ "unix:$directory/run/submit" ]; };
 	smtp = { listen = [ "127.0.0.1:$(node_port "$1" smtp)" ]; dsn = true; };
@@ -87,6 +89,7 @@ settings_print() {
 	for listener in pop3 imap submission managesieve; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; plaintext_on_loopback = true; };"
 	done
+	say 'submission.require_own_from = true;'
 	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The addresses in whose name an account may write: those whose mail it receives, and those granted to it. */
+#ifndef PORCUPINED_DELIVERY_AUTHOR_H
+#define PORCUPINED_DELIVERY_AUTHOR_H
+
+#include <string.h>
+
+#include "porcupined/mail/mail.h"
+
+struct author_search {
+	struct mail_list list;
+	char address[STORE_ADDRESS_MAX];
+	bool granted;
+};
+
+/* Whether the account receives the mail of an address that has been looked up, with its targets. */
+static inline bool author_is_recipient(const struct store_account *account, const struct mail_resolve *found)
+{
+	size_t n;
+	const struct mail_target *targets = mail_targets_get(found->targets, &n);
+
+	/* An alias may forward all mail of the account. */
+	if (found->alias && found->n && !strcmp(found->address, account->address))
+		return true;
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind == MAIL_TARGET_ACCOUNT &&
+		    !memcmp(&targets[i].account, &account->id, sizeof(account->id)))
+			return true;
+	return false;
+}
+
+/* Looks for a canonical address among the account's grants. The caller has set search->list.call. */
+enum mail_outcome author_search_start(struct author_search *search, struct mail *mail,
+				      const struct store_account *account, const char *address);
+/* After the call has ended. Returns 1, 0 or -errno. */
+int author_search_result(const struct author_search *search);
+/* Applies both rules. Blocks. Returns 1, 0 or -errno. */
+int author_verify(struct mail *mail, const struct store_account *account, const char *local, const char *domain);
+
+#endif
