@@ -67,6 +67,8 @@ static int owner_read(void *arg, uint64_t offset, void *out, size_t n)
 void owner_exit(struct owner *owner)
 {
 	cached_script_put(&owner->script);
+	cached_script_put(&owner->before);
+	cached_script_put(&owner->after);
 	keel_buffer_free(&owner->texts);
 	keel_buffer_free(&owner->mailboxes);
 }
@@ -99,6 +101,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 	owner->input = (struct sieve_input){
 		.header = texts->data,
 		.header_len = offsets[0],
+		.front = owner->front,
 		.size = owner->front + filter->message->size,
 		.sender = (const char *)texts->data + offsets[0],
 		.recipient = (const char *)texts->data + offsets[1],
@@ -111,6 +114,9 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.read = owner_read,
 		.key_exists = owner_key_exists,
 		.mailbox_exists = owner_mailbox_exists,
+		.script_read = owner_script_read,
+		.scanned = filter->rules->milter.inbound.n > 0,
+		.host = filter->rules->hostname,
 		.arg = owner,
 	};
 	owner->account.id = target->account;
@@ -128,9 +134,7 @@ static int action_apply(struct owner *owner, const struct sieve_action *action)
 
 	switch (action->kind) {
 	case SIEVE_STORE:
-		envelope_file(filter->envelope, filter->message, owner->target, action->flags,
-			      (struct store_filing){ action->mailbox, action->keywords, .create = action->create });
-		return 0;
+		return owner_store(owner, action);
 	case SIEVE_REDIRECT:
 		return owner_redirect(owner, action);
 	case SIEVE_REJECT:
@@ -191,25 +195,39 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	owner_finish(owner, &outcome, &summary);
 	if (outcome == ENVELOPE_DISCARDED)
 		keel_buffer_puts(&summary, summary.len ? "; discard" : "sieve: discard");
+	if (owner->partial)
+		keel_buffer_printf(&summary, "; error in line %u: %s", owner->error.line, owner->error.text);
 	owner->target->outcome = outcome;
 	owner->target->summary = envelope_keep_text(owner->filter->envelope, keel_buffer_text(&summary));
 	return 0;
 }
 
-int owner_keep(struct owner *owner)
+/* Reports the owner's error to the owner, the log and the metrics. */
+static int error_report(struct owner *owner)
 {
 	static struct keel_log_limit limit = { .burst = 20, .interval = 60 };
-	struct filter *filter = owner->filter;
-	const struct sieve_error *error = &owner->error;
 	const int ret = owner_tell(owner);
-	char summary[sizeof(error->text) + 48];
 
 	if (ret)
 		return ret;
 	keel_count(&node_metric.scripts_failed);
 	keel_log_limited(&limit, KEEL_LOG_WARNING, "sieve script failed", "account", owner->account.address, "script",
-			 owner->script ? owner->script->name : "", "line", KEEL_N(error->line), "why", error->text,
-			 NULL);
+			 owner->script ? owner->script->name : "", "line", KEEL_N(owner->error.line), "why",
+			 owner->error.text, NULL);
+	return 0;
+}
+
+int owner_keep(struct owner *owner)
+{
+	struct filter *filter = owner->filter;
+	const struct sieve_error *error = &owner->error;
+	char summary[sizeof(error->text) + 48];
+	int ret;
+
+	owner->partial = false;
+	ret = error_report(owner);
+	if (ret)
+		return ret;
 	if (error->line)
 		snprintf(summary, sizeof(summary), "sieve: kept after an error in line %u: %s", error->line,
 			 error->text);
@@ -224,23 +242,48 @@ int owner_keep(struct owner *owner)
 static int script_run(struct owner *owner, struct sieve_plan *plan)
 {
 	struct filter *filter = owner->filter;
+	struct sieve_error error;
 	int ret;
 
-	if (!owner->script->script) {
+	if (owner->script && !owner->script->script) {
 		owner->error = owner->script->error;
-		return OWNER_FAILED;
+		if (!owner->before)
+			return OWNER_FAILED;
 	}
 	if (filter->nowait && filter->steps >= NOWAIT_STEPS_MAX)
 		return FILTER_WOULD_BLOCK;
 	owner->input.steps = filter->nowait ? NOWAIT_STEPS_MAX - filter->steps : 0;
-	ret = sieve_run(owner->script->script, &owner->input, plan, &owner->error);
+	ret = sieve_run(owner->script ? owner->script->script : NULL, &owner->input, plan, &error);
 	filter->steps += plan->steps + NOWAIT_STEPS_PER_RUN + owner->input.header_len;
 	if (ret == -ETIME && filter->nowait)
 		return FILTER_WOULD_BLOCK;
-	return ret == -EINVAL || ret == -ETIME ? OWNER_FAILED : ret;
+	if (ret != -EINVAL && ret != -ETIME)
+		return ret;
+	owner->error = error;
+	return OWNER_FAILED;
 }
 
-/* A plan takes effect whole or not at all. */
+/* Finds the mailboxes, and reports the first part of the script that could not be carried out. */
+static int plan_check(struct owner *owner, struct sieve_plan *plan)
+{
+	if (*plan->skipped.text)
+		owner->error = plan->skipped;
+	for (size_t i = 0; i < plan->n; i++) {
+		const int ret = plan->actions[i].kind == SIEVE_STORE ? owner_mailbox_resolve(owner, &plan->actions[i])
+								     : 0;
+
+		if (ret)
+			return ret;
+	}
+	if (*plan->site_error.text) {
+		keel_count(&node_metric.scripts_failed);
+		owner_site_error_log(owner, &plan->site_error);
+	}
+	owner->partial = *owner->error.text;
+	return owner->partial ? error_report(owner) : 0;
+}
+
+/* The entries of a plan take effect together or not at all. */
 static int target_run(struct filter *filter, struct envelope_target *target)
 {
 	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
@@ -251,11 +294,15 @@ static int target_run(struct filter *filter, struct envelope_target *target)
 
 	if (!ret)
 		ret = owner_init(&owner, filter, target);
-	if (!ret)
+	if (!ret && target->scripted)
 		ret = owner_script_load(&owner);
-	if (ret || !owner.script)
+	if (!ret)
+		ret = owner_site_load(&owner);
+	if (ret || (!owner.script && !owner.before))
 		return ret;
 	ret = script_run(&owner, &plan);
+	if (!ret)
+		ret = plan_check(&owner, &plan);
 	if (!ret)
 		ret = plan_apply(&owner, &plan);
 	if (!ret) {
@@ -268,6 +315,11 @@ static int target_run(struct filter *filter, struct envelope_target *target)
 	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;
 }
 
+bool filter_is_needed(const struct rules *rules, const struct envelope *envelope)
+{
+	return envelope->scripted || *rules->sieve_site_account;
+}
+
 int filter_run(struct filter *filter, bool nowait)
 {
 	size_t n;
@@ -277,8 +329,9 @@ int filter_run(struct filter *filter, bool nowait)
 	filter->nowait = nowait;
 	while (!ret && filter->next < n) {
 		struct envelope_target *target = &rows[filter->next];
+		const bool scripted = target->scripted || *filter->rules->sieve_site_account;
 
-		if (target->scripted && target->kind == ENVELOPE_ACCOUNT && !target->repeated)
+		if (scripted && target->kind == ENVELOPE_ACCOUNT && !target->repeated)
 			ret = target_run(filter, target);
 		filter->next += !ret;
 	}

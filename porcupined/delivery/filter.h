@@ -42,6 +42,8 @@ struct filter {
 	struct keel_buffer header, rejections;
 };
 
+/* Whether a script may apply: a target's or the site's. */
+bool filter_is_needed(const struct rules *rules, const struct envelope *envelope);
 /*
  * Returns 0, or the error with which a script or its state could not be read. With nowait it returns FILTER_WOULD_BLOCK
  * rather than wait or compute for long; another call then continues. Idempotent after it has returned 0.

@@ -19,11 +19,13 @@
 struct owner {
 	struct filter *filter;
 	struct envelope_target *target;
-	struct store_account account; /* id, bucket and address */
-	struct cached_script *script; /* may be NULL */
-	struct keel_buffer texts;     /* of input */
-	struct keel_buffer mailboxes; /* names, once a test has asked */
-	size_t front;                 /* bytes of input's header that precede the message */
+	struct store_account account;         /* id, bucket and address */
+	struct cached_script *script;         /* may be NULL */
+	struct keel_buffer texts;             /* of input */
+	struct keel_buffer mailboxes;         /* names, once a test has asked */
+	size_t front;                         /* bytes of input's header that precede the message */
+	struct cached_script *before, *after; /* the site's; NULL without sieve.site_account */
+	bool partial;                         /* the error has failed only a part of the plan */
 	struct sieve_input input;
 	struct sieve_error error;
 	unsigned generated; /* messages */
@@ -44,6 +46,20 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 void owner_exit(struct owner *owner);
 /* The script has failed: reports the error, and files the message in the default mailbox. */
 int owner_keep(struct owner *owner);
+
+/* filter_site.c: sets owner->before and owner->after, also in the input. */
+int owner_site_load(struct owner *owner);
+void owner_site_error_log(const struct owner *owner, const struct sieve_error *error);
+/* A callback of struct sieve_input. */
+int owner_script_read(void *arg, bool global, const char *name, struct keel_buffer *source);
+
+/* filter_store.c */
+uint64_t filter_hash(uint64_t seed, const void *data, size_t n);
+/* Returns the spelling that a name has in owner->mailboxes, or NULL. */
+const char *owner_mailbox_find(const struct owner *owner, const char *name);
+/* Gives a store action that spelling. A missing mailbox becomes the default one, and sets the owner's error. */
+int owner_mailbox_resolve(struct owner *owner, struct sieve_action *action);
+int owner_store(struct owner *owner, const struct sieve_action *action);
 
 /* filter_reject.c: after all scripts. Sets the filter's replies, and reports the other rejections. */
 int filter_rejections_settle(struct filter *filter);

@@ -130,10 +130,7 @@ int owner_mailbox_exists(void *arg, const char *name)
 	ret = names->len ? 0 : owner_list(owner, &list);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
-	for (size_t at = 0; at < names->len; at += strlen((const char *)names->data + at) + 1)
-		if (!strcmp((const char *)names->data + at, name))
-			return 1;
-	return 0;
+	return owner_mailbox_find(owner, name) != NULL;
 }
 
 /* ---- writing ---- */
@@ -203,9 +200,14 @@ static int notice_append(struct keel_buffer *out, const struct owner *owner, con
 			      "Auto-Submitted: auto-generated\r\n"
 			      "MIME-Version: 1.0\r\n"
 			      "Content-Type: text/plain; charset=utf-8\r\n"
-			      "Content-Transfer-Encoding: 8bit\r\n\r\n"
-			      "Your filter has failed on a message. It took no action, and the message was\r\n"
-			      "kept as if you had no filter.\r\n\r\n");
+			      "Content-Transfer-Encoding: 8bit\r\n\r\n");
+	if (owner->partial)
+		keel_buffer_puts(out,
+				 "A part of your filter has failed on a message. The other actions took effect,\r\n"
+				 "and the message was stored.\r\n\r\n");
+	else
+		keel_buffer_puts(out, "Your filter has failed on a message. It took no action, and the message was\r\n"
+				      "kept as if you had no filter.\r\n\r\n");
 	if (owner->script)
 		keel_buffer_printf(out, "Script: %.600s\r\n", owner->script->name);
 	if (owner->error.line)

@@ -254,7 +254,9 @@ static int posting_filter(struct posting *posting, const struct posting_message 
 	filter->message = &posting->message;
 	filter->read = text_read;
 	filter->source = message;
-	return posting->envelope.scripted && !posting->message.held ? filter_run(filter, false) : 0;
+	if (posting->message.held || !filter_is_needed(posting->rules, &posting->envelope))
+		return 0;
+	return filter_run(filter, false);
 }
 
 static int posting_submit(const struct posting *posting, const struct posting_message *message,

@@ -8,11 +8,14 @@
 
 #include "tools/lib/keel/cleanup.h"
 
+#define MARKS (1u << 18)
+
 struct script_cache {
 	pthread_mutex_t lock;
 	void *tree;                         /* tsearch(3), by account */
 	TAILQ_HEAD(, cached_script) by_use; /* least recent first */
 	size_t memory, limit;
+	_Atomic uint64_t marks[MARKS];
 };
 
 /* An entry begins with its account, so that a bare id serves as a key. */
@@ -86,6 +89,31 @@ struct cached_script *script_cache_get(struct script_cache *cache, const struct 
 	}
 	pthread_mutex_unlock(&cache->lock);
 	return script;
+}
+
+struct cached_script *script_cache_renew(struct script_cache *cache, const struct store_id *account, uint64_t revision)
+{
+	struct cached_script **found, *script = NULL;
+
+	pthread_mutex_lock(&cache->lock);
+	found = tfind(account, &cache->tree, account_compare);
+	if (found) {
+		script = *found;
+		script->references++;
+		script->revision = revision;
+	}
+	pthread_mutex_unlock(&cache->lock);
+	return script;
+}
+
+void script_cache_mark(struct script_cache *cache, uint64_t mark)
+{
+	atomic_store_explicit(&cache->marks[mark % MARKS], mark, memory_order_relaxed);
+}
+
+bool script_cache_is_marked(struct script_cache *cache, uint64_t mark)
+{
+	return atomic_load_explicit(&cache->marks[mark % MARKS], memory_order_relaxed) == mark;
 }
 
 /* Without memory for the tree, the script is merely not kept. */

@@ -37,6 +37,12 @@ struct cached_script *script_cache_get(struct script_cache *cache, const struct 
  */
 struct cached_script *script_cache_add(struct script_cache *cache, const struct store_id *account, uint64_t revision,
 				       const char *value, size_t len);
+/* Gives the account's cached script another revision. Returns a reference, or NULL. */
+struct cached_script *script_cache_renew(struct script_cache *cache, const struct store_id *account, uint64_t revision);
 void cached_script_put(struct cached_script **script);
+
+/* A set of hashes, in which a new one may displace an old one. */
+void script_cache_mark(struct script_cache *cache, uint64_t mark);
+bool script_cache_is_marked(struct script_cache *cache, uint64_t mark);
 
 #endif

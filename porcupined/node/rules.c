@@ -101,6 +101,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		strcpy(r->origin, r->hostname);
 	if (*s->postmaster)
 		ret = address_parse(s->postmaster, false, r->postmaster);
+	if (!ret && *s->sieve_site_account)
+		ret = address_parse(s->sieve_site_account, false, r->sieve_site_account);
 	if (!ret)
 		ret = take_queue(s, &r->queue);
 	if (!ret)

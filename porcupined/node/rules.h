@@ -26,11 +26,12 @@ struct tls;
 struct rules {
 	_Atomic unsigned references;
 	char hostname[256];
-	char login_domain[256];   /* of login names that have none */
-	char origin[256];         /* the domain of addresses that have none */
-	char postmaster[320];     /* canonical, or "" */
-	char own_postmaster[320]; /* of a local domain, for when the other is nobody; "" = none */
-	bool postmaster_pending;  /* own_postmaster is not known yet */
+	char login_domain[256];       /* of login names that have none */
+	char origin[256];             /* the domain of addresses that have none */
+	char postmaster[320];         /* canonical, or "" */
+	char own_postmaster[320];     /* of a local domain, for when the other is nobody; "" = none */
+	bool postmaster_pending;      /* own_postmaster is not known yet */
+	char sieve_site_account[320]; /* canonical, or "" */
 	char unsubscribe_url[NODE_URL_MAX + 1];
 	struct smtp_config smtp, lmtp, submission, sendmail;
 	struct keel_networks relay_networks;

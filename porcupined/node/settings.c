@@ -80,6 +80,8 @@ static const struct keel_setting rows[] = {
 	{ "pop3.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(pop3_plaintext), "false",
 	  .help = "Allow POP3 logins without TLS on loopback." },
 
+	{ "sieve.site_account", KEEL_SETTING_STRING, AT(sieve_site_account), "", .flags = ALIKE,
+	  .help = "Account whose Sieve scripts before and after run for all mail, and whose others are global includes; empty = none." },
 	{ "managesieve.listen", KEEL_SETTING_STRINGS, AT(managesieve_listen), "", .restart = true,
 	  .help = "Listen addresses for ManageSieve with STARTTLS." },
 	{ "managesieve.timeout", KEEL_SETTING_SECONDS, AT(managesieve_timeout), "30m", 1, 86400, .flags = CLUSTER,
@@ -564,6 +566,10 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 					 "hostname: only printable ASCII (write an IDN as its A-label, xn--...)");
 			return -EINVAL;
 		}
+	if (*s->sieve_site_account && address_parse(s->sieve_site_account, false, canonical)) {
+		keel_buffer_printf(error, "sieve.site_account: \"%s\" is not an address", s->sieve_site_account);
+		return -EINVAL;
+	}
 	if (*s->postmaster && address_parse(s->postmaster, false, canonical)) {
 		keel_buffer_printf(error, "postmaster: \"%s\" is not an address", s->postmaster);
 		return -EINVAL;

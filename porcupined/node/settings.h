@@ -26,6 +26,7 @@ struct node_settings {
 	char *dashboard_listen, *dashboard_password_file;
 	char *unsubscribe_listen, *unsubscribe_url;
 	bool unsubscribe_tls;
+	char *sieve_site_account;
 	char *trace_path;
 	uint64_t trace_size;
 	bool trace_expunges;

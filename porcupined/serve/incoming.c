@@ -168,7 +168,9 @@ void incoming_write(struct incoming *in)
 	if (!in->header.ended)
 		header_take(in, data, n);
 	in->size += n;
-	in->eight_bit = in->eight_bit || (in->envelope.queued && message_has_eight_bit(data, n));
+	/* The site's scripts may redirect any message. */
+	if (!in->eight_bit && (in->envelope.queued || *in->c->rules->sieve_site_account))
+		in->eight_bit = message_has_eight_bit(data, n);
 	ret = body_write(in, data, n, in->header.ended);
 	if (ret) {
 		smtp_session_fail_body(in->session, reason_of(ret));

@@ -71,7 +71,7 @@ bool incoming_scripts_run(struct incoming *in)
 	struct incoming_scripts *scripts;
 
 	/* The scripts of held mail run when it is released. */
-	if (!in->envelope.scripted || in->held)
+	if (!filter_is_needed(in->c->rules, &in->envelope) || in->held)
 		return false;
 	in->scripts = scripts = malloc(sizeof(*scripts));
 	if (!scripts) {

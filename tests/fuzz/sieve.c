@@ -108,7 +108,7 @@ static void script_run(const struct sieve_script *script, const uint8_t *message
 	const int ret = sieve_run(script, &input, &plan, &error);
 
 	require(!ret || ((ret == -EINVAL || ret == -ETIME) && !plan.n), "a failed run has no plan");
-	require(plan.n <= SIEVE_ACTIONS_MAX && plan.steps <= input.steps, "a plan is within the limits");
+	require(plan.n <= SIEVE_ACTIONS_MAX + 1 && plan.steps <= input.steps, "a plan is within the limits");
 	if (ret)
 		text_check(error.text, true);
 	for (size_t i = 0; i < plan.n; i++) {

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call fuzzer,sieve,tests/fuzz/sieve.c $(SIEVE) $(MESSAGE) $(SIEVE_KEEL),libpcre2-8 libcrypto,-lunistring))
+$(eval $(call fuzzer,sieve,tests/fuzz/sieve.c $(SIEVE) $(MESSAGE) $(SIEVE_KEEL),libcrypto,-lunistring))

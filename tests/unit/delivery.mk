@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call unit,delivery_script_cache,tests/unit/delivery/script_cache.c porcupined/delivery/script_cache.c $(SIEVE) $(MESSAGE) $(SIEVE_KEEL) tools/lib/keel/cleanup.c,libpcre2-8 libcrypto,-lunistring))
+$(eval $(call unit,delivery_script_cache,tests/unit/delivery/script_cache.c porcupined/delivery/script_cache.c $(SIEVE) $(MESSAGE) $(SIEVE_KEEL) tools/lib/keel/cleanup.c,libcrypto,-lunistring))

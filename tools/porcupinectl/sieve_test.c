@@ -190,6 +190,10 @@ static json_t *action_pack(const struct sieve_action *action, const struct sieve
 		json_object_set_new(out, "create", json_boolean(action->create));
 		json_object_set_new(out, "flags", flags_pack(action));
 	}
+	if (action->kind == SIEVE_STORE && action->header) {
+		keel_buffer_append(&message, action->header, action->header_len);
+		json_object_set_new(out, "header", text_pack(keel_buffer_text(&message)));
+	}
 	if (action->kind == SIEVE_VACATION || action->kind == SIEVE_REMEMBER)
 		json_object_set_new(out, "seconds", json_integer((json_int_t)action->seconds));
 	if (action->text && action->address && !sieve_message_append(&message, action, input, &origin))
@@ -222,6 +226,10 @@ static int script_run(const struct sieve_script *script, struct sample *sample, 
 		json_array_append_new(actions, action_pack(&plan.actions[i], &input));
 	json_object_set_new(answer, "sender", text_pack(input.sender));
 	json_object_set_new(answer, "recipient", text_pack(input.recipient));
+	if (*plan.skipped.text)
+		json_object_set_new(answer, "skipped",
+				    json_pack("{s:i, s:s}", "line", (int)plan.skipped.line, "error",
+					      plan.skipped.text));
 	json_object_set_new(answer, "steps", json_integer((json_int_t)plan.steps));
 	return json_object_set_new(answer, "actions", actions) ? -ENOMEM : ret;
 }
@@ -283,6 +291,8 @@ static void action_show(json_t *action, FILE *out)
 	text_show(out, " to ", json_object_get(action, "address"));
 	if (json_is_true(json_object_get(action, "create")))
 		fputs(", created if missing", out);
+	if (json_object_get(action, "header"))
+		fputs(", with an edited header", out);
 	json_array_foreach(json_object_get(action, "flags"), i, flag)
 		fprintf(out, "%s %s", i ? "" : ", flags", json_string_value(flag));
 	if (seconds)
@@ -296,6 +306,7 @@ static void action_show(json_t *action, FILE *out)
 
 int sieve_test_show(json_t *answer, FILE *out)
 {
+	json_t *skipped = json_object_get(answer, "skipped");
 	bool discarded = true;
 	json_t *action;
 	size_t i;
@@ -304,6 +315,9 @@ int sieve_test_show(json_t *answer, FILE *out)
 		action_show(action, out);
 		discarded &= !json_object_get(action, "mailbox") && !strstr(text_of(action, "action"), "reject");
 	}
+	if (skipped)
+		fprintf(out, "line %lld: skipped: %s\n", json_integer_value(json_object_get(skipped, "line")),
+			text_of(skipped, "error"));
 	if (discarded)
 		fputs("the message is not stored\n", out);
 	return 0;

@@ -42,12 +42,14 @@ int sieve_zone_parse(struct sieve_task *task, struct message_text zone);
 bool sieve_date_format(struct sieve_task *task, struct message_text part, int64_t time, int zone,
 		       char out[SIEVE_DATE_MAX]);
 
+bool sieve_field_name_check(struct sieve_task *task, struct message_text name);
+
 struct sieve_regex;
 
 /* Compiles a POSIX extended regular expression into the task's memory. */
 const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct message_text pattern, bool caseless);
-/* Searches the value. If there are captures, a match sets them. */
+/* Searches the value. A match sets those of the first n captures that took part. */
 bool sieve_regex_match(struct sieve_task *task, const struct sieve_regex *regex, struct message_text value,
-		       struct message_text *captures);
+		       struct message_text *captures, unsigned n);
 
 #endif

@@ -9,8 +9,6 @@
 #include "porcupined/message/transfer.h"
 #include "porcupined/filter/sieve/run.h"
 
-#define TEXT_MAX (1u << 20)  /* bytes that one test sees */
-#define SCAN_MAX (64u << 20) /* bytes of the message in which parts are found */
 #define CHUNK 32768
 #define READ_BYTES 32  /* that are read and decoded in one step */
 #define PART_STEPS 200 /* for opening a converter */
@@ -43,11 +41,15 @@ static bool chunk_read(struct sieve_run *run, uint64_t offset, uint64_t end)
 
 static bool structure_scan(struct sieve_run *run)
 {
-	const uint64_t end = run->input->size < SCAN_MAX ? run->input->size : SCAN_MAX;
+	const uint64_t end = run->input->size;
 	struct sieve_body *body = run->body = sieve_alloc(&run->task, sizeof(*body));
 
 	if (!body)
 		return false;
+	/* The sender chooses the size, and must not be able to exhaust the steps with it. */
+	if (run->task.steps_max >= SIEVE_STEPS_MAX && !run->body_granted)
+		run->task.steps_max += end * SIEVE_STEPS_PER_BYTE;
+	run->body_granted = true;
 	message_structure_init(&body->structure);
 	for (uint64_t offset = 0; offset < end && chunk_read(run, offset, end); offset += body->chunk.len)
 		sieve_status(&run->task, message_structure_feed(&body->structure, body->chunk.data, body->chunk.len));
@@ -124,7 +126,7 @@ static void range_append(struct sieve_run *run, uint64_t start, uint64_t end, co
 	    !sieve_status(&run->task, message_charset_init(&charset, textual ? type->charset : NULL)))
 		return;
 	message_transfer_init(&transfer, type ? type->encoding : NULL);
-	while (start < end && body->text.len < TEXT_MAX && chunk_read(run, start, end)) {
+	while (start < end && chunk_read(run, start, end)) {
 		start += body->chunk.len;
 		sieve_charge(&run->task, body->chunk.len / (charset.converter ? 1 : SIEVE_SCAN_BYTES));
 		keel_buffer_clear(&body->decoded);
@@ -136,8 +138,6 @@ static void range_append(struct sieve_run *run, uint64_t start, uint64_t end, co
 	}
 	sieve_status(&run->task, message_charset_end(&charset, &body->text));
 	message_charset_free(&charset);
-	if (body->text.len > TEXT_MAX)
-		body->text.len = TEXT_MAX;
 }
 
 static void value_end(struct sieve_run *run)
@@ -239,7 +239,7 @@ static void selection_load(struct sieve_run *run, const struct sieve_node *node)
 		return;
 	}
 	for (uint32_t i = 0; i < message_structure_count(&body->structure); i++)
-		if (body->text.len < TEXT_MAX && !run->task.status)
+		if (!run->task.status)
 			part_append(run, sieve_option_strings(node, SIEVE_TAG_CONTENT), i);
 }
 

@@ -21,6 +21,8 @@ static void capability_require(struct sieve_compiler *c, const struct sieve_stri
 		c->extensions |= 1u << i;
 		if (i == SIEVE_EXTENSION_SECONDS) /* RFC 6131 2 */
 			c->extensions |= 1u << SIEVE_EXTENSION_VACATION;
+		if (i == SIEVE_EXTENSION_SPAMTESTPLUS) /* RFC 5235 3.2.2 */
+			c->extensions |= 1u << SIEVE_EXTENSION_SPAMTEST;
 		return;
 	}
 	sieve_fail(&c->task, "require: the extension \"%.*s\" is not supported", SIEVE_SHOWN(name->text));
@@ -67,7 +69,7 @@ static void option_check(struct sieve_compiler *c, struct sieve_node *node, cons
 		comparator_check(c, node, text);
 	else if (option->tag == SIEVE_TAG_VALUE || option->tag == SIEVE_TAG_COUNT)
 		relation_check(c, node, text);
-	else if (option->tag == SIEVE_TAG_INDEX && !option->number)
+	else if ((option->tag == SIEVE_TAG_INDEX || option->tag == SIEVE_TAG_INDEX_EDIT) && !option->number)
 		sieve_fail(&c->task, ":index counts from 1");
 	else if (option->tag == SIEVE_TAG_ZONE && constant)
 		sieve_zone_parse(&c->task, text);
@@ -93,6 +95,14 @@ static void first_argument_check(struct sieve_compiler *c, const struct sieve_no
 	case SIEVE_WORD_HASFLAG:
 		sieve_variable_compile(c, string);
 		break;
+	case SIEVE_WORD_GLOBAL:
+		sieve_global_compile(c, string);
+		break;
+	case SIEVE_WORD_INCLUDE:
+		if (string->references || !string->text.len)
+			sieve_fail(&c->task, "include needs a constant name of a script");
+		c->script.needs |= SIEVE_NEEDS_BODY | SIEVE_NEEDS_STATE;
+		break;
 	default:
 		break;
 	}
@@ -106,6 +116,8 @@ static void first_argument_check(struct sieve_compiler *c, const struct sieve_no
 		sieve_mailto_parse(&c->task, string->text, &mailto);
 	else if (node->word == SIEVE_WORD_ENVELOPE)
 		sieve_envelope_is_from(&c->task, string->text);
+	else if (node->word == SIEVE_WORD_ADDHEADER || node->word == SIEVE_WORD_DELETEHEADER)
+		sieve_field_name_check(&c->task, string->text);
 }
 
 void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node)
@@ -118,6 +130,9 @@ void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node)
 		sieve_fail(&c->task, "size needs :over or :under");
 	if ((node->tags & TAGS_INDEX) == TAG(LAST))
 		sieve_fail(&c->task, ":last needs :index");
+	if (node->word == SIEVE_WORD_DELETEHEADER &&
+	    (node->tags & (TAG(INDEX_EDIT) | TAG(LAST_EDIT))) == TAG(LAST_EDIT))
+		sieve_fail(&c->task, ":last needs :index");
 	for (const struct sieve_option *option = node->options; option; option = option->next)
 		option_check(c, node, option);
 	for (struct sieve_string *string = node->arguments[0]; string; string = string->next)
@@ -127,6 +142,9 @@ void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node)
 	for (struct sieve_string *key = node->keys; key && node->tags & TAG(REGEX); key = key->next)
 		if (constant_select(c, key))
 			key->regex = sieve_regex_compile(&c->task, key->text, node->comparator == SIEVE_CASEMAP);
+	/* A key of hasflag is a list itself. */
+	if (node->tags & TAG(CONTAINS) && node->word != SIEVE_WORD_HASFLAG)
+		node->automaton = sieve_keys_compile(&c->task, node->keys, node->comparator == SIEVE_CASEMAP);
 	if (node->word == SIEVE_WORD_BODY)
 		c->script.needs |= SIEVE_NEEDS_BODY;
 	if (node->word == SIEVE_WORD_DUPLICATE || node->word == SIEVE_WORD_MAILBOXEXISTS)

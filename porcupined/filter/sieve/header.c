@@ -22,11 +22,15 @@ static void header_index(struct sieve_run *run)
 	struct message_field field;
 	struct keel_cursor cursor;
 
+	if (!sieve_charge_scan(&run->task, run->header.len))
+		return;
 	run->indexed = true;
-	if (!run->input->header_len || !sieve_charge_scan(&run->task, run->input->header_len))
+	memset(run->buckets, 0, sizeof(run->buckets));
+	keel_buffer_clear(&run->fields);
+	if (!run->header.len)
 		return;
 	keel_buffer_reserve(&run->fields, FIELDS_USUAL * sizeof(struct sieve_field));
-	keel_cursor_init(&cursor, run->input->header, run->input->header_len);
+	keel_cursor_init(&cursor, run->header.at, run->header.len);
 	while (message_field_next(&cursor, &field)) {
 		const struct sieve_field entry = { field.name, field.value };
 		unsigned bucket;
@@ -49,7 +53,7 @@ struct sieve_field *sieve_field_next(struct sieve_run *run, struct message_text 
 {
 	if (!run->indexed)
 		header_index(run);
-	if (!name.len)
+	if (!name.len || !run->indexed)
 		return NULL;
 	for (uint32_t i = previous ? previous->next : run->buckets[name_hash(name)]; i;) {
 		struct sieve_field *field = (struct sieve_field *)run->fields.data + i - 1;

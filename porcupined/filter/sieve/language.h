@@ -15,23 +15,31 @@
 	X(COPY, "copy")                               /* RFC 3894 */ \
 	X(DATE, "date")                               /* RFC 5260 */ \
 	X(DUPLICATE, "duplicate")                     /* RFC 7352 */ \
+	X(EDITHEADER, "editheader")                   /* RFC 5293 */ \
 	X(ENCODED, "encoded-character")               /* RFC 5228 */ \
 	X(ENOTIFY, "enotify")                         /* RFC 5435, RFC 5436 */ \
 	X(ENVELOPE, "envelope")                       /* RFC 5228 */ \
+	X(ENVIRONMENT, "environment")                 /* RFC 5183 */ \
 	X(EREJECT, "ereject")                         /* RFC 5429 */ \
 	X(FILEINTO, "fileinto")                       /* RFC 5228 */ \
 	X(FLAGS, "imap4flags")                        /* RFC 5232 */ \
+	X(INCLUDE, "include")                         /* RFC 6609 */ \
 	X(INDEX, "index")                             /* RFC 5260 */ \
 	X(MAILBOX, "mailbox")                         /* RFC 5490 */ \
 	X(REGEX, "regex")                             /* draft-ietf-sieve-regex */ \
 	X(REJECT, "reject")                           /* RFC 5429 */ \
 	X(RELATIONAL, "relational")                   /* RFC 5231 */ \
+	X(SPAMTEST, "spamtest")                       /* RFC 5235 */ \
+	X(SPAMTESTPLUS, "spamtestplus") \
 	X(SUBADDRESS, "subaddress")                   /* RFC 5233 */ \
 	X(VACATION, "vacation")                       /* RFC 5230 */ \
 	X(SECONDS, "vacation-seconds")                /* RFC 6131 */ \
 	X(VARIABLES, "variables")                     /* RFC 5229 */
 
-/* Arguments are written as letters: S is a string, L a string list, N a number. A leading ? makes the first optional. */
+/*
+ * Arguments are written as letters: S is a string, L a string list, N a number.
+ * A leading ? makes the first optional, and a final ? the last.
+ */
 
 /* Identifier, name, extension, argument, and the set of tags of which a command takes at most one. */
 #define SIEVE_TAGS(X) \
@@ -73,6 +81,13 @@
 	X(IMPORTANCE,    "importance",    BASE,       "S", 0) \
 	X(OPTIONS,       "options",       BASE,       "L", 0) \
 	X(MESSAGE,       "message",       BASE,       "S", 0) \
+	X(INDEX_EDIT,    "index",         BASE,       "N", 0) \
+	X(LAST_EDIT,     "last",          BASE,       "",  0) \
+	X(PERSONAL,      "personal",      BASE,       "",  TAG(GLOBAL)) \
+	X(GLOBAL,        "global",        BASE,       "",  TAG(PERSONAL)) \
+	X(ONCE,          "once",          BASE,       "",  0) \
+	X(OPTIONAL,      "optional",      BASE,       "",  0) \
+	X(PERCENT,       "percent",       SPAMTESTPLUS, "", 0) \
 	X(LOWER,         "lower",         BASE,       "",  TAG(UPPER)) \
 	X(UPPER,         "upper",         BASE,       "",  TAG(LOWER)) \
 	X(LOWERFIRST,    "lowerfirst",    BASE,       "",  TAG(UPPERFIRST)) \
@@ -113,6 +128,11 @@
 	X(SETFLAG,     "setflag",     FLAGS,     "?SL", 0) \
 	X(ADDFLAG,     "addflag",     FLAGS,     "?SL", 0) \
 	X(REMOVEFLAG,  "removeflag",  FLAGS,     "?SL", 0) \
+	X(INCLUDE,     "include",     INCLUDE,   "S",   TAG(PERSONAL) | TAG(GLOBAL) | TAG(ONCE) | TAG(OPTIONAL)) \
+	X(RETURN,      "return",      INCLUDE,   "",    0) \
+	X(GLOBAL,      "global",      INCLUDE,   "L",   0) \
+	X(ADDHEADER,    "addheader",    EDITHEADER, "SS",  TAG(LAST_EDIT)) \
+	X(DELETEHEADER, "deleteheader", EDITHEADER, "SL?", TAGS_MATCH | TAG(INDEX_EDIT) | TAG(LAST_EDIT)) \
 	X(ADDRESS,     "address",     BASE,      "LL",  TAGS_MATCH | TAGS_PART | TAGS_INDEX) \
 	X(HEADER,      "header",      BASE,      "LL",  TAGS_MATCH | TAGS_INDEX) \
 	X(ALLOF,       "allof",       BASE,      "",    0) \
@@ -130,6 +150,8 @@
 	X(CURRENTDATE, "currentdate", DATE,      "SL",  TAGS_MATCH | TAG(ZONE)) \
 	X(DUPLICATE,   "duplicate",   DUPLICATE, "", \
 	  TAG(HANDLE) | TAG(HEADER) | TAG(UNIQUEID) | TAG(EXPIRY) | TAG(REFRESH)) \
+	X(ENVIRONMENT, "environment", ENVIRONMENT, "SL", TAGS_MATCH) \
+	X(SPAMTEST,    "spamtest",    SPAMTEST,  "S",   TAGS_MATCH | TAG(PERCENT)) \
 	X(MAILBOXEXISTS, "mailboxexists",            MAILBOX, "L",   0) \
 	X(METHOD,        "valid_notify_method",      ENOTIFY, "L",   0) \
 	X(CAPABILITY,    "notify_method_capability", ENOTIFY, "SSL", TAGS_MATCH)

@@ -74,15 +74,15 @@ struct glob {
 	struct message_text value, pattern;
 	size_t v, p; /* positions in them */
 	unsigned wildcards;
-	size_t spans[SIEVE_CAPTURES][2];
+	uint32_t spans[SIEVE_CAPTURES][2];
 };
 
 static void glob_capture(struct glob *g, unsigned wildcard, size_t start, size_t end)
 {
 	if (wildcard >= SIEVE_CAPTURES)
 		return;
-	g->spans[wildcard][0] = start;
-	g->spans[wildcard][1] = end;
+	g->spans[wildcard][0] = (uint32_t)start;
+	g->spans[wildcard][1] = (uint32_t)end;
 }
 
 /* Matches the pattern up to its next "*" or its end. */
@@ -142,26 +142,35 @@ static bool glob_match(struct sieve_task *task, struct glob *g)
 	return true;
 }
 
-static void captures_set(const struct sieve_match *m, const struct message_text *captures)
+/* Returns the number of match variables that a match has to set. */
+static unsigned captures_count(const struct sieve_match *m)
 {
 	/* RFC 5173 6: the body test leaves the match variables alone. */
-	if (!m->run->script->captures || m->node->word == SIEVE_WORD_BODY)
-		return;
-	for (unsigned i = 0; i < SIEVE_CAPTURES; i++)
-		sieve_variable_set(m->run, i, captures[i]);
+	return m->node->word == SIEVE_WORD_BODY ? 0 : m->run->script->captures;
 }
 
 static bool wildcards_match(const struct sieve_match *m, struct message_text original, struct message_text value,
 			    struct message_text key)
 {
 	struct glob glob = { value, key };
-	struct message_text captures[SIEVE_CAPTURES];
 
 	if (!glob_match(&m->run->task, &glob))
 		return false;
-	for (unsigned i = 0; i < SIEVE_CAPTURES; i++)
-		captures[i] = sieve_text_slice(original, glob.spans[i][0], glob.spans[i][1]);
-	captures_set(m, captures);
+	for (unsigned i = 0; i < captures_count(m); i++)
+		sieve_variable_set(m->run, i, sieve_text_slice(original, glob.spans[i][0], glob.spans[i][1]));
+	return true;
+}
+
+static bool regex_match(const struct sieve_match *m, struct message_text value, const struct sieve_regex *regex)
+{
+	struct message_text captures[SIEVE_CAPTURES];
+	const unsigned n = captures_count(m);
+
+	memset(captures, 0, n * sizeof(*captures));
+	if (!sieve_regex_match(&m->run->task, regex, value, captures, n))
+		return false;
+	for (unsigned i = 0; i < n; i++)
+		sieve_variable_set(m->run, i, captures[i]);
 	return true;
 }
 
@@ -196,14 +205,8 @@ static bool substrings_match(struct sieve_match *m, struct message_text original
 
 static bool key_match(struct sieve_match *m, struct message_text value, const struct sieve_string *key)
 {
-	if (m->node->tags & TAG(REGEX)) {
-		struct message_text captures[SIEVE_CAPTURES] = { 0 };
-
-		if (!sieve_regex_match(&m->run->task, key->regex, value, captures))
-			return false;
-		captures_set(m, captures);
-		return true;
-	}
+	if (m->node->tags & TAG(REGEX))
+		return regex_match(m, value, key->regex);
 	if (m->node->relation)
 		return texts_compare(m, value, key->text) & m->node->relation;
 	if (value.len != key->text.len && m->node->comparator != SIEVE_NUMERIC)
@@ -213,6 +216,10 @@ static bool key_match(struct sieve_match *m, struct message_text value, const st
 
 static bool keys_match(struct sieve_match *m, struct message_text value)
 {
+	if (m->node->automaton && sieve_keys_search(&m->run->task, m->node->automaton, value))
+		return true;
+	if (!m->keys)
+		return false;
 	if (m->node->tags & (TAG(CONTAINS) | TAG(MATCHES)))
 		return substrings_match(m, value);
 	for (const struct sieve_string *key = m->keys; key && sieve_charge(&m->run->task, 1); key = key->next)
@@ -245,11 +252,15 @@ void sieve_match_init(struct sieve_match *m, struct sieve_run *run, const struct
 	*m = (struct sieve_match){ run, node, key };
 	while (key && !key->references)
 		key = key->next;
+	if (!key && node->automaton)
+		m->keys = NULL;
 	if (!key && !split)
 		return;
 	for (key = node->keys; key && !run->task.status; key = key->next) {
 		struct message_text text = sieve_string_expand(run, key), flag;
 
+		if (node->automaton && !key->references)
+			continue;
 		if (!split)
 			tail = key_add(m, tail, text, key->regex);
 		while (split && !run->task.status && (flag = sieve_flag_next(&text)).len)

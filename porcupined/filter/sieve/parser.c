@@ -118,6 +118,12 @@ static void arguments_parse(struct sieve_compiler *c, struct sieve_node *node)
 	while (c->token == SIEVE_TOKEN_TAG && tag_parse(c, node))
 		;
 	for (unsigned i = 0; kinds[i]; i++) {
+		if (kinds[i] == '?')
+			break;
+		if (kinds[i + 1] == '?' && c->token != '[' && c->token != SIEVE_TOKEN_STRING) {
+			node->keys = NULL;
+			break;
+		}
 		if (optional && i == 0 && c->token == '[' && kinds[0] == 'S')
 			continue;
 		if (optional && i == 1 && c->token != '[' && c->token != SIEVE_TOKEN_STRING) {

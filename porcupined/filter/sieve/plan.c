@@ -22,11 +22,16 @@ static struct sieve_action *action_at(const struct sieve_run *run, size_t i)
 
 struct sieve_action *sieve_action_add(struct sieve_run *run, enum sieve_action_kind kind)
 {
-	const struct sieve_action action = { .kind = kind, .line = run->task.line };
+	struct sieve_action action = { .kind = kind, .line = run->task.line };
 	const size_t n = actions_count(run);
 
-	if (n == SIEVE_ACTIONS_MAX)
-		sieve_fail(&run->task, "the script exceeds the limit of %d actions for one message", SIEVE_ACTIONS_MAX);
+	if (run->header.at != run->input->header && kind == SIEVE_STORE) {
+		action.header = run->header.at;
+		action.header_len = run->header.len;
+	}
+	if (n >= SIEVE_ACTIONS_MAX && !run->ending)
+		sieve_limit(&run->task, "the script exceeds the limit of %d actions for one message",
+			    SIEVE_ACTIONS_MAX);
 	if (run->task.status || !sieve_status(&run->task, keel_buffer_append(&run->actions, &action, sizeof(action))))
 		return NULL;
 	return action_at(run, n);
@@ -124,8 +129,8 @@ void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node)
 	for (size_t i = 0; i < actions_count(run); i++)
 		redirects += action_at(run, i)->kind == SIEVE_REDIRECT;
 	if (redirects == SIEVE_REDIRECTS_MAX)
-		sieve_fail(&run->task, "the script exceeds the limit of %d redirects for one message",
-			   SIEVE_REDIRECTS_MAX);
+		sieve_limit(&run->task, "the script exceeds the limit of %d redirects for one message",
+			    SIEVE_REDIRECTS_MAX);
 	action = redirects || loop_check(run) ? sieve_action_add(run, SIEVE_REDIRECT) : NULL;
 	if (action)
 		action->address = address;
@@ -136,8 +141,8 @@ const char *sieve_reason_expand(struct sieve_run *run, const struct sieve_node *
 	const struct message_text reason = sieve_string_expand(run, node->keys);
 
 	if (reason.len > SIEVE_SCRIPT_MAX)
-		sieve_fail(&run->task, "%s: the text exceeds the limit of %u KiB", sieve_words[node->word].name,
-			   SIEVE_SCRIPT_MAX >> 10);
+		sieve_limit(&run->task, "%s: the text exceeds the limit of %u KiB", sieve_words[node->word].name,
+			    SIEVE_SCRIPT_MAX >> 10);
 	return sieve_text_export(&run->task, reason);
 }
 
@@ -231,7 +236,41 @@ static size_t texts_move(struct sieve_action *action, char *to)
 			*texts[i] = memcpy(to + total, *texts[i], size);
 		total += size;
 	}
-	return total;
+	if (to && action->header)
+		action->header = memcpy(to + total, action->header, action->header_len);
+	return total + action->header_len;
+}
+
+static void actions_remove(struct sieve_run *run, size_t i)
+{
+	run->actions.len -= sizeof(struct sieve_action);
+	memmove(action_at(run, i), action_at(run, i + 1), (actions_count(run) - i) * sizeof(struct sieve_action));
+}
+
+bool sieve_keep_defer(struct sieve_run *run)
+{
+	for (size_t i = 0; i < actions_count(run); i++) {
+		if (action_at(run, i)->kind == SIEVE_STORE && !action_at(run, i)->mailbox) {
+			sieve_flags_restore(run, action_at(run, i));
+			actions_remove(run, i);
+			return true;
+		}
+	}
+	return !run->keep_cancelled;
+}
+
+void sieve_plan_secure(struct sieve_run *run)
+{
+	bool stored = false;
+
+	for (size_t i = actions_count(run); i--;) {
+		const enum sieve_action_kind kind = action_at(run, i)->kind;
+
+		stored |= kind == SIEVE_STORE;
+		if (kind == SIEVE_REJECT || kind == SIEVE_EREJECT)
+			actions_remove(run, i);
+	}
+	run->keep_cancelled &= stored;
 }
 
 void sieve_plan_export(struct sieve_run *run, struct sieve_plan *plan)

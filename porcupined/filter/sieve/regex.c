@@ -1,288 +1,401 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * POSIX extended regular expressions on bytes, with the GNU escapes, translated for PCRE2. The translation writes every
- * literal as a hexadecimal escape, so a script cannot reach PCRE2's own syntax.
- */
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <pcre2.h>
+/* Compiles POSIX extended regular expressions on bytes, with the GNU escapes. Jumps are relative, so code can move. */
+#include "porcupined/filter/sieve/regex.h"
 
-#include "porcupined/filter/sieve/argument.h"
-#include "porcupined/filter/sieve/script.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PATTERN_MAX 16384 /* bytes */
+#define PROGRAM_MAX 65536 /* instructions */
 #define REPEAT_MAX 1000
-#define HEAP_MAX 2048 /* KiB for backtracking */
-#define CALLOUT_STEPS 2
-#define NO_ATOM SIZE_MAX
+#define UNBOUNDED (-1)
 
-struct sieve_regex {
-	pcre2_code *code;
-	unsigned steps; /* of a callout: one item can fail after its minimum count without moving the position */
-};
+#define BEFORE(side) \
+	(REGEX_CONTEXT(side, REGEX_EDGE) | REGEX_CONTEXT(side, REGEX_WORD) | REGEX_CONTEXT(side, REGEX_OTHER))
+#define AFTER(side) \
+	(REGEX_CONTEXT(REGEX_EDGE, side) | REGEX_CONTEXT(REGEX_WORD, side) | REGEX_CONTEXT(REGEX_OTHER, side))
+#define WORD_START (AFTER(REGEX_WORD) & ~BEFORE(REGEX_WORD))
+#define WORD_END (BEFORE(REGEX_WORD) & ~AFTER(REGEX_WORD))
 
-struct translator {
+struct parser {
+	struct sieve_task *task;
 	const uint8_t *at, *end;
-	struct keel_buffer out;
-	size_t atom; /* where the item that a repetition applies to begins in out */
-	bool repeated;
-	size_t open[SIEVE_NESTING_MAX];
-	unsigned depth, groups, minimum;
+	bool caseless;
+	struct keel_buffer program, sets;
+	unsigned groups;
+	const char *cause; /* of the first error */
 };
 
-static void literal_append(struct translator *t, uint8_t c)
+static void parser_fail(struct parser *p, const char *cause)
 {
-	if (sieve_is_alnum(c))
-		keel_buffer_putc(&t->out, c);
-	else
-		keel_buffer_printf(&t->out, "\\x%02x", c);
+	if (!p->cause)
+		p->cause = cause;
 }
 
-static bool translator_accept(struct translator *t, const char *text)
+static bool parser_is_sound(struct parser *p)
+{
+	return !p->cause && sieve_status(p->task, p->program.failed) && sieve_status(p->task, p->sets.failed);
+}
+
+static bool parser_accept(struct parser *p, const char *text)
 {
 	const size_t n = strlen(text);
 
-	if ((size_t)(t->end - t->at) < n || memcmp(t->at, text, n) != 0)
+	if ((size_t)(p->end - p->at) < n || memcmp(p->at, text, n) != 0)
 		return false;
-	t->at += n;
+	p->at += n;
 	return true;
 }
 
-/* Reads one character of a bracket expression: itself, [.c.] or [=c=]. Returns it or -1. */
-static int member_read(struct translator *t)
+static int32_t program_length(const struct parser *p)
 {
-	const char *close = translator_accept(t, "[.") ? ".]" : translator_accept(t, "[=") ? "=]" : "";
-	const int c = t->at < t->end ? *t->at++ : -1;
-
-	return translator_accept(t, close) ? c : -1;
+	return (int32_t)(p->program.len / sizeof(struct regex_instruction));
 }
 
-static bool class_translate(struct translator *t)
+static struct regex_instruction *program_at(const struct parser *p, int32_t i)
 {
-	static const char *const names[] = { "alnum:]", "alpha:]", "blank:]", "cntrl:]", "digit:]", "graph:]",
-					     "lower:]", "print:]", "punct:]", "space:]", "upper:]", "xdigit:]" };
+	return (struct regex_instruction *)(void *)p->program.data + i;
+}
 
-	for (size_t i = 0; i < KEEL_COUNT(names); i++) {
-		if (translator_accept(t, names[i])) {
-			keel_buffer_printf(&t->out, "[:%s", names[i]);
-			return true;
+static void program_append(struct parser *p, const struct regex_instruction *code, int32_t n)
+{
+	if (program_length(p) + n > PROGRAM_MAX)
+		parser_fail(p, "it is too large; lower its counts");
+	if (!p->cause && sieve_charge(p->task, (uint64_t)n))
+		keel_buffer_append(&p->program, code, (size_t)n * sizeof(*code));
+}
+
+static void program_emit(struct parser *p, enum regex_op op, int32_t argument)
+{
+	program_append(p, &(struct regex_instruction){ .op = op, .argument = argument }, 1);
+}
+
+static void set_add(struct regex_set *set, unsigned low, unsigned high)
+{
+	for (unsigned c = low; c <= high; c++)
+		set->bits[c >> 3] |= (uint8_t)(1u << (c & 7));
+}
+
+/* ranges has pairs of a first and a last byte. */
+static void set_add_ranges(struct regex_set *set, const char *ranges)
+{
+	for (; *ranges; ranges += 2)
+		set_add(set, (uint8_t)ranges[0], (uint8_t)ranges[1]);
+}
+
+static void set_emit(struct parser *p, struct regex_set set, bool negated)
+{
+	const size_t n = p->sets.len / sizeof(set);
+
+	for (unsigned c = 'a'; p->caseless && c <= 'z'; c++) {
+		const unsigned upper = sieve_upper((uint8_t)c);
+
+		if (regex_set_has(&set, c) || regex_set_has(&set, upper)) {
+			set_add(&set, c, c);
+			set_add(&set, upper, upper);
 		}
 	}
-	return false;
+	for (size_t i = 0; negated && i < sizeof(set.bits); i++)
+		set.bits[i] = (uint8_t)~set.bits[i];
+	sieve_charge(p->task, 256); /* for classes_compute() */
+	keel_buffer_append(&p->sets, &set, sizeof(set));
+	program_emit(p, REGEX_SET, (int32_t)n);
 }
 
-static const char *bracket_translate(struct translator *t)
+static void literal_emit(struct parser *p, uint8_t c)
 {
-	keel_buffer_puts(&t->out, translator_accept(t, "^") ? "[^" : "[");
+	struct regex_instruction instruction = { REGEX_BYTE, c, c };
+
+	if (p->caseless)
+		instruction = (struct regex_instruction){ REGEX_BYTE, sieve_upper(c), sieve_lower(c) };
+	program_append(p, &instruction, 1);
+}
+
+/* Reads one character of a bracket expression: itself, [.c.] or [=c=]. Returns it or -1. */
+static int member_parse(struct parser *p)
+{
+	const char *close = "";
+	int c;
+
+	if (parser_accept(p, "[."))
+		close = ".]";
+	else if (parser_accept(p, "[="))
+		close = "=]";
+	if (p->at == p->end)
+		return -1;
+	c = *p->at++;
+	return parser_accept(p, close) ? c : -1;
+}
+
+static void class_parse(struct parser *p, struct regex_set *set)
+{
+	static const struct {
+		const char *name, *ranges;
+	} classes[] = {
+		{ "alnum:]", "09AZaz" },   { "alpha:]", "AZaz" },   { "blank:]", "\t\t  " },  { "digit:]", "09" },
+		{ "graph:]", "!~" },       { "lower:]", "az" },     { "print:]", " ~" },      { "upper:]", "AZ" },
+		{ "punct:]", "!/:@[`{~" }, { "space:]", "\t\r  " }, { "xdigit:]", "09AFaf" },
+	};
+
+	if (parser_accept(p, "cntrl:]")) {
+		set_add(set, 0, 0x1f);
+		set_add(set, 0x7f, 0x7f);
+		return;
+	}
+	for (size_t i = 0; i < KEEL_COUNT(classes); i++) {
+		if (parser_accept(p, classes[i].name)) {
+			set_add_ranges(set, classes[i].ranges);
+			return;
+		}
+	}
+	parser_fail(p, "unknown character class");
+}
+
+static void bracket_parse(struct parser *p)
+{
+	const bool negated = parser_accept(p, "^");
+	struct regex_set set = { 0 };
+
 	do {
 		int low, high;
 
-		if (t->at == t->end)
-			return "[ lacks its ]";
-		if (translator_accept(t, "[:")) {
-			if (!class_translate(t))
-				return "unknown character class";
+		if (p->at == p->end) {
+			parser_fail(p, "[ lacks its ]");
+			return;
+		}
+		if (parser_accept(p, "[:")) {
+			class_parse(p, &set);
 			continue;
 		}
-		low = high = member_read(t);
-		if (t->end - t->at > 1 && t->at[1] != ']' && translator_accept(t, "-"))
-			high = member_read(t);
-		if (low < 0 || high < low)
-			return "invalid range or collating element in [ ]";
-		keel_buffer_printf(&t->out, "\\x%02x-\\x%02x", low, high);
-	} while (!translator_accept(t, "]"));
-	keel_buffer_putc(&t->out, ']');
-	return NULL;
+		low = high = member_parse(p);
+		if (p->end - p->at > 1 && p->at[1] != ']' && parser_accept(p, "-"))
+			high = member_parse(p);
+		if (low < 0 || high < low) {
+			parser_fail(p, "invalid range or collating element in [ ]");
+			return;
+		}
+		set_add(&set, (unsigned)low, (unsigned)high);
+	} while (!parser_accept(p, "]"));
+	set_emit(p, set, negated);
 }
 
-static const char *escape_translate(struct translator *t)
+/* Returns whether the item can be repeated. */
+static bool escape_parse(struct parser *p)
 {
 	static const char anchors[] = "bB<>`'";
-	static const char *const translations[] = { "\\b", "\\B", "\\b(?=\\w)", "\\b(?<=\\w)", "\\A", "\\z" };
+	static const int32_t contexts[] = { WORD_START | WORD_END, ~(WORD_START | WORD_END), WORD_START, WORD_END,
+					    BEFORE(REGEX_EDGE),    AFTER(REGEX_EDGE) };
+	struct regex_set set = { 0 };
 	uint8_t c;
 
-	if (t->at == t->end)
-		return "it ends in a backslash";
-	c = *t->at++;
-	if (c >= '1' && c <= '9')
-		return "back-references are not supported";
-	if (sieve_is_among(c, anchors)) {
-		keel_buffer_puts(&t->out, translations[strchr(anchors, c) - anchors]);
-		t->atom = NO_ATOM;
-	} else if (sieve_is_among(c, "wWsS")) {
-		keel_buffer_printf(&t->out, "\\%c", c);
-	} else {
-		literal_append(t, c);
+	if (p->at == p->end) {
+		parser_fail(p, "it ends in a backslash");
+		return false;
 	}
-	return NULL;
+	c = *p->at++;
+	if (sieve_is_among(c, anchors)) {
+		program_emit(p, REGEX_ASSERT, contexts[strchr(anchors, c) - anchors]);
+		return false;
+	}
+	if (c >= '1' && c <= '9') {
+		parser_fail(p, "back-references are not supported");
+	} else if (sieve_is_among(c, "wWsS")) {
+		set_add_ranges(&set, sieve_lower(c) == 'w' ? "09AZaz__" : "\t\r  ");
+		set_emit(p, set, c != sieve_lower(c));
+	} else {
+		literal_emit(p, c);
+	}
+	return true;
 }
 
-static int count_read(struct translator *t, int missing)
+static int count_parse(struct parser *p, int missing)
 {
 	int count = 0;
 
-	if (t->at == t->end || !sieve_is_digit(*t->at))
+	if (p->at == p->end || !sieve_is_digit(*p->at))
 		return missing;
-	for (; t->at < t->end && sieve_is_digit(*t->at); t->at++)
-		count = count > REPEAT_MAX ? count : count * 10 + *t->at - '0';
+	for (; p->at < p->end && sieve_is_digit(*p->at); p->at++)
+		count = count > REPEAT_MAX ? count : count * 10 + *p->at - '0';
 	return count;
 }
 
-static const char *interval_translate(struct translator *t)
+static void interval_parse(struct parser *p, int *low, int *high)
 {
-	const uint8_t *start = t->at;
-	const int low = count_read(t, 0), high = translator_accept(t, ",") ? count_read(t, -1) : low;
+	const uint8_t *start = p->at;
 
-	if (t->at == start || !translator_accept(t, "}") || (high >= 0 && high < low))
-		return "invalid count in { }; write \\\\{ for a brace";
-	if (low > REPEAT_MAX || high > REPEAT_MAX)
-		return "a count exceeds 1000";
-	if ((unsigned)low > t->minimum)
-		t->minimum = (unsigned)low;
-	if (high < 0)
-		keel_buffer_printf(&t->out, "{%d,}", low);
-	else
-		keel_buffer_printf(&t->out, "{%d,%d}", low, high);
-	return NULL;
+	*low = *high = count_parse(p, 0);
+	if (parser_accept(p, ","))
+		*high = count_parse(p, UNBOUNDED);
+	if (p->at == start || !parser_accept(p, "}") || (*high != UNBOUNDED && *high < *low))
+		parser_fail(p, "invalid count in { }; write \\\\{ for a brace");
+	if (*low > REPEAT_MAX || *high > REPEAT_MAX)
+		parser_fail(p, "a count exceeds 1000");
 }
 
-static const char *repetition_translate(struct translator *t, uint8_t c)
+/* Replaces the code from start on with its repetition. */
+static void repetition_parse(struct parser *p, int32_t start)
 {
-	if (t->atom == NO_ATOM)
-		return "*, +, ? or { follows nothing that can be repeated";
-	/* To PCRE2, "a+?" is lazy and "a*+" possessive; POSIX repeats the repetition. */
-	if (t->repeated && !keel_buffer_puts(&t->out, "(?:)")) {
-		uint8_t *atom = t->out.data + t->atom;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy = { 0 };
+	const int32_t n = program_length(p) - start;
+	const uint8_t c = *p->at++;
+	int low = c == '+', high = c == '?' ? 1 : UNBOUNDED;
+	const struct regex_instruction *item;
 
-		memmove(atom + 3, atom, t->out.len - 4 - t->atom);
-		atom[0] = '(';
-		atom[1] = '?';
-		atom[2] = ':';
-	}
-	t->repeated = true;
 	if (c == '{')
-		return interval_translate(t);
-	keel_buffer_putc(&t->out, c);
-	return NULL;
-}
-
-static const char *item_translate(struct translator *t)
-{
-	const uint8_t c = *t->at++;
-
-	if (sieve_is_among(c, "*+?{"))
-		return repetition_translate(t, c);
-	t->repeated = false;
-	t->atom = sieve_is_among(c, "(|^$") ? NO_ATOM : t->out.len;
-	if (c == '[')
-		return bracket_translate(t);
-	if (c == '\\')
-		return escape_translate(t);
-	if (c == '(') {
-		if (t->depth == SIEVE_NESTING_MAX)
-			return "parentheses are nested more than 32 deep";
-		t->open[t->depth++] = t->out.len;
-		keel_buffer_puts(&t->out, ++t->groups < SIEVE_CAPTURES ? "(" : "(?:");
-	} else if (c == ')' && t->depth) {
-		t->atom = t->open[--t->depth];
-		keel_buffer_putc(&t->out, c);
-	} else if (sieve_is_among(c, ".|^$")) {
-		keel_buffer_putc(&t->out, c);
-	} else {
-		literal_append(t, c);
+		interval_parse(p, &low, &high);
+	if (!parser_is_sound(p) || !n)
+		return;
+	if (!sieve_status(p->task, keel_buffer_append(&copy, program_at(p, start), (size_t)n * sizeof(*item))))
+		return;
+	item = (const void *)copy.data;
+	p->program.len -= copy.len;
+	for (int i = 0; i < low; i++)
+		program_append(p, item, n);
+	for (int left = high - low; left > 0; left--) {
+		program_emit(p, REGEX_FORK, left * (n + 1));
+		program_append(p, item, n);
 	}
-	return NULL;
+	if (high != UNBOUNDED)
+		return;
+	if (!low) {
+		program_emit(p, REGEX_FORK, n + 2);
+		program_append(p, item, n);
+	}
+	program_emit(p, REGEX_LOOP, -n);
 }
 
-static void *memory_alloc(size_t size, void *task)
+static void alternatives_parse(struct parser *p, unsigned depth);
+
+static void group_parse(struct parser *p, unsigned depth)
 {
-	return sieve_alloc(task, size);
+	const int32_t group = (int32_t)++p->groups;
+
+	if (depth == SIEVE_NESTING_MAX) {
+		parser_fail(p, "parentheses are nested more than 32 deep");
+		return;
+	}
+	program_emit(p, REGEX_SAVE, 2 * group);
+	alternatives_parse(p, depth + 1);
+	program_emit(p, REGEX_SAVE, 2 * group + 1);
+	if (!parser_accept(p, ")"))
+		parser_fail(p, "( lacks its )");
 }
 
-static void memory_free(void *memory, void *task)
+/* Returns whether the item can be repeated. */
+static bool item_parse(struct parser *p, unsigned depth)
 {
+	const uint8_t c = *p->at++;
+
+	switch (c) {
+	case '^':
+	case '$':
+		program_emit(p, REGEX_ASSERT, c == '^' ? BEFORE(REGEX_EDGE) : AFTER(REGEX_EDGE));
+		return false;
+	case '\\':
+		return escape_parse(p);
+	case '[':
+		bracket_parse(p);
+		break;
+	case '(':
+		group_parse(p, depth);
+		break;
+	case '.':
+		set_emit(p, (struct regex_set){ 0 }, true);
+		break;
+	default:
+		literal_emit(p, c);
+	}
+	return true;
 }
 
-static pcre2_code *code_compile(struct sieve_task *task, struct message_text pattern, bool caseless, int *error)
+static void branch_parse(struct parser *p, unsigned depth)
 {
-	const uint32_t options = PCRE2_AUTO_CALLOUT | PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_UTF;
-	pcre2_general_context *memory = pcre2_general_context_create(memory_alloc, memory_free, task);
-	pcre2_compile_context *context = memory ? pcre2_compile_context_create(memory) : NULL;
-	size_t offset;
+	bool repeatable = false;
+	int32_t start = 0;
 
-	if (!context)
-		return NULL;
-	return pcre2_compile(pattern.at, pattern.len, options | (caseless ? PCRE2_CASELESS : 0), error, &offset,
-			     context);
+	while (parser_is_sound(p) && p->at < p->end) {
+		if (*p->at == '|' || (*p->at == ')' && depth))
+			return;
+		if (!sieve_is_among(*p->at, "*+?{")) {
+			start = program_length(p);
+			repeatable = item_parse(p, depth);
+		} else if (repeatable) {
+			repetition_parse(p, start);
+		} else {
+			parser_fail(p, "*, +, ? or { follows nothing that can be repeated");
+		}
+	}
+}
+
+static void alternatives_parse(struct parser *p, unsigned depth)
+{
+	int32_t exits = -1; /* the jumps to the end, linked by their arguments */
+
+	for (;;) {
+		const int32_t fork = program_length(p);
+
+		program_emit(p, REGEX_JUMP, 1); /* becomes a fork if another branch follows */
+		branch_parse(p, depth);
+		if (!parser_accept(p, "|"))
+			break;
+		program_emit(p, REGEX_JUMP, exits);
+		if (!parser_is_sound(p))
+			return;
+		exits = program_length(p) - 1;
+		*program_at(p, fork) = (struct regex_instruction){ .op = REGEX_FORK, .argument = exits + 1 - fork };
+	}
+	while (exits >= 0) {
+		const int32_t jump = exits;
+
+		exits = program_at(p, jump)->argument;
+		program_at(p, jump)->argument = program_length(p) - jump;
+	}
+}
+
+/* A class is a range of bytes. */
+static void classes_compute(struct sieve_regex *regex, size_t n_sets)
+{
+	bool begins[257] = { false };
+
+	for (uint32_t i = 0; i < regex->length; i++) {
+		const struct regex_instruction *instruction = &regex->program[i];
+
+		if (instruction->op != REGEX_BYTE)
+			continue;
+		begins[instruction->argument] = begins[instruction->argument + 1] = true;
+		begins[instruction->other] = begins[instruction->other + 1] = true;
+	}
+	for (unsigned c = 1; c < 256; c++) {
+		begins[c] |= regex_side_of((uint8_t)c) != regex_side_of((uint8_t)(c - 1));
+		for (size_t i = 0; i < n_sets; i++)
+			begins[c] |= regex_set_has(&regex->sets[i], c) != regex_set_has(&regex->sets[i], c - 1);
+		regex->classes[c] = (uint8_t)(regex->classes[c - 1] + begins[c]);
+	}
+	regex->n_classes = regex->classes[255] + 1u;
 }
 
 const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct message_text pattern, bool caseless)
 {
-	struct translator t = { pattern.at, pattern.at + pattern.len, .atom = NO_ATOM };
-	const char *cause = pattern.len > PATTERN_MAX ? "it is too long; split it into a list" : NULL;
+	struct parser p = { task, pattern.at, pattern.at + pattern.len, caseless };
 	struct sieve_regex *regex = sieve_alloc(task, sizeof(*regex));
-	PCRE2_UCHAR message[128];
-	int error = 0;
 
-	while (!cause && t.at < t.end)
-		cause = item_translate(&t);
-	if (!cause && t.depth)
-		cause = "( lacks its )";
-	if (!cause && regex && sieve_status(task, t.out.failed) && sieve_charge(task, 200 + 20 * t.out.len)) {
-		regex->steps = CALLOUT_STEPS + t.minimum / SIEVE_SCAN_BYTES;
-		regex->code = code_compile(task, sieve_text_of(&t.out), caseless, &error);
-		if (!regex->code)
-			cause = pcre2_get_error_message(error, message, sizeof(message)) > 0 ? (char *)message : "";
+	if (pattern.len > PATTERN_MAX)
+		parser_fail(&p, "it is too long; split it into a list");
+	sieve_charge(task, 500 + 4 * pattern.len);
+	program_emit(&p, REGEX_SAVE, 0);
+	alternatives_parse(&p, 0);
+	program_emit(&p, REGEX_SAVE, 1);
+	program_emit(&p, REGEX_MATCH, 0);
+	if (regex && parser_is_sound(&p)) {
+		regex->program = (const void *)sieve_text_copy(task, sieve_text_of(&p.program)).at;
+		regex->sets = (const void *)sieve_text_copy(task, sieve_text_of(&p.sets)).at;
+		regex->length = (uint32_t)program_length(&p);
+		regex->groups = p.groups;
+		if (!task->status)
+			classes_compute(regex, p.sets.len / sizeof(struct regex_set));
 	}
-	keel_buffer_free(&t.out);
-	if (cause)
-		sieve_fail(task, "invalid regular expression \"%.*s\": %s", SIEVE_SHOWN(pattern), cause);
+	keel_buffer_free(&p.program);
+	keel_buffer_free(&p.sets);
+	if (p.cause)
+		sieve_fail(task, "invalid regular expression \"%.*s\": %s", SIEVE_SHOWN(pattern), p.cause);
 	return task->status ? NULL : regex;
-}
-
-struct meter {
-	struct sieve_task *task;
-	size_t position;
-	unsigned steps;
-};
-
-/* PCRE2's match limit misses the bytes that one item scans, so each item pays for the distance moved. */
-static int callout_charge(pcre2_callout_block *block, void *arg)
-{
-	struct meter *meter = arg;
-	const size_t to = block->current_position, from = meter->position;
-
-	meter->position = to;
-	if (sieve_charge(meter->task, meter->steps + (to > from ? to - from : from - to) / SIEVE_SCAN_BYTES))
-		return 0;
-	return PCRE2_ERROR_CALLOUT;
-}
-
-bool sieve_regex_match(struct sieve_task *task, const struct sieve_regex *regex, struct message_text value,
-		       struct message_text *captures)
-{
-	/* The code's own allocator belongs to the compilation, so the match must not inherit it. */
-	pcre2_match_context *context = pcre2_match_context_create(NULL);
-	pcre2_match_data *data = pcre2_match_data_create(SIEVE_CAPTURES, NULL);
-	struct meter meter = { task, 0, regex->steps };
-	int n = PCRE2_ERROR_NOMEMORY;
-
-	if (context && data && sieve_charge(task, 20 + value.len / SIEVE_SCAN_BYTES)) {
-		pcre2_set_callout(context, callout_charge, &meter);
-		pcre2_set_heap_limit(context, HEAP_MAX);
-		n = pcre2_match(regex->code, value.at, value.len, 0, 0, data, context);
-	}
-	for (int i = 0; captures && i < n; i++) {
-		const size_t *span = pcre2_get_ovector_pointer(data) + 2 * (size_t)i;
-
-		if (span[0] != PCRE2_UNSET)
-			captures[i] = sieve_text_slice(value, span[0], span[1]);
-	}
-	pcre2_match_data_free(data);
-	pcre2_match_context_free(context);
-	if (n == PCRE2_ERROR_NOMEMORY)
-		sieve_status(task, -ENOMEM);
-	else if (n < 0 && n != PCRE2_ERROR_NOMATCH)
-		sieve_fail(task, "the regular expression backtracks too much on this message");
-	return n > 0;
 }

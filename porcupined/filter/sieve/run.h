@@ -33,16 +33,44 @@ struct sieve_run {
 	struct keel_buffer scratch, folded;
 	struct sieve_variable *variables;
 
+	struct sieve_variable flags; /* the internal variable, between two scripts */
+	struct sieve_shared *shared;
+	struct sieve_included *included;
+	size_t included_memory;
+	unsigned depth; /* of includes */
+
+	struct message_text header; /* as edited */
 	bool indexed;
 	struct keel_buffer fields;
 	uint32_t buckets[SIEVE_FIELD_BUCKETS];
 	struct sieve_body *body;
+	bool body_granted; /* the steps for the message's size */
 
-	bool stopped, keep_cancelled;
+	struct sieve_plan *plan;
+	unsigned reserves; /* of steps, used */
+	bool incomplete;   /* a command was skipped */
+	bool site;         /* the script is not the user's */
+	bool stopped, returned, keep_cancelled, ending;
 	/* Commands that conflict with others, whether or not they have planned an action. */
 	const struct sieve_node *delivery, *rejection, *vacation;
 	struct keel_buffer actions;
 };
+
+/* run.c */
+void sieve_block_run(struct sieve_run *run, const struct sieve_node *node);
+
+/* include.c: makes the user's script, or one of the site's, the running one. */
+void sieve_script_start(struct sieve_run *run, const struct sieve_script *script);
+void sieve_include_run(struct sieve_run *run, const struct sieve_node *node);
+void sieve_included_free(struct sieve_included *included);
+
+/* edit.c */
+void sieve_addheader_run(struct sieve_run *run, const struct sieve_node *node);
+void sieve_deleteheader_run(struct sieve_run *run, const struct sieve_node *node);
+
+/* environment.c */
+bool sieve_environment_run(struct sieve_run *run, const struct sieve_node *node);
+bool sieve_spamtest_run(struct sieve_run *run, const struct sieve_node *node);
 
 /* variable.c */
 struct message_text sieve_string_expand(struct sieve_run *run, const struct sieve_string *string);
@@ -56,6 +84,8 @@ struct message_text sieve_flag_next(struct message_text *list);
 /* Returns the valid flags of a text, once each. The next use of run->scratch overwrites the result. */
 struct message_text sieve_flags_normalize(struct sieve_run *run, struct message_text list);
 void sieve_flags_run(struct sieve_run *run, const struct sieve_node *node);
+/* Sets the internal variable to the flags of a store action. */
+void sieve_flags_restore(struct sieve_run *run, const struct sieve_action *action);
 /* Gives a store action the flags of the list, or without one those of the internal variable. */
 void sieve_flags_apply(struct sieve_run *run, const struct sieve_string *list, struct sieve_action *action);
 
@@ -108,6 +138,10 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node);
 void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node);
 void sieve_reject_run(struct sieve_run *run, const struct sieve_node *node);
 bool sieve_duplicate_run(struct sieve_run *run, const struct sieve_node *node);
+/* Between two scripts: removes an explicit keep, and returns whether the message is kept, explicitly or not. */
+bool sieve_keep_defer(struct sieve_run *run);
+/* A skipped command might have saved the message: removes a rejection, and sees to it that the message is stored. */
+void sieve_plan_secure(struct sieve_run *run);
 void sieve_plan_export(struct sieve_run *run, struct sieve_plan *plan);
 
 /* reply.c */

@@ -8,7 +8,7 @@
 #include "porcupined/filter/sieve/task.h"
 
 #define SIEVE_NESTING_MAX 32 /* of blocks, and of tests */
-#define SIEVE_CAPTURES 10    /* ${0} to ${9} */
+#define SIEVE_CAPTURES 33    /* ${0} to ${32} */
 #define SIEVE_VARIABLES_MAX 255
 #define SIEVE_FLAGS_VARIABLE SIEVE_CAPTURES /* the internal one of RFC 5232 3; named variables follow it */
 
@@ -46,10 +46,18 @@ struct sieve_node {
 	unsigned line;
 	uint64_t tags;
 	uint64_t number;
-	struct sieve_option *options;      /* the tags that have an argument */
-	struct sieve_string *arguments[3]; /* an omitted one is NULL */
-	struct sieve_string *keys;         /* the last argument */
+	struct sieve_option *options;       /* the tags that have an argument */
+	struct sieve_string *arguments[3];  /* an omitted one is NULL */
+	struct sieve_string *keys;          /* the last argument */
+	const struct sieve_keys *automaton; /* of the constant keys of a long :contains list */
 	struct sieve_node *next, *tests, *block;
+};
+
+/* A variable that a script shares with others (RFC 6609 3.4). */
+struct sieve_global {
+	struct sieve_global *next;
+	struct message_text name;
+	unsigned variable;
 };
 
 struct sieve_script {
@@ -57,7 +65,8 @@ struct sieve_script {
 	struct sieve_node *commands;
 	unsigned needs;
 	unsigned variables; /* with the captures and the internal one */
-	bool captures;      /* a string refers to one */
+	unsigned captures;  /* 1 + the highest that a string refers to */
+	struct sieve_global *globals;
 };
 
 enum sieve_token {
@@ -79,7 +88,10 @@ struct sieve_compiler {
 	uint64_t number;
 	struct keel_buffer buffer;
 	uint32_t extensions;
-	struct message_text names[SIEVE_VARIABLES_MAX];
+	struct sieve_name {
+		struct message_text text;
+		bool global, plain; /* whether "global.NAME" and "NAME" refer to it */
+	} names[SIEVE_VARIABLES_MAX];
 };
 
 static inline bool sieve_compiler_has(const struct sieve_compiler *c, enum sieve_extension extension)
@@ -111,6 +123,11 @@ size_t sieve_identifier_length(const uint8_t *at);
 struct sieve_string *sieve_string_compile(struct sieve_compiler *c);
 /* Resolves a string that names a variable. */
 void sieve_variable_compile(struct sieve_compiler *c, struct sieve_string *name);
+/* Declares the variable that a string names as global. */
+void sieve_global_compile(struct sieve_compiler *c, const struct sieve_string *name);
+/* Returns NULL if the list has too few constant keys for an automaton. */
+const struct sieve_keys *sieve_keys_compile(struct sieve_task *task, const struct sieve_string *list, bool caseless);
+bool sieve_keys_search(struct sieve_task *task, const struct sieve_keys *keys, struct message_text text);
 /* Validates the arguments of a parsed node, and prepares them for the run. */
 void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node);
 

@@ -14,7 +14,8 @@
 
 #define SIEVE_SCRIPT_MAX (256u << 10) /* bytes */
 #define SIEVE_STEPS_MAX 10000000u
-#define SIEVE_ACTIONS_MAX 32
+#define SIEVE_STEPS_PER_BYTE 8 /* of the message, in addition, once a test reads the body */
+#define SIEVE_ACTIONS_MAX 32   /* besides the implicit keep */
 #define SIEVE_REDIRECTS_MAX 10
 #define SIEVE_KEY_SIZE 16 /* bytes of a hashed vacation or duplicate key */
 
@@ -35,7 +36,7 @@ size_t sieve_script_memory(const struct sieve_script *script);
 
 enum sieve_need {
 	SIEVE_NEEDS_BODY = 1 << 0,  /* a run may call read() */
-	SIEVE_NEEDS_STATE = 1 << 1, /* or key_exists() or mailbox_exists() */
+	SIEVE_NEEDS_STATE = 1 << 1, /* or key_exists(), mailbox_exists() or script_read() */
 };
 
 unsigned sieve_script_needs(const struct sieve_script *script);
@@ -44,21 +45,26 @@ struct sieve_input {
 	/* As the owner would read it: the first Delivered-To is this delivery's. With CRLF; the empty line may be missing. */
 	const uint8_t *header;
 	size_t header_len;
-	uint64_t size;               /* of the whole message */
-	const char *sender;          /* "" is the null path; addresses are not quoted */
-	const char *recipient;       /* as accepted, with its detail */
-	const char *account;         /* the owner's address */
-	const char *default_mailbox; /* of keep; NULL is INBOX */
-	uint64_t now;                /* Unix seconds */
-	int zone;                    /* local time, in minutes east of UTC */
-	bool spam;                   /* no reply, report or notification is planned */
-	bool shared_recipient;       /* recipient is the address of a group, not of the account */
-	uint64_t steps;              /* 0 selects SIEVE_STEPS_MAX */
+	uint64_t size;                             /* of the whole message */
+	const char *sender;                        /* "" is the null path; addresses are not quoted */
+	const char *recipient;                     /* as accepted, with its detail */
+	const char *account;                       /* the owner's address */
+	const char *default_mailbox;               /* of keep; NULL is INBOX */
+	uint64_t now;                              /* Unix seconds */
+	int zone;                                  /* local time, in minutes east of UTC */
+	bool spam;                                 /* no reply, report or notification is planned */
+	bool shared_recipient;                     /* recipient is the address of a group, not of the account */
+	size_t front;                              /* bytes at the start of the header that scripts cannot edit */
+	bool scanned;                              /* by a spam filter */
+	const char *host;                          /* NULL: unknown */
+	const struct sieve_script *before, *after; /* the site's; NULL is none */
+	uint64_t steps;                            /* 0 selects SIEVE_STEPS_MAX */
 
 	/* A negative result of these ends the run, which returns it. Offsets count from the start of the header. */
 	int (*read)(void *arg, uint64_t offset, void *out, size_t n);
 	int (*key_exists)(void *arg, const uint8_t key[SIEVE_KEY_SIZE]); /* 1 or 0 */
 	int (*mailbox_exists)(void *arg, const char *name);
+	int (*script_read)(void *arg, bool global, const char *name, struct keel_buffer *source); /* 1 or 0 */
 	void *arg;
 };
 
@@ -85,7 +91,9 @@ struct sieve_action {
 	bool mime;
 	uint8_t importance; /* of a notification: 1 (high) to 3; 0 is none */
 	uint8_t key[SIEVE_KEY_SIZE];
-	uint64_t seconds; /* for which the key lasts */
+	uint64_t seconds;      /* for which the key lasts */
+	const uint8_t *header; /* of a store, in place of the input's; NULL if there was no edit */
+	size_t header_len;
 };
 
 /* A zeroed one is empty. Without actions the message is discarded. */
@@ -93,12 +101,15 @@ struct sieve_plan {
 	struct sieve_action *actions;
 	size_t n;
 	uint64_t steps; /* used */
+	struct sieve_error skipped,
+		site_error; /* the first problem of the user's script, and of the site's; or empty */
 	void *memory;
 };
 
 /*
- * Replaces the plan. Returns 0, a callback's error, -ENOMEM, or with *error: -EINVAL if the script has failed or exceeded a
- * limit, -ETIME if that limit is an input->steps below SIEVE_STEPS_MAX. After an error the plan is empty.
+ * Replaces the plan. Returns 0, a callback's error, -ENOMEM, or with *error: -EINVAL if the script has failed, -ETIME if
+ * it has exceeded an input->steps below SIEVE_STEPS_MAX. After an error the plan is empty. Any other limit skips one
+ * command and sets plan->skipped; so does a failure if the site's scripts run too. script may be NULL.
  */
 int sieve_run(const struct sieve_script *script, const struct sieve_input *input, struct sieve_plan *plan,
 	      struct sieve_error *error);

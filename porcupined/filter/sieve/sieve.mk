@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Users also need the library message, libpcre2-8, libcrypto and -lunistring.
+# Users also need the library message, libcrypto and -lunistring.
 SIEVE := $(sources)
 SIEVE_KEEL := $(patsubst %,tools/lib/keel/%.c,arena base64 buffer credential cursor)
 $(eval $(call library,sieve,$(SIEVE)))

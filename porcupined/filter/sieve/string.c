@@ -5,6 +5,7 @@
 #include "tools/lib/keel/number.h"
 
 #define CODE_MAX 0x10ffff
+#define FIRST_NAMED (SIEVE_FLAGS_VARIABLE + 1)
 
 /* Appends what the numbers at "at" encode. Returns the position after the brace, or NULL if the syntax is wrong. */
 static const uint8_t *encoding_read(struct sieve_compiler *c, const uint8_t *at, bool unicode)
@@ -55,25 +56,51 @@ static struct message_text characters_decode(struct sieve_compiler *c, struct me
 	return sieve_text_take(&c->task, &c->buffer);
 }
 
-static unsigned variable_find(struct sieve_compiler *c, struct message_text name)
+static unsigned variable_add(struct sieve_compiler *c, struct sieve_name name)
 {
-	const unsigned first = SIEVE_FLAGS_VARIABLE + 1, n = c->script.variables - first;
+	const unsigned n = c->script.variables - FIRST_NAMED;
+	struct sieve_global *global;
 
-	for (unsigned i = 0; i < n; i++)
-		if (sieve_text_equal(c->names[i], name))
-			return first + i;
 	if (n == SIEVE_VARIABLES_MAX)
 		return sieve_fail(&c->task, "the script has more than %d variables", SIEVE_VARIABLES_MAX);
 	c->names[n] = name;
+	global = name.global ? sieve_alloc(&c->task, sizeof(*global)) : NULL;
+	if (global) {
+		*global = (struct sieve_global){ c->script.globals, name.text, c->script.variables };
+		c->script.globals = global;
+	}
 	return c->script.variables++;
+}
+
+/* Removes the namespace of global variables from a name, and returns whether it was there. */
+static bool namespace_remove(const struct sieve_compiler *c, struct message_text *name)
+{
+	if (!sieve_compiler_has(c, SIEVE_EXTENSION_INCLUDE) || !sieve_text_begins(*name, "global."))
+		return false;
+	*name = sieve_text_slice(*name, strlen("global."), name->len);
+	return true;
+}
+
+static unsigned variable_find(struct sieve_compiler *c, struct message_text name, bool global)
+{
+	for (unsigned i = 0; i < c->script.variables - FIRST_NAMED; i++)
+		if ((global ? c->names[i].global : c->names[i].plain) && sieve_text_equal(c->names[i].text, name))
+			return FIRST_NAMED + i;
+	return variable_add(c, (struct sieve_name){ name, global, !global });
 }
 
 static unsigned capture_find(struct sieve_compiler *c, struct message_text number)
 {
-	if (strspn((const char *)number.at, "0") + 1 < number.len)
-		return sieve_fail(&c->task, "${%.*s}: the match variables are ${0} to ${9}", SIEVE_SHOWN(number));
-	c->script.captures = true;
-	return number.at[number.len - 1] - '0';
+	unsigned index = 0;
+
+	for (size_t i = 0; i < number.len && index < SIEVE_CAPTURES; i++)
+		index = index * 10 + (number.at[i] - '0');
+	if (index >= SIEVE_CAPTURES)
+		return sieve_fail(&c->task, "${%.*s}: the match variables are ${0} to ${%d}", SIEVE_SHOWN(number),
+				  SIEVE_CAPTURES - 1);
+	if (index >= c->script.captures)
+		c->script.captures = index + 1;
+	return index;
 }
 
 /* Returns the length of the name that stands between "${" and "}", or 0. */
@@ -100,20 +127,25 @@ static void references_find(struct sieve_compiler *c, struct sieve_string *strin
 
 	for (uint32_t i = 0; i < text.len && !c->task.status; i++) {
 		struct message_text name;
+		bool global;
 
 		if (text.at[i] != '$' || text.at[i + 1] != '{')
 			continue;
 		name = (struct message_text){ text.at + i + 2, reference_length(text.at + i + 2) };
 		if (!name.len)
 			continue;
-		if (memchr(name.at, '.', name.len))
-			sieve_fail(&c->task, "${%.*s}: unknown namespace", SIEVE_SHOWN(name));
 		*tail = sieve_alloc(&c->task, sizeof(**tail));
 		if (!*tail)
 			return;
 		(*tail)->start = i;
 		(*tail)->end = i + (uint32_t)name.len + 3;
-		(*tail)->variable = sieve_is_digit(*name.at) ? capture_find(c, name) : variable_find(c, name);
+		global = namespace_remove(c, &name);
+		if (memchr(name.at, '.', name.len))
+			sieve_fail(&c->task, "${%.*s}: unknown namespace", SIEVE_SHOWN(name));
+		else if (sieve_is_digit(*name.at) && !global)
+			(*tail)->variable = capture_find(c, name);
+		else
+			(*tail)->variable = variable_find(c, name, global);
 		tail = &(*tail)->next;
 	}
 }
@@ -135,13 +167,36 @@ struct sieve_string *sieve_string_compile(struct sieve_compiler *c)
 	return string;
 }
 
-void sieve_variable_compile(struct sieve_compiler *c, struct sieve_string *name)
+static bool name_check(struct sieve_compiler *c, struct message_text name)
 {
 	if (!sieve_compiler_has(c, SIEVE_EXTENSION_VARIABLES))
-		sieve_fail(&c->task, "a variable name needs require \"variables\"; several flags need [ ]");
-	else if (!name->text.len || sieve_identifier_length(name->text.at) != name->text.len)
-		sieve_fail(&c->task, "\"%.*s\" is not a variable name: use a letter, then letters, digits and _",
-			   SIEVE_SHOWN(name->text));
-	else
-		name->variable = variable_find(c, name->text);
+		return sieve_fail(&c->task, "a variable name needs require \"variables\"; several flags need [ ]");
+	if (!name.len || sieve_identifier_length(name.at) != name.len)
+		return sieve_fail(&c->task, "\"%.*s\" is not a variable name: use a letter, then letters, digits and _",
+				  SIEVE_SHOWN(name));
+	return true;
+}
+
+void sieve_variable_compile(struct sieve_compiler *c, struct sieve_string *name)
+{
+	struct message_text text = name->text;
+	const bool global = namespace_remove(c, &text);
+
+	if (name_check(c, text))
+		name->variable = variable_find(c, text, global);
+}
+
+void sieve_global_compile(struct sieve_compiler *c, const struct sieve_string *name)
+{
+	unsigned variable;
+
+	if (!name_check(c, name->text))
+		return;
+	for (unsigned i = 0; i < c->script.variables - FIRST_NAMED; i++)
+		if (!c->names[i].global && sieve_text_equal(c->names[i].text, name->text))
+			sieve_fail(&c->task, "global \"%.*s\" must precede the variable's first use",
+				   SIEVE_SHOWN(name->text));
+	variable = variable_find(c, name->text, true);
+	if (!c->task.status)
+		c->names[variable - FIRST_NAMED].plain = true;
 }

@@ -46,11 +46,25 @@ bool sieve_fail(struct sieve_task *task, const char *format, ...)
 	return false;
 }
 
+bool sieve_limit(struct sieve_task *task, const char *format, ...)
+{
+	char text[sizeof(task->error->text)];
+	va_list arguments;
+
+	if (task->status)
+		return false;
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	task->limited = true;
+	return sieve_fail(task, "%s", text);
+}
+
 bool sieve_steps_exceed(struct sieve_task *task)
 {
 	if (task->status)
 		return false;
-	sieve_fail(task, "the script exceeds the limit of %" PRIu64 " steps on this message", task->steps_max);
+	sieve_limit(task, "the script exceeds the limit of %" PRIu64 " steps on this message", task->steps_max);
 	if (task->steps_max < SIEVE_STEPS_MAX)
 		task->status = -ETIME;
 	return false;
@@ -66,7 +80,7 @@ void *sieve_alloc(struct sieve_task *task, size_t size)
 		const size_t needed = size + 4 * KEEL_ARENA_ALIGNMENT, usual = BLOCK_MIN + arena->held / 4;
 
 		if (arena->held + needed > task->memory_max) {
-			sieve_fail(task, "the script exceeds the limit of %zu MiB of memory", task->memory_max >> 20);
+			sieve_limit(task, "the script exceeds the limit of %zu MiB of memory", task->memory_max >> 20);
 			return NULL;
 		}
 		arena->limit = arena->held + (needed > usual ? needed : usual);

@@ -19,12 +19,14 @@ struct sieve_task {
 	size_t memory_max;
 	uint64_t steps, steps_max;
 	int status;
+	bool limited; /* the failure is a limit's, after which a run can go on */
 	unsigned line;
 	struct sieve_error *error;
 };
 
-/* Both return false. */
+/* These return false. */
 bool sieve_fail(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
+bool sieve_limit(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
 bool sieve_steps_exceed(struct sieve_task *task) __attribute__((cold));
 
 /* Records a negative result of a library or callback. Returns whether the task goes on. */

@@ -249,6 +249,10 @@ bool sieve_test_run(struct sieve_run *run, const struct sieve_node *node)
 	case SIEVE_WORD_MAILBOXEXISTS:
 	case SIEVE_WORD_METHOD:
 		return existence_run(run, node);
+	case SIEVE_WORD_ENVIRONMENT:
+		return sieve_environment_run(run, node);
+	case SIEVE_WORD_SPAMTEST:
+		return sieve_spamtest_run(run, node);
 	case SIEVE_WORD_DUPLICATE:
 		return sieve_duplicate_run(run, node);
 	default:

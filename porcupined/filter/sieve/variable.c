@@ -220,3 +220,12 @@ void sieve_flags_apply(struct sieve_run *run, const struct sieve_string *list, s
 		to = mempcpy(to, flag.at, flag.len);
 	}
 }
+
+void sieve_flags_restore(struct sieve_run *run, const struct sieve_action *action)
+{
+	sieve_flags_normalize(run, sieve_text(action->keywords ? action->keywords : ""));
+	for (size_t i = 0; i < KEEL_COUNT(system_flags); i++)
+		if (action->flags >> i & 1)
+			flags_add(run, sieve_text(system_flags[i]), SIEVE_EMPTY);
+	sieve_variable_set(run, SIEVE_FLAGS_VARIABLE, sieve_text_of(&run->scratch));
+}

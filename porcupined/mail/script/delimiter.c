@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Adapts the mailbox names in a script of a server whose hierarchy delimiter is a dot. */
+#include <ctype.h>
 #include <errno.h>
 #include <strings.h>
 
@@ -50,16 +51,35 @@ static const char *token_end(const char *at)
 	return at + (word ? word : 1);
 }
 
+/* Whether a mailbox is the first level of the name, or lies below that level. */
+static bool names_share_level(const struct keel_buffer *names, const char *name)
+{
+	const char *end = strchr(name, MAIL_DELIMITER);
+
+	for (size_t at = 0; end && at < names->len; at += strlen((const char *)names->data + at) + 1) {
+		const char *other = (const char *)names->data + at;
+		const size_t n = (size_t)(end - name);
+
+		if (!strncmp(other, name, n) && (!other[n] || other[n] == MAIL_DELIMITER))
+			return true;
+	}
+	return false;
+}
+
 /* name has the content of a quoted string. Returns the name to use instead, or NULL. */
 static const char *name_adapt(const struct keel_buffer *names, char *name)
 {
-	if (names_contain(names, name))
+	if (names_contain(names, name) || !strchr(name, '.') || strchr(name, MAIL_DELIMITER) || strstr(name, "${"))
+		return NULL;
+	if (*name == '.' || name[strlen(name) - 1] == '.' || strstr(name, ".."))
 		return NULL;
 	for (char *dot = name; (dot = strchr(dot, '.'));)
 		*dot = MAIL_DELIMITER;
-	if (!names_contain(names, name) && !strncasecmp(name, "INBOX/", 6))
-		name += 6;
-	return names_contain(names, name) ? name : NULL;
+	if (names_contain(names, name))
+		return name;
+	if (!strncasecmp(name, "INBOX/", 6))
+		return name + 6;
+	return names_share_level(names, name) ? name : NULL;
 }
 
 int script_delimiters_adapt(struct mail *mail, const struct store_account *account, const char *source,
@@ -69,7 +89,7 @@ int script_delimiters_adapt(struct mail *mail, const struct store_account *accou
 	struct mail_list list = {
 		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = name_append, .arg = &names
 	};
-	bool fileinto = false;
+	bool fileinto = false, exists = false;
 	int adapted = 0;
 
 	if (mail_list(mail, &list) != MAIL_DONE)
@@ -77,14 +97,19 @@ int script_delimiters_adapt(struct mail *mail, const struct store_account *accou
 	for (const char *at = source, *end; *at; at = end) {
 		char name[STORE_NAME_MAX] = "";
 		const char *replacement = NULL;
+		bool is_mailbox;
 		size_t len;
 
 		end = token_end(at);
 		len = (size_t)(end - at);
 		fileinto = *at != ';' && (fileinto || (len == 8 && !strncasecmp(at, "fileinto", len)));
 		/* The mailbox is the last argument. */
-		if (fileinto && *at == '"' && len > 2 && len < sizeof(name) && end[strspn(end, " \t\r\n")] == ';')
+		is_mailbox = exists || (fileinto && end[strspn(end, " \t\r\n")] == ';');
+		if (is_mailbox && *at == '"' && len > 2 && len < sizeof(name))
 			replacement = name_adapt(&names, memcpy(name, at + 1, len - 2));
+		/* The list of mailboxexists lasts until the next word or block. */
+		if (isalpha((unsigned char)*at) || *at == '{')
+			exists = len == 13 && !strncasecmp(at, "mailboxexists", len);
 		if (replacement)
 			keel_buffer_printf(out, "\"%s\"", replacement);
 		else

@@ -51,8 +51,8 @@ int script_remove(struct mail *mail, const struct store_account *account, const 
 int script_rename(struct mail *mail, const struct store_account *account, const char *name, const char *new_name);
 
 /*
- * Appends source to out. Where fileinto names a missing mailbox, "INBOX.A.B" or "A.B", and the account has "A/B", that
- * name takes its place. Returns the number of such names, or -errno.
+ * Appends source to out. Where fileinto or mailboxexists names a missing mailbox, "A/B" takes the place of "INBOX.A.B",
+ * and of "A.B" if the account has "A" or a mailbox below it. Returns the number of such names, or -errno.
  */
 int script_delimiters_adapt(struct mail *mail, const struct store_account *account, const char *source,
 			    struct keel_buffer *out);

@@ -7,7 +7,7 @@ MESSAGE = Message("anna@example.org", "me@example.org", (
 	b"Received: by b; 2 Jan 2025 12:00 +0000\r\nReceived: by a; 1 Jan 2024 12:00 +0000\r\n"
 	b"From: anna@example.org\r\nTo: undisclosed-recipients:;\r\nX-Address: a@b.example\r\n\r\nText\r\n"))
 REQUIRE = ('require ["comparator-i;ascii-numeric", "date", "enotify", "fileinto", "index", "regex", "relational",'
-	   '"variables", "copy", "imap4flags"];')
+	   '"variables", "copy", "imap4flags", "include", "environment"];')
 # A test and whether it holds, or commands and whether they cancel the implicit keep: here, and in Dovecot.
 DIFFERENCES = [
 	('string "a" "A"', True, False),
@@ -26,6 +26,12 @@ DIFFERENCES = [
 	('fileinto :copy "a"; fileinto "a";', True, False),
 	('if false { set set; }', "compile", False),
 	('addflag "v" "a" "b";', "compile", False),
+	# Agreements that the generators do not reach.
+	('allof (string :matches "abcdefghijkl" "???????????*", string "${10}${12}${32}" "jl")', True, True),
+	('string "${33}" ""', "compile", "compile"),
+	('allof (environment "phase" "during", not environment :contains "unknown" "")', True, True),
+	('include :optional "missing"; global "a"; set "a" "b"; if string "${global.a}" "b" { discard; }', True, True),
+	('return; discard;', False, False),
 ]
 
 

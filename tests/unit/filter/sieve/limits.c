@@ -25,7 +25,7 @@ START_TEST(counts_are_limited)
 		const char *error;
 	} limits[] = {
 		{ "", "fileinto \"#\";", "", SIEVE_ACTIONS_MAX, "32 actions" },
-		{ "", "fileinto :copy \"#\";", "", SIEVE_ACTIONS_MAX - 1, "32 actions" },
+		{ "", "fileinto :copy \"#\";", "", SIEVE_ACTIONS_MAX, "32 actions" },
 		{ "", "redirect \"#@b.example\";", "", SIEVE_REDIRECTS_MAX, "10 redirects" },
 		{ "", "set \"v#\" \"\";", "", 255, "255 variables" },
 		{ "if ", "not ", "true {}", 31, "tests are nested" },
@@ -36,7 +36,7 @@ START_TEST(counts_are_limited)
 
 	for (size_t i = 0; i < KEEL_COUNT(limits); i++) {
 		trial_run(text_repeat(&script, limits[i].head, limits[i].piece, limits[i].max, limits[i].tail));
-		ck_assert_msg(!trial.result, "%s", keel_buffer_text(&trial.text));
+		ck_assert_msg(!trial.result && !*trial.plan.skipped.text, "%s", keel_buffer_text(&trial.text));
 		assert_contains(trial_run(text_repeat(&script, limits[i].head, limits[i].piece, limits[i].max + 1,
 						      limits[i].tail)),
 				limits[i].error);
@@ -84,19 +84,41 @@ START_TEST(matching_is_charged)
 	TEXT(script);
 
 	trial.message = text_repeat(&message, "Subject: a\r\n\r\nearly ", "a", 1 << 20, " late c");
-	ck_assert(trial_holds("allof (body :contains \"early\", not body :contains \"late\")"));
+	ck_assert(trial_holds("allof (body :contains \"early\", body :raw :contains \"late\")"));
 	ck_assert(!trial_holds("body :matches \"*a*a*a*a*a*a*a*a*a*b\""));
 	ck_assert(!trial_holds("body :regex \"(viagra|casino) +[0-9]+\""));
-	ck_assert(!trial_holds(text_repeat(&script, "body :contains [", "\"word#\",", 50, "\"end\"]")));
-	assert_contains(trial_run("if body :regex \"a[ab]*[cd]\" {}"),
-			"run 1: the script exceeds the limit of 10000000 steps");
-	assert_contains(trial_run("if body :regex \"(a|aa)+[xy]\" {}"), "run 1: ");
-	assert_contains(trial_run(text_repeat(&script, "if body :matches \"*", "a?", 500, "b*\" {}")), "steps");
-	ck_assert_int_eq(trial.result, -EINVAL);
+	ck_assert(!trial_holds("body :regex [\"a[ab]*[cd]\", \"(a|aa)+[xy]\", \"a.*a.*lottery\"]"));
+	ck_assert(!trial_holds(text_repeat(&script, "body :contains [", "\"a word#\",", 5000, "\"end\"]")));
+	ck_assert_uint_lt(trial.plan.steps, 1 << 20);
+	ck_assert(trial_holds(text_repeat(&script, "body :regex \"", "word#|", 1500, "late\"")));
+	ck_assert_uint_lt(trial.plan.steps, 1 << 20);
 	trial.input.steps = 1000;
 	trial_run("if body :contains \"a\" {}");
 	ck_assert_int_eq(trial.result, -ETIME);
 	ck_assert_uint_eq(trial.plan.steps, 1000);
+}
+
+START_TEST(a_limit_skips_one_command)
+{
+	TEXT(message);
+	TEXT(script);
+	TEXT(slow);
+
+	trial.message = text_repeat(&message, "Subject: a\r\n\r\n", "a", 1 << 16, "");
+	text_repeat(&slow, "if not body :matches \"*", "a?", 500,
+		    "b*\" { fileinto \"no\"; } else { fileinto \"no\"; }");
+	assert_contains(trial_run(text_repeat(&script, "fileinto \"a\";\n", keel_buffer_text(&slow), 1,
+					      "if body :contains \"aa\" { fileinto \"b\"; }")),
+			"store a; store b; skipped 2: the script exceeds the limit of");
+	/* The skipped rule might have kept the message. */
+	assert_contains(trial_run(text_repeat(&script, "", keel_buffer_text(&slow), 1, "discard;")), "store; skipped");
+	trial_run(text_repeat(&script, "", keel_buffer_text(&slow), 1, "reject \"\";"));
+	ck_assert(trial.plan.n == 1 && trial.plan.actions[0].kind == SIEVE_STORE);
+	assert_contains(trial_run(text_repeat(&script, "", keel_buffer_text(&slow), 100, "fileinto \"b\";")),
+			"store; skipped");
+	ck_assert_uint_lt(trial.plan.steps, 3 * SIEVE_STEPS_MAX);
+	assert_contains(trial_run(text_repeat(&script, "", "redirect \"#@b.example\";", 11, "")),
+			"redirect 9@b.example; store; skipped");
 }
 
 /* A sender must not be able to make an ordinary script fail, and so bypass it. */
@@ -159,6 +181,7 @@ void limits_add(TCase *tests)
 	tcase_add_test(tests, scripts_are_limited);
 	tcase_add_test(tests, memory_is_limited);
 	tcase_add_test(tests, matching_is_charged);
+	tcase_add_test(tests, a_limit_skips_one_command);
 	tcase_add_test(tests, largest_headers_fit);
 	tcase_add_test(tests, unused_features_cost_nothing);
 	tcase_add_test(tests, callback_errors_end_the_run);

@@ -112,6 +112,8 @@ const char *trial_run(const char *source)
 	sieve_script_free(&script);
 	for (size_t i = 0; i < trial.plan.n; i++)
 		action_describe(&trial.text, &trial.plan.actions[i]);
+	if (!trial.result && *trial.plan.skipped.text)
+		keel_buffer_printf(&trial.text, "; skipped %u: %s", trial.plan.skipped.line, trial.plan.skipped.text);
 	return keel_buffer_text(&trial.text);
 }
 
@@ -122,7 +124,7 @@ bool trial_holds(const char *test)
 
 	keel_buffer_printf(&script, "if %s { discard; }", test);
 	outcome = trial_run(keel_buffer_text(&script));
-	ck_assert_msg(!trial.result, "%s: %s", test, outcome);
+	ck_assert_msg(!trial.result && !*trial.plan.skipped.text, "%s: %s", test, outcome);
 	return !strstr(outcome, "store");
 }
 
@@ -148,6 +150,7 @@ int main(void)
 	language_add(tests);
 	actions_add(tests);
 	limits_add(tests);
+	extensions_add(tests);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);

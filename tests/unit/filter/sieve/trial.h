@@ -21,7 +21,7 @@ extern struct trial {
 	struct keel_buffer text;
 } trial;
 
-/* Returns "store INBOX; redirect a@b", "compile 3: cause" or "run 3: cause". */
+/* Returns "store INBOX; redirect a@b", "store; skipped 3: cause", "compile 3: cause" or "run 3: cause". */
 const char *trial_run(const char *script);
 /* Returns whether a test holds. An error fails the test case. */
 bool trial_holds(const char *test);
@@ -37,5 +37,6 @@ const char *trial_compose(size_t action);
 void language_add(TCase *tests);
 void actions_add(TCase *tests);
 void limits_add(TCase *tests);
+void extensions_add(TCase *tests);
 
 #endif
