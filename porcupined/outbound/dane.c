@@ -171,6 +171,19 @@ static bool dane_lists_host(const struct dane *dane)
 	return false;
 }
 
+bool dane_domain_accepts_mail(const struct dane *dane)
+{
+	const struct ub_result *exchanges = dane->exchanges;
+
+	/* Without MX records the domain may be absent: some signers answer NODATA in place of NXDOMAIN. */
+	if (!exchanges || !exchanges->havedata)
+		return false;
+	for (size_t i = 0; exchanges->data[i]; i++)
+		if (exchange_is_host(exchanges->data[i], (size_t)exchanges->len[i], ""))
+			return false;
+	return true;
+}
+
 void dane_host_find(struct dane *dane, const char *host)
 {
 	ub_resolve_free(keel_take(dane->tlsa));

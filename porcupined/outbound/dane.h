@@ -31,6 +31,8 @@ struct dane {
 };
 
 void dane_domain_find(struct dane *dane);
+/* After dane_domain_find(): true if signed records prove that the domain exists and has no null MX. */
+bool dane_domain_accepts_mail(const struct dane *dane);
 void dane_host_find(struct dane *dane, const char *host);
 /* After DANE_AUTHENTICATE: a session whose handshake fails unless a record matches. NULL if out of memory. */
 SSL *dane_session_new(const struct dane *dane, SSL_CTX *context);

@@ -449,6 +449,17 @@ static void relay_host_checked(struct verification *verification, const char *re
 	give_up_server(r, "4.7.5", refusal);
 }
 
+static void relay_absence_checked(struct verification *verification, const char *refusal)
+{
+	struct relay *r = KEEL_CONTAINER_OF(verification, struct relay, verification);
+
+	if (refusal) {
+		r->trouble.outcome = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.7.5" };
+		snprintf(r->trouble.outcome.text, sizeof(r->trouble.outcome.text), "%s", refusal);
+	}
+	relay_fail(r);
+}
+
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
 {
 	struct relay *r = KEEL_CONTAINER_OF(hosts, struct relay, hosts);
@@ -466,20 +477,11 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 	/* what a server said tells more than that another one was not found */
 	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		r->trouble.outcome = hosts->trouble;
-	relay_fail(r);
-}
-
-static void relay_domain_checked(struct verification *verification, const char *refusal)
-{
-	struct relay *r = KEEL_CONTAINER_OF(verification, struct relay, verification);
-
-	if (!refusal) {
-		hosts_begin(&r->hosts, r->to->domain, relay_next_hop(r));
-		return;
-	}
-	r->trouble.outcome = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.7.5" };
-	snprintf(r->trouble.outcome.text, sizeof(r->trouble.outcome.text), "%s", refusal);
-	relay_fail(r);
+	/* The answer that denies the domain was not validated, and a bounce cannot be undone. */
+	if (!strcmp(hosts->trouble.status, "5.1.2") || !strcmp(hosts->trouble.status, "5.1.10"))
+		verification_check_absence(&r->verification, relay_absence_checked);
+	else
+		relay_fail(r);
 }
 
 void relay_start(struct outbound *o, struct destination *d)
@@ -512,7 +514,7 @@ void relay_start(struct outbound *o, struct destination *d)
 				   .is_peer = relay_is_peer,
 				   .arg = o->node->mail };
 	verification_init(&r->verification, o->verifier, &r->rules->queue, relay_next_hop(r) ? NULL : d->domain);
-	verification_check_domain(&r->verification, relay_domain_checked);
+	hosts_begin(&r->hosts, d->domain, relay_next_hop(r));
 }
 
 /* Has the server got some of a message, or all of it and not answered? */

@@ -13,6 +13,8 @@
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
+#define ABSENCE_FORGED "DANE: the resolver reports no mail service, but the domain's signed records do"
+
 struct verifier {
 	struct dnssec *dnssec;
 	struct sts *sts;
@@ -77,12 +79,21 @@ static void verification_dane_found(struct dane *dane, enum dane_result result)
 		verification_finish(v, dane->why);
 		return;
 	}
+	if (!*v->host) {
+		verification_finish(v, dane_domain_accepts_mail(dane) ? ABSENCE_FORGED : NULL);
+		return;
+	}
+	if (!v->domain_checked) {
+		v->domain_checked = true;
+		dane_host_find(dane, v->host);
+		return;
+	}
 	if (result == DANE_AUTHENTICATE)
 		v->demand = VERIFY_DANE;
 	else if (result == DANE_ENCRYPT)
 		v->demand = VERIFY_ENCRYPTED;
 	/* RFC 8461 2: MTA-STS must not override DANE. */
-	if (*v->host && v->uses_sts && v->demand != VERIFY_DANE)
+	if (v->uses_sts && v->demand != VERIFY_DANE)
 		sts_find(v->verifier->sts, dane->domain, &v->waiter);
 	else
 		verification_finish(v, NULL);
@@ -117,7 +128,7 @@ void verification_init(struct verification *v, struct verifier *verifier, const 
 	v->uses_sts = rules->mta_sts && !v->excepted;
 }
 
-void verification_check_domain(struct verification *v, void (*done)(struct verification *, const char *))
+void verification_check_absence(struct verification *v, void (*done)(struct verification *, const char *))
 {
 	keel_assert(!v->pending && !*v->host);
 	v->done = done;
@@ -136,7 +147,11 @@ void verification_check_host(struct verification *v, const char *host,
 	v->pending = true;
 	v->demand = VERIFY_NOTHING;
 	snprintf(v->host, sizeof(v->host), "%s", host);
-	dane_host_find(&v->dane, host);
+	v->domain_checked |= !v->uses_dane;
+	if (v->domain_checked)
+		dane_host_find(&v->dane, host);
+	else
+		dane_domain_find(&v->dane);
 }
 
 void verification_exit(struct verification *v)

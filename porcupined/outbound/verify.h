@@ -28,7 +28,8 @@ struct verification {
 	enum verify_demand demand; /* for the last host */
 	bool enabled;              /* queue.dane or queue.mta_sts is set */
 	bool excepted, uses_dane, uses_sts;
-	bool pending; /* done is still to come */
+	bool pending;        /* done is still to come */
+	bool domain_checked; /* the MX records have been validated, or need no validation */
 	char host[256];
 };
 
@@ -40,8 +41,13 @@ void verifier_free(struct verifier **verifier);
 /* domain: borrowed until the exit; NULL for a fixed next hop, to which neither DANE nor MTA-STS applies. */
 void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
 		       const char *domain);
-/* The domain first, then each host before a connection. done runs once, perhaps before the call returns. */
-void verification_check_domain(struct verification *v, void (*done)(struct verification *, const char *));
+/*
+ * Both checks follow an answer of the resolver: one that is down must not be taken for one without DNSSEC.
+ * done runs once, perhaps before the call returns.
+ */
+/* Before a bounce because the domain does not exist or has a null MX. */
+void verification_check_absence(struct verification *v, void (*done)(struct verification *, const char *));
+/* Before each connection. */
 void verification_check_host(struct verification *v, const char *host,
 			     void (*done)(struct verification *, const char *));
 /* Cancels a pending check. */
