@@ -12,6 +12,7 @@
 #include "porcupined/outbound/queues.h"
 #include "porcupined/outbound/signing.h"
 #include "porcupined/outbound/verify.h"
+#include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -136,6 +137,9 @@ static void run_rules(struct keel_post *post)
 		SSL_CTX_free(n->o->tls_verified);
 		n->o->tls_verified = verified;
 	}
+	/* No further check of the root's keys would end the alert. */
+	if (!n->rules->queue.dane)
+		keel_gauge_set(&node_metric.dane_unavailable, 0);
 	holds_review(n->o, n->rules);
 	rules_put(&n->o->rules);
 	n->o->rules = n->rules;
