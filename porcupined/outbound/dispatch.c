@@ -429,10 +429,12 @@ static bool wants_relay(struct outbound *o, struct destination *d)
 {
 	const struct item *item = destination_next_routed(o, d);
 	const unsigned connections = o->rules->queue.connections;
+	/* A backup server that hangs must not stall the mail that the best server would accept. */
+	const unsigned relays = d->slow_until ? d->relays : d->relays - d->detours;
 
 	if (item && item->message.flags & QUEUE_BULK && o->relays_n >= connections - connections / BULK_SHARE)
 		return false;
-	return item && d->due_n > d->relays * BEHIND_ONE && d->relays < d->most &&
+	return item && d->due_n > relays * BEHIND_ONE && relays < d->most &&
 	       d->relays < o->rules->queue.connections_per_domain;
 }
 
@@ -539,11 +541,12 @@ void dispatch_fail(struct outbound *o, struct destination *d, const struct attem
 {
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
+	const unsigned relays = d->relays - d->detours;
 	size_t n;
 
-	if (!d->slow_until || d->most >= d->relays)
-		d->most = d->relays > 1 ? d->relays - 1 : 1;
-	if (d->relays > 1)
+	if (!d->slow_until || d->most >= relays)
+		d->most = relays > 1 ? relays - 1 : 1;
+	if (relays > 1)
 		return;
 	d->broken = 0;
 	for (size_t i = 0; i < SMTP_CLIENT_RECIPIENTS; i++)

@@ -72,6 +72,7 @@ struct destination {
 	unsigned relays;     /* or running jobs */
 	unsigned most;       /* connections that make sense: see dispatch_served() */
 	unsigned leaving;    /* relays that are ending because they exceed most */
+	unsigned detours;    /* relays that carry a deferred message to further servers, and take no other mail */
 	uint64_t slow_until; /* monotonic seconds until which most does not grow; 0 = it may */
 	unsigned broken;     /* messages in a row at which all servers went away */
 	/* With the domain, it is the key. "": no route. */

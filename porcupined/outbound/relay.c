@@ -61,6 +61,7 @@ static void end(struct relay *r)
 		r->next->previous = r->previous;
 	r->to->relays--;
 	r->to->leaving -= r->leaving;
+	r->to->detours -= r->deferring_servers > 0;
 	o->relays_n--;
 	keel_gauge_add(&node_metric.relays, -1);
 	verification_exit(&r->verification);
@@ -125,7 +126,7 @@ static void relay_fail(struct relay *r)
 {
 	const bool message_suspect = r->n && !r->throttled;
 	/* Some servers answer 421 to one connection too many: the other connections then take the message. */
-	const bool surplus = r->throttled && r->to->relays > 1;
+	const bool surplus = r->throttled && r->to->relays - r->to->detours > 1;
 
 	/* A server has answered for this message, so the domain is not down. */
 	if (r->deferring_servers) {

@@ -72,8 +72,11 @@ static void relay_move_on(struct relay *r)
 		r->deferrals[i] = (struct relay_deferral){ r->items[i]->number, r->outcomes[i] };
 	r->deferrals_n = r->n;
 	strcpy(r->deferred_by, r->hosts.name);
+	if (!r->deferring_servers)
+		r->to->detours++;
 	r->deferring_servers++;
 	r->moving = true;
+	dispatch_soon(r->o);
 }
 
 /*

@@ -57,8 +57,8 @@ static void attempt_decode(json_t *value, const char *node, struct admin_attempt
 
 bool queue_peers_answer(const char *question, struct keel_buffer *answer)
 {
-	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
-	KEEL_AUTO_FREE char *text = NULL;
+	struct admin_attempt *rows = NULL;
+	char *text;
 	json_auto_t *entries = NULL;
 	json_auto_t *list = NULL;
 	size_t n;
@@ -80,9 +80,11 @@ bool queue_peers_answer(const char *question, struct keel_buffer *answer)
 	list = json_array();
 	for (size_t i = 0; i < n; i++)
 		json_array_append_new(list, attempt_encode(&rows[i]));
+	free(rows);
 	text = json_dumps(list, JSON_COMPACT);
 	if (text)
 		keel_buffer_puts(answer, text);
+	free(text);
 	return true;
 }
 
