@@ -12,7 +12,7 @@
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
-#include "porcupined/node/smarthost.h"
+#include "porcupined/node/queue_settings.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
@@ -335,46 +335,6 @@ static int sendmail_check(char *const *list, struct keel_buffer *error)
 	return check_endpoints("sendmail.listen", list, error);
 }
 
-static int check_smarthost(const char *text, struct keel_buffer *error)
-{
-	struct smarthost smarthost;
-
-	if (!*text || smarthost_parse(text, &smarthost))
-		return 0;
-	keel_buffer_printf(error, "queue.smarthost: \"%s\" is not HOST:PORT, [HOST]:PORT or [HOST]", text);
-	return -EINVAL;
-}
-
-/* ADDRESS, or as an endpoint. */
-static int tls_exceptions_check(char *const *list, struct keel_buffer *error)
-{
-	char domain[256];
-
-	for (size_t i = 0; list && list[i]; i++) {
-		if (!address_domain(list[i], domain))
-			continue;
-		keel_buffer_printf(error, "queue.tls_exceptions: \"%s\" is not a domain", list[i]);
-		return -EINVAL;
-	}
-	return 0;
-}
-
-static int check_servers(char *const *list, struct keel_buffer *error)
-{
-	struct keel_endpoint endpoint;
-	char text[128];
-
-	for (size_t i = 0; list && list[i]; i++) {
-		snprintf(text, sizeof(text), strchr(list[i], ':') ? "[%s]:53" : "%s:53", list[i]);
-		if (strncmp(list[i], "unix:", 5) &&
-		    (!keel_endpoint_parse(text, &endpoint) || !keel_endpoint_parse(list[i], &endpoint)))
-			continue;
-		keel_buffer_printf(error, "queue.dns: \"%s\" is not ADDRESS or ADDRESS:PORT", list[i]);
-		return -EINVAL;
-	}
-	return 0;
-}
-
 static int check_mailboxes(char *const *list, struct keel_buffer *error)
 {
 	struct store_mailbox_names limits;
@@ -592,10 +552,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_puts(error, "tls.certificate, tls.key: set both or neither");
 		return -EINVAL;
 	}
-	if (clients_check(s, error) || check_cluster(s, error) || check_smarthost(s->smarthost, error) ||
-	    check_servers(s->queue_dns, error) || dashboard_check(s, error) || unsubscribe_check(s, error))
-		return -EINVAL;
-	if (tls_exceptions_check(s->queue_tls_exceptions, error))
+	if (clients_check(s, error) || check_cluster(s, error) || queue_settings_check(s, error) ||
+	    dashboard_check(s, error) || unsubscribe_check(s, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");

@@ -98,6 +98,7 @@ static const struct {
 	{ "queue: { dns = [\"127.0.0.1\", \"127.0.0.1:53\", \"::1\", \"[::1]:53\", \"dns.example\"]; };",
 	  "queue.dns: \"dns.example\" is not" },
 	{ "queue: { dns = \"unix:/x\"; };", "queue.dns: \"unix:/x\" is not" },
+	{ "queue.tls_exceptions = [ \"a b\" ];", "queue.tls_exceptions: \"a b\" is not a domain" },
 	{ "limits: { recipients = 99; };", "limits.recipients" },
 	{ "smtp: { listen = 25; };", "smtp.listen" },
 };
