@@ -61,6 +61,8 @@ void configuration_report(struct node *node)
 	json_auto_t *milters = milter_watch_failures();
 
 	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL, milters);
+	/* Other nodes fetch the report only if its announced digest differs from theirs. */
+	cluster_options_tune(node);
 }
 
 static void configuration_publish(struct node *node)
@@ -68,7 +70,6 @@ static void configuration_publish(struct node *node)
 	if (problem.len)
 		keel_log(KEEL_LOG_ERROR, "stored settings", "why", keel_buffer_text(&problem), NULL);
 	configuration_report(node);
-	cluster_options_tune(node);
 }
 
 /* Takes over 'next'. */

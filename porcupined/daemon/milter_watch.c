@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
@@ -57,6 +58,16 @@ static void *probe_run(void *arg)
 	return NULL;
 }
 
+static bool findings_equal(const struct findings *a, const struct findings *b)
+{
+	if (a->n != b->n)
+		return false;
+	for (unsigned i = 0; i < a->n; i++)
+		if (strcmp(a->failures[i], b->failures[i]) != 0)
+			return false;
+	return !a->n || a->defers == b->defers;
+}
+
 static void findings_collect(void)
 {
 	if (probe.running)
@@ -65,7 +76,7 @@ static void findings_collect(void)
 		keel_log(KEEL_LOG_ERROR, "milter is down", "why", probe.findings.failures[i], NULL);
 	if (known.n && !probe.findings.n)
 		keel_log(KEEL_LOG_NOTICE, "all milters answer again", NULL);
-	report_due |= known.n || probe.findings.n;
+	report_due |= !findings_equal(&known, &probe.findings);
 	known = probe.findings;
 	keel_gauge_set(&node_metric.milters_down, known.n);
 }
