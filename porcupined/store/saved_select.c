@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/message/use.h"
 #include "porcupined/store/filing.h"
 #include "porcupined/store/merge.h"
 #include "porcupined/store/saved_state.h"
@@ -104,13 +105,13 @@ static bool handover_has_arrived(const struct saved_rows *rows, uint16_t source,
 	return true;
 }
 
-/* As in a merge, the message goes to the end of INBOX, whatever its filing. */
+/* The message keeps its filing, and stays at the end of INBOX, until arrivals_file(). */
 static int arrival_add(struct selection *selection, const struct store_saved_message *waiting, size_t part,
 		       const struct store_id *account, struct keel_buffer *arrivals)
 {
 	struct store_saved_message message = *waiting;
 	const char *text = waiting->delivered_to + MERGE_LABEL_LENGTH;
-	const size_t len = (size_t)(strchrnul(text, FILING_SEPARATOR) - text);
+	const size_t len = strlen(text);
 	char *recipient = keel_arena_zeroed(&selection->arena, len + 1, 1);
 
 	if (!recipient)
@@ -146,6 +147,65 @@ static int arrivals_collect(struct selection *selection, const struct record *ac
 	return r;
 }
 
+static const struct store_saved_mailbox *mailbox_find_use(const struct store_saved_account *account, uint32_t use)
+{
+	const struct store_saved_mailbox *best = NULL;
+	uint64_t top = 0, score;
+
+	for (size_t i = 0; i < account->n_mailboxes; i++) {
+		const struct store_saved_mailbox *mailbox = &account->mailboxes[i];
+		const struct message_use_claim claim = { mailbox->name, mailbox->uses, mailbox->uidvalidity,
+							 .had_mail = mailbox->uidnext > 1 };
+
+		if (!(message_use_score(&claim, &score) & use))
+			continue;
+		if (best && score <= top)
+			continue;
+		best = mailbox;
+		top = score;
+	}
+	return best;
+}
+
+/* Returns INBOX if the backup lacks the mailbox. */
+static const struct store_saved_mailbox *mailbox_choose(const struct store_saved_account *account,
+							const struct filing *filing)
+{
+	const struct record_text *name = &filing->mailbox;
+
+	for (uint32_t uses = filing->uses; uses; uses &= uses - 1) {
+		const struct store_saved_mailbox *mailbox = mailbox_find_use(account, uses & -uses);
+
+		if (mailbox)
+			return mailbox;
+	}
+	for (size_t i = 0; name->len && i < account->n_mailboxes; i++) {
+		const struct store_saved_mailbox *mailbox = &account->mailboxes[i];
+
+		if (strlen(mailbox->name) == name->len && !memcmp(mailbox->name, name->at, name->len))
+			return mailbox;
+	}
+	return account->mailboxes;
+}
+
+static void arrivals_file(struct store_saved_account *account)
+{
+	for (size_t i = 0; i < account->n_messages; i++) {
+		struct store_saved_message *message = &account->messages[i];
+		char *recipient = (char *)message->delivered_to;
+		struct record_text text;
+		struct filing filing;
+
+		if (message->entry.lsn < ARRIVAL_LSN)
+			continue;
+		text = (struct record_text){ recipient, (uint16_t)strlen(recipient) };
+		filing = filing_take(&text);
+		message->entry.mailbox = mailbox_choose(account, &filing)->id;
+		recipient[text.len] = '\0'; /* in the copy that arrival_add() has made */
+	}
+	saved_account_arrange(account);
+}
+
 /* ---- accounts ---- */
 
 static bool selection_wants(const struct selection *selection, const struct footer_row *row, size_t n)
@@ -175,6 +235,8 @@ static int selection_add(struct selection *selection, const struct record *recor
 		r = saved_account_build(&account, &record->account, &selection->rows, &arrivals);
 	if (r || (!*account.account.address && !selection->query->queue))
 		return r;
+	if (arrivals.len)
+		arrivals_file(&account);
 	for (size_t i = 0; i < account.n_messages; i++) {
 		struct store_saved_message *message = &account.messages[i];
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "porcupined/store/handover.h"
+#include "porcupined/store/saved.h"
 #include "porcupined/store/split.h"
 #include "porcupined/store/state.h"
 #include "porcupined/admin/transfer/backup.h"
@@ -266,6 +267,48 @@ START_TEST(waiting_mail_is_filed)
 }
 END_TEST
 
+static int account_describe(const struct store_saved_account *account, void *out)
+{
+	for (size_t i = 0; i < account->n_messages; i++)
+		ck_assert_str_eq(account->messages[i].delivered_to, bert.address);
+	for (size_t i = 0; i < account->n_mailboxes; i++)
+		keel_buffer_printf(out, "%s:%zu ", account->mailboxes[i].name, account->mailboxes[i].n);
+	return 0;
+}
+
+/* As the restore of single accounts reads it. */
+START_TEST(waiting_mail_is_selected_with_its_mailbox)
+{
+	const struct store_filing spam = { "Spam", .uses = 1 << 2, .create = true };
+	const struct store_saved_query query = { { AT, STORE_BUCKETS - 1 }, bert.address };
+	const struct store_delivery delivery = { .account = bert.id,
+						 .bucket = bert.bucket,
+						 .size = 1,
+						 .return_path = SENDER,
+						 .delivered_to = bert.address,
+						 .filing = &spam };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer got = { 0 };
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	struct backup_reader reader;
+	struct store_body *body;
+	struct store_txn *txn;
+
+	keel_files_init(&files, directory, KEEL_FILES_READ, -1);
+	ck_assert(!store_body_new(high.store, &body) && !store_body_append(body, "x", 1));
+	ck_assert(!store_txn_new(high.store, &txn) && !store_txn_deliver(txn, &body, &delivery, 1));
+	ck_assert_int_eq(store_commit_wait(high.store, &txn), 0);
+	waiting_add((struct store_filing){ "Junk", .uses = spam.uses, .create = true });
+	waiting_add((struct store_filing){ "Spam" });
+	waiting_add((struct store_filing){ "Missing" });
+	ck_assert_int_eq(backup(), 0);
+	job = (struct backup_job){ .files = &files };
+	ck_assert_int_eq(backup_reader_init(&reader, &job, &error), 0);
+	ck_assert_int_eq(store_saved_each_account(reader.saved, &query, account_describe, &got), 0);
+	ck_assert_str_eq(keel_buffer_text(&got), "INBOX:2 Spam:3 ");
+	backup_reader_exit(&reader);
+}
+END_TEST
+
 START_TEST(damage_needs_force)
 {
 	char pattern[PATH_MAX + 32];
@@ -305,6 +348,7 @@ int main(void)
 	tcase_set_timeout(t, 300);
 	tcase_add_loop_test(t, shards_merge, 0, 2);
 	tcase_add_test(t, waiting_mail_is_filed);
+	tcase_add_test(t, waiting_mail_is_selected_with_its_mailbox);
 	tcase_add_loop_test(t, damage_needs_force, 0, 2);
 	tcase_add_test(t, one_shard_is_no_backup);
 	suite_add_tcase(s, t);
