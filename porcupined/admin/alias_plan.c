@@ -215,6 +215,12 @@ static int rule_parse(struct plan *plan, struct rule *rule)
 		ret = admin_say(plan->error, -EINVAL, "%s: the name of an alias has no +extension", text);
 	if (!ret)
 		ret = plan_require_local(plan, strrchr(rule->name, '@') + 1);
+	/* A catch-all would receive the mail of all users who have not moved yet. */
+	if (!ret && name_is_catch_all(rule->name) && plan_routes(plan, rule->name))
+		ret = admin_say(plan->error, -EEXIST,
+				"%s routes the domain's unknown users: remove the route first (porcupinectl route "
+				"remove %s)",
+				rule->name, rule->name + strlen(MAIL_ALIAS_ANY));
 	if (!ret)
 		ret = rule_parse_targets(plan, rule);
 	if (ret)

@@ -125,6 +125,9 @@ static int expansion_add_routed(struct expansion *e, const char *local_part, siz
 {
 	char address[2 * ADDRESS_MAX];
 
+	/* The other server trusts this site, and would relay "user%elsewhere" for any client. */
+	if (strcspn(local_part, "%!@") < len)
+		return -ENOENT;
 	if (snprintf(address, sizeof(address), "%.*s@%s", (int)len, local_part, domain) >= (int)sizeof(address))
 		return -ENOENT;
 	return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD, .flags = MAIL_TARGET_ROUTED },

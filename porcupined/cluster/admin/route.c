@@ -249,7 +249,7 @@ static void warning_add(json_t *warnings, json_t *text)
 	json_array_append_new(warnings, json_pack("{s:o}", "text", text));
 }
 
-/* The alias commands can remove or replace the catch-all. */
+/* The alias commands can remove the catch-all. */
 static void catch_alls_warn(struct mail *mail, json_t *rows, json_t *warnings)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
