@@ -5,8 +5,7 @@
 #include <event2/bufferevent.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "tools/lib/keel/cleanup.h"
+#include <unistd.h>
 
 const char *relay_next_hop(const struct relay *r)
 {
@@ -62,8 +61,7 @@ static int socket_bind(int fd, const struct route *route, const struct resolver_
 
 bool relay_bind(struct relay *r, char *why, size_t size)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	int ret;
+	int fd, ret;
 
 	if (!r->route || !r->route->n_sources)
 		return true;
@@ -71,10 +69,10 @@ bool relay_bind(struct relay *r, char *why, size_t size)
 	ret = fd < 0 ? -errno : socket_bind(fd, r->route, &r->address);
 	if (!ret && bufferevent_setfd(r->bev, fd))
 		ret = -ENOMEM;
-	if (!ret) {
-		fd = -1;
+	if (!ret)
 		return true;
-	}
+	if (fd >= 0)
+		close(fd);
 	if (ret == -EADDRNOTAVAIL)
 		snprintf(why, size, "%.100s has none of the route's source addresses: see porcupinectl route list",
 			 r->rules->hostname);
