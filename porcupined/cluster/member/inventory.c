@@ -38,6 +38,11 @@ static void holding_fill(struct cluster_holding *holding, struct member_group *g
 	if (!state->snapshot_index)
 		return;
 	shard_status(group->shard, &status);
+	/* The journal adopts a first copy before its store is open. Without buckets it would look like a split. */
+	if (group->id != CLUSTER_ROOT_GROUP && !group->store) {
+		holding->flags = CLUSTER_HOLDING_BUSY;
+		return;
+	}
 	holding->flags = CLUSTER_HOLDING_STATE | (group->damaged ? CLUSTER_HOLDING_DAMAGED : 0);
 	holding->last_index = state->last;
 	holding->last_term = journal_entry_peek(log, state->last, &entry) ? entry.term : state->snapshot_term;
