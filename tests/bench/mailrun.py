@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What cluster-bench and filter share: runs of mailload, counted instructions, and the table."""
+"""What the benchmarks of mail share: runs of mailload, counted instructions, and the table."""
 import contextlib
 import json
 import os
@@ -65,14 +65,19 @@ def cluster_open(work, size=3, settings=SETTINGS, namespaces=False):
 		yield cluster
 
 
+def cluster_count(cluster, group):
+	"""Makes the nodes start in the control group."""
+	for node in cluster.nodes if group.path else ():
+		node.wrapper = ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', group.path]
+
+
 @contextlib.contextmanager
 def counted_cluster_open(work, accounts, size=3):
 	"""Yields the nodes, and the Server that counts their CPU. One node stays a lone node."""
 	group = mailserver.Group("cluster")
 	try:
 		with cluster_open(work, size, SETTINGS if size > 1 else {**SETTINGS, **LONE}) as cluster:
-			for node in cluster.nodes if group.path else ():
-				node.wrapper = ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', group.path]
+			cluster_count(cluster, group)
 			if size > 1:
 				cluster.form()
 			else:
