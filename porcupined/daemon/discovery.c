@@ -139,6 +139,13 @@ struct dns_question {
 	const struct node *node;
 };
 
+/* Takes over the question. */
+static void dns_ask(struct dns_question *question)
+{
+	if (mail_resolve(question->node->mail, &question->domain) != MAIL_PENDING)
+		question->domain.call.done(&question->domain.call);
+}
+
 static void dns_answer(struct mail_call *resolved)
 {
 	KEEL_AUTO_FREE struct dns_question *question = KEEL_CONTAINER_OF(resolved, struct dns_question, domain.call);
@@ -149,6 +156,12 @@ static void dns_answer(struct mail_call *resolved)
 	if (resolved->error || question->node->stopping) {
 		keel_control_fail(question->call, "domain %s: %s", domain,
 				  strerror(resolved->error ? -resolved->error : ECANCELED));
+		return;
+	}
+	/* Another node may have added it a moment ago. Only this case needs a majority. */
+	if (!question->domain.local && resolved->synced) {
+		*resolved = (struct mail_call){ .box = question->node->box, .done = dns_answer };
+		dns_ask(keel_take(question));
 		return;
 	}
 	if (!question->domain.local) {
@@ -181,6 +194,5 @@ void discovery_dns_run(struct keel_control_call *call, json_t *request, void *ar
 		return;
 	}
 	*question = (struct dns_question){ domain, call, node };
-	if (mail_resolve(node->mail, &question->domain) != MAIL_PENDING)
-		dns_answer(&question->domain.call);
+	dns_ask(question);
 }
