@@ -93,8 +93,8 @@ struct envelope_queued envelope_queued_init(const struct envelope *e, const stru
 					  .entry = message->entry };
 
 	queued.flags |= (message->spam ? QUEUE_SPAM : 0) | (message->held ? QUEUE_HELD : 0);
-	queued.flags |= (uint32_t)target_notify(message, target) << QUEUE_NOTIFY_SHIFT | (uint32_t)message->ret
-												 << QUEUE_RET_SHIFT;
+	queued.flags |= (uint32_t)target_notify(message, target) << QUEUE_NOTIFY_SHIFT;
+	queued.flags |= (uint32_t)message->ret << QUEUE_RET_SHIFT;
 	queued.entry.orcpt = envelope_text(e, target->orcpt);
 	queued.entry.fields = envelope_text(e, target->fields);
 	return queued;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The mail that a script sends: redirects, replies, notifications and reports. */
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,23 +12,40 @@
 #include "porcupined/delivery/author.h"
 #include "porcupined/delivery/filter_owner.h"
 #include "porcupined/filter/dkim/dkim.h"
+#include "porcupined/mail/resolve.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 #define SECRET_ATTEMPTS_MAX 3
 #define NOTIFY_MASK (15u << QUEUE_NOTIFY_SHIFT)
 
 /* ---- addresses ---- */
 
+/* Takes a canonical domain. Returns 0 if it is local, -ENOENT if not, or -errno. */
+static int domain_find(struct mail *mail, const char *domain)
+{
+	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
+
+	snprintf(resolve.address, sizeof(resolve.address), "%s", domain);
+	if (mail_resolve(mail, &resolve) != MAIL_DONE)
+		return resolve.call.error;
+	return resolve.local ? 0 : -ENOENT;
+}
+
 /* Returns 1, 0 or -errno. */
 static int domain_is_local(const struct owner *owner, const char *address)
 {
 	const char *at = strrchr(address, '@');
-	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
+	char domain[256];
+	int ret;
 
-	if (!at || address_domain(at + 1, resolve.address))
+	if (!at || address_domain(at + 1, domain))
 		return 0;
-	return mail_resolve(owner->filter->node->mail, &resolve) == MAIL_DONE ? resolve.local : resolve.call.error;
+	ret = domain_find(owner->filter->node->mail, domain);
+	if (ret == -ENOENT)
+		return 0;
+	return ret ? ret : 1;
 }
 
 /* Addresses from scripts may hold any part of a message. This also refuses address literals. */
@@ -110,9 +128,23 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 
 /* ---- redirects ---- */
 
-/* Fills queue->hash, and creates the secret for the first redirect. */
-static int secret_get(struct mail *mail, struct store_account *queue)
+/* The directory as the rewriting of a sender sees it, by calls that block. */
+struct directory {
+	struct resolve_source source;
+	struct mail *mail;
+};
+
+static int directory_domain(struct resolve_source *source, const char *name)
 {
+	return domain_find(KEEL_CONTAINER_OF(source, struct directory, source)->mail, name);
+}
+
+/* Reads the account with the SRS secret. The first redirect creates the secret, as the first forwarding alias does. */
+static int directory_queue(struct resolve_source *source, const char *name, struct store_account *queue)
+{
+	struct mail *mail = KEEL_CONTAINER_OF(source, struct directory, source)->mail;
+
+	assert(!strcmp(name, QUEUE_ADDRESS));
 	for (unsigned i = 0; i < SECRET_ATTEMPTS_MAX; i++) {
 		struct mail_edit edit = { MAIL_EDIT_ACCOUNT,
 					  { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
@@ -142,19 +174,14 @@ static int secret_get(struct mail *mail, struct store_account *queue)
 static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
-	const char *sender = owner->input.sender;
-	struct store_account queue;
-	int ret = strchr(sender, '@') ? domain_is_local(owner, sender) : 1;
+	struct directory directory = { { .account = directory_queue, .domain = directory_domain },
+				       owner->filter->node->mail };
+	const int ret = resolve_sender_rewrite(&directory.source, owner->input.sender,
+					       strrchr(owner->account.address, '@') + 1, &rewritten);
 
-	if (ret)
-		return ret < 0 ? ret : 0;
-	ret = secret_get(owner->filter->node->mail, &queue);
-	if (!ret)
-		ret = srs_forward(queue.hash, owner->input.now, sender, strrchr(owner->account.address, '@') + 1,
-				  &rewritten);
-	if (!ret)
-		ret = keel_buffer_putc(&rewritten, '\0');
-	return ret ? ret : envelope_address_quote(out, (const char *)rewritten.data, true);
+	if (ret || !rewritten.len)
+		return ret;
+	return envelope_address_quote(out, (const char *)rewritten.data, true);
 }
 
 int owner_redirect(struct owner *owner, const struct sieve_action *action)

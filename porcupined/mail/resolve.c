@@ -253,10 +253,10 @@ static int expansion_run_catch_all(struct expansion *e, const char *at, const ch
 	return -ENOENT;
 }
 
-static int sender_rewrite(struct resolve_source *source, const struct mail_resolve *request, const char *domain)
+int resolve_sender_rewrite(struct resolve_source *source, const char *sender, const char *domain,
+			   struct keel_buffer *out)
 {
-	const char *at = strrchr(request->sender, '@');
-	struct mail_targets *targets = request->targets;
+	const char *at = strrchr(sender, '@');
 	struct store_account queue;
 	char origin[256];
 	int ret;
@@ -269,9 +269,19 @@ static int sender_rewrite(struct resolve_source *source, const struct mail_resol
 	ret = secret_find(source, &queue);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
-	targets->srs_sender = targets->texts.len;
-	ret = srs_forward(queue.hash, (uint64_t)time(NULL), request->sender, domain, &targets->texts);
-	return ret ? ret : keel_buffer_putc(&targets->texts, '\0');
+	ret = srs_forward(queue.hash, (uint64_t)time(NULL), sender, domain, out);
+	return ret ? ret : keel_buffer_putc(out, '\0');
+}
+
+static int sender_rewrite(struct resolve_source *source, const struct mail_resolve *request, const char *domain)
+{
+	struct mail_targets *targets = request->targets;
+	const size_t start = targets->texts.len;
+	const int ret = resolve_sender_rewrite(source, request->sender, domain, &targets->texts);
+
+	if (targets->texts.len > start)
+		targets->srs_sender = start;
+	return ret;
 }
 
 static void request_clear(struct mail_resolve *request)

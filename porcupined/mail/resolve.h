@@ -24,5 +24,11 @@ struct resolve_source {
  */
 int resolve_run(struct resolve_source *source, struct mail_resolve *request);
 int resolve_at_store(struct store *store, struct mail_resolve *request);
+/*
+ * Appends the SRS address in domain, and a NUL, for a forwarded copy of the sender's mail; or nothing if the copy keeps
+ * its sender. Uses only source->domain and source->account. Returns 0 or -errno.
+ */
+int resolve_sender_rewrite(struct resolve_source *source, const char *sender, const char *domain,
+			   struct keel_buffer *out);
 
 #endif

@@ -176,9 +176,10 @@ static void take_message(struct relay *r)
 }
 
 /* Octets that go out: an entry's size counts the fields that its reader would see in front. */
-static uint64_t size_of(const struct item *item, size_t added)
+static uint64_t size_of(const struct item *item, const struct signing_job *signing)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
+	const uint64_t added = signing->front.len + (uint64_t)signing->growth;
 
 	message_front_append(&front, item->sender, item->recipient);
 	return item->message.size > front.len ? item->message.size - front.len + added : 0;
@@ -224,7 +225,7 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 	}
 	mail.sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
 	mail.n = r->n;
-	mail.size = size_of(first, r->reader->signing.front.len);
+	mail.size = size_of(first, &r->reader->signing);
 	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT && !r->reader->signing.seven_bit;
 	mail.utf8 = first->message.flags & QUEUE_UTF8;
 	smtp_client_mail(r->client, &mail, out);

@@ -28,6 +28,7 @@ struct digest {
 	pthread_mutex_t lock; /* held while the message is read */
 	bool ready;
 	struct dkim_digest value;
+	int64_t growth; /* see struct signing_job */
 };
 
 struct signing {
@@ -87,7 +88,7 @@ static void digest_put(struct signing *signing, struct digest *digest)
 	pthread_mutex_unlock(&signing->lock);
 }
 
-static int digest_compute(const struct signing_job *job, struct dkim_digest *digest)
+static int digest_compute(const struct signing_job *job, struct digest *digest)
 {
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = { .account = job->queue, .mailbox = job->message.mailbox, .lsn = job->message.lsn };
@@ -95,7 +96,8 @@ static int digest_compute(const struct signing_job *job, struct dkim_digest *dig
 	KEEL_CLEANUP(wire_exit) struct wire wire = { 0 };
 	int ret = dkim_reader_init(&reader);
 
-	keel_buffer_free(&digest->fields);
+	keel_buffer_free(&digest->value.fields);
+	digest->growth = 0;
 	if (!ret)
 		ret = wire_init(&wire, job->seven_bit);
 	if (ret)
@@ -108,9 +110,10 @@ static int digest_compute(const struct signing_job *job, struct dkim_digest *dig
 		ret = wire_feed(&wire, read.data, read.len);
 		if (!ret && wire.out.len)
 			dkim_reader_feed(&reader, wire.out.data, wire.out.len);
+		digest->growth += (int64_t)wire.out.len - (int64_t)read.len;
 	} while (!ret && read.len);
 	keel_count(&node_metric.dkim_hashed);
-	return ret ? ret : dkim_reader_finish(&reader, digest);
+	return ret ? ret : dkim_reader_finish(&reader, &digest->value);
 }
 
 /* ---- on a worker ---- */
@@ -126,9 +129,10 @@ static int signatures_prepend(struct signing_job *job, const struct dkim_signer 
 		return -ENOMEM;
 	pthread_mutex_lock(&digest->lock);
 	if (!digest->ready) {
-		ret = digest_compute(job, &digest->value);
+		ret = digest_compute(job, digest);
 		digest->ready = !ret;
 	}
+	job->growth = digest->growth;
 	pthread_mutex_unlock(&digest->lock);
 	request.digest = &digest->value;
 	for (int i = 0; !ret && i < n; i++)

@@ -9,6 +9,7 @@
 struct signing_job {
 	struct keel_buffer front; /* the result; the caller frees it */
 	bool seven_bit;           /* set by the caller: the message is sent converted, see wire.h */
+	int64_t growth;           /* bytes that folding and conversion add; known only for a signed message */
 	int error;
 	const char *why; /* with error, if the keys are its cause */
 

@@ -225,7 +225,7 @@ static bool stage_check_spam(struct incoming *in)
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
-	if (!in->spam || in->held || in->c->rules->forward_spam)
+	if (!n || !in->spam || in->held || in->c->rules->forward_spam)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind != ENVELOPE_FORWARD)

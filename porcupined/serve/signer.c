@@ -7,6 +7,7 @@
 
 #include "porcupined/auth/address.h"
 #include "porcupined/delivery/author.h"
+#include "porcupined/delivery/filter.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
@@ -55,42 +56,6 @@ static int header_read(struct signer *signer, struct keel_buffer *header)
 			message_header_feed(&parser, signer->part, (size_t)n);
 	}
 	return n < 0 ? n : header->failed;
-}
-
-/* Passes the body through dkim_wrap into folded; without that, only until the first long line. Returns 1 if there is one. */
-static int body_wrap(struct signer *signer, struct mail_body *folded)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
-	struct dkim_wrap wrap = { 0 };
-	int n = 1, ret = 0;
-
-	for (uint64_t offset = 0; n && !ret && (folded || !wrap.folded); offset += (uint64_t)n) {
-		n = part_read(signer, offset);
-		if (n < 0)
-			return n;
-		out.len = 0;
-		dkim_wrap_feed(&wrap, signer->part, (size_t)n, folded ? &out : NULL);
-		ret = out.failed ? out.failed : out.len ? mail_body_append(folded, out.data, out.len) : 0;
-	}
-	return ret ? ret : wrap.folded;
-}
-
-static int body_fold(struct signer *signer)
-{
-	KEEL_CLEANUP(mail_body_close) struct mail_body other = { 0 };
-	const struct mail_body original = signer->in->body;
-	int ret = body_wrap(signer, NULL);
-
-	if (ret <= 0)
-		return ret;
-	ret = mail_body_open(signer->node->mail, &other);
-	if (!ret)
-		ret = body_wrap(signer, &other);
-	if (ret < 0)
-		return ret;
-	signer->in->body = other;
-	other = original;
-	return 0;
 }
 
 /* Replaces the first 'replaced' bytes of the message. */
@@ -185,11 +150,11 @@ static int signer_choose(struct signer *signer)
 		signer_report(signer, why);
 	if (!ret)
 		return signer_decline(signer, why);
-	ret = repaired.len && (signs || signer->required) ? body_replace_start(signer, header.len, &repaired) : 0;
+	/* From stays as it is, and a list could read another address in it than the one that was verified. */
+	if (repaired.len && !signs && !signer->required)
+		return signer_decline(signer, "the name in From is not quoted");
+	ret = repaired.len ? body_replace_start(signer, header.len, &repaired) : 0;
 	if (ret || !signs)
-		return ret;
-	ret = body_fold(signer);
-	if (ret)
 		return ret;
 	signer->in->signer = strdup(domain);
 	return signer->in->signer ? 0 : -ENOMEM;
@@ -226,24 +191,28 @@ static bool envelope_has(const struct envelope *envelope, enum envelope_kind kin
 }
 
 /* A list gives roles to the author, and a script may redirect the message, also to a list. */
-static bool envelope_may_reach_list(const struct envelope *envelope)
+static bool message_may_reach_list(const struct incoming *in)
 {
-	return envelope->scripted || envelope_has(envelope, ENVELOPE_LIST);
+	return filter_is_needed(in->c->rules, &in->envelope) || envelope_has(&in->envelope, ENVELOPE_LIST);
 }
 
-static bool envelope_may_leave(const struct envelope *envelope)
+static bool message_may_leave(const struct incoming *in)
 {
-	return envelope_may_reach_list(envelope) || envelope_has(envelope, ENVELOPE_REMOTE) ||
-	       envelope_has(envelope, ENVELOPE_FORWARD) || envelope_has(envelope, ENVELOPE_RELAY);
+	const struct envelope *envelope = &in->envelope;
+
+	if (message_may_reach_list(in))
+		return true;
+	return envelope_has(envelope, ENVELOPE_REMOTE) || envelope_has(envelope, ENVELOPE_FORWARD) ||
+	       envelope_has(envelope, ENVELOPE_RELAY);
 }
 
 static bool author_is_needed(const struct incoming *in)
 {
 	if (!in->submission)
 		return false;
-	if (in->submission->logged_in && (in->c->rules->require_own_from || envelope_may_reach_list(&in->envelope)))
+	if (in->submission->logged_in && (in->c->rules->require_own_from || message_may_reach_list(in)))
 		return true;
-	return keyring_may_sign(in->c->loop->node->keyring, NULL) && envelope_may_leave(&in->envelope);
+	return keyring_may_sign(in->c->loop->node->keyring, NULL) && message_may_leave(in);
 }
 
 bool signer_decide(struct incoming *in)
@@ -266,7 +235,7 @@ bool signer_decide(struct incoming *in)
 	signer->logged_in = in->submission->logged_in;
 	signer->trusted = in->submission->trusted_author;
 	signer->required = signer->logged_in && in->c->rules->require_own_from;
-	signer->may_leave = envelope_may_leave(&in->envelope);
+	signer->may_leave = message_may_leave(in);
 	if (signer->logged_in)
 		signer->job.owner = user_owner(&signer->login);
 	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &signer->job);
