@@ -71,6 +71,7 @@ void owner_exit(struct owner *owner)
 	cached_script_put(&owner->after);
 	keel_buffer_free(&owner->texts);
 	keel_buffer_free(&owner->mailboxes);
+	keel_buffer_free(&owner->copies);
 }
 
 /* A script sees the message as its owner would read it, with the fields in front. */
@@ -193,6 +194,9 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	if (ret)
 		return ret;
 	owner_finish(owner, &outcome, &summary);
+	ret = owner_copies_submit(owner);
+	if (ret)
+		return ret;
 	if (outcome == ENVELOPE_DISCARDED)
 		keel_buffer_puts(&summary, summary.len ? "; discard" : "sieve: discard");
 	if (owner->partial)
@@ -263,6 +267,22 @@ static int script_run(struct owner *owner, struct sieve_plan *plan)
 	return OWNER_FAILED;
 }
 
+/* A missing mailbox has become the default one, which gets one copy (RFC 5228 2.10.3). */
+static void plan_merge_keeps(struct sieve_plan *plan)
+{
+	bool kept = false;
+	size_t n = 0;
+
+	for (size_t i = 0; i < plan->n; i++) {
+		const bool keeps = plan->actions[i].kind == SIEVE_STORE && !plan->actions[i].mailbox;
+
+		if (!keeps || !kept)
+			plan->actions[n++] = plan->actions[i];
+		kept |= keeps;
+	}
+	plan->n = n;
+}
+
 /* Finds the mailboxes, and reports the first part of the script that could not be carried out. */
 static int plan_check(struct owner *owner, struct sieve_plan *plan)
 {
@@ -275,6 +295,7 @@ static int plan_check(struct owner *owner, struct sieve_plan *plan)
 		if (ret)
 			return ret;
 	}
+	plan_merge_keeps(plan);
 	if (*plan->site_error.text) {
 		keel_count(&node_metric.scripts_failed);
 		owner_site_error_log(owner, &plan->site_error);

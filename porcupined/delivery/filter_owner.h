@@ -30,9 +30,10 @@ struct owner {
 	struct sieve_error error;
 	unsigned generated; /* messages */
 	unsigned redirects;
-	size_t first_redirect; /* its index among the envelope's deliveries */
-	bool withheld;         /* a redirect was not made */
-	const char *note;      /* for the trace: why a message is late or not sent; may be NULL */
+	size_t first_redirect;     /* its index among the envelope's deliveries */
+	struct keel_buffer copies; /* the entries that need a message of their own */
+	bool withheld;             /* a redirect was not made */
+	const char *note;          /* for the trace: why a message is late or not sent; may be NULL */
 };
 
 /* Whether it is answered or reported depends on the other targets. */
@@ -60,6 +61,14 @@ const char *owner_mailbox_find(const struct owner *owner, const char *name);
 /* Gives a store action that spelling. A missing mailbox becomes the default one, and sets the owner's error. */
 int owner_mailbox_resolve(struct owner *owner, struct sieve_action *action);
 int owner_store(struct owner *owner, const struct sieve_action *action);
+
+/* filter_edit.c */
+/* Before a redirect's entry is added: gives it the fields that are added on top, if that is the whole edit. */
+int owner_redirect_edit(struct owner *owner, const struct sieve_action *action, struct queue_entry *entry);
+/* After the action's entry has been added: sees to it that the entry has the edited header. */
+int owner_entry_edit(struct owner *owner, const struct sieve_action *action);
+/* After the whole plan has succeeded: stores the entries that need a message of their own. */
+int owner_copies_submit(struct owner *owner);
 
 /* filter_reject.c: after all scripts. Sets the filter's replies, and reports the other rejections. */
 int filter_rejections_settle(struct filter *filter);

@@ -190,6 +190,7 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 	const struct filter *filter = owner->filter;
 	const struct envelope *envelope = filter->envelope;
 	uint32_t notify = owner->target->notify & ~(uint32_t)SMTP_NOTIFY_SUCCESS;
+	const unsigned generated = owner->generated;
 	struct envelope_queued queued;
 	int ret = filter->nowait ? FILTER_WOULD_BLOCK : address_check(owner, action);
 
@@ -210,7 +211,12 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));
 	if (!owner->redirects++)
 		owner->first_redirect = envelope->deliveries.len / sizeof(struct store_delivery);
-	return entry_add(owner, queued, action->address);
+	ret = owner_redirect_edit(owner, action, &queued.entry);
+	if (!ret)
+		ret = entry_add(owner, queued, action->address);
+	if (ret || owner->generated == generated)
+		return ret;
+	return owner_entry_edit(owner, action);
 }
 
 /* ---- generated messages ---- */

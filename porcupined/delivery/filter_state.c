@@ -202,9 +202,8 @@ static int notice_append(struct keel_buffer *out, const struct owner *owner, con
 			      "Content-Type: text/plain; charset=utf-8\r\n"
 			      "Content-Transfer-Encoding: 8bit\r\n\r\n");
 	if (owner->partial)
-		keel_buffer_puts(out,
-				 "A part of your filter has failed on a message. The other actions took effect,\r\n"
-				 "and the message was stored.\r\n\r\n");
+		keel_buffer_puts(out, "A part of your filter has failed on a message. The message was stored, but\r\n"
+				      "perhaps not where your rules would have put it.\r\n\r\n");
 	else
 		keel_buffer_puts(out, "Your filter has failed on a message. It took no action, and the message was\r\n"
 				      "kept as if you had no filter.\r\n\r\n");

@@ -190,7 +190,7 @@ static json_t *action_pack(const struct sieve_action *action, const struct sieve
 		json_object_set_new(out, "create", json_boolean(action->create));
 		json_object_set_new(out, "flags", flags_pack(action));
 	}
-	if (action->kind == SIEVE_STORE && action->header) {
+	if (action->header) {
 		keel_buffer_append(&message, action->header, action->header_len);
 		json_object_set_new(out, "header", text_pack(keel_buffer_text(&message)));
 	}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The rules for arguments that a signature cannot express. Errors in constants are found here, before any delivery. */
 #include "porcupined/filter/sieve/argument.h"
+#include "porcupined/filter/sieve/regex.h"
 #include "porcupined/filter/sieve/script.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -142,6 +143,8 @@ void sieve_node_check(struct sieve_compiler *c, struct sieve_node *node)
 	for (struct sieve_string *key = node->keys; key && node->tags & TAG(REGEX); key = key->next)
 		if (constant_select(c, key))
 			key->regex = sieve_regex_compile(&c->task, key->text, node->comparator == SIEVE_CASEMAP);
+	if (node->tags & TAG(REGEX) && node->word == SIEVE_WORD_BODY)
+		sieve_regex_join(&c->task, node->keys);
 	/* A key of hasflag is a list itself. */
 	if (node->tags & TAG(CONTAINS) && node->word != SIEVE_WORD_HASFLAG)
 		node->automaton = sieve_keys_compile(&c->task, node->keys, node->comparator == SIEVE_CASEMAP);

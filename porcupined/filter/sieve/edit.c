@@ -121,8 +121,9 @@ void sieve_deleteheader_run(struct sieve_run *run, const struct sieve_node *node
 
 	if (!sieve_field_name_check(&run->task, name))
 		return;
-	/* RFC 5293 6: these two stop loops. */
-	if (message_text_is(name, "Received") || message_text_is(name, "Auto-Submitted"))
+	/* RFC 5293 6: these stop loops. */
+	if (message_text_is(name, "Received") || message_text_is(name, "Auto-Submitted") ||
+	    message_text_is(name, "Delivered-To"))
 		return;
 	sieve_match_init(&match, run, node);
 	for (struct sieve_field *field = NULL; (field = editable_next(run, name, field));) {

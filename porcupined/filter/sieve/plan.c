@@ -25,7 +25,7 @@ struct sieve_action *sieve_action_add(struct sieve_run *run, enum sieve_action_k
 	struct sieve_action action = { .kind = kind, .line = run->task.line };
 	const size_t n = actions_count(run);
 
-	if (run->header.at != run->input->header && kind == SIEVE_STORE) {
+	if (run->header.at != run->input->header && (kind == SIEVE_STORE || kind == SIEVE_REDIRECT)) {
 		action.header = run->header.at;
 		action.header_len = run->header.len;
 	}

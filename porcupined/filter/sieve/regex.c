@@ -4,8 +4,10 @@
 
 #include "tools/lib/keel/cleanup.h"
 
-#define PATTERN_MAX 16384 /* bytes */
-#define PROGRAM_MAX 65536 /* instructions */
+#define PATTERN_MAX 16384            /* bytes */
+#define PROGRAM_MAX 65536            /* instructions */
+#define JOINED_MAX (PROGRAM_MAX / 2) /* likewise; the first key comes on top */
+#define NARROW_SET_MAX 16            /* bytes */
 #define REPEAT_MAX 1000
 #define UNBOUNDED (-1)
 
@@ -373,6 +375,20 @@ static void classes_compute(struct sieve_regex *regex, size_t n_sets)
 	regex->n_classes = regex->classes[255] + 1u;
 }
 
+static void parser_finish(struct parser *p, struct sieve_regex *regex)
+{
+	if (parser_is_sound(p) && regex) {
+		regex->program = (const void *)sieve_text_copy(p->task, sieve_text_of(&p->program)).at;
+		regex->sets = (const void *)sieve_text_copy(p->task, sieve_text_of(&p->sets)).at;
+		regex->length = (uint32_t)program_length(p);
+		regex->groups = p->groups;
+		if (!p->task->status)
+			classes_compute(regex, p->sets.len / sizeof(struct regex_set));
+	}
+	keel_buffer_free(&p->program);
+	keel_buffer_free(&p->sets);
+}
+
 const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct message_text pattern, bool caseless)
 {
 	struct parser p = { task, pattern.at, pattern.at + pattern.len, caseless };
@@ -385,17 +401,64 @@ const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct me
 	alternatives_parse(&p, 0);
 	program_emit(&p, REGEX_SAVE, 1);
 	program_emit(&p, REGEX_MATCH, 0);
-	if (regex && parser_is_sound(&p)) {
-		regex->program = (const void *)sieve_text_copy(task, sieve_text_of(&p.program)).at;
-		regex->sets = (const void *)sieve_text_copy(task, sieve_text_of(&p.sets)).at;
-		regex->length = (uint32_t)program_length(&p);
-		regex->groups = p.groups;
-		if (!task->status)
-			classes_compute(regex, p.sets.len / sizeof(struct regex_set));
-	}
-	keel_buffer_free(&p.program);
-	keel_buffer_free(&p.sets);
+	parser_finish(&p, regex);
 	if (p.cause)
 		sieve_fail(task, "invalid regular expression \"%.*s\": %s", SIEVE_SHOWN(pattern), p.cause);
 	return task->status ? NULL : regex;
+}
+
+/* A wide set, as in "a.*b", keeps threads alive, so the states of several such patterns would multiply. */
+static bool regex_is_narrow(const struct sieve_regex *regex)
+{
+	for (uint32_t i = 0; i < regex->length; i++) {
+		int members = 0;
+
+		if (regex->program[i].op != REGEX_SET)
+			continue;
+		for (size_t j = 0; j < sizeof(regex->sets->bits); j++)
+			members += __builtin_popcount(regex->sets[regex->program[i].argument].bits[j]);
+		if (members > NARROW_SET_MAX)
+			return false;
+	}
+	return true;
+}
+
+static void program_append_regex(struct parser *p, const struct sieve_regex *regex)
+{
+	for (uint32_t i = 0; i < regex->length; i++) {
+		struct regex_instruction instruction = regex->program[i];
+
+		if (instruction.op == REGEX_SET)
+			set_emit(p, regex->sets[instruction.argument], false);
+		else
+			program_append(p, &instruction, 1);
+	}
+}
+
+void sieve_regex_join(struct sieve_task *task, struct sieve_string *keys)
+{
+	struct sieve_string *first = NULL;
+	struct parser p = { task };
+	struct sieve_regex *joined = NULL;
+
+	for (struct sieve_string **link = &keys, *key; !task->status && (key = *link);) {
+		const bool joins = !key->references && program_length(&p) + key->regex->length < JOINED_MAX &&
+				   regex_is_narrow(key->regex);
+
+		if (joins && first) {
+			program_emit(&p, REGEX_FORK, (int32_t)key->regex->length + 1);
+			program_append_regex(&p, key->regex);
+			*link = key->next;
+			continue;
+		}
+		if (joins)
+			first = key;
+		link = &key->next;
+	}
+	if (first && p.program.len) {
+		program_append_regex(&p, first->regex);
+		joined = sieve_alloc(task, sizeof(*joined));
+		first->regex = joined;
+	}
+	parser_finish(&p, joined);
 }

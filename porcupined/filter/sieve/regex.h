@@ -38,6 +38,9 @@ struct sieve_regex {
 	uint8_t classes[256]; /* no instruction tells two bytes of one class apart */
 };
 
+/* Replaces constant keys of a list by one that matches if any of them does. It has no captures. */
+void sieve_regex_join(struct sieve_task *task, struct sieve_string *keys);
+
 static inline bool regex_set_has(const struct regex_set *set, unsigned c)
 {
 	return set->bits[c >> 3] >> (c & 7) & 1;

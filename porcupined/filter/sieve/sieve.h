@@ -92,7 +92,7 @@ struct sieve_action {
 	uint8_t importance; /* of a notification: 1 (high) to 3; 0 is none */
 	uint8_t key[SIEVE_KEY_SIZE];
 	uint64_t seconds;      /* for which the key lasts */
-	const uint8_t *header; /* of a store, in place of the input's; NULL if there was no edit */
+	const uint8_t *header; /* of a store or redirect, in place of the input's; NULL without an edit */
 	size_t header_len;
 };
 

@@ -95,9 +95,9 @@ static unsigned capture_find(struct sieve_compiler *c, struct message_text numbe
 
 	for (size_t i = 0; i < number.len && index < SIEVE_CAPTURES; i++)
 		index = index * 10 + (number.at[i] - '0');
+	/* Empty, as in Dovecot: no command can set a variable of such a name. */
 	if (index >= SIEVE_CAPTURES)
-		return sieve_fail(&c->task, "${%.*s}: the match variables are ${0} to ${%d}", SIEVE_SHOWN(number),
-				  SIEVE_CAPTURES - 1);
+		return variable_find(c, number, false);
 	if (index >= c->script.captures)
 		c->script.captures = index + 1;
 	return index;

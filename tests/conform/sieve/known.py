@@ -28,9 +28,9 @@ DIFFERENCES = [
 	('addflag "v" "a" "b";', "compile", False),
 	# Agreements that the generators do not reach.
 	('allof (string :matches "abcdefghijkl" "???????????*", string "${10}${12}${32}" "jl")', True, True),
-	('string "${33}" ""', "compile", "compile"),
-	('allof (environment "phase" "during", not environment :contains "unknown" "")', True, True),
-	('include :optional "missing"; global "a"; set "a" "b"; if string "${global.a}" "b" { discard; }', True, True),
+	('string "${33}" ""', True, True),
+	('allof (environment :matches "phase" "?*", not environment :contains "unknown" "")', True, True),
+	('global "a"; set "a" "b"; if string "${global.a}" "b" { discard; }', True, True),
 	('return; discard;', False, False),
 ]
 

@@ -176,7 +176,8 @@ START_TEST(key_lists_match_as_single_keys)
 START_TEST(captures_reach_32)
 {
 	ck_assert_str_eq(
-		trial_run("if string :matches \"abcdefghijkl\" \"???????????*\" { fileinto \"${10}${12}${32}\"; }"),
+		trial_run(
+			"if string :matches \"abcdefghijkl\" \"???????????*\" { fileinto \"${10}${12}${32}${33}\"; }"),
 		"store jl");
 	ck_assert_str_eq(trial_run("if string :regex \"abcdefghijk\" \"(.)(.)(.)(.)(.)(.)(.)(.)(.)(.)(.)\" "
 				   "{ fileinto \"${011}\"; }"),

@@ -92,6 +92,10 @@ START_TEST(matching_is_charged)
 	ck_assert_uint_lt(trial.plan.steps, 1 << 20);
 	ck_assert(trial_holds(text_repeat(&script, "body :regex \"", "word#|", 1500, "late\"")));
 	ck_assert_uint_lt(trial.plan.steps, 1 << 20);
+	ck_assert(!trial_holds(text_repeat(&script, "body :regex [", "\"word#\\\\s+[xy]\",", 300, "\"^late\"]")));
+	ck_assert_uint_lt(trial.plan.steps, 1 << 20);
+	ck_assert(trial_holds("body :regex [\"x.*y\", \"LATE [bc]$\", \"${unset}z\", \"[xy]\"]"));
+	ck_assert(trial_holds("body :regex [\"[xy]\", \"x.*y\", \"^e[ab]rly\", \"z\"]"));
 	trial.input.steps = 1000;
 	trial_run("if body :contains \"a\" {}");
 	ck_assert_int_eq(trial.result, -ETIME);
