@@ -88,6 +88,7 @@ static void begin(void)
 	o.soon = event_new(o.base, -1, 0, look, NULL);
 	rules.queue.connections = 100;
 	rules.queue.connections_per_domain = 4;
+	rules.queue.held_domains = "";
 	started[0] = '\0';
 	now = 1000;
 	writable = 0;

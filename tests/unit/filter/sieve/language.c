@@ -176,7 +176,7 @@ static const struct example argument_errors[] = {
 	{ "if currentdate \"week\" \"1\" {}", "unknown date part \"week\"" },
 	{ "if currentdate :zone \"CET\" \"day\" \"1\" {}", "+hhmm" },
 	{ "set \"1\" \"a\";", "is not a variable name" },
-	{ "set \"a\" \"${global.a}\";", "unknown namespace" },
+	{ "set \"a\" \"${other.a}\";", "unknown namespace" },
 	{ "set \"a\" \"${unicode:d800}\";", "must be in the range" },
 	{ "vacation :days 1 :seconds 1 \"a\";", "exclude each other" },
 	{ "vacation :from \"Me\" \"a\";", "is not one mail address" },
