@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/reload.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -64,6 +65,7 @@ void reload_run(struct keel_control_call *call, json_t *request, void *arg)
 	reload->call = call;
 	reload->result = json_pack("{s:s*}", "restart", names.len ? keel_buffer_text(&names) : NULL);
 	reload->waiting = node->n_loops;
+	assert(node->n_loops > 0); /* the last barrier answers */
 	for (size_t i = 0; i < node->n_loops; i++) {
 		reload->barriers[i] = (struct barrier){ .post.run = barrier_pass, .reload = reload };
 		keel_post_send(node->loops[i]->box, &reload->barriers[i].post);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The limits on the mail that scripts send. Mail above an account's limit is deferred. */
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -88,6 +89,7 @@ static int counter_raise(struct owner *owner, uint64_t *delay)
 				      .n_properties = 1 };
 	const int ret = property_visit(owner, COUNTER_KEY, counter_take, &counter);
 
+	assert(limit > 0);
 	if (ret)
 		return ret;
 	counter_advance(&counter, now, limit);

@@ -111,12 +111,12 @@ static int arrival_add(struct selection *selection, const struct store_saved_mes
 {
 	struct store_saved_message message = *waiting;
 	const char *text = waiting->delivered_to + MERGE_LABEL_LENGTH;
-	const size_t len = strlen(text);
-	char *recipient = keel_arena_zeroed(&selection->arena, len + 1, 1);
+	const size_t size = strlen(text) + 1;
+	char *recipient = keel_arena_zeroed(&selection->arena, size, 1);
 
 	if (!recipient)
 		return -ENOMEM;
-	message.delivered_to = memcpy(recipient, text, len);
+	message.delivered_to = memcpy(recipient, text, size);
 	message.entry.mailbox = *account;
 	message.entry.lsn = ARRIVAL_LSN + arrivals->len;
 	message.entry.uid = 0;

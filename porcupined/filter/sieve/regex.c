@@ -415,8 +415,8 @@ static bool regex_is_narrow(const struct sieve_regex *regex)
 
 		if (regex->program[i].op != REGEX_SET)
 			continue;
-		for (size_t j = 0; j < sizeof(regex->sets->bits); j++)
-			members += __builtin_popcount(regex->sets[regex->program[i].argument].bits[j]);
+		for (unsigned c = 0; c <= UINT8_MAX; c++)
+			members += regex_set_has(&regex->sets[regex->program[i].argument], c);
 		if (members > NARROW_SET_MAX)
 			return false;
 	}
