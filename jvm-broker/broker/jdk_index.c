@@ -15,14 +15,19 @@
 struct scan {
 	struct jdk_index *index;
 	const json_t *previous;
+	const atomic_bool *cancel;
+	json_t *files; /* of the JDK that is being read */
 };
 
-static int file_describe(void *files, const char *path, const char *name, const struct stat *status)
+static int file_describe(void *arg, const char *path, const char *name, const struct stat *status)
 {
 	static const char *const unneeded[] = { "demo", "docs", "jmods", "man", "lib/src.zip" };
+	const struct scan *scan = arg;
 	char sha256[WIRE_SHA256_SIZE];
 	int ret;
 
+	if (*scan->cancel)
+		return -ECANCELED;
 	for (size_t i = 0; i < KEEL_COUNT(unneeded); i++)
 		if (!strcmp(name, unneeded[i]))
 			return 1;
@@ -33,7 +38,7 @@ static int file_describe(void *files, const char *path, const char *name, const 
 		keel_log(KEEL_LOG_WARNING, "cannot read a file of a JDK", "path", path, "why", strerror(-ret), NULL);
 		return ret;
 	}
-	if (json_array_append_new(files,
+	if (json_array_append_new(scan->files,
 				  json_pack("{s:s, s:s, s:I, s:b}", "path", name, "sha256", sha256, "size",
 					    (json_int_t)status->st_size, "executable", !!(status->st_mode & S_IXUSR))))
 		return -EILSEQ;
@@ -72,7 +77,7 @@ static void jdk_read_release(json_t *jdk)
 			 release.update, NULL);
 }
 
-static void index_read_releases(struct jdk_index *index)
+void jdk_index_read_releases(struct jdk_index *index)
 {
 	const char *name;
 	json_t *jdk;
@@ -100,8 +105,8 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 	if (!strcmp(stamp, wire_text(known, "stamp"))) {
 		files = json_incref(json_object_get(known, "files"));
 	} else {
-		files = json_array();
-		ret = wire_tree_walk(home, file_describe, files);
+		scan->files = files = json_array();
+		ret = wire_tree_walk(home, file_describe, scan);
 	}
 	manifest = json_dumps(files, JSON_COMPACT);
 	if (ret || !manifest)
@@ -120,13 +125,20 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 
 static int jdk_visit(void *scan, const char *home, const char *name, const struct stat *status)
 {
+	json_int_t generation;
 	int ret;
 
 	if (!jdk_is_secured(home)) {
 		keel_log(KEEL_LOG_WARNING, "not a secured JDK; create one with dvmctl jdk secure", "path", home, NULL);
 		return 1;
 	}
-	ret = jdk_add(scan, home, name);
+	/* A copy that is replaced meanwhile may lose files; left out, it would not be looked at until a reload. */
+	do {
+		generation = jdk_generation(home);
+		ret = jdk_add(scan, home, name);
+	} while (ret && generation != jdk_generation(home));
+	if (ret == -ECANCELED)
+		return 1;
 	if (ret)
 		keel_log(KEEL_LOG_WARNING, "cannot serve a JDK", "path", home, "why", strerror(-ret), NULL);
 	else
@@ -134,36 +146,24 @@ static int jdk_visit(void *scan, const char *home, const char *name, const struc
 	return 1;
 }
 
-void jdk_index_scan(struct jdk_index *index, const char *directory)
+void jdk_index_build(struct jdk_index *index, const char *directory, const json_t *previous, const atomic_bool *cancel)
 {
 	KEEL_AUTO_FREE char *root = wire_printf("%s/jdk", directory);
-	struct jdk_index previous = *index;
 	int ret;
 
 	*index = (struct jdk_index){ json_object(), json_object(), json_object() };
 	mkdir(root, 0750);
-	ret = wire_tree_walk(root, jdk_visit, &(struct scan){ index, previous.jdks });
+	ret = wire_tree_walk(root, jdk_visit, &(struct scan){ index, previous, cancel });
 	if (ret)
 		keel_log(KEEL_LOG_WARNING, "cannot list the JDKs", "path", root, "why", strerror(-ret), NULL);
-	jdk_index_exit(&previous);
-	index_read_releases(index);
 }
 
-void jdk_index_refresh(struct jdk_index *index, const char *directory)
+bool jdk_is_replaced(const json_t *jdk)
 {
-	const char *name;
-	json_t *jdk;
+	const char *home = wire_text(jdk, "path");
 
-	json_object_foreach(index->jdks, name, jdk) {
-		const char *home = wire_text(jdk, "path");
-
-		/* A copy that is missing or incomplete may be about to return, so it stays listed. */
-		if (jdk_generation(home) != wire_number(jdk, "generation") && jdk_is_secured(home)) {
-			jdk_index_scan(index, directory);
-			return;
-		}
-	}
-	index_read_releases(index);
+	/* A copy that is missing or incomplete may be about to return, so it stays listed. */
+	return jdk_generation(home) != wire_number(jdk, "generation") && jdk_is_secured(home);
 }
 
 json_t *jdk_index_list(const struct jdk_index *index)

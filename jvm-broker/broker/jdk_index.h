@@ -3,6 +3,8 @@
 #ifndef JVM_BROKER_BROKER_JDK_INDEX_H
 #define JVM_BROKER_BROKER_JDK_INDEX_H
 
+#include <stdatomic.h>
+
 #include "jvm-broker/wire/wire.h"
 
 struct jdk_index {
@@ -12,10 +14,15 @@ struct jdk_index {
 	unsigned outdated; /* JDKs whose source has been updated */
 };
 
-/* Builds the index, zeroed or in use, again. An unchanged JDK is not read; an unusable one is logged and left out. */
-void jdk_index_scan(struct jdk_index *index, const char *directory);
-/* Scans again if dvmctl jdk secure has replaced a JDK, and notices updates of their sources. */
-void jdk_index_refresh(struct jdk_index *index, const char *directory);
+/*
+ * Fills a new index, on any thread; this takes seconds. A JDK that is unchanged since previous, the jdks of an earlier
+ * index or NULL, is not read. An unusable one is logged and left out. Once *cancel is set, the index stays incomplete.
+ */
+void jdk_index_build(struct jdk_index *index, const char *directory, const json_t *previous, const atomic_bool *cancel);
+/* Reads the versions of the JDKs and of their sources, and logs a JDK that has become outdated. */
+void jdk_index_read_releases(struct jdk_index *index);
+/* Whether dvmctl jdk secure has replaced a JDK of an index. */
+bool jdk_is_replaced(const json_t *jdk);
 void jdk_index_exit(struct jdk_index *index);
 /* For the name "", the last JDK in version order. NULL if there is none. */
 json_t *jdk_index_find(const struct jdk_index *index, const char *name);

@@ -18,6 +18,7 @@
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
@@ -36,6 +37,14 @@ struct sealed_state {
 	SLIST_ENTRY(sealed_state) link;
 	struct evbuffer *bytes;
 	char group[];
+};
+
+/* A launch that waits for the digests of its JDK */
+struct deferred_launch {
+	struct jdk_waiter waiter;
+	struct central *central;
+	struct evhttp_request *request;
+	char address[];
 };
 
 struct call {
@@ -178,7 +187,7 @@ static void central_tick(evutil_socket_t fd, short what, void *arg)
 	struct central *central = arg;
 	struct poll *poll;
 
-	jdk_index_refresh(&central->jdks, central->state.directory);
+	jdk_scan_refresh(central);
 	keel_gauge_set(&broker_metric.jdks_outdated, central->jdks.outdated);
 	STAILQ_FOREACH(poll, &central->polls, link)
 	poll->seconds++;
@@ -293,10 +302,35 @@ static void serve_audit(struct call *call)
 	call_end(call, ret);
 }
 
+/* Starts over, because the token may have been withdrawn or the JDK replaced again. */
+static void deferred_launch_resume(struct jdk_waiter *waiter)
+{
+	struct deferred_launch *deferred = KEEL_CONTAINER_OF(waiter, struct deferred_launch, waiter);
+
+	evhttp_remove_header(evhttp_request_get_output_headers(deferred->request), "Cache-Control");
+	central_serve(deferred->central, deferred->request, deferred->address);
+	free(deferred);
+}
+
 static void serve_launch(struct call *call)
 {
-	jdk_index_refresh(&call->central->jdks, call->central->state.directory);
-	launch_serve(call->central, call->request, call->body, call->group);
+	const size_t address_size = strlen(call->address) + 1;
+	struct deferred_launch *deferred;
+
+	jdk_scan_refresh(call->central);
+	if (!jdk_scan_is_pending(call->central, wire_text(call->body, "jdk"))) {
+		launch_serve(call->central, call->request, call->body, call->group);
+		return;
+	}
+	/* The old manifest names files that are gone. */
+	deferred = malloc(sizeof(*deferred) + address_size);
+	if (!deferred) {
+		central_reply_text(call->request, HTTP_INTERNAL, "out of memory");
+		return;
+	}
+	*deferred = (struct deferred_launch){ { .resume = deferred_launch_resume }, call->central, call->request };
+	memcpy(deferred->address, call->address, address_size);
+	jdk_scan_wait(call->central, &deferred->waiter);
 }
 
 static const struct route {
@@ -382,6 +416,7 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 	if (!central)
 		return -ENOMEM;
 	STAILQ_INIT(&central->polls);
+	STAILQ_INIT(&central->scan.waiters);
 	central->learned = json_object();
 	/* an answer must come before the connection's idle timeout */
 	central->poll_seconds = settings->timeout / 2 < WIRE_POLL_SECONDS ? settings->timeout / 2 : WIRE_POLL_SECONDS;
@@ -391,6 +426,8 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 
 int central_start(struct central *central, struct event_base *base)
 {
+	jdk_index_build(&central->jdks, central->state.directory, NULL, &central->stopping);
+	jdk_index_read_releases(&central->jdks);
 	central->timer = event_new(base, -1, EV_PERSIST, central_tick, central);
 	return !central->timer || event_add(central->timer, &(struct timeval){ .tv_sec = 1 }) ? -ENOMEM : 0;
 }
@@ -404,12 +441,14 @@ void central_configure(struct central *central, const struct broker_settings *se
 	json_decref(central->unarchivable);
 	central->unarchivable = json_object();
 	sealed_clear(central);
-	jdk_index_scan(&central->jdks, central->state.directory);
+	if (central->timer)
+		jdk_scan_reload(central);
 }
 
 void central_stop(struct central *central)
 {
 	central->stopping = true;
+	jdk_scan_wake(central);
 	while (!STAILQ_EMPTY(&central->polls))
 		central_reply_text(poll_take(central), HTTP_SERVUNAVAIL, "the broker is stopping");
 }

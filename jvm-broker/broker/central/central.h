@@ -9,6 +9,7 @@
 #include "jvm-broker/broker/jdk_index.h"
 #include "jvm-broker/broker/order.h"
 #include "jvm-broker/broker/central/group.h"
+#include "jvm-broker/broker/central/jdk_scan.h"
 #include "jvm-broker/broker/central/roster.h"
 #include "jvm-broker/broker/central/state.h"
 
@@ -21,6 +22,7 @@ struct central {
 	struct state state;
 	struct roster roster;
 	struct jdk_index jdks;
+	struct jdk_scan scan;
 	json_t *learned; /* for learning.h */
 
 	/* borrowed; set before central_start */
@@ -45,9 +47,9 @@ struct central {
 
 /* Reads the state. Returns 0, or -errno with error; the caller runs central_free in either case. */
 int central_alloc(const struct broker_settings *settings, struct central **out, struct keel_buffer *error);
-/* Returns 0 or -ENOMEM. */
+/* Reads the JDKs. Returns 0 or -ENOMEM. */
 int central_start(struct central *central, struct event_base *base);
-/* Applies settings and a site, and scans the JDKs. */
+/* Applies settings and a site. After central_start it also begins a scan of the JDKs. */
 void central_configure(struct central *central, const struct broker_settings *settings, struct site *site);
 /* Sends the current state to every waiting client. */
 void central_broadcast(struct central *central);

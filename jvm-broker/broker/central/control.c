@@ -3,23 +3,35 @@
 
 #include <errno.h>
 #include <pwd.h>
+#include <stdlib.h>
 
 #include "jvm-broker/broker/broker.h"
 #include "jvm-broker/broker/central/learning.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
 
 #define LIBRARY_USES_MAX 20000
 
 struct verb_call {
-	const struct broker *broker;
+	struct broker *broker;
+	struct keel_control_call *control;
 	struct state *state;
-	const json_t *request;
+	json_t *request;
 	const char *actor;
 	const char *group; /* "" = the site */
 	json_t *result;    /* NULL: the serial number */
 	struct keel_buffer error;
+	bool deferred; /* the verb ends the call itself, later */
+};
+
+/* A request for the list of JDKs that waits for a scan */
+struct deferred_list {
+	struct jdk_waiter waiter;
+	struct broker *broker;
+	struct keel_control_call *control;
+	json_t *request;
 };
 
 static bool call_flag(const struct verb_call *call, const char *name)
@@ -134,11 +146,37 @@ static int verb_library(struct verb_call *call)
 	return call->result ? 0 : -ENOMEM;
 }
 
+static void deferred_list_resume(struct jdk_waiter *waiter)
+{
+	struct deferred_list *deferred = KEEL_CONTAINER_OF(waiter, struct deferred_list, waiter);
+
+	central_control_run(deferred->control, deferred->request, deferred->broker);
+	json_decref(deferred->request);
+	free(deferred);
+}
+
+static int list_defer(struct verb_call *call)
+{
+	struct deferred_list *deferred = malloc(sizeof(*deferred));
+
+	if (!deferred)
+		return -ENOMEM;
+	*deferred = (struct deferred_list){ .waiter.resume = deferred_list_resume,
+					    .broker = call->broker,
+					    .control = call->control,
+					    .request = json_incref(call->request) };
+	jdk_scan_wait(call->broker->central, &deferred->waiter);
+	call->deferred = true;
+	return 0;
+}
+
 static int verb_jdks(struct verb_call *call)
 {
 	struct central *central = call->broker->central;
 
-	jdk_index_refresh(&central->jdks, central->state.directory);
+	jdk_scan_refresh(central);
+	if (jdk_scan_is_pending(central, NULL))
+		return list_defer(call);
 	call->result = json_pack("{s:o}", "jdks", jdk_index_list(&central->jdks));
 	return call->result ? 0 : -ENOMEM;
 }
@@ -222,7 +260,9 @@ static const struct {
 void central_control_run(struct keel_control_call *control, json_t *request, void *arg)
 {
 	const struct passwd *account = getpwuid(keel_control_uid(control));
-	struct verb_call call = { .broker = arg, .request = request, .group = wire_text(request, "group") };
+	struct verb_call call = {
+		.broker = arg, .control = control, .request = request, .group = wire_text(request, "group")
+	};
 	struct keel_log_number uid;
 	int ret = -ENOSYS;
 
@@ -235,6 +275,8 @@ void central_control_run(struct keel_control_call *control, json_t *request, voi
 	for (size_t i = 0; i < KEEL_COUNT(verbs); i++)
 		if (!strcmp(verbs[i].name, wire_text(request, "verb")))
 			ret = verbs[i].run(&call);
+	if (call.deferred)
+		return;
 	if (ret)
 		keel_control_fail(control, "%s", call.error.len ? keel_buffer_text(&call.error) : strerror(-ret));
 	else
