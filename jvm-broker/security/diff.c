@@ -25,6 +25,7 @@ struct region {
 
 struct diff {
 	const struct policy *policies[SIDES];
+	bool is_first; /* both policies are the new one, and no code had a right before */
 	struct keel_arena arena;
 	struct keel_buffer regions; /* of struct region: those of the matchers, then the intersections */
 	struct keel_buffer decided; /* of struct region */
@@ -358,9 +359,9 @@ static void pair_compare(const struct diff *diff, const struct region *code, con
 {
 	const unsigned class = target->object.class;
 	const char *transfers[SIDES] = { "", "" };
-	uint32_t rights[SIDES];
+	uint32_t rights[SIDES] = { 0 };
 
-	for (unsigned side = 0; side < SIDES; side++) {
+	for (unsigned side = diff->is_first ? AFTER : BEFORE; side < SIDES; side++) {
 		rights[side] = rights_find(diff->policies[side], code->groups[side], target->groups[side], class);
 		if (class == SECURITY_CLASS_METHOD)
 			transfers[side] = transfer_find(diff->policies[side], code->groups[side], target->groups[side]);
@@ -396,7 +397,8 @@ int security_diff(const struct policy *before, const struct policy *after, struc
 	int ret = -ENOMEM;
 
 	if (diff) {
-		diff->policies[BEFORE] = before;
+		diff->is_first = !before;
+		diff->policies[BEFORE] = before ?: after;
 		diff->policies[AFTER] = after;
 		diff->regions.limit = diff->decided.limit = REGIONS_MAX * sizeof(struct region);
 		regions_collect(diff);

@@ -243,6 +243,18 @@ static int keystore_parse(struct parser *parser)
 	return ret ? ret : parser_expect(parser, ";", "';' after the keystore");
 }
 
+/* Our own language begins with the word "policy", after comments that begin with '#'. */
+static bool text_is_own_policy(const struct security_policy *source)
+{
+	struct parser parser = { source->text, source->text + source->len };
+
+	for (parser_skip_blanks(&parser); parser_sees(&parser, "#"); parser_skip_blanks(&parser))
+		while (!parser_at_line_end(&parser))
+			parser.at++;
+	parser_next(&parser);
+	return parser_accept(&parser, "policy");
+}
+
 int java_policy_parse(const struct security_policy *source, struct keel_arena *arena, struct java_grant **out,
 		      struct keel_buffer *error)
 {
@@ -251,6 +263,13 @@ int java_policy_parse(const struct security_policy *source, struct keel_arena *a
 	int ret = 0;
 
 	*out = NULL;
+	if (text_is_own_policy(source)) {
+		keel_buffer_printf(
+			error,
+			"%s is already in the language of dvm-policy(5), not a java.policy file; use it as it is",
+			source->name);
+		return -EINVAL;
+	}
 	parser_next(&parser);
 	while (!ret && parser.kind != TOKEN_END) {
 		const unsigned line = parser.token_line;

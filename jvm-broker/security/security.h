@@ -117,7 +117,10 @@ struct security_access {
 int security_explain(const struct policy *policy, const struct security_access *access, struct keel_buffer *out,
 		     struct keel_buffer *error);
 
-/* Appends a line for each right that code loses or gains. Returns 0, or -E2BIG or -ENOMEM with error. */
+/*
+ * Appends a line for each right that code loses or gains; if before is NULL, it gains all that it has.
+ * Returns 0, or -E2BIG or -ENOMEM with error.
+ */
 int security_diff(const struct policy *before, const struct policy *after, struct keel_buffer *out,
 		  struct keel_buffer *error);
 

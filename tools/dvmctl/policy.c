@@ -151,11 +151,11 @@ int run_policy_import(const struct given *given, char **operands, int n)
 void policy_change_report(const struct security_policy *before, const struct security_policy *after)
 {
 	KEEL_CLEANUP(work_exit) struct work work = { 0 };
-	const struct policy *parsed_before, *parsed_after;
+	const struct policy *parsed_before = NULL, *parsed_after;
 
 	if (!security_parse(after, &work.arena, &parsed_after, &work.error)) {
 		security_check(parsed_after, "", after->name, 0, &work.out);
-		if (before && !security_parse(before, &work.arena, &parsed_before, &work.error))
+		if (!before || !security_parse(before, &work.arena, &parsed_before, &work.error))
 			security_diff(parsed_before, parsed_after, &work.out, &work.error);
 	}
 	work_finish(&work, stderr, EXIT_DONE);
