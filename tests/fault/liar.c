@@ -58,6 +58,16 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 CALLS(X)
 #undef X
 
+static void calls_resolve(void)
+{
+#define X(result, name, parameters) real_##name = (result(*) parameters)dlsym(RTLD_NEXT, #name);
+	CALLS(X)
+#undef X
+}
+
+/* Another library's constructor may make a call before begin() has run. */
+#define REAL(name) (real_##name ? real_##name : (calls_resolve(), real_##name))
+
 static void die(const char *what)
 {
 	fprintf(stderr, "liar: %s: %s\n", what, strerror(errno));
@@ -70,9 +80,7 @@ __attribute__((constructor)) static void begin(void)
 	char path[PATH_MAX + 16];
 	int fd;
 
-#define X(result, name, parameters) real_##name = (result(*) parameters)dlsym(RTLD_NEXT, #name);
-	CALLS(X)
-#undef X
+	calls_resolve();
 	if (!dir || !shadow)
 		return;
 	if (!realpath(dir, dir_path) || !realpath(shadow, shadow_path))
@@ -80,13 +88,13 @@ __attribute__((constructor)) static void begin(void)
 	if (skip)
 		snprintf(skip_path, sizeof(skip_path), "/%s", skip);
 	snprintf(path, sizeof(path), "%s/orders", shadow_path);
-	fd = real_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC);
+	fd = REAL(openat)(AT_FDCWD, path, O_RDWR | O_CLOEXEC);
 	if (fd < 0)
 		die(path);
 	orders = mmap(NULL, sizeof(*orders), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (orders == MAP_FAILED)
 		die(path);
-	real_close(fd);
+	REAL(close)(fd);
 }
 
 static void count(uint32_t *what)
@@ -204,7 +212,7 @@ static void copy_range(int from, int to, off_t at, off_t end)
 			die("reading back");
 		if (!n)
 			return; /* the file is shorter by now */
-		if (real_pwrite(to, buffer, (size_t)n, at) != n)
+		if (REAL(pwrite)(to, buffer, (size_t)n, at) != n)
 			die("writing the shadow");
 		at += n;
 	}
@@ -218,12 +226,12 @@ static void shadow_file(int fd, struct file *f, struct range *ranges, size_t n, 
 	int from, to;
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	from = real_openat(AT_FDCWD, link, O_RDONLY | O_CLOEXEC); /* fd itself may be for writing only */
+	from = REAL(openat)(AT_FDCWD, link, O_RDONLY | O_CLOEXEC); /* fd itself may be for writing only */
 	snprintf(path, sizeof(path), "%s/ino.%ju", shadow_path, (uintmax_t)f->ino);
-	to = real_openat(AT_FDCWD, path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	to = REAL(openat)(AT_FDCWD, path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (from < 0 || to < 0 || fstat(from, &st))
 		die(path);
-	if (share == 256 && real_ftruncate(to, st.st_size))
+	if (share == 256 && REAL(ftruncate)(to, st.st_size))
 		die(path);
 	if (!known && share == 256)
 		copy_range(from, to, 0, st.st_size);
@@ -231,8 +239,8 @@ static void shadow_file(int fd, struct file *f, struct range *ranges, size_t n, 
 		copy_range(from, to, ranges[i].from,
 			   share == 256 ? ranges[i].to
 					: ranges[i].from + (ranges[i].to - ranges[i].from) * share / 256 / 512 * 512);
-	real_close(from);
-	real_close(to);
+	REAL(close)(from);
+	REAL(close)(to);
 }
 
 /* The names a directory has now, into the file at path. */
@@ -324,12 +332,12 @@ static int sync_file(int fd, int (*real)(int))
 
 int fsync(int fd)
 {
-	return sync_file(fd, real_fsync);
+	return sync_file(fd, REAL(fsync));
 }
 
 int fdatasync(int fd)
 {
-	return sync_file(fd, real_fdatasync);
+	return sync_file(fd, REAL(fdatasync));
 }
 
 /* ---- opening and closing ---------------------------------------------------------------------------- */
@@ -342,11 +350,11 @@ static int open_file(int at, const char *path, int flags, mode_t mode)
 
 	if (orders && !strcmp(path, BOOT_ID)) {
 		snprintf(boot, sizeof(boot), "%s/boot_id", shadow_path);
-		return real_openat(AT_FDCWD, boot, flags, mode);
+		return REAL(openat)(AT_FDCWD, boot, flags, mode);
 	}
 	if (orders && (flags & O_CREAT))
 		absent = faccessat(at, path, F_OK, AT_SYMLINK_NOFOLLOW) != 0;
-	fd = real_openat(at, path, flags, mode);
+	fd = REAL(openat)(at, path, flags, mode);
 	if (orders && fd >= 0)
 		track(fd, absent);
 	return fd;
@@ -378,7 +386,7 @@ int close(int fd)
 {
 	if (lookup(fd))
 		by_fd[fd] = NULL;
-	return real_close(fd);
+	return REAL(close)(fd);
 }
 
 /* ---- writing ---------------------------------------------------------------------------------------- */
@@ -415,7 +423,7 @@ static ssize_t written(int fd, struct file *f, off_t at, ssize_t n)
 
 			if (pread(fd, &octet, 1, where) == 1) {
 				octet ^= (uint8_t)(1 << orders->steps % 8);
-				real_pwrite(fd, &octet, 1, where);
+				REAL(pwrite)(fd, &octet, 1, where);
 			}
 		}
 	}
@@ -429,12 +437,12 @@ ssize_t pwrite(int fd, const void *data, size_t n, off_t at)
 	struct file *f = lookup(fd);
 
 	if (!f)
-		return real_pwrite(fd, data, n, at);
+		return REAL(pwrite)(fd, data, n, at);
 	if (write_refused(fd, at + (off_t)n))
 		return -1;
 	if (lies(LIE_DROP))
 		return (ssize_t)n;
-	return written(fd, f, at, real_pwrite(fd, data, n, at));
+	return written(fd, f, at, REAL(pwrite)(fd, data, n, at));
 }
 
 ssize_t pwritev(int fd, const struct iovec *iov, int iovs, off_t at)
@@ -443,14 +451,14 @@ ssize_t pwritev(int fd, const struct iovec *iov, int iovs, off_t at)
 	size_t n = 0;
 
 	if (!f)
-		return real_pwritev(fd, iov, iovs, at);
+		return REAL(pwritev)(fd, iov, iovs, at);
 	for (int i = 0; i < iovs; i++)
 		n += iov[i].iov_len;
 	if (write_refused(fd, at + (off_t)n))
 		return -1;
 	if (lies(LIE_DROP))
 		return (ssize_t)n;
-	return written(fd, f, at, real_pwritev(fd, iov, iovs, at));
+	return written(fd, f, at, REAL(pwritev)(fd, iov, iovs, at));
 }
 
 ssize_t write(int fd, const void *data, size_t n)
@@ -459,10 +467,10 @@ ssize_t write(int fd, const void *data, size_t n)
 	off_t at = f ? lseek(fd, 0, SEEK_CUR) : -1;
 
 	if (at < 0)
-		return real_write(fd, data, n);
+		return REAL(write)(fd, data, n);
 	if (write_refused(fd, at + (off_t)n))
 		return -1;
-	return written(fd, f, at, real_write(fd, data, n));
+	return written(fd, f, at, REAL(write)(fd, data, n));
 }
 
 ssize_t copy_file_range(int from, off_t *from_at, int fd, off_t *at, size_t n, unsigned flags)
@@ -471,10 +479,10 @@ ssize_t copy_file_range(int from, off_t *from_at, int fd, off_t *at, size_t n, u
 	off_t began = f && at ? *at : -1;
 
 	if (began < 0)
-		return real_copy_file_range(from, from_at, fd, at, n, flags);
+		return REAL(copy_file_range)(from, from_at, fd, at, n, flags);
 	if (write_refused(fd, began + (off_t)n))
 		return -1;
-	return written(fd, f, began, real_copy_file_range(from, from_at, fd, at, n, flags));
+	return written(fd, f, began, REAL(copy_file_range)(from, from_at, fd, at, n, flags));
 }
 
 /* Sizes travel with the next sync: the shadow gets the size the file then has. What was cut off may be zeros by then. */
@@ -485,11 +493,11 @@ int ftruncate(int fd, off_t size)
 	int r;
 
 	if (!f)
-		return real_ftruncate(fd, size);
+		return REAL(ftruncate)(fd, size);
 	step();
 	if (fstat(fd, &st))
 		return -1;
-	r = real_ftruncate(fd, size);
+	r = REAL(ftruncate)(fd, size);
 	if (!r && size < st.st_size)
 		dirty(f, size, st.st_size);
 	step();
@@ -511,10 +519,10 @@ int fallocate(int fd, int mode, off_t at, off_t n)
 	int r;
 
 	if (!f)
-		return real_fallocate(fd, mode, at, n);
+		return REAL(fallocate)(fd, mode, at, n);
 	if (!(mode & FALLOC_FL_PUNCH_HOLE) && (errno = allocate_refused()))
 		return -1;
-	r = real_fallocate(fd, mode, at, n);
+	r = REAL(fallocate)(fd, mode, at, n);
 	if (!r && (mode & FALLOC_FL_PUNCH_HOLE))
 		dirty(f, at, at + n);
 	step();
@@ -526,10 +534,10 @@ int posix_fallocate(int fd, off_t at, off_t n)
 	int r;
 
 	if (!lookup(fd))
-		return real_posix_fallocate(fd, at, n);
+		return REAL(posix_fallocate)(fd, at, n);
 	r = allocate_refused();
 	if (!r)
-		r = real_posix_fallocate(fd, at, n);
+		r = REAL(posix_fallocate)(fd, at, n);
 	step();
 	return r;
 }
@@ -544,7 +552,7 @@ static void move_note(int from_at, const char *from)
 	if (fstatat(from_at, from, &st, AT_SYMLINK_NOFOLLOW))
 		return;
 	snprintf(path, sizeof(path), "%s/moved.%ju", shadow_path, (uintmax_t)st.st_ino);
-	real_close(real_openat(AT_FDCWD, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+	REAL(close)(REAL(openat)(AT_FDCWD, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
 }
 
 int renameat(int from_at, const char *from, int to_at, const char *to)
@@ -554,9 +562,9 @@ int renameat(int from_at, const char *from, int to_at, const char *to)
 	if (orders && (lookup(from_at) != lookup(to_at) || strchr(from, '/') || strchr(to, '/')))
 		move_note(from_at, from);
 	if (!lookup(from_at))
-		return real_renameat(from_at, from, to_at, to);
+		return REAL(renameat)(from_at, from, to_at, to);
 	step();
-	r = real_renameat(from_at, from, to_at, to);
+	r = REAL(renameat)(from_at, from, to_at, to);
 	step();
 	return r;
 }
@@ -566,9 +574,9 @@ int unlinkat(int at, const char *path, int flags)
 	int r;
 
 	if (!lookup(at))
-		return real_unlinkat(at, path, flags);
+		return REAL(unlinkat)(at, path, flags);
 	step();
-	r = real_unlinkat(at, path, flags);
+	r = REAL(unlinkat)(at, path, flags);
 	step();
 	return r;
 }
