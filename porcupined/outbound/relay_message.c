@@ -225,7 +225,9 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out)
 	}
 	mail.sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
 	mail.n = r->n;
-	mail.size = size_of(first, &r->reader->signing);
+	/* The size after a conversion is unknown, and a server may cut off a message that exceeds the declared one. */
+	if (!r->reader->signing.seven_bit)
+		mail.size = size_of(first, &r->reader->signing);
 	mail.eight_bit = first->message.flags & QUEUE_EIGHT_BIT && !r->reader->signing.seven_bit;
 	mail.utf8 = first->message.flags & QUEUE_UTF8;
 	smtp_client_mail(r->client, &mail, out);

@@ -27,6 +27,17 @@ static bool outcome_is_deferral(const struct smtp_outcome *outcome)
 	return outcome->fate == SMTP_FATE_LATER && outcome->code;
 }
 
+/*
+ * A server that has not answered the final dot may have the message, so each further server may add a copy. But so does
+ * each retry, and a filter that crashes on the message would keep it from ever arriving.
+ */
+static bool outcome_needs_next_server(const struct relay *r, const struct smtp_outcome *outcome)
+{
+	if (outcome_is_deferral(outcome))
+		return true;
+	return outcome->fate == SMTP_FATE_LATER && smtp_client_in_doubt(r->client) && !r->deferring_servers;
+}
+
 /* RFC 5321 4.5.3.1.10, RFC 3463 3.6. The same reply codes also stand for a full mailbox. */
 static bool outcome_is_recipient_limit(const struct smtp_outcome *outcome)
 {
@@ -98,7 +109,7 @@ void relay_message_done(struct relay *r)
 		bool stays = outcome_is_open(r, &outcome) || (again && outcome_is_recipient_limit(&outcome));
 
 		rate_limited |= outcome_is_rate_limit(&outcome);
-		if (!stays && next_server && outcome_is_deferral(&outcome))
+		if (!stays && next_server && outcome_needs_next_server(r, &outcome))
 			stays = deferred = true;
 		if (stays) {
 			r->items[left] = r->items[i];

@@ -5,8 +5,10 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "porcupined/cluster/admin/settings.h"
+#include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/domains.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -14,6 +16,8 @@
 #define QUESTION "\1queue "
 #define QUESTION_ENTRIES_MAX 250
 #define HELD_DOMAINS "queue.held_domains"
+#define EDIT_TRIES 200
+#define EDIT_PAUSE_US 50000
 
 /* ---- attempts ---- */
 
@@ -131,8 +135,14 @@ static int held_domains_edit(struct node *node, const char *domain, bool held, s
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	json_auto_t *report = settings_report_get();
 	json_auto_t *outcome = json_object();
-	const char *list = json_string_value(json_object_get(json_object_get(report, "active"), HELD_DOMAINS));
+	uint64_t index = 0;
+	json_auto_t *stored = node->member ? member_settings_get_indexed(node->member, &index) : NULL;
+	const char *list = json_string_value(json_object_get(stored, HELD_DOMAINS));
 
+	if (node->member && !stored)
+		return -ENOMEM;
+	if (!list)
+		list = json_string_value(json_object_get(json_object_get(report, "active"), HELD_DOMAINS));
 	if (!list)
 		list = "";
 	if (domain ? queue_domains_contain(list, domain) == held : !*list)
@@ -143,7 +153,7 @@ static int held_domains_edit(struct node *node, const char *domain, bool held, s
 		keel_buffer_printf(&value, "%s%s", value.len ? " " : "", domain);
 	if (!keel_buffer_text(&value))
 		return -ENOMEM;
-	return settings_store(node, HELD_DOMAINS, keel_buffer_text(&value), outcome, error);
+	return settings_store_at(node, HELD_DOMAINS, keel_buffer_text(&value), index, outcome, error);
 }
 
 int queue_domain_hold(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error)
@@ -153,6 +163,13 @@ int queue_domain_hold(const struct admin *admin, const char *domain, bool held, 
 
 	pthread_mutex_lock(&lock);
 	ret = held_domains_edit(admin->node, domain, held, error);
+	/* Another node has changed the map, perhaps this very list. */
+	for (unsigned tries = 1; ret == -ESTALE && tries < EDIT_TRIES; tries++) {
+		usleep(EDIT_PAUSE_US);
+		ret = held_domains_edit(admin->node, domain, held, error);
+	}
 	pthread_mutex_unlock(&lock);
+	if (ret == -ESTALE)
+		keel_buffer_puts(error, "the cluster's map keeps changing: repeat the command");
 	return ret;
 }

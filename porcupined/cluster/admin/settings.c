@@ -74,20 +74,39 @@ static bool change_survey(struct node *node, const char *name, const char *value
 	return settled;
 }
 
+/* The change followed the map of that index directly. If a later one has replaced it, no node will confirm it. */
+static bool change_is_superseded(struct node *node, const char *name, const char *value, uint64_t index)
+{
+	uint64_t current;
+	json_auto_t *values = member_settings_get_indexed(node->member, &current);
+	json_auto_t *wanted = json_string(value);
+
+	return current > index && !json_equal(json_object_get(values, name), wanted);
+}
+
 int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error)
+{
+	return settings_store_at(node, name, value, 0, result, error);
+}
+
+int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
+		      struct keel_buffer *error)
 {
 	uint64_t deadline;
 	int err;
 
 	if (node->member)
-		err = member_setting_put(node->member, name, value, error);
+		err = member_setting_put(node->member, name, value, index, error);
 	else
 		err = lone_put(node, name, value, error);
 	if (err)
 		return err;
 	deadline = keel_clock_ms(CLOCK_MONOTONIC) + cluster_options_get(node).timeout_ms;
-	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline)
+	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline) {
+		if (index && change_is_superseded(node, name, value, index))
+			break;
 		usleep(CONFIRM_POLL_US);
+	}
 	return 0;
 }
 

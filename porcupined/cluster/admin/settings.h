@@ -31,6 +31,9 @@ json_t *settings_warnings(struct node *node);
  * need a restart, have not confirmed, or have a problem. Returns as member_setting_put(), with the cause in 'error'.
  */
 int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error);
+/* The same for a value that is derived from the map of that index; see member_setting_put(). */
+int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
+		      struct keel_buffer *error);
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);

@@ -43,14 +43,20 @@ bool member_settings_differ(const struct cluster_map *one, const struct cluster_
 	return !json_equal(first, second);
 }
 
-json_t *member_settings_get(struct member *member)
+json_t *member_settings_get_indexed(struct member *member, uint64_t *index)
 {
 	json_t *values;
 
 	pthread_mutex_lock(&member->lock);
 	values = map_values(&member->map);
+	*index = member->map.index;
 	pthread_mutex_unlock(&member->lock);
 	return values;
+}
+
+json_t *member_settings_get(struct member *member)
+{
+	return member_settings_get_indexed(member, &(uint64_t){ 0 });
 }
 
 /* ---- the file ---- */
@@ -158,9 +164,10 @@ static int upgrade_explain(struct member *member, struct keel_buffer *error)
 	return -EPROTONOSUPPORT;
 }
 
-int member_setting_put(struct member *member, const char *name, const char *value, struct keel_buffer *error)
+int member_setting_put(struct member *member, const char *name, const char *value, uint64_t index,
+		       struct keel_buffer *error)
 {
-	struct cluster_command command = { .type = value ? CLUSTER_PUT : CLUSTER_DELETE };
+	struct cluster_command command = { .type = value ? CLUSTER_PUT : CLUSTER_DELETE, .planned = index };
 	int result;
 
 	if (!key_make(command.key, name) || (value && strlen(value) > CLUSTER_VALUE_MAX)) {
@@ -177,6 +184,8 @@ int member_setting_put(struct member *member, const char *name, const char *valu
 		result = member_root_submit(member, &command);
 	if (result == CLUSTER_UPGRADING)
 		return upgrade_explain(member, error);
+	if (result == CLUSTER_OUTDATED)
+		return -ESTALE;
 	if (result)
 		keel_buffer_puts(error, member_root_cause(result));
 	return result > 0 ? -EINVAL : result;

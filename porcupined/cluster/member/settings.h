@@ -26,8 +26,14 @@ bool member_settings_differ(const struct cluster_map *one, const struct cluster_
 
 /* Any thread. Returns NULL if memory is short. */
 json_t *member_settings_get(struct member *member);
-/* Any other thread. A NULL value removes the setting. -EPROTONOSUPPORT: a node is too old; -EAGAIN: no majority. */
-int member_setting_put(struct member *member, const char *name, const char *value, struct keel_buffer *error);
+/* The same, with the index of the map that has these values. */
+json_t *member_settings_get_indexed(struct member *member, uint64_t *index);
+/*
+ * Any other thread. A NULL value removes the setting. -EPROTONOSUPPORT: a node is too old; -EAGAIN: no majority;
+ * -ESTALE, without a message: index is not 0, and the map has changed since.
+ */
+int member_setting_put(struct member *member, const char *name, const char *value, uint64_t index,
+		       struct keel_buffer *error);
 
 struct member_digest {
 	uint64_t node;
