@@ -9,12 +9,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define SYNC_MESSAGES_MAX 8192 /* a flood of records must not delay the start for ever */
+/* The kernel doubles it. That holds a few seconds of the module's 2,000 records a second, of about 1 KiB each. */
+#define RECEIVE_BUFFER_BYTES (4 << 20)
 
 struct spine {
 	struct nl_sock *socket;
@@ -117,6 +120,16 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
 	return NL_SKIP;
 }
 
+/* A full socket drops whatever comes next, also a rare decision's only record or a label request. */
+static void socket_enlarge(struct nl_sock *socket)
+{
+	const int size = RECEIVE_BUFFER_BYTES;
+
+	if (setsockopt(nl_socket_get_fd(socket), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size)))
+		keel_log(KEEL_LOG_WARNING, "cannot enlarge the buffer for the records of spine.ko", "why",
+			 strerror(errno), NULL);
+}
+
 int spine_open(int state, int vectors, const struct spine_face *face, struct spine **out)
 {
 	struct spine *s = calloc(1, sizeof(*s));
@@ -132,6 +145,7 @@ int spine_open(int state, int vectors, const struct spine_face *face, struct spi
 		spine_close(&s);
 		return -ENOTSUP;
 	}
+	socket_enlarge(s->socket);
 	/* tells when a module comes; without it, this one is found within a second */
 	group = genl_ctrl_resolve_grp(s->socket, "nlctrl", "notify");
 	if (group > 0)

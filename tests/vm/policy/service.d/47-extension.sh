@@ -21,10 +21,13 @@ flood_check() {
 		$hand install $name $name delivers owner=1000 own=6 program=7 program=8 rate=16777216 burst=2000000000
 	done
 	activate "$types" 'allow tenant network : install; permissive tenant any : *;'
+	# policyd is stopped, as on a machine whose CPUs the flood takes: the records wait in its socket
 	# shellcheck disable=SC2016 # Perl's variables
 	perl -e 'socket(my $socket, 17, 3, 0) or die $!; my $frame = "\xff" x 6 . "\2\0\0\0\0\1\x88\xb5" . "\0" x 50;
-		send($socket, $frame, 0, pack("S n i x12", 17, 0, $_)) for ($ARGV[0]) x 1500, $ARGV[1]' \
-		"$(</sys/class/net/busy1/ifindex)" "$(</sys/class/net/rare1/ifindex)"
+		kill STOP => $ARGV[2] or die $!;
+		send($socket, $frame, 0, pack("S n i x12", 17, 0, $_)) for ($ARGV[0]) x 1500, $ARGV[1];
+		kill CONT => $ARGV[2] or die $!' \
+		"$(</sys/class/net/busy1/ifindex)" "$(</sys/class/net/rare1/ifindex)" "$daemon"
 	recorded 'verdict:permitted,subject:extension name=rare*operation:deliver'
 	for entry in "${entries[@]}"; do
 		exec {entry}>&-
