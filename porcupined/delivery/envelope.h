@@ -115,6 +115,7 @@ struct envelope_message {
 	uint8_t ret;
 	struct queue_entry entry; /* id, message_id, envid, signer and account count */
 	bool spam;                /* Junk is the default mailbox */
+	uint8_t spam_percent;     /* the filters' score, for scripts */
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */

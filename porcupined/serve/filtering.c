@@ -168,6 +168,7 @@ static void filtering_classify(struct filtering *f)
 {
 	struct incoming *in = f->in;
 
+	in->spam_percent = (uint8_t)milter_header_spam_percent(&f->draft.header);
 	if (!f->draft.quarantined && !milter_header_is_spam(&f->draft.header))
 		return;
 	in->held = in->submission;

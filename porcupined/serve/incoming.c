@@ -251,6 +251,7 @@ static bool stage_seal(struct incoming *in)
 			   .signer = in->signer,
 			   .account = in->account },
 		.spam = in->spam,
+		.spam_percent = in->spam_percent,
 		.held = in->held,
 		.forwards_spam = in->c->rules->forward_spam,
 	};

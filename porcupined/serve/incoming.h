@@ -47,6 +47,7 @@ struct incoming {
 	char *signer;             /* allocated, optional: the domain that signs copies for other servers */
 	bool foreign_author;      /* the login may not use the From address */
 	bool spam;                /* Junk is the default mailbox, and nothing is answered */
+	uint8_t spam_percent;     /* the filters' score */
 	bool held;                /* all copies wait in the queue for an operator */
 };
 
