@@ -86,6 +86,13 @@ static int subject_answer(const struct subject *subject, int ret, json_t **resul
 	return subject_explain(subject, ret, error);
 }
 
+/* Adds the warning of a stored script, if it has one. */
+static void warning_add(json_t *answer, const struct sieve_error *warning)
+{
+	if (*warning->text)
+		json_object_set_new(answer, "warning", json_sprintf("line %u: %s", warning->line, warning->text));
+}
+
 ADMIN_RUN(admin_script_put)
 {
 	const json_t *source = json_object_get(request, "script");
@@ -99,7 +106,10 @@ ADMIN_RUN(admin_script_put)
 		return admin_say(error, -EINVAL, "\"script\" is missing");
 	ret = script_put(admin->mail, &subject.account, subject.name, json_string_value(source),
 			 json_string_length(source), flags, &subject.syntax);
-	return subject_answer(&subject, ret, result, error);
+	ret = subject_answer(&subject, ret, result, error);
+	if (!ret)
+		warning_add(*result, &subject.syntax);
+	return ret;
 }
 
 ADMIN_RUN(admin_script_get)
@@ -251,8 +261,10 @@ static void import_script(struct import *import, const char *file, const char *n
 	subject.name = name;
 	ret = import_put(&subject, &source, active);
 	if (ret >= 0) {
-		json_object_set_new(import_report(import, file, "imported", active, NULL), "adapted",
-				    json_integer(ret));
+		json_t *row = import_report(import, file, "imported", active, NULL);
+
+		json_object_set_new(row, "adapted", json_integer(ret));
+		warning_add(row, &subject.syntax);
 	} else if (ret == -EEXIST) {
 		import_report(import, file, "exists", active, NULL);
 	} else {

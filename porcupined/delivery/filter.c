@@ -117,6 +117,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.mailbox_exists = owner_mailbox_exists,
 		.script_read = owner_script_read,
 		.scanned = filter->rules->milter.inbound.n > 0,
+		.spam_percent = filter->message->spam_percent,
 		.host = filter->rules->hostname,
 		.arg = owner,
 	};
@@ -199,8 +200,12 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		return ret;
 	if (outcome == ENVELOPE_DISCARDED)
 		keel_buffer_puts(&summary, summary.len ? "; discard" : "sieve: discard");
-	if (owner->partial)
-		keel_buffer_printf(&summary, "; error in line %u: %s", owner->error.line, owner->error.text);
+	if (owner->damage != OWNER_NONE)
+		keel_buffer_printf(&summary, "; %s in line %u: %s", owner->damage == OWNER_PART ? "error" : "warning",
+				   owner->error.line, owner->error.text);
+	if (*owner->site_error.text)
+		keel_buffer_printf(&summary, "; error of the site in line %u: %s", owner->site_error.line,
+				   owner->site_error.text);
 	owner->target->outcome = outcome;
 	owner->target->summary = envelope_keep_text(owner->filter->envelope, keel_buffer_text(&summary));
 	return 0;
@@ -228,7 +233,7 @@ int owner_keep(struct owner *owner)
 	char summary[sizeof(error->text) + 48];
 	int ret;
 
-	owner->partial = false;
+	owner->damage = OWNER_ALL;
 	ret = error_report(owner);
 	if (ret)
 		return ret;
@@ -267,41 +272,30 @@ static int script_run(struct owner *owner, struct sieve_plan *plan)
 	return OWNER_FAILED;
 }
 
-/* A missing mailbox has become the default one, which gets one copy (RFC 5228 2.10.3). */
-static void plan_merge_keeps(struct sieve_plan *plan)
-{
-	bool kept = false;
-	size_t n = 0;
-
-	for (size_t i = 0; i < plan->n; i++) {
-		const bool keeps = plan->actions[i].kind == SIEVE_STORE && !plan->actions[i].mailbox;
-
-		if (!keeps || !kept)
-			plan->actions[n++] = plan->actions[i];
-		kept |= keeps;
-	}
-	plan->n = n;
-}
-
 /* Finds the mailboxes, and reports the first part of the script that could not be carried out. */
 static int plan_check(struct owner *owner, struct sieve_plan *plan)
 {
+	int ret;
+
 	if (*plan->skipped.text)
 		owner->error = plan->skipped;
-	for (size_t i = 0; i < plan->n; i++) {
-		const int ret = plan->actions[i].kind == SIEVE_STORE ? owner_mailbox_resolve(owner, &plan->actions[i])
-								     : 0;
-
-		if (ret)
-			return ret;
-	}
-	plan_merge_keeps(plan);
-	if (*plan->site_error.text) {
+	owner->site_error = plan->site_error;
+	ret = owner_mailboxes_resolve(owner, plan);
+	if (ret)
+		return ret;
+	if (*owner->site_error.text) {
 		keel_count(&node_metric.scripts_failed);
-		owner_site_error_log(owner, &plan->site_error);
+		owner_site_error_log(owner, &owner->site_error);
 	}
-	owner->partial = *owner->error.text;
-	return owner->partial ? error_report(owner) : 0;
+	if (*owner->error.text) {
+		owner->damage = OWNER_PART;
+		return error_report(owner);
+	}
+	if (!*plan->warning.text)
+		return 0;
+	owner->error = plan->warning;
+	owner->damage = OWNER_WARNING;
+	return owner_tell(owner);
 }
 
 /* The entries of a plan take effect together or not at all. */

@@ -15,6 +15,9 @@
 #define OWNER_DELAY_MAX 86400  /* seconds for which a limit may defer a message */
 #define OWNER_KEY_SIZE (sizeof("sieve/key/") + 2 * (size_t)SIEVE_KEY_SIZE)
 
+/* How much of a plan the owner's error has cost. */
+enum owner_damage { OWNER_NONE, OWNER_WARNING, OWNER_PART, OWNER_ALL };
+
 /* The account whose script runs. */
 struct owner {
 	struct filter *filter;
@@ -25,10 +28,11 @@ struct owner {
 	struct keel_buffer mailboxes;         /* names, once a test has asked */
 	size_t front;                         /* bytes of input's header that precede the message */
 	struct cached_script *before, *after; /* the site's; NULL without sieve.site_account */
-	bool partial;                         /* the error has failed only a part of the plan */
 	struct sieve_input input;
 	struct sieve_error error;
-	unsigned generated; /* messages */
+	enum owner_damage damage;
+	struct sieve_error site_error; /* for the administrator, not the owner; may be empty */
+	unsigned generated;            /* messages */
 	unsigned redirects;
 	size_t first_redirect;     /* its index among the envelope's deliveries */
 	struct keel_buffer copies; /* the entries that need a message of their own */
@@ -58,8 +62,11 @@ int owner_script_read(void *arg, bool global, const char *name, struct keel_buff
 uint64_t filter_hash(uint64_t seed, const void *data, size_t n);
 /* Returns the spelling that a name has in owner->mailboxes, or NULL. */
 const char *owner_mailbox_find(const struct owner *owner, const char *name);
-/* Gives a store action that spelling. A missing mailbox becomes the default one, and sets the owner's error. */
-int owner_mailbox_resolve(struct owner *owner, struct sieve_action *action);
+/*
+ * Gives the store actions those spellings, and leaves one for each mailbox. A missing mailbox becomes the default one,
+ * and sets the error of the script that has named it.
+ */
+int owner_mailboxes_resolve(struct owner *owner, struct sieve_plan *plan);
 int owner_store(struct owner *owner, const struct sieve_action *action);
 
 /* filter_edit.c */

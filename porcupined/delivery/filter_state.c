@@ -190,18 +190,22 @@ void filter_remember(struct filter *filter)
 static int notice_append(struct keel_buffer *out, const struct owner *owner, const char *address)
 {
 	const struct rules *rules = owner->filter->rules;
+	const bool warning = owner->damage == OWNER_WARNING;
 
 	keel_buffer_printf(out, "From: Mail filter <postmaster%s>\r\nTo: <%s>\r\nDate: ", strrchr(address, '@'),
 			   address);
 	message_date_append(out, owner->input.now);
-	keel_buffer_printf(out, "\r\nMessage-ID: <sieve.%" PRIx64 ".%x.%" PRIx64 "@%s>\r\n", owner->input.now,
-			   owner->account.bucket, owner->target->revision, rules->hostname);
-	keel_buffer_puts(out, "Subject: Your mail filter has failed\r\n"
-			      "Auto-Submitted: auto-generated\r\n"
+	keel_buffer_printf(out, "\r\nMessage-ID: <sieve.%" PRIx64 ".%x.%" PRIx64 "%s@%s>\r\n", owner->input.now,
+			   owner->account.bucket, owner->target->revision, warning ? ".w" : "", rules->hostname);
+	keel_buffer_printf(out, "Subject: Your mail filter has %s\r\n", warning ? "a mistake" : "failed");
+	keel_buffer_puts(out, "Auto-Submitted: auto-generated\r\n"
 			      "MIME-Version: 1.0\r\n"
 			      "Content-Type: text/plain; charset=utf-8\r\n"
 			      "Content-Transfer-Encoding: 8bit\r\n\r\n");
-	if (owner->partial)
+	if (warning)
+		keel_buffer_puts(out,
+				 "Your filter has run on a message, but one rule may not do what you expect.\r\n\r\n");
+	else if (owner->damage == OWNER_PART)
 		keel_buffer_puts(out, "A part of your filter has failed on a message. The message was stored, but\r\n"
 				      "perhaps not where your rules would have put it.\r\n\r\n");
 	else
@@ -229,7 +233,9 @@ int owner_tell(struct owner *owner)
 	const struct store_property_edit edit = { { key, "", 0, owner->input.now + DAY_SECONDS }, STORE_IF_ABSENT };
 	int ret;
 
-	snprintf(key, sizeof(key), "sieve/error/%" PRIu64, owner->target->revision);
+	/* A warning on every message must not use up the day's notice of a failure. */
+	snprintf(key, sizeof(key), "sieve/error/%" PRIu64 "%s", owner->target->revision,
+		 owner->damage == OWNER_WARNING ? "/warning" : "");
 	ret = property_exists(owner, key);
 	if (ret)
 		return ret < 0 ? ret : 0;

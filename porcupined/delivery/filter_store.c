@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The keep and fileinto actions: which mailbox gets the copy. */
 #include <errno.h>
+#include <stdio.h>
 #include <uninorm.h>
 
 #include "porcupined/delivery/filter_owner.h"
@@ -93,11 +94,25 @@ static int mailboxes_load(struct owner *owner)
 	return list.call.error;
 }
 
+static void missing_report(struct owner *owner, const struct sieve_action *action, const char *name)
+{
+	struct sieve_error *error = action->site ? &owner->site_error : &owner->error;
+	char script[32] = "";
+
+	if (*error->text)
+		return;
+	if (action->site)
+		snprintf(script, sizeof(script), "script %s: ", action->site);
+	error->line = action->line;
+	snprintf(error->text, sizeof(error->text), "%sfileinto: mailbox \"%.*s\" not found; create it, or use :create",
+		 script, name_shown_length(name), name);
+}
+
 /*
  * The home puts mail for a missing mailbox into INBOX by itself. For ordinary mail an outdated mark therefore only
  * delays the owner's notice. For spam it would select the wrong mailbox, so spam always asks.
  */
-int owner_mailbox_resolve(struct owner *owner, struct sieve_action *action)
+static int mailbox_resolve(struct owner *owner, struct sieve_action *action)
 {
 	struct script_cache *cache = owner->filter->node->scripts;
 	const char *name = action->mailbox, *found;
@@ -116,10 +131,50 @@ int owner_mailbox_resolve(struct owner *owner, struct sieve_action *action)
 	if (!found && action->create)
 		return 0;
 	action->mailbox = found;
-	if (found || *owner->error.text || (spam && !strcmp(name, ENVELOPE_JUNK)))
+	if (found || (spam && !strcmp(name, ENVELOPE_JUNK)))
 		return 0;
-	owner_fail(owner, action->line, "fileinto: mailbox \"%.*s\" not found; create it, or use :create",
-		   name_shown_length(name), name);
+	missing_report(owner, action, name);
+	return 0;
+}
+
+static const char *mailbox_name(const struct owner *owner, const struct sieve_action *action)
+{
+	if (action->mailbox)
+		return action->mailbox;
+	return owner->input.spam ? ENVELOPE_JUNK : "INBOX";
+}
+
+/* Returns the one among the first n actions that stores in the same mailbox, or NULL. */
+static struct sieve_action *twin_find(const struct owner *owner, struct sieve_plan *plan, size_t n,
+				      const struct sieve_action *action)
+{
+	for (size_t i = 0; action->kind == SIEVE_STORE && i < n; i++)
+		if (plan->actions[i].kind == SIEVE_STORE &&
+		    !strcmp(mailbox_name(owner, &plan->actions[i]), mailbox_name(owner, action)))
+			return &plan->actions[i];
+	return NULL;
+}
+
+int owner_mailboxes_resolve(struct owner *owner, struct sieve_plan *plan)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < plan->n; i++) {
+		struct sieve_action action = plan->actions[i], *twin;
+		const int ret = action.kind == SIEVE_STORE ? mailbox_resolve(owner, &action) : 0;
+
+		if (ret)
+			return ret;
+		/* Different names may now mean one mailbox, which gets one copy (RFC 5228 2.10.3). */
+		twin = twin_find(owner, plan, n, &action);
+		if (!twin) {
+			plan->actions[n++] = action;
+		} else if (action.flags || action.keywords) {
+			twin->flags = action.flags;
+			twin->keywords = action.keywords;
+		}
+	}
+	plan->n = n;
 	return 0;
 }
 

@@ -187,6 +187,7 @@ static void job_done(struct keel_worker_job *job)
 	struct managesieve_server *m = server_of_job(job);
 	struct keel_buffer *out = connection_answer(&m->c);
 	const enum managesieve_reason reason = job_reason(m);
+	const bool explained = reason == MANAGESIEVE_REASON_BAD_SCRIPT || (!m->result && *m->syntax.text);
 	char text[sizeof(m->syntax.text) + 32];
 
 	if (!m->result) {
@@ -195,7 +196,7 @@ static void job_done(struct keel_worker_job *job)
 	}
 	keel_buffer_free(&m->data);
 	snprintf(text, sizeof(text), "line %u: %s", m->syntax.line, m->syntax.text);
-	managesieve_session_answer(m->session, reason, reason == MANAGESIEVE_REASON_BAD_SCRIPT ? text : NULL, out);
+	managesieve_session_answer(m->session, reason, explained ? text : NULL, out);
 	server_resume(m);
 }
 

@@ -314,7 +314,7 @@ static const struct command rows[] = {
 	    .details = "Without FILE, the script is read from standard input. An existing script of the same name "
 	               "is lost.",
 	    .example = "porcupinectl sieve put --activate anna@example.org main filter.sieve" },
-	  "sieve.put", script_fill_put, NULL, true },
+	  "sieve.put", script_fill_put, script_show_warning, true },
 	{ { "sieve get", "ADDRESS [NAME]", "Print a named or the active Sieve script.", NULL, 0, 1, 2 },
 	  "sieve.get", script_fill_name, script_show, true },
 	{ { "sieve list", "ADDRESS", "List an account's Sieve scripts.", NULL, 0, 1, 1 },

@@ -178,6 +178,7 @@ int script_fill_name(const struct given *given, char **operands, int n, json_t *
 int script_fill_put(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int script_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int script_show(json_t *answer, FILE *out);
+int script_show_warning(json_t *answer, FILE *out);
 int script_show_list(json_t *answer, FILE *out);
 int script_show_import(json_t *answer, FILE *out);
 

@@ -18,7 +18,7 @@ int script_fill_name(const struct given *given, char **operands, int n, json_t *
 
 int script_fill_put(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 }, text = { 0 };
 	const char *path = n > 2 ? operands[2] : "-", *shown = strcmp(path, "-") != 0 ? path : "standard input";
 	struct sieve_error syntax;
 	int ret = input_read(path, SIEVE_SCRIPT_MAX, &source);
@@ -31,13 +31,18 @@ int script_fill_put(const struct given *given, char **operands, int n, json_t *r
 		keel_buffer_printf(error, "cannot read %s: %s", shown, strerror(-ret));
 		return ret;
 	}
+	ret = sieve_source_convert(&text, source.data, source.len, &syntax);
+	if (ret)
+		return ret;
+	if (*syntax.text)
+		fprintf(stderr, "warning: line %u: %s\n", syntax.line, syntax.text);
 	/* The node checks the syntax. Only what JSON cannot carry is refused here. */
-	if (source.len && (!keel_is_utf8(source.data, source.len) || memchr(source.data, '\0', source.len)) &&
-	    script_check(source.data, source.len, &syntax) == -EBADMSG) {
+	if (text.len && (!keel_is_utf8(text.data, text.len) || memchr(text.data, '\0', text.len)) &&
+	    script_check(text.data, text.len, &syntax) == -EBADMSG) {
 		keel_buffer_printf(error, "%s: line %u: %s", shown, syntax.line, syntax.text);
 		return -EINVAL;
 	}
-	if (json_object_set_new(request, "script", json_string(keel_buffer_text(&source))) ||
+	if (json_object_set_new(request, "script", json_string(keel_buffer_text(&text))) ||
 	    json_object_set_new(request, "activate", json_boolean(given->activate)))
 		return -ENOMEM;
 	return script_fill_name(given, operands, n, request, error);
@@ -57,6 +62,13 @@ int script_fill_import(const struct given *given, char **operands, int n, json_t
 	if (ret || len < 0)
 		return ret;
 	return json_object_set_new(request, "link", json_stringn(link, (size_t)len) ?: json_string("")) ? -ENOMEM : 0;
+}
+
+int script_show_warning(json_t *answer, FILE *out)
+{
+	if (*text_of(answer, "warning"))
+		fprintf(out, "warning: %s\n", text_of(answer, "warning"));
+	return 0;
 }
 
 int script_show(json_t *answer, FILE *out)
@@ -95,6 +107,7 @@ int script_show_import(json_t *answer, FILE *out)
 			fputs("imported, with '/' instead of '.' in mailbox names\n", out);
 		else
 			fputs("imported\n", out);
+		script_show_warning(row, out);
 	}
 	return json_integer_value(json_object_get(answer, "failed")) ? 1 : 0;
 }

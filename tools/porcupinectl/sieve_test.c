@@ -201,6 +201,13 @@ static json_t *action_pack(const struct sieve_action *action, const struct sieve
 	return out;
 }
 
+static void problem_add(json_t *answer, const char *key, const struct sieve_error *problem)
+{
+	if (*problem->text)
+		json_object_set_new(answer, key,
+				    json_pack("{s:i, s:s}", "line", (int)problem->line, "error", problem->text));
+}
+
 static int script_run(const struct sieve_script *script, struct sample *sample, json_t *answer,
 		      struct sieve_error *error)
 {
@@ -226,10 +233,8 @@ static int script_run(const struct sieve_script *script, struct sample *sample, 
 		json_array_append_new(actions, action_pack(&plan.actions[i], &input));
 	json_object_set_new(answer, "sender", text_pack(input.sender));
 	json_object_set_new(answer, "recipient", text_pack(input.recipient));
-	if (*plan.skipped.text)
-		json_object_set_new(answer, "skipped",
-				    json_pack("{s:i, s:s}", "line", (int)plan.skipped.line, "error",
-					      plan.skipped.text));
+	problem_add(answer, "skipped", &plan.skipped);
+	problem_add(answer, "warning", &plan.warning);
 	json_object_set_new(answer, "steps", json_integer((json_int_t)plan.steps));
 	return json_object_set_new(answer, "actions", actions) ? -ENOMEM : ret;
 }
@@ -248,8 +253,10 @@ int sieve_test_fill(const struct given *given, char **operands, int n, json_t *a
 		return ret;
 	json_object_clear(answer);
 	ret = sieve_compile(source.data, source.len, &failure, &script);
-	if (!ret)
+	if (!ret) {
+		problem_add(answer, "warning", &failure);
 		ret = script_run(script, &sample, answer, &failure);
+	}
 	json_object_set_new(answer, "ok", json_boolean(!ret));
 	if (ret != -EINVAL)
 		return ret;
@@ -306,7 +313,7 @@ static void action_show(json_t *action, FILE *out)
 
 int sieve_test_show(json_t *answer, FILE *out)
 {
-	json_t *skipped = json_object_get(answer, "skipped");
+	json_t *skipped = json_object_get(answer, "skipped"), *warning = json_object_get(answer, "warning");
 	bool discarded = true;
 	json_t *action;
 	size_t i;
@@ -318,6 +325,9 @@ int sieve_test_show(json_t *answer, FILE *out)
 	if (skipped)
 		fprintf(out, "line %lld: skipped: %s\n", json_integer_value(json_object_get(skipped, "line")),
 			text_of(skipped, "error"));
+	if (warning && !json_equal(warning, skipped))
+		fprintf(out, "line %lld: warning: %s\n", json_integer_value(json_object_get(warning, "line")),
+			text_of(warning, "error"));
 	if (discarded)
 		fputs("the message is not stored\n", out);
 	return 0;

@@ -48,7 +48,7 @@ const char *sieve_mailbox_parse(struct sieve_task *task, struct message_text nam
 	const char *normal = sieve_mailbox_normalize(task, name);
 
 	if (!normal)
-		sieve_fail(
+		sieve_skip(
 			task,
 			"\"%.*s\" is not a mailbox name: use 1 to %d bytes of UTF-8 without control characters or empty levels",
 			SIEVE_SHOWN(name), MAILBOX_MAX);
@@ -85,8 +85,9 @@ static bool domain_is_valid(const struct message_token *token)
 		return false;
 	for (size_t i = literal; i < text.len - literal; i++) {
 		const uint8_t c = text.at[i];
+		const bool special = literal ? c == ':' : c == '-' || c == '_' || c >= 0x80;
 
-		if (c == '.' ? !label : !sieve_is_alnum(c) && c != (literal ? ':' : '-') && (literal || c < 0x80))
+		if (c == '.' ? !label : !sieve_is_alnum(c) && !special)
 			return false;
 		label = c != '.';
 	}
@@ -129,13 +130,26 @@ bool sieve_address_read(struct message_text text, struct keel_buffer *address, s
 	       token_accept(&cursor, '>') && !token_next(&cursor, &token);
 }
 
+/* A header may have such an address, but an envelope may not (RFC 5321 4.1.2). */
+static void underscore_check(struct sieve_task *task, const char *address)
+{
+	const char *domain = strrchr(address, '@');
+
+	if (domain && strchr(domain, '_'))
+		sieve_skip(task, "cannot use the address \"%.*s\": SMTP does not allow _ in a domain",
+			   SIEVE_SHOWN(sieve_text(address)));
+}
+
 const char *sieve_address_parse(struct sieve_task *task, struct message_text text)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
+	const char *parsed;
 
 	if (sieve_charge(task, text.len) && !sieve_address_read(text, &address, NULL))
 		sieve_fail(task, "\"%.*s\" is not one mail address, such as name@example.org", SIEVE_SHOWN(text));
-	return (const char *)sieve_text_take(task, &address).at;
+	parsed = (const char *)sieve_text_take(task, &address).at;
+	underscore_check(task, parsed);
+	return parsed;
 }
 
 /* Returns a text whose at is NULL if the encoding is invalid. */
@@ -199,7 +213,7 @@ const char *sieve_mailto_read(struct sieve_task *task, struct message_text uri, 
 		if (cause)
 			return cause;
 		if (!uri.len)
-			return mailto->n ? NULL : "it has no recipient";
+			return NULL;
 		value = sieve_text_split(&uri, '&');
 		name = sieve_text_split(&value, '=');
 	}
@@ -209,7 +223,13 @@ bool sieve_mailto_parse(struct sieve_task *task, struct message_text uri, struct
 {
 	const char *cause = sieve_mailto_read(task, uri, mailto);
 
-	return !cause || sieve_fail(task, "notify: invalid method \"%.*s\": %s", SIEVE_SHOWN(uri), cause);
+	if (cause)
+		return sieve_fail(task, "notify: invalid method \"%.*s\": %s", SIEVE_SHOWN(uri), cause);
+	if (!mailto->n)
+		return sieve_warn(task, "notify: \"%.*s\" has no recipient, so nothing is sent", SIEVE_SHOWN(uri));
+	for (size_t i = 0; i < mailto->n; i++)
+		underscore_check(task, mailto->recipients[i]);
+	return !task->status;
 }
 
 bool sieve_importance_check(struct sieve_task *task, struct message_text importance)
@@ -219,21 +239,30 @@ bool sieve_importance_check(struct sieve_task *task, struct message_text importa
 			  SIEVE_SHOWN(importance));
 }
 
-bool sieve_envelope_is_from(struct sieve_task *task, struct message_text part)
+enum sieve_envelope_part sieve_envelope_parse(struct sieve_task *task, struct message_text part)
 {
-	if (message_text_is(part, "to"))
-		return false;
-	return message_text_is(part, "from") ||
-	       sieve_fail(task, "envelope: unknown part \"%.*s\": use \"from\" or \"to\"", SIEVE_SHOWN(part));
+	if (message_text_is(part, "from"))
+		return SIEVE_ENVELOPE_FROM;
+	if (message_text_is(part, "auth"))
+		return SIEVE_ENVELOPE_AUTH;
+	if (!message_text_is(part, "to") && !task->status) {
+		sieve_fail(task, "envelope: unknown part \"%.*s\": use \"from\", \"to\" or \"auth\"",
+			   SIEVE_SHOWN(part));
+		sieve_failure_confine(task);
+	}
+	return SIEVE_ENVELOPE_TO;
 }
 
-int sieve_zone_parse(struct sieve_task *task, struct message_text zone)
+int sieve_zone_parse(struct sieve_task *task, struct message_text zone, int local)
 {
 	const uint8_t *z = zone.at;
 
 	if (zone.len != 5 || !sieve_is_among(z[0], "+-") || !sieve_is_digit(z[1]) || !sieve_is_digit(z[2]) ||
-	    !sieve_is_among(z[3], "012345") || !sieve_is_digit(z[4]))
-		return sieve_fail(task, "the zone \"%.*s\" is not of the form +hhmm or -hhmm", SIEVE_SHOWN(zone));
+	    !sieve_is_among(z[3], "012345") || !sieve_is_digit(z[4])) {
+		sieve_warn(task, "the zone \"%.*s\" is not of the form +hhmm or -hhmm, so the server's zone is used",
+			   SIEVE_SHOWN(zone));
+		return local;
+	}
 	return (z[0] == '-' ? -1 : 1) * ((z[1] - '0') * 600 + (z[2] - '0') * 60 + (z[3] - '0') * 10 + z[4] - '0');
 }
 
@@ -288,9 +317,9 @@ bool sieve_date_format(struct sieve_task *task, struct message_text part, int64_
 	else if (message_text_is(part, "julian"))
 		snprintf(out, SIEVE_DATE_MAX, "%d", (int)((local + (int64_t)JULIAN_1970 * DAY) / DAY));
 	else
-		return sieve_fail(task,
-				  "unknown date part \"%.*s\": use year, month, day, date, julian, hour, minute, "
-				  "second, time, iso8601, std11, zone or weekday",
+		return sieve_warn(task,
+				  "unknown date part \"%.*s\" never matches: use year, month, day, date, julian, hour, "
+				  "minute, second, time, iso8601, std11, zone or weekday",
 				  SIEVE_SHOWN(part));
 	return true;
 }

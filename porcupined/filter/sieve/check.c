@@ -73,7 +73,7 @@ static void option_check(struct sieve_compiler *c, struct sieve_node *node, cons
 	else if ((option->tag == SIEVE_TAG_INDEX || option->tag == SIEVE_TAG_INDEX_EDIT) && !option->number)
 		sieve_fail(&c->task, ":index counts from 1");
 	else if (option->tag == SIEVE_TAG_ZONE && constant)
-		sieve_zone_parse(&c->task, text);
+		sieve_zone_parse(&c->task, text, 0);
 	else if (option->tag == SIEVE_TAG_FROM && constant && text.len)
 		sieve_address_parse(&c->task, text);
 	else if (option->tag == SIEVE_TAG_IMPORTANCE && constant)
@@ -116,7 +116,7 @@ static void first_argument_check(struct sieve_compiler *c, const struct sieve_no
 	else if (node->word == SIEVE_WORD_NOTIFY)
 		sieve_mailto_parse(&c->task, string->text, &mailto);
 	else if (node->word == SIEVE_WORD_ENVELOPE)
-		sieve_envelope_is_from(&c->task, string->text);
+		sieve_envelope_parse(&c->task, string->text);
 	else if (node->word == SIEVE_WORD_ADDHEADER || node->word == SIEVE_WORD_DELETEHEADER)
 		sieve_field_name_check(&c->task, string->text);
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The tests of the delivery's circumstances: environment (RFC 5183) and spamtest (RFC 5235). */
+#include <stdio.h>
+
 #include "porcupined/filter/sieve/run.h"
 
 /* Returns NULL for an unknown item. */
@@ -33,17 +35,17 @@ bool sieve_environment_run(struct sieve_run *run, const struct sieve_node *node)
 	return sieve_match_end(&match);
 }
 
-/* A milter gives a verdict and no score. A score in the header could be the sender's. */
 bool sieve_spamtest_run(struct sieve_run *run, const struct sieve_node *node)
 {
-	const bool percent = node->tags & TAG(PERCENT), tested = run->input->scanned || run->input->spam;
-	const char *value = "0";
+	const bool tested = run->input->scanned || run->input->spam;
+	unsigned score = run->input->spam ? 100 : run->input->spam_percent;
 	struct sieve_match match;
+	char value[8];
 
-	if (run->input->spam)
-		value = percent ? "100" : "10";
-	else if (tested && !percent)
-		value = "1";
+	/* RFC 5235 3.2.1: 0 is untested, 1 is certainly no spam, and 10 is certainly spam. */
+	if (tested && !(node->tags & TAG(PERCENT)))
+		score = 1 + score * 9 / 100;
+	snprintf(value, sizeof(value), "%u", score);
 	sieve_match_init(&match, run, node);
 	if (tested || !(node->tags & TAG(COUNT)))
 		sieve_match_feed(&match, sieve_text(value));

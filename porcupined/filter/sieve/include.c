@@ -128,13 +128,26 @@ static struct sieve_included *included_get(struct sieve_run *run, struct message
 	return included;
 }
 
+/* Gives a problem of the included script the line of the command that includes it. Its text names the innermost one. */
+static void problem_enclose(struct sieve_error *problem, const struct sieve_node *node)
+{
+	if (sieve_text_begins(sieve_text(problem->text), "include \""))
+		problem->line = node->line;
+	else if (*problem->text)
+		sieve_error_set(problem, node->line, "include \"%.*s\": line %u: %s", SIEVE_SHOWN(node->keys->text),
+				problem->line, problem->text);
+}
+
 static void included_run(struct sieve_run *run, const struct sieve_node *node, struct sieve_included *included)
 {
 	const struct sieve_script *script = run->script;
 	struct sieve_variable *variables = run->variables;
-	struct sieve_error inner;
+	struct sieve_error *note = sieve_run_note(run), *warning = run->task.warning;
+	const bool noted = *note->text, warned = *warning->text;
 
 	included->running = true;
+	if (!run->depth)
+		run->include_line = node->line;
 	run->depth++;
 	script_switch(run, included->script, NULL);
 	sieve_block_run(run, included->script->commands);
@@ -142,13 +155,12 @@ static void included_run(struct sieve_run *run, const struct sieve_node *node, s
 	run->depth--;
 	run->returned = included->running = false;
 	included->finished = true;
-	if (run->task.status != -EINVAL || run->task.limited)
-		return;
-	/* The line of the error is one of another script. */
-	inner = *run->task.error;
-	run->task.status = 0;
-	run->task.line = node->line;
-	sieve_fail(&run->task, "include \"%.*s\": line %u: %s", SIEVE_SHOWN(included->name), inner.line, inner.text);
+	if (!noted)
+		problem_enclose(note, node);
+	if (!warned && warning != note)
+		problem_enclose(warning, node);
+	if (run->task.status == -EINVAL && !run->task.limited)
+		problem_enclose(run->task.error, node);
 }
 
 void sieve_include_run(struct sieve_run *run, const struct sieve_node *node)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The tokens of a script (RFC 5228 8.1). The source ends in a NUL and contains no other. */
+/* The tokens of a script (RFC 5228 8.1). The source is UTF-8, ends in a NUL and contains no other. */
 #include "porcupined/message/utf8.h"
 #include "porcupined/filter/sieve/script.h"
-#include "tools/lib/keel/credential.h"
 
 static const uint8_t *line_end_find(const uint8_t *at)
 {
@@ -71,8 +70,7 @@ static int number_read(struct sieve_compiler *c)
 static int string_finish(struct sieve_compiler *c)
 {
 	c->text = sieve_text_of(&c->buffer);
-	if (sieve_status(&c->task, c->buffer.failed) && !keel_is_utf8(c->text.at, c->text.len))
-		sieve_fail(&c->task, "the string is not valid UTF-8: save the script as UTF-8");
+	sieve_status(&c->task, c->buffer.failed);
 	return SIEVE_TOKEN_STRING;
 }
 
@@ -133,8 +131,6 @@ static int character_refuse(struct sieve_compiler *c)
 		;
 	if (codes[0] < ' ' || codes[0] == 0x7f)
 		return sieve_fail(&c->task, "unexpected control character 0x%02x", *c->at);
-	if (codes[0] == MESSAGE_UTF8_BROKEN)
-		return sieve_fail(&c->task, "unexpected byte 0x%02x: save the script as UTF-8", *c->at);
 	if (codes[0] == 0xa0)
 		return sieve_fail(&c->task, "unexpected no-break space (U+00A0): use an ordinary space");
 	return sieve_fail(&c->task, "unexpected character %.*s (U+%04X); strings stand between straight double quotes",

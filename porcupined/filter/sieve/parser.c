@@ -6,6 +6,7 @@
 #include "tools/lib/keel/text.h"
 
 #define COMPILED_MAX (16u << 20) /* bytes; only regular expressions with nested counts come near it */
+#define COMPILE_STEPS_MAX (UINT64_C(5) * SIEVE_STEPS_MAX) /* likewise */
 
 #define FIRST(id, name) name
 #define X(id, name) " " name
@@ -41,11 +42,43 @@ static bool token_accept(struct sieve_compiler *c, int token)
 	return true;
 }
 
+/* Editors turn a rule off with "if false". Its errors are only warnings, since no run reaches it. */
+static void unreachable_excuse(struct sieve_compiler *c)
+{
+	if (!c->unreachable || c->task.status != -EINVAL || c->task.limited)
+		return;
+	c->task.status = 0;
+	if (!*c->task.warning->text)
+		sieve_error_set(c->task.warning, c->task.error->line, "in a rule that never runs: %s",
+				c->task.error->text);
+}
+
 static bool extension_check(struct sieve_compiler *c, const char *prefix, const struct sieve_signature *signature)
 {
-	return sieve_compiler_has(c, signature->extension) ||
-	       sieve_fail(&c->task, "%s%s needs require \"%s\" at the start of the script", prefix, signature->name,
-			  sieve_extension_names[signature->extension]);
+	if (sieve_compiler_has(c, signature->extension))
+		return true;
+	sieve_fail(&c->task, "%s%s needs require \"%s\" at the start of the script", prefix, signature->name,
+		   sieve_extension_names[signature->extension]);
+	unreachable_excuse(c);
+	return !c->task.status;
+}
+
+/* Returns whether a test has that result for every message. */
+static bool test_is_always(const struct sieve_node *node, bool result)
+{
+	bool one_decides;
+
+	if (!node)
+		return false;
+	if (node->word == SIEVE_WORD_NOT)
+		return test_is_always(node->tests, !result);
+	if (node->word != SIEVE_WORD_ALLOF && node->word != SIEVE_WORD_ANYOF)
+		return node->word == (result ? SIEVE_WORD_TRUE : SIEVE_WORD_FALSE);
+	one_decides = result == (node->word == SIEVE_WORD_ANYOF);
+	for (node = node->tests; node; node = node->next)
+		if (test_is_always(node, result) == one_decides)
+			return one_decides;
+	return !one_decides;
 }
 
 static struct sieve_string *string_parse(struct sieve_compiler *c, const char *owner)
@@ -162,14 +195,17 @@ static struct sieve_node *node_parse(struct sieve_compiler *c, bool test)
 	sieve_token_next(c);
 	arguments_parse(c, node);
 	line = c->task.line;
-	if (!c->task.status)
+	if (!c->task.status) {
 		sieve_node_check(c, node);
+		unreachable_excuse(c);
+	}
 	c->task.line = line;
 	return c->task.status ? NULL : node;
 }
 
 static struct sieve_node *test_parse(struct sieve_compiler *c, const char *owner, unsigned depth)
 {
+	const bool unreachable = c->unreachable;
 	struct sieve_node *node, **tail;
 
 	if (c->token != SIEVE_TOKEN_IDENTIFIER)
@@ -186,8 +222,11 @@ static struct sieve_node *test_parse(struct sieve_compiler *c, const char *owner
 		return node;
 	if (!token_accept(c, '('))
 		token_refuse(c, owner, "\"(\"");
-	for (tail = &node->tests; (*tail = test_parse(c, owner, depth + 1)) && token_accept(c, ',');)
+	for (tail = &node->tests; (*tail = test_parse(c, owner, depth + 1)) && token_accept(c, ',');) {
+		c->unreachable |= test_is_always(*tail, node->word == SIEVE_WORD_ANYOF);
 		tail = &(*tail)->next;
+	}
+	c->unreachable = unreachable;
 	if (!token_accept(c, ')'))
 		token_refuse(c, owner, "\",\" or \")\"");
 	return node;
@@ -195,17 +234,22 @@ static struct sieve_node *test_parse(struct sieve_compiler *c, const char *owner
 
 static struct sieve_node *commands_parse(struct sieve_compiler *c, unsigned depth);
 
-static void branch_parse(struct sieve_compiler *c, struct sieve_node *node, unsigned depth)
+/* With preempted, an earlier branch is always taken. */
+static void branch_parse(struct sieve_compiler *c, struct sieve_node *node, unsigned depth, bool preempted)
 {
 	const char *name = sieve_words[node->word].name;
+	const bool unreachable = c->unreachable;
 
+	c->unreachable |= preempted;
 	if (node->word != SIEVE_WORD_ELSE)
 		node->tests = test_parse(c, name, 1);
+	c->unreachable |= test_is_always(node->tests, false);
 	if (depth == SIEVE_NESTING_MAX)
 		sieve_fail(&c->task, "blocks are nested more than %d deep", SIEVE_NESTING_MAX);
 	if (!token_accept(c, '{'))
 		token_refuse(c, name, "\"{\"");
 	node->block = commands_parse(c, depth + 1);
+	c->unreachable = unreachable;
 	if (c->token == SIEVE_TOKEN_END) {
 		c->task.line = node->line;
 		sieve_fail(&c->task, "the block of this %s lacks its closing \"}\"", name);
@@ -218,6 +262,7 @@ static struct sieve_node *commands_parse(struct sieve_compiler *c, unsigned dept
 {
 	enum sieve_word previous = depth ? SIEVE_WORD_END : SIEVE_WORD_REQUIRE;
 	struct sieve_node *first = NULL, **tail = &first, *node;
+	bool preempted = false;
 
 	while (!c->task.status && c->token == SIEVE_TOKEN_IDENTIFIER && (node = node_parse(c, false))) {
 		const bool alternative = node->word == SIEVE_WORD_ELSIF || node->word == SIEVE_WORD_ELSE;
@@ -230,7 +275,9 @@ static struct sieve_node *commands_parse(struct sieve_compiler *c, unsigned dept
 			sieve_fail(&c->task, "%s must follow if or elsif", sieve_words[node->word].name);
 		c->task.line = line;
 		if (alternative || node->word == SIEVE_WORD_IF) {
-			branch_parse(c, node, depth);
+			preempted &= alternative;
+			branch_parse(c, node, depth, preempted);
+			preempted |= test_is_always(node->tests, true);
 		} else if (!token_accept(c, ';')) {
 			c->task.line = c->previous_line;
 			token_refuse(c, sieve_words[node->word].name, "\";\"");
@@ -250,7 +297,7 @@ static bool source_load(struct sieve_compiler *c, struct keel_buffer *text, cons
 
 	if (n > SIEVE_SCRIPT_MAX)
 		return sieve_fail(&c->task, "the script has %zu bytes; the limit is %u", n, SIEVE_SCRIPT_MAX);
-	if (!sieve_status(&c->task, keel_buffer_append(text, source, n)))
+	if (!sieve_status(&c->task, sieve_source_convert(text, source, n, c->task.warning)))
 		return false;
 	if (keel_text_normalize(text))
 		return sieve_fail(&c->task, KEEL_TEXT_UTF16);
@@ -266,8 +313,14 @@ static bool source_load(struct sieve_compiler *c, struct keel_buffer *text, cons
 
 int sieve_compile(const void *source, size_t n, struct sieve_error *error, struct sieve_script **out)
 {
+	struct sieve_error warning = { 0 };
 	struct sieve_compiler c = {
-		.task = { .memory_max = COMPILED_MAX, .steps_max = UINT64_MAX, .line = 1, .error = error },
+		.task = { .memory_max = COMPILED_MAX,
+			  .steps_max = COMPILE_STEPS_MAX,
+			  .compiling = true,
+			  .line = 1,
+			  .error = error,
+			  .warning = &warning },
 		.script.variables = SIEVE_FLAGS_VARIABLE + 1,
 		.line = 1,
 		.extensions = 1u << SIEVE_EXTENSION_BASE,
@@ -290,6 +343,7 @@ int sieve_compile(const void *source, size_t n, struct sieve_error *error, struc
 	*script = c.script;
 	script->arena = c.task.arena;
 	*out = script;
+	*error = warning;
 	return 0;
 }
 

@@ -22,13 +22,15 @@ static struct sieve_action *action_at(const struct sieve_run *run, size_t i)
 
 struct sieve_action *sieve_action_add(struct sieve_run *run, enum sieve_action_kind kind)
 {
-	struct sieve_action action = { .kind = kind, .line = run->task.line };
+	struct sieve_action action = { .kind = kind, .line = run->task.line, .site = run->site };
 	const size_t n = actions_count(run);
 
 	if (run->header.at != run->input->header && (kind == SIEVE_STORE || kind == SIEVE_REDIRECT)) {
 		action.header = run->header.at;
 		action.header_len = run->header.len;
 	}
+	if (run->depth)
+		action.line = run->include_line;
 	if (n >= SIEVE_ACTIONS_MAX && !run->ending)
 		sieve_limit(&run->task, "the script exceeds the limit of %d actions for one message",
 			    SIEVE_ACTIONS_MAX);
@@ -83,6 +85,8 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 		return;
 	if (node && node->word == SIEVE_WORD_FILEINTO)
 		mailbox = sieve_mailbox_parse(&run->task, sieve_string_expand(run, node->keys));
+	if (run->task.status)
+		return;
 	action = store_find(run, mailbox);
 	if (action && !node && !sieve_variable_get(run, SIEVE_FLAGS_VARIABLE).len)
 		return;
@@ -91,7 +95,8 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 		if (!action)
 			return;
 		action->mailbox = mailbox;
-		action->line = node ? node->line : 0;
+		if (!node)
+			action->line = 0;
 	}
 	/* RFC 5232 3: if a mailbox is named again, the last flags win. */
 	sieve_flags_apply(run, node ? sieve_option_strings(node, SIEVE_TAG_FLAGS) : NULL, action);

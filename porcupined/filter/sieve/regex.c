@@ -8,7 +8,7 @@
 #define PROGRAM_MAX 65536            /* instructions */
 #define JOINED_MAX (PROGRAM_MAX / 2) /* likewise; the first key comes on top */
 #define NARROW_SET_MAX 16            /* bytes */
-#define REPEAT_MAX 1000
+#define REPEAT_MAX 32767             /* as in glibc */
 #define UNBOUNDED (-1)
 
 #define BEFORE(side) \
@@ -24,13 +24,22 @@ struct parser {
 	bool caseless;
 	struct keel_buffer program, sets;
 	unsigned groups;
+	unsigned closed; /* a bit for each group up to the ninth that has ended */
+	bool references;
 	const char *cause; /* of the first error */
+	bool limited;      /* that error is a limit's */
 };
 
 static void parser_fail(struct parser *p, const char *cause)
 {
 	if (!p->cause)
 		p->cause = cause;
+}
+
+static void parser_limit(struct parser *p, const char *cause)
+{
+	p->limited |= !p->cause;
+	parser_fail(p, cause);
 }
 
 static bool parser_is_sound(struct parser *p)
@@ -61,7 +70,7 @@ static struct regex_instruction *program_at(const struct parser *p, int32_t i)
 static void program_append(struct parser *p, const struct regex_instruction *code, int32_t n)
 {
 	if (program_length(p) + n > PROGRAM_MAX)
-		parser_fail(p, "it is too large; lower its counts");
+		parser_limit(p, "it is too large; lower its counts");
 	if (!p->cause && sieve_charge(p->task, (uint64_t)n))
 		keel_buffer_append(&p->program, code, (size_t)n * sizeof(*code));
 }
@@ -171,6 +180,11 @@ static void bracket_parse(struct parser *p)
 		low = high = member_parse(p);
 		if (p->end - p->at > 1 && p->at[1] != ']' && parser_accept(p, "-"))
 			high = member_parse(p);
+		/* Without regard to case, glibc reads [a-Z] as [A-Z]. */
+		if (p->caseless && high >= 0 && high < low) {
+			low = sieve_upper((uint8_t)low);
+			high = sieve_upper((uint8_t)high);
+		}
 		if (low < 0 || high < low) {
 			parser_fail(p, "invalid range or collating element in [ ]");
 			return;
@@ -199,7 +213,10 @@ static bool escape_parse(struct parser *p)
 		return false;
 	}
 	if (c >= '1' && c <= '9') {
-		parser_fail(p, "back-references are not supported");
+		if (!(p->closed >> (c - '0') & 1))
+			parser_fail(p, "a back-reference needs an earlier group of its number");
+		program_emit(p, REGEX_REFERENCE, c - '0');
+		p->references = true;
 	} else if (sieve_is_among(c, "wWsS")) {
 		set_add_ranges(&set, sieve_lower(c) == 'w' ? "09AZaz__" : "\t\r  ");
 		set_emit(p, set, c != sieve_lower(c));
@@ -230,7 +247,7 @@ static void interval_parse(struct parser *p, int *low, int *high)
 	if (p->at == start || !parser_accept(p, "}") || (*high != UNBOUNDED && *high < *low))
 		parser_fail(p, "invalid count in { }; write \\\\{ for a brace");
 	if (*low > REPEAT_MAX || *high > REPEAT_MAX)
-		parser_fail(p, "a count exceeds 1000");
+		parser_fail(p, "a count exceeds 32767");
 }
 
 /* Replaces the code from start on with its repetition. */
@@ -250,10 +267,11 @@ static void repetition_parse(struct parser *p, int32_t start)
 		return;
 	item = (const void *)copy.data;
 	p->program.len -= copy.len;
-	for (int i = 0; i < low; i++)
+	for (int i = 0; i < low && parser_is_sound(p); i++)
 		program_append(p, item, n);
-	for (int left = high - low; left > 0; left--) {
-		program_emit(p, REGEX_FORK, left * (n + 1));
+	for (int left = high - low; left > 0 && parser_is_sound(p); left--) {
+		/* A longer jump belongs to a program that is too large. */
+		program_emit(p, REGEX_FORK, (int32_t)((int64_t)left * (n + 1) % PROGRAM_MAX));
 		program_append(p, item, n);
 	}
 	if (high != UNBOUNDED)
@@ -272,12 +290,14 @@ static void group_parse(struct parser *p, unsigned depth)
 	const int32_t group = (int32_t)++p->groups;
 
 	if (depth == SIEVE_NESTING_MAX) {
-		parser_fail(p, "parentheses are nested more than 32 deep");
+		parser_limit(p, "parentheses are nested more than 32 deep");
 		return;
 	}
 	program_emit(p, REGEX_SAVE, 2 * group);
 	alternatives_parse(p, depth + 1);
 	program_emit(p, REGEX_SAVE, 2 * group + 1);
+	if (group <= 9)
+		p->closed |= 1u << group;
 	if (!parser_accept(p, ")"))
 		parser_fail(p, "( lacks its )");
 }
@@ -382,6 +402,8 @@ static void parser_finish(struct parser *p, struct sieve_regex *regex)
 		regex->sets = (const void *)sieve_text_copy(p->task, sieve_text_of(&p->sets)).at;
 		regex->length = (uint32_t)program_length(p);
 		regex->groups = p->groups;
+		regex->references = p->references;
+		regex->caseless = p->caseless;
 		if (!p->task->status)
 			classes_compute(regex, p->sets.len / sizeof(struct regex_set));
 	}
@@ -395,21 +417,32 @@ const struct sieve_regex *sieve_regex_compile(struct sieve_task *task, struct me
 	struct sieve_regex *regex = sieve_alloc(task, sizeof(*regex));
 
 	if (pattern.len > PATTERN_MAX)
-		parser_fail(&p, "it is too long; split it into a list");
+		parser_limit(&p, "it is too long; split it into a list");
 	sieve_charge(task, 500 + 4 * pattern.len);
 	program_emit(&p, REGEX_SAVE, 0);
 	alternatives_parse(&p, 0);
 	program_emit(&p, REGEX_SAVE, 1);
 	program_emit(&p, REGEX_MATCH, 0);
 	parser_finish(&p, regex);
-	if (p.cause)
+	if (task->status)
+		return NULL;
+	if (p.limited) {
+		regex->excess = p.cause;
+		if (task->compiling)
+			regex_excess_report(task, regex);
+	} else if (p.cause) {
 		sieve_fail(task, "invalid regular expression \"%.*s\": %s", SIEVE_SHOWN(pattern), p.cause);
-	return task->status ? NULL : regex;
+		sieve_failure_confine(task);
+		return NULL;
+	}
+	return regex;
 }
 
 /* A wide set, as in "a.*b", keeps threads alive, so the states of several such patterns would multiply. */
 static bool regex_is_narrow(const struct sieve_regex *regex)
 {
+	if (regex->excess || regex->references)
+		return false;
 	for (uint32_t i = 0; i < regex->length; i++) {
 		int members = 0;
 

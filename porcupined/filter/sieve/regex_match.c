@@ -67,15 +67,6 @@ static void thread_add(struct machine *m, uint32_t index)
 		memcpy(thread + 1, m->current, m->slots * sizeof(*thread));
 }
 
-static bool instruction_consumes(const struct machine *m, const struct regex_instruction *instruction, int c)
-{
-	if (c == END)
-		return false;
-	if (instruction->op == REGEX_SET)
-		return regex_set_has(&m->regex->sets[instruction->argument], (unsigned)c);
-	return c == instruction->argument || c == instruction->other;
-}
-
 /* Follows one thread up to the instructions that consume. Returns true if it matches, which ends all later threads. */
 static bool thread_run(struct machine *m, uint32_t start, int context, int c, uint32_t position)
 {
@@ -124,7 +115,7 @@ static bool thread_run(struct machine *m, uint32_t start, int context, int c, ui
 				m->matched = true;
 				return true;
 			default:
-				if (instruction_consumes(m, instruction, c))
+				if (c != END && regex_consumes(m->regex, instruction, (uint8_t)c))
 					thread_add(m, i + 1);
 			}
 		}
@@ -292,6 +283,10 @@ bool sieve_regex_match(struct sieve_task *task, const struct sieve_regex *regex,
 {
 	KEEL_CLEANUP(machine_exit) struct machine m = { 0 };
 
+	if (regex->excess)
+		return regex_excess_report(task, regex);
+	if (regex->references)
+		return sieve_regex_backtrack(task, regex, value, captures, n);
 	if (!machine_init(&m, task, regex, 0))
 		return false;
 	if (value.len < CACHE_TEXT_MIN)

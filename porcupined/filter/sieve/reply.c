@@ -123,9 +123,10 @@ static const char *from_get(struct sieve_run *run, const struct sieve_node *node
 {
 	const struct message_text from = sieve_option_expand(run, node, SIEVE_TAG_FROM);
 
-	if (!from.len)
+	if (!from.len || run->task.status)
 		return NULL;
 	sieve_address_parse(&run->task, from);
+	sieve_failure_confine(&run->task);
 	return sieve_text_export(&run->task, sieve_text_trim(from));
 }
 
@@ -236,7 +237,7 @@ void sieve_notify_run(struct sieve_run *run, const struct sieve_node *node)
 {
 	const struct message_text importance = sieve_option_expand(run, node, SIEVE_TAG_IMPORTANCE);
 	struct message_text subject = sieve_option_expand(run, node, SIEVE_TAG_MESSAGE), original;
-	struct sieve_action notification = { .kind = SIEVE_NOTIFY, .line = node->line, .from = from_get(run, node) };
+	struct sieve_action notification = { .kind = SIEVE_NOTIFY, .from = from_get(run, node) };
 	struct sieve_mailto mailto;
 
 	if (!sieve_mailto_parse(&run->task, sieve_string_expand(run, node->keys), &mailto) ||
@@ -259,6 +260,8 @@ void sieve_notify_run(struct sieve_run *run, const struct sieve_node *node)
 		action = sieve_action_add(run, SIEVE_NOTIFY);
 		if (!action)
 			return;
+		notification.line = action->line;
+		notification.site = action->site;
 		*action = notification;
 		action->address = mailto.recipients[i];
 	}

@@ -57,10 +57,15 @@ static void command_run(struct sieve_run *run, const struct sieve_node *node)
 	}
 }
 
+struct sieve_error *sieve_run_note(const struct sieve_run *run)
+{
+	return run->site ? &run->plan->site_error : &run->plan->skipped;
+}
+
 /* Turns the task's failure into a note of the plan. */
 static void failure_note(struct sieve_run *run)
 {
-	struct sieve_error *note = run->site ? &run->plan->site_error : &run->plan->skipped;
+	struct sieve_error *note = sieve_run_note(run);
 
 	if (!*note->text)
 		*note = *run->task.error;
@@ -113,12 +118,13 @@ void sieve_block_run(struct sieve_run *run, const struct sieve_node *node)
 }
 
 /* With the site's scripts, one script's failure undoes only its own actions. */
-static void script_run(struct sieve_run *run, const struct sieve_script *script, bool site)
+static void script_run(struct sieve_run *run, const struct sieve_script *script, const char *site)
 {
 	const size_t actions = run->actions.len;
 	const struct message_text header = run->header;
 
 	run->site = site;
+	run->task.warning = site ? &run->plan->site_error : &run->plan->warning;
 	run->stopped = run->returned = run->keep_cancelled = false;
 	run->delivery = run->rejection = run->vacation = NULL;
 	sieve_script_start(run, script);
@@ -135,14 +141,20 @@ static void script_run(struct sieve_run *run, const struct sieve_script *script,
 static void scripts_run(struct sieve_run *run, const struct sieve_script *user)
 {
 	const struct sieve_script *const scripts[] = { run->input->before, user, run->input->after };
+	static const char *const sites[] = { "before", NULL, "after" };
+	struct sieve_error *site_error = &run->plan->site_error;
 
 	for (size_t i = 0; i < KEEL_COUNT(scripts) && !run->task.status; i++) {
+		const bool noted = *site_error->text;
+
 		if (!scripts[i])
 			continue;
 		if (run->script && !sieve_keep_defer(run))
 			return;
 		limit_recover(run, run->actions.len);
-		script_run(run, scripts[i], i != 1);
+		script_run(run, scripts[i], sites[i]);
+		if (sites[i] && !noted && *site_error->text)
+			sieve_error_set(site_error, site_error->line, "script %s: %s", sites[i], site_error->text);
 	}
 }
 
@@ -167,7 +179,8 @@ int sieve_run(const struct sieve_script *script, const struct sieve_input *input
 		.task = { .memory_max = MEMORY_MAX,
 			  .steps_max = budgeted ? input->steps : SIEVE_STEPS_MAX,
 			  .line = 1,
-			  .error = error },
+			  .error = error,
+			  .warning = &plan->warning },
 		.input = input,
 		.header = { input->header, input->header_len },
 		.plan = plan,

@@ -37,7 +37,8 @@ struct sieve_run {
 	struct sieve_shared *shared;
 	struct sieve_included *included;
 	size_t included_memory;
-	unsigned depth; /* of includes */
+	unsigned depth;        /* of includes */
+	unsigned include_line; /* of the outermost one */
 
 	struct message_text header; /* as edited */
 	bool indexed;
@@ -49,7 +50,7 @@ struct sieve_run {
 	struct sieve_plan *plan;
 	unsigned reserves; /* of steps, used */
 	bool incomplete;   /* a command was skipped */
-	bool site;         /* the script is not the user's */
+	const char *site;  /* the running script, as in an action */
 	bool stopped, returned, keep_cancelled, ending;
 	/* Commands that conflict with others, whether or not they have planned an action. */
 	const struct sieve_node *delivery, *rejection, *vacation;
@@ -57,6 +58,8 @@ struct sieve_run {
 };
 
 /* run.c */
+/* Returns where the plan records a skipped command of the running script. */
+struct sieve_error *sieve_run_note(const struct sieve_run *run);
 void sieve_block_run(struct sieve_run *run, const struct sieve_node *node);
 
 /* include.c: makes the user's script, or one of the site's, the running one. */

@@ -88,6 +88,7 @@ struct sieve_compiler {
 	uint64_t number;
 	struct keel_buffer buffer;
 	uint32_t extensions;
+	bool unreachable; /* a constant test keeps every run from the token */
 	struct sieve_name {
 		struct message_text text;
 		bool global, plain; /* whether "global.NAME" and "NAME" refer to it */

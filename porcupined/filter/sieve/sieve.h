@@ -29,7 +29,13 @@ struct sieve_error {
 /* The capabilities that "require" accepts, separated by spaces. */
 extern const char sieve_extensions[];
 
-/* Returns 0, -ENOMEM, or -EINVAL with *error. */
+/*
+ * Appends the source, with each line that is not UTF-8 converted from Windows-1252. *warning names the first such line,
+ * or is empty. Returns 0 or -errno.
+ */
+int sieve_source_convert(struct keel_buffer *out, const void *source, size_t n, struct sieve_error *warning);
+
+/* Returns -EINVAL with *error; 0, and *error is the first warning or empty; or -errno. */
 int sieve_compile(const void *source, size_t n, struct sieve_error *error, struct sieve_script **out);
 void sieve_script_free(struct sieve_script **script);
 size_t sieve_script_memory(const struct sieve_script *script);
@@ -56,6 +62,7 @@ struct sieve_input {
 	bool shared_recipient;                     /* recipient is the address of a group, not of the account */
 	size_t front;                              /* bytes at the start of the header that scripts cannot edit */
 	bool scanned;                              /* by a spam filter */
+	uint8_t spam_percent;                      /* its score, below 100; counts only without spam */
 	const char *host;                          /* NULL: unknown */
 	const struct sieve_script *before, *after; /* the site's; NULL is none */
 	uint64_t steps;                            /* 0 selects SIEVE_STEPS_MAX */
@@ -81,7 +88,8 @@ enum sieve_action_kind {
 /* Texts are UTF-8 and belong to the plan. A NULL from is the recipient. */
 struct sieve_action {
 	enum sieve_action_kind kind;
-	unsigned line;                     /* 0 for the implicit keep */
+	unsigned line;                     /* 0 for the implicit keep; in an included script, that of the include */
+	const char *site;                  /* "before" or "after"; NULL in the user's script */
 	const char *mailbox;               /* NULL: the default one */
 	bool create;                       /* the mailbox */
 	uint32_t flags;                    /* the system flags, as enum store_flag has them */
@@ -101,8 +109,10 @@ struct sieve_plan {
 	struct sieve_action *actions;
 	size_t n;
 	uint64_t steps; /* used */
-	struct sieve_error skipped,
-		site_error; /* the first problem of the user's script, and of the site's; or empty */
+	/* The first of each, or empty. */
+	struct sieve_error skipped;    /* command of the user's script */
+	struct sieve_error warning;    /* of the user's script, which has gone on with a default */
+	struct sieve_error site_error; /* either of these in the site's scripts */
 	void *memory;
 };
 

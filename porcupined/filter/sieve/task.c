@@ -25,45 +25,96 @@ static size_t utf8_repair(uint8_t *out, struct message_text text)
 	return len;
 }
 
-bool sieve_fail(struct sieve_task *task, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void error_write(struct sieve_error *error, unsigned line,
+							      const char *format, va_list arguments)
 {
-	char raw[sizeof(task->error->text)];
+	char raw[sizeof(error->text)];
 	uint8_t repaired[3 * sizeof(raw) + 1];
 	struct message_text text = { repaired };
-	va_list arguments;
 
-	if (task->status)
-		return false;
-	va_start(arguments, format);
 	vsnprintf(raw, sizeof(raw), format, arguments);
-	va_end(arguments);
 	text.len = utf8_repair(repaired, sieve_text(raw));
 	text = sieve_text_limit(text, sizeof(raw) - 1);
-	*task->error = (struct sieve_error){ .line = task->line };
+	*error = (struct sieve_error){ .line = line };
 	for (size_t i = 0; i < text.len; i++)
-		task->error->text[i] = (char)(sieve_is_control(text.at[i]) ? '?' : text.at[i]);
+		error->text[i] = (char)(sieve_is_control(text.at[i]) ? '?' : text.at[i]);
+}
+
+void sieve_error_set(struct sieve_error *error, unsigned line, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	error_write(error, line, format, arguments);
+	va_end(arguments);
+}
+
+__attribute__((format(printf, 3, 0))) static void task_fail(struct sieve_task *task, bool limited, const char *format,
+							    va_list arguments)
+{
+	if (task->status)
+		return;
+	error_write(task->error, task->line, format, arguments);
 	task->status = -EINVAL;
+	task->limited = limited;
+}
+
+__attribute__((format(printf, 2, 0))) static void task_warn(struct sieve_task *task, const char *format,
+							    va_list arguments)
+{
+	if (!task->status && !*task->warning->text)
+		error_write(task->warning, task->line, format, arguments);
+}
+
+bool sieve_fail(struct sieve_task *task, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	task_fail(task, false, format, arguments);
+	va_end(arguments);
 	return false;
 }
 
 bool sieve_limit(struct sieve_task *task, const char *format, ...)
 {
-	char text[sizeof(task->error->text)];
 	va_list arguments;
 
-	if (task->status)
-		return false;
 	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
+	task_fail(task, true, format, arguments);
 	va_end(arguments);
-	task->limited = true;
-	return sieve_fail(task, "%s", text);
+	return false;
+}
+
+bool sieve_skip(struct sieve_task *task, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	if (task->compiling)
+		task_warn(task, format, arguments);
+	else
+		task_fail(task, true, format, arguments);
+	va_end(arguments);
+	return false;
+}
+
+bool sieve_warn(struct sieve_task *task, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	task_warn(task, format, arguments);
+	va_end(arguments);
+	return false;
 }
 
 bool sieve_steps_exceed(struct sieve_task *task)
 {
 	if (task->status)
 		return false;
+	if (task->compiling)
+		return sieve_limit(task, "the script's regular expressions are too large; lower their counts");
 	sieve_limit(task, "the script exceeds the limit of %" PRIu64 " steps on this message", task->steps_max);
 	if (task->steps_max < SIEVE_STEPS_MAX)
 		task->status = -ETIME;

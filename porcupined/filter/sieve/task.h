@@ -19,15 +19,31 @@ struct sieve_task {
 	size_t memory_max;
 	uint64_t steps, steps_max;
 	int status;
-	bool limited; /* the failure is a limit's, after which a run can go on */
+	bool limited; /* a run can go on after the failure */
+	bool compiling;
 	unsigned line;
 	struct sieve_error *error;
+	struct sieve_error *warning; /* the first one, or empty */
 };
+
+/* The arguments may point into *error. */
+void sieve_error_set(struct sieve_error *error, unsigned line, const char *format, ...)
+	__attribute__((format(printf, 3, 4), cold));
 
 /* These return false. */
 bool sieve_fail(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
 bool sieve_limit(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
+/* For a command that is valid but cannot be carried out: the compiler warns, and a run skips it. */
+bool sieve_skip(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
+/* The task goes on. */
+bool sieve_warn(struct sieve_task *task, const char *format, ...) __attribute__((format(printf, 2, 3), cold));
 bool sieve_steps_exceed(struct sieve_task *task) __attribute__((cold));
+
+/* After sieve_fail(): a run skips only the command. The compiler still refuses the script. */
+static inline void sieve_failure_confine(struct sieve_task *task)
+{
+	task->limited |= task->status == -EINVAL && !task->compiling;
+}
 
 /* Records a negative result of a library or callback. Returns whether the task goes on. */
 static inline bool sieve_status(struct sieve_task *task, int result)

@@ -82,11 +82,13 @@ static bool addresses_feed(struct sieve_match *match, struct sieve_field *field)
 static void envelope_feed(struct sieve_match *match)
 {
 	struct sieve_run *run = match->run;
+	const char *const paths[] = { [SIEVE_ENVELOPE_FROM] = run->input->sender,
+				      [SIEVE_ENVELOPE_TO] = run->input->recipient,
+				      [SIEVE_ENVELOPE_AUTH] = run->input->account };
 
 	for (const struct sieve_string *part = match->node->arguments[0]; part; part = part->next) {
-		const bool from = sieve_envelope_is_from(&run->task, sieve_string_expand(run, part));
-		const struct sieve_address address =
-			sieve_path_split(from ? run->input->sender : run->input->recipient);
+		const enum sieve_envelope_part which = sieve_envelope_parse(&run->task, sieve_string_expand(run, part));
+		const struct sieve_address address = sieve_path_split(paths[which]);
 
 		/* The null path is the empty string for every part (RFC 5228 5.4), but does not count (RFC 5231 4.2). */
 		if (address.all.len)
@@ -105,7 +107,7 @@ static bool time_feed(struct sieve_match *match, int64_t time, int original_zone
 	char text[SIEVE_DATE_MAX];
 
 	if (node->tags & TAG(ZONE))
-		zone = sieve_zone_parse(&run->task, sieve_option_expand(run, node, SIEVE_TAG_ZONE));
+		zone = sieve_zone_parse(&run->task, sieve_option_expand(run, node, SIEVE_TAG_ZONE), zone);
 	return !sieve_date_format(&run->task, part, time, zone, text) || sieve_match_feed(match, sieve_text(text));
 }
 

@@ -51,30 +51,11 @@ static bool name_is_valid(const char *name)
 	return true;
 }
 
-/* The compiler ignores the bytes of comments, but a script must also pass through JSON and ManageSieve. */
-static int encoding_check(const uint8_t *at, size_t n, struct sieve_error *error)
-{
-	for (unsigned line = 1; n; line++) {
-		const uint8_t *lf = memchr(at, '\n', n);
-		const size_t len = lf ? (size_t)(lf - at) + 1 : n;
-
-		if (!keel_is_utf8(at, len) || memchr(at, '\0', len)) {
-			*error = (struct sieve_error){ line, "the script is not UTF-8 text" };
-			return -EBADMSG;
-		}
-		at += len;
-		n -= len;
-	}
-	return 0;
-}
-
 int script_check(const void *source, size_t n, struct sieve_error *error)
 {
 	struct sieve_script *script = NULL;
-	int ret = n > SIEVE_SCRIPT_MAX ? -EFBIG : encoding_check(source, n, error);
+	const int ret = n > SIEVE_SCRIPT_MAX ? -EFBIG : sieve_compile(n ? source : "", n, error, &script);
 
-	if (!ret)
-		ret = sieve_compile(n ? source : "", n, error, &script);
 	sieve_script_free(&script);
 	return ret == -EINVAL ? -EBADMSG : ret;
 }
@@ -278,10 +259,23 @@ static int put_plan(struct change *change, const struct order *order)
 int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
 	       unsigned flags, struct sieve_error *error)
 {
-	const struct order order = { put_plan, name, .source = n ? source : "", .len = n, .flags = flags };
-	const int ret = name_is_valid(name) ? script_check(source, n, error) : -EILSEQ;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct order order = { put_plan, name, .flags = flags };
+	struct sieve_error converted;
+	int ret = name_is_valid(name) ? script_check(source, n, error) : -EILSEQ;
 
-	return ret ? ret : order_run(mail, account, &order);
+	/* A stored script must pass through JSON and ManageSieve, which need UTF-8. */
+	if (!ret)
+		ret = sieve_source_convert(&text, source, n, &converted);
+	if (ret)
+		return ret;
+	order.source = text.len ? (const char *)text.data : "";
+	order.len = text.len;
+	ret = text.len > SIEVE_SCRIPT_MAX ? -EFBIG : order_run(mail, account, &order);
+	/* The warning must not pass for the cause of the store's error. */
+	if (ret)
+		*error = (struct sieve_error){ 0 };
+	return ret;
 }
 
 static int activate_plan(struct change *change, const struct order *order)

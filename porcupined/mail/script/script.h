@@ -32,7 +32,7 @@ enum script_put_flag {
 	SCRIPT_EXCLUSIVE = 1 << 1, /* -EEXIST instead of replacing a script */
 };
 
-/* Errors: -EFBIG; -EBADMSG with *error. */
+/* Errors: -EFBIG; -EBADMSG with *error. After a success, *error is the first warning or empty. */
 int script_check(const void *source, size_t n, struct sieve_error *error);
 
 int script_list(struct mail *mail, const struct store_account *account, struct script_list *list);
@@ -40,7 +40,7 @@ int script_list(struct mail *mail, const struct store_account *account, struct s
 int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source);
 /* Whether script_put() has room for such a script. Errors: -EFBIG, -EMLINK (SCRIPT_COUNT_MAX). */
 int script_fits(struct mail *mail, const struct store_account *account, const char *name, uint64_t size);
-/* Errors: those of script_check() and script_fits(); -EPERM for a mailing list. */
+/* Stores the source as UTF-8. Results: those of script_check() and script_fits(); -EPERM for a mailing list. */
 int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
 	       unsigned flags, struct sieve_error *error);
 /* An empty name leaves no script active. */

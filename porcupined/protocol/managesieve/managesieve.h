@@ -71,7 +71,7 @@ void managesieve_session_greet(struct managesieve_session *s, bool plaintext, en
 enum managesieve_event managesieve_session_step(struct managesieve_session *s, const uint8_t **at, const uint8_t *end,
 						struct keel_buffer *out);
 const struct managesieve_request *managesieve_session_request(const struct managesieve_session *s);
-/* Ends the request. text, if not NULL, replaces the reason's. */
+/* Ends the request. text, if not NULL, replaces the reason's; without a refusal it is a warning. */
 void managesieve_session_answer(struct managesieve_session *s, enum managesieve_reason reason, const char *text,
 				struct keel_buffer *out);
 /* After the handshake: appends the capabilities again (RFC 5804 2.2). */

@@ -74,6 +74,15 @@ void managesieve_reply(struct managesieve_session *s, enum managesieve_reason re
 	keel_buffer_puts(out, "\r\n");
 }
 
+void managesieve_warning_append(struct keel_buffer *out, const char *text)
+{
+	if (!out)
+		return;
+	keel_buffer_puts(out, "OK (WARNINGS) ");
+	managesieve_string_append(out, text, strlen(text));
+	keel_buffer_puts(out, "\r\n");
+}
+
 void managesieve_error(struct managesieve_session *s, enum managesieve_reason reason, struct keel_buffer *out)
 {
 	if (s->config->errors && s->errors++ >= s->config->errors) {

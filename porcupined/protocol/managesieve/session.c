@@ -223,7 +223,10 @@ void managesieve_session_answer(struct managesieve_session *s, enum managesieve_
 		reason = MANAGESIEVE_REASON_NO_MEMORY;
 	if (reason == MANAGESIEVE_REASON_LOGIN_FAILED && ++s->logins == s->config->logins)
 		reason = MANAGESIEVE_REASON_TOO_MANY_LOGINS;
-	managesieve_reply(s, reason, text, out);
+	if (reason == MANAGESIEVE_REASON_NONE && text)
+		managesieve_warning_append(out, text);
+	else
+		managesieve_reply(s, reason, text, out);
 	line_forget(s);
 }
 

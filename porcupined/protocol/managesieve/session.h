@@ -61,6 +61,8 @@ void managesieve_reply(struct managesieve_session *s, enum managesieve_reason re
 		       struct keel_buffer *out);
 /* The same for an error of the client, which may be one too many. */
 void managesieve_error(struct managesieve_session *s, enum managesieve_reason reason, struct keel_buffer *out);
+/* An OK with a warning (RFC 5804 1.3). out may be NULL. */
+void managesieve_warning_append(struct keel_buffer *out, const char *text);
 void managesieve_capabilities_append(const struct managesieve_session *s, struct keel_buffer *out);
 void managesieve_string_append(struct keel_buffer *out, const void *text, size_t n);
 

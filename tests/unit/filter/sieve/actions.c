@@ -17,9 +17,11 @@ static const struct {
 	{ "if false { keep; } elsif true { if false {} } elsif true { keep; } else { keep; } discard;", "" },
 	{ "if true {} if false {} else { discard; }", "" },
 	/* 2.10.6: an error discards the plan */
-	{ "fileinto \"a\";\nfileinto \"${none}\";", "run 2: \"\" is not a mailbox name" },
+	{ "fileinto \"a\";\nfileinto \"${none}\";",
+	  "store a; skipped 2: \"\" is not a mailbox name: use 1 to 1023 bytes of UTF-8 without control characters or empty levels" },
 	{ "redirect \"${none}@b.example\";", "run 1: \"@b.example\" is not one mail address" },
-	{ "set \"a\" \"(\"; if string :regex \"\" \"${a}\" {}", "run 1: invalid regular expression" },
+	{ "set \"a\" \"(\"; if string :regex \"\" \"${a}\" {}",
+	  "store; skipped 1: invalid regular expression \"(\": ( lacks its )" },
 	/* RFC 5232 */
 	{ "addflag [\"\\\\seen a\", \"A\", \"\\\\Recent\", \"b(\", \"\"]; addflag \"\\\\Draft\";",
 	  "store flags=17 (a)" },

@@ -16,6 +16,7 @@ static int script_read(void *arg, bool global, const char *name, struct keel_buf
 		{ "count", "global \"n\"; set \"n\" \"${n}i\"; set \"own\" \"inner\"; set \"global.m\" \"m\";" },
 		{ "self", "include \"self\";" },
 		{ "broken", "\nbroken;" },
+		{ "late", "\n\nfileinto \"a\"; fileinto \"\";" },
 	};
 
 	keel_buffer_puts(source, REQUIRE);
@@ -43,7 +44,8 @@ START_TEST(scripts_are_included)
 		{ "include \"missing\";", "run 1: include: personal script \"missing\" not found" },
 		{ "include \"self\";", "run 1: include \"self\": line 1: include: \"self\" includes itself" },
 		{ "include \"broken\";", "run 1: include \"broken\": line 2: unknown command \"broken\"" },
-		{ "include \"d\"; fileinto \"a\";", "store a; skipped 1: includes are nested more than 10 deep" },
+		{ "include \"d\"; fileinto \"a\";",
+		  "store a; skipped 1: include \"dddddddddd\": line 1: includes are nested more than 10 deep" },
 		{ "include \"${a}\";", "compile 1: include needs a constant name of a script" },
 		{ "set \"a\" \"\"; global \"a\";", "compile 1: global \"a\" must precede the variable's first use" },
 	};
@@ -51,6 +53,8 @@ START_TEST(scripts_are_included)
 	trial.input.script_read = script_read;
 	for (size_t i = 0; i < KEEL_COUNT(cases); i++)
 		ck_assert_str_eq(trial_run(cases[i][0]), cases[i][1]);
+	assert_contains(trial_run("\ninclude \"late\";"), "store a; skipped 2: include \"late\": line 3: ");
+	ck_assert_uint_eq(trial.plan.actions[0].line, 2);
 }
 
 START_TEST(headers_are_edited)
@@ -84,6 +88,10 @@ START_TEST(circumstances_are_tested)
 	ck_assert(trial_holds("allof (spamtest \"0\", spamtest :count \"eq\" \"0\")"));
 	trial.input.scanned = true;
 	ck_assert(trial_holds("allof (spamtest \"1\", spamtest :percent \"0\", spamtest :count \"eq\" \"1\")"));
+	trial.input.spam_percent = 50;
+	ck_assert(trial_holds("allof (spamtest \"5\", spamtest :percent \"50\")"));
+	trial.input.spam_percent = 99;
+	ck_assert(trial_holds("spamtest \"9\""));
 	trial.input.spam = true;
 	ck_assert(trial_holds("allof (spamtest \"10\", spamtest :percent \"100\")"));
 }
@@ -110,7 +118,8 @@ START_TEST(site_scripts_surround_the_users)
 		trial.input.before = before;
 		trial.input.after = after;
 		ck_assert_str_eq(trial_run(cases[i][1]), cases[i][3]);
-		ck_assert_int_eq(!!*trial.plan.site_error.text, i == 4);
+		ck_assert_str_eq(trial.plan.site_error.text,
+				 i == 4 ? "script before: include: personal script \"missing\" not found" : "");
 	}
 }
 
@@ -146,6 +155,9 @@ START_TEST(patterns_match_as_in_libc)
 		regfree(&reference);
 		snprintf(test, sizeof(test), "string :regex \"%s\" \"%s\"", text, pattern);
 		ck_assert_msg(trial_holds(test) == expected, "%s", test);
+		/* An empty back-reference changes nothing but the matcher. */
+		snprintf(test, sizeof(test), "string :regex \"%s\" \"()\\\\1(%s)\"", text, pattern);
+		ck_assert_msg(i % 2 || trial_holds(test) == expected, "%s", test);
 		matches += expected;
 	}
 	ck_assert(matches > 500 && matches < 2500);

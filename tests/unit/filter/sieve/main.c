@@ -104,8 +104,10 @@ const char *trial_run(const char *source)
 	keel_buffer_clear(&trial.text);
 	sieve_plan_free(&trial.plan);
 	trial.result = sieve_compile(text.data, text.len, &error, &script);
-	if (!trial.result)
+	if (!trial.result) {
+		trial.warning = error;
 		trial.result = sieve_run(script, &trial.input, &trial.plan, &error);
+	}
 	if (trial.result == -EINVAL || trial.result == -ETIME)
 		keel_buffer_printf(&trial.text, "%s %u: %s", script ? "run" : "compile", error.line, error.text);
 	ck_assert(!trial.result || !trial.plan.n);
@@ -114,6 +116,8 @@ const char *trial_run(const char *source)
 		action_describe(&trial.text, &trial.plan.actions[i]);
 	if (!trial.result && *trial.plan.skipped.text)
 		keel_buffer_printf(&trial.text, "; skipped %u: %s", trial.plan.skipped.line, trial.plan.skipped.text);
+	if (!trial.result && *trial.plan.warning.text)
+		keel_buffer_printf(&trial.text, "; warning %u: %s", trial.plan.warning.line, trial.plan.warning.text);
 	return keel_buffer_text(&trial.text);
 }
 
@@ -151,6 +155,7 @@ int main(void)
 	actions_add(tests);
 	limits_add(tests);
 	extensions_add(tests);
+	leniency_add(tests);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);

@@ -17,6 +17,7 @@ extern struct trial {
 	int state;      /* the result of key_exists() */
 	unsigned reads; /* calls of read() */
 	int result;
+	struct sieve_error warning; /* the compiler's */
 	struct sieve_plan plan;
 	struct keel_buffer text;
 } trial;
@@ -38,5 +39,6 @@ void language_add(TCase *tests);
 void actions_add(TCase *tests);
 void limits_add(TCase *tests);
 void extensions_add(TCase *tests);
+void leniency_add(TCase *tests);
 
 #endif
