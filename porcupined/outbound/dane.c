@@ -14,6 +14,7 @@
 #define TYPE_TLSA 52
 #define TLSA_HEADER 3 /* usage, selector, matching type */
 #define MX_HEADER 2   /* preference */
+#define PROBES_MAX 32 /* address queries before a bounce */
 
 /* RFC 7218 */
 enum { USAGE_DANE_TA = 2, USAGE_DANE_EE = 3 };
@@ -141,47 +142,92 @@ static void address_answered(void *arg, enum dnssec_status status, struct ub_res
 		dane->done(dane, DANE_NONE);
 }
 
-/* libunbound returns names in the wire format, without compression. */
-static bool exchange_is_host(const char *record, size_t size, const char *host)
+/*
+ * Writes the name of the domain's host with this index; a null MX has the name ".". Returns false after the last.
+ * libunbound returns names in the wire format, without compression.
+ */
+static bool dane_exchange_name(const struct dane *dane, size_t index, char name[NS_MAXDNAME])
 {
-	size_t at = MX_HEADER;
+	const struct ub_result *exchanges = dane->exchanges;
+	const uint8_t *record;
 
-	while (at < size && record[at]) {
-		const size_t length = (uint8_t)record[at++];
-
-		if (length > size - at || length != strcspn(host, ".") || strncasecmp(record + at, host, length) != 0)
-			return false;
-		at += length;
-		host += length;
-		if (*host)
-			host++;
+	if (!exchanges->havedata) {
+		snprintf(name, NS_MAXDNAME, "%s", dane->domain);
+		return !index;
 	}
-	return !*host;
+	record = (const uint8_t *)exchanges->data[index];
+	if (!record)
+		return false;
+	if (exchanges->len[index] <= MX_HEADER ||
+	    ns_name_uncompress(record, record + exchanges->len[index], record + MX_HEADER, name, NS_MAXDNAME) < 0)
+		snprintf(name, NS_MAXDNAME, ".");
+	return true;
 }
 
 static bool dane_lists_host(const struct dane *dane)
 {
-	const struct ub_result *exchanges = dane->exchanges;
+	char name[NS_MAXDNAME];
 
-	if (!exchanges->havedata)
-		return !strcasecmp(dane->host, dane->domain);
-	for (size_t i = 0; exchanges->data[i]; i++)
-		if (exchange_is_host(exchanges->data[i], (size_t)exchanges->len[i], dane->host))
+	for (size_t i = 0; dane_exchange_name(dane, i, name); i++)
+		if (!strcasecmp(name, dane->host))
 			return true;
 	return false;
 }
 
-bool dane_domain_accepts_mail(const struct dane *dane)
-{
-	const struct ub_result *exchanges = dane->exchanges;
+static void absence_probe(struct dane *dane);
 
-	/* Without MX records the domain may be absent: some signers answer NODATA in place of NXDOMAIN. */
-	if (!exchanges || !exchanges->havedata)
-		return false;
-	for (size_t i = 0; exchanges->data[i]; i++)
-		if (exchange_is_host(exchanges->data[i], (size_t)exchanges->len[i], ""))
-			return false;
-	return true;
+static void absence_address_answered(void *arg, enum dnssec_status status, struct ub_result *result)
+{
+	struct dane *dane = arg;
+	bool found;
+
+	if (dane_query_failed(dane, status, result, "address", dane->host))
+		return;
+	found = result && result->havedata;
+	ub_resolve_free(result);
+	if (found) {
+		snprintf(dane->why, sizeof(dane->why),
+			 "DANE: the resolver reports no mail service, but the signed records name %.180s", dane->host);
+		dane->done(dane, DANE_DEFER);
+		return;
+	}
+	dane->probe++;
+	absence_probe(dane);
+}
+
+static void absence_probe(struct dane *dane)
+{
+	char name[NS_MAXDNAME];
+
+	for (; dane->probe < PROBES_MAX && dane_exchange_name(dane, dane->probe / 2, name); dane->probe++) {
+		if (!strcmp(name, "."))
+			continue;
+		snprintf(dane->host, sizeof(dane->host), "%.255s", name);
+		dane_query(dane, dane->host, dane->probe % 2 ? ns_t_aaaa : ns_t_a, absence_address_answered);
+		return;
+	}
+	dane->done(dane, DANE_NONE);
+}
+
+static void absence_exchanges_answered(void *arg, enum dnssec_status status, struct ub_result *result)
+{
+	struct dane *dane = arg;
+
+	if (dane_query_failed(dane, status, result, "MX", dane->domain))
+		return;
+	if (status != DNSSEC_SECURE) {
+		ub_resolve_free(result);
+		dane->done(dane, DANE_NONE);
+		return;
+	}
+	/* Only an address proves a host: some signers answer NODATA in place of NXDOMAIN. */
+	dane->exchanges = result;
+	absence_probe(dane);
+}
+
+void dane_absence_confirm(struct dane *dane)
+{
+	dane_query(dane, dane->domain, ns_t_mx, absence_exchanges_answered);
 }
 
 void dane_host_find(struct dane *dane, const char *host)

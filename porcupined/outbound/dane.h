@@ -19,20 +19,21 @@ struct dane {
 	struct dnssec *dnssec;
 	const char *domain; /* borrowed */
 	unsigned port;
-	/* Runs once after each dane_*_find(), perhaps before that returns. It may free the structure. */
+	/* Runs once after each look-up, perhaps before its call returns. It may free the structure. */
 	void (*done)(struct dane *dane, enum dane_result result);
 
 	struct dnssec_query *query;
 	struct ub_result *exchanges; /* NULL unless the MX answer is secure */
 	struct ub_result *tlsa;
+	size_t probe; /* of dane_absence_confirm(): two for each host, A and AAAA */
 	char host[256];
 	char base[256]; /* the TLSA base domain */
 	char why[256];
 };
 
 void dane_domain_find(struct dane *dane);
-/* After dane_domain_find(): true if signed records prove that the domain exists and has no null MX. */
-bool dane_domain_accepts_mail(const struct dane *dane);
+/* In place of dane_domain_find(). DANE_NONE unless the domain is signed and may have a host with an address. */
+void dane_absence_confirm(struct dane *dane);
 void dane_host_find(struct dane *dane, const char *host);
 /* After DANE_AUTHENTICATE: a session whose handshake fails unless a record matches. NULL if out of memory. */
 SSL *dane_session_new(const struct dane *dane, SSL_CTX *context);

@@ -153,6 +153,8 @@ uint64_t dispatch_now(void);
 void relay_start(struct outbound *o, struct destination *d);
 /* What has no message under way ends; all: everything does. */
 void relay_end_idle(struct outbound *o, bool all);
+/* Frees the connections of domains whose MTA-STS policy is slow to come. They start again after the wait. */
+void relay_end_waiting(struct outbound *o);
 
 /* holds.c: whether queue.held_domains in these rules covers the item. */
 bool holds_cover(const struct rules *rules, const struct item *item);

@@ -53,6 +53,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 		queues_review(o);
 	resolver_refresh(o->resolver);
 	resolver_refresh(o->hop_resolver);
+	relay_end_waiting(o);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;

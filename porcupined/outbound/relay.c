@@ -461,6 +461,11 @@ static void relay_absence_checked(struct verification *verification, const char 
 	relay_fail(r);
 }
 
+static bool status_denies_hosts(const char *status)
+{
+	return !strcmp(status, "5.1.2") || !strcmp(status, "5.1.10") || !strcmp(status, "5.4.4");
+}
+
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
 {
 	struct relay *r = KEEL_CONTAINER_OF(hosts, struct relay, hosts);
@@ -478,8 +483,8 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 	/* what a server said tells more than that another one was not found */
 	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		r->trouble.outcome = hosts->trouble;
-	/* The answer that denies the domain was not validated, and a bounce cannot be undone. */
-	if (!strcmp(hosts->trouble.status, "5.1.2") || !strcmp(hosts->trouble.status, "5.1.10"))
+	/* The answer that denies the domain or its hosts was not validated, and a bounce cannot be undone. */
+	if (status_denies_hosts(hosts->trouble.status))
 		verification_check_absence(&r->verification, relay_absence_checked);
 	else
 		relay_fail(r);
@@ -487,8 +492,12 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 
 void relay_start(struct outbound *o, struct destination *d)
 {
-	struct relay *r = calloc(1, sizeof(*r));
+	struct relay *r;
 
+	/* A later tick starts the relay, so that no connection is kept from other mail meanwhile. */
+	if (verifier_is_waiting(o->verifier, d->domain))
+		return;
+	r = calloc(1, sizeof(*r));
 	if (r)
 		r->timer = evtimer_new(o->base, on_timer, r);
 	if (!r || !r->timer) {
@@ -530,6 +539,18 @@ void relay_end_idle(struct outbound *o, bool all)
 		next = r->next;
 		/* one that looks for a server hears from the resolver */
 		if ((all || !is_sending(r)) && (r->bev || r->verification.pending))
+			end(r);
+	}
+}
+
+void relay_end_waiting(struct outbound *o)
+{
+	for (struct relay *r = o->relays, *next; r; r = next) {
+		/* A new relay would repeat the attempts of one that has already tried a host. */
+		const bool fresh = !r->n && r->trouble.outcome.fate == SMTP_FATE_OPEN;
+
+		next = r->next;
+		if (fresh && r->verification.waiter.domain && verifier_is_waiting(o->verifier, r->to->domain))
 			end(r);
 	}
 }

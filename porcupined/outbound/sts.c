@@ -10,15 +10,18 @@
 
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/sts_fetch.h"
+#include "porcupined/outbound/sts_file.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define WAIT_MS 10000        /* from the start of a discovery: then mail goes on, and the download too */
+#define SLOW_MS 500          /* from the start of a discovery: then mail waits without a connection */
 #define RECORD_MS 60000      /* between two look-ups of the TXT record */
 #define FAILURE_MS 300000    /* before a failed download is repeated (RFC 8461 3.3) */
 #define REFRESH_MS 86400000u /* before a policy with an unchanged id is downloaded again */
+#define SAVE_SECONDS 2       /* from a change to the write of the file */
 #define DOMAINS_MAX 20000
 
 /* Times are monotonic milliseconds. */
@@ -29,10 +32,11 @@ struct sts_domain {
 	struct sts_policy policy;
 	uint64_t expires, refresh_due; /* of the policy */
 	uint64_t discovery_due;
-	uint64_t wait_until;
+	uint64_t started;                           /* of the last discovery */
+	bool delays;                                /* mail waits for that discovery, up to WAIT_MS */
 	char id[STS_ID_SIZE], next_id[STS_ID_SIZE]; /* of the policy; of the download in flight */
 	bool busy;                                  /* a discovery is in flight */
-	bool failing;                               /* the last download failed */
+	bool failing;                               /* the last download failed, or the last look-up timed out */
 	char name[];
 };
 
@@ -43,6 +47,8 @@ struct sts {
 	void *names;                      /* tsearch(3) tree of sts_domain.name */
 	TAILQ_HEAD(, sts_domain) domains; /* least recently used first */
 	size_t domains_n;
+	struct sts_file *file;
+	struct event *save; /* pending while the file is out of date */
 };
 
 static uint64_t sts_now(void)
@@ -93,13 +99,18 @@ static void sts_evict(struct sts *sts)
 	domain_free(sts, oldest);
 }
 
-static struct sts_domain *domain_get(struct sts *sts, const char *name)
+static struct sts_domain *domain_find(const struct sts *sts, const char *name)
 {
 	char **found = tfind(name, &sts->names, name_compare);
-	struct sts_domain *domain;
 
-	if (found) {
-		domain = (struct sts_domain *)(void *)(*found - offsetof(struct sts_domain, name));
+	return found ? (struct sts_domain *)(void *)(*found - offsetof(struct sts_domain, name)) : NULL;
+}
+
+static struct sts_domain *domain_get(struct sts *sts, const char *name)
+{
+	struct sts_domain *domain = domain_find(sts, name);
+
+	if (domain) {
 		TAILQ_REMOVE(&sts->domains, domain, link);
 		TAILQ_INSERT_TAIL(&sts->domains, domain, link);
 		return domain;
@@ -118,6 +129,62 @@ static struct sts_domain *domain_get(struct sts *sts, const char *name)
 	TAILQ_INSERT_TAIL(&sts->domains, domain, link);
 	sts->domains_n++;
 	return domain;
+}
+
+/* The id is not saved, so the first mail refreshes the policy in the background. */
+static void domain_load(void *sts, const char *name, const struct sts_policy *saved)
+{
+	struct sts_domain *domain = domain_get(sts, name);
+	struct sts_policy policy = *saved;
+
+	if (!domain) {
+		keel_buffer_free(&policy.patterns);
+		return;
+	}
+	keel_buffer_free(&domain->policy.patterns);
+	domain->policy = policy;
+	domain->expires = sts_now() + policy.max_age * 1000;
+}
+
+static void sts_save(struct sts *sts)
+{
+	const uint64_t now = sts_now();
+	const struct sts_domain *domain;
+	struct keel_buffer text = { 0 };
+
+	TAILQ_FOREACH(domain, &sts->domains, link)
+	{
+		if (now < domain->expires)
+			sts_file_append(&text, domain->name, &domain->policy, (domain->expires - now) / 1000);
+	}
+	sts_file_write(sts->file, &text);
+}
+
+static void save_schedule(struct sts *sts)
+{
+	if (!evtimer_pending(sts->save, NULL))
+		evtimer_add(sts->save, &(struct timeval){ .tv_sec = SAVE_SECONDS });
+}
+
+static void save_due(evutil_socket_t fd, short what, void *arg)
+{
+	struct sts *sts = arg;
+
+	/* A slow disk must not stall the event loop. */
+	if (sts_file_is_busy(sts->file))
+		save_schedule(sts);
+	else
+		sts_save(sts);
+}
+
+static void failure_report(const struct sts_domain *domain, const char *why)
+{
+	static struct keel_log_limit limit = { .burst = 100, .interval = 60 };
+
+	keel_count(&node_metric.sts_failures);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot fetch the MTA-STS policy", "domain", domain->name, "why",
+			 why, "effect", domain_policy(domain) ? "the cached policy applies" : "mail is sent without it",
+			 NULL);
 }
 
 static void discovery_end(struct sts_domain *domain, uint64_t pause)
@@ -140,10 +207,7 @@ static void policy_fetched(void *arg, char *text, const char *error)
 		error = sts_policy_parse(text, &policy);
 	domain->failing = error != NULL;
 	if (error) {
-		keel_count(&node_metric.sts_failures);
-		keel_log(KEEL_LOG_WARNING, "cannot fetch the MTA-STS policy", "domain", domain->name, "why", error,
-			 "effect", domain_policy(domain) ? "the cached policy applies" : "mail is sent without it",
-			 NULL);
+		failure_report(domain, error);
 		discovery_end(domain, FAILURE_MS);
 		return;
 	}
@@ -155,6 +219,7 @@ static void policy_fetched(void *arg, char *text, const char *error)
 	discovery_end(domain, RECORD_MS);
 	domain->expires = sts_now() + lifetime;
 	domain->refresh_due = sts_now() + (lifetime / 2 < REFRESH_MS ? lifetime / 2 : REFRESH_MS);
+	save_schedule(domain->sts);
 }
 
 static void addresses_answered(void *arg, int result, const struct resolver_address *list, size_t n)
@@ -184,13 +249,19 @@ static void record_answered(void *arg, int result, const struct keel_buffer *rec
 {
 	struct sts_domain *domain = arg;
 	char host[280];
+	bool announced;
 
 	/* A cached policy stays: whoever can suppress the record must not be able to remove it (RFC 8461 10.2). */
-	if (result || !sts_record_parse(records, domain->next_id)) {
-		discovery_end(domain, result == -EAGAIN ? 0 : RECORD_MS);
+	if (result == -EAGAIN) {
+		/* A name server that never answers delays mail once; a brief failure does not turn the wait off. */
+		domain->failing |= sts_now() >= domain->started + WAIT_MS;
+		failure_report(domain, "no DNS server answers for the TXT record");
+		discovery_end(domain, 0);
 		return;
 	}
-	if (!strcmp(domain->id, domain->next_id) && sts_now() < domain->refresh_due) {
+	announced = !result && sts_record_parse(records, domain->next_id);
+	if (!announced || (!strcmp(domain->id, domain->next_id) && sts_now() < domain->refresh_due)) {
+		domain->failing = false;
 		discovery_end(domain, RECORD_MS);
 		return;
 	}
@@ -203,28 +274,43 @@ static void discovery_start(struct sts_domain *domain)
 	char name[280];
 
 	domain->busy = true;
+	domain->started = sts_now();
 	/* A dead policy host delays mail once. A cached policy is refreshed in the background. */
-	domain->wait_until = domain->failing || domain_policy(domain) ? 0 : sts_now() + WAIT_MS;
+	domain->delays = !domain->failing && !domain_policy(domain);
 	snprintf(name, sizeof(name), "_mta-sts.%s", domain->name);
 	resolver_texts(domain->sts->resolver, name, record_answered, domain);
+}
+
+/* Returns the milliseconds for which mail still waits. */
+static uint64_t domain_wait(const struct sts_domain *domain)
+{
+	const uint64_t elapsed = sts_now() - domain->started;
+
+	return domain->busy && domain->delays && elapsed < WAIT_MS ? WAIT_MS - elapsed : 0;
+}
+
+static void waiter_answer(struct sts_waiter *waiter, struct sts_domain *domain)
+{
+	if (domain->busy && domain->delays) {
+		keel_log(KEEL_LOG_WARNING, "no MTA-STS policy after 10 s: mail is sent without it", "domain",
+			 domain->name, NULL);
+		domain->delays = false;
+	}
+	waiter->done(waiter, domain_policy(domain));
 }
 
 static void waiter_wake(evutil_socket_t fd, short what, void *arg)
 {
 	struct sts_waiter *waiter = arg;
-	const struct sts_domain *domain = waiter->domain;
+	struct sts_domain *domain = waiter->domain;
 
-	if (domain->busy)
-		keel_log(KEEL_LOG_WARNING, "no MTA-STS policy after 10 s: mail is sent without it", "domain",
-			 domain->name, NULL);
 	sts_waiter_cancel(waiter);
-	waiter->done(waiter, domain_policy(domain));
+	waiter_answer(waiter, domain);
 }
 
 void sts_find(struct sts *sts, const char *name, struct sts_waiter *waiter)
 {
 	struct sts_domain *domain = domain_get(sts, name);
-	const uint64_t now = sts_now();
 	uint64_t wait;
 
 	keel_assert(!waiter->domain);
@@ -232,18 +318,25 @@ void sts_find(struct sts *sts, const char *name, struct sts_waiter *waiter)
 		waiter->done(waiter, NULL);
 		return;
 	}
-	if (!domain->busy && now >= domain->discovery_due)
+	if (!domain->busy && sts_now() >= domain->discovery_due)
 		discovery_start(domain);
-	if (domain->busy && now < domain->wait_until)
+	wait = domain_wait(domain);
+	if (wait)
 		waiter->event = evtimer_new(sts->base, waiter_wake, waiter);
 	if (!waiter->event) {
-		waiter->done(waiter, domain_policy(domain));
+		waiter_answer(waiter, domain);
 		return;
 	}
-	wait = domain->wait_until - now;
 	waiter->domain = domain;
 	LIST_INSERT_HEAD(&domain->waiters, waiter, link);
 	event_add(waiter->event, &(struct timeval){ (time_t)(wait / 1000), (suseconds_t)(wait % 1000 * 1000) });
+}
+
+bool sts_is_slow(const struct sts *sts, const char *name)
+{
+	const struct sts_domain *domain = domain_find(sts, name);
+
+	return domain && domain_wait(domain) && sts_now() - domain->started >= SLOW_MS;
 }
 
 void sts_waiter_cancel(struct sts_waiter *waiter)
@@ -255,7 +348,7 @@ void sts_waiter_cancel(struct sts_waiter *waiter)
 	waiter->domain = NULL;
 }
 
-struct sts *sts_new(struct event_base *base, struct resolver *resolver)
+struct sts *sts_new(struct event_base *base, struct resolver *resolver, const char *directory)
 {
 	struct sts *sts = calloc(1, sizeof(*sts));
 
@@ -264,6 +357,12 @@ struct sts *sts_new(struct event_base *base, struct resolver *resolver)
 	sts->base = base;
 	sts->resolver = resolver;
 	TAILQ_INIT(&sts->domains);
+	sts->file = sts_file_new(directory);
+	sts->save = evtimer_new(base, save_due, sts);
+	if (sts->file && sts->save)
+		sts_file_read(sts->file, domain_load, sts);
+	else
+		sts_free(&sts);
 	return sts;
 }
 
@@ -274,6 +373,11 @@ void sts_free(struct sts **at)
 	if (!sts)
 		return;
 	sts_fetcher_free(&sts->fetcher);
+	if (sts->save && evtimer_pending(sts->save, NULL))
+		sts_save(sts);
+	if (sts->save)
+		event_free(sts->save);
+	sts_file_free(&sts->file);
 	for (struct sts_domain *domain = TAILQ_FIRST(&sts->domains), *next; domain; domain = next) {
 		next = TAILQ_NEXT(domain, link);
 		domain_free(sts, domain);

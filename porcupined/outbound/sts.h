@@ -19,12 +19,14 @@ struct sts_waiter {
 	struct event *event;
 };
 
-/* NULL if out of memory. */
-struct sts *sts_new(struct event_base *base, struct resolver *resolver);
+/* Reads the policies that are saved in the directory. NULL if out of memory. */
+struct sts *sts_new(struct event_base *base, struct resolver *resolver, const char *directory);
 /* After the resolver has been freed and all waiters are cancelled. */
 void sts_free(struct sts **sts);
 /* domain: lower case. Calls waiter->done once, perhaps before it returns; never later than 10 s. */
 void sts_find(struct sts *sts, const char *domain, struct sts_waiter *waiter);
+/* True if sts_find() would wait now, for a discovery that takes unusually long. */
+bool sts_is_slow(const struct sts *sts, const char *domain);
 /* done will not run. */
 void sts_waiter_cancel(struct sts_waiter *waiter);
 

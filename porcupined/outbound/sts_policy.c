@@ -9,7 +9,6 @@
 #define RECORD_VERSION "v=STSv1"
 #define BOM "\xef\xbb\xbf"
 #define BLANKS " \t"
-#define MAX_AGE_MAX 31557600
 
 static bool record_read_id(const char *record, char id[STS_ID_SIZE])
 {
@@ -57,7 +56,7 @@ static char *text_trim(char *text)
 	return text + strspn(text, BLANKS);
 }
 
-static void policy_add_pattern(struct sts_policy *policy, const char *pattern)
+void sts_policy_add_pattern(struct sts_policy *policy, const char *pattern)
 {
 	size_t length = strlen(pattern);
 
@@ -85,8 +84,8 @@ static const char *policy_complete(struct sts_policy *policy, const char *versio
 	if (!max_age || !*max_age || max_age[strspn(max_age, "0123456789")])
 		return "the policy's max_age is not a number";
 	policy->max_age = strtoull(max_age, NULL, 10);
-	if (policy->max_age > MAX_AGE_MAX)
-		policy->max_age = MAX_AGE_MAX;
+	if (policy->max_age > STS_MAX_AGE_MAX)
+		policy->max_age = STS_MAX_AGE_MAX;
 	if (policy->patterns.failed)
 		return "out of memory";
 	if (policy->mode != STS_MODE_NONE && !policy->patterns.len)
@@ -110,7 +109,7 @@ const char *sts_policy_parse(char *text, struct sts_policy *policy)
 		value = text_trim(value);
 		/* RFC 8461 3.2: of a repeated field other than mx, the first counts. */
 		if (!strcasecmp(key, "mx"))
-			policy_add_pattern(policy, value);
+			sts_policy_add_pattern(policy, value);
 		else if (!version && !strcasecmp(key, "version"))
 			version = value;
 		else if (!mode && !strcasecmp(key, "mode"))

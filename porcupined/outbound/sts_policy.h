@@ -6,6 +6,7 @@
 #include "tools/lib/keel/buffer.h"
 
 #define STS_ID_SIZE 33
+#define STS_MAX_AGE_MAX 31557600
 
 enum sts_mode { STS_MODE_NONE, STS_MODE_TESTING, STS_MODE_ENFORCE };
 
@@ -19,6 +20,8 @@ struct sts_policy {
 bool sts_record_parse(const struct keel_buffer *records, char id[STS_ID_SIZE]);
 /* Overwrites text. Returns NULL, and the caller frees policy->patterns; or the reason why the policy is invalid. */
 const char *sts_policy_parse(char *text, struct sts_policy *policy);
+/* Out of memory shows in policy->patterns.failed. */
+void sts_policy_add_pattern(struct sts_policy *policy, const char *pattern);
 bool sts_policy_allows(const struct sts_policy *policy, const char *host);
 
 #endif

@@ -13,8 +13,6 @@
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
-#define ABSENCE_FORGED "DANE: the resolver reports no mail service, but the domain's signed records do"
-
 struct verifier {
 	struct dnssec *dnssec;
 	struct sts *sts;
@@ -28,7 +26,7 @@ struct verifier *verifier_new(struct event_base *base, struct resolver *resolver
 	if (!verifier)
 		return NULL;
 	verifier->dnssec = dnssec_new(base, resolver, settings->queue_dns, settings->queue_trust_anchor);
-	verifier->sts = sts_new(base, resolver);
+	verifier->sts = sts_new(base, resolver, settings->store_path);
 	verifier->dane = tls_client_new(false);
 	if (!verifier->dnssec || !verifier->sts || !verifier->dane || SSL_CTX_dane_enable(verifier->dane) <= 0)
 		verifier_free(&verifier);
@@ -45,6 +43,11 @@ void verifier_free(struct verifier **at)
 	sts_free(&verifier->sts);
 	SSL_CTX_free(verifier->dane);
 	free(verifier);
+}
+
+bool verifier_is_waiting(const struct verifier *verifier, const char *domain)
+{
+	return sts_is_slow(verifier->sts, domain);
 }
 
 static void verification_finish(struct verification *v, const char *refusal)
@@ -80,7 +83,7 @@ static void verification_dane_found(struct dane *dane, enum dane_result result)
 		return;
 	}
 	if (!*v->host) {
-		verification_finish(v, dane_domain_accepts_mail(dane) ? ABSENCE_FORGED : NULL);
+		verification_finish(v, NULL);
 		return;
 	}
 	if (!v->domain_checked) {
@@ -134,7 +137,7 @@ void verification_check_absence(struct verification *v, void (*done)(struct veri
 	v->done = done;
 	v->pending = true;
 	if (v->uses_dane)
-		dane_domain_find(&v->dane);
+		dane_absence_confirm(&v->dane);
 	else
 		verification_finish(v, NULL);
 }

@@ -37,6 +37,8 @@ struct verification {
 struct verifier *verifier_new(struct event_base *base, struct resolver *resolver, const struct node_settings *settings);
 /* After the resolver has been freed and all verifications have exited. */
 void verifier_free(struct verifier **verifier);
+/* True while a check of one of the domain's hosts would wait for an MTA-STS policy that is slow to come. */
+bool verifier_is_waiting(const struct verifier *verifier, const char *domain);
 
 /* domain: borrowed until the exit; NULL for a fixed next hop, to which neither DANE nor MTA-STS applies. */
 void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
@@ -45,7 +47,7 @@ void verification_init(struct verification *v, struct verifier *verifier, const 
  * Both checks follow an answer of the resolver: one that is down must not be taken for one without DNSSEC.
  * done runs once, perhaps before the call returns.
  */
-/* Before a bounce because the domain does not exist or has a null MX. */
+/* Before a bounce because the domain does not exist, has a null MX, or has no host with an address. */
 void verification_check_absence(struct verification *v, void (*done)(struct verification *, const char *));
 /* Before each connection. */
 void verification_check_host(struct verification *v, const char *host,
