@@ -283,6 +283,7 @@ static void run_ask(struct keel_post *post)
 	for (size_t i = 0; i < n; i++) {
 		struct admin_attempt *row = &a->rows[i];
 		struct item *item = dispatch_find(a->o, row->entry);
+		uint64_t due;
 
 		if (!item || item->queue->parked)
 			continue;
@@ -294,7 +295,11 @@ static void run_ask(struct keel_post *post)
 		row->busy = item->busy;
 		row->held = item->domain_held;
 		row->attempts = item->attempts;
-		row->pause = item->due > now ? item->due - now : 0;
+		due = item->due;
+		/* The claim of a node that has died must time out first. */
+		if (item->message.flags & QUEUE_CLAIMED && !item->busy && item->clear_due > due)
+			due = item->clear_due;
+		row->pause = due > now ? due - now : 0;
 		if (item->said)
 			snprintf(row->said, sizeof(row->said), "%s", item->said);
 	}

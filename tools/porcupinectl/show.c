@@ -159,13 +159,17 @@ static const char *show_time(uint64_t seconds, char out[32])
 
 static void show_state(json_t *entry, FILE *out)
 {
+	const bool claimed = json_is_true(json_object_get(entry, "under_way"));
 	char a[32];
 
 	if (json_object_get(entry, "job"))
 		fprintf(out, "%s job, ", text_of(entry, "job"));
 	if (json_is_true(json_object_get(entry, "held")))
 		fputs(json_object_get(entry, "suspended") ? "held, account suspended" : "held", out);
-	else if (json_is_true(json_object_get(entry, "under_way")))
+	else if (claimed && number_of(entry, "next_try"))
+		fprintf(out, "an earlier attempt has no result yet; next try in %s",
+			show_time(number_of(entry, "next_try") + 59, a));
+	else if (claimed)
 		fprintf(out, json_object_get(entry, "job") ? "running" : "being sent");
 	else if (json_object_get(entry, "next_try"))
 		fprintf(out, "next try in %s", show_time(number_of(entry, "next_try") + 59, a));
