@@ -115,6 +115,9 @@ static void give_up_domain(struct relay *r)
 
 	/* a smarthost that is not there, or is ourselves, is a mistake in the settings and not in an address */
 	if (relay_next_hop(r) && outcome->fate == SMTP_FATE_REFUSED) {
+		if (!r->hosts.any)
+			snprintf(outcome->text, sizeof(outcome->text), "the next hop %.200s has no address",
+				 r->hosts.name);
 		outcome->fate = SMTP_FATE_LATER;
 		strcpy(outcome->status, "4.3.5");
 	}

@@ -186,10 +186,16 @@ void verification_explain(const struct verification *v, const SSL *ssl, const ch
 		[VERIFY_STS] = "MTA-STS: ",
 		[VERIFY_DANE] = "DANE: ",
 	};
+	const long result = SSL_get_verify_result(ssl);
+	const bool rejected = SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER && result != X509_V_OK;
+	const char *prefix = prefixes[v->demand];
 
-	if (v->demand >= VERIFY_STS && SSL_get_verify_result(ssl) != X509_V_OK)
-		reason = X509_verify_cert_error_string(SSL_get_verify_result(ssl));
-	snprintf(text, size, "%sTLS failed: %s", prefixes[v->demand], reason);
+	if (!rejected)
+		snprintf(text, size, "%sTLS failed: %s", prefix, reason);
+	else if (v->demand >= VERIFY_STS)
+		snprintf(text, size, "%sTLS failed: %s", prefix, X509_verify_cert_error_string(result));
+	else
+		snprintf(text, size, "%sTLS failed: %s: %s", prefix, reason, X509_verify_cert_error_string(result));
 }
 
 const char *verification_describe(const struct verification *v, const SSL *ssl)

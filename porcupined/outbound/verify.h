@@ -57,7 +57,7 @@ void verification_exit(struct verification *v);
 
 /* For VERIFY_STS and VERIFY_DANE. authorities: the context that trusts the system's. NULL if out of memory. */
 SSL *verification_session_new(const struct verification *v, SSL_CTX *authorities, const struct sockaddr *address);
-/* Writes why the handshake failed. reason: the cause, unless it is a certificate that does not meet the demand. */
+/* Writes why the handshake failed. reason: the cause, apart from the fault of a rejected certificate. */
 void verification_explain(const struct verification *v, const SSL *ssl, const char *reason, char *text, size_t size);
 /* A static text on how the connection was verified; ssl is NULL without TLS. NULL unless v->enabled. */
 const char *verification_describe(const struct verification *v, const SSL *ssl);
