@@ -21,6 +21,18 @@ struct filing {
 int filing_append(struct keel_buffer *text, const struct store_filing *filing);
 /* Cuts the filing off a delivered-to text. An absent or malformed one means INBOX. */
 struct filing filing_take(struct record_text *text);
+/* Cuts the first name off a filing's keywords. Returns false if none is left. */
+bool filing_keyword_next(struct record_text *keywords, struct record_text *name);
+
+#define FILING_DECODED_SIZE (STORE_NAME_MAX + 4)
+
+/*
+ * Unless it is told otherwise, Roundcube writes the names in a script in IMAP's modified UTF-7. Returns such a name
+ * decoded into buffer; it is empty if the name is malformed.
+ */
+struct record_text filing_name_decode(const struct record_text *name, uint8_t buffer[FILING_DECODED_SIZE]);
+/* Adds the account's keyword of that index to an entry's flags or to its set. STORE_KEYWORDS adds none. */
+void filing_keyword_add(uint32_t index, uint32_t *flags, struct store_keyword_set *set);
 
 /* Resolves the filings of one transaction. */
 struct filer {

@@ -6,8 +6,6 @@
 #include <strings.h>
 
 #include "porcupined/message/use.h"
-#include "porcupined/message/utf7.h"
-#include "porcupined/message/utf8.h"
 #include "porcupined/store/apply.h"
 #include "porcupined/store/filing.h"
 #include "porcupined/store/state.h"
@@ -183,25 +181,12 @@ static const struct box *box_find(const struct owner *owner, const struct record
 	return NULL;
 }
 
-/* Unless it is told otherwise, Roundcube writes the names in a script in IMAP's modified UTF-7. */
 static const struct box *box_find_encoded(const struct owner *owner, const struct record_text *name)
 {
-	struct message_utf7_reader reader = { (const uint8_t *)name->at, (const uint8_t *)name->at + name->len };
-	uint8_t decoded[STORE_NAME_MAX + 4];
-	uint16_t len = 0;
-	uint32_t code;
-	int r = 0;
+	uint8_t buffer[FILING_DECODED_SIZE];
+	const struct record_text decoded = filing_name_decode(name, buffer);
 
-	while (!r && reader.at < reader.end && len < STORE_NAME_MAX) {
-		if (*reader.at != '&') {
-			decoded[len++] = *reader.at++;
-			continue;
-		}
-		reader = (struct message_utf7_reader){ reader.at + 1, reader.end };
-		while (len < STORE_NAME_MAX && (r = message_utf7_next(&reader, &code)) > 0)
-			len += message_utf8_write(decoded + len, code);
-	}
-	return r ? NULL : box_find(owner, &(struct record_text){ (const char *)decoded, len });
+	return decoded.len ? box_find(owner, &decoded) : NULL;
 }
 
 /* Creates the missing levels too, as IMAP does. Creates nothing if the account or the transaction is too full. */
@@ -341,17 +326,11 @@ static int keywords_place(struct filer *filer, struct owner *owner, struct recor
 	int r = owner->keywords_loaded ? 0 : owner_load(filer, owner, INDEX_KEYWORD);
 
 	owner->keywords_loaded = true;
-	for (const char *end; !r && (end = memchr(names.at, ' ', names.len));) {
-		const struct record_text name = { names.at, (uint16_t)(end - names.at) };
+	for (struct record_text name; !r && filing_keyword_next(&names, &name);) {
 		uint32_t index = STORE_KEYWORDS;
 
-		if (name.len && name.len < STORE_KEYWORD_MAX)
-			r = keyword_get(filer, owner, entry->record, &name, &index);
-		if (index < STORE_FLAG_KEYWORDS)
-			entry->entry.flags |= 1u << (STORE_KEYWORD_SHIFT + index);
-		else if (index < STORE_KEYWORDS)
-			entry->keywords.bits[index / 8] |= 1u << index % 8;
-		names = (struct record_text){ end + 1, (uint16_t)(names.len - name.len - 1) };
+		r = keyword_get(filer, owner, entry->record, &name, &index);
+		filing_keyword_add(index, &entry->entry.flags, &entry->keywords);
 	}
 	return r;
 }

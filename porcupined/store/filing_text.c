@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "porcupined/message/utf7.h"
 #include "porcupined/message/utf8.h"
 #include "porcupined/store/filing.h"
 
@@ -93,4 +94,44 @@ struct filing filing_take(struct record_text *text)
 	filing.keywords = (struct record_text){ head + HEAD_LENGTH, (uint16_t)(name - head - HEAD_LENGTH) };
 	filing.mailbox = (struct record_text){ name + 1, (uint16_t)(end - name - 1) };
 	return filing;
+}
+
+bool filing_keyword_next(struct record_text *keywords, struct record_text *name)
+{
+	const char *end;
+
+	while (keywords->len && (end = memchr(keywords->at, ' ', keywords->len))) {
+		*name = (struct record_text){ keywords->at, (uint16_t)(end - keywords->at) };
+		*keywords = (struct record_text){ end + 1, (uint16_t)(keywords->len - name->len - 1) };
+		if (name->len && name->len < STORE_KEYWORD_MAX)
+			return true;
+	}
+	return false;
+}
+
+struct record_text filing_name_decode(const struct record_text *name, uint8_t buffer[FILING_DECODED_SIZE])
+{
+	struct message_utf7_reader reader = { (const uint8_t *)name->at, (const uint8_t *)name->at + name->len };
+	uint16_t len = 0;
+	uint32_t code;
+	int r = 0;
+
+	while (!r && reader.at < reader.end && len < STORE_NAME_MAX) {
+		if (*reader.at != '&') {
+			buffer[len++] = *reader.at++;
+			continue;
+		}
+		reader = (struct message_utf7_reader){ reader.at + 1, reader.end };
+		while (len < STORE_NAME_MAX && (r = message_utf7_next(&reader, &code)) > 0)
+			len += message_utf8_write(buffer + len, code);
+	}
+	return (struct record_text){ (const char *)buffer, r ? 0 : len };
+}
+
+void filing_keyword_add(uint32_t index, uint32_t *flags, struct store_keyword_set *set)
+{
+	if (index < STORE_FLAG_KEYWORDS)
+		*flags |= 1u << (STORE_KEYWORD_SHIFT + index);
+	else if (index < STORE_KEYWORDS)
+		set->bits[index / 8] |= 1u << index % 8;
 }

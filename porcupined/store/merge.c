@@ -12,6 +12,7 @@
 
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/filing.h"
+#include "porcupined/store/keywords.h"
 #include "porcupined/store/scan.h"
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
@@ -276,11 +277,31 @@ static int mailbox_create(struct merger *m, struct merge_recipient *recipient, c
 	return output_add_beside(m, *entry, RECORD_SUBSCRIPTION, &entry->object);
 }
 
-/* Sets the mailbox and UID of a hand-over, and cuts its filing off. */
-static int waiting_place(struct merger *m, struct merge_recipient *recipient, const struct record *record,
-			 struct record_entry *entry)
+/* Sets the keywords of a hand-over, and creates the new ones. The entry borrows from set. */
+static int waiting_mark(struct merger *m, struct merge_recipient *recipient, const struct record *record,
+			struct record_text names, struct record_entry *entry, struct store_keyword_set *set)
 {
-	const struct filing filing = filing_take(&entry->delivered_to);
+	int r = 0;
+
+	keywords_decode(&entry->keywords, set);
+	for (struct record_text name; !r && filing_keyword_next(&names, &name);) {
+		bool fresh;
+		const uint32_t index = merge_keyword_find(recipient, &name, &fresh);
+
+		filing_keyword_add(index, &entry->flags, set);
+		if (!fresh || index == STORE_KEYWORDS)
+			continue;
+		record_put_keyword(&m->payload, &(struct record_keyword){ (uint16_t)index, name });
+		r = output_add_beside(m, *record, RECORD_KEYWORD, &record->object);
+	}
+	entry->keywords = keywords_encode(set);
+	return r;
+}
+
+/* Sets the mailbox and UID of a hand-over. */
+static int waiting_place(struct merger *m, struct merge_recipient *recipient, const struct record *record,
+			 struct filing filing, struct record_entry *entry)
+{
 	const bool may_create = filing.create && filing.mailbox.len &&
 				recipient->mailboxes.len / sizeof(struct merge_mailbox) < STORE_MAILBOXES;
 	struct merge_mailbox *mailbox = merge_mailbox_choose(recipient, &filing);
@@ -306,7 +327,9 @@ static int waiting_deliver(struct merger *m, struct waiting *waiting, const uint
 {
 	struct merge_recipient *recipient = merge_recipient_find(&m->survey, &waiting->entry->account);
 	struct record *record = &waiting->record;
+	struct store_keyword_set keywords;
 	struct record_entry entry;
+	struct filing filing;
 	int r = record_get_entry(payload, record->length, &entry);
 
 	if (r || !recipient->exists)
@@ -315,7 +338,10 @@ static int waiting_deliver(struct merger *m, struct waiting *waiting, const uint
 	record->bucket = waiting->entry->account_bucket;
 	entry.delivered_to.at += MERGE_LABEL_LENGTH;
 	entry.delivered_to.len -= MERGE_LABEL_LENGTH;
-	r = waiting_place(m, recipient, record, &entry);
+	filing = filing_take(&entry.delivered_to);
+	r = waiting_place(m, recipient, record, filing, &entry);
+	if (!r)
+		r = waiting_mark(m, recipient, record, filing.keywords, &entry, &keywords);
 	if (r)
 		return r;
 	record->lsn = ++m->bases[m->merge->set->n];

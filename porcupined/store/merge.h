@@ -24,9 +24,10 @@ struct merge_body {
 struct merge_recipient {
 	struct store_id id;
 	bool exists;
-	uint32_t last_uid;            /* of its INBOX */
-	uint32_t uidvalidity;         /* the highest that it has used */
-	struct keel_buffer mailboxes; /* struct merge_mailbox */
+	uint32_t last_uid;                   /* of its INBOX */
+	uint32_t uidvalidity;                /* the highest that it has used */
+	struct keel_buffer mailboxes;        /* struct merge_mailbox */
+	char (*keywords)[STORE_KEYWORD_MAX]; /* NULL, or STORE_KEYWORDS names; an unused one is empty */
 };
 
 struct merge_mailbox {
@@ -65,11 +66,13 @@ struct merge_recipient *merge_recipient_find(struct merge_survey *survey, const 
 
 struct filing;
 
-/* Takes what a record of the merged store says about its account's mailboxes. Returns 0 or -errno. */
+/* Takes what a record of the merged store says about its account's mailboxes and keywords. Returns 0 or -errno. */
 int merge_mailbox_note(struct merge_survey *survey, const struct record *record, const uint8_t *payload);
 /* Each returns NULL if there is none. */
 struct merge_mailbox *merge_mailbox_find(const struct merge_recipient *recipient, const struct record_text *name);
 struct merge_mailbox *merge_mailbox_choose(const struct merge_recipient *recipient, const struct filing *filing);
+/* Returns the keyword's index. If it is new: sets *fresh and returns an unused one, or STORE_KEYWORDS if none is left. */
+uint32_t merge_keyword_find(const struct merge_recipient *recipient, const struct record_text *name, bool *fresh);
 
 /* Of the label before the delivered-to text of an outbox entry: account, bucket and peer, in hexadecimal. */
 #define MERGE_LABEL_LENGTH 40

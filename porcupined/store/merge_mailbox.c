@@ -2,6 +2,8 @@
 /* The mailboxes of the accounts that get hand-overs in a merge, which has no index. Records come in any order. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
 
 #include "porcupined/message/use.h"
 #include "porcupined/store/filing.h"
@@ -84,6 +86,20 @@ static int mailbox_note(struct merge_recipient *recipient, const struct record *
 	return 0;
 }
 
+static int keyword_note(struct merge_recipient *recipient, const struct record *record, const uint8_t *payload)
+{
+	struct record_keyword keyword;
+
+	if (record_get_keyword(payload, record->length, &keyword) || keyword.index >= STORE_KEYWORDS)
+		return 0;
+	if (!recipient->keywords)
+		recipient->keywords = calloc(STORE_KEYWORDS, sizeof(*recipient->keywords));
+	if (!recipient->keywords)
+		return -ENOMEM;
+	snprintf(recipient->keywords[keyword.index], STORE_KEYWORD_MAX, "%.*s", keyword.name.len, keyword.name.at);
+	return 0;
+}
+
 int merge_mailbox_note(struct merge_survey *survey, const struct record *record, const uint8_t *payload)
 {
 	struct merge_recipient *recipient = merge_recipient_find(survey, &record->account);
@@ -98,6 +114,8 @@ int merge_mailbox_note(struct merge_survey *survey, const struct record *record,
 	case RECORD_COUNTER:
 	case RECORD_ATTRIBUTE:
 		return mailbox_note(recipient, record, payload);
+	case RECORD_KEYWORD:
+		return keyword_note(recipient, record, payload);
 	default:
 		return 0;
 	}
@@ -143,11 +161,34 @@ static struct merge_mailbox *mailbox_find_use(const struct merge_recipient *reci
 
 struct merge_mailbox *merge_mailbox_choose(const struct merge_recipient *recipient, const struct filing *filing)
 {
-	for (uint32_t uses = filing->uses; uses; uses &= uses - 1) {
-		struct merge_mailbox *mailbox = mailbox_find_use(recipient, uses & -uses);
+	uint8_t buffer[FILING_DECODED_SIZE];
+	struct merge_mailbox *mailbox = NULL;
+	struct record_text decoded;
 
-		if (mailbox)
-			return mailbox;
+	for (uint32_t uses = filing->uses; !mailbox && uses; uses &= uses - 1)
+		mailbox = mailbox_find_use(recipient, uses & -uses);
+	if (mailbox || !filing->mailbox.len)
+		return mailbox;
+	mailbox = merge_mailbox_find(recipient, &filing->mailbox);
+	if (mailbox)
+		return mailbox;
+	decoded = filing_name_decode(&filing->mailbox, buffer);
+	return decoded.len ? merge_mailbox_find(recipient, &decoded) : NULL;
+}
+
+uint32_t merge_keyword_find(const struct merge_recipient *recipient, const struct record_text *name, bool *fresh)
+{
+	uint32_t unused = recipient->keywords ? STORE_KEYWORDS : 0;
+
+	*fresh = false;
+	for (uint32_t i = 0; recipient->keywords && i < STORE_KEYWORDS; i++) {
+		const char *known = recipient->keywords[i];
+
+		if (strlen(known) == name->len && !strncasecmp(known, name->at, name->len))
+			return i;
+		if (!*known && i < unused)
+			unused = i;
 	}
-	return filing->mailbox.len ? merge_mailbox_find(recipient, &filing->mailbox) : NULL;
+	*fresh = true;
+	return unused;
 }

@@ -193,8 +193,10 @@ void merge_survey_free(struct merge_survey *survey)
 {
 	struct merge_recipient *recipients = (void *)survey->recipients.data;
 
-	for (size_t i = 0; i < survey->recipients.len / sizeof(*recipients); i++)
+	for (size_t i = 0; i < survey->recipients.len / sizeof(*recipients); i++) {
 		keel_buffer_free(&recipients[i].mailboxes);
+		free(recipients[i].keywords);
+	}
 	keel_buffer_free(&survey->holds);
 	keel_buffer_free(&survey->outbox);
 	keel_buffer_free(&survey->expunged);

@@ -2,9 +2,11 @@
 /* Selects accounts of a backup, and gathers what other shards have of them: waiting hand-overs, and held bodies. */
 #include <errno.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "porcupined/message/use.h"
 #include "porcupined/store/filing.h"
+#include "porcupined/store/keywords.h"
 #include "porcupined/store/merge.h"
 #include "porcupined/store/saved_state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -167,30 +169,86 @@ static const struct store_saved_mailbox *mailbox_find_use(const struct store_sav
 	return best;
 }
 
+static const struct store_saved_mailbox *mailbox_find(const struct store_saved_account *account,
+						      struct record_text name)
+{
+	for (size_t i = 0; name.len && i < account->n_mailboxes; i++) {
+		const struct store_saved_mailbox *mailbox = &account->mailboxes[i];
+
+		if (strlen(mailbox->name) == name.len && !memcmp(mailbox->name, name.at, name.len))
+			return mailbox;
+	}
+	return NULL;
+}
+
 /* Returns INBOX if the backup lacks the mailbox. */
 static const struct store_saved_mailbox *mailbox_choose(const struct store_saved_account *account,
 							const struct filing *filing)
 {
-	const struct record_text *name = &filing->mailbox;
+	const struct store_saved_mailbox *mailbox = NULL;
+	uint8_t buffer[FILING_DECODED_SIZE];
 
-	for (uint32_t uses = filing->uses; uses; uses &= uses - 1) {
-		const struct store_saved_mailbox *mailbox = mailbox_find_use(account, uses & -uses);
-
-		if (mailbox)
-			return mailbox;
-	}
-	for (size_t i = 0; name->len && i < account->n_mailboxes; i++) {
-		const struct store_saved_mailbox *mailbox = &account->mailboxes[i];
-
-		if (strlen(mailbox->name) == name->len && !memcmp(mailbox->name, name->at, name->len))
-			return mailbox;
-	}
-	return account->mailboxes;
+	for (uint32_t uses = filing->uses; !mailbox && uses; uses &= uses - 1)
+		mailbox = mailbox_find_use(account, uses & -uses);
+	if (!mailbox)
+		mailbox = mailbox_find(account, filing->mailbox);
+	if (!mailbox && filing->mailbox.len)
+		mailbox = mailbox_find(account, filing_name_decode(&filing->mailbox, buffer));
+	return mailbox ? mailbox : account->mailboxes;
 }
 
-static void arrivals_file(struct store_saved_account *account)
+/* Adds the keyword to the account if it is new. Sets index to STORE_KEYWORDS if the account has too many. */
+static int keyword_get(struct keel_arena *arena, struct store_saved_account *account, struct record_text name,
+		       uint32_t *index)
 {
-	for (size_t i = 0; i < account->n_messages; i++) {
+	char *copy;
+
+	*index = STORE_KEYWORDS;
+	for (uint32_t i = 0; i < STORE_KEYWORDS; i++) {
+		const char *known = account->keywords[i];
+
+		if (known && strlen(known) == name.len && !strncasecmp(known, name.at, name.len)) {
+			*index = i;
+			return 0;
+		}
+		if (!known && i < *index)
+			*index = i;
+	}
+	if (*index == STORE_KEYWORDS)
+		return 0;
+	copy = keel_arena_zeroed(arena, name.len + 1u, 1);
+	if (!copy)
+		return -ENOMEM;
+	account->keywords[*index] = memcpy(copy, name.at, name.len);
+	return 0;
+}
+
+static int arrival_mark(struct keel_arena *arena, struct store_saved_account *account,
+			struct store_saved_message *message, struct record_text names)
+{
+	struct store_keyword_set *set = keel_arena_zeroed(arena, 1, sizeof(*set));
+	int r = 0;
+
+	if (!account->keywords)
+		account->keywords = (const char **)keel_arena_zeroed(arena, STORE_KEYWORDS, sizeof(*account->keywords));
+	if (!set || !account->keywords)
+		return -ENOMEM;
+	for (struct record_text name; !r && filing_keyword_next(&names, &name);) {
+		uint32_t index;
+
+		r = keyword_get(arena, account, name, &index);
+		filing_keyword_add(index, &message->entry.flags, set);
+	}
+	if (keywords_encode(set).len)
+		message->keywords = set;
+	return r;
+}
+
+static int arrivals_file(struct keel_arena *arena, struct store_saved_account *account)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < account->n_messages; i++) {
 		struct store_saved_message *message = &account->messages[i];
 		char *recipient = (char *)message->delivered_to;
 		struct record_text text;
@@ -201,9 +259,12 @@ static void arrivals_file(struct store_saved_account *account)
 		text = (struct record_text){ recipient, (uint16_t)strlen(recipient) };
 		filing = filing_take(&text);
 		message->entry.mailbox = mailbox_choose(account, &filing)->id;
+		if (filing.keywords.len)
+			r = arrival_mark(arena, account, message, filing.keywords);
 		recipient[text.len] = '\0'; /* in the copy that arrival_add() has made */
 	}
 	saved_account_arrange(account);
+	return r;
 }
 
 /* ---- accounts ---- */
@@ -236,7 +297,9 @@ static int selection_add(struct selection *selection, const struct record *recor
 	if (r || (!*account.account.address && !selection->query->queue))
 		return r;
 	if (arrivals.len)
-		arrivals_file(&account);
+		r = arrivals_file(&selection->arena, &account);
+	if (r)
+		return r;
 	for (size_t i = 0; i < account.n_messages; i++) {
 		struct store_saved_message *message = &account.messages[i];
 

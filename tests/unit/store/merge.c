@@ -309,6 +309,96 @@ START_TEST(waiting_mail_is_selected_with_its_mailbox)
 }
 END_TEST
 
+/* bert has the mailbox and one of the keywords. The other keywords are more than a message's flags can hold. */
+static void marked_mail_add(void)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer keywords = { 0 };
+	const struct store_filing first = { "Entw\xc3\xbcrfe", "Old", .create = true };
+	const struct store_delivery delivery = { .account = bert.id,
+						 .bucket = bert.bucket,
+						 .size = 1,
+						 .return_path = SENDER,
+						 .delivered_to = bert.address,
+						 .filing = &first };
+	struct store_body *body;
+	struct store_txn *txn;
+
+	ck_assert(!store_body_new(high.store, &body) && !store_body_append(body, "x", 1));
+	ck_assert(!store_txn_new(high.store, &txn) && !store_txn_deliver(txn, &body, &delivery, 1));
+	ck_assert_int_eq(store_commit_wait(high.store, &txn), 0);
+	for (unsigned i = 1; i <= STORE_FLAG_KEYWORDS; i++)
+		keel_buffer_printf(&keywords, "k%u ", i);
+	keel_buffer_puts(&keywords, "OLD");
+	waiting_add((struct store_filing){ "Entw&APw-rfe", keel_buffer_text(&keywords) });
+	waiting_add((struct store_filing){ "Entw&APw-rfe", "K2" });
+	ck_assert_int_eq(backup(), 0);
+}
+
+#define KEYWORD_BIT(index) (1u << (STORE_KEYWORD_SHIFT + (index)))
+#define KEYWORD_BITS (KEYWORD_BIT(STORE_FLAG_KEYWORDS) - KEYWORD_BIT(0))
+
+static void assert_last_keyword(const struct store_keyword_set *set)
+{
+	ck_assert(set && set->bits[STORE_FLAG_KEYWORDS / 8] == 1u << STORE_FLAG_KEYWORDS % 8);
+}
+
+static int drafts_find(const struct store_mailbox *mailbox, void *id)
+{
+	if (!strcmp(mailbox->name, "Entw\xc3\xbcrfe"))
+		*(struct store_id *)id = mailbox->id;
+	return 0;
+}
+
+START_TEST(waiting_mail_keeps_its_keywords)
+{
+	static char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
+	struct store_message_extras extras;
+	struct store_id drafts = { 0 };
+	struct store_message *list;
+	struct store_scrub found;
+	size_t n;
+
+	marked_mail_add();
+	ck_assert(!restore(false) && !store_each_mailbox(restored.store, &bert.id, drafts_find, &drafts));
+	ck_assert(!store_mailbox_list(restored.store, &drafts, &list, &n) && n == 3);
+	ck_assert(list[1].flags == KEYWORD_BITS && list[2].flags == KEYWORD_BIT(2));
+	ck_assert_int_eq(store_message_extras(restored.store, &drafts, list[1].lsn, &extras), 0);
+	assert_last_keyword(&extras.keywords);
+	ck_assert_int_ge(store_keywords(restored.store, &bert.id, names), 0);
+	ck_assert(!strcmp(names[0], "Old") && !strcmp(names[2], "k2") && !*names[STORE_FLAG_KEYWORDS + 1]);
+	ck_assert(!store_scrub(restored.store, NULL, NULL, &error, &found) && !error.len);
+	free(list);
+}
+END_TEST
+
+static int marked_mail_check(const struct store_saved_account *account, void *calls)
+{
+	const struct store_saved_mailbox *drafts = &account->mailboxes[1];
+
+	ck_assert(account->n_mailboxes == 2 && drafts->n == 3);
+	ck_assert(drafts->messages[1].entry.flags == KEYWORD_BITS && drafts->messages[2].entry.flags == KEYWORD_BIT(2));
+	assert_last_keyword(drafts->messages[1].keywords);
+	ck_assert(!strcmp(account->keywords[2], "k2") && !account->keywords[STORE_FLAG_KEYWORDS + 1]);
+	++*(unsigned *)calls;
+	return 0;
+}
+
+START_TEST(waiting_mail_is_selected_with_its_keywords)
+{
+	const struct store_saved_query query = { { AT, STORE_BUCKETS - 1 }, bert.address };
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	struct backup_reader reader;
+	unsigned calls = 0;
+
+	keel_files_init(&files, directory, KEEL_FILES_READ, -1);
+	marked_mail_add();
+	job = (struct backup_job){ .files = &files };
+	ck_assert_int_eq(backup_reader_init(&reader, &job, &error), 0);
+	ck_assert(!store_saved_each_account(reader.saved, &query, marked_mail_check, &calls) && calls == 1);
+	backup_reader_exit(&reader);
+}
+END_TEST
+
 START_TEST(damage_needs_force)
 {
 	char pattern[PATH_MAX + 32];
@@ -349,6 +439,8 @@ int main(void)
 	tcase_add_loop_test(t, shards_merge, 0, 2);
 	tcase_add_test(t, waiting_mail_is_filed);
 	tcase_add_test(t, waiting_mail_is_selected_with_its_mailbox);
+	tcase_add_test(t, waiting_mail_keeps_its_keywords);
+	tcase_add_test(t, waiting_mail_is_selected_with_its_keywords);
 	tcase_add_loop_test(t, damage_needs_force, 0, 2);
 	tcase_add_test(t, one_shard_is_no_backup);
 	suite_add_tcase(s, t);
