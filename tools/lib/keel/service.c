@@ -42,6 +42,7 @@ struct keel_service {
 	struct given given;
 	const char *config; /* the file that was read, or NULL */
 	void *settings;
+	void *first_settings; /* those of the start, once a reload has replaced them */
 	void *state;
 	struct event_base *base;
 	struct event *events[EVENTS];
@@ -202,7 +203,9 @@ int keel_service_reload(struct keel_service *service, struct keel_buffer *names,
 	}
 	service->settings = settings;
 	apply_level(service);
-	keel_settings_need_restart(&face->settings, old, settings, names);
+	if (!service->first_settings)
+		service->first_settings = keel_take(old);
+	keel_settings_need_restart(&face->settings, service->first_settings, settings, names);
 	if (names->len)
 		keel_log(KEEL_LOG_WARNING, "settings that take effect at the next start were changed", "names",
 			 keel_buffer_text(names), NULL);
@@ -403,6 +406,7 @@ static void free_service(struct keel_service *service, const struct keel_options
 	free(service->names);
 	keel_secret_reader_stop();
 	free_settings(service->face, service->settings);
+	free_settings(service->face, service->first_settings);
 	keel_options_free(options, &service->given);
 }
 
