@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The limits on the mail that scripts send. Mail above an account's limit is deferred. */
+#include "porcupined/delivery/filter_limit.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -132,14 +134,19 @@ static int limit_take(const struct store_property *property, void *limit)
 	return 0;
 }
 
+uint64_t filter_limit_key(const struct store_id *account, const struct queue_limit *limit, enum queue_period period)
+{
+	return tally_key(SCOPE_SCRIPT + limit->recipients[period] * QUEUE_PERIODS + period, account->octet,
+			 sizeof(account->octet));
+}
+
 /*
- * Raises *delay to the time at which the buckets have room. They are not those of the account's submissions, or any
- * stranger could stop these by writing to an account that redirects.
+ * Raises *delay to the time at which the buckets have room. They count submissions too, but do not stop them, or any
+ * stranger could do that by writing to an account that redirects.
  */
 static void buckets_charge(const struct owner *owner, const struct queue_limit *limit, uint64_t *delay)
 {
 	struct tally *tally = owner->filter->node->tally;
-	const struct store_id *id = &owner->account.id;
 	uint64_t keys[QUEUE_PERIODS], costs[QUEUE_PERIODS];
 	const uint64_t now = tally_now();
 
@@ -147,7 +154,7 @@ static void buckets_charge(const struct owner *owner, const struct queue_limit *
 		const uint64_t count = limit->recipients[period], depth = period_seconds[period] * TALLY_SECOND;
 		uint64_t level;
 
-		keys[period] = tally_key(SCOPE_SCRIPT + count * QUEUE_PERIODS + period, id->octet, sizeof(id->octet));
+		keys[period] = filter_limit_key(&owner->account.id, limit, period);
 		costs[period] = count ? depth / count : 0;
 		level = tally_level(tally, TALLY_SENDING, keys[period], now) + costs[period];
 		if (level > depth && (level - depth) / TALLY_SECOND > *delay)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/delivery/filter_limit.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/tally.h"
 #include "porcupined/serve/incoming.h"
@@ -49,6 +50,14 @@ static uint64_t period_key(const struct sending *sending, enum queue_period peri
 	return sending_key(sending, sending->limit.recipients[period] * QUEUE_PERIODS + period);
 }
 
+/* The account's scripts get only the part of the limit that its submissions leave. */
+static void scripts_charge(const struct sending *sending, enum queue_period period, int64_t cost)
+{
+	if (cost)
+		tally_add(sending->tally, TALLY_SENDING,
+			  filter_limit_key(&sending->account.id, &sending->limit, period), cost, loop_monotonic_ms());
+}
+
 void sending_refund(struct incoming *in)
 {
 	struct sending *sending = in->sending;
@@ -57,6 +66,7 @@ void sending_refund(struct incoming *in)
 		if (sending->charged[period])
 			tally_add(sending->tally, TALLY_SENDING, period_key(sending, period),
 				  -(int64_t)sending->charged[period], loop_monotonic_ms());
+		scripts_charge(sending, period, -(int64_t)sending->charged[period]);
 		sending->charged[period] = 0;
 	}
 }
@@ -93,6 +103,7 @@ static bool sending_take(struct sending *sending)
 			return false;
 		}
 		sending->charged[period] = cost;
+		scripts_charge(sending, period, (int64_t)cost);
 	}
 	return true;
 }
