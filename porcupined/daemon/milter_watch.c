@@ -2,19 +2,23 @@
 #include "porcupined/daemon/milter_watch.h"
 
 #include <errno.h>
+#include <event2/event.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
+#include "porcupined/net/resolver.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/filter_call.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
 
 #define PERIOD_TICKS 10 /* while all is well; else every tick probes */
 #define FAILURE_SIZE 512
+#define NAME_SERVERS_MAX 8
 
 struct findings {
 	char failures[2 * MILTERS_MAX][FAILURE_SIZE];
@@ -25,6 +29,7 @@ struct findings {
 /* Static, and its thread is detached, so that a filter that hangs does not delay the node's stop. */
 static struct {
 	struct rules_milter rules;
+	char name_servers[NAME_SERVERS_MAX][64]; /* queue.dns; the unused ones are empty */
 	struct findings findings;
 	_Atomic bool running; /* the thread owns the fields above */
 } probe;
@@ -34,14 +39,71 @@ static bool report_due;
 static unsigned ticks_left;
 static uint64_t failed_calls; /* at the start of the last probe */
 
+struct lookup {
+	struct resolver_address addresses[FILTER_ADDRESSES_MAX];
+	size_t n;
+	bool done;
+};
+
+static void lookup_take(void *arg, int result, const struct resolver_address *list, size_t n)
+{
+	struct lookup *lookup = arg;
+
+	for (; lookup->n < n && lookup->n < FILTER_ADDRESSES_MAX; lookup->n++)
+		lookup->addresses[lookup->n] = list[lookup->n];
+	lookup->done = true;
+}
+
+/* Blocks. Asks as a session does, because the system's resolver may know other names than queue.dns. */
+static void lookup_run(struct lookup *lookup, const struct milter_socket *filter)
+{
+	const struct timeval timeout = { .tv_sec = (time_t)probe.rules.connect_timeout };
+	char *servers[NAME_SERVERS_MAX + 1] = { 0 };
+	struct event_base *base = event_base_new();
+	struct resolver *resolver = NULL;
+
+	if (!base)
+		return;
+	for (size_t i = 0; i < NAME_SERVERS_MAX && *probe.name_servers[i]; i++)
+		servers[i] = probe.name_servers[i];
+	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, servers, true, &resolver)) {
+		resolver_addresses(resolver, filter->host, filter->port, lookup_take, lookup);
+		while (!lookup->done && !event_base_got_exit(base))
+			if (event_base_loop(base, EVLOOP_ONCE))
+				break;
+	}
+	resolver_free(&resolver);
+	event_base_free(base);
+}
+
+/* Returns 0, or -errno with error. */
+static int filter_probe(const char *setting, const struct milter_socket *filter, struct keel_buffer *error)
+{
+	struct milter_socket resolved = *filter;
+	struct lookup lookup = { 0 };
+	int ret = -ENXIO;
+
+	if (!*filter->host)
+		return daemon_check_milter(setting, filter, probe.rules.connect_timeout, error);
+	lookup_run(&lookup, filter);
+	if (!lookup.n)
+		keel_buffer_printf(error, "%s: cannot look up the host of %s", setting, filter->text);
+	*resolved.host = '\0';
+	for (size_t i = 0; ret && i < lookup.n; i++) {
+		memcpy(&resolved.endpoint.address, &lookup.addresses[i].to, lookup.addresses[i].len);
+		resolved.endpoint.len = lookup.addresses[i].len;
+		keel_buffer_clear(error);
+		ret = daemon_check_milter(setting, &resolved, probe.rules.connect_timeout, error);
+	}
+	return ret;
+}
+
 static void list_probe(const char *setting, const struct milters *milters)
 {
 	for (unsigned i = 0; i < milters->n; i++) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-		const int ret = daemon_check_milter(setting, &milters->sockets[i], probe.rules.connect_timeout, &error);
 
-		/* Sessions look names up at queue.dns, which may know a name that the system's resolver does not. */
-		if (!ret || ret == -ENXIO)
+		if (!filter_probe(setting, &milters->sockets[i], &error))
 			continue;
 		snprintf(probe.findings.failures[probe.findings.n++], FAILURE_SIZE, "%s",
 			 keel_buffer_text(&error) ? keel_buffer_text(&error) : setting);
@@ -81,6 +143,13 @@ static void findings_collect(void)
 	keel_gauge_set(&node_metric.milters_down, known.n);
 }
 
+static void name_servers_copy(char *const *servers)
+{
+	memset(probe.name_servers, 0, sizeof(probe.name_servers));
+	for (size_t i = 0; servers && i < NAME_SERVERS_MAX && servers[i]; i++)
+		snprintf(probe.name_servers[i], sizeof(probe.name_servers[i]), "%s", servers[i]);
+}
+
 void milter_watch_tick(struct node *node)
 {
 	const struct rules_milter *rules = &node->rules->milter;
@@ -104,6 +173,7 @@ void milter_watch_tick(struct node *node)
 	ticks_left = PERIOD_TICKS - 1;
 	failed_calls = node_metric.milter_failed;
 	probe.rules = *rules;
+	name_servers_copy(node->settings->queue_dns);
 	probe.running = true;
 	if (keel_thread_start(&thread, "milter-probe", probe_run, NULL))
 		probe.running = false;
