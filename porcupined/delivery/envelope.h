@@ -182,6 +182,9 @@ struct envelope_queued envelope_forward_init(const struct envelope *e, const str
  */
 int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit);
 
+/* Whether the queue holds a copy of this spam, because its alias only forwards. */
+bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message);
+
 /* Traces each target of a stored message. event has the members that all share. */
 void envelope_trace(const struct envelope *e, const struct envelope_message *message, struct trace *trace,
 		    struct trace_event event);

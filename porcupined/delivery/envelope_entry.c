@@ -164,6 +164,17 @@ static bool target_is_withheld(const struct envelope_message *message, const str
 	return target->kind == ENVELOPE_FORWARD && !envelope_may_forward(message);
 }
 
+bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (target_is_withheld(message, &rows[i]) && !recipient_has_account(e, &rows[i]))
+			return true;
+	return false;
+}
+
 static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };

@@ -8,6 +8,7 @@
 
 #include "porcupined/delivery/filter.h"
 #include "porcupined/delivery/header_keys.h"
+#include "porcupined/delivery/spam_notice.h"
 #include "porcupined/delivery/recipient.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
@@ -295,5 +296,7 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 					     .message_id = message->message_id,
 					     .account = message->account,
 					     .header_from = header_from_read(message->text, message->len, from) });
+	if (envelope_holds_spam(&posting->envelope, &posting->message))
+		spam_notice_send(posting->node, posting->rules);
 	return 0;
 }

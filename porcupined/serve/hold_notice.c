@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/delivery/posting.h"
+#include "porcupined/delivery/spam_notice.h"
 #include "porcupined/message/message.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/incoming.h"
@@ -78,14 +79,15 @@ static int notice_send(const struct notice *notice)
 	KEEL_CLEANUP(posting_free) struct posting *posting = NULL;
 	const uint64_t now = (uint64_t)time(NULL);
 	const struct store_property_edit once = { { NOTICE_KEY, "", 0, now + NOTICE_SECONDS }, STORE_IF_ABSENT };
-	struct store_account account = notice->node->queue;
-	struct mail_account lookup = { .address = notice->login, .account = &account };
+	struct store_account account;
+	/* On a member, node->queue may lack the account's id. */
+	struct mail_account lookup = { .address = *notice->login ? notice->login : QUEUE_ADDRESS, .account = &account };
 	struct mail_submit update = { .account = &account, .properties = &once, .n_properties = 1 };
 	char message_id[384];
 	struct posting_message message = { .message_id = message_id };
 	int ret;
 
-	if (*notice->login && mail_account(notice->node->mail, &lookup) != MAIL_DONE)
+	if (mail_account(notice->node->mail, &lookup) != MAIL_DONE)
 		return lookup.call.error;
 	snprintf(message_id, sizeof(message_id), "<held.%s@%s>", notice->id, notice->rules->hostname);
 	ret = notice_append(&text, notice, message_id, now);
@@ -115,6 +117,13 @@ static void notice_run(struct keel_worker_job *job)
 		notice_log_failure(notice->id, ret);
 }
 
+static void notice_run_alias(struct keel_worker_job *job)
+{
+	const struct notice *notice = KEEL_CONTAINER_OF(job, struct notice, job);
+
+	spam_notice_send(notice->node, notice->rules);
+}
+
 static void notice_done(struct keel_worker_job *job)
 {
 	struct notice *notice = KEEL_CONTAINER_OF(job, struct notice, job);
@@ -137,6 +146,8 @@ void hold_notice_start(const struct incoming *in)
 	*notice = (struct notice){ .job = { .run = notice_run, .done = notice_done, .back = loop->box },
 				   .node = node,
 				   .rules = rules_get(loop->rules) };
+	if (!in->held)
+		notice->job.run = notice_run_alias;
 	snprintf(notice->login, sizeof(notice->login), "%s", in->account ? in->account : "");
 	memcpy(notice->id, in->id, sizeof(notice->id));
 	keel_worker_submit(node->script_workers, KEEL_WORKER_QUICK, &notice->job);

@@ -6,7 +6,8 @@ struct incoming;
 
 /*
  * On the connection's loop, for a stored message that a milter has held: notifies the login and the postmaster in the
- * background, at most once an hour for each login. A failure is logged.
+ * background, at most once an hour for each login. For inbound spam of which only an alias's copy is held, it
+ * sends the notice of spam_notice.h instead. A failure is logged.
  */
 void hold_notice_start(const struct incoming *in);
 

@@ -354,7 +354,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 	}
 	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		sending_refund(in);
-	if (in->held && result == SMTP_REASON_NONE)
+	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
 		hold_notice_start(in);
 	smtp_trace_message(in, result);
 	/* That has traced the rejections. */
