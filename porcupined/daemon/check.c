@@ -20,7 +20,7 @@ static int tls_check(const struct keel_preflight *check, const struct node_setti
 		       ?: keel_preflight_key_pair_creatable(check, "tls.key", s->tls_key);
 }
 
-static int password_check(const struct keel_preflight *check, const char *path)
+static int password_check(const char *setting, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
 	int ret;
@@ -31,16 +31,25 @@ static int password_check(const struct keel_preflight *check, const char *path)
 	if (!ret && !file.len)
 		ret = -ENODATA;
 	if (ret) {
-		keel_buffer_puts(check->error, "queue.smarthost_password_file: ");
-		keel_secret_explain(path, ret, check->error);
+		keel_buffer_printf(error, "%s: ", setting);
+		keel_secret_explain(path, ret, error);
 	}
 	return ret;
+}
+
+int daemon_check_passwords(const struct node_settings *s, struct keel_buffer *error)
+{
+	const int ret = password_check("queue.smarthost_password_file", s->smarthost_password_file, error);
+
+	if (ret)
+		return ret;
+	return password_check("milter.rspamd_password_file", s->milter_rspamd_password_file, error);
 }
 
 int daemon_check(const struct keel_preflight *check, const void *settings)
 {
 	const struct node_settings *s = settings;
-	int ret = password_check(check, s->smarthost_password_file);
+	int ret = daemon_check_passwords(s, check->error);
 
 	if (!ret)
 		ret = tls_check(check, s);

@@ -8,6 +8,8 @@
 struct node_settings;
 
 int daemon_check(const struct keel_preflight *check, const void *settings);
+/* Returns 0 if the password files are readable, or -errno with error. */
+int daemon_check_passwords(const struct node_settings *s, struct keel_buffer *error);
 int daemon_check_milters(const struct keel_preflight *check, const struct node_settings *s);
 
 struct milter_socket;

@@ -8,7 +8,6 @@
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/services.h"
 #include "porcupined/node/http.h"
-#include "porcupined/serve/training.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -80,7 +79,6 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 	node->configuration = next;
 	node->settings = &next->settings;
 	node_http_configure(node);
-	training_configure(node->settings->milter_rspamd_controller);
 	milter_watch_reset();
 	copy_write(node);
 	configuration_publish(node);

@@ -9,6 +9,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
+#include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
@@ -92,6 +93,7 @@ int services_rules_new(struct node *node, const struct node_settings *s, struct 
 		return ret;
 	ret = rules_new(s, node->message_size, tls, &rules);
 	if (ret) {
+		daemon_check_passwords(s, error); /* names the file, if one is the cause */
 		tls_free(&tls);
 		return ret;
 	}
@@ -115,6 +117,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 		return ret;
 	rules_put(&node->rules);
 	node->rules = rules;
+	training_configure(&rules->training);
 	return 0;
 }
 
@@ -207,6 +210,7 @@ static int start_rest(struct node *node)
 		queue_peers_publish(outbound_admin(node->outbound));
 		ret = key_watch_start(node);
 	}
+	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
 	if (!ret)

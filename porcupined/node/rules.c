@@ -18,10 +18,12 @@ static int read_password(const char *path, char *out, size_t room)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
 	const int ret = keel_secret_read(path, &file);
+	size_t bom;
 
 	if (ret || !file.len)
 		return ret ? ret : -ENODATA;
-	snprintf(out, room, "%.*s", (int)file.len, (const char *)file.data);
+	bom = file.len >= 3 && !memcmp(file.data, "\xef\xbb\xbf", 3) ? 3 : 0;
+	snprintf(out, room, "%.*s", (int)(file.len - bom), (const char *)file.data + bom);
 	out[strcspn(out, "\r\n")] = '\0';
 	return 0;
 }
@@ -86,6 +88,18 @@ static int milter_rules_fill(const struct node_settings *s, struct rules_milter 
 		       ?: milters_parse(s->milter_submission, &m->submission, NULL, NULL);
 }
 
+static int training_rules_fill(const struct node_settings *s, struct rules_training *training)
+{
+	const char *path = s->milter_rspamd_password_file;
+	const int ret = *path ? read_password(path, training->password, sizeof(training->password)) : 0;
+
+	snprintf(training->controller, sizeof(training->controller), "%s", s->milter_rspamd_controller);
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot read milter.rspamd_password_file", "path", path, "why", strerror(-ret),
+			 NULL);
+	return ret;
+}
+
 int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *tls, struct rules **out)
 {
 	struct rules *r = calloc(1, sizeof(*r));
@@ -109,6 +123,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = routes_init(&r->routes, s->stored);
 	if (!ret)
 		ret = milter_rules_fill(s, &r->milter);
+	if (!ret)
+		ret = training_rules_fill(s, &r->training);
 	if (!ret)
 		ret = keel_networks_parse(s->relay_networks, &r->relay_networks, "smtp.relay_networks", NULL);
 	if (!ret)

@@ -74,6 +74,10 @@ struct rules {
 		bool accepts_on_failure;
 		uint64_t connect_timeout, command_timeout, message_timeout; /* seconds */
 	} milter;
+	struct rules_training {
+		char controller[sizeof(((struct milter_socket *)NULL)->text)]; /* "" = off */
+		char password[512];                                            /* "" = none */
+	} training;
 };
 
 /* message_size: the most a session takes, whatever the settings say. tls: a reference that is taken over on success, or NULL. 0 or -errno. */

@@ -242,6 +242,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Time that one milter may take for one message." },
 	{ "milter.rspamd_controller", KEEL_SETTING_STRING, AT(milter_rspamd_controller), "",
 	  .help = "Address of rspamd's controller, as HOST:PORT or unix:PATH, which learns from messages that users move into or out of Junk." },
+	{ "milter.rspamd_password_file", KEEL_SETTING_STRING, AT(milter_rspamd_password_file), "",
+	  .help = "File whose first line is the password of rspamd's controller; empty = the controller has the node in secure_ip." },
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50, .flags = ALIKE,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it. A postmaster account accepts mail until it is 4 MiB over its quota." },

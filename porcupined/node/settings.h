@@ -72,7 +72,7 @@ struct node_settings {
 	struct json_t *stored; /* the cluster's values, for the routes; borrowed, and NULL in a file's settings */
 
 	char **milter_inbound, **milter_submission;
-	char *milter_rspamd_controller;
+	char *milter_rspamd_controller, *milter_rspamd_password_file;
 	int milter_on_failure; /* enum milter_failure */
 	uint64_t milter_connect_timeout, milter_command_timeout, milter_message_timeout;
 

@@ -11,6 +11,7 @@
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/milters.h"
+#include "porcupined/node/rules.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -33,6 +34,11 @@ struct batch {
 	uint64_t lsns[];
 };
 
+struct controller {
+	struct milter_socket socket;
+	char password[sizeof(((struct rules_training *)NULL)->password)];
+};
+
 enum outcome { OUTCOME_LEARNED, OUTCOME_SKIPPED, OUTCOME_FAILED, OUTCOME_RETRY };
 
 static struct {
@@ -40,7 +46,7 @@ static struct {
 	pthread_cond_t wake;
 	pthread_t thread;
 	struct mail *mail;
-	struct milters controller; /* one or none */
+	struct controller controller;
 	_Atomic bool enabled;
 	struct batch *first, *last;
 	size_t waiting;
@@ -84,17 +90,18 @@ static int socket_write(int fd, const uint8_t *data, size_t n)
 }
 
 /* Fills reply with the start of the answer. Returns its HTTP status, or -errno. */
-static int request_exchange(int fd, bool spam, const struct keel_buffer *message, char *reply, size_t size)
+static int request_exchange(int fd, const char *password, bool spam, const struct keel_buffer *message, char *reply,
+			    size_t size)
 {
 	const struct timeval timeout = { .tv_sec = REPLY_SECONDS };
-	char head[128];
+	char head[sizeof(training.controller.password) + 128];
 	size_t len = 0;
 	ssize_t n;
 	int ret;
 
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-	snprintf(head, sizeof(head), "POST /%s HTTP/1.0\r\nContent-Length: %zu\r\n\r\n",
-		 spam ? "learnspam" : "learnham", message->len);
+	snprintf(head, sizeof(head), "POST /%s HTTP/1.0\r\nContent-Length: %zu%s%s\r\n\r\n",
+		 spam ? "learnspam" : "learnham", message->len, *password ? "\r\nPassword: " : "", password);
 	ret = socket_write(fd, (const uint8_t *)head, strlen(head));
 	if (!ret)
 		ret = socket_write(fd, message->data, message->len);
@@ -110,22 +117,27 @@ static int request_exchange(int fd, bool spam, const struct keel_buffer *message
 	return (int)strtoul(reply + strlen("HTTP/1.0"), NULL, 10) % 1000;
 }
 
-/* Only a request that has not been sent is repeated, so that no message counts twice. */
-static enum outcome controller_train(const struct milter_socket *controller, bool spam,
-				     const struct keel_buffer *message)
+/* The password is wrong, or Redis has failed the check that precedes learning. */
+static bool reply_precedes_learning(const char *body)
 {
-	KEEL_AUTO_CLOSE int fd = milter_socket_connect(controller, CONNECT_SECONDS);
-	char reply[1024] = "", why[sizeof(controller->text) + 256];
+	return strstr(body, "Unauthorized") || strstr(body, "cannot get learned");
+}
+
+/* Only a request that cannot have had an effect is repeated, so that no message counts twice. */
+static enum outcome controller_train(const struct controller *controller, bool spam, const struct keel_buffer *message)
+{
+	KEEL_AUTO_CLOSE int fd = milter_socket_connect(&controller->socket, CONNECT_SECONDS);
+	char reply[1024] = "", why[sizeof(controller->socket.text) + 256];
 	const char *body;
 	int status = -ECANCELED;
 
 	if (fd < 0) {
-		snprintf(why, sizeof(why), "cannot connect to %s: %s", controller->text, strerror(-fd));
+		snprintf(why, sizeof(why), "cannot connect to %s: %s", controller->socket.text, strerror(-fd));
 		failure_report(1, why);
 		return OUTCOME_RETRY;
 	}
 	if (request_register(fd))
-		status = request_exchange(fd, spam, message, reply, sizeof(reply));
+		status = request_exchange(fd, controller->password, spam, message, reply, sizeof(reply));
 	request_register(-1);
 	if (status == 200)
 		return OUTCOME_LEARNED;
@@ -134,12 +146,12 @@ static enum outcome controller_train(const struct milter_socket *controller, boo
 		return OUTCOME_SKIPPED;
 	body = strstr(reply, "\r\n\r\n");
 	if (status < 0)
-		snprintf(why, sizeof(why), "%s: %s", controller->text, strerror(-status));
+		snprintf(why, sizeof(why), "%s: %s", controller->socket.text, strerror(-status));
 	else
-		snprintf(why, sizeof(why), "%s: HTTP status %d: %.200s", controller->text, status,
+		snprintf(why, sizeof(why), "%s: HTTP status %d: %.200s", controller->socket.text, status,
 			 body ? body + 4 : "");
 	failure_report(1, why);
-	return OUTCOME_FAILED;
+	return body && reply_precedes_learning(body) ? OUTCOME_RETRY : OUTCOME_FAILED;
 }
 
 /* ---- the thread ---- */
@@ -162,7 +174,7 @@ static int message_load(const struct batch *batch, struct keel_buffer *out)
 	return out->failed;
 }
 
-static enum outcome message_train(const struct milter_socket *controller, const struct batch *batch)
+static enum outcome message_train(const struct controller *controller, const struct batch *batch)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer message = { 0 };
 	const int ret = message_load(batch, &message);
@@ -215,7 +227,7 @@ static void *training_run(void *arg)
 
 	pthread_mutex_lock(&training.lock);
 	while (!training.stopping) {
-		const struct milter_socket controller = training.controller.sockets[0];
+		const struct controller controller = training.controller;
 		const struct batch *batch = training.first;
 		enum outcome outcome = OUTCOME_SKIPPED;
 
@@ -242,12 +254,16 @@ static void *training_run(void *arg)
 	return NULL;
 }
 
-void training_configure(const char *controller)
+void training_configure(const struct rules_training *rules)
 {
-	char *const list[] = { (char *)controller, NULL };
+	char *const list[] = { (char *)rules->controller, NULL };
+	struct milters parsed;
 
 	pthread_mutex_lock(&training.lock);
-	training.enabled = *controller && !milters_parse(list, &training.controller, NULL, NULL);
+	training.enabled = *rules->controller && !milters_parse(list, &parsed, NULL, NULL);
+	if (training.enabled)
+		training.controller.socket = parsed.sockets[0];
+	memcpy(training.controller.password, rules->password, sizeof(rules->password));
 	pthread_mutex_unlock(&training.lock);
 }
 
@@ -275,8 +291,11 @@ void training_stop(void)
 	pthread_join(training.thread, NULL);
 	training.started = false;
 	pthread_mutex_lock(&training.lock);
+	keel_count_by(&node_metric.training_failed, training.waiting);
+	/* Not by failure_report(): the outage that made them wait has used up its log limit. */
 	if (training.waiting)
-		failure_report(training.waiting, "the node stops while messages wait");
+		keel_log(KEEL_LOG_ERROR, "cannot train rspamd", "why", "the node stops while messages wait", "messages",
+			 KEEL_N(training.waiting), NULL);
 	while (training.first)
 		batch_advance();
 	pthread_mutex_unlock(&training.lock);
@@ -284,22 +303,57 @@ void training_stop(void)
 
 /* ---- commands ---- */
 
-struct transfer {
-	const struct store_id *from, *to;
-	uint32_t from_uses, to_uses;
+struct transfer_end {
+	const struct store_id *id;
+	char name[STORE_NAME_MAX];
+	uint32_t uses; /* its own and its ancestors' */
 };
 
-static int transfer_take_mailbox(const struct store_mailbox *mailbox, void *arg)
+struct transfer {
+	struct transfer_end from, to;
+};
+
+static int transfer_take_name(const struct store_mailbox *mailbox, void *arg)
+{
+	struct transfer *transfer = arg;
+
+	if (!memcmp(&mailbox->id, transfer->from.id, sizeof(mailbox->id)))
+		snprintf(transfer->from.name, sizeof(transfer->from.name), "%s", mailbox->name);
+	if (!memcmp(&mailbox->id, transfer->to.id, sizeof(mailbox->id)))
+		snprintf(transfer->to.name, sizeof(transfer->to.name), "%s", mailbox->name);
+	return 0;
+}
+
+static bool name_is_within(const char *name, const char *ancestor)
+{
+	const size_t len = strlen(ancestor);
+
+	return !strncmp(name, ancestor, len) && (!name[len] || name[len] == '/');
+}
+
+static int transfer_take_uses(const struct store_mailbox *mailbox, void *arg)
 {
 	const struct message_use_claim claim = { mailbox->name, mailbox->uses, mailbox->uses_lsn };
 	struct transfer *transfer = arg;
 	uint64_t score;
 
-	if (!memcmp(&mailbox->id, transfer->from, sizeof(mailbox->id)))
-		transfer->from_uses = message_use_score(&claim, &score);
-	if (!memcmp(&mailbox->id, transfer->to, sizeof(mailbox->id)))
-		transfer->to_uses = message_use_score(&claim, &score);
+	if (name_is_within(transfer->from.name, mailbox->name))
+		transfer->from.uses |= message_use_score(&claim, &score);
+	if (name_is_within(transfer->to.name, mailbox->name))
+		transfer->to.uses |= message_use_score(&claim, &score);
 	return 0;
+}
+
+static int transfer_list(const struct store_account *account, struct transfer *transfer,
+			 int (*each)(const struct store_mailbox *mailbox, void *arg))
+{
+	struct mail_list list = { .call.synced = true,
+				  .kind = MAIL_LIST_MAILBOXES,
+				  .account = account,
+				  .each_mailbox = each,
+				  .arg = transfer };
+
+	return mail_list(training.mail, &list) == MAIL_DONE ? 0 : list.call.error;
 }
 
 /* Takes the batch. */
@@ -321,27 +375,26 @@ static void batch_submit(struct batch *batch)
 void training_note(const struct store_account *account, const struct store_id *from, const struct store_id *to,
 		   const struct store_message *copies, size_t n)
 {
-	struct transfer transfer = { from, to };
-	struct mail_list list = { .call.synced = true,
-				  .kind = MAIL_LIST_MAILBOXES,
-				  .account = account,
-				  .each_mailbox = transfer_take_mailbox,
-				  .arg = &transfer };
+	struct transfer transfer = { .from.id = from, .to.id = to };
 	const size_t taken = n < COMMAND_MAX ? n : COMMAND_MAX;
 	struct batch *batch;
 	bool spam;
+	int ret;
 
 	if (!training.enabled || !n)
 		return;
-	if (mail_list(training.mail, &list) != MAIL_DONE) {
-		failure_report(n, strerror(-list.call.error));
+	ret = transfer_list(account, &transfer, transfer_take_name);
+	if (!ret)
+		ret = transfer_list(account, &transfer, transfer_take_uses);
+	if (ret) {
+		failure_report(n, strerror(-ret));
 		return;
 	}
-	spam = transfer.to_uses & IMAP_USE_JUNK;
-	if (spam == ((transfer.from_uses & IMAP_USE_JUNK) != 0))
+	spam = transfer.to.uses & IMAP_USE_JUNK;
+	if (spam == ((transfer.from.uses & IMAP_USE_JUNK) != 0))
 		return;
 	/* Deleting spam does not make it wanted mail. */
-	if (!spam && (transfer.to_uses & IMAP_USE_TRASH))
+	if (!spam && (transfer.to.uses & IMAP_USE_TRASH))
 		return;
 	batch = malloc(sizeof(*batch) + taken * sizeof(*batch->lsns));
 	if (!batch) {

@@ -5,11 +5,13 @@
 
 #include "porcupined/mail/mail.h"
 
-/* Main thread, like the next two. controller is a valid milter.rspamd_controller; "" turns training off. */
-void training_configure(const char *controller);
+struct rules_training;
+
+/* Main thread, like the next two. Copies the rules. */
+void training_configure(const struct rules_training *rules);
 /* Returns 0 or -errno. */
 int training_start(struct mail *mail);
-/* After mail_stop(). Drops the messages that wait. Idempotent. */
+/* After mail_stop(). Drops the messages that wait, and logs their number. Idempotent. */
 void training_stop(void);
 /* On a worker, which it may block: copies are the new entries of a COPY or MOVE between these mailboxes. */
 void training_note(const struct store_account *account, const struct store_id *from, const struct store_id *to,
