@@ -11,13 +11,13 @@
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/net/resolver.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/serve/filter_call.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
 
 #define PERIOD_TICKS 10 /* while all is well; else every tick probes */
 #define FAILURE_SIZE 512
+#define ADDRESSES_MAX 8 /* as many as a session tries */
 #define NAME_SERVERS_MAX 8
 
 struct findings {
@@ -40,7 +40,7 @@ static unsigned ticks_left;
 static uint64_t failed_calls; /* at the start of the last probe */
 
 struct lookup {
-	struct resolver_address addresses[FILTER_ADDRESSES_MAX];
+	struct resolver_address addresses[ADDRESSES_MAX];
 	size_t n;
 	bool done;
 };
@@ -49,7 +49,7 @@ static void lookup_take(void *arg, int result, const struct resolver_address *li
 {
 	struct lookup *lookup = arg;
 
-	for (; lookup->n < n && lookup->n < FILTER_ADDRESSES_MAX; lookup->n++)
+	for (; lookup->n < n && lookup->n < ADDRESSES_MAX; lookup->n++)
 		lookup->addresses[lookup->n] = list[lookup->n];
 	lookup->done = true;
 }
