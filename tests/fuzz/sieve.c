@@ -111,6 +111,8 @@ static void script_run(const struct sieve_script *script, const uint8_t *message
 	require(plan.n <= SIEVE_ACTIONS_MAX + 1 && plan.steps <= input.steps, "a plan is within the limits");
 	if (ret)
 		text_check(error.text, true);
+	text_check(plan.skipped.text, *plan.skipped.text);
+	text_check(plan.warning.text, *plan.warning.text);
 	for (size_t i = 0; i < plan.n; i++) {
 		const struct sieve_action *action = &plan.actions[i];
 
@@ -134,6 +136,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const int ret = sieve_compile(data, len, &error, &script);
 
 	if (!ret) {
+		text_check(error.text, *error.text);
 		script_run(script, data + skip, size - skip);
 		return 0;
 	}

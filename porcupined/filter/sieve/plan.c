@@ -128,6 +128,9 @@ void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node)
 	struct sieve_action *action;
 	unsigned redirects = 0;
 
+	/* The site's scripts also run for the account that they redirect to, such as an archive. It keeps the message. */
+	if (run->site && sieve_address_is_own(run, sieve_path_split(address)))
+		return;
 	run->keep_cancelled |= !(node->tags & TAG(COPY));
 	if (!sieve_conflict_check(run, node, &run->delivery) || sieve_action_find(run, SIEVE_REDIRECT, address))
 		return;

@@ -107,6 +107,8 @@ START_TEST(site_scripts_surround_the_users)
 		{ REQUIRE "include \"missing\";", "fileinto \"b\";", "", "store b" },
 		{ REQUIRE "fileinto :copy \"a\";", "fileinto \"b\"; include \"x\";", "discard;",
 		  "store a; skipped 1: include: personal script \"x\" not found" },
+		{ "redirect \"Me@example.org\";", "", REQUIRE "redirect :copy \"a@example.org\";",
+		  "redirect a@example.org; store" },
 	};
 
 	for (size_t i = 0; i < KEEL_COUNT(cases); i++) {
