@@ -368,28 +368,43 @@ static uint32_t matcher_trust(const struct policy_matcher *matcher)
 	return operations;
 }
 
-static void rule_note_trust(struct check *check, const struct policy_rule *rule)
+/* Notes the rule's full trust on one type, or on all together if only is NULL. */
+static void trust_note(struct check *check, const struct policy_rule *rule, const struct policy_group *only)
 {
-	for (const struct policy_group *type = check->policy->groups; type; type = type->next) {
-		uint32_t trusted[SECURITY_CLASS_COUNT] = { 0 };
-		unsigned n = 0;
+	uint32_t trusted[SECURITY_CLASS_COUNT] = { 0 };
+	unsigned n = 0;
 
-		if (check->empty[type->index] || (rule->targets && !list_names(rule->targets, type)))
+	for (const struct policy_group *type = only ?: check->policy->groups; type; type = only ? NULL : type->next) {
+		if (check->empty[type->index])
 			continue;
 		for (const struct policy_matcher *matcher = type->matchers; matcher; matcher = matcher->next)
 			trusted[matcher->class] |= matcher_trust(matcher) & rule->operations[matcher->class];
-		for (unsigned class = 0; class < SECURITY_CLASS_COUNT; class ++) {
-			if (!trusted[class])
-				continue;
-			if (!n)
-				finding_start(check, rule->place, "note");
-			keel_buffer_printf(check->out, "%s%s ",
-					   n++ ? "; " : "full trust: ", security_vocabulary.classes[class].name);
-			security_operations_write(class, trusted[class], check->out);
-		}
-		if (n)
-			keel_buffer_printf(check->out, " (type %s)\n", type->name);
 	}
+	for (unsigned class = 0; class < SECURITY_CLASS_COUNT; class ++) {
+		if (!trusted[class])
+			continue;
+		if (!n)
+			finding_start(check, rule->place, "note");
+		keel_buffer_printf(check->out, "%s%s ",
+				   n++ ? "; " : "full trust: ", security_vocabulary.classes[class].name);
+		security_operations_write(class, trusted[class], check->out);
+	}
+	if (n && only)
+		keel_buffer_printf(check->out, " (type %s)\n", only->name);
+	else if (n)
+		keel_buffer_puts(check->out, " (any type)\n");
+}
+
+static void rule_note_trust(struct check *check, const struct policy_rule *rule)
+{
+	/* A note for each type would bury the other findings under every AllPermission. */
+	if (!rule->targets) {
+		trust_note(check, rule, NULL);
+		return;
+	}
+	for (const struct policy_group *type = check->policy->groups; type; type = type->next)
+		if (list_names(rule->targets, type))
+			trust_note(check, rule, type);
 }
 
 unsigned security_check(const struct policy *policy, const char *prefix, const char *name, unsigned flags,
