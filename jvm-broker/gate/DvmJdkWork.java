@@ -37,6 +37,7 @@ final class DvmJdkWork {
 	private static final String[] FONTS = { "sun.awt.FcFontManager", "sun.font." };
 	private static final String[] PREFERENCES = { "java.util.prefs.FileSystemPreferences" };
 	private static final String[] LOGIN = { "sun.security.provider.ConfigFile" };
+	private static final String[] SEEDING = { "sun.security.provider.NativePRNG" };
 	private static final String[] RECORDER = { "jdk.jfr.internal.Repository", "jdk.jfr.internal.ChunkInputStream",
 		"jdk.jfr.internal.ChunksChannel", "jdk.jfr.internal.FilePurger", "jdk.jfr.internal.consumer.RepositoryFiles",
 		"jdk.jfr.internal.consumer.EventDirectoryStream" };
@@ -58,6 +59,7 @@ final class DvmJdkWork {
 		new Place(PREFERENCES, READ | WRITE, DvmLaunch.javaHome, "/.systemPrefs", "/.systemPrefs/.systemRootModFile"),
 		new Place(LOGIN, READ, DvmLaunch.home, "/.java.login.config"),
 		new Place(LOGIN, READ, DvmLaunch.loginConfiguration, ""),
+		new Place(SEEDING, WRITE, "/dev", "/random", "/urandom"),
 	};
 
 	/** Files that some frames use for themselves: patterns below a root, which may be null. */

@@ -111,6 +111,8 @@ public class Calls {
 		call("UUID.randomUUID", UUID::randomUUID);
 		call("SecureRandom", () -> new SecureRandom().generateSeed(4));
 		call("SecureRandom.getInstanceStrong", () -> SecureRandom.getInstanceStrong().nextInt());
+		call("SecureRandom with a seed", () -> new SecureRandom(new byte[4]));
+		call("SecureRandom.setSeed", () -> SecureRandom.getInstance("NativePRNGNonBlocking").setSeed(1));
 		call("DRBG", () -> SecureRandom.getInstance("DRBG").nextInt());
 		call("SplittableRandom", () -> new SplittableRandom().nextInt());
 		call("MessageDigest", () -> MessageDigest.getInstance("SHA3-256").digest());
