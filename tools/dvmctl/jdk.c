@@ -8,6 +8,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -55,6 +56,7 @@ struct job {
 	char from[PATH_MAX]; /* the stock JDK, resolved */
 	char work[PATH_MAX]; /* a directory beside OUT; a broker does not take it for a JDK */
 	char to[PATH_MAX];   /* the directory in it that becomes OUT */
+	int lock;            /* on work: tells it from the directory of a run that was killed */
 	bool replaces;
 	unsigned release;
 	struct keel_arena arena;
@@ -66,6 +68,7 @@ static void job_free(struct job *job)
 {
 	if (*job->work)
 		keel_disk_remove(job->work);
+	keel_close_at(&job->lock);
 	keel_arena_free(&job->arena);
 	keel_buffer_free(&job->resources);
 	keel_buffer_free(&job->error);
@@ -163,13 +166,20 @@ static int job_create_directory(struct job *job, const char *out)
 				   strerror(EEXIST));
 		return -EEXIST;
 	}
-	path = job_join(job, path, ".tmp-XXXXXX");
+	path = job_join(job, path, ".tmp-");
+	tree_remove_abandoned(path, "jdk");
+	path = job_join(job, path, "XXXXXX");
 	if (!mkdtemp(path))
 		return job_fail(job, "create", out, errno);
 	snprintf(job->work, sizeof(job->work), "%s", path);
 	if (!realpath(path, resolved))
 		return job_fail(job, "create", out, errno);
 	memcpy(job->work, resolved, sizeof(resolved));
+	job->lock = open(job->work, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (job->lock < 0)
+		return job_fail(job, "create", out, errno);
+	/* Where a directory cannot be locked, no later run can lock and remove it either. */
+	flock(job->lock, LOCK_EX);
 	path = job_join(job, job->work, "/jdk");
 	if (mkdir(path, 0755))
 		return job_fail(job, "create", out, errno);
@@ -442,7 +452,7 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 
 int run_jdk_secure(const struct given *given, char **operands, int n)
 {
-	KEEL_CLEANUP(job_free) struct job job = { .release = 0 };
+	KEEL_CLEANUP(job_free) struct job job = { .lock = -1 };
 	int ret;
 
 	keel_arena_init(&job.arena, 0);

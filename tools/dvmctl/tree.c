@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/dvmctl/tree.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 static int file_copy(const char *from, const char *to, mode_t mode)
 {
@@ -84,4 +87,39 @@ int tree_copy(const char *from, const char *to, bool (*skip)(const char *path), 
 	if (walk)
 		fts_close(walk);
 	return ret;
+}
+
+static void directory_remove_if_abandoned(const char *path, const char *entry)
+{
+	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat status;
+
+	if (fd < 0 || fstat(fd, &status))
+		return;
+	if (status.st_uid != geteuid() || (status.st_mode & ACCESSPERMS) != S_IRWXU)
+		return;
+	/* In this order: without the entry, the creator may be about to take the lock. */
+	if (faccessat(fd, entry, F_OK, 0) || flock(fd, LOCK_EX | LOCK_NB))
+		return;
+	keel_disk_remove(path);
+}
+
+void tree_remove_abandoned(const char *prefix, const char *entry)
+{
+	const char *slash = strrchr(prefix, '/'), *name = slash ? slash + 1 : prefix;
+	const size_t name_len = strlen(name);
+	char path[PATH_MAX];
+	DIR *parent;
+
+	snprintf(path, sizeof(path), "%.*s.", (int)(name - prefix), prefix);
+	parent = opendir(path);
+	if (!parent)
+		return;
+	for (const struct dirent *child; (child = readdir(parent));) {
+		if (strlen(child->d_name) != name_len + strlen("XXXXXX") || strncmp(child->d_name, name, name_len) != 0)
+			continue;
+		if (snprintf(path, sizeof(path), "%s%s", prefix, child->d_name + name_len) < (int)sizeof(path))
+			directory_remove_if_abandoned(path, entry);
+	}
+	closedir(parent);
 }
