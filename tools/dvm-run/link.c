@@ -209,6 +209,8 @@ static void transfer_end(struct transfer *transfer, CURLcode code)
 		cause_set(request, strerror(-transfer->write_error));
 	else if (code)
 		cause_set(request, *transfer->detail ? transfer->detail : curl_easy_strerror(code));
+	else if (!link_request_succeeded(request) && !request->response.len)
+		cause_set(request, "unexpected empty response; check the URL and its port");
 	else if (!link_request_succeeded(request))
 		cause_set(request, link_request_cause(request));
 	transfer_free(transfer);
