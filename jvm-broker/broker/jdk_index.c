@@ -45,12 +45,15 @@ static int file_describe(void *arg, const char *path, const char *name, const st
 	return 0;
 }
 
-static bool jdk_is_secured(const char *home)
+/* Returns 0, or -errno if the release file exists but cannot be read. */
+static int jdk_check_secured(const char *home, bool *secured)
 {
 	KEEL_AUTO_FREE char *path = wire_printf("%s/release", home);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = keel_disk_read(AT_FDCWD, path, &text);
 
-	return !keel_disk_read(AT_FDCWD, path, &text) && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
+	*secured = !ret && strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
+	return ret == -ENOENT || ret == -ENOTDIR ? 0 : ret;
 }
 
 /* Differs for each copy that dvmctl jdk secure creates; 0 if the JDK is gone. */
@@ -126,9 +129,14 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 static int jdk_visit(void *scan, const char *home, const char *name, const struct stat *status)
 {
 	json_int_t generation;
-	int ret;
+	bool secured;
+	int ret = jdk_check_secured(home, &secured);
 
-	if (!jdk_is_secured(home)) {
+	if (ret) {
+		keel_log(KEEL_LOG_WARNING, "cannot read a JDK", "path", home, "why", strerror(-ret), NULL);
+		return 1;
+	}
+	if (!secured) {
 		keel_log(KEEL_LOG_WARNING, "not a secured JDK; create one with dvmctl jdk secure", "path", home, NULL);
 		return 1;
 	}
@@ -161,9 +169,12 @@ void jdk_index_build(struct jdk_index *index, const char *directory, const json_
 bool jdk_is_replaced(const json_t *jdk)
 {
 	const char *home = wire_text(jdk, "path");
+	bool secured;
 
+	if (jdk_generation(home) == wire_number(jdk, "generation"))
+		return false;
 	/* A copy that is missing or incomplete may be about to return, so it stays listed. */
-	return jdk_generation(home) != wire_number(jdk, "generation") && jdk_is_secured(home);
+	return !jdk_check_secured(home, &secured) && secured;
 }
 
 json_t *jdk_index_list(const struct jdk_index *index)

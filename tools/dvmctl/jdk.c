@@ -419,6 +419,15 @@ static int job_dump_archives(struct job *job)
 	return ret;
 }
 
+/* A broker or a service's user must be able to read the copy of a public JDK, also where root's umask is strict. */
+static void job_set_umask(const struct job *job)
+{
+	struct stat status;
+
+	if (!stat(job->from, &status) && (status.st_mode & S_IXOTH))
+		umask(S_IWGRP | S_IWOTH);
+}
+
 static int job_run(struct job *job, const char *jdk, const char *out)
 {
 	KEEL_AUTO_CLOSE int start = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -428,8 +437,10 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 	unsetenv("JDK_JAVA_OPTIONS");
 	unsetenv("_JAVA_OPTIONS");
 	unsetenv("CLASSPATH");
-	if (!ret)
+	if (!ret) {
+		job_set_umask(job);
 		ret = job_create_directory(job, out);
+	}
 	if (!ret)
 		ret = tree_copy(job->from, job->to, path_is_replaced, &job->error);
 	if (!ret)
