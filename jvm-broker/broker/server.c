@@ -18,6 +18,7 @@
 #include "jvm-broker/broker/central/console.h"
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
+#include "jvm-broker/broker/response.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -63,16 +64,12 @@ struct visit {
 	uint64_t size;  /* octets of the answer */
 };
 
-/* A request to central control, until its response is sent */
-struct central_visit {
-	struct server *server;
-	struct keel_http_response response;
-};
-
 /* ---- the end of a visit -------------------------------------------------------------------------------------------------------------------- */
 
-static void server_end_request(struct server *server)
+static void server_end_request(void *arg)
 {
+	struct server *server = arg;
+
 	if (!--server->open && server->stopping)
 		server->drained(server->arg);
 }
@@ -358,29 +355,6 @@ static void repository_serve(struct server *server, struct evhttp_request *reque
 	}
 }
 
-static void central_visit_on_ended(struct keel_http_response *response, bool sent)
-{
-	struct central_visit *visit = KEEL_CONTAINER_OF(response, struct central_visit, response);
-	struct server *server = visit->server;
-
-	free(visit);
-	server_end_request(server);
-}
-
-/* Makes a stop wait for the response: libevent writes it only in a later turn of the loop. */
-static void central_visit_start(struct server *server, struct evhttp_request *request)
-{
-	struct central_visit *visit = malloc(sizeof(*visit));
-
-	if (!visit)
-		return;
-	*visit = (struct central_visit){ .server = server, .response.ended = central_visit_on_ended };
-	if (keel_http_response_follow(&visit->response, request))
-		server->open++;
-	else
-		free(visit);
-}
-
 static void on_request(struct evhttp_request *request, void *arg)
 {
 	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
@@ -391,7 +365,9 @@ static void on_request(struct evhttp_request *request, void *arg)
 	keel_http_request_begin(request);
 	if (server->central && url && !strncmp(url, WIRE_PREFIX, strlen(WIRE_PREFIX))) {
 		name_client(request, client);
-		central_visit_start(server, request);
+		/* A stop must wait for this response too: libevent writes it only in a later turn of the loop. */
+		if (response_watch(request, server_end_request, server))
+			server->open++;
 		central_serve(server->central, request, client);
 	} else if (evhttp_request_get_command(request) == EVHTTP_REQ_POST) {
 		evhttp_send_error(request, HTTP_NOTIMPLEMENTED, NULL);
