@@ -13,33 +13,37 @@
 static const struct task_limit address_limit = { "replies", LIST_DAY, 5, true };
 static const struct task_limit list_limit = { "replies", LIST_HOUR, 100 };
 
-/* An address that is unknown or full gets nothing. */
-static int recipient_add(const struct task *task, struct posting *posting, const char *address)
+/* An address that is unknown or full gets nothing. Counts the others in *added, unless that is NULL. */
+static int recipient_add(const struct task *task, struct posting *posting, const char *address, size_t *added)
 {
 	char sender[LIST_ADDRESS_SIZE];
 	int ret;
 
 	list_address_format(&task->state.list, LIST_COMMAND_NOREPLY, NULL, 0, sender);
 	ret = posting_add(posting, &(struct posting_recipient){ address, sender, .dsn.notify = SMTP_NOTIFY_NEVER });
+	if (!ret && added)
+		++*added;
 	return ret == -ENOENT || ret == -EDQUOT ? 0 : ret;
 }
 
-/* Adds the owners; the moderators too, or if there are no owners; and the postmaster if there is neither. */
+/* Adds the owners; the moderators too, or if there are no owners; and the postmaster if none can get mail. */
 static int staff_add(const struct task *task, struct posting *posting, bool moderators)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer buffer = { 0 };
 	char postmaster[LIST_ADDRESS_SIZE];
 	int ret = list_rows_read(&task->state, LIST_OWNER, &buffer);
 	const struct list_row *rows;
-	size_t n;
+	size_t n, added = 0;
 
 	if (!ret && (moderators || !buffer.len))
 		ret = list_rows_read(&task->state, LIST_MODERATOR, &buffer);
 	rows = list_rows_get(&buffer, &n);
 	for (size_t i = 0; !ret && i < n; i++)
-		ret = recipient_add(task, posting, rows[i].person.address);
+		ret = recipient_add(task, posting, rows[i].person.address, &added);
 	snprintf(postmaster, sizeof(postmaster), "postmaster@%s", task->state.list.domain);
-	return ret || n ? ret : recipient_add(task, posting, postmaster);
+	if (ret || added)
+		return ret;
+	return recipient_add(task, posting, postmaster, NULL);
 }
 
 static bool text_is_ascii(const char *text)
@@ -58,7 +62,7 @@ static int notice_send(struct task *task, enum task_step step, struct list_notic
 	notice->stamp = (struct list_stamp){ task->id, task->now };
 	if (!ret)
 		ret = to_staff ? staff_add(task, posting, notice->kind == LIST_NOTICE_MODERATE)
-			       : recipient_add(task, posting, notice->person);
+			       : recipient_add(task, posting, notice->person, NULL);
 	if (!ret)
 		ret = list_notice_write(&text, &task->state.list, notice);
 	return ret ? ret
