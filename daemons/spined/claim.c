@@ -5,6 +5,10 @@
 #include <net/if.h>
 #include <string.h>
 
+#include "daemons/spined/options.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
 static bool member_is(const json_t *object, const char *member, const char *text)
 {
 	const char *own = json_string_value(json_object_get(object, member));
@@ -35,6 +39,22 @@ void claim_record(json_t *entry, const char *name)
 	json_object_set_new(entry, "claim", json_string(name));
 }
 
+/* An edited entry would otherwise change the filter unannounced, at the next boot. */
+static void claim_compare_options(struct keel_netlink *kernel, const json_t *entry, const json_t *extension)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listed = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer active = { 0 };
+	json_auto_t *note = kernel_note(kernel, extension);
+
+	options_format(entry, &listed);
+	options_format(note, &active);
+	if (!note || !strcmp(keel_buffer_text(&listed), keel_buffer_text(&active)))
+		return;
+	keel_log(KEEL_LOG_WARNING, "the entry's extension keeps its other options; use spinectl replace --reset",
+		 "entry", json_string_value(json_object_get(entry, "line")), "options",
+		 active.len ? keel_buffer_text(&active) + 1 : "none", NULL);
+}
+
 int claim_existing(struct keel_netlink *kernel, const json_t *entries, json_t *entry, const char *name,
 		   struct keel_buffer *error)
 {
@@ -55,8 +75,12 @@ int claim_existing(struct keel_netlink *kernel, const json_t *entries, json_t *e
 	json_array_foreach(all, i, extension) {
 		const json_int_t owner = json_integer_value(json_object_get(extension, "owner"));
 
-		if (!member_is(extension, "name", name) || owner == json_integer_value(json_object_get(entry, "owner")))
+		if (!member_is(extension, "name", name))
 			continue;
+		if (owner == json_integer_value(json_object_get(entry, "owner"))) {
+			claim_compare_options(kernel, entry, extension);
+			continue;
+		}
 		keel_buffer_printf(error, "user %" JSON_INTEGER_FORMAT " has an extension named %s", owner, name);
 		keel_buffer_puts(error, "; remove it, or give the entry another --name");
 		return -EEXIST;

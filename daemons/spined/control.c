@@ -188,6 +188,7 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	const uid_t uid = keel_control_uid(call);
 	struct spined *spined = arg;
+	json_auto_t *warnings = json_array();
 	json_t *found = NULL, *owner = NULL;
 	struct link link;
 	int ret;
@@ -208,11 +209,12 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 	if (!ret)
 		keel_log(KEEL_LOG_INFO, "extension removed", "device", link.name, "name", word(request, "name"), NULL);
 	if (!ret) {
+		device_warn_displaced(&link, word(request, "name"), warnings);
 		routers_settle(spined);
 		retention_prune(spined->settings->pins, &spined->kernel);
 	}
 	json_decref(found);
-	answer(call, ret, NULL, &error);
+	answer(call, ret, json_array_size(warnings) ? json_pack("{s:O}", "warnings", warnings) : NULL, &error);
 }
 
 /* The device's warnings, if the extension has replied to packets; otherwise NULL. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Creation and removal of spine devices, for the control socket and for restore.devices. */
 #include <errno.h>
+#include <linux/if_link.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -100,4 +102,14 @@ json_t *device_warnings(const struct link *link)
 					       "its peer does not poll; run ethtool -K PEER gro on",
 					       lower.ifr_name));
 	return warnings;
+}
+
+void device_warn_displaced(const struct link *link, const char *name, json_t *warnings)
+{
+	if (link->xdp != XDP_ATTACHED_DRV || strcmp(name, "xdp") != 0)
+		return;
+	keel_log(KEEL_LOG_WARNING, "a stock loader's program no longer gets packets", "device", link->name, NULL);
+	json_array_append_new(warnings, json_sprintf("the XDP program of %s no longer gets packets, although its "
+						     "loader still lists it; unload it with that loader",
+						     link->name));
 }

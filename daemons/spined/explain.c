@@ -141,7 +141,11 @@ static const char *failure_text(const char *call, int error)
 
 void explain_load(int error, const char *log, bool trusted, struct keel_buffer *out)
 {
-	keel_buffer_printf(out, "cannot load the object: %s\n%s", strerror(-error), log);
+	/* The missing thing is a variable, a symbol or a type, which the log names. It is never a file. */
+	if (error == -ENOENT && *log)
+		keel_buffer_printf(out, "cannot load the object:\n%s", log);
+	else
+		keel_buffer_printf(out, "cannot load the object: %s\n%s", strerror(-error), log);
 	if (!trusted && (strstr(log, "prohibited for !root") || strstr(log, "pointer prohibited")))
 		keel_buffer_puts(out,
 				 "a tenant's program cannot add a variable to a packet pointer or subtract pointers; "

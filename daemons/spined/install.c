@@ -216,6 +216,8 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		keel_buffer_puts(error, strerror(-ret));
 	if (ret == -EEXIST && order->caller.restores)
 		result = json_pack("{s:s}", "name", wish.name);
+	if (!ret && order->replace)
+		device_warn_displaced(&order->device, wish.name, order->warnings);
 	if (!ret && *answer->warning)
 		json_array_append_new(order->warnings, json_string(answer->warning));
 	if (!ret && json_array_size(order->warnings))

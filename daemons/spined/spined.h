@@ -60,6 +60,8 @@ int device_create(const json_t *request, struct link *link, struct keel_buffer *
 int device_destroy(const char *name, struct keel_buffer *error);
 /* Returns a new array of texts about what will not work on this device as its user may expect. */
 json_t *device_warnings(const struct link *link);
+/* Appends to @warnings if the extension @name, which was removed or replaced, stood for a stock loader's program. */
+void device_warn_displaced(const struct link *link, const char *name, json_t *warnings);
 
 /* map_channel.c: the verbs "map list" and "map open". */
 void map_list_run(struct keel_control_call *call, json_t *request, void *arg);

@@ -22,7 +22,7 @@ struct watch {
 	struct nl_sock *socket;
 	struct event *event;
 	struct event *poll;          /* pending while there are spine devices */
-	struct keel_buffer programs; /* the IDs of their lower devices' XDP programs at the last poll */
+	struct keel_buffer programs; /* at the last poll: each one's XDP mode, and its lower device's program */
 };
 
 struct settling {
@@ -33,6 +33,7 @@ struct settling {
 static int settle_one(const struct link *link, void *arg)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
+	static struct keel_log_limit generic_limit = { .burst = 5, .interval = 60 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct settling *settling = arg;
 
@@ -41,7 +42,7 @@ static int settle_one(const struct link *link, void *arg)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot attach a device; its extensions receive no packets",
 				 "device", link->name, "why", keel_buffer_text(&error), NULL);
 	if (link->xdp == XDP_ATTACHED_SKB)
-		keel_log_limited(&limit, KEEL_LOG_WARNING,
+		keel_log_limited(&generic_limit, KEEL_LOG_WARNING,
 				 "an XDP program on a spine device gets no packets in generic mode; use native mode",
 				 "device", link->name, NULL);
 	steering_apply(link);
@@ -76,6 +77,8 @@ static int survey_add(const struct link *link, void *arg)
 	if (link->elsewhere || link_query_lower(link, &lower, &error))
 		return 0;
 	survey->bare |= !lower.program;
+	/* An attachment to a spine device that is down raises no event either. */
+	keel_buffer_append(&survey->programs, &link->xdp, sizeof(link->xdp));
 	return keel_buffer_append(&survey->programs, &lower.program, sizeof(lower.program));
 }
 

@@ -75,6 +75,7 @@ struct spine_extension {
 	struct spine_relabel relabel;
 	bool barred; /* the policy does not let it run on its device any more */
 	bool exempt; /* its packet handler may be unbounded */
+	bool stock;  /* a stock loader has attached its program to the spine device */
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;
 	u32 priority;

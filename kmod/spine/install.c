@@ -180,6 +180,7 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 
 	if (!extension)
 		return -ENOMEM;
+	extension->stock = true;
 	bpf_prog_inc(prog);
 	ret = spine_extension_add(extension, &handler, &finding, extack);
 	if (!ret)
@@ -197,6 +198,16 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 	return ret;
 }
 
+#define NAME_IN_USE "the extension name " PROGRAM_NAME " is already in use; remove that extension first"
+
+static int program_refuse_name(const struct spine_device *device, struct netlink_ext_ack *extack)
+{
+	NL_SET_ERR_MSG(extack, NAME_IN_USE);
+	if (net_ratelimit())
+		netdev_notice(device->dev, "XDP program refused: " NAME_IN_USE "\n");
+	return -EEXIST;
+}
+
 int spine_install_program(struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
 {
 	const struct spine_extension *old;
@@ -204,9 +215,12 @@ int spine_install_program(struct spine_device *device, struct bpf_prog *prog, st
 
 	mutex_lock(&spine_lock);
 	old = spine_install_find(device, PROGRAM_NAME);
-	if (prog)
+	/* The loader does not know of another installer's extension, and would end that filter without a word. */
+	if (prog && old && !old->stock)
+		ret = program_refuse_name(device, extack);
+	else if (prog)
 		ret = install_program(device, prog, extack);
-	else if (old) /* a device that goes has none any more */
+	else if (old && old->stock) /* a device that goes has none any more */
 		ret = spine_remove(device, PROGRAM_NAME, old->owner, extack);
 	mutex_unlock(&spine_lock);
 	return ret;
