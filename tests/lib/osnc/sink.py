@@ -5,6 +5,9 @@ import socket
 import ssl
 import threading
 
+# Debian 12's Python would insist on P-384, which few real servers do, and which costs 19 times as much.
+CURVE = "prime256v1"
+
 
 def never(_):
 	"""A reply that does not come."""
@@ -104,6 +107,7 @@ class Remote:
 						raise EOFError  # no handshake
 					context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 					context.load_cert_chain(*self.tls)
+					context.set_ecdh_curve(CURVE)
 					client = context.wrap_socket(client, server_side=True)
 					file = client.makefile("rb")
 			elif verb == "MAIL":
