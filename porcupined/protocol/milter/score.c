@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reads the spam score from the fields that rspamd and SpamAssassin add. The sender's fields do not count. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "porcupined/protocol/milter/header.h"
@@ -14,12 +13,31 @@ static const struct format {
 	{ "X-Spam-Status", "score=", "required=" }, /* No, score=1.2 required=5.0 */
 };
 
-/* Returns 0 if the number is missing. */
+/* Reads "12" or "1.2" after spaces. Unlike strtod(), it does not depend on the locale. */
+static double decimal_read(const char *at)
+{
+	double value = 0, divisor = 1;
+
+	for (at += strspn(at, " \t"); *at >= '0' && *at <= '9'; at++)
+		value = value * 10 + (*at - '0');
+	if (*at != '.')
+		return value;
+	for (at++; *at >= '0' && *at <= '9'; at++) {
+		value = value * 10 + (*at - '0');
+		divisor *= 10;
+	}
+	return value / divisor;
+}
+
+/* Returns 0 if the number is missing or negative. */
 static double number_find(const char *text, const char *label)
 {
-	const char *at = strstr(text, label);
+	const size_t len = strlen(label);
 
-	return at ? strtod(at + strlen(label), NULL) : 0;
+	for (const char *at = text; *at; at++)
+		if (!strncmp(at, label, len))
+			return decimal_read(at + len);
+	return 0;
 }
 
 static unsigned percent_read(struct message_text value, const struct format *format)
@@ -30,8 +48,7 @@ static unsigned percent_read(struct message_text value, const struct format *for
 	memcpy(text, value.at, value.len < sizeof(text) ? value.len : sizeof(text) - 1);
 	score = number_find(text, format->score);
 	threshold = number_find(text, format->threshold);
-	/* The negation also catches "nan". */
-	if (!(score > 0 && threshold > 0))
+	if (threshold <= 0)
 		return 0;
 	return score < threshold ? (unsigned)(score / threshold * 100) : PERCENT_MAX;
 }
