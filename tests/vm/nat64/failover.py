@@ -152,6 +152,15 @@ def progress(what, transfers):
 	until(what, reached)
 
 
+def keepalived_conf():
+	"""The guide's file. On the debug kernel the two routers' checks alone would fill the CPU, so timers are longer."""
+	text = example("keepalived.conf")
+	if "-osnc-debug-" not in os.uname().release:
+		return text
+	text = text.replace("interval 2\n", "interval 30\n").replace("timeout 10\n", "timeout 120\n")
+	return text.replace("nopreempt\n", "nopreempt\n    advert_int 10\n")
+
+
 def build_network():
 	for name in ("switch", "client", "server", "first", "second"):
 		subprocess.run(["ip", "netns", "add", name], check=True)
@@ -162,7 +171,7 @@ def build_network():
 	ip("client", "link set c6 up", "address add 2001:db8:1::2/64 dev c6", "route add ::/0 via 2001:db8:1::1")
 	ip("server", "link set s4 up", f"address add {SERVER4}/24 dev s4", "route add 192.0.2.16/30 via 198.51.100.1")
 	shutil.copy(NAT64CTL, "/usr/sbin")
-	Path("/run/keepalived.conf").write_text(example("keepalived.conf"))
+	Path("/run/keepalived.conf").write_text(keepalived_conf())
 	subprocess.run(["sh", "-ec", example("key")], check=True)
 	return Router("first", 1), Router("second", 2)
 
