@@ -8,14 +8,12 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/check_uplink.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/way.h"
 
-#define ANY_GLOBAL_ADDRESS 0x08080808 /* for route lookups only */
-#define UNUSUAL_LOOPBACK 0x7f404040   /* 127.64.64.64 */
-#define FEW_BLOCKS 256                /* fewer than the addresses that the hosts of a LAN use */
-#define FEW_PORTS 4096                /* too few for the module to move masqueraded flows to */
+#define FEW_BLOCKS 256 /* fewer than the addresses that the hosts of a LAN use */
 
 struct pool4_check {
 	const struct own *instance;
@@ -87,7 +85,8 @@ static unsigned pool4_check_shared_ports(const struct pool4_check *check, const 
 	const bool below = entry->first - 1024 > 65535 - entry->last;
 	bool ranged = false;
 
-	if (owner && check->instance->automatic && pool4_count_spare_ports(check, pool4_address(entry)) >= FEW_PORTS)
+	if (owner && check->instance->automatic &&
+	    pool4_count_spare_ports(check, pool4_address(entry)) >= CHECK_FEW_PORTS)
 		return 0;
 	for (const struct nft_snat *rule = check->rules; rule < check->rules + check->rule_count; rule++) {
 		if (rule->address ? !pool4_contains(entry, rule->address)
@@ -144,73 +143,15 @@ static unsigned pool4_check_device_route(const struct pool4_check *check, const 
 	return 1;
 }
 
-/* Reads net.ipv4.ip_local_port_range. */
-static bool pool4_read_local_ports(unsigned long *low, unsigned long *high)
-{
-	FILE *file = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
-	char range[32] = "", *rest;
-
-	if (!file)
-		return false;
-	if (!fgets(range, sizeof(range), file))
-		range[0] = 0;
-	fclose(file);
-	*low = strtoul(range, &rest, 10);
-	*high = strtoul(rest, NULL, 10);
-	return *high;
-}
-
 /* One address whose ports start above the local port range: the form of an entry for the router's own address. */
 static bool pool4_was_own(const struct pool4_check *check)
 {
 	const struct pool4_entry *entry = &check->entries.entry[0].pool4;
 	unsigned long low, high;
 
-	if (check->entries.count != 1 || entry->prefix.length != 32 || !pool4_read_local_ports(&low, &high))
+	if (check->entries.count != 1 || entry->prefix.length != 32 || !check_read_local_ports(&low, &high))
 		return false;
 	return entry->first > high && !pool4_owner(check, entry);
-}
-
-static void pool4_note_wide(const struct own *instance)
-{
-	unsigned long low, high;
-
-	if (!instance->wide_pool || !pool4_read_local_ports(&low, &high) || low >= 1024 + FEW_PORTS)
-		return;
-	printf("note: instance %s: wide-pool adds only %lu ports, because net.ipv4.ip_local_port_range starts at %lu: "
-	       "raise its start to 32768 and load the configuration again\n",
-	       instance->name, low > 1024 ? low - 1024 : 0, low);
-}
-
-/* Whether a socket has the port on all addresses. Only such a one conflicts with an unusual loopback address. */
-static bool pool4_port_is_served(const struct fixed *forward)
-{
-	const struct sockaddr_in address = { .sin_family = AF_INET,
-					     .sin_port = htons(forward->pool_port),
-					     .sin_addr.s_addr = htonl(UNUSUAL_LOOPBACK) };
-	const int type = forward->l4 == OSNC_NAT64_L4_TCP ? SOCK_STREAM : SOCK_DGRAM;
-	int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
-	const bool served = bind(fd, (const struct sockaddr *)&address, sizeof(address)) && errno == EADDRINUSE;
-
-	keel_close_at(&fd);
-	return served;
-}
-
-static void pool4_note_forwards(struct keel_netlink *kernel, const struct own *instance)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
-	KEEL_AUTO_FREE struct fixed *forwards = NULL;
-	size_t count = 0;
-
-	if (fixed_list(kernel, instance->name, &forwards, &count, &ignored))
-		return;
-	for (size_t i = 0; i < count; i++) {
-		if (forwards[i].l4 == OSNC_NAT64_L4_ICMP || !pool4_port_is_served(&forwards[i]))
-			continue;
-		printf("note: instance %s: %s port %u is not forwarded, because a server on the router has it on all "
-		       "addresses: bind that server to the LAN's address, or forward another port\n",
-		       instance->name, forwards[i].l4 == OSNC_NAT64_L4_TCP ? "TCP" : "UDP", forwards[i].pool_port);
-	}
 }
 
 static void pool4_note_blocks(const struct pool4_check *check)
@@ -257,19 +198,6 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 	return found + unanswered;
 }
 
-static unsigned pool4_check_automatic(const struct pool4_check *check)
-{
-	for (const struct ifaddrs *own = check->addresses; own; own = own->ifa_next)
-		if (own->ifa_addr && own->ifa_addr->sa_family == AF_INET &&
-		    ntohl(((const struct sockaddr_in *)own->ifa_addr)->sin_addr.s_addr) >> 24 != IN_LOOPBACKNET &&
-		    (!check->uplink[0] || !strcmp(own->ifa_name, check->uplink) || own->ifa_flags & IFF_LOOPBACK))
-			return 0;
-	printf("instance %s has no pool4, and %s has no IPv4 address to use instead: configure the uplink, or "
-	       "nat64ctl pool4 add %s PREFIX\n",
-	       check->instance->name, check->uplink[0] ? check->uplink : "the router", check->instance->name);
-	return 1;
-}
-
 unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
@@ -282,15 +210,13 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
 		       error.len ? keel_buffer_text(&error) : strerror(errno));
 	} else if (!check.entries.count && instance->automatic && instance->hooks) {
-		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
-		found = pool4_check_automatic(&check);
-		pool4_note_wide(instance);
-		pool4_note_forwards(kernel, instance);
+		if_indextoname(way4(check.route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device, check.uplink);
+		found = check_uplink(kernel, instance, check.addresses, check.uplink);
 	} else if (!check.entries.count) {
 		printf("instance %s has no pool4 and translates nothing: nat64ctl pool4 add %s PREFIX\n",
 		       instance->name, instance->name);
 	} else {
-		if_indextoname(way4(check.route, 0, 0, ANY_GLOBAL_ADDRESS).device, check.uplink);
+		if_indextoname(way4(check.route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device, check.uplink);
 		check.rule_count = nft_snat_list(check.rules);
 		found = pool4_check_entries(kernel, &check);
 	}

@@ -9,6 +9,7 @@
 #include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
+#include "tools/nat64ctl/way.h"
 
 #define KEEPALIVED_FILE "/etc/keepalived/keepalived.conf"
 
@@ -69,10 +70,28 @@ static void setup_note_private_eam(struct keel_netlink *kernel, const char *name
 		       name, inet_ntop(AF_INET, &address, text, sizeof(text)));
 }
 
+static void setup_note_reverse_path(const struct own *instance)
+{
+	struct nl_sock *route = keel_rtnetlink_open();
+	char pool6[PREFIX_TEXT], name[IF_NAMESIZE];
+	unsigned uplink;
+
+	if (!route)
+		return;
+	uplink = way4(route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device;
+	if (if_indextoname(uplink, name) && route6_device(route, &instance->pool6) != uplink)
+		printf("note: instance %s: an IPv6 reverse path filter drops the replies, unless an earlier rule accepts "
+		       "them: ip -6 route add %s dev %s\n",
+		       instance->name, prefix6_show(&instance->pool6, instance->length, pool6), name);
+	nl_socket_free(route);
+}
+
 static void setup_note_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
 
+	if (forward.checks_source && instance->hooks)
+		setup_note_reverse_path(instance);
 	if (!forward.drops)
 		return;
 	if (instance->ftp_alg && !forward.assigns_helper)
@@ -108,8 +127,7 @@ void check_setup(struct keel_netlink *kernel, const struct own *instance)
 			 OSNC_NAT64_ATTR_MAX, setup_note_drops, (void *)instance->name, &ignored);
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
-	if (instance->ftp_alg || instance->failover)
-		setup_note_firewall(instance);
+	setup_note_firewall(instance);
 	if (instance->failover)
 		setup_note_keepalived(instance, &ignored);
 }

@@ -193,6 +193,13 @@ static void nft_forward_parse_expression(struct nft_forward *forward, const stru
 		const struct nlattr *target = nft_find(data, NFTA_TARGET_NAME);
 
 		forward->assigns_helper |= target && !nla_strcmp(target, "CT");
+	} else if (!nla_strcmp(name, "fib")) {
+		forward->checks_source |= nft_get_u32(data, NFTA_FIB_FLAGS) & NFTA_FIB_F_SADDR &&
+					  nft_get_u32(data, NFTA_FIB_RESULT) != NFT_FIB_RESULT_ADDRTYPE;
+	} else if (!nla_strcmp(name, "match")) {
+		const struct nlattr *match = nft_find(data, NFTA_MATCH_NAME);
+
+		forward->checks_source |= match && !nla_strcmp(match, "rpfilter");
 	} else if (!nla_strcmp(name, "meta")) {
 		forward->reads_mark |= nft_get_u32(data, NFTA_META_KEY) == NFT_META_MARK &&
 				       nft_find(data, NFTA_META_DREG);

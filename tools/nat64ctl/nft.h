@@ -27,6 +27,7 @@ struct nft_forward {
 	bool drops;          /* a forward chain has the policy drop */
 	bool assigns_helper; /* a rule assigns a conntrack helper */
 	bool reads_mark;     /* a rule looks at the packet's mark */
+	bool checks_source;  /* a rule looks up the route back to the source */
 };
 
 /* All false if nftables cannot be read. */

@@ -8,6 +8,8 @@
 
 #include "tools/lib/keel/rtnetlink.h"
 
+#define WAY4_ANY_GLOBAL_ADDRESS 0x08080808 /* for route lookups only */
+
 struct way4 {
 	uint8_t type;    /* RTN_...; RTN_UNSPEC: there is none */
 	unsigned device; /* index; 0 if none */
