@@ -14,10 +14,20 @@ struct follower {
 	struct follower *next;
 };
 
+static void status_add_error(json_t *status, const char *key, const char *error)
+{
+	char text[1024];
+
+	if (!error)
+		return;
+	record_sanitize(text, error, sizeof(text));
+	json_object_set_new(status, key, json_string(text));
+}
+
 static void run_status(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct manager *m = arg;
-	json_t *kernel = json_object();
+	json_t *kernel = json_object(), *status;
 
 	if (m->enforcement) {
 #define X(name, word, text) \
@@ -26,17 +36,21 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		OSNC_ACCESS_COUNTERS(X)
 #undef X
 	}
-	keel_control_ok(call,
-			json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*, s:o}", "version",
-				  OSNC_VERSION, "pid", (int)getpid(), "enforcing",
-				  m->enforcement && enforcement_generation(m->enforcement), "permissive",
-				  m->enforcement && enforcement_permissive(m->enforcement), "extensions",
-				  m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "",
-				  "generation", m->enforcement ? (int)enforcement_generation(m->enforcement) : 0,
-				  "identifiers", (int)access_labels_used(&m->labels), "identifiers_most",
-				  (int)m->labels.limit, "records", (json_int_t)(m->audit ? audit_records(m->audit) : 0),
-				  "kernel", kernel, "policy_error", m->policy_error, "refused_modules",
-				  m->preloaded ? preloaded_refused(m->preloaded) : json_array()));
+	status = json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*, s:o}", "version",
+			   OSNC_VERSION, "pid", (int)getpid(), "enforcing",
+			   m->enforcement && enforcement_generation(m->enforcement), "permissive",
+			   m->enforcement && enforcement_permissive(m->enforcement), "extensions",
+			   m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "", "generation",
+			   m->enforcement ? (int)enforcement_generation(m->enforcement) : 0, "identifiers",
+			   (int)access_labels_used(&m->labels), "identifiers_most", (int)m->labels.limit, "records",
+			   (json_int_t)(m->audit ? audit_records(m->audit) : 0), "kernel", kernel, "policy_error",
+			   m->policy_error, "refused_modules",
+			   m->preloaded ? preloaded_refused(m->preloaded) : json_array());
+	status_add_error(status, "settings_error", keel_service_config_error(m->service));
+	status_add_error(status, "audit_error", m->audit_error);
+	if (m->book)
+		json_object_set_new(status, "configured", json_boolean(path_is_configured(m->book->path, m->settings)));
+	keel_control_ok(call, status);
 }
 
 static void run_load(struct keel_control_call *call, json_t *request, void *arg)

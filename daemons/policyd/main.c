@@ -3,25 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "daemons/policyd/manager.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
 #include "tools/lib/keel/preflight.h"
-
-/* The folder of a file that policyd makes; its parent is there. */
-static void make_folder(const char *path)
-{
-	KEEL_AUTO_FREE char *folder = strdup(path);
-	char *slash = folder ? strrchr(folder, '/') : NULL;
-
-	if (slash && slash != folder) {
-		*slash = '\0';
-		mkdir(folder, 0755);
-	}
-}
 
 static int on_check(const struct keel_preflight *check, const void *settings)
 {
@@ -46,12 +33,10 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	*state = m;
 	m->service = service;
 	m->settings = settings;
-	make_folder(m->settings->audit_path);
-	make_folder(m->settings->audit_key);
-	make_folder(m->settings->control_path);
-	make_folder(m->settings->saved_policy);
+	manager_make_folder(m->settings->control_path);
+	manager_make_folder(m->settings->saved_policy);
 	if (m->settings->enforce)
-		make_folder(m->settings->last_good_policy);
+		manager_make_folder(m->settings->last_good_policy);
 	ret = manager_start(m, &error);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot start", "why", error.len ? keel_buffer_text(&error) : strerror(-ret),
@@ -87,12 +72,21 @@ static void on_end(struct keel_service *service, void *state)
 	free(m);
 }
 
+static bool on_wants_last_good(const void *settings)
+{
+	const struct policyd_settings *s = settings;
+
+	return s->enforce && *s->last_good_policy;
+}
+
 int main(int argc, char **argv)
 {
 	struct keel_service_face face = {
 		.name = "policyd",
 		.summary = "Enforce an access policy on BPF, SPINE extensions and kernel modules.",
 		.default_config = OSNC_SYSCONFDIR "/osnc/policyd.conf",
+		.last_good_config = "/var/lib/osnc/last-good.conf",
+		.wants_last_good = on_wants_last_good,
 		.offset_level = offsetof(struct policyd_settings, log_level),
 		.check = on_check,
 		.start = on_start,

@@ -277,6 +277,8 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	reclaim_if_scarce(m, true);
 	if (m->spine)
 		spine_beat(m->spine);
+	if (m->audit_error && !m->audit)
+		record_try_start(m);
 	record_follow_file(m);
 	record_expire_repeats(m);
 	if (m->audit && ++m->since >= m->settings->audit_seconds) {
@@ -310,7 +312,10 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	int ret = 0;
 
 	keel_arena_init(&m->arena, 0);
-	if (*s->audit_path)
+	/* A machine that has enforced a policy goes on doing so without its audit file. */
+	if (*s->audit_path && s->enforce && !access(s->last_good_policy, F_OK))
+		record_try_start(m);
+	else if (*s->audit_path)
 		ret = record_start(m, error);
 	if (!ret && s->enforce)
 		ret = enforcement_open(s->pins, sids, &face, &m->enforcement, error);
@@ -368,6 +373,7 @@ void manager_end(struct manager *m)
 	audit_close(&m->audit);
 	book_free(&m->book);
 	free(m->policy_error);
+	free(m->audit_error);
 	keel_arena_free(&m->arena);
 }
 
@@ -396,6 +402,7 @@ int manager_metrics_write(struct manager *m, struct keel_buffer *out)
 {
 	keel_gauge_set(&manager_metric.identifiers, access_labels_used(&m->labels));
 	keel_gauge_set(&manager_metric.policy_error, m->policy_error != NULL);
+	keel_gauge_set(&manager_metric.settings_error, keel_service_config_error(m->service) != NULL);
 	keel_gauge_set(&manager_metric.unlet, spine_refused());
 	keel_gauge_set(&manager_metric.unsent, m->spine ? spine_lost(m->spine) : 0);
 	if (m->enforcement) {

@@ -51,8 +51,9 @@ struct manager {
 	struct access_labels labels;
 	struct book *book;
 	char *policy_error;              /* why the configured or the saved policy was refused; NULL: it was not */
+	char *audit_error;               /* why the audit file cannot be opened; NULL: it can */
 	struct enforcement *enforcement; /* NULL: enforcement.load is false */
-	struct audit *audit;             /* NULL: audit.path is empty */
+	struct audit *audit;             /* NULL: audit.path is empty, or see audit_error */
 	struct keel_control *control;
 	struct follower *followers;
 	struct spine *spine;            /* NULL: as enforcement */
@@ -76,6 +77,7 @@ struct manager {
 	X(GAUGE,   unlet,       "policyd_extensions_refused", NULL, "Extensions that spine.ko refused because of the policy.") \
 	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Security identifiers in use.") \
 	X(GAUGE,   policy_error, "policyd_policy_error", NULL, "1 if the configured policy was refused at the last attempt.") \
+	X(GAUGE,   settings_error, "policyd_settings_error", NULL, "1 while the last good settings replace an unusable settings file.") \
 	X(GAUGE,   generation,  "policyd_generation", NULL, "Access matrices activated since boot.")
 /* clang-format on */
 
@@ -124,9 +126,13 @@ void book_log_warnings(const struct book *book);
 bool path_is_configured(const char *path, const struct policyd_settings *settings);
 
 /* record.c */
+/* Makes the folder of a file that policyd creates, if its parent exists. */
+void manager_make_folder(const char *path);
 /* Opens the audit file. Returns 0, or -errno with error. */
 int record_start(struct manager *m, struct keel_buffer *error);
-/* Notices a rotation by another program. */
+/* The same, but a failure is only logged and kept in audit_error. */
+void record_try_start(struct manager *m);
+/* Notices a rotation or a deletion by another program. */
 void record_follow_file(struct manager *m);
 /* An audit record goes to the file, the journal and the followers; the reference is taken. */
 void record_write(struct manager *m, json_t *event);

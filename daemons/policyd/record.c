@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <systemd/sd-journal.h>
 #include <unistd.h>
 
@@ -24,13 +25,38 @@ static void send_journal(const json_t *event)
 	free(text);
 }
 
+void manager_make_folder(const char *path)
+{
+	KEEL_AUTO_FREE char *folder = strdup(path);
+	char *slash = folder ? strrchr(folder, '/') : NULL;
+
+	if (slash && slash != folder) {
+		*slash = '\0';
+		mkdir(folder, 0755);
+	}
+}
+
+/* why: NULL clears it. */
+static void record_set_error(struct manager *m, const char *why)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+
+	free(m->audit_error);
+	m->audit_error = why ? strdup(why) : NULL;
+	if (why)
+		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot open the audit file", "why", why, NULL);
+}
+
 /* A crash can leave a tail that is not a record. That must not keep the machine from enforcing its policy. */
 int record_start(struct manager *m, struct keel_buffer *error)
 {
 	const struct policyd_settings *s = m->settings;
-	int ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
 	char damaged[PATH_MAX] = "";
+	int ret;
 
+	manager_make_folder(s->audit_path);
+	manager_make_folder(s->audit_key);
+	ret = audit_open(s->audit_path, s->audit_key, (unsigned)s->audit_every, &m->audit, error);
 	if (ret == -EBADMSG) {
 		snprintf(damaged, sizeof(damaged), "%s.damaged-%lld", s->audit_path,
 			 (long long)keel_clock_read(CLOCK_REALTIME).tv_sec);
@@ -49,13 +75,26 @@ int record_start(struct manager *m, struct keel_buffer *error)
 	return 0;
 }
 
+void record_try_start(struct manager *m)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const int ret = record_start(m, &error);
+
+	record_set_error(m, ret ? keel_buffer_text(&error) : NULL);
+}
+
 void record_follow_file(struct manager *m)
 {
-	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
-	const int ret = m->audit ? audit_follow(m->audit) : 0;
+	int ret;
 
-	if (ret)
-		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot reopen the audit file", "why", strerror(-ret), NULL);
+	if (!m->audit)
+		return;
+	ret = audit_follow(m->audit);
+	if (ret == -ENOENT) {
+		manager_make_folder(m->settings->audit_path);
+		ret = audit_follow(m->audit);
+	}
+	record_set_error(m, ret ? strerror(-ret) : NULL);
 }
 
 void record_write(struct manager *m, json_t *event)
@@ -71,6 +110,8 @@ void record_write(struct manager *m, json_t *event)
 		send_journal(event);
 	control_follow(m, event);
 	if (!m->audit) {
+		if (m->audit_error)
+			keel_count(&manager_metric.unrecorded);
 		json_decref(event);
 		return;
 	}

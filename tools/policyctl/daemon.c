@@ -39,10 +39,24 @@ static void status_print_error(const json_t *answer)
 	if (!error)
 		return;
 	printf("policy refused: %s\n", error);
-	if (json_string_length(json_object_get(answer, "policy")))
+	if (json_is_false(json_object_get(answer, "configured")))
+		puts("the policy above stays active; fix the file, then run policyctl load");
+	else if (json_string_length(json_object_get(answer, "policy")))
 		puts("the last good policy is active; fix the file, then run policyctl load");
 	else
 		puts("new executables are refused; fix the file, then run policyctl load");
+}
+
+static void status_print_faults(const json_t *answer)
+{
+	const char *settings = json_string_value(json_object_get(answer, "settings_error"));
+	const char *audit = json_string_value(json_object_get(answer, "audit_error"));
+
+	if (settings)
+		printf("settings refused: %s\nthe last good settings are active; fix the file, then restart policyd\n",
+		       settings);
+	if (audit)
+		printf("cannot open the audit file: %s\npolicyd tries again every second\n", audit);
 }
 
 static void status_print_modules(const json_t *answer)
@@ -75,6 +89,7 @@ int run_status(const struct given *given, char **operands, int n, json_t *answer
 	       json_integer_value(json_object_get(answer, "identifiers")),
 	       json_integer_value(json_object_get(answer, "identifiers_most")),
 	       json_integer_value(json_object_get(answer, "records")));
+	status_print_faults(answer);
 	status_print_error(answer);
 	status_print_modules(answer);
 	json_object_foreach(json_object_get(answer, "kernel"), name, value)

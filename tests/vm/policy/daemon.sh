@@ -12,8 +12,13 @@ install -t /usr/bin build/default/bin/policyctl
 policyd_start() {
 	install "$1" /usr/sbin/policyd.new
 	mv /usr/sbin/policyd.new /usr/sbin/policyd
+	policyd_run --set log_level=debug "${@:2}"
+}
+
+# policyd_run [OPTION...]
+policyd_run() {
 	rm -f /run/osnc/policyd
-	policyd --set log_level=debug "${@:2}" 2>>/run/policyd.log &
+	policyd "$@" 2>>/run/policyd.log &
 	daemon=$!
 	until [[ -S /run/osnc/policyd ]] && policyctl status >/dev/null; do
 		[[ -d /proc/$daemon ]] || fail "policyd ended: $(tail -n 20 /run/policyd.log)"

@@ -5,6 +5,7 @@
 #include <event2/event.h>
 #include <event2/thread.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@
 #include "tools/lib/keel/option.h"
 #include "tools/lib/keel/secret.h"
 #include "tools/lib/keel/service_check.h"
+#include "tools/lib/keel/service_last_good.h"
 #include "tools/lib/keel/service_reload.h"
 #include "tools/lib/keel/service_timeout.h"
 
@@ -41,6 +43,7 @@ struct keel_service {
 	const struct keel_service_face *face;
 	struct given given;
 	const char *config; /* the file that was read, or NULL */
+	char *config_error; /* set while the last good settings replace that file */
 	void *settings;
 	void *first_settings; /* those of the start, once a reload has replaced them */
 	void *state;
@@ -140,6 +143,39 @@ static int load_settings(struct keel_service *service, void **out, struct keel_b
 	return 0;
 }
 
+static bool service_uses_last_good(const struct keel_service *service)
+{
+	const struct given *given = &service->given;
+
+	if (given->check || given->dump || given->copy_keys)
+		return false;
+	return service->face->last_good_config && !given->config && !given->set;
+}
+
+/* Replaces the settings by the last good ones. Returns false, without a change, if there are none. */
+static bool service_fall_back(struct keel_service *service, const char *why)
+{
+	const struct keel_service_face *face = service->face;
+	KEEL_AUTO_FREE void *settings = malloc(face->settings.size);
+	KEEL_AUTO_FREE char *error = strdup(why);
+
+	if (!settings || !error || keel_settings_load(&face->settings, face->last_good_config, settings, NULL))
+		return false;
+	keel_log(KEEL_LOG_ERROR, "settings refused; the last good ones are active", "why", why, NULL);
+	free_settings(face, service->settings);
+	service->settings = keel_take(settings);
+	service->config_error = keel_take(error);
+	return true;
+}
+
+static void service_accept_settings(struct keel_service *service)
+{
+	if (!service_uses_last_good(service))
+		return;
+	free(keel_take(service->config_error));
+	keel_service_last_good_keep(service->face, service->settings);
+}
+
 static void apply_level(const struct keel_service *service)
 {
 	const struct keel_service_face *face = service->face;
@@ -209,6 +245,8 @@ int keel_service_reload(struct keel_service *service, struct keel_buffer *names,
 	if (names->len)
 		keel_log(KEEL_LOG_WARNING, "settings that take effect at the next start were changed", "names",
 			 keel_buffer_text(names), NULL);
+	else
+		service_accept_settings(service);
 	keel_log(KEEL_LOG_NOTICE, "settings reloaded", "file", service->config ? service->config : "none", NULL);
 	free_settings(face, old);
 	sd_notify(0, "READY=1");
@@ -358,11 +396,44 @@ static int take_sockets(struct keel_service *service)
 	return 0;
 }
 
+static int service_start_once(struct keel_service *service)
+{
+	struct keel_service_timeout timeout;
+	int ret;
+
+	keel_service_timeout_start(&timeout);
+	ret = step("start", service->face->start(service, service->settings, &service->state));
+	keel_service_timeout_stop(&timeout);
+	return ret;
+}
+
+static int service_start(struct keel_service *service)
+{
+	const struct keel_service_face *face = service->face;
+	const int ret = service_start_once(service);
+	char why[PATH_MAX + 128];
+
+	if (service->config_error || !service_uses_last_good(service))
+		return ret;
+	if (!ret) {
+		service_accept_settings(service);
+		return 0;
+	}
+	if (!keel_service_last_good_differs(face, service->settings))
+		return ret;
+	face->end(service, keel_take(service->state));
+	snprintf(why, sizeof(why), "%s: the start failed with these settings (%s); the log has the cause",
+		 face->default_config, strerror(ret < 0 ? -ret : EIO));
+	if (!service_fall_back(service, why))
+		return ret;
+	apply_level(service);
+	return service_start_once(service);
+}
+
 static int run(struct keel_service *service)
 {
 	const struct keel_service_face *face = service->face;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	struct keel_service_timeout timeout;
 	struct keel_service_user who;
 	int ret, status = 1;
 
@@ -380,11 +451,8 @@ static int run(struct keel_service *service)
 	if (!ret)
 		ret = step("privileges", keel_service_user_become(&who));
 	keel_secret_reader_trim();
-	if (!ret && face->start) {
-		keel_service_timeout_start(&timeout);
-		ret = step("start", face->start(service, service->settings, &service->state));
-		keel_service_timeout_stop(&timeout);
-	}
+	if (!ret && face->start)
+		ret = service_start(service);
 	if (!ret && step("loop", loop(service)) == 0)
 		status = 0;
 	if (face->end)
@@ -404,6 +472,7 @@ static void free_service(struct keel_service *service, const struct keel_options
 		free(service->names[i]);
 	}
 	free(service->names);
+	free(service->config_error);
 	keel_secret_reader_stop();
 	free_settings(service->face, service->settings);
 	free_settings(service->face, service->first_settings);
@@ -459,7 +528,10 @@ int keel_service_main(const struct keel_service_face *face, int argc, char **arg
 	keel_log_open(face->name);
 	if (evthread_use_pthreads() || signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return 1;
-	if (load_settings(&service, &service.settings, &text)) {
+	ret = load_settings(&service, &service.settings, &text);
+	if (ret && service_uses_last_good(&service) && service_fall_back(&service, keel_buffer_text(&text)))
+		ret = 0;
+	if (ret) {
 		fprintf(stderr, "%s: %s\n", face->name, keel_buffer_text(&text));
 		status = EX_CONFIG;
 	} else if (service.given.dump) {
@@ -486,6 +558,11 @@ struct event_base *keel_service_base(struct keel_service *service)
 const char *keel_service_config_path(struct keel_service *service)
 {
 	return service->config;
+}
+
+const char *keel_service_config_error(struct keel_service *service)
+{
+	return service->config_error;
 }
 
 void keel_service_stopped(struct keel_service *service)

@@ -23,6 +23,12 @@ struct keel_service_face {
 	const char *name;           /* "porcupined" */
 	const char *summary;        /* one sentence for --help */
 	const char *default_config; /* read if it exists; --config makes it mandatory */
+	/*
+	 * Where the settings of a successful start are kept, if wants_last_good() agrees. Without --config and --set, a
+	 * start falls back on them if the file is invalid or start() fails. Needs a daemon without bind. May be NULL.
+	 */
+	const char *last_good_config;
+	bool (*wants_last_good)(const void *settings);
 	struct keel_settings settings;
 	/* Both count only if a row of that type stands at the offset. */
 	size_t offset_user;  /* of a STRING setting: user to become when started as root; "" = stay */
@@ -57,6 +63,8 @@ int keel_service_main(const struct keel_service_face *face, int argc, char **arg
 struct event_base *keel_service_base(struct keel_service *service);
 /* The file that settings were last read from, or NULL: defaults only. */
 const char *keel_service_config_path(struct keel_service *service);
+/* Why the last good settings are in use instead of the file, or NULL. */
+const char *keel_service_config_error(struct keel_service *service);
 /* Everything is ended: the loop returns. Main thread only. */
 void keel_service_stopped(struct keel_service *service);
 /* The daemon asks for its own end, as by SIGTERM; any thread. */

@@ -22,4 +22,11 @@ part_run() {
 	creates EPERM /run/fallback/barred
 	activate ''
 	[[ $(policyctl status) != *'policy refused'* ]] || fail 'the error outlives the fix'
+
+	cp "$policy" /run/trial.policy
+	policyctl load /run/trial.policy >/dev/null 2>&1
+	echo 'allow;' >>"$policy"
+	! policyctl load 2>/dev/null || fail 'an invalid policy is loaded'
+	[[ $(policyctl status) == *'policy /run/trial.policy,'*'the policy above stays active'* ]] || fail "$(policyctl status)"
+	activate ''
 }
