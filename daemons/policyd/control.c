@@ -48,6 +48,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 			   m->preloaded ? preloaded_refused(m->preloaded) : json_array());
 	status_add_error(status, "settings_error", keel_service_config_error(m->service));
 	status_add_error(status, "audit_error", m->audit_error);
+	if (!m->audit_error && m->audit_write_error)
+		status_add_error(status, "audit_error", strerror(-m->audit_write_error));
 	if (m->book)
 		json_object_set_new(status, "configured", json_boolean(path_is_configured(m->book->path, m->settings)));
 	keel_control_ok(call, status);

@@ -5,6 +5,8 @@
 #include <bpf/btf.h>
 #include <bpf/libbpf.h>
 #include <errno.h>
+#include <glob.h>
+#include <limits.h>
 #include <fcntl.h>
 #include <linux/membarrier.h>
 #include <stdio.h>
@@ -88,6 +90,19 @@ static unsigned pinned_sids(const char *pins, unsigned sids)
 		sids = state.sids;
 	close(fd);
 	return sids;
+}
+
+void enforcement_unpin(const char *pins)
+{
+	char pattern[PATH_MAX];
+	glob_t found;
+
+	snprintf(pattern, sizeof(pattern), "%s/{link,program,map}_*", pins);
+	if (glob(pattern, GLOB_BRACE, NULL, &found))
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		unlink(found.gl_pathv[i]);
+	globfree(&found);
 }
 
 bool enforcement_can_sleep(void)

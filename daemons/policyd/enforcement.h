@@ -36,6 +36,8 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 		     struct keel_buffer *error);
 /* Programs and matrix stay in force. */
 void enforcement_close(struct enforcement **enforcement);
+/* Removes the pinned programs and maps. Only before the first policy of this boot. */
+void enforcement_unpin(const char *pins);
 /* Most SIDs; the labels of an earlier life, to be restored in order from OSNC_SID_FIRST_FREE on: false when there are no more. */
 unsigned enforcement_sids(const struct enforcement *e);
 bool enforcement_remembers(const struct enforcement *e, unsigned sid, char text[OSNC_ACCESS_TEXT]);

@@ -332,6 +332,9 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 	if (ret)
 		return ret;
 	ret = manager_load_first(m, error);
+	/* Pinned maps would fix the number of identifiers for every later start. */
+	if (ret && m->enforcement && !enforcement_generation(m->enforcement))
+		enforcement_unpin(s->pins);
 	if (ret)
 		return ret;
 	m->beat = event_new(base, -1, EV_PERSIST, on_beat, m);

@@ -52,6 +52,7 @@ struct manager {
 	struct book *book;
 	char *policy_error;              /* why the configured or the saved policy was refused; NULL: it was not */
 	char *audit_error;               /* why the audit file cannot be opened; NULL: it can */
+	int audit_write_error;           /* of the last record; 0 or -errno */
 	struct enforcement *enforcement; /* NULL: enforcement.load is false */
 	struct audit *audit;             /* NULL: audit.path is empty, or see audit_error */
 	struct keel_control *control;

@@ -80,6 +80,11 @@ void record_try_start(struct manager *m)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const int ret = record_start(m, &error);
 
+	if (!ret && m->audit_error) {
+		record_write(m, json_pack("{s:s}", "event", "audit_gap"));
+		/* Decisions that were first made during the gap get a record again. */
+		record_flush_repeats(m);
+	}
 	record_set_error(m, ret ? keel_buffer_text(&error) : NULL);
 }
 
@@ -116,6 +121,7 @@ void record_write(struct manager *m, json_t *event)
 		return;
 	}
 	ret = audit_write(m->audit, event);
+	m->audit_write_error = ret;
 	if (ret) {
 		keel_count(&manager_metric.unrecorded);
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "cannot write an audit record", "why", strerror(-ret), NULL);

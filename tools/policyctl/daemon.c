@@ -56,7 +56,7 @@ static void status_print_faults(const json_t *answer)
 		printf("settings refused: %s\nthe last good settings are active; fix the file, then restart policyd\n",
 		       settings);
 	if (audit)
-		printf("cannot open the audit file: %s\npolicyd tries again every second\n", audit);
+		printf("cannot write the audit file: %s\n", audit);
 }
 
 static void status_print_modules(const json_t *answer)

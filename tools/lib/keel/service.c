@@ -419,7 +419,7 @@ static int service_start(struct keel_service *service)
 		service_accept_settings(service);
 		return 0;
 	}
-	if (!keel_service_last_good_differs(face, service->settings))
+	if (!face->wants_last_good(service->settings) || !keel_service_last_good_differs(face, service->settings))
 		return ret;
 	face->end(service, keel_take(service->state));
 	snprintf(why, sizeof(why), "%s: the start failed with these settings (%s); the log has the cause",

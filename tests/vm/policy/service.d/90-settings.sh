@@ -28,6 +28,13 @@ restart_with() {
 	policyd_run
 }
 
+part_before_policy() {
+	! build/default/bin/policyd --set policy=/none --set enforcement.identifiers=256 2>/run/said ||
+		fail 'a start without any policy succeeds'
+	grep -q /none /run/said || fail "$(cat /run/said)"
+	expect 'the pins of a failed first start' '' "$(ls /sys/fs/bpf/osnc)"
+}
+
 part_run() {
 	local key=/var/lib/osnc/audit.key
 	activate ''
@@ -47,14 +54,22 @@ part_run() {
 	mv $key $key.aside
 	mkdir $key
 	restart_with ''
-	status_is "cannot open the audit file: $key" || fail "$(policyctl status)"
+	status_is "cannot write the audit file: $key" || fail "$(policyctl status)"
 	rmdir $key
 	mv $key.aside $key
 	wait_for 200 eval '! status_is "audit file"' || fail 'the audit file is not opened again'
+	recorded event:audit_gap
 
 	mv "${audit%/*}" /var/log/aside
 	wait_for 200 test -s "$audit" || fail 'the audit directory is not made again'
 	mv /var/log/aside/audit "$audit.1"
+
+	policyd_stop
+	echo 'policy = "/none"; enforcement = { load = false; };' >$settings
+	! timeout 60 policyd 2>/run/said || fail 'a start without its policy succeeds'
+	! grep 'last good' /run/said || fail 'the last good settings override enforcement.load'
+	: >$settings
+	policyd_run
 
 	restart_with 'last_good_policy = "";'
 	[[ ! -e /var/lib/osnc/last-good.conf ]] || fail 'the copy outlives its setting'
