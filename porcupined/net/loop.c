@@ -224,7 +224,7 @@ static void review_run(struct keel_post *post)
 		sessions_review(loop);
 }
 
-void loop_review(struct loop *loop, bool (*is_valid)(const struct connection *c))
+void loop_review(struct loop *loop, bool (*is_valid)(struct connection *c))
 {
 	loop->is_valid = is_valid;
 	if (atomic_exchange(&loop->review_posted, true))

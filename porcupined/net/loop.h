@@ -50,7 +50,7 @@ struct loop {
 	bool draining;
 	bool resting; /* takes no connections until the next tick */
 	bool started;
-	bool (*_Atomic is_valid)(const struct connection *c); /* of loop_review() */
+	bool (*_Atomic is_valid)(struct connection *c); /* of loop_review() */
 	atomic_bool review_posted;
 	bool review_due;   /* at the next tick */
 	uint64_t reviewed; /* monotonic seconds */
@@ -72,7 +72,7 @@ void loop_free(struct loop **loop);
 /* Any thread: new connections go by these; a reference is taken. */
 int loop_set_rules(struct loop *loop, struct rules *rules);
 /* Any thread: within a second, ends the logged-in sessions that is_valid() rejects. */
-void loop_review(struct loop *loop, bool (*is_valid)(const struct connection *c));
+void loop_review(struct loop *loop, bool (*is_valid)(struct connection *c));
 
 /* Of the loop's own thread. */
 uint64_t loop_monotonic_ms(void);

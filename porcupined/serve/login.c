@@ -7,6 +7,7 @@
 
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
+#include "porcupined/serve/app_login.h"
 #include "porcupined/serve/user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -135,7 +136,7 @@ static void login_answer(struct login *l)
 	if (verdict_check(l, verdict))
 		ret = -EPERM;
 	if (!ret && !l->connection->dead)
-		ret = user_attach(l->connection, &l->account);
+		ret = user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL);
 	if (!ret)
 		guess_remember(&l->guess, loop_monotonic_ms());
 	l->done(l->connection, ret);
@@ -207,6 +208,17 @@ static void overload_charge(struct login *l)
 			    c->rules->failed_logins_per_minute);
 }
 
+static bool password_is_known(const struct login *l)
+{
+	const struct connection *c = l->connection;
+
+	if (l->is_app)
+		return true;
+	return *login_hash(l) && *l->password &&
+	       login_cache_find(c->loop->node->logins, l->account.id.octet, l->account.lsn, l->password,
+				loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+}
+
 /* Returns 0 if a worker now checks the password, or if this is called again later. */
 static int login_try(struct login *l)
 {
@@ -218,9 +230,7 @@ static int login_try(struct login *l)
 		return -EAGAIN;
 	if (failures_check(l, limits_left))
 		return -EPERM;
-	l->cached = *login_hash(l) && *l->password &&
-		    login_cache_find(node->logins, l->account.id.octet, l->account.lsn, l->password,
-				     loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+	l->cached = password_is_known(l);
 	verdict = guess_begin(&l->guess, l->cached, loop_monotonic_ms());
 	if (verdict == GUESS_WAIT)
 		return pause_begin(l, try_resume);
@@ -274,10 +284,42 @@ static int login_check(struct login *l, int error)
 	return ret ? login_defer(l, ret) : 0;
 }
 
+/* Any other password goes on to the account's own. */
+static int login_check_app(struct login *l, int error)
+{
+	l->is_app = !error;
+	return login_check(l, error == -ENOENT ? 0 : error);
+}
+
+static void login_app_found(void *arg, int error)
+{
+	struct login *l = arg;
+	const int ret = login_check_app(l, error);
+
+	if (ret)
+		l->done(l->connection, ret);
+}
+
+/* Continues after the look-up of the account, which ended with error. Returns 0 if done() will run. */
+static int login_find_app(struct login *l, int error)
+{
+	const struct app_login_request request = { &l->account, l->digest, true, login_app_found, l };
+	int ret;
+
+	if (error || l->connection->dead)
+		return login_check(l, error);
+	if (!(l->account.flags & STORE_ACCOUNT_APP_PASSWORDS) || l->account.flags & STORE_ACCOUNT_DISABLED)
+		return login_check(l, 0);
+	if (!app_password_digest(l->password, l->digest))
+		return login_check(l, 0);
+	ret = app_login_find(l->connection->loop, &request);
+	return ret == -EINPROGRESS ? 0 : login_check_app(l, ret);
+}
+
 static void login_looked_up(struct mail_call *call)
 {
 	struct login *l = KEEL_CONTAINER_OF(call, struct login, find.call);
-	const int ret = login_check(l, call->error);
+	const int ret = login_find_app(l, call->error);
 
 	if (ret)
 		l->done(l->connection, ret);
@@ -291,7 +333,7 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 				    : address_canonical(user, c->rules->login_domain, false, l->user);
 
 	l->began = keel_clock_ns(CLOCK_MONOTONIC);
-	l->found = l->cached = l->repeated = l->checked = false;
+	l->found = l->cached = l->is_app = l->repeated = l->checked = false;
 	l->limit = NULL;
 	l->paused_ms = 0;
 	l->password[0] = '\0';
@@ -309,7 +351,7 @@ int login_begin(struct login *l, struct connection *c, const char *user, const c
 	if (ret) {
 		ret = login_check(l, -ENOENT);
 	} else if (mail_account(c->loop->node->mail, &l->find) != MAIL_PENDING) {
-		ret = login_check(l, l->find.call.error);
+		ret = login_find_app(l, l->find.call.error);
 	}
 	if (!ret)
 		connection_hold(c);
@@ -331,7 +373,7 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	keel_histogram_observe(&node_metric.login, keel_clock_ns(CLOCK_MONOTONIC) - l->began);
 	if (!result)
 		keel_count(&node_metric.logins);
-	if (!result && l->cached)
+	if (!result && l->cached && !l->is_app)
 		keel_count(&node_metric.logins_cached);
 	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/auth/app_password.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
@@ -17,7 +18,9 @@ struct login {
 	char user[ADDRESS_MAX];       /* canonical, or "" */
 	char password[PASSWORD_MAX];
 	bool found;
-	bool cached;   /* the password needs no hashing */
+	bool cached; /* the password needs no hashing */
+	bool is_app; /* it is an application password, with this digest */
+	char digest[APP_PASSWORD_DIGEST_SIZE];
 	bool repeated; /* it has been wrong before */
 	bool checked;  /* the password was looked at */
 	unsigned paused_ms;

@@ -9,11 +9,15 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/admission.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/serve/app_login.h"
 
 struct connection_user {
 	struct store_id account;
-	uint64_t password; /* user_key() of its hash */
-	char address[];
+	uint64_t password;  /* user_key() of its hash */
+	uint64_t app_lsn;   /* the account's when the application password was last found; 0 for another password */
+	uint64_t asked_lsn; /* the same for the look-up in progress, or 0 */
+	bool app_is_removed;
+	char address[]; /* the digest of the application password follows its NUL */
 };
 
 static uint8_t key_secret[16];
@@ -48,29 +52,76 @@ uint64_t user_owner(const struct store_account *account)
 	return halves[0] ^ halves[1];
 }
 
-static bool user_matches(const struct connection *c, const struct connection_user *user)
+static void review_again(struct loop *loop)
 {
-	struct store_account account;
+	loop->is_valid = user_is_valid;
+	loop->review_due = true;
+}
+
+/* Fills *account, whose lsn is 0 if the store cannot answer. */
+static bool user_matches(const struct connection *c, const struct connection_user *user, struct store_account *account)
+{
 	struct mail_account find = { .call = { .nowait = true, .synced = true },
 				     .address = user->address,
-				     .account = &account };
+				     .account = account };
 
 	mail_account(c->loop->node->mail, &find);
 	/* Nothing announces a change on another node, so the question is repeated at the next tick. */
-	if (find.cached) {
-		c->loop->is_valid = user_is_valid;
-		c->loop->review_due = true;
-	}
+	if (find.cached)
+		review_again(c->loop);
 	/* A store that cannot answer is no reason to end every session. */
-	if (find.call.error)
+	if (find.call.error) {
+		account->lsn = 0;
 		return find.call.error != -ENOENT;
-	return !(account.flags & STORE_ACCOUNT_DISABLED) && !memcmp(&account.id, &user->account, sizeof(account.id)) &&
-	       user_key(account.hash, 0) == user->password;
+	}
+	return !(account->flags & STORE_ACCOUNT_DISABLED) &&
+	       !memcmp(&account->id, &user->account, sizeof(account->id)) &&
+	       user_key(account->hash, 0) == user->password;
 }
 
-bool user_is_valid(const struct connection *c)
+static void app_record_result(struct connection *c, int error)
 {
-	return user_matches(c, c->user);
+	struct connection_user *user = c->user;
+
+	/* The session has logged in anew. */
+	if (!user || !user->asked_lsn)
+		return;
+	if (!error)
+		user->app_lsn = user->asked_lsn;
+	user->app_is_removed = error == -ENOENT;
+	user->asked_lsn = 0;
+	review_again(c->loop);
+}
+
+static void app_reviewed(void *arg, int error)
+{
+	if (connection_drop(arg))
+		app_record_result(arg, error);
+}
+
+static void app_review(struct connection *c, const struct store_account *account)
+{
+	struct connection_user *user = c->user;
+	const char *digest = user->address + strlen(user->address) + 1;
+	const int ret = app_login_find(c->loop, &(struct app_login_request){ account, digest, false, app_reviewed, c });
+
+	user->asked_lsn = account->lsn;
+	if (ret == -EINPROGRESS)
+		connection_hold(c);
+	else
+		app_record_result(c, ret);
+}
+
+bool user_is_valid(struct connection *c)
+{
+	const struct connection_user *user = c->user;
+	struct store_account account;
+
+	if (user->app_is_removed || !user_matches(c, user, &account))
+		return false;
+	if (user->app_lsn && account.lsn && account.lsn != user->app_lsn && !user->asked_lsn)
+		app_review(c, &account);
+	return !user->app_is_removed;
 }
 
 /* Counting by protocol keeps idle IMAP sessions from using up submission. */
@@ -79,17 +130,22 @@ static bool user_count(struct connection *c, const char *address)
 	return admission_login(c, c->rules->sessions_per_user ? user_key(address, (uintptr_t)c->kind) : 0);
 }
 
-int user_attach(struct connection *c, const struct store_account *account)
+int user_attach(struct connection *c, const struct store_account *account, const char *app_digest)
 {
 	const size_t size = strlen(account->address) + 1;
-	struct connection_user *user = malloc(sizeof(*user) + size);
+	struct connection_user *user = malloc(sizeof(*user) + size + (app_digest ? APP_PASSWORD_DIGEST_SIZE : 0));
+	struct store_account current;
 	int ret = 0;
 
 	if (!user)
 		return -EAGAIN;
 	*user = (struct connection_user){ account->id, user_key(account->hash, 0) };
 	memcpy(user->address, account->address, size);
-	if (!user_matches(c, user))
+	if (app_digest) {
+		memcpy(user->address + size, app_digest, APP_PASSWORD_DIGEST_SIZE);
+		user->app_lsn = account->lsn;
+	}
+	if (!user_matches(c, user, &current))
 		ret = -EAGAIN;
 	else if (!user_count(c, user->address))
 		ret = -EUSERS;
@@ -99,5 +155,8 @@ int user_attach(struct connection *c, const struct store_account *account)
 	}
 	free(c->user);
 	c->user = user;
+	/* The review that followed a removal during this login did not see the session. */
+	if (app_digest && current.lsn != account->lsn)
+		review_again(c->loop);
 	return 0;
 }

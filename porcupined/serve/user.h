@@ -13,10 +13,10 @@ uint64_t user_key(const char *text, uint64_t number);
 uint64_t user_owner(const struct store_account *account);
 /*
  * Attaches the account whose password the client has proved. Returns 0; -EUSERS at the limit of sessions; -EAGAIN if
- * the account has changed since it was read, or memory is short.
+ * the account has changed since it was read, or memory is short. app_digest: of an application password, or NULL.
  */
-int user_attach(struct connection *c, const struct store_account *account);
-/* False once the account is removed or locked, or has another password. For loop_review(). */
-bool user_is_valid(const struct connection *c);
+int user_attach(struct connection *c, const struct store_account *account, const char *app_digest);
+/* False once the account is removed or locked, has another password, or has lost the session's. For loop_review(). */
+bool user_is_valid(struct connection *c);
 
 #endif

@@ -47,6 +47,7 @@ enum store_account_flag {
 	/* Comes with STORE_ACCOUNT_DISABLED, which every release obeys. The script does not run, and queued mail is held. */
 	STORE_ACCOUNT_SUSPENDED = 1 << 3,
 	STORE_ACCOUNT_SENDING_LIMIT = 1 << 4, /* has the property QUEUE_LIMIT_KEY */
+	STORE_ACCOUNT_APP_PASSWORDS = 1 << 5, /* has properties below APP_PASSWORD_KEY */
 };
 
 struct store_account {

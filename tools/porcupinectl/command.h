@@ -145,6 +145,11 @@ int list_show_held(json_t *answer, FILE *out);
 int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int limit_show(json_t *answer, FILE *out);
 
+/* app_password.c */
+int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int app_password_show_added(json_t *answer, FILE *out);
+int app_password_show_list(json_t *answer, FILE *out);
+
 /* grant.c */
 int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int grant_show(json_t *answer, FILE *out);
