@@ -140,6 +140,9 @@ static int target_begin(struct target *target)
 	/* An operator may have suspended the account since an interrupted restore. */
 	target->account.flags &= STORE_ACCOUNT_SUSPENDED;
 	target->account.flags |= saved->flags | STORE_ACCOUNT_DISABLED;
+	if (saved->flags & STORE_ACCOUNT_APP_PASSWORDS)
+		restore_note(target->restore, "%s has the backup's application passwords, also any removed since",
+			     saved->address);
 	if (!ret)
 		ret = target_put(target, STATE_PENDING, &edits);
 	while (!ret && next < target->saved->n_properties) {

@@ -108,6 +108,13 @@ struct listing {
 	json_t *rows;
 };
 
+static bool account_can_log_in(const struct store_account *account)
+{
+	if (account->flags & STORE_ACCOUNT_DISABLED)
+		return false;
+	return account->hash[0] || account->flags & STORE_ACCOUNT_APP_PASSWORDS;
+}
+
 static int list_one(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
 	const struct listing *l = arg;
@@ -119,13 +126,13 @@ static int list_one(const struct store_account *account, const struct store_usag
 		return 0;
 	admin_id_text(&account->id, id);
 	return json_array_append_new(
-		       l->rows, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "address",
-					  account->address, "id", id, "bucket", account->bucket, "quota",
-					  (json_int_t)account->quota, "messages", (json_int_t)usage->messages, "octets",
-					  (json_int_t)usage->octets, "created", (json_int_t)account->created, "login",
-					  account->hash[0] && !(account->flags & STORE_ACCOUNT_DISABLED), "suspended",
-					  (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
-					  (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0))
+		       l->rows,
+		       json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "address", account->address,
+				 "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
+				 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
+				 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
+				 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
+				 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0))
 		       ? -ENOMEM
 		       : 0;
 }

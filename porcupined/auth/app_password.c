@@ -55,9 +55,9 @@ bool app_password_parse(const void *value, size_t len, struct app_password *out)
 	char text[APP_PASSWORD_VALUE_SIZE] = "", *rest = text;
 	const char *digest, *created, *used;
 
-	if (!len || len >= sizeof(text))
+	if (!len)
 		return false;
-	memcpy(text, value, len);
+	memcpy(text, value, len < sizeof(text) ? len : sizeof(text) - 1);
 	digest = strsep(&rest, " ");
 	created = strsep(&rest, " ");
 	used = strsep(&rest, " ");

@@ -21,6 +21,8 @@ static int account_is_added(const struct store_account *account, const struct st
 {
 	if (!strcmp(account->address, QUEUE_ADDRESS))
 		return 0;
+	if (account->flags & STORE_ACCOUNT_APP_PASSWORDS)
+		return 1;
 	return strncmp(account->address, "postmaster@", strlen("postmaster@")) != 0 || *account->hash;
 }
 

@@ -19,7 +19,7 @@ struct guess_request {
 	struct in6_addr client;          /* from keel_networks_client() */
 	bool trusted;                    /* the client stands for many users: its limit applies to each account apart */
 	const char *user;
-	const char *hash; /* "" if no password is right */
+	const char *hash; /* another one starts the counts afresh */
 	const char *password;
 };
 

@@ -278,7 +278,8 @@ static int login_check(struct login *l, int error)
 		return login_defer(l, -EAGAIN);
 	l->found = !error;
 	request.user = l->found ? l->account.address : l->user;
-	request.hash = login_hash(l);
+	/* An application password that was refused during a suspension is right again afterwards. */
+	request.hash = l->found && l->account.flags & STORE_ACCOUNT_DISABLED ? "!" : login_hash(l);
 	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
 	ret = login_try(l);
 	return ret ? login_defer(l, ret) : 0;

@@ -8,6 +8,7 @@
 #include "porcupined/delivery/filter_limit.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/tally.h"
+#include "porcupined/serve/app_login.h"
 #include "porcupined/serve/incoming.h"
 #include "porcupined/serve/sending_alert.h"
 #include "tools/lib/keel/container.h"
@@ -192,18 +193,10 @@ static bool account_has_changed(const struct store_account *now, const struct st
 	return memcmp(&now->id, &login->id, sizeof(now->id)) != 0 || strcmp(now->hash, login->hash) != 0;
 }
 
-static bool account_check(struct sending *sending)
+static bool limit_check(struct sending *sending)
 {
 	struct incoming *in = sending->in;
-	const int error = sending->find.call.error;
 
-	/* A shard that cannot answer stops no mail, as it ends no session. */
-	if (error)
-		sending->account = in->submission->login.account;
-	if (error == -ENOENT || account_has_changed(&sending->account, &in->submission->login.account)) {
-		in->refusal = SMTP_REASON_REVOKED;
-		return false;
-	}
 	if (!sending->recipients)
 		return false;
 	if (!(sending->account.flags & STORE_ACCOUNT_SENDING_LIMIT))
@@ -219,6 +212,50 @@ static bool account_check(struct sending *sending)
 	if (mail_list(in->c->loop->node->mail, &sending->list) == MAIL_PENDING)
 		return true;
 	return sending_charge(sending);
+}
+
+static bool app_password_check(struct sending *sending, int error)
+{
+	if (error != -ENOENT)
+		return limit_check(sending);
+	sending->in->refusal = SMTP_REASON_REVOKED;
+	return false;
+}
+
+static void app_password_found(void *arg, int error)
+{
+	struct sending *sending = arg;
+
+	if (!app_password_check(sending, error))
+		incoming_resume(sending->in);
+}
+
+/* The review of sessions comes seconds after the removal of a password, in which a thief could send much. */
+static bool app_password_find(struct sending *sending)
+{
+	const struct login *login = &sending->in->submission->login;
+	const struct app_login_request request = { &sending->account, login->digest, false, app_password_found,
+						   sending };
+	int ret = 0;
+
+	if (login->is_app && sending->account.lsn != login->account.lsn)
+		ret = app_login_find(sending->in->c->loop, &request);
+	return ret == -EINPROGRESS || app_password_check(sending, ret);
+}
+
+static bool account_check(struct sending *sending)
+{
+	struct incoming *in = sending->in;
+	const int error = sending->find.call.error;
+
+	/* A shard that cannot answer stops no mail, as it ends no session. */
+	if (error)
+		sending->account = in->submission->login.account;
+	if (error == -ENOENT || account_has_changed(&sending->account, &in->submission->login.account)) {
+		in->refusal = SMTP_REASON_REVOKED;
+		return false;
+	}
+	return app_password_find(sending);
 }
 
 static void account_found(struct mail_call *call)
