@@ -38,5 +38,5 @@ $(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup 
 KEEL_CONTROL := $(K)/control.c $(K)/control_client.c $(K)/descriptor.c $(K)/buffer.c $(K)/cleanup.c
 $(eval $(call unit,keel_control_client,$(T)/control_client.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
 $(eval $(call unit,keel_control,$(T)/control.c $(KEEL_CONTROL),libevent libevent_pthreads jansson,))
-KEEL_SERVICE := $(K)/service.c $(patsubst %,$(K)/%.c,service_check service_timeout service_user preflight secret endpoint cleanup assert thread) $(K)/log.c $(K)/option.c $(KEEL_SETTING)
+KEEL_SERVICE := $(K)/service.c $(patsubst %,$(K)/%.c,disk service_check service_last_good service_timeout service_user preflight secret endpoint cleanup assert thread) $(K)/log.c $(K)/option.c $(KEEL_SETTING)
 $(eval $(call unit,keel_service,$(T)/service.c $(T)/tinyd.c $(KEEL_SERVICE),libevent libevent_pthreads libconfig libsystemd,))
