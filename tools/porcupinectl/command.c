@@ -243,8 +243,15 @@ static const struct command rows[] = {
 	    .details = "The mail is permanently lost, unless a backup has it: see 'porcupinectl restore --help'. "
 	               "'porcupinectl export' saves it first." },
 	  "user.remove", fill_address, restore_show_user_removed, true },
+	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
+	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), "
+	               "'default', or 0 or 'unlimited' for no limit.",
+	    .example = "porcupinectl quota set anna@example.org 2G" },
+	  "quota.set", fill_quota_set, NULL, true },
+
 	{ { "user passwd", "ADDRESS", "Set an account's password.",
 	    user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1,
+	    .heading = "Logging in and sending",
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
 	               "input. The account's sessions are closed. Its application passwords stay valid." },
 	  "user.passwd", fill_passwd, NULL, true },
@@ -278,11 +285,6 @@ static const struct command rows[] = {
 	  "user.grant", grant_fill, grant_show, true },
 	{ { "user revoke", "ADDRESS FROM...", "Remove granted sender addresses.", NULL, 0, 2, -1 },
 	  "user.revoke", grant_fill, grant_show, true },
-	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
-	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), "
-	               "'default', or 0 or 'unlimited' for no limit.",
-	    .example = "porcupinectl quota set anna@example.org 2G" },
-	  "quota.set", fill_quota_set, NULL, true },
 
 	{ { "domain add", "DOMAIN", "Add a local domain and its postmaster account.", NULL, 0, 1, 1,
 	    .heading = "Domains" },
