@@ -51,12 +51,12 @@ part_run() {
 	status_is 'settings refused: *the start failed' || fail "$(policyctl status)"
 	grep -q 'keep = 7' /var/lib/osnc/last-good.conf || fail 'settings that failed have replaced the good ones'
 
+	# A link is replaced in one step. If the key were missing for a moment, the daemon would generate another.
 	mv $key $key.aside
-	mkdir $key
+	ln -s /run $key
 	restart_with ''
 	status_is "cannot write the audit file: $key" || fail "$(policyctl status)"
-	rmdir $key
-	mv $key.aside $key
+	mv -T $key.aside $key
 	wait_for 200 eval '! status_is "audit file"' || fail 'the audit file is not opened again'
 	recorded event:audit_gap
 
