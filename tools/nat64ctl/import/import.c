@@ -25,15 +25,26 @@ int import_set_name(struct import *import, const char *name, struct keel_buffer 
 	return 0;
 }
 
+/* RFC 6052 2.2 */
+bool import_is_pool6_length(unsigned length)
+{
+	return length == 96 || (length >= 32 && length <= 64 && length % 8 == 0);
+}
+
 int import_set_pool6(struct import *import, const char *prefix, struct keel_buffer *error)
 {
 	char text[PREFIX_TEXT];
 	struct prefix6 parsed;
 	const int ret = prefix6_parse(prefix, &parsed, error);
 
-	if (!ret)
-		keel_buffer_printf(&import->settings, " pool6=%s", prefix6_show(&parsed.address, parsed.length, text));
-	return ret;
+	if (ret)
+		return ret;
+	if (!import_is_pool6_length(parsed.length)) {
+		keel_buffer_printf(error, "%s: the length must be 32, 40, 48, 56, 64 or 96", prefix);
+		return -EINVAL;
+	}
+	keel_buffer_printf(&import->settings, " pool6=%s", prefix6_show(&parsed.address, parsed.length, text));
+	return 0;
 }
 
 int import_add_eam(struct import *import, const char *v4, const char *v6, struct keel_buffer *error)

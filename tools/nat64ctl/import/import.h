@@ -16,6 +16,7 @@ struct import {
 	struct keel_buffer notes;      /* one line for each option without an exact equivalent */
 };
 
+bool import_is_pool6_length(unsigned length);
 /* Each returns 0, or -EINVAL with error. */
 int import_set_name(struct import *import, const char *name, struct keel_buffer *error);
 int import_set_pool6(struct import *import, const char *prefix, struct keel_buffer *error);

@@ -168,7 +168,7 @@ static bool jool_convert_prefix(struct import *import, const struct jool_global 
 		/* Jool translates private addresses within the well-known prefix too. */
 		if (!strcmp(shown, "64:ff9b::/96"))
 			keel_buffer_puts(&import->settings, " wkp-non-global=1");
-		return true;
+		return import_is_pool6_length(v6.length);
 	}
 	if (v4.length < 30 || v6.length < 128)
 		import_note(import, "%s %s: only the start of the prefix is used", global->name, text);
@@ -236,6 +236,7 @@ static int jool_convert_globals(struct import *import, json_t *globals, struct k
 	return 0;
 }
 
+/* pool4 is an array with the entries of each protocol. */
 static int jool_read_pool4(struct import *import, json_t *item, struct entries *pool4, struct keel_buffer *error)
 {
 	static const char *const known[] = { "protocol", "prefix", "port range", "mark", NULL };
@@ -255,7 +256,7 @@ static int jool_read_pool4(struct import *import, json_t *item, struct entries *
 	jool_note_rest(import, "pool4.", item, known);
 	/* ICMP identifier ranges often span all numbers, which must not widen the TCP and UDP ports. */
 	if (l4 != OSNC_NAT64_L4_ICMP)
-		return import_pool4_add(pool4, &entry.pool4);
+		return import_pool4_add(&pool4[l4], &entry.pool4);
 	import_note(import, "pool4 ICMP %s %s: ICMP uses the TCP and UDP entries", words[0], ports);
 	return 0;
 }
@@ -342,7 +343,7 @@ static int jool_convert(struct import *import, json_t *root, const char *file, c
 {
 	static const char *const known[] = { "instance", "framework", "global", "pool4", "bib", "eamt", NULL };
 	json_t *globals = jool_get(root, "global");
-	struct entries pool4 = { 0 }, bib = { 0 };
+	struct entries by_l4[OSNC_NAT64_L4_ICMP + 1] = { 0 }, pool4 = { 0 }, bib = { 0 };
 	int ret;
 
 	if (!jool_get(root, "instance") || (globals && !json_is_object(globals))) {
@@ -358,11 +359,15 @@ static int jool_convert(struct import *import, json_t *root, const char *file, c
 	jool_note_rest(import, "", root, known);
 	if (!import->stateful)
 		return jool_read_table(import, root, "eamt", jool_read_eam, NULL, error);
-	ret = jool_read_table(import, root, "pool4", jool_read_pool4, &pool4, error);
+	ret = jool_read_table(import, root, "pool4", jool_read_pool4, by_l4, error);
+	if (!ret)
+		ret = import_pool4_unite(import, &by_l4[OSNC_NAT64_L4_TCP], &by_l4[OSNC_NAT64_L4_UDP], &pool4);
 	if (!ret)
 		ret = jool_read_table(import, root, "bib", jool_read_bib, &bib, error);
 	if (!ret)
 		ret = import_pool4_print(import, &pool4, &bib, error);
+	for (size_t i = 0; i < KEEL_COUNT(by_l4); i++)
+		free(by_l4[i].entry);
 	free(pool4.entry);
 	free(bib.entry);
 	return ret;

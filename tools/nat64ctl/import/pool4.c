@@ -53,6 +53,47 @@ static const struct pool4_entry *import_pool4_find(const struct entries *pool4, 
 	return NULL;
 }
 
+static bool import_pool4_contains(const struct entries *pool4, const struct pool4_entry *entry)
+{
+	struct pool4_entry port = *entry;
+
+	for (;;) {
+		const struct pool4_entry *other;
+
+		port.last = port.first;
+		other = import_pool4_find(pool4, &port);
+		if (!other)
+			return false;
+		if (other->last >= entry->last)
+			return true;
+		port.first = other->last + 1;
+	}
+}
+
+int import_pool4_unite(struct import *import, const struct entries *tcp, const struct entries *udp,
+		       struct entries *pool4)
+{
+	const struct {
+		const char *name;
+		const struct entries *entries;
+	} protocols[] = { { "TCP", tcp }, { "UDP", udp } };
+	char prefix[PREFIX_TEXT];
+
+	for (size_t own = 0, other = 1; own < KEEL_COUNT(protocols); own++, other = 0) {
+		for (size_t i = 0; i < protocols[own].entries->count; i++) {
+			const struct pool4_entry *entry = &protocols[own].entries->entry[i].pool4;
+
+			if (!import_pool4_contains(protocols[other].entries, entry))
+				import_note(import, "pool4 %s %s %u-%u: serves %s as well", protocols[own].name,
+					    prefix4_show(&entry->prefix.address, entry->prefix.length, prefix),
+					    entry->first, entry->last, protocols[other].name);
+			if (import_pool4_add(pool4, entry))
+				return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
 /* Adds the ports of entry that no entry of pool4 has. Those have no longer prefixes. */
 static int import_pool4_add_rest(struct import *import, struct entries *pool4, const struct pool4_entry *entry)
 {
