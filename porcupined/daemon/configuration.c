@@ -36,10 +36,11 @@ static void changes_log(const struct node_configuration *old, const struct node_
 		const bool stored = json_object_get(new->stored, name);
 		const bool was_stored = old && json_object_get(old->stored, name);
 		const bool changed = !old || !json_equal(value, json_object_get(old->active, name));
+		const char *shown = node_configuration_is_secret(name) ? "(hidden)" : json_string_value(value);
 
 		if (changed && (stored || was_stored))
-			keel_log(KEEL_LOG_NOTICE, "setting applied", "name", name, "value", json_string_value(value),
-				 "source", stored ? "cluster" : "file", NULL);
+			keel_log(KEEL_LOG_NOTICE, "setting applied", "name", name, "value", shown, "source",
+				 stored ? "cluster" : "file", NULL);
 		if (json_object_get(new->waiting, name) && (stored || was_stored))
 			keel_log(KEEL_LOG_WARNING, "setting takes effect at the next start", "name", name, NULL);
 	}

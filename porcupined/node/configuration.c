@@ -22,6 +22,14 @@ const struct keel_setting *node_configuration_row(const char *name, struct keel_
 	return NULL;
 }
 
+bool node_configuration_is_secret(const char *name)
+{
+	for (size_t i = 0; i < node_settings_table.n; i++)
+		if (!strcmp(name, node_settings_table.rows[i].name))
+			return node_settings_table.rows[i].flags & NODE_SETTING_SECRET;
+	return false;
+}
+
 /* A bracket may also enclose an IPv6 address, or part of a mailbox's name. */
 static bool list_has_file_syntax(const char *text)
 {

@@ -23,6 +23,8 @@ struct node_configuration {
 
 /* Returns NULL with the cause in 'error', unless it is a setting of the cluster. */
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error);
+/* Whether the value must not be shown. */
+bool node_configuration_is_secret(const char *name);
 /*
  * Checks a value independently of any machine, and appends its usual spelling to 'canonical'. Returns 0, or -errno with
  * the cause in 'error'.

@@ -92,6 +92,7 @@ enum {
 	NODE_SETTING_CLUSTER = 1, /* cluster set stores it for all nodes; its check must not involve another setting */
 	NODE_SETTING_ALIKE = 2,   /* cluster status warns if nodes differ */
 	NODE_SETTING_LIVE = 4,    /* a stored value applies at once, although a change of the file needs a restart */
+	NODE_SETTING_SECRET = 8,  /* no listing, answer or log line shows the value; never with NODE_SETTING_ALIKE */
 };
 
 extern const struct keel_settings node_settings_table;

@@ -194,6 +194,7 @@ static const struct command rows[] = {
 	    .details = "The value overrides the settings file of every node, also of nodes that return or join later. "
 	               "It applies at once, unless the command names nodes to restart. A list is written as A,B. "
 	               "The command also works on a node that is not in a cluster.\n\n"
+	               "If VALUE is -, a secret is read from the terminal or from standard input.\n\n"
 	               "A lower cluster.replicas deletes copies of the mail.",
 	    .example = "porcupinectl cluster set quota.default 5G" },
 	  "cluster.set", settings_fill, settings_show_change, false },

@@ -132,7 +132,8 @@ static unsigned long replicas_survey(struct node *node, const char *name)
 static int change_run(struct node *node, const char *name, const char *value, json_t **result,
 		      struct keel_buffer *error)
 {
-	json_auto_t *answer = json_pack("{s:s, s:s?}", "name", name, "value", value);
+	const char *shown = node_configuration_is_secret(name) ? NULL : value;
+	json_auto_t *answer = json_pack("{s:s, s:s?}", "name", name, "value", shown);
 	const unsigned long before = replicas_survey(node, name);
 	const int err = answer ? settings_store(node, name, value, answer, error) : -ENOMEM;
 	unsigned long after;
@@ -243,6 +244,8 @@ static void setting_skip(const char *name, const char *value, struct keel_buffer
 		keel_buffer_printf(notes,
 				   "%s is not restored, because the site has accounts (see porcupinectl route add)\n",
 				   name);
+	else if (node_configuration_is_secret(name))
+		keel_buffer_printf(notes, "the setting %s is not restored, because the site has accounts\n", name);
 	else if (strcmp(name, NODE_PASSWORD_NAME) != 0)
 		keel_buffer_printf(notes,
 				   "the setting %s is not restored, because the site has accounts; the backup has "
@@ -283,6 +286,8 @@ static json_t *setting_describe(json_t *report, const char *name)
 	json_t *active = json_object_get(json_object_get(report, "active"), name);
 	const bool ignored = json_object_get(json_object_get(report, "ignored"), name);
 
+	if (node_configuration_is_secret(name) && json_string_length(active))
+		active = NULL;
 	return json_pack("{s:s, s:O?, s:O?, s:s}", "name", name, "value", active, "stored", active ? stored : NULL,
 			 "source", stored && !ignored ? "cluster" : "file");
 }
