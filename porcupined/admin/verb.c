@@ -9,6 +9,7 @@
 
 #include "porcupined/admin/list.h"
 #include "porcupined/auth/address.h"
+#include "porcupined/mail/share/share.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -51,6 +52,12 @@ const struct admin_verb admin_verbs[] = {
 	  "create all aliases or none: aliases (each with line, address, targets), domain, force" },
 	{ "alias.list", admin_alias_list, false, false, "list aliases: optional domain" },
 	{ "alias.remove", admin_alias_remove, false, false, "remove an alias: address" },
+	{ "share.add", admin_share_add, false, false,
+	  "share a whole account with a user or group: address, user; optional read_only, send_as" },
+	{ "share.list", admin_share_list, false, false,
+	  "list the shares that an account gives and receives: address; optional user" },
+	{ "share.remove", admin_share_remove, false, false,
+	  "remove an account's shares with a user or group: address, user" },
 	{ "list.create", admin_list_create, false, false,
 	  "create a mailing list: address; optional owners, description, post, subscribe, from, rate" },
 	{ "list.set", admin_list_set, false, false,
@@ -229,8 +236,14 @@ int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, s
 {
 	int ret;
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		edits[i].mailboxes = admin->mailboxes;
+		if (edits[i].kind != MAIL_EDIT_ALIAS_REMOVE)
+			continue;
+		ret = shares_forget_group(admin->mail, edits[i].account.address);
+		if (ret)
+			return admin_change_failed(admin, ret, "cannot remove the shares of the alias", error);
+	}
 	ret = admin_submit(admin->mail,
 			   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n });
 	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;

@@ -7,11 +7,10 @@
 
 #include "porcupined/admin/admin.h"
 
-#define ADMIN_RUN(name)                                                                                                           \
-	int name(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+#define ADMIN_RUN(name) int name(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 
-#define ADMIN_INCOMPLETE                                                                                               \
-	"segments of the store are missing (porcupinectl scrub lists them); put them back, restore a backup or run "   \
+#define ADMIN_INCOMPLETE \
+	"segments of the store are missing (porcupinectl scrub lists them); put them back, restore a backup or run " \
 	"porcupinectl accept-loss"
 
 /* Verbs look first and change then: one at a time. */
@@ -75,6 +74,9 @@ ADMIN_RUN(admin_alias_add);
 ADMIN_RUN(admin_alias_import);
 ADMIN_RUN(admin_alias_list);
 ADMIN_RUN(admin_alias_remove);
+ADMIN_RUN(admin_share_add);
+ADMIN_RUN(admin_share_list);
+ADMIN_RUN(admin_share_remove);
 ADMIN_RUN(admin_script_put);
 ADMIN_RUN(admin_script_get);
 ADMIN_RUN(admin_script_list);

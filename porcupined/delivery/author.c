@@ -2,14 +2,19 @@
 #include "porcupined/delivery/author.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define TIMEOUT_MS 20000
+
+struct author_search {
+	const char *address;
+	bool granted;
+};
 
 static int grants_search(const struct store_property *property, void *arg)
 {
@@ -29,32 +34,27 @@ static int grants_search(const struct store_property *property, void *arg)
 	return 0;
 }
 
-enum mail_outcome author_search_start(struct author_search *search, struct mail *mail,
-				      const struct store_account *account, const char *address)
+int author_is_granted(struct mail *mail, const struct store_account *account, const char *address)
 {
-	search->list = (struct mail_list){ .call = search->list.call,
-					   .kind = MAIL_LIST_PROPERTY,
-					   .account = account,
-					   .key = QUEUE_GRANTS_KEY,
-					   .each_property = grants_search,
-					   .arg = search };
-	search->granted = false;
-	snprintf(search->address, sizeof(search->address), "%s", address);
-	return mail_list(mail, &search->list);
-}
+	struct author_search search = { address };
+	struct mail_list list = { .call.timeout_ms = TIMEOUT_MS,
+				  .kind = MAIL_LIST_PROPERTY,
+				  .account = account,
+				  .key = QUEUE_GRANTS_KEY,
+				  .each_property = grants_search,
+				  .arg = &search };
 
-int author_search_result(const struct author_search *search)
-{
-	const int error = search->list.call.error;
-
-	return error && error != -ENOENT ? error : search->granted;
+	if (mail_list(mail, &list) != MAIL_DONE && list.call.error != -ENOENT)
+		return list.call.error;
+	if (search.granted)
+		return 1;
+	return share_may_send_as(mail, account, address);
 }
 
 int author_verify(struct mail *mail, const struct store_account *account, const char *local, const char *domain)
 {
 	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
 	struct mail_resolve found = { .call.timeout_ms = TIMEOUT_MS, .local_part = local, .targets = &targets };
-	struct author_search search = { .list.call.timeout_ms = TIMEOUT_MS };
 	const int ret = address_lookup_key(local, domain, found.address);
 
 	if (ret || !*found.address)
@@ -65,6 +65,5 @@ int author_verify(struct mail *mail, const struct store_account *account, const 
 		return 1;
 	if (found.call.error && found.call.error != -E2BIG)
 		return found.call.error;
-	author_search_start(&search, mail, account, found.address);
-	return author_search_result(&search);
+	return author_is_granted(mail, account, found.address);
 }

@@ -7,12 +7,6 @@
 
 #include "porcupined/mail/mail.h"
 
-struct author_search {
-	struct mail_list list;
-	char address[STORE_ADDRESS_MAX];
-	bool granted;
-};
-
 /* Whether the account receives the mail of an address that has been looked up, with its targets. */
 static inline bool author_is_recipient(const struct store_account *account, const struct mail_resolve *found)
 {
@@ -29,11 +23,8 @@ static inline bool author_is_recipient(const struct store_account *account, cons
 	return false;
 }
 
-/* Looks for a canonical address among the account's grants. The caller has set search->list.call. */
-enum mail_outcome author_search_start(struct author_search *search, struct mail *mail,
-				      const struct store_account *account, const char *address);
-/* After the call has ended. Returns 1, 0 or -errno. */
-int author_search_result(const struct author_search *search);
+/* Whether a grant or a share gives the account a canonical address. Blocks. Returns 1, 0 or -errno. */
+int author_is_granted(struct mail *mail, const struct store_account *account, const char *address);
 /* Applies both rules. Blocks. Returns 1, 0 or -errno. */
 int author_verify(struct mail *mail, const struct store_account *account, const char *local, const char *domain);
 

@@ -320,6 +320,8 @@ struct mail_submit {
 	size_t n_edits;
 	bool skips_lease; /* other nodes may answer from the previous directory for up to MAIL_LEASE_MS */
 
+	bool skips_arrival; /* a command that delivers to other shards does not wait for its hand-overs */
+
 	uint16_t source; /* bucket */
 	bool defers;     /* MAIL_HANDOVER only lets later hand-overs pass these; see store_txn_handover_defer() */
 

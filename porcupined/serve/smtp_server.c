@@ -16,6 +16,7 @@
 #include "porcupined/delivery/recipient.h"
 #include "porcupined/serve/smtp_trace.h"
 #include "porcupined/serve/submission.h"
+#include "porcupined/serve/user.h"
 #include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -104,50 +105,66 @@ static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 
 /* ---- senders and recipients ---------------------------------------------------------------------------- */
 
-static void grant_answer(struct smtp_server *s, struct keel_buffer *out)
-{
-	const int ret = author_search_result(&s->submission->search);
+/* The search for a sender among the login's grants and shares, which may ask several shards. */
+struct grant_job {
+	struct keel_worker_job job;
+	struct smtp_server *server;
+	char address[STORE_ADDRESS_MAX];
+	int result;
+};
 
-	if (ret < 0)
-		smtp_session_mail(s->session, SMTP_REASON_STORAGE, out);
-	else
-		smtp_session_mail(s->session, ret ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS, out);
+static void grant_run(struct keel_worker_job *job)
+{
+	struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
+	const struct smtp_server *s = grant->server;
+
+	grant->result = author_is_granted(s->c.loop->node->mail, &s->submission->login.account, grant->address);
 }
 
-static void grant_done(struct mail_call *call)
+static void grant_done(struct keel_worker_job *job)
 {
-	struct smtp_server *s = KEEL_CONTAINER_OF(call, struct submission, search.list.call)->server;
+	KEEL_AUTO_FREE struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
+	struct smtp_server *s = grant->server;
+	enum smtp_reason reason = grant->result ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
 
-	grant_answer(s, connection_answer(&s->c));
+	if (grant->result < 0)
+		reason = SMTP_REASON_STORAGE;
+	smtp_session_mail(s->session, reason, connection_answer(&s->c));
 	server_resume(s);
 }
 
-/* Frees the look-up. True: the account's grants decide, and the answer will come. */
+static bool grant_start(struct smtp_server *s, const char address[STORE_ADDRESS_MAX])
+{
+	struct keel_worker_pool *workers = s->c.loop->node->workers;
+	/* At a shutdown the workers end before the last callbacks run. */
+	struct grant_job *grant = workers ? calloc(1, sizeof(*grant)) : NULL;
+
+	if (!grant)
+		return false;
+	grant->job = (struct keel_worker_job){ .run = grant_run,
+					       .done = grant_done,
+					       .back = s->c.loop->box,
+					       .owner = user_owner(&s->submission->login.account) };
+	grant->server = s;
+	memcpy(grant->address, address, sizeof(grant->address));
+	keel_worker_submit(workers, KEEL_WORKER_QUICK, &grant->job);
+	return true;
+}
+
+/* Frees the look-up. True: the account's grants and shares decide, and the answer will come. */
 static bool sender_check(struct smtp_server *s, struct lookup *lookup, enum smtp_reason *reason)
 {
-	struct submission *submission = s->submission;
-	struct author_search *search = &submission->search;
 	bool pending = false;
 
 	*reason = SMTP_REASON_STORAGE;
 	if (lookup)
-		*reason = submission_sender(submission, smtp_session_sender(s->session), &lookup->found.resolve);
+		*reason = submission_sender(s->submission, smtp_session_sender(s->session), &lookup->found.resolve);
 	if (*reason == SMTP_REASON_NOT_YOUR_ADDRESS) {
-		submission->server = s;
-		search->list.call = (struct mail_call){ .box = s->c.loop->box, .done = grant_done };
-		pending = author_search_start(search, lookup->found.mail, &submission->login.account,
-					      lookup->found.resolve.address) == MAIL_PENDING;
+		pending = grant_start(s, lookup->found.resolve.address);
+		*reason = SMTP_REASON_STORAGE;
 	}
 	lookup_free(lookup);
 	return pending;
-}
-
-static void sender_answer(struct smtp_server *s, enum smtp_reason reason, struct keel_buffer *out)
-{
-	if (reason == SMTP_REASON_NOT_YOUR_ADDRESS)
-		grant_answer(s, out);
-	else
-		smtp_session_mail(s->session, reason, out);
 }
 
 static void sender_done(struct mail_call *call)
@@ -158,7 +175,7 @@ static void sender_done(struct mail_call *call)
 
 	if (sender_check(s, lookup, &reason))
 		return;
-	sender_answer(s, reason, connection_answer(&s->c));
+	smtp_session_mail(s->session, reason, connection_answer(&s->c));
 	server_resume(s);
 }
 
@@ -174,7 +191,7 @@ static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
 	if (pending)
 		connection_hold(&s->c);
 	else
-		sender_answer(s, reason, out);
+		smtp_session_mail(s->session, reason, out);
 	return pending;
 }
 

@@ -13,13 +13,11 @@
 struct rules;
 
 struct submission {
-	struct login login;          /* of who has logged in, or tries to */
-	struct keel_buffer header;   /* of the message, until it is whole */
-	bool headed;                 /* it has been written */
-	bool logged_in;              /* at the start of the message */
-	bool trusted_author;         /* without a login: any From address is signed */
-	struct author_search search; /* for the envelope's sender */
-	void *server;                /* that waits for the search */
+	struct login login;        /* of who has logged in, or tries to */
+	struct keel_buffer header; /* of the message, until it is whole */
+	bool headed;               /* it has been written */
+	bool logged_in;            /* at the start of the message */
+	bool trusted_author;       /* without a login: any From address is signed */
 };
 
 struct submission *submission_new(void);

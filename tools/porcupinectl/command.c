@@ -4,12 +4,16 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define AT(field) offsetof(struct given, field)
-#define ROW_PASSWORD                                                                                                              \
-	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",                                                       \
-	  "Read the password from FILE; - is stdin." },                                                                \
-	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
-	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
-	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
+#define ROW_PASSWORD \
+	{ \
+		"password-file",   0,      KEEL_OPTION_STRING, \
+		AT(password_file), "FILE", "Read the password from FILE; - is stdin." \
+	}, \
+		{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." }, \
+		{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." }, \
+	{ \
+		"no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." \
+	}
 
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
@@ -31,6 +35,10 @@ static const struct keel_option force_rows[] = {
 static const struct keel_option alias_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect an account's mail." },
 	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for names without a domain." },
+};
+static const struct keel_option share_add_rows[] = {
+	{ "read-only", 0, KEEL_OPTION_FLAG, AT(read_only), NULL, "Allow only reading; flags do not change." },
+	{ "send-as", 0, KEEL_OPTION_FLAG, AT(send_as), NULL, "Also allow sending as OWNER." },
 };
 static const struct keel_option script_rows[] = {
 	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also activate the script." },
@@ -114,9 +122,11 @@ static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the nodes that are down." },
 	{ "discard", 0, KEEL_OPTION_FLAG, AT(discard), NULL, "Give up the shards without a surviving replica." },
 };
-#define ROW_TRANSFER                                                                                                   \
-	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },         \
-	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." }
+#define ROW_TRANSFER \
+	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." }, \
+	{ \
+		"mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." \
+	}
 static const struct keel_option transfer_rows[] = { ROW_TRANSFER };
 static const struct keel_option import_rows[] = {
 	ROW_TRANSFER,
@@ -320,6 +330,22 @@ static const struct command rows[] = {
 	  "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
 	  "alias.remove", fill_address, show_removed, true },
+
+	{ { "share add", "OWNER USER", "Give a user or a group access to an account.",
+	    share_add_rows, KEEL_COUNT(share_add_rows), 2, 2,
+	    .heading = "Shared mailboxes",
+	    .details = "USER is an account, or an alias that stands for the accounts that receive its mail. The share "
+	               "covers all mailboxes of OWNER, also later ones. A repeated command sets its options anew.",
+	    .example = "porcupinectl share add --send-as support@example.org helpdesk@example.org" },
+	  "share.add", share_fill, share_show, false },
+	{ { "share list", "OWNER [USER]", "List the shares that an account gives and has.", NULL, 0, 1, 2,
+	    .details = "With USER, the command lists the shares of OWNER that apply to USER, also through groups. "
+	               "The mailbox * is the whole account. The access to a single mailbox is in the letters of "
+	               "RFC 4314." },
+	  "share.list", share_fill, share_show, true },
+	{ { "share remove", "OWNER USER", "End a user's or group's access to an account.", NULL, 0, 2, 2,
+	    .details = "The rights of USER on single mailboxes of OWNER end too, also in open sessions." },
+	  "share.remove", share_fill, share_show_removed, true },
 
 	{ { "sieve put", "ADDRESS NAME [FILE]", "Validate and store a Sieve script.",
 	    script_rows, KEEL_COUNT(script_rows), 2, 3,

@@ -37,6 +37,7 @@ struct given {
 	bool verify;
 	bool activate;
 	bool rotate, ed25519, status;
+	bool read_only, send_as;
 	const char *key_file, *selector, *retire;
 	const char *format;
 	const char *mailbox;
@@ -149,6 +150,11 @@ int limit_show(json_t *answer, FILE *out);
 int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int app_password_show_added(json_t *answer, FILE *out);
 int app_password_show_list(json_t *answer, FILE *out);
+
+/* share.c */
+int share_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int share_show(json_t *answer, FILE *out);
+int share_show_removed(json_t *answer, FILE *out);
 
 /* grant.c */
 int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

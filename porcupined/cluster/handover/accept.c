@@ -245,7 +245,7 @@ static void accept_poll(struct accept *accept)
 static bool accept_continues(const struct accept *accept)
 {
 	if (!accept->submit.call.error)
-		return accept->plan.handovers;
+		return accept->plan.handovers && !accept->request->skips_arrival;
 	return accept->submit.call.error == -EREMOTE && (!accept->request->body || accept->request->body->spool) &&
 	       mail_now() < accept->replan_until;
 }

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Changing an owner's shares, in an order that keeps the index a superset of them at any failure. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/mail/share/state.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ATTEMPTS_MAX 16
+
+static uint32_t change_apply(const struct share_change *change)
+{
+	if (change->how == STORE_ADD)
+		return change->before | change->rights;
+	if (change->how == STORE_TAKE)
+		return change->before & ~change->rights;
+	return change->rights;
+}
+
+/* Replaces the share that has share->lsn, or adds one if that is 0. -ESTALE: another change came first. */
+static int share_store(struct mail *mail, const struct store_account *owner, const struct share *share)
+{
+	char key[STORE_PROPERTY_KEY_MAX], value[SHARE_VALUE_SIZE];
+	const struct store_property_edit edit = { { key, value, share_value_format(share, value), .lsn = share->lsn },
+						  share->lsn ? STORE_IF_SAME : STORE_IF_ABSENT,
+						  .remove = !share->rights };
+	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = &edit, .n_properties = 1 };
+
+	share_key_format(share, key);
+	mail_submit(mail, &update);
+	return update.call.error == -EEXIST ? -ESTALE : update.call.error;
+}
+
+static int change_try(struct mail *mail, const struct store_account *owner, struct share_change *change)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	struct share share = { change->party, change->mailbox };
+	int ret = shares_read(mail, owner, SHARE_KEY, &shares);
+	size_t n;
+	const struct share *rows = shares_get(&shares, &n);
+
+	if (ret)
+		return ret;
+	change->before = 0;
+	for (size_t i = 0; i < n; i++) {
+		if (!share_party_equals(&rows[i].party, &share.party) ||
+		    memcmp(&rows[i].mailbox, &share.mailbox, sizeof(share.mailbox)) != 0)
+			continue;
+		change->before = rows[i].rights;
+		share.lsn = rows[i].lsn;
+	}
+	change->after = share.rights = change_apply(change);
+	if (change->after == change->before)
+		return 0;
+	if (share.lsn)
+		return share_store(mail, owner, &share);
+	if (n >= SHARES_MAX)
+		return -EMLINK;
+	/* Without its row, a share would be invisible, and would outlive its group. */
+	ret = share_index_add(mail, owner, &share.party);
+	if (ret)
+		return ret == -ETIMEDOUT ? -EAGAIN : ret;
+	return share_store(mail, owner, &share);
+}
+
+int share_change(struct mail *mail, const struct store_account *owner, struct share_change *change)
+{
+	int ret = -ESTALE;
+
+	if (!change->party.group && !memcmp(&change->party.id, &owner->id, sizeof(owner->id)))
+		return -EINVAL;
+	if (change->rights & SHARE_SEND_AS && !store_id_is_zero(&change->mailbox))
+		return -EINVAL;
+	for (unsigned attempt = 0; ret == -ESTALE && attempt < ATTEMPTS_MAX; attempt++)
+		ret = change_try(mail, owner, change);
+	if (ret)
+		return ret == -ESTALE ? -EAGAIN : ret;
+	/* The removal of the party's last other share may have taken the row meanwhile; see share_index_trim(). */
+	if (change->after)
+		return share_index_add(mail, owner, &change->party) ? -ETIMEDOUT : 0;
+	/* A row that stays is harmless. */
+	share_index_trim(mail, owner, &change->party);
+	return 0;
+}
+
+int shares_inherit(struct mail *mail, const struct store_account *owner, const struct store_id *parent,
+		   const struct store_id *child)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	int ret = shares_load_mailbox(mail, owner, parent, &shares);
+	size_t n;
+	const struct share *rows = shares_get(&shares, &n);
+
+	for (size_t i = 0; !ret && i < n; i++) {
+		struct share_change change = { rows[i].party, *child, STORE_REPLACE, rows[i].rights };
+
+		ret = share_change(mail, owner, &change);
+	}
+	return ret;
+}
+
+/* Removes the shares in one command. */
+static int shares_remove(struct mail *mail, const struct store_account *owner, const struct share *rows, size_t n)
+{
+	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(n + 1, sizeof(*edits));
+	KEEL_AUTO_FREE char *keys = calloc(n + 1, STORE_PROPERTY_KEY_MAX);
+	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = edits, .n_properties = n };
+
+	if (!edits || !keys)
+		return -ENOMEM;
+	if (!n)
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		char *key = keys + i * STORE_PROPERTY_KEY_MAX;
+
+		share_key_format(&rows[i], key);
+		edits[i] = (struct store_property_edit){ { key }, .remove = true };
+	}
+	mail_submit(mail, &update);
+	return update.call.error;
+}
+
+int shares_remove_party(struct mail *mail, const struct store_account *owner, const struct share_party *party,
+			size_t *removed)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	int ret = shares_read(mail, owner, SHARE_KEY, &shares);
+	size_t n;
+	struct share *rows = shares_get(&shares, &n);
+
+	*removed = 0;
+	for (size_t i = 0; i < n; i++)
+		if (share_party_equals(&rows[i].party, party))
+			rows[(*removed)++] = rows[i];
+	if (!ret)
+		ret = shares_remove(mail, owner, rows, *removed);
+	if (!ret)
+		share_index_trim(mail, owner, party);
+	return ret;
+}
+
+int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	char prefix[STORE_PROPERTY_KEY_MAX];
+	const struct share *rows;
+	size_t n;
+	int ret;
+
+	share_key_begin(mailbox, prefix);
+	ret = shares_read(mail, owner, prefix, &shares);
+	rows = shares_get(&shares, &n);
+	if (!ret)
+		ret = shares_remove(mail, owner, rows, n);
+	for (size_t i = 0; !ret && i < n; i++)
+		share_index_trim(mail, owner, &rows[i].party);
+	return ret;
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The index from a user or a group to the owners that share something with it. A user's rows are properties of the user.
+ * A group has no account, so its rows are in the queue's. A row grants nothing, and may outlive its shares.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/share/state.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define REF_LEN (ACCOUNT_REF_SIZE - 1)
+
+_Static_assert(sizeof(SHARE_INDEX_KEY) + ACCOUNT_REF_SIZE + STORE_ADDRESS_MAX <= STORE_PROPERTY_KEY_MAX, "a key fits");
+
+struct row {
+	struct share_party owner;
+	char group[STORE_ADDRESS_MAX]; /* "" in a user's row */
+	uint64_t lsn;
+};
+
+static int site_find(struct mail *mail, struct store_account *out)
+{
+	struct mail_account request = { .address = QUEUE_ADDRESS, .account = out };
+
+	mail_account(mail, &request);
+	return share_read_error(&request.call);
+}
+
+/* Finds the account that has the party's rows. */
+static int home_find(struct mail *mail, const struct share_party *party, struct store_account *out)
+{
+	if (party->group)
+		return site_find(mail, out);
+	*out = (struct store_account){ .id = party->id, .bucket = party->bucket };
+	return 0;
+}
+
+static void row_key_format(const struct store_account *owner, const struct share_party *party,
+			   char out[STORE_PROPERTY_KEY_MAX])
+{
+	char ref[ACCOUNT_REF_SIZE];
+
+	account_ref_format(owner, ref);
+	snprintf(out, STORE_PROPERTY_KEY_MAX, SHARE_INDEX_KEY "%s/%s", ref, party->group ? party->address : "");
+}
+
+static int rows_take(const struct store_property *property, void *rows)
+{
+	const char *key = property->key + strlen(SHARE_INDEX_KEY);
+	struct row row = { .lsn = property->lsn };
+	char ref[ACCOUNT_REF_SIZE] = "";
+	struct store_account owner = { 0 };
+
+	if (strlen(key) <= REF_LEN || !property->len || property->len >= sizeof(owner.address))
+		return 0;
+	memcpy(ref, key, REF_LEN);
+	if (!account_ref_parse(ref, &owner))
+		return 0;
+	memcpy(owner.address, property->value, property->len);
+	row.owner = share_party_of(&owner);
+	snprintf(row.group, sizeof(row.group), "%s", key + REF_LEN + 1);
+	return keel_buffer_append(rows, &row, sizeof(row));
+}
+
+/* Appends the rows that the key selects. */
+static int rows_read(struct mail *mail, const struct store_account *home, enum mail_list_kind kind, const char *key,
+		     struct keel_buffer *rows)
+{
+	struct mail_list list = { .kind = kind, .account = home, .key = key, .each_property = rows_take, .arg = rows };
+
+	mail_list(mail, &list);
+	return share_list_error(&list);
+}
+
+static int rows_read_groups(struct mail *mail, struct keel_buffer *rows)
+{
+	struct store_account site;
+	const int ret = site_find(mail, &site);
+
+	if (ret == -ENOENT) /* no node has run on this store yet */
+		return 0;
+	return ret ? ret : rows_read(mail, &site, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, rows);
+}
+
+static int row_edit(struct mail *mail, const struct store_account *home, const struct store_property_edit *edit)
+{
+	struct mail_submit update = { .command = MAIL_UPDATE, .account = home, .properties = edit, .n_properties = 1 };
+
+	mail_submit(mail, &update);
+	return update.call.error;
+}
+
+int share_index_add(struct mail *mail, const struct store_account *owner, const struct share_party *party)
+{
+	char key[STORE_PROPERTY_KEY_MAX];
+	const struct store_property_edit edit = { { key, owner->address, strlen(owner->address) } };
+	struct store_account home;
+	const int ret = home_find(mail, party, &home);
+
+	if (ret)
+		return ret;
+	row_key_format(owner, party, key);
+	return row_edit(mail, &home, &edit);
+}
+
+int share_index_trim(struct mail *mail, const struct store_account *owner, const struct share_party *party)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rows = { 0 };
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	char key[STORE_PROPERTY_KEY_MAX];
+	struct store_property_edit edit = { { key }, STORE_IF_SAME, .remove = true };
+	const struct share *left;
+	struct store_account home;
+	int ret = home_find(mail, party, &home);
+	size_t n;
+
+	row_key_format(owner, party, key);
+	/* The row is read first: a share that is added after the check rewrites it, which fails the removal. */
+	if (!ret)
+		ret = rows_read(mail, &home, MAIL_LIST_PROPERTY, key, &rows);
+	if (ret || !rows.len)
+		return ret;
+	ret = shares_read(mail, owner, SHARE_KEY, &shares);
+	if (ret)
+		return ret;
+	left = shares_get(&shares, &n);
+	for (size_t i = 0; i < n; i++)
+		if (share_party_equals(&left[i].party, party))
+			return 0;
+	edit.property.lsn = ((const struct row *)(const void *)rows.data)->lsn;
+	ret = row_edit(mail, &home, &edit);
+	return ret == -ESTALE ? 0 : ret;
+}
+
+static int owners_add(struct mail *mail, const struct share_party *owner, struct keel_buffer *accounts)
+{
+	const struct store_account *known = (const void *)accounts->data;
+	struct store_account account;
+	int ret;
+
+	for (size_t i = 0; i < accounts->len / sizeof(*known); i++)
+		if (!memcmp(&known[i].id, &owner->id, sizeof(owner->id)))
+			return 0;
+	ret = share_party_account(mail, owner, &account);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return keel_buffer_append(accounts, &account, sizeof(account));
+}
+
+static int account_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct store_account *)a)->address, ((const struct store_account *)b)->address);
+}
+
+int share_owners_list(struct mail *mail, const struct store_account *user, struct keel_buffer *accounts)
+{
+	KEEL_CLEANUP(share_groups_exit) struct share_groups groups = { mail, user };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	int ret = rows_read(mail, user, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, &found);
+	const struct row *rows;
+
+	if (!ret)
+		ret = rows_read_groups(mail, &found);
+	rows = (const void *)found.data;
+	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++) {
+		int applies = 1;
+
+		if (!memcmp(&rows[i].owner.id, &user->id, sizeof(user->id)))
+			continue;
+		if (*rows[i].group)
+			applies = share_groups_has(&groups, rows[i].group);
+		if (applies < 0)
+			return applies;
+		if (applies)
+			ret = owners_add(mail, &rows[i].owner, accounts);
+	}
+	if (!ret && accounts->len)
+		qsort(accounts->data, accounts->len / sizeof(*user), sizeof(*user), account_compare);
+	return ret;
+}
+
+int shares_forget_group(struct mail *mail, const char *address)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	struct share_party group = { .group = true };
+	int ret = rows_read_groups(mail, &found);
+	const struct row *rows = (const void *)found.data;
+
+	snprintf(group.address, sizeof(group.address), "%s", address);
+	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++) {
+		const struct store_account owner = { .id = rows[i].owner.id, .bucket = rows[i].owner.bucket };
+		size_t removed;
+
+		if (!strcmp(rows[i].group, address))
+			ret = shares_remove_party(mail, &owner, &group, &removed);
+	}
+	return ret;
+}

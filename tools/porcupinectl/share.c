@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Requests and output of the commands share add, share list and share remove. */
+#include <string.h>
+
+#include "tools/porcupinectl/command.h"
+
+int share_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = n > 1 ? operand_set(request, "user", operands[1], error) : 0;
+
+	if (ret)
+		return ret;
+	if (given->read_only)
+		json_object_set_new(request, "read_only", json_true());
+	if (given->send_as)
+		json_object_set_new(request, "send_as", json_true());
+	return fill_address(given, operands, 1, request, error);
+}
+
+static int column_width(json_t *rows, const char *name)
+{
+	size_t width = strlen(name);
+
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const size_t len = strlen(text_of(json_array_get(rows, i), name));
+
+		if (len > width)
+			width = len;
+	}
+	return (int)width;
+}
+
+static const char *row_access(json_t *row)
+{
+	if (json_is_string(json_object_get(row, "mailbox")))
+		return text_of(row, "rights");
+	return json_is_true(json_object_get(row, "read_only")) ? "read-only" : "read-write";
+}
+
+static void rows_show(json_t *rows, FILE *out)
+{
+	const int owner = column_width(rows, "owner"), user = column_width(rows, "user");
+
+	fprintf(out, "%-*s  %-*s  %-5s  %-11s  %-7s  %s\n", owner, "OWNER", user, "USER", "KIND", "ACCESS", "SEND-AS",
+		"MAILBOX");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		json_t *row = json_array_get(rows, i);
+		const char *mailbox = text_of(row, "mailbox");
+
+		fprintf(out, "%-*s  %-*s  %-5s  %-11s  %-7s  %s\n", owner, text_of(row, "owner"), user,
+			text_of(row, "user"), json_is_true(json_object_get(row, "group")) ? "group" : "user",
+			row_access(row), json_is_true(json_object_get(row, "send_as")) ? "yes" : "no",
+			*mailbox ? mailbox : "*");
+	}
+}
+
+int share_show(json_t *answer, FILE *out)
+{
+	json_t *rows = json_object_get(answer, "shares");
+
+	json_array_extend(rows, json_object_get(answer, "received"));
+	rows_show(rows, out);
+	settings_show_warnings(answer, out);
+	return 0;
+}
+
+int share_show_removed(json_t *answer, FILE *out)
+{
+	json_t *remaining = json_object_get(answer, "remaining");
+
+	if (!json_array_size(remaining))
+		return 0;
+	fprintf(out, "%s still has access through a group:\n", text_of(answer, "user"));
+	rows_show(remaining, out);
+	return 0;
+}
