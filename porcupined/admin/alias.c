@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/alias_plan.h"
+#include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -107,8 +108,10 @@ ADMIN_RUN(admin_alias_remove)
 		return ret;
 	l.address = address;
 	pthread_mutex_lock(&admin_lock);
-	ret = admin_list(admin->mail,
-			 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
+	ret = admin_rename_release(admin, address, error);
+	if (!ret)
+		ret = admin_list(admin->mail,
+				 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
 	if (!ret && !l.n)
 		ret = admin_say(error, -ENOENT, "no such alias: %s", address);
 	edits[0] = admin_edit(MAIL_EDIT_ALIAS_REMOVE, address);

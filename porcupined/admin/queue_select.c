@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "porcupined/admin/rename.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -111,6 +112,48 @@ static bool sender_matches(const char *wanted, const char *sender)
 	return !strcasecmp(wanted, sender);
 }
 
+static int former_collect(const struct store_property *property, void *addresses)
+{
+	const char *address = property->key + strlen(RENAME_FORMER_KEY);
+
+	return keel_buffer_append(addresses, address, strlen(address) + 1);
+}
+
+/* Entries keep the address that their account had. One that another account has since then stands for that account. */
+static int former_find(const struct admin *admin, const char *address, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
+	struct store_account account;
+	struct mail_list list = { .kind = MAIL_LIST_KEYS,
+				  .account = &account,
+				  .key = RENAME_FORMER_KEY,
+				  .each_property = former_collect,
+				  .arg = &all };
+	int ret = admin_account_find(admin->mail, address, &account);
+
+	if (!ret)
+		ret = admin_list(admin->mail, &list);
+	for (size_t at = 0; !ret && at < all.len; at += strlen((const char *)all.data + at) + 1) {
+		const char *former = (const char *)all.data + at;
+
+		ret = admin_account_find(admin->mail, former, &account);
+		if (ret == -ENOENT)
+			ret = keel_buffer_append(out, former, strlen(former) + 1);
+	}
+	/* A node of release 0.2.0 has no properties, and so no renamed account. */
+	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+}
+
+static bool account_matches(const char *address, const struct keel_buffer *former, const char *given)
+{
+	if (!given)
+		return false;
+	for (size_t at = 0; at < former->len; at += strlen((const char *)former->data + at) + 1)
+		if (!strcmp(given, (const char *)former->data + at))
+			return true;
+	return !strcmp(given, address);
+}
+
 enum match { MATCH_NO, MATCH_YES, MATCH_OTHER_ACCOUNT, MATCH_GONE };
 
 static int entry_match(const struct admin *admin, const struct queue_selection *selection,
@@ -130,7 +173,7 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	if (!recipient)
 		return -ENOMEM;
 	queue_entry_split(recipient, &entry);
-	if (*selection->account && (!entry.account || strcmp(entry.account, selection->account) != 0))
+	if (*selection->account && !account_matches(selection->account, &entries->former, entry.account))
 		*match = MATCH_OTHER_ACCOUNT;
 	else if (*selection->domain && !address_has_domain(recipient, selection->domain))
 		*match = MATCH_NO;
@@ -218,6 +261,7 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 		       struct keel_buffer *error)
 {
 	const uint64_t queue = selection->entry >> MAIL_QUEUE_SHIFT;
+	const int former_error = *selection->account ? former_find(admin, selection->account, &out->former) : 0;
 	int ret;
 
 	if (queue)
@@ -230,8 +274,13 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 		for (unsigned first = 0; first < STORE_BUCKETS;
 		     first = mail_shard_last(admin->mail, (uint16_t)first) + 1u)
 			out->unreadable += entries_add_shard(admin, selection, first, out) != 0;
+		/* The answer may lack entries, and must show that. */
+		if (former_error && !out->unreadable)
+			out->unreadable = 1;
 		return 0;
 	}
+	if (!ret)
+		ret = former_error;
 	if (ret)
 		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
 	return selection->entry && !out->n ? admin_say(error, -ENOENT, "no such entry") : 0;
@@ -239,6 +288,7 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 
 void queue_entries_free(struct queue_entries *entries)
 {
+	keel_buffer_free(&entries->former);
 	free(entries->messages);
 	*entries = (struct queue_entries){ .n = 0 };
 }

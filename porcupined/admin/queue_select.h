@@ -18,7 +18,8 @@ struct queue_entries {
 	struct store_account account;   /* QUEUE_ADDRESS */
 	struct store_message *messages; /* those of one queue are adjacent */
 	size_t n;
-	size_t unreadable; /* queues of a cluster, which are left out */
+	struct keel_buffer former; /* the selected account's earlier addresses, each with a NUL */
+	size_t unreadable;         /* queues of a cluster, which are left out */
 };
 
 /* Unless the verb is harmless, a request that selects everything must have "all". Returns 0, or -EINVAL with error. */

@@ -62,12 +62,63 @@ struct store_delivery restore_delivery(const struct store_account *account, cons
 					.delivered_to = message->delivered_to };
 }
 
+static int restore_named(struct restore *restore, const char *name, uint16_t bucket)
+{
+	const struct store_saved_query query = { { bucket, bucket }, name };
+
+	return store_saved_each_account(restore->saved, &query, restore_account, restore);
+}
+
+/* The account may have had another address at the time of the backup, and this one may have been another account's. */
+static int restore_current(struct restore *restore)
+{
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account account;
+	const int ret = admin_account_find(restore->admin->mail, restore->address, &account);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	account_ref_format(&account, ref);
+	return restore_named(restore, ref, account.bucket);
+}
+
+struct saved_link {
+	char name[STORE_ADDRESS_MAX];
+	struct store_account target;
+	bool found;
+};
+
+static int saved_link_match(const char *name, const char *const *targets, void *arg)
+{
+	struct saved_link *link = arg;
+
+	if (targets && *targets && !strcmp(name, link->name))
+		link->found = account_ref_parse(*targets, &link->target);
+	return 0;
+}
+
+/* The account was renamed before the backup, which has it in the bucket of its first address. */
+static int restore_linked(struct restore *restore, uint16_t bucket)
+{
+	struct saved_link link = { .found = false };
+	int ret;
+
+	account_link_name(restore->address, link.name);
+	ret = store_saved_each_name(restore->saved, (struct store_range){ bucket, bucket }, saved_link_match, &link);
+	if (ret || !link.found)
+		return ret;
+	return restore_named(restore, restore->address, link.target.bucket);
+}
+
 static int restore_one(struct restore *restore)
 {
 	const uint16_t bucket = address_bucket(restore->address);
-	const struct store_saved_query query = { { bucket, bucket }, restore->address };
-	const int ret = store_saved_each_account(restore->saved, &query, restore_account, restore);
+	int ret = restore_current(restore);
 
+	if (!ret && !restore->found)
+		ret = restore_named(restore, restore->address, bucket);
+	if (!ret && !restore->found)
+		ret = restore_linked(restore, bucket);
 	if (ret || restore->found)
 		return ret;
 	return admin_say(restore->error, -ENOENT, "the backup has no account or list %s", restore->address);

@@ -43,12 +43,38 @@ int restore_account_is_pending(const struct admin *admin, const struct store_acc
 	return state.len == strlen(STATE_PENDING) && !memcmp(state.data, STATE_PENDING, state.len);
 }
 
+/* Sets *renamed if the backup's own account still exists, under another address. */
+static int target_find_renamed(struct target *target, bool *renamed)
+{
+	const struct store_account *saved = &target->saved->account;
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account account;
+	int ret;
+
+	account_ref_format(saved, ref);
+	ret = admin_account_find(target->restore->admin->mail, ref, &account);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	*renamed = true;
+	target->account = account;
+	target->kind = TARGET_ORIGINAL;
+	restore_note(target->restore, "%s has been renamed to %s", saved->address, account.address);
+	return 0;
+}
+
 static int target_find(struct target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
 	const struct store_account *saved = &target->saved->account;
 	int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
 
+	if (ret == -ENOENT || (!ret && !account_is_same(saved, &target->account))) {
+		bool renamed = false;
+		const int error = target_find_renamed(target, &renamed);
+
+		if (error || renamed)
+			return error;
+	}
 	if (ret == -ENOENT) {
 		target->kind = TARGET_ABSENT;
 		return 0;

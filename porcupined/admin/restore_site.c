@@ -95,7 +95,8 @@ static int alias_restore(const char *name, const char *const *targets, void *arg
 	struct store_account account;
 	int ret;
 
-	if (!targets || !names_want(names, name))
+	/* An account that is restored gets the bucket of its address, and needs no link. */
+	if (!targets || account_link_is_name(name) || !names_want(names, name))
 		return 0;
 	ret = admin_account_find(names->restore->admin->mail, name, &account);
 	if (ret && ret != -ENOENT)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/admin/link.h"
 #include "porcupined/admin/list.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/share/share.h"
@@ -23,6 +24,8 @@ const struct admin_verb admin_verbs[] = {
 	  "create the accounts of a Dovecot passwd-file: path; optional domain, scheme" },
 	{ "user.list", admin_user_list, false, false, "list accounts: optional domain" },
 	{ "user.remove", admin_user_remove, false, false, "remove an account and its mail: address" },
+	{ "user.rename", admin_user_rename, false, false,
+	  "give an account another address, and keep the old one as an alias: address, new_address" },
 	{ "user.passwd", admin_user_passwd, false, false,
 	  "set a password: address; password, hash or neither (no login)" },
 	{ "user.app_password.add", admin_user_app_password_add, false, false,
@@ -208,6 +211,8 @@ int admin_list(struct mail *mail, struct mail_list *request)
 
 int admin_submit(struct mail *mail, struct mail_submit *request)
 {
+	if (request->command == MAIL_DIRECTORY)
+		return admin_link_submit(mail, request);
 	mail_submit(mail, request);
 	return request->call.error;
 }

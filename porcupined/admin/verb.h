@@ -56,6 +56,7 @@ ADMIN_RUN(admin_user_add);
 ADMIN_RUN(admin_user_import);
 ADMIN_RUN(admin_user_list);
 ADMIN_RUN(admin_user_remove);
+ADMIN_RUN(admin_user_rename);
 ADMIN_RUN(admin_user_passwd);
 ADMIN_RUN(admin_user_app_password_add);
 ADMIN_RUN(admin_user_app_password_list);

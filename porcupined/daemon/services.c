@@ -16,6 +16,7 @@
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/postmaster.h"
+#include "porcupined/daemon/rename_watch.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/mail/local.h"
@@ -210,6 +211,8 @@ static int start_rest(struct node *node)
 		queue_peers_publish(outbound_admin(node->outbound));
 		ret = key_watch_start(node);
 	}
+	if (!ret)
+		ret = rename_watch_start(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -297,6 +300,7 @@ void services_halt(struct node *node)
 	mail_stop(node->mail);
 	keel_worker_pool_free(&node->script_workers);
 	key_watch_stop(node);
+	rename_watch_stop();
 	training_stop();
 	keel_worker_pool_free(&node->workers);
 	queue_peers_publish((struct admin_queue){ .ask = NULL });

@@ -103,6 +103,31 @@ int job_route(struct job *job)
 	return find.call.error == -ENOENT ? 0 : find.call.error;
 }
 
+/* The account may have been renamed since its script ran. Its address is then an alias. */
+static int owner_find(struct mail *mail, const char *address, struct store_account *out)
+{
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	struct mail_account find = { .address = address, .account = out };
+	struct mail_resolve alias = { .targets = &targets };
+	const struct mail_target *rows;
+	size_t n;
+
+	mail_account(mail, &find);
+	if (find.call.error != -ENOENT)
+		return find.call.error;
+	snprintf(alias.address, sizeof(alias.address), "%s", address);
+	if (mail_resolve(mail, &alias) != MAIL_DONE)
+		return alias.call.error == -E2BIG ? -ENOENT : alias.call.error;
+	rows = mail_targets_get(&targets, &n);
+	for (size_t i = 0; i < n; i++) {
+		if (rows[i].kind != MAIL_TARGET_ACCOUNT)
+			continue;
+		*out = (struct store_account){ .id = rows[i].account, .bucket = rows[i].bucket };
+		return 0;
+	}
+	return -ENOENT;
+}
+
 int job_once(struct job *job)
 {
 	const uint64_t now = (uint64_t)time(NULL), attempts_end = job->rules->queue.give_up_after + KEY_MARGIN_SECONDS;
@@ -111,7 +136,6 @@ int job_once(struct job *job)
 	const char *address = *rest == ' ' ? strchr(rest + 1, ' ') : NULL;
 	struct store_property_edit edits[2];
 	struct store_account account;
-	struct mail_account find = { .account = &account };
 	struct mail_submit update = { .account = &account, .properties = edits };
 	int ret;
 
@@ -126,7 +150,8 @@ int job_once(struct job *job)
 	if (seconds < attempts_end)
 		edits[update.n_properties++] =
 			(struct store_property_edit){ { own, "", 0, now + attempts_end }, STORE_IF_ABSENT };
-	find.address = address + 1;
-	ret = mail_account(job->node->mail, &find) == MAIL_DONE ? job_post(job, &update) : find.call.error;
+	ret = owner_find(job->node->mail, address + 1, &account);
+	if (!ret)
+		ret = job_post(job, &update);
 	return job->status || (ret && ret != -EEXIST && ret != -ENOENT) ? ret : job_finish(job);
 }

@@ -5,8 +5,8 @@
 #include <search.h>
 #include <stdio.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/codec.h"
+#include "porcupined/mail/name.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/split.h"
@@ -21,7 +21,8 @@ struct fact {
 	bool full;
 	uint32_t flags;
 	uint64_t revision;
-	const char *secret; /* the hash of the queue's account; password hashes stay at home */
+	/* The hash of the queue's account, the address of a reference, or the reference in a link. Never a password hash. */
+	const char *detail;
 	const uint8_t *targets;
 	size_t targets_len;
 };
@@ -35,7 +36,7 @@ static void fact_code(struct codec *c, struct fact *fact)
 	codec_id(c, &fact->id);
 	codec_bucket(c, &fact->bucket);
 	codec_standing(c, &fact->full, &fact->flags, &fact->revision);
-	codec_text(c, &fact->secret);
+	codec_text(c, &fact->detail);
 	codec_slice(c, &fact->targets, &fact->targets_len);
 	codec_require(c, fact->alias_error || (fact->targets_len && !fact->targets[fact->targets_len - 1]));
 }
@@ -45,19 +46,25 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
 	struct codec c = codec_writer(request->rows);
 	struct store_account account;
-	struct fact fact = { name, store_account_find(store, name, &account), store_alias_find(store, name, &targets),
+	char ref[ACCOUNT_REF_SIZE];
+	struct fact fact = { name, store_account_locate(store, name, &account), store_alias_find(store, name, &targets),
 			     store_domain_find(store, name) };
 
 	fact.targets = targets.data;
 	fact.targets_len = targets.len;
-	if (!fact.account_error) {
+	if (!fact.account_error && account.flags & STORE_ACCOUNT_LINK) {
+		account_ref_format(&account, ref);
+		fact.detail = ref;
+	} else if (!fact.account_error) {
 		fact.id = account.id;
 		fact.bucket = account.bucket;
 		fact.flags = mail_target_flags(&account);
 		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
 			    quota_refuses(store, &account, request->default_quota, request->size);
-		fact.secret = strcmp(name, QUEUE_ADDRESS) ? "" : account.hash;
+		fact.detail = strcmp(name, QUEUE_ADDRESS) ? "" : account.hash;
+		if (account_ref_is_valid(name))
+			fact.detail = account.address;
 	}
 	fact_code(&c, &fact);
 }
@@ -68,7 +75,7 @@ int facts_gather(struct store *store, struct mail_facts *request)
 
 	for (size_t at = 0; at < request->names_len; at += strlen((const char *)request->names + at) + 1) {
 		const char *name = (const char *)request->names + at;
-		const uint16_t bucket = address_bucket(name);
+		const uint16_t bucket = mail_name_bucket(name);
 
 		if (bucket >= range.first && bucket <= range.last)
 			fact_gather(store, request, name);
@@ -105,8 +112,11 @@ static int facts_account(struct resolve_source *source, const char *name, struct
 	*out = (struct store_account){
 		.id = fact->id, .bucket = fact->bucket, .flags = fact->flags, .lsn = fact->revision
 	};
-	snprintf(out->address, sizeof(out->address), "%s", name);
-	snprintf(out->hash, sizeof(out->hash), "%s", fact->secret);
+	snprintf(out->address, sizeof(out->address), "%s", account_ref_is_valid(name) ? fact->detail : name);
+	if (!strcmp(name, QUEUE_ADDRESS))
+		snprintf(out->hash, sizeof(out->hash), "%s", fact->detail);
+	else if (account_ref_parse(fact->detail, out))
+		out->flags = STORE_ACCOUNT_LINK;
 	return 0;
 }
 
@@ -122,10 +132,10 @@ static int facts_domain(struct resolve_source *source, const char *name)
 	return fact_find(source, name)->domain_error;
 }
 
-static bool facts_is_full(struct resolve_source *source, const struct store_account *account,
+static bool facts_is_full(struct resolve_source *source, const char *name, const struct store_account *account,
 			  const struct mail_resolve *request)
 {
-	return fact_find(source, account->address)->full;
+	return fact_find(source, name)->full;
 }
 
 static bool facts_is_waiting(struct resolve_source *source)

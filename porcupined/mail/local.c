@@ -241,6 +241,9 @@ int local_perform(struct local *local, struct mail_call *call, bool may_block)
 		store_missing_segments(store, &missing);
 		if (find->current && missing)
 			return -ENODATA;
+		/* The router follows a link. A lone store has every account. */
+		if (call->routed)
+			return store_account_locate(store, find->address, find->account);
 		return store_account_find(store, find->address, find->account);
 	}
 	case MAIL_OP_USAGE:

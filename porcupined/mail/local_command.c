@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/name.h"
 #include "porcupined/mail/quota.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
@@ -260,11 +260,24 @@ static int account_put(struct store_txn *txn, struct mail_edit *edit)
 						 : store_txn_account_mailboxes(txn, &edit->account, edit->mailboxes);
 }
 
+static int link_edit(struct store_txn *txn, const struct mail_edit *edit)
+{
+	const struct store_account *link = &edit->account;
+
+	if (edit->kind == MAIL_EDIT_ALIAS_REMOVE)
+		return store_txn_link(txn, link->address, link->bucket, NULL, link->lsn);
+	if (edit->kind != MAIL_EDIT_ALIAS || !edit->targets || !*edit->targets)
+		return -EINVAL;
+	return store_txn_link(txn, link->address, link->bucket, *edit->targets, 0);
+}
+
 static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 {
 	struct store_account *account = &edit->account;
 
-	account->bucket = address_bucket(account->address);
+	account->bucket = mail_edit_bucket(edit);
+	if (account_link_is_name(account->address))
+		return link_edit(txn, edit);
 	switch (edit->kind) {
 	case MAIL_EDIT_ACCOUNT:
 		return account_put(txn, edit);

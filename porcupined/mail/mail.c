@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <time.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/backend.h"
+#include "porcupined/mail/name.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -115,7 +115,7 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 
 enum mail_outcome mail_account(struct mail *mail, struct mail_account *request)
 {
-	return mail_call_start(mail, &request->call, MAIL_OP_ACCOUNT, address_bucket(request->address));
+	return mail_call_start(mail, &request->call, MAIL_OP_ACCOUNT, mail_name_bucket(request->address));
 }
 
 enum mail_outcome mail_usage(struct mail *mail, struct mail_usage *request)

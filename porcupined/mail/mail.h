@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "porcupined/store/account_ref.h"
 #include "porcupined/store/hidden.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
@@ -181,7 +182,7 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request);
 
 struct mail_account {
 	struct mail_call call;
-	const char *address; /* canonical */
+	const char *address; /* canonical; or a reference, or a link's name: see store/account_ref.h */
 	struct store_account *account;
 	bool current; /* refuse an account whose latest changes may be missing */
 
@@ -273,7 +274,10 @@ enum mail_command {
 	MAIL_MAILBOX_RENEW, /* gives mailbox a new UIDVALIDITY */
 };
 
-/* The directory is the set of domains, accounts and aliases. */
+/*
+ * The directory is the set of domains, accounts and aliases. An account that is replaced with another address is renamed;
+ * admin/rename.h keeps it reachable. The edit of an alias that is a link is as store_txn_link(), with the lsn in account.
+ */
 enum mail_edit_kind {
 	MAIL_EDIT_ACCOUNT, /* creates the account if its id is zero, and sets the id; else replaces it, if its lsn is current */
 	MAIL_EDIT_ACCOUNT_REMOVE, /* with its mail */

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
+#include "porcupined/mail/name.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/split.h"
@@ -66,14 +66,41 @@ static int expansion_add(struct expansion *e, struct mail_target target, const c
 				     : keel_buffer_append(&targets->rows, &target, sizeof(target));
 }
 
-static int expansion_add_account(struct expansion *e, const struct store_account *account)
+/* The account that a name leads to. */
+struct owner {
+	struct store_account account;
+	const char *key; /* by which the source has found it: the name, or ref */
+	char ref[ACCOUNT_REF_SIZE];
+	bool is_named; /* the name is its address; a link may also be from before or after a rename */
+};
+
+/* Returns -EINPROGRESS if the answer depends on a shard that has not answered yet. */
+static int owner_find(struct resolve_source *source, const char *name, struct owner *owner)
 {
+	int ret = source->account(source, name, &owner->account);
+
+	owner->key = name;
+	owner->is_named = true;
+	if (ret || !(owner->account.flags & STORE_ACCOUNT_LINK))
+		return ret;
+	account_ref_format(&owner->account, owner->ref);
+	owner->key = owner->ref;
+	ret = source->account(source, owner->ref, &owner->account);
+	if (ret == -ENOENT && source->is_waiting && source->is_waiting(source))
+		return -EINPROGRESS;
+	owner->is_named = !ret && !strcmp(owner->account.address, name);
+	return ret;
+}
+
+static int expansion_add_account(struct expansion *e, const struct owner *owner)
+{
+	const struct store_account *account = &owner->account;
 	const struct mail_resolve *request = e->request;
 	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
 
 	target.flags = mail_target_flags(account);
 	target.revision = target.flags ? account->lsn : 0;
-	target.full = request->check_quota && e->source->is_full(e->source, account, request);
+	target.full = request->check_quota && e->source->is_full(e->source, owner->key, account, request);
 	return expansion_add(e, target, account->address);
 }
 
@@ -85,24 +112,43 @@ static bool pending_has(const struct keel_buffer *pending, size_t at, const char
 	return false;
 }
 
+/* During a rename both addresses lead to the account, and an alias may name both. */
+static int expansion_add_linked(struct expansion *e, const struct owner *owner)
+{
+	const char *address = owner->account.address;
+	const int ret = expansion_mark(e, &address);
+
+	e->request->alias = true;
+	if (ret)
+		return ret == -EEXIST ? 0 : ret;
+	return expansion_add_account(e, owner);
+}
+
 /* Adds the account, or queues the targets of the alias. Returns -ENOENT if the name is neither. */
 static int expansion_visit_name(struct expansion *e, const char *name)
 {
 	const size_t start = e->pending.len;
-	struct store_account account;
-	const int absent = e->source->account(e->source, name, &account);
+	struct owner owner;
+	const int absent = owner_find(e->source, name, &owner);
+	bool overrides;
 	int ret;
 
+	/* The next round starts again. Until then the name must not count as unknown, which would need further shards. */
+	if (absent == -EINPROGRESS)
+		return 0;
 	if (absent && absent != -ENOENT && absent != -ENODATA)
 		return absent;
 	ret = e->source->alias(e->source, name, &e->pending);
 	if (absent || (ret && ret != -ENOENT && ret != -ENODATA))
 		return ret;
-	if (ret || strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE) != 0)
+	overrides = !ret && !strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE);
+	if (!ret && !overrides && !owner.is_named)
+		return 0;
+	if (!overrides)
 		e->pending.len = start;
 	else if (!pending_has(&e->pending, start, name))
 		return 0;
-	return expansion_add_account(e, &account);
+	return owner.is_named ? expansion_add_account(e, &owner) : expansion_add_linked(e, &owner);
 }
 
 /* The domain of a forwarding target may have become local since. */
@@ -159,6 +205,7 @@ static int expansion_visit(struct expansion *e, const char *target)
 {
 	int ret = expansion_mark(e, &target);
 
+	e->source->revisited |= ret == -EEXIST;
 	if (ret)
 		return ret == -EEXIST ? 0 : ret;
 	if (!strcmp(target, MAIL_ALIAS_DISCARD))
@@ -185,7 +232,7 @@ static int expansion_drain(struct expansion *e)
 
 static int expansion_run(struct expansion *e, const char *name)
 {
-	struct store_account account;
+	struct owner owner;
 	int ret = expansion_visit_name(e, name);
 
 	if (ret || !e->pending.len)
@@ -195,8 +242,8 @@ static int expansion_run(struct expansion *e, const char *name)
 	if (!ret)
 		ret = expansion_drain(e);
 	/* An account keeps its mail when its alias leads nowhere. */
-	if (!ret && !e->request->n && !e->source->account(e->source, name, &account))
-		ret = expansion_add_account(e, &account);
+	if (!ret && !e->request->n && !owner_find(e->source, name, &owner))
+		ret = expansion_add_account(e, &owner);
 	return ret;
 }
 
@@ -344,14 +391,14 @@ static struct store *source_store(struct resolve_source *source, const char *nam
 {
 	const struct store_source *own = KEEL_CONTAINER_OF(source, struct store_source, source);
 
-	return !source->partial || store_range_has(own->range, address_bucket(name)) ? own->store : NULL;
+	return !source->partial || store_range_has(own->range, mail_name_bucket(name)) ? own->store : NULL;
 }
 
 static int source_account(struct resolve_source *source, const char *name, struct store_account *out)
 {
 	struct store *store = source_store(source, name);
 
-	return store ? store_account_find(store, name, out) : -EXDEV;
+	return store ? store_account_locate(store, name, out) : -EXDEV;
 }
 
 static int source_alias(struct resolve_source *source, const char *name, struct keel_buffer *targets)
@@ -368,7 +415,7 @@ static int source_domain(struct resolve_source *source, const char *name)
 	return store ? store_domain_find(store, name) : -EXDEV;
 }
 
-static bool source_is_full(struct resolve_source *source, const struct store_account *account,
+static bool source_is_full(struct resolve_source *source, const char *name, const struct store_account *account,
 			   const struct mail_resolve *request)
 {
 	return quota_refuses(KEEL_CONTAINER_OF(source, struct store_source, source)->store, account,

@@ -8,14 +8,17 @@ struct store;
 
 /* The directory, with the results of the store's look-ups, or -EXDEV for a name of another shard. */
 struct resolve_source {
+	/* As store_account_locate(). */
 	int (*account)(struct resolve_source *source, const char *name, struct store_account *out);
 	int (*alias)(struct resolve_source *source, const char *name, struct keel_buffer *targets);
 	int (*domain)(struct resolve_source *source, const char *name);
-	bool (*is_full)(struct resolve_source *source, const struct store_account *account,
+	/* name: by which the account was found. */
+	bool (*is_full)(struct resolve_source *source, const char *name, const struct store_account *account,
 			const struct mail_resolve *request);
 	bool partial; /* names may be in other shards, so each look-up has a cost */
 	/* Optional: whether a name was reported as absent only because its shard has not answered yet. */
 	bool (*is_waiting)(struct resolve_source *source);
+	bool revisited; /* set by resolve_run(): an alias has named an address that was visited before */
 };
 
 /*

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/store/state.h"
+#include "porcupined/store/link.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int account_get(struct index *ix, MDB_txn *txn, const char *address, size_t len, struct store_account *out)
@@ -40,6 +40,41 @@ static int absence_qualify(const struct store *store, int r)
 	return r == -ENOENT && store->manifest.missing.len ? -ENODATA : r;
 }
 
+/* An account that is kept after its removal has an address that begins with a control character. */
+static int account_get_by_id(struct index *ix, MDB_txn *txn, const struct store_id *id, struct store_account *out)
+{
+	struct record_text address;
+	struct index_account row;
+	const int r = link_account_get(ix, txn, id, &address, &row);
+
+	if (r)
+		return r;
+	return (uint8_t)*address.at < ' ' ? -ENOENT : account_get(ix, txn, address.at, address.len, out);
+}
+
+static int account_get_by_name(struct index *ix, MDB_txn *txn, const char *name, struct store_account *out)
+{
+	const size_t len = strlen(name);
+	struct store_account ref;
+
+	if (account_ref_parse(name, &ref))
+		return account_get_by_id(ix, txn, &ref.id, out);
+	if (account_link_is_name(name) && len < STORE_ADDRESS_MAX)
+		return link_get(ix, txn, (struct record_text){ name, (uint16_t)len }, out);
+	return account_get(ix, txn, name, len, out);
+}
+
+int store_account_locate(struct store *store, const char *address, struct store_account *out)
+{
+	char link[STORE_ADDRESS_MAX];
+	const int r = store_account_find(store, address, out);
+
+	if (r != -ENOENT)
+		return r;
+	account_link_name(address, link);
+	return store_account_find(store, link, out);
+}
+
 int store_account_find(struct store *store, const char *address, struct store_account *out)
 {
 	MDB_txn *txn = index_read(&store->index);
@@ -47,7 +82,7 @@ int store_account_find(struct store *store, const char *address, struct store_ac
 
 	if (!txn)
 		return -EAGAIN;
-	r = account_get(&store->index, txn, address, strlen(address), out);
+	r = account_get_by_name(&store->index, txn, address, out);
 	index_read_end(&store->index, &txn);
 	return absence_qualify(store, r);
 }
@@ -197,6 +232,8 @@ static int one_alias(const MDB_val *k, const MDB_val *v, void *arg)
 	if (k->mv_size >= sizeof(name) || v->mv_size < 8)
 		return -EIO;
 	memcpy(name, k->mv_data, k->mv_size);
+	if (account_link_is_name(name))
+		return 0;
 	r = alias_targets_append((const uint8_t *)v->mv_data + 8, v->mv_size - 8, ',', &targets);
 	if (r)
 		return r;

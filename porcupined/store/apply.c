@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/link.h"
 #include "porcupined/store/property.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -21,6 +22,27 @@ int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64
 	return index_put(ix, txn, INDEX_SEGMENT, &segment, sizeof(segment), &row, sizeof(row), NULL, 0);
 }
 
+/* Deletes the row of the account's former address. Returns 1 if the index has a later record of the account. */
+static int account_supersede(struct index *ix, MDB_txn *txn, const struct record *r, struct record_text address)
+{
+	char copy[STORE_ADDRESS_MAX];
+	struct record_text former;
+	struct index_account row;
+	const int error = link_account_get(ix, txn, &r->object, &former, &row);
+
+	if (error)
+		return error == -ENOENT ? 0 : error;
+	if (row.lsn >= r->lsn)
+		return 1;
+	if (former.len == address.len && !memcmp(former.at, address.at, address.len))
+		return 0;
+	if (former.len > sizeof(copy))
+		return -EIO;
+	/* A write may move the page that holds the text. */
+	memcpy(copy, former.at, former.len);
+	return index_delete(ix, txn, INDEX_ACCOUNT, copy, former.len);
+}
+
 static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
 {
 	struct record_account a;
@@ -34,6 +56,9 @@ static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r,
 		return error;
 	if (!error && row.lsn >= r->lsn)
 		return 0;
+	error = account_supersede(ix, txn, r, a.address);
+	if (error)
+		return error > 0 ? 0 : error;
 	row = (struct index_account){ .id = r->object,
 				      .lsn = r->lsn,
 				      .quota = a.quota,

@@ -14,8 +14,9 @@
  * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction;
  * version 3 adds what a cluster of several shards needs; version 4 adds properties, filings and conditional expunges.
  * Versions 5 to 7 add commands of the cluster map and frames (CLUSTER_VERSION_*); nodes announce the same number.
+ * Version 8 adds links, and accounts whose address changes.
  */
-#define STORE_COMMAND_VERSION 7u
+#define STORE_COMMAND_VERSION 8u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 

@@ -17,6 +17,8 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
+	if (txn->links)
+		return 8;
 	if (txn->defers)
 		return 6;
 	if (txn->filtering)

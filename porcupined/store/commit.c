@@ -457,6 +457,8 @@ static int check(struct store *store, struct store_txn *t)
 		r = store_need(store, FEATURE_MAILBOXES);
 	if (!r && t->filtering && store_need(store, FEATURE_PROPERTIES))
 		r = -EIO; /* never taken for a refusal */
+	if (!r && t->links && store_need(store, FEATURE_LINKS))
+		r = -EIO;
 	if (!r && (t->hidden || t->filtering))
 		txn_mark_body_ends(t);
 	return !r && t->hidden ? hidden_check(store, t) : r;

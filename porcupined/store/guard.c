@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "porcupined/store/state.h"
+#include "porcupined/store/link.h"
 
 /* One record of an account against the row that its address has now. */
 static int check(const struct txn_record *row, int found, const struct index_account *now)
@@ -34,15 +34,44 @@ static int address_of(const struct txn_record *row, const uint8_t *payload, stru
 	return r;
 }
 
-static int guard_account(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload)
+/* A record whose address is not its account's renames the account, unless it was read before another rename. */
+static int guard_rename(struct index *ix, MDB_txn *txn, struct store_txn *t, const struct txn_record *row,
+			struct record_text address)
+{
+	struct record_text former;
+	struct index_account now;
+	const int r = link_account_get(ix, txn, &row->record.object, &former, &now);
+
+	if (r)
+		return r;
+	if (now.lsn != row->expected)
+		return -ESTALE;
+	if (now.bucket != row->record.bucket)
+		return -EINVAL;
+	t->links = true;
+	return link_guard_address(ix, txn, address, &row->record.object);
+}
+
+static int guard_account(struct index *ix, MDB_txn *txn, struct store_txn *t, const struct txn_record *row,
+			 const uint8_t *payload)
 {
 	struct record_text address;
 	struct index_account now;
-	int r = address_of(row, payload, &address);
+	int r;
 
-	return r ? r
-		 : check(row, index_get(ix, txn, INDEX_ACCOUNT, address.at, address.len, &now, sizeof(now), NULL, NULL),
-			 &now);
+	if (row->record.type == RECORD_ALIAS || row->record.type == RECORD_ALIAS_REMOVED) {
+		t->links = true;
+		return link_guard(ix, txn, row, payload);
+	}
+	r = address_of(row, payload, &address);
+	if (r)
+		return r;
+	r = check(row, index_get(ix, txn, INDEX_ACCOUNT, address.at, address.len, &now, sizeof(now), NULL, NULL), &now);
+	if (r == -ENOENT && row->guard == TXN_GUARD_SAME)
+		return guard_rename(ix, txn, t, row, address);
+	if (!r && row->guard == TXN_GUARD_NEW)
+		return link_guard_address(ix, txn, address, &row->record.object);
+	return r;
 }
 
 /* The message is there, with its body, and so is the mailbox that it is to be in, too. */
@@ -168,7 +197,7 @@ int guard(struct store *store, struct store_txn *t)
 		case TXN_GUARD_NEW:
 		case TXN_GUARD_THERE:
 		case TXN_GUARD_SAME:
-			r = guard_account(ix, txn, &rows[i], payload);
+			r = guard_account(ix, txn, t, &rows[i], payload);
 			break;
 		case TXN_GUARD_COPY:
 			r = guard_copy(ix, txn, &rows[i], payload);

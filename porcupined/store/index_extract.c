@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/store/account_ref.h"
 #include "porcupined/store/apply.h"
 #include "porcupined/store/index_extract.h"
 #include "porcupined/store/state.h"
@@ -84,9 +85,11 @@ static int account_copy(struct extraction *work, MDB_val *key, MDB_val *value)
 
 static int named_copy(struct extraction *work, MDB_val *key, MDB_val *value)
 {
+	/* A link is in the bucket of its address. */
+	const size_t skip = account_link_is_name(key->mv_data);
 	uint8_t digest[EVP_MAX_MD_SIZE];
 
-	if (!EVP_Digest(key->mv_data, key->mv_size, digest, NULL, EVP_sha256(), NULL))
+	if (!EVP_Digest((char *)key->mv_data + skip, key->mv_size - skip, digest, NULL, EVP_sha256(), NULL))
 		return -EIO;
 	if (!store_range_has(work->job->range, (uint16_t)(digest[0] << 4 | digest[1] >> 4)))
 		return 0;

@@ -59,7 +59,7 @@ struct store_saved_account {
 
 struct store_saved_query {
 	struct store_range range; /* within one part of the set */
-	const char *address;      /* only that account; may be NULL */
+	const char *address;      /* only the account with that address or reference; may be NULL */
 	bool queue;               /* only the part's STORE_QUEUE */
 };
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "porcupined/message/use.h"
+#include "porcupined/store/account_ref.h"
 #include "porcupined/store/filing.h"
 #include "porcupined/store/keywords.h"
 #include "porcupined/store/merge.h"
@@ -273,10 +274,14 @@ static bool selection_wants(const struct selection *selection, const struct foot
 {
 	const char *address = selection->query->address;
 	struct record_account account;
+	struct store_account ref;
 
 	if (selection->query->queue)
 		return store_id_has_kind(&row->record.account, STORE_QUEUE);
-	for (size_t i = 0; i < n; i++) {
+	if (address && account_ref_parse(address, &ref))
+		return !memcmp(&ref.id, &row->record.account, sizeof(ref.id));
+	/* The last record has the current address. */
+	for (size_t i = n; i--;) {
 		if (row[i].record.type != RECORD_ACCOUNT ||
 		    record_get_account(row[i].payload, row[i].record.length, &account))
 			continue;

@@ -115,6 +115,7 @@ struct store_txn {
 	bool filed;                 /* one has TXN_GUARD_FILING */
 	bool renames;               /* one changes what a filing resolves to */
 	bool filtering;             /* needs FEATURE_PROPERTIES, and version 4 as a command */
+	bool links;                 /* needs FEATURE_LINKS, and version 8 as a command */
 	bool hidden;                /* one belongs to a hidden account */
 	bool urgent;                /* one belongs to an outbox: an SMTP client waits for its watchers */
 	bool lazy;                  /* see struct store_command_call */
@@ -300,8 +301,10 @@ struct store {
 #define FEATURE_DIVERGED 8u    /* a replica that has lost records */
 #define FEATURE_RANGE 16u      /* a record limits it to a range of the buckets */
 #define FEATURE_PROPERTIES 32u /* properties; filings in an outbox */
+#define FEATURE_LINKS 128u     /* an account whose address has changed; links */
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
-#define FEATURES_KNOWN (FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES)
+#define FEATURES_KNOWN \
+	(FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES | FEATURE_LINKS)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -506,20 +509,22 @@ int salvage_rows(struct store *store, struct segment *s, enum footer_section sec
 /* ---- metrics.c ------------------------------------------------------------------------------------- */
 
 /* X(KIND, field, name, help): the one list of the store's metrics. */
-#define STORE_METRICS(X)                                                                                               \
-	X(COUNTER, commits, "porcupined_store_commits_total", "Group commits (one fdatasync each)")                   \
-	X(COUNTER, transactions, "porcupined_store_transactions_total", "Transactions made durable")                  \
-	X(COUNTER, written, "porcupined_store_written_bytes_total", "Bytes written to segments, footers included")    \
-	X(COUNTER, failures, "porcupined_store_failures_total", "Group commits that failed; their segment was abandoned") \
-	X(COUNTER, damaged, "porcupined_store_damaged_total", "Records found damaged, at start or when read")         \
-	X(COUNTER, spilled, "porcupined_store_spilled_total", "Message bodies that went through a spill file")        \
-	X(COUNTER, indexed, "porcupined_store_indexed_total", "Transactions applied to the index")                    \
-	X(COUNTER, compactions, "porcupined_store_compactions_total", "Compaction runs that replaced segments")       \
-	X(COUNTER, freed, "porcupined_store_freed_bytes_total", "Bytes freed by compaction")                          \
-	X(GAUGE, body_memory, "porcupined_store_body_memory_bytes", "Bytes of message bodies held in memory")         \
-	X(GAUGE, index_backlog, "porcupined_store_index_backlog", "Transactions durable but not yet in the index")    \
-	X(HISTOGRAM, sync, "porcupined_store_sync_seconds", "Time of write and fdatasync of a group commit")          \
-	X(HISTOGRAM, commit, "porcupined_store_commit_seconds", "Time from submitting a transaction until it is durable")
+#define STORE_METRICS(X) \
+	X(COUNTER, commits, "porcupined_store_commits_total", "Group commits (one fdatasync each)") \
+	X(COUNTER, transactions, "porcupined_store_transactions_total", "Transactions made durable") \
+	X(COUNTER, written, "porcupined_store_written_bytes_total", "Bytes written to segments, footers included") \
+	X(COUNTER, failures, "porcupined_store_failures_total", \
+	  "Group commits that failed; their segment was abandoned") \
+	X(COUNTER, damaged, "porcupined_store_damaged_total", "Records found damaged, at start or when read") \
+	X(COUNTER, spilled, "porcupined_store_spilled_total", "Message bodies that went through a spill file") \
+	X(COUNTER, indexed, "porcupined_store_indexed_total", "Transactions applied to the index") \
+	X(COUNTER, compactions, "porcupined_store_compactions_total", "Compaction runs that replaced segments") \
+	X(COUNTER, freed, "porcupined_store_freed_bytes_total", "Bytes freed by compaction") \
+	X(GAUGE, body_memory, "porcupined_store_body_memory_bytes", "Bytes of message bodies held in memory") \
+	X(GAUGE, index_backlog, "porcupined_store_index_backlog", "Transactions durable but not yet in the index") \
+	X(HISTOGRAM, sync, "porcupined_store_sync_seconds", "Time of write and fdatasync of a group commit") \
+	X(HISTOGRAM, commit, "porcupined_store_commit_seconds", \
+	  "Time from submitting a transaction until it is durable")
 
 struct store_metrics {
 #define STORE_FIELD_COUNTER _Atomic uint64_t

@@ -60,6 +60,8 @@ const char *store_strerror(const struct store *store, int error);
 
 /* All take canonical addresses (auth/address.h), lower-case domains. -ENOENT if there is none. */
 int store_account_find(struct store *store, const char *address, struct store_account *out);
+/* That also accepts a reference or a link's name (account_ref.h). This gives an address's link if it has no account here. */
+int store_account_locate(struct store *store, const char *address, struct store_account *out);
 /* Appends the targets of an alias as they were stored, each with a NUL. */
 int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets);
 int store_domain_find(struct store *store, const char *domain);
@@ -150,7 +152,8 @@ int store_txn_subscribe(struct store_txn *txn, const struct store_account *accou
  * one; -ENOENT if the account is gone. */
 int store_txn_keyword(struct store_txn *txn, const struct store_account *account, unsigned index, const char *name);
 /* Makes or changes an account; a new one has a zero id and gets its id here. INBOX comes with it. The commit fails with -EEXIST if the
- * address of a new one has an account, -ENOENT if the account was removed, -ESTALE if it was changed since it was found. */
+ * address of a new one has an account, -ENOENT if the account was removed, -ESTALE if it was changed since it was found.
+ * Another address renames the account, within its bucket; that fails with -EEXIST too. */
 int store_txn_account(struct store_txn *txn, struct store_account *account);
 /* Creates and subscribes mailboxes for an account that this transaction creates. Names must differ, also from INBOX. */
 int store_txn_account_mailboxes(struct store_txn *txn, const struct store_account *account,
@@ -160,6 +163,11 @@ int store_txn_account_remove(struct store_txn *txn, const struct store_account *
 int store_txn_domain(struct store_txn *txn, const char *domain, bool remove);
 /* targets: NULL-terminated canonical addresses; NULL removes the alias. bucket: of the alias' address. */
 int store_txn_alias(struct store_txn *txn, const char *alias, uint16_t bucket, const char *const *targets);
+/*
+ * Puts the link of that name and bucket to a reference; the commit fails with -EEXIST if its address belongs to another
+ * account. If ref is NULL it removes the link, which must have that lsn: -ENOENT, -ESTALE.
+ */
+int store_txn_link(struct store_txn *txn, const char *name, uint16_t bucket, const char *ref, uint64_t lsn);
 void store_txn_free(struct store_txn **txn);
 /* The object id of the body, for replies and logs; valid after store_txn_deliver. */
 const struct store_id *store_txn_body_id(const struct store_txn *txn);

@@ -431,6 +431,18 @@ int store_txn_alias(struct store_txn *t, const char *alias, uint16_t bucket, con
 	return end(t, at, targets ? RECORD_ALIAS : RECORD_ALIAS_REMOVED, bucket, NULL, NULL);
 }
 
+int store_txn_link(struct store_txn *t, const char *name, uint16_t bucket, const char *ref, uint64_t lsn)
+{
+	const char *const targets[] = { ref, NULL };
+	const int error = store_txn_alias(t, name, bucket, ref ? targets : NULL);
+
+	if (error)
+		return error;
+	take_for_granted(t, ref ? TXN_GUARD_NEW : TXN_GUARD_SAME, lsn);
+	t->links = true;
+	return 0;
+}
+
 /* ---- mailboxes ------------------------------------------------------------------------------------- */
 
 int store_txn_mailbox(struct store_txn *t, const struct store_account *account, struct store_mailbox *mailbox)

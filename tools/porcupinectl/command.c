@@ -250,6 +250,11 @@ static const struct command rows[] = {
 	  "user.import", fill_user_import, show_user_import, true },
 	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.", NULL, 0, 0, 1 },
 	  "user.list", fill_domain, show_users, true },
+	{ { "user rename", "OLD NEW", "Give an account another address.", NULL, 0, 2, 2,
+	    .details = "The account keeps its mail, passwords, scripts, shares and memberships, and OLD becomes an "
+	               "alias of NEW. Its sessions are closed, and clients must log in as NEW.",
+	    .example = "porcupinectl user rename anna@example.org anna.berg@example.org" },
+	  "user.rename", rename_fill, rename_show, true },
 	{ { "user remove", "ADDRESS", "Delete an account and all its mail.", NULL, 0, 1, 1,
 	    .details = "The mail is permanently lost, unless a backup has it: see 'porcupinectl restore --help'. "
 	               "'porcupinectl export' saves it first." },

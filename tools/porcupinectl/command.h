@@ -156,6 +156,10 @@ int share_fill(const struct given *given, char **operands, int n, json_t *reques
 int share_show(json_t *answer, FILE *out);
 int share_show_removed(json_t *answer, FILE *out);
 
+/* rename.c */
+int rename_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int rename_show(json_t *answer, FILE *out);
+
 /* grant.c */
 int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int grant_show(json_t *answer, FILE *out);

@@ -158,9 +158,8 @@ static int replicas_compact(const struct admin *admin, json_t *request, json_t *
 	return compaction.first_error;
 }
 
-static int import_redirect(struct node *node, const char *address, struct keel_buffer *error)
+static int import_redirect(struct node *node, const char *address, uint16_t bucket, struct keel_buffer *error)
 {
-	const uint16_t bucket = address_bucket(address);
 	struct replica_reply reply;
 	struct mail_route route;
 	unsigned named = 0;
@@ -181,16 +180,20 @@ static int replicas_import(const struct admin *admin, json_t *request, json_t **
 	const struct admin_verb *verb = admin_find("import");
 	struct member *member = admin->node->member;
 	char address[STORE_ADDRESS_MAX];
+	struct store_account account;
+	struct mail_account find = { .address = address, .account = &account };
 	struct mail_replica *replica;
 	struct admin local = *admin;
+	uint16_t bucket;
 	int ret;
 
 	/* The verb refuses that before it needs a store. */
 	if (!text || address_parse(text, false, address))
 		return verb->run(admin, request, result, error);
-	replica = member_replica_get(member, address_bucket(address));
+	bucket = mail_account(admin->mail, &find) == MAIL_DONE ? account.bucket : address_bucket(address);
+	replica = member_replica_get(member, bucket);
 	if (!replica)
-		return import_redirect(admin->node, address, error);
+		return import_redirect(admin->node, address, bucket, error);
 	local.store = replica->store;
 	ret = verb->run(&local, request, result, error);
 	member_replica_put(member, replica);

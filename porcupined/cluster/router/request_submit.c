@@ -115,6 +115,10 @@ static void submit_code_properties(struct codec *c, struct mail_submit *r)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	/* An earlier release would store a link as an alias, in another bucket. */
+	for (size_t i = 0; i < request->n_edits; i++)
+		if (account_link_is_name(request->edits[i].account.address))
+			return 4;
 	if (request->defers || request->command > MAIL_UPDATE)
 		return 3;
 	for (size_t i = 0; i < request->n_deliveries; i++)

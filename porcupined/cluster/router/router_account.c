@@ -14,17 +14,34 @@ static struct router_hold *account_find(struct router *router, const struct mail
 	return hold;
 }
 
-/* Address and bucket stay, since they are read without the hold's lock. */
+/* The key, which is address and bucket, stays, since it is read without the hold's lock. */
 static void account_update(struct router_hold *hold, const struct store_account *account)
 {
-	if (account->lsn < hold->account.lsn)
+	char *key = hold->account.address;
+	/* The link of an address may be older than the last record of the account that has left. */
+	const bool same_kind = !((account->flags ^ hold->account.flags) & STORE_ACCOUNT_LINK);
+
+	if (same_kind && account->lsn < hold->account.lsn)
 		return;
+	hold->home = account->bucket;
+	/* A reference leaves room for the account's address behind it. */
+	if (account_ref_is_valid(key))
+		snprintf(key + ACCOUNT_REF_SIZE, STORE_ADDRESS_MAX - ACCOUNT_REF_SIZE, "%.*s",
+			 STORE_ADDRESS_MAX - ACCOUNT_REF_SIZE - 1, account->address);
 	hold->account.id = account->id;
 	hold->account.flags = account->flags;
 	hold->account.quota = account->quota;
 	hold->account.created = account->created;
 	hold->account.lsn = account->lsn;
 	memcpy(hold->account.hash, account->hash, sizeof(account->hash));
+}
+
+static void account_copy(const struct router_hold *hold, struct store_account *out)
+{
+	*out = hold->account;
+	out->bucket = hold->home;
+	if (account_ref_is_valid(out->address))
+		memmove(out->address, out->address + ACCOUNT_REF_SIZE, STORE_ADDRESS_MAX - ACCOUNT_REF_SIZE);
 }
 
 /* Answers from the cache. A miss makes an entry, which is filled if the question comes again. */
@@ -50,11 +67,31 @@ static int account_answer(struct router *router, struct mail_account *request)
 		hold->questioned = true;
 		ret = hold->account_error;
 		if (!ret)
-			*request->account = hold->account;
+			account_copy(hold, request->account);
 		pthread_mutex_unlock(&hold->lock);
 	}
 	pthread_mutex_unlock(&router->lock);
 	return ret;
+}
+
+static bool account_is_elsewhere(const struct mail_account *request)
+{
+	return request->account->flags & STORE_ACCOUNT_LINK && !account_link_is_name(request->address);
+}
+
+/*
+ * Directs the request to the bucket that its link names. The account there may have another address by now, so the
+ * question stays the same. first: the bucket of the address. Returns 0, or -ENOENT if that bucket has been asked.
+ */
+static int account_follow(struct mail_account *request, uint16_t first)
+{
+	const uint16_t home = request->account->bucket;
+
+	*request->account = (struct store_account){ 0 };
+	if (request->call.bucket != first || home == first)
+		return -ENOENT;
+	request->call.bucket = home;
+	return 0;
 }
 
 /* The cache must not contradict a login that has just read the account. */
@@ -72,10 +109,13 @@ static int account_accept(struct router_call *call)
 		pthread_mutex_unlock(&hold->lock);
 	}
 	pthread_mutex_unlock(&call->router->lock);
-	return 0;
+	if (call->outer->nowait || !account_is_elsewhere(&call->request.account))
+		return 0;
+	/* -EREMOTE has the call tried again, at its new bucket. */
+	return account_follow(&call->request.account, call->outer->bucket) ? -ENOENT : -EREMOTE;
 }
 
-int router_account_start(struct router *router, struct mail_account *request)
+static int account_ask(struct router *router, struct mail_account *request)
 {
 	static const struct router_call_ops ops = { .accept = account_accept };
 	struct router_call *call = router_call_wrap(router, &request->call, &ops);
@@ -83,6 +123,21 @@ int router_account_start(struct router *router, struct mail_account *request)
 	const int ret = call ? router_call_start(call) : -ENOMEM;
 
 	return ret == -EAGAIN && cached ? account_answer(router, request) : ret;
+}
+
+int router_account_start(struct router *router, struct mail_account *request)
+{
+	const uint16_t first = request->call.bucket;
+	const bool nowait = request->call.nowait;
+	int ret = account_ask(router, request);
+
+	/* Such a call cannot be tried again later, and each of its two answers may come from the cache. */
+	while (nowait && !ret && account_is_elsewhere(request)) {
+		ret = account_follow(request, first);
+		if (!ret)
+			ret = account_ask(router, request);
+	}
+	return ret;
 }
 
 static int account_fetched(struct router_call *call)

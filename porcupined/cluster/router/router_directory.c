@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The calls that concern several shards. Each makes blocking calls, one shard after the other. */
-#include "porcupined/auth/address.h"
 #include "porcupined/cluster/router/router_state.h"
 #include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/name.h"
 #include "porcupined/mail/queue/queue.h"
 
 static int step_run(const struct mail_call *outer, struct mail_call *step, uint16_t bucket)
@@ -156,7 +156,7 @@ int router_directory_edit(struct mail_call *call)
 	if (request->n_properties && n != 1)
 		ret = -EINVAL;
 	for (size_t i = 0; !ret && i < n; i++) {
-		request->edits[i].account.bucket = address_bucket(request->edits[i].account.address);
+		request->edits[i].account.bucket = mail_edit_bucket(&request->edits[i]);
 		run.phases[i] = (uint8_t)edit_phase(&request->edits[i]);
 	}
 	if (!ret)

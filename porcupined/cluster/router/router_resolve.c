@@ -5,8 +5,10 @@
  */
 #include <stdio.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/cluster/router/router_state.h"
+#include "porcupined/mail/name.h"
+
+#define FACTS_FRESH_MS 250 /* less than a rename takes, with its waits for leases */
 
 struct resolution {
 	struct router *router;
@@ -15,6 +17,8 @@ struct resolution {
 	struct facts facts;
 	unsigned pending;
 	int error;
+	uint64_t began;
+	bool restarted;
 };
 
 struct fetch {
@@ -107,7 +111,7 @@ static void round_fetch(struct resolution *r)
 	for (size_t at = 0; at < names->len; at += strlen((const char *)names->data + at) + 1) {
 		const char *name = (const char *)names->data + at;
 
-		keel_buffer_append(&list, &(struct wanted){ address_bucket(name), name }, sizeof(*wanted));
+		keel_buffer_append(&list, &(struct wanted){ mail_name_bucket(name), name }, sizeof(*wanted));
 	}
 	wanted = (struct wanted *)(void *)list.data;
 	n = list.len / sizeof(*wanted);
@@ -127,14 +131,31 @@ static void round_fetch(struct resolution *r)
 	keel_buffer_clear(names);
 }
 
+/*
+ * Facts from before and after a rename back show two aliases of each other, and no account. So a slow expansion that
+ * has met a name twice is repeated, once. Returns whether it has dropped the facts.
+ */
+static bool resolution_restart(struct resolution *r)
+{
+	if (r->restarted || !r->facts.source.revisited || mail_now() < r->began + FACTS_FRESH_MS)
+		return false;
+	r->restarted = true;
+	facts_exit(&r->facts);
+	facts_init(&r->facts);
+	return true;
+}
+
 /* Returns MAIL_STARTED while facts are on their way. */
 static int rounds_run(struct resolution *r)
 {
 	while (!r->error) {
 		const int ret = resolve_run(&r->facts.source, r->request);
+		const bool complete = !r->facts.wanted.len && !r->facts.wanted.failed;
 
+		if (complete && resolution_restart(r))
+			continue;
 		/* An absent fact only ends a branch, so more facts cannot shorten an expansion that is too long. */
-		if ((!r->facts.wanted.len && !r->facts.wanted.failed) || ret == -E2BIG)
+		if (complete || ret == -E2BIG)
 			return ret;
 		if (mail_now() > r->request->call.deadline)
 			r->error = -EAGAIN;
@@ -204,7 +225,7 @@ int router_resolve_start(struct router *router, struct mail_resolve *request)
 
 	if (!r)
 		return -ENOMEM;
-	*r = (struct resolution){ router, request, *request };
+	*r = (struct resolution){ router, request, *request, .began = mail_now() };
 	facts_init(&r->facts);
 	r->home.call = step_call(r, MAIL_OP_RESOLVE, request->call.bucket, home_done);
 	return mail_call_run(&router->core, &r->home.call) == MAIL_PENDING ? MAIL_STARTED

@@ -399,7 +399,7 @@ void router_serve_tick(struct router *router)
 		if (request->call.op != MAIL_OP_ACCOUNT || served->running)
 			continue;
 		n++;
-		if (store_account_find(served->stream.replica->store, request->address, &now) ||
+		if (store_account_locate(served->stream.replica->store, request->address, &now) ||
 		    now.lsn != request->account->lsn) {
 			served_lose(served);
 			continue;

@@ -237,6 +237,7 @@ struct router_hold {
 	pthread_mutex_t lock;    /* for the rest; taken after the router's, if at all */
 	int account_error;       /* a cached account: the answer, or -EAGAIN */
 	uint64_t asked;          /* a cached account: when it was last asked for */
+	uint16_t home;           /* a cached account: the bucket in the answer */
 	bool questioned, wanted; /* a cached account: asked for once, and twice */
 	struct router_watch *watch;
 };

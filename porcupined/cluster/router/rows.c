@@ -153,6 +153,18 @@ static int row_compare(const void *a, const void *b)
 	return strcmp(((const struct row *)a)->name, ((const struct row *)b)->name);
 }
 
+/* A renamed account is not in the bucket of its address. */
+static uint16_t row_bucket(enum mail_list_kind kind, const struct row *row)
+{
+	struct codec c = codec_reader(row->rest, row->len, NULL);
+	struct store_account account = { 0 };
+
+	if (kind != MAIL_LIST_ACCOUNTS)
+		return address_bucket(row->name);
+	codec_account(&c, &account);
+	return codec_ok(&c) ? account.bucket : address_bucket(row->name);
+}
+
 int rows_merge(const struct mail_list *request, const struct rows_shard *shards, size_t n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
@@ -165,7 +177,7 @@ int rows_merge(const struct mail_list *request, const struct rows_shard *shards,
 		struct codec c = codec_reader(shard->rows.data, shard->rows.len, NULL);
 
 		while (row_read(&c, &row)) {
-			const uint16_t bucket = address_bucket(row.name);
+			const uint16_t bucket = row_bucket(request->kind, &row);
 
 			if (bucket >= shard->first && bucket <= shard->last)
 				keel_buffer_append(&all, &row, sizeof(row));

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/rename_watch.h"
+
+#include <errno.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <time.h>
+
+#include "porcupined/admin/link.h"
+#include "porcupined/admin/rename.h"
+#include "porcupined/daemon/review.h"
+#include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
+
+#define PERIOD_SECONDS 5 /* a rename that makes no step between two looks is abandoned */
+#define REPAIR_PERIOD_MS 600000
+
+static struct {
+	pthread_t thread;
+	sem_t stop;
+	bool started;
+	struct node *node;
+	struct keel_post review;
+	_Atomic bool reviewing;
+} watch;
+
+static void review_run(struct keel_post *post)
+{
+	watch.reviewing = false;
+	review_start(watch.node);
+}
+
+/* Returns false when the thread is to end. */
+static bool period_wait(void)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += PERIOD_SECONDS;
+	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
+		if (errno != EINTR)
+			return true;
+	return false;
+}
+
+static int renames_resume(struct node *node, struct rename_survey *survey)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	const int ret = admin_renames_resume(&(struct admin){ .mail = node->mail }, survey);
+
+	if (!survey->resumed)
+		return ret;
+	/* A member notices changes of the directory by itself. */
+	if (!node->member && !atomic_exchange(&watch.reviewing, true))
+		keel_post_send(node->box, &watch.review);
+	if (ret)
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot complete an interrupted rename yet", "why",
+				 strerror(-ret), NULL);
+	return ret;
+}
+
+/* Only a crash interrupts a rename unnoticed, and only a restore loses links; both come before the start. */
+static void lone_run(struct node *node)
+{
+	do {
+		struct rename_survey survey = { .lsn = UINT64_MAX };
+
+		if (!renames_resume(node, &survey) && !admin_links_repair(node->mail))
+			return;
+	} while (period_wait());
+}
+
+static void member_run(struct node *node)
+{
+	struct rename_survey survey = { 0 };
+	uint64_t repair_due = 0;
+
+	while (period_wait()) {
+		if (!mail_owns_queue(node->mail))
+			continue;
+		renames_resume(node, &survey);
+		if (survey.has_renamed && mail_now() >= repair_due && !admin_links_repair(node->mail))
+			repair_due = mail_now() + REPAIR_PERIOD_MS;
+	}
+}
+
+static void *watch_run(void *arg)
+{
+	struct node *node = arg;
+
+	if (node->member)
+		member_run(node);
+	else
+		lone_run(node);
+	return NULL;
+}
+
+int rename_watch_start(struct node *node)
+{
+	int ret;
+
+	watch.node = node;
+	watch.review.run = review_run;
+	sem_init(&watch.stop, 0, 0);
+	ret = keel_thread_start(&watch.thread, "renames", watch_run, node);
+	watch.started = !ret;
+	return ret;
+}
+
+void rename_watch_stop(void)
+{
+	if (!watch.started)
+		return;
+	sem_post(&watch.stop);
+	pthread_join(watch.thread, NULL);
+	sem_destroy(&watch.stop);
+	watch.started = false;
+}
