@@ -6,7 +6,7 @@ import os
 import shutil
 import time
 
-from cluster_load import LARGE, Imap, Pop3
+from cluster_load import LARGE, Imap, Load, Pop3
 from osnc import Failure
 from osnc.fault.machine import Clock
 from osnc.fault.probe import Probes
@@ -29,6 +29,7 @@ class Faults:
 	ROUND = 60  # faults that one cluster suffers
 	PAUSE = 0.15  # mean seconds between the sessions of a client
 	SETTINGS = {}
+	LOAD = Load
 
 	def __init__(self, cluster, disks, load, rng):
 		self.cluster, self.disks, self.load, self.rng = cluster, disks, load, rng

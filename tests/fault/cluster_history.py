@@ -18,7 +18,8 @@ monotonic clock. A message has a unique "id"; a "key" is its UIDL or UID, as "pr
 An operation with an unknown outcome may take effect at any time after its begin, or never. Once a client has seen its
 effect, every later operation must see it too.
 
-A history may also have the events of osnc.fault.availability, which judges how long clients waited.
+A history may also have the events of osnc.fault.availability, which judges how long clients waited, and those
+of history_renames.py.
 """
 import bisect
 import collections
@@ -27,6 +28,7 @@ import json
 import math
 import sys
 
+import history_renames
 from osnc.fault import availability
 
 VERDICTS = {
@@ -43,6 +45,7 @@ VERDICTS = {
 	"MODSEQ": "a MODSEQ falls, or differs between nodes for one state",
 	"WRONG": "a valid request got a permanent failure",
 	**availability.VERDICTS,
+	**history_renames.VERDICTS,
 }
 SERVER_FLAGS = {"\\Seen", "\\Recent"}
 
@@ -107,6 +110,8 @@ class Mailbox:
 		if not finals or not all(listing["resolved"] for listing in finals):
 			raise Incomplete(f"{self.account} was not read back completely")
 		self.counters_check()
+		for login, reason in history_renames.logins_check(self.account, self.events["rename"], self.events["login"]):
+			self.blame("ADDRESS", login["address"], login, reason)
 		by_horizon = sorted((listing["horizon"], listing["begin"]) for listing in self.listings)
 		self.horizons = [horizon for horizon, _ in by_horizon]
 		self.earliest = [*itertools.accumulate((begin for _, begin in reversed(by_horizon)), min, initial=math.inf)][::-1]

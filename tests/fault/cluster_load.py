@@ -100,7 +100,7 @@ class Smtp(Session):
 		with self.change("send", id=ident, sha=record.digest(message), outcomes=dict.fromkeys(accounts, "refused")) as send:
 			self.require(self.client.mail(SENDER, ["BODY=8BITMIME"]))
 			for account in accounts:
-				self.require(self.client.rcpt(account))
+				self.require(self.client.rcpt(self.load.recipient(account)))
 			send["outcomes"] = dict.fromkeys(accounts, "unknown")
 			begin = time.monotonic()
 			try:
@@ -122,7 +122,8 @@ class Pop3(Session):
 	def open(self, **fields):
 		begin = time.monotonic()
 		with self.node.entered():
-			self.client = wire.Mailbox(f"127.0.0.1:{self.node.ports['pop3']}", self.account, self.load.password, LIMIT)
+			server = f"127.0.0.1:{self.node.ports['pop3']}"
+			self.client = self.load.login(self, lambda address: wire.Mailbox(server, address, self.load.password, LIMIT))
 		uidls = self.client.uidl()
 		self.note("list", begin, keys=list(uidls.values()), **fields)
 		self.numbers = {uidl: number for number, uidl in uidls.items()}
@@ -168,7 +169,7 @@ class Imap(Session):
 
 	def open(self, **fields):
 		self.client = self.node.imap(limit=LIMIT)
-		self.client.login(self.account, self.load.password)
+		self.load.login(self, lambda address: self.client.login(address, self.load.password))
 		self.require(self.client.enable("CONDSTORE"))
 		begin = time.monotonic()
 		self.require(self.client.select())
@@ -266,6 +267,14 @@ class Load:
 	def save(self):
 		with open(self.path, "w", encoding="ascii") as file:
 			file.writelines(json.dumps(event) + "\n" for event in self.events)
+
+	def recipient(self, account):
+		"""Returns an address at which the account receives mail."""
+		return account
+
+	def login(self, session, attempt):
+		"""Returns attempt(the address of the session's account)."""
+		return attempt(session.account)
 
 	def message_build(self, rng, accounts, size=None):
 		ident = f"m{next(self.serial)}"

@@ -18,7 +18,6 @@ import time
 from cluster_disk import SHIM, Disk
 from cluster_faults import JOURNAL_SIZE
 from cluster_history import history_check
-from cluster_load import Load
 from osnc import BIN, Failure, network
 from osnc.cluster import Cluster
 from osnc.fault import trial
@@ -57,8 +56,8 @@ def round_run(directory, seed, plan, faults_class):
 		stack.callback(lambda: [disk.unmount() for disk in disks.values()])
 		stack.enter_context(cluster).form()
 		accounts = cluster.accounts_add("archive", *(f"user{number}" for number in range(faults_class.ACCOUNTS)))
-		load = Load(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed, pause=faults_class.PAUSE,
-			    sharded=faults_class.SIZE > 3)
+		load = faults_class.LOAD(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed,
+					 pause=faults_class.PAUSE, sharded=faults_class.SIZE > 3)
 		faults = faults_class(cluster, disks, load, random.Random(seed))
 		with load:
 			faults_run(faults, plan)
