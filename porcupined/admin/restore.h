@@ -63,6 +63,14 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		  const struct store_mailbox *mailboxes, size_t n, bool *present);
 
+/* ---- restore_share.c ---- */
+
+/* Whether restore_shares() is in charge of the property. */
+bool restore_key_is_share(const char *key);
+/* For an account that is restored whole, after its mailboxes: the shares that it gives, and those that it has. */
+int restore_shares(struct restore *restore, const struct store_saved_account *saved,
+		   const struct store_account *account);
+
 /* ---- restore_site.c: what belongs to no account ---- */
 
 /* Both add the missing one of that name or, for NULL, all. */

@@ -127,6 +127,8 @@ static int properties_gather(const struct store_saved_account *saved, size_t *ne
 
 		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
 			continue;
+		if (restore_key_is_share(edit.property.key))
+			continue;
 		bytes += edit.property.len + strlen(edit.property.key);
 		keel_buffer_append(edits, &edit, sizeof(edit));
 	}
@@ -276,6 +278,8 @@ static int target_restore_whole(struct target *target)
 				   revival.repeated ? RESTORE_WHOLE_AGAIN : RESTORE_WHOLE);
 	if (!ret)
 		ret = target_subscribe(target);
+	if (!ret)
+		ret = restore_shares(restore, target->saved, &target->account);
 	if (!ret)
 		ret = revival_record(target, &revival);
 	if (!ret)

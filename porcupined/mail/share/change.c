@@ -156,3 +156,33 @@ int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, 
 		share_index_trim(mail, owner, &rows[i].party);
 	return ret;
 }
+
+int share_store_dormant(struct mail *mail, const struct store_account *owner, const struct share *share)
+{
+	const int ret = share_store(mail, owner, &(struct share){ share->party, share->mailbox, share->rights });
+
+	/* An interrupted restore has stored it. */
+	return ret == -ESTALE ? 0 : ret;
+}
+
+int shares_pass_on(struct mail *mail, const struct store_account *owner, const struct share_party *former,
+		   const struct share_party *successor)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
+	struct store_account account;
+	const struct share *rows;
+	size_t n, removed;
+	int ret = share_party_account(mail, former, &account);
+
+	if (ret != -ENOENT)
+		return ret;
+	ret = shares_read(mail, owner, SHARE_KEY, &shares);
+	rows = shares_get(&shares, &n);
+	for (size_t i = 0; !ret && i < n; i++) {
+		struct share_change change = { *successor, rows[i].mailbox, STORE_ADD, rows[i].rights };
+
+		if (share_party_equals(&rows[i].party, former))
+			ret = share_change(mail, owner, &change);
+	}
+	return ret ? ret : shares_remove_party(mail, owner, former, &removed);
+}

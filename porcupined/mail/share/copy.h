@@ -14,7 +14,10 @@ struct share_copy {
 	bool move;
 	uint32_t flags; /* those of enum store_flag that the copies may keep */
 	bool keywords;  /* the copies keep theirs */
-	/* Optional: replaces the blocking mail_submit() for the commands that take a message out of the source. */
+	/*
+	 * Optional: replaces the blocking mail_submit() for each MAIL_UPDATE that takes a message out of the source. Its
+	 * new_name describes the target.
+	 */
 	void (*submit)(struct mail_submit *request, void *arg);
 	void *arg;
 

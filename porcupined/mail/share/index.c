@@ -11,6 +11,7 @@
 #include "porcupined/mail/share/state.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define PREFIX_LEN (sizeof(SHARE_INDEX_KEY) - 1)
 #define REF_LEN (ACCOUNT_REF_SIZE - 1)
 
 _Static_assert(sizeof(SHARE_INDEX_KEY) + ACCOUNT_REF_SIZE + STORE_ADDRESS_MAX <= STORE_PROPERTY_KEY_MAX, "a key fits");
@@ -47,21 +48,28 @@ static void row_key_format(const struct store_account *owner, const struct share
 	snprintf(out, STORE_PROPERTY_KEY_MAX, SHARE_INDEX_KEY "%s/%s", ref, party->group ? party->address : "");
 }
 
+bool share_index_parse(const struct store_property *property, struct share_party *owner)
+{
+	char ref[ACCOUNT_REF_SIZE] = "";
+	struct store_account account = { 0 };
+
+	if (strncmp(property->key, SHARE_INDEX_KEY, PREFIX_LEN) != 0 || strlen(property->key) <= PREFIX_LEN + REF_LEN)
+		return false;
+	memcpy(ref, property->key + PREFIX_LEN, REF_LEN);
+	if (!account_ref_parse(ref, &account) || !property->len || property->len >= sizeof(account.address))
+		return false;
+	memcpy(account.address, property->value, property->len);
+	*owner = share_party_of(&account);
+	return true;
+}
+
 static int rows_take(const struct store_property *property, void *rows)
 {
-	const char *key = property->key + strlen(SHARE_INDEX_KEY);
 	struct row row = { .lsn = property->lsn };
-	char ref[ACCOUNT_REF_SIZE] = "";
-	struct store_account owner = { 0 };
 
-	if (strlen(key) <= REF_LEN || !property->len || property->len >= sizeof(owner.address))
+	if (!share_index_parse(property, &row.owner))
 		return 0;
-	memcpy(ref, key, REF_LEN);
-	if (!account_ref_parse(ref, &owner))
-		return 0;
-	memcpy(owner.address, property->value, property->len);
-	row.owner = share_party_of(&owner);
-	snprintf(row.group, sizeof(row.group), "%s", key + REF_LEN + 1);
+	snprintf(row.group, sizeof(row.group), "%s", property->key + PREFIX_LEN + REF_LEN + 1);
 	return keel_buffer_append(rows, &row, sizeof(row));
 }
 

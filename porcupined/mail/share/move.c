@@ -3,6 +3,7 @@
  * A move between accounts. One MAIL_UPDATE in the source's shard expunges a message, on the condition that it is still
  * there, and delivers its copy: directly within a shard, else by a hand-over, which arrives exactly once.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +27,9 @@ static int message_move(struct copier *copier, enum course course, uint32_t *crc
 	/* If the mailbox is deleted or renamed before the hand-over arrives, a new one takes the message. */
 	struct store_filing filing = { .mailbox = copier->target.name, .create = true };
 	struct store_delivery *delivery = &copied.delivery;
+	char target[STORE_NAME_MAX + sizeof(" of ") + STORE_ADDRESS_MAX];
 	struct mail_submit update = { .command = MAIL_UPDATE,
+				      .new_name = target,
 				      .account = copy->from,
 				      .body = &body,
 				      .deliveries = delivery,
@@ -41,6 +44,7 @@ static int message_move(struct copier *copier, enum course course, uint32_t *crc
 	if (ret)
 		return ret;
 	*crc = copied.crc;
+	snprintf(target, sizeof(target), "%s of %s", copier->target.name, copy->to->address);
 	if (course == COURSE_DIRECT) {
 		update.reports = &copy->reports[copy->done];
 	} else {

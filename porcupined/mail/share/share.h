@@ -73,6 +73,8 @@ static inline void shares_free(struct shares *shares)
 struct share_party share_party_of(const struct store_account *account);
 /* Returns false if the property is not a share. */
 bool share_parse(const struct store_property *property, struct share *out);
+/* Returns false if the property is not a row of the index. */
+bool share_index_parse(const struct store_property *property, struct share_party *owner);
 bool share_is_whole(const struct share *share);
 /* The union of the rights on the whole account and, unless it is NULL, on the mailbox. */
 uint32_t shares_rights(const struct shares *shares, const struct store_id *mailbox);
@@ -98,6 +100,8 @@ int shares_load_mailbox(struct mail *mail, const struct store_account *owner, co
 int share_owners_list(struct mail *mail, const struct store_account *user, struct keel_buffer *accounts);
 /* Finds the account, or else the alias, of a canonical address. -ENOENT: it is neither, or a mailing list. */
 int share_party_find(struct mail *mail, const char *address, struct share_party *out);
+/* Finds the account of a user, who may have been renamed. -ENOENT: it has been removed. */
+int share_party_account(struct mail *mail, const struct share_party *party, struct store_account *out);
 /* Whether the user may send as the canonical address, by a share of its account. Returns 1, 0 or -errno. */
 int share_may_send_as(struct mail *mail, const struct store_account *user, const char *address);
 
@@ -124,5 +128,13 @@ int shares_inherit(struct mail *mail, const struct store_account *owner, const s
 int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox);
 /* Removes all shares with a group. Precedes the removal of its alias, so that a later one of that name gets none. */
 int shares_forget_group(struct mail *mail, const char *address);
+
+/* ---- restoring ---- */
+
+/* Stores a share with a user that does not exist. It gives no rights until shares_pass_on(). */
+int share_store_dormant(struct mail *mail, const struct store_account *owner, const struct share *share);
+/* Gives the shares of a user to another, unless the former still exists. */
+int shares_pass_on(struct mail *mail, const struct store_account *owner, const struct share_party *former,
+		   const struct share_party *successor);
 
 #endif

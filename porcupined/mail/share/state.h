@@ -38,8 +38,6 @@ bool share_party_equals(const struct share_party *a, const struct share_party *b
 
 /* Replaces *out with the shares whose keys begin with prefix, as they are stored. */
 int shares_read(struct mail *mail, const struct store_account *owner, const char *prefix, struct shares *out);
-/* Finds the account of a user, who may have been renamed. -ENOENT: it has been removed. */
-int share_party_account(struct mail *mail, const struct share_party *party, struct store_account *out);
 
 /* The groups that have been looked up for one user. The caller sets mail and user, and zeroes the rest. */
 struct share_groups {
