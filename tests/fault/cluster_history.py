@@ -19,7 +19,7 @@ An operation with an unknown outcome may take effect at any time after its begin
 effect, every later operation must see it too.
 
 A history may also have the events of osnc.fault.availability, which judges how long clients waited, and those
-of history_renames.py.
+of history_renames.py and history_moves.py.
 """
 import bisect
 import collections
@@ -28,6 +28,7 @@ import json
 import math
 import sys
 
+import history_moves
 import history_renames
 from osnc.fault import availability
 
@@ -261,7 +262,7 @@ def history_check(events):
 	result, accounts = Result(), collections.defaultdict(list)
 	for event in events:
 		result.count[event["op"]] += 1
-		if event["op"] in availability.OPS:
+		if event["op"] in availability.OPS or event["op"] in history_moves.OPS:
 			continue
 		for account in event["outcomes"] if event["op"] == "send" else [event["account"]]:
 			accounts[account].append(dict(event))
@@ -277,6 +278,10 @@ def history_check(events):
 		result.count["arrived"] += sum(arrived)
 		if any(arrived) and not all(arrived):
 			result.report("PARTIAL", f"{send['id']}: {describe(send).strip()}")
+	moves = history_moves.Checker(events, result.report)
+	if not moves.complete():
+		raise Incomplete("the accounts of the moves were not read back completely")
+	moves.check()
 	result.outages = availability.outages_find(events)
 	for outage in result.outages:
 		for verdict, text in outage.violations():
