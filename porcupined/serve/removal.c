@@ -135,6 +135,8 @@ static void removal_describe(const struct removal *removal, struct keel_buffer *
 
 	if (request->command == MAIL_MOVE)
 		keel_buffer_printf(out, "from %s to %s", removal->source_name, removal->target_name);
+	else if (request->command == MAIL_UPDATE)
+		keel_buffer_printf(out, "from %s to %s", removal->source_name, request->new_name);
 	else if (request->command == MAIL_MAILBOX_REMOVE)
 		keel_buffer_printf(out, "with the mailbox %s", removal->source_name);
 	else
@@ -147,7 +149,8 @@ static void removal_trace(const struct removal *removal, const struct connection
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer reason = { 0 };
 	const struct removed *rows = (const struct removed *)(const void *)removal->named.data;
-	struct trace_event event = { .kind = removal->request->command == MAIL_MOVE ? "moved" : "expunged",
+	const bool moved = removal->request->command == MAIL_MOVE || removal->request->command == MAIL_UPDATE;
+	struct trace_event event = { .kind = moved ? "moved" : "expunged",
 				     .protocol = c->kind->name,
 				     .client = *c->peer ? c->peer : "local",
 				     .account = removal->request->account->address };
@@ -181,6 +184,7 @@ static bool request_is_traced(const struct connection *c, const struct mail_subm
 	case MAIL_EXPUNGE:
 	case MAIL_PURGE:
 	case MAIL_MOVE:
+	case MAIL_UPDATE: /* a move to another account */
 		return request->n_messages;
 	default:
 		return request->command == MAIL_MAILBOX_REMOVE;
