@@ -162,11 +162,14 @@ static void order_log(const struct order *order)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer what = { 0 };
 	const char *object = json_string_value(json_object_get(order->request, "address"));
+	const char *user = json_string_value(json_object_get(order->request, "user"));
 
 	if (!object)
 		object = json_string_value(json_object_get(order->request, "domain"));
 	if (object)
 		keel_buffer_puts(&what, object);
+	if (user && !strncmp(order->verb->name, "share.", strlen("share.")))
+		keel_buffer_printf(&what, " with %s", user);
 	if (!strncmp(order->verb->name, "queue.", strlen("queue.")))
 		selection_describe(order->request, &what);
 	object = keel_buffer_text(&what);

@@ -4,16 +4,12 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define AT(field) offsetof(struct given, field)
-#define ROW_PASSWORD \
-	{ \
-		"password-file",   0,      KEEL_OPTION_STRING, \
-		AT(password_file), "FILE", "Read the password from FILE; - is stdin." \
-	}, \
-		{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." }, \
-		{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." }, \
-	{ \
-		"no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." \
-	}
+#define ROW_PASSWORD                                                                                                              \
+	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",                                                       \
+	  "Read the password from FILE; - is stdin." },                                                                \
+	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
+	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
+	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
 
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
@@ -38,7 +34,7 @@ static const struct keel_option alias_rows[] = {
 };
 static const struct keel_option share_add_rows[] = {
 	{ "read-only", 0, KEEL_OPTION_FLAG, AT(read_only), NULL, "Allow only reading; flags do not change." },
-	{ "send-as", 0, KEEL_OPTION_FLAG, AT(send_as), NULL, "Also allow sending as OWNER." },
+	{ "send-as", 0, KEEL_OPTION_FLAG, AT(send_as), NULL, "Also allow sending as the owner." },
 };
 static const struct keel_option script_rows[] = {
 	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also activate the script." },
@@ -122,11 +118,9 @@ static const struct keel_option recover_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Confirm the loss of the nodes that are down." },
 	{ "discard", 0, KEEL_OPTION_FLAG, AT(discard), NULL, "Give up the shards without a surviving replica." },
 };
-#define ROW_TRANSFER \
-	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." }, \
-	{ \
-		"mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." \
-	}
+#define ROW_TRANSFER                                                                                                   \
+	{ "format", 0, KEEL_OPTION_STRING, AT(format), "maildir|mbox", "Format of PATH (default: maildir)." },         \
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Transfer only this mailbox." }
 static const struct keel_option transfer_rows[] = { ROW_TRANSFER };
 static const struct keel_option import_rows[] = {
 	ROW_TRANSFER,
@@ -340,7 +334,7 @@ static const struct command rows[] = {
 	    share_add_rows, KEEL_COUNT(share_add_rows), 2, 2,
 	    .heading = "Shared mailboxes",
 	    .details = "USER is an account, or an alias that stands for the accounts that receive its mail. The share "
-	               "covers all mailboxes of OWNER, also later ones. A repeated command sets its options anew.",
+	               "covers all mailboxes of OWNER, also later ones. A repeated command sets its options again.",
 	    .example = "porcupinectl share add --send-as support@example.org helpdesk@example.org" },
 	  "share.add", share_fill, share_show, false },
 	{ { "share list", "OWNER [USER]", "List the shares that an account gives and has.", NULL, 0, 1, 2,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Changing an owner's shares, in an order that keeps the index a superset of them at any failure. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "porcupined/mail/share/state.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 16
@@ -102,8 +102,9 @@ int shares_inherit(struct mail *mail, const struct store_account *owner, const s
 /* Removes the shares in one command. */
 static int shares_remove(struct mail *mail, const struct store_account *owner, const struct share *rows, size_t n)
 {
-	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(n + 1, sizeof(*edits));
-	KEEL_AUTO_FREE char *keys = calloc(n + 1, STORE_PROPERTY_KEY_MAX);
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	struct store_property_edit *edits = keel_arena_zeroed(&arena, n + 1, sizeof(*edits));
+	char *keys = keel_arena_zeroed(&arena, n + 1, STORE_PROPERTY_KEY_MAX);
 	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = edits, .n_properties = n };
 
 	if (!edits || !keys)

@@ -6,6 +6,7 @@
 
 #include "porcupined/mail/share/copy_state.h"
 #include "porcupined/mail/share/state.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BATCH_MESSAGES 1000u
@@ -78,8 +79,9 @@ static int batch_copy(struct copier *copier)
 {
 	struct share_copy *copy = copier->copy;
 	const size_t n = batch_count(copy);
-	KEEL_AUTO_FREE struct store_delivery *deliveries = calloc(n, sizeof(*deliveries));
-	KEEL_AUTO_FREE struct copied *copies = calloc(n, sizeof(*copies));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	struct store_delivery *deliveries = keel_arena_zeroed(&arena, n, sizeof(*deliveries));
+	struct copied *copies = keel_arena_zeroed(&arena, n, sizeof(*copies));
 	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
 	/* Unlike MAIL_APPEND, it takes messages whose size includes the fields of an envelope. */
 	struct mail_submit submit = { .command = MAIL_RESTORE,

@@ -134,13 +134,15 @@ static void arrivals_report(const struct copier *copier, size_t first, const uin
 int copier_move(struct copier *copier)
 {
 	struct share_copy *copy = copier->copy;
-	KEEL_AUTO_FREE uint32_t *crcs = calloc(copy->n, sizeof(*crcs));
+	uint32_t *crcs = calloc(copy->n, sizeof(*crcs));
 	const bool together = mail_shard_last(copier->mail, copy->from->bucket) ==
 			      mail_shard_last(copier->mail, copy->to->bucket);
 	enum course course = together ? COURSE_DIRECT : COURSE_HANDOVER;
 	size_t direct = 0;
-	int ret = crcs ? 0 : -ENOMEM;
+	int ret = 0;
 
+	if (!crcs)
+		return -ENOMEM;
 	while (!ret && copy->done < copy->n) {
 		ret = message_move(copier, course, &crcs[copy->done]);
 		/* The shard has split. */
@@ -154,5 +156,6 @@ int copier_move(struct copier *copier)
 	}
 	if (ret != -ETIMEDOUT && direct < copy->done)
 		arrivals_report(copier, direct, crcs);
+	free(crcs);
 	return ret;
 }
