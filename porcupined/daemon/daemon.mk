@@ -14,7 +14,7 @@ $(eval $(call install,porcupined/daemon/porcupine-fail2ban.conf,$(DATADIR)/osnc,
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	queue.dane=true queue.mta_sts=true \
-	limits.memory_per_user=512M \
+	limits.memory_per_user=512M imap.acl=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	submission.require_own_from=true forward.spam=false forward.keep_refused=true limits.replies_per_sender=10 \
 	limits.guesses_per_client=10 limits.guesses_per_account=80 \

@@ -183,6 +183,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.logins = (unsigned)s->logins,
 		.message_size = message_size,
 		.compress = s->imap_compress,
+		.acl = s->imap_acl,
 	};
 	for (char *const *name = s->imap_default_mailboxes; name && *name; name++)
 		strcpy(r->default_mailboxes.name[r->default_mailboxes.n++], *name);

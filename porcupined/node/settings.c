@@ -103,6 +103,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Mailboxes that a new account gets besides INBOX, all subscribed; at most 16." },
 	{ "imap.compress", KEEL_SETTING_BOOL, AT(imap_compress), "true", .flags = CLUSTER,
 	  .help = "Offer COMPRESS=DEFLATE to IMAP clients that have logged in." },
+	{ "imap.acl", KEEL_SETTING_BOOL, AT(imap_acl), "false", .flags = CLUSTER,
+	  .help = "Show shared mailboxes below Other Users/, and let users share their own with the IMAP ACL commands." },
 	{ "proxy.networks", KEEL_SETTING_STRINGS, AT(proxy_networks), "",
 	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) of load balancers; each of their connections to a mail port must start with a PROXY header, version 1 or 2, within tls.timeout." },
 

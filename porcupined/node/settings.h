@@ -19,7 +19,7 @@ struct node_settings {
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
 	char **managesieve_listen;
 	char **imap_default_mailboxes;
-	bool imap_compress;
+	bool imap_compress, imap_acl;
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
 	char *autoconfig_listen, *autoconfig_host;

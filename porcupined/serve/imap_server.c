@@ -152,8 +152,7 @@ static void change_done(struct mailstore *mail);
 static int begin_mail(struct imap_server *p)
 {
 	const struct store_account *account = &p->login->account;
-	const uint64_t limit = account->quota ? account->quota : p->c.rules->quota;
-	const uint64_t quota = limit == MAIL_QUOTA_UNLIMITED ? 0 : limit;
+	const uint64_t quota = p->c.rules->quota;
 	struct waker *w = calloc(1, sizeof(*w));
 
 	if (!w || turn_init(&p->turn, &p->c, &account->id) ||
@@ -165,6 +164,7 @@ static int begin_mail(struct imap_server *p)
 	*w = (struct waker){ .post.run = run_wake, .box = p->c.loop->box, .server = p };
 	p->waker = w;
 	p->mail.cache = p->c.loop->node->parsed;
+	p->mail.acl = p->c.rules->imap.acl;
 	p->mail.connection = &p->c;
 	p->mail.box = p->c.loop->box;
 	p->mail.submitted = change_done;

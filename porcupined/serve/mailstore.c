@@ -6,15 +6,15 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/mail/share/share.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/serve/training.h"
+#include "porcupined/serve/mailstore_shared.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-/* Octets for each message while a mailbox is opened, and while messages are copied. */
+/* Octets for each message while a mailbox is opened. */
 #define OPEN_COST (sizeof(struct store_message) + sizeof(struct imap_message))
-#define COPY_COST (2 * OPEN_COST)
 
 _Static_assert((int)IMAP_STORE_TAKE == (int)STORE_TAKE && (int)IMAP_STORE_ADD == (int)STORE_ADD, "the same order");
 _Static_assert((int)IMAP_OUTCOME_GONE == (int)STORE_GONE && (int)IMAP_OUTCOME_MODIFIED == (int)STORE_MODIFIED,
@@ -38,34 +38,33 @@ static int mailstore_reserve(void *arg, size_t held, size_t more)
 	return allowance_reserve(&m->memory, more) ? 0 : -EUSERS;
 }
 
-static int messages_reserve(struct mailstore *m, size_t octets)
+int mailstore_messages_reserve(struct mailstore *m, size_t octets)
 {
 	return octets > IMAP_MEMORY_SMALL ? mailstore_reserve(m, m->memory.held, octets) : 0;
 }
 
-int mailstore_list(struct mailstore *m, struct mail_list *request)
+int mailstore_list(struct mailstore *m, const struct store_account *account, struct mail_list *request)
 {
-	request->account = &m->account;
-	request->call.synced = true; /* by the server, before the engine saw the command */
+	request->account = account;
+	/* By the server, before the engine saw the command; for another account, by the look-up of the rights. */
+	request->call.synced = true;
 	request->call.nowait |= m->nowait;
 	mail_list(m->mail, request);
 	return request->call.error;
 }
 
-int mailstore_submit(struct mailstore *m, struct mail_submit *request)
+int mailstore_submit(struct mailstore *m, const struct store_account *account, struct mail_submit *request)
 {
 	if (m->nowait || mailstore_yield(m))
 		return -EAGAIN;
-	request->account = &m->account;
+	request->account = account;
 	m->backlog.own = true;
 	removal_submit(m->connection, request);
 	m->backlog.own = false;
 	return request->call.error;
 }
 
-/* Messages of the open mailbox as the mail interface identifies them, to free(). NULL if out of memory. */
-static struct store_message *mailstore_identify(const struct mailstore *m, const struct imap_message *messages,
-						size_t n)
+struct store_message *mailstore_identify(const struct mailstore *m, const struct imap_message *messages, size_t n)
 {
 	struct store_message *list = calloc(n + 1, sizeof(*list));
 
@@ -83,21 +82,28 @@ struct visit {
 	void *arg;
 };
 
+void mailstore_mailbox_counts(const struct store_mailbox *stored, struct imap_mailbox *out)
+{
+	memset(out, 0, offsetof(struct imap_mailbox, name));
+	memcpy(out->id, stored->id.octet, sizeof(out->id));
+	out->uidvalidity = stored->uidvalidity;
+	out->uidnext = stored->uidnext;
+	out->highestmodseq = stored->highestmodseq;
+	out->messages = stored->usage.messages;
+	out->octets = stored->usage.octets;
+	out->unseen = stored->unseen;
+	out->deleted = stored->deleted;
+	out->first_recent = stored->first_recent;
+	out->uses = stored->uses;
+	out->uses_order = stored->uses_lsn;
+}
+
 static int visit_one(const struct store_mailbox *m, void *arg)
 {
 	const struct visit *v = arg;
-	struct imap_mailbox box = { .uidvalidity = m->uidvalidity,
-				    .uidnext = m->uidnext,
-				    .highestmodseq = m->highestmodseq,
-				    .messages = m->usage.messages,
-				    .octets = m->usage.octets,
-				    .unseen = m->unseen,
-				    .deleted = m->deleted,
-				    .first_recent = m->first_recent,
-				    .uses = m->uses,
-				    .uses_order = m->uses_lsn };
+	struct imap_mailbox box;
 
-	memcpy(box.id, m->id.octet, sizeof(box.id));
+	mailstore_mailbox_counts(m, &box);
 	strcpy(box.name, m->name);
 	return v->each(&box, v->arg);
 }
@@ -110,35 +116,56 @@ static int mailboxes(void *arg, int (*each)(const struct imap_mailbox *mailbox, 
 				  .may_lag = m->nowait && m->body.spool,
 				  .each_mailbox = visit_one,
 				  .arg = &(struct visit){ each, each_arg } };
-	const int ret = mailstore_list(m, &list);
+	const int ret = mailstore_list(m, &m->account, &list);
 
 	return !ret && list.may_lag ? -EAGAIN : ret;
 }
 
 static int subscriptions(void *arg, int (*each)(const char *name, void *each_arg), void *each_arg)
 {
-	return mailstore_list(
-		arg, &(struct mail_list){ .kind = MAIL_LIST_SUBSCRIPTIONS, .each_name = each, .arg = each_arg });
+	struct mailstore *m = arg;
+	struct mail_list list = { .kind = MAIL_LIST_SUBSCRIPTIONS, .each_name = each, .arg = each_arg };
+
+	return mailstore_list(m, &m->account, &list);
 }
 
 static int subscribe(void *arg, const char *name, bool on)
 {
-	return mailstore_submit(arg, &(struct mail_submit){ .command = on ? MAIL_SUBSCRIBE : MAIL_UNSUBSCRIBE,
-							    .name = name });
+	struct mailstore *m = arg;
+	struct mail_submit request = { .command = on ? MAIL_SUBSCRIBE : MAIL_UNSUBSCRIBE, .name = name };
+
+	return mailstore_submit(m, &m->account, &request);
+}
+
+int mailstore_create(struct mailstore *m, const struct store_account *account, const char *name, uint32_t uses)
+{
+	struct mail_submit request = { .command = MAIL_MAILBOX_CREATE, .name = name, .uses = uses };
+	const int ret = mailstore_submit(m, account, &request);
+
+	if (ret || !m->acl)
+		return ret;
+	/* The mailbox exists, so a refusal would be as wrong as a success. */
+	return mailstore_shares_inherit(m, account, name, &request.mailbox) ? -ETIMEDOUT : 0;
 }
 
 static int create(void *arg, const char *name, uint32_t uses)
 {
-	return mailstore_submit(arg,
-				&(struct mail_submit){ .command = MAIL_MAILBOX_CREATE, .name = name, .uses = uses });
+	struct mailstore *m = arg;
+
+	return mailstore_create(m, &m->account, name, uses);
 }
 
 static int remove_mailbox(void *arg, const struct imap_mailbox *mailbox)
 {
-	struct mail_submit request = { .command = MAIL_MAILBOX_REMOVE };
+	struct mailstore *m = arg;
+	const struct store_account *owner = mailstore_owner(m, mailbox);
+	const struct store_id id = mailstore_id(mailbox);
+	const int ret =
+		mailstore_submit(m, owner, &(struct mail_submit){ .command = MAIL_MAILBOX_REMOVE, .mailbox = id });
 
-	memcpy(request.mailbox.octet, mailbox->id, sizeof(request.mailbox));
-	return mailstore_submit(arg, &request);
+	if (!ret && m->acl)
+		shares_forget_mailbox(m->mail, owner, &id);
+	return ret;
 }
 
 static int quota(void *arg, uint64_t *used, uint64_t *limit)
@@ -149,34 +176,8 @@ static int quota(void *arg, uint64_t *used, uint64_t *limit)
 	if (mail_usage(m->mail, &request) != MAIL_DONE)
 		return request.call.error;
 	*used = request.used.octets;
-	*limit = m->quota;
+	*limit = mailstore_quota(m, &m->account);
 	return 0;
-}
-
-/* ---- copying and moving -------------------------------------------------------------------------------------- */
-
-static int copy(void *arg, const struct imap_message *messages, size_t n, const struct imap_mailbox *to, bool move,
-		uint32_t *uids)
-{
-	struct mailstore *m = arg;
-	int ret = messages_reserve(m, n * COPY_COST);
-	KEEL_AUTO_FREE struct store_message *list = ret ? NULL : mailstore_identify(m, messages, n);
-	KEEL_AUTO_FREE struct store_message *reports = ret ? NULL : calloc(n + 1, sizeof(*reports));
-	struct mail_submit request = { .command = move ? MAIL_MOVE : MAIL_COPY,
-				       .messages = list,
-				       .n_messages = n,
-				       .reports = reports,
-				       .quota = m->quota };
-
-	if (ret)
-		return ret;
-	memcpy(request.mailbox.octet, to->id, sizeof(request.mailbox));
-	ret = list && reports ? mailstore_submit(m, &request) : -ENOMEM;
-	for (size_t i = 0; i < n && !ret; i++)
-		uids[i] = reports[i].uid;
-	if (!ret)
-		training_note(&m->account, &m->watch.mailbox, &request.mailbox, reports, n);
-	return ret;
 }
 
 /* ---- renaming --------------------------------------------------------------------------------------------------- */
@@ -186,25 +187,28 @@ static int rename_inbox(struct mailstore *m, const char *to)
 {
 	struct mail_submit make = { .command = MAIL_MAILBOX_CREATE, .name = to };
 	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .mailbox = m->account.id };
-	int ret = mailstore_submit(m, &make);
+	int ret = mailstore_submit(m, &m->account, &make);
 
 	if (!ret)
-		ret = mailstore_list(m, &list);
+		ret = mailstore_list(m, &m->account, &list);
 	if (ret)
 		return ret;
-	ret = mailstore_submit(m, &(struct mail_submit){ .command = MAIL_MOVE,
-							 .messages = list.messages,
-							 .n_messages = list.n,
-							 .mailbox = make.mailbox });
+	ret = mailstore_submit(m, &m->account,
+			       &(struct mail_submit){ .command = MAIL_MOVE,
+						      .messages = list.messages,
+						      .n_messages = list.n,
+						      .mailbox = make.mailbox });
 	free(list.messages);
 	return ret;
 }
 
 static int rename_mailbox(void *arg, const char *from, const char *to)
 {
+	struct mailstore *m = arg;
+
 	if (!strcmp(from, "INBOX"))
-		return rename_inbox(arg, to);
-	return mailstore_submit(arg,
+		return rename_inbox(m, to);
+	return mailstore_submit(m, &m->account,
 				&(struct mail_submit){ .command = MAIL_MAILBOX_RENAME, .name = from, .new_name = to });
 }
 
@@ -231,6 +235,23 @@ static void close_mailbox(void *arg)
 
 	mail_unwatch(&m->watch);
 	backlog_clear(&m->backlog);
+	if (m->open != &m->account)
+		free(m->open);
+	m->open = &m->account;
+}
+
+static int open_owner_set(struct mailstore *m, const struct imap_mailbox *mailbox)
+{
+	struct store_account *owner;
+
+	if (!mailbox->owner)
+		return 0;
+	owner = malloc(sizeof(*owner));
+	if (!owner)
+		return -ENOMEM;
+	*owner = *mailstore_owner(m, mailbox);
+	m->open = owner;
+	return 0;
 }
 
 static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct keel_buffer *messages)
@@ -240,15 +261,17 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 	int ret;
 
 	close_mailbox(m);
-	ret = messages_reserve(m, mailbox->messages * OPEN_COST);
+	ret = mailstore_messages_reserve(m, mailbox->messages * OPEN_COST);
+	if (!ret)
+		ret = open_owner_set(m, mailbox);
 	if (ret)
 		return ret;
 	memcpy(list.mailbox.octet, mailbox->id, sizeof(list.mailbox));
 	m->recent = (struct recent_mark){ list.mailbox, mailbox->uidvalidity, mailbox->first_recent };
 	m->recent_stored = mailbox->first_recent;
-	m->watch = (struct mail_watch){ .account = &m->account, .mailbox = list.mailbox, .notify = tell };
+	m->watch = (struct mail_watch){ .account = m->open, .mailbox = list.mailbox, .notify = tell };
 	/* first: what comes after the list is told, what comes before it may be told, too */
-	ret = mail_watch(m->mail, &m->watch) == MAIL_DONE ? mailstore_list(m, &list) : m->watch.call.error;
+	ret = mail_watch(m->mail, &m->watch) == MAIL_DONE ? mailstore_list(m, m->open, &list) : m->watch.call.error;
 	if (!ret)
 		ret = keel_buffer_reserve(messages, list.n * sizeof(struct imap_message));
 	for (size_t i = 0; i < list.n && !ret; i++) {
@@ -274,15 +297,16 @@ static int mailstore_expunged(void *arg, uint64_t since, struct keel_buffer *uid
 	struct mailstore *m = arg;
 
 	return mailstore_list(
-		m, &(struct mail_list){
-			   .kind = MAIL_LIST_EXPUNGED, .mailbox = m->watch.mailbox, .since = since, .uids = uids });
+		m, m->open,
+		&(struct mail_list){
+			.kind = MAIL_LIST_EXPUNGED, .mailbox = m->watch.mailbox, .since = since, .uids = uids });
 }
 
 static int message(void *arg, struct imap_message *message)
 {
 	struct mailstore *m = arg;
 	struct store_message found = { .mailbox = m->watch.mailbox, .lsn = message->key };
-	const int ret = mailstore_list(m, &(struct mail_list){ .kind = MAIL_LIST_SIZE, .messages = &found });
+	const int ret = mailstore_list(m, m->open, &(struct mail_list){ .kind = MAIL_LIST_SIZE, .messages = &found });
 
 	/* Without waiting, a router knows only the messages in its mirror. */
 	if (ret)
@@ -297,9 +321,10 @@ static int keywords(void *arg, char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX])
 	struct mailstore *m = arg;
 
 	/* The engine calls this on the loop only while a mailbox is open. */
-	return mailstore_list(m, &(struct mail_list){ .call.nowait = m->watch.subscription,
-						      .kind = MAIL_LIST_KEYWORDS,
-						      .keywords = names });
+	return mailstore_list(m, m->open,
+			      &(struct mail_list){ .call.nowait = m->watch.subscription,
+						   .kind = MAIL_LIST_KEYWORDS,
+						   .keywords = names });
 }
 
 static int message_keywords(void *arg, uint64_t key, uint8_t bits[IMAP_KEYWORDS / 8])
@@ -308,21 +333,29 @@ static int message_keywords(void *arg, uint64_t key, uint8_t bits[IMAP_KEYWORDS 
 	struct store_message which = { .mailbox = m->watch.mailbox, .lsn = key };
 	struct store_message_extras extras;
 	const int ret = mailstore_list(
-		m, &(struct mail_list){
-			   .call.nowait = true, .kind = MAIL_LIST_EXTRAS, .messages = &which, .extras = &extras });
+		m, m->open,
+		&(struct mail_list){
+			.call.nowait = true, .kind = MAIL_LIST_EXTRAS, .messages = &which, .extras = &extras });
 
 	if (!ret)
 		memcpy(bits, extras.keywords.bits, sizeof(extras.keywords.bits));
 	return ret;
 }
 
-static int add_keyword(void *arg, const char *name, unsigned *index)
+int mailstore_add_keyword(struct mailstore *m, const struct store_account *account, const char *name, unsigned *index)
 {
 	struct mail_submit request = { .command = MAIL_KEYWORD, .name = name };
-	const int ret = mailstore_submit(arg, &request);
+	const int ret = mailstore_submit(m, account, &request);
 
 	*index = request.keyword;
 	return ret;
+}
+
+static int add_keyword(void *arg, const char *name, unsigned *index)
+{
+	struct mailstore *m = arg;
+
+	return mailstore_add_keyword(m, m->open, name, index);
 }
 
 /* ---- messages ------------------------------------------------------------------------------------------------------- */
@@ -347,7 +380,7 @@ static int set_flags(void *arg, struct imap_message *messages, size_t n, enum im
 		return -ENOMEM;
 	if (m->nowait)
 		return mailstore_change_start(m, &request);
-	ret = mailstore_submit(m, &request);
+	ret = mailstore_submit(m, m->open, &request);
 	for (size_t i = 0; i < n && !ret; i++) {
 		messages[i].flags = list[i].flags;
 		messages[i].keyword_digest = list[i].keyword_digest;
@@ -366,8 +399,9 @@ static int expunge(void *arg, const struct imap_message *messages, size_t n)
 		return -ENOMEM;
 	/* another session may have taken \Deleted back */
 	return mailstore_submit(
-		m, &(struct mail_submit){
-			   .command = MAIL_PURGE, .messages = list, .n_messages = n, .flags = STORE_DELETED });
+		m, m->open,
+		&(struct mail_submit){
+			.command = MAIL_PURGE, .messages = list, .n_messages = n, .flags = STORE_DELETED });
 }
 
 static void read_end(void *arg)
@@ -384,7 +418,7 @@ static int read_message(void *arg, const struct imap_message *message)
 
 	read_end(m);
 	m->read = (struct mail_read){
-		.call.nowait = m->nowait, .account = &m->account, .mailbox = m->watch.mailbox, .lsn = message->key
+		.call.nowait = m->nowait, .account = m->open, .mailbox = m->watch.mailbox, .lsn = message->key
 	};
 	if (mail_read_open(m->mail, &m->read) != MAIL_DONE)
 		return m->read.call.error;
@@ -457,7 +491,7 @@ const struct imap_backend mailstore_backend = {
 	.add_keyword = add_keyword,
 	.set_flags = set_flags,
 	.expunge = expunge,
-	.copy = copy,
+	.copy = mailstore_copy,
 	.read = read_message,
 	.next = next,
 	.read_end = read_end,
@@ -471,15 +505,17 @@ const struct imap_backend mailstore_backend = {
 	.result = mailstore_change_result,
 	.yield = mailstore_yield,
 	.reserve = mailstore_reserve,
+	.sharing = &mailstore_sharing,
 };
 
-int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t quota,
+int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_account *account, uint64_t default_quota,
 		    size_t memory, void (*changed)(void *arg), void *arg)
 {
 	memset(m, 0, sizeof(*m));
 	m->mail = mail;
 	m->account = *account;
-	m->quota = quota;
+	m->open = &m->account;
+	m->default_quota = default_quota;
 	m->changed = changed;
 	m->arg = arg;
 	keel_buffer_init(&m->front, 0);
@@ -496,6 +532,7 @@ void mailstore_end(struct mailstore *m)
 	mailstore_body_drop(m);
 	free(keel_take(m->change));
 	keel_buffer_free(&m->front);
+	keel_buffer_free(&m->owners);
 	backlog_exit(&m->backlog);
 	allowance_exit(&m->memory);
 }

@@ -19,14 +19,14 @@ void mailstore_body_drop(void *arg)
 }
 
 /* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
-static int quota_check(struct mailstore *m, uint64_t octets, bool nowait)
+static int quota_check(struct mailstore *m, const struct store_account *account, uint64_t octets, bool nowait)
 {
 	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
-				      .account = &m->account,
-				      .quota = m->quota,
+				      .account = account,
+				      .quota = mailstore_quota(m, account),
 				      .more = { .messages = m->bodies, .octets = octets } };
 
-	if (m->quota && mail_usage(m->mail, &request) != MAIL_DONE)
+	if (request.quota && mail_usage(m->mail, &request) != MAIL_DONE)
 		return request.call.error;
 	return request.full ? -EDQUOT : 0;
 }
@@ -36,33 +36,42 @@ static bool quota_is_far(struct mailstore *m, uint64_t octets)
 {
 	struct mail_usage request = { .call = { .nowait = true, .synced = true },
 				      .account = &m->account,
-				      .quota = m->quota,
+				      .quota = mailstore_quota(m, &m->account),
 				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
 
 	if (octets > MAIL_BODY_SMALL)
 		return false;
-	return !m->quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
+	return !request.quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
 }
 
-int mailstore_body_begin(void *arg, uint64_t octets)
+static int body_begin(struct mailstore *m, uint64_t octets, bool is_own)
 {
-	struct mailstore *m = arg;
 	int ret = mail_writable(m->mail);
 
 	if (ret)
 		return ret;
 	m->bodies = m->body.spool ? m->bodies + 1 : 1;
 	/* This runs on the loop. If the usage is not known here, mailstore_body_store() checks the quota. */
-	m->quota_far = m->bodies == 1 && quota_is_far(m, octets);
-	if (!m->quota_far)
-		ret = quota_check(m, (m->body.spool ? m->body.size : 0) + octets, true);
-	m->quota_checked = !ret;
+	m->quota_far = is_own && m->bodies == 1 && quota_is_far(m, octets);
+	if (is_own && !m->quota_far)
+		ret = quota_check(m, &m->account, (m->body.spool ? m->body.size : 0) + octets, true);
+	m->quota_checked = is_own && !ret;
 	if (ret == -EDQUOT)
 		return ret;
 	if (!m->body.spool)
 		return mail_body_open(m->mail, &m->body);
 	mail_body_next(&m->body);
 	return 0;
+}
+
+int mailstore_body_begin(void *arg, uint64_t octets)
+{
+	return body_begin(arg, octets, true);
+}
+
+int mailstore_body_begin_unchecked(void *arg, uint64_t octets)
+{
+	return body_begin(arg, octets, false);
 }
 
 int mailstore_body_data(void *arg, const uint8_t *data, size_t n)
@@ -84,20 +93,20 @@ int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct 
 				       .deliveries = deliveries,
 				       .n_deliveries = n,
 				       .reports = reports };
-	struct store_id id;
+	const struct store_account *owner = mailstore_owner(m, to);
+	const struct store_id id = mailstore_id(to);
 	int ret;
 
 	if (m->nowait && !m->quota_checked)
 		return -EAGAIN;
-	ret = m->quota_checked ? 0 : quota_check(m, m->body.size, false);
+	ret = m->quota_checked ? 0 : quota_check(m, owner, m->body.size, false);
 	if (ret || !sets || !deliveries || !reports)
 		return ret ? ret : -ENOMEM;
-	memcpy(id.octet, to->id, sizeof(id));
 	for (size_t i = 0; i < n; i++) {
 		sets[i] = mailstore_keyword_set(&messages[i].flags);
 		/* no delivery brought it: nothing stands in front of it */
-		deliveries[i] = (struct store_delivery){ .account = m->account.id,
-							 .bucket = m->account.bucket,
+		deliveries[i] = (struct store_delivery){ .account = owner->id,
+							 .bucket = owner->bucket,
 							 .date = messages[i].date,
 							 .dated = messages[i].dated,
 							 .size = messages[i].size,
@@ -109,7 +118,7 @@ int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct 
 	}
 	if (m->nowait)
 		return mailstore_change_start(m, &request);
-	ret = mailstore_submit(m, &request);
+	ret = mailstore_submit(m, owner, &request);
 	for (size_t i = 0; i < n && !ret; i++)
 		uids[i] = reports[i].uid;
 	return ret;

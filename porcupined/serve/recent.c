@@ -57,9 +57,9 @@ void mailstore_recent_save(void *arg)
 				       .uid = m->recent.first };
 
 	/* A session on another node may have come further meanwhile. */
-	if (request.uid <= m->recent_stored || mail_writable(m->mail) || mailstore_list(m, &list))
+	if (request.uid <= m->recent_stored || mail_writable(m->mail) || mailstore_list(m, m->open, &list))
 		return;
-	if (request.uid > m->recent_stored && !mailstore_submit(m, &request))
+	if (request.uid > m->recent_stored && !mailstore_submit(m, m->open, &request))
 		m->recent_stored = request.uid;
 }
 
@@ -73,7 +73,7 @@ int mailstore_recent_count(void *arg, const struct imap_mailbox *mailbox, uint64
 	list.mailbox = mark.mailbox;
 	list.since = recent_claim(&mark, 0);
 	if (list.since && list.since < mailbox->uidnext)
-		ret = mailstore_list(arg, &list);
+		ret = mailstore_list(arg, mailstore_owner(arg, mailbox), &list);
 	*n = list.since ? list.n : mailbox->messages;
 	return ret;
 }

@@ -2,7 +2,6 @@
 /* APPEND (RFC 3501 6.3.11, RFC 3502): its messages go to the backend while they come, and never lie in memory here. */
 #include <errno.h>
 
-#include "porcupined/protocol/imap/name.h"
 #include "porcupined/protocol/imap/session.h"
 
 /* Limits of one command with several messages, which the store holds in memory while it commits them. */
@@ -77,7 +76,7 @@ static bool append_start(struct imap_session *s, const struct imap_text *name)
 	a = (struct imap_append *)(void *)s->append_memory.data;
 	memset(a, 0, sizeof(*a));
 	a->line_len = s->line.len;
-	if (!imap_name_read(name, s->rev2, a->name))
+	if (!imap_mailbox_name_read(s, name, a->name))
 		a->refuse = IMAP_REASON_BAD_NAME;
 	s->append = a;
 	return true;
@@ -99,7 +98,10 @@ static enum imap_reason message_begin(struct imap_session *s, const struct appen
 		return IMAP_REASON_APPEND_LIMIT;
 	if (keel_buffer_append(&a->heads, head, sizeof(*head)) || keel_buffer_append(&a->flags, flags, head->flags_len))
 		return IMAP_REASON_TRY_AGAIN;
-	ret = s->backend->body_begin(s->arg, head->size);
+	if (imap_name_is_shared(s, a->name))
+		ret = s->backend->sharing->body_begin(s->arg, head->size);
+	else
+		ret = s->backend->body_begin(s->arg, head->size);
 	a->begun |= !ret;
 	return reason_of(ret);
 }
@@ -162,12 +164,16 @@ void imap_append_data(struct imap_session *s, const uint8_t *data, size_t n)
 }
 
 /* Appends a struct imap_new_message for each head. */
-static int messages_describe(struct imap_session *s, struct keel_buffer *messages, struct keel_buffer *out)
+static int messages_describe(struct imap_session *s, const struct imap_mailbox *to, struct keel_buffer *messages,
+			     struct keel_buffer *out)
 {
 	const struct imap_append *a = s->append;
 	const struct append_head *head = (const struct append_head *)(const void *)a->heads.data;
-	int ret = s->state == IMAP_STATE_SELECTED ? 0 : imap_keywords_load(s);
+	const bool keywords_differ = to->owner || s->view.shared;
+	int ret = 0;
 
+	if (s->state != IMAP_STATE_SELECTED && !keywords_differ)
+		ret = imap_keywords_load(s);
 	for (size_t i = 0, at = 0; !ret && i < a->heads.len / sizeof(*head); at += head[i++].flags_len) {
 		struct imap_new_message message = { head[i].size, head[i].date, head[i].dated };
 
@@ -175,7 +181,10 @@ static int messages_describe(struct imap_session *s, struct keel_buffer *message
 		if (head[i].flags_len) {
 			struct imap_cursor list = { a->flags.data + at, a->flags.data + at + head[i].flags_len };
 
-			ret = imap_flags_take(s, &list, IMAP_NEW_KEYWORD_TRY_ADD, &message.flags, out);
+			if (keywords_differ)
+				ret = imap_flags_take_for(s, &list, to, &message.flags);
+			else
+				ret = imap_flags_take(s, &list, IMAP_NEW_KEYWORD_TRY_ADD, &message.flags, out);
 		}
 		if (!ret)
 			ret = keel_buffer_append(messages, &message, sizeof(message));
@@ -206,30 +215,26 @@ static int message_resume(struct imap_session *s, struct keel_buffer *code)
 }
 
 /* Stores the messages, and writes the response code. */
-static int messages_store(struct imap_session *s, struct keel_buffer *code, struct keel_buffer *out)
+static int messages_store(struct imap_session *s, const struct imap_mailbox *to, struct keel_buffer *code,
+			  struct keel_buffer *out)
 {
 	const size_t n = s->append->heads.len / sizeof(struct append_head);
 	struct keel_buffer messages = { 0 }, memory = { 0 };
-	struct imap_mailbox to;
 	uint32_t *uids;
 	int ret;
 
-	if (s->submitted)
-		return message_resume(s, code);
 	if (s->attempting && n > 1)
 		return -EAGAIN;
-	ret = imap_find(s, s->append->name, &to);
-	if (ret)
-		return ret;
-	s->append->uidvalidity = to.uidvalidity;
-	ret = messages_describe(s, &messages, out);
+	s->append->uidvalidity = to->uidvalidity;
+	ret = messages_describe(s, to, &messages, out);
 	if (!ret)
 		ret = keel_buffer_reserve(&memory, n * sizeof(*uids));
 	uids = (uint32_t *)(void *)memory.data;
 	if (!ret)
-		ret = s->backend->body_store(s->arg, &to, (const struct imap_new_message *)(const void *)messages.data,
+		ret = s->backend->body_store(s->arg, to, (const struct imap_new_message *)(const void *)messages.data,
 					     n, uids);
-	if (!ret)
+	/* RFC 4315 3: the UIDs of a mailbox are only for users who may read it. */
+	if (!ret && (imap_mailbox_rights(to) & IMAP_RIGHT_READ))
 		code_append(s->append, uids, n, code);
 	keel_buffer_free(&messages);
 	keel_buffer_free(&memory);
@@ -239,8 +244,15 @@ static int messages_store(struct imap_session *s, struct keel_buffer *code, stru
 static void store(struct imap_session *s, struct keel_buffer *out)
 {
 	struct keel_buffer code = { 0 };
-	const int ret = messages_store(s, &code, out);
+	struct imap_mailbox to;
+	int ret;
 
+	if (s->submitted)
+		ret = message_resume(s, &code);
+	else if (imap_require(s, s->append->name, IMAP_RIGHT_INSERT, IMAP_REASON_TRY_CREATE, &to, out))
+		ret = messages_store(s, &to, &code, out);
+	else
+		return;
 	if (ret == -ENOENT)
 		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
 	else if (ret == -EINVAL)

@@ -47,7 +47,7 @@ enum imap_attempt imap_session_attempt(struct imap_session *s, struct keel_buffe
 
 	if (s->mode != IMAP_MODE_WORK)
 		return IMAP_ATTEMPT_ENDED;
-	if (s->reporting)
+	if (s->reporting || s->view.shared)
 		return IMAP_ATTEMPT_WORK;
 	if (!s->submitted && (s->begun || !command_is_small(s)))
 		return IMAP_ATTEMPT_WORK;

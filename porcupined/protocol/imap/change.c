@@ -2,7 +2,7 @@
 /* Commands that change messages: STORE, EXPUNGE, CLOSE, COPY, MOVE (RFC 3501 6.4, RFC 4315, RFC 6851, RFC 7162). */
 #include <errno.h>
 
-#include "porcupined/protocol/imap/name.h"
+#include "porcupined/protocol/imap/rights.h"
 #include "porcupined/protocol/imap/session.h"
 
 #define AT_ONCE 1000u /* messages that one transaction of the store changes; copies are all in one */
@@ -56,11 +56,12 @@ static bool choose(struct imap_session *s, struct imap_cursor *c, struct keel_bu
 	return false;
 }
 
-static bool may_write(struct imap_session *s, struct keel_buffer *out)
+/* Requires any of the rights on the open mailbox. False: the command was refused. */
+static bool may_write(struct imap_session *s, uint32_t rights, struct keel_buffer *out)
 {
-	if (!s->view.read_only)
+	if (s->view.rights & rights)
 		return true;
-	imap_refuse(s, IMAP_REASON_READ_ONLY, out);
+	imap_refuse(s, s->view.examined ? IMAP_REASON_READ_ONLY : IMAP_REASON_NO_RIGHT, out);
 	return false;
 }
 
@@ -92,10 +93,54 @@ static int take_storing(struct imap_session *s, struct imap_cursor *c, struct st
 	st->silent = imap_take_word(c, "FLAGS.SILENT");
 	if ((!st->silent && !imap_take_word(c, "FLAGS")) || !imap_take(c, ' '))
 		return -EINVAL;
-	const int ret = imap_flags_take(s, c, st->how == IMAP_STORE_TAKE ? IMAP_NEW_KEYWORD_SKIP : IMAP_NEW_KEYWORD_ADD,
-					&st->flags, out);
+	const bool adds = st->how != IMAP_STORE_TAKE && (s->view.rights & IMAP_RIGHT_WRITE);
+	const int ret = imap_flags_take(s, c, adds ? IMAP_NEW_KEYWORD_ADD : IMAP_NEW_KEYWORD_SKIP, &st->flags, out);
 
 	return ret ? ret : c->at == c->end ? 0 : -EINVAL;
+}
+
+/* RFC 4314 4: the flags that the user may not change are ignored, unless the command names no others. */
+static bool storing_is_allowed(const struct storing *st, uint32_t rights)
+{
+	static const struct imap_flags none;
+	struct imap_flags allowed = st->flags;
+
+	imap_flags_restrict(&allowed, rights);
+	if (st->how == IMAP_STORE_REPLACE || memcmp(&allowed, &none, sizeof(none)) != 0)
+		return true;
+	return !st->flags.bits && (rights & IMAP_RIGHT_WRITE);
+}
+
+/* Replaces only the flags that the user may change, in two steps, so that the store itself keeps the others. */
+static int flags_replace_some(struct imap_session *s, const struct storing *st, struct imap_message *m, size_t n,
+			      uint8_t *outcomes)
+{
+	struct imap_flags added = st->flags, taken = st->flags;
+	int ret;
+
+	imap_flags_invert(s, &taken);
+	imap_flags_restrict(&taken, s->view.rights);
+	imap_flags_restrict(&added, s->view.rights);
+	ret = s->backend->set_flags(s->arg, m, n, IMAP_STORE_TAKE, &taken, st->unchanged_since, outcomes);
+	for (size_t first = 0, end = 0; !ret && first < n; first = ++end) {
+		while (end < n && outcomes[end] != IMAP_OUTCOME_MODIFIED)
+			end++;
+		if (end > first)
+			ret = s->backend->set_flags(s->arg, m + first, end - first, IMAP_STORE_ADD, &added, UINT64_MAX,
+						    outcomes + first);
+	}
+	return ret;
+}
+
+static int flags_store(struct imap_session *s, const struct storing *st, struct imap_message *m, size_t n,
+		       uint8_t *outcomes)
+{
+	struct imap_flags allowed = st->flags;
+
+	if (st->how == IMAP_STORE_REPLACE && (~s->view.rights & IMAP_RIGHTS_FLAGS))
+		return flags_replace_some(s, st, m, n, outcomes);
+	imap_flags_restrict(&allowed, s->view.rights);
+	return s->backend->set_flags(s->arg, m, n, st->how, &allowed, st->unchanged_since, outcomes);
 }
 
 /* What the client makes of its own change. */
@@ -175,7 +220,7 @@ static int store_some(struct imap_session *s, struct storing *st, struct keel_bu
 	m = (struct imap_message *)(void *)messages.data;
 	n = messages.len / sizeof(*m);
 	if (!ret && n)
-		ret = s->backend->set_flags(s->arg, m, n, st->how, &st->flags, st->unchanged_since, outcomes);
+		ret = flags_store(s, st, m, n, outcomes);
 	if (ret == -EINPROGRESS)
 		st->submitted = n;
 	if (!ret)
@@ -212,8 +257,10 @@ IMAP_HANDLER(imap_store)
 	struct storing st;
 	int ret;
 
+	if (!may_write(s, IMAP_RIGHTS_FLAGS, out))
+		return;
 	if (!s->begun) {
-		if (!may_write(s, out) || !choose(s, c, out))
+		if (!choose(s, c, out))
 			return;
 		ret = imap_take(c, ' ') ? take_storing(s, c, &st, out) : -EINVAL;
 		if (ret == -EINVAL) {
@@ -222,6 +269,10 @@ IMAP_HANDLER(imap_store)
 		}
 		if (ret == -ENOBUFS || ret == -ENAMETOOLONG) {
 			imap_refuse(s, ret == -ENOBUFS ? IMAP_REASON_KEYWORDS : IMAP_REASON_KEYWORD_LENGTH, out);
+			return;
+		}
+		if (!ret && !storing_is_allowed(&st, s->view.rights)) {
+			imap_refuse(s, IMAP_REASON_NO_RIGHT, out);
 			return;
 		}
 		if (!ret)
@@ -270,7 +321,7 @@ IMAP_HANDLER(imap_expunge)
 {
 	int ret;
 
-	if (!may_write(s, out) || (s->by_uid && !choose(s, c, out)))
+	if (!may_write(s, IMAP_RIGHT_EXPUNGE, out) || (s->by_uid && !choose(s, c, out)))
 		return;
 	if (c->at != c->end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
@@ -291,7 +342,7 @@ IMAP_HANDLER(imap_close)
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
-	if (!s->view.read_only)
+	if (s->view.rights & IMAP_RIGHT_EXPUNGE)
 		ret = expunge_all(s);
 	imap_recent_save(s);
 	imap_leave(s);
@@ -319,6 +370,15 @@ static void describe_copy(const struct imap_mailbox *to, const struct imap_messa
 	imap_run_add(&into, 0, code);
 }
 
+/* RFC 4315 3: the UIDs of a mailbox are only for users who may read it. */
+static bool copy_is_described(const struct imap_mailbox *to, const uint32_t *uids, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!uids[i])
+			return false;
+	return imap_mailbox_rights(to) & IMAP_RIGHT_READ;
+}
+
 static int copy_all(struct imap_session *s, const struct imap_mailbox *to, bool move, struct keel_buffer *code)
 {
 	struct keel_buffer messages, uids;
@@ -338,7 +398,7 @@ static int copy_all(struct imap_session *s, const struct imap_mailbox *to, bool 
 		ret = keel_buffer_reserve(&uids, n * sizeof(uint32_t));
 	if (!ret && n) {
 		ret = s->backend->copy(s->arg, m, n, to, move, (uint32_t *)(void *)uids.data);
-		if (!ret)
+		if (!ret && copy_is_described(to, (const uint32_t *)(const void *)uids.data, n))
 			describe_copy(to, m, (const uint32_t *)(const void *)uids.data, n, code);
 	}
 	keel_buffer_free(&messages);
@@ -354,26 +414,30 @@ static void copy(struct imap_session *s, struct imap_cursor *c, bool move, struc
 	struct keel_buffer code;
 	int ret;
 
-	if ((move && !may_write(s, out)) || !choose(s, c, out))
+	if (move && (!may_write(s, IMAP_RIGHT_DELETE_MESSAGES, out) || !may_write(s, IMAP_RIGHT_EXPUNGE, out)))
+		return;
+	if (!choose(s, c, out))
 		return;
 	if (!imap_take(c, ' ') || !imap_take_astring(c, &text) || c->at != c->end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
-	ret = imap_name_read(&text, s->rev2, name) ? imap_find(s, name, &to) : -ENOENT;
-	if (ret == -ENOENT) {
+	if (!imap_mailbox_name_read(s, &text, name)) {
 		imap_refuse(s, IMAP_REASON_TRY_CREATE, out);
 		return;
 	}
+	if (!imap_require(s, name, IMAP_RIGHT_INSERT, IMAP_REASON_TRY_CREATE, &to, out))
+		return;
 	keel_buffer_init(&code, 0);
-	if (!ret)
-		ret = copy_all(s, &to, move, &code);
+	ret = copy_all(s, &to, move, &code);
 	if (!ret && !(move && code.len)) {
 		imap_done_with(s, &code, move ? "Moved" : "Copied", out);
 		return;
 	}
 	if (ret == -ENOENT) {
 		imap_refuse(s, IMAP_REASON_EXPUNGED, out);
+	} else if (ret == -EMLINK && (to.owner || s->view.shared)) {
+		imap_refuse(s, IMAP_REASON_KEYWORDS, out);
 	} else if (ret || code.failed) {
 		imap_fail(s, ret ? ret : -ENOMEM, out);
 	} else {

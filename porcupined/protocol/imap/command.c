@@ -11,7 +11,7 @@
 static const struct imap_command commands[] = {
 	{ "CAPABILITY",   imap_capability,   ANY },
 	{ "NOOP",         imap_noop,         ANY },
-	{ "LOGOUT",       imap_logout,       ANY, .leaves = true },
+	{ "LOGOUT",       imap_logout,       ANY, .leaves = true, .closes = true },
 	{ "ID",           imap_id,           ANY },
 	{ "STARTTLS",     imap_starttls,     EARLY },
 	{ "LOGIN",        imap_login,        EARLY },
@@ -20,8 +20,8 @@ static const struct imap_command commands[] = {
 	{ "COMPRESS",     imap_compress,     IN },
 	{ "IDLE",         imap_idle,         IN },
 	{ "NAMESPACE",    imap_namespace,    IN },
-	{ "SELECT",       imap_select,       IN, .works = true },
-	{ "EXAMINE",      imap_examine,      IN, .works = true },
+	{ "SELECT",       imap_select,       IN, .works = true, .closes = true },
+	{ "EXAMINE",      imap_examine,      IN, .works = true, .closes = true },
 	{ "CREATE",       imap_create,       IN, .works = true },
 	{ "DELETE",       imap_delete,       IN, .works = true },
 	{ "RENAME",       imap_rename,       IN, .works = true },
@@ -33,9 +33,14 @@ static const struct imap_command commands[] = {
 	{ "APPEND",       imap_append,       IN, .works = true, .attempts = true },
 	{ "GETQUOTA",     imap_getquota,     IN, .works = true },
 	{ "GETQUOTAROOT", imap_getquotaroot, IN, .works = true },
+	{ "SETACL",       imap_setacl,       IN, .works = true, .acl = true },
+	{ "DELETEACL",    imap_deleteacl,    IN, .works = true, .acl = true },
+	{ "GETACL",       imap_getacl,       IN, .works = true, .acl = true },
+	{ "LISTRIGHTS",   imap_listrights,   IN, .works = true, .acl = true },
+	{ "MYRIGHTS",     imap_myrights,     IN, .works = true, .acl = true },
 	{ "CHECK",        imap_noop,         SELECTED },
 	{ "CLOSE",        imap_close,        SELECTED, .works = true },
-	{ "UNSELECT",     imap_unselect,     SELECTED, .leaves = true },
+	{ "UNSELECT",     imap_unselect,     SELECTED, .leaves = true, .closes = true },
 	{ "EXPUNGE",      imap_expunge,      SELECTED, .works = true, .uid = true },
 	{ "SEARCH",       imap_search,       SELECTED, .works = true, .attempts = true, .uid = true, .numbers = true },
 	{ "SORT",         imap_sort,         SELECTED, .works = true, .uid = true, .numbers = true },
@@ -71,6 +76,9 @@ void imap_command_end(struct imap_session *s)
 {
 	imap_command_rewind(s);
 	imap_append_forget(s);
+	if (imap_shares(s))
+		s->backend->sharing->forget(s->arg);
+	s->view.reviewed = false;
 	s->command = NULL;
 	s->reporting = IMAP_REPORTING_NONE;
 	s->by_uid = false;
@@ -106,7 +114,7 @@ void imap_run(struct imap_session *s, struct keel_buffer *out)
 	if (imap_text_is(&verb, "UID") && imap_take(&c, ' ') && imap_take_atom(&c, &verb))
 		s->by_uid = true;
 	command = find(&verb);
-	if (!command || (s->by_uid && !command->uid)) {
+	if (!command || (s->by_uid && !command->uid) || (command->acl && !s->config->acl)) {
 		imap_error(s, IMAP_REASON_UNKNOWN_COMMAND, out);
 		return;
 	}
@@ -122,7 +130,8 @@ void imap_run(struct imap_session *s, struct keel_buffer *out)
 	}
 	s->args = (size_t)(c.at - s->line.data);
 	s->begun = false;
-	if (command->works || (command->leaves && s->view.recent_unsaved))
+	s->view.reviewed = false;
+	if (command->works || s->view.shared || (command->leaves && s->view.recent_unsaved))
 		s->mode = IMAP_MODE_WORK;
 	else
 		command->run(s, &c, out);
@@ -229,6 +238,9 @@ IMAP_HANDLER(imap_namespace)
 {
 	if (!no_arguments(s, c, out))
 		return;
-	imap_untagged(out, "NAMESPACE ((\"\" \"/\")) NIL NIL");
+	if (imap_shares(s))
+		imap_untagged(out, "NAMESPACE ((\"\" \"/\")) ((\"" IMAP_SHARED_PREFIX "\" \"/\")) NIL");
+	else
+		imap_untagged(out, "NAMESPACE ((\"\" \"/\")) NIL NIL");
 	imap_done(s, NULL, "Done", out);
 }

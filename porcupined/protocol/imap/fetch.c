@@ -239,7 +239,7 @@ static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_bu
 	if (s->attempting && !fetch_fits_attempt(s, f))
 		return -EAGAIN;
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
-		f->marks |= a[i].kind >= IMAP_ATTRIBUTE_SECTION && !a[i].peek && !s->view.read_only;
+		f->marks |= a[i].kind >= IMAP_ATTRIBUTE_SECTION && !a[i].peek && (s->view.rights & IMAP_RIGHT_SEEN);
 		f->tells_flags |= a[i].kind == IMAP_ATTRIBUTE_FLAGS;
 		f->tells_uid |= a[i].kind == IMAP_ATTRIBUTE_UID;
 		f->tells_modseq |= a[i].kind == IMAP_ATTRIBUTE_MODSEQ;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "porcupined/protocol/imap/rights.h"
 #include "porcupined/protocol/imap/session.h"
 
 /* RFC 3501 2.3.2. \Recent is not stored: see recent.c. */
@@ -112,10 +113,19 @@ void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
 	for (unsigned i = 0; i < keyword_count(s); i++)
 		room |= !*imap_keyword(s, i);
 	keel_buffer_puts(out, "\r\n* OK [PERMANENTFLAGS ");
-	if (s->view.read_only)
-		memset(&flags, 0, sizeof(flags));
-	append_names(s, &flags, keyword_count(s), room && !s->view.read_only ? "\\*" : "", out);
+	imap_flags_restrict(&flags, s->view.rights);
+	append_names(s, &flags, keyword_count(s), room && (s->view.rights & IMAP_RIGHT_WRITE) ? "\\*" : "", out);
 	keel_buffer_puts(out, "] Permanent flags\r\n");
+}
+
+void imap_flags_invert(const struct imap_session *s, struct imap_flags *flags)
+{
+	struct imap_flags others = { .bits = (IMAP_KEYWORD_FIRST - 1) & ~flags->bits };
+
+	for (unsigned i = 0; i < keyword_count(s); i++)
+		if (*imap_keyword(s, i) && !flags_has_keyword(flags, i))
+			flags_add_keyword(&others, i);
+	*flags = others;
 }
 
 int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out)
@@ -166,7 +176,16 @@ bool imap_entry_has_keyword(const struct imap_session *s, const struct imap_entr
 	return flags_has_keyword(&flags, index);
 }
 
-static int add_keyword(struct imap_session *s, const struct imap_text *name, unsigned *index)
+/* A list of flags that is being read. */
+struct flag_list {
+	enum imap_new_keyword policy;
+	const struct imap_mailbox *target; /* NULL: the keywords are those that the session knows */
+	struct imap_flags *flags;
+	bool added;
+};
+
+static int add_keyword(struct imap_session *s, const struct imap_text *name, const struct imap_mailbox *target,
+		       unsigned *index)
 {
 	char text[IMAP_KEYWORD_MAX];
 	int ret;
@@ -175,14 +194,16 @@ static int add_keyword(struct imap_session *s, const struct imap_text *name, uns
 		return -ENAMETOOLONG;
 	memcpy(text, name->at, name->len);
 	text[name->len] = '\0';
-	ret = s->backend->add_keyword(s->arg, text, index);
-	if (!ret)
+	if (target)
+		ret = s->backend->sharing->add_keyword(s->arg, target, text, index);
+	else
+		ret = s->backend->add_keyword(s->arg, text, index);
+	if (!ret && !target)
 		ret = imap_keywords_load(s);
 	return ret == -ENOSPC ? -ENOBUFS : ret;
 }
 
-static int take_flag(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
-		     struct imap_flags *flags, bool *added)
+static int take_flag(struct imap_session *s, struct imap_cursor *c, struct flag_list *list)
 {
 	struct imap_text name;
 	unsigned index;
@@ -193,41 +214,63 @@ static int take_flag(struct imap_session *s, struct imap_cursor *c, enum imap_ne
 			return -EINVAL;
 		for (size_t i = 0; i < SYSTEM_FLAGS; i++)
 			if (imap_text_is(&name, system_flags[i].name + 1)) {
-				flags->bits |= system_flags[i].bit;
+				list->flags->bits |= system_flags[i].bit;
 				return 0;
 			}
 		return -EINVAL;
 	}
 	if (!imap_take_atom(c, &name))
 		return -EINVAL;
-	index = keyword_find(s, &name);
+	index = list->target ? IMAP_KEYWORDS : keyword_find(s, &name);
 	if (index == IMAP_KEYWORDS) {
-		if (policy == IMAP_NEW_KEYWORD_SKIP)
+		if (list->policy == IMAP_NEW_KEYWORD_SKIP)
 			return 0;
-		ret = add_keyword(s, &name, &index);
+		ret = add_keyword(s, &name, list->target, &index);
+		if ((ret == -ENOBUFS || ret == -ENAMETOOLONG) && list->policy == IMAP_NEW_KEYWORD_TRY_ADD)
+			return 0;
 		if (ret)
-			return (ret == -ENOBUFS || ret == -ENAMETOOLONG) && policy == IMAP_NEW_KEYWORD_TRY_ADD ? 0
-													       : ret;
-		*added = true;
+			return ret;
+		list->added = true;
 	}
-	flags_add_keyword(flags, index);
+	flags_add_keyword(list->flags, index);
 	return 0;
+}
+
+static int flag_list_take(struct imap_session *s, struct imap_cursor *c, struct flag_list *list)
+{
+	const bool enclosed = imap_take(c, '(');
+	int ret = 0;
+
+	memset(list->flags, 0, sizeof(*list->flags));
+	if (enclosed && imap_take(c, ')'))
+		return 0;
+	do {
+		ret = take_flag(s, c, list);
+	} while (!ret && imap_take(c, ' '));
+	if (ret)
+		return ret;
+	return !enclosed || imap_take(c, ')') ? 0 : -EINVAL;
 }
 
 int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
 		    struct imap_flags *flags, struct keel_buffer *out)
 {
-	const bool list = imap_take(c, '(');
-	bool added = false;
-	int ret = 0;
+	struct flag_list list = { .policy = policy, .flags = flags };
+	const int ret = flag_list_take(s, c, &list);
 
-	memset(flags, 0, sizeof(*flags));
-	if (list && imap_take(c, ')'))
-		return 0;
-	do {
-		ret = take_flag(s, c, policy, flags, &added);
-	} while (!ret && imap_take(c, ' '));
-	if (added && s->state == IMAP_STATE_SELECTED)
+	if (list.added && s->state == IMAP_STATE_SELECTED)
 		imap_flags_announce(s, out);
-	return ret ? ret : !list || imap_take(c, ')') ? 0 : -EINVAL;
+	return ret;
+}
+
+int imap_flags_take_for(struct imap_session *s, struct imap_cursor *c, const struct imap_mailbox *target,
+			struct imap_flags *flags)
+{
+	const uint32_t rights = imap_mailbox_rights(target);
+	struct flag_list list = { rights & IMAP_RIGHT_WRITE ? IMAP_NEW_KEYWORD_TRY_ADD : IMAP_NEW_KEYWORD_SKIP, target,
+				  flags };
+	const int ret = flag_list_take(s, c, &list);
+
+	imap_flags_restrict(flags, rights);
+	return ret;
 }

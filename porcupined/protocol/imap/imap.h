@@ -36,6 +36,7 @@ struct imap_config {
 	const char *hostname;
 	bool starttls;         /* offer STARTTLS */
 	bool compress;         /* offer COMPRESS=DEFLATE */
+	bool acl;              /* offer ACL and other users' mailboxes; needs imap_backend.sharing */
 	unsigned errors;       /* bad commands a session may send before it is closed; 0 = no limit */
 	unsigned logins;       /* the failed login that closes the session; 0 = none does */
 	uint64_t message_size; /* the largest message that APPEND takes, octets */
@@ -81,6 +82,9 @@ struct imap_mailbox {
 	uint32_t first_recent;    /* for recent_count() */
 	uint32_t uses;            /* enum imap_use, as given to create() */
 	uint64_t uses_order;      /* greater for a later create() */
+	uint32_t owner;           /* 0: the user; else the backend's number of another account. See sharing.h */
+	uint32_t rights;          /* with an owner: enum imap_right */
+	bool subscribed;          /* with an owner, in a listing */
 	char name[IMAP_NAME_MAX]; /* UTF-8 */
 };
 
@@ -146,7 +150,7 @@ struct imap_backend {
 			 const struct imap_flags *flags, uint64_t unchanged_since, uint8_t *outcomes);
 	int (*expunge)(void *arg, const struct imap_message *messages,
 		       size_t n); /* but those that are not \Deleted any more */
-	/* uids: one for each message, of the copy. -ENOENT: a message or the mailbox is gone, nothing was copied. */
+	/* uids: one for each message, of the copy; 0 if unknown. -ENOENT: a message or the mailbox is gone, nothing was copied. */
 	int (*copy)(void *arg, const struct imap_message *messages, size_t n, const struct imap_mailbox *to, bool move,
 		    uint32_t *uids);
 	/* One message at a time: octets until next() gives 0, borrowed until its next call. -EBADMSG: damaged; -ENOENT. */
@@ -169,6 +173,7 @@ struct imap_backend {
 	int (*yield)(void *arg);
 	/* Optional: the session holds that many bytes, and its command needs more. Does not wait. -EUSERS */
 	int (*reserve)(void *arg, size_t held, size_t more);
+	const struct imap_sharing *sharing; /* optional */
 };
 
 /* ---- sessions --------------------------------------------------------------------------------------- */

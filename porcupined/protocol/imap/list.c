@@ -144,6 +144,9 @@ static int rows_build(struct imap_listing *l)
 		row_add(l, (struct row){ mailbox[i].name, strlen(mailbox[i].name), &mailbox[i], EXISTS });
 	add_levels(l, 0, CHILD);
 	first = rows_count(l);
+	for (size_t i = 0; i < l->mailboxes.len / sizeof(*mailbox); i++)
+		if (mailbox[i].subscribed)
+			row_add(l, (struct row){ mailbox[i].name, strlen(mailbox[i].name), .facts = SUBSCRIBED });
 	for (size_t at = 0; at < l->subscriptions.len;) {
 		const char *name = (const char *)l->subscriptions.data + at;
 
@@ -161,7 +164,7 @@ static void uses_assign(struct row *rows, size_t n)
 
 	for (size_t i = 0; i < n; i++) {
 		uint64_t score = 0;
-		const uint32_t uses = rows[i].facts & EXISTS
+		const uint32_t uses = rows[i].mailbox && !rows[i].mailbox->owner
 					      ? imap_use_score(rows[i].mailbox, rows[i].facts & SUBSCRIBED, &score)
 					      : 0;
 
@@ -176,13 +179,35 @@ static void uses_assign(struct row *rows, size_t n)
 			holder[use]->uses |= 1u << use;
 }
 
+static int gather_shared(struct imap_session *s, struct imap_listing *l, struct keel_buffer *out)
+{
+	const struct keel_buffer *patterns = &l->request.patterns;
+	bool any_shared = false, all_shared = true;
+	int ret;
+
+	for (size_t at = 0; at < patterns->len; at += strlen((const char *)patterns->data + at) + 1) {
+		any_shared |= imap_pattern_may_be_shared((const char *)patterns->data + at);
+		all_shared &= imap_name_is_shared(s, (const char *)patterns->data + at);
+	}
+	if (!any_shared || l->request.only_special)
+		return 0;
+	ret = s->backend->sharing->mailboxes(s->arg, add_mailbox, &l->mailboxes);
+	if (ret != -EAGAIN || all_shared)
+		return ret;
+	/* The failure of another user's shard must not keep a client from the user's own mailboxes. */
+	imap_warn(s, IMAP_REASON_LIST_INCOMPLETE, out);
+	return 0;
+}
+
 /* One row a name, with all that is known of it. */
-static int gather(struct imap_session *s, struct imap_listing *l)
+static int gather(struct imap_session *s, struct imap_listing *l, struct keel_buffer *out)
 {
 	struct row *row;
 	size_t kept = 0;
 	int ret = s->backend->mailboxes(s->arg, add_mailbox, &l->mailboxes);
 
+	if (!ret && imap_shares(s))
+		ret = gather_shared(s, l, out);
 	if (!ret)
 		ret = s->backend->subscriptions(s->arg, add_subscription, &l->subscriptions);
 	if (!ret)
@@ -197,7 +222,8 @@ static int gather(struct imap_session *s, struct imap_listing *l)
 		if (!kept || compare(&row[kept - 1], &row[i]))
 			row[kept++] = row[i];
 		row[kept - 1].facts |= row[i].facts;
-		if (row[i].mailbox)
+		/* As in imap_find(), the user's own mailbox hides another user's of that name. */
+		if (row[i].mailbox && (!row[kept - 1].mailbox || !row[i].mailbox->owner))
 			row[kept - 1].mailbox = row[i].mailbox;
 	}
 	l->rows.len = kept * sizeof(*row);
@@ -274,7 +300,7 @@ static int answer(const struct imap_session *s, struct imap_listing *l, const st
 	if (ret <= 0)
 		return ret;
 	tell(r, row, name, for_children, out);
-	if (!r->status || !row->mailbox)
+	if (!r->status || !row->mailbox || !(imap_mailbox_rights(row->mailbox) & IMAP_RIGHT_READ))
 		return 0;
 	ret = imap_yield(s); /* counting recent messages may walk the mailbox */
 	return ret ? ret : imap_status_append(s, row->mailbox, r->status, out);
@@ -346,6 +372,7 @@ static bool begin(struct imap_session *s, struct imap_cursor *c, bool lsub, stru
 	}
 	s->listing = (struct imap_listing *)(void *)s->plan.data;
 	*s->listing = (struct imap_listing){ .request = { .lsub = lsub, .only_subscribed = lsub, .utf8 = s->rev2 },
+					     .mailboxes.limit = ROWS_MAX * sizeof(struct imap_mailbox),
 					     .rows.limit = ROWS_MAX * sizeof(struct row) };
 	r = &s->listing->request;
 	if ((!lsub && imap_take(c, '(') && !take_selection(c, r)) || !imap_take_astring(c, &reference) ||
@@ -364,7 +391,7 @@ static bool begin(struct imap_session *s, struct imap_cursor *c, bool lsub, stru
 		imap_done(s, NULL, "Listed", out);
 		return false;
 	}
-	ret = r->patterns.failed ? r->patterns.failed : gather(s, s->listing);
+	ret = r->patterns.failed ? r->patterns.failed : gather(s, s->listing, out);
 	if (ret == -EMSGSIZE)
 		imap_refuse(s, IMAP_REASON_LIST_LEVELS, out);
 	else if (ret)

@@ -29,7 +29,9 @@ int imap_find(struct imap_session *s, const char *name, struct imap_mailbox *out
 {
 	const int ret = s->backend->mailboxes(s->arg, is_it, &(struct finding){ name, out });
 
-	return ret == 1 ? 0 : ret ? ret : -ENOENT;
+	if (ret)
+		return ret == 1 ? 0 : ret;
+	return imap_name_is_shared(s, name) ? imap_shared_find(s, name, out) : -ENOENT;
 }
 
 void imap_leave(struct imap_session *s)
@@ -51,7 +53,7 @@ static bool take_name(struct imap_session *s, struct imap_cursor *c, bool last, 
 
 	if (!imap_take_astring(c, &text) || (last ? c->at != c->end : !imap_take(c, ' ')))
 		imap_error(s, IMAP_REASON_SYNTAX, out);
-	else if (!imap_name_read(&text, s->rev2, name))
+	else if (!imap_mailbox_name_read(s, &text, name))
 		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
 	else
 		return true;
@@ -93,22 +95,34 @@ static void leave_aloud(struct imap_session *s, struct keel_buffer *out)
 	imap_untagged(out, "OK [CLOSED] Previous mailbox is closed");
 }
 
-static int open_mailbox(struct imap_session *s, const char *name)
+/* Finds a mailbox that the user may read. Returns false if the command has ended. */
+static bool readable_require(struct imap_session *s, const struct imap_text *text, struct imap_mailbox *mailbox,
+			     struct keel_buffer *out)
+{
+	char name[IMAP_NAME_MAX];
+
+	if (imap_mailbox_name_read(s, text, name))
+		return imap_require(s, name, IMAP_RIGHT_READ, IMAP_REASON_NO_MAILBOX, mailbox, out);
+	imap_refuse(s, IMAP_REASON_NO_MAILBOX, out);
+	return false;
+}
+
+static int open_mailbox(struct imap_session *s, const struct imap_mailbox *mailbox, bool examine)
 {
 	struct keel_buffer list;
-	struct imap_mailbox mailbox;
-	int ret = imap_find(s, name, &mailbox);
+	int ret;
 
-	if (ret)
-		return ret;
 	keel_buffer_init(&list, 0);
-	ret = s->backend->open(s->arg, &mailbox, &list);
+	ret = s->backend->open(s->arg, mailbox, &list);
 	if (!ret) {
 		s->state = IMAP_STATE_SELECTED;
-		memcpy(s->view.id, mailbox.id, sizeof(s->view.id));
-		s->view.uidvalidity = mailbox.uidvalidity;
-		s->view.uidnext = mailbox.uidnext;
-		s->view.highestmodseq = mailbox.highestmodseq;
+		memcpy(s->view.id, mailbox->id, sizeof(s->view.id));
+		s->view.uidvalidity = mailbox->uidvalidity;
+		s->view.uidnext = mailbox->uidnext;
+		s->view.highestmodseq = mailbox->highestmodseq;
+		s->view.shared = mailbox->owner;
+		s->view.examined = examine;
+		imap_rights_set(&s->view, imap_mailbox_rights(mailbox));
 		ret = list.failed ? list.failed : imap_view_fill(&s->view, &list);
 	}
 	if (!ret)
@@ -134,9 +148,9 @@ static bool parameters_take(struct imap_cursor *c, bool *condstore, struct imap_
 }
 
 /* Returns false if the command has ended. */
-static bool select_begin(struct imap_session *s, struct imap_cursor *c, bool read_only, struct keel_buffer *out)
+static bool select_begin(struct imap_session *s, struct imap_cursor *c, bool examine, struct keel_buffer *out)
 {
-	char name[IMAP_NAME_MAX];
+	struct imap_mailbox mailbox;
 	struct imap_resync resync = { 0 };
 	struct imap_text text;
 	bool condstore = false;
@@ -153,13 +167,14 @@ static bool select_begin(struct imap_session *s, struct imap_cursor *c, bool rea
 	s->condstore |= condstore;
 	/* RFC 3501 6.3.1: also if it fails, what was open is not any more */
 	leave_aloud(s, out);
-	ret = imap_name_read(&text, s->rev2, name) ? open_mailbox(s, name) : -ENOENT;
+	if (!readable_require(s, &text, &mailbox, out))
+		return false;
+	ret = open_mailbox(s, &mailbox, examine);
 	if (!ret) {
-		s->view.read_only = read_only;
 		imap_recent_claim(s, 0);
-		s->view.recent_unsaved = !read_only; /* also the claims of a session that lost its connection */
+		s->view.recent_unsaved = !s->view.read_only; /* also the claims of a session that lost its connection */
 		imap_recent_save(s);
-		describe(s, name, out);
+		describe(s, mailbox.name, out);
 		ret = resync.uidvalidity ? imap_resync_begin(s, &resync, out) : 0;
 	}
 	if (ret) {
@@ -169,10 +184,10 @@ static bool select_begin(struct imap_session *s, struct imap_cursor *c, bool rea
 	return !ret;
 }
 
-static void select_mailbox(struct imap_session *s, struct imap_cursor *c, bool read_only, struct keel_buffer *out)
+static void select_mailbox(struct imap_session *s, struct imap_cursor *c, bool examine, struct keel_buffer *out)
 {
-	if ((s->begun || select_begin(s, c, read_only, out)) && imap_resync_continue(s, out))
-		imap_done(s, read_only ? "READ-ONLY" : "READ-WRITE", "Selected", out);
+	if ((s->begun || select_begin(s, c, examine, out)) && imap_resync_continue(s, out))
+		imap_done(s, s->view.read_only ? "READ-ONLY" : "READ-WRITE", "Selected", out);
 }
 
 IMAP_HANDLER(imap_select)
@@ -197,14 +212,6 @@ IMAP_HANDLER(imap_unselect)
 }
 
 /* ---- making, naming, removing ------------------------------------------------------------------------------------ */
-
-static void end(struct imap_session *s, int ret, struct keel_buffer *out)
-{
-	if (ret)
-		imap_fail(s, ret, out);
-	else
-		imap_done(s, NULL, "Done", out);
-}
 
 /* RFC 3501 6.3.3, 6.3.5: the levels above come with a name. */
 static int create_above(struct imap_session *s, const char *name)
@@ -239,11 +246,16 @@ IMAP_HANDLER(imap_create)
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 	} else if (ret) {
 		imap_refuse(s, IMAP_REASON_SPECIAL_USE, out);
-	} else if (!imap_name_read(&text, s->rev2, name) || !name_may_be_new(s, name)) {
+	} else if (!imap_mailbox_name_read(s, &text, name) || !name_may_be_new(s, name)) {
 		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
+	} else if (imap_name_is_shared(s, name)) {
+		if (uses)
+			imap_refuse(s, IMAP_REASON_SPECIAL_USE, out);
+		else
+			imap_shared_create(s, name, out);
 	} else {
 		ret = create_above(s, name);
-		end(s, ret ? ret : s->backend->create(s->arg, name, uses), out);
+		imap_end(s, ret ? ret : s->backend->create(s->arg, name, uses), out);
 	}
 }
 
@@ -251,7 +263,6 @@ IMAP_HANDLER(imap_delete)
 {
 	char name[IMAP_NAME_MAX];
 	struct imap_mailbox mailbox;
-	int ret;
 
 	if (!take_name(s, c, true, name, out))
 		return;
@@ -259,10 +270,13 @@ IMAP_HANDLER(imap_delete)
 		imap_refuse(s, IMAP_REASON_INBOX, out);
 		return;
 	}
-	ret = imap_find(s, name, &mailbox);
-	if (!ret && s->state == IMAP_STATE_SELECTED && !memcmp(s->view.id, mailbox.id, sizeof(mailbox.id)))
+	if (!imap_require(s, name, IMAP_RIGHT_DELETE_MAILBOX, IMAP_REASON_NO_MAILBOX, &mailbox, out))
+		return;
+	if (!imap_may_remove(s, &mailbox, out))
+		return;
+	if (s->state == IMAP_STATE_SELECTED && !memcmp(s->view.id, mailbox.id, sizeof(mailbox.id)))
 		leave_aloud(s, out);
-	end(s, ret ? ret : s->backend->remove(s->arg, &mailbox), out);
+	imap_end(s, s->backend->remove(s->arg, &mailbox), out);
 }
 
 IMAP_HANDLER(imap_rename)
@@ -277,11 +291,36 @@ IMAP_HANDLER(imap_rename)
 		imap_refuse(s, IMAP_REASON_BAD_NAME, out);
 		return;
 	}
+	if (imap_name_is_shared(s, from) || imap_name_is_shared(s, to)) {
+		if (!imap_require(s, from, IMAP_RIGHT_DELETE_MAILBOX, IMAP_REASON_NO_MAILBOX, &found, out))
+			return;
+		/* The user's own mailbox can leave the namespace of other users. */
+		if (found.owner || imap_name_is_shared(s, to)) {
+			imap_shared_rename(s, &found, to, out);
+			return;
+		}
+	}
 	ret = imap_find(s, to, &found);
 	ret = ret == -ENOENT ? s->backend->rename(s->arg, from, to) : ret ? ret : -EEXIST;
 	if (!ret)
 		create_above(s, to); /* it is renamed without them, too */
-	end(s, ret, out);
+	imap_end(s, ret, out);
+}
+
+/* The subscription to a mailbox that another user shows follows that mailbox. All others are names. */
+static int subscription_change(struct imap_session *s, const char *name, bool on)
+{
+	struct imap_mailbox mailbox = { .owner = 0 };
+	int ret = imap_name_is_shared(s, name) ? imap_find(s, name, &mailbox) : -ENOENT;
+
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (!ret && mailbox.owner && (mailbox.rights & IMAP_RIGHT_LOOKUP)) {
+		ret = s->backend->sharing->subscribe(s->arg, &mailbox, on);
+		if (ret || on)
+			return ret;
+	}
+	return s->backend->subscribe(s->arg, name, on);
 }
 
 static void subscribe(struct imap_session *s, struct imap_cursor *c, bool on, struct keel_buffer *out)
@@ -289,7 +328,7 @@ static void subscribe(struct imap_session *s, struct imap_cursor *c, bool on, st
 	char name[IMAP_NAME_MAX];
 
 	if (take_name(s, c, true, name, out))
-		end(s, s->backend->subscribe(s->arg, name, on), out);
+		imap_end(s, subscription_change(s, name, on), out);
 }
 
 IMAP_HANDLER(imap_subscribe)
@@ -306,21 +345,17 @@ IMAP_HANDLER(imap_unsubscribe)
 
 IMAP_HANDLER(imap_status)
 {
-	char name[IMAP_NAME_MAX];
 	struct imap_mailbox mailbox;
 	struct imap_text text;
 	unsigned items;
-	int ret;
 
 	if (!imap_take_astring(c, &text) || !imap_take(c, ' ') || !imap_status_take(c, &items) || c->at != c->end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
 	s->condstore |= items & IMAP_STATUS_HIGHESTMODSEQ;
-	ret = imap_name_read(&text, s->rev2, name) ? imap_find(s, name, &mailbox) : -ENOENT;
-	if (!ret)
-		ret = imap_status_append(s, &mailbox, items, out);
-	end(s, ret, out);
+	if (readable_require(s, &text, &mailbox, out))
+		imap_end(s, imap_status_append(s, &mailbox, items, out), out);
 }
 
 /* RFC 9208: an account has one quota, and its root has no name. */
@@ -351,23 +386,26 @@ IMAP_HANDLER(imap_getquota)
 	else if (root.len)
 		imap_refuse(s, IMAP_REASON_NO_ROOT, out);
 	else
-		end(s, tell_quota(s, out), out);
+		imap_end(s, tell_quota(s, out), out);
 }
 
 IMAP_HANDLER(imap_getquotaroot)
 {
 	char name[IMAP_NAME_MAX];
 	struct imap_mailbox mailbox;
-	int ret;
 
 	if (!take_name(s, c, true, name, out))
 		return;
-	ret = imap_find(s, name, &mailbox);
-	if (!ret) {
-		keel_buffer_puts(out, "* QUOTAROOT ");
-		imap_name_append(out, name, s->rev2);
-		keel_buffer_puts(out, " \"\"\r\n");
-		ret = tell_quota(s, out);
+	if (!imap_require(s, name, IMAP_RIGHT_LOOKUP | IMAP_RIGHT_READ, IMAP_REASON_NO_MAILBOX, &mailbox, out))
+		return;
+	keel_buffer_puts(out, "* QUOTAROOT ");
+	imap_name_append(out, name, s->rev2);
+	/* Another user's quota covers mailboxes that are not shared. */
+	if (mailbox.owner) {
+		keel_buffer_puts(out, "\r\n");
+		imap_end(s, 0, out);
+		return;
 	}
-	end(s, ret, out);
+	keel_buffer_puts(out, " \"\"\r\n");
+	imap_end(s, tell_quota(s, out), out);
 }

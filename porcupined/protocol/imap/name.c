@@ -87,6 +87,12 @@ static bool is_inbox(const char *name)
 	return !strncasecmp(name, "INBOX", 5) && (!name[5] || name[5] == IMAP_DELIMITER);
 }
 
+void imap_name_fold_inbox(char *name)
+{
+	if (is_inbox(name))
+		memcpy(name, "INBOX", 5);
+}
+
 static bool read_wire(const struct imap_text *wire, bool utf8, char out[IMAP_NAME_MAX])
 {
 	struct keel_buffer text = on_stack((uint8_t *)out, IMAP_NAME_MAX);
@@ -115,8 +121,7 @@ bool imap_name_read(const struct imap_text *wire, bool utf8, char out[IMAP_NAME_
 	for (const char *at = name; *at; at++)
 		if ((uint8_t)*at < ' ' || *at == 0x7f || (at[0] == IMAP_DELIMITER && at[1] == IMAP_DELIMITER))
 			return false;
-	if (is_inbox(name))
-		memcpy(name, "INBOX", 5);
+	imap_name_fold_inbox(name);
 	memcpy(out, name, len + 1);
 	return true;
 }

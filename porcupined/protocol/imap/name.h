@@ -11,6 +11,8 @@
 
 /* False: not a name that a mailbox may have. */
 bool imap_name_read(const struct imap_text *wire, bool utf8, char out[IMAP_NAME_MAX]);
+/* Writes a first level that is INBOX in capitals. */
+void imap_name_fold_inbox(char *name);
 /* What LIST is asked for: reference and pattern joined, % and * kept. False: no name can match. */
 bool imap_pattern_read(const struct imap_text *reference, const struct imap_text *pattern, bool utf8,
 		       char out[IMAP_NAME_MAX]);

@@ -36,12 +36,23 @@
 	X(TRY_CREATE,      "NO",  "TRYCREATE",           "No such mailbox, it could be created",     "try_create",        "APPEND, COPY or MOVE to a mailbox that does not exist") \
 	X(EXISTS,          "NO",  "ALREADYEXISTS",       "The mailbox already exists",               "exists",            "CREATE or RENAME to the name of a mailbox that exists") \
 	X(NO_ROOT,         "NO",  "NONEXISTENT",         "No such quota root",                       "no_root",           "GETQUOTA for a root other than the unnamed one") \
-	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX") \
+	X(INBOX,           "NO",  "CANNOT",              "INBOX always exists",                      "inbox",             "DELETE of INBOX, or RENAME of another user's INBOX") \
 	X(SPECIAL_USE,     "NO",  "USEATTR",             "Special use not supported",                "special_use",       "CREATE with a special use other than Archive, Drafts, Junk, Sent and Trash") \
 	X(READ_ONLY,       "NO",  "READ-ONLY",           "The mailbox was opened by EXAMINE",        "read_only",         "a change to a mailbox that is open read-only") \
 	X(MAILBOXES,       "NO",  "LIMIT",               "At most 4096 mailboxes or subscriptions",  "mailboxes",         "the account already has 4096 mailboxes or subscriptions") \
 	X(KEYWORDS,        "NO",  "LIMIT",               "An account has at most 1024 keywords",    "keywords",          "the account's keyword limit was reached") \
 	X(KEYWORD_LENGTH,  "NO",  "LIMIT",               "Keyword too long: at most 63 bytes",      "keyword_length",    "STORE of a keyword over 63 bytes") \
+	/* shared mailboxes */ \
+	X(NO_RIGHT,        "NO",  "NOPERM",              "Permission denied",                        "no_right",          "the user lacks a right that the command needs on another user's mailbox") \
+	X(WITHDRAWN,       "BYE", "NOPERM",              "The mailbox is no longer shared with you", "withdrawn",         "the right to read the selected mailbox was withdrawn, or its owner was removed") \
+	X(OTHER_OWNER,     "NO",  "CANNOT",              "A mailbox stays with its owner: move its messages instead", "other_owner", "RENAME from one account to another") \
+	X(BAD_RIGHT,       "BAD", "",                    "Unknown right: use letters of lrswipkxteacd", "bad_right",      "SETACL with a letter that is not a right") \
+	X(NO_IDENTIFIER,   "NO",  "CANNOT",              "Not the address of a user or a group on this server", "no_identifier", "SETACL for an unknown address, for anyone, or with negative rights") \
+	X(OWNER_RIGHTS,    "NO",  "CANNOT",              "The owner always has all rights",          "owner_rights",      "SETACL or DELETEACL that would withdraw a right from the owner") \
+	X(ACCOUNT_RIGHTS,  "NO",  "CANNOT",              "These rights are on the whole account: only the administrator can withdraw them", "account_rights", "SETACL or DELETEACL that would withdraw a right that porcupinectl share add has granted") \
+	X(SHARES,          "NO",  "LIMIT",               "An account has at most 10000 shares",      "shares",            "SETACL in an account that has 10000 shares") \
+	X(OLD_NODES,       "NO",  "UNAVAILABLE",         "Sharing needs an upgrade of every node",   "old_nodes",         "SETACL while a node of the cluster runs a release before 0.3.0") \
+	X(LIST_INCOMPLETE, "NO",  "UNAVAILABLE",         "Other users' mailboxes may be missing, try again later", "list_incomplete", "a warning within LIST or LSUB: a shard with shares, groups or shared mailboxes did not answer") \
 	/* messages */ \
 	X(NO_MESSAGE,      "BAD", "",                    "No such message",                          "no_message",        "the message number does not exist") \
 	X(EXPUNGED,        "NO",  "EXPUNGEISSUED",       "Some of the messages were expunged",            "expunged",          "another session has expunged some of the requested messages") \

@@ -55,6 +55,8 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 			 "LIST-STATUS SPECIAL-USE STATUS=SIZE QUOTA APPENDLIMIT=");
 	keel_buffer_decimal(out, s->config->message_size);
 	keel_buffer_puts(out, " BINARY CREATE-SPECIAL-USE MULTIAPPEND QRESYNC");
+	if (imap_shares(s))
+		keel_buffer_puts(out, " ACL RIGHTS=texk");
 	if (s->config->compress)
 		keel_buffer_puts(out, " COMPRESS=DEFLATE");
 }
@@ -82,13 +84,19 @@ static void bye(struct imap_session *s, enum imap_reason reason, struct keel_buf
 	keel_buffer_puts(out, "\r\n");
 }
 
+/* Nothing is reported of another user's mailbox unless the rights on it have just been confirmed. */
+static bool may_report(const struct imap_session *s)
+{
+	return s->state == IMAP_STATE_SELECTED && (!s->view.shared || s->view.reviewed);
+}
+
 static enum imap_reason changes_report(struct imap_session *s, bool *more, struct keel_buffer *out)
 {
 	/* RFC 3501 7.4.1; what was not understood may have been such a command */
 	const bool keep_numbers = !s->command || (s->command->numbers && !s->by_uid);
 
 	*more = false;
-	return s->state == IMAP_STATE_SELECTED ? imap_changes_report(s, keep_numbers, more, out) : IMAP_REASON_NONE;
+	return may_report(s) ? imap_changes_report(s, keep_numbers, more, out) : IMAP_REASON_NONE;
 }
 
 /* reason: why the session ends afterwards, or NONE. */
@@ -96,7 +104,7 @@ static void complete(struct imap_session *s, const char *answer, const char *cod
 		     enum imap_reason reason, struct keel_buffer *out)
 {
 	/* RFC 7162 3.1: the first command that enables CONDSTORE reports it. */
-	if (s->state == IMAP_STATE_SELECTED && s->condstore && (!s->condstore_answered || (s->qresync && s->view.gone)))
+	if (may_report(s) && s->condstore && (!s->condstore_answered || (s->qresync && s->view.gone)))
 		imap_modseq_announce(s, out);
 	s->condstore_answered = s->condstore;
 	if (s->mode != IMAP_MODE_CLOSE)
@@ -184,6 +192,12 @@ void imap_refuse(struct imap_session *s, enum imap_reason reason, struct keel_bu
 	finish(s, reasons[reason].answer, reasons[reason].code, reasons[reason].text, out);
 }
 
+void imap_warn(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)
+{
+	note(s, reason);
+	keel_buffer_printf(out, "* NO [%s] %s\r\n", reasons[reason].code, reasons[reason].text);
+}
+
 void imap_error(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)
 {
 	imap_refuse(s, reason, out);
@@ -215,14 +229,26 @@ void imap_fail(struct imap_session *s, int error, struct keel_buffer *out)
 	imap_refuse(s, IMAP_REASON_TRY_AGAIN, out);
 }
 
+void imap_end(struct imap_session *s, int error, struct keel_buffer *out)
+{
+	if (error)
+		imap_fail(s, error, out);
+	else
+		imap_done(s, NULL, "Done", out);
+}
+
 void imap_session_changed(struct imap_session *s, struct keel_buffer *out)
 {
-	enum imap_reason reason;
+	enum imap_reason reason = IMAP_REASON_NONE;
 	bool more;
 
 	if (s->mode != IMAP_MODE_IDLE || s->state != IMAP_STATE_SELECTED)
 		return;
-	reason = imap_changes_report(s, false, &more, out);
+	if (may_report(s))
+		reason = imap_changes_report(s, false, &more, out);
+	else
+		more = imap_changes_pending(s); /* imap_session_work() reviews the rights first */
+	s->view.reviewed = false;
 	if (reason != IMAP_REASON_NONE) {
 		bye(s, reason, out);
 	} else if (more) {

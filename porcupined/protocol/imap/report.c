@@ -162,10 +162,23 @@ int imap_catch_up(struct imap_session *s)
 	}
 }
 
+bool imap_changes_pending(struct imap_session *s)
+{
+	const struct imap_view *v = &s->view;
+	const int ret = changes_apply(s);
+
+	/* The changes that were taken are lost to the view, and the next call would succeed. */
+	if (ret < 0)
+		s->view.error = ret;
+	if (ret || v->removed)
+		return true;
+	return v->gone || v->changed || imap_view_count(v) > v->told;
+}
+
 enum imap_reason imap_changes_report(struct imap_session *s, bool keep_numbers, bool *more, struct keel_buffer *out)
 {
 	struct imap_view *v = &s->view;
-	const int ret = changes_apply(s);
+	const int ret = v->error ? v->error : changes_apply(s);
 
 	*more = ret > 0;
 	if (ret == -EUSERS)

@@ -379,6 +379,10 @@ void imap_session_work(struct imap_session *s, struct keel_buffer *out)
 
 	if (s->mode != IMAP_MODE_WORK)
 		return;
+	if (s->view.shared && !imap_review(s, out)) {
+		clear_line(s);
+		return;
+	}
 	if (s->reporting) {
 		imap_reporting_continue(s, out);
 		return;

@@ -5,6 +5,7 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/imap/parse.h"
+#include "porcupined/protocol/imap/sharing.h"
 #include "porcupined/protocol/imap/view.h"
 
 #define IMAP_TAG_MAX 64            /* octets */
@@ -50,6 +51,8 @@ struct imap_command {
 	uint8_t states; /* enum imap_state: where it is valid */
 	bool works;     /* in imap_session_work() */
 	bool leaves;    /* the same, if claims of \Recent have to be saved */
+	bool closes;    /* needs no rights on the open mailbox, because it only closes it */
+	bool acl;       /* unknown unless imap_shares() */
 	bool attempts;  /* works, and may begin in imap_session_attempt() */
 	bool uid;       /* also behind UID */
 	bool numbers;   /* message numbers stay as they are until it is over (RFC 3501 7.4.1) */
@@ -130,6 +133,11 @@ struct imap_session {
 	uint8_t refused[IMAP_REASON_COUNT];
 };
 
+static inline bool imap_shares(const struct imap_session *s)
+{
+	return s->config->acl && s->backend;
+}
+
 /* ---- reply.c ------------------------------------------------------------------------------------------- */
 
 /* "* text" */
@@ -140,10 +148,14 @@ void imap_done(struct imap_session *s, const char *code, const char *text, struc
 void imap_done_with(struct imap_session *s, struct keel_buffer *code, const char *text, struct keel_buffer *out);
 /* Ends it with the reason's answer; BYE ends the session. */
 void imap_refuse(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out);
-/* The same for an error of the client, which may be one too many. */
+/* Sends the reason as an untagged NO; the command goes on. */
+void imap_warn(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out);
+/* imap_refuse() for an error of the client, which may be one too many. */
 void imap_error(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out);
 /* Ends it with what a backend's error means, unless that only stops an attempt. */
 void imap_fail(struct imap_session *s, int error, struct keel_buffer *out);
+/* imap_fail(), or for 0 imap_done(). */
+void imap_end(struct imap_session *s, int error, struct keel_buffer *out);
 void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *out);
 /* The next slice while s->reporting. */
 void imap_reporting_continue(struct imap_session *s, struct keel_buffer *out);
@@ -157,6 +169,8 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out);
 /* Brings the view up to date; the client is told at the end of the command. 0 or -errno. */
 int imap_catch_up(struct imap_session *s);
+/* Whether imap_changes_report() may have anything to report. Does not wait. */
+bool imap_changes_pending(struct imap_session *s);
 
 /* ---- session.c: the backend's optional functions; 0 or -errno ---- */
 int imap_yield(const struct imap_session *s);
@@ -188,9 +202,29 @@ void imap_auth_answer(struct imap_session *s, const uint8_t *line, size_t len, s
 void imap_forget_login(struct imap_session *s);
 
 /* ---- mailbox.c ---------------------------------------------------------------------------------------------------- */
-/* The mailbox of that name. 0, -ENOENT or -errno. */
+/* The mailbox of that name: the user's, or else another user's with any right. 0, -ENOENT or -errno. */
 int imap_find(struct imap_session *s, const char *name, struct imap_mailbox *out);
 void imap_leave(struct imap_session *s);
+
+/* ---- shared.c; those that take out return false if they have ended the command ---- */
+/* Whether the name is in the namespace of other users, or is its top level. */
+bool imap_name_is_shared(const struct imap_session *s, const char *name);
+/* imap_name_read(), which also gives another user's INBOX its one spelling. */
+bool imap_mailbox_name_read(const struct imap_session *s, const struct imap_text *wire, char out[IMAP_NAME_MAX]);
+bool imap_pattern_may_be_shared(const char *pattern);
+int imap_shared_find(struct imap_session *s, const char *name, struct imap_mailbox *out);
+/* Finds a mailbox on which the user has any of the rights. missing: the refusal if it does not exist, or is hidden. */
+bool imap_require(struct imap_session *s, const char *name, uint32_t rights, enum imap_reason missing,
+		  struct imap_mailbox *mailbox, struct keel_buffer *out);
+/* Another user's INBOX can be neither deleted nor renamed. */
+bool imap_may_remove(struct imap_session *s, const struct imap_mailbox *mailbox, struct keel_buffer *out);
+void imap_rights_set(struct imap_view *v, uint32_t rights);
+/* Before each slice of work while another user's mailbox is open. */
+bool imap_review(struct imap_session *s, struct keel_buffer *out);
+/* Both end the command. */
+void imap_shared_create(struct imap_session *s, const char *name, struct keel_buffer *out);
+void imap_shared_rename(struct imap_session *s, const struct imap_mailbox *mailbox, const char *to,
+			struct keel_buffer *out);
 
 /* ---- recent.c ---- */
 /* Marks the messages from that index on as \Recent, unless another session was first. */
@@ -215,6 +249,11 @@ enum imap_new_keyword {
  * -ENAMETOOLONG: a keyword is too long, or -errno of the backend. */
 int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
 		    struct imap_flags *flags, struct keel_buffer *out);
+/* The same for APPEND, with the keywords of the target's account, and without the flags that its rights forbid. */
+int imap_flags_take_for(struct imap_session *s, struct imap_cursor *c, const struct imap_mailbox *target,
+			struct imap_flags *flags);
+/* Replaces flags with the system flags and the account's keywords that it lacks. */
+void imap_flags_invert(const struct imap_session *s, struct imap_flags *flags);
 /* Announces the account's keywords if another session has added some. 0 or -errno. */
 int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out);
 /* The same, if a message that set_flags() has returned may have a keyword that the session does not know. */
@@ -269,5 +308,10 @@ IMAP_HANDLER(imap_fetch);
 IMAP_HANDLER(imap_store);
 IMAP_HANDLER(imap_copy);
 IMAP_HANDLER(imap_move);
+IMAP_HANDLER(imap_setacl);
+IMAP_HANDLER(imap_deleteacl);
+IMAP_HANDLER(imap_getacl);
+IMAP_HANDLER(imap_listrights);
+IMAP_HANDLER(imap_myrights);
 
 #endif
