@@ -4,15 +4,15 @@
 #include <errno.h>
 #include <semaphore.h>
 #include <stdatomic.h>
-#include <time.h>
 
 #include "porcupined/admin/link.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/daemon/review.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
 
-#define PERIOD_SECONDS 5 /* a rename that makes no step between two looks is abandoned */
+#define PERIOD_MS 5000 /* a rename that makes no step between two looks is abandoned */
 #define REPAIR_PERIOD_MS 600000
 
 static struct {
@@ -33,10 +33,8 @@ static void review_run(struct keel_post *post)
 /* Returns false when the thread is to end. */
 static bool period_wait(void)
 {
-	struct timespec until;
+	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, PERIOD_MS);
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += PERIOD_SECONDS;
 	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
 		if (errno != EINTR)
 			return true;

@@ -82,7 +82,6 @@ int mailstore_copy(void *arg, const struct imap_message *messages, size_t n, con
 	struct mailstore *m = arg;
 	int ret = mailstore_messages_reserve(m, n * COPY_COST);
 	KEEL_AUTO_FREE struct store_message *list = ret ? NULL : mailstore_identify(m, messages, n);
-	KEEL_AUTO_FREE struct store_message *reports = ret ? NULL : calloc(n + 1, sizeof(*reports));
 	struct share_copy copy = { .from = m->open,
 				   .to = mailstore_owner(m, to),
 				   .messages = list,
@@ -90,12 +89,14 @@ int mailstore_copy(void *arg, const struct imap_message *messages, size_t n, con
 				   .mailbox = mailstore_id(to),
 				   .move = move,
 				   .flags = imap_rights_flags(imap_mailbox_rights(to)),
-				   .keywords = imap_mailbox_rights(to) & IMAP_RIGHT_WRITE,
-				   .reports = reports };
+				   .keywords = imap_mailbox_rights(to) & IMAP_RIGHT_WRITE };
 
 	if (ret)
 		return ret;
-	if (!list || !reports)
+	if (!list)
+		return -ENOMEM;
+	copy.reports = calloc(n + 1, sizeof(*copy.reports));
+	if (!copy.reports)
 		return -ENOMEM;
 	copy.quota = mailstore_quota(m, copy.to);
 	if (!memcmp(&copy.from->id, &copy.to->id, sizeof(copy.to->id)))
@@ -103,6 +104,7 @@ int mailstore_copy(void *arg, const struct imap_message *messages, size_t n, con
 	else
 		ret = copy_across(m, &copy);
 	for (size_t i = 0; i < n && !ret; i++)
-		uids[i] = reports[i].uid;
+		uids[i] = copy.reports[i].uid;
+	free(copy.reports);
 	return ret;
 }

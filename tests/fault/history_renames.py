@@ -19,7 +19,8 @@ def addresses_possible(account: str, renames: list[Event], login: Event) -> set[
 	addresses = [account, *(rename["address"] for rename in renames)]
 	starts = [-math.inf, *(rename["begin"] for rename in renames)]
 	ends = [*(rename["end"] for rename in renames), math.inf]
-	return {address for address, start, end in zip(addresses, starts, ends) if start <= login["end"] and login["begin"] <= end}
+	return {address for address, start, end in zip(addresses, starts, ends)
+		if start <= login["end"] and login["begin"] <= end}
 
 
 def logins_check(account: str, renames: list[Event], logins: list[Event]) -> Iterator[tuple[Event, str]]:
