@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -16,6 +17,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
 
 #define LINE_MOST 65536
@@ -73,9 +75,25 @@ static int write_key(const char *path, EVP_PKEY *key)
 	return ret;
 }
 
-static int open_key(const char *path, EVP_PKEY **out)
+/* The public half of a lost key still verifies the checkpoints up to record last, so a new one must not replace it. */
+static int public_key_keep(const char *path, uint64_t last)
+{
+	char public[PATH_MAX], kept[PATH_MAX];
+
+	snprintf(public, sizeof(public), "%s.pub", path);
+	snprintf(kept, sizeof(kept), "%s.pub.%" PRIu64, path, last);
+	/* EEXIST: an earlier start has kept it, and ended before it wrote the new private key. */
+	if (renameat2(AT_FDCWD, public, AT_FDCWD, kept, RENAME_NOREPLACE) && errno != ENOENT && errno != EEXIST)
+		return -errno;
+	keel_log(KEEL_LOG_ERROR, "the audit key is missing; a new one signs further records", "key", path,
+		 "old_public_key", access(kept, F_OK) ? "missing" : kept, NULL);
+	return 0;
+}
+
+static int open_key(const char *path, uint64_t last, EVP_PKEY **out)
 {
 	FILE *file = fopen(path, "re");
+	int ret;
 
 	if (file) {
 		*out = PEM_read_PrivateKey(file, NULL, NULL, NULL);
@@ -84,6 +102,9 @@ static int open_key(const char *path, EVP_PKEY **out)
 	}
 	if (errno != ENOENT)
 		return -errno;
+	ret = last ? public_key_keep(path, last) : 0;
+	if (ret)
+		return ret;
 	*out = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
 	return *out ? write_key(path, *out) : -EIO;
 }
@@ -360,7 +381,7 @@ int audit_open(const char *path, const char *key, unsigned every, struct audit *
 	if (ret)
 		fail(error, path, ret);
 	if (!ret) {
-		ret = open_key(key, &a->key);
+		ret = open_key(key, a->n, &a->key);
 		if (ret)
 			fail(error, key, ret);
 	}

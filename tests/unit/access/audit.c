@@ -93,6 +93,26 @@ START_TEST(goes_on_after_each_end)
 }
 END_TEST
 
+START_TEST(a_lost_key_leaves_its_public_half)
+{
+	struct audit_report report;
+	struct audit *audit;
+	json_auto_t *files = NULL;
+	char kept[96];
+
+	write_some(1);
+	ck_assert_int_eq(unlink(key), 0);
+	ck_assert_int_eq(audit_open(path, key, 3, &audit, &error), 0);
+	snprintf(kept, sizeof(kept), "%s.%lu", public_key, audit_records(audit));
+	files = audit_files(path);
+	ck_assert_msg(audit_verify(files, kept, &report, &error) == 0, "%s", keel_buffer_text(&error));
+	ck_assert_uint_eq(report.checkpoints, 1);
+	ck_assert_int_eq(verify(&report), -EBADMSG);
+	audit_close(&audit);
+	unlink(kept);
+}
+END_TEST
+
 START_TEST(every_octet_counts)
 {
 	struct audit_report report;
@@ -326,6 +346,7 @@ int main(void)
 	tcase_add_checked_fixture(all, setup, teardown);
 	tcase_set_timeout(all, 120);
 	tcase_add_test(all, goes_on_after_each_end);
+	tcase_add_test(all, a_lost_key_leaves_its_public_half);
 	tcase_add_test(all, every_octet_counts);
 	tcase_add_test(all, no_line_can_go);
 	tcase_add_test(all, a_cut_line_is_dropped);
