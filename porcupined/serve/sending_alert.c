@@ -4,15 +4,12 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
-#include "porcupined/delivery/posting.h"
-#include "porcupined/message/message.h"
+#include "porcupined/delivery/notice.h"
 #include "porcupined/net/loop.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/number.h"
 
 #define ALERT_KEY "sending/alert" /* a property of the account, which expires */
 #define ALERT_SECONDS 3600
@@ -42,22 +39,12 @@ static void command_append(struct keel_buffer *out, const char *command, const c
 	keel_buffer_printf(out, "%s\r\n", quote);
 }
 
-static int alert_append(struct keel_buffer *out, const struct alert *alert, const char *message_id, uint64_t now)
+static const char *text_format(struct keel_buffer *out, const struct alert *alert)
 {
-	const char *address = alert->account.address, *domain = strrchr(address, '@');
+	const char *address = alert->account.address;
 
-	keel_buffer_printf(out, "From: Mail system <postmaster%s>\r\nTo: <postmaster%s>\r\nDate: ", domain, domain);
-	message_date_append(out, now);
-	keel_buffer_printf(out,
-			   "\r\nMessage-ID: %s\r\n"
-			   "Subject: Sending limit reached: %s\r\n"
-			   "Auto-Submitted: auto-generated\r\n"
-			   "MIME-Version: 1.0\r\n"
-			   "Content-Type: text/plain; charset=utf-8\r\n"
-			   "Content-Transfer-Encoding: 8bit\r\n\r\n"
-			   "Account: %s\r\nLimit:   %llu outside recipients per %s\r\nClient:  %s, at %s\r\n\r\n",
-			   message_id, address, address, alert->limit, alert->period, alert->client,
-			   alert->rules->hostname);
+	keel_buffer_printf(out, "Account: %s\r\nLimit:   %llu outside recipients per %s\r\nClient:  %s, at %s\r\n\r\n",
+			   address, alert->limit, alert->period, alert->client, alert->rules->hostname);
 	keel_buffer_puts(out, "Mail beyond the limit is deferred. To see what the account has sent:\r\n\r\n");
 	command_append(out, "trace ", address);
 	command_append(out, "queue list --account=", address);
@@ -65,64 +52,30 @@ static int alert_append(struct keel_buffer *out, const struct alert *alert, cons
 	command_append(out, "user suspend ", address);
 	keel_buffer_puts(out, "\r\nIf the mail is legitimate:\r\n\r\n");
 	command_append(out, "user limit --per-hour=COUNT --per-day=COUNT ", address);
-	return keel_buffer_puts(out, "\r\nYou get at most one such message an hour for each account.\r\n");
+	keel_buffer_puts(out, "\r\nYou get at most one such message an hour for each account.\r\n");
+	return keel_buffer_text(out);
 }
 
-static int property_ignore(const struct store_property *property, void *arg)
-{
-	return 0;
-}
-
-/*
- * The postmaster of the account's domain, and the site's. One mailbox that is both gets one copy. An attacker must not
- * silence the alert by filling that mailbox first.
- */
-static int alert_address(const struct alert *alert, struct posting *posting)
-{
-	char address[STORE_ADDRESS_MAX];
-	struct posting_recipient recipient = { .address = address, .sender = "", .ignores_quota = true };
-	int domain, site;
-
-	snprintf(address, sizeof(address), "postmaster%s", strrchr(alert->account.address, '@'));
-	domain = posting_add(posting, &recipient);
-	recipient.address = "postmaster";
-	site = posting_add(posting, &recipient);
-	return site ? domain : 0;
-}
-
-/* Returns 0, -EEXIST if it has been sent already, or -errno. */
+/* Notifies the postmaster of the account's domain, and the site's. Returns as notice_send(). */
 static int alert_send(const struct alert *alert)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	KEEL_CLEANUP(posting_free) struct posting *posting = NULL;
-	const uint64_t now = (uint64_t)time(NULL);
-	const struct store_property_edit once = { { ALERT_KEY, "", 0, now + ALERT_SECONDS }, STORE_IF_ABSENT };
-	struct mail_submit update = { .account = &alert->account, .properties = &once, .n_properties = 1 };
-	struct mail_list sent = { .kind = MAIL_LIST_PROPERTY,
-				  .account = &alert->account,
-				  .key = ALERT_KEY,
-				  .each_property = property_ignore };
-	char account[2 * sizeof(alert->account.id) + 1], message_id[384];
-	struct posting_message message = { .message_id = message_id };
-	int ret;
+	char postmaster[STORE_ADDRESS_MAX], subject[STORE_ADDRESS_MAX + 32];
+	const struct notice notice = { .account = &alert->account,
+				       .key = ALERT_KEY,
+				       .seconds = ALERT_SECONDS,
+				       .domain = strrchr(alert->account.address, '@') + 1,
+				       .to = { postmaster },
+				       .recipients = { postmaster, "postmaster" },
+				       .id = "sending",
+				       .subject = subject,
+				       .text = text_format(&text, alert) };
 
-	/* The command tests this again. A look first spares the postmaster's script a run. */
-	if (mail_list(alert->node->mail, &sent) == MAIL_DONE)
-		return -EEXIST;
-	keel_hex_encode(&alert->account.id, sizeof(alert->account.id), account);
-	snprintf(message_id, sizeof(message_id), "<sending.%llx.%s@%s>", (unsigned long long)now, account,
-		 alert->rules->hostname);
-	ret = alert_append(&text, alert, message_id, now);
-	if (!ret)
-		ret = posting_new(alert->node, alert->rules, &posting);
-	if (!ret)
-		ret = alert_address(alert, posting);
-	if (ret)
-		return ret;
-	message.text = text.data;
-	message.len = text.len;
-	message.queue_flags = message_has_eight_bit(text.data, text.len) ? QUEUE_UTF8 : 0;
-	return posting_commit(posting, &message, &update);
+	if (!notice.text)
+		return -ENOMEM;
+	snprintf(postmaster, sizeof(postmaster), "postmaster@%s", notice.domain);
+	snprintf(subject, sizeof(subject), "Sending limit reached: %s", alert->account.address);
+	return notice_send(alert->node, alert->rules, &notice);
 }
 
 static void alert_log_failure(const char *address, int error)
