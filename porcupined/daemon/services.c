@@ -17,6 +17,7 @@
 #include "porcupined/daemon/key_watch.h"
 #include "porcupined/daemon/postmaster.h"
 #include "porcupined/daemon/rename_watch.h"
+#include "porcupined/daemon/sweep.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/mail/local.h"
@@ -119,6 +120,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 	rules_put(&node->rules);
 	node->rules = rules;
 	training_configure(&rules->training);
+	sweeps_configure(rules);
 	return 0;
 }
 
@@ -213,6 +215,8 @@ static int start_rest(struct node *node)
 	}
 	if (!ret)
 		ret = rename_watch_start(node);
+	if (!ret)
+		ret = sweeps_start(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -301,6 +305,7 @@ void services_halt(struct node *node)
 	keel_worker_pool_free(&node->script_workers);
 	key_watch_stop(node);
 	rename_watch_stop();
+	sweeps_stop();
 	training_stop();
 	keel_worker_pool_free(&node->workers);
 	queue_peers_publish((struct admin_queue){ .ask = NULL });

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_DELIVERY_NOTICE_H
 #define PORCUPINED_DELIVERY_NOTICE_H
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/mail.h"
 
 #define NOTICE_RECIPIENTS_MAX 3
 

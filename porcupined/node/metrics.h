@@ -50,6 +50,13 @@
 	X(COUNTER,   retrieved,        "porcupined_messages_retrieved_total", NULL, "Messages retrieved completely by POP3.") \
 	X(COUNTER,   retrieved_octets, "porcupined_retrieved_octets_total", NULL, "Bytes of messages retrieved completely by POP3.") \
 	X(COUNTER,   deleted,          "porcupined_messages_deleted_total", NULL, "Messages deleted by POP3.") \
+	X(COUNTER,   expired_trash, "porcupined_retention_expired_total", "mailbox=\"trash\"", "Messages expunged by retention.trash or retention.junk.") \
+	X(COUNTER,   expired_junk, "porcupined_retention_expired_total", "mailbox=\"junk\"", "Messages expunged by retention.trash or retention.junk.") \
+	X(COUNTER,   quota_warnings, "porcupined_quota_warnings_total", NULL, "Warnings sent to accounts that have reached quota.warn_percent.") \
+	X(COUNTER,   retention_passes, "porcupined_sweep_passes_total", "task=\"retention\"", "Completed passes over the accounts of the shards that this node leads.") \
+	X(COUNTER,   quota_passes, "porcupined_sweep_passes_total", "task=\"quota\"", "Completed passes over the accounts of the shards that this node leads.") \
+	X(COUNTER,   retention_failures, "porcupined_sweep_failures_total", "task=\"retention\"", "Accounts or shards that a pass has left for the next one because of an error.") \
+	X(COUNTER,   quota_failures, "porcupined_sweep_failures_total", "task=\"quota\"", "Accounts or shards that a pass has left for the next one because of an error.") \
 	X(COUNTER,   imap_on_loop,     "porcupined_imap_slices_total", "thread=\"loop\"", "IMAP commands that use the store, and slices of long ones, by the thread that ran them.") \
 	X(COUNTER,   imap_on_worker,   "porcupined_imap_slices_total", "thread=\"worker\"", "IMAP commands that use the store, and slices of long ones, by the thread that ran them.") \
 	X(COUNTER,   imap_cache_hits,  "porcupined_imap_cache_lookups_total", "result=\"hit\"", "Look-ups in the cache of parsed messages, by result.") \

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/node/retention_settings.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -206,6 +207,9 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->sessions_per_user = s->sessions_per_user;
 	r->failed_logins_per_user = s->failed_logins_per_user;
 	r->quota = s->quota;
+	r->quota_warn_percent = s->quota_warn_percent;
+	retention_settings_parse(s->retention_trash, &r->retention_trash);
+	retention_settings_parse(s->retention_junk, &r->retention_junk);
 	r->memory_per_user = s->memory_per_user;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;

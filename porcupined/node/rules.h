@@ -49,6 +49,8 @@ struct rules {
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t quota, memory_per_user;
+	uint64_t quota_warn_percent;
+	uint64_t retention_trash, retention_junk; /* seconds; 0 = off */
 	struct queue_limit sending_limit;
 	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
 	bool require_own_from, forward_spam, keep_refused_redirects;

@@ -13,6 +13,7 @@
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/queue_settings.h"
+#include "porcupined/node/retention_settings.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
@@ -249,6 +250,12 @@ static const struct keel_setting rows[] = {
 
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50, .flags = ALIKE,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it. A postmaster account accepts mail until it is 4 MiB over its quota." },
+	{ "quota.warn_percent", KEEL_SETTING_NUMBER, AT(quota_warn_percent), "0", 0, 100, .flags = ALIKE,
+	  .help = "Percentage of its quota at which an account gets a warning by mail, once until its usage has fallen again; 0 = no warning." },
+	{ "retention.trash", KEEL_SETTING_STRING, AT(retention_trash), "", .flags = ALIKE,
+	  .help = "Time in Trash, or in a mailbox below it, after which a message is expunged, with the unit d, h or s, such as 30d; empty or 0 = never." },
+	{ "retention.junk", KEEL_SETTING_STRING, AT(retention_junk), "", .flags = ALIKE,
+	  .help = "Time in Junk after which a message is expunged, with the unit d, h or s, such as 30d; empty or 0 = never." },
 
 	{ "cluster.listen", KEEL_SETTING_STRING, AT(cluster_listen), "", .restart = true,
 	  .help = "Listen address for the other nodes, opened only by a member of a cluster; empty = the node cannot be a member." },
@@ -547,6 +554,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (check_mailboxes(s->imap_default_mailboxes, error) || milters_check(s, error))
+		return -EINVAL;
+	if (retention_settings_check(s, error))
 		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");

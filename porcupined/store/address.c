@@ -139,9 +139,22 @@ int store_alias_find(struct store *store, const char *address, struct keel_buffe
 	return absence_qualify(store, r);
 }
 
-/* Walks a whole table; each() gets key and row, borrowed. */
-static int walk(struct store *store, enum index_table table, int (*each)(const MDB_val *k, const MDB_val *v, void *arg),
-		void *arg)
+/* Places the cursor at the first key above after. */
+static int walk_begin(MDB_cursor *cursor, const char *after, MDB_val *k, MDB_val *v)
+{
+	const size_t len = strlen(after);
+	int code;
+
+	*k = (MDB_val){ len, (void *)after };
+	code = mdb_cursor_get(cursor, k, v, len ? MDB_SET_RANGE : MDB_FIRST);
+	if (code || k->mv_size != len || memcmp(k->mv_data, after, len) != 0)
+		return code;
+	return mdb_cursor_get(cursor, k, v, MDB_NEXT);
+}
+
+/* Walks a table from the first key above after; each() gets key and row, borrowed. */
+static int walk(struct store *store, enum index_table table, const char *after,
+		int (*each)(const MDB_val *k, const MDB_val *v, void *arg), void *arg)
 {
 	MDB_txn *txn;
 	MDB_cursor *cursor;
@@ -155,7 +168,7 @@ static int walk(struct store *store, enum index_table table, int (*each)(const M
 		return -EAGAIN;
 	code = mdb_cursor_open(txn, store->index.dbi[table], &cursor);
 	if (!code) {
-		for (code = mdb_cursor_get(cursor, &k, &v, MDB_FIRST); !code && !r;
+		for (code = walk_begin(cursor, after, &k, &v); !code && !r;
 		     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT))
 			r = each(&k, &v, arg);
 		mdb_cursor_close(cursor);
@@ -193,7 +206,13 @@ static int one_account(const MDB_val *k, const MDB_val *v, void *arg)
 
 int store_each_account(struct store *store, int (*each)(const struct store_account *account, void *arg), void *arg)
 {
-	return walk(store, INDEX_ACCOUNT, one_account, &(struct each_account){ each, arg });
+	return store_each_account_after(store, "", each, arg);
+}
+
+int store_each_account_after(struct store *store, const char *after,
+			     int (*each)(const struct store_account *account, void *arg), void *arg)
+{
+	return walk(store, INDEX_ACCOUNT, after, one_account, &(struct each_account){ each, arg });
 }
 
 struct each_domain {
@@ -214,7 +233,7 @@ static int one_domain(const MDB_val *k, const MDB_val *v, void *arg)
 
 int store_each_domain(struct store *store, int (*each)(const char *domain, void *arg), void *arg)
 {
-	return walk(store, INDEX_DOMAIN, one_domain, &(struct each_domain){ each, arg });
+	return walk(store, INDEX_DOMAIN, "", one_domain, &(struct each_domain){ each, arg });
 }
 
 struct each_alias {
@@ -243,5 +262,5 @@ static int one_alias(const MDB_val *k, const MDB_val *v, void *arg)
 
 int store_each_alias(struct store *store, int (*each)(const char *alias, const char *targets, void *arg), void *arg)
 {
-	return walk(store, INDEX_ALIAS, one_alias, &(struct each_alias){ each, arg });
+	return walk(store, INDEX_ALIAS, "", one_alias, &(struct each_alias){ each, arg });
 }

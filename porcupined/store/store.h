@@ -72,6 +72,9 @@ uint64_t store_arriving(struct store *store, const struct store_id *account);
 /* Calls each() in order of address (domain for domains) until it returns nonzero, which is returned. For aliases targets is comma
  * separated. [blocks] */
 int store_each_account(struct store *store, int (*each)(const struct store_account *account, void *arg), void *arg);
+/* The same from the first address above after, so that a long walk needs no long read transaction. [blocks] */
+int store_each_account_after(struct store *store, const char *after,
+			     int (*each)(const struct store_account *account, void *arg), void *arg);
 int store_each_domain(struct store *store, int (*each)(const char *domain, void *arg), void *arg);
 int store_each_alias(struct store *store, int (*each)(const char *alias, const char *targets, void *arg), void *arg);
 

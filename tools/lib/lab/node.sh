@@ -90,6 +90,7 @@ settings_print() {
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; plaintext_on_loopback = true; };"
 	done
 	say 'submission.require_own_from = true;'
+	say 'quota.warn_percent = 90;'
 	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
 	say 'imap.acl = true;'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Expunges the messages that have been in Trash or Junk for their retention time. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/daemon/retention_clock.h"
+#include "porcupined/daemon/retention_marks.h"
+#include "porcupined/daemon/sweep.h"
+#include "porcupined/message/use.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/trace/event.h"
+#include "porcupined/protocol/imap/imap.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define MARKS_KEY "retention/marks"
+#define PERIOD_MIN_MS 1000
+#define PERIOD_MAX_MS 3600000
+#define BATCH_MESSAGES 2048 /* of one command */
+
+struct survey {
+	const struct sweep_visit *visit;
+	bool synced;                      /* reads this node's state without a barrier */
+	struct keel_buffer mailboxes;     /* struct store_mailbox */
+	struct keel_buffer subscriptions; /* names, each with a NUL */
+	const struct store_mailbox *trash, *junk;
+	struct keel_buffer marks, renewed;
+	uint64_t marks_lsn; /* 0: absent */
+};
+
+static struct retention_clock service_clock; /* of the task's thread */
+
+static uint64_t retention_period_ms(const struct rules *rules, uint64_t cpu_ms)
+{
+	uint64_t seconds = rules->retention_trash, period;
+
+	if (!seconds || (rules->retention_junk && rules->retention_junk < seconds))
+		seconds = rules->retention_junk;
+	if (!seconds)
+		return 0;
+	period = seconds * 1000 / RETENTION_STEPS;
+	if (period < PERIOD_MIN_MS)
+		return PERIOD_MIN_MS;
+	return period < PERIOD_MAX_MS ? period : PERIOD_MAX_MS;
+}
+
+/* ---- reading an account ---- */
+
+static void survey_exit(struct survey *survey)
+{
+	keel_buffer_free(&survey->mailboxes);
+	keel_buffer_free(&survey->subscriptions);
+	keel_buffer_free(&survey->marks);
+	keel_buffer_free(&survey->renewed);
+}
+
+static const struct store_mailbox *survey_mailboxes(const struct survey *survey, size_t *n)
+{
+	*n = survey->mailboxes.len / sizeof(struct store_mailbox);
+	return (const struct store_mailbox *)(const void *)survey->mailboxes.data;
+}
+
+static int mailbox_take(const struct store_mailbox *mailbox, void *arg)
+{
+	struct survey *survey = arg;
+
+	return keel_buffer_append(&survey->mailboxes, mailbox, sizeof(*mailbox));
+}
+
+static int subscription_take(const char *name, void *arg)
+{
+	struct survey *survey = arg;
+
+	return keel_buffer_append(&survey->subscriptions, name, strlen(name) + 1);
+}
+
+static int marks_take(const struct store_property *property, void *arg)
+{
+	struct survey *survey = arg;
+
+	survey->marks_lsn = property->lsn;
+	return keel_buffer_append(&survey->marks, property->value, property->len);
+}
+
+static int survey_list(struct survey *survey, struct mail_list list)
+{
+	list.call.synced = survey->synced;
+	list.account = survey->visit->account;
+	list.arg = survey;
+	mail_list(survey->visit->node->mail, &list);
+	return list.call.error;
+}
+
+static bool survey_is_subscribed(const struct survey *survey, const char *name)
+{
+	const char *names = (const char *)survey->subscriptions.data;
+
+	for (size_t at = 0; at < survey->subscriptions.len; at += strlen(names + at) + 1)
+		if (!strcmp(names + at, name))
+			return true;
+	return false;
+}
+
+/* Finds the mailbox that IMAP shows with the use, and counts those that compete for it. */
+static const struct store_mailbox *survey_find_use(const struct survey *survey, uint32_t use, unsigned *rivals)
+{
+	const struct store_mailbox *best = NULL;
+	uint64_t top = 0, score;
+	size_t n;
+
+	for (const struct store_mailbox *mailbox = survey_mailboxes(survey, &n); n; mailbox++, n--) {
+		struct message_use_claim claim = { mailbox->name, mailbox->uses, mailbox->uses_lsn,
+						   mailbox->uidnext > 1 };
+
+		if (!(message_use_score(&claim, &score) & use))
+			continue;
+		claim.subscribed = survey_is_subscribed(survey, mailbox->name);
+		message_use_score(&claim, &score);
+		*rivals += best != NULL;
+		if (!best || score > top || (score == top && strcmp(mailbox->name, best->name) < 0)) {
+			best = mailbox;
+			top = score;
+		}
+	}
+	return best;
+}
+
+/* Returns whether the choice may depend on subscriptions. */
+static bool survey_choose(struct survey *survey)
+{
+	unsigned rivals = 0;
+
+	survey->trash = survey_find_use(survey, IMAP_USE_TRASH, &rivals);
+	survey->junk = survey_find_use(survey, IMAP_USE_JUNK, &rivals);
+	return rivals;
+}
+
+static int survey_read(struct survey *survey)
+{
+	int ret = survey_list(survey, (struct mail_list){ .kind = MAIL_LIST_MAILBOXES, .each_mailbox = mailbox_take });
+
+	if (!ret && survey_choose(survey)) {
+		ret = survey_list(survey, (struct mail_list){ .kind = MAIL_LIST_SUBSCRIPTIONS,
+							      .each_name = subscription_take });
+		survey_choose(survey);
+	}
+	if (ret)
+		return ret;
+	ret = survey_list(survey, (struct mail_list){
+					  .kind = MAIL_LIST_PROPERTY, .key = MARKS_KEY, .each_property = marks_take });
+	return ret == -ENOENT ? 0 : ret;
+}
+
+/* ---- deciding ---- */
+
+/* Clients delete a mailbox by moving it below Trash. */
+static bool survey_is_trash(const struct survey *survey, const struct store_mailbox *mailbox)
+{
+	const size_t len = survey->trash ? strlen(survey->trash->name) : 0;
+
+	if (!len || strncmp(mailbox->name, survey->trash->name, len) != 0)
+		return false;
+	return !mailbox->name[len] || mailbox->name[len] == MAIL_DELIMITER;
+}
+
+/* Returns false if the mailbox has nothing that could expire. */
+static bool survey_select(const struct survey *survey, const struct store_mailbox *mailbox,
+			  struct retention_mailbox *out)
+{
+	const struct rules *rules = survey->visit->rules;
+	uint64_t seconds = 0;
+
+	if (survey_is_trash(survey, mailbox))
+		seconds = rules->retention_trash;
+	else if (mailbox == survey->junk)
+		seconds = rules->retention_junk;
+	*out = (struct retention_mailbox){ mailbox->id, mailbox->uidvalidity, mailbox->uidnext, seconds * 1000 };
+	return seconds && mailbox->usage.messages;
+}
+
+/* Fills survey->renewed. Returns 1 if it differs from the stored marks, as it does if any has expired; 0 or -errno. */
+static int survey_plan(struct survey *survey)
+{
+	const int ret = survey_read(survey);
+	const struct retention_time time = { service_clock.value, retention_clock_stamp(&service_clock),
+					     service_clock.step_max };
+	struct retention_mailbox selected;
+	size_t n;
+
+	if (ret)
+		return ret;
+	for (const struct store_mailbox *mailbox = survey_mailboxes(survey, &n); n; mailbox++, n--)
+		if (survey_select(survey, mailbox, &selected) &&
+		    retention_marks_renew(&survey->marks, &selected, &time, &survey->renewed))
+			return -ENOMEM;
+	if (survey->renewed.len != survey->marks.len)
+		return 1;
+	return survey->marks.len && memcmp(survey->renewed.data, survey->marks.data, survey->marks.len) != 0;
+}
+
+/* ---- changing ---- */
+
+static void expiry_report(const struct survey *survey, const struct store_mailbox *mailbox, size_t n)
+{
+	const bool is_trash = survey_is_trash(survey, mailbox);
+	char reason[STORE_NAME_MAX + 64];
+
+	keel_count_by(is_trash ? &node_metric.expired_trash : &node_metric.expired_junk, n);
+	snprintf(reason, sizeof(reason), "%zu message%s from %s, by retention.%s", n, n == 1 ? "" : "s", mailbox->name,
+		 is_trash ? "trash" : "junk");
+	trace_event(survey->visit->node->trace,
+		    &(struct trace_event){ "expired", .account = survey->visit->account->address, .reason = reason });
+}
+
+/* Expunges one batch of the messages below that UID. Returns 0, SWEEP_AGAIN if it was full, or -errno. */
+static int mailbox_expire(const struct survey *survey, const struct store_mailbox *mailbox, uint32_t uid)
+{
+	const struct sweep_visit *visit = survey->visit;
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .account = visit->account, .mailbox = mailbox->id };
+	struct mail_submit purge = { .command = MAIL_PURGE, .account = visit->account };
+	KEEL_AUTO_FREE struct store_message *messages = NULL;
+
+	if (mail_list(visit->node->mail, &list) != MAIL_DONE)
+		return list.call.error;
+	purge.messages = messages = list.messages;
+	for (size_t i = 0; i < list.n && purge.n_messages < BATCH_MESSAGES; i++)
+		if (messages[i].uid && messages[i].uid < uid)
+			messages[purge.n_messages++] = messages[i];
+	if (!purge.n_messages)
+		return 0;
+	if (mail_submit(visit->node->mail, &purge) != MAIL_DONE)
+		return purge.call.error;
+	expiry_report(survey, mailbox, purge.n_messages);
+	return purge.n_messages == BATCH_MESSAGES ? SWEEP_AGAIN : 0;
+}
+
+static int survey_commit(const struct survey *survey)
+{
+	const struct store_property_edit edit = {
+		{ MARKS_KEY, survey->renewed.data, survey->renewed.len, .lsn = survey->marks_lsn },
+		survey->marks_lsn ? STORE_IF_SAME : STORE_IF_ABSENT,
+		.remove = !survey->renewed.len,
+	};
+	struct mail_submit update = {
+		.command = MAIL_UPDATE, .account = survey->visit->account, .properties = &edit, .n_properties = 1
+	};
+	const int ret = mail_submit(survey->visit->node->mail, &update) == MAIL_DONE ? 0 : update.call.error;
+
+	/* Another node has done the same, or the account is gone. */
+	return ret == -ESTALE || ret == -EEXIST || ret == -ENOENT ? 0 : ret;
+}
+
+/* An expired mark stays until its messages are gone, so an interruption costs no time. */
+static int account_expire(const struct sweep_visit *visit)
+{
+	KEEL_CLEANUP(survey_exit) struct survey survey = { visit };
+	struct retention_mailbox selected;
+	int ret = survey_plan(&survey);
+	size_t n;
+
+	if (ret <= 0)
+		return ret;
+	for (const struct store_mailbox *mailbox = survey_mailboxes(&survey, &n); n; mailbox++, n--) {
+		uint32_t uid;
+
+		if (!survey_select(&survey, mailbox, &selected))
+			continue;
+		uid = retention_marks_expired(&survey.marks, &selected, service_clock.value);
+		ret = uid ? mailbox_expire(&survey, mailbox, uid) : 0;
+		if (ret)
+			return ret;
+	}
+	return survey_commit(&survey);
+}
+
+static int retention_visit(const struct sweep_visit *visit)
+{
+	KEEL_CLEANUP(survey_exit) struct survey glance = { visit, .synced = true };
+	int ret;
+
+	if (!visit->usage.messages)
+		return 0;
+	ret = retention_clock_update(&service_clock, visit->node->mail, retention_period_ms(visit->rules, 0));
+	if (!ret)
+		ret = survey_plan(&glance);
+	return ret > 0 ? account_expire(visit) : ret;
+}
+
+static void retention_reset(void)
+{
+	service_clock = (struct retention_clock){ 0 };
+}
+
+const struct sweep_task retention_task = { .name = "retention",
+					   .passes = &node_metric.retention_passes,
+					   .failures = &node_metric.retention_failures,
+					   .rest_ms = retention_period_ms,
+					   .reset = retention_reset,
+					   .visit = retention_visit };
