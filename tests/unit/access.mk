@@ -3,7 +3,7 @@ ACCESS_PARTS := $(patsubst %,daemons/policyd/access/%.c,bytecode cgroup engine f
 	$(patsubst %,tools/lib/policy/%.c,dte manifest match object parse token) $(patsubst %,tools/lib/keel/%.c,arena buffer cursor)
 $(eval $(call unit,access_property,tests/unit/access/property.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_audit,tests/unit/access/audit.c $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer) \
-	$(patsubst %,tools/lib/keel/%.c,buffer cleanup disk),jansson libcrypto,))
+	$(patsubst %,tools/lib/keel/%.c,buffer cleanup disk log),jansson libcrypto libsystemd,))
 $(eval $(call unit,access_reuse,tests/unit/access/reuse.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_modules,tests/unit/access/modules.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_subject,tests/unit/access/subject.c daemons/policyd/mounts.c $(ACCESS_PARTS),,))
