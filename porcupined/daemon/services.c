@@ -25,6 +25,7 @@
 #include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/parse_cache.h"
+#include "porcupined/serve/token_login.h"
 #include "porcupined/serve/training.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/outbound/outbound.h"
@@ -198,6 +199,8 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = capacity_new(&budget, &node->capacity);
 	if (!ret)
+		ret = token_logins_new(&node->token_logins);
+	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
 		ret = parse_cache_new(node->settings->imap_cache_size, &node->parsed);
@@ -303,6 +306,7 @@ void services_halt(struct node *node)
 	control_join(node);
 	mail_stop(node->mail);
 	keel_worker_pool_free(&node->script_workers);
+	token_logins_stop(node->token_logins);
 	key_watch_stop(node);
 	rename_watch_stop();
 	sweeps_stop();
@@ -333,6 +337,7 @@ void services_free(struct node *node)
 	mail_free(&node->mail);
 	mail_free(&node->router);
 	member_free(&node->member);
+	token_logins_free(&node->token_logins);
 	limits_free(&node->limits);
 	capacity_free(&node->capacity);
 }

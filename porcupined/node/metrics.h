@@ -83,6 +83,11 @@
 	X(COUNTER,   guesses_account, "porcupined_guesses_refused_total", "limit=\"account\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
 	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
+	X(COUNTER,   tokens_valid, "porcupined_token_checks_total", "result=\"valid\"", "Tokens that clients have presented, by result.") \
+	X(COUNTER,   tokens_refused, "porcupined_token_checks_total", "result=\"refused\"", "Tokens that clients have presented, by result.") \
+	X(COUNTER,   tokens_deferred, "porcupined_token_checks_total", "result=\"deferred\"", "Tokens that clients have presented, by result.") \
+	X(COUNTER,   master_logins, "porcupined_master_logins_total", "result=\"granted\"", "Requests of authenticated users to log in as another account, by result.") \
+	X(COUNTER,   master_logins_refused, "porcupined_master_logins_total", "result=\"refused\"", "Requests of authenticated users to log in as another account, by result.") \
 	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \
 	X(GAUGE,     cluster_healthy,  "porcupined_cluster_healthy", NULL, "1 if all nodes of the cluster are up, current and have disk space.") \
 	X(GAUGE,     cluster_available, "porcupined_cluster_available", NULL, "1 if this node reaches a leader and a majority of its cluster.") \

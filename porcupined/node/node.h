@@ -33,6 +33,7 @@ struct parse_cache;
 struct script_cache;
 struct store;
 struct tally;
+struct token_logins;
 struct trace;
 struct unsubscribe;
 
@@ -61,6 +62,7 @@ struct node {
 	struct keel_worker_pool *workers;
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;
+	struct token_logins *token_logins;
 	struct limits *limits;
 	struct capacity *capacity;
 	struct node_http *http;

@@ -131,6 +131,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = take_dkim(s, r);
 	if (!ret)
+		ret = oauth_rules_init(&r->oauth, &s->oauth);
+	if (!ret)
 		ret = keel_networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
 	if (!ret)
 		ret = keel_networks_parse(s->proxy_networks, &r->proxies, NULL, NULL);
@@ -186,6 +188,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.compress = s->imap_compress,
 		.acl = s->imap_acl,
 	};
+	r->imap.token_challenge = r->pop3.token_challenge = r->oauth.challenge;
+	r->submission.token_challenge = r->managesieve.token_challenge = r->oauth.challenge;
 	for (char *const *name = s->imap_default_mailboxes; name && *name; name++)
 		strcpy(r->default_mailboxes.name[r->default_mailboxes.n++], *name);
 	r->tls = tls;
@@ -243,6 +247,7 @@ void rules_put(struct rules **at)
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
 	tls_free(&r->tls);
+	oauth_rules_exit(&r->oauth);
 	routes_exit(&r->routes);
 	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);

@@ -13,6 +13,7 @@
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
+#include "porcupined/node/oauth_settings.h"
 #include "porcupined/node/route.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/protocol/managesieve/managesieve.h"
@@ -60,6 +61,7 @@ struct rules {
 	bool trace_expunges;
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
+	struct oauth_rules oauth;
 	struct routes routes;
 	struct rules_queue {
 		char smarthost_user[320], smarthost_password[512]; /* "" = nobody logs in */

@@ -12,6 +12,7 @@
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/milters.h"
+#include "porcupined/node/oauth_settings.h"
 #include "porcupined/node/queue_settings.h"
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/store/types.h"
@@ -27,6 +28,7 @@
 
 static const char *const tls_ways[] = { "opportunistic", "required", "verified", NULL };
 static const char *const failure_actions[] = { "defer", "accept", NULL };
+static const char *const validations[] = { "signature", "introspection", NULL };
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
 
 /* clang-format off */
@@ -290,6 +292,23 @@ static const struct keel_setting rows[] = {
 	  .help = "Capacity of the cache of verified logins; 0 = no cache." },
 	{ "auth.cache_seconds", KEEL_SETTING_SECONDS, AT(cache_seconds), "10m", 0, 86400, .flags = CLUSTER,
 	  .help = "Lifetime of an entry in the login cache." },
+
+	{ "oauth.issuer", KEEL_SETTING_STRING, AT(oauth.issuer), "", .flags = ALIKE,
+	  .help = "HTTPS URL of the OpenID provider whose access tokens log users in, exactly as in their claim iss; empty = OAUTHBEARER and XOAUTH2 are not offered." },
+	{ "oauth.audience", KEEL_SETTING_STRING, AT(oauth.audience), "", .flags = ALIKE, .help = "Audience that a token must name; while it is empty, logins with a token fail temporarily." },
+	{ "oauth.scope", KEEL_SETTING_STRING, AT(oauth.scope), "", .flags = ALIKE, .help = "Scope that a token must have; empty = any." },
+	{ "oauth.username_claim", KEEL_SETTING_STRING, AT(oauth.username_claim), "email", .flags = ALIKE,
+	  .help = "Claim that holds the account's address, or a name in auth.default_domain. Users must not be able to change it." },
+	{ "oauth.validation", KEEL_SETTING_CHOICE, AT(oauth.validation), "signature", .choices = validations, .flags = ALIKE,
+	  .help = "Validation of tokens: signature (with the provider's published keys) or introspection (a request to the provider for each login)." },
+	{ "oauth.client_id", KEEL_SETTING_STRING, AT(oauth.client_id), "", .flags = ALIKE, .help = "Client with which the node authenticates for introspection." },
+	{ "oauth.client_secret", KEEL_SETTING_STRING, AT(oauth.client_secret), "", .flags = CLUSTER | NODE_SETTING_SECRET, .help = "Secret of oauth.client_id." },
+	{ "oauth.ca_file", KEEL_SETTING_STRING, AT(oauth.ca_file), "", .flags = CLUSTER,
+	  .help = "PEM file, on each node, with the authorities of the provider's certificate; empty = those of the system." },
+	{ "oauth.key_lifetime", KEEL_SETTING_SECONDS, AT(oauth.key_lifetime), "10m", 1, 86400, .flags = CLUSTER,
+	  .help = "Age at which the provider's keys are downloaded again. While that fails, they serve for another day." },
+	{ "oauth.timeout", KEEL_SETTING_SECONDS, AT(oauth.timeout), "10s", 1, 60, .flags = CLUSTER,
+	  .help = "Time that a login waits for the provider before the client gets a temporary failure." },
 
 	{ "autoconfig.listen", KEEL_SETTING_STRING, AT(autoconfig_listen), "", .restart = true,
 	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
@@ -566,7 +585,7 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || queue_settings_check(s, error) ||
-	    dashboard_check(s, error) || unsubscribe_check(s, error))
+	    dashboard_check(s, error) || unsubscribe_check(s, error) || oauth_settings_check(&s->oauth, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");

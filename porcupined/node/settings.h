@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include "porcupined/auth/oauth/oauth.h"
 #include "tools/lib/keel/setting.h"
 
 #define NODE_URL_MAX 200
@@ -80,6 +81,8 @@ struct node_settings {
 	char *cluster_listen, *cluster_address, *cluster_name, *cluster_zone;
 	uint64_t cluster_timeout, cluster_election_timeout, cluster_journal_size;
 	uint64_t cluster_replicas, cluster_shards_per_node, cluster_spread, cluster_replace_after, cluster_copy_rate;
+
+	struct oauth_config oauth;
 
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;

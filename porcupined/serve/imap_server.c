@@ -140,6 +140,10 @@ static enum imap_reason login_reason(int result)
 		return IMAP_REASON_LOGIN_FAILED;
 	case -EPERM:
 		return IMAP_REASON_TOO_MANY_FAILURES;
+	case -EKEYREJECTED:
+		return IMAP_REASON_BAD_TOKEN;
+	case -ENOKEY:
+		return IMAP_REASON_OTHER_IDENTITY;
 	case -EUSERS:
 		return IMAP_REASON_USER_SESSIONS;
 	default:
@@ -194,9 +198,7 @@ static bool login(struct imap_server *p, struct keel_buffer *out)
 	int ret;
 
 	p->login = malloc(sizeof(*p->login));
-	ret = p->login ? login_begin(p->login, &p->c, imap_session_user(p->session), imap_session_password(p->session),
-				     login_done)
-		       : -ENOMEM;
+	ret = p->login ? login_begin(p->login, &p->c, imap_session_credentials(p->session), login_done) : -ENOMEM;
 	if (ret) {
 		end_login(p);
 		imap_session_login(p->session, login_reason(ret), NULL, NULL, out);

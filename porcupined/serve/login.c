@@ -5,9 +5,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/app_login.h"
+#include "porcupined/serve/master_login.h"
+#include "porcupined/serve/token_login.h"
 #include "porcupined/serve/user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -50,8 +53,7 @@ static int login_defer(struct login *l, int error)
 
 /* ---- limits ---- */
 
-/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
-static int failures_check(struct login *l, typeof(limits_take) *ask)
+int login_check_failures(struct login *l, typeof(limits_take) *ask)
 {
 	const struct connection *c = l->connection;
 	struct limits *limits = c->loop->node->limits;
@@ -123,6 +125,16 @@ static int pause_begin(struct login *l, event_callback_fn resume)
 
 static void answer_resume(evutil_socket_t fd, short what, void *arg);
 
+void login_admit(struct login *l)
+{
+	if (l->connection->dead)
+		l->done(l->connection, 0);
+	else if (l->has_identity && strcmp(l->identity, l->account.address) != 0)
+		master_login_start(l);
+	else
+		l->done(l->connection, user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL, NULL));
+}
+
 static void login_answer(struct login *l)
 {
 	const enum guess_verdict verdict = guess_release(&l->guess, loop_monotonic_ms());
@@ -135,11 +147,12 @@ static void login_answer(struct login *l)
 	}
 	if (verdict_check(l, verdict))
 		ret = -EPERM;
-	if (!ret && !l->connection->dead)
-		ret = user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL);
-	if (!ret)
-		guess_remember(&l->guess, loop_monotonic_ms());
-	l->done(l->connection, ret);
+	if (ret) {
+		l->done(l->connection, ret);
+		return;
+	}
+	guess_remember(&l->guess, loop_monotonic_ms());
+	login_admit(l);
 }
 
 static void answer_resume(evutil_socket_t fd, short what, void *arg)
@@ -182,7 +195,7 @@ static void login_verified(struct keel_worker_job *job)
 		return;
 	}
 	/* Parallel guesses all passed login_try(). Those beyond a limit get one answer, right or wrong. */
-	if (failures_check(l, wrong ? limits_take : limits_left))
+	if (login_check_failures(l, wrong ? limits_take : limits_left))
 		l->result = -EPERM;
 	guess_end(&l->guess, wrong ? GUESS_WRONG : GUESS_UNCHARGED, loop_monotonic_ms());
 	login_answer(l);
@@ -228,7 +241,7 @@ static int login_try(struct login *l)
 
 	if (c->dead)
 		return -EAGAIN;
-	if (failures_check(l, limits_left))
+	if (login_check_failures(l, limits_left))
 		return -EPERM;
 	l->cached = password_is_known(l);
 	verdict = guess_begin(&l->guess, l->cached, loop_monotonic_ms());
@@ -326,34 +339,83 @@ static void login_looked_up(struct mail_call *call)
 		l->done(l->connection, ret);
 }
 
-int login_begin(struct login *l, struct connection *c, const char *user, const char *password,
-		void (*done)(struct connection *c, int result))
+bool login_account_is_user(const struct store_account *account)
 {
-	const size_t len = strlen(password);
-	int ret = strchr(user, '@') ? address_parse(user, false, l->user)
-				    : address_canonical(user, c->rules->login_domain, false, l->user);
+	return !(account->flags & STORE_ACCOUNT_LIST) && strcmp(account->address, QUEUE_ADDRESS) != 0;
+}
 
-	l->began = keel_clock_ns(CLOCK_MONOTONIC);
-	l->found = l->cached = l->is_app = l->repeated = l->checked = false;
-	l->limit = NULL;
-	l->paused_ms = 0;
-	l->password[0] = '\0';
-	l->connection = c;
-	l->done = done;
+int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX])
+{
+	int ret;
+
+	if (strchr(name, '@'))
+		ret = address_parse(name, keep_detail, out);
+	else
+		ret = address_canonical(name, c->rules->login_domain, keep_detail, out);
+	if (ret)
+		out[0] = '\0';
+	return ret;
+}
+
+/*
+ * Sets l->identity, and returns the name that the password belongs to. A client that cannot send an identity writes
+ * ADDRESS*MASTER, which is no other account's name, since a domain has no asterisk.
+ */
+static const char *identity_take(struct login *l, const struct keel_sasl *credentials)
+{
+	const char *user = credentials->user;
+	const char *domain = *user == '"' ? NULL : strchr(user, '@');
+	const char *separator = domain ? strchr(domain, '*') : NULL;
+	char name[2 * ADDRESS_MAX];
+
+	l->has_identity = *credentials->identity && strcmp(credentials->identity, user) != 0;
+	if (l->has_identity) {
+		login_name_parse(l->connection, credentials->identity, false, l->identity);
+		return user;
+	}
+	if (!separator || (size_t)(separator - user) >= sizeof(name))
+		return user;
+	*(char *)mempcpy(name, user, (size_t)(separator - user)) = '\0';
+	l->has_identity = true;
+	login_name_parse(l->connection, name, false, l->identity);
+	return separator + 1;
+}
+
+/* Returns 0 if done() will run. */
+static int password_login_start(struct login *l, const char *password)
+{
+	const struct loop *loop = l->connection->loop;
+	const size_t len = strlen(password);
+
 	if (len < sizeof(l->password))
 		memcpy(l->password, password, len + 1);
-	l->find = (struct mail_account){ .call = { .box = c->loop->box, .done = login_looked_up },
+	if (!*l->user)
+		return login_check(l, -ENOENT);
+	l->find = (struct mail_account){ .call = { .box = loop->box, .done = login_looked_up },
 					 .address = l->user,
 					 .account = &l->account,
 					 .current = true };
-	if (ret)
-		l->user[0] = '\0';
+	if (mail_account(loop->node->mail, &l->find) == MAIL_PENDING)
+		return 0;
+	return login_find_app(l, l->find.call.error);
+}
+
+int login_begin(struct login *l, struct connection *c, const struct keel_sasl *credentials,
+		void (*done)(struct connection *c, int result))
+{
+	const char *name;
+	int ret;
+
+	*l = (struct login){ .connection = c, .done = done, .began = keel_clock_ns(CLOCK_MONOTONIC) };
+	l->is_token = keel_sasl_has_token(credentials);
+	name = identity_take(l, credentials);
+	/* Until a token is validated, the limits and the log have only the client's word. */
+	login_name_parse(c, l->is_token ? credentials->identity : name, false, l->user);
 	l->key = c->rules->failed_logins_per_user ? user_key(l->user, c->key) : 0;
-	if (ret) {
-		ret = login_check(l, -ENOENT);
-	} else if (mail_account(c->loop->node->mail, &l->find) != MAIL_PENDING) {
-		ret = login_find_app(l, l->find.call.error);
-	}
+	if (l->is_token)
+		ret = token_login_start(l, credentials->secret);
+	else
+		ret = password_login_start(l, credentials->secret);
 	if (!ret)
 		connection_hold(c);
 	return ret;
@@ -379,6 +441,8 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);
 		login_trace(l, "login-failed", login_describe_failure(l));
+	} else if (result == -ENOKEY) {
+		login_trace(l, "login-failed", why);
 	} else if (result) {
 		login_trace(l, "login-deferred", l->limit ? l->limit : why);
 	}

@@ -12,10 +12,15 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/guess.h"
+#include "tools/lib/keel/sasl.h"
 
 struct login {
 	struct store_account account; /* if found */
 	char user[ADDRESS_MAX];       /* canonical, or "" */
+	char identity[ADDRESS_MAX];   /* the same for the account that the client requests */
+	bool has_identity;
+	bool is_token;
+	struct token_login *token; /* during the look-up of its account */
 	char password[PASSWORD_MAX];
 	bool found;
 	bool cached; /* the password needs no hashing */
@@ -44,12 +49,23 @@ struct login {
 /*
  * Returns 0 and holds the connection: done() runs later on the loop and drops it. Otherwise returns the error at once.
  * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or account;
- * -EUSERS, too many sessions of this user.
- * user and password are copied.
+ * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied.
+ * The credentials are copied.
  */
-int login_begin(struct login *l, struct connection *c, const char *user, const char *password,
+int login_begin(struct login *l, struct connection *c, const struct keel_sasl *credentials,
 		void (*done)(struct connection *c, int result));
 /* On the loop, once it is answered: counts, traces and logs it. result: 0 or -errno; why: its reason's name. */
 void login_note(const struct login *l, const struct connection *c, int result, const char *why);
+
+/* ---- for the ways of logging in, on the loop ---- */
+
+/* Canonicalizes an address, or a name in auth.default_domain. Returns 0, or -errno with "" in 'out'. */
+int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
+/* False for the accounts of lists and of the queue. */
+bool login_account_is_user(const struct store_account *account);
+/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
+int login_check_failures(struct login *l, typeof(limits_take) *ask);
+/* The client has proved to be l->account. Calls done(), now or later. */
+void login_admit(struct login *l);
 
 #endif

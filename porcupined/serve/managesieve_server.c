@@ -67,6 +67,10 @@ static enum managesieve_reason login_reason(int result)
 		return MANAGESIEVE_REASON_LOGIN_FAILED;
 	case -EPERM:
 		return MANAGESIEVE_REASON_TOO_MANY_FAILURES;
+	case -EKEYREJECTED:
+		return MANAGESIEVE_REASON_BAD_TOKEN;
+	case -ENOKEY:
+		return MANAGESIEVE_REASON_OTHER_IDENTITY;
 	case -EUSERS:
 		return MANAGESIEVE_REASON_USER_SESSIONS;
 	default:
@@ -79,7 +83,7 @@ static void login_checked(struct connection *c, int result)
 	struct managesieve_server *m = server_of(c);
 
 	login_note(&m->login, c, result, managesieve_reason_name(login_reason(result)));
-	managesieve_session_answer(m->session, login_reason(result), NULL, connection_answer(c));
+	managesieve_session_answer(m->session, login_reason(result), m->login.user, connection_answer(c));
 	server_resume(m);
 }
 
@@ -205,7 +209,7 @@ static void request_start(struct managesieve_server *m, struct keel_buffer *out)
 	const struct managesieve_request *request = managesieve_session_request(m->session);
 
 	if (request->verb == MANAGESIEVE_LOGIN) {
-		const int ret = login_begin(&m->login, &m->c, request->user, request->password, login_checked);
+		const int ret = login_begin(&m->login, &m->c, request->credentials, login_checked);
 
 		if (ret)
 			managesieve_session_answer(m->session, login_reason(ret), NULL, out);

@@ -110,6 +110,10 @@ static enum pop3_reason login_reason(ssize_t result)
 		return POP3_REASON_IN_USE;
 	case -EPERM:
 		return POP3_REASON_TOO_MANY_FAILURES;
+	case -EKEYREJECTED:
+		return POP3_REASON_BAD_TOKEN;
+	case -ENOKEY:
+		return POP3_REASON_OTHER_IDENTITY;
 	case -EUSERS:
 		return POP3_REASON_USER_SESSIONS;
 	default:
@@ -177,8 +181,7 @@ static void login_checked(struct connection *c, int result)
 /* True: the answer will come. */
 static bool login(struct pop3_server *p, struct keel_buffer *out)
 {
-	const int ret = login_begin(&p->login, &p->c, pop3_session_user(p->session), pop3_session_password(p->session),
-				    login_checked);
+	const int ret = login_begin(&p->login, &p->c, pop3_session_credentials(p->session), login_checked);
 
 	if (ret)
 		pop3_session_login(p->session, login_reason(ret), NULL, 0, out);

@@ -266,6 +266,10 @@ static bool recipient_start(struct smtp_server *s, const uint8_t *at, const uint
 
 static enum smtp_reason login_reason(int result)
 {
+	if (result == -EKEYREJECTED)
+		return SMTP_REASON_BAD_TOKEN;
+	if (result == -ENOKEY)
+		return SMTP_REASON_OTHER_IDENTITY;
 	if (result == -EUSERS)
 		return SMTP_REASON_USER_SESSIONS;
 	return !result ? SMTP_REASON_NONE : result == -EACCES ? SMTP_REASON_LOGIN_FAILED : SMTP_REASON_LOGIN_LATER;
@@ -284,8 +288,7 @@ static void login_done(struct connection *c, int result)
 /* True: the answer will come. */
 static bool login(struct smtp_server *s, struct keel_buffer *out)
 {
-	const int ret = login_begin(&s->submission->login, &s->c, smtp_session_user(s->session),
-				    smtp_session_password(s->session), login_done);
+	const int ret = login_begin(&s->submission->login, &s->c, smtp_session_credentials(s->session), login_done);
 
 	if (ret)
 		smtp_session_login(s->session, login_reason(ret), out);

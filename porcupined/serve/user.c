@@ -13,9 +13,11 @@
 
 struct connection_user {
 	struct store_id account;
-	uint64_t password;  /* user_key() of its hash */
-	uint64_t app_lsn;   /* the account's when the application password was last found; 0 for another password */
-	uint64_t asked_lsn; /* the same for the look-up in progress, or 0 */
+	uint64_t password;   /* user_key() of its hash */
+	uint64_t app_lsn;    /* the account's when the application password was last found; 0 for another password */
+	uint64_t asked_lsn;  /* the same for the look-up in progress, or 0 */
+	const char *entered; /* the address that a master user has logged in as, within this allocation; or NULL */
+	struct store_id entered_id;
 	bool app_is_removed;
 	char address[]; /* the digest of the application password follows its NUL */
 };
@@ -58,22 +60,42 @@ static void review_again(struct loop *loop)
 	loop->review_due = true;
 }
 
-/* Fills *account, whose lsn is 0 if the store cannot answer. */
-static bool user_matches(const struct connection *c, const struct connection_user *user, struct store_account *account)
+/* Returns 0 or -errno. */
+static int account_find(const struct connection *c, const char *address, struct store_account *account)
 {
 	struct mail_account find = { .call = { .nowait = true, .synced = true },
-				     .address = user->address,
+				     .address = address,
 				     .account = account };
 
 	mail_account(c->loop->node->mail, &find);
 	/* Nothing announces a change on another node, so the question is repeated at the next tick. */
 	if (find.cached)
 		review_again(c->loop);
+	return find.call.error;
+}
+
+static bool entered_account_exists(const struct connection *c, const struct connection_user *user)
+{
+	struct store_account account;
+	const int error = account_find(c, user->entered, &account);
+
+	return error ? error != -ENOENT : !memcmp(&account.id, &user->entered_id, sizeof(account.id));
+}
+
+/* Fills *account, whose lsn is 0 if the store cannot answer. */
+static bool user_matches(const struct connection *c, const struct connection_user *user, struct store_account *account)
+{
+	const int error = account_find(c, user->address, account);
+
+	if (user->entered && !entered_account_exists(c, user))
+		return false;
 	/* A store that cannot answer is no reason to end every session. */
-	if (find.call.error) {
+	if (error) {
 		account->lsn = 0;
-		return find.call.error != -ENOENT;
+		return error != -ENOENT;
 	}
+	if (user->entered && !(account->flags & STORE_ACCOUNT_MASTER))
+		return false;
 	return !(account->flags & STORE_ACCOUNT_DISABLED) &&
 	       !memcmp(&account->id, &user->account, sizeof(account->id)) &&
 	       user_key(account->hash, 0) == user->password;
@@ -130,10 +152,13 @@ static bool user_count(struct connection *c, const char *address)
 	return admission_login(c, c->rules->sessions_per_user ? user_key(address, (uintptr_t)c->kind) : 0);
 }
 
-int user_attach(struct connection *c, const struct store_account *account, const char *app_digest)
+int user_attach(struct connection *c, const struct store_account *account, const char *app_digest,
+		const struct store_account *entered)
 {
 	const size_t size = strlen(account->address) + 1;
-	struct connection_user *user = malloc(sizeof(*user) + size + (app_digest ? APP_PASSWORD_DIGEST_SIZE : 0));
+	const size_t digest_size = app_digest ? APP_PASSWORD_DIGEST_SIZE : 0;
+	const size_t entered_size = entered ? strlen(entered->address) + 1 : 0;
+	struct connection_user *user = malloc(sizeof(*user) + size + digest_size + entered_size);
 	struct store_account current;
 	int ret = 0;
 
@@ -145,9 +170,13 @@ int user_attach(struct connection *c, const struct store_account *account, const
 		memcpy(user->address + size, app_digest, APP_PASSWORD_DIGEST_SIZE);
 		user->app_lsn = account->lsn;
 	}
+	if (entered) {
+		user->entered = memcpy(user->address + size + digest_size, entered->address, entered_size);
+		user->entered_id = entered->id;
+	}
 	if (!user_matches(c, user, &current))
 		ret = -EAGAIN;
-	else if (!user_count(c, user->address))
+	else if (!user_count(c, entered ? user->entered : user->address))
 		ret = -EUSERS;
 	if (ret) {
 		free(user);

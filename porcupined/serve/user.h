@@ -14,9 +14,14 @@ uint64_t user_owner(const struct store_account *account);
 /*
  * Attaches the account whose password the client has proved. Returns 0; -EUSERS at the limit of sessions; -EAGAIN if
  * the account has changed since it was read, or memory is short. app_digest: of an application password, or NULL.
+ * entered: the account that a master user logs in as, or NULL.
  */
-int user_attach(struct connection *c, const struct store_account *account, const char *app_digest);
-/* False once the account is removed or locked, has another password, or has lost the session's. For loop_review(). */
+int user_attach(struct connection *c, const struct store_account *account, const char *app_digest,
+		const struct store_account *entered);
+/*
+ * False once the account is removed or locked, has another password, or has lost the session's; for a master user also
+ * once it has lost that right, or the entered account is gone. For loop_review().
+ */
 bool user_is_valid(struct connection *c);
 
 #endif

@@ -154,8 +154,8 @@ static void on_login(struct world *w, const uint8_t *at, const uint8_t *end)
 
 	require(imap_session_step(w->s, &at, end, &w->out) == IMAP_EVENT_WAIT && at == before,
 		"not waiting for an answer");
-	keel_buffer_puts(&w->log, imap_session_user(w->s));
-	keel_buffer_puts(&w->log, imap_session_password(w->s));
+	keel_buffer_puts(&w->log, imap_session_credentials(w->s)->user);
+	keel_buffer_puts(&w->log, imap_session_credentials(w->s)->secret);
 	imap_session_login(w->s, reason, &backend_functions, &account, &w->out);
 }
 

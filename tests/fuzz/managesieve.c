@@ -19,8 +19,8 @@ static void request_answer(struct managesieve_session *s, bool *logged_in, struc
 	assert(*logged_in == (r->verb != MANAGESIEVE_LOGIN));
 	keel_buffer_printf(out, "<%d %llu>", r->verb, (unsigned long long)r->size);
 	if (r->verb == MANAGESIEVE_LOGIN) {
-		assert(*r->user && *r->password);
-		*logged_in = *r->password == 's';
+		assert(*r->credentials->user && *r->credentials->secret);
+		*logged_in = *r->credentials->secret == 's';
 		reason = *logged_in ? reason : MANAGESIEVE_REASON_LOGIN_FAILED;
 	}
 	if (r->name)

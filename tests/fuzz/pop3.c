@@ -100,14 +100,15 @@ static void on_login(struct world *w)
 	const enum pop3_reason reason = draw_reason(w);
 
 	require(!w->inside, "a second login");
-	require(*pop3_session_user(w->s) && *pop3_session_password(w->s), "a login without user or password");
+	require(*pop3_session_credentials(w->s)->user && *pop3_session_credentials(w->s)->secret,
+		"a login without user or password");
 	require(w->secure || w->plaintext, "a login in the clear");
-	keel_buffer_puts(&w->log, pop3_session_user(w->s));
-	keel_buffer_puts(&w->log, pop3_session_password(w->s));
+	keel_buffer_puts(&w->log, pop3_session_credentials(w->s)->user);
+	keel_buffer_puts(&w->log, pop3_session_credentials(w->s)->secret);
 	w->failed_logins += reason == POP3_REASON_LOGIN_FAILED;
 	require(w->failed_logins <= LOGINS, "too many failed logins");
 	pop3_session_login(w->s, reason, w->messages, w->count, &w->out);
-	require(!*pop3_session_password(w->s), "the password was not forgotten");
+	require(!*pop3_session_credentials(w->s)->secret, "the password was not forgotten");
 	w->inside = reason == POP3_REASON_NONE;
 }
 

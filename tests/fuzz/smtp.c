@@ -152,9 +152,10 @@ static void on_event(struct world *w, enum smtp_event event, const uint8_t *star
 		must_wait(w, at, end);
 		require(w->config.submission && !w->logged_in, "a login that is not due");
 		require(w->wire & 6, "a login in the clear");
-		require(*smtp_session_user(w->s) && *smtp_session_password(w->s), "a login without user or password");
-		keel_buffer_puts(&w->log, smtp_session_user(w->s));
-		keel_buffer_puts(&w->log, smtp_session_password(w->s));
+		require(*smtp_session_credentials(w->s)->user && *smtp_session_credentials(w->s)->secret,
+			"a login without user or password");
+		keel_buffer_puts(&w->log, smtp_session_credentials(w->s)->user);
+		keel_buffer_puts(&w->log, smtp_session_credentials(w->s)->secret);
 		reason = draw_reason(w);
 		smtp_session_login(w->s, reason, &w->out);
 		w->logged_in = reason == SMTP_REASON_NONE;

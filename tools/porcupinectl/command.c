@@ -275,6 +275,15 @@ static const struct command rows[] = {
 	{ { "user app-password remove", "ADDRESS NAME", "Remove an application password.", NULL, 0, 2, 2,
 	    .details = "The sessions that have logged in with it are closed." },
 	  "user.app_password.remove", app_password_fill, NULL, true },
+	{ { "user master add", "ADDRESS", "Let an account log in as any other.", NULL, 0, 1, 1,
+	    .details = "The master user logs in as OTHER*ADDRESS with its own password, or sends OTHER as the "
+	               "authorization identity. Each such login is logged." },
+	  "user.master.add", fill_address, NULL, true },
+	{ { "user master list", "", "List the master users.", NULL, 0, 0, 0 },
+	  "user.master.list", NULL, show_masters, true },
+	{ { "user master remove", "ADDRESS", "Make a master user an ordinary one.", NULL, 0, 1, 1,
+	    .details = "Its sessions in other accounts are closed." },
+	  "user.master.remove", fill_address, NULL, true },
 	{ { "user suspend", "ADDRESS", "Stop an account's logins and outbound mail.", NULL, 0, 1, 1,
 	    .details = "The account's sessions are closed, its queued mail is held, and its Sieve script does not "
 	               "run. It keeps its password, and its mail keeps arriving." },

@@ -88,14 +88,24 @@ int show_users(json_t *answer, FILE *out)
 	return 0;
 }
 
-int show_domains(json_t *answer, FILE *out)
+static int lines_show(json_t *texts, FILE *out)
 {
-	json_t *domain;
+	json_t *text;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "domains"), i, domain)
-		fprintf(out, "%s\n", json_string_value(domain));
+	json_array_foreach(texts, i, text)
+		fprintf(out, "%s\n", json_string_value(text));
 	return 0;
+}
+
+int show_domains(json_t *answer, FILE *out)
+{
+	return lines_show(json_object_get(answer, "domains"), out);
+}
+
+int show_masters(json_t *answer, FILE *out)
+{
+	return lines_show(json_object_get(answer, "masters"), out);
 }
 
 int show_records(json_t *answer, FILE *out)

@@ -24,6 +24,7 @@
 #include "tools/lib/keel/buffer.h"
 
 #include "porcupined/protocol/imap/reason.h"
+#include "tools/lib/keel/sasl.h"
 
 enum imap_reason {
 #define X(name, answer, code, text, counter, description) IMAP_REASON_##name,
@@ -34,12 +35,13 @@ enum imap_reason {
 
 struct imap_config {
 	const char *hostname;
-	bool starttls;         /* offer STARTTLS */
-	bool compress;         /* offer COMPRESS=DEFLATE */
-	bool acl;              /* offer ACL and other users' mailboxes; needs imap_backend.sharing */
-	unsigned errors;       /* bad commands a session may send before it is closed; 0 = no limit */
-	unsigned logins;       /* the failed login that closes the session; 0 = none does */
-	uint64_t message_size; /* the largest message that APPEND takes, octets */
+	bool starttls;               /* offer STARTTLS */
+	bool compress;               /* offer COMPRESS=DEFLATE */
+	bool acl;                    /* offer ACL and other users' mailboxes; needs imap_backend.sharing */
+	unsigned errors;             /* bad commands a session may send before it is closed; 0 = no limit */
+	unsigned logins;             /* the failed login that closes the session; 0 = none does */
+	uint64_t message_size;       /* the largest message that APPEND takes, octets */
+	const char *token_challenge; /* base64 of the error of RFC 7628 3.2.2; NULL: no mechanism with a token */
 };
 
 /* ---- what the engine asks of the mail store ----------------------------------------------------- */
@@ -181,7 +183,7 @@ struct imap_backend {
 enum imap_event {
 	IMAP_EVENT_INPUT, /* more bytes are needed */
 	IMAP_EVENT_WAIT,  /* an answer is outstanding */
-	IMAP_EVENT_LOGIN, /* verify imap_session_user()/password(): answer imap_session_login() */
+	IMAP_EVENT_LOGIN, /* verify imap_session_credentials(): answer imap_session_login() */
 	IMAP_EVENT_WORK,  /* flush, call imap_session_work() where it may wait, send what it appends, then step again */
 	IMAP_EVENT_TLS,   /* flush, handshake, then imap_session_secured(); plaintext is discarded until then */
 	IMAP_EVENT_COMPRESS, /* all further input and output is compressed (RFC 4978) */
@@ -235,8 +237,7 @@ bool imap_session_idling(const struct imap_session *s);
 void imap_session_changed(struct imap_session *s, struct keel_buffer *out);
 
 /* At LOGIN; borrowed, and wiped when the login is answered or the session ends. */
-const char *imap_session_user(const struct imap_session *s);
-const char *imap_session_password(const struct imap_session *s);
+const struct keel_sasl *imap_session_credentials(const struct imap_session *s);
 /* The reason of a negative reply not yet told, then NONE: the glue counts refusals with it after each step, work and answer. */
 enum imap_reason imap_session_refused(struct imap_session *s);
 /* Whether the UTF-8 text is a mailbox name as the engine would store it. */

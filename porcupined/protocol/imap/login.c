@@ -2,24 +2,18 @@
 #include <errno.h>
 
 #include "porcupined/protocol/imap/session.h"
-#include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/credential.h"
 
 void imap_forget_login(struct imap_session *s)
 {
 	keel_buffer_wipe(&s->login);
-	s->user = s->password = 0;
+	s->sasl = (struct keel_sasl){ 0 };
 	s->asked = false;
 }
 
-const char *imap_session_user(const struct imap_session *s)
+const struct keel_sasl *imap_session_credentials(const struct imap_session *s)
 {
-	return (const char *)s->login.data + s->user;
-}
-
-const char *imap_session_password(const struct imap_session *s)
-{
-	return (const char *)s->login.data + s->password;
+	return keel_sasl_credentials(&s->sasl);
 }
 
 static void fail(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)
@@ -55,7 +49,8 @@ IMAP_HANDLER(imap_login)
 		fail(s, IMAP_REASON_TLS_REQUIRED, out);
 		return;
 	}
-	if (!imap_take_astring(c, &user) || !imap_take(c, ' ') || !imap_take_astring(c, &password) || c->at != c->end) {
+	/* Some clients do not quote the asterisk in the name of a master login. */
+	if (!imap_take_pattern(c, &user) || !imap_take(c, ' ') || !imap_take_astring(c, &password) || c->at != c->end) {
 		fail(s, IMAP_REASON_SYNTAX, out);
 		return;
 	}
@@ -69,42 +64,25 @@ IMAP_HANDLER(imap_login)
 	}
 	keel_buffer_append(&s->login, user.at, user.len);
 	keel_buffer_putc(&s->login, '\0');
-	s->password = s->login.len;
+	keel_sasl_set_password(&s->sasl, s->login.data, s->login.data + s->login.len);
 	keel_buffer_append(&s->login, password.at, password.len);
 	keel_buffer_putc(&s->login, '\0');
 	s->mode = IMAP_MODE_LOGIN;
 }
 
-/* RFC 3501 6.2.2, RFC 4616: one base64 text is the whole exchange. */
-static void plain(struct imap_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
+/* RFC 3501 6.2.2 */
+static void response_read(struct imap_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
 {
-	struct keel_plain part;
-	const char *identity;
-	int ret;
+	const int ret = keel_sasl_read(&s->sasl, text, len, &s->login);
 
-	/* room for the NUL too, so that the memory never moves */
-	if (keel_buffer_reserve(&s->login, len / 4 * 3 + 1)) {
+	if (ret == -ENOMEM)
 		fail(s, IMAP_REASON_NO_MEMORY, out);
-		return;
-	}
-	ret = keel_base64_read(text, len, &s->login);
-	if (ret || !keel_plain_split(s->login.data, s->login.len, &part)) {
-		fail(s, ret == -ENOMEM ? IMAP_REASON_NO_MEMORY : IMAP_REASON_BAD_RESPONSE, out);
-		return;
-	}
-	if (!keel_is_utf8(s->login.data, s->login.len)) {
+	else if (ret == -EILSEQ)
 		fail(s, IMAP_REASON_NOT_UTF8, out);
-		return;
-	}
-	keel_buffer_putc(&s->login, '\0');
-	s->user = part.user;
-	s->password = part.password;
-	identity = (const char *)s->login.data + part.identity;
-	if (*identity && strcmp(identity, imap_session_user(s)) != 0) {
-		fail(s, IMAP_REASON_OTHER_IDENTITY, out);
-		return;
-	}
-	s->mode = IMAP_MODE_LOGIN;
+	else if (ret)
+		fail(s, IMAP_REASON_BAD_RESPONSE, out);
+	else
+		s->mode = IMAP_MODE_LOGIN;
 }
 
 IMAP_HANDLER(imap_authenticate)
@@ -113,25 +91,39 @@ IMAP_HANDLER(imap_authenticate)
 
 	if (!imap_take_atom(c, &mechanism) || !(imap_take(c, ' ') || c->at == c->end)) {
 		fail(s, IMAP_REASON_SYNTAX, out);
-	} else if (!may_login(s)) {
+		return;
+	}
+	imap_forget_login(s);
+	s->sasl.mechanism = keel_sasl_find(mechanism.at, mechanism.len, s->config->token_challenge);
+	if (!may_login(s)) {
 		fail(s, IMAP_REASON_TLS_REQUIRED, out);
-	} else if (!imap_text_is(&mechanism, "PLAIN")) {
+	} else if (s->sasl.mechanism == KEEL_SASL_UNKNOWN) {
 		fail(s, IMAP_REASON_MECHANISM, out);
 	} else if (c->at < c->end) {
-		plain(s, c->at, (size_t)(c->end - c->at), out);
+		response_read(s, c->at, (size_t)(c->end - c->at), out);
 	} else {
 		keel_buffer_puts(out, "+ \r\n");
 		s->mode = IMAP_MODE_AUTH;
 	}
 }
 
+static void login_refuse(struct imap_session *s, enum imap_reason reason, struct keel_buffer *out)
+{
+	imap_forget_login(s);
+	if (s->config->logins && s->logins >= s->config->logins)
+		reason = IMAP_REASON_TOO_MANY_LOGINS;
+	imap_refuse(s, reason, out);
+}
+
 void imap_auth_answer(struct imap_session *s, const uint8_t *line, size_t len, struct keel_buffer *out)
 {
 	s->mode = IMAP_MODE_COMMAND;
-	if (len == 1 && *line == '*')
+	if (s->sasl.refused)
+		login_refuse(s, IMAP_REASON_BAD_TOKEN, out);
+	else if (len == 1 && *line == '*')
 		fail(s, IMAP_REASON_CANCELLED, out);
 	else
-		plain(s, line, len, out);
+		response_read(s, line, len, out);
 }
 
 void imap_session_login(struct imap_session *s, enum imap_reason refuse, const struct imap_backend *backend, void *arg,
@@ -142,10 +134,15 @@ void imap_session_login(struct imap_session *s, enum imap_reason refuse, const s
 	if (s->mode != IMAP_MODE_LOGIN)
 		return;
 	imap_forget_login(s);
+	s->logins += refuse == IMAP_REASON_LOGIN_FAILED || refuse == IMAP_REASON_BAD_TOKEN;
+	if (refuse == IMAP_REASON_BAD_TOKEN) {
+		keel_buffer_printf(out, "+ %s\r\n", s->config->token_challenge);
+		s->sasl.refused = true;
+		s->mode = IMAP_MODE_AUTH;
+		return;
+	}
 	if (refuse != IMAP_REASON_NONE) {
-		if (refuse == IMAP_REASON_LOGIN_FAILED && s->config->logins && ++s->logins >= s->config->logins)
-			refuse = IMAP_REASON_TOO_MANY_LOGINS;
-		imap_refuse(s, refuse, out);
+		login_refuse(s, refuse, out);
 		return;
 	}
 	s->backend = backend;

@@ -13,7 +13,7 @@
 	X(BAD_STATE,       "BAD", "",                    "Not valid in this state",                  "bad_state",         "the command is not valid in the session's current state") \
 	X(NO_TAG,          "BAD", "",                    "A command begins with a tag",              "no_tag",            "a missing tag, or a tag over 64 bytes") \
 	X(BARE_NEWLINE,    "BAD", "",                    "Bare CR or LF: end lines with CRLF",       "bare_newline",      "a command line has a CR or LF that is not part of CRLF") \
-	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (ID: 68 KiB), or a literal size out of range") \
+	X(TOO_LONG,        "BAD", "TOOBIG",              "Command too long",                         "too_long",          "a command, with its literals, over 8 KiB before the login (with a token: 64 KiB; ID: 68 KiB), or a literal size out of range") \
 	X(TOO_MANY_ERRORS, "BYE", "",                    "Too many errors",                          "too_many_errors",   "an invalid command after limits.errors was reached") \
 	X(NOT_ENABLED,     "BAD", "",                    "Needs ENABLE QRESYNC first",               "not_enabled",       "QRESYNC or VANISHED in a session that has not enabled QRESYNC") \
 	X(COMPRESSED,      "NO",  "COMPRESSIONACTIVE",   "Compression is already active",            "compressed",        "a second COMPRESS") \
@@ -23,11 +23,12 @@
 	X(NOT_UTF8,        "BAD", "",                    "Not well-formed UTF-8",                    "not_utf8",          "a user name or password is not valid UTF-8") \
 	X(TLS_REQUIRED,    "NO",  "PRIVACYREQUIRED",     "Plaintext login is refused: use TLS",      "tls_required",      "LOGIN or AUTHENTICATE without TLS where plaintext logins are disabled") \
 	X(ALREADY_SECURE,  "BAD", "",                    "TLS is already active",                    "already_secure",    "STARTTLS inside TLS") \
-	X(MECHANISM,       "NO",  "CANNOT",              "Unknown authentication mechanism",         "mechanism",         "AUTHENTICATE with a mechanism other than PLAIN") \
-	X(BAD_RESPONSE,    "BAD", "",                    "Bad authentication response",              "bad_response",      "the response to AUTHENTICATE PLAIN is not base64 or not a PLAIN message (RFC 4616)") \
+	X(MECHANISM,       "NO",  "CANNOT",              "Unknown authentication mechanism",         "mechanism",         "AUTHENTICATE with a mechanism that is not offered") \
+	X(BAD_RESPONSE,    "BAD", "",                    "Bad authentication response",              "bad_response",      "the SASL response is not base64 or not a message of the mechanism") \
 	X(CANCELLED,       "BAD", "",                    "Authentication cancelled",                 "cancelled",         "the client cancelled AUTHENTICATE with *") \
-	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "AUTHENTICATE PLAIN requests another user's identity") \
+	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "the user requests another account, and is not a master user or the account does not exist") \
 	X(LOGIN_FAILED,    "NO",  "AUTHENTICATIONFAILED", "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
+	X(BAD_TOKEN,       "NO",  "AUTHENTICATIONFAILED", "Invalid token",                           "bad_token",         "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \
 	X(TOO_MANY_LOGINS, "BYE", "",                    "Wrong user or password, too many times",   "too_many_logins",   "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "NO", "UNAVAILABLE",        "Too many failed logins, try again later",  "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	/* mailboxes */ \

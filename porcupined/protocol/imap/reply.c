@@ -47,6 +47,8 @@ void imap_capabilities_append(const struct imap_session *s, struct keel_buffer *
 		if (s->config->starttls && !s->secure)
 			keel_buffer_puts(out, " STARTTLS");
 		keel_buffer_puts(out, s->secure || s->plaintext ? " AUTH=PLAIN" : " LOGINDISABLED");
+		if ((s->secure || s->plaintext) && s->config->token_challenge)
+			keel_buffer_puts(out, " AUTH=OAUTHBEARER AUTH=XOAUTH2");
 		return;
 	}
 	keel_buffer_puts(out,

@@ -5,9 +5,10 @@
 #include "porcupined/protocol/imap/session.h"
 #include "tools/lib/keel/credential.h"
 
-#define LINE_KEPT 512                /* octets of memory that an idle session keeps for commands */
-#define LINE_HEAD (IMAP_TAG_MAX + 4) /* octets that show whether a command is ID */
-#define LINE_TAIL 64                 /* octets that show whether a line announces a literal */
+#define LINE_KEPT 512                 /* octets of memory that an idle session keeps for commands */
+#define LINE_HEAD (IMAP_TAG_MAX + 4)  /* octets that show whether a command is ID */
+#define LINE_VERB (IMAP_TAG_MAX + 32) /* octets that show how long a command may be before the login */
+#define LINE_TAIL 64                  /* octets that show whether a line announces a literal */
 
 struct imap_session *imap_session_new(const struct imap_config *config)
 {
@@ -162,18 +163,35 @@ static bool line_is_id(const struct imap_session *s)
 	       imap_take_word(&c, "ID") && imap_take(&c, ' ');
 }
 
+static bool line_has_token(const struct imap_session *s)
+{
+	struct imap_cursor c = { s->line.data, s->line.data + s->line.len };
+	struct imap_text tag;
+
+	if (s->mode == IMAP_MODE_AUTH)
+		return keel_sasl_has_token(&s->sasl);
+	if (!s->config->token_challenge || !imap_take_tag(&c, IMAP_TAG_MAX, &tag) || !imap_take(&c, ' '))
+		return false;
+	return keel_sasl_command_has_token("AUTHENTICATE", c.at, (size_t)(c.end - c.at));
+}
+
 /* Room for n more octets of the command, all at once: memory that grows would leave pieces of a password behind. */
 static enum imap_reason make_room(struct imap_session *s, uint64_t n)
 {
 	size_t most = s->state == IMAP_STATE_EARLY ? IMAP_LINE_EARLY : IMAP_LINE_LATE;
+	int ret;
 
 	if (s->state == IMAP_STATE_EARLY && s->line.len + n > most && s->line.len && line_is_id(s))
 		most = IMAP_LINE_ID;
+	if (s->state == IMAP_STATE_EARLY && s->line.len + n > most && s->line.len && line_has_token(s))
+		most = KEEL_SASL_LINE_MAX;
 	if (n > most - s->line.len)
 		return IMAP_REASON_TOO_LONG;
-	return keel_buffer_reserve(&s->line, s->state == IMAP_STATE_EARLY ? most - s->line.len : (size_t)n)
-		       ? IMAP_REASON_NO_MEMORY
-		       : IMAP_REASON_NONE;
+	if (s->state == IMAP_STATE_EARLY)
+		ret = keel_buffer_reserve_secret(&s->line, most - s->line.len);
+	else
+		ret = keel_buffer_reserve(&s->line, (size_t)n);
+	return ret ? IMAP_REASON_NO_MEMORY : IMAP_REASON_NONE;
 }
 
 /* The line ends in the announcement of a literal. */
@@ -359,8 +377,8 @@ enum imap_event imap_session_step(struct imap_session *s, const uint8_t **at, co
 			take_literal(s, at, end);
 		else if (s->mode == IMAP_MODE_BODY)
 			take_body(s, at, end);
-		else if (s->state == IMAP_STATE_EARLY && s->line.len < LINE_HEAD && end - *at > LINE_HEAD)
-			collect(s, at, *at + LINE_HEAD, out); /* the verb decides how long the line may be */
+		else if (s->state == IMAP_STATE_EARLY && s->line.len < LINE_VERB && end - *at > LINE_VERB)
+			collect(s, at, *at + LINE_VERB, out); /* the verb decides how long the line may be */
 		else
 			collect(s, at, end, out);
 	}

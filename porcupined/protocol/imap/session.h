@@ -80,7 +80,7 @@ struct imap_session {
 
 	struct keel_buffer line;  /* the command with its literals */
 	struct keel_buffer login; /* user NUL password NUL, or a PLAIN message and a NUL */
-	size_t user, password;    /* in login */
+	struct keel_sasl sasl;    /* points into login */
 	unsigned literals;        /* in line */
 	size_t line_from;         /* in line: behind the last literal */
 	uint64_t literal;         /* octets still to come */

@@ -4,8 +4,6 @@
 #include <strings.h>
 
 #include "porcupined/protocol/managesieve/session.h"
-#include "tools/lib/keel/base64.h"
-#include "tools/lib/keel/credential.h"
 
 enum state { BEFORE_LOGIN = 1 << 0, AFTER_LOGIN = 1 << 1, ALWAYS = BEFORE_LOGIN | AFTER_LOGIN };
 
@@ -23,38 +21,45 @@ static bool word_is(const struct managesieve_word *word, const char *text)
 	return word->text.len == strlen(text) && !strncasecmp((const char *)word->text.data, text, word->text.len);
 }
 
-/* RFC 4616 */
-static enum managesieve_reason plain_read(struct managesieve_session *s, const struct managesieve_word *word)
+static enum managesieve_reason response_read(struct managesieve_session *s, const struct managesieve_word *word)
 {
-	struct keel_plain part;
-	const char *text;
 	int ret;
 
 	if (word_is(word, "*"))
 		return MANAGESIEVE_REASON_CANCELLED;
-	ret = keel_buffer_reserve(&s->plain, word->text.len + 1);
-	if (!ret)
-		ret = keel_base64_read(word->text.data, word->text.len, &s->plain);
-	if (ret == -ENOMEM)
-		return MANAGESIEVE_REASON_NO_MEMORY;
-	if (ret || !keel_plain_split(s->plain.data, s->plain.len, &part) || !keel_is_utf8(s->plain.data, s->plain.len))
-		return MANAGESIEVE_REASON_BAD_RESPONSE;
-	text = keel_buffer_text(&s->plain);
-	if (text[part.identity] && strcmp(text + part.identity, text + part.user) != 0)
-		return MANAGESIEVE_REASON_OTHER_IDENTITY;
-	s->request = (struct managesieve_request){ MANAGESIEVE_LOGIN, text + part.user, text + part.password };
+	ret = keel_sasl_read(&s->sasl, word->text.data, word->text.len, &s->plain);
+	if (ret)
+		return ret == -ENOMEM ? MANAGESIEVE_REASON_NO_MEMORY : MANAGESIEVE_REASON_BAD_RESPONSE;
+	s->request = (struct managesieve_request){ MANAGESIEVE_LOGIN, &s->sasl };
 	s->mode = MANAGESIEVE_MODE_REQUEST;
 	return MANAGESIEVE_REASON_NONE;
+}
+
+static enum keel_sasl_mechanism line_mechanism(const struct managesieve_session *s)
+{
+	const struct keel_buffer *name = &s->line.words[1].text;
+
+	return keel_sasl_find(name->data, name->len, s->config->token_challenge);
+}
+
+bool managesieve_line_has_token(const struct managesieve_session *s)
+{
+	if (s->mode == MANAGESIEVE_MODE_RESPONSE)
+		return keel_sasl_has_token(&s->sasl);
+	if (s->owner.len || !word_is(&s->line.words[0], "AUTHENTICATE"))
+		return false;
+	return keel_sasl_has_token(&(struct keel_sasl){ .mechanism = line_mechanism(s) });
 }
 
 static enum managesieve_reason command_authenticate(struct managesieve_session *s, struct keel_buffer *out)
 {
 	if (!s->secure && !s->plaintext)
 		return MANAGESIEVE_REASON_TLS_REQUIRED;
-	if (!word_is(&s->line.words[1], "PLAIN"))
+	s->sasl = (struct keel_sasl){ .mechanism = line_mechanism(s) };
+	if (s->sasl.mechanism == KEEL_SASL_UNKNOWN)
 		return MANAGESIEVE_REASON_MECHANISM;
 	if (s->line.n > 2)
-		return plain_read(s, &s->line.words[2]);
+		return response_read(s, &s->line.words[2]);
 	keel_buffer_puts(out, "\"\"\r\n");
 	s->mode = MANAGESIEVE_MODE_RESPONSE;
 	return MANAGESIEVE_REASON_NONE;
@@ -185,7 +190,7 @@ static enum managesieve_reason line_dispatch(struct managesieve_session *s, stru
 			return MANAGESIEVE_REASON_NO_MEMORY;
 	if (s->mode == MANAGESIEVE_MODE_RESPONSE) {
 		s->mode = MANAGESIEVE_MODE_COMMAND;
-		return line->bad || line->n != 1 ? MANAGESIEVE_REASON_BAD_RESPONSE : plain_read(s, &line->words[0]);
+		return line->bad || line->n != 1 ? MANAGESIEVE_REASON_BAD_RESPONSE : response_read(s, &line->words[0]);
 	}
 	/* A reply to a stray empty line would be taken for that of the next command. */
 	if (!line->n)
@@ -198,8 +203,15 @@ static enum managesieve_reason line_dispatch(struct managesieve_session *s, stru
 
 void managesieve_line_run(struct managesieve_session *s, struct keel_buffer *out)
 {
-	const enum managesieve_reason reason = line_dispatch(s, out);
+	enum managesieve_reason reason;
 
+	if (s->sasl.refused) {
+		s->sasl.refused = false;
+		s->mode = MANAGESIEVE_MODE_COMMAND;
+		managesieve_login_refuse(s, MANAGESIEVE_REASON_BAD_TOKEN, out);
+		return;
+	}
+	reason = line_dispatch(s, out);
 	if (reason != MANAGESIEVE_REASON_NONE)
 		managesieve_error(s, reason, out);
 }

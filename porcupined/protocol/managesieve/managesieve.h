@@ -10,6 +10,7 @@
 
 #include "porcupined/protocol/managesieve/reason.h"
 #include "tools/lib/keel/buffer.h"
+#include "tools/lib/keel/sasl.h"
 
 #define MANAGESIEVE_OUTPUT 65536 /* octets */
 
@@ -20,6 +21,7 @@ struct managesieve_config {
 	unsigned errors;        /* bad commands that a session may send before it is closed; 0 = no limit */
 	unsigned logins;        /* the failed login that closes the session; 0 = none does */
 	bool starttls;
+	const char *token_challenge; /* base64 of the error of RFC 7628 3.2.2; NULL: no mechanism with a token */
 };
 
 enum managesieve_event {
@@ -39,7 +41,7 @@ enum managesieve_reason {
 };
 
 enum managesieve_verb {
-	MANAGESIEVE_LOGIN,        /* user, password */
+	MANAGESIEVE_LOGIN,        /* credentials */
 	MANAGESIEVE_HAVESPACE,    /* name, size */
 	MANAGESIEVE_PUTSCRIPT,    /* name, script, size */
 	MANAGESIEVE_CHECKSCRIPT,  /* script, size */
@@ -53,7 +55,7 @@ enum managesieve_verb {
 /* Valid, on any thread, until it is answered or the session is freed. Names have no NUL, but are not checked further. */
 struct managesieve_request {
 	enum managesieve_verb verb;
-	const char *user, *password; /* UTF-8 */
+	const struct keel_sasl *credentials;
 	const char *name, *new_name;
 	const uint8_t *script;
 	uint64_t size;
@@ -71,7 +73,10 @@ void managesieve_session_greet(struct managesieve_session *s, bool plaintext, en
 enum managesieve_event managesieve_session_step(struct managesieve_session *s, const uint8_t **at, const uint8_t *end,
 						struct keel_buffer *out);
 const struct managesieve_request *managesieve_session_request(const struct managesieve_session *s);
-/* Ends the request. text, if not NULL, replaces the reason's; without a refusal it is a warning. */
+/*
+ * Ends the request. text, if not NULL, replaces the reason's; without a refusal it is a warning, or for a
+ * login the address of the account.
+ */
 void managesieve_session_answer(struct managesieve_session *s, enum managesieve_reason reason, const char *text,
 				struct keel_buffer *out);
 /* After the handshake: appends the capabilities again (RFC 5804 2.2). */

@@ -10,15 +10,16 @@
 	X(SYNTAX,            "NO",  "",                 "Syntax error in arguments",               "syntax",            "invalid command arguments") \
 	X(UNKNOWN_COMMAND,   "NO",  "",                 "Unknown command",                         "unknown_command",   "unknown or unsupported command") \
 	X(BAD_STATE,         "NO",  "",                 "Not valid in this state",                 "bad_state",         "the command is not valid in the session's current state") \
-	X(TOO_LONG,          "BYE", "",                 "Command too long",                        "too_long",          "a command over 4096 bytes, not counting a script") \
+	X(TOO_LONG,          "BYE", "",                 "Command too long",                        "too_long",          "a command over 4096 bytes (with a token: 64 KiB), not counting a script") \
 	X(TOO_MANY_ERRORS,   "BYE", "",                 "Too many errors",                         "too_many_errors",   "an invalid command after limits.errors was reached") \
 	X(TLS_REQUIRED,      "NO",  "ENCRYPT-NEEDED",   "Plaintext login is refused: use STARTTLS", "tls_required",     "AUTHENTICATE without TLS where plaintext logins are disabled") \
 	X(ALREADY_SECURE,    "NO",  "",                 "TLS is already active",                   "already_secure",    "STARTTLS inside TLS") \
-	X(MECHANISM,         "NO",  "",                 "Unknown authentication mechanism",        "mechanism",         "AUTHENTICATE with a mechanism other than PLAIN") \
-	X(BAD_RESPONSE,      "NO",  "",                 "Bad authentication response",             "bad_response",      "the SASL response is not base64 or not a PLAIN message in UTF-8") \
+	X(MECHANISM,         "NO",  "",                 "Unknown authentication mechanism",        "mechanism",         "AUTHENTICATE with a mechanism that is not offered") \
+	X(BAD_RESPONSE,      "NO",  "",                 "Bad authentication response",             "bad_response",      "the SASL response is not base64 or not a message of the mechanism in UTF-8") \
 	X(CANCELLED,         "NO",  "",                 "Authentication cancelled",                "cancelled",         "the client cancelled AUTHENTICATE") \
-	X(OTHER_IDENTITY,    "NO",  "",                 "May not act for another user",            "other_identity",    "AUTHENTICATE requests another user's identity") \
+	X(OTHER_IDENTITY,    "NO",  "",                 "May not act for another user",            "other_identity",    "the user requests another account, and is not a master user or the account does not exist") \
 	X(LOGIN_FAILED,      "NO",  "",                 "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
+	X(BAD_TOKEN,         "NO",  "",                 "Invalid token",                           "bad_token",         "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \
 	X(TOO_MANY_LOGINS,   "BYE", "",                 "Wrong user or password, too many times",  "too_many_logins",   "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "NO",  "TRYLATER",         "Too many failed logins, try again later", "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	X(USER_SESSIONS,     "NO",  "TRYLATER",         "Too many sessions of this user",          "user_sessions",     "the user reached limits.sessions_per_user") \

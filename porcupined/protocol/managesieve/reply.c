@@ -106,10 +106,12 @@ enum managesieve_reason managesieve_session_refused(struct managesieve_session *
 /* RFC 5804 1.7 */
 void managesieve_capabilities_append(const struct managesieve_session *s, struct keel_buffer *out)
 {
+	const char *mechanisms = s->config->token_challenge ? "PLAIN OAUTHBEARER XOAUTH2" : "PLAIN";
+
 	keel_buffer_printf(out,
 			   "\"IMPLEMENTATION\" \"porcupined\"\r\n\"SASL\" \"%s\"\r\n\"SIEVE\" \"%s\"\r\n"
 			   "\"NOTIFY\" \"mailto\"\r\n\"MAXREDIRECTS\" \"%u\"\r\n",
-			   s->secure || s->plaintext ? "PLAIN" : "", s->config->extensions, s->config->redirects);
+			   s->secure || s->plaintext ? mechanisms : "", s->config->extensions, s->config->redirects);
 	if (s->owner.len) {
 		keel_buffer_puts(out, "\"OWNER\" ");
 		managesieve_string_append(out, s->owner.data, s->owner.len);

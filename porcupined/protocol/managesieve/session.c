@@ -39,6 +39,11 @@ void managesieve_session_free(struct managesieve_session **s)
 	*s = NULL;
 }
 
+static size_t line_limit(const struct managesieve_session *s)
+{
+	return managesieve_line_has_token(s) ? KEEL_SASL_LINE_MAX : MANAGESIEVE_LINE_MAX;
+}
+
 /* Returns NULL for a word whose octets are not kept. */
 static struct managesieve_word *word_current(struct managesieve_line *line)
 {
@@ -60,7 +65,7 @@ static void word_begin(struct managesieve_session *s, enum managesieve_lexer lex
 	word->string = lexer != MANAGESIEVE_LEX_ATOM;
 	/* Memory that grows would leave parts of a password behind. */
 	if (word->string && !s->owner.len)
-		keel_buffer_reserve(&word->text, MANAGESIEVE_LINE_MAX);
+		keel_buffer_reserve(&word->text, line_limit(s));
 }
 
 static void word_append(struct managesieve_line *line, const uint8_t *data, size_t n)
@@ -77,7 +82,7 @@ static void literal_begin(struct managesieve_session *s, struct keel_buffer *out
 	struct managesieve_word *word = word_current(line);
 
 	line->lexer = line->literal ? MANAGESIEVE_LEX_LITERAL : MANAGESIEVE_LEX_SPACE;
-	if (line->literal > (s->owner.len ? LITERAL_DROPPED_MAX : MANAGESIEVE_LINE_MAX - line->octets))
+	if (line->literal > (s->owner.len ? LITERAL_DROPPED_MAX : line_limit(s) - line->octets))
 		managesieve_reply(s, MANAGESIEVE_REASON_TOO_LONG, NULL, out);
 	else if (!s->owner.len)
 		line->octets += line->literal;
@@ -162,7 +167,7 @@ static void line_read(struct managesieve_session *s, const uint8_t **at, const u
 		return;
 	}
 	octet = *(*at)++;
-	if (++line->octets > MANAGESIEVE_LINE_MAX) {
+	if (++line->octets > MANAGESIEVE_LINE_MAX && line->octets > line_limit(s)) {
 		managesieve_reply(s, MANAGESIEVE_REASON_TOO_LONG, NULL, out);
 	} else if (octet != '\n') {
 		octet_read(s, octet);
@@ -212,18 +217,39 @@ const struct managesieve_request *managesieve_session_request(const struct manag
 	return &s->request;
 }
 
+void managesieve_login_refuse(struct managesieve_session *s, enum managesieve_reason reason, struct keel_buffer *out)
+{
+	if (s->config->logins && s->logins >= s->config->logins)
+		reason = MANAGESIEVE_REASON_TOO_MANY_LOGINS;
+	managesieve_reply(s, reason, NULL, out);
+}
+
+static void login_answer(struct managesieve_session *s, enum managesieve_reason reason, const char *address,
+			 struct keel_buffer *out)
+{
+	if (reason == MANAGESIEVE_REASON_NONE && keel_buffer_puts(&s->owner, address ? address : s->sasl.user))
+		reason = MANAGESIEVE_REASON_NO_MEMORY;
+	s->sasl = (struct keel_sasl){ .refused = reason == MANAGESIEVE_REASON_BAD_TOKEN };
+	s->logins += reason == MANAGESIEVE_REASON_LOGIN_FAILED || s->sasl.refused;
+	if (s->sasl.refused) {
+		keel_buffer_printf(out, "\"%s\"\r\n", s->config->token_challenge);
+		s->mode = MANAGESIEVE_MODE_RESPONSE;
+	} else if (reason != MANAGESIEVE_REASON_NONE) {
+		managesieve_login_refuse(s, reason, out);
+	} else {
+		managesieve_reply(s, reason, NULL, out);
+	}
+}
+
 void managesieve_session_answer(struct managesieve_session *s, enum managesieve_reason reason, const char *text,
 				struct keel_buffer *out)
 {
 	if (s->mode != MANAGESIEVE_MODE_REQUEST)
 		return;
 	s->mode = MANAGESIEVE_MODE_COMMAND;
-	if (s->request.verb == MANAGESIEVE_LOGIN && reason == MANAGESIEVE_REASON_NONE &&
-	    keel_buffer_puts(&s->owner, s->request.user))
-		reason = MANAGESIEVE_REASON_NO_MEMORY;
-	if (reason == MANAGESIEVE_REASON_LOGIN_FAILED && ++s->logins == s->config->logins)
-		reason = MANAGESIEVE_REASON_TOO_MANY_LOGINS;
-	if (reason == MANAGESIEVE_REASON_NONE && text)
+	if (s->request.verb == MANAGESIEVE_LOGIN)
+		login_answer(s, reason, text, out);
+	else if (reason == MANAGESIEVE_REASON_NONE && text)
 		managesieve_warning_append(out, text);
 	else
 		managesieve_reply(s, reason, text, out);

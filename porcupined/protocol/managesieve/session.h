@@ -48,6 +48,7 @@ struct managesieve_session {
 	struct managesieve_line line;
 	struct managesieve_request request;
 	struct keel_buffer plain; /* the decoded SASL response */
+	struct keel_sasl sasl;    /* points into plain */
 	struct keel_buffer owner; /* the user's name; empty before the login */
 	enum managesieve_mode mode;
 	unsigned errors, logins;
@@ -68,5 +69,9 @@ void managesieve_string_append(struct keel_buffer *out, const void *text, size_t
 
 /* command.c: acts on a complete line, and sets the mode. */
 void managesieve_line_run(struct managesieve_session *s, struct keel_buffer *out);
+bool managesieve_line_has_token(const struct managesieve_session *s);
+
+/* session.c */
+void managesieve_login_refuse(struct managesieve_session *s, enum managesieve_reason reason, struct keel_buffer *out);
 
 #endif

@@ -3,14 +3,11 @@
 #include "porcupined/protocol/pop3/session.h"
 
 #include <errno.h>
-#include <strings.h>
-
-#include "tools/lib/keel/base64.h"
 
 void pop3_forget_login(struct pop3_session *s)
 {
 	keel_buffer_wipe(&s->login);
-	s->user = s->password = 0;
+	s->sasl = (struct keel_sasl){ 0 };
 }
 
 static enum pop3_event fail(struct pop3_session *s, enum pop3_reason reason, struct keel_buffer *out)
@@ -54,36 +51,22 @@ POP3_HANDLER(pop3_pass)
 		return fail(s, POP3_REASON_NOT_UTF8, out);
 	if (keel_buffer_reserve(&s->login, len + 1))
 		return no_memory(s, out);
-	s->password = s->login.len;
+	keel_sasl_set_password(&s->sasl, s->login.data, s->login.data + s->login.len);
 	keel_buffer_append(&s->login, at, len);
 	keel_buffer_putc(&s->login, '\0');
 	s->mode = POP3_MODE_LOGIN;
 	return POP3_EVENT_LOGIN;
 }
 
-/* RFC 5034, RFC 4616: one base64 text is the whole exchange. */
-static enum pop3_event plain(struct pop3_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
+/* RFC 5034 */
+static enum pop3_event response_read(struct pop3_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
 {
-	struct keel_plain part;
-	const char *identity;
-	int ret;
+	const int ret = keel_sasl_read(&s->sasl, text, len, &s->login);
 
-	/* room for the NUL too, so that the memory never moves */
-	if (keel_buffer_reserve(&s->login, len / 4 * 3 + 1))
-		return no_memory(s, out);
-	ret = keel_base64_read(text, len, &s->login);
 	if (ret == -ENOMEM)
 		return no_memory(s, out);
-	if (ret || !keel_plain_split(s->login.data, s->login.len, &part))
-		return fail(s, POP3_REASON_BAD_RESPONSE, out);
-	if (!keel_is_utf8(s->login.data, s->login.len))
-		return fail(s, POP3_REASON_NOT_UTF8, out);
-	keel_buffer_putc(&s->login, '\0');
-	s->user = part.user;
-	s->password = part.password;
-	identity = (const char *)s->login.data + part.identity;
-	if (*identity && strcmp(identity, pop3_session_user(s)) != 0)
-		return fail(s, POP3_REASON_OTHER_IDENTITY, out);
+	if (ret)
+		return fail(s, ret == -EILSEQ ? POP3_REASON_NOT_UTF8 : POP3_REASON_BAD_RESPONSE, out);
 	s->mode = POP3_MODE_LOGIN;
 	return POP3_EVENT_LOGIN;
 }
@@ -96,13 +79,16 @@ POP3_HANDLER(pop3_auth)
 
 	/* no standard: clients older than CAPA ask so */
 	if (len == 0) {
-		pop3_reply(out,
-			   may_login(s) ? "+OK Mechanisms follow\r\nPLAIN\r\n." : "+OK No mechanism without TLS\r\n.");
+		pop3_reply(out, may_login(s) ? "+OK Mechanisms follow\r\nPLAIN" : "+OK No mechanism without TLS");
+		if (may_login(s) && s->config->token_challenge)
+			pop3_reply(out, "OAUTHBEARER\r\nXOAUTH2");
+		pop3_reply(out, ".");
 		return POP3_EVENT_INPUT;
 	}
 	if (!may_login(s))
 		return fail(s, POP3_REASON_TLS_REQUIRED, out);
-	if (name != 5 || strncasecmp((const char *)at, "PLAIN", 5) != 0)
+	s->sasl.mechanism = keel_sasl_find(at, name, s->config->token_challenge);
+	if (s->sasl.mechanism == KEEL_SASL_UNKNOWN)
 		return fail(s, POP3_REASON_MECHANISM, out);
 	if (!space) {
 		pop3_reply(out, "+ ");
@@ -111,15 +97,27 @@ POP3_HANDLER(pop3_auth)
 	}
 	for (response = space; response < end && *response == ' ';)
 		response++;
-	return plain(s, response, (size_t)(end - response), out);
+	return response_read(s, response, (size_t)(end - response), out);
+}
+
+void pop3_login_refuse(struct pop3_session *s, enum pop3_reason reason, struct keel_buffer *out)
+{
+	pop3_forget_login(s);
+	if (s->config->logins && s->logins >= s->config->logins)
+		reason = POP3_REASON_TOO_MANY_LOGINS;
+	pop3_refuse(s, reason, out);
 }
 
 POP3_HANDLER(pop3_auth_answer)
 {
 	s->mode = POP3_MODE_COMMAND;
+	if (s->sasl.refused) {
+		pop3_login_refuse(s, POP3_REASON_BAD_TOKEN, out);
+		return POP3_EVENT_INPUT;
+	}
 	if (len == 1 && *at == '*')
 		return fail(s, POP3_REASON_CANCELLED, out);
-	return plain(s, at, len, out);
+	return response_read(s, at, len, out);
 }
 
 POP3_HANDLER(pop3_stls)

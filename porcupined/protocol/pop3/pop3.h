@@ -28,12 +28,13 @@ struct pop3_config {
 	unsigned logins; /* the failed login that closes the session; 0 = none does */
 	unsigned login_delay; /* CAPA's LOGIN-DELAY, seconds between logins of a user as the glue enforces it (POP3_REASON_LOGIN_DELAY);
 			       * 0 = none */
+	const char *token_challenge; /* base64 of the error of RFC 7628 3.2.2; NULL: no mechanism with a token */
 };
 
 enum pop3_event {
 	POP3_EVENT_INPUT, /* more bytes are needed */
 	POP3_EVENT_WAIT,  /* an answer is outstanding */
-	POP3_EVENT_LOGIN, /* verify pop3_session_user()/password(), lock and list the maildrop: answer pop3_session_login() */
+	POP3_EVENT_LOGIN, /* verify pop3_session_credentials(), lock and list the maildrop: answer pop3_session_login() */
 	POP3_EVENT_RETR, /* send message pop3_session_index(): feed pop3_session_content() until it says enough or the message ends, then
 			    * pop3_session_content_end() */
 	POP3_EVENT_UPDATE, /* QUIT after a login, also with nothing marked: delete what pop3_session_deleted() marks, durably, give the
@@ -47,6 +48,7 @@ enum pop3_event {
 
 /* Every refusal: X(NAME, response code or "", text, counter, description); protocol/pop3/reason.h. */
 #include "porcupined/protocol/pop3/reason.h"
+#include "tools/lib/keel/sasl.h"
 
 enum pop3_reason {
 #define X(name, code, text, counter, description) POP3_REASON_##name,
@@ -100,8 +102,7 @@ void pop3_session_expire(struct pop3_session *s, enum pop3_reason reason, struct
 
 /* At LOGIN; borrowed, and wiped when the login is answered or the session ends: a thread needs a copy. UTF-8; by AUTH PLAIN
  * control octets may be in it. */
-const char *pop3_session_user(const struct pop3_session *s);
-const char *pop3_session_password(const struct pop3_session *s);
+const struct keel_sasl *pop3_session_credentials(const struct pop3_session *s);
 /* At RETR: index into messages (from 0). *top_lines: TOP's count, or -1 for RETR. */
 size_t pop3_session_index(const struct pop3_session *s, int64_t *top_lines);
 /* UTF8 was given (RFC 6856). */

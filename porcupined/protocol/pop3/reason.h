@@ -11,7 +11,7 @@
 	X(SYNTAX,          "",            "Syntax error in arguments",               "syntax",           "invalid command arguments") \
 	X(UNKNOWN_COMMAND, "",            "Unknown command",                         "unknown_command",  "unknown or unsupported command") \
 	X(BAD_STATE,       "",            "Not valid in this state",                 "bad_state",        "the command is not valid in the session's current state") \
-	X(LINE_TOO_LONG,   "",            "Line too long",                           "line_too_long",    "a command line over 512 bytes, or an AUTH response over 2048") \
+	X(LINE_TOO_LONG,   "",            "Line too long",                           "line_too_long",    "a command line over 512 bytes, or an AUTH response over 2048 (with a token: 64 KiB)") \
 	X(BARE_NEWLINE,    "",            "Bare CR or LF: end command lines with CRLF", "bare_newline",  "a command line has a CR or LF that is not part of CRLF") \
 	X(CONTROL,         "",            "Control character in command",            "control",          "NUL or another control character in a command line") \
 	X(TOO_MANY_ERRORS, "",            "Too many errors",                         "too_many_errors",  "an invalid command after limits.errors was reached") \
@@ -21,11 +21,12 @@
 	X(TLS_REQUIRED,    "",            "Plaintext login is refused: use TLS",     "tls_required",     "USER, PASS or AUTH without TLS where plaintext logins are disabled") \
 	X(ALREADY_SECURE,  "",            "TLS is already active",                   "already_secure",   "STLS inside TLS") \
 	X(STLS_AFTER_UTF8, "",            "STLS must come before UTF8",              "stls_after_utf8",  "STLS after UTF8 (RFC 6856 2.1)") \
-	X(MECHANISM,       "",            "Unknown authentication mechanism",        "mechanism",        "AUTH with a mechanism other than PLAIN") \
-	X(BAD_RESPONSE,    "",            "Bad authentication response",             "bad_response",     "AUTH PLAIN's response is not base64 or not a PLAIN message (RFC 4616)") \
+	X(MECHANISM,       "",            "Unknown authentication mechanism",        "mechanism",        "AUTH with a mechanism that is not offered") \
+	X(BAD_RESPONSE,    "",            "Bad authentication response",             "bad_response",     "the SASL response is not base64 or not a message of the mechanism") \
 	X(CANCELLED,       "",            "Authentication cancelled",                "cancelled",        "the client cancelled AUTH with *") \
-	X(OTHER_IDENTITY,  "AUTH",        "May not act for another user",            "other_identity",   "AUTH PLAIN requests another user's identity") \
+	X(OTHER_IDENTITY,  "AUTH",        "May not act for another user",            "other_identity",   "the user requests another account, and is not a master user or the account does not exist") \
 	X(LOGIN_FAILED,    "AUTH",        "Wrong user or password",                  "login_failed",     "unknown user or wrong password") \
+	X(BAD_TOKEN,       "AUTH",        "Invalid token",                           "bad_token",        "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \
 	X(TOO_MANY_LOGINS, "AUTH",        "Wrong user or password, too many times",  "too_many_logins",  "limits.logins was reached; the session closes") \
 	X(TOO_MANY_FAILURES, "SYS/TEMP",  "Too many failed logins, try again later", "too_many_failures", "the client or the account reached a limit on failed logins, which the log names") \
 	X(LOGIN_DELAY,     "LOGIN-DELAY", "Too soon after the last login",           "login_delay",      "a login within LOGIN-DELAY seconds of the last one") \

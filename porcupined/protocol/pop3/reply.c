@@ -112,7 +112,7 @@ void pop3_reply_capabilities(const struct pop3_session *s, struct keel_buffer *o
 	pop3_reply(out, "UIDL");
 	if (s->secure || s->plaintext) {
 		pop3_reply(out, "USER");
-		pop3_reply(out, "SASL PLAIN");
+		pop3_reply(out, s->config->token_challenge ? "SASL PLAIN OAUTHBEARER XOAUTH2" : "SASL PLAIN");
 	}
 	if (s->config->stls && !s->secure)
 		pop3_reply(out, "STLS");

@@ -65,12 +65,23 @@ static enum pop3_event bad_line(struct pop3_session *s, enum pop3_reason reason,
 	return POP3_EVENT_INPUT;
 }
 
+static bool line_has_token(const struct pop3_session *s)
+{
+	if (s->mode == POP3_MODE_AUTH)
+		return keel_sasl_has_token(&s->sasl);
+	if (!s->config->token_challenge || s->state != POP3_STATE_AUTHORIZATION)
+		return false;
+	return keel_sasl_command_has_token("AUTH", s->line.data, s->line.len);
+}
+
 /* A line that came in pieces, or that is wrong. */
 static enum pop3_event collect_line(struct pop3_session *s, size_t limit, const uint8_t **at, const uint8_t *end,
 				    struct keel_buffer *out)
 {
+	if (s->line.len >= limit - 2 && line_has_token(s))
+		limit = KEEL_SASL_LINE_MAX;
 	/* all of it at once: memory that grows would leave pieces of a password behind */
-	if (keel_buffer_reserve(&s->line, limit - s->line.len)) {
+	if (keel_buffer_reserve_secret(&s->line, limit - s->line.len)) {
 		pop3_refuse(s, POP3_REASON_NO_MEMORY, out);
 		return POP3_EVENT_INPUT;
 	}
@@ -90,6 +101,9 @@ static enum pop3_event collect_line(struct pop3_session *s, size_t limit, const 
 		if (s->line.len == limit - 2 && octet != '\r')
 			return bad_line(s, POP3_REASON_LINE_TOO_LONG, octet, out);
 		keel_buffer_putc(&s->line, octet);
+		/* The next call raises the limit. */
+		if (s->line.len == limit - 2 && line_has_token(s))
+			break;
 	}
 	return POP3_EVENT_INPUT;
 }
@@ -160,13 +174,16 @@ void pop3_session_login(struct pop3_session *s, enum pop3_reason refuse, const s
 		return;
 	s->mode = POP3_MODE_COMMAND;
 	pop3_forget_login(s);
-	if (refuse == POP3_REASON_LOGIN_FAILED) {
-		s->logins++;
-		if (s->config->logins && s->logins >= s->config->logins)
-			refuse = POP3_REASON_TOO_MANY_LOGINS;
+	s->logins += refuse == POP3_REASON_LOGIN_FAILED || refuse == POP3_REASON_BAD_TOKEN;
+	if (refuse == POP3_REASON_BAD_TOKEN) {
+		keel_buffer_puts(out, "+ ");
+		pop3_reply(out, s->config->token_challenge);
+		s->sasl.refused = true;
+		s->mode = POP3_MODE_AUTH;
+		return;
 	}
 	if (refuse != POP3_REASON_NONE) {
-		pop3_refuse(s, refuse, out);
+		pop3_login_refuse(s, refuse, out);
 		return;
 	}
 	s->state = POP3_STATE_TRANSACTION;
@@ -216,14 +233,9 @@ void pop3_session_expire(struct pop3_session *s, enum pop3_reason reason, struct
 	s->discard = false;
 }
 
-const char *pop3_session_user(const struct pop3_session *s)
+const struct keel_sasl *pop3_session_credentials(const struct pop3_session *s)
 {
-	return s->login.len ? (const char *)s->login.data + s->user : "";
-}
-
-const char *pop3_session_password(const struct pop3_session *s)
-{
-	return s->password ? (const char *)s->login.data + s->password : "";
+	return keel_sasl_credentials(&s->sasl);
 }
 
 size_t pop3_session_index(const struct pop3_session *s, int64_t *top_lines)

@@ -36,7 +36,7 @@ struct pop3_session {
 	struct keel_buffer
 		login; /* user NUL password NUL from USER to the login's answer, or a PLAIN message and a NUL */
 	struct keel_buffer deleted; /* a bit for each message; no memory before the first DELE */
-	size_t user, password;      /* in login; password 0: PASS has not come */
+	struct keel_sasl sasl;      /* points into login */
 
 	const struct pop3_message *messages; /* borrowed */
 	size_t count;
@@ -90,6 +90,7 @@ POP3_HANDLER(pop3_auth_answer); /* a whole line */
 POP3_HANDLER(pop3_stls);
 POP3_HANDLER(pop3_utf8);
 void pop3_forget_login(struct pop3_session *s);
+void pop3_login_refuse(struct pop3_session *s, enum pop3_reason reason, struct keel_buffer *out);
 
 /* maildrop.c */
 POP3_HANDLER(pop3_stat);

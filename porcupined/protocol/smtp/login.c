@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* AUTH (RFC 4954) with PLAIN (RFC 4616) and LOGIN, which has no standard but many clients. */
+/* AUTH (RFC 4954) with the mechanisms of keel/sasl.h and with LOGIN, which has no standard but many clients. */
 #include <errno.h>
 #include <strings.h>
 
@@ -10,7 +10,7 @@
 void smtp_forget_login(struct smtp_session *s)
 {
 	keel_buffer_wipe(&s->login);
-	s->user = s->password = 0;
+	s->sasl = (struct keel_sasl){ 0 };
 }
 
 bool smtp_may_login(const struct smtp_session *s)
@@ -35,23 +35,12 @@ static enum smtp_event ask_glue(struct smtp_session *s)
 	return SMTP_EVENT_LOGIN;
 }
 
-static enum smtp_event plain(struct smtp_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
+static enum smtp_event response_read(struct smtp_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
 {
-	struct keel_plain part;
-	int ret;
+	const int ret = keel_sasl_read(&s->sasl, text, len, &s->login);
 
-	/* room for the NUL too, so that the memory never moves */
-	if (keel_buffer_reserve(&s->login, len / 4 * 3 + 1))
-		return fail(s, SMTP_REASON_NO_MEMORY, out);
-	ret = keel_base64_read(text, len, &s->login);
-	if (ret || !keel_plain_split(s->login.data, s->login.len, &part) || !keel_is_utf8(s->login.data, s->login.len))
+	if (ret)
 		return fail(s, ret == -ENOMEM ? SMTP_REASON_NO_MEMORY : SMTP_REASON_BAD_RESPONSE, out);
-	keel_buffer_putc(&s->login, '\0');
-	s->user = part.user;
-	s->password = part.password;
-	/* who he acts for comes first */
-	if (*s->login.data && strcmp((const char *)s->login.data, (const char *)s->login.data + part.user) != 0)
-		return fail(s, SMTP_REASON_BAD_RESPONSE, out);
 	return ask_glue(s);
 }
 
@@ -70,7 +59,7 @@ static enum smtp_event login(struct smtp_session *s, const uint8_t *text, size_t
 		return fail(s, ret == -ENOMEM ? SMTP_REASON_NO_MEMORY : SMTP_REASON_BAD_RESPONSE, out);
 	keel_buffer_putc(&s->login, '\0');
 	if (start) {
-		s->password = start;
+		keel_sasl_set_password(&s->sasl, s->login.data, s->login.data + start);
 		return ask_glue(s);
 	}
 	smtp_reply(out, "334 UGFzc3dvcmQ6"); /* "Password:" */
@@ -80,7 +69,7 @@ static enum smtp_event login(struct smtp_session *s, const uint8_t *text, size_t
 
 static enum smtp_event answer(struct smtp_session *s, const uint8_t *text, size_t len, struct keel_buffer *out)
 {
-	return s->by_login ? login(s, text, len, out) : plain(s, text, len, out);
+	return s->by_login ? login(s, text, len, out) : response_read(s, text, len, out);
 }
 
 static enum smtp_reason no_auth(const struct smtp_session *s)
@@ -108,7 +97,8 @@ enum smtp_event smtp_auth(struct smtp_session *s, struct keel_cursor *c, struct 
 	while (c->at < c->end && *c->at == ' ')
 		c->at++;
 	s->by_login = len == 5 && !strncasecmp((const char *)name, "LOGIN", 5);
-	if (!s->by_login && (len != 5 || strncasecmp((const char *)name, "PLAIN", 5) != 0))
+	s->sasl.mechanism = keel_sasl_find(name, len, s->config->token_challenge);
+	if (!s->by_login && s->sasl.mechanism == KEEL_SASL_UNKNOWN)
 		return fail(s, len ? SMTP_REASON_MECHANISM : SMTP_REASON_SYNTAX, out);
 	if (c->at < c->end)
 		return answer(s, c->at, (size_t)(c->end - c->at), out);
@@ -117,9 +107,21 @@ enum smtp_event smtp_auth(struct smtp_session *s, struct keel_cursor *c, struct 
 	return SMTP_EVENT_INPUT;
 }
 
+static void login_refuse(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out)
+{
+	smtp_forget_login(s);
+	if (s->config->logins && s->logins >= s->config->logins)
+		reason = SMTP_REASON_TOO_MANY_LOGINS;
+	smtp_refuse(s, reason, out);
+}
+
 enum smtp_event smtp_auth_answer(struct smtp_session *s, const uint8_t *line, size_t len, struct keel_buffer *out)
 {
 	s->mode = SMTP_MODE_COMMAND;
+	if (s->sasl.refused) {
+		login_refuse(s, SMTP_REASON_BAD_TOKEN, out);
+		return SMTP_EVENT_INPUT;
+	}
 	if (len == 1 && *line == '*')
 		return fail(s, SMTP_REASON_CANCELLED, out);
 	return answer(s, line, len, out);
@@ -131,24 +133,25 @@ void smtp_session_login(struct smtp_session *s, enum smtp_reason refuse, struct 
 		return;
 	smtp_forget_login(s);
 	s->mode = SMTP_MODE_COMMAND;
-	if (refuse == SMTP_REASON_LOGIN_FAILED && s->config->logins && ++s->logins >= s->config->logins)
-		refuse = SMTP_REASON_TOO_MANY_LOGINS;
+	s->logins += refuse == SMTP_REASON_LOGIN_FAILED || refuse == SMTP_REASON_BAD_TOKEN;
+	if (refuse == SMTP_REASON_BAD_TOKEN) {
+		keel_buffer_puts(out, "334 ");
+		smtp_reply(out, s->config->token_challenge);
+		s->sasl.refused = true;
+		s->mode = SMTP_MODE_AUTH;
+		return;
+	}
 	if (refuse != SMTP_REASON_NONE) {
-		smtp_refuse(s, refuse, out);
+		login_refuse(s, refuse, out);
 		return;
 	}
 	s->logged_in = true;
 	smtp_reply(out, "235 2.7.0 Authentication successful");
 }
 
-const char *smtp_session_user(const struct smtp_session *s)
+const struct keel_sasl *smtp_session_credentials(const struct smtp_session *s)
 {
-	return s->mode == SMTP_MODE_LOGIN ? (const char *)s->login.data + s->user : "";
-}
-
-const char *smtp_session_password(const struct smtp_session *s)
-{
-	return s->mode == SMTP_MODE_LOGIN ? (const char *)s->login.data + s->password : "";
+	return keel_sasl_credentials(&s->sasl);
 }
 
 bool smtp_session_logged_in(const struct smtp_session *s)

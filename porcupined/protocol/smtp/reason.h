@@ -11,7 +11,7 @@
 	X(SYNTAX,              501, "5.5.4", "Syntax error in parameters",                          "syntax",              0, "invalid command arguments") \
 	X(UNKNOWN_COMMAND,     500, "5.5.1", "Command not recognised",                              "unknown_command",     0, "unknown command") \
 	X(NOT_SUPPORTED,       502, "5.5.1", "Command not implemented",                             "not_supported",       0, "a known command that is not offered (EXPN, TURN, ETRN; AUTH outside submission; STARTTLS without a certificate)") \
-	X(LINE_TOO_LONG,       500, "5.5.2", "Command line too long",                               "line_too_long",       0, "a command line is longer than 2048 bytes") \
+	X(LINE_TOO_LONG,       500, "5.5.2", "Command line too long",                               "line_too_long",       0, "a command line is longer than 2048 bytes (with a token: 64 KiB)") \
 	X(BARE_NEWLINE,        550, "5.5.2", "Bare CR or LF is not allowed in a message",           "bare_newline",        0, "with smtp.require_crlf, a message has a CR or LF that is not part of CRLF") \
 	X(BARE_COMMAND,        500, "5.5.2", "Bare CR or LF: end command lines with CRLF",          "bare_command",        0, "with smtp.require_crlf, a command line has a CR or LF that is not part of CRLF") \
 	X(CONTROL,             500, "5.5.2", "Control character in command",                        "control",             0, "NUL or another control character in a command line") \
@@ -24,12 +24,14 @@
 	/* the login */ \
 	X(LOGIN_FIRST,         530, "5.7.0", "Authentication is needed first",                     "login_first",         0, "MAIL on a submission port without a login (RFC 4954 6)") \
 	X(LOGIN_NEEDS_TLS,     538, "5.7.11", "Encryption is needed: STARTTLS first",               "login_needs_tls",     0, "AUTH without TLS where plaintext logins are disabled") \
-	X(MECHANISM,           504, "5.5.4", "Unknown authentication mechanism",                   "mechanism",           0, "AUTH with a mechanism other than PLAIN and LOGIN") \
-	X(BAD_RESPONSE,        501, "5.5.2", "Bad authentication response",                        "bad_response",        0, "a malformed AUTH response, or one that requests another user's identity") \
+	X(MECHANISM,           504, "5.5.4", "Unknown authentication mechanism",                   "mechanism",           0, "AUTH with a mechanism that is not offered") \
+	X(BAD_RESPONSE,        501, "5.5.2", "Bad authentication response",                        "bad_response",        0, "a malformed AUTH response") \
 	X(CANCELLED,           501, "5.7.0", "Authentication cancelled",                           "cancelled",           0, "the client cancelled AUTH with *") \
 	X(SECOND_LOGIN,        503, "5.5.1", "Already authenticated",                              "second_login",        0, "AUTH after a login (RFC 4954 4)") \
 	X(LOGIN_FAILED,        535, "5.7.8", "Wrong user or password",                             "login_failed",        1, "unknown user or wrong password") \
 	X(LOGIN_LATER,         454, "4.7.0", "Cannot authenticate now, try again later",           "login_later",         1, "too many logins are pending, or the client or the account reached a limit on failed logins, which the log names") \
+	X(BAD_TOKEN,           535, "5.7.8", "Invalid token",                                      "bad_token",           1, "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \
+	X(OTHER_IDENTITY,      535, "5.7.8", "May not act for another user",                       "other_identity",      1, "the user requests another account, and is not a master user or the account does not exist") \
 	X(TOO_MANY_LOGINS,     421, "4.7.0", "Wrong user or password, too many times",             "too_many_logins",     0, "limits.logins was reached; the session closes") \
 	X(NOT_YOUR_ADDRESS,    553, "5.7.1", "Sender address is not yours",                        "not_your_address",    1, "the sender address of a submission does not belong to the authenticated user") \
 	/* the envelope */ \

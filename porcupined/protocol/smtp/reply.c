@@ -135,8 +135,11 @@ void smtp_reply_hello(const struct smtp_session *s, struct keel_buffer *out)
 	}
 	if (config->starttls && !s->secure)
 		keel_buffer_puts(out, "\r\n250-STARTTLS");
-	if (config->submission && smtp_may_login(s))
+	if (config->submission && smtp_may_login(s)) {
 		keel_buffer_puts(out, "\r\n250-AUTH PLAIN LOGIN");
+		if (config->token_challenge)
+			keel_buffer_puts(out, " OAUTHBEARER XOAUTH2");
+	}
 	if (config->dsn)
 		keel_buffer_puts(out, "\r\n250-DSN");
 	smtp_reply(out, "\r\n250-8BITMIME\r\n250-SMTPUTF8\r\n250-CHUNKING\r\n250-ENHANCEDSTATUSCODES\r\n250 HELP");

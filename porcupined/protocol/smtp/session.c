@@ -13,7 +13,7 @@ struct smtp_session *smtp_session_new(const struct smtp_config *config)
 		return NULL;
 	s = (struct smtp_session *)(void *)memory.data;
 	*s = (struct smtp_session){ .self = memory, .config = config };
-	keel_buffer_init(&s->line, SMTP_COMMAND_LINE);
+	keel_buffer_init(&s->line, config->token_challenge ? KEEL_SASL_LINE_MAX : SMTP_COMMAND_LINE);
 	smtp_session_reset(s);
 	return s;
 }
@@ -94,12 +94,24 @@ static enum smtp_event take(struct smtp_session *s, const uint8_t *line, size_t 
 	return s->mode == SMTP_MODE_AUTH ? smtp_auth_answer(s, line, len, out) : smtp_command(s, line, len, out);
 }
 
+static bool line_has_token(const struct smtp_session *s)
+{
+	if (s->mode == SMTP_MODE_AUTH)
+		return keel_sasl_has_token(&s->sasl);
+	if (!s->config->token_challenge || s->logged_in)
+		return false;
+	return keel_sasl_command_has_token("AUTH", s->line.data, s->line.len);
+}
+
 /* A line that came in pieces, or that is wrong. */
 static enum smtp_event collect_line(struct smtp_session *s, const uint8_t **at, const uint8_t *end,
 				    struct keel_buffer *out)
 {
+	const bool extended = s->line.len >= SMTP_COMMAND_LINE - 2 && line_has_token(s);
+	const size_t limit = extended ? KEEL_SASL_LINE_MAX : SMTP_COMMAND_LINE;
+
 	/* all of it at once where passwords come: memory that grows would leave pieces of them behind */
-	if (s->config->submission && keel_buffer_reserve(&s->line, SMTP_COMMAND_LINE - s->line.len)) {
+	if (s->config->submission && keel_buffer_reserve_secret(&s->line, limit - s->line.len)) {
 		smtp_refuse(s, SMTP_REASON_NO_MEMORY, out);
 		return SMTP_EVENT_INPUT;
 	}
@@ -121,12 +133,15 @@ static enum smtp_event collect_line(struct smtp_session *s, const uint8_t **at, 
 			return event;
 		}
 		/* two octets less than the limit, for CRLF */
-		if (s->line.len > SMTP_COMMAND_LINE - 2 || (s->line.len == SMTP_COMMAND_LINE - 2 && octet != '\r'))
+		if (s->line.len > limit - 2 || (s->line.len == limit - 2 && octet != '\r'))
 			return bad_line(s, SMTP_REASON_LINE_TOO_LONG, octet, out);
 		if (keel_buffer_putc(&s->line, octet)) {
 			smtp_refuse(s, SMTP_REASON_NO_MEMORY, out);
 			return SMTP_EVENT_INPUT;
 		}
+		/* The next call raises the limit. */
+		if (s->line.len == limit - 2 && line_has_token(s))
+			break;
 	}
 	return SMTP_EVENT_INPUT;
 }

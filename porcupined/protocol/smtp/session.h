@@ -36,7 +36,7 @@ struct smtp_session {
 
 	struct keel_buffer line;  /* a command line that came in pieces; holds no memory between lines */
 	struct keel_buffer login; /* user and password, each with its NUL; holds no memory without a login under way */
-	size_t user, password;    /* offsets in login */
+	struct keel_sasl sasl;    /* points into login */
 	struct keel_buffer peer;
 	struct keel_buffer sender_text, recipient_text; /* what the paths point to */
 	struct smtp_path sender, recipient;

@@ -39,12 +39,13 @@ struct smtp_config {
 	unsigned commands;     /* since the last accepted message, accepted RCPTs not counted; 0 = no limit; then 421 */
 	unsigned errors; /* bad commands a session may send before 421; 0 = no limit; refusals by the glue do not count */
 	uint64_t text_line; /* octets of a line of a message with its CRLF (RFC 5321 4.5.3.1.6 says 1000; more is common); 0 = no limit */
+	const char *token_challenge; /* base64 of the error of RFC 7628 3.2.2; NULL: no mechanism with a token */
 };
 
 enum smtp_event {
 	SMTP_EVENT_INPUT, /* more bytes are needed */
 	SMTP_EVENT_WAIT,  /* an answer is outstanding */
-	SMTP_EVENT_LOGIN, /* smtp_session_user(), smtp_session_password(): answer: smtp_session_login() */
+	SMTP_EVENT_LOGIN, /* smtp_session_credentials(): answer: smtp_session_login() */
 	SMTP_EVENT_MAIL, /* submission only: may who has logged in send as smtp_session_sender()? answer: smtp_session_mail() */
 	SMTP_EVENT_RCPT,  /* may session->rcpt receive? answer: smtp_session_rcpt() */
 	SMTP_EVENT_BEGIN, /* a message begins (DATA, or the first BDAT): answer: smtp_session_begin() */
@@ -64,6 +65,7 @@ enum smtp_event {
  * The list itself stands in porcupined/protocol/smtp/reason.h as X(NAME, code, "x.y.z", "text", "counter", glue, "description").
  */
 #include "porcupined/protocol/smtp/reason.h"
+#include "tools/lib/keel/sasl.h"
 
 enum smtp_reason {
 #define X(name, code, status, text, counter, glue, description) SMTP_REASON_##name,
@@ -133,8 +135,7 @@ void smtp_session_secured(struct smtp_session *s);
 void smtp_session_expire(struct smtp_session *s, enum smtp_reason reason, struct keel_buffer *out);
 
 /* At LOGIN, else "". */
-const char *smtp_session_user(const struct smtp_session *s);
-const char *smtp_session_password(const struct smtp_session *s);
+const struct keel_sasl *smtp_session_credentials(const struct smtp_session *s);
 /* Is who logged in still who he was? False again after STARTTLS. */
 bool smtp_session_logged_in(const struct smtp_session *s);
 /* Valid at RCPT; the reverse-path also until COMMIT has been answered. Both are empty while there is no transaction. */

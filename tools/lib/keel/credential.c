@@ -42,6 +42,22 @@ bool keel_is_utf8(const uint8_t *at, size_t len)
 	return true;
 }
 
+int keel_buffer_reserve_secret(struct keel_buffer *b, size_t n)
+{
+	struct keel_buffer larger;
+
+	if (!b->len || b->failed || n <= b->cap - b->len)
+		return keel_buffer_reserve(b, n);
+	keel_buffer_init(&larger, b->limit);
+	b->failed = keel_buffer_reserve(&larger, b->len + n);
+	if (b->failed)
+		return b->failed;
+	keel_buffer_append(&larger, b->data, b->len);
+	keel_buffer_wipe(b);
+	*b = larger;
+	return 0;
+}
+
 bool keel_plain_split(const uint8_t *text, size_t len, struct keel_plain *out)
 {
 	const uint8_t *end = len ? text + len : text, *first, *second;

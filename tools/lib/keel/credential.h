@@ -11,6 +11,8 @@
 
 /* Overwrites all memory of b and frees it. Memory that held a secret must never grow: reserve all of it before. */
 void keel_buffer_wipe(struct keel_buffer *b);
+/* keel_buffer_reserve() for a buffer that may hold a secret already: memory that it leaves is overwritten. */
+int keel_buffer_reserve_secret(struct keel_buffer *b, size_t n);
 
 /* Well-formed UTF-8 (RFC 3629): no overlong forms, no surrogates, nothing above U+10FFFF. */
 bool keel_is_utf8(const uint8_t *text, size_t len);

@@ -75,7 +75,8 @@ static void log_in(struct run *r, const uint8_t *at, const uint8_t *end)
 	const uint8_t *before = at;
 	char text[600];
 
-	snprintf(text, sizeof(text), "LOGIN %s %s", imap_session_user(r->s), imap_session_password(r->s));
+	snprintf(text, sizeof(text), "LOGIN %s %s", imap_session_credentials(r->s)->user,
+		 imap_session_credentials(r->s)->secret);
 	show_event(text);
 	if (!r->out.failed &&
 	    (imap_session_step(r->s, &at, end, &r->out) != IMAP_EVENT_WAIT || at != before || r->shown != r->out.len))

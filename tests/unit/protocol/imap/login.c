@@ -34,8 +34,8 @@ static const struct dialogue dialogues[] = {
 	"S: a BAD Bare CR or LF: end lines with CRLF\nC: b NOOP\nS: b OK Done\n" LOGOUT },
 { "3501-6.2.2 mechanisms that are not offered; arguments",
 	GREETING "C: a AUTHENTICATE GSSAPI\nS: a NO [CANNOT] Unknown authentication mechanism\nC: a AUTHENTICATE\nS: a" SYNTAX "C: a AUTHENTICATE \"PLAIN\"\nS: a" SYNTAX LOGOUT },
-{ "4616-2 to act for another user is refused, for oneself is not",
-	GREETING "C: a AUTHENTICATE PLAIN eAB1AHNlc2FtZQ==\nS: a NO [AUTHORIZATIONFAILED] May not act for another user\n"
+{ "4616-2 the glue decides on an authorization identity",
+	GREETING "C: a AUTHENTICATE PLAIN eAB1AHNlc2FtZQ==\nE: LOGIN u sesame\nA: OTHER_IDENTITY\nS: a NO [AUTHORIZATIONFAILED] May not act for another user\n"
 	"C: a AUTHENTICATE PLAIN dQB1AHNlc2FtZQ==\nE: LOGIN u sesame\n" OK LOGOUT },
 { "logins: the failed one at the limit ends the session",
 	GREETING "C: a LOGIN u sesame\nE: LOGIN u sesame\nA: LOGIN_FAILED\nS: a NO [AUTHENTICATIONFAILED] Wrong user or password\nC: b LOGIN u sesame\nE: LOGIN u sesame\nA: LOGIN_FAILED\n"

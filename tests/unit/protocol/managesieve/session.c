@@ -37,7 +37,8 @@ static const struct dialogue {
 	{ "AUTHENTICATE \"PLAIN\"\r\n\"*\"\r\nNOOP\r\n", "\"\"\r\nNO \"Authentication cancelled\"\r\n" DONE },
 	{ "AUTHENTICATE \"PLAIN\"\r\n\r\nAUTHENTICATE \"PLAIN\" \"\"\r\nAUTHENTICATE \"PLAIN\" \"!\"\r\n",
 	  "\"\"\r\n" BAD_RESPONSE BAD_RESPONSE BAD_RESPONSE },
-	{ "AUTHENTICATE \"PLAIN\" \"dgB1AHg=\"\r\n", "NO \"May not act for another user\"\r\n" },
+	{ "AUTHENTICATE \"PLAIN\" \"dgB1AHNlc2FtZQ==\"\r\n",
+	  "<login u sesame v>NO \"May not act for another user\"\r\n" },
 	{ "AUTHENTICATE \"LOGIN\"\r\n", "NO \"Unknown authentication mechanism\"\r\n" },
 	{ WRONG WRONG LOGIN, "<login u x>NO \"Wrong user or password\"\r\n"
 			     "<login u x>BYE \"Wrong user or password, too many times\"\r\n<close>" },
@@ -66,11 +67,15 @@ static void request_answer(struct managesieve_session *s, struct keel_buffer *ou
 	static const char *const verbs[] = { "login", "space",    "put",    "check", "list",
 					     "get",   "activate", "delete", "rename" };
 	const struct managesieve_request *r = managesieve_session_request(s);
-	const char *const texts[] = { r->user, r->password, r->name, r->new_name };
-	const bool wrong = r->password && strcmp(r->password, "sesame") != 0;
+	const struct keel_sasl *login = r->credentials ? r->credentials : &(struct keel_sasl){ 0 };
+	const char *identity = login->identity && *login->identity ? login->identity : NULL;
+	const char *const texts[] = { login->user, login->secret, identity, r->name, r->new_name };
+	enum managesieve_reason reason = identity ? MANAGESIEVE_REASON_OTHER_IDENTITY : MANAGESIEVE_REASON_NONE;
 
+	if (login->secret && strcmp(login->secret, "sesame") != 0)
+		reason = MANAGESIEVE_REASON_LOGIN_FAILED;
 	keel_buffer_printf(out, "<%s", verbs[r->verb]);
-	for (size_t i = 0; i < 4; i++)
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		if (texts[i])
 			keel_buffer_printf(out, " %s", texts[i]);
 	if (r->size)
@@ -82,7 +87,7 @@ static void request_answer(struct managesieve_session *s, struct keel_buffer *ou
 		managesieve_name_append(out, "\"\xc3\xa4", true);
 	if (r->verb == MANAGESIEVE_GETSCRIPT)
 		managesieve_script_append(out, "keep;", 5);
-	managesieve_session_answer(s, wrong ? MANAGESIEVE_REASON_LOGIN_FAILED : MANAGESIEVE_REASON_NONE, NULL, out);
+	managesieve_session_answer(s, reason, NULL, out);
 }
 
 static enum managesieve_event session_feed(struct managesieve_session *s, const void *input, size_t n,

@@ -337,7 +337,7 @@ static void answer(struct run *r, enum pop3_event event)
 		feed_message(r, a, pop3_session_index(r->s, &top));
 	else
 		pop3_session_updated(r->s, reason, &r->out);
-	if (*pop3_session_password(r->s))
+	if (*pop3_session_credentials(r->s)->secret)
 		r->broken = "the password was not forgotten";
 }
 
@@ -349,7 +349,8 @@ static void show_waiting(struct run *r, enum pop3_event event)
 
 	switch (event) {
 	case POP3_EVENT_LOGIN:
-		snprintf(text, sizeof(text), "LOGIN %s %s", pop3_session_user(r->s), pop3_session_password(r->s));
+		snprintf(text, sizeof(text), "LOGIN %s %s", pop3_session_credentials(r->s)->user,
+			 pop3_session_credentials(r->s)->secret);
 		break;
 	case POP3_EVENT_RETR:
 		snprintf(text, sizeof(text), "RETR %zu", pop3_session_index(r->s, &top));

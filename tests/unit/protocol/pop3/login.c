@@ -76,7 +76,7 @@ static const struct dialogue dialogues[] = {
 	"C: AUTH PLAIN AHUA\n" ERR "Bad authentication response\n" LEAVE },
 { "4616-2 an authorization identity: the user itself, or none",
 	GREETING "C: AUTH PLAIN dQB1AHNlc2FtZQ==\nE: LOGIN u sesame\nA: LOGIN_FAILED\n" ERR "[AUTH] Wrong user or password\n"
-	"C: AUTH PLAIN dgB1AHNlc2FtZQ==\n" ERR "[AUTH] May not act for another user\n" LEAVE },
+	"C: AUTH PLAIN dgB1AHNlc2FtZQ==\nE: LOGIN u sesame\nA: OTHER_IDENTITY\n" ERR "[AUTH] May not act for another user\n" LEAVE },
 { "5034-4 an answer of 2048 octets is read, one octet more is not; what remains of it is no command",
 	GREETING "C: AUTH PLAIN\nS: + \nR: \\*2044A=A\\r\\n\n" ERR "Bad authentication response\n"
 	"C: AUTH PLAIN\nS: + \nR: \\*2047A\\r\\nAUTH\\r\\n\n" ERR "Line too long\nS: +OK Mechanisms follow\nS: PLAIN\nS: .\n" LEAVE },
@@ -136,10 +136,10 @@ START_TEST(the_longest_login)
 	pop3_session_greet(s, true, false, POP3_REASON_NONE, &out);
 	at = line.data;
 	ck_assert_int_eq(pop3_session_step(s, &at, line.data + line.len, &out), POP3_EVENT_LOGIN);
-	ck_assert_uint_eq(strlen(pop3_session_user(s)), 320);
-	ck_assert_uint_eq(strlen(pop3_session_password(s)), 512);
+	ck_assert_uint_eq(strlen(pop3_session_credentials(s)->user), 320);
+	ck_assert_uint_eq(strlen(pop3_session_credentials(s)->secret), 512);
 	pop3_session_login(s, POP3_REASON_LOGIN_FAILED, NULL, 0, &out);
-	ck_assert_str_eq(pop3_session_user(s), "");
+	ck_assert_str_eq(pop3_session_credentials(s)->user, "");
 	keel_buffer_free(&line);
 	keel_buffer_free(&out);
 	pop3_session_free(&s);

@@ -272,7 +272,7 @@ static void answer(struct run *r, enum smtp_event event)
 	memcpy(reasons, a->reasons, sizeof(reasons));
 	if (event == SMTP_EVENT_LOGIN) {
 		smtp_session_login(r->s, reasons[0], &r->out);
-		if (*smtp_session_password(r->s) || *smtp_session_user(r->s))
+		if (*smtp_session_credentials(r->s)->secret || *smtp_session_credentials(r->s)->user)
 			r->broken = "a password that outlives its login";
 	} else if (event == SMTP_EVENT_MAIL) {
 		smtp_session_mail(r->s, reasons[0], &r->out);
@@ -296,7 +296,8 @@ static void one_event(struct run *r, enum smtp_event event, const uint8_t *start
 
 	switch (event) {
 	case SMTP_EVENT_LOGIN:
-		snprintf(text, sizeof(text), "LOGIN %s %s", smtp_session_user(r->s), smtp_session_password(r->s));
+		snprintf(text, sizeof(text), "LOGIN %s %s", smtp_session_credentials(r->s)->user,
+			 smtp_session_credentials(r->s)->secret);
 		show_event(text);
 		break;
 	case SMTP_EVENT_MAIL:

@@ -56,7 +56,8 @@ static const struct dialogue dialogues[] = {
 	SENDER QUIT, .secure = true, .plaintext = true },
 { "4616-2 messages that are none, and another identity",
 	OFFERED "C: AUTH PLAIN =\n" BAD "C: AUTH PLAIN dQBzZXNhbWU=\n" BAD "C: AUTH PLAIN AHUA\n" BAD "C: AUTH PLAIN AHUAc2VzYW1lAA==\n" BAD
-	"C: AUTH PLAIN dgB1AHNlc2FtZQ==\n" BAD "C: AUTH PLAIN AHUA+A==\n" BAD "C: AUTH PLAIN dQB1AHNlc2FtZQ==\nE: LOGIN u sesame\n" IN QUIT, SUBMIT },
+	"C: AUTH PLAIN dgB1AHNlc2FtZQ==\nE: LOGIN u sesame\nA: OTHER_IDENTITY\nS: 535 5.7.8 May not act for another user\n"
+	"C: AUTH PLAIN AHUA+A==\n" BAD "C: AUTH PLAIN dQB1AHNlc2FtZQ==\nE: LOGIN u sesame\n" IN QUIT, SUBMIT },
 { "a line of AUTH that is too long or has a bare LF; what remains of it is no command",
 	OFFERED "C: AUTH PLAIN\nS: 334 \nR: \\*2047A\\r\\nNOOP\\r\\n\nS: 500 5.5.2 Command line too long\nS: 250 2.0.0 OK\n"
 	"C: AUTH PLAIN\nS: 334 \nR: " PLAIN "\\n" PLAIN "\\r\\nNOOP\\r\\n\nS: 500 5.5.2 Bare CR or LF: end command lines with CRLF\nS: 250 2.0.0 OK\n" QUIT,

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Master users, which may log in as any account. See Documentation/design/sign-on.md. */
+#include <errno.h>
+#include <string.h>
+
+#include "porcupined/admin/verb.h"
+
+#define ATTEMPTS_MAX 16
+
+static int flag_store(const struct admin *admin, const struct store_account *account, bool master)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+
+	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_MASTER;
+	if (master)
+		edit.account.flags |= STORE_ACCOUNT_MASTER;
+	if (edit.account.flags == account->flags)
+		return 0;
+	return admin_submit(admin->mail,
+			    &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+}
+
+static int master_set(const struct admin *admin, json_t *request, bool master, json_t **result,
+		      struct keel_buffer *error)
+{
+	char address[STORE_ADDRESS_MAX];
+	struct store_account account;
+	unsigned attempts = 0;
+	int ret = admin_address(request, address, error);
+
+	if (ret)
+		return ret;
+	/* A client changes the record too, by activating a script. */
+	do {
+		ret = admin_account(admin, address, &account, error);
+		if (ret)
+			return ret;
+		ret = flag_store(admin, &account, master);
+	} while (ret == -ESTALE && ++attempts < ATTEMPTS_MAX);
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	*result = json_pack("{s:s, s:b}", "address", address, "master", master);
+	return 0;
+}
+
+ADMIN_RUN(admin_user_master_add)
+{
+	return master_set(admin, request, true, result, error);
+}
+
+ADMIN_RUN(admin_user_master_remove)
+{
+	return master_set(admin, request, false, result, error);
+}
+
+static int master_append(const struct store_account *account, const struct store_usage *usage, void *rows)
+{
+	if (!(account->flags & STORE_ACCOUNT_MASTER))
+		return 0;
+	return json_array_append_new(rows, json_string(account->address)) ? -ENOMEM : 0;
+}
+
+ADMIN_RUN(admin_user_master_list)
+{
+	json_auto_t *rows = json_array();
+	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = master_append, .arg = rows };
+	const int ret = admin_list(admin->mail, &list);
+
+	if (ret)
+		return admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret));
+	*result = json_pack("{s:O}", "masters", rows);
+	return 0;
+}

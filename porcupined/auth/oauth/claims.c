@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/auth/oauth/claims.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+bool oauth_check_fail(struct oauth_check *check, enum oauth_verdict verdict, const char *format, ...)
+{
+	va_list arguments;
+
+	check->verdict = verdict;
+	va_start(arguments, format);
+	vsnprintf(check->why, sizeof(check->why), format, arguments);
+	va_end(arguments);
+	return false;
+}
+
+const char *oauth_claim_text(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text ? text : "";
+}
+
+static bool words_contain(const char *words, const char *word)
+{
+	while (*words) {
+		const size_t len = strcspn(words, " ");
+
+		if (len == strlen(word) && !memcmp(words, word, len))
+			return true;
+		words += len + strspn(words + len, " ");
+	}
+	return false;
+}
+
+static bool array_contains(const json_t *array, const char *text)
+{
+	for (size_t i = 0; i < json_array_size(array); i++) {
+		const char *element = json_string_value(json_array_get(array, i));
+
+		if (element && !strcmp(element, text))
+			return true;
+	}
+	return false;
+}
+
+static bool issuer_check(struct oauth_check *check, const json_t *claims)
+{
+	const char *issuer = oauth_claim_text(claims, "iss");
+
+	if (!strcmp(issuer, check->config->issuer))
+		return true;
+	return oauth_check_fail(check, OAUTH_INVALID, "the token's issuer \"%.200s\" is not oauth.issuer", issuer);
+}
+
+static bool audience_check(struct oauth_check *check, const json_t *claims, const char *name)
+{
+	const json_t *audiences = json_object_get(claims, name);
+	const char *shown = oauth_claim_text(claims, name);
+
+	if (!strcmp(shown, check->config->audience) || array_contains(audiences, check->config->audience))
+		return true;
+	if (json_is_string(json_array_get(audiences, 0)))
+		shown = json_string_value(json_array_get(audiences, 0));
+	return oauth_check_fail(check, OAUTH_INVALID, "the token's audience \"%.200s\"%s is not oauth.audience", shown,
+				json_array_size(audiences) > 1 ? " (and others)" : "");
+}
+
+static bool expiry_check(struct oauth_check *check, const json_t *claims, int64_t now)
+{
+	const json_t *expiry = json_object_get(claims, "exp");
+	const double age = (double)now - json_number_value(expiry);
+
+	if (!json_is_number(expiry))
+		return oauth_check_fail(check, OAUTH_INVALID, "the token has no expiry time");
+	if (age >= OAUTH_CLOCK_SKEW_SECONDS)
+		return oauth_check_fail(check, OAUTH_INVALID, "the token expired %.0f s ago", age);
+	return true;
+}
+
+static bool start_check(struct oauth_check *check, const json_t *claims, int64_t now)
+{
+	const double wait = json_number_value(json_object_get(claims, "nbf")) - (double)now;
+
+	if (wait <= OAUTH_CLOCK_SKEW_SECONDS)
+		return true;
+	return oauth_check_fail(check, OAUTH_INVALID, "the token becomes valid in %.0f s: check the clocks", wait);
+}
+
+/* RFC 9068 2.2.3 has "scope". Some providers write "scp", or an array. */
+static bool scope_check(struct oauth_check *check, const json_t *claims)
+{
+	const char *name = json_object_get(claims, "scope") ? "scope" : "scp";
+	const char *scope = check->config->scope;
+
+	if (!*scope || words_contain(oauth_claim_text(claims, name), scope))
+		return true;
+	if (array_contains(json_object_get(claims, name), scope))
+		return true;
+	return oauth_check_fail(check, OAUTH_INVALID, "the token lacks the scope \"%.200s\" of oauth.scope", scope);
+}
+
+static bool email_is_unverified(const json_t *claims)
+{
+	return json_is_false(json_object_get(claims, "email_verified")) ||
+	       !strcmp(oauth_claim_text(claims, "email_verified"), "false");
+}
+
+static bool user_read(struct oauth_check *check, const json_t *claims)
+{
+	const char *name = check->config->username_claim;
+	const char *user = oauth_claim_text(claims, name);
+
+	if (!*user)
+		return oauth_check_fail(check, OAUTH_INVALID,
+					"the token lacks the claim \"%.200s\" of oauth.username_claim", name);
+	if (strlen(user) >= sizeof(check->user))
+		return oauth_check_fail(check, OAUTH_INVALID, "the token's claim \"%.200s\" is too long", name);
+	/* Some providers let a user enter any address. */
+	if (!strcmp(name, "email") && email_is_unverified(claims))
+		return oauth_check_fail(check, OAUTH_INVALID, "the provider has not verified the address %s", user);
+	memcpy(check->user, user, strlen(user) + 1);
+	return true;
+}
+
+static bool grant_check(struct oauth_check *check, const json_t *claims, int64_t now)
+{
+	/* RFC 7800: such a token is valid only with a proof of possession, which SASL does not carry. */
+	if (json_object_size(json_object_get(claims, "cnf")))
+		return oauth_check_fail(check, OAUTH_INVALID, "the token is bound to a key, and is not a bearer token");
+	if (!start_check(check, claims, now) || !scope_check(check, claims))
+		return false;
+	return user_read(check, claims);
+}
+
+bool oauth_claims_check(struct oauth_check *check, const json_t *claims, int64_t now)
+{
+	if (!issuer_check(check, claims) || !audience_check(check, claims, "aud"))
+		return false;
+	if (!expiry_check(check, claims, now))
+		return false;
+	return grant_check(check, claims, now);
+}
+
+/* RFC 7662 2.2: every member but "active" is optional. */
+bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, int64_t now)
+{
+	const json_t *active = json_object_get(answer, "active");
+	const char *type = oauth_claim_text(answer, "token_type");
+
+	if (!json_is_boolean(active))
+		return oauth_check_fail(check, OAUTH_UNAVAILABLE, "the answer to the introspection lacks \"active\"");
+	if (json_is_false(active))
+		return oauth_check_fail(check, OAUTH_INVALID, "the provider reports that the token is not active");
+	if (*type && strcasecmp(type, "Bearer") != 0 && strcmp(type, "access_token") != 0)
+		return oauth_check_fail(check, OAUTH_INVALID, "a token of type \"%.200s\" is not an access token",
+					type);
+	if (json_object_get(answer, "iss") && !issuer_check(check, answer))
+		return false;
+	if (!audience_check(check, answer, json_object_get(answer, "aud") ? "aud" : "client_id"))
+		return false;
+	if (json_object_get(answer, "exp") && !expiry_check(check, answer, now))
+		return false;
+	return grant_check(check, answer, now);
+}

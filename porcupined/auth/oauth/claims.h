@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rules for a token's claims. No I/O; 'now' is in Unix seconds. */
+#ifndef PORCUPINED_AUTH_OAUTH_CLAIMS_H
+#define PORCUPINED_AUTH_OAUTH_CLAIMS_H
+
+#include <jansson.h>
+
+#include "porcupined/auth/oauth/oauth.h"
+
+#define OAUTH_CLOCK_SKEW_SECONDS 60
+
+/* Sets the verdict and its cause. Returns false. */
+bool oauth_check_fail(struct oauth_check *check, enum oauth_verdict verdict, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Each returns true and sets check->user, or fails the check. The first takes the payload of a signed token. */
+bool oauth_claims_check(struct oauth_check *check, const json_t *claims, int64_t now);
+bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, int64_t now);
+/* Returns "" unless the member is a string. */
+const char *oauth_claim_text(const json_t *object, const char *name);
+
+#endif
