@@ -4,7 +4,8 @@
  * may wait ends later, on another thread, after a random delay of up to MAIL_DELAY_US (default 1000) microseconds.
  *
  * While the file that MAIL_FAULTS names contains a word of op_names, calls of that kind end as unknown: a submit after
- * it has taken effect, the others without effect. The word "nowait" refuses usage calls that cannot wait.
+ * it has taken effect, the others without effect. The word "nowait" refuses usage calls that cannot wait. The word
+ * "pause" withholds the reply to the next listing of properties, and prints "reply paused".
  */
 #include <errno.h>
 #include <pthread.h>
@@ -25,6 +26,7 @@ void __real_mail_call_end_here(struct mail_call *call, int error);
 void __wrap_mail_call_end_here(struct mail_call *call, int error);
 
 #define NS_PER_SECOND 1000000000u
+#define PAUSE_POLL_NS 10000000u
 
 struct reply {
 	TAILQ_ENTRY(reply) link;
@@ -49,6 +51,7 @@ static struct {
 	pthread_mutex_t lock; /* protects the rest */
 	pthread_cond_t wake;
 	TAILQ_HEAD(, reply) replies; /* soonest first */
+	struct reply *paused;        /* one of them */
 	unsigned seed;
 	bool stopped;
 } delay = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER, .seed = 1 };
@@ -74,10 +77,29 @@ static bool fault_is_on(const char *word)
 	return on;
 }
 
+static void reply_insert(struct reply *reply)
+{
+	struct reply *later = TAILQ_FIRST(&delay.replies);
+
+	while (later && later->due <= reply->due)
+		later = TAILQ_NEXT(later, link);
+	if (later)
+		TAILQ_INSERT_BEFORE(later, reply, link);
+	else
+		TAILQ_INSERT_TAIL(&delay.replies, reply, link);
+}
+
+static bool call_lists_properties(const struct mail_call *call)
+{
+	const struct mail_list *list = (const void *)call;
+
+	return call->op == MAIL_OP_LIST && list->kind == MAIL_LIST_PROPERTIES;
+}
+
 /* Returns false after mail_stop(), from when replies are no longer delayed. */
 static bool reply_queue(struct mail_call *call, int error)
 {
-	struct reply *reply = malloc(sizeof(*reply)), *later;
+	struct reply *reply = malloc(sizeof(*reply));
 
 	if (!reply)
 		abort();
@@ -91,12 +113,11 @@ static bool reply_queue(struct mail_call *call, int error)
 	}
 	*reply = (struct reply){ .call = call, .error = error };
 	reply->due = clock_ns() + (uint64_t)rand_r(&delay.seed) % (delay.max_us + 1) * 1000;
-	for (later = TAILQ_FIRST(&delay.replies); later && later->due <= reply->due;)
-		later = TAILQ_NEXT(later, link);
-	if (later)
-		TAILQ_INSERT_BEFORE(later, reply, link);
-	else
-		TAILQ_INSERT_TAIL(&delay.replies, reply, link);
+	if (!delay.paused && call_lists_properties(call) && fault_is_on("pause")) {
+		delay.paused = reply;
+		fputs("reply paused\n", stderr);
+	}
+	reply_insert(reply);
 	pthread_cond_signal(&delay.wake);
 	pthread_mutex_unlock(&delay.lock);
 	return true;
@@ -114,7 +135,13 @@ static void *delay_run(void *arg)
 			const struct timespec due = { reply->due / NS_PER_SECOND, reply->due % NS_PER_SECOND };
 
 			pthread_cond_clockwait(&delay.wake, &delay.lock, CLOCK_MONOTONIC, &due);
+		} else if (!delay.stopped && reply == delay.paused && fault_is_on("pause")) {
+			TAILQ_REMOVE(&delay.replies, reply, link);
+			reply->due = clock_ns() + PAUSE_POLL_NS;
+			reply_insert(reply);
 		} else {
+			if (reply == delay.paused)
+				delay.paused = NULL;
 			TAILQ_REMOVE(&delay.replies, reply, link);
 			__real_mail_call_end(reply->call, reply->error);
 			free(reply);
