@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/admin/undelete.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -149,8 +150,8 @@ ADMIN_RUN(admin_domain_remove)
 			domain, (unsigned long long)r.users, (unsigned long long)r.lists, (unsigned long long)r.aliases,
 			(unsigned long long)r.messages);
 	if (!ret)
-		ret = admin_commit(admin, (struct mail_edit *)(void *)edits.data, edits.len / sizeof(struct mail_edit),
-				   error);
+		ret = undelete_removal_commit(admin, (struct mail_edit *)(void *)edits.data,
+					      edits.len / sizeof(struct mail_edit), &(uint64_t){ 0 }, error);
 	/* Last, so that a domain that stays keeps signing. */
 	if (!ret && admin_dkim_remove(admin, domain) < 0)
 		ret = admin_say(error, -EAGAIN,

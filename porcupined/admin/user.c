@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/admin/undelete.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
@@ -171,14 +172,38 @@ ADMIN_RUN(admin_user_list)
 }
 
 /* An alias of the same name forwards the account's mail, and must not outlive it. */
-static int account_remove(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
+static int account_remove(const struct admin *admin, const struct store_account *account, uint64_t *kept_until,
+			  struct keel_buffer *error)
 {
 	struct mail_edit edits[] = { { MAIL_EDIT_ACCOUNT_REMOVE, *account },
 				     admin_edit(MAIL_EDIT_ALIAS_REMOVE, account->address) };
 	struct mail_resolve found;
 
 	admin_resolve(admin->mail, account->address, &found);
-	return admin_commit(admin, edits, found.alias ? 2 : 1, error);
+	return undelete_removal_commit(admin, edits, found.alias ? 2 : 1, kept_until, error);
+}
+
+static int account_purge(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
+{
+	struct admin erasing = *admin;
+	/* First, so that a command that fails can be repeated. */
+	int ret = undelete_entries_purge(admin->mail, account);
+
+	erasing.undelete_seconds = 0;
+	if (!ret)
+		ret = account_remove(&erasing, account, &(uint64_t){ 0 }, error);
+	/* A session may have expunged more meanwhile. */
+	return ret ? ret : undelete_entries_purge(admin->mail, account);
+}
+
+/* Erases the removed accounts that had the address. error says that no user has it. */
+static int removed_purge(const struct admin *admin, const char *address, uint64_t *messages, struct keel_buffer *error)
+{
+	const int ret = undelete_accounts_purge(admin->mail, address, messages);
+
+	if (ret != -ENOENT)
+		keel_buffer_clear(error);
+	return ret;
 }
 
 ADMIN_RUN(admin_user_remove)
@@ -186,6 +211,8 @@ ADMIN_RUN(admin_user_remove)
 	struct store_account account;
 	struct store_usage usage = { 0 };
 	char address[STORE_ADDRESS_MAX];
+	const bool purge = json_is_true(json_object_get(request, "purge"));
+	uint64_t kept_until = 0;
 	int ret = admin_address(request, address, error);
 
 	if (ret)
@@ -200,12 +227,18 @@ ADMIN_RUN(admin_user_remove)
 			address);
 	if (!ret)
 		admin_usage(admin->mail, &account, &usage);
-	if (!ret)
-		ret = account_remove(admin, &account, error);
+	if (ret == -ENOENT && purge)
+		ret = removed_purge(admin, address, &usage.messages, error);
+	else if (!ret && purge)
+		ret = account_purge(admin, &account, error);
+	else if (!ret)
+		ret = account_remove(admin, &account, &kept_until, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	*result = json_pack("{s:s, s:I}", "address", address, "messages", (json_int_t)usage.messages);
+	if (kept_until)
+		json_object_set_new(*result, "kept_until", json_integer((json_int_t)kept_until));
 	return 0;
 }
 

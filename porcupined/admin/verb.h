@@ -69,6 +69,7 @@ ADMIN_RUN(admin_user_resume);
 ADMIN_RUN(admin_user_limit);
 ADMIN_RUN(admin_user_grant);
 ADMIN_RUN(admin_user_revoke);
+ADMIN_RUN(admin_undelete);
 ADMIN_RUN(admin_quota_set);
 ADMIN_RUN(admin_domain_add);
 ADMIN_RUN(admin_domain_dkim);

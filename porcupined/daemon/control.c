@@ -115,6 +115,7 @@ static void run_order(struct order *o)
 		.cost = o->cost,
 		.mailboxes = &o->mailboxes,
 		.default_quota = o->default_quota,
+		.undelete_seconds = o->node->undelete_seconds,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,

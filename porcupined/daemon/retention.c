@@ -7,6 +7,7 @@
 #include "porcupined/daemon/retention_clock.h"
 #include "porcupined/daemon/retention_marks.h"
 #include "porcupined/daemon/sweep.h"
+#include "porcupined/mail/kept.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
@@ -228,7 +229,7 @@ static int mailbox_expire(const struct survey *survey, const struct store_mailbo
 			messages[purge.n_messages++] = messages[i];
 	if (!purge.n_messages)
 		return 0;
-	if (mail_submit(visit->node->mail, &purge) != MAIL_DONE)
+	if (kept_submit(visit->node->mail, &purge, visit->node->undelete_seconds) != MAIL_DONE)
 		return purge.call.error;
 	expiry_report(survey, mailbox, purge.n_messages);
 	return purge.n_messages == BATCH_MESSAGES ? SWEEP_AGAIN : 0;

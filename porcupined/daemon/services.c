@@ -18,6 +18,7 @@
 #include "porcupined/daemon/postmaster.h"
 #include "porcupined/daemon/rename_watch.h"
 #include "porcupined/daemon/sweep.h"
+#include "porcupined/daemon/undelete_watch.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/mail/local.h"
@@ -120,6 +121,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 		return ret;
 	rules_put(&node->rules);
 	node->rules = rules;
+	node->undelete_seconds = rules->undelete_seconds;
 	training_configure(&rules->training);
 	sweeps_configure(rules);
 	return 0;
@@ -220,6 +222,8 @@ static int start_rest(struct node *node)
 		ret = rename_watch_start(node);
 	if (!ret)
 		ret = sweeps_start(node);
+	if (!ret)
+		ret = undelete_watch_start(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -286,6 +290,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 		ret = first_domain(node, error);
 	if (!ret)
 		ret = empty_init(node, node->member_options->host);
+	node->undelete_seconds = (uint32_t)node->settings->undelete_period;
 	if (!ret)
 		ret = services_rules_new(node, node->settings, &node->rules, error);
 	if (!ret)
@@ -310,6 +315,7 @@ void services_halt(struct node *node)
 	key_watch_stop(node);
 	rename_watch_stop();
 	sweeps_stop();
+	undelete_watch_stop();
 	training_stop();
 	keel_worker_pool_free(&node->workers);
 	queue_peers_publish((struct admin_queue){ .ask = NULL });

@@ -58,6 +58,8 @@ static int local_account_visit(const struct store_account *account, void *arg)
 	const struct mail_list *request = arg;
 	struct store_usage usage = { 0 };
 
+	if (kept_account_is_name(account->address) != request->kept)
+		return 0;
 	store_usage(local_of(request->call.mail)->store, &account->id, &usage);
 	return request->each_account(account, &usage, request->arg);
 }

@@ -14,8 +14,7 @@
 #define COPY_ATOMIC_MAX 20000u /* messages in one transaction; a move takes two of its 65536 records for each */
 #define COPY_BATCH 4000u       /* of a larger copy, which cannot be atomic anyway; other changes wait for each batch */
 
-/* Commits *txn unless building it failed with error; frees it either way. */
-static int txn_finish(struct store *store, struct store_txn **txn, int error)
+int local_txn_finish(struct store *store, struct store_txn **txn, int error)
 {
 	struct keel_completion committed;
 
@@ -47,10 +46,22 @@ static int messages_append(struct store *store, struct mail_submit *request)
 		ret = store_txn_deliver_each(txn, &body, request->deliveries, request->n_deliveries);
 	if (request->reports)
 		store_txn_report(txn, request->reports, request->n_deliveries);
-	return txn_finish(store, &txn, ret);
+	return local_txn_finish(store, &txn, ret);
 }
 
 /* ---- copy and move ---- */
+
+/* A kept message belongs to a hidden account. */
+static int message_expunge(struct store_txn *txn, const struct store_account *account,
+			   const struct store_message *message)
+{
+	struct store_account owner;
+
+	if (!store_id_has_kind(&message->mailbox, STORE_KEPT))
+		return store_txn_expunge(txn, account, message);
+	owner = store_hidden_account(STORE_KEPT, account->bucket);
+	return store_txn_expunge(txn, &owner, message);
+}
 
 static int messages_copy_batch(struct store *store, const struct mail_submit *request, size_t first, size_t n)
 {
@@ -63,10 +74,10 @@ static int messages_copy_batch(struct store *store, const struct mail_submit *re
 	for (size_t i = 0; !ret && i < n; i++)
 		ret = store_txn_copy(txn, request->account, &messages[i], &request->mailbox, messages[i].flags);
 	for (size_t i = 0; !ret && i < n && request->command == MAIL_MOVE; i++)
-		ret = store_txn_expunge(txn, request->account, &messages[i]);
+		ret = message_expunge(txn, request->account, &messages[i]);
 	if (request->reports)
 		store_txn_report(txn, request->reports + first, n);
-	return txn_finish(store, &txn, ret);
+	return local_txn_finish(store, &txn, ret);
 }
 
 static int messages_copy(struct store *store, struct mail_submit *request)
@@ -115,7 +126,7 @@ static int mailbox_create(struct store *store, struct mail_submit *request)
 	if (!ret && request->uses)
 		ret = store_txn_attribute(txn, request->account, &mailbox.id, STORE_ATTRIBUTE_USES, request->uses);
 	request->mailbox = mailbox.id;
-	return txn_finish(store, &txn, ret);
+	return local_txn_finish(store, &txn, ret);
 }
 
 struct rename {
@@ -149,7 +160,7 @@ static int mailbox_rename(struct store *store, const struct mail_submit *request
 	if (ret)
 		return ret;
 	ret = store_each_mailbox(store, &request->account->id, mailbox_rename_one, &rename);
-	return txn_finish(store, &rename.txn, ret || rename.found ? ret : -ENOENT);
+	return local_txn_finish(store, &rename.txn, ret || rename.found ? ret : -ENOENT);
 }
 
 static int mailbox_remove(struct store *store, const struct mail_submit *request)
@@ -157,7 +168,8 @@ static int mailbox_remove(struct store *store, const struct mail_submit *request
 	struct store_txn *txn;
 	const int ret = store_txn_new(store, &txn);
 
-	return ret ? ret : txn_finish(store, &txn, store_txn_mailbox_remove(txn, request->account, &request->mailbox));
+	return ret ? ret
+		   : local_txn_finish(store, &txn, store_txn_mailbox_remove(txn, request->account, &request->mailbox));
 }
 
 static int mailbox_set_recent(struct store *store, const struct mail_submit *request)
@@ -168,7 +180,7 @@ static int mailbox_set_recent(struct store *store, const struct mail_submit *req
 	if (ret)
 		return ret;
 	ret = store_txn_attribute(txn, request->account, &request->mailbox, STORE_ATTRIBUTE_FIRST_RECENT, request->uid);
-	return txn_finish(store, &txn, ret);
+	return local_txn_finish(store, &txn, ret);
 }
 
 static int mailbox_set_uids(struct store *store, const struct mail_submit *request)
@@ -184,7 +196,7 @@ static int mailbox_set_uids(struct store *store, const struct mail_submit *reque
 		ret = store_txn_mailbox_raise(txn, request->account, &request->mailbox, request->uid);
 	else
 		ret = store_txn_mailbox_renew(txn, request->account, &request->mailbox);
-	return txn_finish(store, &txn, ret);
+	return local_txn_finish(store, &txn, ret);
 }
 
 /* ---- subscriptions and keywords ---- */
@@ -209,7 +221,7 @@ static int subscription_set(struct store *store, const struct mail_submit *reque
 
 	if (!ret)
 		ret = store_txn_new(store, &txn);
-	return ret ? ret : txn_finish(store, &txn, store_txn_subscribe(txn, request->account, request->name, on));
+	return ret ? ret : local_txn_finish(store, &txn, store_txn_subscribe(txn, request->account, request->name, on));
 }
 
 /* Returns -EEXIST if another session took the name or the free index first. */
@@ -235,7 +247,7 @@ static int keyword_try(struct store *store, struct mail_submit *request)
 	ret = store_txn_new(store, &txn);
 	if (ret)
 		return ret;
-	return txn_finish(store, &txn, store_txn_keyword(txn, request->account, request->keyword, request->name));
+	return local_txn_finish(store, &txn, store_txn_keyword(txn, request->account, request->keyword, request->name));
 }
 
 static int keyword_add(struct store *store, struct mail_submit *request)
@@ -310,7 +322,7 @@ static int directory_edit(struct store *store, const struct mail_submit *request
 		ret = n == 1 && request->edits->kind == MAIL_EDIT_ACCOUNT
 			      ? local_properties_edit(txn, &request->edits->account, request)
 			      : -EINVAL;
-	ret = txn_finish(store, &txn, ret);
+	ret = local_txn_finish(store, &txn, ret);
 	for (size_t i = 0; ret && i < n; i++)
 		request->edits[i].account.id = ids[i];
 	free(ids);
@@ -327,7 +339,7 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_MARK:
 	case MAIL_HANDOVER:
 	case MAIL_UPDATE:
-		return txn_finish(store, &txn, local_command_build(store, request, &txn));
+		return local_txn_finish(store, &txn, local_command_build(store, request, &txn));
 	case MAIL_APPEND:
 	case MAIL_RESTORE:
 		return messages_append(store, request);
@@ -336,6 +348,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 					     request->how, request->flags, request->keywords, request->unchanged_since,
 					     request->outcomes);
 	case MAIL_PURGE:
+		if (request->keep_seconds)
+			return local_kept_run(store, request);
 		return store_expunge_flagged(store, request->account, request->messages, request->n_messages,
 					     request->flags);
 	case MAIL_COPY:
@@ -346,6 +360,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_MAILBOX_RENAME:
 		return mailbox_rename(store, request);
 	case MAIL_MAILBOX_REMOVE:
+		if (request->keep_seconds)
+			return local_kept_run(store, request);
 		return mailbox_remove(store, request);
 	case MAIL_MAILBOX_RECENT:
 		return mailbox_set_recent(store, request);

@@ -17,5 +17,9 @@ int local_command_run(struct store *store, struct mail_submit *request);
 int local_body_take(struct store *store, struct mail_submit *request, struct store_body **out);
 int local_properties_edit(struct store_txn *txn, const struct store_account *account,
 			  const struct mail_submit *request);
+/* Commits *txn unless building it failed with error; frees it either way. [blocks] */
+int local_txn_finish(struct store *store, struct store_txn **txn, int error);
+/* local_kept.c: runs a command with keep_seconds. [blocks] */
+int local_kept_run(struct store *store, const struct mail_submit *request);
 
 #endif

@@ -252,7 +252,7 @@ enum mail_command {
 	MAIL_FLAGS,          /* applies how, flags and keywords to messages; updates them and fills outcomes */
 	MAIL_PURGE,          /* removes those of messages that have all of flags */
 	MAIL_COPY,           /* messages to mailbox, within quota; fills reports. -ENOENT, -EDQUOT */
-	MAIL_MOVE,           /* messages to mailbox; fills reports. -ENOENT */
+	MAIL_MOVE,           /* messages, also kept ones (kept.h), to mailbox; fills reports. -ENOENT */
 	MAIL_MAILBOX_CREATE, /* name, with uses; sets mailbox. -EEXIST, -EMLINK */
 	MAIL_MAILBOX_RENAME, /* name and its children to new_name. -ENOENT, -EEXIST, -ENAMETOOLONG */
 	MAIL_MAILBOX_REMOVE, /* mailbox, with its messages. -ENOENT */
@@ -318,6 +318,7 @@ struct mail_submit {
 	uint64_t quota; /* bytes; 0 is unlimited */
 	unsigned keyword;
 	uint32_t uses, uid;
+	uint32_t keep_seconds;   /* of MAIL_PURGE and MAIL_MAILBOX_REMOVE: see kept_submit() */
 	bool visible_if_watched; /* on a lone node: call.visible applies if mailbox has a watch */
 
 	struct mail_edit *edits;
@@ -377,6 +378,7 @@ struct mail_list {
 	uint64_t since;
 	uint64_t until;
 	const char *key;
+	bool kept;                 /* MAIL_LIST_ACCOUNTS: instead, the removed ones that are kept; see kept.h */
 	bool may_lag;              /* MAIL_LIST_MAILBOXES with nowait: commands that were not visible may be missing */
 	struct keel_buffer *uids;  /* of uint32_t */
 	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */

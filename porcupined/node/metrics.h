@@ -127,6 +127,11 @@
 	X(COUNTER,   released,         "porcupined_holds_released_total", NULL, "Holds released because their messages were expunged.") \
 	X(COUNTER,   leaked,           "porcupined_leaked_holds_total", NULL, "Holds without a reference that scrub has found.") \
 	X(COUNTER,   dangling,         "porcupined_dangling_references_total", NULL, "References without a hold that scrub has found.") \
+	X(GAUGE,     kept_messages,    "porcupined_undelete_messages", NULL, "Deleted messages that can be undeleted, with those of removed accounts, in the shards that this node leads.") \
+	X(GAUGE,     kept_bytes,       "porcupined_undelete_bytes", NULL, "Size of the messages that can be undeleted; copies of one message each count.") \
+	X(GAUGE,     kept_accounts,    "porcupined_undelete_accounts", NULL, "Removed accounts that can be undeleted, in the shards that this node leads.") \
+	X(COUNTER,   kept_expired,     "porcupined_undelete_erased_total", "reason=\"expired\"", "Deleted messages and removed accounts that this node has erased: after undelete.period, or earlier for lack of disk space.") \
+	X(COUNTER,   kept_evicted,     "porcupined_undelete_erased_total", "reason=\"space\"", "Deleted messages and removed accounts that this node has erased: after undelete.period, or earlier for lack of disk space.") \
 	X(HISTOGRAM, accept,           "porcupined_accept_seconds", NULL, "Time from the end of a message to its acknowledgement.") \
 	X(HISTOGRAM, login,            "porcupined_login_seconds", NULL, "Time from a login request to its reply.")
 /* clang-format on */

@@ -87,10 +87,11 @@ struct node {
 	struct evhttp *autoconfig;
 	struct dashboard *dashboard;
 	struct unsubscribe *unsubscribe;
-	struct care *care;     /* long work under way */
-	uint64_t started;      /* Unix seconds */
-	uint64_t message_size; /* what the store was opened with: it stays until a restart */
-	_Atomic bool empty;    /* see daemon/empty.h */
+	struct care *care;                 /* long work under way */
+	uint64_t started;                  /* Unix seconds */
+	uint64_t message_size;             /* what the store was opened with: it stays until a restart */
+	_Atomic bool empty;                /* see daemon/empty.h */
+	_Atomic uint32_t undelete_seconds; /* the setting undelete.period, also for sessions that are older */
 	bool stopping;
 };
 

@@ -110,7 +110,6 @@ static const struct keel_setting rows[] = {
 	  .help = "Show shared mailboxes below Other Users/, and let users share their own with the IMAP ACL commands." },
 	{ "proxy.networks", KEEL_SETTING_STRINGS, AT(proxy_networks), "",
 	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) of load balancers; each of their connections to a mail port must start with a PROXY header, version 1 or 2, within tls.timeout." },
-
 	{ "store.path", KEEL_SETTING_STRING, AT(store_path), "/var/lib/porcupine/store", .restart = true,
 	  .help = "Directory of the mail store; created if missing." },
 	{ "store.segment_size", KEEL_SETTING_SIZE, AT(store_segment_size), "64M", 1u << 20, 1ull << 32, .restart = true,
@@ -249,7 +248,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Address of rspamd's controller, as HOST:PORT or unix:PATH, which learns from messages that users move into or out of Junk." },
 	{ "milter.rspamd_password_file", KEEL_SETTING_STRING, AT(milter_rspamd_password_file), "",
 	  .help = "File whose first line is the password of rspamd's controller; empty = the controller has the node in secure_ip." },
-
+	{ "undelete.period", KEEL_SETTING_SECONDS, AT(undelete_period), "0", 0, 3650 * 86400ull, .flags = CLUSTER,
+	  .help = "Time for which porcupinectl undelete can restore expunged messages, deleted mailboxes and removed accounts; 0 = they are erased at once. A shorter time also applies to earlier deletions; a longer one or 0 does not." },
 	{ "quota.default", KEEL_SETTING_SIZE, AT(quota), "1G", 0, 1ull << 50, .flags = ALIKE,
 	  .help = "Quota of accounts that have none of their own, in bytes; 0 = no limit. Concurrent deliveries can exceed it. A postmaster account accepts mail until it is 4 MiB over its quota." },
 	{ "quota.warn_percent", KEEL_SETTING_NUMBER, AT(quota_warn_percent), "0", 0, 100, .flags = ALIKE,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "porcupined/delivery/header_keys.h"
+#include "porcupined/mail/kept.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/user.h"
@@ -32,6 +33,7 @@ struct removal_job {
 	struct keel_worker_job job;
 	const struct connection *c;
 	struct mail_submit *request;
+	bool traced;
 };
 
 /* ---- before the command ---- */
@@ -191,12 +193,17 @@ static bool request_is_traced(const struct connection *c, const struct mail_subm
 	}
 }
 
+static enum mail_outcome request_submit(const struct connection *c, struct mail_submit *request)
+{
+	return kept_submit(c->loop->node->mail, request, c->loop->node->undelete_seconds);
+}
+
 static void removal_run(const struct connection *c, struct mail_submit *request)
 {
 	struct removal removal = { .mail = c->loop->node->mail, .request = request };
 
 	removal_read(&removal);
-	if (mail_submit(removal.mail, request) != MAIL_REFUSED)
+	if (request_submit(c, request) != MAIL_REFUSED)
 		removal_trace(&removal, c);
 	keel_buffer_free(&removal.named);
 }
@@ -204,7 +211,7 @@ static void removal_run(const struct connection *c, struct mail_submit *request)
 enum mail_outcome removal_submit(const struct connection *c, struct mail_submit *request)
 {
 	if (!request_is_traced(c, request))
-		return mail_submit(c->loop->node->mail, request);
+		return request_submit(c, request);
 	removal_run(c, request);
 	return request->call.outcome;
 }
@@ -215,7 +222,10 @@ static void removal_job_run(struct keel_worker_job *job)
 	struct mail_submit blocking = *removal->request;
 
 	blocking.call = (struct mail_call){ 0 };
-	removal_run(removal->c, &blocking);
+	if (removal->traced)
+		removal_run(removal->c, &blocking);
+	else
+		request_submit(removal->c, &blocking);
 	removal->request->call.outcome = blocking.call.outcome;
 	removal->request->call.error = blocking.call.error;
 }
@@ -230,9 +240,15 @@ static void removal_job_done(struct keel_worker_job *job)
 enum mail_outcome removal_start(const struct connection *c, struct mail_submit *request)
 {
 	struct node *node = c->loop->node;
+	const bool traced = request_is_traced(c, request), kept = node->undelete_seconds && kept_applies(request);
 	/* At a shutdown the workers end before the last callbacks run. */
-	struct removal_job *removal = node->workers && request_is_traced(c, request) ? malloc(sizeof(*removal)) : NULL;
+	struct removal_job *removal = node->workers && (traced || kept) ? malloc(sizeof(*removal)) : NULL;
 
+	if (!removal && kept) {
+		request->call.error = node->workers ? -ENOMEM : -ECANCELED;
+		request->call.outcome = MAIL_REFUSED;
+		return MAIL_REFUSED;
+	}
 	if (!removal)
 		return mail_submit(node->mail, request);
 	*removal = (struct removal_job){
@@ -242,6 +258,7 @@ enum mail_outcome removal_start(const struct connection *c, struct mail_submit *
 			 .owner = user_owner(request->account) },
 		.c = c,
 		.request = request,
+		.traced = traced,
 	};
 	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &removal->job);
 	return MAIL_PENDING;

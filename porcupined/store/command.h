@@ -14,9 +14,9 @@
  * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction;
  * version 3 adds what a cluster of several shards needs; version 4 adds properties, filings and conditional expunges.
  * Versions 5 to 7 add commands of the cluster map and frames (CLUSTER_VERSION_*); nodes announce the same number.
- * Version 8 adds links, and accounts whose address changes.
+ * Version 8 adds links, and accounts whose address changes. Version 9 adds kept messages and accounts.
  */
-#define STORE_COMMAND_VERSION 8u
+#define STORE_COMMAND_VERSION 9u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 
@@ -27,6 +27,8 @@ struct store_command_change {
 	uint32_t flags;
 	const struct store_keyword_set *keywords; /* NULL is the empty set */
 	uint64_t unchanged_since;                 /* MODSEQ; UINT64_MAX matches all */
+	enum store_keep keep;                     /* with purge */
+	struct kept_term term;                    /* with keep */
 };
 
 /*

@@ -189,6 +189,22 @@ static int change_decode(struct keel_cursor *c, size_t n, bool purge, struct sto
 	return applied_append(txn);
 }
 
+static int keep_decode(struct keel_cursor *c, size_t n, struct store_txn *txn)
+{
+	const int r = change_decode(c, n, true, txn);
+	unsigned keep;
+
+	if (r)
+		return r;
+	keep = keel_cursor_u8(c);
+	if (keep != STORE_KEEP_EXPUNGED && keep != STORE_KEEP_ONLY)
+		return -EPROTO;
+	txn->change->keep = keep;
+	txn->change->term.deleted = keel_cursor_le64(c);
+	txn->change->term.expires = keel_cursor_le64(c);
+	return 0;
+}
+
 static int split_decode(struct keel_cursor *c, size_t note_len, struct store_txn *txn)
 {
 	if (note_len > STORE_SPLIT_NOTE_MAX)
@@ -238,6 +254,8 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 		r = split_decode(&c, count, txn);
 	else if (kind == COMMAND_DIGEST && version >= 3 && !count)
 		r = digest_decode(&c, txn);
+	else if (kind == COMMAND_KEEP && version >= 9)
+		r = keep_decode(&c, count, txn);
 	else
 		r = -EPROTO;
 	return r ? r : keel_cursor_ok(&c) && !keel_cursor_left(&c) ? 0 : -EPROTO;

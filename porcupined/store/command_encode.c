@@ -17,6 +17,8 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
+	if (txn->kept)
+		return 9;
 	if (txn->links)
 		return 8;
 	if (txn->defers)
@@ -94,8 +96,11 @@ int store_command_encode_change(struct store *store, const struct store_account 
 
 	if (n > STORE_COMMAND_MESSAGES_MAX)
 		return -E2BIG;
-	header_encode(store, store_id_is_hidden(&account->id) ? 3 : 1, change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n,
-		      out);
+	if (change->keep != STORE_KEEP_NONE)
+		header_encode(store, 9, COMMAND_KEEP, n, out);
+	else
+		header_encode(store, store_id_is_hidden(&account->id) ? 3 : 1,
+			      change->purge ? COMMAND_PURGE : COMMAND_FLAGS, n, out);
 	keel_buffer_append(out, &account->id, sizeof(account->id));
 	keel_buffer_le16(out, account->bucket);
 	keel_buffer_putc(out, (uint8_t)change->how);
@@ -106,6 +111,11 @@ int store_command_encode_change(struct store *store, const struct store_account 
 	for (size_t i = 0; i < n; i++) {
 		keel_buffer_append(out, &messages[i].mailbox, sizeof(messages[i].mailbox));
 		keel_buffer_le64(out, messages[i].lsn);
+	}
+	if (change->keep != STORE_KEEP_NONE) {
+		keel_buffer_putc(out, (uint8_t)change->keep);
+		keel_buffer_le64(out, change->term.deleted);
+		keel_buffer_le64(out, change->term.expires);
 	}
 	return out->failed;
 }

@@ -457,11 +457,15 @@ static int check(struct store *store, struct store_txn *t)
 		r = store_need(store, FEATURE_MAILBOXES);
 	if (!r && t->filtering && store_need(store, FEATURE_PROPERTIES))
 		r = -EIO; /* never taken for a refusal */
-	if (!r && t->links && store_need(store, FEATURE_LINKS))
+	if (!r && t->links && store_need(store, t->kept ? FEATURE_LINKS | FEATURE_KEPT : FEATURE_LINKS))
 		r = -EIO;
 	if (!r && (t->hidden || t->filtering))
 		txn_mark_body_ends(t);
-	return !r && t->hidden ? hidden_check(store, t) : r;
+	if (r || !t->hidden)
+		return r;
+	if (t->kept && store_need(store, FEATURE_KEPT))
+		return -EIO;
+	return hidden_check(store, t);
 }
 
 /* Takes from *queue what fits in one batch; what the store cannot take is failed at once. */

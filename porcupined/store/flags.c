@@ -69,17 +69,23 @@ static int change_evaluate(struct store_txn *txn, const struct store_account *ac
 					 : 0;
 }
 
-/* Adds the message's expunge to txn if it has all of flags. */
+/* Adds the message's expunge to txn if it has all of flags, after the entry that keeps it. */
 static int purge_evaluate(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
 			  uint64_t lsn, uint32_t flags, uint8_t *outcome)
 {
 	struct store_message now;
-	const int r = store_message_find(txn->store, mailbox, lsn, &now);
+	int r = store_message_find(txn->store, mailbox, lsn, &now);
 
 	*outcome = r ? STORE_GONE : (now.flags & flags) == flags ? STORE_CHANGED : STORE_UNCHANGED;
 	if (r)
 		return r == -ENOENT ? 0 : r;
-	return *outcome == STORE_CHANGED ? store_txn_expunge(txn, account, &now) : 0;
+	if (*outcome != STORE_CHANGED)
+		return 0;
+	if (txn->change->keep != STORE_KEEP_NONE)
+		r = kept_entry_append(txn, &now);
+	if (r || txn->change->keep == STORE_KEEP_ONLY)
+		return r;
+	return store_txn_expunge(txn, account, &now);
 }
 
 int flags_evaluate(struct store *store, struct store_txn *t)
@@ -132,6 +138,8 @@ int store_txn_change_new(struct store *store, const struct store_account *accoun
 	if (change->keywords)
 		copy->keywords = *change->keywords;
 	copy->unchanged_since = change->unchanged_since;
+	copy->keep = change->keep;
+	copy->term = change->term;
 	copy->outcomes = outcomes;
 	copy->n = n;
 	for (size_t i = 0; i < n; i++) {
@@ -258,6 +266,14 @@ int store_expunge_flagged(struct store *store, const struct store_account *accou
 			  const struct store_message *messages, size_t n, uint32_t flags)
 {
 	const struct store_command_change change = { .purge = true, .flags = flags };
+
+	return change_run(store, account, messages, n, &change, NULL, NULL);
+}
+
+int store_keep(struct store *store, const struct store_account *account, const struct store_message *messages, size_t n,
+	       enum store_keep keep, uint32_t flags, struct kept_term term)
+{
+	const struct store_command_change change = { .purge = true, .flags = flags, .keep = keep, .term = term };
 
 	return change_run(store, account, messages, n, &change, NULL, NULL);
 }

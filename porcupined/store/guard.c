@@ -49,6 +49,7 @@ static int guard_rename(struct index *ix, MDB_txn *txn, struct store_txn *t, con
 	if (now.bucket != row->record.bucket)
 		return -EINVAL;
 	t->links = true;
+	t->kept |= address.len && kept_account_is_name(address.at);
 	return link_guard_address(ix, txn, address, &row->record.object);
 }
 
@@ -104,6 +105,18 @@ static int guard_unused(struct index *ix, MDB_txn *txn, const struct txn_record 
 	const int r = index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), &mailbox, sizeof(mailbox), NULL, NULL);
 
 	return r ? r : mailbox.uidnext != 1 ? -ENOTEMPTY : mailbox.lsn != row->expected ? -ESTALE : 0;
+}
+
+/* Mail that has arrived since the mailbox's messages were kept would be lost with it. */
+static int guard_unchanged(struct index *ix, MDB_txn *txn, const struct txn_record *row)
+{
+	const struct index_mailbox_key key = { row->record.account, row->record.object };
+	struct index_mailbox mailbox;
+	const int r = index_get(ix, txn, INDEX_MAILBOX, &key, sizeof(key), &mailbox, sizeof(mailbox), NULL, NULL);
+
+	if (r)
+		return r;
+	return mailbox.uidnext == row->expected ? 0 : -ESTALE;
 }
 
 static int guard_present(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload)
@@ -209,8 +222,12 @@ int guard(struct store *store, struct store_txn *t)
 			r = guard_unused(ix, txn, &rows[i]);
 			break;
 		case TXN_GUARD_NAME:
+			named = true;
+			break;
 		case TXN_GUARD_GONE:
 			named = true;
+			if (rows[i].expected)
+				r = guard_unchanged(ix, txn, &rows[i]);
 			break;
 		case TXN_GUARD_PRESENT:
 			r = guard_present(ix, txn, &rows[i], payload);

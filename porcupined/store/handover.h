@@ -36,6 +36,8 @@ struct store_hidden_entry {
 	struct store_message message;
 	const char *delivered_to; /* not terminated */
 	size_t delivered_to_len;
+	const char *uidl; /* not terminated */
+	size_t uidl_len;
 	uint32_t sharers; /* entries that have its body, itself included */
 };
 

@@ -58,7 +58,8 @@ static int entry_visit(struct index *ix, MDB_txn *txn, const MDB_val *key, const
 		return r;
 	return visitor->each(
 		&(struct store_hidden_entry){ index_message(&at.mailbox, __builtin_bswap64(at.lsn_be), &row),
-					      texts.delivered_to.at, texts.delivered_to.len, body.refs },
+					      texts.delivered_to.at, texts.delivered_to.len, texts.uidl.at,
+					      texts.uidl.len, body.refs },
 		visitor->arg);
 }
 
@@ -98,13 +99,14 @@ int store_hidden_usage(struct store *store, enum store_hidden kind, struct store
 
 uint64_t hidden_count_bookkeeping(struct store *store, uint64_t max)
 {
-	struct store_usage outbox = { 0 }, holds = { 0 }, references = { 0 };
+	struct store_usage outbox = { 0 }, holds = { 0 }, references = { 0 }, kept = { 0 };
 	uint64_t sum;
 
 	store_hidden_usage(store, STORE_OUTBOX, &outbox);
 	store_hidden_usage(store, STORE_HOLDS, &holds);
 	store_hidden_usage(store, STORE_REFERENCES, &references);
-	sum = outbox.messages + holds.messages + references.messages;
+	store_hidden_usage(store, STORE_KEPT, &kept);
+	sum = outbox.messages + holds.messages + references.messages + kept.messages;
 	return sum < max ? sum : max;
 }
 

@@ -17,6 +17,7 @@ enum store_hidden {
 	STORE_HOLDS,      /* an entry for each body that is kept for an account of another shard */
 	STORE_REFERENCES, /* an entry for each such body that an account of this bucket has, or had */
 	STORE_MARK,       /* no entries: its MODSEQ is the last hand-over from one outbox to this bucket */
+	STORE_KEPT,       /* an entry for each deleted message of this bucket that can be undeleted; see kept.h */
 };
 
 /* Other accounts have random ids, and other bodies' ids begin with a clock below 2^63. */

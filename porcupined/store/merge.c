@@ -47,7 +47,7 @@ struct store_snapshot store_merge_identity(const struct store_snapshot_set *set,
 	unsigned incompat = FEATURE_MAILBOXES | FEATURE_EXTENSIONS;
 
 	for (size_t i = 0; i < set->n; i++)
-		incompat |= set->parts[i].incompat & (FEATURE_PROPERTIES | FEATURE_LINKS);
+		incompat |= set->parts[i].incompat & (FEATURE_PROPERTIES | FEATURE_KEPT | FEATURE_LINKS);
 	return (struct store_snapshot){ .uuid = set->parts[0].uuid,
 					.node = set->parts[0].node,
 					.compat = set->parts[0].compat,
@@ -225,7 +225,7 @@ static int record_merge(struct merger *m, struct record record, const uint8_t *p
 		record.account = m->survey.queue;
 		record.bucket = m->survey.queue_bucket;
 	}
-	if (store_id_is_hidden(&record.account))
+	if (store_id_is_hidden(&record.account) && !store_id_has_kind(&record.account, STORE_KEPT))
 		return waiting_add(m, &record, payload);
 	if (record.type == RECORD_ENTRY)
 		return entry_merge(m, &record, payload, queued);

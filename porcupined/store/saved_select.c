@@ -285,6 +285,8 @@ static bool selection_wants(const struct selection *selection, const struct foot
 		if (row[i].record.type != RECORD_ACCOUNT ||
 		    record_get_account(row[i].payload, row[i].record.length, &account))
 			continue;
+		if (account.address.len && kept_account_is_name(account.address.at))
+			return false;
 		return !address || (account.address.len == strlen(address) &&
 				    !memcmp(account.address.at, address, strlen(address)));
 	}

@@ -44,7 +44,7 @@ enum txn_guard {
 	TXN_GUARD_THERE, /* the address has this account */
 	TXN_GUARD_SAME,  /* and it is as the record `expected` left it */
 	TXN_GUARD_NAME,  /* a mailbox: made, if `expected` is 0, or there; no other has its name */
-	TXN_GUARD_GONE,  /* a mailbox that is there and will not be */
+	TXN_GUARD_GONE,  /* a mailbox that is there and will not be; its next UID is `expected`, unless that is 0 */
 	TXN_GUARD_COPY,  /* the entry `expected` of mailbox `source` is there, and the mailbox that its copy goes to */
 	TXN_GUARD_KEYWORD, /* the place and the name are free */
 	TXN_GUARD_UNUSED,  /* a mailbox has assigned no UID, and is as the record `expected` left it */
@@ -71,7 +71,7 @@ struct txn_record {
 	uint64_t offset; /* in the segment, once written */
 };
 
-enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST };
+enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST, COMMAND_KEEP };
 #define TXN_REMOVAL_SPACE \
 	record_space(RECORD_PROPERTY_HEAD + STORE_PROPERTY_KEY_MAX) /* that an unguarded edit may add */
 #define TXN_RECORDS_MAX 65536u
@@ -86,6 +86,8 @@ struct txn_change {
 	uint32_t flags;
 	struct store_keyword_set keywords;
 	uint64_t unchanged_since;
+	enum store_keep keep;
+	struct kept_term term;
 	uint8_t *outcomes; /* may be NULL */
 	size_t n;
 	struct {
@@ -116,6 +118,7 @@ struct store_txn {
 	bool renames;               /* one changes what a filing resolves to */
 	bool filtering;             /* needs FEATURE_PROPERTIES, and version 4 as a command */
 	bool links;                 /* needs FEATURE_LINKS, and version 8 as a command */
+	bool kept;                  /* needs FEATURE_KEPT, and version 9 as a command */
 	bool hidden;                /* one belongs to a hidden account */
 	bool urgent;                /* one belongs to an outbox: an SMTP client waits for its watchers */
 	bool lazy;                  /* see struct store_command_call */
@@ -301,10 +304,12 @@ struct store {
 #define FEATURE_DIVERGED 8u    /* a replica that has lost records */
 #define FEATURE_RANGE 16u      /* a record limits it to a range of the buckets */
 #define FEATURE_PROPERTIES 32u /* properties; filings in an outbox */
+#define FEATURE_KEPT 64u       /* kept messages and accounts */
 #define FEATURE_LINKS 128u     /* an account whose address has changed; links */
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
 #define FEATURES_KNOWN \
-	(FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES | FEATURE_LINKS)
+	(FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES | FEATURE_KEPT | \
+	 FEATURE_LINKS)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -383,6 +388,8 @@ int txn_record_append(struct store_txn *t, const struct txn_record *row, const v
 int flags_evaluate(struct store *store, struct store_txn *t);
 /* The same for a lone store, before all checks. Arguments and result are those of filing_resolve(). */
 int flags_resolve(struct store *store, struct store_txn *txn, bool alone);
+/* kept.c, for flags_evaluate(): adds the entry that keeps a message of txn->change. */
+int kept_entry_append(struct store_txn *txn, const struct store_message *message);
 /* Notes the messages that a transaction of the batch changes or expunges. */
 void flags_note(struct store *store, const struct store_txn *txn);
 /* command.c, on the commit thread: what precedes a command's guards. 0, -EALREADY or a local error. */

@@ -13,6 +13,7 @@
 #include <sys/queue.h>
 #include <sys/types.h>
 
+#include "porcupined/store/kept.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
@@ -147,6 +148,9 @@ int store_txn_mailbox_import(struct store_txn *txn, const struct store_account *
 /* With its mail. INBOX: -EINVAL. The commit fails with -ENOENT if it was removed before. */
 int store_txn_mailbox_remove(struct store_txn *txn, const struct store_account *account,
 			     const struct store_id *mailbox);
+/* The same, but the commit fails with -ESTALE if the mailbox has got mail since it had this status. */
+int store_txn_mailbox_remove_unchanged(struct store_txn *txn, const struct store_account *account,
+				       const struct store_mailbox *mailbox);
 /* Has no effect if the mailbox is gone by then. */
 int store_txn_attribute(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
 			enum store_attribute kind, uint32_t value);
@@ -289,6 +293,16 @@ int store_change_keywords(struct store *store, const struct store_account *accou
  * look and the removal. [blocks] */
 int store_expunge_flagged(struct store *store, const struct store_account *account,
 			  const struct store_message *messages, size_t n, uint32_t flags);
+
+/* The numbers are part of the format of commands. */
+enum store_keep {
+	STORE_KEEP_NONE,
+	STORE_KEEP_EXPUNGED, /* the messages are expunged in the same transaction */
+	STORE_KEEP_ONLY,     /* they stay, until the caller removes their mailbox */
+};
+/* As store_expunge_flagged(), and keeps those messages for undeletion; see kept.h. [blocks] */
+int store_keep(struct store *store, const struct store_account *account, const struct store_message *messages, size_t n,
+	       enum store_keep keep, uint32_t flags, struct kept_term term);
 
 /* ---- watching ----------------------------------------------------------------------------------- */
 

@@ -377,6 +377,7 @@ int store_txn_account(struct store_txn *t, struct store_account *account)
 	if (error)
 		return error;
 	take_for_granted(t, fresh ? TXN_GUARD_NEW : TXN_GUARD_SAME, account->lsn);
+	t->kept |= kept_account_is_name(account->address);
 	if (!fresh)
 		return 0;
 	/* INBOX has the account's id. UIDVALIDITY is the time: greater than any an address had before (RFC 9051 2.3.1.1). */

@@ -21,6 +21,14 @@ static const struct keel_option user_import_rows[] = {
 	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME",
 	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
+static const struct keel_option user_remove_rows[] = {
+	{ "purge", 0, KEEL_OPTION_FLAG, AT(purge), NULL, "Erase at once, so that undelete cannot restore it." },
+};
+static const struct keel_option undelete_rows[] = {
+	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "Restore only what was deleted since TIME." },
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and its messages." },
+	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show what would be restored, and change nothing." },
+};
 static const struct keel_option limit_rows[] = {
 	{ "per-hour", 0, KEEL_OPTION_STRING, AT(per_hour), "COUNT", "Outside recipients at once and per hour." },
 	{ "per-day", 0, KEEL_OPTION_STRING, AT(per_day), "COUNT", "Outside recipients at once and per day." },
@@ -249,10 +257,23 @@ static const struct command rows[] = {
 	               "alias of NEW. Its sessions are closed, and clients must log in as NEW.",
 	    .example = "porcupinectl user rename anna@example.org anna.berg@example.org" },
 	  "user.rename", rename_fill, rename_show, true },
-	{ { "user remove", "ADDRESS", "Delete an account and all its mail.", NULL, 0, 1, 1,
-	    .details = "The mail is permanently lost, unless a backup has it: see 'porcupinectl restore --help'. "
-	               "'porcupinectl export' saves it first." },
-	  "user.remove", fill_address, restore_show_user_removed, true },
+	{ { "user remove", "ADDRESS", "Delete an account and all its mail.",
+	    user_remove_rows, KEEL_COUNT(user_remove_rows), 1, 1,
+	    .details = "'porcupinectl undelete' restores the account for the time of the setting undelete.period. "
+	               "After it, without it, with --purge and with --store, the mail is permanently lost, unless a "
+	               "backup has it: see 'porcupinectl restore --help'. 'porcupinectl export' saves it first.\n\n"
+	               "If no user has ADDRESS, --purge erases the removed accounts that had it." },
+	  "user.remove", undelete_fill_removal, restore_show_user_removed, true },
+	{ { "undelete", "ADDRESS", "Restore deleted mail or a removed account.",
+	    undelete_rows, KEEL_COUNT(undelete_rows), 1, 1,
+	    .details = "Messages return to their mailboxes with their flags and dates, for the time of the setting "
+	               "undelete.period. An expunged message is skipped if the account has a copy of it, so the command "
+	               "can be repeated. A removed account returns as it was; a second run restores its deleted mail.\n\n"
+	               "TIME is an age such as 30m, 2h or 3d, or YYYY-MM-DD [HH:MM[:SS]] in local time, unless Z or an "
+	               "offset follows.",
+	    .example = "porcupinectl undelete anna@example.org --dry-run\n"
+	               "porcupinectl undelete anna@example.org --mailbox=Projects --since=2h" },
+	  "undelete", undelete_fill, undelete_show, true },
 	{ { "quota set", "ADDRESS SIZE", "Set an account's storage quota.", NULL, 0, 2, 2,
 	    .details = "SIZE is a number of bytes with an optional suffix k, M, G or T (powers of 1024), "
 	               "'default', or 0 or 'unlimited' for no limit.",
@@ -319,7 +340,8 @@ static const struct command rows[] = {
 	  "domain.dns", fill_domain, show_records, false },
 	{ { "domain remove", "DOMAIN", "Delete a local domain and its DKIM keys.",
 	    force_rows, KEEL_COUNT(force_rows), 1, 1,
-	    .details = "The keys are permanently lost. With --force, so are the domain's accounts, aliases and mail." },
+	    .details = "The keys are permanently lost. With --force, so are the domain's lists and aliases, and "
+	               "after the time of the setting undelete.period also its accounts and mail." },
 	  "domain.remove", fill_domain, show_removed, true },
 
 	{ { "alias add", "ADDRESS TARGET...", "Forward an address to one or more targets.", alias_rows, 1, 2, -1,

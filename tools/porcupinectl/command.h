@@ -35,6 +35,9 @@ struct given {
 	bool wait;
 	bool discard;
 	bool verify;
+	bool purge;
+	const char *since;
+	bool dry_run;
 	bool activate;
 	bool rotate, ed25519, status;
 	bool read_only, send_as;
@@ -160,6 +163,14 @@ int share_show_removed(json_t *answer, FILE *out);
 /* rename.c */
 int rename_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int rename_show(json_t *answer, FILE *out);
+
+/* undelete.c */
+int undelete_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request,
+			  struct keel_buffer *error);
+int undelete_show(json_t *answer, FILE *out);
+/* Prints how to undo the removal of an account. Returns false if the account is not kept. */
+bool undelete_advise(json_t *answer);
 
 /* grant.c */
 int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

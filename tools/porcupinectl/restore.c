@@ -79,8 +79,9 @@ int restore_show_user_removed(json_t *answer, FILE *out)
 
 	if (out != stdout || fflush(out))
 		return status;
-	fprintf(stderr, "to undo this from a backup: porcupinectl restore DIR --account %s\n",
-		text_of(answer, "address"));
+	if (!undelete_advise(answer))
+		fprintf(stderr, "to undo this from a backup: porcupinectl restore DIR --account %s\n",
+			text_of(answer, "address"));
 	fprintf(stderr,
 		"any queued mail is still sent, unless held; to delete it: porcupinectl queue remove --account=%s\n",
 		text_of(answer, "address"));

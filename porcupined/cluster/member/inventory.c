@@ -143,6 +143,8 @@ static int page_add(const struct store_account *account, void *arg)
 
 	if (!store_range_has(page->range, account->bucket) || !strcmp(account->address, QUEUE_ADDRESS))
 		return 0;
+	if (kept_account_is_name(account->address))
+		return 0;
 	if (page->skip) {
 		page->skip--;
 		return 0;

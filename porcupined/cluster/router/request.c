@@ -162,6 +162,8 @@ static void list_code(struct codec *c, union mail_request *request)
 	codec_optional_buffer(c, &r->uidls);
 	codec_optional_buffer(c, &r->rows);
 	codec_optional_buffer(c, &r->sets);
+	if (c->version >= 5)
+		codec_bool(c, &r->kept);
 	codec_require(c, r->account || rows_are_directory(r->kind));
 	codec_require(c, r->uids || r->kind != MAIL_LIST_EXPUNGED);
 	codec_require(c, r->rows || !rows_are_visited(r->kind));
@@ -330,6 +332,8 @@ static uint16_t request_version(const union mail_request *request)
 {
 	if (request->call.op == MAIL_OP_SUBMIT)
 		return request_submit_version(&request->submit);
+	if (request->call.op == MAIL_OP_LIST && request->list.kept)
+		return 5;
 	return request->call.op == MAIL_OP_LIST && request->list.kind >= MAIL_LIST_PROPERTY ? 2 : 1;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/router/request.h"
+#include "porcupined/store/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Lower bounds of the encodings, which limit the memory that a count can claim. */
@@ -113,8 +114,20 @@ static void submit_code_properties(struct codec *c, struct mail_submit *r)
 	}
 }
 
+static bool submit_concerns_kept(const struct mail_submit *request)
+{
+	if (request->command == MAIL_MOVE && request->n_messages)
+		return store_id_has_kind(&request->messages->mailbox, STORE_KEPT);
+	for (size_t i = 0; i < request->n_edits; i++)
+		if (kept_account_is_name(request->edits[i].account.address))
+			return true;
+	return request->keep_seconds;
+}
+
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	if (request->command != MAIL_DELIVER && submit_concerns_kept(request))
+		return 5;
 	/* An earlier release would store a link as an alias, in another bucket. */
 	for (size_t i = 0; i < request->n_edits; i++)
 		if (account_link_is_name(request->edits[i].account.address))
@@ -163,6 +176,8 @@ void request_code_submit(struct codec *c, union mail_request *request)
 		submit_code_properties(c, r);
 	if (c->version >= 3)
 		codec_bool(c, &r->defers);
+	if (c->version >= 5)
+		codec_u32(c, &r->keep_seconds);
 	codec_require(c, !r->defers || r->command == MAIL_HANDOVER);
 	codec_require(c, r->account || r->command == MAIL_DIRECTORY || (delivers && !r->n_messages));
 	codec_require(c, r->body || !delivers || (r->command == MAIL_DELIVER && r->n_deliveries));

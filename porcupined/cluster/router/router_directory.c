@@ -45,7 +45,7 @@ int router_directory_list(struct mail_call *call)
 
 	for (unsigned bucket = 0; !ret && bucket < STORE_BUCKETS;) {
 		struct rows_shard shard = { .first = (uint16_t)bucket };
-		struct mail_list step = { .kind = request->kind };
+		struct mail_list step = { .kind = request->kind, .kept = request->kept };
 
 		rows_collect(&step, &shard.rows);
 		ret = step_run(call, &step.call, shard.first);

@@ -93,6 +93,7 @@ settings_print() {
 	say 'quota.warn_percent = 90;'
 	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
 	say 'imap.acl = true;'
+	say 'undelete.period = "14d";'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verb undelete. Each step can be repeated, so a command that is interrupted is completed by the next. */
+#include "porcupined/admin/undelete.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+#define PLAN_TRIES 8
+
+struct undeletion {
+	const struct admin *admin;
+	struct store_account account;
+	uint64_t since;
+	const char *mailbox;
+	bool dry_run;
+
+	bool account_returns;
+	uint64_t messages, bytes, skipped;
+	json_t *mailboxes; /* by name */
+};
+
+/* ---- reading the account ---- */
+
+static int target_collect(const struct store_mailbox *mailbox, void *targets)
+{
+	struct undelete_target target = { .id = mailbox->id, .uses = mailbox->uses };
+
+	memcpy(target.name, mailbox->name, sizeof(target.name));
+	return keel_buffer_append(targets, &target, sizeof(target));
+}
+
+static int mailbox_collect(const struct store_property *property, void *mailboxes)
+{
+	struct undelete_mailbox mailbox = { 0 };
+
+	if (!kept_mailbox_parse(property, &mailbox.kept))
+		return 0;
+	return keel_buffer_append(mailboxes, &mailbox, sizeof(mailbox));
+}
+
+static int present_load(const struct undeletion *job, struct undelete_plan *plan, size_t target)
+{
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
+				  .account = &job->account,
+				  .mailbox = UNDELETE_ROWS(plan->targets, struct undelete_target)[target].id };
+	int ret = admin_list(job->admin->mail, &list);
+
+	for (size_t i = 0; !ret && i < list.n; i++) {
+		const struct undelete_present row = { list.messages[i].body, target };
+
+		ret = keel_buffer_append(&plan->present, &row, sizeof(row));
+	}
+	free(list.messages);
+	return ret;
+}
+
+/* The kept messages are read first. One that another command restores meanwhile is then either present, or refused. */
+static int plan_load(const struct undeletion *job, struct undelete_plan *plan)
+{
+	struct mail *mail = job->admin->mail;
+	struct mail_list live = { .kind = MAIL_LIST_MAILBOXES,
+				  .account = &job->account,
+				  .each_mailbox = target_collect,
+				  .arg = &plan->targets };
+	struct mail_list deleted = { .kind = MAIL_LIST_PROPERTIES,
+				     .account = &job->account,
+				     .key = KEPT_MAILBOX_KEY,
+				     .each_property = mailbox_collect,
+				     .arg = &plan->mailboxes };
+	int ret = undelete_entries_load(mail, &job->account, &plan->entries);
+
+	if (!ret)
+		ret = admin_list(mail, &live);
+	if (!ret)
+		ret = admin_list(mail, &deleted);
+	for (size_t i = 0; !ret && plan->entries.len && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
+		ret = present_load(job, plan, i);
+	return ret ? ret : undelete_plan_decide(plan);
+}
+
+/* ---- changing it ---- */
+
+static int job_submit(const struct undeletion *job, struct mail_submit *request)
+{
+	if (job->dry_run)
+		return 0;
+	request->account = &job->account;
+	return admin_submit(job->admin->mail, request);
+}
+
+static int job_count(struct undeletion *job, const char *name, size_t messages, bool created)
+{
+	const json_t *before = json_object_get(job->mailboxes, name);
+	const json_int_t sum = json_integer_value(json_object_get(before, "messages")) + (json_int_t)messages;
+
+	created |= json_is_true(json_object_get(before, "created"));
+	job->messages += messages;
+	if (json_object_set_new(job->mailboxes, name,
+				json_pack("{s:s, s:I, s:b}", "name", name, "messages", sum, "created", created)))
+		return -ENOMEM;
+	return 0;
+}
+
+/* Clients unsubscribe from a mailbox that they delete, and many show only subscribed ones. */
+static int target_create(struct undeletion *job, struct undelete_target *target)
+{
+	struct mail_submit create = { .command = MAIL_MAILBOX_CREATE, .name = target->name, .uses = target->uses };
+	int ret = job_submit(job, &(struct mail_submit){ .command = MAIL_SUBSCRIBE, .name = target->name });
+
+	if (!ret || ret == -EMLINK)
+		ret = job_submit(job, &create);
+	if (ret)
+		return ret;
+	target->id = create.mailbox;
+	return job_count(job, target->name, 0, true);
+}
+
+/* Later commands then find the mailbox under any name, and do not create it again. */
+static int mailbox_succeed(const struct undeletion *job, struct kept_mailbox *kept, const struct store_id *successor)
+{
+	struct kept_mailbox_edit note;
+
+	kept->successor = *successor;
+	kept_mailbox_format(kept, &note);
+	return job_submit(job,
+			  &(struct mail_submit){ .command = MAIL_UPDATE, .properties = &note.edit, .n_properties = 1 });
+}
+
+static int mailboxes_restore(struct undeletion *job, struct undelete_plan *plan)
+{
+	struct undelete_target *targets = UNDELETE_ROWS(plan->targets, struct undelete_target);
+	struct undelete_mailbox *deleted = UNDELETE_ROWS(plan->mailboxes, struct undelete_mailbox);
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
+		if (targets[i].wanted && store_id_is_zero(&targets[i].id))
+			ret = target_create(job, &targets[i]);
+	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->mailboxes, struct undelete_mailbox); i++)
+		if (deleted[i].wanted)
+			ret = mailbox_succeed(job, &deleted[i].kept, &targets[deleted[i].target].id);
+	return ret;
+}
+
+static int batch_move(struct undeletion *job, const struct undelete_target *target, struct store_message *messages,
+		      size_t n)
+{
+	struct mail_submit move = { .command = MAIL_MOVE, .messages = messages, .n_messages = n, .mailbox = target->id };
+	const int ret = job_submit(job, &move);
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < n; i++)
+		job->bytes += messages[i].size;
+	return job_count(job, target->name, n, false);
+}
+
+/* The entries have one action and one target. */
+static int batch_run(struct undeletion *job, const struct undelete_target *target, const struct undelete_entry *entries,
+		     size_t n)
+{
+	struct store_message *messages = calloc(n + 1, sizeof(*messages));
+	int ret = 0;
+
+	if (!messages)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		messages[i] = entries[i].message;
+	if (entries->action == UNDELETE_RESTORE)
+		ret = batch_move(job, target, messages, n);
+	else
+		job->skipped += n;
+	if (entries->action == UNDELETE_SUPERSEDED && !job->dry_run)
+		ret = kept_messages_erase(job->admin->mail, job->account.bucket, messages, n);
+	free(messages);
+	return ret;
+}
+
+static int entries_restore(struct undeletion *job, const struct undelete_plan *plan)
+{
+	const struct undelete_entry *rows = UNDELETE_ROWS(plan->entries, struct undelete_entry);
+	const size_t n = UNDELETE_COUNT(plan->entries, struct undelete_entry);
+	const struct admin *admin = job->admin;
+
+	for (size_t first = 0, end = 0; first < n && rows[first].action != UNDELETE_UNWANTED; first = end) {
+		const struct undelete_entry *head = &rows[first];
+		const size_t limit = n - first < MAIL_MESSAGES_MAX ? n : first + MAIL_MESSAGES_MAX;
+		int ret;
+
+		if (first && admin->progress && admin->progress(0, 0, admin->arg))
+			return -ECANCELED;
+		while (end < limit && rows[end].action == head->action && rows[end].target == head->target)
+			end++;
+		ret = batch_run(job, &UNDELETE_ROWS(plan->targets, struct undelete_target)[head->target], head,
+				end - first);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}
+
+static int mail_restore_try(struct undeletion *job, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(undelete_plan_exit) struct undelete_plan plan = { .since = job->since, .mailbox = job->mailbox };
+	int ret = plan_load(job, &plan);
+
+	if (ret)
+		return ret;
+	if (!plan.mailbox_known)
+		return admin_say(error, -EINVAL,
+				 "mailbox %s of %s not found, nor among the deleted ones; "
+				 "--dry-run without --mailbox lists those",
+				 job->mailbox, job->account.address);
+	job->skipped = 0;
+	ret = mailboxes_restore(job, &plan);
+	return ret ? ret : entries_restore(job, &plan);
+}
+
+static int mail_restore(struct undeletion *job, struct keel_buffer *error)
+{
+	int ret = mail_restore_try(job, error);
+
+	/* A client, the expiry or another command has changed what the plan relied on. */
+	for (unsigned i = 1; (ret == -ENOENT || ret == -EEXIST) && i < PLAN_TRIES; i++)
+		ret = mail_restore_try(job, error);
+	if (!ret || error->len)
+		return ret;
+	if (ret == -EMLINK)
+		admin_say(error, ret, "cannot create a mailbox: %s has %d; delete some", job->account.address,
+			  STORE_MAILBOXES);
+	else
+		admin_change_failed(job->admin, ret, "cannot undelete", error);
+	return admin_say(error, ret, "; %" PRIu64 " messages are back, and repeating the command doubles none",
+			 job->dry_run ? 0 : job->messages);
+}
+
+/* ---- the verb ---- */
+
+static int query_parse(struct undeletion *job, json_t *request, struct keel_buffer *error)
+{
+	const json_t *since = json_object_get(request, "since"), *dry_run = json_object_get(request, "dry_run");
+
+	if (since && (!json_is_integer(since) || json_integer_value(since) < 0))
+		return admin_say(error, -EINVAL, "\"since\" is not a time in Unix seconds");
+	if (dry_run && !json_is_boolean(dry_run))
+		return admin_say(error, -EINVAL, "\"dry_run\" is not true or false");
+	job->since = (uint64_t)json_integer_value(since);
+	job->dry_run = json_is_true(dry_run);
+	if (!json_object_get(request, "mailbox"))
+		return 0;
+	return admin_text(request, "mailbox", &job->mailbox, error);
+}
+
+static int account_open(struct undeletion *job, const char *address, struct keel_buffer *error)
+{
+	const struct admin *admin = job->admin;
+	struct kept_term term;
+	int ret = admin_account_find(admin->mail, address, &job->account);
+
+	if (!ret)
+		return admin_account(admin, address, &job->account, error);
+	if (ret == -ENOENT)
+		ret = undelete_account_find(admin->mail, address, &job->account, &term);
+	if (ret == -ENOENT)
+		return admin_say(error, ret,
+				 "user %s not found, nor among the removed accounts that are kept; "
+				 "a backup may have it: see porcupinectl restore --help",
+				 address);
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (term.deleted < job->since)
+		return admin_say(error, -ENOENT, "user %s was removed before that time: omit --since", address);
+	job->account_returns = true;
+	return undelete_account_restore(admin, &job->account, job->dry_run, error);
+}
+
+static int result_build(const struct undeletion *job, json_t **result)
+{
+	const struct admin *admin = job->admin;
+	const uint64_t quota = job->account.quota ? job->account.quota : admin->default_quota;
+	json_t *rows = json_array(), *row;
+	struct store_usage usage = { 0 };
+	struct store_account earlier;
+	struct kept_term term;
+	const char *name;
+
+	json_object_foreach(job->mailboxes, name, row)
+		json_array_append(rows, row);
+	admin_usage(admin->mail, &job->account, &usage);
+	if (job->dry_run)
+		usage.octets += job->bytes;
+	*result = json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:o, s:b, s:I}", "address", job->account.address, "dry_run",
+			    job->dry_run, "account", job->account_returns, "messages", (json_int_t)job->messages,
+			    "bytes", (json_int_t)job->bytes, "skipped", (json_int_t)job->skipped, "mailboxes", rows,
+			    "over_quota", quota && usage.octets >= quota, "period",
+			    (json_int_t)admin->undelete_seconds);
+	if (!*result)
+		return -ENOMEM;
+	if (job->account_returns)
+		return json_object_set_new(*result, "account_messages", json_integer((json_int_t)usage.messages));
+	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
+	if (!json_array_size(rows) && !undelete_account_find(admin->mail, job->account.address, &earlier, &term))
+		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));
+	return 0;
+}
+
+ADMIN_RUN(admin_undelete)
+{
+	struct undeletion job = { .admin = admin };
+	char address[STORE_ADDRESS_MAX];
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = query_parse(&job, request, error);
+	if (!ret)
+		ret = account_open(&job, address, error);
+	if (ret)
+		return ret;
+	job.mailboxes = json_object();
+	/* A removed account comes back as it was, without the mail that its user had deleted, unless that is requested. */
+	if (!job.account_returns || job.since || job.mailbox)
+		ret = mail_restore(&job, error);
+	if (!ret && result_build(&job, result))
+		ret = admin_say(error, -ENOMEM, "out of memory");
+	json_decref(job.mailboxes);
+	return ret;
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The entries that keep deleted messages. The commit thread derives them from the index, alike on every replica. */
+#include <errno.h>
+
+#include "porcupined/store/state.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* Returns -ENOENT if the message is gone, or if damage has taken its body. */
+static int entry_encode(struct store *store, const struct txn_change *change, const struct store_message *message,
+			struct keel_buffer *payload)
+{
+	const struct index_entry_key key = index_entry_key(&message->mailbox, message->lsn);
+	const struct kept_label label = { change->account, change->term, message->uid,
+					  change->keep == STORE_KEEP_ONLY };
+	MDB_txn *rows = index_read(&store->index);
+	char text[KEPT_LABEL_LENGTH + 1];
+	struct index_entry_texts texts;
+	struct index_entry row;
+	int ret;
+
+	if (!rows)
+		return -EAGAIN;
+	kept_label_format(&label, text);
+	ret = index_entry_get(&store->index, rows, &key, &row, &texts);
+	if (!ret)
+		ret = index_get(&store->index, rows, INDEX_BODY, &row.body, sizeof(row.body), NULL, 0, NULL, NULL);
+	if (!ret) {
+		/* With \Deleted, a client's next EXPUNGE would take the undeleted message again. */
+		const struct record_entry entry = { .flags = row.flags & ~(uint32_t)STORE_DELETED,
+						    .date = row.date,
+						    .size = row.size,
+						    .mailbox = store_hidden_id(STORE_KEPT, change->bucket),
+						    .body = row.body,
+						    .return_path = texts.return_path,
+						    .delivered_to = texts.delivered_to,
+						    .keywords = texts.keywords,
+						    .uidl = { text, KEPT_LABEL_LENGTH } };
+
+		ret = record_put_entry(payload, &entry);
+	}
+	index_read_end(&store->index, &rows);
+	return ret;
+}
+
+int kept_entry_append(struct store_txn *txn, const struct store_message *message)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	struct txn_record row = { .record = { .type = RECORD_ENTRY,
+					      .bucket = txn->change->bucket,
+					      .account = store_hidden_id(STORE_KEPT, txn->change->bucket),
+					      .object = message->mailbox } };
+	const int ret = entry_encode(txn->store, txn->change, message, &payload);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	row.record.length = (uint32_t)payload.len;
+	txn->kept = txn->modern = txn->extended = true;
+	return txn_record_append(txn, &row, payload.data);
+}
+
+int store_txn_mailbox_remove_unchanged(struct store_txn *txn, const struct store_account *account,
+				       const struct store_mailbox *mailbox)
+{
+	const int ret = store_txn_mailbox_remove(txn, account, &mailbox->id);
+	struct txn_record *rows;
+	size_t n;
+
+	if (ret)
+		return ret;
+	rows = txn_records(txn, &n);
+	rows[n - 1].expected = mailbox->uidnext;
+	txn->kept = true;
+	return 0;
+}

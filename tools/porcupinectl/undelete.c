@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Requests and output of the commands undelete and user remove. */
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+#include "tools/porcupinectl/command.h"
+
+#define DATE_SIZE 32
+
+/* "90m" is that long ago. */
+static bool age_parse(const char *text, time_t now, time_t *out)
+{
+	static const char units[] = "smhdw";
+	static const time_t seconds[] = { 1, 60, 3600, 86400, 604800 };
+	const char *unit;
+	uint64_t count;
+
+	if (keel_number_read(&text, KEEL_DECIMAL, UINT32_MAX, &count) || strlen(text) != 1)
+		return false;
+	unit = strchr(units, *text);
+	if (!unit)
+		return false;
+	*out = now - (time_t)count * seconds[unit - units];
+	return true;
+}
+
+static bool date_parse(const char *text, time_t *out)
+{
+	static const char *const formats[] = { "%F %T", "%FT%T", "%F %R", "%FT%R", "%F" };
+
+	for (size_t i = 0; i < KEEL_COUNT(formats); i++) {
+		struct tm fields = { .tm_isdst = -1 }, zone = { 0 }, checked;
+		const char *rest = strptime(text, formats[i], &fields);
+
+		if (!rest)
+			continue;
+		checked = fields;
+		*out = timegm(&checked);
+		/* February 30 has become a day in March. */
+		if (checked.tm_mday != fields.tm_mday)
+			return false;
+		if (!*rest) {
+			*out = mktime(&fields);
+			return true;
+		}
+		if (!strcmp(rest, " UTC"))
+			return true;
+		rest = strptime(rest, "%z", &zone);
+		*out -= zone.tm_gmtoff;
+		return rest && !*rest;
+	}
+	return false;
+}
+
+static int since_set(json_t *request, const char *text, struct keel_buffer *error)
+{
+	const time_t now = time(NULL);
+	time_t since;
+
+	if (!age_parse(text, now, &since) && !date_parse(text, &since)) {
+		keel_buffer_printf(
+			error, "--since: %s is not a time: write an age such as 30m, 2h or 3d, or YYYY-MM-DD [HH:MM]",
+			text);
+		return -EINVAL;
+	}
+	if (since > now) {
+		keel_buffer_printf(error, "--since: %s is in the future", text);
+		return -EINVAL;
+	}
+	return json_object_set_new(request, "since", json_integer(since > 0 ? since : 1)) ? -ENOMEM : 0;
+}
+
+int undelete_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = given->since ? since_set(request, given->since, error) : 0;
+
+	if (ret)
+		return ret;
+	if (given->mailbox && json_object_set_new(request, "mailbox", json_string(given->mailbox))) {
+		keel_buffer_puts(error, "the mailbox's name is not UTF-8");
+		return -EINVAL;
+	}
+	if (given->dry_run && json_object_set_new(request, "dry_run", json_true()))
+		return -ENOMEM;
+	return fill_address(given, operands, n, request, error);
+}
+
+int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	if (given->purge && json_object_set_new(request, "purge", json_true()))
+		return -ENOMEM;
+	return fill_address(given, operands, n, request, error);
+}
+
+static long long number_of(json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
+static const char *date_of(json_t *object, const char *name, char out[DATE_SIZE])
+{
+	const time_t when = (time_t)number_of(object, name);
+	struct tm fields;
+
+	if (!gmtime_r(&when, &fields) || !strftime(out, DATE_SIZE, "%F %T UTC", &fields))
+		return "?";
+	return out;
+}
+
+static void notes_print(json_t *answer)
+{
+	const char *address = text_of(answer, "address");
+	char date[DATE_SIZE];
+
+	if (json_is_true(json_object_get(answer, "over_quota")))
+		fprintf(stderr,
+			"with this mail, %s is over its quota and receives no more: see porcupinectl quota set\n",
+			address);
+	if (json_object_get(answer, "earlier_account_removed"))
+		fprintf(stderr,
+			"an earlier account %s was removed at %s; to get it back, first rename the present one and "
+			"remove the alias that this leaves\n",
+			address, date_of(answer, "earlier_account_removed", date));
+	if (!number_of(answer, "period") && !number_of(answer, "messages"))
+		fputs("deleted mail is kept only by a running node with the setting undelete.period\n", stderr);
+}
+
+int undelete_show(json_t *answer, FILE *out)
+{
+	const char *verb = json_is_true(json_object_get(answer, "dry_run")) ? "would restore" : "restored";
+	json_t *mailboxes = json_object_get(answer, "mailboxes"), *row;
+	const bool account = json_is_true(json_object_get(answer, "account"));
+	size_t i;
+
+	if (account)
+		fprintf(out, "%s the account %s with %lld messages\n", verb, text_of(answer, "address"),
+			number_of(answer, "account_messages"));
+	json_array_foreach(mailboxes, i, row)
+		fprintf(out, "%s: %lld messages%s\n", text_of(row, "name"), number_of(row, "messages"),
+			json_is_true(json_object_get(row, "created")) ? ", and the mailbox" : "");
+	if (!account || json_array_size(mailboxes))
+		fprintf(out, "%s %lld messages of %s\n", verb, number_of(answer, "messages"),
+			text_of(answer, "address"));
+	if (number_of(answer, "skipped"))
+		fprintf(out, "skipped %lld copies of messages that the account has\n", number_of(answer, "skipped"));
+	if (out == stdout && !fflush(out))
+		notes_print(answer);
+	return 0;
+}
+
+bool undelete_advise(json_t *answer)
+{
+	char date[DATE_SIZE];
+
+	if (!json_object_get(answer, "kept_until"))
+		return false;
+	fprintf(stderr, "to undo this until %s: porcupinectl undelete %s\n", date_of(answer, "kept_until", date),
+		text_of(answer, "address"));
+	return true;
+}
