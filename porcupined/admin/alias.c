@@ -7,6 +7,7 @@
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int alias_name(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
@@ -55,7 +56,8 @@ struct listing {
 static int list_one(const char *alias, const char *targets, void *arg)
 {
 	struct listing *l = arg;
-	json_t *list;
+	bool is_marked = false;
+	json_t *list, *row;
 
 	if ((l->domain && strcmp(strrchr(alias, '@') + 1, l->domain)) || (l->address && strcmp(alias, l->address)))
 		return 0;
@@ -67,11 +69,14 @@ static int list_one(const char *alias, const char *targets, void *arg)
 		const char *comma = strchrnul(targets, ',');
 
 		targets += *targets == *MAIL_ALIAS_FORWARD;
-		if (*targets != *MAIL_ALIAS_OVERRIDE)
+		if (*targets == DIRECTORY_MARK_PREFIX)
+			is_marked = true;
+		else if (*targets != *MAIL_ALIAS_OVERRIDE)
 			json_array_append_new(list, json_stringn(targets, (size_t)(comma - targets)));
 		targets = *comma ? comma + 1 : comma;
 	}
-	return json_array_append_new(l->rows, json_pack("{s:s, s:o}", "address", alias, "targets", list)) ? -ENOMEM : 0;
+	row = json_pack("{s:s, s:o, s:b}", "address", alias, "targets", list, "directory", is_marked);
+	return json_array_append_new(l->rows, row) ? -ENOMEM : 0;
 }
 
 ADMIN_RUN(admin_alias_list)

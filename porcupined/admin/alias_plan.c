@@ -7,6 +7,7 @@
 
 #include "porcupined/admin/alias_state.h"
 #include "porcupined/auth/address.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 static void plan_exit(struct plan *plan)
@@ -291,7 +292,8 @@ static void plan_expand(const struct plan *plan, const char *name, json_t *pendi
 	while (stored && *stored) {
 		const size_t len = strcspn(stored, ",");
 
-		json_array_append_new(pending, json_stringn(stored, len));
+		if (*stored != DIRECTORY_MARK_PREFIX)
+			json_array_append_new(pending, json_stringn(stored, len));
 		stored += len + (stored[len] != '\0');
 	}
 }

@@ -6,6 +6,7 @@
 #include "porcupined/admin/rename_state.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/list/state.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* ---- aliases ---- */
@@ -46,6 +47,7 @@ static int targets_rewrite(const struct rename_job *job, const char *targets, js
 			*changed = true;
 			target = job->to;
 		}
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer ignores KEEL_AUTO_FREE */
 		if (!strcmp(target, job->to)) {
 			if (named)
 				continue;
@@ -98,7 +100,7 @@ int rename_aliases_check(const struct rename_job *job)
 		return ret;
 	json_array_foreach(json_object_get(aliases.targets, job->to), i, value) {
 		const char *target = json_string_value(value);
-		const bool is_marker = *target == *MAIL_ALIAS_OVERRIDE;
+		const bool is_marker = *target == *MAIL_ALIAS_OVERRIDE || *target == DIRECTORY_MARK_PREFIX;
 
 		if (!is_marker && strcmp(target, job->to) != 0)
 			return admin_say(
@@ -122,6 +124,7 @@ static int alias_store(const struct rename_job *job, const char *alias, const js
 		return -ENOMEM;
 	for (size_t i = 0; i < json_array_size(targets); i++)
 		list[i] = json_string_value(json_array_get(targets, i));
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer ignores KEEL_AUTO_FREE */
 	edit.targets = targets ? list : NULL;
 	return admin_submit(job->admin->mail, &submit);
 }
@@ -139,13 +142,25 @@ static int new_alias_settle(const struct rename_job *job, const struct aliases *
 	return 0;
 }
 
+/* The old address of a directory's user stays the directory's, which may give it to another. */
 static int old_alias_store(const struct rename_job *job)
 {
-	json_t *targets = json_pack("[o]", json_string_nocheck(job->to));
-	const int ret = targets ? alias_store(job, job->from, targets, true) : -ENOMEM;
+	json_auto_t *targets = json_pack("[o]", json_string_nocheck(job->to));
+	struct store_account account;
+	const int ret = admin_account_find(job->admin->mail, job->ref, &account);
+	const char *id = ret ? NULL : directory_account_id(&account);
+	char mark[DIRECTORY_MARK_SIZE];
 
-	json_decref(targets);
-	return ret;
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (!targets)
+		return -ENOMEM;
+	if (id) {
+		directory_mark_format(DIRECTORY_ALIAS_FORMER, id, mark);
+		if (json_array_append_new(targets, json_string_nocheck(mark)))
+			return -ENOMEM;
+	}
+	return alias_store(job, job->from, targets, true);
 }
 
 /* A lease confirms only accounts without an alias, so only the edit that gives an account one waits for leases. */

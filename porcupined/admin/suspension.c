@@ -10,22 +10,33 @@
 #define ATTEMPTS_MAX 16
 #define COMMIT_WAIT_US 1000000 /* for messages that passed their last check of the account just before the change */
 
+int admin_suspension_clear(const struct admin *admin, struct store_account *account)
+{
+	const int restoring = restore_account_is_pending(admin, account);
+
+	if (restoring < 0)
+		return restoring;
+	account->flags &= ~(uint32_t)(STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DEPARTED);
+	/* An unfinished restore keeps logins disabled. */
+	if (!restoring)
+		account->flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
+	return 0;
+}
+
 /* Returns 0 or -errno; -ESTALE if another change of the account came first. */
 static int account_set(const struct admin *admin, const struct store_account *account, bool suspended)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
-	uint32_t flags = STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
-	int restoring;
+	int ret = 0;
 
-	if (((account->flags & STORE_ACCOUNT_SUSPENDED) != 0) == suspended)
-		return 0;
-	/* An unfinished restore keeps logins disabled. */
-	restoring = suspended ? 0 : restore_account_is_pending(admin, account);
-	if (restoring < 0)
-		return restoring;
-	if (restoring)
-		flags = STORE_ACCOUNT_SUSPENDED;
-	edit.account.flags = suspended ? account->flags | flags : account->flags & ~flags;
+	/* An operator's suspension outlasts the user's return to the directory. */
+	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
+	if (suspended)
+		edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	else if (account->flags & STORE_ACCOUNT_SUSPENDED)
+		ret = admin_suspension_clear(admin, &edit.account);
+	if (ret || edit.account.flags == account->flags)
+		return ret;
 	return admin_submit(admin->mail,
 			    &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
 }

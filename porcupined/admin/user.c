@@ -8,6 +8,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */
@@ -126,14 +127,15 @@ static int list_one(const struct store_account *account, const struct store_usag
 	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
 		return 0;
 	admin_id_text(&account->id, id);
-	return json_array_append_new(
-		       l->rows,
-		       json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b}", "address", account->address,
-				 "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
-				 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
-				 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
-				 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
-				 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0))
+	return json_array_append_new(l->rows,
+				     json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}", "address",
+					       account->address, "id", id, "bucket", account->bucket, "quota",
+					       (json_int_t)account->quota, "messages", (json_int_t)usage->messages,
+					       "octets", (json_int_t)usage->octets, "created",
+					       (json_int_t)account->created, "login", account_can_log_in(account),
+					       "suspended", (account->flags & STORE_ACCOUNT_SUSPENDED) != 0,
+					       "own_sending_limit", (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0,
+					       "directory", directory_account_id(account) != NULL))
 		       ? -ENOMEM
 		       : 0;
 }
@@ -250,6 +252,8 @@ ADMIN_RUN(admin_user_passwd)
 
 	if (!ret)
 		ret = admin_account(admin, address, &account, error);
+	if (!ret)
+		ret = admin_account_check_local(admin, &account, "password", error);
 	if (!ret)
 		ret = take_hash(admin, request, hash, error);
 	if (ret)

@@ -68,6 +68,8 @@ ADMIN_RUN(admin_user_rename)
 		return admin_say(error, -EINVAL, "both addresses are %s: case and a +extension make no difference", to);
 	ret = account_select(admin, from, to, &account, error);
 	if (!ret)
+		ret = admin_account_check_local(admin, &account, "address", error);
+	if (!ret)
 		ret = admin_rename(admin, &account, to, error);
 	if (!ret)
 		*result = json_pack("{s:s, s:s}", "address", to, "old_address", from);

@@ -11,6 +11,7 @@
 #include "porcupined/admin/list.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/share/share.h"
+#include "porcupined/store/directory_id.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -183,6 +184,14 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 		return admin_say(error, -ENOENT, "%s is a mailing list, not a user: see porcupinectl list show",
 				 address);
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
+}
+
+int admin_account_check_local(const struct admin *admin, const struct store_account *account, const char *part,
+			      struct keel_buffer *error)
+{
+	if (!admin->has_directory || !directory_account_id(account) || account->flags & STORE_ACCOUNT_DEPARTED)
+		return 0;
+	return admin_say(error, -EPERM, "%s is a user of the directory: change its %s there", account->address, part);
 }
 
 int admin_account_find(struct mail *mail, const char *address, struct store_account *out)

@@ -48,6 +48,11 @@ struct mail_edit admin_edit(enum mail_edit_kind kind, const char *name);
 int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error);
 /* Reports a change that ended with the error ret: as "what: cause", unless its outcome is unknown. Returns ret. */
 int admin_change_failed(const struct admin *admin, int ret, const char *what, struct keel_buffer *error);
+/* Fails if the LDAP directory decides on that part of the account, such as its "password". */
+int admin_account_check_local(const struct admin *admin, const struct store_account *account, const char *part,
+			      struct keel_buffer *error);
+/* Takes the suspension out of the flags, and stores nothing. Returns 0 or -errno. */
+int admin_suspension_clear(const struct admin *admin, struct store_account *account);
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);
 void admin_id_text(const struct store_id *id, char out[33]);

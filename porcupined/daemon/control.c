@@ -28,6 +28,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/outbound.h"
+#include "porcupined/provision/provision.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -58,6 +59,7 @@ struct order {
 	unsigned cost; /* of password hashes; the rules are the main thread's */
 	struct store_mailbox_names mailboxes;
 	char password_file[PATH_MAX];
+	bool has_directory;
 	bool threaded;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
@@ -116,6 +118,7 @@ static void run_order(struct order *o)
 		.mailboxes = &o->mailboxes,
 		.default_quota = o->default_quota,
 		.undelete_seconds = o->node->undelete_seconds,
+		.has_directory = o->has_directory,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,
@@ -256,6 +259,14 @@ static bool order_is_surplus(const struct order *order)
 	return order->node->care->n >= THREADS_MAX || (!order_is_status(order) && long_ones >= LONG_AT_ONCE);
 }
 
+static const struct admin_verb *verb_find(const char *name)
+{
+	for (size_t i = 0; i < provision_verbs_n; i++)
+		if (!strcmp(provision_verbs[i].name, name))
+			return &provision_verbs[i];
+	return admin_find(name);
+}
+
 static void run_admin(struct keel_control_call *call, json_t *request, void *arg)
 {
 	struct node *node = arg;
@@ -273,9 +284,10 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->cost = node->rules->auth_cost;
 	o->mailboxes = node->rules->default_mailboxes;
 	o->default_quota = node->settings->quota;
+	o->has_directory = node->rules->directory.n_servers > 0;
 	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
 	o->cluster = cluster_verb_find(name);
-	o->verb = o->cluster ? &o->cluster->verb : admin_find(name);
+	o->verb = o->cluster ? &o->cluster->verb : verb_find(name);
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
 	if (node->stopping || (o->verb->is_long && order_is_surplus(o)) || order_conflicts(o)) {
@@ -417,7 +429,7 @@ static struct keel_control_verb *all;
 
 static int make_table(size_t *n)
 {
-	*n = KEEL_COUNT(own) + admin_verbs_n + cluster_verbs_n;
+	*n = KEEL_COUNT(own) + admin_verbs_n + cluster_verbs_n + provision_verbs_n;
 	all = calloc(*n, sizeof(*all));
 	if (!all)
 		return -ENOMEM;
@@ -428,6 +440,9 @@ static int make_table(size_t *n)
 	for (size_t i = 0; i < cluster_verbs_n; i++)
 		all[KEEL_COUNT(own) + admin_verbs_n + i] =
 			(struct keel_control_verb){ cluster_verbs[i].verb.name, run_admin, cluster_verbs[i].verb.help };
+	for (size_t i = 0; i < provision_verbs_n; i++)
+		all[*n - provision_verbs_n + i] =
+			(struct keel_control_verb){ provision_verbs[i].name, run_admin, provision_verbs[i].help };
 	return 0;
 }
 

@@ -2,10 +2,10 @@
 NODE := $(sources)
 # In link order: each library comes before those that it uses.
 NODE_PARTS := cluster_admin member handover router transport peer shard cluster replica journal \
-	dashboard admin transfer outbound serve list_job delivery net node trace list_state share script mail queue \
+	dashboard provision admin transfer outbound serve directory list_job delivery net node trace list_state share script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
 NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose jansson libsystemd zlib
-NODE_LIBS := -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
+NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))

@@ -12,6 +12,7 @@
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/directory_watch.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/key_watch.h"
@@ -20,6 +21,7 @@
 #include "porcupined/daemon/sweep.h"
 #include "porcupined/daemon/undelete_watch.h"
 #include "porcupined/delivery/script_cache.h"
+#include "porcupined/directory/directory.h"
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
@@ -124,6 +126,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 	node->undelete_seconds = rules->undelete_seconds;
 	training_configure(&rules->training);
 	sweeps_configure(rules);
+	directory_watch_configure(node);
 	return 0;
 }
 
@@ -205,6 +208,8 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
+		ret = directory_new(&node->directory);
+	if (!ret)
 		ret = parse_cache_new(node->settings->imap_cache_size, &node->parsed);
 	if (!ret)
 		ret = script_cache_new(SCRIPT_CACHE_BYTES, &node->scripts);
@@ -224,6 +229,8 @@ static int start_rest(struct node *node)
 		ret = sweeps_start(node);
 	if (!ret)
 		ret = undelete_watch_start(node);
+	if (!ret)
+		directory_watch_configure(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -302,6 +309,7 @@ void services_halt(struct node *node)
 {
 	health_stop();
 	control_cancel(node);
+	directory_halt(node->directory);
 	for (size_t i = 0; i < node->n_loops; i++) {
 		loop_halt(node->loops[i]);
 		loop_join(node->loops[i]);
@@ -316,6 +324,8 @@ void services_halt(struct node *node)
 	rename_watch_stop();
 	sweeps_stop();
 	undelete_watch_stop();
+	directory_watch_stop();
+	directory_drain(node->directory);
 	training_stop();
 	keel_worker_pool_free(&node->workers);
 	queue_peers_publish((struct admin_queue){ .ask = NULL });
@@ -338,6 +348,7 @@ void services_free(struct node *node)
 	rules_put(&node->rules);
 	key_watch_exit(node);
 	login_cache_free(&node->logins);
+	directory_free(&node->directory);
 	parse_cache_free(&node->parsed);
 	script_cache_free(&node->scripts);
 	mail_free(&node->mail);

@@ -79,6 +79,15 @@
 	X(COUNTER,   list_commands, "porcupined_list_messages_total", "result=\"handled\"", "Messages to mailing lists: posted, held, dropped, or handled as a command.") \
 	X(COUNTER,   list_suspensions, "porcupined_list_suspensions_total", NULL, "List members suspended after hard bounces.") \
 	X(COUNTER,   list_clicks, "porcupined_list_clicks_total", NULL, "List members removed by one-click unsubscription.") \
+	X(GAUGE,     directory_servers_down, "porcupined_directory_servers_down", NULL, "Servers of directory.servers whose last request from this node has failed.") \
+	X(COUNTER,   directory_logins_deferred, "porcupined_directory_logins_deferred_total", NULL, "Logins deferred because the directory was unavailable or lacked the user.") \
+	X(COUNTER,   directory_syncs, "porcupined_directory_syncs_total", "result=\"done\"", "Synchronizations with the directory, by result.") \
+	X(COUNTER,   directory_syncs_failed, "porcupined_directory_syncs_total", "result=\"failed\"", "Synchronizations with the directory, by result.") \
+	X(COUNTER,   directory_syncs_refused, "porcupined_directory_syncs_total", "result=\"refused\"", "Synchronizations with the directory, by result.") \
+	X(COUNTER,   directory_changes, "porcupined_directory_changes_total", NULL, "Changes of accounts and aliases that synchronizations have stored.") \
+	X(GAUGE,     directory_failing, "porcupined_directory_sync_failing", NULL, "1 if the last synchronization has failed, on the node that synchronizes.") \
+	X(GAUGE,     directory_missing, "porcupined_directory_missing", NULL, "Missing entries for which the last synchronization was refused, on the node that synchronizes.") \
+	X(GAUGE,     directory_skipped, "porcupined_directory_skipped", NULL, "Entries and addresses that the last synchronization has skipped, on the node that synchronizes.") \
 	X(COUNTER,   guesses_client, "porcupined_guesses_refused_total", "limit=\"client\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
 	X(COUNTER,   guesses_account, "porcupined_guesses_refused_total", "limit=\"account\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \

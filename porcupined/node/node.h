@@ -17,6 +17,7 @@
 
 struct capacity;
 struct dashboard;
+struct directory;
 struct event;
 struct evhttp;
 struct keyring;
@@ -69,6 +70,7 @@ struct node {
 	struct tally *tally; /* outlasts a restart of the services */
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;
+	struct directory *directory; /* the LDAP client, also while none is configured */
 	struct parse_cache *parsed;
 	struct keel_buffer charsets; /* of message_charsets_hold() */
 	struct rules *rules;         /* newest; main thread only */

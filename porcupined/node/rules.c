@@ -192,6 +192,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->submission.token_challenge = r->managesieve.token_challenge = r->oauth.challenge;
 	for (char *const *name = s->imap_default_mailboxes; name && *name; name++)
 		strcpy(r->default_mailboxes.name[r->default_mailboxes.n++], *name);
+	directory_config_fill(&r->directory, s);
 	r->tls = tls;
 	r->smtp_timeout = s->smtp_timeout;
 	r->pop3_timeout = s->pop3_timeout;

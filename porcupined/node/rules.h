@@ -12,6 +12,7 @@
 
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/protocol/imap/imap.h"
+#include "porcupined/node/directory_config.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/oauth_settings.h"
 #include "porcupined/node/route.h"
@@ -64,6 +65,7 @@ struct rules {
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	struct oauth_rules oauth;
 	struct routes routes;
+	struct directory_config directory;
 	struct rules_queue {
 		char smarthost_user[320], smarthost_password[512]; /* "" = nobody logs in */
 		enum queue_tls tls;

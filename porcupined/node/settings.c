@@ -1,25 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/settings.h"
 
-#include <errno.h>
-#include <pwd.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/queue/limit.h"
-#include "porcupined/protocol/imap/imap.h"
-#include "porcupined/node/milters.h"
-#include "porcupined/node/oauth_settings.h"
-#include "porcupined/node/queue_settings.h"
-#include "porcupined/node/retention_settings.h"
 #include "porcupined/store/types.h"
-#include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/networks.h"
-#include "tools/lib/keel/number.h"
 
 #define AT(field) offsetof(struct node_settings, field)
 #define CLUSTER NODE_SETTING_CLUSTER
@@ -27,6 +12,7 @@
 #define LIVE NODE_SETTING_LIVE
 
 static const char *const tls_ways[] = { "opportunistic", "required", "verified", NULL };
+static const char *const directory_presets[] = { "openldap", "active-directory", NULL };
 static const char *const failure_actions[] = { "defer", "accept", NULL };
 static const char *const validations[] = { "signature", "introspection", NULL };
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
@@ -310,6 +296,37 @@ static const struct keel_setting rows[] = {
 	{ "oauth.timeout", KEEL_SETTING_SECONDS, AT(oauth.timeout), "10s", 1, 60, .flags = CLUSTER,
 	  .help = "Time that a login waits for the provider before the client gets a temporary failure." },
 
+	{ "directory.servers", KEEL_SETTING_STRINGS, AT(directory_servers), "", .flags = ALIKE,
+	  .help = "LDAP servers with the accounts, tried in order: ldaps://HOST[:PORT], or ldap://HOST[:PORT] with StartTLS; empty = no directory." },
+	{ "directory.preset", KEEL_SETTING_CHOICE, AT(directory_preset), "openldap", .choices = directory_presets, .flags = ALIKE,
+	  .help = "Defaults of the filters and attributes: openldap or active-directory." },
+	{ "directory.base", KEEL_SETTING_STRING, AT(directory_base), "", .flags = ALIKE,
+	  .help = "Distinguished name below which users and groups are searched." },
+	{ "directory.bind_dn", KEEL_SETTING_STRING, AT(directory_bind_dn), "", .flags = ALIKE,
+	  .help = "Name with which the node searches; empty = anonymously." },
+	{ "directory.bind_password", KEEL_SETTING_STRING, AT(directory_bind_password), "", .flags = CLUSTER | NODE_SETTING_SECRET,
+	  .help = "Password of directory.bind_dn." },
+	{ "directory.ca_file", KEEL_SETTING_STRING, AT(directory_ca_file), "", .flags = ALIKE,
+	  .help = "PEM file, on every node, with the CAs of the servers' certificates; empty = the system's CAs." },
+	{ "directory.user_filter", KEEL_SETTING_STRING, AT(directory_user_filter), "", .flags = ALIKE,
+	  .help = "Search filter that selects users; empty = the preset's." },
+	{ "directory.group_filter", KEEL_SETTING_STRING, AT(directory_group_filter), "", .flags = ALIKE,
+	  .help = "Search filter that selects groups; empty = the preset's." },
+	{ "directory.id_attribute", KEEL_SETTING_STRING, AT(directory_id_attribute), "", .flags = ALIKE,
+	  .help = "Attribute that identifies an entry through renames; empty = the preset's, entryUUID or objectGUID." },
+	{ "directory.login_attribute", KEEL_SETTING_STRING, AT(directory_login_attribute), "", .flags = ALIKE,
+	  .help = "Attribute with a user's login name; empty = the preset's, uid or sAMAccountName." },
+	{ "directory.mail_attribute", KEEL_SETTING_STRING, AT(directory_mail_attribute), "", .flags = ALIKE,
+	  .help = "Attribute with the address of a user or group; empty = mail." },
+	{ "directory.alias_attribute", KEEL_SETTING_STRING, AT(directory_alias_attribute), "", .flags = ALIKE,
+	  .help = "Attribute with further addresses; empty = the preset's, mailLocalAddress or proxyAddresses." },
+	{ "directory.interval", KEEL_SETTING_SECONDS, AT(directory_interval), "5m", 0, 7 * 86400, .flags = CLUSTER,
+	  .help = "Pause between synchronizations; 0 = only porcupinectl directory sync synchronizes." },
+	{ "directory.timeout", KEEL_SETTING_SECONDS, AT(directory_timeout), "10s", 1, 600, .flags = CLUSTER,
+	  .help = "Time that a server has for a connection or a request, before the next one is tried." },
+	{ "directory.max_missing", KEEL_SETTING_NUMBER, AT(directory_max_missing), "10", 0, 100, .flags = ALIKE,
+	  .help = "Percentage of the accounts, groups or further addresses that may disappear at once; beyond it a synchronization changes nothing." },
+
 	{ "autoconfig.listen", KEEL_SETTING_STRING, AT(autoconfig_listen), "", .restart = true,
 	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
 	{ "autoconfig.host", KEEL_SETTING_STRING, AT(autoconfig_host), "", .flags = CLUSTER,
@@ -340,261 +357,3 @@ static const struct keel_setting rows[] = {
 /* clang-format on */
 
 const struct keel_settings node_settings_table = { rows, KEEL_COUNT(rows), sizeof(struct node_settings) };
-
-static int check_endpoints(const char *name, char *const *list, struct keel_buffer *error)
-{
-	struct keel_endpoint endpoint;
-
-	for (size_t i = 0; list && list[i]; i++)
-		if (keel_endpoint_parse(list[i], &endpoint)) {
-			keel_buffer_printf(error, "%s: \"%s\" is not ADDRESS:PORT, [IPV6]:PORT, *:PORT or unix:PATH",
-					   name, list[i]);
-			return -EINVAL;
-		}
-	return 0;
-}
-
-static int sendmail_check(char *const *list, struct keel_buffer *error)
-{
-	for (size_t i = 0; list && list[i]; i++)
-		if (strncmp(list[i], "unix:", 5) != 0) {
-			keel_buffer_printf(error, "sendmail.listen: \"%s\" is not unix:PATH; see smtp.relay_networks",
-					   list[i]);
-			return -EINVAL;
-		}
-	return check_endpoints("sendmail.listen", list, error);
-}
-
-static int check_mailboxes(char *const *list, struct keel_buffer *error)
-{
-	struct store_mailbox_names limits;
-
-	for (size_t i = 0; list && list[i]; i++) {
-		const char *why = NULL;
-
-		if (i == KEEL_COUNT(limits.name))
-			why = "exceeds the limit of 16 names";
-		else if (strlen(list[i]) >= sizeof(*limits.name))
-			why = "is longer than 255 bytes";
-		else if (!strcasecmp(list[i], "INBOX"))
-			why = "always exists; leave it out";
-		else if (!imap_name_is_canonical(list[i]))
-			why = "is not a mailbox name: write UTF-8, with / between levels";
-		for (size_t k = 0; k < i && !why; k++)
-			why = strcmp(list[k], list[i]) ? NULL : "is listed twice";
-		if (why) {
-			keel_buffer_printf(error, "imap.default_mailboxes: \"%s\" %s", list[i], why);
-			return -EINVAL;
-		}
-	}
-	return 0;
-}
-
-static bool needs_tls(const char *name, char *const *list, struct keel_buffer *error)
-{
-	if (!list || !list[0])
-		return false;
-	keel_buffer_printf(error, "%s: needs tls.certificate and tls.key (or set %s = [])", name, name);
-	return true;
-}
-
-static bool text_is_word(const char *text)
-{
-	while (*text > ' ' && *text <= '~')
-		text++;
-	return !*text;
-}
-
-static int check_cluster(const struct node_settings *s, struct keel_buffer *error)
-{
-	char *const listen[] = { s->cluster_listen, NULL };
-	const char *port = strrchr(s->cluster_listen, ':'), *colon = strrchr(s->cluster_address, ':');
-	const char *why = NULL;
-
-	if (*s->cluster_listen && check_endpoints("cluster.listen", listen, error))
-		return -EINVAL;
-	if (port && (!strncmp(s->cluster_listen, "unix:", 5) || !strtoul(port + 1, NULL, 10)))
-		why = "cluster.listen: needs a fixed TCP port";
-	else if (*s->cluster_address && (!colon || colon == s->cluster_address || !strtoul(colon + 1, NULL, 10) ||
-					 strlen(s->cluster_address) > 259))
-		why = "cluster.address: not HOST:PORT";
-	else if (strlen(s->cluster_name) > 253)
-		why = "cluster.name: longer than 253 bytes";
-	else if (strlen(s->cluster_zone) > 63 || !text_is_word(s->cluster_zone))
-		why = "cluster.zone: must have at most 63 ASCII characters, and no space";
-	else if (s->cluster_copy_rate && s->cluster_copy_rate < 256u << 10)
-		why = "cluster.copy_rate: must be 0 or at least 256k";
-	if (why)
-		keel_buffer_puts(error, why);
-	return why ? -EINVAL : 0;
-}
-
-static int domain_check(const char *name, const char *text, struct keel_buffer *error)
-{
-	char domain[256];
-
-	if (!*text || !address_domain(text, domain))
-		return 0;
-	keel_buffer_printf(error, "%s: \"%s\" is not a domain name", name, text);
-	return -EINVAL;
-}
-
-static int clients_check(const struct node_settings *s, struct keel_buffer *error)
-{
-	char *const autoconfig[] = { s->autoconfig_listen, NULL };
-
-	return keel_networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
-	       keel_networks_check_nat64(s->nat64_prefixes, "limits.nat64_prefixes", error) ||
-	       keel_networks_check(s->proxy_networks, "proxy.networks", error) ||
-	       domain_check("auth.default_domain", s->default_domain, error) ||
-	       domain_check("autoconfig.host", s->autoconfig_host, error) ||
-	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
-}
-
-static int dashboard_check(const struct node_settings *s, struct keel_buffer *error)
-{
-	char *const listen[] = { s->dashboard_listen, NULL };
-	const char *why = NULL;
-
-	if (!*s->dashboard_listen)
-		return 0;
-	if (!strncmp(s->dashboard_listen, "unix:", 5))
-		why = "dashboard.listen: HTTPS is not served on a local socket";
-	else if (!*s->tls_certificate)
-		why = "dashboard.listen: needs tls.certificate and tls.key (or set dashboard.listen = \"\")";
-	else if (!*s->dashboard_password_file)
-		why = "dashboard.password_file: must not be empty";
-	if (why)
-		keel_buffer_puts(error, why);
-	return why ? -EINVAL : check_endpoints("dashboard.listen", listen, error);
-}
-
-static int milters_check(const struct node_settings *s, struct keel_buffer *error)
-{
-	char *const controller[] = { s->milter_rspamd_controller, NULL };
-	struct milters milters;
-
-	if (**controller && milters_parse(controller, &milters, "milter.rspamd_controller", error))
-		return 1;
-	return milters_parse(s->milter_inbound, &milters, "milter.inbound", error) ||
-	       milters_parse(s->milter_submission, &milters, "milter.submission", error);
-}
-
-static int unsubscribe_check(const struct node_settings *s, struct keel_buffer *error)
-{
-	char *const listen[] = { s->unsubscribe_listen, NULL };
-	const char *url = s->unsubscribe_url, *why = NULL;
-
-	if (*url && (strncasecmp(url, "https://", 8) != 0 || strchr("/:", url[8]) || strlen(url) > NODE_URL_MAX ||
-		     !text_is_word(url) || strpbrk(url, "<>\"?#")))
-		why = "unsubscribe.url: must be https://HOST[:PORT][/PATH], in at most 200 ASCII characters";
-	else if (!strncmp(s->unsubscribe_listen, "unix:", 5))
-		why = "unsubscribe.listen: HTTP is not served on a local socket";
-	else if (*s->unsubscribe_listen && s->unsubscribe_tls && !*s->tls_certificate)
-		why = "unsubscribe.listen: needs tls.certificate and tls.key (or set unsubscribe.listen = \"\")";
-	if (why)
-		keel_buffer_puts(error, why);
-	return why ? -EINVAL : *s->unsubscribe_listen ? check_endpoints("unsubscribe.listen", listen, error) : 0;
-}
-
-bool node_settings_uid(const char *user, uid_t *uid)
-{
-	struct passwd entry, *found = NULL;
-	char texts[4096];
-	uint64_t number;
-
-	if (!keel_number_parse(user, KEEL_DECIMAL, UINT32_MAX - 1, &number)) {
-		*uid = (uid_t)number;
-		return true;
-	}
-	if (getpwnam_r(user, &entry, texts, sizeof(texts), &found) || !found)
-		return false;
-	*uid = entry.pw_uid;
-	return true;
-}
-
-static int users_check(char *const *list, struct keel_buffer *error)
-{
-	uid_t uid;
-
-	for (size_t i = 0; list && list[i]; i++)
-		if (!node_settings_uid(list[i], &uid)) {
-			keel_buffer_printf(error, "dkim.trusted_users: no such user: %s", list[i]);
-			return -EINVAL;
-		}
-	return 0;
-}
-
-int node_settings_validate(const void *settings, struct keel_buffer *error)
-{
-	const struct node_settings *s = settings;
-	char *const metrics[] = { s->metrics_listen, NULL };
-	char canonical[ADDRESS_MAX];
-
-	if (check_endpoints("smtp.listen", s->smtp_listen, error) ||
-	    check_endpoints("lmtp.listen", s->lmtp_listen, error) ||
-	    check_endpoints("submission.listen", s->submission_listen, error) ||
-	    check_endpoints("submissions.listen", s->submissions_listen, error) ||
-	    check_endpoints("pop3.listen", s->pop3_listen, error) ||
-	    check_endpoints("pop3s.listen", s->pop3s_listen, error) ||
-	    check_endpoints("imap.listen", s->imap_listen, error) ||
-	    check_endpoints("imaps.listen", s->imaps_listen, error) ||
-	    check_endpoints("managesieve.listen", s->managesieve_listen, error) ||
-	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
-		return -EINVAL;
-	if (!strncmp(s->metrics_listen, "unix:", 5)) {
-		keel_buffer_puts(error, "metrics.listen: HTTP is not served on a local socket");
-		return -EINVAL;
-	}
-	if (*s->hostname && strlen(s->hostname) > 253) {
-		keel_buffer_puts(error, "hostname: longer than 253 bytes");
-		return -EINVAL;
-	}
-	for (const char *at = s->hostname; *at; at++)
-		if (*at <= ' ' || *at > '~') {
-			keel_buffer_puts(error,
-					 "hostname: only printable ASCII (write an IDN as its A-label, xn--...)");
-			return -EINVAL;
-		}
-	if (*s->sieve_site_account && address_parse(s->sieve_site_account, false, canonical)) {
-		keel_buffer_printf(error, "sieve.site_account: \"%s\" is not an address", s->sieve_site_account);
-		return -EINVAL;
-	}
-	if (*s->postmaster && address_parse(s->postmaster, false, canonical)) {
-		keel_buffer_printf(error, "postmaster: \"%s\" is not an address", s->postmaster);
-		return -EINVAL;
-	}
-	if (keel_networks_check(s->relay_networks, "smtp.relay_networks", error) ||
-	    keel_networks_check(s->dkim_networks, "dkim.trusted_networks", error) ||
-	    users_check(s->dkim_users, error) || sendmail_check(s->sendmail_listen, error))
-		return -EINVAL;
-	if (*s->origin && address_domain(s->origin, canonical)) {
-		keel_buffer_printf(error, "smtp.origin: \"%s\" is not a domain", s->origin);
-		return -EINVAL;
-	}
-	if (check_mailboxes(s->imap_default_mailboxes, error) || milters_check(s, error))
-		return -EINVAL;
-	if (retention_settings_check(s, error))
-		return -EINVAL;
-	if (!*s->store_path) {
-		keel_buffer_puts(error, "store.path: must not be empty");
-		return -EINVAL;
-	}
-	if (!*s->tls_certificate != !*s->tls_key) {
-		keel_buffer_puts(error, "tls.certificate, tls.key: set both or neither");
-		return -EINVAL;
-	}
-	if (clients_check(s, error) || check_cluster(s, error) || queue_settings_check(s, error) ||
-	    dashboard_check(s, error) || unsubscribe_check(s, error) || oauth_settings_check(&s->oauth, error))
-		return -EINVAL;
-	if (!*s->smarthost_user != !*s->smarthost_password_file) {
-		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");
-		return -EINVAL;
-	}
-	if (*s->tls_certificate)
-		return 0;
-	return needs_tls("pop3s.listen", s->pop3s_listen, error) || needs_tls("imaps.listen", s->imaps_listen, error) ||
-			       needs_tls("submissions.listen", s->submissions_listen, error)
-		       ? -EINVAL
-		       : 0;
-}

@@ -85,10 +85,18 @@ struct node_settings {
 
 	struct oauth_config oauth;
 
+	char **directory_servers;
+	int directory_preset; /* enum directory_preset */
+	char *directory_base, *directory_bind_dn, *directory_bind_password, *directory_ca_file;
+	char *directory_user_filter, *directory_group_filter;
+	char *directory_id_attribute, *directory_login_attribute, *directory_mail_attribute, *directory_alias_attribute;
+	uint64_t directory_interval, directory_timeout, directory_max_missing;
+
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;
 };
 
+enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 enum queue_tls { QUEUE_TLS_MAY, QUEUE_TLS_NEEDED, QUEUE_TLS_VERIFIED };
 

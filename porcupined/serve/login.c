@@ -2,16 +2,20 @@
 #include "porcupined/serve/login.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/directory/directory.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/app_login.h"
+#include "porcupined/serve/directory_login.h"
 #include "porcupined/serve/master_login.h"
 #include "porcupined/serve/token_login.h"
 #include "porcupined/serve/user.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -42,6 +46,8 @@ static int login_defer(struct login *l, int error)
 
 	if (c->loop->node->empty)
 		why = "this node has no cluster and no added domain or account";
+	if (l->obstacle)
+		why = l->obstacle;
 	if (error == -EPERM)
 		why = l->limit;
 	password_wipe(l->password, sizeof(l->password));
@@ -166,6 +172,32 @@ static const char *login_hash(const struct login *l)
 	return l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) ? l->account.hash : "";
 }
 
+/* Returns NULL unless the directory decides on the password. */
+static const char *login_directory_id(const struct login *l)
+{
+	return *login_hash(l) ? directory_account_id(&l->account) : NULL;
+}
+
+/* An answer that tells a cached password from another is a guess, and is charged as one. */
+static void overload_charge(struct login *l)
+{
+	const struct connection *c = l->connection;
+
+	guess_end(&l->guess, GUESS_UNCACHED, loop_monotonic_ms());
+	if (!c->exempt)
+		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
+			    c->rules->failed_logins_per_minute);
+}
+
+/* While the directory is down, cached passwords fail too; so the answer reveals nothing, and costs nothing. */
+static void obstacle_charge(struct login *l)
+{
+	if (directory_is_down(l->connection->loop->node->directory))
+		guess_end(&l->guess, GUESS_UNCHARGED, loop_monotonic_ms());
+	else
+		overload_charge(l);
+}
+
 /* On a worker. */
 static void login_verify(struct keel_worker_job *job)
 {
@@ -173,8 +205,13 @@ static void login_verify(struct keel_worker_job *job)
 	int ret = 0;
 
 	if (!l->cached) {
+		const char *id = login_directory_id(l);
+
 		/* an unknown address costs as much time as a known one */
-		ret = password_verify(login_hash(l), l->password);
+		if (id)
+			ret = directory_login_verify(l, id);
+		else
+			ret = password_verify(login_hash(l), l->password);
 		if (!ret)
 			login_cache_add(l->connection->loop->node->logins, l->account.id.octet, l->account.lsn,
 					l->password, loop_monotonic_ms() / 1000);
@@ -188,6 +225,11 @@ static void login_verified(struct keel_worker_job *job)
 	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
 	const bool wrong = l->result == -EACCES;
 
+	if (l->obstacle) {
+		obstacle_charge(l);
+		l->done(l->connection, login_defer(l, -EAGAIN));
+		return;
+	}
 	l->checked = true;
 	l->repeated &= wrong;
 	if (l->repeated) {
@@ -210,26 +252,29 @@ static bool hashing_has_room(struct node *node)
 	return keel_worker_waiting(node->workers, KEEL_WORKER_SLOW) < LOGINS_WAITING;
 }
 
-/* An answer that tells a cached password from another is a guess, and is charged as one. */
-static void overload_charge(struct login *l)
-{
-	const struct connection *c = l->connection;
-
-	guess_end(&l->guess, GUESS_UNCACHED, loop_monotonic_ms());
-	if (!c->exempt)
-		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-			    c->rules->failed_logins_per_minute);
-}
-
 static bool password_is_known(const struct login *l)
 {
 	const struct connection *c = l->connection;
 
 	if (l->is_app)
 		return true;
+	if (login_directory_id(l) && directory_is_down(c->loop->node->directory))
+		return false;
 	return *login_hash(l) && *l->password &&
 	       login_cache_find(c->loop->node->logins, l->account.id.octet, l->account.lsn, l->password,
 				loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+}
+
+static int login_submit_bind(struct login *l)
+{
+	struct directory *directory = l->connection->loop->node->directory;
+
+	if (directory_submit(directory, &l->job))
+		return 0;
+	if (!directory_is_configured(directory))
+		l->obstacle = "the account belongs to a directory, but directory.servers is not set";
+	obstacle_charge(l);
+	return -EAGAIN;
 }
 
 /* Returns 0 if a worker now checks the password, or if this is called again later. */
@@ -250,12 +295,14 @@ static int login_try(struct login *l)
 	if (verdict_check(l, verdict))
 		return -EPERM;
 	l->repeated = verdict == GUESS_REPEATED;
+	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
+	l->job.owner = c->key;
+	if (!l->cached && login_directory_id(l))
+		return login_submit_bind(l);
 	if (!l->cached && !hashing_has_room(node)) {
 		overload_charge(l);
 		return -EAGAIN;
 	}
-	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
-	l->job.owner = c->key;
 	keel_worker_submit(node->workers, l->cached ? KEEL_WORKER_QUICK : KEEL_WORKER_SLOW, &l->job);
 	return 0;
 }
@@ -314,12 +361,52 @@ static void login_app_found(void *arg, int error)
 		l->done(l->connection, ret);
 }
 
+static int login_find_app(struct login *l, int error);
+
+/* On a worker. */
+static void login_search(struct keel_worker_job *job)
+{
+	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
+
+	l->result = directory_login_find(l);
+}
+
+static void login_searched(struct keel_worker_job *job)
+{
+	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
+	int ret;
+
+	*l->name = '\0';
+	/* All names of an account share its limits. */
+	if (!l->result) {
+		memcpy(l->user, l->account.address, sizeof(l->user));
+		l->key = l->key ? user_key(l->user, l->connection->key) : 0;
+	}
+	ret = login_find_app(l, l->result);
+	if (ret)
+		l->done(l->connection, ret);
+}
+
+/* The directory may know a name that is no account's address. Returns 0 if done() will run. */
+static int login_submit_search(struct login *l)
+{
+	const struct connection *c = l->connection;
+
+	if (login_check_failures(l, limits_left))
+		return login_defer(l, -EPERM);
+	l->job = (struct keel_worker_job){ .run = login_search, .done = login_searched, .back = c->loop->box };
+	l->job.owner = c->key;
+	return directory_submit(c->loop->node->directory, &l->job) ? 0 : login_defer(l, -EAGAIN);
+}
+
 /* Continues after the look-up of the account, which ended with error. Returns 0 if done() will run. */
 static int login_find_app(struct login *l, int error)
 {
 	const struct app_login_request request = { &l->account, l->digest, true, login_app_found, l };
 	int ret;
 
+	if (error == -ENOENT && *l->name && directory_is_configured(l->connection->loop->node->directory))
+		return login_submit_search(l);
 	if (error || l->connection->dead)
 		return login_check(l, error);
 	if (!(l->account.flags & STORE_ACCOUNT_APP_PASSWORDS) || l->account.flags & STORE_ACCOUNT_DISABLED)
@@ -382,7 +469,7 @@ static const char *identity_take(struct login *l, const struct keel_sasl *creden
 }
 
 /* Returns 0 if done() will run. */
-static int password_login_start(struct login *l, const char *password)
+static int password_login_start(struct login *l, const char *name, const char *password)
 {
 	const struct loop *loop = l->connection->loop;
 	const size_t len = strlen(password);
@@ -391,6 +478,8 @@ static int password_login_start(struct login *l, const char *password)
 		memcpy(l->password, password, len + 1);
 	if (!*l->user)
 		return login_check(l, -ENOENT);
+	if (strlen(name) < sizeof(l->name))
+		snprintf(l->name, sizeof(l->name), "%s", name);
 	l->find = (struct mail_account){ .call = { .box = loop->box, .done = login_looked_up },
 					 .address = l->user,
 					 .account = &l->account,
@@ -415,7 +504,7 @@ int login_begin(struct login *l, struct connection *c, const struct keel_sasl *c
 	if (l->is_token)
 		ret = token_login_start(l, credentials->secret);
 	else
-		ret = password_login_start(l, credentials->secret);
+		ret = password_login_start(l, name, credentials->secret);
 	if (!ret)
 		connection_hold(c);
 	return ret;

@@ -44,6 +44,8 @@ struct login {
 			int result;
 		};
 	};
+	char name[ADDRESS_MAX]; /* as the client has sent it, until the directory has been searched for it */
+	const char *obstacle;   /* why the directory could not decide, or NULL */
 };
 
 /*

@@ -48,6 +48,7 @@ enum store_account_flag {
 	STORE_ACCOUNT_SUSPENDED = 1 << 3,
 	STORE_ACCOUNT_SENDING_LIMIT = 1 << 4, /* has the property QUEUE_LIMIT_KEY */
 	STORE_ACCOUNT_APP_PASSWORDS = 1 << 5, /* has properties below APP_PASSWORD_KEY */
+	STORE_ACCOUNT_DEPARTED = 1 << 6,      /* is suspended only because its user has left the LDAP directory */
 	STORE_ACCOUNT_MASTER = 1 << 7,        /* may log in as any other account */
 };
 

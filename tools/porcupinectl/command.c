@@ -40,6 +40,11 @@ static const struct keel_option alias_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect an account's mail." },
 	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for names without a domain." },
 };
+static const struct keel_option directory_sync_rows[] = {
+	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },
+	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Go on although many entries are missing." },
+	{ "adopt", 0, KEEL_OPTION_FLAG, AT(adopt), NULL, "Take over accounts and aliases that are in the way." },
+};
 static const struct keel_option share_add_rows[] = {
 	{ "read-only", 0, KEEL_OPTION_FLAG, AT(read_only), NULL, "Allow only reading; flags do not change." },
 	{ "send-as", 0, KEEL_OPTION_FLAG, AT(send_as), NULL, "Also allow sending as the owner." },
@@ -360,6 +365,18 @@ static const struct command rows[] = {
 	  "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
 	  "alias.remove", fill_address, show_removed, true },
+
+	{ { "directory check", "[NAME]", "Test the LDAP servers, or a login name.", NULL, 0, 0, 1,
+	    .heading = "LDAP and Active Directory",
+	    .details = "The command connects to every server from this node, and counts the users, the groups and the "
+	               "changes that are pending. With NAME it also shows the entry and the account of that login." },
+	  "directory.check", directory_fill, directory_show_check, false },
+	{ { "directory sync", "", "Copy the directory's users and groups now.",
+	    directory_sync_rows, KEEL_COUNT(directory_sync_rows), 0, 0,
+	    .details = "Each line has a change and its reason. A user who has left is suspended, and keeps all mail. "
+	               "An adopted account keeps its mail and loses its local password.",
+	    .example = "porcupinectl directory sync --dry-run" },
+	  "directory.sync", directory_fill, directory_show_sync, false },
 
 	{ { "share add", "OWNER USER", "Give a user or a group access to an account.",
 	    share_add_rows, KEEL_COUNT(share_add_rows), 2, 2,

@@ -38,6 +38,7 @@ struct given {
 	bool purge;
 	const char *since;
 	bool dry_run;
+	bool adopt;
 	bool activate;
 	bool rotate, ed25519, status;
 	bool read_only, send_as;
@@ -171,6 +172,11 @@ int undelete_fill_removal(const struct given *given, char **operands, int n, jso
 int undelete_show(json_t *answer, FILE *out);
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
 bool undelete_advise(json_t *answer);
+
+/* directory.c */
+int directory_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int directory_show_check(json_t *answer, FILE *out);
+int directory_show_sync(json_t *answer, FILE *out);
 
 /* grant.c */
 int grant_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

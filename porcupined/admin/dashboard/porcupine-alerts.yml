@@ -106,6 +106,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An account has reached its sending limit and may be stolen; the postmaster's mail names it."
+      - alert: PorcupineDirectoryServerDown
+        expr: porcupined_directory_servers_down > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use an LDAP server; logins fail if it was the last. See porcupinectl directory check."
+      - alert: PorcupineDirectorySyncFailing
+        expr: porcupined_directory_sync_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Changes in the directory do not reach the accounts; see porcupinectl directory sync."
+      - alert: PorcupineDirectoryAccountsMissing
+        expr: porcupined_directory_missing > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Many entries are missing from the directory, so nothing is synchronized; see porcupinectl directory sync --dry-run."
       - alert: PorcupineMilterDown
         expr: porcupined_milters_down > 0
         for: 1m

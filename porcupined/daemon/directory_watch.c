@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/directory_watch.h"
+
+#include <errno.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+
+#include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/review.h"
+#include "porcupined/directory/directory.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/outbound/outbound.h"
+#include "porcupined/provision/provision.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
+
+#define PROBE_MS 30000
+#define RETRY_MS 30000 /* after a failure, unless directory.interval is shorter */
+
+static struct {
+	pthread_t thread;
+	sem_t stop;
+	bool started;
+	_Atomic bool stopping;
+	struct node *node;
+	pthread_mutex_t lock; /* for mailboxes */
+	struct store_mailbox_names mailboxes;
+	struct keel_post review;
+	_Atomic bool reviewing;
+} watch = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+struct schedule {
+	uint64_t generation; /* of the configuration */
+	uint64_t sync_due, probe_due;
+	json_int_t skipped;
+};
+
+static void review_run(struct keel_post *post)
+{
+	watch.reviewing = false;
+	review_start(watch.node);
+}
+
+/* Returns false when the thread is to end. */
+static bool second_wait(void)
+{
+	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, 1000);
+
+	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
+		if (errno != EINTR)
+			return true;
+	return false;
+}
+
+static int progress_check(uint64_t done, uint64_t total, void *arg)
+{
+	return watch.stopping;
+}
+
+static void sync_log(struct schedule *schedule, enum provision_outcome outcome, json_t *report, const char *why)
+{
+	const json_int_t skipped = json_integer_value(json_object_get(report, "skipped"));
+
+	if (outcome == PROVISION_REFUSED)
+		keel_log(KEEL_LOG_ERROR, "directory synchronization refused", "why", why, NULL);
+	else if (outcome == PROVISION_FAILED && !watch.stopping)
+		keel_log(KEEL_LOG_WARNING, "directory synchronization failed", "why", why, NULL);
+	if (!report)
+		return;
+	if (skipped && skipped != schedule->skipped)
+		keel_log(KEEL_LOG_WARNING,
+			 "skipped entries of the directory; see porcupinectl directory sync --dry-run", "entries",
+			 KEEL_N((unsigned long long)skipped), NULL);
+	schedule->skipped = skipped;
+}
+
+static enum provision_outcome sync_run(struct node *node, struct schedule *schedule)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const struct admin_queue queue = outbound_admin(node->outbound);
+	struct store_mailbox_names mailboxes;
+	const struct admin admin = { .mail = node->mail,
+				     .store = node->store,
+				     .queue = &queue,
+				     .node = node,
+				     .mailboxes = &mailboxes,
+				     .progress = progress_check };
+	json_auto_t *report = NULL;
+	enum provision_outcome outcome;
+
+	pthread_mutex_lock(&watch.lock);
+	mailboxes = watch.mailboxes;
+	pthread_mutex_unlock(&watch.lock);
+	outcome = provision_sync(&admin, &(struct provision_options){ false }, &report, &error);
+	sync_log(schedule, outcome, report, keel_buffer_text(&error));
+	empty_review(node);
+	/* A member notices changed accounts by itself. */
+	if (!node->member && !atomic_exchange(&watch.reviewing, true))
+		keel_post_send(node->box, &watch.review);
+	return outcome;
+}
+
+/* Only the node that synchronizes keeps these current. */
+static void gauges_clear(void)
+{
+	node_metric.directory_failing = 0;
+	node_metric.directory_missing = 0;
+	node_metric.directory_skipped = 0;
+}
+
+static void servers_probe(struct directory *directory, size_t n)
+{
+	for (size_t i = 0; i < n && !watch.stopping; i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+
+		directory_probe(directory, i, &error);
+	}
+}
+
+static void schedule_run(struct node *node, struct schedule *schedule)
+{
+	struct directory_config config;
+	const uint64_t generation = directory_config_get(node->directory, &config);
+	uint64_t pause = config.interval * 1000;
+
+	/* The settings are changed one by one, so they get a second to settle. */
+	if (generation != schedule->generation) {
+		*schedule = (struct schedule){ generation };
+		return;
+	}
+	if (!config.n_servers || (config.interval && !mail_owns_queue(node->mail))) {
+		gauges_clear();
+	} else if (config.interval && mail_now() >= schedule->sync_due) {
+		if (sync_run(node, schedule) == PROVISION_FAILED && pause > RETRY_MS)
+			pause = RETRY_MS;
+		schedule->sync_due = mail_now() + pause;
+	}
+	if (mail_now() >= schedule->probe_due) {
+		servers_probe(node->directory, config.n_servers);
+		schedule->probe_due = mail_now() + PROBE_MS;
+	}
+}
+
+static void *watch_run(void *node)
+{
+	struct schedule schedule = { 0 };
+
+	do {
+		schedule_run(node, &schedule);
+	} while (second_wait());
+	gauges_clear();
+	return NULL;
+}
+
+static int watch_start(struct node *node)
+{
+	int ret;
+
+	watch.node = node;
+	watch.review.run = review_run;
+	watch.stopping = false;
+	sem_init(&watch.stop, 0, 0);
+	ret = keel_thread_start(&watch.thread, "directory", watch_run, node);
+	watch.started = !ret;
+	return ret;
+}
+
+void directory_watch_configure(struct node *node)
+{
+	const struct rules *rules = node->rules;
+	int ret;
+
+	pthread_mutex_lock(&watch.lock);
+	watch.mailboxes = rules->default_mailboxes;
+	pthread_mutex_unlock(&watch.lock);
+	ret = directory_configure(node->directory, &rules->directory);
+	if (!ret && rules->directory.n_servers && !watch.started && !directory_is_halted(node->directory))
+		ret = watch_start(node);
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot start the directory's client", "why", strerror(-ret), NULL);
+}
+
+void directory_watch_stop(void)
+{
+	if (!watch.started)
+		return;
+	watch.stopping = true;
+	sem_post(&watch.stop);
+	pthread_join(watch.thread, NULL);
+	sem_destroy(&watch.stop);
+	watch.started = false;
+}

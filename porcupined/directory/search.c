@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The three requests: list everything, find a login name, and check a password. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "porcupined/directory/session.h"
+#include "tools/lib/keel/cleanup.h"
+
+struct collection {
+	struct directory_listing *listing;
+	struct keel_buffer *entries;
+};
+
+void directory_listing_free(struct directory_listing *listing)
+{
+	keel_arena_free(&listing->arena);
+	keel_buffer_free(&listing->users);
+	keel_buffer_free(&listing->groups);
+}
+
+static int entry_collect(struct session *session, LDAPMessage *message, void *arg)
+{
+	const struct collection *collection = arg;
+	struct directory_entry entry;
+	int ret;
+
+	if (collection->entries->len / sizeof(entry) == DIRECTORY_ENTRIES_MAX)
+		return session_fail(session, "search: more than %d entries; narrow directory.base or the filters",
+				    DIRECTORY_ENTRIES_MAX);
+	ret = entry_read(session, message, &collection->listing->arena, &entry);
+	return ret ? ret : keel_buffer_append(collection->entries, &entry, sizeof(entry));
+}
+
+/* Replaces the listing, of which another server may have sent a part. */
+static int users_search(struct session *session, const char *filter, int limit, struct directory_listing *listing)
+{
+	const struct directory_config *config = &session->config;
+	const char *const attributes[] = { config->id_attribute, config->mail_attribute, config->alias_attribute,
+					   config->login_attribute, NULL };
+	struct collection users = { listing, &listing->users };
+
+	directory_listing_free(listing);
+	memcpy(listing->server, config->servers[session->server].url, sizeof(listing->server));
+	return session_search(session, &(struct session_search){ config->base, LDAP_SCOPE_SUBTREE, filter, attributes,
+								 limit, entry_collect, &users });
+}
+
+static int list_run(struct session *session, void *arg)
+{
+	const struct directory_config *config = &session->config;
+	const char *const attributes[] = { config->id_attribute,
+					   config->mail_attribute,
+					   config->alias_attribute,
+					   "member",
+					   "uniqueMember",
+					   "memberUid",
+					   NULL };
+	struct directory_listing *listing = arg;
+	struct collection groups = { listing, &listing->groups };
+	const int ret = users_search(session, config->user_filter, 0, listing);
+
+	if (ret)
+		return ret;
+	return session_search(session, &(struct session_search){ config->base, LDAP_SCOPE_SUBTREE, config->group_filter,
+								 attributes, 0, entry_collect, &groups });
+}
+
+int directory_list(struct directory *directory, struct directory_listing *out, struct keel_buffer *error)
+{
+	return session_run(directory, SESSION_PATIENT, list_run, out, error);
+}
+
+/* ---- a login name ---- */
+
+struct finding {
+	const char *name;
+	struct directory_listing *listing;
+};
+
+static void term_append(struct keel_buffer *filter, const char *attribute, const char *prefix, const char *name)
+{
+	keel_buffer_printf(filter, "(%s=%s", attribute, prefix);
+	entry_escape(filter, name, strlen(name));
+	keel_buffer_putc(filter, ')');
+}
+
+static int find_run(struct session *session, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer filter = { 0 };
+	const struct directory_config *config = &session->config;
+	const struct finding *finding = arg;
+
+	keel_buffer_printf(&filter, "(&%s(|", config->user_filter);
+	term_append(&filter, config->login_attribute, "", finding->name);
+	if (strchr(finding->name, '@')) {
+		term_append(&filter, config->mail_attribute, "", finding->name);
+		term_append(&filter, config->alias_attribute, "", finding->name);
+		term_append(&filter, config->alias_attribute, "smtp:", finding->name);
+		if (*config->principal_attribute)
+			term_append(&filter, config->principal_attribute, "", finding->name);
+	}
+	if (keel_buffer_puts(&filter, "))") || !keel_buffer_text(&filter))
+		return -ENOMEM;
+	return users_search(session, keel_buffer_text(&filter), 2, finding->listing);
+}
+
+int directory_find(struct directory *directory, const char *name, struct directory_listing *out,
+		   struct keel_buffer *error)
+{
+	return session_run(directory, SESSION_LOGIN, find_run, &(struct finding){ name, out }, error);
+}
+
+/* ---- a password ---- */
+
+struct attempt {
+	const char *id, *password;
+	char *dn; /* as the server has sent it */
+	unsigned matches;
+};
+
+static int dn_keep(struct session *session, LDAPMessage *message, void *arg)
+{
+	struct attempt *attempt = arg;
+
+	if (attempt->matches++)
+		return 0;
+	attempt->dn = ldap_get_dn(session->ldap, message);
+	return attempt->dn ? 0 : -ENOMEM;
+}
+
+/* The search is by ID, so a password never opens the account of an earlier user of the address. */
+static int authenticate_run(struct session *session, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer filter = { 0 };
+	static const char *const attributes[] = { LDAP_NO_ATTRS, NULL };
+	const struct directory_config *config = &session->config;
+	struct attempt attempt = *(const struct attempt *)arg;
+	int ret = keel_buffer_printf(&filter, "(&%s(%s=%s))", config->user_filter, config->id_attribute, attempt.id);
+
+	if (ret || !keel_buffer_text(&filter))
+		return -ENOMEM;
+	ret = session_search(session,
+			     &(struct session_search){ config->base, LDAP_SCOPE_SUBTREE, keel_buffer_text(&filter),
+						       attributes, 2, dn_keep, &attempt });
+	if (!ret && (attempt.matches != 1 || !*attempt.dn))
+		ret = -ENOENT;
+	if (!ret)
+		ret = session_bind(session, attempt.dn, attempt.password);
+	ldap_memfree(attempt.dn);
+	return ret;
+}
+
+int directory_authenticate(struct directory *directory, const char *id, const char *password, struct keel_buffer *error)
+{
+	/* A bind without a password succeeds on many servers, as an anonymous one (RFC 4513 5.1.2). */
+	if (!*password)
+		return -EACCES;
+	return session_run(directory, SESSION_LOGIN, authenticate_run, &(struct attempt){ id, password }, error);
+}

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The two sides of a plan: the site's state, and the directory's entries with their usable addresses. */
+#include <errno.h>
+#include <stdarg.h>
+
+#include "porcupined/auth/address.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/provision/plan_state.h"
+#include "tools/lib/keel/cleanup.h"
+
+void *plan_alloc(struct plan *plan, size_t n, size_t size)
+{
+	void *memory = keel_arena_zeroed(&plan->arena, n ? n : 1, size);
+
+	if (!memory)
+		plan->failed = -ENOMEM;
+	return memory;
+}
+
+const char *plan_text(struct plan *plan, const char *format, ...)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	va_list ap;
+	char *copy;
+
+	va_start(ap, format);
+	if (keel_buffer_vprintf(&text, format, ap))
+		plan->failed = -ENOMEM;
+	va_end(ap);
+	copy = text.len ? plan_alloc(plan, text.len + 1, 1) : NULL;
+	return copy ? memcpy(copy, text.data, text.len) : "";
+}
+
+void plan_map(struct plan *plan, struct name_map *map, const char *name, void *value)
+{
+	if (name_map_put(map, name, value))
+		plan->failed = -ENOMEM;
+}
+
+void plan_append(struct plan *plan, struct keel_buffer *pointers, const void *pointer)
+{
+	if (keel_buffer_append(pointers, (const void *)&pointer, sizeof(pointer)))
+		plan->failed = -ENOMEM;
+}
+
+void plan_emit(struct plan *plan, struct plan_change change)
+{
+	if (keel_buffer_append(&plan->changes[change.action], &change, sizeof(change)))
+		plan->failed = -ENOMEM;
+}
+
+void plan_skip(struct plan *plan, const char *address, const char *why)
+{
+	plan_emit(plan, (struct plan_change){ PLAN_SKIP, address, why });
+}
+
+/* ---- the site ---- */
+
+int plan_add_domain(const char *domain, void *arg)
+{
+	struct plan *plan = arg;
+
+	plan_map(plan, &plan->domains, plan_text(plan, "%s", domain), plan);
+	return plan->failed;
+}
+
+int plan_add_account(const struct store_account *stored, const struct store_usage *usage, void *arg)
+{
+	struct plan *plan = arg;
+	struct plan_account *account = plan_alloc(plan, 1, sizeof(*account));
+	const char *id = directory_account_id(stored);
+
+	if (!account)
+		return -ENOMEM;
+	*account = (struct plan_account){ stored->id,    stored->bucket,  stored->flags,
+					  stored->quota, stored->created, stored->lsn };
+	account->address = plan_text(plan, "%s", stored->address);
+	plan_map(plan, &plan->accounts, account->address, account);
+	if (!id)
+		return plan->failed;
+	account->directory_id = plan_text(plan, "%s", id);
+	plan_map(plan, &plan->accounts_by_id, account->directory_id, account);
+	plan_append(plan, &plan->all_accounts, account);
+	return plan->failed;
+}
+
+void plan_alias_set(struct plan *plan, struct plan_alias alias)
+{
+	struct plan_alias *copy = plan_alloc(plan, 1, sizeof(*copy));
+
+	if (!copy)
+		return;
+	*copy = alias;
+	plan_map(plan, &plan->aliases, copy->name, copy);
+	if (copy->kind != DIRECTORY_ALIAS_LOCAL)
+		plan_append(plan, &plan->all_aliases, copy);
+	if (copy->kind == DIRECTORY_ALIAS_GROUP)
+		plan_map(plan, &plan->groups_by_id, copy->id, copy);
+}
+
+int plan_add_alias(const char *name, const char *targets, void *arg)
+{
+	struct plan *plan = arg;
+	struct plan_alias alias = { plan_text(plan, "%s", name), .id = "" };
+	const char *comma = strrchr(targets, ','), *last = comma ? comma + 1 : targets;
+	size_t len = strlen(targets);
+
+	if (*last == DIRECTORY_MARK_PREFIX && last[1]) {
+		alias.kind = (enum directory_alias_kind)last[1];
+		alias.id = plan_text(plan, "%s", last + 2);
+		len = comma ? (size_t)(comma - targets) : 0;
+	}
+	alias.targets = plan_text(plan, "%.*s", (int)len, targets);
+	plan_alias_set(plan, alias);
+	return plan->failed;
+}
+
+/* ---- the directory ---- */
+
+enum address_verdict { ADDRESS_USABLE, ADDRESS_FOREIGN, ADDRESS_INVALID };
+
+/* A '+' would be cut off, "*" is the catch-all, and commas separate stored targets. */
+static enum address_verdict address_check(struct plan *plan, const char *text, char out[ADDRESS_MAX])
+{
+	const int ret = address_parse(text, true, out);
+
+	if (ret == -ENOMEM)
+		plan->failed = ret;
+	if (ret)
+		return ADDRESS_INVALID;
+	if (!name_map_get(&plan->domains, strrchr(out, '@') + 1))
+		return ADDRESS_FOREIGN;
+	if (strpbrk(out, "+, <>") || !strncmp(out, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)))
+		return ADDRESS_INVALID;
+	return ADDRESS_USABLE;
+}
+
+static bool texts_have(const char *const *texts, size_t n, const char *text)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!strcmp(texts[i], text))
+			return true;
+	return false;
+}
+
+bool party_has_mail(const struct party *party, const char *address)
+{
+	return texts_have(party->addresses.at, party->n_mail, address);
+}
+
+/* Returns one of the texts whose domain is not local, or NULL. */
+static const char *party_add_addresses(struct plan *plan, struct party *party, const struct directory_texts *texts)
+{
+	struct directory_texts *addresses = &party->addresses;
+	const char *foreign = NULL;
+
+	for (size_t i = 0; i < texts->n; i++) {
+		char address[ADDRESS_MAX];
+		const enum address_verdict verdict = address_check(plan, texts->at[i], address);
+
+		if (verdict == ADDRESS_FOREIGN)
+			foreign = texts->at[i];
+		else if (verdict == ADDRESS_INVALID)
+			plan_skip(plan, texts->at[i], plan_text(plan, "%s: not a usable address", party->entry->dn));
+		else if (!texts_have(addresses->at, addresses->n, address))
+			addresses->at[addresses->n++] = plan_text(plan, "%s", address);
+	}
+	return foreign;
+}
+
+/* An entry without mail is no user of this site, but a group without mail may still be nested in another. */
+static void party_init(struct plan *plan, struct party *party, const struct directory_entry *entry, bool is_group)
+{
+	const struct party *twin = entry->id ? name_map_get(&plan->parties_by_id, entry->id) : NULL;
+	const char *foreign;
+
+	*party = (struct party){ entry, is_group };
+	/* A page may repeat an entry that has changed meanwhile, and an entry may match both filters. */
+	if (twin && !strcmp(twin->entry->key, entry->key))
+		return;
+	plan_map(plan, &plan->parties_by_key, entry->key, party);
+	if (!entry->mail.n)
+		return;
+	if (!entry->id) {
+		plan_skip(plan, entry->dn, "the entry has no single, readable value of directory.id_attribute");
+		return;
+	}
+	if (twin) {
+		plan_skip(plan, entry->dn, plan_text(plan, "%s has the same ID", twin->entry->dn));
+		return;
+	}
+	party->addresses.at = (const char **)plan_alloc(plan, entry->mail.n + entry->aliases.n, sizeof(char *));
+	if (!party->addresses.at)
+		return;
+	plan_map(plan, &plan->parties_by_id, entry->id, party);
+	plan->groups += is_group;
+	plan->users += !is_group;
+	foreign = party_add_addresses(plan, party, &entry->mail);
+	party->n_mail = party->addresses.n;
+	if (foreign && !party->n_mail)
+		plan_skip(plan, foreign,
+			  plan_text(plan, "%s: the domain is not local (see porcupinectl domain add)", entry->dn));
+	/* Further addresses in other domains are common, and another server's concern. */
+	party_add_addresses(plan, party, &entry->aliases);
+	for (size_t i = 0; i < entry->logins.n; i++)
+		plan_map(plan, &plan->users_by_login, entry->logins.at[i], party);
+}
+
+int plan_make(struct plan *plan, const struct directory_listing *listing)
+{
+	size_t n_groups;
+	const struct directory_entry *users = directory_entries_get(&listing->users, &plan->n_users);
+	const struct directory_entry *groups = directory_entries_get(&listing->groups, &n_groups);
+
+	plan->n_parties = plan->n_users + n_groups;
+	plan->parties = plan_alloc(plan, plan->n_parties, sizeof(*plan->parties));
+	for (size_t i = 0; !plan->failed && i < plan->n_users; i++)
+		party_init(plan, &plan->parties[i], &users[i], false);
+	for (size_t i = 0; !plan->failed && i < n_groups; i++)
+		party_init(plan, &plan->parties[plan->n_users + i], &groups[i], true);
+	if (!plan->failed)
+		plan_accounts(plan);
+	if (!plan->failed)
+		plan_aliases(plan);
+	return plan->failed;
+}
+
+void plan_exit(struct plan *plan)
+{
+	struct name_map *const maps[] = { &plan->domains,       &plan->accounts,       &plan->aliases,
+					  &plan->claims,        &plan->accounts_by_id, &plan->groups_by_id,
+					  &plan->parties_by_id, &plan->parties_by_key, &plan->users_by_login };
+
+	for (size_t i = 0; i < KEEL_COUNT(maps); i++)
+		name_map_free(maps[i]);
+	for (size_t i = 0; i < PLAN_ACTIONS; i++)
+		keel_buffer_free(&plan->changes[i]);
+	keel_buffer_free(&plan->all_accounts);
+	keel_buffer_free(&plan->all_aliases);
+	keel_buffer_free(&plan->all_claims);
+	keel_arena_free(&plan->arena);
+}
+
+/* ---- results ---- */
+
+size_t plan_changes_count(const struct plan *plan, enum plan_action first, enum plan_action end)
+{
+	size_t n = 0;
+
+	for (enum plan_action action = first; action < end; action++)
+		n += plan->changes[action].len / sizeof(struct plan_change);
+	return n;
+}
+
+const char *plan_action_name(enum plan_action action)
+{
+	static const char *const names[PLAN_ACTIONS] = {
+		[PLAN_SUSPEND] = "suspend",
+		[PLAN_RESUME] = "resume",
+		[PLAN_ADOPT] = "adopt",
+		[PLAN_RENAME] = "rename",
+		[PLAN_CREATE] = "create",
+		[PLAN_ALIAS_ADD] = "alias-add",
+		[PLAN_ALIAS_CHANGE] = "alias-change",
+		[PLAN_ALIAS_REMOVE] = "alias-remove",
+		[PLAN_SKIP] = "skip",
+	};
+
+	return names[action];
+}
+
+bool plan_tally_is_suspect(const struct plan_tally *tally, uint64_t max_percent)
+{
+	const bool is_total = tally->missing > 1 && tally->missing == tally->present;
+
+	if (tally->missing <= PLAN_MISSING_FEW && !is_total)
+		return false;
+	return 100 * tally->missing > max_percent * tally->present;
+}
