@@ -6,6 +6,8 @@ set -euo pipefail
 . "$top/tools/lib/lab/node.sh"
 # shellcheck source=tools/lib/lab/message.sh
 . "$top/tools/lib/lab/message.sh"
+# shellcheck source=tools/lib/lab/directory.sh
+. "$top/tools/lib/lab/directory.sh"
 
 quote() { sed 's/^/  | /'; }
 
@@ -67,19 +69,24 @@ hints_print() {
 }
 
 lab_up() {
-	local existing count n
+	local existing count n with_directory=0
 	existing=$(node_count)
-	case $#:${1:-} in
-	0:) count=$((existing > 3 ? existing : 3)) ;;
-	1:--nodes=*) count=${1#*=} ;;
-	2:--nodes) count=$2 ;;
-	*) die 'usage: tools/lab up [--nodes N]' ;;
-	esac
+	count=$((existing > 3 ? existing : 3))
+	while (($#)); do
+		case $#:$1 in
+		*:--directory) with_directory=1 ;;
+		*:--nodes=*) count=${1#*=} ;;
+		[2-9]:--nodes) count=$2 && shift ;;
+		*) die 'usage: tools/lab up [--nodes N] [--directory]' ;;
+		esac
+		shift
+	done
 	[[ $count =~ ^[1-9]$ ]] || die "--nodes $count: name a number from 1 to 9"
 	((count >= existing)) || die "the lab has $existing nodes and cannot shrink to $count" \
 		'tools/lab down --purge removes it; OSNC_LAB=DIR selects another lab'
 	programs_install
 	step 'nodes'
+	! directory_exists || directory_start
 	for ((n = 1; n <= count; n++)); do
 		node_prepare "$n" "$count"
 		node_start "$n"
@@ -94,7 +101,14 @@ lab_up() {
 	step 'a message'
 	message_send 1 'The first message, with an attachment'
 	if ((count >= 3)); then failover_show; else message_read "$count" 1; fi
+	if ((with_directory)); then
+		step 'the directory'
+		directory_exists || directory_create
+		directory_start
+		directory_connect "$count"
+	fi
 	hints_print "$count"
+	! directory_exists || directory_hints_print
 }
 
 lab_add() {
@@ -120,29 +134,41 @@ lab_down() {
 	count=$(node_count)
 	stopped=$(for ((n = count; n >= 1; n--)); do node_signal "$n" TERM stopped || exit; done)
 	say "${stopped:-no node runs}"
+	directory_signal TERM stopped
 	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
-	rm -rf "${lab:?}"/{node[2-9],store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
+	rm -rf "${lab:?}"/{node[2-9],directory,store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
 		"$lab"/{dashboard-password,{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
 	rmdir "$lab" 2>/dev/null || true
 	say "removed $lab"
 }
 
 lab_kill() {
+	if [[ $1 == directory ]]; then
+		directory_require
+		directory_pid >/dev/null || say 'the directory is not running'
+		directory_signal KILL killed
+		return
+	fi
 	node_require "$1"
 	node_pid "$1" >/dev/null || say "node $1 is not running"
 	node_signal "$1" KILL killed
 }
 
 lab_start() {
+	if [[ $1 == directory ]]; then
+		directory_require
+		directory_start
+		return
+	fi
 	node_require "$1"
 	node_start "$1"
 }
 
 # status_json PID...: one for each node; empty if the node is down
 status_json() {
-	python3 - "$lab" "$prefix" "$@" <<-'END'
+	python3 - "$lab" "$prefix" "$ldap_base" "$(directory_pid || true)" "$@" <<-'END'
 	import json, sys
-	lab, prefix, *pids = sys.argv[1:]
+	lab, prefix, base, slapd, *pids = sys.argv[1:]
 	def rows(path, separator):
 	    try:
 	        return [line.rstrip("\n").split(separator, 1) for line in open(path)]
@@ -153,6 +179,12 @@ status_json() {
 	    return {"name": f"node{number}", "pid": int(pid) if pid else None,
 	            "ports": {name: int(port) for name, port in rows(directory + "/ports", "=")},
 	            "control": directory + "/run/control", "store": directory + "/store"}
+	def directory():
+	    ports = dict(rows(lab + "/directory/ports", "="))
+	    if not ports:
+	        return None
+	    return {"pid": int(slapd) if slapd else None, "url": "ldaps://127.0.0.1:" + ports["ldaps"], "base": base,
+	            "ca_file": lab + "/directory/ca.pem", "password_file": lab + "/directory/password"}
 	nodes = [node(number, pid) for number, pid in enumerate(pids, 1)]
 	first = nodes[0] if nodes else node(1, "")
 	print(json.dumps({
@@ -163,12 +195,13 @@ status_json() {
 	    "folders": {"lab": lab, "store": first["store"], "prefix": prefix, "tls": lab + "/tls"},
 	    "files": {"settings": lab + "/porcupined.conf", "control": first["control"], "log": lab + "/log"},
 	    "nodes": nodes,
+	    "directory": directory(),
 	}, indent=1))
 	END
 }
 
 lab_status() {
-	local count n pids=() running=
+	local count n pid pids=() running=
 	count=$(node_count)
 	for ((n = 1; n <= count; n++)); do
 		pids+=("$(node_pid "$n" || true)")
@@ -187,6 +220,11 @@ lab_status() {
 		if [[ -n ${pids[n - 1]} ]]; then say "node $n: process ${pids[n - 1]}"; else say "node $n: down"; fi
 		paste -s -d ' ' "$(node_directory "$n")/ports" | fold -s -w 76 | sed 's/^/  /'
 	done
+	if pid=$(directory_pid); then
+		say "directory: process $pid, $(directory_url)"
+	elif directory_exists; then
+		say 'directory: down'
+	fi
 	if ((count > 1)); then node_ctl "$running" cluster status; else node_ctl 1 status; fi
 }
 
@@ -195,6 +233,10 @@ lab_logs() {
 	for word; do
 		if [[ $word == -f ]]; then options=(-n 50 -f); else n=$word; fi
 	done
+	if [[ $n == directory ]]; then
+		directory_require
+		exec tail "${options[@]}" "$ldap/log"
+	fi
 	node_require "$n"
 	exec tail "${options[@]}" "$(node_directory "$n")/log"
 }

@@ -6,6 +6,7 @@ set -euo pipefail
 sender=alice@lab.example
 recipient=bob@lab.example
 
+password_generate() { head -c 12 /dev/urandom | base64 | tr '+/' 'xy'; }
 account_password() { sed -n "s/^$1 //p" "$lab/passwords"; }
 
 accounts_create() {
@@ -14,7 +15,7 @@ accounts_create() {
 	node_ctl 1 domain list | grep -x 'lab\.example' >/dev/null || node_ctl 1 domain add lab.example
 	for address in "$sender" "$recipient"; do
 		[[ -n $(account_password "$address") ]] ||
-			say "$address $(head -c 12 /dev/urandom | base64 | tr '+/' 'xy')" >>"$lab/passwords"
+			say "$address $(password_generate)" >>"$lab/passwords"
 		verb=add
 		! node_ctl 1 user list | grep "^$address\b" >/dev/null || verb=passwd
 		node_ctl 1 user "$verb" "$address" --password-file - <<<"$(account_password "$address")"

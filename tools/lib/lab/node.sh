@@ -35,17 +35,17 @@ node_pid() {
 	[[ $program == "$prefix/usr/sbin/porcupined" ]] && echo "$pid"
 }
 
-# ports_choose N NAME...: keeps the node's earlier ports. New ones lie below the ephemeral range, where no outgoing
-# connection takes them while the node is down.
+# ports_choose DIRECTORY NAME...: keeps a server's earlier ports. New ones lie below the ephemeral range, where no
+# outgoing connection takes them while the server is down.
 ports_choose() {
-	python3 - "$lab" "$(node_directory "$1")/ports" "${@:2}" <<-'END'
+	python3 - "$lab" "$1/ports" "${@:2}" <<-'END'
 	import contextlib, pathlib, random, socket, sys
 	lab, path, names = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), sys.argv[3:]
 	path.touch()
 	def read(file):
 	    return dict(line.split("=") for line in file.read_text().split())
 	ports = read(path)
-	taken = {int(port) for file in (lab / "ports", *lab.glob("node*/ports")) for port in read(file).values()}
+	taken = {int(port) for file in (lab / "ports", *lab.glob("*/ports")) for port in read(file).values()}
 	for name in names:
 	    while name not in ports:
 	        port = random.randrange(10000, 32768)
@@ -110,7 +110,7 @@ node_prepare() {
 		chown "$user": "$directory"/{run,tls,store,trace}
 	fi
 	(($2 == 1)) || ports+=(cluster)
-	ports_choose "$1" "${ports[@]}"
+	ports_choose "$directory" "${ports[@]}"
 	settings=$(settings_print "$1" "$2")
 	[[ $settings == "$(cat "$directory/porcupined.conf" 2>/dev/null)" ]] || node_signal "$1" TERM stopped
 	say "$settings" >"$directory/porcupined.conf"
