@@ -112,16 +112,20 @@ def baseline_build(work, commit):
 	return os.path.join(tree, program)
 
 
-def instructions_count(work, program, messages, **options):
+def instructions_count(work, program, messages, read=None, settings=None, **options):
+	"""read(node, accounts, messages) runs after the load."""
 	counts = os.path.join(work, "cachegrind.out")
-	with cluster_open(work, 1, LONE) as lone:
+	with cluster_open(work, 1, {**LONE, **(settings or {})}) as lone:
 		node, = lone.nodes
 		node.program = program
 		node.wrapper = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--vgdb=no", f"--cachegrind-out-file={counts}"]
 		node.environment["LD_PRELOAD"] = os.path.join(TOP, "build/default/bench/mapsize.so")
 		node.start()
 		# Few accounts, because password hashes are slow under valgrind.
-		Server.of_cluster(work, lone, 5).run("--count", messages, settle=False, **options)
+		server = Server.of_cluster(work, lone, 5)
+		server.run("--count", messages, settle=False, **options)
+		if read:
+			read(node, server.accounts, messages)
 		node.stop()
 	with open(counts, encoding="utf-8") as file:
 		return int(re.search(r"^summary: (\d+)", file.read(), re.M)[1])
