@@ -11,7 +11,7 @@ FUZZ_SECONDS=${OSNC_FUZZ_SECONDS:-0} # 0: a fixed number of inputs
 FUZZ_SECONDS_LONG=${OSNC_FUZZ_SECONDS:-120}
 BUILD_LIMIT=1800
 # In the long run these download packages. Every other test gets a network namespace.
-ONLINE_TESTS='install/*|lab/@(chroot|filtering-guide|migrating-guide)'
+ONLINE_TESTS='install/*|lab/@(active-directory|chroot|filtering-guide|migrating-guide)'
 ONLINE_TESTS+='|conform/@(jvm-full|jvm-roundtrip|rewrite-jars|sieve)|vm/nat64-arm64'
 ONLINE_TESTS+='|interop/sign-on-glewlwyd*'
 
