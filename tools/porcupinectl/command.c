@@ -374,7 +374,7 @@ static const struct command rows[] = {
 	{ { "directory sync", "", "Copy the directory's users and groups now.",
 	    directory_sync_rows, KEEL_COUNT(directory_sync_rows), 0, 0,
 	    .details = "Each line has a change and its reason. A user who has left is suspended, and keeps all mail. "
-	               "An adopted account keeps its mail and loses its local password.",
+	               "The shares of a deleted group, and the local password of an adopted account, are lost.",
 	    .example = "porcupinectl directory sync --dry-run" },
 	  "directory.sync", directory_fill, directory_show_sync, false },
 
