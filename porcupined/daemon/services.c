@@ -119,6 +119,8 @@ int services_rules_set(struct node *node, struct rules *rules)
 		ret = loop_set_rules(node->loops[i], rules);
 	if (!ret)
 		ret = outbound_set_rules(node->outbound, rules);
+	if (!ret)
+		ret = token_logins_configure(node->token_logins, rules);
 	if (ret)
 		return ret;
 	rules_put(&node->rules);
@@ -205,6 +207,8 @@ static int start_rest(struct node *node)
 		ret = capacity_new(&budget, &node->capacity);
 	if (!ret)
 		ret = token_logins_new(&node->token_logins);
+	if (!ret)
+		ret = token_logins_configure(node->token_logins, node->rules);
 	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)

@@ -59,7 +59,8 @@ static int login_defer(struct login *l, int error)
 
 /* ---- limits ---- */
 
-int login_check_failures(struct login *l, typeof(limits_take) *ask)
+/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
+static int login_check_failures(struct login *l, typeof(limits_take) *ask)
 {
 	const struct connection *c = l->connection;
 	struct limits *limits = c->loop->node->limits;
@@ -530,9 +531,7 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);
 		login_trace(l, "login-failed", login_describe_failure(l));
-	} else if (result == -ENOKEY) {
-		login_trace(l, "login-failed", why);
-	} else if (result) {
+	} else if (result && result != -ENOKEY) {
 		login_trace(l, "login-deferred", l->limit ? l->limit : why);
 	}
 	/* The filter for fail2ban matches this line. */

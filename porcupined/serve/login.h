@@ -65,8 +65,6 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
 /* False for the accounts of lists and of the queue. */
 bool login_account_is_user(const struct store_account *account);
-/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
-int login_check_failures(struct login *l, typeof(limits_take) *ask);
 /* The client has proved to be l->account. Calls done(), now or later. */
 void login_admit(struct login *l);
 

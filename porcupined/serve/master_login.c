@@ -23,10 +23,17 @@ static void master_login_refuse(struct login *l, const char *why)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
 	const struct connection *c = l->connection;
+	const char *client = *c->peer ? c->peer : "local";
 
 	keel_count(&node_metric.master_logins_refused);
-	keel_log_limited(&limit, KEEL_LOG_NOTICE, "master login refused", "protocol", c->kind->name, "client",
-			 *c->peer ? c->peer : "local", "master", l->user, "user", l->identity, "why", why, NULL);
+	keel_log_limited(&limit, KEEL_LOG_NOTICE, "master login refused", "protocol", c->kind->name, "client", client,
+			 "master", l->user, "user", l->identity, "why", why, NULL);
+	trace_login(c->loop->node->trace, &(struct trace_event){ .kind = "login-failed",
+								 .protocol = c->kind->name,
+								 .client = client,
+								 .mailbox = l->identity,
+								 .account = l->user,
+								 .reason = why });
 	l->done(l->connection, -ENOKEY);
 }
 

@@ -9,6 +9,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
+#include "porcupined/serve/provider_watch.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -19,6 +20,8 @@
 
 struct token_logins {
 	struct oauth_provider *provider;
+	struct provider_watch watch;
+	bool stopped;
 	pthread_mutex_t lock;
 	struct keel_worker_pool *pool; /* started by the first login that needs it */
 };
@@ -43,15 +46,23 @@ int token_logins_new(struct token_logins **out)
 		free(logins);
 		return -ENOMEM;
 	}
+	provider_watch_init(&logins->watch, logins->provider);
 	*out = logins;
 	return 0;
+}
+
+int token_logins_configure(struct token_logins *logins, struct rules *rules)
+{
+	return logins && !logins->stopped ? provider_watch_configure(&logins->watch, rules) : 0;
 }
 
 void token_logins_stop(struct token_logins *logins)
 {
 	if (!logins)
 		return;
+	logins->stopped = true;
 	oauth_provider_stop(logins->provider);
+	provider_watch_stop(&logins->watch);
 	keel_worker_pool_free(&logins->pool);
 }
 
@@ -115,9 +126,11 @@ static void account_found(struct mail_call *call)
 	} else if (call->error && call->error != -ENOENT) {
 		token_login_fail(t, -EAGAIN, "the store is unavailable");
 	} else if (call->error || !login_account_is_user(&l->account)) {
-		token_login_fail(t, -EKEYREJECTED, "the token is valid, but its user has no account");
+		token_login_fail(t, -EKEYREJECTED, "the token is valid, but its user has no account; an alias is not one");
 	} else if (l->account.flags & STORE_ACCOUNT_DISABLED) {
 		token_login_fail(t, -EKEYREJECTED, "account suspended");
+	} else if (!*l->account.hash) {
+		token_login_fail(t, -EKEYREJECTED, "the account has no login: set one with user passwd --generate");
 	} else {
 		keel_count(&node_metric.tokens_valid);
 		token_login_free(t);
@@ -160,6 +173,26 @@ static void check_finish(struct token_login *t)
 	}
 }
 
+/*
+ * Keeps one client from flooding the provider. The counts are apart from those of passwords, which stale tokens must
+ * not lock out. 'ask' is limits_left() or limits_take(). Returns the setting that is exceeded, or NULL.
+ */
+static const char *refusals_check(const struct login *l, typeof(limits_take) *ask)
+{
+	const struct connection *c = l->connection;
+	struct limits *limits = c->loop->node->limits;
+	const uint64_t now = loop_monotonic_ms();
+	/* Logins without a name are not those of one user. */
+	const uint64_t per_user = *l->user ? c->rules->failed_logins_per_user : 0;
+	const uint64_t per_client = c->exempt ? 0 : c->rules->failed_logins_per_minute;
+
+	if (!ask(limits, ~l->key, LIMITS_FAILURES, now, per_user))
+		return "limits.failed_logins_per_user";
+	if (!ask(limits, ~c->key, LIMITS_FAILURES, now, per_client))
+		return "limits.failed_logins_per_minute";
+	return NULL;
+}
+
 static void online_run(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
@@ -171,18 +204,18 @@ static void online_done(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
 
-	/* The limits on failed logins keep one client from flooding the provider. */
 	if (t->check.verdict == OAUTH_INVALID)
-		login_check_failures(t->login, limits_take);
+		refusals_check(t->login, limits_take);
 	check_finish(t);
 }
 
 static void online_start(struct token_login *t)
 {
 	struct keel_worker_pool *pool = provider_pool(t->logins);
+	const char *limit = refusals_check(t->login, limits_left);
 
-	if (login_check_failures(t->login, limits_left)) {
-		token_login_fail(t, -EPERM, t->login->limit);
+	if (limit) {
+		token_login_fail(t, -EPERM, limit);
 		return;
 	}
 	if (!pool || keel_worker_waiting(pool, KEEL_WORKER_SLOW) >= PROVIDER_WAITING_MAX) {

@@ -95,6 +95,8 @@ static bool request_configure(struct request *request, uint64_t timeout_ms)
 	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFODATA, request);
 	failed |= curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
 	failed |= curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->error);
+	/* Otherwise a handle ignores a corrected file of authorities for a day. */
+	failed |= curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
 	if (*ca_file) {
 		failed |= curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file);
 		failed |= curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);

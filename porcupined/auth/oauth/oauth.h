@@ -49,6 +49,8 @@ struct oauth_provider *oauth_provider_new(void);
 /* Any thread: running and later requests to the provider fail within a second. */
 void oauth_provider_stop(struct oauth_provider *provider);
 void oauth_provider_free(struct oauth_provider **provider);
+/* Blocks. Downloads metadata that is missing or old, and logs a failure. Returns the milliseconds until the next call. */
+uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config);
 
 /* Any thread. Sets the verdict without I/O, at the cost of verifying a signature. */
 void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *check);

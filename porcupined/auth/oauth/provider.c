@@ -14,6 +14,7 @@
 
 #define FETCH_INTERVAL_MS 1000         /* between two downloads, however many forged tokens arrive */
 #define STALE_MS (24ull * 3600 * 1000) /* beyond oauth.key_lifetime, while the provider is down */
+#define RETRY_MS 30000                 /* after a failed renewal */
 #define WAIT_STEP_US 10000
 
 /* One download. Its JSON values never change, so threads share them by reference. */
@@ -24,6 +25,12 @@ struct metadata {
 	uint64_t time;     /* monotonic ms at the start of the download */
 };
 
+enum download {
+	DOWNLOAD_EARLIER, /* began before the check, so it may lack the token's key */
+	DOWNLOAD_CURRENT,
+	DOWNLOAD_FAILED, /* has failed the check */
+};
+
 struct oauth_provider {
 	struct oauth_https https;
 	pthread_mutex_t lock; /* of the rest */
@@ -31,7 +38,6 @@ struct oauth_provider {
 	bool fetching;
 	uint64_t attempt_time;       /* monotonic ms at the start of the last download */
 	uint64_t finished_time;      /* the same for the last one that has ended */
-	uint64_t refresh_time;       /* when a check was last sent to replace stale keys */
 	char failure[OAUTH_WHY_MAX]; /* of the last download, or "" */
 };
 
@@ -163,20 +169,23 @@ static void metadata_replace(struct oauth_provider *provider, struct oauth_check
 
 /*
  * Waits for a download that starts after the check began, and so has every key that can have signed the token. One
- * download serves all checks that wait. Returns true, or fails the check.
+ * download serves all checks that wait. An earlier one ends the wait too, unless it is the one of the time *seen.
  */
-static bool metadata_refresh(struct oauth_provider *provider, struct oauth_check *check)
+static enum download download_wait(struct oauth_provider *provider, struct oauth_check *check, uint64_t *seen)
 {
-	bool refreshed = false;
+	enum download download = DOWNLOAD_FAILED;
 
 	pthread_mutex_lock(&provider->lock);
 	for (;;) {
 		const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC);
 
+		if (provider->metadata.time != *seen) {
+			*seen = provider->metadata.time;
+			download = *seen > check->began ? DOWNLOAD_CURRENT : DOWNLOAD_EARLIER;
+			break;
+		}
 		if (provider->finished_time > check->began) {
-			refreshed = !*provider->failure;
-			if (!refreshed)
-				oauth_check_fail(check, OAUTH_UNAVAILABLE, "%s", provider->failure);
+			oauth_check_fail(check, OAUTH_UNAVAILABLE, "%s", provider->failure);
 			break;
 		}
 		if (!oauth_check_time_left(check) || atomic_load(&provider->https.stopped)) {
@@ -193,34 +202,39 @@ static bool metadata_refresh(struct oauth_provider *provider, struct oauth_check
 		pthread_mutex_lock(&provider->lock);
 	}
 	pthread_mutex_unlock(&provider->lock);
-	return refreshed;
+	return download;
 }
 
-/* Whether this check replaces old metadata. While the provider hangs, the others go on with it and do not wait. */
-static bool metadata_claim_refresh(struct oauth_provider *provider, const struct oauth_config *config,
-				   const struct metadata *metadata)
+/* Returns the milliseconds for which the cached metadata needs no renewal. */
+static uint64_t metadata_time_left(struct oauth_provider *provider, const struct oauth_config *config)
 {
-	const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC);
+	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	const uint64_t lifetime = config->key_lifetime * 1000;
-	const uint64_t retry = 3 * config->timeout * 1000;
-	bool claimed;
+	uint64_t age;
 
-	if (metadata_age(metadata) < lifetime)
-		return false;
-	pthread_mutex_lock(&provider->lock);
-	claimed = provider->refresh_time <= metadata->time || now >= provider->refresh_time + retry;
-	if (claimed)
-		provider->refresh_time = now;
-	pthread_mutex_unlock(&provider->lock);
-	return claimed;
+	metadata_get(provider, config, &metadata);
+	age = metadata_age(&metadata);
+	return metadata.source && age < lifetime ? lifetime - age : 0;
 }
 
-static void stale_keys_log(const struct oauth_check *check)
+uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config)
 {
-	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
+	struct oauth_check check = { .config = config, .began = keel_clock_ms(CLOCK_MONOTONIC) };
+	const uint64_t lifetime = config->key_lifetime * 1000;
+	enum download download = DOWNLOAD_EARLIER;
+	uint64_t seen = 0;
 
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot refresh the keys of the OpenID provider", "why", check->why,
-			 NULL);
+	if (!*config->issuer)
+		return lifetime;
+	while (download == DOWNLOAD_EARLIER && !metadata_time_left(provider, config))
+		download = download_wait(provider, &check, &seen);
+	if (download != DOWNLOAD_FAILED)
+		return metadata_time_left(provider, config);
+	if (!atomic_load(&provider->https.stopped))
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot refresh the keys of the OpenID provider", "why",
+				 check.why, NULL);
+	return lifetime < RETRY_MS ? lifetime : RETRY_MS;
 }
 
 static bool config_check(struct oauth_check *check)
@@ -254,9 +268,7 @@ void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *che
 	if (!oauth_jwt_init(&jwt, check) || !oauth_claims_check(check, jwt.claims, time(NULL)))
 		return;
 	metadata_get(provider, check->config, &metadata);
-	if (!oauth_jwt_verify(&jwt, metadata.keys))
-		return;
-	if (!metadata_claim_refresh(provider, check->config, &metadata))
+	if (oauth_jwt_verify(&jwt, metadata.keys))
 		check->verdict = OAUTH_VALID;
 }
 
@@ -264,37 +276,42 @@ static void signature_check(struct oauth_provider *provider, struct oauth_check 
 {
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
-	bool refreshed;
+	enum download download;
+	uint64_t seen = 0;
 
 	if (!oauth_jwt_init(&jwt, check) || !oauth_claims_check(check, jwt.claims, time(NULL)))
 		return;
-	refreshed = metadata_refresh(provider, check);
-	metadata_get(provider, check->config, &metadata);
-	if (oauth_jwt_verify(&jwt, metadata.keys)) {
-		if (!refreshed)
-			stale_keys_log(check);
-		check->verdict = OAUTH_VALID;
-	} else if (refreshed && !metadata.source) {
-		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
-	} else if (refreshed) {
+	do {
+		download = download_wait(provider, check, &seen);
+		if (download == DOWNLOAD_FAILED)
+			return;
+		metadata_get(provider, check->config, &metadata);
+		if (oauth_jwt_verify(&jwt, metadata.keys)) {
+			check->verdict = OAUTH_VALID;
+			return;
+		}
+	} while (download == DOWNLOAD_EARLIER);
+	if (metadata.source)
 		oauth_check_fail(check, OAUTH_INVALID, "no key of the provider has signed the token");
-	}
+	else
+		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
 }
 
 static void introspection_check(struct oauth_provider *provider, struct oauth_check *check)
 {
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	json_auto_t *answer = NULL;
-	bool refreshed = true;
+	enum download download;
+	uint64_t seen = 0;
 
-	metadata_get(provider, check->config, &metadata);
-	if (!metadata.source || metadata_claim_refresh(provider, check->config, &metadata)) {
-		refreshed = metadata_refresh(provider, check);
+	do {
+		download = download_wait(provider, check, &seen);
+		if (download == DOWNLOAD_FAILED)
+			return;
 		metadata_get(provider, check->config, &metadata);
-	}
+	} while (!metadata.source && download == DOWNLOAD_EARLIER);
 	if (!metadata.source) {
-		if (refreshed)
-			oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
+		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
 		return;
 	}
 	answer = oauth_https_introspect(&provider->https, check,

@@ -59,9 +59,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 		provider = self.server.provider
 		form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()))
 		path = self.path.rpartition("/")[2]
-		provider.requests[path] += 1
-		provider.awake.wait()
-		status, answer = provider.answers.get(path) or provider.answer(path, form, self.headers.get("Authorization", ""))
+		status, answer = 404, {}
+		if self.path.startswith(urllib.parse.urlsplit(provider.issuer).path + "/"):
+			provider.requests[path] += 1
+			provider.awake.wait()
+			status, answer = provider.answers.get(path) or provider.answer(path, form, self.headers.get("Authorization", ""))
 		body = answer if isinstance(answer, bytes) else json.dumps(answer).encode()
 		self.wfile.write(f"HTTP/1.1 {status} -\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
 
