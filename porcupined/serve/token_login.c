@@ -126,7 +126,8 @@ static void account_found(struct mail_call *call)
 	} else if (call->error && call->error != -ENOENT) {
 		token_login_fail(t, -EAGAIN, "the store is unavailable");
 	} else if (call->error || !login_account_is_user(&l->account)) {
-		token_login_fail(t, -EKEYREJECTED, "the token is valid, but its user has no account; an alias is not one");
+		token_login_fail(t, -EKEYREJECTED,
+				 "the token is valid, but its user has no account; an alias is not one");
 	} else if (l->account.flags & STORE_ACCOUNT_DISABLED) {
 		token_login_fail(t, -EKEYREJECTED, "account suspended");
 	} else if (!*l->account.hash) {

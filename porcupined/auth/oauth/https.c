@@ -2,12 +2,14 @@
 #include "porcupined/auth/oauth/https.h"
 
 #include <openssl/err.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/log.h"
 
 #define ANSWER_BYTES_MAX (1u << 20)
 
@@ -141,6 +143,27 @@ static json_t *request_fail(struct request *request, const char *why)
 	return NULL;
 }
 
+/* A clock that is ahead refuses fresh tokens as expired, and one that is behind accepts expired ones. */
+static void clocks_compare(CURL *easy)
+{
+	static struct keel_log_limit limit = { .burst = 5, .interval = 600 };
+	struct curl_header *header;
+	time_t theirs, ahead;
+
+	/* The date of a cached answer is old. */
+	if (curl_easy_header(easy, "Age", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+		return;
+	if (curl_easy_header(easy, "Date", 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
+		return;
+	theirs = curl_getdate(header->value, NULL);
+	ahead = time(NULL) - theirs;
+	if (theirs < 0 || llabs(ahead) <= OAUTH_CLOCK_SKEW_SECONDS)
+		return;
+	keel_log_limited(&limit, KEEL_LOG_WARNING,
+			 "the clock differs from the OpenID provider's; tokens expire wrongly",
+			 ahead > 0 ? "seconds_ahead" : "seconds_behind", KEEL_N((uint64_t)llabs(ahead)), NULL);
+}
+
 static json_t *answer_read(struct request *request)
 {
 	json_t *answer;
@@ -154,6 +177,7 @@ static json_t *answer_read(struct request *request)
 			 denied ? "; check oauth.client_id and oauth.client_secret" : "");
 		return request_fail(request, request->error);
 	}
+	clocks_compare(request->easy);
 	answer = json_loadb((const char *)request->answer.data, request->answer.len, 0, NULL);
 	if (json_is_object(answer))
 		return answer;

@@ -65,7 +65,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 			provider.awake.wait()
 			status, answer = provider.answers.get(path) or provider.answer(path, form, self.headers.get("Authorization", ""))
 		body = answer if isinstance(answer, bytes) else json.dumps(answer).encode()
-		self.wfile.write(f"HTTP/1.1 {status} -\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
+		date = self.date_time_string(time.time() + provider.clock_ahead)
+		self.wfile.write(f"HTTP/1.1 {status} -\r\nDate: {date}\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
 
 	do_POST = do_GET
 
@@ -90,6 +91,7 @@ class Provider:
 		self.server.provider = self
 		self.issuer = f"https://{host}{'' if port == 443 else f':{self.server.server_port}'}/realms/staff"
 		self.keys, self.opaque, self.answers = [Key("RS256")], {}, {}
+		self.clock_ahead = 0
 		self.requests, self.awake = collections.Counter(), threading.Event()
 		self.awake.set()
 
