@@ -65,6 +65,16 @@ static bool passwords_have(const struct passwords *passwords, const char *name)
 	return false;
 }
 
+static const char *name_choose(const struct passwords *passwords, char out[APP_PASSWORD_NAME_MAX + 1])
+{
+	unsigned number = 1;
+
+	do {
+		snprintf(out, APP_PASSWORD_NAME_MAX + 1, "client-%u", number++);
+	} while (passwords_have(passwords, out));
+	return out;
+}
+
 static int change_check(const struct passwords *passwords, const char *name, bool adds, struct keel_buffer *error)
 {
 	const char *address = passwords->account.address;
@@ -80,12 +90,15 @@ static int change_check(const struct passwords *passwords, const char *name, boo
 	return 0;
 }
 
-/* password NULL removes it. Returns 0 or -errno; -ESTALE, without a message, if another change came first. */
+/*
+ * password NULL removes it; name NULL chooses a free one. Returns 0 or -errno; -ESTALE, without a message, if another
+ * change came first.
+ */
 static int change_try(const struct admin *admin, json_t *request, const char *name, const struct app_password *password,
 		      json_t **result, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(passwords_exit) struct passwords passwords = { .rows = json_array() };
-	char key[APP_PASSWORD_KEY_SIZE], value[APP_PASSWORD_VALUE_SIZE] = "";
+	char key[APP_PASSWORD_KEY_SIZE], value[APP_PASSWORD_VALUE_SIZE] = "", chosen[APP_PASSWORD_NAME_MAX + 1];
 	struct store_property_edit property = { { key, value }, .remove = !password };
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT };
 	struct mail_submit submit = {
@@ -93,6 +106,8 @@ static int change_try(const struct admin *admin, json_t *request, const char *na
 	};
 	int ret = passwords_read(admin, request, &passwords, error);
 
+	if (!ret && !name)
+		name = name_choose(&passwords, chosen);
 	if (!ret)
 		ret = change_check(&passwords, name, password != NULL, error);
 	if (ret)
@@ -114,12 +129,14 @@ static int change_try(const struct admin *admin, json_t *request, const char *na
 static int change_run(const struct admin *admin, json_t *request, const struct app_password *password, json_t **result,
 		      struct keel_buffer *error)
 {
-	const char *name;
-	int ret = admin_text(request, "name", &name, error);
+	const char *name = NULL;
+	int ret = 0;
 
+	if (!password || json_object_get(request, "name"))
+		ret = admin_text(request, "name", &name, error);
 	if (ret)
 		return ret;
-	if (!app_password_name_is_valid(name))
+	if (name && !app_password_name_is_valid(name))
 		return admin_say(error, -EINVAL,
 				 "a name has 1 to %d bytes, no control characters and no space at either end",
 				 APP_PASSWORD_NAME_MAX);

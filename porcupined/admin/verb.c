@@ -33,7 +33,7 @@ const struct admin_verb admin_verbs[] = {
 	{ "user.passwd", admin_user_passwd, false, false,
 	  "set a password: address; password, hash or neither (no login)" },
 	{ "user.app_password.add", admin_user_app_password_add, false, false,
-	  "generate an application password: address, name" },
+	  "generate an application password: address; optional name" },
 	{ "user.app_password.list", admin_user_app_password_list, false, false,
 	  "list an account's application passwords: address" },
 	{ "user.app_password.remove", admin_user_app_password_remove, false, false,

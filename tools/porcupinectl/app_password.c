@@ -7,7 +7,7 @@
 
 int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
-	if (json_object_set_new(request, "name", json_string(operands[1]))) {
+	if (n > 1 && json_object_set_new(request, "name", json_string(operands[1]))) {
 		keel_buffer_puts(error, "the name is not UTF-8");
 		return -EINVAL;
 	}

@@ -291,8 +291,8 @@ static const struct command rows[] = {
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
 	               "input. The account's sessions are closed. Its application passwords stay valid." },
 	  "user.passwd", fill_passwd, NULL, true },
-	{ { "user app-password add", "ADDRESS NAME", "Generate a password for one client.", NULL, 0, 2, 2,
-	    .details = "The password is printed only once, on the last line.",
+	{ { "user app-password add", "ADDRESS [NAME]", "Generate a password for one client.", NULL, 0, 1, 2,
+	    .details = "The password is printed only once, on the last line. The default NAME is client-N.",
 	    .example = "porcupinectl user app-password add anna@example.org phone" },
 	  "user.app_password.add", app_password_fill, app_password_show_added, true },
 	{ { "user app-password list", "ADDRESS", "List an account's application passwords.", NULL, 0, 1, 1,
