@@ -32,6 +32,7 @@ struct admin {
 	uint64_t default_quota;    /* bytes; 0 is unlimited */
 	uint32_t undelete_seconds; /* for which removed accounts are kept; 0 offline */
 	bool has_directory;        /* an LDAP directory is configured; false offline */
+	bool hides_shares;         /* imap.acl is off; false offline */
 	const char *store_path;    /* for backup, and for restore, which also works with store == NULL */
 	const char *password_file; /* of the dashboard; NULL offline */
 	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */

@@ -66,7 +66,7 @@ static int list_one(const char *alias, const char *targets, void *arg)
 		return 0;
 	list = json_array();
 	while (*targets) {
-		const char *comma = strchrnul(targets, ',');
+		const char *comma = targets + alias_target_len(targets);
 
 		targets += *targets == *MAIL_ALIAS_FORWARD;
 		if (*targets == DIRECTORY_MARK_PREFIX)

@@ -46,7 +46,7 @@ static int target_check(const struct rename_job *job)
 	if (!ret)
 		return admin_say(job->error, -EEXIST, "%s %s exists",
 				 other.flags & STORE_ACCOUNT_LIST ? "list" : "user", job->to);
-	return ret == -ENOENT ? rename_aliases_check(job) : ret;
+	return ret == -ENOENT ? rename_aliases_prepare(job) : ret;
 }
 
 static int address_change(const struct rename_job *job, const struct store_account *account)
@@ -139,7 +139,7 @@ static int job_run(struct rename_job *job, bool is_checked)
 	if (!ret)
 		ret = rename_aliases_move(job);
 	if (!ret)
-		ret = rename_lists_move(job);
+		ret = rename_accounts_visit(job);
 	return ret ? ret : links_release(job);
 }
 

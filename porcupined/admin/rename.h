@@ -5,9 +5,6 @@
 
 #include "porcupined/admin/admin.h"
 
-/* An account has an empty property of this prefix and each address that it had before. */
-#define RENAME_FORMER_KEY "former-address/"
-
 /*
  * Renames the account with that id and bucket to a canonical address, and completes an earlier rename of it first. It
  * succeeds if the account has the address already. The caller does not hold admin_lock. Returns 0, or -errno with error;

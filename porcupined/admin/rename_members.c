@@ -1,13 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The aliases and mailing lists that name a renamed account. Each step can be repeated. */
+/* The aliases, mailing lists and grants that name a renamed account. Each step can be repeated. */
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/alias_plan.h"
 #include "porcupined/admin/rename_state.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/list/state.h"
+#include "porcupined/mail/share/share.h"
 #include "porcupined/store/directory_id.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define ALIASES_TRIES 20
 
 /* ---- aliases ---- */
 
@@ -15,11 +22,13 @@
 struct aliases {
 	const struct rename_job *job;
 	json_t *targets; /* for each alias, an array of its targets as they will be */
+	json_t *stored;  /* for each alias, its targets as they were listed */
 };
 
 static void aliases_exit(struct aliases *aliases)
 {
 	json_decref(aliases->targets);
+	json_decref(aliases->stored);
 }
 
 /* A target that was added for forwarding is local if its domain has become local since. */
@@ -35,19 +44,21 @@ static bool target_is(const char *target, const char *address)
 /* Appends the targets to list, with the new address once in place of both. Sets *changed if they had the old one. */
 static int targets_rewrite(const struct rename_job *job, const char *targets, json_t *list, bool *changed)
 {
-	KEEL_AUTO_FREE char *copy = strdup(targets);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy = { 0 };
 	bool named = false;
 
-	if (!copy)
+	if (keel_buffer_append(&copy, targets, strlen(targets) + 1))
 		return -ENOMEM;
-	for (char *rest = copy; rest;) {
-		const char *target = strsep(&rest, ",");
+	for (char *rest = (char *)copy.data; *rest;) {
+		const char *target = rest;
 
+		rest += alias_target_len(rest);
+		if (*rest)
+			*rest++ = '\0';
 		if (target_is(target, job->from)) {
 			*changed = true;
 			target = job->to;
 		}
-		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer ignores KEEL_AUTO_FREE */
 		if (!strcmp(target, job->to)) {
 			if (named)
 				continue;
@@ -69,6 +80,8 @@ static int alias_collect(const char *alias, const char *targets, void *arg)
 
 	if (!ret && wanted && json_object_set_nocheck(aliases->targets, alias, list))
 		ret = -ENOMEM;
+	if (!ret && wanted && json_object_set_new_nocheck(aliases->stored, alias, json_string_nocheck(targets)))
+		ret = -ENOMEM;
 	json_decref(list);
 	return ret;
 }
@@ -77,8 +90,10 @@ static int aliases_init(struct aliases *aliases, const struct rename_job *job)
 {
 	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .each_alias = alias_collect, .arg = aliases };
 
-	*aliases = (struct aliases){ job, json_object() };
-	return aliases->targets ? admin_list(job->admin->mail, &list) : -ENOMEM;
+	*aliases = (struct aliases){ job, json_object(), json_object() };
+	if (!aliases->targets || !aliases->stored)
+		return -ENOMEM;
+	return admin_list(job->admin->mail, &list);
 }
 
 /* Whether the alias comes before the account of its name. targets may be NULL. */
@@ -89,32 +104,24 @@ static bool targets_override(const json_t *targets)
 	return first && !strcmp(first, MAIL_ALIAS_OVERRIDE);
 }
 
-int rename_aliases_check(const struct rename_job *job)
+/* Whether the alias leads to anything but the account. targets may be NULL. */
+static bool targets_have_others(const struct rename_job *job, const json_t *targets)
 {
-	KEEL_CLEANUP(aliases_exit) struct aliases aliases;
-	const int ret = aliases_init(&aliases, job);
-	json_t *value;
-	size_t i;
+	for (size_t i = 0; i < json_array_size(targets); i++) {
+		const char *target = json_string_value(json_array_get(targets, i));
 
-	if (ret)
-		return ret;
-	json_array_foreach(json_object_get(aliases.targets, job->to), i, value) {
-		const char *target = json_string_value(value);
-		const bool is_marker = *target == *MAIL_ALIAS_OVERRIDE || *target == DIRECTORY_MARK_PREFIX;
-
-		if (!is_marker && strcmp(target, job->to) != 0)
-			return admin_say(
-				job->error, -EEXIST,
-				"alias %s exists with other targets: remove it first (porcupinectl alias remove %s)",
-				job->to, job->to);
+		if (!alias_target_is_marker(target) && strcmp(target, job->to) != 0)
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-/* Puts the alias, or removes it if targets is NULL. */
-static int alias_store(const struct rename_job *job, const char *alias, const json_t *targets, bool skips_lease)
+/* Puts the alias, or removes it if targets is NULL. -ESTALE: it has changed since it was listed. */
+static int alias_store(const struct aliases *aliases, const char *alias, const json_t *targets, bool skips_lease)
 {
-	KEEL_AUTO_FREE const char **list = (const char **)calloc(json_array_size(targets) + 1, sizeof(*list));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	const char **list = (const char **)keel_arena_zeroed(&arena, json_array_size(targets) + 1, sizeof(*list));
+	const char *stored = json_string_value(json_object_get(aliases->stored, alias));
 	struct mail_edit edit = admin_edit(targets ? MAIL_EDIT_ALIAS : MAIL_EDIT_ALIAS_REMOVE, alias);
 	struct mail_submit submit = {
 		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .skips_lease = skips_lease
@@ -124,33 +131,85 @@ static int alias_store(const struct rename_job *job, const char *alias, const js
 		return -ENOMEM;
 	for (size_t i = 0; i < json_array_size(targets); i++)
 		list[i] = json_string_value(json_array_get(targets, i));
-	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer ignores KEEL_AUTO_FREE */
 	edit.targets = targets ? list : NULL;
-	return admin_submit(job->admin->mail, &submit);
+	edit.account.lsn = store_alias_digest(stored ? stored : "");
+	return admin_submit(aliases->job->admin->mail, &submit);
+}
+
+int rename_aliases_prepare(const struct rename_job *job)
+{
+	KEEL_CLEANUP(aliases_exit) struct aliases aliases;
+	int ret = aliases_init(&aliases, job);
+	const json_t *old = json_object_get(aliases.targets, job->from);
+
+	if (ret)
+		return ret;
+	if (targets_have_others(job, json_object_get(aliases.targets, job->to)))
+		return admin_say(job->error, -EEXIST,
+				 "alias %s exists with other targets: remove it first (porcupinectl alias remove %s)",
+				 job->to, job->to);
+	if (targets_override(old) || !targets_have_others(job, old))
+		return 0;
+	/* The account was added over an alias that led nowhere. That and its shares must not come back to life. */
+	ret = shares_forget_group(job->admin->mail, job->from);
+	if (!ret)
+		ret = alias_store(&aliases, job->from, NULL, true);
+	return ret == -ESTALE ? -EAGAIN : ret;
+}
+
+/* An address that has an account is no longer a group, so the account keeps that group's shares as its own. */
+static int new_alias_dissolve(const struct rename_job *job)
+{
+	struct store_account account = { 0 };
+	struct share_party user;
+
+	account_ref_parse(job->ref, &account);
+	memcpy(account.address, job->to, sizeof(account.address));
+	user = share_party_of(&account);
+	return shares_pass_group(job->admin->mail, job->to, &user);
 }
 
 /* The account's own forwarding goes with it. An alias that only led to the account has served its purpose. */
-static int new_alias_settle(const struct rename_job *job, const struct aliases *aliases)
+static int new_alias_settle(const struct aliases *aliases)
 {
+	const struct rename_job *job = aliases->job;
 	const json_t *old = json_object_get(aliases->targets, job->from);
 	const json_t *new = json_object_get(aliases->targets, job->to);
+	const bool has_others = targets_have_others(job, new);
+	int ret = 0;
 
+	/* An earlier run, or a command after the change of the address, has stored the account's forwarding. */
+	if (targets_override(new) && has_others)
+		return alias_store(aliases, job->to, new, true);
+	if (has_others)
+		keel_log(KEEL_LOG_WARNING, "a renamed account hides an alias that was added during the rename",
+			 "address", job->to, "targets", json_string_value(json_object_get(aliases->stored, job->to)),
+			 NULL);
+	else if (new)
+		ret = new_alias_dissolve(job);
+	if (ret)
+		return ret;
 	if (targets_override(old))
-		return alias_store(job, job->to, old, false);
-	if (new && !targets_override(new))
-		return alias_store(job, job->to, NULL, true);
+		return alias_store(aliases, job->to, old, false);
+	if (new && !has_others && !targets_override(new))
+		return alias_store(aliases, job->to, NULL, true);
 	return 0;
 }
 
 /* The old address of a directory's user stays the directory's, which may give it to another. */
-static int old_alias_store(const struct rename_job *job)
+static int old_alias_store(const struct aliases *aliases)
 {
+	const struct rename_job *job = aliases->job;
+	const json_t *old = json_object_get(aliases->targets, job->from);
 	json_auto_t *targets = json_pack("[o]", json_string_nocheck(job->to));
 	struct store_account account;
 	const int ret = admin_account_find(job->admin->mail, job->ref, &account);
 	const char *id = ret ? NULL : directory_account_id(&account);
 	char mark[DIRECTORY_MARK_SIZE];
 
+	/* An earlier run, or a command after the change of the address, has stored this alias. */
+	if (old && !targets_override(old))
+		return alias_store(aliases, job->from, old, true);
 	if (ret && ret != -ENOENT)
 		return ret;
 	if (!targets)
@@ -160,11 +219,11 @@ static int old_alias_store(const struct rename_job *job)
 		if (json_array_append_new(targets, json_string_nocheck(mark)))
 			return -ENOMEM;
 	}
-	return alias_store(job, job->from, targets, true);
+	return alias_store(aliases, job->from, targets, true);
 }
 
 /* A lease confirms only accounts without an alias, so only the edit that gives an account one waits for leases. */
-int rename_aliases_move(struct rename_job *job)
+static int aliases_move_try(struct rename_job *job)
 {
 	KEEL_CLEANUP(aliases_exit) struct aliases aliases;
 	int ret = aliases_init(&aliases, job);
@@ -174,16 +233,26 @@ int rename_aliases_move(struct rename_job *job)
 	if (!ret)
 		ret = rename_intent_claim(job);
 	if (!ret)
-		ret = new_alias_settle(job, &aliases);
+		ret = new_alias_settle(&aliases);
 	if (!ret)
-		ret = old_alias_store(job);
+		ret = old_alias_store(&aliases);
 	json_object_foreach(aliases.targets, alias, targets) {
 		if (ret)
 			break;
 		if (strcmp(alias, job->from) != 0 && strcmp(alias, job->to) != 0)
-			ret = alias_store(job, alias, targets, true);
+			ret = alias_store(&aliases, alias, targets, true);
 	}
 	return ret;
+}
+
+int rename_aliases_move(struct rename_job *job)
+{
+	int ret = -ESTALE;
+
+	/* A command or another rename, on another node, has changed one of the aliases. */
+	for (unsigned i = 0; ret == -ESTALE && i < ALIASES_TRIES; i++)
+		ret = aliases_move_try(job);
+	return ret == -ESTALE ? -EAGAIN : ret;
 }
 
 /* ---- mailing lists ---- */
@@ -251,27 +320,34 @@ static int list_move(const struct rename_job *job, const char *address)
 	return list_is_conflict(ret) ? -EAGAIN : ret;
 }
 
-static int list_collect(const struct store_account *account, const struct store_usage *usage, void *addresses)
+/* ---- the accounts that may name the old address ---- */
+
+static int account_collect(const struct store_account *account, const struct store_usage *usage, void *accounts)
 {
-	if (!(account->flags & STORE_ACCOUNT_LIST))
+	if (!(account->flags & (STORE_ACCOUNT_LIST | STORE_ACCOUNT_GRANTS)))
 		return 0;
-	return keel_buffer_append(addresses, account->address, strlen(account->address) + 1);
+	return keel_buffer_append(accounts, account, sizeof(*account));
 }
 
-int rename_lists_move(struct rename_job *job)
+int rename_accounts_visit(struct rename_job *job)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer addresses = { 0 };
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = list_collect, .arg = &addresses };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = account_collect, .arg = &found };
 	int ret = admin_list(job->admin->mail, &list);
+	const struct store_account *accounts = (const void *)found.data;
 	uint64_t claimed = 0;
 
-	for (size_t at = 0; !ret && at < addresses.len; at += strlen((const char *)addresses.data + at) + 1) {
+	for (size_t i = 0; !ret && i < found.len / sizeof(*accounts); i++) {
 		if (mail_now() >= claimed + RENAME_CLAIM_MS) {
 			claimed = mail_now();
 			ret = rename_intent_claim(job);
 		}
-		if (!ret)
-			ret = list_move(job, (const char *)addresses.data + at);
+		if (ret)
+			break;
+		if (accounts[i].flags & STORE_ACCOUNT_LIST)
+			ret = list_move(job, accounts[i].address);
+		else
+			ret = rename_grants_move(job, &accounts[i]);
 	}
 	return ret;
 }

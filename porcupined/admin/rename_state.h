@@ -33,10 +33,14 @@ int rename_intents_list(const struct admin *admin, struct keel_buffer *jobs, boo
 
 /* rename_members.c */
 /* Fails, with job->error, if job->to is an alias for anything but job->from. Needs every shard. */
-int rename_aliases_check(const struct rename_job *job);
+int rename_aliases_prepare(const struct rename_job *job);
 /* Replaces the old address in all aliases, and makes it an alias of the new one. */
 int rename_aliases_move(struct rename_job *job);
-/* Replaces the old address in every role of every mailing list. */
-int rename_lists_move(struct rename_job *job);
+/* Replaces the old address in every role of every mailing list, and in all grants. */
+int rename_accounts_visit(struct rename_job *job);
+
+/* user_grant.c */
+/* Replaces the old address among the sender addresses that are granted to that account. */
+int rename_grants_move(const struct rename_job *job, const struct store_account *account);
 
 #endif

@@ -5,8 +5,11 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
+
+#define GROUPS_TIMEOUT_MS 1000
 
 static int owner_read(const struct admin *admin, json_t *request, struct store_account *owner,
 		      struct keel_buffer *error)
@@ -118,10 +121,15 @@ static int rows_add_of(struct mail *mail, const struct store_account *owner, con
 {
 	json_auto_t *all = json_array();
 	struct store_account user;
-	int ret = admin_account_find(mail, address, &user);
+	struct share_party party;
+	int ret = share_party_find(mail, address, &party);
 
-	if (ret != -ENOENT)
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (!ret && !party.group) {
+		ret = share_party_account(mail, &party, &user);
 		return ret ? ret : rows_add(mail, owner, &user, rows);
+	}
 	ret = rows_add(mail, owner, NULL, all);
 	for (size_t i = 0; !ret && i < json_array_size(all); i++) {
 		json_t *row = json_array_get(all, i);
@@ -130,6 +138,59 @@ static int rows_add_of(struct mail *mail, const struct store_account *owner, con
 			ret = -ENOMEM;
 	}
 	return ret;
+}
+
+/* ---- warnings ---- */
+
+static void warning_add(json_t *result, json_t *text)
+{
+	if (!json_object_get(result, "warnings"))
+		json_object_set_new(result, "warnings", json_array());
+	json_array_append_new(json_object_get(result, "warnings"), json_pack("{s:o}", "text", text));
+}
+
+static void setting_warn(const struct admin *admin, json_t *result)
+{
+	if (admin->hides_shares && json_array_size(json_object_get(result, "shares")))
+		warning_add(result, json_string("IMAP does not show shared mailboxes, because imap.acl is off: "
+						"turn it on (porcupinectl cluster set imap.acl true)"));
+}
+
+static int row_note(const struct store_property *property, void *found)
+{
+	*(bool *)found = true;
+	return 0;
+}
+
+/* A shard that does not answer must not delay the creation of an account in another. */
+static bool groups_have_shares(struct mail *mail)
+{
+	const struct mail_call quick = { .synced = true, .timeout_ms = GROUPS_TIMEOUT_MS };
+	struct store_account site;
+	bool found = false;
+	struct mail_list rows = {
+		quick, MAIL_LIST_KEYS, &site, .key = SHARE_INDEX_KEY, .each_property = row_note, .arg = &found
+	};
+
+	if (mail_account(mail, &(struct mail_account){ quick, QUEUE_ADDRESS, &site }) == MAIL_DONE)
+		mail_list(mail, &rows);
+	return found;
+}
+
+void admin_share_warn_inherited(const struct admin *admin, const struct store_account *account, json_t *result)
+{
+	json_auto_t *rows = json_array();
+
+	if (groups_have_shares(admin->mail))
+		rows_add_received(admin->mail, account, rows);
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+
+		warning_add(result, json_sprintf("%s has access to mail of %s, because the group %s already leads to "
+						 "this address (see porcupinectl alias list)",
+						 account->address, json_string_value(json_object_get(row, "owner")),
+						 json_string_value(json_object_get(row, "user"))));
+	}
 }
 
 /* ---- verbs ---- */
@@ -146,8 +207,6 @@ ADMIN_RUN(admin_share_add)
 		ret = user_address_read(request, address, error);
 	if (ret)
 		return ret;
-	if (!strcmp(address, owner.address))
-		return admin_say(error, -EINVAL, "%s is the owner, and has all rights already", address);
 	if (json_is_true(json_object_get(request, "send_as")))
 		change.rights |= SHARE_SEND_AS;
 	/* The removal of an alias looks for its shares under this lock. */
@@ -157,6 +216,8 @@ ADMIN_RUN(admin_share_add)
 		admin_say(error, ret,
 			  "%s is neither a user nor an alias: add it first (porcupinectl user add, alias add)",
 			  address);
+	if (!ret && !strcmp(change.party.address, owner.address))
+		ret = admin_say(error, -EINVAL, "%s is the owner, and has all rights already", address);
 	if (!ret)
 		ret = share_change(admin->mail, &owner, &change);
 	pthread_mutex_unlock(&admin_lock);
@@ -164,6 +225,7 @@ ADMIN_RUN(admin_share_add)
 		return error->len ? ret : share_fail(admin, ret, &owner, error);
 	*result = json_pack("{s:[o]}", "shares",
 			    row_new(&owner, &(struct share){ change.party, .rights = change.after }, NULL));
+	setting_warn(admin, *result);
 	return 0;
 }
 
@@ -187,6 +249,7 @@ ADMIN_RUN(admin_share_list)
 	if (ret)
 		return admin_say(error, ret, "cannot list the shares of %s: %s", owner.address, strerror(-ret));
 	*result = json_pack("{s:O, s:O}", "shares", shares, "received", received);
+	setting_warn(admin, *result);
 	return 0;
 }
 

@@ -102,6 +102,7 @@ ADMIN_RUN(admin_user_add)
 		return ret;
 	admin_id_text(&account.id, id);
 	*result = json_pack("{s:s, s:s, s:i}", "address", account.address, "id", id, "bucket", account.bucket);
+	admin_share_warn_inherited(admin, &account, *result);
 	return 0;
 }
 

@@ -3,12 +3,13 @@
 #include <errno.h>
 #include <string.h>
 
-#include "porcupined/admin/verb.h"
+#include "porcupined/admin/rename_state.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define GRANTS_MAX 200
+#define RENAME_TRIES 20
 
 struct grants {
 	json_t *names;
@@ -35,6 +36,29 @@ static int grants_take(const struct store_property *property, void *arg)
 	return 0;
 }
 
+static int grants_read(struct mail *mail, const struct store_account *account, struct grants *grants)
+{
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
+				  .account = account,
+				  .key = QUEUE_GRANTS_KEY,
+				  .each_property = grants_take,
+				  .arg = grants };
+	const int ret = admin_list(mail, &list);
+
+	return ret == -ENOENT ? 0 : ret;
+}
+
+/* Returns the index of the name, or the number of names. */
+static size_t grants_find(const struct grants *grants, const char *name)
+{
+	size_t i = 0;
+
+	while (i < json_array_size(grants->names) &&
+	       strcmp(json_string_value(json_array_get(grants->names, i)), name) != 0)
+		i++;
+	return i;
+}
+
 static int name_parse(const char *text, char out[ADDRESS_MAX])
 {
 	if (*text != '@')
@@ -47,13 +71,12 @@ static int grants_edit(struct grants *grants, const char *text, bool revoke, str
 {
 	const size_t n = json_array_size(grants->names);
 	char name[ADDRESS_MAX];
-	size_t i = 0;
+	size_t i;
 
 	if (!text || name_parse(text, name))
 		return admin_say(error, -EINVAL, "%s is not an address or @DOMAIN",
 				 text ? text : "an item of \"from\"");
-	while (i < n && strcmp(json_string_value(json_array_get(grants->names, i)), name) != 0)
-		i++;
+	i = grants_find(grants, name);
 	if (revoke && json_array_remove(grants->names, i))
 		return admin_say(error, -ENOENT, "%s is not granted to this account", name);
 	if (revoke || i < n)
@@ -65,12 +88,13 @@ static int grants_edit(struct grants *grants, const char *text, bool revoke, str
 	return 0;
 }
 
-static int grants_store(const struct admin *admin, const struct store_account *account, const struct grants *grants,
-			struct keel_buffer *error)
+/* Returns -ESTALE if the grants or the account have changed since they were read. */
+static int grants_store(struct mail *mail, const struct store_account *account, const struct grants *grants)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	struct store_property_edit edit = { { QUEUE_GRANTS_KEY, "", .lsn = grants->lsn },
 					    grants->lsn ? STORE_IF_SAME : STORE_IF_ABSENT };
+	struct mail_edit marked = { MAIL_EDIT_ACCOUNT, *account };
 	struct mail_submit submit = {
 		.command = MAIL_UPDATE, .account = account, .properties = &edit, .n_properties = 1
 	};
@@ -79,13 +103,47 @@ static int grants_store(const struct admin *admin, const struct store_account *a
 	for (size_t i = 0; i < json_array_size(grants->names); i++)
 		keel_buffer_printf(&value, "%s\n", json_string_value(json_array_get(grants->names, i)));
 	if (value.failed)
-		return admin_say(error, -ENOMEM, "out of memory");
+		return -ENOMEM;
 	edit.property.value = keel_buffer_text(&value);
 	edit.property.len = value.len;
-	ret = admin_submit(admin->mail, &submit);
-	if (ret == -ESTALE || ret == -EEXIST)
-		return admin_say(error, -EAGAIN, "the grants have changed meanwhile: repeat the command");
-	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+	/* The flag spares a rename a look-up in every other account. */
+	if (!(account->flags & STORE_ACCOUNT_GRANTS)) {
+		marked.account.flags |= STORE_ACCOUNT_GRANTS;
+		submit = (struct mail_submit){ .command = MAIL_DIRECTORY,
+					       .edits = &marked,
+					       .n_edits = 1,
+					       .properties = &edit,
+					       .n_properties = 1 };
+	}
+	ret = admin_submit(mail, &submit);
+	return ret == -EEXIST ? -ESTALE : ret;
+}
+
+static int grants_move_try(const struct rename_job *job, const struct store_account *account)
+{
+	KEEL_CLEANUP(grants_exit) struct grants grants = { json_array() };
+	const int ret = grants_read(job->admin->mail, account, &grants);
+	const size_t n = json_array_size(grants.names), at = grants_find(&grants, job->from);
+
+	if (ret || at == n)
+		return ret;
+	if (grants_find(&grants, job->to) < n)
+		json_array_remove(grants.names, at);
+	else if (json_array_set_new(grants.names, at, json_string(job->to)))
+		return -ENOMEM;
+	return grants_store(job->admin->mail, account, &grants);
+}
+
+int rename_grants_move(const struct rename_job *job, const struct store_account *account)
+{
+	int ret = -ESTALE;
+
+	for (unsigned i = 0; ret == -ESTALE && i < RENAME_TRIES; i++)
+		ret = grants_move_try(job, account);
+	/* The account has been removed since the listing. */
+	if (ret == -ENOENT)
+		return 0;
+	return ret == -ESTALE ? -EAGAIN : ret;
 }
 
 static int grants_run(const struct admin *admin, json_t *request, bool revoke, json_t **result,
@@ -95,11 +153,6 @@ static int grants_run(const struct admin *admin, json_t *request, bool revoke, j
 	const json_t *from = json_object_get(request, "from");
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
-				  .account = &account,
-				  .key = QUEUE_GRANTS_KEY,
-				  .each_property = grants_take,
-				  .arg = &grants };
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
@@ -108,17 +161,21 @@ static int grants_run(const struct admin *admin, json_t *request, bool revoke, j
 		return ret;
 	if (from && !json_is_array(from))
 		return admin_say(error, -EINVAL, "\"from\" is not an array");
-	ret = admin_list(admin->mail, &list);
-	if (ret && ret != -ENOENT)
+	ret = grants_read(admin->mail, &account, &grants);
+	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
-	ret = 0;
 	for (size_t i = 0; !ret && i < json_array_size(from); i++)
 		ret = grants_edit(&grants, json_string_value(json_array_get(from, i)), revoke, error);
-	if (!ret && json_array_size(from))
-		ret = grants_store(admin, &account, &grants, error);
-	if (!ret)
-		*result = json_pack("{s:s, s:O}", "address", address, "from", grants.names);
-	return ret;
+	if (ret)
+		return ret;
+	if (json_array_size(from))
+		ret = grants_store(admin->mail, &account, &grants);
+	if (ret == -ESTALE)
+		return admin_say(error, -EAGAIN, "the account has changed meanwhile: repeat the command");
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	*result = json_pack("{s:s, s:O}", "address", address, "from", grants.names);
+	return 0;
 }
 
 ADMIN_RUN(admin_user_grant)

@@ -53,6 +53,8 @@ int admin_account_check_local(const struct admin *admin, const struct store_acco
 			      struct keel_buffer *error);
 /* Takes the suspension out of the flags, and stores nothing. Returns 0 or -errno. */
 int admin_suspension_clear(const struct admin *admin, struct store_account *account);
+/* Adds "warnings" to the result if a new account has shares through groups that named its address before. */
+void admin_share_warn_inherited(const struct admin *admin, const struct store_account *account, json_t *result);
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);
 void admin_id_text(const struct store_id *id, char out[33]);

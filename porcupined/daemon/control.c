@@ -61,6 +61,7 @@ struct order {
 	char password_file[PATH_MAX];
 	bool has_directory;
 	bool threaded;
+	bool hides_shares;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
 
@@ -119,6 +120,7 @@ static void run_order(struct order *o)
 		.default_quota = o->default_quota,
 		.undelete_seconds = o->node->undelete_seconds,
 		.has_directory = o->has_directory,
+		.hides_shares = o->hides_shares,
 		.progress = o->threaded ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,
@@ -167,6 +169,7 @@ static void order_log(const struct order *order)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer what = { 0 };
 	const char *object = json_string_value(json_object_get(order->request, "address"));
 	const char *user = json_string_value(json_object_get(order->request, "user"));
+	const char *new_address = json_string_value(json_object_get(order->request, "new_address"));
 
 	if (!object)
 		object = json_string_value(json_object_get(order->request, "domain"));
@@ -174,6 +177,8 @@ static void order_log(const struct order *order)
 		keel_buffer_puts(&what, object);
 	if (user && !strncmp(order->verb->name, "share.", strlen("share.")))
 		keel_buffer_printf(&what, " with %s", user);
+	if (new_address)
+		keel_buffer_printf(&what, " to %s", new_address);
 	if (!strncmp(order->verb->name, "queue.", strlen("queue.")))
 		selection_describe(order->request, &what);
 	object = keel_buffer_text(&what);
@@ -285,6 +290,7 @@ static void run_admin(struct keel_control_call *call, json_t *request, void *arg
 	o->mailboxes = node->rules->default_mailboxes;
 	o->default_quota = node->settings->quota;
 	o->has_directory = node->rules->directory.n_servers > 0;
+	o->hides_shares = !node->rules->imap.acl;
 	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
 	o->cluster = cluster_verb_find(name);
 	o->verb = o->cluster ? &o->cluster->verb : verb_find(name);

@@ -11,44 +11,57 @@
 
 #define TIMEOUT_MS 20000
 
-struct author_search {
-	const char *address;
-	bool granted;
-};
-
-static int grants_search(const struct store_property *property, void *arg)
+static int grants_take(const struct store_property *property, void *lines)
 {
-	struct author_search *search = arg;
-	const char *domain = strrchr(search->address, '@');
-	const char *line = property->value, *end;
+	keel_buffer_clear(lines);
+	return keel_buffer_append(lines, property->value, property->len);
+}
 
-	if (!domain)
-		return 0;
-	for (size_t left = property->len; left && (end = memchr(line, '\n', left)); line = end + 1) {
-		const char *wanted = *line == '@' ? domain : search->address;
+static bool grants_have(const struct keel_buffer *lines, const char *name)
+{
+	const char *line = (const char *)lines->data, *end;
+
+	for (size_t left = lines->len; left && (end = memchr(line, '\n', left)); line = end + 1) {
 		const size_t len = (size_t)(end - line);
 
-		search->granted |= len == strlen(wanted) && !memcmp(line, wanted, len);
+		if (len == strlen(name) && !memcmp(line, name, len))
+			return true;
 		left -= len + 1;
 	}
-	return 0;
+	return false;
+}
+
+/* A grant follows a renamed account, and covers its former address while that leads only to it. 1, 0 or -errno. */
+static int grants_have_former(struct mail *mail, const struct keel_buffer *lines, const char *address)
+{
+	struct share_party party;
+	const int ret = share_party_find(mail, address, &party);
+
+	if (ret)
+		return ret == -ENOENT || ret == -E2BIG ? 0 : ret;
+	return !party.group && grants_have(lines, party.address);
 }
 
 int author_is_granted(struct mail *mail, const struct store_account *account, const char *address)
 {
-	struct author_search search = { address };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
 	struct mail_list list = { .call.timeout_ms = TIMEOUT_MS,
 				  .kind = MAIL_LIST_PROPERTY,
 				  .account = account,
 				  .key = QUEUE_GRANTS_KEY,
-				  .each_property = grants_search,
-				  .arg = &search };
+				  .each_property = grants_take,
+				  .arg = &lines };
+	const char *domain = strrchr(address, '@');
+	int ret = 0;
 
 	if (mail_list(mail, &list) != MAIL_DONE && list.call.error != -ENOENT)
 		return list.call.error;
-	if (search.granted)
-		return 1;
-	return share_may_send_as(mail, account, address);
+	if (domain && lines.len) {
+		if (grants_have(&lines, address) || grants_have(&lines, domain))
+			return 1;
+		ret = grants_have_former(mail, &lines, address);
+	}
+	return ret ? ret : share_may_send_as(mail, account, address);
 }
 
 int author_verify(struct mail *mail, const struct store_account *account, const char *local, const char *domain)

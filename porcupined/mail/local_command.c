@@ -283,6 +283,13 @@ static int link_edit(struct store_txn *txn, const struct mail_edit *edit)
 	return store_txn_link(txn, link->address, link->bucket, *edit->targets, 0);
 }
 
+static int alias_edit(struct store_txn *txn, const struct store_account *alias, const char *const *targets)
+{
+	if (alias->lsn)
+		return store_txn_alias_if(txn, alias->address, alias->bucket, targets, alias->lsn);
+	return store_txn_alias(txn, alias->address, alias->bucket, targets);
+}
+
 static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 {
 	struct store_account *account = &edit->account;
@@ -296,9 +303,9 @@ static int edit_add(struct store_txn *txn, struct mail_edit *edit)
 	case MAIL_EDIT_ACCOUNT_REMOVE:
 		return store_txn_account_remove(txn, account);
 	case MAIL_EDIT_ALIAS:
-		return store_txn_alias(txn, account->address, account->bucket, edit->targets);
+		return alias_edit(txn, account, edit->targets);
 	case MAIL_EDIT_ALIAS_REMOVE:
-		return store_txn_alias(txn, account->address, account->bucket, NULL);
+		return alias_edit(txn, account, NULL);
 	case MAIL_EDIT_DOMAIN:
 	case MAIL_EDIT_DOMAIN_REMOVE:
 		return store_txn_domain(txn, account->address, edit->kind == MAIL_EDIT_DOMAIN_REMOVE);

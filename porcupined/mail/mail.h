@@ -277,6 +277,7 @@ enum mail_command {
 /*
  * The directory is the set of domains, accounts and aliases. An account that is replaced with another address is renamed;
  * admin/rename.h keeps it reachable. The edit of an alias that is a link is as store_txn_link(), with the lsn in account.
+ * For any other alias, an lsn other than 0 is the digest of store_txn_alias_if().
  */
 enum mail_edit_kind {
 	MAIL_EDIT_ACCOUNT, /* creates the account if its id is zero, and sets the id; else replaces it, if its lsn is current */

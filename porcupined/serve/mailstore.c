@@ -59,7 +59,7 @@ int mailstore_submit(struct mailstore *m, const struct store_account *account, s
 		return -EAGAIN;
 	request->account = account;
 	m->backlog.own = true;
-	removal_submit(m->connection, request);
+	removal_submit(m->connection, &m->account, request);
 	m->backlog.own = false;
 	return request->call.error;
 }

@@ -61,30 +61,37 @@ static size_t entry_merge(const struct share *rows, size_t n, const struct imap_
 	return i;
 }
 
-int mailstore_acl_list(void *arg, const struct imap_mailbox *mailbox, const char *identifier,
-		       int (*each)(const struct imap_acl_entry *entry, void *each_arg), void *each_arg)
+/* address is canonical, or NULL for all entries. */
+static int entries_list(struct mailstore *m, const struct imap_mailbox *mailbox, const char *address,
+			int (*each)(const struct imap_acl_entry *entry, void *each_arg), void *each_arg)
 {
-	const struct store_account *owner = mailstore_owner(arg, mailbox);
+	const struct store_account *owner = mailstore_owner(m, mailbox);
 	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
-	char address[ADDRESS_MAX];
 	const struct share *rows;
 	size_t n;
-	int ret;
+	int ret = shares_load_sorted(m, owner, &shares);
 
-	if (identifier && identifier_parse(arg, identifier, address))
-		return 0;
-	ret = shares_load_sorted(arg, owner, &shares);
-	if (!ret && (!identifier || !strcmp(address, owner->address)))
+	if (!ret && (!address || !strcmp(address, owner->address)))
 		ret = each(&(struct imap_acl_entry){ owner->address, IMAP_RIGHTS_ALL, IMAP_RIGHTS_ALL }, each_arg);
 	rows = shares_get(&shares, &n);
 	for (size_t i = 0; !ret && i < n;) {
 		struct imap_acl_entry entry;
 
 		i += entry_merge(rows + i, n - i, mailbox, &entry);
-		if (entry.rights && (!identifier || !strcmp(address, entry.identifier)))
+		if (entry.rights && (!address || !strcmp(address, entry.identifier)))
 			ret = each(&entry, each_arg);
 	}
 	return ret;
+}
+
+int mailstore_acl_list(void *arg, const struct imap_mailbox *mailbox, const char *identifier,
+		       int (*each)(const struct imap_acl_entry *entry, void *each_arg), void *each_arg)
+{
+	char address[ADDRESS_MAX];
+
+	if (identifier && identifier_parse(arg, identifier, address))
+		return 0;
+	return entries_list(arg, mailbox, identifier ? address : NULL, each, each_arg);
 }
 
 static int entry_take_fixed(const struct imap_acl_entry *entry, void *fixed)
@@ -109,20 +116,14 @@ static void change_log(const struct mailstore *m, const struct imap_mailbox *mai
 		 "identifier", change->party.address, "rights", rights, NULL);
 }
 
-static int change_store(struct mailstore *m, const struct imap_mailbox *mailbox, const char *address, uint32_t fixed,
-			struct imap_acl_change *change)
+static int change_store(struct mailstore *m, const struct imap_mailbox *mailbox, const struct share_party *party,
+			uint32_t fixed, struct imap_acl_change *change)
 {
 	/* Clients send back the rights that they were shown. Stored here, the account's would outlast its share. */
-	struct share_change stored = { .how = (enum store_change)change->how, .rights = change->rights & ~fixed };
-	int ret = share_party_find(m->mail, address, &stored.party);
+	struct share_change stored = { *party, .how = (enum store_change)change->how,
+				       .rights = change->rights & ~fixed };
+	int ret;
 
-	if (ret == -ENOENT) {
-		if (change->rights && change->how != IMAP_STORE_TAKE)
-			change->refusal = IMAP_REASON_NO_IDENTIFIER;
-		return 0;
-	}
-	if (ret)
-		return -EAGAIN;
 	memcpy(&stored.mailbox, mailbox->id, sizeof(stored.mailbox));
 	ret = share_change(m->mail, mailstore_owner(m, mailbox), &stored);
 	if (ret == -EMLINK || ret == -EOPNOTSUPP) {
@@ -136,7 +137,9 @@ static int change_store(struct mailstore *m, const struct imap_mailbox *mailbox,
 
 int mailstore_acl_change(void *arg, const struct imap_mailbox *mailbox, struct imap_acl_change *change)
 {
+	struct mailstore *m = arg;
 	char address[ADDRESS_MAX];
+	struct share_party party;
 	uint32_t fixed = 0;
 	bool is_owner;
 	int ret;
@@ -146,13 +149,21 @@ int mailstore_acl_change(void *arg, const struct imap_mailbox *mailbox, struct i
 		change->refusal = IMAP_REASON_NO_IDENTIFIER;
 		return 0;
 	}
-	ret = mailstore_acl_list(arg, mailbox, change->identifier, entry_take_fixed, &fixed);
+	ret = share_party_find(m->mail, address, &party);
+	if (ret == -ENOENT) {
+		if (change->rights && change->how != IMAP_STORE_TAKE)
+			change->refusal = IMAP_REASON_NO_IDENTIFIER;
+		return 0;
+	}
+	if (ret)
+		return -EAGAIN;
+	ret = entries_list(m, mailbox, party.address, entry_take_fixed, &fixed);
 	if (ret)
 		return ret;
-	is_owner = !strcmp(address, mailstore_owner(arg, mailbox)->address);
+	is_owner = !strcmp(party.address, mailstore_owner(m, mailbox)->address);
 	if (change_withdraws(change, fixed)) {
 		change->refusal = is_owner ? IMAP_REASON_OWNER_RIGHTS : IMAP_REASON_ACCOUNT_RIGHTS;
 		return 0;
 	}
-	return is_owner ? 0 : change_store(arg, mailbox, address, fixed, change);
+	return is_owner ? 0 : change_store(m, mailbox, &party, fixed, change);
 }

@@ -58,7 +58,7 @@ static void source_submit(struct mail_submit *request, void *arg)
 {
 	const struct mailstore *m = arg;
 
-	removal_submit(m->connection, request);
+	removal_submit(m->connection, &m->account, request);
 }
 
 static int copy_across(struct mailstore *m, struct share_copy *copy)

@@ -147,7 +147,7 @@ static void removal_describe(const struct removal *removal, struct keel_buffer *
 		keel_buffer_puts(out, ", not confirmed");
 }
 
-static void removal_trace(const struct removal *removal, const struct connection *c)
+static void removal_trace(const struct removal *removal, const struct connection *c, const struct store_account *user)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer reason = { 0 };
 	const struct removed *rows = (const struct removed *)(const void *)removal->named.data;
@@ -155,8 +155,10 @@ static void removal_trace(const struct removal *removal, const struct connection
 	struct trace_event event = { .kind = moved ? "moved" : "expunged",
 				     .protocol = c->kind->name,
 				     .client = *c->peer ? c->peer : "local",
-				     .account = removal->request->account->address };
+				     .account = user->address };
 
+	if (!account_is_same(user, removal->request->account))
+		event.mailbox = removal->request->account->address;
 	if (removal->unnamed) {
 		keel_buffer_printf(&reason, "%zu further messages ", removal->unnamed);
 		removal_describe(removal, &reason);
@@ -198,21 +200,22 @@ static enum mail_outcome request_submit(const struct connection *c, struct mail_
 	return kept_submit(c->loop->node->mail, request, c->loop->node->undelete_seconds);
 }
 
-static void removal_run(const struct connection *c, struct mail_submit *request)
+static void removal_run(const struct connection *c, const struct store_account *user, struct mail_submit *request)
 {
 	struct removal removal = { .mail = c->loop->node->mail, .request = request };
 
 	removal_read(&removal);
 	if (request_submit(c, request) != MAIL_REFUSED)
-		removal_trace(&removal, c);
+		removal_trace(&removal, c, user);
 	keel_buffer_free(&removal.named);
 }
 
-enum mail_outcome removal_submit(const struct connection *c, struct mail_submit *request)
+enum mail_outcome removal_submit(const struct connection *c, const struct store_account *user,
+				 struct mail_submit *request)
 {
 	if (!request_is_traced(c, request))
 		return request_submit(c, request);
-	removal_run(c, request);
+	removal_run(c, user, request);
 	return request->call.outcome;
 }
 
@@ -223,7 +226,7 @@ static void removal_job_run(struct keel_worker_job *job)
 
 	blocking.call = (struct mail_call){ 0 };
 	if (removal->traced)
-		removal_run(removal->c, &blocking);
+		removal_run(removal->c, blocking.account, &blocking);
 	else
 		request_submit(removal->c, &blocking);
 	removal->request->call.outcome = blocking.call.outcome;

@@ -10,8 +10,9 @@
 
 struct connection;
 
-/* Both replace mail_submit() for a request of the connection's user. This one blocks, and takes any command. */
-enum mail_outcome removal_submit(const struct connection *c, struct mail_submit *request);
+/* Both replace mail_submit() for a request of the connection's user. This one blocks, and takes any command and account. */
+enum mail_outcome removal_submit(const struct connection *c, const struct store_account *user,
+				 struct mail_submit *request);
 /* On the connection's loop, for a request with a callback. If it is pending, the caller holds the connection. */
 enum mail_outcome removal_start(const struct connection *c, struct mail_submit *request);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What the index says of addresses: accounts, domains, aliases. */
 #include <errno.h>
+#include <openssl/sha.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,6 +119,34 @@ static int alias_targets_append(const uint8_t *payload, size_t len, char separat
 		at += 2u + n;
 	}
 	return out->failed;
+}
+
+uint64_t store_alias_digest(const char *targets)
+{
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+	uint64_t first = 0;
+
+	SHA256((const uint8_t *)targets, strlen(targets), digest);
+	for (size_t i = 0; i < sizeof(first); i++)
+		first = first << 8 | digest[i];
+	return first | 1;
+}
+
+int alias_guard(struct index *ix, MDB_txn *txn, struct record_text name, uint64_t digest)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	const uint8_t *payload;
+	uint64_t lsn;
+	size_t len;
+	int r = index_get(ix, txn, INDEX_ALIAS, name.at, name.len, &lsn, sizeof(lsn), &payload, &len);
+
+	if (!r)
+		r = alias_targets_append(payload, len, ',', &targets);
+	if (r && r != -ENOENT)
+		return r;
+	if (targets.len)
+		targets.data[targets.len - 1] = '\0';
+	return store_alias_digest(targets.len ? (const char *)targets.data : "") == digest ? 0 : -ESTALE;
 }
 
 int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets)

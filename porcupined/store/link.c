@@ -74,8 +74,10 @@ static int link_guard_removal(struct index *ix, MDB_txn *txn, const struct txn_r
 	struct record_text name;
 	int ret;
 
-	if (record_get_text(payload, row->record.length, &name) || !name.len || !account_link_is_name(name.at))
+	if (record_get_text(payload, row->record.length, &name) || !name.len || name.len >= STORE_ADDRESS_MAX)
 		return -EINVAL;
+	if (!account_link_is_name(name.at))
+		return alias_guard(ix, txn, name, row->expected);
 	ret = link_get(ix, txn, name, &link);
 	if (ret)
 		return ret;
@@ -89,9 +91,13 @@ int link_guard(struct index *ix, MDB_txn *txn, const struct txn_record *row, con
 
 	if (row->record.type == RECORD_ALIAS_REMOVED)
 		return link_guard_removal(ix, txn, row, payload);
-	if (record_get_alias(payload, row->record.length, &alias) || !link_target_parse(&alias, &target))
+	if (record_get_alias(payload, row->record.length, &alias))
 		return -EINVAL;
-	if (!alias.alias.len || !account_link_is_name(alias.alias.at))
+	if (!alias.alias.len || alias.alias.len >= STORE_ADDRESS_MAX)
+		return -EINVAL;
+	if (!account_link_is_name(alias.alias.at))
+		return alias_guard(ix, txn, alias.alias, row->expected);
+	if (!link_target_parse(&alias, &target))
 		return -EINVAL;
 	return link_guard_address(ix, txn, (struct record_text){ alias.alias.at + 1, (uint16_t)(alias.alias.len - 1) },
 				  &target.id);

@@ -13,7 +13,9 @@ int link_account_get(struct index *ix, MDB_txn *txn, const struct store_id *id, 
 		     struct index_account *row);
 /* Returns -EEXIST if the address has an account or a link other than those of id. */
 int link_guard_address(struct index *ix, MDB_txn *txn, struct record_text address, const struct store_id *id);
-/* The guard of a record that puts or removes a link. */
+/* In address.c. Returns -ESTALE unless the alias, which may be absent, has that store_alias_digest(). */
+int alias_guard(struct index *ix, MDB_txn *txn, struct record_text name, uint64_t digest);
+/* The guard of a record that puts or removes a link, or an alias on a condition. */
 int link_guard(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload);
 
 #endif

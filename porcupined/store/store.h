@@ -170,6 +170,11 @@ int store_txn_account_remove(struct store_txn *txn, const struct store_account *
 int store_txn_domain(struct store_txn *txn, const char *domain, bool remove);
 /* targets: NULL-terminated canonical addresses; NULL removes the alias. bucket: of the alias' address. */
 int store_txn_alias(struct store_txn *txn, const char *alias, uint16_t bucket, const char *const *targets);
+/* The same, but the commit fails with -ESTALE unless the alias has that store_alias_digest(). */
+int store_txn_alias_if(struct store_txn *txn, const char *alias, uint16_t bucket, const char *const *targets,
+		       uint64_t digest);
+/* Of an alias's targets as store_each_alias() gives them, or of "" for an absent alias. Never 0. */
+uint64_t store_alias_digest(const char *targets);
 /*
  * Puts the link of that name and bucket to a reference; the commit fails with -EEXIST if its address belongs to another
  * account. If ref is NULL it removes the link, which must have that lsn: -ENOENT, -ESTALE.

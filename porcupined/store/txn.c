@@ -432,6 +432,18 @@ int store_txn_alias(struct store_txn *t, const char *alias, uint16_t bucket, con
 	return end(t, at, targets ? RECORD_ALIAS : RECORD_ALIAS_REMOVED, bucket, NULL, NULL);
 }
 
+int store_txn_alias_if(struct store_txn *t, const char *alias, uint16_t bucket, const char *const *targets,
+		       uint64_t digest)
+{
+	const int error = store_txn_alias(t, alias, bucket, targets);
+
+	if (error)
+		return error;
+	take_for_granted(t, TXN_GUARD_SAME, digest);
+	t->links = true;
+	return 0;
+}
+
 int store_txn_link(struct store_txn *t, const char *name, uint16_t bucket, const char *ref, uint64_t lsn)
 {
 	const char *const targets[] = { ref, NULL };

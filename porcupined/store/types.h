@@ -46,6 +46,7 @@ enum store_account_flag {
 	STORE_ACCOUNT_LIST = 1 << 2,     /* a mailing list */
 	/* Comes with STORE_ACCOUNT_DISABLED, which every release obeys. The script does not run, and queued mail is held. */
 	STORE_ACCOUNT_SUSPENDED = 1 << 3,
+	STORE_ACCOUNT_GRANTS = 1 << 12,       /* may have the property QUEUE_GRANTS_KEY */
 	STORE_ACCOUNT_SENDING_LIMIT = 1 << 4, /* has the property QUEUE_LIMIT_KEY */
 	STORE_ACCOUNT_APP_PASSWORDS = 1 << 5, /* has properties below APP_PASSWORD_KEY */
 	STORE_ACCOUNT_DEPARTED = 1 << 6,      /* is suspended only because its user has left the LDAP directory */

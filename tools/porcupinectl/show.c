@@ -139,6 +139,7 @@ int show_added(json_t *answer, FILE *out)
 {
 	const char *address = text_of(answer, "address");
 
+	settings_show_warnings(answer, out);
 	fprintf(out, "added %s\n", *address ? address : text_of(answer, "domain"));
 	if (*text_of(answer, "password"))
 		fprintf(out, "password %s\n", text_of(answer, "password"));

@@ -124,13 +124,19 @@ static bool submit_concerns_kept(const struct mail_submit *request)
 	return request->keep_seconds;
 }
 
+static bool edit_has_alias_condition(const struct mail_edit *edit)
+{
+	return (edit->kind == MAIL_EDIT_ALIAS || edit->kind == MAIL_EDIT_ALIAS_REMOVE) && edit->account.lsn;
+}
+
 uint16_t request_submit_version(const struct mail_submit *request)
 {
 	if (request->command != MAIL_DELIVER && submit_concerns_kept(request))
 		return 5;
-	/* An earlier release would store a link as an alias, in another bucket. */
+	/* An earlier release would store a link as an alias, in another bucket, and ignore a condition. */
 	for (size_t i = 0; i < request->n_edits; i++)
-		if (account_link_is_name(request->edits[i].account.address))
+		if (account_link_is_name(request->edits[i].account.address) ||
+		    edit_has_alias_condition(&request->edits[i]))
 			return 4;
 	if (request->defers || request->command > MAIL_UPDATE)
 		return 3;

@@ -166,24 +166,29 @@ int share_store_dormant(struct mail *mail, const struct store_account *owner, co
 	return ret == -ESTALE ? 0 : ret;
 }
 
-int shares_pass_on(struct mail *mail, const struct store_account *owner, const struct share_party *former,
-		   const struct share_party *successor)
+int shares_transfer(struct mail *mail, const struct store_account *owner, const struct share_party *former,
+		    const struct share_party *successor)
 {
 	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
-	struct store_account account;
-	const struct share *rows;
+	const bool is_owner = !memcmp(&successor->id, &owner->id, sizeof(owner->id));
+	int ret = shares_read(mail, owner, SHARE_KEY, &shares);
 	size_t n, removed;
-	int ret = share_party_account(mail, former, &account);
+	const struct share *rows = shares_get(&shares, &n);
 
-	if (ret != -ENOENT)
-		return ret;
-	ret = shares_read(mail, owner, SHARE_KEY, &shares);
-	rows = shares_get(&shares, &n);
-	for (size_t i = 0; !ret && i < n; i++) {
+	for (size_t i = 0; !ret && !is_owner && i < n; i++) {
 		struct share_change change = { *successor, rows[i].mailbox, STORE_ADD, rows[i].rights };
 
 		if (share_party_equals(&rows[i].party, former))
 			ret = share_change(mail, owner, &change);
 	}
 	return ret ? ret : shares_remove_party(mail, owner, former, &removed);
+}
+
+int shares_pass_on(struct mail *mail, const struct store_account *owner, const struct share_party *former,
+		   const struct share_party *successor)
+{
+	struct store_account account;
+	const int ret = share_party_account(mail, former, &account);
+
+	return ret == -ENOENT ? shares_transfer(mail, owner, former, successor) : ret;
 }

@@ -190,7 +190,8 @@ int share_owners_list(struct mail *mail, const struct store_account *user, struc
 	return ret;
 }
 
-int shares_forget_group(struct mail *mail, const char *address)
+/* user may be NULL. */
+static int group_dissolve(struct mail *mail, const char *address, const struct share_party *user)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
 	struct share_party group = { .group = true };
@@ -199,11 +200,26 @@ int shares_forget_group(struct mail *mail, const char *address)
 
 	snprintf(group.address, sizeof(group.address), "%s", address);
 	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++) {
-		const struct store_account owner = { .id = rows[i].owner.id, .bucket = rows[i].owner.bucket };
+		struct store_account owner = { .id = rows[i].owner.id, .bucket = rows[i].owner.bucket };
 		size_t removed;
 
-		if (!strcmp(rows[i].group, address))
+		if (strcmp(rows[i].group, address) != 0)
+			continue;
+		memcpy(owner.address, rows[i].owner.address, sizeof(owner.address));
+		if (user)
+			ret = shares_transfer(mail, &owner, &group, user);
+		else
 			ret = shares_remove_party(mail, &owner, &group, &removed);
 	}
 	return ret;
+}
+
+int shares_forget_group(struct mail *mail, const char *address)
+{
+	return group_dissolve(mail, address, NULL);
+}
+
+int shares_pass_group(struct mail *mail, const char *address, const struct share_party *user)
+{
+	return group_dissolve(mail, address, user);
 }

@@ -37,9 +37,38 @@ int share_party_account(struct mail *mail, const struct share_party *party, stru
 	return account_find(mail, ref, out);
 }
 
+static int property_ignore(const struct store_property *property, void *arg)
+{
+	return 0;
+}
+
+/* Finds the only target of the alias, if that is an account that had its address before a rename. Else -ENOENT. */
+static int former_owner_find(struct mail *mail, const struct mail_resolve *alias, struct share_party *out)
+{
+	char key[STORE_PROPERTY_KEY_MAX];
+	struct store_account account = { 0 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_PROPERTY, .account = &account, .key = key, .each_property = property_ignore
+	};
+	size_t n;
+	const struct mail_target *target = mail_targets_get(alias->targets, &n);
+
+	if (n != 1 || target->kind != MAIL_TARGET_ACCOUNT)
+		return -ENOENT;
+	account.id = target->account;
+	account.bucket = target->bucket;
+	snprintf(account.address, sizeof(account.address), "%s", alias->targets->texts.data + target->address);
+	snprintf(key, sizeof(key), RENAME_FORMER_KEY "%s", alias->address);
+	if (mail_list(mail, &list) != MAIL_DONE)
+		return list.call.error == -EOPNOTSUPP ? -ENOENT : share_read_error(&list.call);
+	*out = share_party_of(&account);
+	return 0;
+}
+
 int share_party_find(struct mail *mail, const char *address, struct share_party *out)
 {
-	struct mail_resolve alias = { 0 };
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	struct mail_resolve alias = { .targets = &targets };
 	struct store_account account;
 	int ret = account_find(mail, address, &account);
 
@@ -54,6 +83,9 @@ int share_party_find(struct mail *mail, const char *address, struct share_party 
 		return ret;
 	if (!alias.alias)
 		return -ENOENT;
+	ret = former_owner_find(mail, &alias, out);
+	if (ret != -ENOENT)
+		return ret;
 	*out = (struct share_party){ .group = true };
 	memcpy(out->address, alias.address, sizeof(out->address));
 	return 0;

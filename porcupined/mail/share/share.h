@@ -98,7 +98,10 @@ int shares_load_mailbox(struct mail *mail, const struct store_account *owner, co
  * addresses. This is a superset: only shares_load() gives rights.
  */
 int share_owners_list(struct mail *mail, const struct store_account *user, struct keel_buffer *accounts);
-/* Finds the account, or else the alias, of a canonical address. -ENOENT: it is neither, or a mailing list. */
+/*
+ * Finds the account, or else the alias, of a canonical address. The alias that a rename has left stands for its account.
+ * -ENOENT: the address is neither, or a mailing list.
+ */
 int share_party_find(struct mail *mail, const char *address, struct share_party *out);
 /* Finds the account of a user, who may have been renamed. -ENOENT: it has been removed. */
 int share_party_account(struct mail *mail, const struct share_party *party, struct store_account *out);
@@ -128,6 +131,8 @@ int shares_inherit(struct mail *mail, const struct store_account *owner, const s
 int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox);
 /* Removes all shares with a group. Precedes the removal of its alias, so that a later one of that name gets none. */
 int shares_forget_group(struct mail *mail, const char *address);
+/* The same, but the user gets them. For an alias whose only member takes its address. */
+int shares_pass_group(struct mail *mail, const char *address, const struct share_party *user);
 
 /* ---- restoring ---- */
 

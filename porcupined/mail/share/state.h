@@ -50,6 +50,12 @@ struct share_groups {
 int share_groups_has(struct share_groups *groups, const char *address);
 void share_groups_exit(struct share_groups *groups);
 
+/* ---- change.c ---- */
+
+/* Adds the rights of the former party to those of the successor, and then removes the former's shares. */
+int shares_transfer(struct mail *mail, const struct store_account *owner, const struct share_party *former,
+		    const struct share_party *successor);
+
 /* ---- index.c ---- */
 
 /* Records that the owner shares something with the party. */

@@ -230,6 +230,30 @@ START_TEST(nobody_wants_it)
 }
 END_TEST
 
+static int alias_edit(const char *const *targets, const char *expected)
+{
+	struct store_txn *txn;
+
+	ck_assert_int_eq(store_txn_new(f.store, &txn), 0);
+	ck_assert_int_eq(store_txn_alias_if(txn, "team@example.org", 1, targets, store_alias_digest(expected)), 0);
+	return commit(txn);
+}
+
+START_TEST(an_alias_that_has_changed)
+{
+	const char *const one[] = { ANNA, NULL }, *const two[] = { ANNA, "ben@example.org", NULL };
+
+	ck_assert_int_eq(alias_edit(one, ANNA), -ESTALE);
+	ck_assert_int_eq(alias_edit(two, ""), 0);
+	ck_assert_int_eq(alias_edit(one, ""), -ESTALE);
+	ck_assert_int_eq(alias_edit(one, ANNA), -ESTALE);
+	ck_assert_int_eq(alias_edit(NULL, ANNA), -ESTALE);
+	ck_assert_int_eq(alias_edit(one, ANNA ",ben@example.org"), 0);
+	ck_assert_int_eq(alias_edit(NULL, ANNA), 0);
+	ck_assert_int_eq(alias_edit(one, ANNA), -ESTALE);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store account");
@@ -246,6 +270,7 @@ int main(void)
 	tcase_add_test(t, one_of_two_of_a_name);
 	tcase_add_test(t, all_at_once);
 	tcase_add_test(t, nobody_wants_it);
+	tcase_add_test(t, an_alias_that_has_changed);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
