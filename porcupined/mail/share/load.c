@@ -78,6 +78,9 @@ int share_party_find(struct mail *mail, const char *address, struct share_party 
 		*out = share_party_of(&account);
 	if (ret != -ENOENT)
 		return ret;
+	/* A user who writes "*" means everyone, not the recipients of the domain's catch-all. */
+	if (!strncmp(address, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)))
+		return -ENOENT;
 	ret = address_resolve(mail, address, &alias);
 	if (ret)
 		return ret;
