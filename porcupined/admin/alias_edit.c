@@ -6,6 +6,7 @@
 #include "porcupined/admin/alias_state.h"
 #include "porcupined/auth/srs.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NOTES_MAX 1000
@@ -61,6 +62,7 @@ int rule_edit(struct plan *plan, struct rule *rule)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const char *old = json_string_value(json_object_get(plan->aliases, rule->name));
+	const bool is_from_directory = old && strchr(old, DIRECTORY_MARK_PREFIX);
 	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, rule->name);
 	struct store_account account;
 	size_t n = 0;
@@ -85,10 +87,18 @@ int rule_edit(struct plan *plan, struct rule *rule)
 		plan->unchanged++;
 		return 0;
 	}
+	/* Also one without members, since the new targets would get its shares. */
+	if (is_from_directory && !plan->request->force)
+		return admin_say(plan->error, -EEXIST,
+				 "alias %s comes from the directory: change it there; --force makes it local",
+				 rule->name);
 	if (n && !plan->request->force)
 		return admin_say(plan->error, -EEXIST, "alias %s exists%s: --force replaces it", rule->name,
 				 plan->request->import ? " with other targets" : "");
-	if (old)
+	if (is_from_directory)
+		plan_note(plan, rule,
+			  "no longer follows the directory; porcupinectl directory sync --adopt undoes this");
+	else if (old)
 		plan_note(plan, rule, "had other targets");
 	*(old ? &plan->replaced : &plan->added) += 1;
 	edit.targets = rule->list;

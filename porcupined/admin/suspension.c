@@ -5,6 +5,7 @@
 
 #include "porcupined/admin/queue_change.h"
 #include "porcupined/admin/restore.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 16
@@ -41,6 +42,11 @@ static int account_set(const struct admin *admin, const struct store_account *ac
 			    &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
 }
 
+static bool account_has_left(const struct admin *admin, const struct store_account *account)
+{
+	return admin->has_directory && directory_account_id(account) && account->flags & STORE_ACCOUNT_DEPARTED;
+}
+
 /* A client with the password can change the record too, by activating a script. */
 static int suspension_set(const struct admin *admin, const char *address, bool suspended, struct keel_buffer *error)
 {
@@ -52,6 +58,13 @@ static int suspension_set(const struct admin *admin, const char *address, bool s
 		ret = admin_account(admin, address, &account, error);
 		if (ret)
 			return ret;
+		/* The user's application passwords would work until the next synchronization. */
+		if (!suspended && account_has_left(admin, &account))
+			return admin_say(
+				error, -EPERM,
+				"%s has left the directory: restore the entry and run porcupinectl directory sync, "
+				"or first make the account local with porcupinectl user passwd",
+				address);
 		ret = account_set(admin, &account, suspended);
 	}
 	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;

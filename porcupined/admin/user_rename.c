@@ -67,7 +67,8 @@ ADMIN_RUN(admin_user_rename)
 	if (!strcmp(from, to))
 		return admin_say(error, -EINVAL, "both addresses are %s: case and a +extension make no difference", to);
 	ret = account_select(admin, from, to, &account, error);
-	if (!ret)
+	/* An account that an operator has suspended does not record that its user has left the directory. */
+	if (!ret && !(account.flags & STORE_ACCOUNT_SUSPENDED))
 		ret = admin_account_check_local(admin, &account, "address", error);
 	if (!ret)
 		ret = admin_rename(admin, &account, to, error);

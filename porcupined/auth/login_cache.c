@@ -15,6 +15,7 @@
 
 struct entry {
 	uint8_t digest[DIGEST];
+	uint8_t id[16];
 	uint64_t time;
 	bool used;
 };
@@ -122,7 +123,22 @@ void login_cache_add(struct login_cache *c, const uint8_t id[16], uint64_t lsn, 
 			take = &set[i];
 	}
 	memcpy(take->digest, digest, DIGEST);
+	memcpy(take->id, id, sizeof(take->id));
 	take->time = now;
 	take->used = true;
+	pthread_mutex_unlock(&c->lock);
+}
+
+void login_cache_forget(struct login_cache *c, const uint8_t id[16])
+{
+	struct entry *set;
+
+	if (!c->sets)
+		return;
+	set = set_of(c, id);
+	pthread_mutex_lock(&c->lock);
+	for (int i = 0; i < WAYS; i++)
+		if (!memcmp(set[i].id, id, sizeof(set[i].id)))
+			set[i] = (struct entry){ .used = false };
 	pthread_mutex_unlock(&c->lock);
 }

@@ -21,5 +21,7 @@ bool login_cache_find(struct login_cache *cache, const uint8_t id[16], uint64_t 
 		      uint64_t ttl);
 /* The password was verified. */
 void login_cache_add(struct login_cache *cache, const uint8_t id[16], uint64_t lsn, const char *password, uint64_t now);
+/* For an account whose password can change without a change of its record. */
+void login_cache_forget(struct login_cache *cache, const uint8_t id[16]);
 
 #endif

@@ -57,6 +57,21 @@ static bool result_is_outage(int result)
 	}
 }
 
+/* Whether a search for a login fails in this way for every name, as after a wrong setting or the loss of a database. */
+static bool result_stops_logins(int result)
+{
+	switch (result) {
+	case LDAP_NO_SUCH_OBJECT:
+	case LDAP_INVALID_DN_SYNTAX:
+	case LDAP_REFERRAL:
+	case LDAP_INSUFFICIENT_ACCESS:
+	case LDAP_FILTER_ERROR:
+		return true;
+	default:
+		return false;
+	}
+}
+
 static const char *result_remedy(int result)
 {
 	switch (result) {
@@ -343,6 +358,9 @@ static int page_read(struct session *session, const struct session_search *searc
 	if (result == LDAP_SIZELIMIT_EXCEEDED && search->limit &&
 	    ldap_count_entries(session->ldap, page) == search->limit)
 		result = LDAP_SUCCESS;
+	/* The other searches are a synchronization's, which may fail while logins work. */
+	if (search->limit && search->base == session->config.base)
+		session->is_broken |= result_stops_logins(result);
 	if (result)
 		return request_fail(session, "search", result);
 	for (LDAPMessage *at = ldap_first_entry(session->ldap, page); at; at = ldap_next_entry(session->ldap, at)) {

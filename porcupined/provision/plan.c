@@ -115,6 +115,14 @@ int plan_add_alias(const char *name, const char *targets, void *arg)
 	return plan->failed;
 }
 
+int plan_add_shared(const char *alias, void *arg)
+{
+	struct plan *plan = arg;
+
+	plan_map(plan, &plan->shared, plan_text(plan, "%s", alias), plan);
+	return plan->failed;
+}
+
 /* ---- the directory ---- */
 
 enum address_verdict { ADDRESS_USABLE, ADDRESS_FOREIGN, ADDRESS_INVALID };
@@ -146,6 +154,57 @@ static bool texts_have(const char *const *texts, size_t n, const char *text)
 bool party_has_mail(const struct party *party, const char *address)
 {
 	return texts_have(party->addresses.at, party->n_mail, address);
+}
+
+static bool party_has_address(const struct party *party, const char *address)
+{
+	return party && texts_have(party->addresses.at, party->addresses.n, address);
+}
+
+const struct party *plan_alias_incumbent(struct plan *plan, const struct plan_alias *alias, const struct party *rival)
+{
+	const struct party *party;
+
+	if (alias->kind == DIRECTORY_ALIAS_LOCAL || alias->kind == DIRECTORY_ALIAS_FORMER)
+		return NULL;
+	party = name_map_get(&plan->parties_by_id, alias->id);
+	if (party != rival && party_has_address(party, alias->name))
+		return party;
+	/* The mark names only one of the entries that have a further address. */
+	for (const char *at = alias->targets; alias->kind == DIRECTORY_ALIAS_FURTHER && *at; at += *at == ',') {
+		const int len = (int)strcspn(at, ",");
+		const struct plan_account *account = name_map_get(&plan->accounts, plan_text(plan, "%.*s", len, at));
+
+		if (account && account->user != rival && party_has_address(account->user, alias->name))
+			return account->user;
+		at += len;
+	}
+	return NULL;
+}
+
+const char *plan_alias_defend(struct plan *plan, const struct plan_alias *alias, const struct party *rival)
+{
+	const struct party *party;
+
+	if (!alias)
+		return NULL;
+	party = plan_alias_incumbent(plan, alias, rival);
+	if (party)
+		return plan_text(plan, "%s has the address", party->entry->dn);
+	party = name_map_get(&plan->parties_by_id, alias->id);
+	if (!party || party == rival || !party->is_group || !name_map_get(&plan->shared, alias->name))
+		return NULL;
+	return plan_text(plan, "shares name %s by this former address; replace them", party->entry->dn);
+}
+
+/* The order of a listing must not decide which of two users with one login name is a member of a group. */
+static void login_map(struct plan *plan, const char *login, struct party *user)
+{
+	const struct party *namesake = name_map_get(&plan->users_by_login, login);
+
+	if (namesake && namesake != user)
+		user = plan_alloc(plan, 1, sizeof(*user));
+	plan_map(plan, &plan->users_by_login, login, user);
 }
 
 /* Returns one of the texts whose domain is not local, or NULL. */
@@ -203,7 +262,7 @@ static void party_init(struct plan *plan, struct party *party, const struct dire
 	/* Further addresses in other domains are common, and another server's concern. */
 	party_add_addresses(plan, party, &entry->aliases);
 	for (size_t i = 0; i < entry->logins.n; i++)
-		plan_map(plan, &plan->users_by_login, entry->logins.at[i], party);
+		login_map(plan, entry->logins.at[i], party);
 }
 
 int plan_make(struct plan *plan, const struct directory_listing *listing)
@@ -229,7 +288,8 @@ void plan_exit(struct plan *plan)
 {
 	struct name_map *const maps[] = { &plan->domains,       &plan->accounts,       &plan->aliases,
 					  &plan->claims,        &plan->accounts_by_id, &plan->groups_by_id,
-					  &plan->parties_by_id, &plan->parties_by_key, &plan->users_by_login };
+					  &plan->parties_by_id, &plan->parties_by_key, &plan->users_by_login,
+					  &plan->shared };
 
 	for (size_t i = 0; i < KEEL_COUNT(maps); i++)
 		name_map_free(maps[i]);

@@ -70,6 +70,7 @@ struct plan {
 	int failed;
 	struct keel_buffer all_accounts, all_aliases, all_claims; /* pointers */
 	struct name_map domains, accounts, aliases, claims;       /* by address */
+	struct name_map shared;                                   /* the aliases that have shares */
 	struct name_map accounts_by_id, groups_by_id;             /* the latter has aliases */
 	struct name_map parties_by_id, parties_by_key, users_by_login;
 	struct party *parties; /* the users, then the groups */
@@ -80,6 +81,7 @@ int plan_add_domain(const char *domain, void *plan);
 int plan_add_account(const struct store_account *account, const struct store_usage *usage, void *plan);
 /* targets are separated by commas. */
 int plan_add_alias(const char *name, const char *targets, void *plan);
+int plan_add_shared(const char *alias, void *plan);
 /* The changes borrow from the listing. */
 int plan_make(struct plan *plan, const struct directory_listing *listing);
 void plan_exit(struct plan *plan);

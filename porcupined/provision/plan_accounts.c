@@ -110,10 +110,11 @@ static void suspensions_plan(struct plan *plan)
 /* ---- new addresses ---- */
 
 /* Returns why the user cannot get the wanted address, or NULL. */
-static const char *obstacle_describe(const struct plan *plan, const struct party *user)
+static const char *obstacle_describe(struct plan *plan, const struct party *user)
 {
 	const struct plan_account *account = name_map_get(&plan->accounts, user->wanted);
 	const struct plan_alias *alias = name_map_get(&plan->aliases, user->wanted);
+	const char *defence = plan_alias_defend(plan, alias, user);
 
 	if (account && account->flags & STORE_ACCOUNT_LIST)
 		return "a mailing list has the address";
@@ -125,6 +126,8 @@ static const char *obstacle_describe(const struct plan *plan, const struct party
 		return "the account of a user who has left has the address; rename or remove it, or use --adopt --force";
 	if (account)
 		return "a local account has the address; rename or remove it, or use --adopt";
+	if (defence)
+		return defence;
 	if (!alias || alias->kind != DIRECTORY_ALIAS_LOCAL)
 		return NULL;
 	if (user->account && !strcmp(alias->targets, user->account->address))

@@ -32,6 +32,7 @@ static bool claim_is_possible(struct plan *plan, const struct party *party, cons
 	const struct plan_alias *alias = name_map_get(&plan->aliases, name);
 	const struct claim *claim = name_map_get(&plan->claims, name);
 	const bool is_local = alias && alias->kind == DIRECTORY_ALIAS_LOCAL;
+	const bool joins = target && alias && alias->kind == DIRECTORY_ALIAS_FURTHER;
 	const char *obstacle = NULL;
 
 	/* A local alias that already does the same stays the operator's. */
@@ -43,6 +44,8 @@ static bool claim_is_possible(struct plan *plan, const struct party *party, cons
 		obstacle = "another group has the address";
 	else if (is_local && !plan->adopts)
 		obstacle = "a local alias has the address; remove it, or use --adopt";
+	else if (!joins)
+		obstacle = plan_alias_defend(plan, alias, party);
 	if (obstacle)
 		plan_skip(plan, name, plan_text(plan, "%s: %s", party->entry->dn, obstacle));
 	return !obstacle;
@@ -61,6 +64,17 @@ static void member_visit(struct plan *plan, struct claim *claim, struct party *m
 		plan_append(plan, &claim->targets, member->address);
 }
 
+static void login_visit(struct plan *plan, struct claim *claim, const char *login, struct keel_buffer *pending)
+{
+	struct party *member = name_map_get(&plan->users_by_login, login);
+
+	if (member && !member->entry)
+		plan_skip(plan, claim->name,
+			  plan_text(plan, "%s: several users have the memberUid %s", claim->party->entry->dn, login));
+	else
+		member_visit(plan, claim, member, pending);
+}
+
 /* Nested groups are flattened, since they need not have an address. */
 static void group_expand(struct plan *plan, struct claim *claim, struct party *group)
 {
@@ -75,8 +89,7 @@ static void group_expand(struct plan *plan, struct claim *claim, struct party *g
 		for (size_t i = 0; i < entry->members.n; i++)
 			member_visit(plan, claim, name_map_get(&plan->parties_by_key, entry->members.at[i]), &pending);
 		for (size_t i = 0; i < entry->member_logins.n; i++)
-			member_visit(plan, claim, name_map_get(&plan->users_by_login, entry->member_logins.at[i]),
-				     &pending);
+			login_visit(plan, claim, entry->member_logins.at[i], &pending);
 	}
 }
 
@@ -167,6 +180,31 @@ static void alias_remove(struct plan *plan, const struct plan_alias *alias, cons
 	plan_emit(plan, (struct plan_change){ PLAN_ALIAS_REMOVE, alias->name, why, .ends_shares = true });
 }
 
+/* The group may be missing only from this listing, and its shares cannot be copied from the directory again. */
+static void alias_empty(struct plan *plan, const struct plan_alias *alias)
+{
+	const bool is_group = alias->kind == DIRECTORY_ALIAS_GROUP;
+
+	if (!*alias->targets) {
+		plan->tallies[PLAN_GROUPS].present -= is_group;
+		return;
+	}
+	plan->tallies[PLAN_GROUPS].missing += is_group;
+	plan_emit(plan,
+		  (struct plan_change){ PLAN_ALIAS_CHANGE, alias->name,
+					"the directory no longer has the address; it keeps its shares, without members",
+					alias->id, .kind = alias->kind });
+}
+
+static bool address_is_parking(const char *address)
+{
+	const size_t prefix = strlen(PLAN_PARKING_PREFIX);
+
+	if (strncmp(address, PLAN_PARKING_PREFIX, prefix) != 0)
+		return false;
+	return strspn(address + prefix, "0123456789abcdef") == 2 * sizeof(struct store_id);
+}
+
 /* Decides on an alias that the directory has created and no entry claims. */
 static void alias_review(struct plan *plan, const struct plan_alias *alias)
 {
@@ -176,7 +214,7 @@ static void alias_review(struct plan *plan, const struct plan_alias *alias)
 
 	if (name_map_get(&plan->accounts, alias->name)) {
 		alias_remove(plan, alias, "an account now has the address");
-	} else if (is_former && !strncmp(alias->name, PLAN_PARKING_PREFIX, strlen(PLAN_PARKING_PREFIX))) {
+	} else if (is_former && address_is_parking(alias->name)) {
 		alias_remove(plan, alias, "the swap of addresses is complete");
 	} else if (is_former && party && party->address) {
 		struct claim *claim = claim_add(plan, alias->name, DIRECTORY_ALIAS_FORMER, party);
@@ -186,6 +224,8 @@ static void alias_review(struct plan *plan, const struct plan_alias *alias)
 	} else if (account && !account->user) {
 		/* A user who has left still receives mail at all addresses. */
 		return;
+	} else if (is_former && name_map_get(&plan->shared, alias->name)) {
+		alias_empty(plan, alias);
 	} else {
 		alias_tally(plan, alias)->missing += party || alias->kind == DIRECTORY_ALIAS_GROUP;
 		alias_remove(plan, alias, "the directory no longer has the address");
@@ -225,11 +265,13 @@ static const char *claim_describe(struct plan *plan, const struct claim *claim, 
 }
 
 /* Shares name a group by its address, and must not pass to another group that gets the address. */
-static bool claim_displaces(const struct plan *plan, const struct claim *claim, const struct plan_alias *alias)
+static bool claim_displaces(struct plan *plan, const struct claim *claim, const struct plan_alias *alias)
 {
 	if (plan->adopts || !strcmp(alias->id, claim->party->entry->id))
 		return false;
-	return alias->kind != DIRECTORY_ALIAS_FURTHER || claim->kind != DIRECTORY_ALIAS_FURTHER;
+	if (alias->kind != DIRECTORY_ALIAS_FURTHER || claim->kind != DIRECTORY_ALIAS_FURTHER)
+		return true;
+	return !plan_alias_incumbent(plan, alias, NULL);
 }
 
 static void claim_compare(struct plan *plan, const struct claim *claim)

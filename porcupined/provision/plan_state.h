@@ -18,7 +18,7 @@ enum party_state { PARTY_SETTLED, PARTY_MOVING, PARTY_VISITED };
 
 /* A user or a group of the directory. */
 struct party {
-	const struct directory_entry *entry;
+	const struct directory_entry *entry; /* NULL: stands for several users with one login name */
 	bool is_group;
 	struct directory_texts addresses; /* canonical and local; the first n_mail are from the mail attribute */
 	size_t n_mail;
@@ -44,6 +44,10 @@ void plan_skip(struct plan *plan, const char *address, const char *why);
 void plan_alias_set(struct plan *plan, struct plan_alias alias);
 /* Whether the directory's mail attribute has the address. */
 bool party_has_mail(const struct party *party, const char *address);
+/* Returns an entry other than the rival that receives mail through the alias and still has its address; or NULL. */
+const struct party *plan_alias_incumbent(struct plan *plan, const struct plan_alias *alias, const struct party *rival);
+/* Returns why the rival cannot take the address of the alias from another entry, or NULL. alias may be NULL. */
+const char *plan_alias_defend(struct plan *plan, const struct plan_alias *alias, const struct party *rival);
 
 static inline void **plan_pointers_get(const struct keel_buffer *pointers, size_t *n)
 {

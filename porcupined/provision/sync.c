@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/share/share.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -68,11 +69,13 @@ static int plan_load(struct plan *plan, struct mail *mail, const struct director
 	struct mail_list lists[] = { { .kind = MAIL_LIST_DOMAINS, .each_name = plan_add_domain, .arg = plan },
 				     { .kind = MAIL_LIST_ACCOUNTS, .each_account = plan_add_account, .arg = plan },
 				     { .kind = MAIL_LIST_ALIASES, .each_alias = plan_add_alias, .arg = plan } };
+	int ret;
 
 	for (size_t i = 0; i < KEEL_COUNT(lists); i++)
 		if (admin_list(mail, &lists[i]))
 			return lists[i].call.error;
-	return plan_make(plan, listing);
+	ret = shares_list_groups(mail, plan_add_shared, plan);
+	return ret ? ret : plan_make(plan, listing);
 }
 
 /* Returns the number of missing entries if they are too many, with error; else 0. */

@@ -36,8 +36,15 @@ int directory_login_find(struct login *l)
 int directory_login_verify(struct login *l, const char *id)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const int ret = directory_authenticate(l->connection->loop->node->directory, id, l->password, &cause);
+	const struct node *node = l->connection->loop->node;
+	const int ret = directory_authenticate(node->directory, id, l->password, &cause);
 
+	/*
+	 * A new password replaces the cached one. And if the directory cannot decide, further answers must not depend on the
+	 * cache, since they are not charged as guesses.
+	 */
+	if (ret != -EACCES)
+		login_cache_forget(node->logins, l->account.id.octet);
 	/* A server that has lost its data must not make clients discard their passwords. A suspension decides. */
 	if (ret == -ENOENT) {
 		l->obstacle = "the user is missing from the directory";

@@ -190,13 +190,16 @@ static void overload_charge(struct login *l)
 			    c->rules->failed_logins_per_minute);
 }
 
-/* While the directory is down, cached passwords fail too; so the answer reveals nothing, and costs nothing. */
+/* The account's cached password now fails too; so the answer reveals nothing, and is not charged as a guess. */
 static void obstacle_charge(struct login *l)
 {
-	if (directory_is_down(l->connection->loop->node->directory))
-		guess_end(&l->guess, GUESS_UNCHARGED, loop_monotonic_ms());
-	else
-		overload_charge(l);
+	const struct connection *c = l->connection;
+
+	guess_end(&l->guess, GUESS_UNCHARGED, loop_monotonic_ms());
+	/* A server that works must not be flooded with searches. */
+	if (!c->exempt && !directory_is_down(c->loop->node->directory))
+		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
+			    c->rules->failed_logins_per_minute);
 }
 
 /* On a worker. */
@@ -274,7 +277,10 @@ static int login_submit_bind(struct login *l)
 		return 0;
 	if (!directory_is_configured(directory))
 		l->obstacle = "the account belongs to a directory, but directory.servers is not set";
-	obstacle_charge(l);
+	if (directory_is_down(directory))
+		obstacle_charge(l);
+	else
+		overload_charge(l);
 	return -EAGAIN;
 }
 

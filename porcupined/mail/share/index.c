@@ -190,6 +190,17 @@ int share_owners_list(struct mail *mail, const struct store_account *user, struc
 	return ret;
 }
 
+int shares_list_groups(struct mail *mail, int (*each)(const char *address, void *arg), void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	int ret = rows_read_groups(mail, &found);
+	const struct row *rows = (const void *)found.data;
+
+	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++)
+		ret = each(rows[i].group, arg);
+	return ret;
+}
+
 /* user may be NULL. */
 static int group_dissolve(struct mail *mail, const char *address, const struct share_party *user)
 {

@@ -98,6 +98,8 @@ int shares_load_mailbox(struct mail *mail, const struct store_account *owner, co
  * addresses. This is a superset: only shares_load() gives rights.
  */
 int share_owners_list(struct mail *mail, const struct store_account *user, struct keel_buffer *accounts);
+/* Visits the address of each group that may have shares, some of them repeatedly, until each() fails. */
+int shares_list_groups(struct mail *mail, int (*each)(const char *address, void *arg), void *arg);
 /*
  * Finds the account, or else the alias, of a canonical address. The alias that a rename has left stands for its account.
  * -ENOENT: the address is neither, or a mailing list.
