@@ -62,6 +62,9 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 /* Sets present[i] for each message of the backup that the account has, in any of its n mailboxes. */
 int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		  const struct store_mailbox *mailboxes, size_t n, bool *present);
+/* Reads a message of the account, for the STORE_SAVED_DIGEST_SIZE bytes of its SHA-256. -ENOENT, -EBADMSG. */
+int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
+			   uint8_t *digest);
 
 /* ---- restore_share.c ---- */
 

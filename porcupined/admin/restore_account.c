@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/admin/restore.h"
+#include "porcupined/admin/undelete.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
@@ -261,6 +262,22 @@ static int revival_record(const struct target *target, const struct revival *rev
 	return revival->has_keeper ? admin_submit(target->restore->admin->mail, &update) : 0;
 }
 
+/* The look needs every shard, so it is not repeated for each account of a site. */
+static void target_note_kept(const struct target *target)
+{
+	const char *address = target->saved->account.address;
+	struct restore *restore = target->restore;
+	struct store_account kept;
+
+	if (!restore->address || undelete_account_find(restore->admin->mail, address, &kept, &(struct kept_term){ 0 }))
+		return;
+	if (account_is_same(&kept, &target->saved->account))
+		restore_note(restore,
+			     "%s: the removed account is still kept, with the mail that came after the backup; to have "
+			     "that one instead, run porcupinectl user remove --purge once, then porcupinectl undelete",
+			     address);
+}
+
 static int target_restore_whole(struct target *target)
 {
 	struct restore *restore = target->restore;
@@ -284,6 +301,8 @@ static int target_restore_whole(struct target *target)
 		ret = revival_record(target, &revival);
 	if (!ret)
 		ret = target_finish(target);
+	if (!ret)
+		target_note_kept(target);
 	restore->accounts += !ret;
 	return ret;
 }

@@ -99,19 +99,26 @@ static int read_digest(struct mail_read *read, uint8_t *digest)
 	return hashed ? read->call.error : -ENOMEM;
 }
 
+int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
+			   uint8_t *digest)
+{
+	struct mail_read read = { .account = account, .mailbox = message->mailbox, .lsn = message->lsn };
+	int ret;
+
+	mail_read_open(mail, &read);
+	ret = read.call.error ? read.call.error : read_digest(&read, digest);
+	mail_read_close(&read);
+	return ret;
+}
+
 static int candidate_digest(struct matcher *matcher, struct candidate *candidate)
 {
-	struct mail_read read = { .account = matcher->account,
-				  .mailbox = candidate->message.mailbox,
-				  .lsn = candidate->message.lsn };
 	uint8_t *digest = keel_arena_take(&matcher->arena, STORE_SAVED_DIGEST_SIZE);
 	int ret;
 
 	if (!digest)
 		return -ENOMEM;
-	mail_read_open(matcher->restore->admin->mail, &read);
-	ret = read.call.error ? read.call.error : read_digest(&read, digest);
-	mail_read_close(&read);
+	ret = restore_message_digest(matcher->restore->admin->mail, matcher->account, &candidate->message, digest);
 	candidate->digest = digest;
 	/* A message that is gone or damaged is no reason to withhold the backup's. */
 	candidate->taken = ret == -ENOENT || ret == -EBADMSG;

@@ -5,7 +5,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 #define PLAN_TRIES 8
 
@@ -17,6 +19,7 @@ struct undeletion {
 	bool dry_run;
 
 	bool account_returns;
+	uint64_t account_removed; /* Unix seconds */
 	uint64_t messages, bytes, skipped;
 	json_t *mailboxes; /* by name */
 };
@@ -48,7 +51,7 @@ static int present_load(const struct undeletion *job, struct undelete_plan *plan
 	int ret = admin_list(job->admin->mail, &list);
 
 	for (size_t i = 0; !ret && i < list.n; i++) {
-		const struct undelete_present row = { list.messages[i].body, target };
+		const struct undelete_present row = { list.messages[i], target };
 
 		ret = keel_buffer_append(&plan->present, &row, sizeof(row));
 	}
@@ -77,6 +80,8 @@ static int plan_load(const struct undeletion *job, struct undelete_plan *plan)
 		ret = admin_list(mail, &deleted);
 	for (size_t i = 0; !ret && plan->entries.len && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
 		ret = present_load(job, plan, i);
+	if (!ret)
+		ret = undelete_duplicates_match(job->admin, &job->account, plan);
 	return ret ? ret : undelete_plan_decide(plan);
 }
 
@@ -272,21 +277,62 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 	if (term.deleted < job->since)
 		return admin_say(error, -ENOENT, "user %s was removed before that time: omit --since", address);
 	job->account_returns = true;
+	job->account_removed = term.deleted;
 	return undelete_account_restore(admin, &job->account, job->dry_run, error);
+}
+
+static int name_compare(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* In order of their names. Returns NULL without memory. */
+static json_t *mailbox_rows_new(const struct undeletion *job)
+{
+	KEEL_AUTO_FREE const char **names = (const char **)calloc(json_object_size(job->mailboxes) + 1, sizeof(*names));
+	const char *name;
+	json_t *rows, *row;
+	size_t n = 0;
+
+	if (!names)
+		return NULL;
+	json_object_foreach(job->mailboxes, name, row)
+		names[n++] = name;
+	qsort((void *)names, n, sizeof(*names), name_compare);
+	rows = json_array();
+	for (size_t i = 0; i < n; i++)
+		json_array_append(rows, json_object_get(job->mailboxes, names[i]));
+	return rows;
+}
+
+/* No command lists or withdraws the rights of a removed account, so the operator must learn that they are back. */
+static int result_add_account(const struct undeletion *job, const struct store_usage *usage, json_t *result)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer owners = { 0 };
+	const uint32_t flags = job->account.flags;
+	const bool has_password = *job->account.hash || flags & STORE_ACCOUNT_APP_PASSWORDS;
+	json_t *addresses = json_array();
+
+	/* The account is back already, so a failure here only shortens the list. */
+	share_owners_list(job->admin->mail, &job->account, &owners);
+	for (size_t i = 0; i < UNDELETE_COUNT(owners, struct store_account); i++)
+		json_array_append_new(addresses, json_string(UNDELETE_ROWS(owners, struct store_account)[i].address));
+	return json_object_update_new(result, json_pack("{s:I, s:I, s:b, s:b, s:o}", "account_messages",
+							(json_int_t)usage->messages, "account_removed",
+							(json_int_t)job->account_removed, "login",
+							has_password && !(flags & STORE_ACCOUNT_DISABLED), "master",
+							(flags & STORE_ACCOUNT_MASTER) != 0, "shared_by", addresses));
 }
 
 static int result_build(const struct undeletion *job, json_t **result)
 {
 	const struct admin *admin = job->admin;
 	const uint64_t quota = job->account.quota ? job->account.quota : admin->default_quota;
-	json_t *rows = json_array(), *row;
+	json_t *rows = mailbox_rows_new(job);
 	struct store_usage usage = { 0 };
 	struct store_account earlier;
 	struct kept_term term;
-	const char *name;
 
-	json_object_foreach(job->mailboxes, name, row)
-		json_array_append(rows, row);
 	admin_usage(admin->mail, &job->account, &usage);
 	if (job->dry_run)
 		usage.octets += job->bytes;
@@ -298,11 +344,23 @@ static int result_build(const struct undeletion *job, json_t **result)
 	if (!*result)
 		return -ENOMEM;
 	if (job->account_returns)
-		return json_object_set_new(*result, "account_messages", json_integer((json_int_t)usage.messages));
+		return result_add_account(job, &usage, *result);
 	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
 	if (!json_array_size(rows) && !undelete_account_find(admin->mail, job->account.address, &earlier, &term))
 		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));
 	return 0;
+}
+
+/* Also after a failure, which may have restored a part. */
+static void job_log(const struct undeletion *job)
+{
+	if (job->dry_run || !job->admin->node)
+		return;
+	if (job->account_returns)
+		keel_log(KEEL_LOG_NOTICE, "removed account undeleted", "address", job->account.address, NULL);
+	if (json_object_size(job->mailboxes))
+		keel_log(KEEL_LOG_NOTICE, "mail undeleted", "address", job->account.address, "mailboxes",
+			 KEEL_N(json_object_size(job->mailboxes)), "messages", KEEL_N(job->messages), NULL);
 }
 
 ADMIN_RUN(admin_undelete)
@@ -321,6 +379,7 @@ ADMIN_RUN(admin_undelete)
 	/* A removed account comes back as it was, without the mail that its user had deleted, unless that is requested. */
 	if (!job.account_returns || job.since || job.mailbox)
 		ret = mail_restore(&job, error);
+	job_log(&job);
 	if (!ret && result_build(&job, result))
 		ret = admin_say(error, -ENOMEM, "out of memory");
 	json_decref(job.mailboxes);

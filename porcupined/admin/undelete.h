@@ -12,6 +12,8 @@ int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, 
 			    struct keel_buffer *error);
 /* Finds the kept account that had the address last. -ENOENT. */
 int undelete_account_find(struct mail *mail, const char *address, struct store_account *out, struct kept_term *term);
+/* Appends a row for each kept account of the domain, or of all domains for NULL. */
+int undelete_accounts_list(struct mail *mail, const char *domain, json_t *rows);
 /* Gives a kept account its address back, or only checks that it could. */
 int undelete_account_restore(const struct admin *admin, struct store_account *account, bool dry_run,
 			     struct keel_buffer *error);
@@ -21,5 +23,10 @@ int undelete_accounts_purge(struct mail *mail, const char *address, uint64_t *me
 int undelete_entries_load(struct mail *mail, const struct store_account *account, struct keel_buffer *entries);
 /* Erases the account's kept messages. */
 int undelete_entries_purge(struct mail *mail, const struct store_account *account);
+
+/* undelete_match.c */
+/* Gives each present message that duplicates a kept one the body of that one. They must be in order of their targets. */
+int undelete_duplicates_match(const struct admin *admin, const struct store_account *account,
+			      struct undelete_plan *plan);
 
 #endif

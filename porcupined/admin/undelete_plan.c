@@ -83,13 +83,22 @@ static size_t target_resolve(struct undelete_plan *plan, const struct store_id *
 	return last ? target_add(plan, last->name, last->uses) : target_add(plan, UNDELETE_FALLBACK, 0);
 }
 
+/* A client that deletes a folder deletes those below it too. */
 static bool query_names(const struct undelete_plan *plan, size_t target)
 {
-	const char *name = target_get(plan, target)->name;
+	const char *name = target_get(plan, target)->name, *query = plan->mailbox;
+	size_t len, folded = 0;
 
-	if (!plan->mailbox)
+	if (!query)
 		return true;
-	return !strcmp(name, "INBOX") ? !strcasecmp(plan->mailbox, name) : !strcmp(plan->mailbox, name);
+	len = strlen(query);
+	if (len && query[len - 1] == '/')
+		len--;
+	if (!strncasecmp(query, "INBOX", 5) && (len == 5 || query[5] == '/'))
+		folded = 5;
+	if (strncasecmp(name, query, folded) != 0 || strncmp(name + folded, query + folded, len - folded) != 0)
+		return false;
+	return !name[len] || name[len] == '/';
 }
 
 static int mailboxes_place(struct undelete_plan *plan)
@@ -141,7 +150,9 @@ static int entry_compare_action(const void *a, const void *b)
 
 static int present_compare_body(const void *a, const void *b)
 {
-	return id_compare(&((const struct undelete_present *)a)->body, &((const struct undelete_present *)b)->body);
+	const struct undelete_present *x = a, *y = b;
+
+	return id_compare(&x->message.body, &y->message.body);
 }
 
 static int present_compare(const void *a, const void *b)
@@ -180,7 +191,7 @@ static int entries_place(struct undelete_plan *plan)
 static enum undelete_action entry_decide(const struct undelete_plan *plan, const struct undelete_entry *first,
 					 const struct undelete_entry *entry)
 {
-	const struct undelete_present key = { entry->message.body, entry->target };
+	const struct undelete_present key = { entry->message, entry->target };
 	const bool whole = entry->label.with_mailbox;
 	const enum undelete_action surplus = whole ? UNDELETE_SUPERSEDED : UNDELETE_SKIP;
 

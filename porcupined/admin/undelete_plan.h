@@ -40,13 +40,13 @@ struct undelete_mailbox {
 
 /* A message that the account has. */
 struct undelete_present {
-	struct store_id body;
+	struct store_message message;
 	size_t target;
 };
 
 struct undelete_plan {
 	uint64_t since;      /* Unix seconds */
-	const char *mailbox; /* NULL: all */
+	const char *mailbox; /* with those below it; NULL: all */
 
 	struct keel_buffer targets;   /* struct undelete_target; the plan adds the missing ones */
 	struct keel_buffer mailboxes; /* struct undelete_mailbox */

@@ -157,20 +157,24 @@ static int take_domain(json_t *request, char text[256], const char **out, struct
 
 ADMIN_RUN(admin_user_list)
 {
+	const bool removed = json_is_true(json_object_get(request, "removed"));
 	struct listing l = { 0 };
+	struct mail_list live = { .kind = MAIL_LIST_ACCOUNTS, .each_account = list_one, .arg = &l };
 	char domain[256];
 	int ret = take_domain(request, domain, &l.domain, error);
 
 	if (ret)
 		return ret;
 	l.rows = json_array();
-	ret = admin_list(admin->mail,
-			 &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS, .each_account = list_one, .arg = &l });
+	if (removed)
+		ret = undelete_accounts_list(admin->mail, l.domain, l.rows);
+	else
+		ret = admin_list(admin->mail, &live);
 	if (ret) {
 		json_decref(l.rows);
 		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
 	}
-	*result = json_pack("{s:o}", "users", l.rows);
+	*result = json_pack("{s:o}", removed ? "removed_users" : "users", l.rows);
 	return 0;
 }
 
@@ -215,6 +219,7 @@ ADMIN_RUN(admin_user_remove)
 	struct store_usage usage = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	const bool purge = json_is_true(json_object_get(request, "purge"));
+	struct kept_term earlier;
 	uint64_t kept_until = 0;
 	int ret = admin_address(request, address, error);
 
@@ -242,6 +247,9 @@ ADMIN_RUN(admin_user_remove)
 	*result = json_pack("{s:s, s:I}", "address", address, "messages", (json_int_t)usage.messages);
 	if (kept_until)
 		json_object_set_new(*result, "kept_until", json_integer((json_int_t)kept_until));
+	/* An operator who must erase a person's mail would otherwise believe that it is gone. */
+	if (purge && !undelete_account_find(admin->mail, address, &account, &earlier))
+		json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)earlier.deleted));
 	return 0;
 }
 

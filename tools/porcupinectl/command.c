@@ -21,12 +21,15 @@ static const struct keel_option user_import_rows[] = {
 	{ "scheme", 0, KEEL_OPTION_STRING, AT(scheme), "SCHEME",
 	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
+static const struct keel_option user_list_rows[] = {
+	{ "removed", 0, KEEL_OPTION_FLAG, AT(removed), NULL, "List the removed accounts that undelete can restore." },
+};
 static const struct keel_option user_remove_rows[] = {
 	{ "purge", 0, KEEL_OPTION_FLAG, AT(purge), NULL, "Erase at once, so that undelete cannot restore it." },
 };
 static const struct keel_option undelete_rows[] = {
 	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "Restore only what was deleted since TIME." },
-	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and its messages." },
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and those below it." },
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show what would be restored, and change nothing." },
 };
 static const struct keel_option limit_rows[] = {
@@ -255,8 +258,9 @@ static const struct command rows[] = {
 	    user_import_rows, KEEL_COUNT(user_import_rows), 1, 1,
 	    .details = "If a line has an error, no account is created. Existing accounts are kept." },
 	  "user.import", fill_user_import, show_user_import, true },
-	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.", NULL, 0, 0, 1 },
-	  "user.list", fill_domain, show_users, true },
+	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.",
+	    user_list_rows, KEEL_COUNT(user_list_rows), 0, 1 },
+	  "user.list", undelete_fill_users, undelete_show_users, true },
 	{ { "user rename", "OLD NEW", "Give an account another address.", NULL, 0, 2, 2,
 	    .details = "The account keeps its mail, passwords, scripts, shares and memberships, and OLD becomes an "
 	               "alias of NEW. Its sessions are closed, and clients must log in as NEW.",

@@ -35,7 +35,7 @@ struct given {
 	bool wait;
 	bool discard;
 	bool verify;
-	bool purge;
+	bool purge, removed;
 	const char *since;
 	bool dry_run;
 	bool adopt;
@@ -169,7 +169,9 @@ int rename_show(json_t *answer, FILE *out);
 int undelete_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request,
 			  struct keel_buffer *error);
+int undelete_fill_users(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int undelete_show(json_t *answer, FILE *out);
+int undelete_show_users(json_t *answer, FILE *out);
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
 bool undelete_advise(json_t *answer);
 

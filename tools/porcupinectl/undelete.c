@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands undelete and user remove. */
+/* Requests and output of the commands undelete, user remove and user list --removed. */
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -37,6 +37,9 @@ static bool date_parse(const char *text, time_t *out)
 
 		if (!rest)
 			continue;
+		/* 28-12-26 would be in the year 28, and select everything. */
+		if (fields.tm_year < 70)
+			return false;
 		checked = fields;
 		*out = timegm(&checked);
 		/* February 30 has become a day in March. */
@@ -95,6 +98,13 @@ int undelete_fill_removal(const struct given *given, char **operands, int n, jso
 	return fill_address(given, operands, n, request, error);
 }
 
+int undelete_fill_users(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	if (given->removed && json_object_set_new(request, "removed", json_true()))
+		return -ENOMEM;
+	return fill_domain(given, operands, n, request, error);
+}
+
 static long long number_of(json_t *object, const char *name)
 {
 	return json_integer_value(json_object_get(object, name));
@@ -110,11 +120,44 @@ static const char *date_of(json_t *object, const char *name, char out[DATE_SIZE]
 	return out;
 }
 
+int undelete_show_users(json_t *answer, FILE *out)
+{
+	json_t *users = json_object_get(answer, "removed_users"), *user;
+	char date[DATE_SIZE], size[24];
+	size_t i;
+
+	if (!users)
+		return show_users(answer, out);
+	json_array_foreach(users, i, user)
+		fprintf(out, "%-40s %8lld messages %10s, removed at %s\n", text_of(user, "address"),
+			number_of(user, "messages"), size_show((uint64_t)number_of(user, "octets"), size),
+			date_of(user, "removed", date));
+	return 0;
+}
+
+static void account_notes_print(json_t *answer)
+{
+	char date[DATE_SIZE];
+	json_t *owner;
+	size_t i;
+
+	fprintf(stderr, "this is the account that was removed at %s\n", date_of(answer, "account_removed", date));
+	if (json_is_true(json_object_get(answer, "login")))
+		fputs("its passwords return with it: porcupinectl user suspend refuses its logins\n", stderr);
+	if (json_is_true(json_object_get(answer, "master")))
+		fputs("its right to log in as any user returns with it: see porcupinectl user master remove\n", stderr);
+	json_array_foreach(json_object_get(answer, "shared_by"), i, owner)
+		fprintf(stderr, "its share of %s returns with it: see porcupinectl share remove\n",
+			json_string_value(owner));
+}
+
 static void notes_print(json_t *answer)
 {
 	const char *address = text_of(answer, "address");
 	char date[DATE_SIZE];
 
+	if (json_object_get(answer, "account_removed"))
+		account_notes_print(answer);
 	if (json_is_true(json_object_get(answer, "over_quota")))
 		fprintf(stderr,
 			"with this mail, %s is over its quota and receives no more: see porcupinectl quota set\n",
@@ -155,6 +198,10 @@ bool undelete_advise(json_t *answer)
 {
 	char date[DATE_SIZE];
 
+	if (json_object_get(answer, "earlier_account_removed"))
+		fprintf(stderr,
+			"an earlier account %s, removed at %s, is still kept; repeat the command to erase it too\n",
+			text_of(answer, "address"), date_of(answer, "earlier_account_removed", date));
 	if (!json_object_get(answer, "kept_until"))
 		return false;
 	fprintf(stderr, "to undo this until %s: porcupinectl undelete %s\n", date_of(answer, "kept_until", date),
