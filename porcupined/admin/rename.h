@@ -25,4 +25,7 @@ int admin_renames_resume(const struct admin *admin, struct rename_survey *survey
 /* The caller holds admin_lock, and is about to remove the alias. Returns 0, or -errno with error. */
 int admin_rename_release(const struct admin *admin, const char *alias, struct keel_buffer *error);
 
+/* Reads the member "new_address" of a request, in canonical form. */
+int admin_new_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
+
 #endif

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/rename.h"
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -16,11 +17,12 @@ struct undeletion {
 	struct store_account account;
 	uint64_t since;
 	const char *mailbox;
+	char new_address[STORE_ADDRESS_MAX]; /* for a removed account; "" if it gets its own back */
 	bool dry_run;
 
 	bool account_returns;
 	uint64_t account_removed; /* Unix seconds */
-	uint64_t messages, bytes, skipped;
+	uint64_t messages, bytes, skipped, erased;
 	json_t *mailboxes; /* by name */
 };
 
@@ -142,9 +144,13 @@ static int mailboxes_restore(struct undeletion *job, struct undelete_plan *plan)
 	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
 		if (targets[i].wanted && store_id_is_zero(&targets[i].id))
 			ret = target_create(job, &targets[i]);
-	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->mailboxes, struct undelete_mailbox); i++)
-		if (deleted[i].wanted)
-			ret = mailbox_succeed(job, &deleted[i].kept, &targets[deleted[i].target].id);
+	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->mailboxes, struct undelete_mailbox); i++) {
+		if (!deleted[i].wanted)
+			continue;
+		ret = mailbox_succeed(job, &deleted[i].kept, &targets[deleted[i].target].id);
+		if (!ret)
+			job->erased += deleted[i].erased;
+	}
 	return ret;
 }
 
@@ -260,13 +266,17 @@ static int query_parse(struct undeletion *job, json_t *request, struct keel_buff
 static int account_open(struct undeletion *job, const char *address, struct keel_buffer *error)
 {
 	const struct admin *admin = job->admin;
+	const char *new_address = *job->new_address ? job->new_address : NULL;
 	struct kept_term term;
-	int ret = admin_account_find(admin->mail, address, &job->account);
+	int ret = new_address ? -ENOENT : admin_account_find(admin->mail, address, &job->account);
 
 	if (!ret)
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
 		ret = undelete_account_find(admin->mail, address, &job->account, &term);
+	if (ret == -ENOENT && new_address)
+		return admin_say(error, ret, "removed account %s not found: see porcupinectl user list --removed",
+				 address);
 	if (ret == -ENOENT)
 		return admin_say(error, ret,
 				 "user %s not found, nor among the removed accounts that are kept; "
@@ -278,7 +288,7 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 		return admin_say(error, -ENOENT, "user %s was removed before that time: omit --since", address);
 	job->account_returns = true;
 	job->account_removed = term.deleted;
-	return undelete_account_restore(admin, &job->account, job->dry_run, error);
+	return undelete_account_restore(admin, &job->account, new_address, job->dry_run, error);
 }
 
 static int name_compare(const void *a, const void *b)
@@ -336,9 +346,10 @@ static int result_build(const struct undeletion *job, json_t **result)
 	admin_usage(admin->mail, &job->account, &usage);
 	if (job->dry_run)
 		usage.octets += job->bytes;
-	*result = json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:o, s:b, s:I}", "address", job->account.address, "dry_run",
-			    job->dry_run, "account", job->account_returns, "messages", (json_int_t)job->messages,
-			    "bytes", (json_int_t)job->bytes, "skipped", (json_int_t)job->skipped, "mailboxes", rows,
+	*result = json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:o, s:b, s:I}", "address", job->account.address,
+			    "dry_run", job->dry_run, "account", job->account_returns, "messages",
+			    (json_int_t)job->messages, "bytes", (json_int_t)job->bytes, "skipped",
+			    (json_int_t)job->skipped, "erased", (json_int_t)job->erased, "mailboxes", rows,
 			    "over_quota", quota && usage.octets >= quota, "period",
 			    (json_int_t)admin->undelete_seconds);
 	if (!*result)
@@ -371,6 +382,8 @@ ADMIN_RUN(admin_undelete)
 
 	if (!ret)
 		ret = query_parse(&job, request, error);
+	if (!ret && json_object_get(request, "new_address"))
+		ret = admin_new_address(request, job.new_address, error);
 	if (!ret)
 		ret = account_open(&job, address, error);
 	if (ret)

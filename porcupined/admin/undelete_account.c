@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/link.h"
 #include "porcupined/admin/undelete.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* ---- kept messages ---- */
@@ -191,18 +192,54 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 	return ret ? admin_change_failed(admin, ret, "cannot confirm the address", error) : 0;
 }
 
-int undelete_account_restore(const struct admin *admin, struct store_account *account, bool dry_run,
-			     struct keel_buffer *error)
+struct entry_search {
+	const char *id;
+	char address[STORE_ADDRESS_MAX];
+};
+
+static int entry_user_match(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
+	struct entry_search *search = arg;
+	const char *id = directory_account_id(account);
+
+	if (id && !strcmp(id, search->id))
+		memcpy(search->address, account->address, sizeof(search->address));
+	return 0;
+}
+
+/* A synchronization gives a directory's user a new account after the removal, and an entry must not have two. */
+static int entry_check_free(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
+{
+	struct entry_search search = { .id = directory_account_id(account) };
+	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = entry_user_match, .arg = &search };
+	const int ret = search.id ? admin_list(admin->mail, &list) : 0;
+
+	if (ret)
+		return admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret));
+	if (*search.address)
+		return admin_say(error, -EEXIST, "this user of the directory has the new account %s", search.address);
+	return 0;
+}
+
+int undelete_account_restore(const struct admin *admin, struct store_account *account, const char *new_address,
+			     bool dry_run, struct keel_buffer *error)
+{
+	const char *address = new_address ? new_address : kept_account_parse(account, &(struct kept_term){ 0 });
 	struct mail_edit edit = { .kind = MAIL_EDIT_ACCOUNT, .account = *account };
 	int ret;
 
-	snprintf(edit.account.address, sizeof(edit.account.address), "%s",
-		 kept_account_parse(account, &(struct kept_term){ 0 }));
+	snprintf(edit.account.address, sizeof(edit.account.address), "%s", address);
+	/* Otherwise the next synchronization would rename it, or find two accounts for its entry. */
+	if (new_address && directory_account_id(account)) {
+		memset(edit.account.hash, 0, sizeof(edit.account.hash));
+		edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
+	}
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_address_check_free(admin, edit.account.address, false, error);
+	if (!ret)
+		ret = entry_check_free(admin, &edit.account, error);
 	if (ret == -EEXIST)
-		keel_buffer_puts(error, ": remove it first, so that the removed account can have its address back");
+		keel_buffer_puts(error, ": remove that first, or give the removed account a free address with --as");
 	if (!ret && !dry_run)
 		ret = address_restore(admin, &edit, error);
 	pthread_mutex_unlock(&admin_lock);

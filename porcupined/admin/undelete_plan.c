@@ -52,13 +52,13 @@ static size_t target_add(struct undelete_plan *plan, const char *name, uint32_t 
 	return keel_buffer_append(&plan->targets, &target, sizeof(target)) ? TARGET_NONE : n;
 }
 
-static const struct kept_mailbox *deleted_find(const struct undelete_plan *plan, const struct store_id *id)
+static struct undelete_mailbox *deleted_find(const struct undelete_plan *plan, const struct store_id *id)
 {
-	const struct undelete_mailbox *rows = UNDELETE_ROWS(plan->mailboxes, struct undelete_mailbox);
+	struct undelete_mailbox *rows = UNDELETE_ROWS(plan->mailboxes, struct undelete_mailbox);
 
 	for (size_t i = 0; i < UNDELETE_COUNT(plan->mailboxes, struct undelete_mailbox); i++)
 		if (!id_compare(&rows[i].kept.id, id))
-			return &rows[i].kept;
+			return &rows[i];
 	return NULL;
 }
 
@@ -69,14 +69,14 @@ static size_t target_resolve(struct undelete_plan *plan, const struct store_id *
 
 	for (size_t steps = UNDELETE_COUNT(plan->mailboxes, struct undelete_mailbox) + 1; steps; steps--) {
 		const size_t target = target_find(plan, id);
-		const struct kept_mailbox *deleted = deleted_find(plan, id);
+		const struct undelete_mailbox *deleted = deleted_find(plan, id);
 
 		if (target != TARGET_NONE)
 			return target;
 		if (!deleted)
 			break;
-		last = deleted;
-		id = &deleted->successor;
+		last = &deleted->kept;
+		id = &last->successor;
 		if (store_id_is_zero(id))
 			break;
 	}
@@ -113,6 +113,7 @@ static int mailboxes_place(struct undelete_plan *plan)
 			return -ENOMEM;
 		rows[i].wanted = rows[i].kept.term.deleted >= plan->since && query_names(plan, rows[i].target);
 		target_get(plan, rows[i].target)->wanted |= rows[i].wanted;
+		rows[i].erased = rows[i].kept.messages; /* until entries_place() finds them */
 	}
 	return 0;
 }
@@ -166,17 +167,22 @@ static int present_compare(const void *a, const void *b)
 static int entries_place(struct undelete_plan *plan)
 {
 	struct undelete_entry *rows = UNDELETE_ROWS(plan->entries, struct undelete_entry);
+	struct undelete_mailbox *origin = NULL;
 
 	rows_sort(&plan->entries, sizeof(*rows), entry_compare_origin);
 	for (size_t i = 0; i < UNDELETE_COUNT(plan->entries, struct undelete_entry); i++) {
 		struct undelete_entry *entry = &rows[i];
 
-		if (i && !id_compare(&rows[i - 1].message.id, &entry->message.id))
+		if (i && !id_compare(&rows[i - 1].message.id, &entry->message.id)) {
 			entry->target = rows[i - 1].target;
-		else
+		} else {
 			entry->target = target_resolve(plan, &entry->message.id);
+			origin = deleted_find(plan, &entry->message.id);
+		}
 		if (entry->target == TARGET_NONE)
 			return -ENOMEM;
+		if (origin && origin->erased && entry->label.with_mailbox)
+			origin->erased--;
 		/* The deletion of the mailbox has failed after its messages were kept. */
 		if (!id_compare(&target_get(plan, entry->target)->id, &entry->message.id))
 			entry->label.with_mailbox = false;

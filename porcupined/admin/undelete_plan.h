@@ -36,6 +36,7 @@ struct undelete_mailbox {
 	/* Set by the plan. */
 	size_t target;
 	bool wanted;
+	uint32_t erased; /* of its messages, before their time */
 };
 
 /* A message that the account has. */

@@ -6,7 +6,7 @@
 #include "porcupined/admin/verb.h"
 #include "tools/lib/keel/cleanup.h"
 
-static int new_address_parse(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
+int admin_new_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
 {
 	const char *text;
 	json_t *wrapped;
@@ -61,7 +61,7 @@ ADMIN_RUN(admin_user_rename)
 	int ret = admin_address(request, from, error);
 
 	if (!ret)
-		ret = new_address_parse(request, to, error);
+		ret = admin_new_address(request, to, error);
 	if (ret)
 		return ret;
 	if (!strcmp(from, to))

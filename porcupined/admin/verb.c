@@ -28,7 +28,7 @@ const struct admin_verb admin_verbs[] = {
 	{ "user.remove", admin_user_remove, false, false,
 	  "remove an account and its mail: address; purge also erases what undelete could restore" },
 	{ "undelete", admin_undelete, true, false,
-	  "restore deleted mail or a removed account: address; optional since (Unix seconds), mailbox, dry_run" },
+	  "restore deleted mail or a removed account: address; optional since (Unix seconds), mailbox, new_address, dry_run" },
 	{ "user.rename", admin_user_rename, false, false,
 	  "give an account another address, and keep the old one as an alias: address, new_address" },
 	{ "user.passwd", admin_user_passwd, false, false,

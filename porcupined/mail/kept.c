@@ -5,14 +5,14 @@
 
 #include "tools/lib/keel/log.h"
 
-#define NAME_AT (KEPT_STAMP_LENGTH + 8) /* in the value of a deleted mailbox, after its stamp and its uses */
+#define NAME_AT (KEPT_STAMP_LENGTH + 16) /* in the value of a deleted mailbox, after its stamp, uses and count */
 
 void kept_mailbox_format(const struct kept_mailbox *mailbox, struct kept_mailbox_edit *out)
 {
 	keel_hex_encode(mailbox->id.octet, sizeof(mailbox->id.octet), stpcpy(out->key, KEPT_MAILBOX_KEY));
 	kept_stamp_format(&mailbox->successor, mailbox->term, out->value);
-	snprintf(out->value + KEPT_STAMP_LENGTH, sizeof(out->value) - KEPT_STAMP_LENGTH, "%08" PRIx32 "%s",
-		 mailbox->uses, mailbox->name);
+	snprintf(out->value + KEPT_STAMP_LENGTH, sizeof(out->value) - KEPT_STAMP_LENGTH, "%08" PRIx32 "%08" PRIx32 "%s",
+		 mailbox->uses, mailbox->messages, mailbox->name);
 	out->edit = (struct store_property_edit){
 		.property = { out->key, out->value, strlen(out->value), mailbox->term.expires },
 	};
@@ -21,7 +21,7 @@ void kept_mailbox_format(const struct kept_mailbox *mailbox, struct kept_mailbox
 bool kept_mailbox_parse(const struct store_property *property, struct kept_mailbox *out)
 {
 	const char *value = property->value;
-	uint64_t uses;
+	uint64_t uses, messages;
 
 	if (property->len <= NAME_AT || property->len - NAME_AT >= sizeof(out->name))
 		return false;
@@ -31,7 +31,10 @@ bool kept_mailbox_parse(const struct store_property *property, struct kept_mailb
 		return false;
 	if (!kept_number_parse(value + KEPT_STAMP_LENGTH, 4, &uses))
 		return false;
+	if (!kept_number_parse(value + KEPT_STAMP_LENGTH + 8, 4, &messages))
+		return false;
 	out->uses = (uint32_t)uses;
+	out->messages = (uint32_t)messages;
 	*(char *)mempcpy(out->name, value + NAME_AT, property->len - NAME_AT) = '\0';
 	return true;
 }

@@ -17,13 +17,14 @@ struct kept_mailbox {
 	struct store_id successor; /* the mailbox that has brought it back; zero until then */
 	struct kept_term term;
 	uint32_t uses;
+	uint32_t messages; /* that it had */
 	char name[STORE_NAME_MAX];
 };
 
 struct kept_mailbox_edit {
 	struct store_property_edit edit; /* points to the other members */
 	char key[sizeof(KEPT_MAILBOX_KEY) + 2 * sizeof(struct store_id)];
-	char value[KEPT_STAMP_LENGTH + 8 + STORE_NAME_MAX];
+	char value[KEPT_STAMP_LENGTH + 16 + STORE_NAME_MAX];
 };
 
 void kept_mailbox_format(const struct kept_mailbox *mailbox, struct kept_mailbox_edit *out);

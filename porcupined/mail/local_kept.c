@@ -29,7 +29,9 @@ static int messages_keep(struct store *store, const struct store_account *accoun
 static int removal_commit(struct store *store, const struct store_account *account, const struct store_mailbox *status,
 			  struct kept_term term)
 {
-	struct kept_mailbox kept = { .id = status->id, .term = term, .uses = status->uses };
+	struct kept_mailbox kept = {
+		.id = status->id, .term = term, .uses = status->uses, .messages = (uint32_t)status->usage.messages
+	};
 	struct kept_mailbox_edit note;
 	struct store_txn *txn;
 	int ret = store_txn_new(store, &txn);

@@ -30,6 +30,7 @@ static const struct keel_option user_remove_rows[] = {
 static const struct keel_option undelete_rows[] = {
 	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "Restore only what was deleted since TIME." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and those below it." },
+	{ "as", 0, KEEL_OPTION_STRING, AT(new_address), "NEW", "Give the removed account this address." },
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show what would be restored, and change nothing." },
 };
 static const struct keel_option limit_rows[] = {

@@ -36,7 +36,7 @@ struct given {
 	bool discard;
 	bool verify;
 	bool purge, removed;
-	const char *since;
+	const char *since, *new_address;
 	bool dry_run;
 	bool adopt;
 	bool activate;

@@ -86,6 +86,10 @@ int undelete_fill(const struct given *given, char **operands, int n, json_t *req
 		keel_buffer_puts(error, "the mailbox's name is not UTF-8");
 		return -EINVAL;
 	}
+	if (given->new_address && json_object_set_new(request, "new_address", json_string(given->new_address))) {
+		keel_buffer_puts(error, "--as: the address is not UTF-8");
+		return -EINVAL;
+	}
 	if (given->dry_run && json_object_set_new(request, "dry_run", json_true()))
 		return -ENOMEM;
 	return fill_address(given, operands, n, request, error);
@@ -158,14 +162,17 @@ static void notes_print(json_t *answer)
 
 	if (json_object_get(answer, "account_removed"))
 		account_notes_print(answer);
+	if (number_of(answer, "erased"))
+		fprintf(stderr,
+			"%lld messages of these mailboxes were erased early, for a full disk or a shorter undelete.period; "
+			"a backup may have them: see porcupinectl restore --help\n",
+			number_of(answer, "erased"));
 	if (json_is_true(json_object_get(answer, "over_quota")))
 		fprintf(stderr,
 			"with this mail, %s is over its quota and receives no more: see porcupinectl quota set\n",
 			address);
 	if (json_object_get(answer, "earlier_account_removed"))
-		fprintf(stderr,
-			"an earlier account %s was removed at %s; to get it back, first rename the present one and "
-			"remove the alias that this leaves\n",
+		fprintf(stderr, "an earlier account %s was removed at %s; --as NEW restores it under another address\n",
 			address, date_of(answer, "earlier_account_removed", date));
 	if (!number_of(answer, "period") && !number_of(answer, "messages"))
 		fputs("deleted mail is kept only by a running node with the setting undelete.period\n", stderr);
