@@ -26,67 +26,6 @@ struct undeletion {
 	json_t *mailboxes; /* by name */
 };
 
-/* ---- reading the account ---- */
-
-static int target_collect(const struct store_mailbox *mailbox, void *targets)
-{
-	struct undelete_target target = { .id = mailbox->id, .uses = mailbox->uses };
-
-	memcpy(target.name, mailbox->name, sizeof(target.name));
-	return keel_buffer_append(targets, &target, sizeof(target));
-}
-
-static int mailbox_collect(const struct store_property *property, void *mailboxes)
-{
-	struct undelete_mailbox mailbox = { 0 };
-
-	if (!kept_mailbox_parse(property, &mailbox.kept))
-		return 0;
-	return keel_buffer_append(mailboxes, &mailbox, sizeof(mailbox));
-}
-
-static int present_load(const struct undeletion *job, struct undelete_plan *plan, size_t target)
-{
-	struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
-				  .account = &job->account,
-				  .mailbox = UNDELETE_ROWS(plan->targets, struct undelete_target)[target].id };
-	int ret = admin_list(job->admin->mail, &list);
-
-	for (size_t i = 0; !ret && i < list.n; i++) {
-		const struct undelete_present row = { list.messages[i], target };
-
-		ret = keel_buffer_append(&plan->present, &row, sizeof(row));
-	}
-	free(list.messages);
-	return ret;
-}
-
-/* The kept messages are read first. One that another command restores meanwhile is then either present, or refused. */
-static int plan_load(const struct undeletion *job, struct undelete_plan *plan)
-{
-	struct mail *mail = job->admin->mail;
-	struct mail_list live = { .kind = MAIL_LIST_MAILBOXES,
-				  .account = &job->account,
-				  .each_mailbox = target_collect,
-				  .arg = &plan->targets };
-	struct mail_list deleted = { .kind = MAIL_LIST_PROPERTIES,
-				     .account = &job->account,
-				     .key = KEPT_MAILBOX_KEY,
-				     .each_property = mailbox_collect,
-				     .arg = &plan->mailboxes };
-	int ret = undelete_entries_load(mail, &job->account, &plan->entries);
-
-	if (!ret)
-		ret = admin_list(mail, &live);
-	if (!ret)
-		ret = admin_list(mail, &deleted);
-	for (size_t i = 0; !ret && plan->entries.len && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
-		ret = present_load(job, plan, i);
-	if (!ret)
-		ret = undelete_duplicates_match(job->admin, &job->account, plan);
-	return ret ? ret : undelete_plan_decide(plan);
-}
-
 /* ---- changing it ---- */
 
 static int job_submit(const struct undeletion *job, struct mail_submit *request)
@@ -214,7 +153,7 @@ static int entries_restore(struct undeletion *job, const struct undelete_plan *p
 static int mail_restore_try(struct undeletion *job, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(undelete_plan_exit) struct undelete_plan plan = { .since = job->since, .mailbox = job->mailbox };
-	int ret = plan_load(job, &plan);
+	int ret = undelete_plan_load(job->admin, &job->account, &plan);
 
 	if (ret)
 		return ret;
@@ -263,6 +202,22 @@ static int query_parse(struct undeletion *job, json_t *request, struct keel_buff
 	return admin_text(request, "mailbox", &job->mailbox, error);
 }
 
+static int account_refuse_missing(const struct undeletion *job, const char *address, struct keel_buffer *error)
+{
+	struct mail_resolve found;
+
+	if (*job->new_address)
+		return admin_say(error, -ENOENT, "removed account %s not found: see porcupinectl user list --removed",
+				 address);
+	if (!admin_resolve(job->admin->mail, address, &found) && found.alias)
+		return admin_say(error, -ENOENT, "%s is an alias: name its account (see porcupinectl alias list)",
+				 address);
+	return admin_say(error, -ENOENT,
+			 "user %s not found, nor among the removed accounts that are kept; "
+			 "a backup may have it: see porcupinectl restore --help",
+			 address);
+}
+
 static int account_open(struct undeletion *job, const char *address, struct keel_buffer *error)
 {
 	const struct admin *admin = job->admin;
@@ -274,14 +229,8 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
 		ret = undelete_account_find(admin->mail, address, &job->account, &term);
-	if (ret == -ENOENT && new_address)
-		return admin_say(error, ret, "removed account %s not found: see porcupinectl user list --removed",
-				 address);
 	if (ret == -ENOENT)
-		return admin_say(error, ret,
-				 "user %s not found, nor among the removed accounts that are kept; "
-				 "a backup may have it: see porcupinectl restore --help",
-				 address);
+		return account_refuse_missing(job, address, error);
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	if (term.deleted < job->since)

@@ -24,6 +24,10 @@ int undelete_entries_load(struct mail *mail, const struct store_account *account
 /* Erases the account's kept messages. */
 int undelete_entries_purge(struct mail *mail, const struct store_account *account);
 
+/* undelete_load.c */
+/* Fills a plan that has only its query, and decides it. */
+int undelete_plan_load(const struct admin *admin, const struct store_account *account, struct undelete_plan *plan);
+
 /* undelete_match.c */
 /* Gives each present message that duplicates a kept one the body of that one. They must be in order of their targets. */
 int undelete_duplicates_match(const struct admin *admin, const struct store_account *account,

@@ -37,18 +37,35 @@ static size_t target_find(const struct undelete_plan *plan, const struct store_i
 	return TARGET_NONE;
 }
 
+static bool name_is_shared(const struct undelete_plan *plan, const char *name)
+{
+	for (size_t i = 0; i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
+		if (!strcmp(target_get(plan, i)->name, name))
+			return target_get(plan, i)->shared;
+	return false;
+}
+
+/* The users of a mailbox that has only taken the name of a deleted one may never have had a right to that one's mail. */
+static void name_choose(const struct undelete_plan *plan, const char *name, char out[STORE_NAME_MAX])
+{
+	snprintf(out, STORE_NAME_MAX, "%s", name);
+	for (unsigned i = 1; name_is_shared(plan, out); i++)
+		if (snprintf(out, STORE_NAME_MAX, "%s/" UNDELETE_FALLBACK "%u", name, i) >= STORE_NAME_MAX)
+			snprintf(out, STORE_NAME_MAX, UNDELETE_FALLBACK "%u", i);
+}
+
 /* A missing mailbox gets only those of its special uses that no other has taken. */
 static size_t target_add(struct undelete_plan *plan, const char *name, uint32_t uses)
 {
 	const size_t n = UNDELETE_COUNT(plan->targets, struct undelete_target);
 	struct undelete_target target = { .uses = uses };
 
+	name_choose(plan, name, target.name);
 	for (size_t i = 0; i < n; i++) {
-		if (!strcmp(target_get(plan, i)->name, name))
+		if (!strcmp(target_get(plan, i)->name, target.name))
 			return i;
 		target.uses &= ~target_get(plan, i)->uses;
 	}
-	snprintf(target.name, sizeof(target.name), "%s", name);
 	return keel_buffer_append(&plan->targets, &target, sizeof(target)) ? TARGET_NONE : n;
 }
 

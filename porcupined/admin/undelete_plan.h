@@ -26,6 +26,7 @@ struct undelete_entry {
 struct undelete_target {
 	struct store_id id; /* zero: missing */
 	uint32_t uses;
+	bool shared;       /* has shares of its own */
 	bool wanted;       /* set by the plan: something comes back here, if only the mailbox itself */
 	uint64_t messages; /* set by the plan */
 	char name[STORE_NAME_MAX];
