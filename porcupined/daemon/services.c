@@ -125,7 +125,7 @@ int services_rules_set(struct node *node, struct rules *rules)
 		return ret;
 	rules_put(&node->rules);
 	node->rules = rules;
-	node->undelete_seconds = rules->undelete_seconds;
+	node->undelete_seconds = (uint32_t)rules->undelete_seconds;
 	training_configure(&rules->training);
 	sweeps_configure(rules);
 	directory_watch_configure(node);
@@ -301,11 +301,12 @@ int services_start(struct node *node, struct keel_buffer *error)
 		ret = first_domain(node, error);
 	if (!ret)
 		ret = empty_init(node, node->member_options->host);
-	node->undelete_seconds = (uint32_t)node->settings->undelete_period;
 	if (!ret)
 		ret = services_rules_new(node, node->settings, &node->rules, error);
-	if (!ret)
+	if (!ret) {
+		node->undelete_seconds = (uint32_t)node->rules->undelete_seconds;
 		ret = start_rest(node);
+	}
 	return ret ? services_fail("cannot start", ret, error) : 0;
 }
 

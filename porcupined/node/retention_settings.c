@@ -28,7 +28,9 @@ static int retention_check(const char *name, const char *text, struct keel_buffe
 
 int retention_settings_check(const struct node_settings *s, struct keel_buffer *error)
 {
-	const int ret = retention_check("retention.trash", s->retention_trash, error);
+	int ret = retention_check("retention.trash", s->retention_trash, error);
 
-	return ret ? ret : retention_check("retention.junk", s->retention_junk, error);
+	if (!ret)
+		ret = retention_check("retention.junk", s->retention_junk, error);
+	return ret ? ret : retention_check("undelete.period", s->undelete_period, error);
 }

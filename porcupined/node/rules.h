@@ -60,7 +60,7 @@ struct rules {
 	uint64_t cache_seconds;
 	unsigned auth_cost;
 	bool trace_expunges;
-	uint32_t undelete_seconds;
+	uint64_t undelete_seconds; /* fits 32 bits */
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	struct oauth_rules oauth;
