@@ -265,6 +265,11 @@ static void party_init(struct plan *plan, struct party *party, const struct dire
 		login_map(plan, entry->logins.at[i], party);
 }
 
+static bool entry_is_known_group(const struct plan *plan, const struct directory_entry *entry)
+{
+	return entry->id && name_map_get(&plan->groups_by_id, entry->id);
+}
+
 int plan_make(struct plan *plan, const struct directory_listing *listing)
 {
 	size_t n_groups;
@@ -273,10 +278,15 @@ int plan_make(struct plan *plan, const struct directory_listing *listing)
 
 	plan->n_parties = plan->n_users + n_groups;
 	plan->parties = plan_alloc(plan, plan->n_parties, sizeof(*plan->parties));
+	/* An entry that matches both filters is a user, unless the site has it as a group. */
+	for (size_t i = 0; !plan->failed && i < n_groups; i++)
+		if (entry_is_known_group(plan, &groups[i]))
+			party_init(plan, &plan->parties[plan->n_users + i], &groups[i], true);
 	for (size_t i = 0; !plan->failed && i < plan->n_users; i++)
 		party_init(plan, &plan->parties[i], &users[i], false);
 	for (size_t i = 0; !plan->failed && i < n_groups; i++)
-		party_init(plan, &plan->parties[plan->n_users + i], &groups[i], true);
+		if (!entry_is_known_group(plan, &groups[i]))
+			party_init(plan, &plan->parties[plan->n_users + i], &groups[i], true);
 	if (!plan->failed)
 		plan_accounts(plan);
 	if (!plan->failed)
