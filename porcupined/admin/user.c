@@ -213,6 +213,18 @@ static int removed_purge(const struct admin *admin, const char *address, uint64_
 	return ret;
 }
 
+/* The next synchronization would put an empty account at the address, where the user can log in and undelete cannot. */
+static int removal_check_directory(const struct admin *admin, const struct store_account *account,
+				   struct keel_buffer *error)
+{
+	if (!admin->has_directory || !directory_account_id(account) || account->flags & STORE_ACCOUNT_SUSPENDED)
+		return 0;
+	return admin_say(error, -EPERM,
+			 "%s is a user of the directory, and would be created again: remove it there, and run "
+			 "porcupinectl directory sync first",
+			 account->address);
+}
+
 ADMIN_RUN(admin_user_remove)
 {
 	struct store_account account;
@@ -233,6 +245,8 @@ ADMIN_RUN(admin_user_remove)
 			"a local domain has a postmaster (RFC 5321 4.5.1): make %s an alias (porcupinectl alias add), "
 			"or remove the domain",
 			address);
+	if (!ret)
+		ret = removal_check_directory(admin, &account, error);
 	if (!ret)
 		admin_usage(admin->mail, &account, &usage);
 	if (ret == -ENOENT && purge)
