@@ -22,9 +22,11 @@
 #define UNUSED_COUNT_EVERY_MS 600000
 #define SWEEPS_PER_PERIOD 100
 #define SWEEP_EVERY_MAX_MS 3600000
-#define RETRY_MS 10000         /* after a sweep has failed */
-#define COMPACT_EVERY_MS 30000 /* on a full disk that has nothing left to erase */
-#define COMPACT_MIN_DEAD 1     /* percent: deleted mail is spread thinly over old segments */
+#define CLOCK_STEP_MAX_SECONDS 3600
+#define CLOCK_DOUBT_SECONDS (14 * 86400) /* without a period */
+#define RETRY_MS 10000                   /* after a sweep has failed */
+#define COMPACT_EVERY_MS 30000           /* on a full disk that has nothing left to erase */
+#define COMPACT_MIN_DEAD 1               /* percent: deleted mail is spread thinly over old segments */
 
 static struct {
 	pthread_t thread;
@@ -39,6 +41,8 @@ static struct {
 	uint32_t period;
 	bool keeps;                                 /* a local store had something at the last count */
 	uint64_t count_due, sweep_due, compact_due; /* mail_now() */
+	int64_t boot_time;                          /* by the calendar clock that expiry trusts */
+	uint64_t doubt_ends;                        /* mail_now(); 0 while the calendar clock is trusted */
 } watch;
 
 /* ---- the node's stores ---- */
@@ -105,6 +109,30 @@ static void kept_count(void)
 
 /* ---- expiry ---- */
 
+static int64_t boot_time_read(void)
+{
+	return time(NULL) - keel_clock_read(CLOCK_BOOTTIME).tv_sec;
+}
+
+/*
+ * Returns the seconds by which the calendar clock has jumped ahead, which expiry must not count. After a whole period,
+ * all mail from before the jump is due by either clock.
+ */
+static uint64_t clock_jump_update(void)
+{
+	const int64_t boot_time = boot_time_read(), jump = boot_time - watch.boot_time;
+	const bool has_lasted = watch.doubt_ends && mail_now() >= watch.doubt_ends;
+
+	if (jump <= CLOCK_STEP_MAX_SECONDS || has_lasted) {
+		watch.boot_time = boot_time;
+		watch.doubt_ends = 0;
+		return 0;
+	}
+	if (!watch.doubt_ends)
+		watch.doubt_ends = mail_now() + (uint64_t)(watch.period ? watch.period : CLOCK_DOUBT_SECONDS) * 1000;
+	return (uint64_t)jump;
+}
+
 struct round {
 	struct undelete_sweep sweep;
 	int error;
@@ -127,9 +155,14 @@ static int store_sweep(struct store *store, void *arg)
 static struct round round_run(uint64_t before)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
-	struct round round = { .sweep = { watch.node->mail, (uint64_t)time(NULL), watch.period, before } };
+	const uint64_t jump = clock_jump_update();
+	struct round round = { .sweep = { watch.node->mail, 0, watch.period, before } };
 
+	round.sweep.now = (uint64_t)(watch.boot_time + keel_clock_read(CLOCK_BOOTTIME).tv_sec);
 	stores_each(store_sweep, &round);
+	if (jump)
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "the clock has jumped ahead; deleted mail expires as before",
+				 "seconds", KEEL_N(jump), NULL);
 	if (round.error && !watch.stopping)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot erase deleted mail yet", "why",
 				 strerror(-round.error), NULL);
@@ -265,6 +298,7 @@ int undelete_watch_start(struct node *node)
 
 	memset(&watch, 0, sizeof(watch));
 	watch.node = node;
+	watch.boot_time = boot_time_read();
 	watch.period = node->undelete_seconds;
 	snprintf(watch.path, sizeof(watch.path), "%s", settings->store_path);
 	/* New mail is refused when the next segment would not leave the reserve. */
