@@ -123,6 +123,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Many entries are missing from the directory, so nothing is synchronized; see porcupinectl directory sync --dry-run."
+      - alert: PorcupineTokensDeferred
+        expr: increase(porcupined_token_checks_total{result="deferred"}[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot check tokens with the OpenID provider; see its log."
       - alert: PorcupineMilterDown
         expr: porcupined_milters_down > 0
         for: 1m
