@@ -68,7 +68,7 @@ class Session:
 				"begin": begin, "end": time.monotonic(), **fields})
 
 	def failure_note(self, text, **fields):
-		if not TEMPORARY.search(text):
+		if not self.load.is_temporary(self.account, text):
 			self.note("error", time.monotonic(), text=text, **fields)
 
 	@contextlib.contextmanager
@@ -267,6 +267,9 @@ class Load:
 	def save(self):
 		with open(self.path, "w", encoding="ascii") as file:
 			file.writelines(json.dumps(event) + "\n" for event in self.events)
+
+	def is_temporary(self, account, text):
+		return bool(TEMPORARY.search(text))
 
 	def recipient(self, account):
 		"""Returns an address at which the account receives mail."""

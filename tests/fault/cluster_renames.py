@@ -40,6 +40,11 @@ class RenamingLoad(Load):
 		self.spawn(self.client_repeat, self.login_run, random.Random(f"{self.seed} logins"))
 		return super().__enter__()
 
+	def is_temporary(self, account, text):
+		"""A rename ends the account's sessions, and a command in flight gets the BYE."""
+		is_revoked = account in self.current and "Account has changed: log in again" in text
+		return is_revoked or super().is_temporary(account, text)
+
 	def recipient(self, account):
 		return self.rng.choice(self.reachable.get(account, [account]))
 
