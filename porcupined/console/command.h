@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The control socket's commands, for pages and the API. Pages reach the site's data in no other way. */
+#ifndef PORCUPINED_CONSOLE_COMMAND_H
+#define PORCUPINED_CONSOLE_COMMAND_H
+
+#include <jansson.h>
+
+#include "porcupined/admin/principal.h"
+
+struct node;
+
+/*
+ * Authorizes, runs and logs request["verb"]. Blocks until the main thread has answered, so it runs on a thread for which
+ * the main thread waits only while it runs node->box. A NULL principal is the node itself, which may run any command.
+ * Takes over request. Sets *answer to the control socket's answer, with "ok" and perhaps "error", or to NULL if out of
+ * memory. Returns the HTTP status.
+ */
+int console_command_run(struct node *node, const struct principal *principal, json_t *request, json_t **answer);
+/* Whether the principal's role has the command for any arguments: for menus and buttons. Any thread. */
+bool console_command_is_offered(const struct node *node, const struct principal *principal, const char *verb);
+
+#endif

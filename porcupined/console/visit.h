@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A request for a page. Its handler runs on a console thread, after the checks of the session and of the form's token. */
+#ifndef PORCUPINED_CONSOLE_VISIT_H
+#define PORCUPINED_CONSOLE_VISIT_H
+
+#include <jansson.h>
+
+#include "porcupined/admin/principal.h"
+#include "tools/lib/keel/buffer.h"
+
+struct node;
+
+struct visit {
+	struct node *node; /* for console_command_run(); its settings and rules belong to the main thread */
+	struct principal principal;
+	bool is_portal; /* on the users' listener, where every account has ROLE_USER */
+	bool post;
+	const char *node_name;
+	const char *path;
+	const char *token; /* for forms: %f of keel_html_vappend() */
+	json_t *fields;    /* strings, from the query and the form */
+
+	/* The reply. */
+	int status;           /* 200 at first */
+	const char *type;     /* static; NULL is HTML */
+	const char *filename; /* static; of a download, or NULL */
+	struct keel_buffer body;
+	struct keel_buffer location; /* if not empty, the reply redirects there */
+};
+
+struct route {
+	const char *path; /* NULL ends a table */
+	void (*serve)(struct visit *visit);
+};
+
+extern const struct route admin_routes[], portal_routes[];
+
+/* Returns "" if the field is absent. */
+static inline const char *visit_field(const struct visit *visit, const char *name)
+{
+	return json_string_value(json_object_get(visit->fields, name)) ?: "";
+}
+
+#endif
