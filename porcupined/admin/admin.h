@@ -9,6 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "porcupined/admin/access.h"
 #include "porcupined/mail/queue/attempt.h"
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/buffer.h"
@@ -27,14 +28,15 @@ struct admin {
 	const struct store_mailbox_names *mailboxes;               /* of new accounts; may be NULL */
 	int (*progress)(uint64_t done, uint64_t total, void *arg); /* of long verbs; may be NULL */
 	void *arg;
-	const int *channel;        /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
-	struct node *node;         /* for the daemon's own verbs; NULL offline */
-	uint64_t default_quota;    /* bytes; 0 is unlimited */
-	uint32_t undelete_seconds; /* for which removed accounts are kept; 0 offline */
-	bool has_directory;        /* an LDAP directory is configured; false offline */
-	bool hides_shares;         /* imap.acl is off; false offline */
-	const char *store_path;    /* for backup, and for restore, which also works with store == NULL */
-	const char *password_file; /* of the dashboard; NULL offline */
+	const int *channel; /* delegates a verb's file operations, see keel/files.h; NULL = perform them here */
+	const struct principal *principal; /* NULL for the control socket and the node itself */
+	struct node *node;                 /* for the daemon's own verbs; NULL offline */
+	uint64_t default_quota;            /* bytes; 0 is unlimited */
+	uint32_t undelete_seconds;         /* for which removed accounts are kept; 0 offline */
+	bool has_directory;                /* an LDAP directory is configured; false offline */
+	bool hides_shares;                 /* imap.acl is off; false offline */
+	const char *store_path;            /* for backup, and for restore, which also works with store == NULL */
+	const char *password_file;         /* of the dashboard; NULL offline */
 	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */
 	void (*settings_restore)(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 	/* Fills in the rows that other nodes know. NULL offline. */
@@ -50,6 +52,8 @@ struct admin_verb {
 	bool is_long; /* minutes: has progress, can be cancelled */
 	bool domains; /* changes which domains are local */
 	const char *help;
+	const char *parameters; /* see parameter.h */
+	unsigned access;        /* enum access */
 };
 
 /* NULL if there is none. */

@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_ADMIN_PRINCIPAL_H
 #define PORCUPINED_ADMIN_PRINCIPAL_H
 
+#include <jansson.h>
 #include <stdbool.h>
 
 #include "porcupined/store/types.h"
@@ -33,6 +34,8 @@ const char *role_name(enum role role);
 enum role role_find(const char *name);
 /* Whether the canonical domain is within the principal's reach. */
 bool principal_has_domain(const struct principal *principal, const char *domain);
+/* Sets role and domains from the members "role" and "domains" of a row. Returns false if they are invalid. */
+bool principal_decode(const json_t *row, struct principal *out);
 /* Sets all but client, with ROLE_USER for an account that has no role. Blocks. Returns 0 or -errno. */
 int principal_load(struct mail *mail, const struct store_account *account, struct principal *out);
 

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/admin/restore.h"
+#include "porcupined/admin/role.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/script.h"
@@ -154,6 +155,18 @@ static int target_put(struct target *target, const char *state, struct keel_buff
 	return ret;
 }
 
+static int target_index_role(const struct target *target)
+{
+	for (size_t i = 0; i < target->saved->n_properties; i++) {
+		if (strcmp(target->saved->properties[i].key, ROLE_KEY) != 0)
+			continue;
+		restore_note(target->restore, "%s has the backup's role (see porcupinectl role list)",
+			     target->account.address);
+		return role_index_add(target->restore->admin->mail, &target->account);
+	}
+	return 0;
+}
+
 static int target_begin(struct target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
@@ -184,7 +197,7 @@ static int target_begin(struct target *target)
 		if (!ret)
 			ret = admin_submit(target->restore->admin->mail, &update);
 	}
-	return ret;
+	return ret ? ret : target_index_role(target);
 }
 
 /* The record is read again, because an operator may have changed it meanwhile. */

@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "porcupined/admin/restore.h"
+#include "porcupined/admin/role.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/filter/dkim/ring.h"
 #include "porcupined/mail/queue/queue.h"
@@ -238,6 +239,25 @@ static bool site_wants_queue(const struct site *site)
 	return !store_id_is_zero(&site->saved) && memcmp(&site->saved, &site->account.id, sizeof(site->saved)) != 0;
 }
 
+/* Only for a new site: in the backup's own, a missing token has been removed on purpose. */
+static int site_tokens_restore(const struct site *site, const struct store_saved_account *saved)
+{
+	for (size_t i = 0; i < saved->n_properties; i++) {
+		const struct store_property_edit edit = { saved->properties[i], STORE_IF_ABSENT };
+		int ret;
+
+		if (strncmp(edit.property.key, API_TOKEN_KEY, strlen(API_TOKEN_KEY)) != 0)
+			continue;
+		ret = admin_property_edit(site->restore->admin->mail, &site->account, &edit);
+		if (ret && ret != -EEXIST)
+			return ret;
+		if (!ret)
+			restore_note(site->restore, "the API token %s is valid again",
+				     edit.property.key + strlen(API_TOKEN_KEY));
+	}
+	return 0;
+}
+
 static int site_restore(const struct store_saved_account *saved, void *arg)
 {
 	struct site *site = arg;
@@ -248,7 +268,8 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 		ret = site_keys_restore(site, &saved->properties[i]);
 	if (ret || !site_wants_queue(site))
 		return ret;
-	return queue_restore(saved, site);
+	ret = site_tokens_restore(site, saved);
+	return ret ? ret : queue_restore(saved, site);
 }
 
 int restore_site(struct restore *restore)

@@ -42,6 +42,7 @@ int admin_resolve(struct mail *mail, const char *address, struct mail_resolve *o
 int admin_usage(struct mail *mail, const struct store_account *account, struct store_usage *out);
 int admin_list(struct mail *mail, struct mail_list *request);
 int admin_submit(struct mail *mail, struct mail_submit *request);
+int admin_property_edit(struct mail *mail, const struct store_account *account, const struct store_property_edit *edit);
 /* An edit that needs only an address or a domain. */
 struct mail_edit admin_edit(enum mail_edit_kind kind, const char *name);
 /* Applies edits atomically. Returns 0, or -errno with error. */
@@ -101,6 +102,13 @@ ADMIN_RUN(admin_queue_show);
 ADMIN_RUN(admin_queue_hold);
 ADMIN_RUN(admin_queue_retry);
 ADMIN_RUN(admin_queue_remove);
+ADMIN_RUN(admin_role_set);
+ADMIN_RUN(admin_role_list);
+ADMIN_RUN(admin_role_remove);
+ADMIN_RUN(admin_api_token_add);
+ADMIN_RUN(admin_api_token_list);
+ADMIN_RUN(admin_api_token_remove);
+ADMIN_RUN(admin_api_token_verify);
 ADMIN_RUN(admin_scrub);
 ADMIN_RUN(admin_compact);
 ADMIN_RUN(admin_accept_loss);

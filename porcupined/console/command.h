@@ -7,7 +7,24 @@
 
 #include "porcupined/admin/principal.h"
 
+struct admin_verb;
 struct node;
+
+/* Runs on the main thread, perhaps before start() returns. error is 0 or -errno. Takes over answer, which may be NULL. */
+typedef void command_done_fn(void *arg, int error, json_t *answer);
+
+/* The daemon's table of commands. */
+struct commands {
+	/* These return NULL if there is no such command. Any thread. */
+	const struct admin_verb *(*at)(size_t index);
+	const struct admin_verb *(*find)(const char *name);
+	/* Main thread. The principal must stay valid until done(). The request is borrowed, and may be changed. */
+	void (*start)(struct node *node, const struct principal *principal, json_t *request, command_done_fn *done,
+		      void *arg);
+};
+
+/* The HTTP status of a command's error. */
+int console_command_status(int error);
 
 /*
  * Authorizes, runs and logs request["verb"]. Blocks until the main thread has answered, so it runs on a thread for which

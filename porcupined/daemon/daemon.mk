@@ -2,6 +2,7 @@
 NODE := $(sources)
 # In link order: each library comes before those that it uses.
 NODE_PARTS := cluster_admin member handover router transport peer shard cluster replica journal \
+	console_api \
 	dashboard provision admin transfer outbound serve directory list_job delivery net node trace list_state share script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
 NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose jansson libsystemd zlib

@@ -16,6 +16,7 @@
 #include "tools/lib/keel/service.h"
 
 struct capacity;
+struct commands;
 struct dashboard;
 struct directory;
 struct event;
@@ -89,7 +90,8 @@ struct node {
 	struct evhttp *autoconfig;
 	struct dashboard *dashboard;
 	struct unsubscribe *unsubscribe;
-	struct care *care;                 /* long work under way */
+	const struct commands *commands;   /* console/command.h */
+	struct order *orders;              /* the commands that have a thread of their own */
 	uint64_t started;                  /* Unix seconds */
 	uint64_t message_size;             /* what the store was opened with: it stays until a restart */
 	_Atomic bool empty;                /* see daemon/empty.h */

@@ -147,8 +147,10 @@ static ADMIN_RUN(check_run)
 
 const struct admin_verb provision_verbs[] = {
 	{ "directory.check", check_run, true, false,
-	  "test the directory's servers and searches: optional name of a login" },
+	  "test the directory's servers and searches: optional name of a login", "name",
+	  ACCESS_HELP_DESK | ACCESS_READS },
 	{ "directory.sync", sync_run, true, false,
-	  "copy the directory's users and groups now: optional dry_run, force, adopt" },
+	  "copy the directory's users and groups now: optional dry_run, force, adopt",
+	  "dry_run:flag force:flag adopt:flag", ACCESS_SITE },
 };
 const size_t provision_verbs_n = KEEL_COUNT(provision_verbs);

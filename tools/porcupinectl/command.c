@@ -53,6 +53,11 @@ static const struct keel_option share_add_rows[] = {
 	{ "read-only", 0, KEEL_OPTION_FLAG, AT(read_only), NULL, "Allow only reading; flags do not change." },
 	{ "send-as", 0, KEEL_OPTION_FLAG, AT(send_as), NULL, "Also allow sending as the owner." },
 };
+static const struct keel_option api_token_rows[] = {
+	{ "domain", 0, KEEL_OPTION_STRINGS, AT(access.domains), "DOMAIN",
+	  "Limit the role to this domain; repeatable." },
+	{ "role", 0, KEEL_OPTION_STRING, AT(access.role), "ROLE", "The token's role (default: administrator)." },
+};
 static const struct keel_option script_rows[] = {
 	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also activate the script." },
 };
@@ -370,6 +375,27 @@ static const struct command rows[] = {
 	  "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
 	  "alias.remove", fill_address, show_removed, true },
+
+	{ { "role set", "ADDRESS ROLE", "Let an account log in to the console.", api_token_rows, 1, 2, 2,
+	    .heading = "Roles and API tokens",
+	    .details = "ROLE is administrator, domain-administrator, help-desk or read-only, and replaces an earlier "
+	               "one. A domain-administrator without --domain manages the domain of ADDRESS.",
+	    .example = "porcupinectl role set ben@example.org help-desk --domain=example.org" },
+	  "role.set", role_fill, role_show, false },
+	{ { "role list", "", "List the accounts that have a role.", NULL, 0, 0, 0 },
+	  "role.list", NULL, role_show_list, false },
+	{ { "role remove", "ADDRESS", "Withdraw an account's role.", NULL, 0, 1, 1 },
+	  "role.remove", fill_address, NULL, false },
+	{ { "api-token add", "NAME", "Generate and print a token for the HTTP API.",
+	    api_token_rows, KEEL_COUNT(api_token_rows), 1, 1,
+	    .details = "ROLE is administrator, domain-administrator, help-desk or read-only. The token is the last "
+	               "line of the output, and works on all nodes until it is removed.",
+	    .example = "porcupinectl api-token add monitoring --role=read-only" },
+	  "api_token.add", api_token_fill, api_token_show, false },
+	{ { "api-token list", "", "List the API tokens with their roles.", NULL, 0, 0, 0 },
+	  "api_token.list", NULL, api_token_show_list, false },
+	{ { "api-token remove", "NAME", "Invalidate an API token on all nodes.", NULL, 0, 1, 1 },
+	  "api_token.remove", api_token_fill, NULL, false },
 
 	{ { "directory check", "[NAME]", "Test the LDAP servers, or a login name.", NULL, 0, 0, 1,
 	    .heading = "LDAP and Active Directory",

@@ -61,6 +61,10 @@ struct given {
 		const char *tls, *user, *family;
 		const char **sources;
 	} route;
+	struct {
+		const char *role;
+		const char **domains;
+	} access;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -118,6 +122,14 @@ int show_user_import(json_t *answer, FILE *out);
 int show_transfer(json_t *answer, FILE *out);
 int show_metrics(json_t *answer, FILE *out);
 int show_level(json_t *answer, FILE *out);
+
+/* role.c */
+int role_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int role_show(json_t *answer, FILE *out);
+int role_show_list(json_t *answer, FILE *out);
+int api_token_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int api_token_show(json_t *answer, FILE *out);
+int api_token_show_list(json_t *answer, FILE *out);
 
 /* join.c */
 /* Returns true, after a message, if the cluster's status shows that this node lacks the space to complete its join. */

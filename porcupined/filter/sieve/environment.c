@@ -40,7 +40,7 @@ bool sieve_spamtest_run(struct sieve_run *run, const struct sieve_node *node)
 	const bool tested = run->input->scanned || run->input->spam;
 	unsigned score = run->input->spam ? 100 : run->input->spam_percent;
 	struct sieve_match match;
-	char value[8];
+	char value[16];
 
 	/* RFC 5235 3.2.1: 0 is untested, 1 is certainly no spam, and 10 is certainly spam. */
 	if (tested && !(node->tags & TAG(PERCENT)))

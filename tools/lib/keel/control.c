@@ -43,6 +43,8 @@ struct keel_control_call {
 	struct connection *connection; /* NULL once the peer is gone */
 	uid_t uid;
 	json_t *request;
+	void (*done)(void *arg, json_t *answer); /* of a call without a socket */
+	void *arg;
 };
 
 struct keel_control {
@@ -480,10 +482,21 @@ void keel_control_free(struct keel_control **at)
 	free(control);
 }
 
+struct keel_control_call *keel_control_call_alloc(void (*done)(void *arg, json_t *answer), void *arg)
+{
+	struct keel_control_call *call = malloc(sizeof(*call));
+
+	if (call)
+		*call = (struct keel_control_call){ .uid = geteuid(), .done = done, .arg = arg };
+	return call;
+}
+
 static void finish(struct keel_control_call *call, json_t *answer)
 {
 	struct connection *c = call->connection;
 
+	if (call->done)
+		call->done(call->arg, keel_take(answer));
 	json_decref(call->request);
 	free(call);
 	if (!c) {
@@ -559,6 +572,8 @@ int keel_control_channel_open(struct keel_control_call *call)
 
 bool keel_control_gone(const struct keel_control_call *call)
 {
+	if (call->done)
+		return false;
 	return !call->connection || call->connection->doomed;
 }
 

@@ -42,6 +42,8 @@ int keel_control_new(struct event_base *base, const char *path, int fd, gid_t gi
 /* Closes connections and the socket, unlinks a path it bound. Calls under way stay and must still be ended. Not from within
  * a verb. *control may be NULL. */
 void keel_control_free(struct keel_control **control);
+/* A call from within the daemon. Its end frees it, and done() takes over the answer. Returns NULL if out of memory. */
+struct keel_control_call *keel_control_call_alloc(void (*done)(void *arg, json_t *answer), void *arg);
 /* result: members of the answer beside "ok"; reference stolen; NULL = none. */
 void keel_control_ok(struct keel_control_call *call, json_t *result);
 void keel_control_fail(struct keel_control_call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/admin/access.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "porcupined/admin/parameter.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/auth/address.h"
+#include "tools/lib/keel/cleanup.h"
+
+static enum role verb_role(const struct admin_verb *verb)
+{
+	return verb->access & ACCESS_ROLE_MASK;
+}
+
+bool access_is_local(const struct admin_verb *verb)
+{
+	return verb_role(verb) == ROLE_NONE;
+}
+
+/* Whether a verb that can change something is only asked to show it. */
+static bool request_only_shows(const struct admin_verb *verb, json_t *request)
+{
+	struct parameter parameter;
+	bool has_option = false;
+
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
+		const json_t *value = json_object_get(request, parameter.name);
+
+		if (parameter.only_shows && json_is_true(value))
+			return true;
+		has_option |= value && !parameter.is_required;
+	}
+	return verb->access & ACCESS_SHOWS && !has_option;
+}
+
+bool access_is_change(const struct admin_verb *verb, json_t *request)
+{
+	struct parameter parameter;
+
+	if (verb->access & ACCESS_READS || request_only_shows(verb, request))
+		return false;
+	return !parameter_find(verb->parameters, "dry_run", &parameter) ||
+	       !json_is_true(json_object_get(request, "dry_run"));
+}
+
+static bool verb_is_site_wide(const struct admin_verb *verb)
+{
+	struct parameter parameter;
+
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);)
+		if (parameter.is_scoped)
+			return false;
+	return true;
+}
+
+bool access_is_offered(const struct admin_verb *verb, const struct principal *principal)
+{
+	if (access_is_local(verb))
+		return false;
+	if (principal->role == ROLE_USER)
+		return verb->access & ACCESS_OWNER;
+	if (*principal->domains && verb_is_site_wide(verb))
+		return false;
+	return principal->role >= verb_role(verb);
+}
+
+bool access_subject(const struct admin_verb *verb, json_t *request, char out[STORE_ADDRESS_MAX])
+{
+	struct parameter parameter;
+
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
+		const char *text = json_string_value(json_object_get(request, parameter.name));
+
+		if (parameter.type == PARAMETER_ACCOUNT && text)
+			return !address_parse(text, false, out);
+	}
+	return false;
+}
+
+/* A second address would reach beyond the account: undelete's would restore an earlier owner's mail. */
+static bool request_is_owners(const struct admin_verb *verb, const struct principal *principal, json_t *request)
+{
+	char subject[STORE_ADDRESS_MAX];
+	struct parameter parameter;
+
+	if (!(verb->access & ACCESS_OWNER) || principal->role == ROLE_NONE)
+		return false;
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);)
+		if (parameter.is_scoped && parameter.type != PARAMETER_ACCOUNT &&
+		    json_object_get(request, parameter.name))
+			return false;
+	return access_subject(verb, request, subject) && !strcmp(subject, principal->name);
+}
+
+/* ---- domains ---- */
+
+static bool scope_has_domain(const struct principal *principal, const char *text)
+{
+	char domain[256];
+
+	return text && !address_domain(text, domain) && principal_has_domain(principal, domain);
+}
+
+static bool scope_has_address(const struct principal *principal, const json_t *value)
+{
+	const char *at = strrchr(json_string_value(value) ?: "", '@');
+
+	return at && scope_has_domain(principal, at + 1);
+}
+
+static bool scope_has_item(const struct principal *principal, enum parameter_type type, const json_t *value)
+{
+	if (type == PARAMETER_DOMAIN || type == PARAMETER_DOMAINS)
+		return scope_has_domain(principal, json_string_value(value));
+	return scope_has_address(principal, value);
+}
+
+static bool scope_has(const struct principal *principal, enum parameter_type type, const json_t *value)
+{
+	if (!json_is_array(value))
+		return scope_has_item(principal, type, value);
+	for (size_t i = 0; i < json_array_size(value); i++)
+		if (!scope_has_item(principal, type, json_array_get(value, i)))
+			return false;
+	return true;
+}
+
+static json_t *scope_list(const struct principal *principal)
+{
+	json_t *domains = json_array();
+
+	for (const char *at = principal->domains; *at; at += strspn(at, " ")) {
+		const size_t len = strcspn(at, " ");
+
+		json_array_append_new(domains, json_stringn(at, len));
+		at += len;
+	}
+	return domains;
+}
+
+static int scope_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
+		       struct keel_buffer *error)
+{
+	struct parameter parameter;
+	bool is_confined = false;
+
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
+		const json_t *value;
+
+		if (parameter.type == PARAMETER_DOMAINS && !json_object_get(request, parameter.name))
+			json_object_set_new(request, parameter.name, scope_list(principal));
+		value = json_object_get(request, parameter.name);
+		if (!parameter.is_scoped || !value)
+			continue;
+		if (!scope_has(principal, parameter.type, value))
+			return admin_say(error, -EACCES, "\"%s\" must be within the domains of %s: %s", parameter.name,
+					 principal->name, principal->domains);
+		is_confined = true;
+	}
+	if (is_confined)
+		return 0;
+	return admin_say(error, -EACCES, "%s concerns the whole site, and %s is limited to %s", verb->name,
+			 principal->name, principal->domains);
+}
+
+/* ---- requests ---- */
+
+static int role_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
+		      struct keel_buffer *error)
+{
+	const enum role least = request_only_shows(verb, request) ? ROLE_READ_ONLY : verb_role(verb);
+
+	if (principal->role < least || principal->role == ROLE_USER)
+		return admin_say(error, -EACCES, "%s needs the role %s, and %s has the role %s", verb->name,
+				 role_name(least), principal->name, role_name(principal->role));
+	return 0;
+}
+
+static int privilege_check(const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
+{
+	struct parameter parameter;
+
+	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
+		const json_t *value = json_object_get(request, parameter.name);
+
+		if (parameter.is_privileged && value && !json_is_false(value))
+			return admin_say(error, -EACCES, "\"%s\" needs the role administrator", parameter.name);
+	}
+	return 0;
+}
+
+int access_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
+		 struct keel_buffer *error)
+{
+	const bool is_owner = request_is_owners(verb, principal, request);
+	int ret = 0;
+
+	if (access_is_local(verb))
+		return admin_say(error, -EACCES, "%s runs only on the node itself: use porcupinectl", verb->name);
+	if (!is_owner)
+		ret = role_check(verb, principal, request, error);
+	if (!ret)
+		ret = parameters_validate(verb->parameters, request, error);
+	if (!ret && principal->role != ROLE_ADMINISTRATOR)
+		ret = privilege_check(verb, request, error);
+	if (ret || is_owner || !*principal->domains)
+		return ret;
+	return scope_check(verb, principal, request, error);
+}
+
+/* ---- results ---- */
+
+/* A search also finds other domains' mail by its Message-ID or From field. Returns whether the event stays. */
+static bool event_filter(const struct principal *principal, json_t *event)
+{
+	static const char *const accounts[] = { "mailbox", "account" };
+	bool is_own = scope_has_address(principal, json_object_get(event, "sender")) ||
+		      scope_has_address(principal, json_object_get(event, "recipient"));
+
+	for (size_t i = 0; i < KEEL_COUNT(accounts); i++) {
+		if (scope_has_address(principal, json_object_get(event, accounts[i])))
+			is_own = true;
+		else
+			json_object_del(event, accounts[i]);
+	}
+	return is_own;
+}
+
+void access_filter(const struct admin_verb *verb, const struct principal *principal, json_t *result)
+{
+	json_t *events = json_object_get(result, "events");
+
+	if (!*principal->domains || !(verb->access & ACCESS_EVENTS))
+		return;
+	for (size_t i = json_array_size(events); i--;)
+		if (!event_filter(principal, json_array_get(events, i)))
+			json_array_remove(events, i);
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The bearer tokens of the HTTP API. A token is "porcupine_NAME_SECRET", and only its SHA-256 is stored. */
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "porcupined/admin/role.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/auth/password.h"
+#include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+#include "tools/lib/keel/sha256.h"
+
+#define TOKEN_PREFIX "porcupine_"
+#define TOKEN_NAME_MAX 64
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+#define KEY_SIZE (sizeof(API_TOKEN_KEY) + TOKEN_NAME_MAX)
+#define DIGEST_SIZE 65
+#define READ_TIMEOUT_MS 15000 /* outlasts an election */
+
+static int token_digest(const char *token, char out[DIGEST_SIZE])
+{
+	unsigned char digest[DIGEST_SIZE / 2];
+
+	if (!EVP_Digest(token, strlen(token), digest, NULL, keel_sha256(), NULL))
+		return -ENOMEM;
+	keel_hex_encode(digest, sizeof(digest), out);
+	return 0;
+}
+
+static bool key_build(const char *name, size_t len, char out[KEY_SIZE])
+{
+	if (!len || len > TOKEN_NAME_MAX || strspn(name, NAME_CHARACTERS) < len)
+		return false;
+	snprintf(out, KEY_SIZE, API_TOKEN_KEY "%.*s", (int)len, name);
+	return true;
+}
+
+static int key_read(json_t *request, char out[KEY_SIZE], struct keel_buffer *error)
+{
+	const char *name;
+	const int ret = admin_text(request, "name", &name, error);
+
+	if (ret || key_build(name, strlen(name), out))
+		return ret;
+	return admin_say(error, -EINVAL, "'%s' is not a token's name: use up to %d letters, digits, '.', '_' and '-'",
+			 name, TOKEN_NAME_MAX);
+}
+
+static const char *key_name(const char *key)
+{
+	return key + strlen(API_TOKEN_KEY);
+}
+
+/* Adds the tokens whose keys begin with prefix to rows. */
+static int tokens_load(const struct admin *admin, const char *prefix, struct store_account *site, json_t *rows,
+		       struct keel_buffer *error)
+{
+	const struct mail_call call = { .timeout_ms = READ_TIMEOUT_MS };
+	struct mail_account find = { call, QUEUE_ADDRESS, site };
+	struct mail_list list = { call,          MAIL_LIST_PROPERTIES,           site,
+				  .key = prefix, .each_property = role_row_take, .arg = rows };
+	int ret;
+
+	mail_account(admin->mail, &find);
+	ret = find.call.error;
+	if (!ret)
+		ret = admin_list(admin->mail, &list);
+	return ret ? admin_say(error, -EAGAIN, "cannot read the API tokens: %s", strerror(-ret)) : 0;
+}
+
+/* Turns a stored row into that of an answer, and returns a new reference. */
+static json_t *row_publish(json_t *row, const char *key)
+{
+	json_object_del(row, "digest");
+	json_object_set_new(row, "name", json_string(key_name(key)));
+	return json_incref(row);
+}
+
+ADMIN_RUN(admin_api_token_add)
+{
+	json_auto_t *row = json_pack("{s:I, s:s?}", "created", (json_int_t)time(NULL), "created_by",
+				     admin->principal ? admin->principal->name : NULL);
+	char key[KEY_SIZE], secret[PASSWORD_GENERATED], digest[DIGEST_SIZE];
+	json_auto_t *token = NULL;
+	struct store_account site;
+	int ret = key_read(request, key, error);
+
+	if (!ret)
+		ret = role_parse(admin, request, NULL, row, error);
+	if (!ret)
+		ret = password_generate(secret);
+	if (ret)
+		return ret;
+	token = json_sprintf(TOKEN_PREFIX "%s_%s", key_name(key), secret);
+	if (!token || token_digest(json_string_value(token), digest))
+		return -ENOMEM;
+	if (json_object_set_new(row, "digest", json_string(digest)))
+		return -ENOMEM;
+	ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+	if (!ret)
+		ret = role_row_store(admin->mail, &site, key, row, STORE_IF_ABSENT);
+	if (ret == -EEXIST)
+		return admin_say(error, ret, "API token %s exists: remove it, or use another name", key_name(key));
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	*result = row_publish(row, key);
+	json_object_set(*result, "token", token);
+	return 0;
+}
+
+ADMIN_RUN(admin_api_token_list)
+{
+	json_auto_t *rows = json_object(), *tokens = json_array();
+	struct store_account site;
+	const int ret = tokens_load(admin, API_TOKEN_KEY, &site, rows, error);
+	const char *key;
+	json_t *row;
+
+	if (ret)
+		return ret;
+	json_object_foreach(rows, key, row)
+		if (json_array_append_new(tokens, row_publish(row, key)))
+			return -ENOMEM;
+	*result = json_pack("{s:O}", "tokens", tokens);
+	return 0;
+}
+
+ADMIN_RUN(admin_api_token_remove)
+{
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	char key[KEY_SIZE];
+	int ret = key_read(request, key, error);
+
+	if (!ret)
+		ret = tokens_load(admin, key, &site, rows, error);
+	if (ret)
+		return ret;
+	if (!json_object_get(rows, key))
+		return admin_say(error, -ENOENT, "API token %s not found", key_name(key));
+	ret = admin_property_edit(admin->mail, &site, &(struct store_property_edit){ { key, "" }, .remove = true });
+	if (ret)
+		return admin_change_failed(admin, ret, "not removed", error);
+	*result = json_pack("{s:s}", "name", key_name(key));
+	return 0;
+}
+
+static bool token_key(const char *token, char out[KEY_SIZE])
+{
+	const size_t prefix = strlen(TOKEN_PREFIX), around = prefix + PASSWORD_GENERATED;
+
+	if (strlen(token) <= around || strncmp(token, TOKEN_PREFIX, prefix) != 0)
+		return false;
+	return key_build(token + prefix, strlen(token) - around, out);
+}
+
+ADMIN_RUN(admin_api_token_verify)
+{
+	const char *token = json_string_value(json_object_get(request, "token")) ?: "";
+	char key[KEY_SIZE], digest[DIGEST_SIZE];
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	const json_t *stored;
+	int ret;
+
+	if (!token_key(token, key))
+		return admin_say(error, -EACCES,
+				 "this is not an API token: create one (porcupinectl api-token add NAME)");
+	ret = token_digest(token, digest);
+	if (!ret)
+		ret = tokens_load(admin, key, &site, rows, error);
+	if (ret)
+		return ret;
+	stored = json_object_get(json_object_get(rows, key), "digest");
+	if (json_string_length(stored) != DIGEST_SIZE - 1 ||
+	    CRYPTO_memcmp(json_string_value(stored), digest, DIGEST_SIZE))
+		return admin_say(error, -EACCES, "the API token is wrong, or has been removed");
+	*result = row_publish(json_object_get(rows, key), key);
+	return 0;
+}

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/order.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "porcupined/admin/role.h"
+#include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/admin/queue.h"
+#include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/admin/settings.h"
+#include "porcupined/daemon/audit.h"
+#include "porcupined/daemon/configuration.h"
+#include "porcupined/daemon/control.h"
+#include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/key_watch.h"
+#include "porcupined/daemon/review.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/outbound/outbound.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/thread.h"
+
+#define LONG_AT_ONCE 4
+#define THREADS_MAX 32     /* with the status requests, which must not be crowded out by long work */
+#define REMOTE_LONG_MAX 16 /* for users, and again for roles; the HTTP servers bound the short commands */
+#define PROGRESS_MS 250
+
+/* A request under way. */
+struct order {
+	struct keel_worker_job job;
+	struct node *node;
+	struct keel_control_call *call;
+	struct remote *remote; /* NULL for the control socket */
+	const struct principal *principal;
+	const struct admin_verb *verb;
+	const struct cluster_verb *cluster; /* of which verb is a part, or NULL */
+	json_t *request, *result;
+	struct keel_buffer error;
+	int ret;
+	/* long ones */
+	struct order *next;
+	pthread_t thread;
+	struct keel_post ended;
+	_Atomic bool cancel;
+	uint64_t told; /* monotonic ms of the last progress line */
+	uint64_t default_quota;
+	unsigned cost; /* of password hashes; the rules are the main thread's */
+	struct store_mailbox_names mailboxes;
+	char password_file[PATH_MAX];
+	bool has_directory;
+	bool hides_shares;
+	int channel; /* to the client that performs the verb's file operations, or -1 */
+};
+
+struct progress {
+	struct keel_post post;
+	struct order *order;
+	uint64_t done, total;
+};
+
+static void run_progress(struct keel_post *post)
+{
+	struct progress *p = (struct progress *)(void *)post;
+
+	if (keel_control_gone(p->order->call))
+		atomic_store(&p->order->cancel, true);
+	else
+		keel_control_progress(p->order->call, json_pack("{s:I, s:I}", "done", (json_int_t)p->done, "total",
+								(json_int_t)p->total));
+	free(p);
+}
+
+static int on_progress(uint64_t done, uint64_t total, void *arg)
+{
+	struct order *o = arg;
+	const uint64_t now = loop_monotonic_ms();
+	struct progress *p;
+
+	if (atomic_load(&o->cancel))
+		return 1;
+	if (now - o->told < PROGRESS_MS)
+		return 0;
+	o->told = now;
+	p = malloc(sizeof(*p));
+	if (p) {
+		*p = (struct progress){ .post.run = run_progress, .order = o, .done = done, .total = total };
+		keel_post_send(o->node->box, &p->post);
+	}
+	return 0;
+}
+
+static void run_order(struct order *o)
+{
+	const struct admin_queue queue = outbound_admin(o->node->outbound);
+	const struct admin admin = {
+		.mail = o->node->mail,
+		.store = o->node->store,
+		.queue = &queue,
+		.principal = o->principal,
+		.node = o->node,
+		.cost = o->cost,
+		.mailboxes = &o->mailboxes,
+		.default_quota = o->default_quota,
+		.undelete_seconds = o->node->undelete_seconds,
+		.has_directory = o->has_directory,
+		.hides_shares = o->hides_shares,
+		.progress = o->verb->is_long ? on_progress : NULL,
+		.arg = o,
+		.store_path = o->node->member_options->path,
+		.password_file = o->password_file,
+		.settings_restore = settings_restore,
+		.queue_peers_ask = queue_peers_ask,
+		.queue_domain_hold = queue_domain_hold,
+		.channel = o->channel >= 0 ? &o->channel : NULL,
+	};
+
+	if (o->principal)
+		o->ret = role_protect(&admin, o->verb, o->request, &o->error);
+	if (o->ret)
+		return;
+	if (o->node->member)
+		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
+	else
+		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	if (!o->ret && o->principal)
+		access_filter(o->verb, o->principal, o->result);
+	empty_review(o->node);
+	/* A member looks for changes by itself, and its look can wait for a dead shard. */
+	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
+		key_watch_notify(o->node);
+}
+
+static bool order_is_status(const struct order *order)
+{
+	return !strcmp(order->verb->name, "cluster.status");
+}
+
+/* Such as the bookkeeping of the console's sessions. */
+static bool order_is_internal(const struct order *order)
+{
+	return order->remote && !order->principal && access_is_local(order->verb);
+}
+
+/* Main thread: answers and frees. */
+static void end_order(struct order *o)
+{
+	const char *why = o->error.len ? keel_buffer_text(&o->error) : NULL;
+	const bool changes = access_is_change(o->verb, o->request);
+
+	keel_close_at(&o->channel);
+	if (!o->ret && changes && o->verb->domains && !o->node->stopping)
+		node_refresh(o->node);
+	if (changes)
+		review_start(o->node);
+	if (!o->ret && o->cluster && o->cluster->commit && !json_object_get(o->result, "recovery")) {
+		o->node->restart_commit = o->cluster->commit;
+		event_active(o->node->restart, 0, 0);
+	}
+	if (!why)
+		why = strerror(-o->ret);
+	if (changes && !order_is_internal(o))
+		audit_log(o->ret ? AUDIT_FAILED : AUDIT_SUCCEEDED, o->verb, o->request, o->call, o->principal, why);
+	if (o->remote)
+		o->remote->error = o->ret;
+	if (o->ret)
+		keel_control_fail(o->call, "%s", why);
+	else
+		keel_control_ok(o->call, keel_take(o->result));
+	json_decref(o->request);
+	json_decref(o->result);
+	keel_buffer_free(&o->error);
+	free(o);
+}
+
+static void job_run(struct keel_worker_job *job)
+{
+	run_order((struct order *)(void *)job);
+}
+
+static void job_done(struct keel_worker_job *job)
+{
+	end_order((struct order *)(void *)job);
+}
+
+static void run_ended(struct keel_post *post)
+{
+	struct order *o = KEEL_CONTAINER_OF(post, struct order, ended), **at = &o->node->orders;
+
+	while (*at != o)
+		at = &(*at)->next;
+	*at = o->next;
+	pthread_join(o->thread, NULL);
+	end_order(o);
+}
+
+static void *run_thread(void *arg)
+{
+	struct order *o = arg;
+
+	run_order(o);
+	o->ended.run = run_ended;
+	keel_post_send(o->node->box, &o->ended);
+	return NULL;
+}
+
+/* The verbs that change this node's membership share their staged files. */
+static bool order_conflicts(const struct order *order)
+{
+	if (!order->cluster || !order->cluster->commit)
+		return false;
+	for (const struct order *other = order->node->orders; other; other = other->next)
+		if (other->cluster && other->cluster->commit)
+			return true;
+	return order->node->restart_commit != NULL;
+}
+
+enum origin { ORIGIN_SOCKET, ORIGIN_NODE, ORIGIN_ROLE, ORIGIN_USER };
+
+static enum origin order_origin(const struct order *order)
+{
+	if (!order->remote)
+		return ORIGIN_SOCKET;
+	if (!order->principal)
+		return ORIGIN_NODE;
+	return order->principal->role == ROLE_USER ? ORIGIN_USER : ORIGIN_ROLE;
+}
+
+/* Each origin has its own limit, so that users cannot lock out the console, nor the console porcupinectl. */
+static bool order_is_surplus(const struct order *order)
+{
+	unsigned all = 0, long_ones = 0;
+
+	for (const struct order *other = order->node->orders; other; other = other->next) {
+		if (!other->verb->is_long || order_origin(other) != order_origin(order))
+			continue;
+		all++;
+		long_ones += !order_is_status(other);
+	}
+	if (all >= THREADS_MAX)
+		return true;
+	return !order_is_status(order) && long_ones >= (order->remote ? REMOTE_LONG_MAX : LONG_AT_ONCE);
+}
+
+void order_start(struct node *node, const struct admin_verb *verb, json_t *request, struct keel_control_call *call,
+		 struct remote *remote)
+{
+	struct order *o = calloc(1, sizeof(*o));
+	int ret;
+
+	if (!o) {
+		keel_control_fail(call, "out of memory");
+		return;
+	}
+	o->node = node;
+	o->call = call;
+	o->remote = remote;
+	o->principal = remote ? remote->principal : NULL;
+	o->channel = -1;
+	o->cost = node->rules->auth_cost;
+	o->mailboxes = node->rules->default_mailboxes;
+	o->default_quota = node->settings->quota;
+	o->has_directory = node->rules->directory.n_servers > 0;
+	o->hides_shares = !node->rules->imap.acl;
+	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
+	o->cluster = cluster_verb_find(verb->name);
+	o->verb = verb;
+	o->request = json_incref(request);
+	keel_buffer_init(&o->error, 0);
+	if (node->stopping || (o->verb->is_long && order_is_surplus(o)) || order_conflicts(o)) {
+		keel_buffer_puts(&o->error, node->stopping ? "the node is stopping"
+							   : "too many commands of this kind are running");
+		o->ret = -EBUSY;
+		end_order(o);
+		return;
+	}
+	if (!strcmp(verb->name, "backup"))
+		configuration_copy_check(node);
+	/* Remote commands come many at once, and would occupy the workers while they wait for admin_lock. */
+	if (!verb->is_long && !remote) {
+		o->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = node->box };
+		keel_worker_submit(node->workers, KEEL_WORKER_CONTROL, &o->job);
+		return;
+	}
+	if (json_is_true(json_object_get(request, "delegate"))) {
+		o->channel = keel_control_channel_open(call);
+		if (o->channel < 0) {
+			o->ret = o->channel;
+			keel_buffer_printf(&o->error, "cannot open a channel to the client: %s", strerror(-o->ret));
+			end_order(o);
+			return;
+		}
+	}
+	o->next = node->orders;
+	node->orders = o;
+	ret = keel_thread_start(&o->thread, "admin", run_thread, o);
+	if (ret) {
+		node->orders = o->next;
+		o->ret = ret;
+		end_order(o);
+	}
+}
+
+void control_cancel(struct node *node)
+{
+	for (struct order *o = node->orders; o; o = o->next) {
+		atomic_store(&o->cancel, true);
+		if (o->channel >= 0)
+			shutdown(o->channel, SHUT_RDWR); /* a suspended client must not delay the stop */
+	}
+}
+
+void control_join(struct node *node)
+{
+	/* each posts its end as its last act, so that running the box joins and answers */
+	while (node->orders) {
+		usleep(1000);
+		keel_post_box_run(node->box);
+	}
+}

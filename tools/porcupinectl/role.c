@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Requests and output of the commands role and api-token. */
+#include <errno.h>
+
+#include "tools/porcupinectl/command.h"
+
+static int holder_fill(const struct given *given, const char *key, const char *holder, const char *role,
+		       json_t *request, struct keel_buffer *error)
+{
+	json_auto_t *domains = json_array();
+	int failed = json_object_set_new(request, key, json_string(holder));
+
+	if (role)
+		failed |= json_object_set_new(request, "role", json_string(role));
+	for (const char **domain = given->access.domains; domain && *domain; domain++)
+		failed |= json_array_append_new(domains, json_string(*domain));
+	if (json_array_size(domains))
+		failed |= json_object_set(request, "domains", domains);
+	if (!failed)
+		return 0;
+	keel_buffer_puts(error, "an argument is not UTF-8");
+	return -EINVAL;
+}
+
+int role_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	return holder_fill(given, "address", operands[0], operands[1], request, error);
+}
+
+int api_token_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	return holder_fill(given, "name", operands[0], given->access.role, request, error);
+}
+
+static void domains_show(json_t *row, FILE *out)
+{
+	const json_t *domains = json_object_get(row, "domains");
+
+	if (!json_array_size(domains))
+		fputs("all domains", out);
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		fprintf(out, "%s%s", i ? "," : "", json_string_value(json_array_get(domains, i)));
+}
+
+static int rows_show(json_t *rows, const char *heading, const char *key, FILE *out)
+{
+	fprintf(out, "%-31s %-21s %s\n", heading, "ROLE", "DOMAINS");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		json_t *row = json_array_get(rows, i);
+
+		fprintf(out, "%-31s %-21s ", text_of(row, key), text_of(row, "role"));
+		domains_show(row, out);
+		fputc('\n', out);
+	}
+	return 0;
+}
+
+int role_show(json_t *answer, FILE *out)
+{
+	fprintf(out, "%s has the role %s for ", text_of(answer, "address"), text_of(answer, "role"));
+	domains_show(answer, out);
+	fputc('\n', out);
+	return 0;
+}
+
+int role_show_list(json_t *answer, FILE *out)
+{
+	return rows_show(json_object_get(answer, "roles"), "ADDRESS", "address", out);
+}
+
+int api_token_show(json_t *answer, FILE *out)
+{
+	fprintf(out, "API token %s with the role %s for ", text_of(answer, "name"), text_of(answer, "role"));
+	domains_show(answer, out);
+	fprintf(out, ", shown only now:\n%s\n", text_of(answer, "token"));
+	return 0;
+}
+
+int api_token_show_list(json_t *answer, FILE *out)
+{
+	return rows_show(json_object_get(answer, "tokens"), "NAME", "name", out);
+}
