@@ -12,7 +12,7 @@
 
 #include "porcupined/console/visit.h"
 
-#define VIEW_STYLE_PATH "/console.css"
+#define VIEW_STYLE_PATH "/dashboard.css"
 
 /* The whole style sheet. */
 extern const char view_style[];
