@@ -7,28 +7,12 @@
 
 #define SHARD_ROWS_MAX 100
 
-const char dashboard_style[] =
-	":root{--warn:#b06000}@media(prefers-color-scheme:dark){:root{--warn:#fdd663}}"
-	"main{max-width:76em;margin:auto}h2{margin:1.3em 0 .4em}td{min-width:0;overflow-wrap:break-word}"
-	"h1{font-size:1.25em;padding:.6em .9em;border-left:6px solid;background:#8881;overflow-wrap:anywhere}"
-	".good,.healthy,.up{color:var(--good)}.bad,.unavailable,.down,.failed,.removed{color:var(--bad)}"
-	".degraded,.full,.joining,.leaving,.draining,.replaced{color:var(--warn)}"
-	".number{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}small{opacity:.75}"
-	"h2 small{font-weight:400;margin-left:1em}h2 a{margin-right:1em}h2 a[aria-current]{color:inherit;text-decoration:none}"
-	".plots{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(20em,100%),1fr));gap:1em 2em}"
-	"figure{margin:0}figcaption{font-weight:600}svg{display:block;width:100%}text{font-size:10px;fill:currentColor}"
-	".grid{stroke:var(--line);stroke-width:.7}.line{fill:none;stroke:currentColor;stroke-width:1.4;"
-	"stroke-linejoin:round;stroke-linecap:round}.c0{color:var(--link)}.c1{color:#e08a00}.c2{color:#c2478f}"
-	".legend{margin:.2em 0;font-size:.9em}.legend span{margin-right:1em;white-space:nowrap}"
-	".legend i{display:inline-block;width:1em;margin-right:.35em;border-top:3px solid;vertical-align:middle}"
-	".buckets{height:1.8em}rect{fill:currentColor}summary{margin:.6em 0;cursor:pointer}\n";
-
 static void page_append(struct dashboard_page *page, const char *markup, ...)
 {
 	va_list arguments;
 
 	va_start(arguments, markup);
-	keel_html_vappend(&page->html, page->token, markup, arguments);
+	keel_html_vappend(page->html, "", markup, arguments);
 	va_end(arguments);
 }
 
@@ -52,35 +36,6 @@ static bool flag_get(const json_t *object, const char *key)
 	return json_is_true(json_object_get(object, key));
 }
 
-static void page_begin(struct dashboard_page *page, const char *title, bool logged_in)
-{
-	page_append(page,
-		    "<!DOCTYPE html><html lang=en><meta charset=utf-8><meta name=viewport content='width=device-width'>"
-		    "<title>%s - %s</title><link rel=stylesheet href=/dashboard.css>",
-		    title, page->node);
-	if (logged_in)
-		page_append(page, "<meta http-equiv=refresh content=10>");
-	page_append(page, "<header><b>Porcupine</b><span>%s</span>", page->node);
-	if (logged_in)
-		page_append(page, "<form method=post action=/logout>%f<button>Log out</button></form>");
-	page_append(page, "</header><main>");
-}
-
-void dashboard_page_login(struct dashboard_page *page, const char *error)
-{
-	page_begin(page, "Log in", false);
-	page_append(page, "<h2>Log in</h2>");
-	if (error)
-		page_append(page, "<p class=error role=alert>%s</p>", error);
-	page_append(
-		page,
-		"<form method=post action=/login class=login>%f"
-		"<label>Password<input type=password name=password autocomplete=current-password required autofocus>"
-		"</label><button>Log in</button></form>"
-		"<p>To get a password, run <code>porcupinectl dashboard password</code> on this node.</p>"
-		"</main></html>\n");
-}
-
 static void size_cell_append(struct dashboard_page *page, double bytes)
 {
 	static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB", "PiB" };
@@ -88,12 +43,12 @@ static void size_cell_append(struct dashboard_page *page, double bytes)
 
 	for (; bytes >= 1024 && unit < KEEL_COUNT(units) - 1; unit++)
 		bytes /= 1024;
-	keel_buffer_printf(&page->html, "<td class=number>%.*f %s", unit > 0, bytes, units[unit]);
+	keel_buffer_printf(page->html, "<td class=number>%.*f %s", unit > 0, bytes, units[unit]);
 }
 
 static void number_cell_append(struct dashboard_page *page, double value, const char *unit)
 {
-	keel_buffer_printf(&page->html, "<td class=number>%.*f%s", value > 0 && value < 10, value, unit);
+	keel_buffer_printf(page->html, "<td class=number>%.*f%s", value > 0 && value < 10, value, unit);
 }
 
 static void node_append(struct dashboard_page *page, const json_t *node)
@@ -129,12 +84,12 @@ static void nodes_append(struct dashboard_page *page, const json_t *nodes)
 	const json_t *node;
 	size_t i;
 
-	page_append(page, "<h2>Nodes</h2><table id=nodes><tr><th>Node<th>State<th>Address<th>Zone"
+	page_append(page, "<h2>Nodes</h2><div class=scroll><table id=nodes><tr><th>Node<th>State<th>Address<th>Zone"
 			  "<th class=number>Replicas<th class=number>Leads<th class=number>Stored<th class=number>Free"
 			  "<th class=number>Changes/s<th class=number>Busy<th class=number>Delay");
 	json_array_foreach(nodes, i, node)
 		node_append(page, node);
-	page_append(page, "</table>");
+	page_append(page, "</table></div>");
 }
 
 static void repairs_append(struct dashboard_page *page, const json_t *repairs)
@@ -142,7 +97,7 @@ static void repairs_append(struct dashboard_page *page, const json_t *repairs)
 	const json_t *repair;
 	size_t i;
 
-	page_append(page, "<h2>Repairs</h2><table id=repairs><tr><th>Shard<th>To node<th>Progress"
+	page_append(page, "<h2>Repairs</h2><div class=scroll><table id=repairs><tr><th>Shard<th>To node<th>Progress"
 			  "<th class=number>Copied<th class=number>Total");
 	json_array_foreach(repairs, i, repair) {
 		const json_int_t copied = integer_get(repair, "copied_bytes"),
@@ -153,7 +108,7 @@ static void repairs_append(struct dashboard_page *page, const json_t *repairs)
 		size_cell_append(page, (double)copied);
 		size_cell_append(page, (double)total);
 	}
-	page_append(page, "</table>");
+	page_append(page, "</table></div>");
 }
 
 static void shard_append(struct dashboard_page *page, const json_t *shard)
@@ -193,14 +148,15 @@ static void shard_table_append(struct dashboard_page *page, const json_t *shards
 
 	if (!count)
 		return;
-	page_append(page,
-		    "<details id=%s%s><summary>%d %s</summary><table><tr><th>Shard<th>Buckets<th>State<th>Leader"
-		    "<th>Replicas<th class=number>Stored<th class=number>Changes/s",
-		    state, strcmp(state, "healthy") ? " open" : "", (json_int_t)count, state);
+	page_append(
+		page,
+		"<details id=%s%s><summary>%d %s</summary><div class=scroll><table><tr><th>Shard<th>Buckets<th>State<th>Leader"
+		"<th>Replicas<th class=number>Stored<th class=number>Changes/s",
+		state, strcmp(state, "healthy") ? " open" : "", (json_int_t)count, state);
 	json_array_foreach(shards, i, shard)
 		if (!strcmp(text_get(shard, "state"), state) && rows++ < SHARD_ROWS_MAX)
 			shard_append(page, shard);
-	page_append(page, "</table>");
+	page_append(page, "</table></div>");
 	if (count > SHARD_ROWS_MAX)
 		page_append(page,
 			    "<p>These are the first %d; <code>porcupinectl cluster status --json</code> has more.</p>",
@@ -244,7 +200,7 @@ static void history_append(struct dashboard_page *page, const struct history *hi
 	HISTORY_SPANS(X)
 #undef X
 	page_append(page, "</small></h2><div class=plots>");
-	plots_append(&page->html, history, page->span, now, clustered);
+	plots_append(page->html, history, page->span, now, clustered);
 	page_append(page, "</div>");
 }
 
@@ -254,7 +210,7 @@ static void warnings_append(struct dashboard_page *page, const json_t *warnings)
 	size_t i;
 
 	json_array_foreach(warnings, i, warning)
-		page_append(page, "<p class=error>Warning: %s</p>", text_get(warning, "text"));
+		page_append(page, "<p class='notice warn'>Warning: %s</p>", text_get(warning, "text"));
 }
 
 void dashboard_page_overview(struct dashboard_page *page, const json_t *status, const struct history *history,
@@ -267,7 +223,6 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 
 	if (!strcmp(state, "single"))
 		colour = refuses ? "bad" : "good";
-	page_begin(page, state, true);
 	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
 		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
 		    refuses ? "; its store is full or read-only" : "");
@@ -279,6 +234,4 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	history_append(page, history, now, json_array_size(nodes));
 	if (json_array_size(shards))
 		shards_append(page, status);
-	page_append(page, "<p><small>As of %t UTC. The page reloads every 10 seconds.</small></p></main></html>\n",
-		    (json_int_t)now);
 }

@@ -42,6 +42,15 @@ void view_buttons(struct visit *visit, const struct view_form *forms, const json
 	view_append(visit, "</div>");
 }
 
+void view_row_buttons(struct visit *visit, const char *path, const struct view_form *forms, const json_t *row)
+{
+	const char *own = visit->path;
+
+	visit->path = path;
+	view_buttons(visit, forms, row, true);
+	visit->path = own;
+}
+
 static void form_begin(struct visit *visit, const struct view_form *form)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer title = { 0 };
@@ -114,14 +123,14 @@ static void form_submit(struct visit *visit, const struct view_form *form)
 	else if (form->prepare)
 		cause = form->prepare(visit, request);
 	if (cause) {
-		form_refuse(visit, form, 400, cause);
+		form_refuse(visit, form, visit->status == 200 ? 400 : visit->status, cause);
 		return;
 	}
 	status = console_command_run(visit->node, &visit->principal, keel_take(request), &answer);
 	if (view_holds(answer, "ok"))
 		form_finish(visit, form, answer);
 	else
-		form_refuse(visit, form, status, value_error(answer));
+		form_refuse(visit, form, status, value_error(&error, visit, status, answer));
 }
 
 /* A link must not tick a box such as "erase at once", or pass its own values off as the stored ones. */

@@ -34,13 +34,14 @@ void view_notice(struct visit *visit, enum view_tone tone, const char *text)
 
 json_t *view_query(struct visit *visit, json_t *request)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_auto_t *answer = NULL;
 	const int status = console_command_run(visit->node, &visit->principal, request, &answer);
 
 	if (view_holds(answer, "ok"))
 		return keel_take(answer);
 	visit->status = status;
-	view_notice(visit, VIEW_ERROR, value_error(answer));
+	view_notice(visit, VIEW_ERROR, value_error(&error, visit, status, answer));
 	return NULL;
 }
 

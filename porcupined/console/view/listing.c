@@ -25,7 +25,7 @@ static void chooser_append(struct visit *visit)
 	const char *domain;
 
 	memcpy(domains, visit->principal.domains, sizeof(domains));
-	view_append(visit, "<select name=domain aria-label=Domain>");
+	view_append(visit, "<select name=domain aria-label=Domain><option value=''>All my domains");
 	while ((domain = strsep(&rest, " ")))
 		view_append(visit, "<option%s>%s", strcmp(domain, visit_field(visit, "domain")) ? "" : " selected",
 			    domain);
@@ -179,6 +179,8 @@ static void listing_show(struct visit *visit, const struct view_listing *listing
 		view_notice(visit, VIEW_WARNING, view_text(warning, "text"));
 	if (listing->gap && view_holds(answer, listing->gap))
 		view_notice(visit, VIEW_WARNING, "This list is incomplete: a part of it is unavailable.");
+	if (answer && listing->summarize)
+		listing->summarize(visit, answer);
 	table.derive = NULL;
 	if (*visit_field(visit, "q"))
 		table.empty = "Nothing matches the search.";

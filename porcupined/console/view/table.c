@@ -7,10 +7,10 @@ static const char *state_class(const char *state)
 	static const struct {
 		const char *class, *states[12];
 	} tones[] = {
-		{ "good", { "active", "ok", "up", "valid", "published", "delivered", "sent", "on", "signing" } },
-		{ "warn", { "held", "deferred", "pending", "warning", "draining", "joining", "expiring", "full" } },
+		{ "good", { "active", "ok", "up", "valid", "published", "delivered", "sent", "on" } },
+		{ "warn", { "held", "deferred", "pending", "warning", "draining", "joining", "leaving", "full" } },
 		{ "bad",
-		  { "suspended", "down", "failed", "error", "missing", "wrong", "expired", "bounced", "refused" } },
+		  { "suspended", "down", "failed", "error", "missing", "failing", "expired", "bounced", "refused" } },
 	};
 
 	for (size_t i = 0; i < KEEL_COUNT(tones); i++)
@@ -20,7 +20,7 @@ static const char *state_class(const char *state)
 	return "plain";
 }
 
-static void cell_append(struct visit *visit, const struct view_column *column, const json_t *row)
+static void value_append(struct visit *visit, const struct view_column *column, const json_t *row)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer buffer = { 0 }, url = { 0 };
 	const json_t *value = value_get(row, column->key);
@@ -44,8 +44,22 @@ static void cell_append(struct visit *visit, const struct view_column *column, c
 		view_append(visit, "</a>");
 }
 
+static void cell_append(struct visit *visit, const struct view_column *column, const json_t *row)
+{
+	if (!column->detail) {
+		value_append(visit, column, row);
+		return;
+	}
+	view_append(visit, "<div>");
+	value_append(visit, column, row);
+	column->detail(visit, row);
+	view_append(visit, "</div>");
+}
+
 static const char *column_class(const struct view_column *column)
 {
+	if (column->cell == VIEW_CELL_WORD)
+		return " class=word";
 	return column->cell == VIEW_CELL_NUMBER || column->cell == VIEW_CELL_SIZE ? " class=number" : "";
 }
 

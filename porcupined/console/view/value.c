@@ -20,9 +20,20 @@ json_int_t view_integer(const json_t *row, const char *key)
 	return json_integer_value(value_get(row, key));
 }
 
-const char *value_error(const json_t *answer)
+const char *value_error(struct keel_buffer *out, const struct visit *visit, int status, const json_t *answer)
 {
-	return answer ? view_text(answer, "error") : "out of memory";
+	const char *text = view_holds(answer, "error") ? view_text(answer, "error") : "out of memory";
+
+	/* Causes and remedies that are written for operators do not help a user. */
+	if (visit->is_portal && status >= 500)
+		return "The mail service cannot do this right now. Try again in a minute, and check whether your change was saved.";
+	if (visit->is_portal && (strstr(text, "porcupinectl") || strstr(text, " --")))
+		return "The mail service cannot do this for your account. Contact its administrator.";
+	/* An address or a setting at the start keeps its case. */
+	if (text[strspn(text, "abcdefghijklmnopqrstuvwxyz")] == ' ')
+		keel_buffer_putc(out, (uint8_t)toupper(*text++));
+	keel_buffer_printf(out, "%s.", text);
+	return value_text(out);
 }
 
 static bool value_is_set(const json_t *value)

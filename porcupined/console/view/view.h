@@ -116,6 +116,8 @@ void view_form_serve(struct visit *visit, const struct view_form *form);
 bool view_forms_serve(struct visit *visit, const struct view_form *forms);
 /* The buttons of those forms that are offered, and whose per_row is as given. */
 void view_buttons(struct visit *visit, const struct view_form *forms, const json_t *row, bool per_row);
+/* The buttons of a row, for forms that the page at path serves. */
+void view_row_buttons(struct visit *visit, const char *path, const struct view_form *forms, const json_t *row);
 /* Labelled inputs with the values of visit->fields, inside the caller's <form class=card>. */
 void view_fields(struct visit *visit, const struct view_field *fields);
 /* Adds the submitted fields to request. Returns false with the cause in error. */
@@ -126,6 +128,7 @@ void view_fields_preset(struct visit *visit, const json_t *answer);
 
 enum view_cell {
 	VIEW_CELL_TEXT, /* any value; an array is joined by commas, and a boolean is yes or no */
+	VIEW_CELL_WORD, /* text that is not wrapped */
 	VIEW_CELL_CODE,
 	VIEW_CELL_NUMBER,
 	VIEW_CELL_SIZE,
@@ -136,7 +139,8 @@ enum view_cell {
 struct view_column {
 	const char *label, *key;
 	enum view_cell cell;
-	const char *href; /* template, or NULL */
+	const char *href;                                       /* template, or NULL */
+	void (*detail)(struct visit *visit, const json_t *row); /* optional: appends markup below the value */
 };
 
 struct view_table {
@@ -163,6 +167,7 @@ struct view_listing {
 	bool command_pages;
 	bool by_domain;  /* the search also has the field "domain" */
 	const char *gap; /* optional: the condition under which an answer is incomplete */
+	void (*summarize)(struct visit *visit, const json_t *answer); /* optional: appends markup above the table */
 };
 
 /* Takes over request. An export replaces the reply, so only view_end() may follow. */

@@ -40,7 +40,8 @@ END_TEST
 
 START_TEST(large_cluster_stays_text)
 {
-	struct dashboard_page page = { .node = MARKUP, .token = "0" };
+	struct keel_buffer out = { 0 };
+	struct dashboard_page page = { .html = &out };
 	json_t *shards = json_array(), *status;
 	const char *html;
 
@@ -53,16 +54,16 @@ START_TEST(large_cluster_stays_text)
 			   MARKUP, "nodes", "name", MARKUP, "zone", MARKUP, "address", MARKUP, "state", MARKUP,
 			   "shards", shards, "repairs", "node", MARKUP, "copied_bytes", 1536, "total_bytes", 3 << 20);
 	dashboard_page_overview(&page, status, &history, 1800000000);
-	html = keel_buffer_text(&page.html);
+	html = keel_buffer_text(&out);
 	ck_assert_ptr_null(strstr(html, "<script"));
 	ck_assert_ptr_nonnull(strstr(html, "<td>4002<td>4000&ndash;4000<td class='unavailable'>"));
 	ck_assert_ptr_nonnull(strstr(html, "4095 degraded"));
 	ck_assert_ptr_nonnull(strstr(html, "1.5 KiB<td class=number>3.0 MiB"));
-	ck_assert_uint_lt(page.html.len, 500000);
-	keel_buffer_clear(&page.html);
+	ck_assert_uint_lt(out.len, 500000);
+	keel_buffer_clear(&out);
 	dashboard_page_overview(&page, NULL, &history, 1800000000);
-	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&page.html), "this node is stopping"));
-	keel_buffer_free(&page.html);
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&out), "this node is stopping"));
+	keel_buffer_free(&out);
 	json_decref(status);
 }
 END_TEST
