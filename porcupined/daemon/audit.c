@@ -88,7 +88,12 @@ void audit_log(enum audit_event event, const struct admin_verb *verb, json_t *re
 		{ "arguments", keel_buffer_text(&arguments) ?: "" },
 		{ "why", why },
 	};
+	const unsigned n = KEEL_COUNT(pairs) - !has_cause;
 
-	keel_log_pairs(event == AUDIT_DENIED ? &denials : NULL, KEEL_LOG_NOTICE, texts[event], pairs,
-		       KEEL_COUNT(pairs) - !has_cause);
+	if (event == AUDIT_DENIED)
+		keel_log_pairs(&denials, KEEL_LOG_WARNING, texts[event], pairs, n);
+	else if (principal)
+		keel_log_audit(texts[event], pairs, n);
+	else
+		keel_log_pairs(NULL, KEEL_LOG_NOTICE, texts[event], pairs, n);
 }

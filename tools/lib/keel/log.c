@@ -436,6 +436,11 @@ void keel_log_pairs(struct keel_log_limit *limit, enum keel_log_level level, con
 		log_pairs(level, text, pairs, n < PAIRS_MOST ? n : PAIRS_MOST);
 }
 
+void keel_log_audit(const char *text, const char *const (*pairs)[2], unsigned n)
+{
+	log_pairs(KEEL_LOG_NOTICE, text, pairs, n < PAIRS_MOST ? n : PAIRS_MOST);
+}
+
 void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, const char *text, ...)
 {
 	va_list ap;

@@ -50,6 +50,8 @@ void keel_log_limited(struct keel_log_limit *limit, enum keel_log_level level, c
 /* The same with an array of keys and values. limit may be NULL. */
 void keel_log_pairs(struct keel_log_limit *limit, enum keel_log_level level, const char *text,
 		    const char *const (*pairs)[2], unsigned n);
+/* The same for an audit record, which no log level hides. */
+void keel_log_audit(const char *text, const char *const (*pairs)[2], unsigned n);
 /* Copies text, escaped as an unquoted value and cut to fit 'size' (at most 4000) with its NUL. Returns the length. */
 size_t keel_log_escape(char *out, size_t size, const char *text);
 /* True if such a line would be written: guards costly arguments. */
